@@ -1,4 +1,4 @@
-//! Access lists of recorded blocks, against those of the main net (ethereum/EIPs, `bal_size_analysis_60m.md`, 1,000 blocks
+//! Access lists of recorded blocks, against those of mainnet (ethereum/EIPs, `bal_size_analysis_60m.md`, 1,000 blocks
 //! at 60 Mgas): 72 KiB on average after snappy, and about as large as the block itself.
 
 use parallel_evm::Executor;
@@ -50,8 +50,8 @@ fn who_shares_executions_with_a_run_that_has_lists_has_none() {
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let [plain, listed] =
         scenario.unwrap_or_else(|e| panic!("{e}")).plans().cloned().collect::<Vec<_>>().try_into().unwrap();
-    let run = |plan: &sim_core::scenario::model::Model, resources: &Resources| {
-        let mut simulation = Simulation::with_resources(plan.clone(), resources).expect("a sound plan");
+    let run = |model: &sim_core::scenario::model::Model, resources: &Resources| {
+        let mut simulation = Simulation::with_resources(model.clone(), resources).expect("a sound plan");
         simulation.run().expect("it runs");
         let record = simulation.finish();
         (record.digest, record.blocks.iter().map(|block| block.access_list_bytes).sum::<u64>())

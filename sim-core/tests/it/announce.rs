@@ -25,13 +25,13 @@ fn sent(record: &RunRecord) -> u64 {
     record.nodes.iter().map(|node| node.sent_bytes[MessageKind::Block as usize]).sum()
 }
 
-/// The first and the last of the others, ms.
+/// The first and the last arrival at the other nodes, ms.
 fn first_and_last(record: &RunRecord, block: usize) -> (u64, u64) {
-    let of = record.node_blocks.iter().filter(|of| of.block as usize == block && of.hops > 0);
+    let rows = record.node_blocks.iter().filter(|row| row.block as usize == block && row.hops > 0);
     let start = record.blocks[block].slot_start_ns;
     let ms =
-        |of: &sim_core::observe::record::NodeBlockRecord| (of.arrived_ns.unwrap_or(0) - start) / 1_000_000;
-    let all: Vec<u64> = of.map(ms).collect();
+        |row: &sim_core::observe::record::NodeBlockRecord| (row.arrived_ns.unwrap_or(0) - start) / 1_000_000;
+    let all: Vec<u64> = rows.map(ms).collect();
     (all.iter().copied().min().unwrap_or(0), all.iter().copied().max().unwrap_or(0))
 }
 
@@ -40,7 +40,7 @@ fn everybody_asks_and_gets_one_copy() {
     let record = run("Announce()", "");
     assert_eq!(sent(&record), 3 * (NODES - 1) * 1_000_000);
     for block in 0..3 {
-        // A word, a question and the item: three ways of 100 ms; copies leave the publisher one by one, 80 ms each.
+        // Announcement, request and item: three delays of 100 ms; copies leave the publisher one by one, 80 ms each.
         assert_eq!(first_and_last(&record, block), (380, 300 + 800));
     }
 }
@@ -48,10 +48,10 @@ fn everybody_asks_and_gets_one_copy() {
 #[test]
 fn some_get_it_at_once() {
     let record = run("Announce(push: SquareRoot)", "");
-    // Who gets it sends it to three as well, who may have it by then.
+    // Each receiver also sends it to three, which may have it by then.
     let copies = sent(&record) / 3_000_000;
     assert!(copies > NODES - 1 && copies < 4 * NODES, "{copies}");
-    // Three of ten, the square root rounded down, one way away.
+    // Three of ten, the square root rounded down, one hop away.
     assert_eq!(first_and_last(&record, 0).0, 180);
 }
 
@@ -66,9 +66,9 @@ fn compact_blocks_save_bytes_and_cost_who_lacks_transactions_a_round_trip() {
     // The first of them has 50 kB after 304 ms, asks, and gets 100 kB in 8 ms.
     assert_eq!(first_and_last(&all, 1).0, 304 + 200 + 8);
     for record in [none, all] {
-        for of in &record.node_blocks {
-            let start = record.blocks[of.block as usize].slot_start_ns;
-            assert_eq!(of.to_verified.total_ns(), of.arrived_ns.expect("it came") - start, "{of:?}");
+        for row in &record.node_blocks {
+            let start = record.blocks[row.block as usize].slot_start_ns;
+            assert_eq!(row.to_verified.total_ns(), row.arrived_ns.expect("it came") - start, "{row:?}");
         }
     }
 }
@@ -81,10 +81,10 @@ fn with_compact_blocks_nodes_choose_the_neighbour_that_brought_the_last_block() 
     let mut simulation = Simulation::of(crate::net_transport::resolved(text, &[]).unwrap().base).unwrap();
     simulation.run().unwrap();
     let record = simulation.finish();
-    // Whoever had to ask the only publisher, which takes three ways of 100 ms, is sent its next block at once.
+    // A node that had to ask the only publisher, which takes three delays of 100 ms, is sent its next block at once.
     let asked = |block: u32| {
-        let late = record.node_blocks.iter().filter(|own| own.block == block && own.hops == 1);
-        late.filter(|own| own.arrived_ns.unwrap() - record.blocks[block as usize].slot_start_ns > 250_000_000)
+        let late = record.node_blocks.iter().filter(|row| row.block == block && row.hops == 1);
+        late.filter(|row| row.arrived_ns.unwrap() - record.blocks[block as usize].slot_start_ns > 250_000_000)
             .count()
     };
     assert!(asked(0) > 0 && asked(1) == 0, "{}, {}", asked(0), asked(1));
@@ -97,8 +97,8 @@ fn who_gets_no_answer_asks_another_and_the_run_ends_if_nobody_has_it() {
         let kill = format!(", interventions: [(at: \"{at}\", change: Kill(Node({publisher})))]");
         let record = run("Announce(timeout: \"1 s\")", &kill);
         let start = record.blocks[1].slot_start_ns;
-        let of = record.node_blocks.iter().filter(|of| of.block == 1 && of.node != publisher);
-        of.map(|of| of.arrived_ns.map(|at| (at - start) / 1_000_000)).collect::<Vec<_>>()
+        let rows = record.node_blocks.iter().filter(|row| row.block == 1 && row.node != publisher);
+        rows.map(|row| row.arrived_ns.map(|at| (at - start) / 1_000_000)).collect::<Vec<_>>()
     };
     let start = run("Announce()", "").blocks[1].slot_start_ns / 1_000_000;
     // Three have it by then; the others ask them when the second is over.
@@ -122,7 +122,7 @@ fn a_node_that_completes_a_compact_block_long_after_the_others_passes_on_that_bl
     let received: Vec<_> = rows.iter().filter_map(|row| Some((row, row.sender?))).collect();
     assert!(received.len() > 1_000);
     for (row, sender) in received {
-        let sender = rows.iter().find(|own| (own.block, own.node) == (row.block, sender)).unwrap();
+        let sender = rows.iter().find(|other| (other.block, other.node) == (row.block, sender)).unwrap();
         assert!(sender.arrived_ns.is_some() && sender.arrived_ns < row.arrived_ns, "{row:?}");
     }
 }

@@ -9,7 +9,7 @@ use sim_core::scenario::Template;
 use sim_core::scenario::model::Model;
 use sim_core::scenario::overrides::Override;
 
-/// Transfers that cost only their gas, which is twice as dear on `a`.
+/// Transfers that cost only their gas, which costs twice as much on `a`.
 const BASE: &str = r#"(version: 1, seed: 5, run: (blocks: 3, warm_up: 0), network: (topology: FullMesh), workload: Empty,
     nodes: (count: 8, regions: { "us-east-1": 1 }, hardware: "datacenter", stake: Equal), chain: (slot: "4 s", base_fee: "0.001 gwei"),
     economy: (demand: (rate: "100 tx/s", accounts: 400, mix: { "transfer": 1 }), waiting: (median: "0 wei"), value: (median: "0.1 eth"),
@@ -23,14 +23,14 @@ const DEPTH: [&str; 3] = [
     r#"rollups.1.base_fee="0.001 gwei""#,
 ];
 
-fn try_run(plan: &Model) -> Result<RunRecord, String> {
-    let mut simulation = Simulation::of(plan.clone()).map_err(|error| error.to_string())?;
+fn try_run(model: &Model) -> Result<RunRecord, String> {
+    let mut simulation = Simulation::of(model.clone()).map_err(|error| error.to_string())?;
     simulation.run().unwrap();
     Ok(simulation.finish())
 }
 
 fn runs(set: &[&str]) -> Vec<RunRecord> {
-    parse(BASE, set).unwrap().plans().map(|plan| try_run(plan).unwrap()).collect()
+    parse(BASE, set).unwrap().plans().map(|model| try_run(model).unwrap()).collect()
 }
 
 fn warns(record: &RunRecord, text: &str) -> bool {
@@ -39,10 +39,10 @@ fn warns(record: &RunRecord, text: &str) -> bool {
 
 #[track_caller]
 fn assert_funds(record: &RunRecord, expected: &[f64]) {
-    let found: Vec<f64> = record.rollups.venues.iter().map(|venue| venue.funds_share).collect();
+    let shares: Vec<f64> = record.rollups.venues.iter().map(|venue| venue.funds_share).collect();
     assert!(
-        found.iter().zip(expected).all(|(a, b)| (a - b).abs() < 0.005),
-        "{found:?}, expected {expected:?}"
+        shares.iter().zip(expected).all(|(a, b)| (a - b).abs() < 0.005),
+        "{shares:?}, expected {expected:?}"
     );
 }
 
@@ -136,7 +136,7 @@ fn the_values_of_sweeps_and_searches_and_all_probes_keep_the_appeals() {
     let change = Override::argument("--set", "rollups.0.base_fee=4 gwei", &mut Default::default()).unwrap();
     assert_funds(&try_run(&template.resolve("base", &[change]).unwrap().0).unwrap(), &[0.5]);
     let probes = sim_core::observe::bottleneck::first_probes(&template.resolve("base", &[]).unwrap().0);
-    assert!(!probes.is_empty() && probes.iter().all(|plan| plan.origin.is_some()));
+    assert!(!probes.is_empty() && probes.iter().all(|probe| probe.origin.is_some()));
 }
 
 #[test]

@@ -87,7 +87,7 @@ fn run(place: &str, application: &str) -> RunRecord {
     simulation.finish()
 }
 
-fn own(record: &RunRecord) -> &ApplicationRecord {
+fn first_application(record: &RunRecord) -> &ApplicationRecord {
     &record.applications[0]
 }
 
@@ -99,7 +99,7 @@ fn payments_to_one_account_are_serialised_by_its_balance() {
             r#"contracts: [{TOKEN}], {FUNDED}, calls: [(to: "token", call: "transfer", args: ["deployer", 7])]"#
         ),
     );
-    let (application, analysis) = (own(&record), analyse(std::slice::from_ref(&record)));
+    let (application, analysis) = (first_application(&record), analyse(std::slice::from_ref(&record)));
     let included: u32 = record
         .blocks
         .iter()
@@ -132,18 +132,20 @@ fn weights_reverts_and_conflicts_are_counted_on_every_kind_of_rollup() {
     );
     for preset in ["op-like", "based"] {
         let record = run(preset, &application);
-        let [mints, transfers] = &own(&record).calls[..] else { panic!("two functions") };
+        let [mints, transfers] = &first_application(&record).calls[..] else { panic!("two functions") };
         assert_eq!((mints.reverted, transfers.reverted), (0, transfers.count), "{preset}");
         assert_eq!(transfers.reason.as_deref(), Some("\"balance\""));
         // Three standard deviations of a share of 0.25 among 90 calls.
         assert!(
-            mints.count + transfers.count > 90 && (own(&record).revert_share().unwrap() - 0.25).abs() < 0.14,
+            mints.count + transfers.count > 90
+                && (first_application(&record).revert_share().unwrap() - 0.25).abs() < 0.14,
             "{mints:?} {transfers:?}"
         );
         assert!(
-            own(&record).is_fleet && own(&record).conflicts[0].name.starts_with("nft.slot"),
+            first_application(&record).is_fleet
+                && first_application(&record).conflicts[0].name.starts_with("nft.slot"),
             "{:?}",
-            own(&record)
+            first_application(&record)
         );
     }
 }
@@ -163,9 +165,10 @@ fn state_dumps_programs_and_libraries_can_be_called() {
         let application = format!(r#"{contracts}, calls: [(to: "it", {call})]"#);
         let record = run("L1", &application);
         assert!(
-            own(&record).calls[0].count > 50 && own(&record).revert_share() == Some(0.0),
+            first_application(&record).calls[0].count > 50
+                && first_application(&record).revert_share() == Some(0.0),
             "{contracts}: {:?}",
-            own(&record)
+            first_application(&record)
         );
         assert_eq!(
             parse(&folder(), &written::file(&record.model)).unwrap().base,
@@ -232,9 +235,9 @@ fn calls_that_begin_to_revert_during_the_run_are_warned_about() {
     let application = format!(
         r#"contracts: [{TOKEN}], {FUNDED}, calls: [(to: "token", call: "transfer", args: ["deployer", "1 ether"])]"#
     );
-    let plan =
+    let model =
         parse(&folder(), &text("L1", &application).replace("accounts: 400", "accounts: 30")).unwrap().base;
-    let mut simulation = Simulation::of(plan).unwrap();
+    let mut simulation = Simulation::of(model).unwrap();
     simulation.run().unwrap();
     let warnings = simulation.finish().warnings;
     assert!(
@@ -247,9 +250,9 @@ fn calls_that_begin_to_revert_during_the_run_are_warned_about() {
 fn rpc_nodes_that_share_an_account_use_its_nonces_in_turn() {
     let application =
         format!(r#"contracts: [{TOKEN}], calls: [(to: "token", call: "approve", args: ["user", 1])]"#);
-    let plan =
+    let model =
         parse(&folder(), &text("L1", &application).replace("accounts: 400", "accounts: 2")).unwrap().base;
-    let mut simulation = Simulation::of(plan).unwrap();
+    let mut simulation = Simulation::of(model).unwrap();
     simulation.run().unwrap();
-    assert!(own(&simulation.finish()).calls[0].count > 50);
+    assert!(first_application(&simulation.finish()).calls[0].count > 50);
 }

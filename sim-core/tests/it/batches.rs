@@ -19,15 +19,15 @@ fn mean_final_ms(record: &RunRecord) -> f64 {
     let waits = record
         .transactions
         .iter()
-        .filter(|own| own.measured)
-        .filter_map(|own| Some(own.final_ns? - own.submitted_ns));
+        .filter(|tx| tx.measured)
+        .filter_map(|tx| Some(tx.final_ns? - tx.submitted_ns));
     let (sum, count) = waits.fold((0, 0), |(sum, count), ns| (sum + ns, count + 1));
     sum as f64 / f64::from(count) / 1e6
 }
 
 #[test]
 fn a_certificate_costs_two_more_message_delays() {
-    // Half a batch, the way to the leader, half a view, and three delays to finality. A leader has its own batches a delay earlier.
+    // Half a batch, the delay to the leader, half a view, and three delays to finality. A leader has its own batches a delay earlier.
     for (order, delays) in [("Optimistic", 1.0), ("Certified", 3.0)] {
         let record = opaque(&[&format!("chain.batches={order}")]);
         let expected_ms = 10.0 + 100.0 * delays + 100.0 + 300.0 - 10.0;
@@ -53,7 +53,7 @@ fn a_vote_waits_for_missing_data_unless_it_is_certified() {
     for (order, waits) in [("Optimistic", true), ("Certified", false)] {
         let record = opaque(&[&format!("chain.batches={order}"), &drops]);
         // A request to the leader and its answer take two delays.
-        let waited = record.node_blocks.iter().filter_map(|own| Some(own.accepted_ns? - own.arrived_ns?));
+        let waited = record.node_blocks.iter().filter_map(|row| Some(row.accepted_ns? - row.arrived_ns?));
         assert_eq!(waited.filter(|ns| ns / 1_000_000 == 200).count() > 20, waits, "{order}");
         assert!(summarise(&record).chains[0].transactions_per_second > 9_500.0, "{order}");
     }
@@ -66,8 +66,8 @@ fn executed_batches_serve_every_user_once() {
         record
             .transactions
             .iter()
-            .filter(|own| own.measured)
-            .all(|own| own.final_ns.is_some() || own.submitted_ns > 4_000_000_000)
+            .filter(|tx| tx.measured)
+            .all(|tx| tx.final_ns.is_some() || tx.submitted_ns > 4_000_000_000)
     );
     let in_blocks: u32 =
         record.blocks.iter().filter(|block| block.canonical).map(|block| block.transactions).sum();

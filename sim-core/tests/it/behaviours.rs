@@ -44,7 +44,7 @@ fn a_node_that_does_not_forward_is_nobodys_sender() {
             &behave(keys),
         ]);
         let is_relayed = |block: u32| record.blocks[block as usize].proposer != 0;
-        record.node_blocks.iter().filter(|own| own.sender == Some(0) && is_relayed(own.block)).count()
+        record.node_blocks.iter().filter(|row| row.sender == Some(0) && is_relayed(row.block)).count()
     };
     assert!(relayed(r#"of: Node(0), votes_late: "1 ms""#) > 10);
     assert_eq!(relayed("of: Node(0), forwards: false"), 0);
@@ -53,13 +53,13 @@ fn a_node_that_does_not_forward_is_nobodys_sender() {
 #[test]
 fn a_share_of_the_messages_is_dropped() {
     let record = run(&["nodes.count=40", "run.blocks=100", &behave("drops: 0.1")]);
-    let copies = record.node_blocks.iter().filter(|own| {
-        record.blocks[own.block as usize].measured && own.node != record.blocks[own.block as usize].proposer
+    let copies = record.node_blocks.iter().filter(|row| {
+        record.blocks[row.block as usize].measured && row.node != record.blocks[row.block as usize].proposer
     });
-    let is_direct = Vec::from_iter(copies.map(|own| {
-        own.arrived_ns.is_some_and(|ns| ns < record.blocks[own.block as usize].published_ns + 110_000_000)
+    let is_direct = Vec::from_iter(copies.map(|copy| {
+        copy.arrived_ns.is_some_and(|ns| ns < record.blocks[copy.block as usize].published_ns + 110_000_000)
     }));
-    let share = is_direct.iter().filter(|own| **own).count() as f64 / is_direct.len() as f64;
+    let share = is_direct.iter().filter(|direct| **direct).count() as f64 / is_direct.len() as f64;
     // Three standard deviations.
     assert!((share - 0.9).abs() < 0.015, "{share}");
 }
@@ -67,9 +67,11 @@ fn a_share_of_the_messages_is_dropped() {
 /// The mean waits of the censored and of the other transactions for a block, in slots.
 fn waits(record: &RunRecord) -> [f64; 2] {
     [true, false].map(|is_censored| {
-        let own = record.transactions.iter().filter(|own| own.measured && own.group.is_some() == is_censored);
-        let waits =
-            Vec::from_iter(own.filter_map(|own| Some((own.included_ns? - own.submitted_ns) as f64 / 2e9)));
+        let transactions =
+            record.transactions.iter().filter(|tx| tx.measured && tx.group.is_some() == is_censored);
+        let waits = Vec::from_iter(
+            transactions.filter_map(|tx| Some((tx.included_ns? - tx.submitted_ns) as f64 / 2e9)),
+        );
         waits.iter().sum::<f64>() / waits.len() as f64
     })
 }
@@ -91,7 +93,7 @@ fn churn_keeps_nodes_offline_for_their_share_of_the_time() {
     let churn = from_the_start([r#"Churn(online: Exponential("18 s"), offline: Fixed("2 s"))"#]);
     let set = [SLOTS[0], SLOTS[1], "nodes.count=40", "run.blocks=200", &churn];
     let record = assert_partition_invariant(scenario(&set).expect("it is sound").base);
-    // A proposer is online nine tenths of the time, and has listened for a slot in exp(-2 / 18) of those: in 161 of 200 slots.
+    // A proposer is online 90 % of the time, and has listened for a slot in exp(-2 / 18) of those: in 161 of 200 slots.
     // Three standard deviations are 17.
     let proposed = record.blocks.iter().filter(|block| block.measured).count();
     assert!((144..=178).contains(&proposed), "{proposed}");

@@ -11,7 +11,7 @@ use sim_core::kernel::ids::NodeId;
 use sim_core::observe::record::RunRecord;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Longest way of a message, in steps of a clock of its own.
+/// The maximum delay of a message, in steps of the test's clock.
 const DELAY: u64 = 20;
 const TIMEOUT: u64 = 6 * DELAY;
 const UNTIL: u64 = 400 * DELAY;
@@ -24,7 +24,7 @@ enum Event {
     Complaint(Complaint, usize),
 }
 
-/// A few replicas on a network that delays what it likes, and loses what it likes until it heals.
+/// A few replicas on a network that delays messages arbitrarily, and drops them arbitrarily until it heals.
 struct Few {
     replicas: Vec<Replica>,
     silent: usize,
@@ -124,7 +124,7 @@ impl Few {
     fn lead(&mut self, now: u64, node: usize, Turn { view, justify, excuse, again }: Turn) {
         let on = again.map_or(justify.block, |last| last.block).index();
         let proposal = match again {
-            // Who lacks the block stays silent.
+            // A replica that lacks the block stays silent.
             _ if !self.known[node].contains(&on) => return,
             Some(last) => {
                 let justify = self.blocks[on].0.justify;
@@ -153,7 +153,7 @@ impl Few {
                 self.replicas[node].on_complaint(NodeId(from as u32), complaint, 1, total, &mut steps);
             }
             Event::Proposal(proposal) => {
-                // What it missed it gets now, oldest first.
+                // It now gets what it missed, oldest first.
                 let mut missed = vec![proposal.ballot.block.index()];
                 while !self.known[node].contains(&self.blocks[missed[missed.len() - 1]].1) {
                     missed.push(self.blocks[missed[missed.len() - 1]].1);
@@ -248,7 +248,7 @@ fn a_failed_leader_costs_two_timeouts_and_no_block() {
         record.blocks.windows(2).map(|b| (b[1].slot_start_ns - b[0].slot_start_ns) / 1_000_000).collect();
     let long: Vec<u64> = gaps.iter().copied().filter(|ms| *ms > 700).collect();
     assert!(!long.is_empty(), "its turn never came: {gaps:?}");
-    // Twice 1.2 s and the way of the skip votes: for the votes that it should have collected, and for its own view.
+    // Twice 1.2 s and the delay of the skip votes: for the votes that it should have collected, and for its own view.
     assert!(long.iter().all(|ms| (2_600..3_300).contains(ms)), "{gaps:?}");
     let lost: Vec<u32> = record
         .blocks
@@ -267,9 +267,9 @@ fn the_parts_of_the_time_to_finality_add_up() {
         &[],
     );
     let mut finals = 0;
-    for of in &record.node_blocks {
-        if let (Some(parts), Some(last)) = (of.to_final, of.final_ns) {
-            assert_eq!(parts.total_ns(), last - record.blocks[of.block as usize].slot_start_ns, "{of:?}");
+    for row in &record.node_blocks {
+        if let (Some(parts), Some(last)) = (row.to_final, row.final_ns) {
+            assert_eq!(parts.total_ns(), last - record.blocks[row.block as usize].slot_start_ns, "{row:?}");
             finals += 1;
         }
     }

@@ -24,14 +24,14 @@ fn run(preset: &str, set: &[&str]) -> RunRecord {
     crate::fleet_support::run(scenario(preset, set, "").base)
 }
 
-/// Most transactions in a block, and most bytes on the wire.
+/// The maximum transactions in a block, and the maximum bytes on the wire.
 fn largest(record: &RunRecord) -> (u32, u64) {
     record.blocks.iter().fold((0, 0), |most, b| (most.0.max(b.transactions), most.1.max(b.size_bytes)))
 }
 
 /// The keys that the answer names as bottlenecks.
 fn bottlenecks(record: &RunRecord) -> Vec<String> {
-    analyse(std::slice::from_ref(record)).found.limits.into_iter().map(|found| found.limit.key).collect()
+    analyse(std::slice::from_ref(record)).found.limits.into_iter().map(|binding| binding.limit.key).collect()
 }
 
 #[track_caller]
@@ -160,8 +160,8 @@ fn recorded_blocks_beyond_a_limit_are_refused_and_fused_ones_are_packed_within_i
     let file = block_file(folder.path());
     for (key, value) in [("chain.transaction_limit", "1"), ("chain.size_limit", "10 kB")] {
         let limit = format!("{key}={value}");
-        let plan = scenario("ethereum-2026", &[&format!("workload=Blocks({file})"), &limit], "").base;
-        let refusal = Simulation::of(plan).err().expect("a refusal").to_string();
+        let model = scenario("ethereum-2026", &[&format!("workload=Blocks({file})"), &limit], "").base;
+        let refusal = Simulation::of(model).err().expect("a refusal").to_string();
         assert!(refusal.contains("block two has") && refusal.contains(key), "{refusal}");
         let fused = run("ethereum-2026", &[&format!("workload=Fused({file})"), &limit]);
         assert_eq!(largest(&fused).0, 1);
@@ -191,7 +191,7 @@ fn callers(folder: &Path, rate: u32, accounts: u32, calls: &[&str]) -> String {
     let abi = r#"[{"type": "function", "name": "f", "inputs": [], "outputs": [], "stateMutability": "nonpayable"}]"#;
     std::fs::write(&artifact, format!(r#"{{"bytecode": "0x60018060093d393df300", "abi": {abi}}}"#))
         .expect("a file");
-    let calls: String = calls.iter().map(|own| format!(r#"(to: "c", call: "f", {own}),"#)).collect();
+    let calls: String = calls.iter().map(|fields| format!(r#"(to: "c", call: "f", {fields}),"#)).collect();
     format!(
         r#"workload=Users(rate: "{rate} tx/s", accounts: {accounts}, max_fee: "10000 gwei",
             application: (contracts: [(name: "c", artifact: {:?})], calls: [{calls}]))"#,
@@ -291,7 +291,7 @@ fn a_payload_that_exceeds_a_gossip_message_with_its_access_list_is_dropped() {
         let oversized = record.measurement(0).oversized;
         assert_eq!(record.warnings.iter().any(|w| w.contains("10 MiB")), oversized.is_some());
         assert_eq!(record.blocks[0].verified_quantiles_ns[0].is_none(), oversized.is_some());
-        oversized.map(|own| (own.blocks, own.bytes_max))
+        oversized.map(|excess| (excess.blocks, excess.bytes_max))
     };
     // 64 gas pay for a byte of data, and 2,100 of the same gas for a read, which adds 33 bytes to the list.
     assert!(matches!(oversized(&[]), Some((1, 10_700_000..12_500_000))));

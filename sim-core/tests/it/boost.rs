@@ -23,13 +23,13 @@ fn run(boost: &str) -> RunRecord {
 #[test]
 fn the_next_proposer_builds_beside_a_late_block_if_his_own_will_outweigh_it() {
     let late = |record: &RunRecord, canonical: bool| {
-        let own =
+        let late_blocks =
             record.blocks.iter().filter(|b| b.timely_stake * 5 < b.total_stake && b.canonical == canonical);
-        own.count()
+        late_blocks.count()
     };
     let (without, with) = (run("0"), run("0.4"));
     assert!(late(&without, true) > 2 && late(&without, false) == 0, "{}", late(&without, false));
     assert!(late(&with, false) > 2, "{} of {}", late(&with, false), late(&with, true));
-    // What came in time stays.
+    // Timely blocks stay.
     assert!(with.blocks.iter().all(|b| b.canonical || b.timely_stake * 5 < b.total_stake));
 }

@@ -67,9 +67,9 @@ fn the_scarce_resource_is_named_in_at_least_95_of_100_generated_scenarios() {
             format!("network.gossip={gossip}"),
             format!("answer={metric:?}"),
         ]);
-        let found = run(&scenario(&set).expect("a scenario"), Probing::Always).analysis.bottleneck;
-        if found.resource != expected {
-            wrong.push(format!("{set:?}: {} {}", found.verdict(), found.evidence()));
+        let bottleneck = run(&scenario(&set).expect("a scenario"), Probing::Always).analysis.bottleneck;
+        if bottleneck.resource != expected {
+            wrong.push(format!("{set:?}: {} {}", bottleneck.verdict(), bottleneck.evidence()));
         }
     }
     assert!(wrong.len() <= 5, "{wrong:#?}");
@@ -112,13 +112,16 @@ fn probes_and_replications_change_no_record_and_reuse_arms() {
     let arms = r#"compare=[("faster", { "network.latency": "0.5x" })]"#;
     let once = with(&["network.latency_scale=1", arms]);
     let plain = run_models(&once.models(), NonZeroUsize::MIN, &Monitor::new(2)).expect("it runs");
-    let found = run(&with(&["network.latency_scale=1", arms, "run.replications=3"]), Probing::Always);
-    assert!(found.records.iter().map(|own| &own.digest).eq(plain.iter().map(|own| &own.digest)));
+    let replicated = run(&with(&["network.latency_scale=1", arms, "run.replications=3"]), Probing::Always);
+    assert!(
+        replicated.records.iter().map(|record| &record.digest).eq(plain.iter().map(|record| &record.digest))
+    );
     // The base and the arm for each seed. The first seed rules out the probes of bandwidth and execution.
-    assert_eq!(found.runs, 3 * 2 + 2);
-    let ruled_out: Vec<bool> = found.analysis.bottleneck.effects.iter().map(|own| own.is_ruled_out).collect();
+    assert_eq!(replicated.runs, 3 * 2 + 2);
+    let ruled_out: Vec<bool> =
+        replicated.analysis.bottleneck.effects.iter().map(|effect| effect.is_ruled_out).collect();
     assert_eq!(ruled_out, [false, true, true]);
-    let (table, bottleneck) = (&found.analysis.table, &found.analysis.bottleneck);
+    let (table, bottleneck) = (&replicated.analysis.table, &replicated.analysis.bottleneck);
     assert_eq!(bottleneck.effects[0].estimate, table.arms[1].estimates[0]);
     assert_eq!(table.arms[1].estimates[0].significant, Some(true));
 
@@ -155,47 +158,49 @@ fn a_metric_that_the_scenario_cannot_produce_is_refused() {
 }
 
 /// The bottleneck if the metric is this function of the factors on bandwidth, latency and execution time.
-fn of(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
+fn bottleneck_if(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
     let text = "(version: 1, host: None, workload: Empty, network: (connections: None))";
     let base =
         Scenario::parse(text, "a.ron".as_ref(), &Library::default(), &Changes::default()).unwrap().base;
-    let runs = |plan: &Model| {
-        let network = &plan.network;
+    let runs = |model: &Model| {
+        let network = &model.network;
         let ppm =
-            [network.bandwidth_scale_ppm, network.latency_scale_ppm, plan.chains[0].execution.speed_ppm];
+            [network.bandwidth_scale_ppm, network.latency_scale_ppm, model.chains[0].execution.speed_ppm];
         let [bandwidth, latency, speed] = ppm.map(|ppm| ppm as f64 / 1e6);
         let value = time_ms([1.0 / bandwidth, latency, 1.0 / speed]);
         vec![vec![value.map_or(Value::Missing(Missing::Censored), Value::Number); REGISTRY.len()]]
     };
     let metric = metrics::find(metrics::HEADLINE).unwrap();
-    let run = |plans: &[Model]| Ok::<_, Infallible>(plans.iter().map(runs).collect());
+    let run = |models: &[Model]| Ok::<_, Infallible>(models.iter().map(runs).collect());
     Bottleneck::measured(metric, &runs(&base), &probe(&base, metric, &runs(&base), run).unwrap())
 }
 
 #[test]
 fn a_bottleneck_is_one_resource_a_pair_or_none() {
-    let sum = of(|[bytes, hops, cpu]| Some(10.0 * bytes + 70.0 * hops + 20.0 * cpu));
+    let sum = bottleneck_if(|[bytes, hops, cpu]| Some(10.0 * bytes + 70.0 * hops + 20.0 * cpu));
     assert_eq!((sum.verdict().as_str(), sum.effects.len()), ("Bottleneck: latency.", 3));
     assert!(
         sum.evidence()
             .contains("1/2 latency gives -35 %; 2x execution speed gives -10 %; 2x bandwidth gives -5 %")
     );
-    let either = of(|[bytes, hops, _]| Some(52.0 * bytes + 48.0 * hops));
+    let either = bottleneck_if(|[bytes, hops, _]| Some(52.0 * bytes + 48.0 * hops));
     assert_eq!(either.verdict(), "Bottleneck: bandwidth and latency; each helps about as much.");
-    let both = of(|[bytes, _, cpu]| Some(100.0 * bytes.max(cpu)));
+    let both = bottleneck_if(|[bytes, _, cpu]| Some(100.0 * bytes.max(cpu)));
     assert_eq!(both.verdict(), "Bottleneck: bandwidth and execution together; neither helps alone.");
-    assert_eq!(of(|[_, hops, _]| Some(100.0 + hops)).verdict(), "Bottleneck: none.");
-    assert_eq!(of(|_| None).verdict(), "Bottleneck: none.");
+    assert_eq!(bottleneck_if(|[_, hops, _]| Some(100.0 + hops)).verdict(), "Bottleneck: none.");
+    assert_eq!(bottleneck_if(|_| None).verdict(), "Bottleneck: none.");
 }
 
 #[test]
 fn an_overload_that_a_factor_of_two_does_not_relieve_is_found() {
-    let found = of(|[_, hops, cpu]| (cpu < 0.2).then_some(100.0 + hops));
-    assert_eq!(found.verdict(), "Bottleneck: execution.");
+    let bottleneck = bottleneck_if(|[_, hops, cpu]| (cpu < 0.2).then_some(100.0 + hops));
+    assert_eq!(bottleneck.verdict(), "Bottleneck: execution.");
     assert!(
-        found.evidence().contains("8x execution speed gives 101 ms; 8x bandwidth gives no value (censored)"),
+        bottleneck
+            .evidence()
+            .contains("8x execution speed gives 101 ms; 8x bandwidth gives no value (censored)"),
         "{}",
-        found.evidence()
+        bottleneck.evidence()
     );
 }
 
@@ -211,36 +216,44 @@ fn screened(bandwidth: [f64; 3], latency: [f64; 3]) -> (Bottleneck, usize) {
         };
         times.map(run).to_vec()
     };
-    let of = |plan: &Model| match plan.name.as_str() {
+    let runs_of = |model: &Model| match model.name.as_str() {
         "2x bandwidth" => runs(bandwidth),
         "1/2 latency" => runs(latency),
         _ => runs([100.0; 3]),
     };
-    let (own, mut made) = (runs([100.0; 3]), 0);
-    let Ok(all) = probe(&base, metric, &own, |plans| Ok::<_, Infallible>(plans.iter().map(of).collect()));
-    let Ok(few) = probe_screened(&base, metric, &own, |plans, seeds| {
-        made += plans.len() * seeds.len();
-        Ok::<_, Infallible>(plans.iter().map(|plan| of(plan)[seeds.clone()].to_vec()).collect())
+    let (base_runs, mut made) = (runs([100.0; 3]), 0);
+    let Ok(all) =
+        probe(&base, metric, &base_runs, |models| Ok::<_, Infallible>(models.iter().map(runs_of).collect()));
+    let Ok(few) = probe_screened(&base, metric, &base_runs, |models, seeds| {
+        made += models.len() * seeds.len();
+        Ok::<_, Infallible>(models.iter().map(|model| runs_of(model)[seeds.clone()].to_vec()).collect())
     });
-    let found = Bottleneck::measured(metric, &own, &few);
-    assert_eq!(found.verdict(), Bottleneck::measured(metric, &own, &all).verdict());
-    (found, made)
+    let bottleneck = Bottleneck::measured(metric, &base_runs, &few);
+    assert_eq!(bottleneck.verdict(), Bottleneck::measured(metric, &base_runs, &all).verdict());
+    (bottleneck, made)
 }
 
 #[test]
 fn only_probes_that_can_be_named_get_further_seeds() {
-    let (found, made) = screened([60.0, 62.0, 61.0], [90.0, 91.0, 89.0]);
-    assert_eq!((found.name().as_str(), made), ("bandwidth", 3 + 1 + 1));
-    assert!(found.evidence().contains("1/2 latency gives -10 % (first seed only)"), "{}", found.evidence());
-    let (found, made) = screened([60.0, 62.0, 61.0], [75.0, 55.0, 58.0]);
-    assert_eq!((found.effects.iter().filter(|own| own.is_ruled_out).count(), made), (1, 3 + 3 + 1));
+    let (bottleneck, made) = screened([60.0, 62.0, 61.0], [90.0, 91.0, 89.0]);
+    assert_eq!((bottleneck.name().as_str(), made), ("bandwidth", 3 + 1 + 1));
+    assert!(
+        bottleneck.evidence().contains("1/2 latency gives -10 % (first seed only)"),
+        "{}",
+        bottleneck.evidence()
+    );
+    let (bottleneck, made) = screened([60.0, 62.0, 61.0], [75.0, 55.0, 58.0]);
+    assert_eq!(
+        (bottleneck.effects.iter().filter(|effect| effect.is_ruled_out).count(), made),
+        (1, 3 + 3 + 1)
+    );
 }
 
 #[test]
 fn a_leader_that_does_not_keep_its_lead_reopens_the_others() {
     for later in [99.0, 88.0, f64::NAN] {
-        let (found, made) = screened([70.0, later, 80.0], [86.0, 80.0, 82.0]);
-        assert!(made > 3 + 3 && found.name().contains("latency"), "{later}: {}", found.name());
+        let (bottleneck, made) = screened([70.0, later, 80.0], [86.0, 80.0, 82.0]);
+        assert!(made > 3 + 3 && bottleneck.name().contains("latency"), "{later}: {}", bottleneck.name());
     }
 }
 
@@ -252,12 +265,12 @@ fn a_run_whose_leading_probe_is_not_significant_gives_all_seeds_to_the_others() 
         network: (topology: FullMesh, gossip: Flood, links: Fifo, latency: "0.01x"),
         consensus: Broadcast(payload: "1.9 MB", interval: "1 s"))"#;
     let scenario = Scenario::parse(text, "test.ron".as_ref(), &Library::default(), &Changes::default());
-    let found = run(&scenario.expect("a scenario"), Probing::Always);
-    let bottleneck = &found.analysis.bottleneck;
+    let replicated = run(&scenario.expect("a scenario"), Probing::Always);
+    let bottleneck = &replicated.analysis.bottleneck;
     assert_eq!(bottleneck.name(), "unresolved");
-    assert!(bottleneck.effects.iter().all(|own| !own.is_ruled_out), "{}", bottleneck.evidence());
+    assert!(bottleneck.effects.iter().all(|effect| !effect.is_ruled_out), "{}", bottleneck.evidence());
     // The second seed's base ran twice.
-    assert_eq!(found.runs, 2 * (1 + bottleneck.effects.len()) + 1);
+    assert_eq!(replicated.runs, 2 * (1 + bottleneck.effects.len()) + 1);
 }
 
 #[test]

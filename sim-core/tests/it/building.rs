@@ -17,7 +17,7 @@ fn full(more: &[&str]) -> RunRecord {
 }
 
 fn execution_ms(record: &RunRecord) -> u64 {
-    median_ms(record.node_blocks.iter().map(|own| own.executing_ns))
+    median_ms(record.node_blocks.iter().map(|row| row.executing_ns))
 }
 
 #[track_caller]
@@ -37,10 +37,10 @@ fn only_the_last_slice_is_left_to_replay_when_a_block_is_complete() {
     for slices in [2, 8] {
         let record = full(&[&format!("chain.slices={slices}")]);
         assert_near(verified_ms(&record), pass_ms + 100 + pass_ms / slices);
-        for own in record.node_blocks.iter().filter(|own| own.verified_ns.is_some()) {
+        for row in record.node_blocks.iter().filter(|row| row.verified_ns.is_some()) {
             assert_eq!(
-                Some(record.blocks[own.block as usize].slot_start_ns + own.to_verified.total_ns()),
-                own.verified_ns
+                Some(record.blocks[row.block as usize].slot_start_ns + row.to_verified.total_ns()),
+                row.verified_ns
             );
         }
     }
@@ -69,7 +69,7 @@ fn a_block_that_is_signed_unexecuted_saves_one_of_three_passes() {
     for (executed, passes) in [(true, 3), (false, 2)] {
         let record =
             full(&[&format!("chain.bids=(builders: 1, executed: {executed})"), "execution.speed=0.05"]);
-        // The bid and the block each take a message delay. The builder works while the votes are under way.
+        // The bid and the block each take a message delay. The builder works while the votes are in flight.
         assert_near(median_ms(intervals_ns(&record)), passes * execution_ms(&record) + 200);
     }
 }
@@ -112,11 +112,11 @@ fn a_block_has_arrived_when_all_its_slices_have() {
             &text.replace("version: 1", &format!("version: 1, base: {base:?}")),
             &[],
         );
-        for own in &record.node_blocks {
-            let (arrived_ns, verified_ns) = own.arrived_ns.zip(own.verified_ns).expect("it is executed");
-            assert!(verified_ns - arrived_ns < 100_000 && own.blobs_ns == 0, "{own:?}");
+        for row in &record.node_blocks {
+            let (arrived_ns, verified_ns) = row.arrived_ns.zip(row.verified_ns).expect("it is executed");
+            assert!(verified_ns - arrived_ns < 100_000 && row.blobs_ns == 0, "{row:?}");
             assert_eq!(
-                record.blocks[own.block as usize].slot_start_ns + own.to_verified.total_ns(),
+                record.blocks[row.block as usize].slot_start_ns + row.to_verified.total_ns(),
                 verified_ns
             );
         }

@@ -44,7 +44,7 @@ fn fill(offers: &[Offer], capacity: usize) -> (TransactionLog, Mempool, BTreeSet
     (log, pool, visible)
 }
 
-/// Straight from the rules: again and again the best transaction whose turn it is.
+/// Straight from the rules: repeatedly takes the best transaction whose nonce is next.
 fn naive_choice(
     log: &TransactionLog,
     pending: &BTreeSet<TxIx>,

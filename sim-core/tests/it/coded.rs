@@ -1,4 +1,4 @@
-//! Coded parts over two hops: who sends how much, and how long it takes.
+//! Erasure-coded chunks over two hops: who sends how much, and how long it takes.
 
 use sim_core::observe::record::{MessageKind, RunRecord};
 use sim_core::scenario::{Changes, Library, Scenario};
@@ -28,17 +28,17 @@ fn finished(text: &str) -> RunRecord {
 #[test]
 fn everybody_sends_about_as_much_as_the_publisher_and_two_hops_are_enough() {
     let record = run("1 MB", "");
-    // Ten parts of 200 kB: the publisher sends each once, and each is passed on to the nine others.
+    // Ten chunks of 200 kB: the publisher sends each once, and each is forwarded to the nine others.
     let sent: u64 = record.nodes.iter().map(|n| n.sent_bytes[MessageKind::Block as usize]).sum();
     assert_eq!(sent, 6 * (10 * 200_000 + 10 * 9 * 200_000));
     for block in &record.blocks {
-        // A part takes 16 ms on a line. Five are needed: the fifth sets out after 80 ms at the earliest.
+        // A chunk takes 16 ms on a link. Five are needed: the fifth leaves after 80 ms at the earliest.
         let [half, _, _, last] = block.arrival_quantiles_ns.map(|ns| ns.expect("it came") as f64 / 1e6);
         assert!(half > 200.0 + 5.0 * 16.0 && last < 200.0 + 19.0 * 16.0 + 1.0, "{half} {last}");
     }
-    for of in &record.node_blocks {
-        let start = record.blocks[of.block as usize].slot_start_ns;
-        assert_eq!(of.to_verified.total_ns(), of.arrived_ns.expect("it came") - start, "{of:?}");
+    for row in &record.node_blocks {
+        let start = record.blocks[row.block as usize].slot_start_ns;
+        assert_eq!(row.to_verified.total_ns(), row.arrived_ns.expect("it came") - start, "{row:?}");
     }
 }
 
@@ -99,10 +99,10 @@ fn who_lacks_parts_asks_for_them_and_the_way_still_adds_up() {
         finished(&text)
     };
     let [lost, repaired] = ["", ", repair: \"100 ms\""].map(run);
-    let there = |record: &RunRecord| record.node_blocks.iter().filter(|of| of.arrived_ns.is_some()).count();
+    let there = |record: &RunRecord| record.node_blocks.iter().filter(|row| row.arrived_ns.is_some()).count();
     assert!(there(&repaired) > there(&lost), "{} {}", there(&repaired), there(&lost));
-    for of in repaired.node_blocks.iter().filter(|of| of.arrived_ns.is_some()) {
-        let start = repaired.blocks[of.block as usize].slot_start_ns;
-        assert_eq!(of.to_verified.total_ns(), of.arrived_ns.expect("filtered") - start, "{of:?}");
+    for row in repaired.node_blocks.iter().filter(|row| row.arrived_ns.is_some()) {
+        let start = repaired.blocks[row.block as usize].slot_start_ns;
+        assert_eq!(row.to_verified.total_ns(), row.arrived_ns.expect("filtered") - start, "{row:?}");
     }
 }

@@ -16,35 +16,35 @@ const BLOBS: u32 = 6;
 const BLOCKS: u64 = 7;
 
 fn with_blobs(nodes: u32, pooled_ppm: u64) -> Model {
-    let mut plan = plan(nodes);
+    let mut model = plan(nodes);
     let mut blobs = BlobPlan::named("bpo2").unwrap();
     (blobs.others, blobs.custody.pooled_ppm) = (BLOBS, pooled_ppm);
-    plan.chains = vec![chain("main")];
-    plan.chains[0].blobs = Some(blobs);
-    plan
+    model.chains = vec![chain("main")];
+    model.chains[0].blobs = Some(blobs);
+    model
 }
 
-fn run(plan: Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan).unwrap();
+fn run(model: Model) -> RunRecord {
+    let mut simulation = Simulation::of(model).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }
 
 #[test]
 fn a_quarter_of_the_nodes_gets_all_columns_and_the_others_an_eighth_of_the_blobs() {
-    let mut plan = with_blobs(200, 0);
-    // The proposer's line carries 128 columns to eight peers: it must be a fast one.
-    plan.network.bandwidth_scale_ppm = 10_000_000;
-    let record = run(plan);
+    let mut model = with_blobs(200, 0);
+    // The proposer's link carries 128 columns to eight peers, so it must be fast.
+    model.network.bandwidth_scale_ppm = 10_000_000;
+    let record = run(model);
     let kind = MessageKind::Blob as usize;
     // A column is a cell and two proofs of 48 bytes for each blob.
     let column = u64::from(BLOBS) * (2_048 + 96);
     let mut received: Vec<u64> = record.nodes.iter().map(|node| node.received_bytes[kind]).collect();
     received.sort_unstable();
-    // Who proposed a block had its columns; everybody else received at least what it keeps.
+    // A block's proposer had its columns; every other node received at least those in its custody.
     assert!(received[0] >= (BLOCKS - 2) * 8 * column, "{}", received[0]);
     assert!(received[199] >= (BLOCKS - 2) * 128 * column);
-    // Copies in vain are no more than peers in a subnet.
+    // There are no more duplicates than peers in a subnet.
     assert!(received[149] <= BLOCKS * 8 * column * 13 && received[150] >= (BLOCKS - 2) * 128 * column);
     assert!(record.blocks.iter().all(|block| block.canonical), "blobs of six are no burden here");
 }
@@ -52,9 +52,9 @@ fn a_quarter_of_the_nodes_gets_all_columns_and_the_others_an_eighth_of_the_blobs
 #[test]
 fn blobs_in_every_pool_are_not_waited_for() {
     let slow = |pooled_ppm| {
-        let mut plan = with_blobs(60, pooled_ppm);
-        plan.network.bandwidth_scale_ppm = 300_000;
-        let record = run(plan);
+        let mut model = with_blobs(60, pooled_ppm);
+        model.network.bandwidth_scale_ppm = 300_000;
+        let record = run(model);
         let waits = record.node_blocks.iter().map(|at| at.blobs_ns);
         waits.sum::<u64>() / record.node_blocks.len() as u64
     };
@@ -69,32 +69,32 @@ fn blobs_in_every_pool_are_not_waited_for() {
 #[test]
 fn columns_spread_alike_in_one_partition_or_several() {
     for links in [LinkDiscipline::Fifo, LinkDiscipline::FairShare] {
-        let mut plan = with_blobs(50, 500_000);
-        plan.network.links = links;
-        assert_partition_invariant(plan);
+        let mut model = with_blobs(50, 500_000);
+        model.network.links = links;
+        assert_partition_invariant(model);
     }
 }
 
 #[test]
 fn stake_by_hardware_is_shared_within_a_class() {
-    let mut plan = plan(50);
-    let names: Vec<String> = plan.nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect();
-    plan.nodes.stake = StakePlan::ByHardware(vec![(names[0].clone(), 3), (names[1].clone(), 1)]);
-    let record = run(plan.clone());
-    let of = |class: u32| -> Vec<u64> {
+    let mut model = plan(50);
+    let names: Vec<String> = model.nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect();
+    model.nodes.stake = StakePlan::ByHardware(vec![(names[0].clone(), 3), (names[1].clone(), 1)]);
+    let record = run(model.clone());
+    let stakes_of = |class: u32| -> Vec<u64> {
         record.nodes.iter().filter(|node| node.class == class).map(|node| node.stake).collect()
     };
-    let (first, second) = (of(0), of(1));
+    let (first, second) = (stakes_of(0), stakes_of(1));
     assert!(first.len() + second.len() == 50 && !second.is_empty());
     assert!(first.iter().all(|stake| *stake == first[0]) && second.iter().all(|stake| *stake == second[0]));
     let (first, second) = (first.iter().sum::<u64>() as f64, second.iter().sum::<u64>() as f64);
     assert!((first / second - 3.0).abs() < 1e-6, "{first} {second}");
     // A class that is not named has the mean of the others; without a name that is there, all are equal.
-    plan.nodes.stake = StakePlan::ByHardware(vec![(names[0].clone(), 3)]);
-    let record = run(plan.clone());
+    model.nodes.stake = StakePlan::ByHardware(vec![(names[0].clone(), 3)]);
+    let record = run(model.clone());
     assert!(record.nodes.iter().all(|node| node.stake == record.nodes[0].stake));
-    plan.nodes.stake = StakePlan::ByHardware(vec![("something else".to_owned(), 3)]);
-    assert!(run(plan).nodes.iter().all(|node| node.stake == 1));
+    model.nodes.stake = StakePlan::ByHardware(vec![("something else".to_owned(), 3)]);
+    assert!(run(model).nodes.iter().all(|node| node.stake == 1));
 }
 
 /// Small meshes and private blobs: while nearly half of the nodes are down, some subnets of others are cut off.

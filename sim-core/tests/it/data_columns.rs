@@ -65,11 +65,11 @@ fn observers_see_the_columns_as_they_leave_the_publisher() {
     assert!(plain.slots.iter().all(|slot| slot.sightings.is_empty()));
     let (subnets, bytes) = watched.model.chains[0].blobs.as_ref().unwrap().messages(6);
     for (_, slot) in measured(&watched) {
-        let mut times: Vec<u64> = slot.sightings.iter().filter_map(|own| own.seen_ns).collect();
+        let mut times: Vec<u64> = slot.sightings.iter().filter_map(|sighting| sighting.seen_ns).collect();
         times.sort_unstable();
         // At 1 Gbit/s a byte takes 8 ns.
         assert!(
-            times.len() == subnets as usize && times.windows(2).all(|own| own[1] - own[0] == 8 * bytes),
+            times.len() == subnets as usize && times.windows(2).all(|pair| pair[1] - pair[0] == 8 * bytes),
             "{times:?}"
         );
     }
@@ -85,8 +85,10 @@ fn an_observer_verifies_its_first_columns_at_once_and_later_ones_in_turn() {
         "chain.data_columns.verify_cell=0 s",
     ];
     for (_, slot) in measured(&supernodes("observers=All", &pair)) {
-        let waits_ms =
-            slot.sightings.iter().map(|own| (own.verified_ns.unwrap() - own.seen_ns.unwrap()) as f64 / 1e6);
+        let waits_ms = slot
+            .sightings
+            .iter()
+            .map(|sighting| (sighting.verified_ns.unwrap() - sighting.seen_ns.unwrap()) as f64 / 1e6);
         assert_eq!(waits_ms.clone().fold(f64::MAX, f64::min), 20.0);
         assert!(waits_ms.fold(0.0, f64::max) > 100.0);
     }
@@ -96,9 +98,9 @@ fn an_observer_verifies_its_first_columns_at_once_and_later_ones_in_turn() {
 fn columns_that_observers_compute_first_are_told_apart() {
     let slow = ["chain.blobs.pooled=1", "chain.blobs.others=1", "chain.data_columns.verify=1 s"];
     let record = supernodes("observers=Node(7)", &slow);
-    let times: Vec<_> = measured(&record).into_iter().flat_map(|(_, own)| &own.sightings).collect();
-    assert!(times.iter().any(|own| own.computed_ns.is_some()));
-    assert!(times.iter().all(|own| own.seen_ns.is_some() != own.computed_ns.is_some()));
+    let times: Vec<_> = measured(&record).into_iter().flat_map(|(_, slot)| &slot.sightings).collect();
+    assert!(times.iter().any(|sighting| sighting.computed_ns.is_some()));
+    assert!(times.iter().all(|sighting| sighting.seen_ns.is_some() != sighting.computed_ns.is_some()));
     assert!(record.warnings.iter().any(|text| text.starts_with("No observer received")));
 }
 

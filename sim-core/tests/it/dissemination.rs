@@ -1,4 +1,4 @@
-//! What every dissemination protocol must hold, whichever there are: the list is the format's own, so that a protocol is
+//! Invariants of every dissemination protocol. The list comes from the scenario format, so that a protocol is
 //! under test as soon as a scenario can name it.
 
 use sim_core::extension::conformance;
@@ -19,7 +19,7 @@ fn protocols() -> Vec<String> {
         names.extend(
             one["enum"].as_array().into_iter().flatten().filter_map(|n| n.as_str().map(str::to_owned)),
         );
-        let objects = one["properties"].as_object().into_iter().flat_map(|own| own.keys());
+        let objects = one["properties"].as_object().into_iter().flat_map(|properties| properties.keys());
         names.extend(objects.map(|name| format!("{name}()")));
     }
     names
@@ -46,25 +46,25 @@ fn nothing_gets_stuck_beside_a_block_and_who_was_down_catches_up() {
             );
             let scenario =
                 Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
-            let plan = scenario.unwrap_or_else(|e| panic!("{gossip}: {e}")).base;
-            let mut simulation = Simulation::of(plan).expect("a sound plan");
+            let model = scenario.unwrap_or_else(|e| panic!("{gossip}: {e}")).base;
+            let mut simulation = Simulation::of(model).expect("a sound plan");
             simulation.run().expect("it runs");
             simulation.finish()
         };
         let quiet = run("");
         for kind in [MessageKind::Vote, MessageKind::Aggregate, MessageKind::Block] {
             let [sent, received] = [0, 1].map(|end| {
-                let of = quiet.nodes.iter().map(|node| [node.sent_bytes, node.received_bytes][end]);
-                of.map(|bytes| bytes[kind as usize]).sum::<u64>()
+                let traffic = quiet.nodes.iter().map(|node| [node.sent_bytes, node.received_bytes][end]);
+                traffic.map(|bytes| bytes[kind as usize]).sum::<u64>()
             });
             assert_eq!(sent, received + quiet.lost_bytes[kind as usize], "{gossip}: {}", kind.name());
         }
         let outage = run(
             "(at: \"12.2 s\", change: Kill(Region(\"us-east-1\"))), (at: \"40 s\", change: Restore(All))",
         );
-        for of in outage.node_blocks.iter().filter(|of| of.verified_ns.is_some()) {
-            let is_own = outage.blocks[of.block as usize].proposer == of.node;
-            assert!(is_own || of.arrived_ns.is_some(), "{gossip}: {of:?}");
+        for row in outage.node_blocks.iter().filter(|row| row.verified_ns.is_some()) {
+            let is_own = outage.blocks[row.block as usize].proposer == row.node;
+            assert!(is_own || row.arrived_ns.is_some(), "{gossip}: {row:?}");
         }
     }
 }

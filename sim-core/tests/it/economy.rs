@@ -46,8 +46,8 @@ fn shares(record: &RunRecord) -> Vec<f64> {
 }
 
 #[track_caller]
-fn assert_near(found: f64, expected: f64, tolerance: f64) {
-    assert!((found / expected - 1.0).abs() <= tolerance, "{found}, expected {expected}");
+fn assert_near(actual: f64, expected: f64, tolerance: f64) {
+    assert!((actual / expected - 1.0).abs() <= tolerance, "{actual}, expected {expected}");
 }
 
 /// Transfers of users to whom waiting is free, so that only prices count.
@@ -57,7 +57,7 @@ fn transfers(rate: u32) -> String {
     )
 }
 
-/// A venue whose gas target is so many transfers per second.
+/// A venue whose gas target is the given number of transfers per second.
 fn serving(per_second: u32) -> String {
     format!(
         r#"block: "1 s", gas_limit: "{} gas", da_footprint: 0, order: FirstCome, followers: 0"#,
@@ -198,8 +198,9 @@ fn the_solved_blob_fee_is_the_mean_of_a_long_plain_run() {
     let solved = run(3, &format!("{economy}, equilibrium: Solve()"), &[fleet], chain);
     assert_eq!(bottleneck(&solved), RollupBottleneck::Blobs);
     let plain = run(90, economy, &[fleet], chain);
-    let late: Vec<_> = plain.rollups.blob_blocks.iter().filter(|own| (50..90).contains(&own.slot)).collect();
-    let mean_wei = late.iter().map(|own| own.blob_fee_wei as f64).sum::<f64>() / late.len() as f64;
+    let late: Vec<_> =
+        plain.rollups.blob_blocks.iter().filter(|block| (50..90).contains(&block.slot)).collect();
+    let mean_wei = late.iter().map(|block| block.blob_fee_wei as f64).sum::<f64>() / late.len() as f64;
     assert_near(solved.rollups.equilibria[0].blob_fee_wei, mean_wei, 0.1);
     assert!(mean_wei > 10.0 * solved.rollups.equilibria[0].blob_floor_wei);
 }
@@ -227,13 +228,13 @@ fn users_bridge_to_an_application_that_lives_on_one_venue_and_abstain_without_a_
         10_000.0 * metric(&record, "bridged_share"),
         1e-9,
     );
-    // Every crossing is a deposit at home and a payout at the destination, and both were audited.
+    // Every bridge transfer is a deposit at home and a payout at the destination, and both were audited.
     let legs = |chain| {
         record.rollups.transactions.iter().filter(|tx| tx.chain == chain && tx.party == Party::Bridge).count()
     };
     assert!(legs(1) == legs(2) && legs(1) as u64 >= economy::actions(&record, |_| true).bridged);
     assert!(record.rollups.transactions.iter().all(|tx| tx.paid.is_some_and(|paid| paid.success)));
-    assert!(record.rollups.conservation.iter().all(|own| own.blocks > 0));
+    assert!(record.rollups.conservation.iter().all(|audit| audit.blocks > 0));
 
     let apart = run(6, &format!("{economy}, bridges: []"), &fleets, "");
     assert_near(metric(&apart, "demand_served_share"), 0.4, 0.12);

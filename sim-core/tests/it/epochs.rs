@@ -86,10 +86,10 @@ fn aggregates_wait_for_the_clock_and_for_the_aggregation_of_their_committee() {
 fn bundles_carry_the_bytes_of_individual_messages() {
     let received = |bundle: &str| {
         let record = with_epochs(&["run.blocks=2", "network.gossip=Flood", bundle]);
-        let of = |kind: MessageKind| {
+        let received_bytes = |kind: MessageKind| {
             record.nodes.iter().map(|node| node.received_bytes[kind as usize]).sum::<u64>()
         };
-        of(MessageKind::Aggregate) as f64 / (40 * record.slots.len()) as f64
+        received_bytes(MessageKind::Aggregate) as f64 / (40 * record.slots.len()) as f64
     };
     // Two committees with 16 aggregators, 500 B and a bitfield of 25 B. A flood delivers 5 to 9 copies with 10 peers.
     for bundle in ["chain.attestations.bundle=0 B", "chain.attestations.bundle=20 kB"] {

@@ -14,13 +14,13 @@ fn plan(preset: &str, set: &[&str]) -> Model {
     Scenario::parse(&text, Path::new(""), &Library::default(), &changes).expect("a sound scenario").base
 }
 
-fn cost(plan: &Model) -> RunCost {
-    cost::estimate(plan, &[], NonZeroUsize::MIN, &|| 0).expect("a sound plan").runs.remove(0)
+fn cost(model: &Model) -> RunCost {
+    cost::estimate(model, &[], NonZeroUsize::MIN, &|| 0).expect("a sound plan").runs.remove(0)
 }
 
 /// The events, transactions and simulated ns of a run.
-fn run(plan: &Model) -> (u64, u64, u64) {
-    let mut simulation = Simulation::of(plan.clone()).expect("a sound plan");
+fn run(model: &Model) -> (u64, u64, u64) {
+    let mut simulation = Simulation::of(model.clone()).expect("a sound plan");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     (record.events, record.transactions.len() as u64, record.end_ns)
@@ -44,10 +44,10 @@ fn a_view_takes_two_network_delays_however_short_the_slot_is() {
         r#"workload=Users(rate: "200 tx/s", accounts: 100, mix: { "transfer": 1 })"#,
     ];
     let direct = ["network.gossip=Direct", "workload.delivery=Gossip"];
-    for own in [direct, ["network.gossip=Flood", "network.latency_scale=2"]] {
-        let plan = plan("hotstuff", &[&common[..], &own].concat());
-        let (events, transactions, end_ns) = run(&plan);
-        let (rough, cost) = (estimate(&plan), cost(&plan));
+    for variant in [direct, ["network.gossip=Flood", "network.latency_scale=2"]] {
+        let model = plan("hotstuff", &[&common[..], &variant].concat());
+        let (events, transactions, end_ns) = run(&model);
+        let (rough, cost) = (estimate(&model), cost(&model));
         assert_close(rough.simulated_ns, end_ns);
         assert_close(rough.transactions, transactions);
         assert_close(cost.transactions, transactions);
@@ -63,8 +63,8 @@ fn a_slot_that_the_network_can_keep_is_the_interval() {
 #[test]
 fn timeouts_that_the_network_cannot_meet_cost_a_message_between_all_pairs() {
     let set = ["run.blocks=5", "run.warm_up=0", "nodes.count=50", "workload=Empty", r#"chain.slot="10 ms""#];
-    let plan = plan("hotstuff", &[&set[..], &[r#"consensus.timeout="60 ms""#]].concat());
-    assert_close(cost(&plan).events, run(&plan).0);
+    let model = plan("hotstuff", &[&set[..], &[r#"consensus.timeout="60 ms""#]].concat());
+    assert_close(cost(&model).events, run(&model).0);
 }
 
 #[test]
@@ -79,15 +79,15 @@ fn attestations_that_nodes_cannot_verify_are_not_forwarded() {
         "consensus.committees=2",
         r#"chain.attestations=(validators: 4000, bundle: "0 B", verify: "1 s")"#,
     ];
-    let plan = plan("mainnet", &set);
-    assert_close(cost(&plan).events, run(&plan).0);
+    let model = plan("mainnet", &set);
+    assert_close(cost(&model).events, run(&model).0);
 }
 
 /// Both estimates, of which sweeps use the first, are at least `bytes`.
 #[track_caller]
-fn assert_needs(plan: &Model, bytes: u64) {
-    let estimated = [estimate(plan).memory_bytes, cost(plan).memory_bytes];
-    assert!(estimated.iter().all(|own| *own >= bytes), "{estimated:?}");
+fn assert_needs(model: &Model, bytes: u64) {
+    let estimated = [estimate(model).memory_bytes, cost(model).memory_bytes];
+    assert!(estimated.iter().all(|estimated_bytes| *estimated_bytes >= bytes), "{estimated:?}");
 }
 
 #[test]

@@ -64,7 +64,7 @@ fn micro() -> Vec<Row> {
     lines(MICRO).map(row).collect()
 }
 
-/// The prices of `revm43-memory-2026`, ps, from the tables beside it and recorded blocks.
+/// The costs of `revm43-memory-2026`, ps, from the tables beside it and recorded blocks.
 fn fitted(blocks: &[Row]) -> Vec<f64> {
     let prior: Vec<(&str, f64)> =
         lines(PRIOR).map(|fields| (fields[0], fields[1].parse().unwrap())).collect();
@@ -151,8 +151,8 @@ fn the_memory_profile_predicts_recorded_blocks() {
 fn print_replays() {
     let Some(blocks) = recorded() else { return };
     for name in profile::names() {
-        let plan = plan(name, Algorithm::BlockStm);
-        let timer = BlockTimer::new(&plan).unwrap();
+        let execution = plan(name, Algorithm::BlockStm);
+        let timer = BlockTimer::new(&execution).unwrap();
         let mut logs = [0.0; 6];
         let mut count = 0.0;
         for block in blocks.iter().filter(|block| block.block.transactions.len() > 1) {
@@ -193,7 +193,7 @@ fn plan(profile: &str, algorithm: Algorithm) -> ExecutionPlan {
     }
 }
 
-/// People 0..`people` with an ether each, a token they all hold, nobody's contract besides.
+/// Users 0..`people` with an ether each, a token that they all hold, and no other contract.
 fn genesis(people: u64) -> WorldState {
     let mut base = MemoryState::new();
     for index in 0..people {
@@ -265,7 +265,7 @@ fn build(engine: &BlockExecutor, pool: &(TransactionLog, Mempool), gas_limit: u6
 
 #[test]
 fn a_builder_refills_what_transactions_leave_and_equals_one_serial_execution() {
-    // 30 people, three transfers each; room for 10 reservations of 200,000, but each uses some 35,000-52,000.
+    // 30 users, three transfers each; room for 10 reservations of 200,000, but each uses some 35,000-52,000.
     let transactions =
         (0..90).map(|order| token_transfer(order, (order % 30) as u32, order / 30, 5 + order % 7));
     let pool = pool_of(transactions.collect());
@@ -285,7 +285,7 @@ fn a_builder_refills_what_transactions_leave_and_equals_one_serial_execution() {
     for person in (0..40).map(|index| address(AccountKind::Person, index)) {
         assert_eq!((a.nonce(person), a.balance(person)), (b.nonce(person), b.balance(person)));
     }
-    // Threads do not show.
+    // The number of threads changes nothing.
     let threads = std::num::NonZeroUsize::new(3).unwrap();
     let parallel = BlockExecutor::new(Executor::parallel(threads), Arc::new(ExecutionCache::new(0)));
     let again = build(&parallel, &pool, 2_000_000);
@@ -298,7 +298,7 @@ fn a_builder_refills_what_transactions_leave_and_equals_one_serial_execution() {
 fn what_validation_refuses_is_dropped_with_its_successors() {
     let mut transactions: Vec<Transaction> =
         (0..12).map(|order| token_transfer(order, (order % 6) as u32, order / 6, 20 - order)).collect();
-    // Person 2 cannot pay for this much value; person 4 signed for another chain.
+    // User 2 cannot pay for this much value; user 4 signed for another chain.
     transactions[2].value = U256::from(10_u64.pow(19));
     transactions[4].chain_id = 99;
     let pool = pool_of(transactions);
@@ -385,8 +385,8 @@ fn transfers_of_one_token_between_different_people_do_not_conflict() {
     let pool = pool_of(transactions.collect());
     let built = build(&executor(), &pool, 30_000_000);
     assert_eq!(built.transactions.len(), 20);
-    let plan = plan("revm43-memory-2026", Algorithm::BlockStm);
-    let timer = BlockTimer::new(&plan).unwrap();
+    let execution = plan("revm43-memory-2026", Algorithm::BlockStm);
+    let timer = BlockTimer::new(&execution).unwrap();
     let work = built.executed.trace.work(timer.rates());
     assert_eq!(bounds::critical_path_ps(&work), work.longest_ps());
     // A chain instead: everyone pays the next one.
@@ -402,16 +402,16 @@ fn the_parts_of_a_block_time_add_up() {
     let built = build(&executor(), &pool_of(transactions.collect()), 30_000_000);
     let trace = &built.executed.trace;
     let parallel = BlockTimer::new(&plan("disk-2026", Algorithm::BlockStm)).unwrap();
-    let plan = plan("disk-2026", Algorithm::Serial);
-    let timer = BlockTimer::new(&plan).unwrap();
+    let execution = plan("disk-2026", Algorithm::Serial);
+    let timer = BlockTimer::new(&execution).unwrap();
     // 20 senders on 8 cores: three rounds, at the speed of eight busy cores; one by one under `Serial`.
-    let recovery_ps = plan.profile.sender_recovery_ps;
+    let recovery_ps = execution.profile.sender_recovery_ps;
     assert_eq!(parallel.time(trace, 8).recovery_ps, (3 * recovery_ps * 1_000_000).div_ceil(850_000));
     let time = timer.time(trace, 8);
     assert_eq!(time.recovery_ps, 20 * recovery_ps);
     assert_eq!(time, timer.time(trace, 1));
     assert_eq!(time.schedule.total_ps, trace.work(timer.rates()).total_ps());
-    assert_eq!(time.state_root_ps, trace.touched_keys * plan.profile.state_root_key_ps);
+    assert_eq!(time.state_root_ps, trace.touched_keys * execution.profile.state_root_key_ps);
     assert_eq!(time.duration_ns(1_000_000), time.total_ps().div_ceil(1_000));
     assert_eq!(time.duration_ns(2_000_000), time.total_ps().div_ceil(2).div_ceil(1_000));
     let machine = Machine { cores: 8, speed_ppm: 500_000 };
@@ -420,7 +420,7 @@ fn the_parts_of_a_block_time_add_up() {
     assert_eq!(parallel.record(trace, machine).serial_ns, record.serial_ns);
     assert_eq!(record.scheduled_ns, timer.duration_ns(trace, machine));
     assert_eq!((record.cores, record.utilisation_ppm, record.extrapolated), (1, 1_000_000, false));
-    let order = plan.profile.unit_ps.keys().position(|class| class == "transaction").unwrap();
+    let order = execution.profile.unit_ps.keys().position(|class| class == "transaction").unwrap();
     assert_eq!(record.work[order], 20);
 }
 
@@ -429,20 +429,20 @@ fn reads_ahead_are_waited_for_together_and_the_rest_goes_on_meanwhile() {
     let transactions = (0..20).map(|order| token_transfer(order, order as u32, 0, 5));
     let built = build(&executor(), &pool_of(transactions.collect()), 30_000_000);
     let trace = &built.executed.trace;
-    let plan = ExecutionPlan {
+    let execution = ExecutionPlan {
         cached_ppm: 500_000,
         profile: staged("reth-2026", 90_700),
         ..plan("reth-2026", Algorithm::Serial)
     };
     let total_ps = |prefetch| {
-        let timer = BlockTimer::new(&ExecutionPlan { prefetch, ..plan.clone() }).unwrap();
+        let timer = BlockTimer::new(&ExecutionPlan { prefetch, ..execution.clone() }).unwrap();
         timer.time(trace, 1).schedule.total_ps
     };
     let waited_ps: u64 = [WorkClass::AccountCold, WorkClass::StorageReadCold]
         .map(|class| {
             let price = |prices: &std::collections::BTreeMap<String, u64>| prices[class.name()];
             let reads: u32 = trace.transactions.iter().map(|tx| tx.work.get(class)).sum();
-            u64::from(reads) * (price(&plan.profile.unit_ps) - price(&plan.profile.cached_ps)) / 2
+            u64::from(reads) * (price(&execution.profile.unit_ps) - price(&execution.profile.cached_ps)) / 2
         })
         .iter()
         .sum();
@@ -454,8 +454,8 @@ fn reads_ahead_are_waited_for_together_and_the_rest_goes_on_meanwhile() {
     }
     // Cores wait at the same time: one read after the other would be slower.
     let parallel_ns = |prefetch| {
-        let plan = ExecutionPlan { algorithm: Algorithm::AccessList, prefetch, ..plan.clone() };
-        BlockTimer::new(&plan).unwrap().duration_ns(trace, Machine { cores: 16, speed_ppm: 1_000_000 })
+        let execution = ExecutionPlan { algorithm: Algorithm::AccessList, prefetch, ..execution.clone() };
+        BlockTimer::new(&execution).unwrap().duration_ns(trace, Machine { cores: 16, speed_ppm: 1_000_000 })
     };
     assert_eq!(parallel_ns(Some(1)), parallel_ns(None));
     assert!(parallel_ns(Some(100)) < parallel_ns(None));
@@ -466,14 +466,14 @@ fn keys_of_a_batch_are_waited_for_together_and_hashed_one_by_one() {
     let transactions = (0..20).map(|order| token_transfer(order, order as u32, 0, 5));
     let built = build(&executor(), &pool_of(transactions.collect()), 30_000_000);
     let trace = &built.executed.trace;
-    let plan = |algorithm, root_batch| ExecutionPlan {
+    let execution = |algorithm, root_batch| ExecutionPlan {
         cached_ppm: 500_000,
         root_batch,
         profile: staged("reth-2026", 90_700),
         ..plan("reth-2026", algorithm)
     };
     let root_ps = |algorithm, root_batch, cores| {
-        BlockTimer::new(&plan(algorithm, root_batch)).unwrap().time(trace, cores).state_root_ps
+        BlockTimer::new(&execution(algorithm, root_batch)).unwrap().time(trace, cores).state_root_ps
     };
     let profile = profile::named("reth-2026").unwrap();
     let hashing_ps = trace.touched_keys * profile.cached_root_key_ps;
@@ -485,15 +485,15 @@ fn keys_of_a_batch_are_waited_for_together_and_hashed_one_by_one() {
             assert_eq!(root_ps(algorithm, Some(keys), 4), expected_ps, "{keys} at once");
         }
     }
-    // Four cores have four keys under way anyway.
+    // Four cores have four keys in flight anyway.
     let listed_ps = |root_batch| root_ps(Algorithm::AccessList, root_batch, 4);
     assert_eq!([1, 4].map(|keys| listed_ps(Some(keys))), [listed_ps(None); 2]);
     assert!(listed_ps(Some(16)) < listed_ps(None));
-    // Who does not say what a trie at hand costs gains nothing.
+    // A profile without a cost for a cached trie gains nothing.
     let assumed = |root_batch| ExecutionPlan {
         root_batch,
         profile: profile::named("disk-2026").unwrap(),
-        ..plan(Algorithm::Serial, None)
+        ..execution(Algorithm::Serial, None)
     };
     let [one, many] = [None, Some(64)].map(|keys| BlockTimer::new(&assumed(keys)).unwrap().time(trace, 1));
     assert_eq!(one, many);
@@ -568,13 +568,13 @@ fn parallel_algorithms_pay_serial_costs_for_what_other_cores_did() {
             without.profile.unit_ps.remove(name);
         }
         let added_ps = |trace: BlockTrace, cores| {
-            let total_ps = |plan| BlockTimer::new(plan).unwrap().time(&trace, cores).total_ps();
+            let total_ps = |execution| BlockTimer::new(execution).unwrap().time(&trace, cores).total_ps();
             total_ps(&with) - total_ps(&without)
         };
-        let found = [(10, 5, 4), (10, 0, 4), (2, 5, 64), (10, 5, 1), (0, 0, 4)]
+        let actual_ps = [(10, 5, 4), (10, 0, 4), (2, 5, 64), (10, 5, 1), (0, 0, 4)]
             .map(|(count, opcodes, cores)| added_ps(payments(count, opcodes), cores));
         let parallel = [48_000 * 3 / 4, 40_400 * 3 / 4, 41_600 / 2, 0, 0];
-        assert_eq!(found, if algorithm == Algorithm::Serial { [0; 5] } else { parallel });
+        assert_eq!(actual_ps, if algorithm == Algorithm::Serial { [0; 5] } else { parallel });
     }
 }
 

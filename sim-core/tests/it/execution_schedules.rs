@@ -145,17 +145,17 @@ proptest! {
         prop_assert!(schedule.busy_ps <= schedule.total_ps * u64::from(cores));
         prop_assert!(schedule.busy_ps >= work.total_ps());
         prop_assert_eq!(schedule.re_executions, schedule.aborts + schedule.stalls);
-        for (tx, own) in work.transactions.iter().enumerate() {
+        for (tx, transaction) in work.transactions.iter().enumerate() {
             prop_assert!(schedule.finish_ps[tx] <= schedule.total_ps);
-            prop_assert!(schedule.finish_ps[tx] - schedule.start_ps[tx] >= own.duration_ps);
+            prop_assert!(schedule.finish_ps[tx] - schedule.start_ps[tx] >= transaction.duration_ps);
         }
     }
 
     #[test]
     fn a_final_execution_reads_after_its_writers_end(work in any_block(), cores in 1_u32..12) {
         let schedule = block_stm::replay(&work, cores, &Costs::FREE);
-        for (tx, own) in work.transactions.iter().enumerate() {
-            for (location, prefix_ps) in &own.reads {
+        for (tx, transaction) in work.transactions.iter().enumerate() {
+            for (location, prefix_ps) in &transaction.reads {
                 let mut earlier = work.transactions[..tx].iter().enumerate().rev();
                 if let Some((writer, _)) = earlier.find(|(_, other)| other.writes.contains(location)) {
                     prop_assert!(schedule.start_ps[tx] + prefix_ps >= schedule.finish_ps[writer]);

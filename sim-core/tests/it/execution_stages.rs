@@ -46,7 +46,7 @@ fn by_hand(
         unit_ps: {{ "simple": 1000, "workers_block": 0, "workers_call": 0 }},
         trie: (node_ps: 1000000, read_ps: 1000000, write_ps: 2000000, {trie}))"#
     );
-    let mut plan = ExecutionPlan {
+    let mut execution = ExecutionPlan {
         algorithm,
         cores: Some(cores),
         speed_ppm: 1_000_000,
@@ -60,29 +60,29 @@ fn by_hand(
     };
     let mut state = StateModel::default();
     (state.cache_bytes, state.latency_ns, state.iops) = (Some(0), Some(100_000), Some(1_000_000_000));
-    change(&mut plan, &mut state);
-    let machine = Machine { cores, speed_ppm: plan.speed_ppm };
-    BlockTimer::with_state(&plan, &state).unwrap().record(&hundred(), machine).stages.unwrap()
+    change(&mut execution, &mut state);
+    let machine = Machine { cores, speed_ppm: execution.speed_ppm };
+    BlockTimer::with_state(&execution, &state).unwrap().record(&hundred(), machine).stages.unwrap()
 }
 
 #[track_caller]
-fn assert_near(found: impl TryInto<i64>, expected: f64, tolerance: f64) {
-    let found = found.try_into().unwrap_or(i64::MAX) as f64;
-    assert!((found - expected).abs() <= tolerance * expected + 2.0, "{found} is not {expected}");
+fn assert_near(actual: impl TryInto<i64>, expected: f64, tolerance: f64) {
+    let actual = actual.try_into().unwrap_or(i64::MAX) as f64;
+    assert!((actual - expected).abs() <= tolerance * expected + 2.0, "{actual} is not {expected}");
 }
 
 #[test]
 fn on_one_core_the_stages_are_sums() {
-    let own = by_hand(Algorithm::Serial, 1, "prefetch: 12, root: Parallel, overlap: Hashing", |_, _| {});
-    let state = own.state.unwrap();
+    let stages = by_hand(Algorithm::Serial, 1, "prefetch: 12, root: Parallel, overlap: Hashing", |_, _| {});
+    let state = stages.state.unwrap();
     assert_eq!((state.read_keys, state.missed_keys, state.changed_keys), (1_000, 1_000, 101));
     // The slots have 1 + 16 + 83 + 99 + 77 + 9 branches above them among 100,000, and their account 8 among 380 million.
     assert_near(state.trie_nodes, 101.0 + 285.0 + 8.0, 0.01);
     assert_eq!(state.missed_nodes, state.trie_nodes);
     let nodes = state.trie_nodes as f64;
-    assert_eq!((own.recovery_ns, own.evm_ns, own.fixed_ns), (400_000, 1_000_000, 0));
-    assert_near(own.reads_ns, 1_000.0 * 101.0 * US, 1e-6);
-    assert_near(own.root_ns, nodes * 101.0 * US, 0.002);
+    assert_eq!((stages.recovery_ns, stages.evm_ns, stages.fixed_ns), (400_000, 1_000_000, 0));
+    assert_near(stages.reads_ns, 1_000.0 * 101.0 * US, 1e-6);
+    assert_near(stages.root_ns, nodes * 101.0 * US, 0.002);
     assert_near(state.background_ns, (101.0 + nodes) * 2.0 * US, 0.002);
     // At 8 Mbit/s a byte takes 1 us.
     let slow = by_hand(Algorithm::Serial, 1, "", |_, state| state.write_bps = Some(8_000_000));
@@ -92,11 +92,12 @@ fn on_one_core_the_stages_are_sums() {
 #[test]
 fn reads_in_flight_are_limited_by_the_device_and_not_by_the_cores() {
     let executed = |algorithm, prefetch, iops| {
-        let own =
-            by_hand(algorithm, 10, "", |plan, state| (plan.prefetch, state.iops) = (prefetch, Some(iops)));
-        own.reads_ns + own.evm_ns
+        let stages = by_hand(algorithm, 10, "", |execution, state| {
+            (execution.prefetch, state.iops) = (prefetch, Some(iops))
+        });
+        stages.reads_ns + stages.evm_ns
     };
-    // On 2 cores, a quarter of 16 transactions run ahead. However many do, a twentieth of the keys is read on demand.
+    // On 2 cores, a quarter of 16 transactions run speculatively. However many do, 5 % of the keys are read on demand.
     let serial = |cores, trie| by_hand(Algorithm::Serial, cores, trie, |_, _| {}).reads_ns;
     assert_near(serial(2, "prefetch: 16"), (500.0 + 1_000.0 * 25.0 - 1_000.0) * US, 0.002);
     assert_near(serial(64, "prefetch: 16"), 50.0 * 101.0 * US, 0.002);
@@ -163,7 +164,8 @@ fn children_index_pages_and_a_serial_share_cost_what_the_profile_says() {
     let nodes = all.state.unwrap().trie_nodes as f64;
     // Ten cores have 25 reads in flight where eight have 20.
     assert_near(all.root_ns, nodes * (4.0 + 1.0) * US, 0.002);
-    let one = by_hand(Algorithm::BlockStm, 10, "root: Parallel", |plan, _| plan.root_batch = Some(1));
+    let one =
+        by_hand(Algorithm::BlockStm, 10, "root: Parallel", |execution, _| execution.root_batch = Some(1));
     assert_near(one.root_ns, nodes * (100.0 + 0.1) * US, 0.002);
     assert_near(one.state.unwrap().disk_ns, (nodes + 100.0) * 100.0 * US, 0.002);
     assert_near(one.state.unwrap().cpu_ns, (400.0 + 1_000.0 + 1_000.0 + nodes) * US, 0.002);
@@ -171,7 +173,7 @@ fn children_index_pages_and_a_serial_share_cost_what_the_profile_says() {
 }
 
 fn parse_in(folder: &Path, sections: &str, set: &[&str]) -> Result<Scenario, String> {
-    let (path, set) = (folder.join("test.ron"), set.iter().map(|own| (*own).to_owned()).collect());
+    let (path, set) = (folder.join("test.ron"), set.iter().map(|setting| (*setting).to_owned()).collect());
     let text = format!(
         r#"(version: 1, host: None, base: "ethereum-2026", run: (blocks: 6, warm_up: 1), network: (topology: FullMesh),
         nodes: (count: 8, hardware: "datacenter", stake: Equal), {sections})"#
@@ -218,12 +220,12 @@ fn the_stages_add_up_under_every_profile_and_algorithm() {
             let set = [format!("execution.profile={profile}"), format!("execution.algorithm={algorithm}")];
             let record = run(CHAIN, &[&set[0], &set[1], "run.blocks=1", "execution.speed=0.7"]);
             let execution = &record.blocks[0].execution;
-            let own = execution.stages.unwrap();
-            let parts = [own.recovery_ns, own.reads_ns, own.evm_ns, own.root_ns, own.fixed_ns];
+            let stages = execution.stages.unwrap();
+            let parts = [stages.recovery_ns, stages.reads_ns, stages.evm_ns, stages.root_ns, stages.fixed_ns];
             assert_eq!(parts.iter().sum::<u64>(), execution.scheduled_ns, "{set:?}");
-            assert!(own.reads_ns > 0 && own.evm_ns > 0 && own.root_ns > 0, "{set:?}: {own:?}");
+            assert!(stages.reads_ns > 0 && stages.evm_ns > 0 && stages.root_ns > 0, "{set:?}: {stages:?}");
             assert_eq!(
-                (own.state.is_some(), own.fixed_ns > 0),
+                (stages.state.is_some(), stages.fixed_ns > 0),
                 (profile.contains("trie"), profile.contains("geth"))
             );
         }
@@ -274,7 +276,8 @@ fn nodes_wait_for_a_disk_that_cannot_keep_up() {
 fn a_rollup_has_its_own_state_and_its_disk_sets_the_pace() {
     let fleet = |set: &[&str]| run(ROLLUP, set).rollups.fleets.remove(0);
     let [usual, tenth] = [fleet(&[]), fleet(&["rollups.0.execution.state.keys=190000000"])];
-    let [usual_work, tenth_work] = [&usual, &tenth].map(|own| own.follower_stages.unwrap().state.unwrap());
+    let [usual_work, tenth_work] =
+        [&usual, &tenth].map(|fleet| fleet.follower_stages.unwrap().state.unwrap());
     assert_eq!(usual_work.changed_keys, tenth_work.changed_keys);
     // A tenth of the keys takes log16(10) = 0.83 levels off every path.
     assert_near(usual_work.trie_nodes - tenth_work.trie_nodes, 0.83 * usual_work.changed_keys as f64, 0.1);
@@ -303,8 +306,8 @@ fn a_slow_disk_is_noticed_behind_another_client_in_the_worst_block_and_on_a_base
     );
     let based =
         run(ROLLUP, &[slow, r#"rollups=[Fleet(preset: "based", count: 1, demand: (rate: "2 tx/s"))]"#]);
-    let own = based.rollups.fleets[0].sequencer_stages.unwrap();
-    assert_near(own.state.unwrap().background_ns, metric(&based, "rollup_block_execution_ms") * 1e6, 1e-6);
+    let stages = based.rollups.fleets[0].sequencer_stages.unwrap();
+    assert_near(stages.state.unwrap().background_ns, metric(&based, "rollup_block_execution_ms") * 1e6, 1e-6);
 }
 
 #[test]
@@ -328,9 +331,9 @@ fn stages_are_means_over_the_clients_and_the_answer_names_a_slow_disk() {
 fn a_hit_rate_that_is_given_holds_for_the_chain_and_its_rollups() {
     let record =
         run(ROLLUP, &["workload=Fill(Transfers)", r#"chain.gas_limit="3 Mgas""#, "execution.cached=0.75"]);
-    for own in [record.blocks[1].execution.stages, record.rollups.fleets[0].sequencer_stages] {
-        let own = own.unwrap().state.unwrap();
-        assert_near(own.missed_keys, own.read_keys as f64 / 4.0, 0.0);
+    for stages in [record.blocks[1].execution.stages, record.rollups.fleets[0].sequencer_stages] {
+        let work = stages.unwrap().state.unwrap();
+        assert_near(work.missed_keys, work.read_keys as f64 / 4.0, 0.0);
     }
 }
 
@@ -341,12 +344,12 @@ fn stages_are_stored_and_drawn() {
     let out = folder.path().join("out");
     write_results(&out, &records, &analyse(&records), &ReportMeta::default(), &WriteOptions::default())
         .unwrap();
-    let (stored, own) = (read_results(&out).unwrap().records.remove(0), &records[0]);
+    let (stored, original) = (read_results(&out).unwrap().records.remove(0), &records[0]);
     let all = |run: &RunRecord| {
         let fleet = &run.rollups.fleets[0];
         [run.blocks[1].execution.stages, fleet.sequencer_stages, fleet.follower_stages].map(Option::unwrap)
     };
-    assert_eq!(all(&stored), all(own));
+    assert_eq!(all(&stored), all(original));
     let figure = figures::all(&records).swap_remove(1);
     assert_eq!((figure.name, figure.table.rows.len()), ("execution-stages", 3));
 }
@@ -376,13 +379,13 @@ fn keys_without_effect_and_an_oversized_cache_draw_a_warning() {
         ),
     ] {
         let warnings = parse_in(Path::new(""), sections, set).unwrap().warnings;
-        assert!(warnings.iter().any(|own| own.message.contains(expected)), "{set:?}: {warnings:?}");
+        assert!(warnings.iter().any(|warning| warning.message.contains(expected)), "{set:?}: {warnings:?}");
     }
     let all = r#"execution: (profile: "trie-2026", algorithm: BlockStm, root: Pipelined, conflicts: Pevm, prefetch: 4, root_batch: 8,
         state: (keys: 900000000, accounts: 0.5, contracts: 7, cache: "1 GiB", locality: 0.8),
         disk: (latency: "1 ms", iops: 3000, write: "125 MB/s", backlog: 3))"#;
     let warnings = parse_in(Path::new(""), all, &[]).unwrap().warnings;
-    assert!(warnings.iter().all(|own| !own.path.starts_with("execution")), "{warnings:?}");
+    assert!(warnings.iter().all(|warning| !warning.path.starts_with("execution")), "{warnings:?}");
     let refusal = parse_in(Path::new(""), ROLLUP, &["rollups.0.execution.disk.backlog=0"]).unwrap_err();
     assert!(
         refusal.contains("rollups.0.execution.disk.backlog") && refusal.contains("1 to 1,024"),
@@ -399,7 +402,7 @@ fn of_calls(
     let (contract, address) = (format!("0x{}", "c0".repeat(20)), |number: u64| format!("0x{number:040x}"));
     let accounts = (0..200).flat_map(|tx| [address(0xA000 + tx), address(0xF0000 + tx)]);
     let mut state: serde_json::Map<_, _> =
-        accounts.map(|own| (own, json!({ "balance": "1000000000000000000", "nonce": 0 }))).collect();
+        accounts.map(|account| (account, json!({ "balance": "1000000000000000000", "nonce": 0 }))).collect();
     state.insert(contract.clone(), json!({ "balance": "0", "nonce": 1, "code": code }));
     let call = |tx: u64| {
         json!({ "type": 0, "from": address(0xA000 + tx), "to": contract, "nonce": 0, "gas_limit": 200_000, "value": 1_000,
@@ -423,11 +426,11 @@ fn payments_to_one_account_commute_unless_the_rule_is_pevms() {
     // A loop, and then the call's ether goes to the address in its input.
     let pays = "0x6101f45b6001900380600357505f5f5f5f345f355af100";
     let set = ["execution.algorithm=BlockStm", "execution.cores=16", "execution.profile=revm43-memory-2026"];
-    let [one, own] = [0, 1].map(|step| of_calls(pays, |tx| 0xF0000 + step * tx, &set));
-    assert_eq!((one.aborts, one.scheduled_ns), (0, own.scheduled_ns));
+    let [one, separate] = [0, 1].map(|step| of_calls(pays, |tx| 0xF0000 + step * tx, &set));
+    assert_eq!((one.aborts, one.scheduled_ns), (0, separate.scheduled_ns));
     let pevm = of_calls(pays, |_| 0xF0000, &[&set[..], &["execution.conflicts=Pevm"]].concat());
     assert!(pevm.aborts > 100 && pevm.scheduled_ns > 2 * one.scheduled_ns, "{pevm:?}");
-    // The contract looks at the balance that the calls before it have raised.
+    // The contract reads the balance that the calls before it have raised.
     assert!(of_calls("0x4750", |_| 0, &set).aborts > 100);
 }
 
@@ -436,7 +439,7 @@ fn a_key_misses_at_most_once_in_a_block() {
     let reads = format!("0x5f35{}00", "805450600101".repeat(50));
     let set = ["execution.cores=1", r#"execution.state.cache="0 B""#];
     let [same, other] = [0, 50].map(|step| of_calls(&reads, |tx| step * tx, &set).stages.unwrap());
-    let missed = |own: Stages| own.state.unwrap().missed_keys;
+    let missed = |stages: Stages| stages.state.unwrap().missed_keys;
     // 200 senders, the contract, and 50 or 10,000 slots.
     assert_eq!((missed(same), missed(other)), (251, 10_201));
     assert_near(other.reads_ns - same.reads_ns, 9_950.0 * 61.8 * US, 0.001);
@@ -453,14 +456,18 @@ fn the_simulated_conflicts_are_those_of_the_executor_in_every_recorded_block() {
         let output = Executor::serial().execute(block, state).unwrap();
         let work = BlockTrace::of_block(block, state, &output.transactions, 0).work(&rates);
         let (mut writers, mut lists) = (vec![None; work.locations as usize], Vec::new());
-        for (tx, own) in work.transactions.iter().enumerate() {
-            lists.push(own.reads.iter().filter_map(|(location, _)| writers[*location as usize]).collect());
-            own.writes.iter().for_each(|location| writers[*location as usize] = Some(tx));
+        for (tx, accesses) in work.transactions.iter().enumerate() {
+            lists.push(
+                accesses.reads.iter().filter_map(|(location, _)| writers[*location as usize]).collect(),
+            );
+            accesses.writes.iter().for_each(|location| writers[*location as usize] = Some(tx));
         }
         let (simulated, real) =
             (Dependencies::new(lists).unwrap(), output.conflicts(block, state).unwrap().fine);
         let pairs = simulated.lists().iter().zip(real.lists()).enumerate();
-        differing.extend(pairs.filter(|(_, (a, b))| a != b).map(|own| format!("{}: {own:?}", loaded.name)));
+        differing.extend(
+            pairs.filter(|(_, (a, b))| a != b).map(|difference| format!("{}: {difference:?}", loaded.name)),
+        );
     }
     assert!(
         differing.is_empty(),
@@ -473,7 +480,8 @@ fn the_simulated_conflicts_are_those_of_the_executor_in_every_recorded_block() {
 /// One of the reported scenarios, if the test data are there.
 fn reported(file: &str, set: &[&str]) -> Option<RunRecord> {
     let path = test_data("faults")?.join("d97e6862").join(file);
-    let changes = Changes { set: set.iter().map(|own| (*own).to_owned()).collect(), ..Changes::default() };
+    let changes =
+        Changes { set: set.iter().map(|setting| (*setting).to_owned()).collect(), ..Changes::default() };
     let text = std::fs::read_to_string(&path).unwrap();
     Some(finished(Scenario::parse(&text, &path, &Library::of(&path), &changes).unwrap()))
 }
@@ -491,9 +499,14 @@ fn assert_gain_is_named(profile: &str, words: &str) {
     let without = [profile, "workload.application.contracts.0.artifact=contracts/WithoutTotal.json"];
     let gain = metric(&record, "block_execution_ms")
         / metric(&reported("execution/named-slot.ron", &without).unwrap(), "block_execution_ms");
-    let (own, answer) = (&record.applications[0], analyse(std::slice::from_ref(&record)).answer.to_string());
+    let (application, answer) =
+        (&record.applications[0], analyse(std::slice::from_ref(&record)).answer.to_string());
     // The other contract also saves the work on that slot.
-    assert_near(own.execution_ns, gain * (own.execution_ns - own.conflicts[0].saving_ns) as f64, 0.05);
+    assert_near(
+        application.execution_ns,
+        gain * (application.execution_ns - application.conflicts[0].saving_ns) as f64,
+        0.05,
+    );
     assert!(answer.contains("`vault.totalStaked`") && answer.contains(words), "{answer}");
     let root_percent = 100.0 * metric(&record, "stage_root_ms") / metric(&record, "block_execution_ms");
     assert!(answer.contains(&format!("\"state root\", with {root_percent:.0} %")), "{answer}");
@@ -509,8 +522,10 @@ fn the_answer_names_a_shared_slot_and_the_share_of_the_root() {
         workload: Users(rate: "80 tx/s", accounts: 500, application: (contracts: [(name: "probe", artifact: "Probe.json")],
             calls: [(to: "probe", call: "supply")]))"#;
     let record = finished(parse_in(folder.path(), sections, &["run.blocks=2"]).unwrap());
-    let (own, answer) = (&record.applications[0], analyse(std::slice::from_ref(&record)).answer.to_string());
-    let gain = own.execution_ns as f64 / (own.execution_ns - own.conflicts[0].saving_ns) as f64;
+    let (application, answer) =
+        (&record.applications[0], analyse(std::slice::from_ref(&record)).answer.to_string());
+    let gain = application.execution_ns as f64
+        / (application.execution_ns - application.conflicts[0].saving_ns) as f64;
     assert!(
         gain > 1.1 && answer.contains("`probe.markets[") && answer.contains(&format!("would be {gain:.2}")),
         "{gain}: {answer}"
@@ -549,7 +564,7 @@ fn a_block_of_token_transfers_has_the_published_roots() {
 #[test]
 fn a_treasury_that_is_only_paid_is_no_conflict() {
     let parallelism =
-        |set| reported("execution/treasury.ron", set).map(|own| metric(&own, "call_parallelism"));
+        |set| reported("execution/treasury.ron", set).map(|record| metric(&record, "call_parallelism"));
     let Some(commuting) = parallelism(&["run.blocks=2"]) else { return };
     assert!(
         commuting > 20.0 && parallelism(&["run.blocks=2", "execution.conflicts=Pevm"]) < Some(1.01),

@@ -49,8 +49,8 @@ fn the_limit_on_outages_holds_for_their_sum() {
 
 #[test]
 fn a_disjoint_share_adds_to_another_and_a_nested_one_draws_a_warning() {
-    let with_silent = |of: &str| {
-        from_the_start([r#"Kill(Stake(share: "20 %"))"#, &format!("Behave(of: {of}, votes: false)")])
+    let with_silent = |selector: &str| {
+        from_the_start([r#"Kill(Stake(share: "20 %"))"#, &format!("Behave(of: {selector}, votes: false)")])
     };
     let disjoint = with_silent(r#"Where(stake_share: "20 %", after: "20 %")"#);
     assert!((number(&summary_of(ALPENGLOW, &[&disjoint]), "missed_votes_share") - 0.4).abs() < 1e-9);
@@ -74,10 +74,10 @@ fn a_behaviour_that_is_replaced_at_once_draws_a_warning() {
 
 #[test]
 fn censors_who_build_no_block_draw_a_warning() {
-    let warnings = |of: &str| {
+    let warnings = |selector: &str| {
         warnings_of(
             r#"(version: 1, base: "bsc")"#,
-            &[&from_the_start([format!("Behave(of: {of}, censors: 0.1)")])],
+            &[&from_the_start([format!("Behave(of: {selector}, censors: 0.1)")])],
         )
     };
     assert!(warnings("Stake(share: 0.8)").contains("it selects no builder"));
@@ -178,7 +178,7 @@ fn posting_is_the_bottleneck_of_a_rollup_that_cannot_pay_for_blobs() {
             batch: (max_delay: "12 s", throttle_at: "300 kB", throttle_block: "5 kB", max_blob_fee: "1 wei"))])"#;
     assert_eq!(estimated(text, &[], "rollup_tx_per_second"), "posting to the L1");
     let limits = sim_core::observe::analyse(&[run_text(text, &[])]).found.limits;
-    assert!(limits.iter().any(|found| found.limit.key == "rollups.0.batch.max_blob_fee"));
+    assert!(limits.iter().any(|binding| binding.limit.key == "rollups.0.batch.max_blob_fee"));
 }
 
 #[test]

@@ -88,8 +88,8 @@ proptest! {
     fn a_quote_never_undercuts_the_base_fee_and_more_keys_never_cost_less(
         blocks in prop::collection::vec(any_block(), 1..20),
     ) {
-        for plan in markets() {
-            let market = plan.market();
+        for fees in markets() {
+            let market = fees.market();
             let mut state = MarketState::flat(BASE_FEE);
             for block in &blocks {
                 state = market.open(&market.update(&state, &used(block)), 1_000_000_000);
@@ -219,7 +219,7 @@ fn genesis() -> WorldState {
     genesis.build()
 }
 
-/// What somebody sends: 0 to 2 move a token, 3 swaps, 4 sends ether.
+/// A transaction to send: 0 to 2 move a token, 3 swaps, 4 sends ether.
 fn transaction(order: u64, nonce: u64, what: u64, max_fee: u64, tip: u64, declares: bool) -> Transaction {
     let sender = (order % u64::from(PEOPLE)) as u32;
     let other = person((sender + 1) % PEOPLE);
@@ -273,13 +273,13 @@ fn prices() -> MarketState {
     MarketState { by_key: by_key.into(), ..MarketState::flat(BASE_FEE) }
 }
 
-fn build(plan: &FeeMarketPlan, log: &TransactionLog, prices: &MarketState) -> BuiltBlock {
+fn build(fees: &FeeMarketPlan, log: &TransactionLog, prices: &MarketState) -> BuiltBlock {
     let mut pool = Mempool::new(100_000);
     for (ix, _) in log.iter() {
         pool.insert(log, ix).unwrap();
     }
     let source = PoolView { log, pool: &pool, visible: &|_| true, address: &person };
-    let terms = Terms { market: plan.market(), prices };
+    let terms = Terms { market: fees.market(), prices };
     engine().build(RULES, &header(BASE_FEE).to_env(), &genesis(), source, terms).unwrap()
 }
 
@@ -308,10 +308,10 @@ proptest! {
 
     #[test]
     fn what_users_pay_is_what_is_burnt_and_the_tips(offers in any_offers()) {
-        for plan in markets() {
-            let declares = plan.market().keyed_by() == Some(KeyedBy::AccessList);
+        for fees in markets() {
+            let declares = fees.market().keyed_by() == Some(KeyedBy::AccessList);
             let (log, prices) = (log_of(&offers, declares), prices());
-            let built = build(&plan, &log, &prices);
+            let built = build(&fees, &log, &prices);
             let before = genesis();
             let after = built.executed.state.as_ref().unwrap();
             let (mut burnt, mut tips) = (U256::ZERO, U256::ZERO);
@@ -340,13 +340,13 @@ proptest! {
             _ => vec![],
         };
         for keyed_by in [KeyedBy::To, KeyedBy::AccessList, KeyedBy::WriteSet] {
-            let plan = FeeMarketPlan::CapAndLocal(cap_and_local(keyed_by));
+            let fees = FeeMarketPlan::CapAndLocal(cap_and_local(keyed_by));
             let (log, prices) = (log_of(&offers, keyed_by == KeyedBy::AccessList), prices());
-            let built = build(&plan, &log, &prices);
+            let built = build(&fees, &log, &prices);
             let mut of_key = std::collections::BTreeMap::new();
             for (ix, paid) in built.transactions.iter().zip(&built.paid) {
                 let keys = touched(offers[ix.index()].0, keyed_by != KeyedBy::To);
-                prop_assert_eq!(paid.surcharge_wei, plan.market().quote(&prices, &keys).surcharge_wei);
+                prop_assert_eq!(paid.surcharge_wei, fees.market().quote(&prices, &keys).surcharge_wei);
                 keys.into_iter().for_each(|key| *of_key.entry(key).or_insert(0) += paid.gas_used);
             }
             prop_assert!(of_key.values().all(|gas| *gas <= LIMIT / 5));
@@ -358,18 +358,18 @@ proptest! {
 
     #[test]
     fn a_built_block_repeats_to_the_same_state(offers in any_offers()) {
-        for plan in markets() {
-            let declares = plan.market().keyed_by() == Some(KeyedBy::AccessList);
+        for fees in markets() {
+            let declares = fees.market().keyed_by() == Some(KeyedBy::AccessList);
             let (log, prices) = (log_of(&offers, declares), prices());
-            let built = build(&plan, &log, &prices);
-            let terms = Terms { market: plan.market(), prices: &prices };
+            let built = build(&fees, &log, &prices);
+            let terms = Terms { market: fees.market(), prices: &prices };
             let env = header(BASE_FEE).to_env();
             let list = built.transactions.clone();
             let again = engine().repeat(RULES, &env, &genesis(), &log, list, terms);
             // Where gas is not what is metered, the EVM's own limit refuses a whole block.
             let over = built.transactions.iter().map(|ix| log.get(*ix).gas_limit).sum::<u64>() > LIMIT;
             let Some(again) = again else {
-                prop_assert!(plan.market().keyed_by() == Some(KeyedBy::WriteSet) || over);
+                prop_assert!(fees.market().keyed_by() == Some(KeyedBy::WriteSet) || over);
                 continue;
             };
             prop_assert_eq!(&again.paid, &built.paid);
@@ -382,7 +382,7 @@ proptest! {
 
 #[test]
 fn who_cannot_pay_for_what_it_wrote_is_turned_away_and_waits() {
-    // A swap writes the pool and both tokens; its callee alone it could pay for.
+    // A swap writes the pool and both tokens; it could pay for its callee alone.
     let log = log_of(&[(3, 2_000, 10), (0, 2_000, 10), (3, 12_000, 10)], false);
     let by_callee = build(&FeeMarketPlan::Local(local(KeyedBy::To)), &log, &prices());
     assert_eq!(by_callee.transactions.len(), 3);

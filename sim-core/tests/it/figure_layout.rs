@@ -23,7 +23,7 @@ pub fn faults(name: &str, svg: &str) -> Vec<String> {
             let left = number(line, "x")
                 - text
                     .attribute("text-anchor")
-                    .map_or(0.0, |own| if own == "end" { wide } else { wide / 2.0 });
+                    .map_or(0.0, |anchor| if anchor == "end" { wide } else { wide / 2.0 });
             let edges = [left, number(line, "y") - 0.72 * size, left + wide, number(line, "y") + 0.2 * size];
             let is_clipped = edges[0] < 0.0 || edges[1] < 0.0 || edges[2] > width || edges[3] > height;
             let checks = [

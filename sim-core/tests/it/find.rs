@@ -57,9 +57,9 @@ const SOME_SLOW: &str = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm
 fn the_sentence_gives_the_bound_as_it_was_typed() {
     let dir = tempfile::tempdir().expect("a folder");
     let asked = asked("interventions.0.change.of.share", "arrived_p50 ≤ 600.4 ms", &[]);
-    let (found, _) = answers(dir.path(), SOME_SLOW, &asked, 1).expect("an answer");
+    let (results, _) = answers(dir.path(), SOME_SLOW, &asked, 1).expect("an answer");
     let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
-    let said = sim_core::sweep::find::sentence::of_limits(&question, &found);
+    let said = sim_core::sweep::find::sentence::of_limits(&question, &results);
     assert!(said.starts_with("The highest ") && said.contains(" a block is at most 600.4 ms is "), "{said}");
     let size = self::asked("consensus.payload", "arrived_p50 <= 1 s", &[]);
     let size = Question::read(&dir.path().join("scenario.ron"), &size).expect("a question");
@@ -74,9 +74,9 @@ fn the_sentence_names_what_scales_with_the_key_and_the_arms_in_which_the_conditi
       workload: Users(rate: "10 tx/s", accounts: 100, mix: { "transfer": 1 }), compare: [("idle", { "workload.rate": "1 tx/s" })])"#;
     let dir = tempfile::tempdir().expect("a folder");
     let asked = asked("chain.gas_limit=5 Mgas..30 Mgas", "tx_per_second <= 15 tx/s", &[]);
-    let (found, _) = answers(dir.path(), scenario, &asked, 1).expect("an answer");
+    let (results, _) = answers(dir.path(), scenario, &asked, 1).expect("an answer");
     let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
-    let said = sim_core::sweep::find::sentence::of_limits(&question, &found);
+    let said = sim_core::sweep::find::sentence::of_limits(&question, &results);
     let end = "in 1 of the 2 searches the conditions hold with every value that was tried; the search scales workload.rate with it";
     assert!(said.contains(end), "{said}");
 }
@@ -85,9 +85,9 @@ fn the_sentence_names_what_scales_with_the_key_and_the_arms_in_which_the_conditi
 fn the_median_holds_until_half_of_the_nodes_are_slow() {
     let dir = tempfile::tempdir().expect("a folder");
     let asked = asked("interventions.0.change.of.share", "arrived_p50 <= 600 ms", &[]);
-    let (found, _) = answers(dir.path(), SOME_SLOW, &asked, 1).expect("an answer");
+    let (results, _) = answers(dir.path(), SOME_SLOW, &asked, 1).expect("an answer");
     // The search has steps of 5 %, and one node is 2 % of the limit.
-    assert!((values(&found)[0] / 500_000.0 - 1.0).abs() < 0.07, "{:?}", values(&found));
+    assert!((values(&results)[0] / 500_000.0 - 1.0).abs() < 0.07, "{:?}", values(&results));
 }
 
 #[test]
@@ -108,8 +108,8 @@ fn zero_may_be_the_limit() {
     let blobs = r#"(version: 1, base: "ethereum-2026", run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty,
         chain: (blobs: (others: 1)))"#;
     let asked = asked("chain.blobs.others=0..6", "blobs_per_block <= 0.5", &[]);
-    let (found, _) = answers(dir.path(), blobs, &asked, 1).expect("an answer");
-    assert_eq!(found[0].limit.as_ref().expect("a limit").ends(), (0.0, None, None));
+    let (results, _) = answers(dir.path(), blobs, &asked, 1).expect("an answer");
+    assert_eq!(results[0].limit.as_ref().expect("a limit").ends(), (0.0, None, None));
 }
 
 /// The median jumps where half of the nodes are slow. With a bound near the top of the jump, the interpolated share lies beyond it.
@@ -119,10 +119,10 @@ fn the_interval_covers_the_limit_although_the_interpolated_value_fails() {
     // At 30 %, the jump is so near the neighbour that holds that no value between them is confirmed.
     for (precision_ppm, is_neighbour) in [(200_000, false), (300_000, true), (400_000, false)] {
         let question = asked("interventions.0.change.of.share", "arrived_p50 <= 780 ms", &[]);
-        let (found, _) =
+        let (results, _) =
             answers(dir.path(), SOME_SLOW, &Asked { precision_ppm, ..question }, 1).expect("an answer");
-        let (value, _, high) = found[0].limit.as_ref().expect("a limit").ends();
-        assert_eq!(found[0].tried.iter().any(|(share, _)| *share as f64 == value), is_neighbour, "{value}");
+        let (value, _, high) = results[0].limit.as_ref().expect("a limit").ends();
+        assert_eq!(results[0].tried.iter().any(|(share, _)| *share as f64 == value), is_neighbour, "{value}");
         // The jump is between 50 and 51 of the 100 nodes.
         assert!(value < 510_000.0 && high.expect("two seeds") > 500_000.0, "{value} to {high:?}");
     }
@@ -135,9 +135,9 @@ fn the_interval_covers_a_jump_beyond_the_interpolated_value() {
         interventions: [(at: "30 s", change: Kill(Stake(share: "60 %"))), (at: "100 s", change: Restore(All))])"#;
     let dir = tempfile::tempdir().expect("a folder");
     let question = asked("interventions.0.change.share=0.1..0.6", "online_final_p95 <= 12 s", &[]);
-    let (found, _) =
+    let (results, _) =
         answers(dir.path(), OUTAGE, &Asked { precision_ppm: 400_000, ..question }, 1).expect("an answer");
-    let (value, _, high) = found[0].limit.as_ref().expect("a limit").ends();
+    let (value, _, high) = results[0].limit.as_ref().expect("a limit").ends();
     assert!(value < 333_400.0 && high.expect("two seeds") >= 333_300.0, "{value} to {high:?}");
 }
 
@@ -168,7 +168,7 @@ fn a_metric_that_has_values_only_in_part_of_the_range_is_searched_there() {
     assert_eq!(values(&answers(dir.path(), SILENT, &question, 1).expect("an answer").0), [300_000.0]);
 }
 
-/// Transfers fill the blocks; what they need is as good as nothing but for what a test takes away.
+/// Transfers fill the blocks; resources are ample except those that a test restricts.
 const FULL: &str = r#"(
   version: 1, host: None, base: "ethereum-2026", seed: 3,
   run: (blocks: 2, warm_up: 1),
@@ -231,8 +231,8 @@ fn what_binds_at_a_limit_also_binds_the_blocks_of_a_run_there() {
     let question = Question::read(&file, &asked).expect("a question");
     let store = page::open(&folder.path().join("out")).expect("a new folder");
     let jobs = NonZeroUsize::new(2).expect("two");
-    let found = answer(&question, &store, jobs, &Progress::default(), &|| 0.0).expect("limits");
-    let both = found.iter().map(|answer| {
+    let results = answer(&question, &store, jobs, &Progress::default(), &|| 0.0).expect("limits");
+    let both = results.iter().map(|answer| {
         let limit = answer.limit.as_ref().expect("a limit");
         let mut simulation =
             Simulation::of(question.at(&answer.cell, limit).expect("a plan")).expect("sound");
@@ -272,14 +272,14 @@ fn neighbours_are_as_near_as_was_asked_for() {
     }
 }
 
-/// A deadline can be no later than its slot: there the search turns round.
+/// A deadline can be no later than its slot, so the search reverses there.
 #[test]
 fn a_value_that_the_scenario_refuses_ends_the_search_on_that_side_only() {
     let folder = tempfile::tempdir().expect("a folder");
     let scenario = FULL.replace("SPEED", "0.1x");
     let question = asked("chain.attest_by", "missed_votes <= 1 %", &[]);
-    let (found, _) = answers(folder.path(), &scenario, &question, 2).expect("a limit");
-    let limit = found[0].limit.as_ref().expect("a limit");
+    let (results, _) = answers(folder.path(), &scenario, &question, 2).expect("a limit");
+    let limit = results[0].limit.as_ref().expect("a limit");
     assert!(!limit.is_greatest && limit.ends().0 < 4e9, "{limit:?}");
 }
 
@@ -351,9 +351,9 @@ fn nominal_95_percent_intervals_cover_the_limit_for_at_least_90_percent_of_the_s
 #[test]
 fn the_page_begins_with_the_limit_and_plots_the_metric() {
     let dir = tempfile::tempdir().expect("a folder");
-    let found = noisy(dir.path(), "20 kB..20 MB", 1, 3);
-    let limit = found.limit.as_ref().expect("a limit").ends().0;
-    for (value, readings) in &found.tried {
+    let result = noisy(dir.path(), "20 kB..20 MB", 1, 3);
+    let limit = result.limit.as_ref().expect("a limit").ends().0;
+    for (value, readings) in &result.tried {
         assert_eq!(readings[0].value.expect("a time").mean <= 1_000.0, *value as f64 <= limit, "{value}");
     }
     let folder = fs::read_dir(dir.path().join("find/answers")).unwrap().next().unwrap().unwrap().path();
@@ -380,17 +380,17 @@ fn too_few_blocks_for_a_share_are_reported_before_any_run() {
 }
 
 /// The condition's metric in a run that is made outside the search.
-fn metric_of(question: &Question, plan: Model) -> Option<f64> {
-    let mut simulation = Simulation::of(plan).expect("sound");
+fn metric_of(question: &Question, model: Model) -> Option<f64> {
+    let mut simulation = Simulation::of(model).expect("sound");
     simulation.run().expect("it runs");
     metrics::of(&summarise(&simulation.finish()))[question.until[0].metric]
 }
 
 /// Its mean over whole runs of all seeds.
 fn mean_at(question: &Question, answer: &Answer, value: u64) -> f64 {
-    let plans =
+    let models =
         (0..question.replications).map(|n| question.plan(&answer.cell, value, None, n).expect("a plan"));
-    plans.map(|plan| metric_of(question, plan).expect("a number")).sum::<f64>()
+    models.map(|model| metric_of(question, model).expect("a number")).sum::<f64>()
         / f64::from(question.replications)
 }
 
@@ -402,14 +402,14 @@ fn a_limit_takes_few_runs_and_its_gains_follow_the_formula() {
         precision_ppm: 200_000,
         ..asked("consensus.payload", "arrived_p95 <= 1 s", &[])
     };
-    let (found, made) = answers(dir.path(), LINE, &asked, 1).expect("a limit");
-    assert!((0.97e6..=1e6).contains(&values(&found)[0]), "{:?}", values(&found));
+    let (results, made) = answers(dir.path(), LINE, &asked, 1).expect("a limit");
+    assert!((0.97e6..=1e6).contains(&values(&results)[0]), "{:?}", values(&results));
     // Only the two neighbours of the limit have all seeds.
-    assert_eq!(found[0].tried.len(), 2);
+    assert_eq!(results[0].tried.len(), 2);
     // Up to 8 previews, the neighbours and the limit, a probe with all seeds and two with one, and up to 4 values for the gains.
     assert!(made <= 8 + 5 * 3 + (5 + 2) + 5 * 4, "{made}");
     let [_, bandwidth, latency] =
-        found[0].limit.as_ref().expect("a limit").gains.map(Option::unwrap_or_default);
+        results[0].limit.as_ref().expect("a limit").gains.map(Option::unwrap_or_default);
     // Interpolating a straight line over the logarithm of a step of 20 % errs by up to 0.5 %.
     assert!((bandwidth - 0.1).abs() < 0.01 && latency.abs() < 0.005, "{bandwidth}, {latency}");
 }
@@ -427,14 +427,14 @@ fn previews_that_mislead_do_not_move_the_limit() {
     ] {
         let dir = tempfile::tempdir().expect("a folder");
         let asked = asked(field, until, &[]);
-        let (found, _) = answers(dir.path(), &scenario, &asked, 1).expect("a limit");
+        let (results, _) = answers(dir.path(), &scenario, &asked, 1).expect("a limit");
         let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
-        let limit = values(&found)[0] as u64;
-        let holds = |value| question.until[0].holds(Some(mean_at(&question, &found[0], value)));
+        let limit = values(&results)[0] as u64;
+        let holds = |value| question.until[0].holds(Some(mean_at(&question, &results[0], value)));
         assert!(holds(limit) && !holds(limit + limit / 50), "{field}: {limit}");
-        for (value, readings) in &found[0].tried {
+        for (value, readings) in &results[0].tried {
             let Ok(read) = readings[0].value else { continue };
-            assert!((read.mean - mean_at(&question, &found[0], *value)).abs() < 1e-6, "{field}: {value}");
+            assert!((read.mean - mean_at(&question, &results[0], *value)).abs() < 1e-6, "{field}: {value}");
         }
     }
 }
@@ -459,14 +459,14 @@ fn the_interval_rests_on_values_that_enclose_the_limit_whichever_seed_is_left_ou
     let dir = tempfile::tempdir().expect("a folder");
     let mut asked = Asked { precision_ppm: 20_000, ..asked("consensus.payload", "arrived_p50 <= 1 s", &[]) };
     asked.changes.seed = Some(1);
-    let found = answers(dir.path(), NOISY, &asked, 1).expect("an answer").0.remove(0);
+    let result = answers(dir.path(), NOISY, &asked, 1).expect("an answer").0.remove(0);
     let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
-    let whole: Vec<u64> = found.tried.iter().map(|own| own.0).collect();
+    let whole: Vec<u64> = result.tried.iter().map(|trial| trial.0).collect();
     // With two seeds, leaving one out leaves the other.
     for replication in 0..2 {
         let holds = |value: u64| {
-            let plan = question.plan(&found.cell, value, None, replication).expect("a plan");
-            question.until[0].holds(metric_of(&question, plan))
+            let model = question.plan(&result.cell, value, None, replication).expect("a plan");
+            question.until[0].holds(metric_of(&question, model))
         };
         assert!(holds(whole[0]) && !holds(whole[whole.len() - 1]), "seed {replication}: {whole:?}");
     }
@@ -482,8 +482,8 @@ fn without_gains_the_answer_is_the_same_and_takes_fewer_runs() {
     let question =
         Question::read_with(&dir.path().join("scenario.ron"), &asked, &extras).expect("a question");
     let (store, progress) = (page::open(&dir.path().join("other")).expect("a folder"), Progress::default());
-    let found = answer(&question, &store, NonZeroUsize::MIN, &progress, &|| 0.0).expect("a limit");
+    let results = answer(&question, &store, NonZeroUsize::MIN, &progress, &|| 0.0).expect("a limit");
     all[0].limit.as_mut().expect("a limit").gains = [None; 3];
-    assert_eq!(found, all);
+    assert_eq!(results, all);
     assert!(progress.made.into_inner() < made);
 }

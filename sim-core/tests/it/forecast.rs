@@ -32,15 +32,15 @@ fn forecast(set: &[&str], keys: &str) -> Forecast {
     Forecaster::default().forecast(&arm(set, keys)).unwrap()
 }
 
-fn run(plan: sim_core::Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan).unwrap();
+fn run(model: sim_core::Model) -> RunRecord {
+    let mut simulation = Simulation::of(model).unwrap();
     simulation.run().unwrap();
     simulation.finish()
 }
 
 #[track_caller]
-fn assert_near(found: f64, expected: f64, relative: f64) {
-    assert!((found / expected - 1.0).abs() < relative, "{found} is not {expected}");
+fn assert_near(actual: f64, expected: f64, relative: f64) {
+    assert!((actual / expected - 1.0).abs() < relative, "{actual} is not {expected}");
 }
 
 #[test]
@@ -59,11 +59,11 @@ fn one_calibration_serves_every_demand_and_prices_ration_it() {
             5e3,
         ),
     ] {
-        let found = at(keys);
-        assert_near(found.classes[0].served_per_s, 200.0, 0.01);
-        assert_near(found.classes[0].cost_wei.unwrap() / 1e9, cost_gwei, 0.02);
-        assert_eq!(found.bottlenecks()[0], RollupBottleneck::GasLimit);
-        assert_eq!(found, forecast(&[], keys), "earlier forecasts change nothing");
+        let predicted = at(keys);
+        assert_near(predicted.classes[0].served_per_s, 200.0, 0.01);
+        assert_near(predicted.classes[0].cost_wei.unwrap() / 1e9, cost_gwei, 0.02);
+        assert_eq!(predicted.bottlenecks()[0], RollupBottleneck::GasLimit);
+        assert_eq!(predicted, forecast(&[], keys), "earlier forecasts change nothing");
     }
     assert_eq!(forecaster.calibrations(), 1);
     at(r#""network.latency_scale": 2"#);
@@ -73,9 +73,9 @@ fn one_calibration_serves_every_demand_and_prices_ration_it() {
 #[test]
 fn blobs_carry_their_target() {
     let keys = r#""economy.demand.rate": "5000 tx/s", "rollups.0.gas_limit": "1 Ggas", "rollups.1.gas_limit": "1 Ggas", "chain.blobs": (target: 1, max: 6)"#;
-    let found = forecast(&[], keys);
-    assert_near(found.venues.iter().map(|venue| venue.bytes_per_s).sum(), 130_044.0 / 4.0, 0.01);
-    assert_eq!(found.bottlenecks()[0], RollupBottleneck::Blobs);
+    let predicted = forecast(&[], keys);
+    assert_near(predicted.venues.iter().map(|venue| venue.bytes_per_s).sum(), 130_044.0 / 4.0, 0.01);
+    assert_eq!(predicted.bottlenecks()[0], RollupBottleneck::Blobs);
 }
 
 #[test]
@@ -94,9 +94,9 @@ fn a_full_run_agrees_that_a_link_is_the_bottleneck() {
     // The fixed costs keep the CPUs busier than this link, which is full only in a full block.
     let keys = r#""economy.demand.rate": "700 tx/s", "rollups.0.follower.down": "1 Mbit/s", "rollups.0.fees": Eip1559(elasticity: 5)"#;
     let (expected, record) = (forecast(&SUSTAINED, keys), run(arm(&SUSTAINED, keys)));
-    let found = VenueView::all(&record).next().unwrap();
-    assert_eq!([expected.bottlenecks()[0], found.bottleneck()], [RollupBottleneck::FollowerLinks; 2]);
-    assert_near(found.share().unwrap(), expected.venues[0].share, 0.1);
+    let simulated = VenueView::all(&record).next().unwrap();
+    assert_eq!([expected.bottlenecks()[0], simulated.bottleneck()], [RollupBottleneck::FollowerLinks; 2]);
+    assert_near(simulated.share().unwrap(), expected.venues[0].share, 0.1);
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn a_healed_split_converges_within_an_epoch_however_long_it_lasted() {
     for until in [24, 64] {
         let record = with_epochs(&[&partition(0.5, [8, until]), &format!("run.blocks={}", until + 24)]);
         let stale: Vec<u64> =
-            blocks(&record).filter(|own| own.is_stale()).map(|own| own.slot.into()).collect();
+            blocks(&record).filter(|block| block.is_stale()).map(|block| block.slot.into()).collect();
         assert!(stale.len() >= 4 && stale.iter().all(|slot| (8..until + 8).contains(slot)), "{stale:?}");
         assert_within(metric(&record, "head_recovery_ms") / SLOT_MS, 0.0, 9.0);
         // The checkpoint after the first block is justified one epoch later, and final after another.
@@ -49,11 +49,11 @@ fn a_healed_split_converges_within_an_epoch_however_long_it_lasted() {
 fn only_a_side_with_two_thirds_finalises_in_a_partition() {
     let small = ["nodes.count=12", "network.topology=FullMesh"];
     let finalises = |record: RunRecord, until: u64| {
-        let is_early = |own: &BlockRecord| {
-            own.final_quantiles_ns[0].is_some_and(|ns| own.slot_start_ns + ns < (until - 1) * SLOT_NS)
+        let is_early = |block: &BlockRecord| {
+            block.final_quantiles_ns[0].is_some_and(|ns| block.slot_start_ns + ns < (until - 1) * SLOT_NS)
         };
         assert!(metric(&record, "finality_recovery_ms") > 0.0);
-        blocks(&record).any(|own| own.slot >= 4 && is_early(own))
+        blocks(&record).any(|block| block.slot >= 4 && is_early(block))
     };
     for (share, expected) in [(0.5, false), (0.25, true)] {
         assert_eq!(
@@ -68,7 +68,11 @@ fn only_a_side_with_two_thirds_finalises_in_a_partition() {
 fn a_partition_that_outlasts_the_leak_splits_the_chain_for_good() {
     let record =
         with_epochs(&["run.blocks=220", &partition(0.5, [4, 200]), "chain.epochs.inactivity_quotient=30"]);
-    assert!(record.warnings.iter().any(|own| own.contains("split for good")), "{:?}", record.warnings);
+    assert!(
+        record.warnings.iter().any(|warning| warning.contains("split for good")),
+        "{:?}",
+        record.warnings
+    );
     let recovery =
         metrics::find("finality_recovery_ms").expect("a metric").read(&measure::summarise(&record));
     assert_eq!(recovery.missing(), Some(metrics::Missing::Failed));
@@ -85,7 +89,7 @@ fn a_run_goes_on_after_a_late_heal() {
 fn every_block_is_final_in_its_slot_while_a_quarter_of_the_stake_is_offline() {
     let outage = r#"interventions=[(at: "1 s", change: Kill(Nodes(share: 0.275)))]"#;
     let record = run(&[outage, "run.blocks=24", "consensus.committees=4"]);
-    assert!(blocks(&record).all(|own| own.final_quantiles_ns[0].is_some_and(|ns| ns < SLOT_NS)));
+    assert!(blocks(&record).all(|block| block.final_quantiles_ns[0].is_some_and(|ns| ns < SLOT_NS)));
 }
 
 #[test]
@@ -104,7 +108,7 @@ fn the_gains_of_glamsterdam_yield_to_a_scenario_that_removes_what_they_need() {
         let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
         let chain =
             Scenario::load_with("mainnet-glamsterdam", &changes).expect("it is sound").base.chains.remove(0);
-        let pool = chain.beacon.and_then(|own| own.blob_pool).expect("a blobpool");
+        let pool = chain.beacon.and_then(|beacon| beacon.blob_pool).expect("a blobpool");
         (chain.execution.algorithm, pool.providers_ppm, pool.cells)
     };
     assert_eq!(gains(&[]), (Algorithm::AccessList, 150_000, true));
@@ -122,7 +126,7 @@ fn a_partition_needs_two_sides() {
         ("Heal", "is not partitioned"),
     ] {
         let warnings = with(change).expect("it runs").warnings;
-        assert!(warnings.iter().any(|own| own.message.contains(said)), "{change}: {warnings:?}");
+        assert!(warnings.iter().any(|warning| warning.message.contains(said)), "{change}: {warnings:?}");
     }
 }
 
@@ -171,10 +175,10 @@ fn a_slow_proposer_loses_its_block_and_not_the_timely_payload_before_it() {
     ]);
     assert_eq!(metric(&record, "empty_share"), 0.0);
     let slowest_ns = |node: u32| {
-        record.node_blocks.iter().filter(|own| own.node == node).map(|own| own.executing_ns).max()
+        record.node_blocks.iter().filter(|row| row.node == node).map(|row| row.executing_ns).max()
     };
     let stale: Vec<_> =
-        blocks(&record).filter(|own| own.is_stale()).map(|own| slowest_ns(own.proposer)).collect();
+        blocks(&record).filter(|block| block.is_stale()).map(|block| slowest_ns(block.proposer)).collect();
     assert!(!stale.is_empty() && stale.iter().all(|ns| *ns > Some(SLOT_NS / 2)), "{stale:?}");
 }
 

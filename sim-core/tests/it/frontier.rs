@@ -45,13 +45,13 @@ fn plan(set: &[&str]) -> Model {
 }
 
 /// The gas limit in Mgas, and the target and the maximum of the blobs.
-fn limits(plan: &Model) -> [u64; 3] {
-    let market = plan.chains[0].blobs.as_ref().expect("it has blobs").market;
-    [plan.chains[0].gas_limit / 1_000_000, market.target_blobs, market.max_blobs]
+fn limits(model: &Model) -> [u64; 3] {
+    let market = model.chains[0].blobs.as_ref().expect("it has blobs").market;
+    [model.chains[0].gas_limit / 1_000_000, market.target_blobs, market.max_blobs]
 }
 
-fn run(plan: Model) -> ArmSummary {
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+fn run(model: Model) -> ArmSummary {
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("it runs");
     summarise(&simulation.finish())
 }
@@ -96,8 +96,8 @@ fn probes_of_a_delay_keep_the_limits() {
     let runs = [metrics::REGISTRY.iter().map(|_| Value::Number(1.0)).collect()];
     for (metric, most) in [("verified_p95_ms", 90), ("gas_per_second", 180)] {
         let first =
-            probe(&base, metrics::find(metric).expect("a metric"), &runs, |plans| Err(plans.to_vec()));
-        assert_eq!(first.expect_err("it probes").iter().map(|plan| limits(plan)[0]).max(), Some(most));
+            probe(&base, metrics::find(metric).expect("a metric"), &runs, |models| Err(models.to_vec()));
+        assert_eq!(first.expect_err("it probes").iter().map(|model| limits(model)[0]).max(), Some(most));
     }
 }
 
@@ -205,8 +205,8 @@ fn faster_validators_make_the_blobs_of_rollups_cheaper() {
 #[test]
 fn the_studys_scenario_takes_todays_blobs_from_the_built_in_table() {
     let blobs = |set: &[&str]| {
-        let plan = Scenario::load_with("speed-and-bandwidth", &changes(set)).expect("it is shipped").base;
-        plan.chains[0].blobs.as_ref().map(|blobs| [blobs.market.target_blobs, blobs.market.max_blobs])
+        let model = Scenario::load_with("speed-and-bandwidth", &changes(set)).expect("it is shipped").base;
+        model.chains[0].blobs.as_ref().map(|blobs| [blobs.market.target_blobs, blobs.market.max_blobs])
     };
     assert_eq!(blobs(&[]), Some([14, 21]));
     for (change, is_warned) in

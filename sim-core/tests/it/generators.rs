@@ -80,7 +80,7 @@ fn signed_calls_with_nonces_succeed_while_earlier_ones_are_pending() {
     ));
     assert!(mixed.applications[0].revert_share() < Some(0.5));
     assert!(
-        mixed.warnings.iter().any(|own| own.contains("among them `handler.byState`")),
+        mixed.warnings.iter().any(|warning| warning.contains("among them `handler.byState`")),
         "{:?}",
         mixed.warnings
     );
@@ -110,16 +110,20 @@ fn a_rollup_serves_all_users_if_they_have_fewer_accounts_than_regions() {
 #[test]
 fn an_application_lives_on_one_venue() {
     let record = run(&calling("venue", &generator("byState")));
-    let counts: Vec<u64> =
-        record.applications.iter().map(|own| own.calls.iter().map(|call| call.count).sum()).collect();
+    let counts: Vec<u64> = record
+        .applications
+        .iter()
+        .map(|application| application.calls.iter().map(|call| call.count).sum())
+        .collect();
     assert!(counts[0] > 50 && counts[1] == 0, "{counts:?}");
     assert_eq!(record.applications[0].revert_share(), Some(0.0));
 }
 
 #[test]
 fn gas_limits_follow_calls_that_grow_and_a_fixed_one_draws_a_warning() {
-    let is_warned =
-        |record: &RunRecord| record.warnings.iter().any(|own| own.contains("an inner call ran out of gas"));
+    let is_warned = |record: &RunRecord| {
+        record.warnings.iter().any(|warning| warning.contains("an inner call ran out of gas"))
+    };
     for place in PLACES {
         let record = run(&calling(place, r#"(to: "orders", call: "grow")"#));
         let call = &record.applications[0].calls[0];
@@ -149,7 +153,10 @@ fn a_faulty_generator_ends_with_its_reason() {
         parse(&folder, &calling("L1", r#"(to: "orders", call: "grow", generator: true)"#)).unwrap_err();
     assert!(plain.contains("must return (address to, uint256 value, bytes data)"), "{plain}");
     let warnings = parse(&folder, &calling("L1", &generator("acts"))).unwrap().warnings;
-    assert!(warnings.iter().any(|own| own.to_string().contains("which is discarded")), "{warnings:?}");
+    assert!(
+        warnings.iter().any(|warning| warning.to_string().contains("which is discarded")),
+        "{warnings:?}"
+    );
 }
 
 #[test]
@@ -188,7 +195,7 @@ fn the_report_shows_each_order_waiting_for_the_one_before() {
     let parallel = "execution: (algorithm: BlockStm, cores: 4), nodes:";
     let records = [run(&calling("L1", &generator("byState")).replace("nodes:", parallel))];
     let schedule = &records[0].applications[0].schedule;
-    assert!(schedule.len() > 20 && schedule.iter().all(|own| own.core < 4));
+    assert!(schedule.len() > 20 && schedule.iter().all(|task| task.core < 4));
     for (position, pair) in (0..).zip(schedule.windows(2)) {
         assert!(pair[1].depends_on == Some(position) && pair[1].end_ns > pair[0].end_ns, "{pair:?}");
     }
@@ -206,12 +213,14 @@ fn an_export_has_the_digest_and_the_transactions_of_the_run() {
     assert_eq!(exported["digest"], record.digest);
     let gas = |block: &Value| -> u64 {
         let receipts = block["receipts"].as_array().unwrap().iter();
-        receipts.map(|own| u64::from_str_radix(&own["gasUsed"].as_str().unwrap()[2..], 16).unwrap()).sum()
+        receipts
+            .map(|receipt| u64::from_str_radix(&receipt["gasUsed"].as_str().unwrap()[2..], 16).unwrap())
+            .sum()
     };
     let blocks = exported["chains"][0]["blocks"].as_array().unwrap();
     assert_eq!(
         blocks.iter().map(gas).collect::<Vec<_>>(),
-        record.blocks.iter().map(|own| own.gas_used).collect::<Vec<_>>()
+        record.blocks.iter().map(|block| block.gas_used).collect::<Vec<_>>()
     );
     let (first, alloc) =
         (&blocks[1]["transactions"][0], exported["chains"][0]["genesis"]["alloc"].as_object().unwrap());

@@ -1,7 +1,7 @@
 //! Golden runs: a reduced variant of every preset and shipped scenario, one test each; and what `check` estimates.
 //!
 //! A digest changes when the behaviour of the simulator does, and the [`key_metrics`] show by how much. If that was
-//! meant, say so in the changelog and write the new lines with
+//! intended, say so in the changelog and write the new lines with
 //! `LIGHTCONE_BLESS=1 cargo test --workspace --profile checked --test it golden::`.
 
 mod key_metrics;
@@ -206,7 +206,7 @@ fn run_and_compare(run: &str, scenario: &Scenario, is_whole: bool) -> (Vec<RunRe
     let values: Vec<_> = arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
     let figures = figures::about(&records, &Outcome::about(metric, &[scenario.base.seed], &values));
     let faults: Vec<String> =
-        figures.iter().flat_map(|own| figure_layout::faults(own.name, &own.svg)).collect();
+        figures.iter().flat_map(|figure| figure_layout::faults(figure.name, &figure.svg)).collect();
     assert!(faults.is_empty(), "{}", faults.join("\n"));
     (records, moves)
 }
@@ -275,10 +275,10 @@ fn stored_lines(file: &str, name: &str, now: &[String]) -> Vec<String> {
     let file = root().join("sim-core/tests").join(file);
     let stored = std::fs::read_to_string(&file).expect("a golden file");
     let scenario_of = |line: &str| line.split(" | ").next().unwrap_or_default().to_owned();
-    let (own, mut others): (Vec<_>, Vec<_>) =
+    let (scenario_lines, mut others): (Vec<_>, Vec<_>) =
         stored.lines().map(str::to_owned).partition(|line| scenario_of(line) == name);
     if !is_blessing() {
-        return own;
+        return scenario_lines;
     }
     others.extend_from_slice(now);
     others.sort_by_key(|line| scenario_of(line));

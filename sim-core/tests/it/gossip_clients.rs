@@ -16,7 +16,7 @@ fn run(set: &[&str]) -> RunRecord {
     let mut simulation = Simulation::of(resolved(text, set).unwrap().base).unwrap();
     simulation.run().unwrap();
     let record = simulation.finish();
-    assert!(record.node_blocks.iter().all(|own| own.arrived_ns.is_some()), "{set:?}");
+    assert!(record.node_blocks.iter().all(|row| row.arrived_ns.is_some()), "{set:?}");
     record
 }
 
@@ -27,7 +27,7 @@ fn copies(record: &RunRecord) -> f64 {
 }
 
 fn last_ms(record: &RunRecord) -> u64 {
-    (record.node_blocks.iter().filter_map(|own| own.arrived_ns).max().unwrap()
+    (record.node_blocks.iter().filter_map(|row| row.arrived_ns).max().unwrap()
         - record.blocks[0].published_ns)
         / 1_000_000
 }
@@ -115,11 +115,11 @@ fn a_node_fetches_the_block_whose_chunks_expired_while_it_paused() {
     let record = simulation.finish();
     // No later block names a stale one, so a node that missed it never asks for it.
     let delays_ns: Vec<u64> = (record.node_blocks.iter())
-        .map(|own| (own, &record.blocks[own.block as usize]))
+        .map(|row| (row, &record.blocks[row.block as usize]))
         .filter(|(_, block)| block.measured && block.canonical)
-        .filter_map(|(own, block)| Some(own.verified_ns? - block.slot_start_ns))
+        .filter_map(|(row, block)| Some(row.verified_ns? - block.slot_start_ns))
         .collect();
-    let canonical = record.blocks.iter().filter(|own| own.measured && own.canonical).count();
+    let canonical = record.blocks.iter().filter(|block| block.measured && block.canonical).count();
     assert_eq!(delays_ns.len(), 40 * canonical);
     assert!(delays_ns.iter().any(|delay| *delay > 12_000_000_000), "no node had to wait for the next block");
 }
@@ -129,8 +129,8 @@ fn validation_takes_its_time_at_every_hop() {
     let record =
         run(&["network.connections.validation=50 ms", "network.gossip.lazy=0", "consensus.payload=200 kB"]);
     let checks: Vec<u64> =
-        record.node_blocks.iter().map(|own| own.to_verified.get(Part::ForwardCheck)).collect();
+        record.node_blocks.iter().map(|row| row.to_verified.get(Part::ForwardCheck)).collect();
     let relays: Vec<u64> =
-        record.node_blocks.iter().map(|own| u64::from(own.hops).saturating_sub(1) * 10_000_000).collect();
+        record.node_blocks.iter().map(|row| u64::from(row.hops).saturating_sub(1) * 10_000_000).collect();
     assert!(checks == relays && checks.contains(&10_000_000), "{checks:?}");
 }

@@ -105,8 +105,9 @@ fn idontwant_is_sent_before_the_cpu_time() {
 fn long_pauses_are_the_estimated_bottleneck_of_a_tail() {
     let text = r#"(version: 1, run: (blocks: 12, warm_up: 1), nodes: (count: 30), workload: Empty)"#;
     let resource = |pause: &str| {
-        let (metric, plan) = (metrics::find("verified_p95_ms").unwrap(), parse(text, &[pause]).unwrap().base);
-        Bottleneck::estimated(metric, &plan, &summary_of(text, &[pause])).resource
+        let (metric, model) =
+            (metrics::find("verified_p95_ms").unwrap(), parse(text, &[pause]).unwrap().base);
+        Bottleneck::estimated(metric, &model, &summary_of(text, &[pause])).resource
     };
     // As the probes find.
     assert_eq!(["host.pause=5 ms", "host.pause=50 ms"].map(resource), ["latency", "host"]);
@@ -229,9 +230,9 @@ fn overloaded_hosts_draw_a_warning_and_are_the_bottleneck() {
     };
     assert!(is_warned("host.per_mb=2 s") && !is_warned("host.per_mb=900 ms"));
     let set = [&machines, "host.per_mb=100 ms"];
-    let plan = parse(MESH, &set).unwrap().base;
-    assert_eq!(Bottleneck::estimated(metric, &plan, &summary_of(MESH, &set)).resource, "host");
-    let probe = first_probes(&plan).into_iter().find(|probe| probe.name.contains("host")).unwrap();
+    let model = parse(MESH, &set).unwrap().base;
+    assert_eq!(Bottleneck::estimated(metric, &model, &summary_of(MESH, &set)).resource, "host");
+    let probe = first_probes(&model).into_iter().find(|probe| probe.name.contains("host")).unwrap();
     assert_eq!(probe.host.all.per_mb_ns, 50 * MS);
 }
 
@@ -274,8 +275,8 @@ fn impossible_hosts_are_refused_and_idle_keys_named() {
     assert!(refusal(r#"host.classes=[(of: Client("besu"), pause: "1 ms")]"#).contains("no node runs `besu`"));
     assert!(warnings_of(MESH, &["host.pause_every=1 s"]).contains("no node pauses"));
     assert!(warnings_of(MESH, &["host.execution_p90=2"]).contains("`Broadcast` has no blocks"));
-    let overridden = |of: &str| {
-        let host = format!(r#"host=(per_mb: "10 ms", classes: [(of: {of}, per_mb: "1 ms")])"#);
+    let overridden = |selector: &str| {
+        let host = format!(r#"host=(per_mb: "10 ms", classes: [(of: {selector}, per_mb: "1 ms")])"#);
         warnings_of(MESH, &[&host]).contains("`host.classes.0` overrides it")
     };
     assert!(overridden("All") && !overridden("Node(1)"));
@@ -299,16 +300,16 @@ fn every_preset_with_a_chain_has_hosts() {
 
 #[test]
 fn the_hosts_of_a_preset_yield_to_what_a_scenario_sets() {
-    let of = |set: &[&str]| {
+    let costs = |set: &[&str]| {
         let host = hosts_of("mainnet", set);
         (host.all.per_mb_ns / MS, host.classes.len())
     };
-    assert_eq!(of(&[]), (35, 3));
-    assert_eq!(of(&["network.connections.validation=100 ms"]), (0, 3));
-    assert_eq!(of(&["network.connections.validation=100 ms", "host.per_mb=5 ms"]), (5, 3));
-    assert_eq!(of(&["host.execution_p90=1"]), (35, 0));
-    assert_eq!(of(&[r#"nodes.clients={"geth": 1, "reth": 1}"#]), (35, 1));
-    assert_eq!(of(&["host.classes.1.execution_p90=4", "host.execution_p90=1"]), (35, 3));
+    assert_eq!(costs(&[]), (35, 3));
+    assert_eq!(costs(&["network.connections.validation=100 ms"]), (0, 3));
+    assert_eq!(costs(&["network.connections.validation=100 ms", "host.per_mb=5 ms"]), (5, 3));
+    assert_eq!(costs(&["host.execution_p90=1"]), (35, 0));
+    assert_eq!(costs(&[r#"nodes.clients={"geth": 1, "reth": 1}"#]), (35, 1));
+    assert_eq!(costs(&["host.classes.1.execution_p90=4", "host.execution_p90=1"]), (35, 3));
     assert_eq!(hosts_of("mainnet", &["host=None"]), HostModel::default());
     assert!(!warnings_of(r#"(version: 1, base: "mainnet", nodes: (count: 22))"#, &[]).contains("host"));
     let class = r#"(of: Node(0), pause: "20 ms")"#;
@@ -318,16 +319,16 @@ fn the_hosts_of_a_preset_yield_to_what_a_scenario_sets() {
     assert_eq!(hosts_of("mainnet", &[&format!("host.classes=[{class}]")]), appended);
     let varying = hosts_of("mainnet", &["host.classes=[(of: Node(0), execution_p90: 5)]"]).classes;
     assert_eq!((varying.len(), varying[4].1.execution_p90_ppm), (5, Some(5_000_000)));
-    assert_eq!(of(&["host.classes=[]"]), (35, 0));
-    assert_eq!(of(&["host.execution_p90=2"]), (35, 3));
+    assert_eq!(costs(&["host.classes=[]"]), (35, 0));
+    assert_eq!(costs(&["host.execution_p90=2"]), (35, 3));
 }
 
 #[test]
 fn a_saved_scenario_does_not_get_the_hosts_of_the_default_preset() {
     for set in [&[][..], &["host.per_message=1 ms"]] {
-        let plan = parse(MESH, set).unwrap().base;
+        let model = parse(MESH, set).unwrap().base;
         assert_eq!(
-            parse(&written::file(&plan), &[]).unwrap().model().host,
+            parse(&written::file(&model), &[]).unwrap().model().host,
             parse(MESH, set).unwrap().model().host
         );
     }
@@ -362,9 +363,9 @@ fn a_network_model_is_left_out_if_it_changes_nothing_or_erases_what_is_compared(
         ];
         let scenario = parse(MESH, &set).unwrap();
         let (hosting, monitor) = (NonZeroUsize::MIN.into(), Monitor::new(1 + scenario.arms.len()));
-        let own = replicated::run_hosted(&scenario, Probing::Never, &hosting, &monitor).unwrap();
-        let found = network_models::of_runs(&scenario, &own, &hosting, &monitor).unwrap();
-        found[0].iter().map(|found| found.model).collect()
+        let runs = replicated::run_hosted(&scenario, Probing::Never, &hosting, &monitor).unwrap();
+        let alternatives = network_models::of_runs(&scenario, &runs, &hosting, &monitor).unwrap();
+        alternatives[0].iter().map(|alternative| alternative.model).collect()
     };
     let all = models("");
     assert_eq!(all.len(), 10);
@@ -384,8 +385,9 @@ fn the_algorithm_of_empty_blocks_is_idle_only_where_messages_take_no_cores() {
         let empty =
             ["workload=Empty", "execution.profile=geth-trie-2026", "execution.algorithm=BlockStm", host];
         let warnings = parse(MESH, &[&EXECUTING[..], &empty].concat()).unwrap().warnings;
-        let own = warnings.iter().find(|warning| warning.path == "execution.algorithm").expect("a warning");
-        own.message.contains("has no effect")
+        let warning =
+            warnings.iter().find(|warning| warning.path == "execution.algorithm").expect("a warning");
+        warning.message.contains("has no effect")
     };
     assert!(is_denied(r#"host=(pause: "1 ms")"#));
     assert!(!is_denied(r#"host=(per_mb: "10 ms")"#));
@@ -398,7 +400,9 @@ fn a_common_value_that_no_pausing_node_has_draws_a_warning() {
             r#"host=(pause_p90: 2, pause_every: "1 s", classes: [(of: Node(1), pause: "2 ms", {class})])"#
         );
         let warnings = parse(MESH, &[&host]).unwrap().warnings;
-        Vec::from_iter(warnings.into_iter().map(|own| own.path).filter(|path| path.starts_with("host.")))
+        Vec::from_iter(
+            warnings.into_iter().map(|warning| warning.path).filter(|path| path.starts_with("host.")),
+        )
     };
     assert_eq!(idle(""), [""; 0]);
     assert_eq!(idle("pause_p90: 1"), ["host.pause_p90"]);

@@ -19,24 +19,27 @@ fn with(text: &str, changes: &Changes) -> Scenario {
 }
 
 fn parse(text: &str, set: &[&str]) -> Scenario {
-    with(text, &Changes { set: set.iter().map(|own| (*own).to_owned()).collect(), ..Changes::default() })
+    with(
+        text,
+        &Changes { set: set.iter().map(|setting| (*setting).to_owned()).collect(), ..Changes::default() },
+    )
 }
 
-fn run(plan: &Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan.clone()).expect("a sound plan");
+fn run(model: &Model) -> RunRecord {
+    let mut simulation = Simulation::of(model.clone()).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
 
-/// The keys that are said to have no effect.
+/// The keys that are reported to have no effect.
 fn idle(text: &str, set: &[&str]) -> Vec<String> {
     let warnings = parse(text, set).warnings.into_iter();
-    warnings.filter(|own| own.kind() == WarningKind::NoEffect).map(|own| own.path).collect()
+    warnings.filter(|warning| warning.kind() == WarningKind::NoEffect).map(|warning| warning.path).collect()
 }
 
 fn about_coding(text: &str, set: &[&str]) -> Vec<String> {
-    let messages = parse(text, set).warnings.into_iter().map(|own| own.message);
-    messages.filter(|own| own.contains("cannot compensate")).collect()
+    let messages = parse(text, set).warnings.into_iter().map(|warning| warning.message);
+    messages.filter(|message| message.contains("cannot compensate")).collect()
 }
 
 /// A fleet of one rollup that draws no warning, with further keys.
@@ -53,7 +56,8 @@ fn a_key_that_is_set_inside_an_idle_group_of_the_preset_draws_the_warning() {
     assert!(
         warnings
             .iter()
-            .any(|own| own.path == "chain.publication.share" && own.kind() == WarningKind::NoEffect),
+            .any(|warning| warning.path == "chain.publication.share"
+                && warning.kind() == WarningKind::NoEffect),
         "{warnings:?}"
     );
 }
@@ -159,8 +163,8 @@ fn a_value_has_no_effect_only_if_no_chain_or_fleet_uses_it() {
     assert_eq!(idle(SMALL, &[epochs, &second("consensus: Bft()")]), [""; 0]);
     assert_eq!(idle(SMALL, &[epochs, "consensus=Bft()", &second("consensus: Slots()")]), [""; 0]);
     assert_eq!(idle(SMALL, &[epochs, "consensus=Bft()", &second("")]), ["chain.epochs"]);
-    let own = second(r#"consensus: Bft(), chain: (epochs: (slots: 2), attest_by: "1 s")"#);
-    assert_eq!(idle(SMALL, &[&own]), ["chains.0.chain.epochs", "chains.0.chain.attest_by"]);
+    let with_own_epochs = second(r#"consensus: Bft(), chain: (epochs: (slots: 2), attest_by: "1 s")"#);
+    assert_eq!(idle(SMALL, &[&with_own_epochs]), ["chains.0.chain.epochs", "chains.0.chain.attest_by"]);
     let busy = second(&format!("workload: {USERS}, execution: (speed: 3)"));
     assert_eq!(idle(SMALL, &["execution.speed=2", &busy]), ["execution.speed"]);
 
@@ -194,7 +198,7 @@ fn a_region_with_a_machine_of_any_role_is_not_called_empty() {
         assert_eq!(idle(SMALL, &[&role, kill]), [""; 0], "{role}");
         let [up, down] = [&[role.as_str()][..], &[&role, kill]].map(|set| run(&parse(SMALL, set).base));
         assert!(up.digest != down.digest || up.lost_bytes != down.lost_bytes, "{role}");
-        assert!(!down.warnings.iter().any(|own| own.contains("selects no node")), "{role}");
+        assert!(!down.warnings.iter().any(|warning| warning.contains("selects no node")), "{role}");
     }
     let unused = r#"chain.relays=(count: 1, relay: (regions: ["eu-central-1", "us-east-1"]))"#;
     assert_eq!(idle(SMALL, &[unused, kill]), ["interventions.0.change"]);
@@ -244,7 +248,8 @@ fn long_values_of_vs_run_under_short_unique_names() {
 
 #[test]
 fn mechanisms_that_nobody_uses_draw_a_warning() {
-    let warns = |key: &str, set: &[&str]| parse(SMALL, set).warnings.iter().any(|own| own.path == key);
+    let warns =
+        |key: &str, set: &[&str]| parse(SMALL, set).warnings.iter().any(|warning| warning.path == key);
     let late = |share: &str| format!(r#"chain.publication=(at: "500 ms", share: {share})"#);
     assert_eq!(idle(SMALL, &[&late("0")]), ["chain.publication.at"]);
     assert!(!warns("chain.publication.at", &[&late("0.5")]));
@@ -273,7 +278,7 @@ fn a_behaviour_of_builders_and_relays_is_described_truly() {
     let says = |relays: &str, behaviour: &str, text: &str| {
         let behave = format!(r#"interventions=[(at: "0 s", change: Behave({behaviour}))]"#);
         let warnings = parse(SMALL, &[&format!("workload={USERS}"), relays, &behave]).warnings;
-        warnings.iter().any(|own| own.message.contains(text))
+        warnings.iter().any(|warning| warning.message.contains(text))
     };
     let (relays, censors) = ("chain.relays.share=1", "proposes: false, censors: 0.5");
     assert!(says(
@@ -331,7 +336,7 @@ fn keys_that_a_run_hardly_uses_are_named() {
     for (change, hardly, much) in rows {
         let key = change.split('=').next().expect("a key");
         let warns = |set: &[&str]| {
-            parse(SMALL, &[set, &[change]].concat()).warnings.iter().any(|own| own.path == key)
+            parse(SMALL, &[set, &[change]].concat()).warnings.iter().any(|warning| warning.path == key)
         };
         assert!(warns(hardly) && !warns(much), "{change}");
     }

@@ -14,13 +14,13 @@ const TRANSACTIONS: f64 = 1_000.0;
 const FIXED_PUBLICATION: [&str; 3] =
     [r#"chain.publication=(at: "1 s", missed: 0)"#, "chain.relays.share=1", "chain.demand=None"];
 
-/// A transaction waits for half a bundle, its way to the leader, half an interval, the time from the choice of a block's
-/// transactions until their publication, and the way back.
+/// A transaction waits for half a bundle, its delay to the leader, half an interval, the time from the choice of a block's
+/// transactions until their publication, and the delay back.
 fn assert_closed_form(preset: &str, set: &[&str], interval_ms: f64, until_published_ms: f64) {
     let rate = format!("workload.rate={:.3} tx/s", TRANSACTIONS / (40.0 * interval_ms / 1e3));
     let summary = summary_of(&IDLE.replace("PRESET", preset), &[set, &[&rate]].concat());
     let expected_ms = 10.0 + 10.0 + interval_ms / 2.0 + until_published_ms + 10.0;
-    // Four standard errors of a uniform wait, and the sixteenth of the ways that a leader has to itself.
+    // Four standard errors of a uniform wait, and the sixteenth of the messages that a leader sends to itself.
     let tolerance_ms = 4.0 * interval_ms / (12.0 * TRANSACTIONS).sqrt() + 20.0 / 16.0;
     let found_ms = number(&summary, "wait_ms");
     assert!(
@@ -54,7 +54,7 @@ fn every_preset_meets_the_closed_form() {
     }
 }
 
-/// Builders push their bids, so the way to them adds nothing: with ways of 40 ms, a round trip would add 80 ms.
+/// Builders push their bids, so the path to them adds nothing: with delays of 40 ms, a round trip would add 80 ms.
 #[test]
 fn a_distant_builder_does_not_delay_users() {
     let wait_ms = |bids: &str| {
@@ -78,7 +78,7 @@ fn the_wait_is_the_same_under_every_consensus_and_delivery() {
     }
 }
 
-/// With a block every 50 ms and ways of 50 ms, the next two leaders that a node knows of have already proposed.
+/// With a block every 50 ms and delays of 50 ms, the next two leaders that a node knows of have already proposed.
 #[test]
 fn bundles_are_sent_ahead_of_optimistic_leaders() {
     let text = IDLE.replace("PRESET", "hotstuff");
@@ -88,7 +88,7 @@ fn bundles_are_sent_ahead_of_optimistic_leaders() {
         number(&summary_of(&text, &set), "wait_ms")
     };
     let [two, gossip] = ["workload.delivery=Leaders(2)", "workload.delivery=Gossip"].map(wait_ms);
-    // 10 + 47 + 25 + 47, because a sixteenth of the ways are none.
+    // 10 + 47 + 25 + 47, because a sixteenth of the delays are zero.
     assert!((120.0..135.0).contains(&gossip) && two < 1.1 * gossip, "{two} and {gossip}");
 }
 
@@ -143,7 +143,7 @@ fn no_leader_is_skipped_when_the_pace_varies() {
         record.transactions.iter().filter(|tx| tx.measured).map(|tx| {
             record.blocks[tx.block.expect("it is included") as usize].slot_start_ns - tx.submitted_ns
         });
-    // A bundle of 100 ms, the way of 1.2 s and the longer view.
+    // A bundle of 100 ms, the delay of 1.2 s and the longer view.
     assert!(waits_ns.max().is_some_and(|ns| ns < 3_750_000_000));
 }
 
@@ -162,7 +162,7 @@ fn bundles_that_miss_leaders_draw_a_warning() {
             .expect("a scenario")
             .warnings
             .iter()
-            .any(|own| own.message.contains("leaders in between"))
+            .any(|warning| warning.message.contains("leaders in between"))
     };
     assert!(warns(&[r#"workload.bundle="40 ms""#]) && !warns(&[]));
 }

@@ -14,7 +14,7 @@ use sim_core::sweep::replicated::{self, Probing, Replicated};
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
 use std::num::NonZeroUsize;
 
-/// The least coverage that counts as honest for 95 % intervals from three seeds.
+/// The minimum acceptable coverage for 95 % intervals from three seeds.
 const COVERAGE_MIN: f64 = 0.9;
 
 /// Builders withhold 3 % of the payloads.
@@ -40,14 +40,14 @@ fn coverage(name: &str, truth: f64, value: impl Fn(&mut dyn FnMut() -> f64) -> f
     let mut counter = 0..;
     let mut uniform =
         || ((random(counter.next().expect("endless")) >> 11) as f64 + 0.5) / (1_u64 << 53) as f64;
-    let own = sweep::metrics::position(name).expect("a metric");
+    let position = sweep::metrics::position(name).expect("a metric");
     let covers = |_: &u32| {
         let seeds = [(); 3].map(|()| {
             let value = value(&mut uniform);
-            Observation::of(metric, |at| Some(if at == own { value } else { 10.0 })).expect("a value")
+            Observation::of(metric, |at| Some(if at == position { value } else { 10.0 })).expect("a value")
         });
         let [low, high] =
-            Bounds::of(metric, &seeds, &mut intervals).and_then(|own| own.ends).expect("an interval");
+            Bounds::of(metric, &seeds, &mut intervals).and_then(|bounds| bounds.ends).expect("an interval");
         assert!(low >= 0.0 && (high <= 1.0 || !name.ends_with("share")), "{seeds:?}: {low} to {high}");
         (low..=high).contains(&truth)
     };
@@ -61,11 +61,11 @@ fn shares_of_blocks_and_of_votes_are_covered() {
             |uniform: &mut dyn FnMut() -> f64| (0..10).filter(|_| uniform() < share).count() as f64 / 10.0;
         // The same 2 % of the votes are always late, and all of them are when a block is.
         let of_votes = |share: f64| 0.02 + 0.98 * share;
-        let found = [
+        let coverages = [
             coverage("empty_share", share, of_blocks),
             coverage("missed_votes_share", of_votes(share), |uniform| of_votes(of_blocks(uniform))),
         ];
-        assert!(found.iter().all(|own| *own >= COVERAGE_MIN), "{share}: {found:?}");
+        assert!(coverages.iter().all(|covered| *covered >= COVERAGE_MIN), "{share}: {coverages:?}");
     }
 }
 
@@ -108,12 +108,12 @@ fn coverage_of_change(truth: f64, arm: impl Fn(f64, f64) -> f64) -> f64 {
 
 #[test]
 fn a_change_from_the_base_is_covered_and_not_too_often() {
-    let found = [
+    let coverages = [
         coverage_of_change(500.0 / 56.0, |base, _| base + 500.0),
         coverage_of_change(-0.5, |_, noise| 28.0 + 0.2 * noise),
         coverage_of_change(0.2, |base, noise| 1.2 * base + noise),
     ];
-    assert!(found.iter().all(|own| (COVERAGE_MIN..0.99).contains(own)), "{found:?}");
+    assert!(coverages.iter().all(|covered| (COVERAGE_MIN..0.99).contains(covered)), "{coverages:?}");
 }
 
 #[test]
@@ -124,8 +124,8 @@ fn a_constant_delay_is_an_uncertain_share_of_an_uncertain_base() {
     let table = run(text, &[], Probing::Never).analysis.table;
     let (base, later) = (&table.arms[0].estimates[0], &table.arms[1].estimates[0]);
     let expected = [base.high, base.low].map(|ms| 500.0 / ms.expect("an interval"));
-    let found = later.relative_ends.expect("an interval").map(|end| end.expect("a bound"));
-    assert!(found.iter().zip(expected).all(|(a, b)| (a / b - 1.0).abs() < 1e-3), "{found:?}, {expected:?}");
+    let ends = later.relative_ends.expect("an interval").map(|end| end.expect("a bound"));
+    assert!(ends.iter().zip(expected).all(|(a, b)| (a / b - 1.0).abs() < 1e-3), "{ends:?}, {expected:?}");
 }
 
 /// One of 20 nodes is down. Its empty slots cost all votes, and three seeds of ten slots often have none.
@@ -133,19 +133,19 @@ fn a_constant_delay_is_an_uncertain_share_of_an_uncertain_base() {
 fn a_change_in_a_share_of_votes_is_covered() {
     let (metric, random, mut counter) = (metric("missed_votes_share"), draw(3), 0..);
     let run = |value: f64| -> Values {
-        let cell = |own: &Metric| Value::Number(if own.name == metric.name { value } else { 10.0 });
+        let cell = |column: &Metric| Value::Number(if column.name == metric.name { value } else { 10.0 });
         metrics::REGISTRY.iter().map(cell).collect()
     };
     let covers = |_: &u32| {
         let mut empty_share =
             || counter.by_ref().take(10).filter(|nth| random(*nth).is_multiple_of(20)).count() as f64 / 10.0;
         let arm = [(); 3].map(|()| run(0.05 + 0.95 * empty_share()));
-        let found = Estimate::of(metric, &arm, Some(&[0.0; 3].map(run)));
-        (found.difference.expect("a change") - 0.0975).abs()
-            <= found.difference_half_width.expect("an interval")
+        let estimate = Estimate::of(metric, &arm, Some(&[0.0; 3].map(run)));
+        (estimate.difference.expect("a change") - 0.0975).abs()
+            <= estimate.difference_half_width.expect("an interval")
     };
-    let found = (0..1_000).filter(covers).count() as f64 / 1_000.0;
-    assert!(found >= COVERAGE_MIN, "{found}");
+    let covered = (0..1_000).filter(covers).count() as f64 / 1_000.0;
+    assert!(covered >= COVERAGE_MIN, "{covered}");
 }
 
 /// One of twelve leaders publishes late, and a run has so few turns that most tables have one such turn or none.
@@ -168,13 +168,18 @@ fn shares_and_counts_of_what_one_leader_causes_are_covered() {
         let (scenario, runs) =
             (parse(text, &set).expect("a scenario"), run(text, &set, Probing::Never).arms.remove(0).1);
         for name in ["late_share", "some_share", "late_cost", "late_blocks", "slow_share"] {
-            let metric =
-                metrics::of_model(&scenario.base).into_iter().find(|own| own.name == name).expect("a metric");
-            let values: Vec<f64> =
-                Observation::of_runs(metric, &runs).expect("values").iter().map(|own| own.value).collect();
+            let metric = metrics::of_model(&scenario.base)
+                .into_iter()
+                .find(|metric| metric.name == name)
+                .expect("a metric");
+            let values: Vec<f64> = Observation::of_runs(metric, &runs)
+                .expect("values")
+                .iter()
+                .map(|observation| observation.value)
+                .collect();
             let truth = mean(&values).expect("a mean");
-            let found = coverage_of_runs(metric, &runs, truth);
-            assert!(truth > 0.0 && found >= COVERAGE_MIN, "{name} of {truth}, {set:?}: {found}");
+            let covered = coverage_of_runs(metric, &runs, truth);
+            assert!(truth > 0.0 && covered >= COVERAGE_MIN, "{name} of {truth}, {set:?}: {covered}");
         }
     }
 }
@@ -186,19 +191,22 @@ fn nominal_95_percent_intervals_of_simulated_shares_and_tails_cover_the_truth() 
     for share in [0.01, 0.03, 0.1, 0.5] {
         let runs =
             run(&WITHHOLDING.replace("0.03", &share.to_string()), &[seeds], Probing::Never).arms.remove(0).1;
-        let found = coverage_of_runs(metric("empty_share"), &runs, share);
-        println!("empty_share of {share}: {found}");
-        assert!(found >= COVERAGE_MIN);
+        let covered = coverage_of_runs(metric("empty_share"), &runs, share);
+        println!("empty_share of {share}: {covered}");
+        assert!(covered >= COVERAGE_MIN);
     }
     // The p95 depends on whether a proposer has a slow link.
     let uneven = r#"(version: 1, base: "ethereum-2026", run: (blocks: 10, warm_up: 1), nodes: (count: 24),
         chain: (gas_limit: "10 Mgas"), workload: Fill(Calldata))"#;
     let (runs, p95) = (run(uneven, &[seeds], Probing::Never).arms.remove(0).1, metric("verified_p95_ms"));
-    let values: Vec<f64> =
-        Observation::of_runs(p95, &runs).expect("values").iter().map(|own| own.value).collect();
-    let found = coverage_of_runs(p95, &runs, mean(&values).expect("a mean"));
-    println!("verified_p95_ms: {found}");
-    assert!(found >= COVERAGE_MIN);
+    let values: Vec<f64> = Observation::of_runs(p95, &runs)
+        .expect("values")
+        .iter()
+        .map(|observation| observation.value)
+        .collect();
+    let covered = coverage_of_runs(p95, &runs, mean(&values).expect("a mean"));
+    println!("verified_p95_ms: {covered}");
+    assert!(covered >= COVERAGE_MIN);
 }
 
 #[test]
@@ -234,12 +242,18 @@ fn bottleneck_of_stale_blocks(set: &[&str]) -> Bottleneck {
 
 #[test]
 fn two_stale_blocks_name_no_bottleneck() {
-    let found = bottleneck_of_stale_blocks(&[]);
-    assert_eq!((found.resource.as_str(), found.kind()), (UNRESOLVED, None), "{}", found.evidence());
-    let needed = found.effects[found.open_effect.expect("an effect")].replications_needed.expect("a number");
+    let bottleneck = bottleneck_of_stale_blocks(&[]);
+    assert_eq!(
+        (bottleneck.resource.as_str(), bottleneck.kind()),
+        (UNRESOLVED, None),
+        "{}",
+        bottleneck.evidence()
+    );
+    let needed =
+        bottleneck.effects[bottleneck.open_effect.expect("an effect")].replications_needed.expect("a number");
     // Two events in three seeds, and about ten events settle it.
     assert!((12..=20).contains(&needed), "{needed}");
     let verdict =
         format!("Bottleneck: unresolved. No effect is significant; about {needed} replications would settle");
-    assert!(found.verdict().starts_with(&verdict), "{}", found.verdict());
+    assert!(bottleneck.verdict().starts_with(&verdict), "{}", bottleneck.verdict());
 }

@@ -1,4 +1,4 @@
-//! Interventions: whether made one by one or listed in the plan they give the same run, and every byte and
+//! Interventions: whether made one by one or listed in the model they give the same run, and every byte and
 //! nanosecond is still accounted for.
 
 use crate::common;
@@ -21,16 +21,16 @@ fn finish(mut simulation: Simulation) -> RunRecord {
     simulation.finish()
 }
 
-fn run(plan: Model) -> RunRecord {
-    finish(Simulation::of(plan).expect("the plan is sound"))
+fn run(model: Model) -> RunRecord {
+    finish(Simulation::of(model).expect("the plan is sound"))
 }
 
-fn region(plan: &Model, name: &str) -> Scope {
-    let found = plan.network.latency.regions.iter().position(|r| r.name == name);
-    Scope::Region(found.expect("a region of the table"))
+fn region(model: &Model, name: &str) -> Scope {
+    let index = model.network.latency.regions.iter().position(|r| r.name == name);
+    Scope::Region(index.expect("a region of the table"))
 }
 
-/// Plans that take different ways through the code, with full blocks on links that have to work for them.
+/// Models that take different code paths, with full blocks on heavily loaded links.
 fn varied() -> Vec<Model> {
     let mut flood = plan(40);
     flood.network.gossip = GossipPlan::Flood;
@@ -57,9 +57,9 @@ fn varied() -> Vec<Model> {
     vec![plan(50), flood, cautious, slow, gossiped, shared, both_ends]
 }
 
-/// One of everything, most of them while messages and executions are under way.
-fn everything(plan: &Model) -> Vec<(u64, Change)> {
-    let (west, east) = (region(plan, "eu-west-1"), region(plan, "us-east-1"));
+/// One change of each kind, most of them while messages and executions are in flight.
+fn everything(model: &Model) -> Vec<(u64, Change)> {
+    let (west, east) = (region(model, "eu-west-1"), region(model, "us-east-1"));
     let mut some = Selector::from(west);
     some.share = Some((ShareOf::Stake, 600_000));
     let half = Scope::Nodes { share_ppm: 500_000 };
@@ -97,9 +97,9 @@ fn everything(plan: &Model) -> Vec<(u64, Change)> {
 }
 
 /// Makes the changes one by one in a live run, stopping in the middle of instants.
-fn live(plan: &Model) -> Simulation {
-    let mut simulation = Simulation::of(plan.clone()).unwrap();
-    for (at_ms, change) in everything(plan) {
+fn live(model: &Model) -> Simulation {
+    let mut simulation = Simulation::of(model.clone()).unwrap();
+    for (at_ms, change) in everything(model) {
         simulation.run_until(SimTime::from_millis(at_ms), u64::MAX).unwrap();
         simulation.run_until(SimTime::MAX, 3).unwrap();
         let before = simulation.now();
@@ -112,13 +112,13 @@ fn live(plan: &Model) -> Simulation {
 
 #[test]
 fn a_live_run_is_replayed_from_its_list_whatever_the_partitions() {
-    for (number, plan) in varied().into_iter().enumerate().take(crate::common::sample(1, usize::MAX)) {
-        let untouched = run(plan.clone()).digest;
-        let mut simulation = live(&plan);
+    for (number, model) in varied().into_iter().enumerate().take(crate::common::sample(1, usize::MAX)) {
+        let untouched = run(model.clone()).digest;
+        let mut simulation = live(&model);
         let saved = simulation.checkpoint();
         simulation.run().unwrap();
         let mut listed = simulation.model().clone();
-        assert_eq!(listed.interventions.len(), everything(&plan).len());
+        assert_eq!(listed.interventions.len(), everything(&model).len());
         let digest = simulation.digest();
         simulation.restore(&saved);
         while !simulation.is_finished() {
@@ -160,8 +160,8 @@ fn a_list_is_saved_into_a_scenario_file_and_read_back() {
     ];
     for shape in shapes {
         let once = save::with_interventions(&shape, &made).expect("a scenario in RON");
-        let plan = load(&once, Vec::new()).base;
-        assert_eq!(plan.interventions, made.interventions, "{once}");
+        let model = load(&once, Vec::new()).base;
+        assert_eq!(model.interventions, made.interventions, "{once}");
         assert_eq!(save::with_interventions(&once, &made).as_ref(), Some(&once));
         let none = Model { interventions: Vec::new(), ..made.clone() };
         let cleared = save::with_interventions(&once, &none).expect("a scenario in RON");
@@ -185,13 +185,13 @@ fn saving_keeps_the_entries_and_comments_of_a_list_that_still_hold() {
             .unwrap_or_else(|e| panic!("{e}"))
             .base
     };
-    let mut plan = load(text);
-    assert_eq!(plan.interventions.len(), 3);
+    let mut model = load(text);
+    assert_eq!(model.interventions.len(), 3);
     let list = &text[save::interventions_at(text).expect("a list")];
     assert!(list.starts_with("[\n    // The cable") && list.ends_with("that is all\n  ]"), "{list}");
-    plan.interventions.remove(1);
-    plan.interventions.insert(1, Intervention { at_ns: 1_500 * MS, change: Change::Cores { cores: 2 } });
-    let saved = save::with_interventions(text, &plan).expect("a scenario in RON");
+    model.interventions.remove(1);
+    model.interventions.insert(1, Intervention { at_ns: 1_500 * MS, change: Change::Cores { cores: 2 } });
+    let saved = save::with_interventions(text, &model).expect("a scenario in RON");
     let expected = "(version: 1, nodes: (count: 40), interventions: [
     // The cable breaks.
     (at: \"1 s\", change: Latency( \"2x\" )), // for good
@@ -200,17 +200,17 @@ fn saving_keeps_the_entries_and_comments_of_a_list_that_still_hold() {
     // and that is all
   ], seed: 5)";
     assert_eq!(saved, expected);
-    assert_eq!(load(&saved).interventions, plan.interventions);
-    assert_eq!(save::with_interventions(&saved, &plan), Some(saved));
+    assert_eq!(load(&saved).interventions, model.interventions);
+    assert_eq!(save::with_interventions(&saved, &model), Some(saved));
 }
 
 #[test]
 fn the_parts_of_every_time_still_add_up_to_the_nanosecond() {
-    for (number, mut plan) in varied().into_iter().enumerate() {
-        let changes = everything(&plan).into_iter();
-        plan.interventions =
+    for (number, mut model) in varied().into_iter().enumerate() {
+        let changes = everything(&model).into_iter();
+        model.interventions =
             changes.map(|(ms, change)| Intervention { at_ns: ms * MS + 17, change }).collect();
-        let record = run(plan);
+        let record = run(model);
         let (mut finals, mut offline) = (0, 0);
         for at in &record.node_blocks {
             let block = &record.blocks[at.block as usize];
@@ -232,25 +232,25 @@ fn the_parts_of_every_time_still_add_up_to_the_nanosecond() {
 fn every_byte_sent_is_received_or_lost() {
     let mut lazy = broadcast(80, 12, 400_000);
     lazy.network.gossip = gossipsub();
-    for mut plan in [broadcast(120, 8, 400_000), lazy] {
-        let of = region(&plan, "eu-central-1");
+    for mut model in [broadcast(120, 8, 400_000), lazy] {
+        let scope = region(&model, "eu-central-1");
         let change = |at_ms: u64, change| Intervention { at_ns: at_ms * MS, change };
-        plan.interventions = vec![
+        model.interventions = vec![
             change(3_000, Change::Bandwidth { of: Scope::All, factor_ppm: 200_000 }),
-            change(3_200, Change::Kill { of }),
+            change(3_200, Change::Kill { of: scope }),
             change(3_300, Change::Bandwidth { of: Scope::All, factor_ppm: 900_000 }),
-            change(7_500, Change::Restore { of }),
+            change(7_500, Change::Restore { of: scope }),
             change(9_000, Change::Latency { factor_ppm: 3_000_000 }),
             change(9_100, Change::Kill { of: Scope::Node(1) }),
         ];
-        let record = run(plan);
+        let record = run(model);
         assert!(record.lost_bytes[MessageKind::Block as usize] > 1_000_000, "{:?}", record.lost_bytes);
         for kind in MessageKind::ALL.map(|k| k as usize) {
             let sent: u64 = record.nodes.iter().map(|n| n.sent_bytes[kind]).sum();
             let received: u64 = record.nodes.iter().map(|n| n.received_bytes[kind]).sum();
             let arrived = received + record.lost_bytes[kind];
             if kind == MessageKind::Control as usize {
-                // Heartbeats go on until the end: a little is under way.
+                // Heartbeats continue until the end, so a few bytes are in flight.
                 assert!(arrived <= sent && arrived * 100 >= sent * 90, "{arrived} of {sent}");
             } else {
                 assert_eq!(sent, arrived, "kind {kind}");
@@ -265,13 +265,14 @@ fn every_byte_sent_is_received_or_lost() {
 #[test]
 fn nodes_that_were_down_catch_up_and_their_votes_are_missed() {
     for gossip in [gossipsub(), GossipPlan::Flood] {
-        let mut plan = plan(60);
-        plan.network.gossip = gossip;
-        let of = region(&plan, "us-east-1");
-        let Scope::Region(index) = of else { unreachable!() };
+        let mut model = plan(60);
+        model.network.gossip = gossip;
+        let scope = region(&model, "us-east-1");
+        let Scope::Region(index) = scope else { unreachable!() };
         let at = |at_ms: u64, change| Intervention { at_ns: at_ms * MS, change };
-        plan.interventions = vec![at(4_100, Change::Kill { of }), at(9_300, Change::Restore { of })];
-        let record = run(plan.clone());
+        model.interventions =
+            vec![at(4_100, Change::Kill { of: scope }), at(9_300, Change::Restore { of: scope })];
+        let record = run(model.clone());
         let hit: Vec<usize> =
             (0..record.nodes.len()).filter(|n| record.nodes[*n].region as usize == index).collect();
         assert!(hit.len() > 2, "{hit:?}");
@@ -295,8 +296,8 @@ fn nodes_that_were_down_catch_up_and_their_votes_are_missed() {
             assert!(node.votes_due >= node.votes_timely + 2, "{node:?}");
         }
         // Never restored: they miss every vote to the end.
-        plan.interventions.truncate(1);
-        let record = run(plan);
+        model.interventions.truncate(1);
+        let record = run(model);
         for (number, node) in record.nodes.iter().enumerate().filter(|(_, n)| n.votes_due > 0) {
             assert_eq!(node.votes_due, 6, "{number}: {node:?}");
             assert!(!hit.contains(&number) || node.votes_timely <= 1, "{number}: {node:?}");
@@ -307,32 +308,32 @@ fn nodes_that_were_down_catch_up_and_their_votes_are_missed() {
 
 #[test]
 fn a_long_outage_outlasts_the_blocks_that_are_kept_open() {
-    let mut plan = plan(40);
-    plan.run.blocks = 40;
-    plan.chains[0].workload = WorkloadPlan::Empty;
-    plan.chains[0].consensus = match plan.chains[0].consensus.clone() {
+    let mut model = plan(40);
+    model.run.blocks = 40;
+    model.chains[0].workload = WorkloadPlan::Empty;
+    model.chains[0].consensus = match model.chains[0].consensus.clone() {
         ConsensusPlan::Slots(slots) => ConsensusPlan::Slots(SlotsPlan { committees: 1, ..slots }),
         other => other,
     };
-    let of = Scope::Node(5);
+    let scope = Scope::Node(5);
     let at = |slot: u64, change| Intervention { at_ns: slot * 2_000 * MS + 500 * MS, change };
-    plan.interventions = vec![at(2, Change::Kill { of }), at(35, Change::Restore { of })];
-    let record = run(plan.clone());
+    model.interventions = vec![at(2, Change::Kill { of: scope }), at(35, Change::Restore { of: scope })];
+    let record = run(model.clone());
     let late: Vec<_> = record.node_blocks.iter().filter(|n| n.node == 5).collect();
     let last = late.iter().rev().find(|n| record.blocks[n.block as usize].canonical).unwrap();
     assert!(last.final_ns.is_some(), "{last:?}");
-    plan.run.partitions = 3;
-    assert_eq!(run(plan).digest, record.digest);
+    model.run.partitions = 3;
+    assert_eq!(run(model).digest, record.digest);
 }
 
 #[test]
 fn each_change_does_what_it_says() {
     let base = || plan(50);
     let with = |changes: &[(u64, Change)]| {
-        let mut plan = base();
+        let mut model = base();
         let made = changes.iter().map(|(ms, change)| Intervention { at_ns: ms * MS, change: change.clone() });
-        plan.interventions = made.collect();
-        run(plan)
+        model.interventions = made.collect();
+        run(model)
     };
     let plain = run(base());
     let mean = |record: &RunRecord, part: Part, slots: std::ops::Range<u32>| {
@@ -343,10 +344,10 @@ fn each_change_does_what_it_says() {
             record.node_blocks.iter().filter(inside).map(|n| n.to_verified.get(part)).collect();
         times.iter().sum::<u64>() as f64 / times.len() as f64
     };
-    let near = |found: f64, expected: f64| {
-        assert!((found / expected - 1.0).abs() < 0.1, "{found}, expected about {expected}");
+    let near = |actual: f64, expected: f64| {
+        assert!((actual / expected - 1.0).abs() < 0.1, "{actual}, expected about {expected}");
     };
-    // The block of slot 4 is the same in all of them: what came before it was.
+    // The block of slot 4 is the same in all of them, because everything before it was.
     let slower = with(&[(7_900, Change::ExecutionSpeed { factor_ppm: 500_000 })]);
     let gas = |record: &RunRecord| record.blocks.iter().find(|b| b.slot == 4).map(|b| b.gas_used);
     assert_eq!(gas(&slower), gas(&plain));
@@ -370,7 +371,7 @@ fn each_change_does_what_it_says() {
         "{near_by:?} {far_off:?}"
     );
     let thin = with(&[(7_900, Change::Bandwidth { of: Scope::All, factor_ppm: 250_000 })]);
-    // Straight from the proposer, serialisation is bytes over a quarter of the lines' rates.
+    // Straight from the proposer, serialisation is bytes over a quarter of the links' rates.
     let mut direct = 0;
     for at in thin.node_blocks.iter().filter(|n| n.hops == 1 && n.arrived_ns.is_some()) {
         let block = &thin.blocks[at.block as usize];
@@ -408,17 +409,17 @@ fn each_change_does_what_it_says() {
 
 #[test]
 fn undoing_all_rate_and_latency_changes_leaves_the_later_blocks_as_they_were_in_an_idle_network() {
-    // A payload every 3 s over a quiet network: what is changed and changed back between two of them is gone.
+    // A payload every 3 s over a quiet network: a change that is reverted between two of them has no effect.
     let plain = run(broadcast(100, 8, 100_000));
-    let mut plan = broadcast(100, 8, 100_000);
+    let mut model = broadcast(100, 8, 100_000);
     let at = |at_ms: u64, change| Intervention { at_ns: at_ms * MS, change };
-    plan.interventions = vec![
+    model.interventions = vec![
         at(3_050, Change::Bandwidth { of: Scope::All, factor_ppm: 700_000 }),
         at(3_080, Change::Latency { factor_ppm: 1_700_000 }),
         at(5_800, Change::Bandwidth { of: Scope::All, factor_ppm: 1_000_000 }),
         at(5_900, Change::Latency { factor_ppm: 1_000_000 }),
     ];
-    let changed = run(plan);
+    let changed = run(model);
     let times = |record: &RunRecord, block: u32| {
         let of_block = record.node_blocks.iter().filter(move |n| n.block == block);
         of_block.map(|n| (n.arrived_ns, n.to_verified)).collect::<Vec<_>>()

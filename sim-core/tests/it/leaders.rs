@@ -25,8 +25,8 @@ fn a_handover_adds_to_the_window_of_a_leader_that_streams() {
         for (set, slot_ms, handover_ms) in
             [("seed=2", 400, 200), ("consensus.optimistic=Always", 400, 100), (&late, 500, 200)]
         {
-            let found = intervals_ms(&run(&[&STREAMS[..], &[workload, set]].concat()));
-            assert_eq!(found[..4], [slot_ms, slot_ms, slot_ms, slot_ms + handover_ms], "{set}");
+            let gaps_ms = intervals_ms(&run(&[&STREAMS[..], &[workload, set]].concat()));
+            assert_eq!(gaps_ms[..4], [slot_ms, slot_ms, slot_ms, slot_ms + handover_ms], "{set}");
         }
     }
 }
@@ -43,11 +43,11 @@ fn a_leader_that_streams_takes_transactions_and_sends_slices_until_its_slot_ends
         record
             .node_blocks
             .iter()
-            .filter(|own| own.sender.is_some() && record.blocks[own.block as usize].measured)
-            .map(|own| own.executing_ns),
+            .filter(|row| row.sender.is_some() && record.blocks[row.block as usize].measured)
+            .map(|row| row.executing_ns),
     );
     assert_eq!(left_ms, median_ms(measured(&record).map(|block| block.execution.scheduled_ns / 8)));
-    // Half of a bundle, the way to the leader, half of a slot, and the way back.
+    // Half of a bundle, the delay to the leader, half of a slot, and the delay back.
     let waited_ms = number(&summarise(&record), "user_included_p50_ms");
     assert!(left_ms > 0 && (waited_ms - 405.0).abs() < 30.0, "{waited_ms} and {left_ms} ms");
 }
@@ -65,7 +65,7 @@ fn solana_misses_short_slots_by_its_handover() {
 #[test]
 fn jolteon_loses_two_timeouts_to_a_dead_leader() {
     let rules = r#"consensus=Voting(pipelined: true, votes_to: NextLeader, rotation: true, timeout: "5 s")"#;
-    // The lost block is proposed after two delays, and arrives after a third. The skip votes of each timeout take another.
+    // The stale block is proposed after two delays, and arrives after a third. The skip votes of each timeout take another.
     assert_eq!(
         intervals_ms(&run(&[rules, &from_the_start(["Kill(Node(3))"])])).into_iter().max(),
         Some(2 * 5_000 + 500)

@@ -1,4 +1,4 @@
-//! Runs side by side are the runs they would be alone.
+//! Runs in lockstep give the same results as they do alone.
 
 use crate::common;
 
@@ -31,12 +31,12 @@ fn plans() -> Vec<Model> {
 
 #[test]
 fn a_run_side_by_side_has_the_digest_it_has_in_an_experiment() {
-    let plans = plans();
-    let monitor = Monitor::new(plans.len());
-    let records = run_models(&plans, NonZeroUsize::MIN, &monitor).unwrap();
-    let mut together = Lockstep::new(plans, &Resources::default()).unwrap();
+    let models = plans();
+    let monitor = Monitor::new(models.len());
+    let records = run_models(&models, NonZeroUsize::MIN, &monitor).unwrap();
+    let mut together = Lockstep::new(models, &Resources::default()).unwrap();
     assert_eq!([1, 2, 3].map(|run| together.is_paired(run)), [true, true, false]);
-    // By budgets that cut everywhere, with a way back in the middle.
+    // With budgets that stop at arbitrary points, and a rewind in the middle.
     let half = SimTime(together.end().0 / 2);
     while !together.run_until(half, 1_777).unwrap() {
         let base = together.runs()[0].now();
@@ -53,14 +53,14 @@ fn a_run_side_by_side_has_the_digest_it_has_in_an_experiment() {
 
 #[test]
 fn the_first_difference_is_found_to_the_nanosecond_and_the_node() {
-    let mut plans = plans();
-    plans.truncate(2);
-    // Something that changes nothing, then something that does.
-    plans[1] = Model { name: "later".into(), ..plans[0].clone() };
+    let mut models = plans();
+    models.truncate(2);
+    // A change without effect, then one with an effect.
+    models[1] = Model { name: "later".into(), ..models[0].clone() };
     let at_ns = 5_123_456_789;
     let change = Change::Latency { factor_ppm: 1_500_000 };
-    plans[1].interventions.insert(1, Intervention { at_ns, change });
-    let mut together = Lockstep::new(plans, &Resources::default()).unwrap();
+    models[1].interventions.insert(1, Intervention { at_ns, change });
+    let mut together = Lockstep::new(models, &Resources::default()).unwrap();
     let start = together.checkpoint();
     together.run_until(SimTime(4_900_000_000), u64::MAX).unwrap();
     assert_eq!(together.divergence(1), None);
@@ -98,10 +98,10 @@ fn equal_runs_do_not_part() {
 fn a_run_that_takes_transactions_from_an_earlier_one_is_the_run_it_would_be_alone() {
     let mut base = plan(40);
     let WorkloadPlan::Users(users) = &mut base.chains[0].workload else { panic!("a plan with users") };
-    // Bodies are shared by the two thousand.
+    // Bodies are shared in groups of two thousand.
     (users.rate_milli_tps, users.compute_iterations) = (600_000, 5);
-    let run = |plan: &Model, resources: &Resources| {
-        let mut simulation = Simulation::with_resources(plan.clone(), resources).unwrap();
+    let run = |model: &Model, resources: &Resources| {
+        let mut simulation = Simulation::with_resources(model.clone(), resources).unwrap();
         simulation.run_until(simulation.end(), u64::MAX).unwrap();
         let record = simulation.finish();
         (record.digest, record.transactions)

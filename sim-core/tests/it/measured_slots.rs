@@ -17,10 +17,10 @@ const CLEAN: &str = "published_ms,blobs,relay\n1500,3,0\n250.5,0,\n2000,7,1\n";
 
 /// By measured slot: when its block was published, ms.
 fn published_ms(record: &RunRecord) -> Vec<(u32, f64)> {
-    let of = |block: &sim_core::observe::record::BlockRecord| {
+    let slot_and_ms = |block: &sim_core::observe::record::BlockRecord| {
         (block.slot, (block.published_ns - block.slot_start_ns) as f64 / 1e6)
     };
-    measured(record).into_iter().map(|(block, _)| of(block)).collect()
+    measured(record).into_iter().map(|(block, _)| slot_and_ms(block)).collect()
 }
 
 /// Calls `with` on the key that replays a table.
@@ -70,9 +70,13 @@ fn only_the_first_block_of_an_epoch_is_later() {
     let (plain, with_epochs) =
         (published_ms(&run(&DRAWN)), published_ms(&run(&[&DRAWN[..], &EPOCHS].concat())));
     let mut firsts_ms = Vec::new();
-    for ((slot, plain), (_, own)) in plain.into_iter().zip(with_epochs) {
+    for ((slot, plain), (_, with_epochs_ms)) in plain.into_iter().zip(with_epochs) {
         // Jitter changes with the time at which the signature leaves.
-        if slot % 4 == 0 { firsts_ms.push(own - plain) } else { assert_within(own - plain, -5.0, 5.0) }
+        if slot % 4 == 0 {
+            firsts_ms.push(with_epochs_ms - plain)
+        } else {
+            assert_within(with_epochs_ms - plain, -5.0, 5.0)
+        }
     }
     // Relayed blocks move by 85 to 301 ms, and by 183 ms on average; 16 of them have a standard error of 18 ms.
     assert_within(firsts_ms.iter().sum::<f64>() / firsts_ms.len() as f64, 129.0, 237.0);
@@ -97,7 +101,10 @@ fn measured_slots_take_the_rows_of_a_table_in_turn() {
     let fixed: Vec<_> = fixed.into_iter().map(|(_, ns, blobs, _)| (ns / MS, blobs)).collect();
     assert_eq!(fixed, [1_400, 450, 1_500, 1_400].map(|ms| (ms, Some(2))));
     let missed = replayed("time (s),missed\n1,\n,TRUE\n13,false\n2,0\n", &[]);
-    assert_eq!(missed.iter().map(|own| (own.0, own.1 / MS)).collect::<Vec<_>>(), [(2, 1_000), (5, 2_000)]);
+    assert_eq!(
+        missed.iter().map(|block| (block.0, block.1 / MS)).collect::<Vec<_>>(),
+        [(2, 1_000), (5, 2_000)]
+    );
 }
 
 #[test]
@@ -114,7 +121,7 @@ fn a_table_as_a_spreadsheet_saves_it_gives_the_same_run() {
 
 #[test]
 fn the_usual_ways_to_write_no_relay_give_a_local_block() {
-    let relayed = |text: &str| replayed(text, &[]).into_iter().map(|own| own.3).collect::<Vec<_>>();
+    let relayed = |text: &str| replayed(text, &[]).into_iter().map(|block| block.3).collect::<Vec<_>>();
     assert_eq!(
         relayed("time_ms,relay\n900,titan\n900,[]\n900,<NA>\n900,Self-built\n"),
         [true, false, false, false]
@@ -185,7 +192,7 @@ fn blobs_that_make_blocks_miss_the_deadline_draw_a_warning() {
         let blobs = format!("chain.blobs=(target: 128, max: 192, others: {others})");
         let warnings = mainnet(&["chain.publication.slots=mainnet", &blobs]).unwrap().warnings;
         ["this delays blocks", "relays refuse"]
-            .map(|text| warnings.iter().any(|own| own.message.contains(text)))
+            .map(|text| warnings.iter().any(|warning| warning.message.contains(text)))
     };
     // The p90 is 2.5 s with five blobs, which leaves 1.5 s for 107 more.
     assert_eq!([warns(100), warns(128)], [[false; 2], [true; 2]]);

@@ -13,7 +13,7 @@ use sim_core::simulation::{Observer, Simulation};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// A tenth of the nodes need 160 ms for a payload.
+/// 10 % of the nodes need 160 ms for a payload.
 const SLOW_TENTH: &str = r#"base: "broadcast", run: (blocks: 200, warm_up: 0),
     nodes: (count: 50, regions: { "eu-central-1": 1 }, hardware: {
         "fast": (up: "1 Gbit/s", down: "1 Gbit/s", cores: 4, share: 90),
@@ -208,7 +208,7 @@ fn a_run_with_outages_has_percentiles_over_its_online_nodes() {
     let (healthy, outage) = (run(VIEWS, &[]), run(VIEWS, &[&kill("0 s", r#"Stake(share: "10 %")"#)]));
     let is_shown = |record: &RunRecord| {
         let among_key_figures =
-            metrics::key_figures(&[summarise(record)]).any(|own| own.name.starts_with("online_"));
+            metrics::key_figures(&[summarise(record)]).any(|metric| metric.name.starts_with("online_"));
         [among_key_figures, answer(record).contains("online node")]
     };
     assert_eq!((is_shown(&healthy), is_shown(&outage)), ([false; 2], [true; 2]));
@@ -276,8 +276,8 @@ fn the_blobs_of_simulated_batchers_are_a_result() {
         let figures = slots::figures(&record, &summarise(&record));
         figures
             .iter()
-            .filter(|own| own.label == "blobs per block")
-            .map(|own| own.is_input)
+            .filter(|figure| figure.label == "blobs per block")
+            .map(|figure| figure.is_input)
             .collect::<Vec<_>>()
     };
     let fleet = r#"rollups=[Fleet(preset: "op-like", demand: (rate: "1 tx/s", accounts: 20))]"#;

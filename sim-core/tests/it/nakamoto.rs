@@ -1,4 +1,4 @@
-//! The longest chain: how many blocks are lost.
+//! The longest chain: how many blocks become stale.
 
 use crate::common::assert_partition_invariant;
 use sim_core::observe::record::RunRecord;
@@ -26,7 +26,7 @@ fn as_many_blocks_are_lost_as_are_found_while_another_is_under_way() {
         let record = run(slot, "confirmations: 6");
         let lost = record.blocks.iter().filter(|b| !b.canonical).count() as f64;
         let canonical = record.blocks.len() as f64 - lost;
-        // While a block is under way for 0.1 s, the 29 others find one with probability 0.1 / interval * 29/30: the chain
+        // While a block is in flight for 0.1 s, the 29 others find one with probability 0.1 / interval * 29/30: the chain
         // grows once in interval + delay.
         let share = 0.1 * 29.0 / 30.0 / interval_s;
         let expected = record.blocks.len() as f64 * share / (1.0 + share);
@@ -42,7 +42,7 @@ fn what_is_lost_is_named_once_by_the_next_block_that_may() {
     let record = run("4 s", "uncles: 2");
     let lost: Vec<_> = record.blocks.iter().filter(|b| !b.canonical).collect();
     let named = lost.iter().filter(|b| b.uncle).count();
-    // A lost block whose parent was lost as well, or that the run's last ones leave, is named by nobody.
+    // No block names a stale block whose parent is stale too, or one that the run's last blocks leave behind.
     assert!(
         lost.len() > 40 && named + 4 >= lost.len() && named < record.blocks.len(),
         "{named} of {}",

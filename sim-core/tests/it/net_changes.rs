@@ -129,12 +129,12 @@ fn a_node_that_fails_loses_what_is_not_out_and_what_is_not_in() {
     (0..3).for_each(|_| send(&mut fabric, 0, 0, 2, 1_000));
     send(&mut fabric, 0, 2, 1, 1_000);
     run(&mut fabric, 1_500_000);
-    let (failed, own) = fabric.fail(1_500_000, Scope::Node(0));
-    assert_eq!((failed, own.len()), (vec![NodeId(0)], 0));
+    let (failed, pending) = fabric.fail(1_500_000, Scope::Node(0));
+    assert_eq!((failed, pending.len()), (vec![NodeId(0)], 0));
     // Half of the second had left, and nothing of the third.
     assert_eq!(fabric.lost_bytes()[MessageKind::Vote as usize], 500);
     assert_eq!(fabric.uplink_free(NodeId(0)), SimTime(1_500_000));
-    // The first is in the air and arrives; node 2 sends to node 0, which is down.
+    // The first is in flight and arrives; node 2 sends to node 0, which is down.
     send(&mut fabric, 2 * MS, 2, 0, 1_000);
     let done = run(&mut fabric, u64::MAX);
     assert_eq!(done.len(), 2);

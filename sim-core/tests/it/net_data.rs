@@ -14,8 +14,9 @@ fn raw(file: &str) -> Option<String> {
         let _ = writeln!(std::io::stderr(), "skipped: LIGHTCONE_DATA not set ({file})");
         return None;
     };
-    let mut found = ["facts/network", "network", "."].iter().map(|d| PathBuf::from(&root).join(d).join(file));
-    let path = found.find(|p| p.is_file());
+    let mut candidates =
+        ["facts/network", "network", "."].iter().map(|d| PathBuf::from(&root).join(d).join(file));
+    let path = candidates.find(|p| p.is_file());
     let Some(path) = path else {
         let _ = writeln!(std::io::stderr(), "skipped: {file} is not below LIGHTCONE_DATA={root}");
         return None;
@@ -313,7 +314,7 @@ fn mixes_hold_the_published_weights() {
         holds(&ethereum, row[0], row[1].parse().expect("a count"));
     }
     let solana = file("solana-2025.ron");
-    // The United States are two entries, validators without a country none.
+    // The United States have two entries, and validators without a country have none.
     for row in rows(&stake).iter().filter(|row| !["US", ""].contains(&row[0])) {
         let share: f64 = row[1].parse().expect("a share");
         holds(&solana, row[0], (share * 1e5).round() as u64);

@@ -50,7 +50,7 @@ fn rates_that_halve_during_a_transfer_slow_down_only_its_rest() {
         for links in LINKS {
             let record = slow(links, gossip, r#"(at: "34 s", change: Bandwidth(factor: 0.5))"#);
             let ms = arrived_ms(&record, 0).expect("it arrives") - proofs_ms;
-            // The 50 ms of bits in the air may meet the slower downlink.
+            // The 50 ms of bits in flight may meet the slower downlink.
             assert!((42_050..=42_100).contains(&ms), "{gossip} {links}: {ms}");
         }
     }

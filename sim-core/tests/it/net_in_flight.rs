@@ -20,9 +20,9 @@ type Step = (u64, Scope, u64);
 fn complete_ms(mut fabric: Fabric, sizes: &[u64], steps: &[Step]) -> Vec<u64> {
     sizes.iter().for_each(|bytes| send(&mut fabric, 0, 0, 1, *bytes));
     let mut done = Vec::new();
-    for &(at_ms, of, percent) in steps {
+    for &(at_ms, scope, percent) in steps {
         done.extend(run(&mut fabric, at_ms));
-        fabric.change_rates(at_ms * MS, of, percent * 10_000);
+        fabric.change_rates(at_ms * MS, scope, percent * 10_000);
         fabric.retire(at_ms * MS, |_, _| true);
     }
     done.extend(run(&mut fabric, u64::MAX));
@@ -33,7 +33,7 @@ fn complete_ms(mut fabric: Fabric, sizes: &[u64], steps: &[Step]) -> Vec<u64> {
 #[test]
 fn the_rest_of_a_transfer_goes_at_the_rate_of_the_new_bottleneck() {
     // 8 Mbit over links of [sender, receiver] Mbit/s. Under MaxMin a stream takes both links at once; otherwise the bits
-    // of the last 10 ms are still in the air when the receiver's rate changes. Hence two results.
+    // of the last 10 ms are still in flight when the receiver's rate changes. Hence two results.
     let cases: [([u64; 2], &[Step], [u64; 2]); 9] = [
         ([1, 1], &[(4_000, Scope::All, 50)], [12_010, 12_020]),
         ([1, 1], &[(4_000, Scope::All, 200)], [6_010, 6_010]),
@@ -53,9 +53,10 @@ fn the_rest_of_a_transfer_goes_at_the_rate_of_the_new_bottleneck() {
         for (links, connections) in
             ALL.into_iter().flat_map(|links| [(links, Default::default()), (links, wide)])
         {
-            let found = complete_ms(fabric(links, connections, &rates.map(|mbps| [mbps; 2])), &[MB], steps);
+            let actual_ms =
+                complete_ms(fabric(links, connections, &rates.map(|mbps| [mbps; 2])), &[MB], steps);
             let expected = expected[usize::from(links != LinkDiscipline::MaxMin)];
-            assert_eq!(found, [expected], "{links:?} {connections:?} {rates:?} {steps:?}");
+            assert_eq!(actual_ms, [expected], "{links:?} {connections:?} {rates:?} {steps:?}");
         }
     }
 }
@@ -66,7 +67,8 @@ fn fluid_ms(mbps: [u64; 2], sizes: &[u64], steps: &[Step], is_coupled: bool) -> 
     let mut tick = 0;
     while done.len() < sizes.len() {
         let [up, down] = [0, 1].map(|node| {
-            let latest = steps.iter().rfind(|(at_ms, of, _)| at_ms * 10 <= tick && of.contains(node, 0));
+            let latest =
+                steps.iter().rfind(|(at_ms, scope, _)| at_ms * 10 <= tick && scope.contains(node, 0));
             mbps[node as usize] * latest.map_or(100, |step| step.2)
         });
         sent_bits.push(sent_bits[sent_bits.len() - 1] + if is_coupled { up.min(down) } else { up });
@@ -87,16 +89,16 @@ fn queued_messages_follow_a_fluid_through_random_changes() {
         let mbps = [0, 1].map(|k| 1 + random(k) % 4);
         let sizes = [2, 3, 4].map(|k| 10_000 + random(k) % MB);
         let mut steps = [10, 20, 30, 40, 50].map(|k| {
-            let of = [SENDER, RECEIVER, Scope::All][random(k) as usize % 3];
-            (random(k + 1) % 8_000, of, [20, 50, 100, 300][random(k + 2) as usize % 4])
+            let scope = [SENDER, RECEIVER, Scope::All][random(k) as usize % 3];
+            (random(k + 1) % 8_000, scope, [20, 50, 100, 300][random(k + 2) as usize % 4])
         });
         steps.sort_by_key(|step| step.0);
         for links in ALL {
-            let found = complete_ms(plain(links, &mbps.map(|mbps| [mbps; 2])), &sizes, &steps);
+            let actual_ms = complete_ms(plain(links, &mbps.map(|mbps| [mbps; 2])), &sizes, &steps);
             let expected = fluid_ms(mbps, &sizes, &steps, links == LinkDiscipline::MaxMin);
             // Both are rounded to milliseconds.
-            let agree = found.iter().zip(&expected).all(|(a, b)| a.abs_diff(*b) <= 1);
-            assert!(agree, "{links:?} {mbps:?} {sizes:?} {steps:?}: {found:?}, not {expected:?}");
+            let agree = actual_ms.iter().zip(&expected).all(|(a, b)| a.abs_diff(*b) <= 1);
+            assert!(agree, "{links:?} {mbps:?} {sizes:?} {steps:?}: {actual_ms:?}, not {expected:?}");
         }
     }
 }
@@ -122,8 +124,9 @@ fn a_stream_behind_packets_starts_when_they_are_out_at_the_new_rate() {
     let sizes = [vec![1_000; 500], vec![MB]].concat();
     for links in ALL {
         for (percent, expected_ms) in [(50, 22_010), (1_000, 3_010)] {
-            let found = complete_ms(plain(links, &[[1, 100]; 2]), &sizes, &[(2_000, Scope::All, percent)]);
-            assert_eq!(found[500], expected_ms, "{links:?}");
+            let actual_ms =
+                complete_ms(plain(links, &[[1, 100]; 2]), &sizes, &[(2_000, Scope::All, percent)]);
+            assert_eq!(actual_ms[500], expected_ms, "{links:?}");
         }
     }
 }
@@ -147,7 +150,7 @@ fn a_long_transfer_counts_once_on_equal_links() {
 fn an_outage_loses_the_transfers_that_it_interrupts() {
     for links in ALL {
         // Three messages arrive from 10 ms on, 8 s each. What is left, s, and the bytes lost.
-        for (of, [from_ms, until_ms], expected, lost) in [
+        for (scope, [from_ms, until_ms], expected, lost) in [
             (RECEIVER, [500, 7_500], vec![16, 24], MB),
             (RECEIVER, [8_005, 8_015], vec![24], 2 * MB),
             (RECEIVER, [2, 8], vec![8, 16, 24], 0),
@@ -156,13 +159,18 @@ fn an_outage_loses_the_transfers_that_it_interrupts() {
             let mut fabric = plain(links, &[[1, 1]; 2]);
             (0..3).for_each(|_| send(&mut fabric, 0, 0, 1, MB));
             let mut done = run(&mut fabric, from_ms);
-            fabric.fail(from_ms * MS, of);
+            fabric.fail(from_ms * MS, scope);
             done.extend(run(&mut fabric, until_ms));
-            fabric.recover(until_ms * MS, of);
+            fabric.recover(until_ms * MS, scope);
             done.extend(run(&mut fabric, u64::MAX));
-            let found: Vec<u64> = done.iter().map(|message| message.delivered_ns / MS / 1_000).collect();
-            assert_eq!((&found, fabric.lost_bytes()[BLOCK]), (&expected, lost), "{links:?} {of:?} {from_ms}");
-            assert_eq!(fabric.traffic(NodeId(0)).sent[BLOCK], found.len() as u64 * MB + lost);
+            let delivered_s: Vec<u64> =
+                done.iter().map(|message| message.delivered_ns / MS / 1_000).collect();
+            assert_eq!(
+                (&delivered_s, fabric.lost_bytes()[BLOCK]),
+                (&expected, lost),
+                "{links:?} {scope:?} {from_ms}"
+            );
+            assert_eq!(fabric.traffic(NodeId(0)).sent[BLOCK], delivered_s.len() as u64 * MB + lost);
         }
     }
 }

@@ -34,7 +34,7 @@ fn eight_copies_leave_one_after_the_other_whatever_the_latency() {
     let copies: Vec<Slot> = (0..8).map(|_| uplink.enqueue(1_000, 145_000, 25_000_000)).collect();
     assert_eq!(copies[0], Slot { start_ns: 1_000, finish_ns: 46_401_000 });
     assert_eq!(copies[7].queued_ns(1_000), 7 * 46_400_000);
-    // Eight transfers and no propagation: the latency of the way is not the link's business.
+    // Eight transfers and no propagation: the path's latency does not occupy the link.
     assert_eq!(uplink.free_at_ns, 1_000 + 8 * 46_400_000);
     assert_eq!(uplink.backlog_ns(1_000), 371_200_000);
     assert_eq!(uplink.backlog_ns(u64::MAX), 0);
@@ -141,7 +141,7 @@ fn lookahead_is_the_least_floor_between_partitions() {
     let shared = [vec![virginia, frankfurt], vec![frankfurt]];
     assert_eq!(model.lookahead_ns(&shared), Some(model.floor_ns(frankfurt, frankfurt)));
     assert_eq!(model.lookahead_ns(&[vec![virginia], vec![]]), None);
-    // The asymmetric published table: the shorter way counts.
+    // The asymmetric published table: the shorter direction counts.
     let table = latency_table("ethshadow").expect("embedded");
     let model = LatencyModel::new(&table, 1_000_000, &NO_JITTER).expect("sound");
     assert_eq!(model.lookahead_ns(&[vec![5], vec![6]]), Some(190_000_000));
@@ -219,8 +219,11 @@ fn paths_have_the_distribution_of_the_jitter_at_any_time_and_keep_messages_in_or
                     let arrives = left_ns + model.on_path(0, 0, path, left_ns);
                     assert!(arrives >= last, "{left_ns} overtakes what left before it");
                     last = arrives;
-                    let found = model.left_ns(0, 0, path, arrives);
-                    assert!(found >= left_ns && found + model.on_path(0, 0, path, found) == arrives);
+                    let inverted_ns = model.left_ns(0, 0, path, arrives);
+                    assert!(
+                        inverted_ns >= left_ns
+                            && inverted_ns + model.on_path(0, 0, path, inverted_ns) == arrives
+                    );
                 }
             }
         }
@@ -243,13 +246,13 @@ proptest! {
             last = end;
             taken.push(work);
         }
-        // Since the beginning, no more than the line can carry.
+        // Since the beginning, no more than the link can carry.
         let work: u64 = taken.iter().sum();
         prop_assert!(work <= last, "{} in {}", work, last);
     }
 }
 
-/// A line that remembers all its idle times.
+/// A link that remembers all its idle times.
 #[derive(Default)]
 struct Whole {
     free_ns: u64,
@@ -306,10 +309,10 @@ fn large_messages_wait_as_if_the_downlink_remembered_all_its_idle_times() {
         let (mut waits, mut off, mut count) = (0.0, 0.0, 0.0);
         for [last, first, work] in arrivals(seed, small_ns) {
             let expected = whole.take_in(first, last, work);
-            let found = line.take_in(&mut earlier, first, last, work);
+            let actual = line.take_in(&mut earlier, first, last, work);
             if work >= 500_000 {
                 waits += (expected - last) as f64;
-                off += expected.abs_diff(found) as f64;
+                off += expected.abs_diff(actual) as f64;
                 count += 1.0;
             }
         }

@@ -1,4 +1,4 @@
-//! Streams over shared lines: times worked out by hand.
+//! Streams over shared links: times worked out by hand.
 
 use sim_core::kernel::event::Moment;
 use sim_core::kernel::ids::NodeId;
@@ -18,7 +18,7 @@ pub const MS: u64 = 1_000_000;
 pub const ALL: [LinkDiscipline; 3] =
     [LinkDiscipline::Fifo, LinkDiscipline::FairShare, LinkDiscipline::MaxMin];
 
-/// Nodes 10 ms apart with these lines, Mbit/s: 1 kB takes 8 ms at 1 Mbit/s.
+/// Nodes 10 ms apart with these links, Mbit/s: 1 kB takes 8 ms at 1 Mbit/s.
 pub fn fabric(links: LinkDiscipline, connections: ConnectionsPlan, lines: &[[u64; 2]]) -> Fabric {
     fabric_with(links, None, connections, lines)
 }
@@ -137,7 +137,7 @@ fn messages_on_a_connection_stay_in_order() {
 
 #[test]
 fn only_streams_over_both_ends_feel_a_full_downlink_from_the_start() {
-    // Three senders, one receiver whose line is as fast as one of theirs.
+    // Three senders, one receiver whose link is as fast as one of theirs.
     let lines = [[8, 8], [8, 8], [8, 8], [8, 8]];
     let times = |links| {
         let mut fabric = plain(links, &lines);
@@ -193,7 +193,7 @@ fn messages_on_a_connection_go_through_the_same_windows() {
         send(&mut fabric, 0, 0, 1, 100);
         let done = ends(&run(&mut fabric, u64::MAX));
         let times: Vec<u64> = done.iter().map(|(_, ms)| ms.round() as u64).collect();
-        // Eight windows of a round trip each, and the way; the small one does not overtake them.
+        // Eight windows of a round trip each, and the latency; the small one does not overtake them.
         assert_eq!(times, [90, 170, 170], "{links:?}");
     }
 }
@@ -209,7 +209,7 @@ fn windows_slow_start_and_headers_take_their_time() {
         done.iter().map(|m| (m.delivered_ns - m.enqueued_ns) / MS).collect::<Vec<_>>()
     };
     let plain = ConnectionsPlan::default();
-    // 100 kB take 1 ms on the line and 10 ms on the way.
+    // 100 kB take 1 ms on the link and 10 ms of latency.
     assert_eq!(with(plain, 100_000), [11, 11]);
     // Four windows, each in a round trip of 20 ms.
     let windows = ConnectionsPlan { window_bytes: 25_000, ..plain };

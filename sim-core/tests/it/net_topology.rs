@@ -123,8 +123,8 @@ fn erdos_renyi_degrees_are_binomial() {
         }
         if k >= 8 {
             let expected = probability * f64::from(nodes);
-            let found = degrees.iter().filter(|&&d| d == f64::from(k)).count() as f64;
-            chi += (found - expected) * (found - expected) / expected;
+            let observed = degrees.iter().filter(|&&d| d == f64::from(k)).count() as f64;
+            chi += (observed - expected) * (observed - expected) / expected;
         }
     }
     assert!(chi < 41.0, "chi-squared {chi}");
@@ -142,8 +142,8 @@ fn pairs_of_a_random_regular_graph_are_equally_likely() {
     }
     // 1,778 +- 31 by chance; 45 pairs, so 4.5 standard deviations.
     for (v, row) in count.iter().enumerate() {
-        for (w, &found) in row.iter().enumerate().filter(|&(w, _)| w != v) {
-            assert!(found.abs_diff(1778) < 141, "{v}-{w}: {found}");
+        for (w, &observed) in row.iter().enumerate().filter(|&(w, _)| w != v) {
+            assert!(observed.abs_diff(1778) < 141, "{v}-{w}: {observed}");
         }
     }
 }
@@ -250,8 +250,8 @@ fn edge_list_errors_name_file_line_and_fault() {
         assert_eq!(error.to_string(), message);
     }
     let given = |edges: &[(u32, u32)]| {
-        let plan = TopologyPlan::Given { name: "g".to_owned(), edges: edges.to_vec() };
-        Topology::build(&plan, 4, draw(1)).expect_err("bad edges").to_string()
+        let topology = TopologyPlan::Given { name: "g".to_owned(), edges: edges.to_vec() };
+        Topology::build(&topology, 4, draw(1)).expect_err("bad edges").to_string()
     };
     assert!(given(&[(0, 1), (1, 0)]).contains("given twice"));
     assert!(given(&[(0, 4)]).contains("leaves the 4 nodes (0 to 3)"));

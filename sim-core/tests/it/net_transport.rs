@@ -43,10 +43,10 @@ const SLOW_START_MS: f64 = 60.0 + 70.0 / 100.0 * 20.0;
 
 #[test]
 fn a_cold_window_comes_to_hold_a_message_that_is_sent_again_and_again() {
-    let mut plan = TransportPlan::new(Stack::Quic, 100 * MS);
-    plan.is_cold = true;
+    let mut transport = TransportPlan::new(Stack::Quic, 100 * MS);
+    transport.is_cold = true;
     let times = sending_ms(
-        fabric_with(LinkDiscipline::MaxMin, Some(plan), ConnectionsPlan::default(), &FAST),
+        fabric_with(LinkDiscipline::MaxMin, Some(transport), ConnectionsPlan::default(), &FAST),
         &[100_000; 8],
     );
     // On this path, quinn needs a whole round trip for the first six of these messages, and 14 ms for the later ones.
@@ -57,9 +57,9 @@ fn a_cold_window_comes_to_hold_a_message_that_is_sent_again_and_again() {
 #[test]
 fn short_messages_in_a_row_take_as_long_as_one_of_their_size() {
     let last_ms = |count: u64| {
-        let mut plan = TransportPlan::new(Stack::Quic, 100 * MS);
-        plan.is_cold = true;
-        let mut net = fabric_with(LinkDiscipline::MaxMin, Some(plan), ConnectionsPlan::default(), &FAST);
+        let mut transport = TransportPlan::new(Stack::Quic, 100 * MS);
+        transport.is_cold = true;
+        let mut net = fabric_with(LinkDiscipline::MaxMin, Some(transport), ConnectionsPlan::default(), &FAST);
         (0..count).for_each(|_| send(&mut net, 0, 0, 1, 2_000_000 / count));
         run(&mut net, 10_000).last().unwrap().up_finish_ns as f64 / MS as f64
     };
@@ -79,17 +79,17 @@ fn only_tcp_restarts_after_idle_time() {
 #[test]
 fn cold_connections_begin_with_slow_start_and_those_over_tcp_repeat_it() {
     let times = |change: fn(&mut TransportPlan)| {
-        let mut plan = TransportPlan::new(Stack::Quic, 100 * MS);
-        change(&mut plan);
-        let net = fabric_with(LinkDiscipline::MaxMin, Some(plan), ConnectionsPlan::default(), &FAST);
+        let mut transport = TransportPlan::new(Stack::Quic, 100 * MS);
+        change(&mut transport);
+        let net = fabric_with(LinkDiscipline::MaxMin, Some(transport), ConnectionsPlan::default(), &FAST);
         sending_ms(net, &[150 * 1_448; 2])
             .iter()
             .map(|ms| (ms - SLOW_START_MS).abs() < 0.01)
             .collect::<Vec<_>>()
     };
     assert_eq!(times(|_| {}), [false, false]);
-    assert_eq!(times(|plan| plan.is_cold = true), [true, false]);
-    assert!(times(|plan| plan.tcp_ppm = 1_000_000)[1]);
+    assert_eq!(times(|transport| transport.is_cold = true), [true, false]);
+    assert!(times(|transport| transport.tcp_ppm = 1_000_000)[1]);
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn a_small_message_waits_in_the_buffer_that_a_stream_fills() {
     let mut delay_ms = |at_ms: u64| {
         run(&mut net, at_ms);
         send(&mut net, at_ms, 0, 2, 100);
-        run(&mut net, at_ms + 500).iter().find(|own| own.to.0 == 2).unwrap().delivered_ns / MS - at_ms
+        run(&mut net, at_ms + 500).iter().find(|message| message.to.0 == 2).unwrap().delivered_ns / MS - at_ms
     };
     // Between 0.7 of the pipe and a full buffer, on top of the latency of 10 ms.
     let (busy, idle) = (delay_ms(5_000), delay_ms(20_000));
@@ -172,7 +172,7 @@ fn an_arm_that_leaves_the_validated_model_is_warned_about() {
         let scenario =
             resolved(&format!(r#"(version: 1, compare: [("own", {{ {change} }})])"#), &[]).unwrap();
         assert!(
-            scenario.warnings.iter().any(|own| own.message.contains(warning)),
+            scenario.warnings.iter().any(|given| given.message.contains(warning)),
             "{change}: {:?}",
             scenario.warnings
         );
@@ -190,12 +190,12 @@ fn the_loss_of_a_class_slows_only_its_own_connections_and_counts_as_congestion_c
     let mut simulation = Simulation::of(resolved(text, &[]).unwrap().base).unwrap();
     simulation.run().unwrap();
     let record = simulation.finish();
-    for own in record.node_blocks.iter().filter(|own| own.hops > 0) {
-        let round_trips = own.to_verified.get(Part::Congestion) as f64
-            / (2 * own.to_verified.get(Part::Propagation)) as f64;
+    for row in record.node_blocks.iter().filter(|row| row.hops > 0) {
+        let round_trips = row.to_verified.get(Part::Congestion) as f64
+            / (2 * row.to_verified.get(Part::Propagation)) as f64;
         // A warm window is paced out within 0.8 round trips. With this loss, a window holds 20 to 200 of the 3,453 packets.
-        let expected = if record.nodes[own.node as usize].class == 0 { 0.0..1.0 } else { 17.0..173.0 };
-        assert!(expected.contains(&round_trips), "{round_trips} at node {}", own.node);
+        let expected = if record.nodes[row.node as usize].class == 0 { 0.0..1.0 } else { 17.0..173.0 };
+        assert!(expected.contains(&round_trips), "{round_trips} at node {}", row.node);
     }
 }
 
@@ -208,8 +208,12 @@ fn erasure_coded_chunks_are_lost_at_the_rate_of_packets() {
         let mut simulation = Simulation::of(scenario.base).unwrap();
         simulation.run().unwrap();
         let record = simulation.finish();
-        let arrived = record.node_blocks.iter().filter(|own| own.arrived_ns.is_some()).count();
-        (record, arrived, scenario.warnings.iter().any(|own| own.message.contains("cannot compensate")))
+        let arrived = record.node_blocks.iter().filter(|row| row.arrived_ns.is_some()).count();
+        (
+            record,
+            arrived,
+            scenario.warnings.iter().any(|warning| warning.message.contains("cannot compensate")),
+        )
     };
     let (record, arrived, is_warned) = run(&[]);
     let sent: u64 = record.nodes.iter().flat_map(|node| node.sent_bytes).sum();
@@ -251,17 +255,17 @@ fn runs_end_with_exact_parts_and_repeat_from_a_checkpoint() {
         let checkpoint = simulation.checkpoint();
         let mut again = Simulation::of(plan(&[set]).unwrap()).unwrap();
         again.restore(&checkpoint);
-        let [record, again] = [simulation, again].map(|mut own| {
-            own.run().unwrap();
-            own.finish()
+        let [record, again] = [simulation, again].map(|mut simulation| {
+            simulation.run().unwrap();
+            simulation.finish()
         });
         assert_eq!(record.digest, again.digest);
-        let verified = record.node_blocks.iter().filter_map(|own| Some((own, own.verified_ns?)));
+        let verified = record.node_blocks.iter().filter_map(|row| Some((row, row.verified_ns?)));
         assert!(verified.clone().count() > 40);
-        for (own, verified_ns) in verified {
+        for (row, verified_ns) in verified {
             assert_eq!(
-                own.to_verified.total_ns(),
-                verified_ns - record.blocks[own.block as usize].slot_start_ns
+                row.to_verified.total_ns(),
+                verified_ns - record.blocks[row.block as usize].slot_start_ns
             );
         }
     }

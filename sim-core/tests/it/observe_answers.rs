@@ -1,4 +1,4 @@
-//! What small runs answer: to the question of their scenario, by their own numbers, naming what binds.
+//! The answers of small runs: they address the scenario's question, use the run's numbers and name the bottleneck.
 
 use sim_core::observe::answer::health;
 use sim_core::observe::record::RunRecord;
@@ -8,7 +8,7 @@ use sim_core::simulation::experiment::{Monitor, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-/// Runs a scenario given by what follows the first lines that all have.
+/// Runs a scenario that consists of the common first lines and the given text.
 fn run(folder: &Path, body: &str) -> Vec<RunRecord> {
     let text = format!("(version: 1, base: \"ethereum-2026\", seed: 5,\n{body})");
     let path = folder.join("mine.ron");
@@ -30,15 +30,15 @@ const BUSY: &str = "run: (blocks: 3, warm_up: 1), nodes: (count: 24), workload: 
 
 #[test]
 fn users_of_a_full_rollup_hear_how_long_they_wait_and_that_its_gas_limit_binds() {
-    let (records, found) = answer(BUSY);
-    let answer = &found.answer;
+    let (records, analysis) = answer(BUSY);
+    let answer = &analysis.answer;
     assert!(
         answer.base[0].starts_with("Users wait ") && answer.headline.contains("sequencer's confirmation"),
         "{answer}"
     );
     assert!(answer.arms[0].text.starts_with("wait ") && answer.arms[0].text.contains(" (base: "), "{answer}");
     assert!(!answer.headline.contains("Largest part of the delay"), "{answer}");
-    let [binding] = &found.found.limits[..] else { panic!("{answer}") };
+    let [binding] = &analysis.found.limits[..] else { panic!("{answer}") };
     assert_eq!((binding.limit.key.as_str(), binding.limit.value.as_str()), ("rollups.0.gas_limit", "2 Mgas"));
     assert_eq!(binding.arms, ["base"], "four rollups have room");
     assert!(answer.headline.contains("`rollups.0.gas_limit`, 2 Mgas"), "{answer}");
@@ -50,18 +50,18 @@ fn users_of_a_full_rollup_hear_how_long_they_wait_and_that_its_gas_limit_binds()
 
 #[test]
 fn users_of_a_based_rollup_wait_for_the_l1_and_pay_for_their_gas() {
-    let (_, found) = answer(
+    let (_, analysis) = answer(
         "run: (blocks: 6, warm_up: 1), nodes: (count: 24), chain: (slot: \"4 s\"), workload: Empty,
          rollups: [Fleet(proof: Off, demand: (rate: \"3 tx/s\"))],
          compare: [(\"based\", { \"rollups.0.preset\": \"based\" })],",
     );
-    let based = &found.answer.arms[0].text;
-    assert!(based.contains("for an L1 block with their transaction (base: "), "{}", found.answer);
+    let based = &analysis.answer.arms[0].text;
+    assert!(based.contains("for an L1 block with their transaction (base: "), "{}", analysis.answer);
     let paid = |run: usize| {
-        let facts = found.found.findings[0].runs[run][0].facts.iter();
+        let facts = analysis.found.findings[0].runs[run][0].facts.iter();
         facts.filter(|fact| fact.what == "fee").find_map(|fact| fact.number)
     };
-    assert!(paid(0) > Some(0.0) && paid(1) > Some(0.0), "{:?}", found.found.findings);
+    assert!(paid(0) > Some(0.0) && paid(1) > Some(0.0), "{:?}", analysis.found.findings);
 }
 
 #[test]
@@ -76,49 +76,49 @@ fn scenarios_with_travellers_and_with_markets_are_answered_by_their_own_numbers(
     let crossing = rollups(
         "bridges: [Interop(name: \"bridge\")], travellers: [(name: \"move\", policy: Move(), rate: \"1 tx/s\")]",
     );
-    let (_, found) = answer(&crossing);
-    assert!(found.answer.base[0].starts_with("Journeys take "), "{}", found.answer);
-    let (_, found) = answer(&rollups(""));
-    assert!(found.answer.base[0].starts_with("Swaps cost "), "{}", found.answer);
+    let (_, analysis) = answer(&crossing);
+    assert!(analysis.answer.base[0].starts_with("Journeys take "), "{}", analysis.answer);
+    let (_, analysis) = answer(&rollups(""));
+    assert!(analysis.answer.base[0].starts_with("Swaps cost "), "{}", analysis.answer);
     assert!(
-        found.answer.headline.contains("Prices are ")
-            && found.answer.headline.contains("away from the reference price")
+        analysis.answer.headline.contains("Prices are ")
+            && analysis.answer.headline.contains("away from the reference price")
     );
 }
 
 #[test]
 fn an_l1_with_users_is_told_beside_its_rollups() {
-    let (_, found) = answer(
+    let (_, analysis) = answer(
         "run: (blocks: 6, warm_up: 1), nodes: (count: 24), chain: (slot: \"2 s\", gas_limit: \"5 Mgas\"),
          workload: Users(rate: \"60 tx/s\"), rollups: [Fleet(demand: (rate: \"2 tx/s\"))],",
     );
-    let base = &found.answer.base;
+    let base = &analysis.answer.base;
     assert!(
         base[0].starts_with("Users wait ") && base[1].starts_with("Largest part of the delay: "),
         "{}",
-        found.answer
+        analysis.answer
     );
 }
 
 #[test]
 fn offers_below_the_base_fee_are_named_with_their_key() {
-    let (_, found) = answer(
+    let (_, analysis) = answer(
         "run: (blocks: 6, warm_up: 1), nodes: (count: 24), chain: (slot: \"2 s\", base_fee: \"90 gwei\"),
          workload: Users(rate: \"40 tx/s\"),",
     );
-    let limit = &found.found.limits[0].limit;
+    let limit = &analysis.found.limits[0].limit;
     assert_eq!((limit.key.as_str(), limit.value.as_str()), ("workload.max_fee", "median 20 gwei"));
 }
 
 #[test]
 fn a_chain_that_never_becomes_final_says_so_and_has_no_invented_numbers() {
-    let (records, found) = answer(
+    let (records, analysis) = answer(
         "run: (blocks: 6, warm_up: 0), nodes: (count: 24), network: (latency_scale: 30.0),
          chain: (slot: \"250 ms\", attest_by: \"30 ms\"),",
     );
     assert_eq!(health::of(&records[0]).finalised, 0);
-    assert!(found.answer.base[0].starts_with("No block became final"), "{}", found.answer);
-    let summary = &found.arms[0];
+    assert!(analysis.answer.base[0].starts_with("No block became final"), "{}", analysis.answer);
+    let summary = &analysis.arms[0];
     assert_eq!((summary.to_final.p50_ns, summary.user_final.p50_ns), (None, None));
     assert!(
         summary.mean_breakdown_ns.is_empty() == (summary.to_verified.samples == summary.to_verified.missing)
@@ -145,7 +145,7 @@ fn a_block_without_a_header_matches_none() {
     assert!(
         records[0].blocks.iter().all(|block| block.recorded.is_some() && block.verified_header.is_none())
     );
-    // Put together, recorded transactions fill blocks of any size.
+    // When combined, recorded transactions fill blocks of any size.
     let fused = "chain: (gas_limit: \"220 kgas\"), ".to_owned() + &body.replace("Blocks(", "Fused(");
     let records = run(folder.path(), &fused);
     assert!(records[0].blocks.iter().all(|block| (block.transactions, block.gas_used) == (10, 210_000)));

@@ -161,7 +161,7 @@ fn the_report_begins_with_the_changes_and_links_the_figures_that_it_leaves_out()
     let analysis = analyse(&records);
     let all = figures::about(&records, &analysis.table);
     let shown: Vec<&str> =
-        figures::chosen(&records, &analysis.table, &all).iter().map(|own| own.name).collect();
+        figures::chosen(&records, &analysis.table, &all).iter().map(|figure| figure.name).collect();
     assert_eq!((&shown[..2], shown.len()), (&["changes", "time-breakdown"][..], 8));
     let p95 = |arm: usize| analysis.arms[arm].to_verified.p95_ns.unwrap() as f64;
     let Cell::Num(drawn) = all[0].table.rows[0][1] else { panic!("the first arm has a change") };

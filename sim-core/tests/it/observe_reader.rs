@@ -28,7 +28,7 @@ fn kept(record: &RunRecord) -> RunRecord {
     let mut record = record.clone();
     for block in &mut record.blocks {
         block.execution.work.clear();
-        // What was paid stands with the transactions.
+        // Payments are stored with the transactions.
         let FeeRecord { metered_gas, hot_gas, hot_surcharge_wei, turned_away, .. } = block.fees;
         block.fees =
             FeeRecord { metered_gas, hot_gas, hot_surcharge_wei, turned_away, ..FeeRecord::default() };
@@ -110,8 +110,8 @@ const FLEETS: [&str; 2] = [
 #[test]
 fn rollups_and_bridges_come_back_with_the_same_answer_and_figures() {
     for fleet in FLEETS {
-        let plan = fleet_support::parse(8, fleet).unwrap();
-        let records = [fleet_support::run(plan)];
+        let model = fleet_support::parse(8, fleet).unwrap();
+        let records = [fleet_support::run(model)];
         let dir = tempfile::tempdir().unwrap();
         let read = read_results(&written(dir.path(), &records)).unwrap();
         let (before, after) = (&records[0].rollups, &read.records[0].rollups);
@@ -132,9 +132,11 @@ fn rollups_and_bridges_come_back_with_the_same_answer_and_figures() {
 
 #[test]
 fn folders_of_the_first_release_open_whole() {
-    let own = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../headless/tests/release/result");
+    let in_repository = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../headless/tests/release/result");
     let external = |name| Some((name, crate::common::test_data(&format!("compat/results/{name}"))?));
-    for (name, folder) in ["quickstart", "bridges"].into_iter().filter_map(external).chain([("small", own)]) {
+    for (name, folder) in
+        ["quickstart", "bridges"].into_iter().filter_map(external).chain([("small", in_repository)])
+    {
         let read = read_results(&folder).unwrap_or_else(|error| panic!("{error}"));
         let has_rollups = read.records.iter().any(|run| !run.rollups.transactions.is_empty());
         assert_eq!(has_rollups, name == "bridges");
@@ -248,7 +250,9 @@ fn a_scan_visits_the_cells_of_the_file_and_streamed_transactions_too() {
         let (mut scanned, mut stored) = (Vec::new(), Vec::new());
         table.scan(&records[0], &chosen, |cells| scanned.extend_from_slice(cells));
         tables::reader::read(&folder.join(format!("{}.parquet", table.name())), |group| {
-            for (row, column) in (0..group.rows).flat_map(|row| columns.iter().map(move |own| (row, own))) {
+            for (row, column) in
+                (0..group.rows).flat_map(|row| columns.iter().map(move |column| (row, column)))
+            {
                 let cell = match column.cell_type {
                     CellType::Integer => group.numbers(&column.name)?[row].map(Cell::Integer),
                     CellType::Real => group.reals(&column.name)?[row].map(Cell::Real),

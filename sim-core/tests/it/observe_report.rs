@@ -1,4 +1,4 @@
-//! The report page and what lies beside it: nothing hidden, nothing said twice, names as they were typed.
+//! The report page and its companion files: nothing hidden, nothing repeated, names as they were typed.
 
 use crate::observe_support;
 
@@ -62,8 +62,9 @@ fn what_a_new_file_explains_of_the_format_is_no_note() {
     assert!(reader::head_comment(presets::STARTER).is_empty());
     let answered = presets::STARTER.replace("(what do you want to know?)", "does it hold?");
     assert_eq!(reader::head_comment(&answered), ["Question: does it hold?"]);
-    let own = "// Everything left out comes from the preset named by `base`.\n//\n// Mine.\n//\n(version: 1)";
-    assert_eq!(reader::head_comment(own), ["Mine."]);
+    let edited =
+        "// Everything left out comes from the preset named by `base`.\n//\n// Mine.\n//\n(version: 1)";
+    assert_eq!(reader::head_comment(edited), ["Mine."]);
     let meta = ReportMeta { question: String::new(), ..meta() };
     assert!(whole(&arms()[..1], &meta.into()).contains("<h1>quickstart</h1>"));
 }

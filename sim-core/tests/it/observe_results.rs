@@ -475,7 +475,7 @@ fn of_runs_that_end_at_the_same_time_none_is_lost() {
             scope.spawn(move || place(dir, &other(seed), earlier));
         }
     });
-    let mut found: Vec<u64> = seeds(folder.path()).into_iter().map(|(_, seed)| seed).collect();
-    found.sort_unstable();
-    assert_eq!(found, (1..=12).collect::<Vec<u64>>());
+    let mut stored_seeds: Vec<u64> = seeds(folder.path()).into_iter().map(|(_, seed)| seed).collect();
+    stored_seeds.sort_unstable();
+    assert_eq!(stored_seeds, (1..=12).collect::<Vec<u64>>());
 }

@@ -34,7 +34,7 @@ fn chunks_cost_an_item_once_on_a_line_and_not_once_a_hop() {
     let ring = "topology: RandomRegular(degree: 2)";
     // 80 ms and 100 ms each hop, from the neighbour that is sent it first.
     assert_eq!(last_ms(&run(&format!("{ring}, gossip: Flood"), 8)), [720; 3]);
-    // Ten chunks to both neighbours: the last sets out after 19 times 8 ms, and takes 8 ms and 100 ms each further hop.
+    // Ten chunks to both neighbours: the last leaves after 19 times 8 ms, and takes 8 ms and 100 ms each further hop.
     let chunks = format!("{ring}, gossip: Chunks(chunks: 10, over: Flood)");
     assert_eq!(last_ms(&run(&chunks, 8)), [152 + 3 * 8 + 400; 3]);
 }
@@ -59,7 +59,7 @@ fn a_node_decodes_one_item_after_the_other() {
     };
     // Each item takes 100 ms longer than there is until the next.
     for ((slow, free), more) in last_ms("2.1 s").into_iter().zip(last_ms("0 s")).zip([2_100, 2_200, 2_300]) {
-        // Who relays first differs from item to item: 2.5 MB take 2 ms on a line.
+        // The first relay differs from item to item: 2.5 MB take 2 ms on a link.
         assert!((slow - free).abs_diff(more) <= 3, "{slow} {free}");
     }
 }
@@ -86,9 +86,9 @@ fn with_code_among_the_chunks_the_first_ones_are_enough() {
         record.nodes.iter().map(|node| node.sent_bytes[MessageKind::Block as usize]).sum()
     };
     assert!(sent(&half) > sent(&all) * 3 / 2, "{} {}", sent(&half), sent(&all));
-    for of in &half.node_blocks {
-        let start = half.blocks[of.block as usize].slot_start_ns;
-        assert_eq!(of.to_verified.total_ns(), of.arrived_ns.expect("it came") - start);
+    for row in &half.node_blocks {
+        let start = half.blocks[row.block as usize].slot_start_ns;
+        assert_eq!(row.to_verified.total_ns(), row.arrived_ns.expect("it came") - start);
     }
 }
 
@@ -99,7 +99,7 @@ fn who_samples_columns_downloads_a_part() {
         let record = run(&format!("topology: RandomRegular(degree: 20), {gossip}"), 100);
         let received = record.nodes.iter().map(|node| node.received_bytes[MessageKind::Block as usize]);
         let in_vain: u64 = record.nodes.iter().map(|node| node.duplicates).sum();
-        // What came for the first time: columns of 31,250 bytes.
+        // First copies only: columns of 31,250 bytes.
         (received.sum::<u64>() - in_vain * 31_250) / 31_250
     };
     // 99 nodes each time, and the publisher keeps what it made.

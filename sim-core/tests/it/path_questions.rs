@@ -9,14 +9,14 @@ fn runs<const N: usize>(name: &str, set: &[&str]) -> [RunRecord; N] {
     let set = set.iter().chain(&["host=None"]).map(ToString::to_string).collect();
     let changes = Changes { set, ..Changes::default() };
     let scenario = Scenario::load_with(name, &changes).expect("it is shipped");
-    let mut plans = scenario.plans();
-    std::array::from_fn(|_| crate::fleet_support::run(plans.next().expect("an arm").clone()))
+    let mut models = scenario.plans();
+    std::array::from_fn(|_| crate::fleet_support::run(models.next().expect("an arm").clone()))
 }
 
 /// For each node that received a measured block: the block, and the execution that was left then, ns.
 fn left_ns(record: &RunRecord) -> impl Iterator<Item = (&BlockRecord, u64)> {
-    let received = record.node_blocks.iter().filter(|own| own.sender.is_some());
-    received.map(|own| (&record.blocks[own.block as usize], own.executing_ns)).filter(|own| own.0.measured)
+    let received = record.node_blocks.iter().filter(|row| row.sender.is_some());
+    received.map(|row| (&record.blocks[row.block as usize], row.executing_ns)).filter(|left| left.0.measured)
 }
 
 #[test]
@@ -26,7 +26,7 @@ fn an_access_list_that_comes_with_the_block_leaves_no_wait_for_the_disk() {
     for (block, ns) in left_ns(&early) {
         assert_eq!(
             Some(block.execution.scheduled_ns - ns),
-            block.execution.stages.and_then(|own| Some(own.state?.disk_ns))
+            block.execution.stages.and_then(|stages| Some(stages.state?.disk_ns))
         );
     }
 }
@@ -52,9 +52,9 @@ fn a_node_that_samples_verifies_after_the_reveal_the_proving_and_two_ways() {
         "stateless-attesters",
         &[&uniform[..], &["run.blocks=1", "network.topology=FullMesh", "network.gossip=Flood"]].concat(),
     );
-    let rows = sampled.node_blocks.iter().filter(|own| own.executing_ns == 0);
+    let rows = sampled.node_blocks.iter().filter(|row| row.executing_ns == 0);
     let found_ms = median_ms(
-        rows.filter_map(|own| Some(own.verified_ns? - sampled.blocks[own.block as usize].slot_start_ns)),
+        rows.filter_map(|row| Some(row.verified_ns? - sampled.blocks[row.block as usize].slot_start_ns)),
     );
     // A column can take a second hop in its subnet.
     assert!((4_200..4_320).contains(&found_ms), "{found_ms}");

@@ -38,18 +38,19 @@ fn nodes_vote_before_the_payload_is_there_and_execute_it_after() {
     assert_eq!((record.blocks.len(), empty(&record)), (13, 0));
     assert!(timely(&record) > 0.99);
     let mut seen = 0;
-    for of in record.node_blocks.iter().filter(|of| of.accepted_ns.is_some() && of.verified_ns.is_some()) {
-        let start = record.blocks[of.block as usize].slot_start_ns;
+    for row in record.node_blocks.iter().filter(|row| row.accepted_ns.is_some() && row.verified_ns.is_some())
+    {
+        let start = record.blocks[row.block as usize].slot_start_ns;
         let since = |ns: Option<u64>| ns.expect("it came") - start;
-        let builds = of.sender.is_none();
-        assert!(since(of.accepted_ns) < 3_000_000_000, "{of:?}");
+        let builds = row.sender.is_none();
+        assert!(since(row.accepted_ns) < 3_000_000_000, "{row:?}");
         assert!(
-            since(of.arrived_ns) >= 3_000_000_000 && (builds || since(of.verified_ns) > 3_000_000_000),
-            "{of:?}"
+            since(row.arrived_ns) >= 3_000_000_000 && (builds || since(row.verified_ns) > 3_000_000_000),
+            "{row:?}"
         );
-        assert_eq!(of.to_verified.total_ns(), since(of.verified_ns), "{of:?}");
-        if let (Some(parts), Some(_)) = (of.to_final, of.final_ns) {
-            assert_eq!(parts.total_ns(), since(of.final_ns), "{of:?}");
+        assert_eq!(row.to_verified.total_ns(), since(row.verified_ns), "{row:?}");
+        if let (Some(parts), Some(_)) = (row.to_final, row.final_ns) {
+            assert_eq!(parts.total_ns(), since(row.final_ns), "{row:?}");
         }
         seen += 1;
     }
@@ -112,7 +113,8 @@ fn who_was_down_when_a_payload_came_fetches_it() {
     simulation.run().expect("it runs");
     let record = simulation.finish();
     let last = record.blocks.len() as u32 - 1;
-    let there = record.node_blocks.iter().filter(|of| of.block == last && of.verified_ns.is_some()).count();
+    let there =
+        record.node_blocks.iter().filter(|row| row.block == last && row.verified_ns.is_some()).count();
     assert_eq!(there, 40, "some never caught up");
 }
 
@@ -128,12 +130,12 @@ fn an_access_list_that_travels_apart_is_waited_for() {
             Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
         simulation.run().expect("it runs");
         let record = simulation.finish();
-        for of in record.node_blocks.iter().filter(|of| of.verified_ns.is_some()) {
-            let start = record.blocks[of.block as usize].slot_start_ns;
-            assert_eq!(of.to_verified.total_ns(), of.verified_ns.expect("just asked") - start, "{of:?}");
+        for row in record.node_blocks.iter().filter(|row| row.verified_ns.is_some()) {
+            let start = record.blocks[row.block as usize].slot_start_ns;
+            assert_eq!(row.to_verified.total_ns(), row.verified_ns.expect("just asked") - start, "{row:?}");
         }
-        let times: Vec<u64> = record.node_blocks.iter().filter_map(|of| of.verified_ns).collect();
-        let waited = record.node_blocks.iter().filter(|of| of.blobs_ns > 0).count();
+        let times: Vec<u64> = record.node_blocks.iter().filter_map(|row| row.verified_ns).collect();
+        let waited = record.node_blocks.iter().filter(|row| row.blobs_ns > 0).count();
         (times.iter().sum::<u64>() / times.len() as u64, waited, empty(&record))
     };
     let (inside, apart) = (run("", ""), run("access_list_apart: true", ""));
@@ -158,7 +160,7 @@ fn inclusion_lists_cost_their_bytes() {
         let kind = sim_core::observe::record::MessageKind::Transactions as usize;
         simulation.finish().nodes.iter().map(|n| n.sent_bytes[kind]).sum::<u64>()
     };
-    // Each of 40 nodes sends it to its other three neighbours, and its maker to four.
+    // Each of 40 nodes sends it to its other three neighbours, and its publisher to four.
     let copies = 40 * 3 + 1;
     assert_eq!(sent(", inclusion_lists: 16") - sent(""), 10 * 16 * copies * 8192);
     assert_eq!(sent(", inclusion_lists: 4, inclusion_list: \"1 KiB\"") - sent(""), 10 * 4 * copies * 1024);

@@ -1,4 +1,4 @@
-//! What physics allows: closed forms, runs that come close, and no run that beats it.
+//! The physical lower bound: closed forms, runs that come close, and no run that beats it.
 
 use sim_core::net::geography::{FIBRE_NS_PER_M, great_circle_m};
 use sim_core::observe::physics::{Physics, physics};
@@ -10,8 +10,8 @@ use std::path::Path;
 fn run(text: &str) -> RunRecord {
     let text = format!("(version: 1, seed: 3, {text})");
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
-    let plan = scenario.unwrap_or_else(|error| panic!("{text}: {error}")).base;
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+    let model = scenario.unwrap_or_else(|error| panic!("{text}: {error}")).base;
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -31,39 +31,39 @@ fn two(regions: &str, payload: &str) -> String {
 
 #[test]
 fn a_copy_over_one_line_takes_as_long_as_physics_allows() {
-    let found = bound(&two("\"eu-central-1\": 1", "1 MB"));
-    assert_eq!(found.least_by_ns[Resource::Uplink as usize], 1e9, "8 Mbit at 8 Mbit/s");
-    assert_eq!(found.least_ns, 1e9);
-    let ratio = found.ratio().expect("a second is something");
+    let limit = bound(&two("\"eu-central-1\": 1", "1 MB"));
+    assert_eq!(limit.least_by_ns[Resource::Uplink as usize], 1e9, "8 Mbit at 8 Mbit/s");
+    assert_eq!(limit.least_ns, 1e9);
+    let ratio = limit.ratio().expect("a second is something");
     assert!((1.0..1.01).contains(&ratio), "{ratio}");
 }
 
 #[test]
 fn a_byte_over_an_ocean_takes_longer_than_light() {
     let record = run(&two("\"eu-central-1\": 1, \"us-east-1\": 1", "1 B"));
-    let found = physics(&record).expect("a bound");
+    let limit = physics(&record).expect("a bound");
     let regions = &record.model.network.latency.regions;
     let at = |node: usize| &regions[record.nodes[node].region as usize];
     let light_ns = great_circle_m(at(0), at(1)) * FIBRE_NS_PER_M;
     assert!(light_ns > 25_000_000, "{light_ns}");
-    assert_eq!(found.least_by_ns[Resource::Latency as usize], light_ns as f64);
-    let ratio = found.ratio().expect("light takes time");
+    assert_eq!(limit.least_by_ns[Resource::Latency as usize], light_ns as f64);
+    let ratio = limit.ratio().expect("light takes time");
     assert!((1.0..3.0).contains(&ratio), "{ratio}");
 }
 
 #[test]
 fn who_uses_one_core_of_eight_is_eight_times_above_the_bound() {
     let times = |execution: &str| {
-        let own = bound(&format!(
+        let limit = bound(&format!(
             r#"host: None, run: (blocks: 5, warm_up: 1), chain: (slot: "12 s", gas_limit: "30 Mgas"), workload: Fill(Transfers),
             nodes: (count: 24, stake: Equal, hardware: {{ "one": (up: "10 Gbit/s", down: "10 Gbit/s", cores: 8, speed: 0.1) }}),
             execution: (algorithm: Serial, {execution})"#
         ));
-        own.took_by_ns[Resource::Execution as usize] / own.least_by_ns[Resource::Execution as usize]
+        limit.took_by_ns[Resource::Execution as usize] / limit.least_by_ns[Resource::Execution as usize]
     };
     let serial = times(r#"profile: "disk-2026""#);
     assert!((7.95..8.05).contains(&serial), "{serial}");
-    // The root is nine tenths of the work, and takes 0.093 + 0.907 / 6.8 of its serial time on eight cores.
+    // The root is 90 % of the work, and takes 0.093 + 0.907 / 6.8 of its serial time on eight cores.
     let shared = times("cached: 1");
     assert!((1.6..1.9).contains(&shared), "{shared}");
 }
@@ -79,11 +79,11 @@ fn no_run_beats_physics() {
         "base: \"broadcast\", run: (blocks: 6, warm_up: 1), nodes: (count: 60)",
     ];
     for text in runs {
-        let found = bound(text);
-        assert!(found.blocks > 3 && found.least_ns > 0.0, "{text}: {found:?}");
-        assert!(found.took_ns >= found.least_ns, "{text}: {found:?}");
-        if let (Some(took), Some(least)) = (found.final_ns, found.least_final_ns) {
-            assert!(took >= least && least > 0.0, "{text}: {found:?}");
+        let limit = bound(text);
+        assert!(limit.blocks > 3 && limit.least_ns > 0.0, "{text}: {limit:?}");
+        assert!(limit.took_ns >= limit.least_ns, "{text}: {limit:?}");
+        if let (Some(took), Some(least)) = (limit.final_ns, limit.least_final_ns) {
+            assert!(took >= least && least > 0.0, "{text}: {limit:?}");
         }
     }
     assert_eq!(
@@ -95,7 +95,7 @@ fn no_run_beats_physics() {
 #[test]
 fn two_thirds_of_the_stake_may_be_few_nodes() {
     let dir = tempfile::tempdir().expect("a folder");
-    // Three with all the stake know each other; the 57 others take long to pass anything on.
+    // Three nodes with all the stake are peers; the 57 others are slow to forward anything.
     let line = |node: u32| match node {
         0..3 => format!("{node},eu-central-1,100 Mbit/s,95 Mbit/s,1\n"),
         _ => format!("{node},eu-central-1,1 Mbit/s,1 Gbit/s,0\n"),
@@ -109,10 +109,10 @@ fn two_thirds_of_the_stake_may_be_few_nodes() {
     let text = "(version: 1, seed: 3, run: (blocks: 8, warm_up: 0), nodes: (from: \"nodes.csv\"), network: (topology: \
                 File(\"edges.txt\"), gossip: Flood, links: Fifo, jitter: Off, connections: ()), workload: Fill(Calldata))";
     std::fs::write(&file, text).expect("written");
-    let plan = Scenario::load(&file).unwrap_or_else(|error| panic!("{error}")).base;
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+    let model = Scenario::load(&file).unwrap_or_else(|error| panic!("{error}")).base;
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("it runs");
-    let found = physics(&simulation.finish()).expect("a bound");
-    let ratio = found.ratio().expect("lines take time");
-    assert!((1.0..2.0).contains(&ratio), "{ratio}: {found:?}");
+    let limit = physics(&simulation.finish()).expect("a bound");
+    let ratio = limit.ratio().expect("lines take time");
+    assert!((1.0..2.0).contains(&ratio), "{ratio}: {limit:?}");
 }

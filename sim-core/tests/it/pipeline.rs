@@ -13,21 +13,21 @@ use std::path::Path;
 const SLOT_NS: u64 = 2_000_000_000;
 const DEFERRED: Pipeline = Pipeline::Deferred { blocks: 3 };
 
-fn run(plan: Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+fn run(model: Model) -> RunRecord {
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
 
-/// A chain whose blocks take nodes about so much of a slot to execute.
+/// A chain whose blocks take nodes about the given share of a slot to execute.
 fn busy(share_of_slot: f64, pipeline: Pipeline) -> Model {
-    let mut plan = plan(40);
-    plan.run.blocks = 12;
-    let chain = &mut plan.chains[0];
+    let mut model = plan(40);
+    model.run.blocks = 12;
+    let chain = &mut model.chains[0];
     chain.execution.pipeline = pipeline;
-    // Blocks of these people take 21 ms on the slower half of the machines.
+    // Blocks of these users take 21 ms on the slower half of the machines.
     chain.execution.speed_ppm = (21e6 / (SLOT_NS as f64 * share_of_slot) * 1e6) as u64;
-    plan
+    model
 }
 
 fn missed(record: &RunRecord) -> f64 {
@@ -46,7 +46,7 @@ fn who_votes_before_executing_is_in_time_although_execution_takes_most_of_the_sl
     for pipeline in [Pipeline::AfterVoting, DEFERRED] {
         let record = run(busy(0.7, pipeline));
         let executing: Vec<u64> = record.blocks.iter().map(|b| b.execution.scheduled_ns).collect();
-        // Who executes what he proposes is late himself.
+        // A proposer that executes its block is late itself.
         let proposers_are_late = pipeline == Pipeline::AfterVoting;
         assert_eq!(
             missed(&record) > 0.5,
@@ -86,8 +86,8 @@ fn a_vote_waits_for_the_state_it_depends_on_and_for_nothing_else() {
             Some(block)
         };
         let at = |block: u32, node: u32| {
-            let of = record.node_blocks.iter().find(|nb| (nb.block, nb.node) == (block, node));
-            of.expect("every node is observed")
+            let row = record.node_blocks.iter().find(|nb| (nb.block, nb.node) == (block, node));
+            row.expect("every node is observed")
         };
         let mut apart = 0;
         for nb in &record.node_blocks {
@@ -168,16 +168,16 @@ fn who_builds_ahead_publishes_when_the_parent_and_the_block_are_executed_or_with
 
 #[test]
 fn whoever_is_late_proposes_once() {
-    let plan = scenario(
+    let model = scenario(
         "(version: 1, seed: 1, run: (blocks: 60, warm_up: 1), nodes: (count: 24), network: (gossip: Flood), chain: (slot: \
          \"2 s\", attest_by: \"1 s\", gas_limit: \"60 Mgas\"), execution: (pipeline: Deferred(blocks: 3), speed: 0.001), \
          workload: Users(rate: \"0.12 tx/s\", mix: { \"compute\": 1 }, accounts: 100, compute_iterations: 60000))",
     );
-    let record = run(plan);
+    let record = run(model);
     let degree = record.topology.degree_mean;
     let sent: u64 = record.nodes.iter().map(|n| n.sent_bytes[MessageKind::Block as usize]).sum();
     let once: u64 = record.blocks.iter().map(|b| b.size_bytes).sum();
-    // Everybody sends a block to all neighbours but one, its proposer to all.
+    // Every node sends a block to all neighbours but one, and its proposer to all.
     let copies = sent as f64 / once as f64;
     assert!(copies <= 24.0 * (degree - 1.0) + 1.1, "{copies} copies of each block, {degree} neighbours");
     let late = record.blocks.iter().filter(|b| b.published_ns > b.slot_start_ns);
@@ -217,7 +217,7 @@ fn a_chain_that_asks_too_much_slows_down_to_what_its_nodes_execute() {
     let record = run(busy(2.5, DEFERRED));
     let canonical: Vec<&BlockRecord> = record.blocks.iter().filter(|b| b.canonical).collect();
     assert!((3..12).contains(&canonical.len()), "{} blocks in 13 slots", canonical.len());
-    // Nobody is further behind than the protocol lets him.
+    // No node is further behind than the protocol allows.
     for (nb, _) in of_blocks(&record).filter(|(nb, _)| nb.accepted_ns.is_some()) {
         let later = record.node_blocks.iter().filter(|other| other.node == nb.node);
         let ahead = later.filter(|other| {

@@ -1,4 +1,4 @@
-//! The tables that a run shows while it goes on.
+//! The tables that a run shows while it is in progress.
 
 use crate::common::uniform::parse;
 use sim_core::simulation::experiment::{Hosting, Monitor};
@@ -6,7 +6,7 @@ use sim_core::sweep::replicated::{self, Probing};
 use std::cell::RefCell;
 use std::num::NonZeroUsize;
 
-/// What each table so far rests on. The result must be that of a run which nobody watches.
+/// The basis of each preliminary table. The result must equal that of an unwatched run.
 fn bases(keys: &str) -> Vec<String> {
     let text =
         format!("(version: 1, run: (blocks: 20, warm_up: 2, replications: 2), nodes: (count: 24), {keys})");
@@ -22,7 +22,7 @@ fn bases(keys: &str) -> Vec<String> {
     let unwatched = replicated::run_hosted(&scenario, Probing::Never, &hosting, &monitor());
     let [watched, unwatched] = [watched, unwatched]
         .map(Result::unwrap)
-        .map(|own| (own.records[0].digest.clone(), own.analysis.table.to_string()));
+        .map(|runs| (runs.records[0].digest.clone(), runs.analysis.table.to_string()));
     assert_eq!(watched, unwatched);
     seen.into_inner()
 }
@@ -52,6 +52,6 @@ fn watching_changes_no_result_under_any_protocol() {
     ] {
         let bases = bases(&keys);
         assert_eq!(bases.last().unwrap(), "2 of 2 seeds", "{keys}");
-        assert!(!bases.iter().any(|own| own.starts_with("20 of 20 slots")), "{keys}");
+        assert!(!bases.iter().any(|basis| basis.starts_with("20 of 20 slots")), "{keys}");
     }
 }

@@ -95,7 +95,7 @@ fn proposers_build_locally_until_the_builder_has_been_back_for_a_slot() {
         r#"interventions=[(at: "20 s", change: Kill(Region("ap-southeast-2"))), (at: "59 s", change: Restore(All))]"#,
     ]);
     let built: Vec<u32> =
-        record.slots.iter().filter(|own| own.builder.is_some()).map(|own| own.slot).collect();
+        record.slots.iter().filter(|slot| slot.builder.is_some()).map(|slot| slot.slot).collect();
     assert!(
         built.contains(&1) && built.contains(&9) && built.iter().all(|slot| !(2..=5).contains(slot)),
         "{built:?}"
@@ -178,8 +178,8 @@ fn local_blocks_lack_the_private_order_flow_and_builders_catch_up_on_it() {
         blocks.collect::<Vec<_>>()
     };
     let mean = |blocks: &[(bool, f64)], is_wanted: fn(bool) -> bool| {
-        let own = blocks.iter().filter(|(is_local, _)| is_wanted(*is_local));
-        own.clone().map(|(_, transactions)| transactions).sum::<f64>() / own.count() as f64
+        let wanted = blocks.iter().filter(|(is_local, _)| is_wanted(*is_local));
+        wanted.clone().map(|(_, transactions)| transactions).sum::<f64>() / wanted.count() as f64
     };
     let mixed = sizes("chain.relays.share=0.7");
     assert_within(mean(&mixed, |is_local| is_local), 22.0, 38.0);

@@ -125,7 +125,7 @@ fn rivals_bid_their_gains_away_only_where_tips_buy_a_place() {
 const USERS: &str =
     r#"batch: (max_delay: "2 s", compression: 1), demand: (rate: "50 tx/s", mix: { "transfer": 1 })"#;
 
-/// A run in which the sequencers behave so until the eighth second.
+/// A run in which the sequencers have this behaviour until the eighth second.
 fn misbehaving(preset: &str, keys: &str) -> RunRecord {
     let changes = format!(
         r#"interventions=[(at: "0 s", change: Behave(of: Where(role: Sequencer), {keys})), (at: "8 s", change: Behave())]"#

@@ -1,4 +1,4 @@
-//! Arbitrageurs on a fleet: prices follow those outside, profits are real, somebody is second, and what may be written.
+//! Arbitrageurs on a fleet: prices follow the reference price, profits are real, some lose the race, and valid settings.
 
 use crate::common::assert_partition_invariant;
 use crate::fleet_support;
@@ -13,7 +13,7 @@ fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(10, fleet)
 }
 
-/// People who trade little, and a price outside that moves 1.4 % a minute (both tokens of a pair at 40 % a day).
+/// Users who trade little, and a reference price that moves 1.4 % per minute (both tokens of a pair at 40 % per day).
 fn fleet(count: u32, market: &str) -> String {
     format!(
         "count: {count}, preset: \"op-like\", liquidity: Equal, sequencers: 2, proof: Off, market: ({market}), \
@@ -33,7 +33,7 @@ fn arbitrage_keeps_prices_near_those_outside_and_without_it_they_go_their_way() 
     let watched = summary(&run(parse(&fleet(4, MOVING)).unwrap()));
     let alone = summary(&run(parse(&fleet(4, "volatility: 0.4, arbitrageurs: 0")).unwrap()));
     let p95 = |summary: &MarketSummary| summary.mispricing.percentile(950).unwrap() as f64 / 1e9;
-    // The fee is 0.30 % and the cost adds 0.01 %. Blocks of 2 s and the way there leave some 4 s in which the price moves
+    // The fee is 0.30 % and the cost adds 0.01 %. Blocks of 2 s and the latency leave some 4 s in which the price moves
     // on by 0.38 % (one deviation); between two moves of the price it cannot be told apart.
     assert!(p95(&watched) < 0.0031 + 2.0 * 0.0038, "{}", p95(&watched));
     assert!(p95(&alone) > 0.015, "{}", p95(&alone));
@@ -50,7 +50,7 @@ fn arbitrage_gains_and_what_it_gains_the_pools_lose_less_the_fees_they_kept() {
     for (tx, trade) in swaps.filter(|(tx, trade)| tx.party == Party::Arbitrageur && trade.cost_ppb.is_some())
     {
         assert_eq!(tx.fate, Fate::Included);
-        // It gave up nothing at the price it saw; until execution that price moved by a few times 0.19 % (a deviation a second).
+        // It lost nothing at the price it saw; until execution that price moved by a few times 0.19 % (one second's deviation).
         let sold = trade.size_ppb as f64 / 1e9;
         assert!(trade.gain_atto as f64 / 1e18 > -0.02 * sold - 1e-12, "{trade:?}");
     }
@@ -71,9 +71,9 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
 
 #[test]
 fn a_run_continued_from_a_checkpoint_ends_as_one_that_was_not_interrupted() {
-    let plan = parse(&fleet(3, MOVING)).unwrap();
-    let whole = run(plan.clone()).digest;
-    let mut simulation = Simulation::of(plan).unwrap();
+    let model = parse(&fleet(3, MOVING)).unwrap();
+    let whole = run(model.clone()).digest;
+    let mut simulation = Simulation::of(model).unwrap();
     simulation.run_until(sim_core::kernel::time::SimTime(50_000_000_000), u64::MAX).unwrap();
     let checkpoint = simulation.checkpoint();
     simulation.run().unwrap();

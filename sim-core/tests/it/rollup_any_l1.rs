@@ -47,8 +47,8 @@ fn a_slow_uplink_aims_further_ahead() {
 fn batches_are_offered_again_after_absent_leaders_and_stale_blocks() {
     let absent = from_the_start([r#"Behave(of: Stake(share: "25 %"), proposes: false)"#]);
     for set in [&absent, "consensus=Nakamoto(confirmations: 3)"] {
-        let plan = scenario(&[FLEET, "chain.slot=400 ms", "run.blocks=40", set]).unwrap().base;
-        let record = assert_partition_invariant(plan);
+        let model = scenario(&[FLEET, "chain.slot=400 ms", "run.blocks=40", set]).unwrap().base;
+        let record = assert_partition_invariant(model);
         assert_posted_once_and_in_order(&record);
         assert!(
             record.rollup_transactions().all(|tx| tx.submitted_ns > 8_000_000_000 || tx.final_ns.is_some()),

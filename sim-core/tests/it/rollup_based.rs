@@ -29,7 +29,7 @@ fn run(fleet: &str, set: &[&str]) -> RunRecord {
 
 const BASED: &str = "count: 4, preset: \"based\", demand: (rate: \"8 tx/s\", accounts: 300)";
 
-/// Everything submitted has one fate; what is included is posted on the winning chain, a batch a slot at most.
+/// Everything submitted has one status; what is included is posted on the canonical chain, at most one batch per slot.
 fn check(record: &RunRecord) {
     let fleet = &record.rollups.fleets[0];
     let dropped: u64 = fleet.dropped.iter().sum();
@@ -37,7 +37,7 @@ fn check(record: &RunRecord) {
     let winning = record.rollups.batches.iter().filter(|b| b.slot.is_some());
     let mut slots = BTreeMap::new();
     for batch in winning.clone() {
-        // One made for a slot is in that slot's block or in none.
+        // A batch built for a slot is in that slot's block or in none.
         assert_eq!(batch.slot, Some(batch.number));
         assert!(slots.insert((batch.rollup, batch.number), batch).is_none());
     }
@@ -57,7 +57,7 @@ fn what_people_send_is_on_the_l1_with_the_next_slot() {
     check(&record);
     let fleet = &record.rollups.fleets[0];
     assert!(fleet.included > 1_000 && fleet.included * 10 > fleet.submitted * 9, "{fleet:?}");
-    // Handed in at any time of a slot, it waits half a slot and the lead; then the block travels and is executed.
+    // Submitted at any time of a slot, it waits half a slot and the lead; then the block propagates and is executed.
     let waits: Vec<f64> = record
         .rollups
         .transactions
@@ -79,7 +79,7 @@ fn the_last_transactions_of_a_run_are_included() {
 
 #[test]
 fn a_lost_block_of_the_l1_takes_its_batches_with_it_and_their_transactions_come_again() {
-    // A network too slow for its blocks and blobs: some blocks of the L1 lose.
+    // A network too slow for its blocks and blobs: some L1 blocks become stale.
     let slow = [
         "network.links=Fifo",
         "network.connections=()",
@@ -100,12 +100,12 @@ fn a_lost_block_of_the_l1_takes_its_batches_with_it_and_their_transactions_come_
 
 #[test]
 fn after_an_outage_of_all_nodes_proposers_build_again() {
-    let plan = scenario(BASED, &[]).unwrap_or_else(|e| panic!("{e}"));
+    let model = scenario(BASED, &[]).unwrap_or_else(|e| panic!("{e}"));
     let at = |ms: u64, change| Intervention { at_ns: ms * 1_000_000, change };
     // Longer than the lead, over the beginning of a slot.
     let interventions =
         vec![at(46_000, Change::Kill { of: Scope::All }), at(49_000, Change::Restore { of: Scope::All })];
-    let mut simulation = Simulation::of(Model { interventions, ..plan }).expect("sound");
+    let mut simulation = Simulation::of(Model { interventions, ..model }).expect("sound");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     check(&record);
@@ -117,17 +117,17 @@ fn after_an_outage_of_all_nodes_proposers_build_again() {
 
 #[test]
 fn a_based_rollup_refuses_what_only_a_sequencer_could_do() {
-    for (field, found) in [
+    for (field, expected) in [
         ("flashblock: \"200 ms\"", "a based rollup takes no `flashblock`"),
         ("order: Timeboost()", "a based rollup takes no `order`"),
         ("sequencing: Based(lead: \"12 s\")", "sequencing.lead"),
     ] {
         let message = scenario(&format!("preset: \"based\", {field}"), &[]).expect_err(field);
-        assert!(message.contains(found), "{field}: {message}");
+        assert!(message.contains(expected), "{field}: {message}");
     }
-    let plan = scenario("preset: \"op-like\", sequencing: Based()", &[]).expect("any design can be based");
-    assert_eq!(plan.rollups[0].rules.block_ns, 12_000_000_000);
-    let plan =
+    let model = scenario("preset: \"op-like\", sequencing: Based()", &[]).expect("any design can be based");
+    assert_eq!(model.rollups[0].rules.block_ns, 12_000_000_000);
+    let model =
         scenario("preset: \"based\", sequencing: Own, block: \"2 s\"", &[]).expect("and the other way");
-    assert_eq!(plan.rollups[0].rules.block_ns, 2_000_000_000);
+    assert_eq!(model.rollups[0].rules.block_ns, 2_000_000_000);
 }

@@ -210,12 +210,12 @@ fn threads_and_streaming_change_no_record() {
     );
     // The second is overloaded, so that transactions are sent again, dropped, or still waiting at the end.
     for more in ["", r#"gas_limit: "2 Mgas", timeout: "12 s""#] {
-        let plan = scenario(6, &format!("{fleet}, {more}")).base;
-        let kept = finish(Simulation::of(plan.clone()).unwrap());
+        let model = scenario(6, &format!("{fleet}, {more}")).base;
+        let kept = finish(Simulation::of(model.clone()).unwrap());
         let resources =
             Resources { execution_threads: NonZeroUsize::new(2).unwrap(), ..Resources::default() };
         let (mut simulation, folder) =
-            (Simulation::with_resources(plan, &resources).unwrap(), tempfile::tempdir().unwrap());
+            (Simulation::with_resources(model, &resources).unwrap(), tempfile::tempdir().unwrap());
         simulation.stream_rollups_in_lots(folder.path(), 100);
         let streamed = finish(simulation);
         assert!(streamed.rollups.transactions.iter().all(|tx| !tx.of_people()));
@@ -234,9 +234,9 @@ fn threads_and_streaming_change_no_record() {
 #[test]
 fn the_throughput_of_full_blocks_does_not_exceed_their_capacity() {
     // A block of 2 s holds 100 transfers by their DA footprint. High tips overtake the backlog, so its transactions are young.
-    let mut plan = scenario(6, &format!(r#"gas_limit: "4 Mgas", {}"#, transfers(400))).base;
-    plan.run.warm_up = 1;
-    let summary = summarise(&finish(Simulation::of(plan).unwrap()));
+    let mut model = scenario(6, &format!(r#"gas_limit: "4 Mgas", {}"#, transfers(400))).base;
+    model.run.warm_up = 1;
+    let summary = summarise(&finish(Simulation::of(model).unwrap()));
     let rate = summary.metrics.metrics["rollup_tx_per_second"].unwrap();
     assert!((49.0..=50.05).contains(&rate), "{rate}");
 }

@@ -1,5 +1,5 @@
-//! Bridges between rollups and people who cross them: what each waits for, that nothing is made or lost, that every
-//! journey has an outcome, and what may be written.
+//! Bridges between rollups and their users: what each waits for, conservation of tokens, that every
+//! cross-rollup operation has an outcome, and valid settings.
 
 use crate::common::assert_partition_invariant;
 use proptest::prelude::*;
@@ -22,9 +22,9 @@ fn parse(run: &str, fleet: &str) -> Result<Model, String> {
     scenario.map(|scenario| scenario.base).map_err(|error| error.to_string())
 }
 
-/// Runs a plan; in these tests every block that counts is followed by a full account of all tokens.
-fn run(plan: Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+/// Runs a model; in these tests every block that counts is followed by a full audit of all tokens.
+fn run(model: Model) -> RunRecord {
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("everything is accounted for");
     simulation.finish()
 }
@@ -39,7 +39,7 @@ fn fleet(count: u32, more: &str) -> String {
     )
 }
 
-/// Every journey ended with a reason, is under way, or should have ended before the run did; what is brought home is what
+/// Every operation ended with a reason, is in flight, or should have ended before the run did; what is brought home is what
 /// is counted.
 fn all_accounted_for(record: &RunRecord) {
     let trips = &record.rollups.trips;
@@ -82,7 +82,7 @@ fn interop_takes_the_way_to_the_other_sequencer_and_the_wait_for_its_next_block(
         assert!(there - ready < 2 * SECOND + SECOND / 4, "{crossing:?}");
         assert_eq!(crossing.fee, 0.0);
     }
-    // Whoever is at the target already need not cross.
+    // A user who is already at the target need not cross.
     let trips = &record.rollups.trips;
     assert!(
         trips.iter().all(|trip| (trip.hops == 1) == (trip.home != trip.target) || trip.outcome.is_none())
@@ -100,13 +100,13 @@ fn a_fast_attestation_waits_for_its_confirmations_and_keeps_its_fee() {
     assert!(crossings.len() > 80);
     for crossing in crossings {
         let waited = crossing.ready_ns.unwrap() - crossing.sent_ns.unwrap();
-        // Three blocks of 2 s, 4 s for the word, and the way to the attester.
+        // Three blocks of 2 s, 4 s for the attestation, and the delay to the attester.
         assert!((10 * SECOND..10 * SECOND + SECOND / 2).contains(&waited), "{crossing:?}");
         assert!((crossing.fee / crossing.amount - 0.002).abs() < 1e-9, "{crossing:?}");
     }
 }
 
-/// Labels of the source's transactions that were executed when a crossing's was.
+/// Labels of the source's transactions that were executed when a bridge transfer's was.
 fn labels(
     record: &RunRecord,
     crossing: &CrossingRecord,
@@ -218,7 +218,7 @@ fn a_relayer_whose_advances_are_refused_at_once_tries_them_once_per_round() {
 
 #[test]
 fn a_route_over_equal_pools_costs_less_than_a_trade_at_home_and_a_trade_elsewhere_no_more() {
-    // A price outside that stands still, and somebody who brings every pool back to it at no cost.
+    // A constant reference price, and an arbitrageur who brings every pool back to it at no cost.
     let travel = "rate: \"0.5 tx/s\", value: 0.002, value_p90: 1, until: \"150 s\", slippage: 0.1";
     let more = format!(
         "proof: Off, bridges: [Interop()], market: (volatility: 0, arbitrageurs: 1, cost_ppb: 0), travellers: [\
@@ -227,13 +227,14 @@ fn a_route_over_equal_pools_costs_less_than_a_trade_at_home_and_a_trade_elsewher
     let record = run(parse(BLOCKS, &fleet(4, &more)).unwrap());
     all_accounted_for(&record);
     let mean = |number: u32| {
-        let of = |trip: &&TripRecord| trip.travellers == number && trip.outcome == Some(Outcome::Done);
-        let losses: Vec<f64> = record.rollups.trips.iter().filter(of).filter_map(|trip| trip.loss).collect();
+        let is_done = |trip: &&TripRecord| trip.travellers == number && trip.outcome == Some(Outcome::Done);
+        let losses: Vec<f64> =
+            record.rollups.trips.iter().filter(is_done).filter_map(|trip| trip.loss).collect();
         assert!(losses.len() > 40, "{number}: {}", losses.len());
         losses.iter().sum::<f64>() / losses.len() as f64
     };
     // 1 - g / (1 + g n q): 1.1 % on a quarter of the liquidity, 0.5 % over four quarters. A pool is within the fee of
-    // 0.3 % of its price; a trade moves it by 1.6 %, and of the 12 every third meets the next journey before it is put right:
+    // 0.3 % of its price; a trade moves it by 1.6 %, and of the 12 every third meets the next operation before it is corrected:
     // a deviation of 1 % or so, 0.15 % in the mean of fifty, of which 2.7 are allowed.
     let [home, routed, elsewhere] = [0, 1, 2].map(mean);
     let loss = |size: f64| 1.0 - 0.997 / (1.0 + 0.997 * size);
@@ -317,8 +318,8 @@ proptest! {
              trade: (median: 0.00001, p90: 4)), batch: (max_delay: \"10 s\", compression: 1)",
             travellers.join(", ")
         );
-        let plan = parse("blocks: 12, warm_up: 0", &text).map_err(TestCaseError::fail)?;
-        let mut simulation = Simulation::of(plan).unwrap();
+        let model = parse("blocks: 12, warm_up: 0", &text).map_err(TestCaseError::fail)?;
+        let mut simulation = Simulation::of(model).unwrap();
         simulation.run().map_err(|error| TestCaseError::fail(format!("{error} ({text})")))?;
         let record = simulation.finish();
         all_accounted_for(&record);

@@ -16,9 +16,9 @@ const SWAPS: [&str; 3] = [
 /// What a swap of the share q loses more in the shallow pool: about g²·q·(5 - 5/4) of its 0.001 ETH, gwei.
 const SLIPPAGE_GWEI: f64 = 0.997 * 0.997 * 1e-6 * (5.0 - 1.25) * 1e6;
 
-fn mean(record: &RunRecord, of: impl Fn(&RollupTxRecord) -> Option<f64>) -> f64 {
+fn mean(record: &RunRecord, quantity: impl Fn(&RollupTxRecord) -> Option<f64>) -> f64 {
     let values: Vec<f64> =
-        record.rollups.transactions.iter().filter(|tx| tx.measured).filter_map(of).collect();
+        record.rollups.transactions.iter().filter(|tx| tx.measured).filter_map(quantity).collect();
     values.iter().sum::<f64>() / values.len() as f64
 }
 

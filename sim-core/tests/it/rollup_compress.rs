@@ -62,7 +62,7 @@ fn plain_transfers_and_token_transfers_compress_as_measured() {
         body(n, token, U256::ZERO, input, 60_000)
     });
     let mint = measure(|n| body(n, token, U256::ZERO, nft::mint(), 90_000));
-    // Published: raw and brotli 10. A tenth is what the measurement's unknown fields can account for.
+    // Published: raw and brotli 10. The measurement's unknown fields can account for 10 %.
     for (name, (raw, packed), (raw_published, packed_published)) in [
         ("native", native, (119.8, 101.4)),
         ("transfer", transfer, (180.9, 109.7)),

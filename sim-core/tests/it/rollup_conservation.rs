@@ -1,7 +1,7 @@
-//! Whatever fleet: after every block every token and all ether of its rollup is accounted for.
+//! For any fleet, after every block every token and all ether of its rollup is accounted for.
 //!
-//! The run itself ends with an error where it is not, which a forged wei shows. Random fleets are run to their ends,
-//! and what was checked is held against what happened.
+//! Otherwise the run ends with an error, as a forged wei shows. Random fleets are run to their ends,
+//! and what was checked is compared with what happened.
 
 use proptest::prelude::*;
 use sim_core::kernel::time::SimTime;
@@ -28,7 +28,7 @@ fn run(fleet: &str) -> Result<RunRecord, String> {
 
 fn any_mix() -> impl Strategy<Value = String> {
     prop::array::uniform5(0_u32..40).prop_map(|mut w| {
-        // Where there is a market somebody swaps.
+        // A fleet with a market needs swaps.
         w[2] += 1;
         let kinds = ["transfer", "erc20", "swap", "mint", "compute"];
         let named = kinds.iter().zip(w).filter(|(_, w)| *w > 0);
@@ -89,16 +89,16 @@ proptest! {
              batch: (max_delay: \"15 s\", compression: 1)"
         );
         let record = run(&text).map_err(TestCaseError::fail)?;
-        let (fleet, found) = (&record.rollups.fleets[0], &record.rollups.conservation[0]);
+        let (fleet, audit) = (&record.rollups.fleets[0], &record.rollups.conservation[0]);
         // A block may be under execution when the run ends, and batches may be lost.
-        prop_assert!(fleet.blocks > 0 && found.blocks >= fleet.blocks, "{found:?} {fleet:?}");
+        prop_assert!(fleet.blocks > 0 && audit.blocks >= fleet.blocks, "{audit:?} {fleet:?}");
         // Every used rollup's whole state at the end, and after its first block and its second.
-        prop_assert!(found.states >= fleet.active + fleet.executed_something);
+        prop_assert!(audit.states >= fleet.active + fleet.executed_something);
         // Where payments are followed, they are what was burnt and what was tipped, but for blocks that do not count yet.
         if let Some(books) = &fleet.books {
-            prop_assert!(books.base_wei <= found.burnt_wei && books.tips_wei <= found.tips_wei);
-            let open = u128::from(found.blocks - fleet.blocks);
-            prop_assert!(open > 0 || (books.base_wei, books.tips_wei) == (found.burnt_wei, found.tips_wei));
+            prop_assert!(books.base_wei <= audit.burnt_wei && books.tips_wei <= audit.tips_wei);
+            let open = u128::from(audit.blocks - fleet.blocks);
+            prop_assert!(open > 0 || (books.base_wei, books.tips_wei) == (audit.burnt_wei, audit.tips_wei));
         }
     }
 }
@@ -106,12 +106,12 @@ proptest! {
 #[test]
 fn a_report_says_after_how_many_blocks_everything_was_accounted_for() {
     let record = run("count: 3, preset: \"op-like\", demand: (rate: \"3 tx/s\")").unwrap();
-    let found = record.rollups.conservation[0];
-    assert_eq!(found.chain, 1);
-    assert!(found.burnt_wei > 0 && found.tips_wei > 0);
+    let audit = record.rollups.conservation[0];
+    assert_eq!(audit.chain, 1);
+    assert!(audit.burnt_wei > 0 && audit.tips_wei > 0);
     let lines = sim_core::observe::rollups::lines(&record);
     let line = lines.iter().find(|line| line.contains("conservation checked exactly")).expect("it is said");
-    assert!(line.contains(&format!("{} wei burnt", found.burnt_wei)), "{line}");
+    assert!(line.contains(&format!("{} wei burnt", audit.burnt_wei)), "{line}");
 }
 
 #[test]
@@ -124,12 +124,12 @@ fn a_wei_that_no_block_brought_ends_the_run_whoever_sequences() {
         assert!(simulation.forge_a_wei());
         simulation.run().expect_err("a wei came from nowhere").to_string()
     };
-    // Somebody builds on it.
+    // A later block builds on it.
     for preset in ["op-like", "arbitrum-like", "zk-realtime"] {
         let error = forged(preset, 60_000_000_000);
         assert!(error.contains("rollup 0: not everything is accounted for"), "{error}");
     }
-    // Nobody builds on the state of a based rollup that stands there, which is that of batches: it is found at the end.
+    // No block builds on this state of a based rollup, which is that of batches, so the error is found at the end.
     assert!(forged("based", 1).contains("not everything is accounted for"));
 }
 

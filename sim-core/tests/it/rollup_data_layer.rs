@@ -33,17 +33,17 @@ fn steady_batchers_post_at_their_long_run_rate_from_the_start() {
             batch: (target_blobs: 1, compression: 1, steady: {steady})"#
         );
         let record = run(10, &fleet);
-        let early = record.rollups.batches.iter().filter(|own| own.due_ns <= 40_000_000_000);
+        let early = record.rollups.batches.iter().filter(|batch| batch.due_ns <= 40_000_000_000);
         let bytes = |get: fn(&_) -> u64| record.rollups.batches.iter().map(get).sum::<u64>() as f64;
-        let ratio = bytes(|own| own.compressed_bytes) / bytes(|own| own.raw_bytes);
+        let ratio = bytes(|batch| batch.compressed_bytes) / bytes(|batch| batch.raw_bytes);
         (
-            early.map(|own| f64::from(own.blobs)).sum::<f64>(),
+            early.map(|batch| f64::from(batch.blobs)).sum::<f64>(),
             record.rollups.fleets[0].raw_bytes as f64 * ratio / 130_044.0,
         )
     };
-    let (found, expected) = blobs(true);
+    let (posted, expected) = blobs(true);
     // A binomial count of about 28 in 100 has a deviation of 4.5.
-    assert!(expected > 20.0 && (found - expected).abs() < 13.5, "{found} blobs, {expected} expected");
+    assert!(expected > 20.0 && (posted - expected).abs() < 13.5, "{posted} blobs, {expected} expected");
     assert_eq!(blobs(false).0, 0.0);
 }
 
@@ -53,7 +53,7 @@ fn a_steady_batch_is_completed_after_the_users_have_stopped_and_they_pay_only_fo
         2,
         r#"demand: (rate: "400 tx/s", mix: { "transfer": 1 }), batch: (target_blobs: 1, steady: true)"#,
     );
-    let batched: u32 = record.rollups.batches.iter().map(|own| own.transactions).sum();
+    let batched: u32 = record.rollups.batches.iter().map(|batch| batch.transactions).sum();
     assert_eq!(u64::from(batched), record.rollups.fleets[0].included);
     let first = &record.rollups.batches[0];
     assert!(first.compressed_bytes < 120_000 && first.blobs == 1, "{first:?}");
@@ -67,8 +67,8 @@ fn an_external_layer_takes_its_upload_and_its_latency_and_charges_by_the_byte() 
         run(10, &format!(r#"{TRANSFERS}, batch: (compression: 1, external: (size: "20 kB", {keys}))"#))
     };
     let quick = layer(r#"throughput: "1 Gbit/s", latency: "0 s", price: "1 eth""#);
-    assert!(quick.rollups.blob_blocks.iter().all(|own| own.blobs == 0));
-    for batch in quick.rollups.batches.iter().filter(|own| own.slot.is_some()) {
+    assert!(quick.rollups.blob_blocks.iter().all(|block| block.blobs == 0));
+    for batch in quick.rollups.batches.iter().filter(|batch| batch.slot.is_some()) {
         let ratio = batch.cost_wei as f64 / (batch.compressed_bytes as f64 * 1e12);
         assert!(batch.compressed_bytes <= 20_000 && (1.0..1.02).contains(&ratio), "{batch:?}");
     }
@@ -76,9 +76,10 @@ fn an_external_layer_takes_its_upload_and_its_latency_and_charges_by_the_byte() 
     let slow = layer(r#"throughput: "320 kbit/s", latency: "3500 ms""#);
     let later_ms = metric(&slow, "posted_p50_ms") - metric(&quick, "posted_p50_ms");
     assert!((3_500.0..4_500.0).contains(&later_ms), "{later_ms}");
-    let bits = 8.0 * slow.rollups.batches.iter().map(|own| own.compressed_bytes).sum::<u64>() as f64;
+    let bits = 8.0 * slow.rollups.batches.iter().map(|batch| batch.compressed_bytes).sum::<u64>() as f64;
     assert!((metric(&slow, "data_layer_load") / (bits / 40.0 / 320e3) - 1.0).abs() < 0.04);
-    let is_behind = |record: &RunRecord| record.warnings.iter().any(|own| own.contains("falls behind"));
+    let is_behind =
+        |record: &RunRecord| record.warnings.iter().any(|warning| warning.contains("falls behind"));
     assert!(is_behind(&layer(r#"throughput: "100 kbit/s""#)) && !is_behind(&slow));
 }
 
@@ -149,7 +150,7 @@ fn rollups_on_mainnet_meet_its_measured_base_fee_and_are_told_about_its_blobs() 
         )
     };
     let warns = |rest: &str| {
-        parse(&text(rest)).warnings.iter().any(|own| own.message.contains("`chain.blobs.others: 0`"))
+        parse(&text(rest)).warnings.iter().any(|warning| warning.message.contains("`chain.blobs.others: 0`"))
     };
     assert!(warns("") && !warns("chain: (blobs: (others: 0))"));
     assert!(parse(&text("")).models()[0].rollups[0].is_steady);

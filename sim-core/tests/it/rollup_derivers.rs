@@ -25,8 +25,8 @@ fn parse(fleet: &str, set: &[&str]) -> Result<Model, String> {
     scenario.map(|s| s.base).map_err(|e| e.to_string())
 }
 
-fn simulate(plan: Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+fn simulate(model: Model) -> RunRecord {
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -35,7 +35,7 @@ fn run(fleet: &str, set: &[&str]) -> RunRecord {
     simulate(parse(fleet, set).unwrap_or_else(|e| panic!("{e}")))
 }
 
-/// Those from the winning chain that are complete, by rollup and node in the order in which they were derived.
+/// The complete derivations from the canonical chain, by rollup and node in the order in which they were derived.
 fn chains(record: &RunRecord) -> BTreeMap<(u32, u32), Vec<&DerivationRecord>> {
     let mut chains: BTreeMap<(u32, u32), Vec<&DerivationRecord>> = BTreeMap::new();
     for work in record.rollups.derivations.iter().filter(|w| w.canonical && w.derived_ns.is_some()) {
@@ -76,7 +76,7 @@ fn check(record: &RunRecord, derivers: usize, has_sequencer: bool) {
     let distinct: BTreeSet<_> = states.values().collect();
     assert_eq!(distinct.len(), states.len(), "no two heights, and no two rollups, are in one state");
     assert!(nodes.values().all(|nodes| nodes.len() <= derivers));
-    // Transaction by transaction it is the same that batches say.
+    // It matches the batches, transaction by transaction.
     let mut seen: BTreeMap<u32, u64> = BTreeMap::new();
     for tx in record.rollups.transactions.iter().filter(|tx| !tx.derived_ns.is_empty()) {
         *seen.entry(tx.rollup).or_default() += tx.derived_ns.len() as u64;
@@ -125,16 +125,16 @@ fn on_a_quiet_network_blobs_take_two_ways_and_their_transfer_and_calldata_nothin
     let fleet = "preset: \"zk-realtime\", demand: (rate: \"4 tx/s\"), derivers: 4, followers: 0, staked: true, proof: Off, \
                  batch: (max_delay: \"12 s\", compression: 5)";
     let plain = ["network.jitter=Off", "network.links=Fifo", "network.connections=()"];
-    let plan = parse(fleet, &[&[one_place], &plain[..]].concat()).unwrap();
-    let region = plan.network.latency.regions.iter().position(|r| r.name == "eu-central-1").expect("known");
-    let way_ns = plan.network.latency.one_way_ns[region][region];
-    let class = &plan.nodes.hardware[0].0;
+    let model = parse(fleet, &[&[one_place], &plain[..]].concat()).unwrap();
+    let region = model.network.latency.regions.iter().position(|r| r.name == "eu-central-1").expect("known");
+    let way_ns = model.network.latency.one_way_ns[region][region];
+    let class = &model.nodes.hardware[0].0;
     let rates = LinkRates { up_bps: class.up_bps, down_bps: class.down_bps };
-    let record = simulate(plan);
+    let record = simulate(model);
     check(&record, 4, true);
     let blobs: BTreeMap<u32, u64> =
         record.rollups.batches.iter().map(|batch| (batch.number, batch.blobs.into())).collect();
-    // Of a request (a header and 56 bytes) and of the answer (a header and the blobs), over the slower line.
+    // For a request (a header and 56 bytes) and the answer (a header and the blobs), over the slower link.
     let control = sim_core::net::message::CONTROL_BYTES;
     let fetch_ns = |blobs: u64| {
         let transfers = [control + 56, control + blobs * 131_072].map(|bytes| rates.transfer_ns(bytes));
@@ -152,9 +152,9 @@ fn on_a_quiet_network_blobs_take_two_ways_and_their_transfer_and_calldata_nothin
     }
     waits.sort_unstable();
     assert!(waits.len() > 30, "{}", waits.len());
-    // Somebody is alone on the links but for votes of some hundred bytes each ...
+    // Some node has the links to itself, except for votes of some hundred bytes each ...
     assert!(waits[0] < 1_000_000, "{waits:?}");
-    // ... and before nobody is more than the answers to the three others, the columns that the proposer sends to
+    // ... and no node waits behind more than the answers to the three others, the columns that the proposer sends to
     // its 8 neighbours, and 10 ms of blocks, votes and aggregates.
     let columns = 8 * rates.transfer_ns(8 * (2_048 + 96))[0];
     let answers = 3 * rates.transfer_ns(control + 131_072)[0];
@@ -174,24 +174,26 @@ fn whole_blobs_are_everywhere_and_nobody_asks_for_them() {
 fn whoever_gets_no_answer_asks_somebody_else() {
     let fleet = "preset: \"zk-realtime\", demand: (rate: \"4 tx/s\"), derivers: 8, followers: 0, proof: Off, \
                  batch: (max_delay: \"12 s\", compression: 5)";
-    let plan = parse(fleet, &[]).unwrap();
-    let usual = simulate(plan.clone());
+    let model = parse(fleet, &[]).unwrap();
+    let usual = simulate(model.clone());
     let waited = |record: &RunRecord, slot: u32| {
-        let of = record.rollups.derivations.iter().filter(|work| work.slot == slot && work.canonical);
-        of.map(|work| work.here_ns.expect("it came") - work.l1_ns).max().expect("a batch")
+        let derivations =
+            record.rollups.derivations.iter().filter(|work| work.slot == slot && work.canonical);
+        derivations.map(|work| work.here_ns.expect("it came") - work.l1_ns).max().expect("a batch")
     };
     let slot =
         usual.rollups.batches.iter().filter_map(|batch| batch.slot).find(|slot| *slot > 4).expect("one");
     assert!(waited(&usual, slot) < 5 * SECOND);
-    // The node of the sequencer goes away as the block with its batch comes out.
+    // The sequencer's node fails as the block with its batch is published.
     let host = usual.rollups.derivations.iter().map(|work| work.node).collect::<BTreeSet<_>>();
     let down = (0..24).filter(|node| !host.contains(node));
     let lost = down.filter(|node| {
-        let of = Scope::Node(*node);
+        let scope = Scope::Node(*node);
         let at_ns = u64::from(slot) * 12 * SECOND;
-        let changes = [(at_ns, Change::Kill { of }), (at_ns + 30 * SECOND, Change::Restore { of })];
+        let changes =
+            [(at_ns, Change::Kill { of: scope }), (at_ns + 30 * SECOND, Change::Restore { of: scope })];
         let interventions = changes.map(|(at_ns, change)| Intervention { at_ns, change }).to_vec();
-        let changed = Model { interventions, ..plan.clone() };
+        let changed = Model { interventions, ..model.clone() };
         let record = simulate(changed);
         let there = record.rollups.derivations.iter().any(|work| work.slot == slot && work.canonical);
         // Ten seconds, then as long as it takes from the proposer.
@@ -202,7 +204,7 @@ fn whoever_gets_no_answer_asks_somebody_else() {
 
 #[test]
 fn what_a_lost_block_of_the_l1_held_is_not_derived_from_it() {
-    // A network too slow for its blocks and blobs: some blocks of the L1 lose.
+    // A network too slow for its blocks and blobs: some L1 blocks become stale.
     let slow = ["network.bandwidth=0.15x", "chain.slot=1 s", "chain.attest_by=400 ms", "run.blocks=60"];
     let based = "count: 3, preset: \"based\", sequencing: Based(lead: \"200 ms\"), derivers: 3, \
                  demand: (rate: \"300 tx/s\", accounts: 3000), batch: (compression: 1)";

@@ -1,4 +1,4 @@
-//! The base fee of rollups: block by block what the formula says, and what may be written.
+//! The base fee of rollups: it follows the formula block by block; and valid settings.
 
 use sim_core::scenario::model::Model;
 use sim_core::scenario::plan::FeesPlan;
@@ -21,7 +21,7 @@ fn fees(fleet: &str) -> FeesPlan {
     parse(fleet).unwrap_or_else(|e| panic!("{e}")).rollups[0].rules.fees.clone()
 }
 
-/// Gas and base fee of the blocks of the only rollup, in order; the fleet has prices outside, so that payments are kept.
+/// Gas and base fee of the blocks of the only rollup, in order; the fleet has reference prices, so that payments are kept.
 fn blocks(fleet: &str) -> Vec<(u64, u64)> {
     let mut simulation =
         Simulation::of(parse(fleet).unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
@@ -38,7 +38,7 @@ fn blocks(fleet: &str) -> Vec<(u64, u64)> {
     blocks.into_values().collect()
 }
 
-/// Nobody is refused or given up, and everybody can pay; payments are kept.
+/// No transaction is refused or abandoned, and every user can pay; payments are kept.
 fn trading(rate: u32) -> String {
     format!(
         "liquidity: Equal, market: (volatility: 0, arbitrageurs: 0), followers: 0, sequencers: 1, proof: Off, queue: 0, \

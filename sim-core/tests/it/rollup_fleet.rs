@@ -23,8 +23,8 @@ fn plan(rollups: &str, set: &[&str]) -> Model {
     scenario.unwrap_or_else(|e| panic!("{e}")).base
 }
 
-fn run(plan: Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+fn run(model: Model) -> RunRecord {
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -91,7 +91,7 @@ fn blocks_never_hold_more_than_the_most_blobs_and_prices_follow_the_rule() {
         assert_eq!(pair[1].excess, expected);
         assert_eq!(pair[1].blob_fee_wei, rules.market.fee_wei(expected));
     }
-    // Posted bytes a second stay below the bound.
+    // Posted bytes per second stay below the bound.
     let posted: u64 =
         record.rollups.batches.iter().filter(|b| b.slot.is_some()).map(|b| b.compressed_bytes).sum();
     let slots = chain.len() as u64;
@@ -161,7 +161,7 @@ fn shared_blobs_carry_more_rollups_through_the_same_bound() {
     let small = ["chain.blobs=(target: 1, max: 2)"];
     let posted = |sharing| run(plan(&fleet(sharing), &small)).rollups.fleets[0].posted_something;
     let (alone, shared) = (posted(false), posted(true));
-    // Two blobs a slot, 15 slots: at most 30 rollups alone; together they fit into a few blobs.
+    // Two blobs per slot, 15 slots: at most 30 rollups alone; together they fit into a few blobs.
     assert!(alone <= 30 && shared == 60, "{alone} {shared}");
 }
 
@@ -175,7 +175,7 @@ fn idle_rollups_cost_four_bytes_and_nothing_happens_to_them() {
     let [a, b] = [&few, &many].map(|r| &r.rollups.fleets[0]);
     assert!(b.active < 300 && b.rollups == 1_000_000);
     assert_eq!(a.submitted, b.submitted);
-    // A place of four bytes each; what the active hold differs little.
+    // Each takes a four-byte entry; the memory of the active ones differs little.
     assert!(b.heap_bytes - a.heap_bytes < 999_000 * 4 + 200_000, "{} {}", a.heap_bytes, b.heap_bytes);
     assert!(many.events < few.events + 5_000, "{} {}", few.events, many.events);
 }
@@ -196,9 +196,9 @@ fn calldata_is_used_where_it_is_cheaper() {
 fn overloaded_sequencers_execute_for_at_most_the_whole_run() {
     for sequencing in ["sequencers: 1", "sequencing: Shared(atomic: Inclusion)"] {
         let fleet = format!(r#"Fleet(count: 8, preset: "op-like", demand: (rate: "20 tx/s"), {sequencing})"#);
-        let mut plan = plan(&fleet, &["run.blocks=4"]);
-        plan.rollups[0].execution.speed_ppm = 500;
-        let record = run(plan);
+        let mut model = plan(&fleet, &["run.blocks=4"]);
+        model.rollups[0].execution.speed_ppm = 500;
+        let record = run(model);
         let share = record.rollups.fleets[0].execution_ns as f64 / record.end_ns as f64;
         // The sequencer is idle only while it waits for a block time.
         assert!((0.85..=1.0).contains(&share), "{sequencing}: {share}");

@@ -65,8 +65,12 @@ fn an_economy_beside_recorded_blocks_expects_their_mean_base_fee() {
     let (scenario, _folder) = beside_blocks(text, &[]);
     // Both keys still reach the rollups.
     for key in ["chain.base_fee", "chain.gas_limit"] {
-        let kinds: Vec<_> =
-            scenario.warnings.iter().filter(|own| own.path == key).map(|own| own.kind()).collect();
+        let kinds: Vec<_> = scenario
+            .warnings
+            .iter()
+            .filter(|warning| warning.path == key)
+            .map(|warning| warning.kind())
+            .collect();
         assert_eq!(kinds, [WarningKind::Other], "{key}");
     }
     let metrics = sim_core::summarise(&crate::fleet_support::run(scenario.base)).metrics.metrics;
@@ -83,7 +87,10 @@ fn a_batch_or_proof_that_fits_no_block_draws_a_warning() {
                 rollups: [Fleet(proof: On(latency: "1 s", gas: "1 Mgas"), batch: (data: Calldata("120 kB")))])"#
         );
         let warnings = beside_blocks(&text, &[]).0.warnings.into_iter();
-        warnings.filter(|own| own.message.contains("is never included")).map(|own| own.path).collect()
+        warnings
+            .filter(|warning| warning.message.contains("is never included"))
+            .map(|warning| warning.path)
+            .collect()
     };
     // A full batch takes 15,000 + 64 * 120,000 = 7,695,000 gas.
     assert_eq!(warned("15390 kgas"), [""; 0]);

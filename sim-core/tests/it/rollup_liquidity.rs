@@ -1,4 +1,4 @@
-//! Liquidity spread over a fleet: what swaps cost, that tokens are where they were, and what may be written.
+//! Liquidity spread over a fleet: the cost of swaps, conservation of tokens, and valid settings.
 
 use crate::common::assert_partition_invariant;
 use parallel_evm::U256;
@@ -23,8 +23,8 @@ fn parse(fleet: &str) -> Result<Model, String> {
     scenario.map(|scenario| scenario.base).map_err(|error| error.to_string())
 }
 
-fn run(plan: Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+fn run(model: Model) -> RunRecord {
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -69,9 +69,9 @@ fn a_swap_costs_what_the_closed_form_says_for_the_part_of_the_liquidity_its_chai
 #[test]
 fn plain_transfers_have_no_trade_and_neither_has_a_fleet_whose_sizes_are_not_given() {
     let record = run(parse(&fleet(2, "Equal")).unwrap());
-    let plan = &record.model.rollups[0].demand.mix;
+    let mix = &record.model.rollups[0].demand.mix;
     for tx in record.rollups.transactions.iter().filter(|tx| tx.fate == Fate::Included) {
-        let swap = plan[tx.kind as usize].0 == sim_core::scenario::plan::TxKind::Swap;
+        let swap = mix[tx.kind as usize].0 == sim_core::scenario::plan::TxKind::Swap;
         assert_eq!(tx.trade.is_some(), swap);
     }
     let plain = run(parse("count: 2, demand: (rate: \"20 tx/s\"), sequencers: 1, proof: Off").unwrap());
@@ -86,7 +86,7 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_other_share
     assert_ne!(run(Model { rollups, ..zipf.model }).digest, zipf.digest);
 }
 
-/// Units of a token that the people and pools of a state hold, and its supply.
+/// Units of a token that the users and pools of a state hold, and its supply.
 fn tokens(economy: &Economy, state: &WorldState, token: usize) -> (U256, U256) {
     let token = economy.tokens()[token];
     let people = (0..economy.people()).map(|person| economy.person(person));
@@ -97,8 +97,8 @@ fn tokens(economy: &Economy, state: &WorldState, token: usize) -> (U256, U256) {
 
 #[test]
 fn the_pools_of_all_chains_hold_one_chain_s_liquidity_to_the_unit_and_supplies_are_what_is_held() {
-    let plan = parse(&fleet(9, "Zipf(0.7)")).unwrap();
-    let (economy, genesis) = Economy::new(&plan.rollups[0].demand).unwrap();
+    let model = parse(&fleet(9, "Zipf(0.7)")).unwrap();
+    let (economy, genesis) = Economy::new(&model.rollups[0].demand).unwrap();
     let shares = Shares::new(&SharesPlan::Zipf { exponent_ppm: 700_000 }, 9).unwrap();
     let chains: Vec<WorldState> = (0..9)
         .map(|rollup| economy.with_reserves(&genesis, shares.part(rollup, U256::from(RESERVE))))

@@ -1,4 +1,4 @@
-//! What a window sees of rollups while they run is what the record says in the end.
+//! What the GUI sees of running rollups agrees with the final record.
 
 use sim_core::kernel::time::SimTime;
 use sim_core::observe::record::{Fate, Part};
@@ -103,7 +103,7 @@ fn samples_are_the_same_however_the_run_is_cut_and_dispersion_begins_with_the_fi
     assert!(fine.len() > 30 && fine.is_sorted_by_key(|s| s.at_ns), "{}", fine.len());
     let last = fine.last().expect("not empty");
     assert!(last.active > 1 && last.base_fee_wei.is_sorted() && last.base_fee_wei[0] > 0);
-    // All pools are alike at first; people's swaps drive them apart.
+    // All pools are alike at first; users' swaps drive them apart.
     assert!(last.dispersion.is_some_and(|d| d > 0.0), "{last:?}");
     let first = fine.iter().find_map(|s| s.dispersion).expect("swaps are followed");
     assert!(first < last.dispersion.expect("two are active"));

@@ -48,7 +48,7 @@ fn a_distant_sequencer_adds_the_round_trip() {
     let (record, far) = run(r#"sequencer: (regions: ["us-east-1"], hardware: "datacenter")"#, &set);
     let table = &record.model.network.latency;
     let [here, there] = ["eu-central-1", "us-east-1"]
-        .map(|name| table.regions.iter().position(|own| own.name == name).unwrap());
+        .map(|name| table.regions.iter().position(|region| region.name == name).unwrap());
     let round_trip_ms = (table.one_way_ns[here][there] + table.one_way_ns[there][here]) as f64 / 1e6;
     let soft_ms = |record: &RunRecord| {
         let times = record.rollups.transactions.iter().filter_map(|tx| Some(tx.soft_ns? - tx.submitted_ns));
@@ -81,17 +81,17 @@ fn the_fewest_rollups_are_the_offered_bits_over_the_followers_downlink_rounded_u
     // The demand fills 2.4 such links.
     let down = 40.0 * bits_per_transaction(&run("", &[]).0) / 2.4;
     let fleet = format!(r#"followers: 2, follower: (down: "{down:.0} bit/s")"#);
-    let found =
+    let by_links =
         limit(&fleet, "rollups.0.count=1..6", "follower_lag_p95 <= 5 s", &[TWICE]).limit.expect("a limit");
-    assert_eq!((found.ends().0, found.of_rollups), (3.0, Some(RollupBottleneck::FollowerLinks)));
+    assert_eq!((by_links.ends().0, by_links.of_rollups), (3.0, Some(RollupBottleneck::FollowerLinks)));
     let (_, summary) = run(&format!("count: 6, {fleet}"), &[TWICE]);
     assert_near(&summary, "follower_link_utilisation", 2.4 / 6.0, 0.2);
 }
 
 #[test]
 fn one_rollup_is_an_answer_if_it_is_enough() {
-    let found = limit("", "rollups.0.count=1..2", "soft_p95 <= 4 s", &[]).limit.expect("a limit");
-    assert_eq!((found.ends().0, found.of_rollups), (1.0, Some(RollupBottleneck::Nothing)));
+    let smallest = limit("", "rollups.0.count=1..2", "soft_p95 <= 4 s", &[]).limit.expect("a limit");
+    assert_eq!((smallest.ends().0, smallest.of_rollups), (1.0, Some(RollupBottleneck::Nothing)));
 }
 
 #[test]
@@ -103,8 +103,8 @@ fn a_bottleneck_below_saturation_is_found_by_doubling_it() {
         "soft_p95 <= 1350 ms",
         &[],
     );
-    let found = answer.limit.expect("a limit");
-    assert_eq!((found.ends().0, found.of_rollups), (2.0, Some(RollupBottleneck::Sequencer)));
+    let by_sequencer = answer.limit.expect("a limit");
+    assert_eq!((by_sequencer.ends().0, by_sequencer.of_rollups), (2.0, Some(RollupBottleneck::Sequencer)));
     assert!(answer.notes.join(" ").contains("hold with twice the execution speed"), "{:?}", answer.notes);
 }
 
@@ -146,10 +146,10 @@ fn a_fixed_cost_takes_its_part_of_the_capacity_at_any_load() {
     let capacity = |more, rate| number(&with_fixed_cost(0.1, more, rate).1, "rollup_gas_limit_per_second");
     // Of 500 ms in every second, one block leaves 400 ms, and two flashblocks leave 300 ms.
     let whole = capacity("", 50);
-    for (found, expected) in
+    for (actual, expected) in
         [(capacity("", 10), whole), (capacity(r#"flashblock: "500 ms""#, 100), 0.75 * whole)]
     {
-        assert!((found / expected - 1.0).abs() < 0.1, "{found}, not {expected}");
+        assert!((actual / expected - 1.0).abs() < 0.1, "{actual}, not {expected}");
     }
 }
 
@@ -247,7 +247,7 @@ fn a_share_of_the_actions_crosses_to_another_rollup_unless_there_is_only_one() {
             ((plain + journeys.len() as f64) / (20.0 * 84.0) - 1.0).abs() < 0.06,
             "the demand stays the same"
         );
-        assert!(journeys.iter().all(|own| own.hops == hops), "{count}");
+        assert!(journeys.iter().all(|journey| journey.hops == hops), "{count}");
     }
 }
 
@@ -263,7 +263,11 @@ fn verifying_interop_makes_every_machine_execute_the_whole_demand() {
         assert_near(&verifying, name, offered, 0.06);
     }
     let wait_ns = |record: &RunRecord| {
-        let ready = record.rollups.crossings.iter().filter_map(|own| Some(own.ready_ns? - own.sent_ns?));
+        let ready = record
+            .rollups
+            .crossings
+            .iter()
+            .filter_map(|transfer| Some(transfer.ready_ns? - transfer.sent_ns?));
         ready.min().expect("transfers")
     };
     // The destination executes at least the transaction that sent the tokens.

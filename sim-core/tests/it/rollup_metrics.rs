@@ -48,8 +48,8 @@ pub fn value(summary: &ArmSummary, name: &str) -> Value {
 
 #[track_caller]
 pub fn assert_near(summary: &ArmSummary, name: &str, expected: f64, tolerance: f64) {
-    let found = value(summary, name).number().unwrap_or(f64::NAN);
-    assert!((found / expected - 1.0).abs() <= tolerance, "{name} is {found}, not {expected}");
+    let actual = value(summary, name).number().unwrap_or(f64::NAN);
+    assert!((actual / expected - 1.0).abs() <= tolerance, "{name} is {actual}, not {expected}");
 }
 
 /// Seconds that a sequencer takes for one transaction.
@@ -58,7 +58,7 @@ pub fn seconds_per_transaction(record: &RunRecord) -> f64 {
     fleet.execution_ns as f64 / 1e9 / fleet.included as f64
 }
 
-/// The key that makes a sequencer take so long for a transaction, in a block of any size.
+/// The key that sets a sequencer's time per transaction, in a block of any size.
 pub fn speed_for(seconds: f64) -> String {
     let at = |speed: f64| format!(r#"execution: (profile: "disk-2026", speed: {speed:.6})"#);
     at(0.01 * seconds_per_transaction(&run(&at(0.01), &[]).0) / seconds)
@@ -128,7 +128,7 @@ fn an_idle_rollup_confirms_within_its_block_time() {
     assert_eq!(value(&summary, "proven_p50_ms"), Value::Missing(Missing::NotApplicable));
     assert_eq!(summary.fleets[0].metrics.metrics["soft_p50_ms"], summary.metrics.metrics["soft_p50_ms"]);
     let figures: Vec<String> = metrics::key_figures(std::slice::from_ref(&summary))
-        .map(|own| own.label_among(std::slice::from_ref(&summary)))
+        .map(|metric| metric.label_among(std::slice::from_ref(&summary)))
         .collect();
     assert_eq!(figures[0], "p95 time to soft confirmation");
     assert!(figures.contains(&"L1: number of transactions per second".to_owned()), "{figures:?}");
@@ -145,7 +145,7 @@ fn utilisation_is_the_rate_times_the_execution_time() {
 
 #[test]
 fn beyond_the_gas_limit_the_backlog_grows_by_the_excess() {
-    // Five transfers a second, at a base fee that everybody can pay.
+    // Five transfers per second, at a base fee that every user can pay.
     let (_, summary) = run(r#"gas_limit: "105000 gas", da_footprint: 0, fees: Eip1559(elasticity: 1)"#, &[]);
     assert_near(&summary, "rollup_tx_per_second", 5.0, 0.02);
     assert_near(&summary, "rollup_backlog_growth", 15.0, 0.12);
@@ -171,14 +171,16 @@ fn the_fewest_rollups_are_the_offered_execution_rounded_up() {
         "rollup_backlog_growth <= 3 tx/s",
         &[TWICE],
     );
-    let found = answer.limit.expect("a limit");
-    assert_eq!((found.is_greatest, found.ends().0), (false, 3.0));
-    assert_eq!(find::figures::binding(&found), "execution");
-    let utilisation = found.shown.iter().find(|own| own.to_string().starts_with("sequencer_utilisation"));
+    let limit = answer.limit.expect("a limit");
+    assert_eq!((limit.is_greatest, limit.ends().0), (false, 3.0));
+    assert_eq!(find::figures::binding(&limit), "execution");
+    let utilisation = limit.shown.iter().find(|shown| shown.to_string().starts_with("sequencer_utilisation"));
     assert!(
-        utilisation.and_then(|own| own.value.ok()).is_some_and(|own| (0.7..=1.0).contains(&own.mean)),
+        utilisation
+            .and_then(|shown| shown.value.ok())
+            .is_some_and(|estimate| (0.7..=1.0).contains(&estimate.mean)),
         "{:?}",
-        found.shown
+        limit.shown
     );
 }
 
@@ -337,7 +339,7 @@ fn tables_give_a_rate_in_the_unit_of_their_column() {
     let answers =
         find::answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0).expect("an answer");
     let csv = find::figures::table(&question, &answers).csv();
-    let [heading, row] = [0, 1].map(|line| csv.lines().nth(line).and_then(|own| own.split(',').nth(1)));
+    let [heading, row] = [0, 1].map(|line| csv.lines().nth(line).and_then(|text| text.split(',').nth(1)));
     assert_eq!(heading, Some("limit_tx_per_s"));
     let limit: f64 = row.expect("a row").parse().expect("a number");
     assert!((8.0..12.0).contains(&limit), "{limit}");

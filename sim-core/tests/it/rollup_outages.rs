@@ -29,7 +29,7 @@ fn after_an_outage_of_the_sequencer_every_transaction_is_included_once() {
     let record = run(with_outage(plan(), [sequencer(&plan())], [30_000, 60_000]));
     let fleet = &record.rollups.fleets[0];
     assert_eq!(fleet.dropped.iter().sum::<u64>(), 0, "{fleet:?}");
-    // The longest wait until the next attempt is as long as the outage; the last ones are on their way at the end.
+    // The longest wait until the next attempt is as long as the outage; the last ones are in flight at the end.
     let sent: Vec<_> = within(&record, 0, 120).collect();
     assert!(sent.len() > 1_500, "{}", sent.len());
     for tx in &sent {
@@ -46,8 +46,8 @@ fn after_an_outage_of_the_sequencer_every_transaction_is_included_once() {
         *batched.entry(batch.rollup).or_default() += u64::from(batch.transactions);
     }
     let included = |rollup: u32| {
-        let of = |tx: &&RollupTxRecord| tx.rollup == rollup && tx.fate == Fate::Included;
-        record.rollups.transactions.iter().filter(of).count() as u64
+        let is_included = |tx: &&RollupTxRecord| tx.rollup == rollup && tx.fate == Fate::Included;
+        record.rollups.transactions.iter().filter(is_included).count() as u64
     };
     for rollup in 0..2 {
         assert!(batched[&rollup] <= included(rollup));
@@ -72,10 +72,10 @@ fn a_journey_that_can_never_end_is_overdue_and_counts_as_failed() {
                  demand: (rate: \"2 tx/s\", mix: { \"swap\": 100 }, instances: 2, hot_spot: Uniform, accounts: 50, \
                  trade: (median: 0.00003, p90: 5)), batch: (max_delay: \"20 s\", compression: 1), \
                  travellers: [(name: \"people\", policy: Local, rate: \"1 tx/s\", until: \"90 s\", deadline: \"20 s\")]";
-    let plan = fleet_support::parse(16, fleet).unwrap_or_else(|error| panic!("{error}"));
-    let of = Scope::Node(sequencer(&plan));
-    let kill = Intervention { at_ns: 40 * SECOND, change: Change::Kill { of } };
-    let record = run(Model { interventions: vec![kill], ..plan });
+    let model = fleet_support::parse(16, fleet).unwrap_or_else(|error| panic!("{error}"));
+    let scope = Scope::Node(sequencer(&model));
+    let kill = Intervention { at_ns: 40 * SECOND, change: Change::Kill { of: scope } };
+    let record = run(Model { interventions: vec![kill], ..model });
     let after = || record.rollups.trips.iter().filter(|trip| trip.started_ns > 41 * SECOND);
     assert!(after().count() > 20);
     assert!(after().all(|trip| trip.outcome == Some(Outcome::Overdue)), "nobody is left under way");

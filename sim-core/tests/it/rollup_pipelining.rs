@@ -20,8 +20,8 @@ fn parse(rate: u32, batch: &str, set: &[&str]) -> Result<Model, String> {
     scenario.map(|scenario| scenario.base).map_err(|error| error.to_string())
 }
 
-fn run(plan: Result<Model, String>) -> RunRecord {
-    let mut simulation = Simulation::of(plan.unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
+fn run(model: Result<Model, String>) -> RunRecord {
+    let mut simulation = Simulation::of(model.unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -41,8 +41,8 @@ fn an_overloaded_rollup_posts_the_lesser_of_its_window_and_the_blob_limit() {
 #[test]
 fn batches_of_orphaned_blocks_are_included_again_in_nonce_order() {
     let slow = ["network.bandwidth=0.15x", "chain.slot=1 s", "chain.attest_by=400 ms", "run.blocks=80"];
-    let plan = parse(20, r#"max_delay: "1 s", in_flight: 6"#, &slow).unwrap_or_else(|e| panic!("{e}"));
-    let record = assert_partition_invariant(plan);
+    let model = parse(20, r#"max_delay: "1 s", in_flight: 6"#, &slow).unwrap_or_else(|e| panic!("{e}"));
+    let record = assert_partition_invariant(model);
     let orphaned = record.rollups.blob_blocks.iter().filter(|block| !block.canonical && block.blobs > 0);
     assert!(orphaned.count() > 0, "no batch was orphaned");
     let slots: Vec<u32> = record.rollups.batches.iter().map(|batch| batch.slot.unwrap_or(u32::MAX)).collect();

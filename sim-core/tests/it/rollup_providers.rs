@@ -1,4 +1,4 @@
-//! Providers of liquidity on a fleet: who leaves when, what that costs people, books that add up, what may be written.
+//! Liquidity providers on a fleet: who leaves when, what that costs users, balanced accounts, and valid settings.
 
 use crate::common::assert_partition_invariant;
 use crate::fleet_support;
@@ -13,7 +13,7 @@ fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(40, fleet)
 }
 
-/// People's swaps of so much of all liquidity each, and prices outside that move so much a day.
+/// Users' swaps of the given share of all liquidity each, and reference prices with the given daily volatility.
 fn fleet(volatility: &str, median: &str, providers: &str) -> String {
     format!(
         "count: 2, preset: \"op-like\", liquidity: Equal, sequencers: 1, followers: 0, proof: Off, \
@@ -37,7 +37,7 @@ fn moves(record: &RunRecord, added: bool) -> usize {
 
 #[test]
 fn providers_leave_where_prices_move_and_nobody_trades_and_people_pay_for_it() {
-    // A pair moves 0.38 % in a second: arbitrage takes some 3 in 10^5 of the liquidity a window, people pay a twentieth of that.
+    // A pair moves 0.38 % in a second: arbitrage takes some 3 in 10^5 of the liquidity per window, users pay a twentieth of that.
     let fled = run(parse(&fleet("0.8", "0.00001", TWO)).unwrap());
     let stayed = run(parse(&fleet("0.8", "0.00001", NEVER)).unwrap());
     // A quarter stays; what was brought back in a proportion that had moved on (by up to 1 %) has minted that much less.
@@ -53,7 +53,7 @@ fn providers_leave_where_prices_move_and_nobody_trades_and_people_pay_for_it() {
 #[test]
 fn providers_stay_where_people_trade_and_prices_hardly_move() {
     let record = run(parse(&fleet("0.005", "0.0003", TWO)).unwrap());
-    // A bad window now and then is made good in the next.
+    // An occasional bad window is offset by the next.
     assert!(left_ppm(&record) >= 750_000, "{} {}", left_ppm(&record), moves(&record, false));
     assert!(moves(&record, true) <= moves(&record, false), "nobody brings back what never left");
 }
@@ -99,10 +99,10 @@ fn assert_books_balance(record: RunRecord) {
     assert!(moved.abs() > 1_000 * most, "much was moved: {moved}");
     let summary = welfare::summarise(&record, fleet).expect("worth is stated");
     assert!(summary.off_eth().abs() < 1e-12);
-    // Pools are theirs, so the books give them what pools and moves came to: 1,000 ether are a whole pool.
+    // They own the pools, so they are credited with the sum of pools and moves: 1,000 ether are a whole pool.
     let theirs = (moved + books.pools_units) as f64 / RESERVE as f64 * 1e3;
-    let found = summary.party(Party::Provider).surplus_eth;
-    assert!((found - theirs).abs() < 1e-9 && theirs < 0.0, "{found} {theirs}");
+    let surplus_eth = summary.party(Party::Provider).surplus_eth;
+    assert!((surplus_eth - theirs).abs() < 1e-9 && theirs < 0.0, "{surplus_eth} {theirs}");
     let net: f64 = welfare::ledger(&summary).iter().map(welfare::Entry::net_eth).sum();
     assert!(net.abs() < 1e-9, "what everybody ends up with sums to zero: {net}");
 }
@@ -110,12 +110,15 @@ fn assert_books_balance(record: RunRecord) {
 #[test]
 fn what_providers_take_out_is_idle_until_it_is_brought_back() {
     let record = run(parse(&fleet("0.8", "0.00001", TWO)).unwrap());
-    let found = provision::summarise(&record, &record.rollups.fleets[0]).expect("they can leave");
-    assert_eq!((found.removed, found.added), (moves(&record, false) as u64, moves(&record, true) as u64));
+    let summary = provision::summarise(&record, &record.rollups.fleets[0]).expect("they can leave");
+    assert_eq!((summary.removed, summary.added), (moves(&record, false) as u64, moves(&record, true) as u64));
     // Shares that are out and shares in the pools are all there were, but for what comes back out of proportion.
     let left = left_ppm(&record) as f64 / 1e6;
-    assert!((1.0 - found.idle_at_end - left).abs() < 1e-5, "{found:?} {left}");
-    assert!(found.idle > 0.0 && found.idle <= found.idle_most && found.idle_most <= 0.7525, "{found:?}");
+    assert!((1.0 - summary.idle_at_end - left).abs() < 1e-5, "{summary:?} {left}");
+    assert!(
+        summary.idle > 0.0 && summary.idle <= summary.idle_most && summary.idle_most <= 0.7525,
+        "{summary:?}"
+    );
     let stayed = run(parse(&fleet("0.8", "0.00001", NEVER)).unwrap());
     let none = provision::summarise(&stayed, &stayed.rollups.fleets[0]).expect("they could");
     assert_eq!((none.removed, none.idle, none.idle_most), (0, 0.0, 0.0));
@@ -128,7 +131,7 @@ fn tokens_and_ether_are_conserved_where_providers_leave_and_bridges_carry() {
         fleet("0.8", "0.00001", TWO)
     );
     let record = run(parse(&text).unwrap());
-    // A run in which a unit or a wei appears or vanishes ends with an error; here is that it looked.
+    // A run in which a unit or a wei appears or vanishes ends with an error; this shows that the check ran.
     let looked = record.rollups.conservation[0];
     assert!(looked.blocks > 100, "{looked:?}");
     assert!(moves(&record, false) >= 8, "{}", moves(&record, false));
@@ -137,9 +140,9 @@ fn tokens_and_ether_are_conserved_where_providers_leave_and_bridges_carry() {
 
 #[test]
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
-    let mut plan = parse(&fleet("0.8", "0.00001", TWO)).unwrap();
-    plan.run.blocks = 10;
-    assert_partition_invariant(plan);
+    let mut model = parse(&fleet("0.8", "0.00001", TWO)).unwrap();
+    model.run.blocks = 10;
+    assert_partition_invariant(model);
 }
 
 #[test]

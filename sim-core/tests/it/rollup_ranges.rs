@@ -1,5 +1,5 @@
 //! Pools with liquidity in a range of prices on a fleet: every swap is the reference's to the unit, what depth is worth and
-//! what it costs, what becomes of swaps where it ends, and what may be written.
+//! what it costs, what becomes of swaps where it ends, and valid settings.
 
 use crate::common::assert_partition_invariant;
 use crate::fleet_support;
@@ -21,7 +21,7 @@ fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(10, fleet)
 }
 
-/// Two rollups with half of the liquidity each; people's swaps have this median, over all liquidity.
+/// Two rollups with half of the liquidity each; users' swaps have this median, as a share of all liquidity.
 fn fleet(pools: &str, market: &str, median: &str, p90: &str) -> String {
     format!(
         "count: 2, preset: \"op-like\", liquidity: Equal, sequencers: 1, followers: 0, proof: Off, pools: {pools}, {market} \
@@ -41,7 +41,7 @@ fn swaps(record: &RunRecord) -> BTreeMap<(u32, u32), Vec<(&RollupTxRecord, Trade
     swaps
 }
 
-/// Goes through all swaps of a run beside the reference; how many there were, and how many of these it refused.
+/// Compares all swaps of a run with the reference; returns their number, and how many of them it refused.
 fn follow(record: &RunRecord, edges: i32) -> (usize, usize) {
     let (mut all, mut refused) = (0, 0);
     for ((_, pool), swaps) in swaps(record) {
@@ -77,14 +77,14 @@ fn every_swap_of_a_run_pays_what_the_reference_does_to_the_unit() {
     let record = run(parse(&fleet("Concentrated(range: 0.05)", market, "0.002", "4")).unwrap());
     let (all, _) = follow(&record, 8);
     assert!(all > 400, "{all}");
-    let of = |party| {
+    let trades_of = |party| {
         record.rollups.transactions.iter().filter(|tx| tx.party == party && tx.trade.is_some()).count()
     };
     assert!(
-        of(Party::Person) > 300 && of(Party::Arbitrageur) > 30,
+        trades_of(Party::Person) > 300 && trades_of(Party::Arbitrageur) > 30,
         "{} {}",
-        of(Party::Person),
-        of(Party::Arbitrageur)
+        trades_of(Party::Person),
+        trades_of(Party::Arbitrageur)
     );
 }
 
@@ -120,7 +120,7 @@ fn the_same_capital_in_a_range_loses_more_to_arbitrage_by_its_depth_while_prices
             let arbitrage = swaps.into_iter().filter(|(tx, trade)| {
                 tx.party == Party::Arbitrageur && trade.cost_ppb.is_some() && trade.gain_atto > 0
             });
-            // Sent at a move of the price outside, or when a block was shown: a few microseconds apart in the two runs.
+            // Sent at a move of the reference price, or when a block was shown: a few microseconds apart in the two runs.
             arbitrage.map(move |(tx, trade)| ((place, tx.submitted_ns / 50_000_000), trade.gain_atto as f64))
         });
         (market, sent.collect::<BTreeMap<_, _>>())
@@ -137,7 +137,7 @@ fn the_same_capital_in_a_range_loses_more_to_arbitrage_by_its_depth_while_prices
         ratios.len(),
         at_all.len()
     );
-    // Prices go the same ways. People's swaps of four millionths of a pool between trades that close some thousandths
+    // Prices take the same paths. Users' swaps of four millionths of a pool between trades that close some thousandths
     // change the gain of a trade by less than a hundredth.
     let median = ratios[ratios.len() / 2];
     assert!((median - 1.0).abs() < 0.01, "{median}");
@@ -176,7 +176,7 @@ fn what_traders_gain_concentrated_pools_lose_and_tokens_are_conserved() {
     for (_, trade) in swaps(&record).into_values().flatten().filter(|(_, trade)| trade.cost_ppb.is_some()) {
         (count, gained) = (count + 1, gained + trade.surplus_units);
     }
-    // Valuations are rounded down to a unit: differences of two, one a swap, one a pool's token and block.
+    // Valuations are rounded down to a unit: differences of two, one per swap and one per pool's token and block.
     let most = count + 2 * 3 * i128::from(fleet.blocks);
     assert!((gained + books.pools_units).abs() <= most, "{gained} {} {most}", books.pools_units);
     assert!(record.rollups.conservation[0].blocks > 40);
@@ -184,8 +184,8 @@ fn what_traders_gain_concentrated_pools_lose_and_tokens_are_conserved() {
 
 #[test]
 fn pools_of_all_rollups_hold_the_liquidity_there_is_and_supplies_are_what_is_held() {
-    let plan = parse(&fleet("Concentrated(range: 0.1)", "", "0.001", "4")).unwrap();
-    let (economy, genesis) = Economy::new(&plan.rollups[0].demand).unwrap();
+    let model = parse(&fleet("Concentrated(range: 0.1)", "", "0.001", "4")).unwrap();
+    let (economy, genesis) = Economy::new(&model.rollups[0].demand).unwrap();
     for reserve in [RESERVE, RESERVE / 7, RESERVE / 1_000_000, 0] {
         let state = economy.with_reserves(&genesis, U256::from(reserve));
         for token in economy.tokens() {
@@ -208,9 +208,9 @@ fn pools_of_all_rollups_hold_the_liquidity_there_is_and_supplies_are_what_is_hel
 #[test]
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
     let market = "market: (volatility: 0.4, arbitrageurs: 2, cost_ppb: 1),";
-    let plan = |pools: &str| parse(&fleet(pools, market, "0.002", "4")).unwrap();
-    let ranged = assert_partition_invariant(plan("Concentrated(range: 0.05)"));
-    assert_ne!(run(Model { rollups: plan("Constant").rollups, ..ranged.model }).digest, ranged.digest);
+    let model = |pools: &str| parse(&fleet(pools, market, "0.002", "4")).unwrap();
+    let ranged = assert_partition_invariant(model("Concentrated(range: 0.05)"));
+    assert_ne!(run(Model { rollups: model("Constant").rollups, ..ranged.model }).digest, ranged.digest);
 }
 
 #[test]

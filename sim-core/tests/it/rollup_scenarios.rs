@@ -1,4 +1,4 @@
-//! What may be written about rollups, and what is said about the rest.
+//! Valid settings of rollups, and the messages for invalid ones.
 
 use sim_core::scenario::estimate::estimate;
 use sim_core::scenario::explain::explain;
@@ -50,15 +50,15 @@ fn presets_fill_what_is_left_out_and_fields_override_them() {
         "rollups: [Fleet(count: 40, preset: \"arbitrum-like\", order: Timeboost(express: 0.1), gas_limit: \"7 Mgas\", \
          batch: (data: Calldata(\"50 kB\")))],",
     );
-    let plan = scenario.expect("sound").base;
-    let fleet = &plan.rollups[0];
+    let model = scenario.expect("sound").base;
+    let fleet = &model.rollups[0];
     assert_eq!((fleet.rules.block_ns, fleet.rules.queue_max), (250_000_000, 0));
     assert_eq!(fleet.rules.gas_limit, 7_000_000);
     assert_eq!(fleet.rules.order, OrderPlan::Timeboost { delay_ns: 200_000_000, express_ppm: 100_000 });
     assert_eq!(fleet.batcher.data, DataPlan::Calldata { max_bytes: 50_000 });
     assert_eq!(fleet.sequencers, 8);
-    // Rollups need blobs: the schedule of the day, unless another is named.
-    assert_eq!(plan.chains[0].blobs.as_ref().map(|b| b.schedule.as_str()), Some("bpo2"));
+    // Rollups need blobs: the current schedule, unless another is named.
+    assert_eq!(model.chains[0].blobs.as_ref().map(|b| b.schedule.as_str()), Some("bpo2"));
 }
 
 #[test]

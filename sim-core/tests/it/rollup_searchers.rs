@@ -1,4 +1,4 @@
-//! Searchers on a fleet: what they take and spend, what cheap gas makes of it, books that add up, what may be written.
+//! Searchers on a fleet: their gains and spending, the effect of cheap gas, balanced accounts, and valid settings.
 
 use crate::common::assert_partition_invariant;
 use crate::fleet_support;
@@ -13,7 +13,7 @@ fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(15, fleet)
 }
 
-/// People whose swaps leave gaps between two pools of one pair; gas at so much wei.
+/// Users whose swaps leave gaps between two pools of one pair, at the given gas price.
 fn fleet(count: u32, searchers: &str, base_fee: &str) -> String {
     format!(
         "count: {count}, preset: \"base-like\", flashblock: \"2 s\", order: FirstCome, liquidity: Equal, sequencers: 1, \
@@ -26,7 +26,7 @@ fn fleet(count: u32, searchers: &str, base_fee: &str) -> String {
 
 const THREE: &str = "searchers: (count: 3, window: \"10 s\")";
 
-fn of(record: &RunRecord) -> Welfare {
+fn welfare_of(record: &RunRecord) -> Welfare {
     welfare::summarise(record, &record.rollups.fleets[0]).expect("there are prices outside")
 }
 
@@ -70,7 +70,7 @@ fn assert_probes_gain_and_pay(pools: &str) {
 #[test]
 fn searchers_as_a_whole_spend_about_what_they_take() {
     let record = run(parse(&fleet(1, THREE, "0.02 gwei")).unwrap());
-    let searchers = of(&record).party(Party::Searcher);
+    let searchers = welfare_of(&record).party(Party::Searcher);
     // What was taken in the last window is spent after the end, and the first window was spent on nothing: one of eighteen
     // windows either way. Gains are few and very unequal; their mean over a window is off by as much again and more.
     let ratio = searchers.fees_eth / searchers.surplus_eth;
@@ -79,51 +79,51 @@ fn searchers_as_a_whole_spend_about_what_they_take() {
 
 #[test]
 fn cheaper_gas_makes_more_probes_and_their_share_of_gas_is_above_that_of_fees() {
-    let dear = of(&run(parse(&fleet(1, THREE, "0.2 gwei")).unwrap()));
-    let cheap = of(&run(parse(&fleet(1, THREE, "0.02 gwei")).unwrap()));
+    let dear = welfare_of(&run(parse(&fleet(1, THREE, "0.2 gwei")).unwrap()));
+    let cheap = welfare_of(&run(parse(&fleet(1, THREE, "0.02 gwei")).unwrap()));
     let share = |welfare: &Welfare| welfare.gas_share(Party::Searcher);
     let sent = |welfare: &Welfare| welfare.party(Party::Searcher).included;
     // By the rule ten times as many, less what more probes find together.
     assert!(sent(&cheap) > 4 * sent(&dear), "{} {}", sent(&cheap), sent(&dear));
     assert!(share(&cheap) > share(&dear));
     let by_tip = fleet(1, THREE, "0.02 gwei").replace("FirstCome", "PriorityFee");
-    let by_tip = of(&run(parse(&by_tip).unwrap()));
+    let by_tip = welfare_of(&run(parse(&by_tip).unwrap()));
     assert!(by_tip.fee_share(Party::Searcher) < share(&by_tip), "their tips are low");
 }
 
 #[test]
 fn what_traders_gain_pools_lose_and_what_is_paid_is_received() {
-    let mut plan = parse(&fleet(2, THREE, "0.02 gwei")).unwrap();
-    plan.run.blocks = 8;
-    let record = run(plan);
+    let mut model = parse(&fleet(2, THREE, "0.02 gwei")).unwrap();
+    model.run.blocks = 8;
+    let record = run(model);
     let books = record.rollups.fleets[0].books.expect("there are prices outside");
     let executed = || record.rollups.transactions.iter().filter(|tx| tx.fate == Fate::Included);
     let swaps = executed().flat_map(RollupTxRecord::swaps).filter(|trade| trade.cost_ppb.is_some());
     let (count, gained) = swaps.fold((0, 0_i128), |(n, sum), trade| (n + 1, sum + trade.surplus_units));
     assert!(count > 300, "{count}");
-    // Two valuations a swap, four a pool and block, each rounded down to a unit.
+    // Two valuations per swap, four per pool and block, each rounded down to a unit.
     let most = 2 * count + 4 * 2 * record.rollups.fleets[0].blocks as i128;
     assert!((gained + books.pools_units).abs() <= most, "{} {most}", gained + books.pools_units);
     assert!(gained.abs() > 1_000 * most, "there is something to add up: {gained}");
     // Fees: from receipts and bodies on one side, from blocks and the beneficiary's account on the other.
     let fees: u128 = executed().map(|tx| tx.paid.expect("executed").fee_wei()).sum();
     assert_eq!(fees, books.base_wei + books.tips_wei);
-    assert!(of(&record).off_eth().abs() < 1e-12, "{}", of(&record).off_eth());
+    assert!(welfare_of(&record).off_eth().abs() < 1e-12, "{}", welfare_of(&record).off_eth());
 }
 
 #[test]
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
-    let mut plan = parse(&fleet(3, THREE, "0.02 gwei")).unwrap();
-    plan.run.blocks = 5;
-    assert_partition_invariant(plan);
+    let mut model = parse(&fleet(3, THREE, "0.02 gwei")).unwrap();
+    model.run.blocks = 5;
+    assert_partition_invariant(model);
 }
 
 #[test]
 fn a_run_continued_from_a_checkpoint_ends_as_one_that_was_not_interrupted() {
-    let mut plan = parse(&fleet(2, THREE, "0.02 gwei")).unwrap();
-    plan.run.blocks = 5;
-    let whole = run(plan.clone()).digest;
-    let mut simulation = Simulation::of(plan).unwrap();
+    let mut model = parse(&fleet(2, THREE, "0.02 gwei")).unwrap();
+    model.run.blocks = 5;
+    let whole = run(model.clone()).digest;
+    let mut simulation = Simulation::of(model).unwrap();
     simulation.run_until(sim_core::kernel::time::SimTime(50_000_000_000), u64::MAX).unwrap();
     let checkpoint = simulation.checkpoint();
     simulation.run().unwrap();
@@ -135,7 +135,7 @@ fn a_run_continued_from_a_checkpoint_ends_as_one_that_was_not_interrupted() {
 #[test]
 fn arbitrageurs_who_know_the_price_of_gas_trade_less_where_it_is_dear() {
     let arbitrage = |base_fee: &str| {
-        let swaps = of(&run(parse(&fleet(1, "", base_fee)).unwrap())).party(Party::Arbitrageur);
+        let swaps = welfare_of(&run(parse(&fleet(1, "", base_fee)).unwrap())).party(Party::Arbitrageur);
         swaps.included
     };
     let (cheap, dear) = (arbitrage("0.02 gwei"), arbitrage("900 gwei"));

@@ -15,7 +15,7 @@ const SECOND: u64 = 1_000_000_000;
 const INCLUSION: &str = "Shared(atomic: Inclusion)";
 const EXECUTION: &str = "Shared(atomic: Execution)";
 
-/// Four rollups whose people move prices, and some who trade on all of them at once with little room for that.
+/// Four rollups whose users move prices, and some who trade on all of them at once with little room for that.
 fn fleet(sequencing: &str, more: &str) -> String {
     format!(
         "count: 4, preset: \"shared\", sequencing: {sequencing}, followers: 0, liquidity: Equal, proof: Off, \
@@ -31,16 +31,16 @@ fn plan(sequencing: &str, more: &str) -> Model {
 }
 
 fn bundles(record: &RunRecord) -> BTreeMap<u64, Vec<&RollupTxRecord>> {
-    let mut found: BTreeMap<u64, Vec<&RollupTxRecord>> = BTreeMap::new();
+    let mut by_bundle: BTreeMap<u64, Vec<&RollupTxRecord>> = BTreeMap::new();
     for tx in &record.rollups.transactions {
         if let Some(bundle) = tx.bundle {
-            found.entry(bundle).or_default().push(tx);
+            by_bundle.entry(bundle).or_default().push(tx);
         }
     }
-    found
+    by_bundle
 }
 
-/// Every bundle is in the blocks of one tick or in none, and all of it has the same fate; how many are in blocks.
+/// Every bundle is in the blocks of one tick or in none, and all its parts have one status; returns how many are in blocks.
 fn whole_or_absent(record: &RunRecord) -> usize {
     let mut included = 0;
     let all = bundles(record);
@@ -98,7 +98,7 @@ fn with_execution_nothing_of_a_bundle_reverts_and_those_that_would_pay_nothing()
         record.rollups.fleets[0].dropped[4],
         parts.iter().filter(|t| t.fate == Fate::Dropped(4)).count() as u64
     );
-    // The same people, sent by themselves: what is executed again costs time.
+    // The same users, sent separately: re-execution costs time.
     let inclusion = run(plan(INCLUSION, ""));
     let per_block =
         |r: &RunRecord| r.rollups.fleets[0].execution_ns as f64 / r.rollups.fleets[0].blocks as f64;
@@ -126,7 +126,7 @@ fn on_crowded_rollups_bundles_wait_for_room_in_all_of_their_blocks_and_expire_wh
         let expired = bundles(&record).values().filter(|parts| parts[0].fate == Fate::Dropped(1)).count();
         assert!(included > 10 && expired > 5, "{sequencing}: {included} {expired}");
         let mut included = bundles(&record).into_values().filter(|parts| parts[0].fate == Fate::Included);
-        // Whoever found room at once is in the next tick.
+        // A bundle that found room at once is in the next tick.
         let waited = |parts: &Vec<&RollupTxRecord>| {
             parts[0].executed_ns.expect("it is in a block") - parts[0].received_ns.expect("it was there")
                 > 3 * SECOND
@@ -154,8 +154,8 @@ fn an_outage_of_the_sequencer_halves_no_bundle_and_loses_none() {
 fn all_rollups_have_their_blocks_at_the_same_time() {
     let record = run(plan(INCLUSION, ""));
     let times = |rollup: Option<u32>| -> BTreeSet<u64> {
-        let of = |tx: &&RollupTxRecord| rollup.is_none_or(|rollup| tx.rollup == rollup);
-        record.rollups.transactions.iter().filter(of).filter_map(|tx| tx.executed_ns).collect()
+        let is_selected = |tx: &&RollupTxRecord| rollup.is_none_or(|rollup| tx.rollup == rollup);
+        record.rollups.transactions.iter().filter(is_selected).filter_map(|tx| tx.executed_ns).collect()
     };
     let all = times(None);
     assert!(all.len() > 60);

@@ -87,10 +87,10 @@ fn value(summary: &ArmSummary, name: &str) -> Value {
 
 #[track_caller]
 fn assert_near(summary: &ArmSummary, name: &str, expected: f64, tolerance: f64) {
-    let found = value(summary, name);
+    let actual = value(summary, name);
     assert!(
-        found.number().is_some_and(|found| (found / expected - 1.0).abs() <= tolerance),
-        "{name}: {found:?}"
+        actual.number().is_some_and(|number| (number / expected - 1.0).abs() <= tolerance),
+        "{name}: {actual:?}"
     );
 }
 
@@ -143,15 +143,15 @@ fn a_miner_that_returns_finds_the_blocks_that_it_would_have_found() {
     let outage =
         r#"interventions: [(at: "100 s", change: Kill(Node(2))), (at: "101 s", change: Restore(Node(2)))]"#;
     let file = File::new(&format!("run: (blocks: 200, warm_up: 0), {MINERS}, {FOUR_NODES}, {outage}"));
-    let found = |set: &[&str]| {
+    let mined = |set: &[&str]| {
         let blocks = file.runs(set).remove(0).blocks.into_iter();
         blocks
             .filter(|b| b.proposer == 2 && b.measured && b.slot_start_ns > 111_000_000_000)
             .map(|b| b.slot)
             .collect::<Vec<_>>()
     };
-    assert!(found(&[]).len() > 35);
-    assert_eq!(found(&[]), found(&["interventions=[]"]));
+    assert!(mined(&[]).len() > 35);
+    assert_eq!(mined(&[]), mined(&["interventions=[]"]));
 }
 
 #[test]
@@ -306,8 +306,9 @@ fn a_faster_chain_is_measured_for_as_long_as_a_slower_one_and_has_its_own_answer
         File::new(&format!("run: (blocks: 6, warm_up: 1), {SLOTS}, {FOUR_NODES}, {second}")).runs(&[]);
     let analysis = analyse(&records);
     let chains = analysis.arms[0].chains.iter();
-    let measured: Vec<_> =
-        chains.map(|own| (own.blocks_canonical, own.measurement.from_ns, own.measurement.to_ns)).collect();
+    let measured: Vec<_> = chains
+        .map(|chain| (chain.blocks_canonical, chain.measurement.from_ns, chain.measurement.to_ns))
+        .collect();
     assert_eq!(measured, [6, 24].map(|blocks| (blocks, 4_000_000_000, 16_000_000_000)));
     assert!(
         analysis.answer.headline.contains("Chain `proofs`: 24 blocks, one every 500 ms"),
@@ -410,7 +411,8 @@ fn the_blocks_that_extend_an_arm_carry_the_same_load_as_those_of_its_base() {
     let runs =
         File::new(&format!(r#"{users}, {MINERS}, compare: [("the same", {{ "execution.speed": 1 }})]"#))
             .runs(&[]);
-    let [base, arm] = [0, 1].map(|at| runs[at].blocks.iter().map(|own| own.transactions).collect::<Vec<_>>());
+    let [base, arm] =
+        [0, 1].map(|at| runs[at].blocks.iter().map(|block| block.transactions).collect::<Vec<_>>());
     assert!(base[5..].iter().any(|count| *count > 0), "{base:?}");
     assert_eq!(arm, base);
 }

@@ -80,7 +80,10 @@ fn limit(file: &Path, field: &str, out: &Path) -> (String, Vec<RunWarningKind>) 
     assert_warns_of_reverts(
         &find::page::write(&store, &question, &asked, &answers, "", false).expect("a report"),
     );
-    (answer_in_words(&question, &answers[0]), find::warnings(&answers[0].notes).map(|own| own.kind).collect())
+    (
+        answer_in_words(&question, &answers[0]),
+        find::warnings(&answers[0].notes).map(|warning| warning.kind).collect(),
+    )
 }
 
 #[test]
@@ -113,9 +116,9 @@ fn a_sensitivity_analysis_has_the_warnings_of_its_runs() {
     let asked = sensitivity::Asked { replications: 2, ..sensitivity::Asked::default() };
     let question = sensitivity::Question::read(&file, &asked).expect("a question");
     let store = find::page::open(&folder.path().join("out")).expect("a folder");
-    let found =
+    let result =
         sensitivity::answer_with(&question, &store, &options(), &find::Progress::default()).expect("it runs");
-    let report = sensitivity::page::write(&store, &question, &asked, &found.expect("all runs"), "", false);
+    let report = sensitivity::page::write(&store, &question, &asked, &result.expect("all runs"), "", false);
     assert_warns_of_reverts(&report.expect("a report"));
 }
 
@@ -129,14 +132,14 @@ fn a_comparison_has_the_warnings_of_both_sides() {
     };
     let (a, b, out) = (side("a", &[]), side("b", &["execution.speed=2"]), folder.path().join("out"));
     let (store, _) = compare::page::open(&out, [&a, &b]).expect("a folder");
-    let found = replicate_in(&store, [&a, &b], 2, &options(), &AtomicUsize::new(0))
+    let comparison = replicate_in(&store, [&a, &b], 2, &options(), &AtomicUsize::new(0))
         .expect("a folder")
         .expect("it runs");
-    assert_warns_of_reverts(&compare::page::write(&out, [&a, &b], &found, "").expect("a report"));
+    assert_warns_of_reverts(&compare::page::write(&out, [&a, &b], &comparison, "").expect("a report"));
     // A warning that some runs lack would begin with their number.
-    assert!(found.pinned && found.warnings(&store, [&a, &b])[0].message.starts_with("On `"));
+    assert!(comparison.pinned && comparison.warnings(&store, [&a, &b])[0].message.starts_with("On `"));
 
-    let mut lacking = found.clone();
+    let mut lacking = comparison.clone();
     lacking.pairs[1].runs[1].metrics[sweep::metrics::position("final_p95_ms").expect("a metric")] = None;
     let warnings = lacking.warnings(&store, [&a, &b]);
     let missing = warnings.iter().find(|warning| warning.kind == RunWarningKind::MissingValues);

@@ -1,4 +1,4 @@
-//! What is said of a scenario before it is run is true of the run.
+//! What the check predicts about a scenario is true of its run.
 
 use sim_core::observe::record::RunRecord;
 use sim_core::scenario::model::Model;
@@ -24,13 +24,13 @@ fn parse(text: &str, set: &[&str]) -> Scenario {
         .unwrap_or_else(|e| panic!("{set:?}: {e}"))
 }
 
-fn run(plan: &Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan.clone()).expect("a sound plan");
+fn run(model: &Model) -> RunRecord {
+    let mut simulation = Simulation::of(model.clone()).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }
 
-/// Runs `text` with and without the last of `set`, which is said to have no effect at `path`.
+/// Runs `text` with and without the last of `set`, which is reported to have no effect at `path`.
 fn has_no_effect(text: &str, set: &[&str], path: &str) {
     let (before, after) = (parse(text, &set[..set.len() - 1]), parse(text, set));
     let said = after.warnings.iter().any(|w| w.path == path && w.message.starts_with("has no effect"));
@@ -178,10 +178,10 @@ fn a_value_that_another_chain_or_a_later_change_needs_is_not_called_in_vain() {
     assert_eq!(rollup.warnings, []);
 }
 
-/// What is said to become of a contradiction.
+/// The predicted consequence of a contradiction.
 #[derive(Clone, Copy, PartialEq)]
 enum Then {
-    /// Nothing anybody sends is ever in a block.
+    /// No transaction is ever included.
     Nothing,
     /// Something worse than intended.
     Worse,

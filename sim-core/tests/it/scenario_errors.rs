@@ -311,11 +311,11 @@ fn parameters_without_effect_are_warned_about() {
     ];
     for (line, path, snippet) in cases {
         let scenario = parse(&format!("(\n  version: 1,\n  {line}\n)")).unwrap_or_else(|e| panic!("{e}"));
-        let found = scenario.warnings.iter().any(|w| w.path == path && w.message.contains(snippet));
-        assert!(found, "{line}: {:?}", scenario.warnings);
+        let is_warned = scenario.warnings.iter().any(|w| w.path == path && w.message.contains(snippet));
+        assert!(is_warned, "{line}: {:?}", scenario.warnings);
         assert!(scenario.warnings.iter().all(|w| w.place.line == 3), "{:?}", scenario.warnings);
     }
-    // Used by one arm, so not written in vain.
+    // One arm uses it, so it has an effect.
     let text = "(version: 1, execution: (algorithm: Serial, cores: 4, profile: \"disk-2026\"),
         compare: [(\"p\", { \"execution.algorithm\": BlockStm })])";
     assert_eq!(parse(text).unwrap().warnings, []);

@@ -49,14 +49,14 @@ fn every_shipped_scenario_resolves_without_a_warning_and_asks_a_question() {
 
 #[test]
 fn a_shipped_question_quotes_only_arms_and_its_answer_is_no_mere_reference() {
-    for own in sim_core::scenario::shipped::Shipped::all() {
-        let scenario = load(&format!("{}.ron", own.name));
+    for shipped in sim_core::scenario::shipped::Shipped::all() {
+        let scenario = load(&format!("{}.ron", shipped.name));
         let notes = sim_core::scenario::notes::Notes::of(&scenario.comment.join("\n"));
         for name in notes.question.split('"').skip(1).step_by(2) {
-            assert!(scenario.arms.iter().any(|arm| arm.name == name), "{}: {name}", own.name);
+            assert!(scenario.arms.iter().any(|arm| arm.name == name), "{}: {name}", shipped.name);
         }
         let answer = notes.paragraphs.iter().find_map(|text| text.strip_prefix("Answer: "));
-        assert!(answer.is_some_and(|text| !text.to_lowercase().starts_with("see ")), "{}", own.name);
+        assert!(answer.is_some_and(|text| !text.to_lowercase().starts_with("see ")), "{}", shipped.name);
     }
 }
 
@@ -92,8 +92,8 @@ fn an_arm_differs_from_the_base_in_what_it_names_and_nothing_else() {
     let names: Vec<_> = arms.iter().map(|a| a.name.as_str()).collect();
     assert_eq!(names, ["10x execution speed", "2x bandwidth", "3x bandwidth", "half latency"]);
     let mut expected = vec![base.clone(); 4];
-    for (plan, name) in expected.iter_mut().zip(&names) {
-        plan.name = (*name).to_owned();
+    for (model, name) in expected.iter_mut().zip(&names) {
+        model.name = (*name).to_owned();
     }
     expected[0].chains[0].execution.speed_ppm = 10_000_000;
     expected[1].network.bandwidth_scale_ppm = 2_000_000;

@@ -111,7 +111,7 @@ fn set_changes_what_it_names() {
     assert_eq!(base(&["nodes.regions=even"]).nodes.region_weights.len(), 16);
     assert_eq!(base(&["workload.rate=5 tx/s"]), base(&["workload=Users(rate: \"5 tx/s\")"]));
     assert_eq!(base(&["workload.hot_spot=Uniform"]), base(&["workload.hot_spot=Zipf(0)"]));
-    let slots = |plan: Model| match plan.chains[0].consensus.clone() {
+    let slots = |model: Model| match model.chains[0].consensus.clone() {
         ConsensusPlan::Slots(slots) => slots,
         _ => panic!(),
     };
@@ -126,10 +126,13 @@ fn set_changes_what_it_names() {
 
 #[test]
 fn a_latency_factor_keeps_the_table_and_a_table_name_keeps_the_factor() {
-    let plan = base(&["network.latency=0.5x"]);
-    assert_eq!((plan.network.latency.name.as_str(), plan.network.latency_scale_ppm), ("aws-2026", 500_000));
-    let plan = load("(version: 1, network: (latency: \"50 %\"))", &["network.latency=ethshadow"]).base;
-    assert_eq!((plan.network.latency.name.as_str(), plan.network.latency_scale_ppm), ("ethshadow", 500_000));
+    let model = base(&["network.latency=0.5x"]);
+    assert_eq!((model.network.latency.name.as_str(), model.network.latency_scale_ppm), ("aws-2026", 500_000));
+    let model = load("(version: 1, network: (latency: \"50 %\"))", &["network.latency=ethshadow"]).base;
+    assert_eq!(
+        (model.network.latency.name.as_str(), model.network.latency_scale_ppm),
+        ("ethshadow", 500_000)
+    );
 }
 
 #[test]
@@ -142,8 +145,8 @@ fn seed_and_vs_from_outside_make_further_arms() {
     let scenario =
         Scenario::parse("(version: 1)", Path::new("t.ron"), &Library::default(), &changes).unwrap();
     assert_eq!(scenario.arms.len(), 2);
-    for plan in scenario.plans() {
-        assert_eq!((plan.seed, plan.run.blocks), (99, 3));
+    for model in scenario.plans() {
+        assert_eq!((model.seed, model.run.blocks), (99, 3));
     }
     assert_eq!(scenario.arms[1].network.bandwidth_scale_ppm, 2_000_000);
     assert_eq!(scenario.arms[0].name, "execution.speed=10");
@@ -155,22 +158,22 @@ fn a_further_chain_starts_from_the_top_level_values() {
         (name: \"b\", chain: (gas_limit: \"1 Mgas\"), workload: Empty),
         (name: \"c\", consensus: Broadcast(payload: \"1 KiB\")),
     ])";
-    let plan = load(text, &[]).base;
-    let names: Vec<_> = plan.chains.iter().map(|c| c.name.as_str()).collect();
+    let model = load(text, &[]).base;
+    let names: Vec<_> = model.chains.iter().map(|c| c.name.as_str()).collect();
     assert_eq!(names, ["main", "b", "c"]);
-    assert_eq!(plan.chains[1].gas_limit, 1_000_000);
-    assert_eq!(plan.chains[1].consensus, plan.chains[0].consensus);
-    assert_eq!(plan.chains[1].execution, plan.chains[0].execution);
-    assert_eq!(plan.chains[1].workload, WorkloadPlan::Empty);
-    let ConsensusPlan::Broadcast(b) = &plan.chains[2].consensus else { panic!() };
+    assert_eq!(model.chains[1].gas_limit, 1_000_000);
+    assert_eq!(model.chains[1].consensus, model.chains[0].consensus);
+    assert_eq!(model.chains[1].execution, model.chains[0].execution);
+    assert_eq!(model.chains[1].workload, WorkloadPlan::Empty);
+    let ConsensusPlan::Broadcast(b) = &model.chains[2].consensus else { panic!() };
     assert_eq!((b.interval_ns, b.payload_bytes), (6_000_000_000, 1024));
 }
 
 #[test]
 fn a_change_inside_an_inherited_group_keeps_its_other_keys() {
-    let further = |own: &str, set: &[&str]| {
+    let further = |chain_keys: &str, set: &[&str]| {
         let text = format!(
-            r#"(version: 1, chain: (blobs: (others: 2, columns: 64)), chains: [(name: "b", {own})])"#
+            r#"(version: 1, chain: (blobs: (others: 2, columns: 64)), chains: [(name: "b", {chain_keys})])"#
         );
         load(&text, set).base
     };
@@ -218,10 +221,10 @@ fn files_beside_the_scenario_are_found_from_its_folder() {
     let path = folder.path().join("s.ron");
     let text = "(version: 1, nodes: (count: 3), network: (topology: File(\"ring.csv\")), workload: Blocks(\"blocks\"))";
     std::fs::write(&path, text).unwrap();
-    let plan = Scenario::load(&path).unwrap_or_else(|e| panic!("{e}")).base;
+    let model = Scenario::load(&path).unwrap_or_else(|e| panic!("{e}")).base;
     let edges = vec![(0, 1), (0, 2), (1, 2)];
-    assert_eq!(plan.network.topology, TopologyPlan::Given { name: "ring.csv".into(), edges });
-    let WorkloadPlan::Blocks(blocks) = &plan.chains[0].workload else { panic!() };
+    assert_eq!(model.network.topology, TopologyPlan::Given { name: "ring.csv".into(), edges });
+    let WorkloadPlan::Blocks(blocks) = &model.chains[0].workload else { panic!() };
     let names: Vec<_> = blocks.files.iter().map(|f| f.rsplit('/').next().unwrap()).collect();
     assert_eq!(names, ["9.json", "10.json.gz"]);
     for (edges, snippet) in [
@@ -240,7 +243,7 @@ fn a_field_of_a_choice_names_that_choice() {
     let fields = explain("workload").unwrap().fields;
     let rates = fields.iter().filter(|(name, _)| name == "rate");
     let owners: Vec<_> =
-        rates.filter_map(|(_, meaning)| meaning.rsplit_once(" (in ")).map(|own| own.1).collect();
+        rates.filter_map(|(_, meaning)| meaning.rsplit_once(" (in ")).map(|parts| parts.1).collect();
     assert_eq!(owners, ["Users)", "Opaque)"]);
     assert!(explain("run").unwrap().fields.iter().all(|(_, meaning)| !meaning.contains(" (in ")));
 }

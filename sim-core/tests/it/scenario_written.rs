@@ -1,4 +1,4 @@
-//! A plan told in the words of scenario files: every key, every intervention, every shipped scenario.
+//! A model written as a scenario file: every key, every intervention, every shipped scenario.
 
 use sim_core::scenario::describe::differences;
 use sim_core::scenario::explain::{self, number_kind};
@@ -19,15 +19,15 @@ fn base(text: &str) -> Model {
     load(text, &[]).unwrap_or_else(|error| panic!("{error}\n{text}")).base
 }
 
-/// Asserts that a plan, written out and read again, is the same.
-fn assert_repeats(plan: &Model, whose: &str) {
-    let text = file(plan);
+/// Asserts that a model, written out and read again, is the same.
+fn assert_repeats(model: &Model, whose: &str) {
+    let text = file(model);
     let again =
-        load(&text, &[]).unwrap_or_else(|error| panic!("{whose}, arm {}: {error}\n{text}", plan.name)).base;
-    let mut same = Model { name: plan.name.clone(), ..again };
+        load(&text, &[]).unwrap_or_else(|error| panic!("{whose}, arm {}: {error}\n{text}", model.name)).base;
+    let mut same = Model { name: model.name.clone(), ..again };
     // A file has no base to compare its equilibrium with.
-    same.origin = plan.origin.clone();
-    assert!(same == *plan, "{whose}, arm {}: {:#?}\n{text}", plan.name, differences(plan, &same));
+    same.origin = model.origin.clone();
+    assert!(same == *model, "{whose}, arm {}: {:#?}\n{text}", model.name, differences(model, &same));
 }
 
 #[test]
@@ -37,22 +37,22 @@ fn a_plan_written_out_as_a_file_asks_for_the_same_run() {
         std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     files.retain(|path| path.extension().is_some_and(|ending| ending == "ron"));
     files.sort();
-    let mut plans = 0;
+    let mut models = 0;
     for path in files {
         // Recorded blocks are not part of the repository.
         if std::fs::read_to_string(&path).unwrap().contains("LIGHTCONE_DATA") {
             continue;
         }
         let scenario = Scenario::load(&path).unwrap_or_else(|error| panic!("{error}"));
-        for plan in scenario.plans() {
-            assert_repeats(plan, &path.display().to_string());
-            plans += 1;
+        for model in scenario.plans() {
+            assert_repeats(model, &path.display().to_string());
+            models += 1;
         }
     }
-    assert!(plans > 50, "{plans} plans");
+    assert!(models > 50, "{models} plans");
 }
 
-/// What a chain may say, in two versions: those choices that exclude each other stand in different ones.
+/// A chain's keys, in two versions, so that mutually exclusive choices are in different ones.
 const CHAINS: [&str; 38] = [
     r#"chain: (slot: "4 s", slices: 4, build_time: "1 s", gas_counted: Used), workload: Fill(Transfers)"#,
     r#"chain: (slot: "4 s"), execution: (profile: "trie-2026", state: (keys: 90000000, accounts: 0.3, contracts: 40, cache: "2 GiB", locality: 0.8),
@@ -268,7 +268,7 @@ const FIXED: [(&str, &str); 27] = [
     ("interventions.change.change", "stands in a choice within another"),
 ];
 
-/// Values to try where a number with a unit or a plain choice is not what stands there.
+/// Values to try for keys that hold neither a number with a unit nor a plain choice.
 const OTHERS: [(&str, &str); 53] = [
     ("after", "execution"),
     ("target", "b"),
@@ -325,16 +325,16 @@ const OTHERS: [(&str, &str); 53] = [
     ("targets", "[(per_second: \"7 Mgas\", window: \"20 s\")]"),
 ];
 
-/// Where a key stands in a text, through positions in lists and names of classes.
+/// Where a key appears in a text, through positions in lists and names of classes.
 fn locate<'t>(node: &'t Node, key: &str, path: &str) -> Option<(String, &'t Node)> {
     if key.is_empty() {
         return Some((path.trim_start_matches('.').to_owned(), node));
     }
     let (first, rest) = key.split_once('.').unwrap_or((key, ""));
     if !matches!(node.value, Value::List(_))
-        && let Some(found) = node.get(first).and_then(|next| locate(next, rest, &format!("{path}.{first}")))
+        && let Some(located) = node.get(first).and_then(|next| locate(next, rest, &format!("{path}.{first}")))
     {
-        return Some(found);
+        return Some(located);
     }
     match &node.value {
         Value::List(items) => {
@@ -362,12 +362,12 @@ fn others(key: &str, node: &Node) -> Vec<String> {
     if let Value::Bool(flag) = node.value {
         values.push((!flag).to_string());
     }
-    let choices = explain::explain(key).map(|found| found.choices).unwrap_or_default();
+    let choices = explain::explain(key).map(|explanation| explanation.choices).unwrap_or_default();
     values.extend(choices.into_iter().map(|(name, _)| name).filter(|name| !name.contains('(')));
     values
 }
 
-/// Names that only the program uses end so.
+/// The suffixes of internal names.
 const INTERNAL: [&str; 9] = ["_ns", "_ppm", "_bps", "_wei", "_bytes", "_milli", "_tps", "_median", "_mdeg"];
 
 fn assert_plain(lines: &[String]) {
@@ -383,12 +383,13 @@ fn assert_plain(lines: &[String]) {
 #[test]
 fn every_key_is_told_by_its_name_with_its_value_as_written() {
     let texts = scenarios();
-    let plans: Vec<Model> = texts.iter().map(|text| base(text)).collect();
-    plans.iter().zip(&texts).for_each(|(plan, text)| assert_repeats(plan, text));
+    let models: Vec<Model> = texts.iter().map(|text| base(text)).collect();
+    models.iter().zip(&texts).for_each(|(model, text)| assert_repeats(model, text));
     let fixed = |key: &str| {
         let key = key.strip_prefix("chains.").unwrap_or(key);
         // The conditions of `Where` depend on each other, and are written back in `selectors.rs`.
-        let is_condition = explain::explain(key).is_ok_and(|found| found.meaning.starts_with("In `Where`"));
+        let is_condition =
+            explain::explain(key).is_ok_and(|explanation| explanation.meaning.starts_with("In `Where`"));
         is_condition
             || FIXED
                 .iter()
@@ -397,38 +398,38 @@ fn every_key_is_told_by_its_name_with_its_value_as_written() {
     let (mut wrong, mut missed, mut tried) = (Vec::new(), Vec::new(), 0);
     for key in explain::keys().into_iter().filter(|key| !fixed(key)) {
         let mut told = false;
-        for (text, plan) in texts.iter().zip(&plans) {
+        for (text, model) in texts.iter().zip(&models) {
             let tree = read(text, 0).expect("well-formed");
             let Some((path, node)) = locate(&tree, &key, "") else { continue };
             for value in others(&key, node) {
                 let Ok(other) = load(text, &[format!("{path}={value}")]) else { continue };
-                let found = different_settings(plan, &other.base);
-                if found.is_empty() {
+                let changes = different_settings(model, &other.base);
+                if changes.is_empty() {
                     continue;
                 }
                 // The expressions of metrics name columns, which do end in units.
                 if !key.starts_with("metrics") {
-                    assert_plain(&differences(plan, &other.base));
+                    assert_plain(&differences(model, &other.base));
                 }
-                let own = found
+                let change = changes
                     .iter()
                     .find(|change| change.path == path || change.path.starts_with(&format!("{path}.")));
-                let Some(own) = own else { panic!("{path}={value} is told as {found:#?}") };
-                // A default may be left out, if the text then means the same. A value that has parts may be told by them.
-                if own.b == "not given" {
+                let Some(change) = change else { panic!("{path}={value} is told as {changes:#?}") };
+                // A default may be left out, if the text then means the same. A value that has parts may be reported by them.
+                if change.b == "not given" {
                     assert_repeats(&other.base, &path);
-                } else if own.path == path && !value.contains(['(', '{', '[']) {
+                } else if change.path == path && !value.contains(['(', '{', '[']) {
                     // Some numbers are kept to a thousandth.
                     let number = |text: &str| text.parse::<f64>().unwrap_or(f64::NAN);
-                    let same = own.b == value || (number(&own.b) - number(&value)).abs() < 0.001;
-                    wrong.extend((!same).then(|| format!("{path}={value} is told as {}", own.b)));
+                    let same = change.b == value || (number(&change.b) - number(&value)).abs() < 0.001;
+                    wrong.extend((!same).then(|| format!("{path}={value} is told as {}", change.b)));
                 }
                 told = true;
             }
         }
         tried += 1;
-        let group =
-            explain::explain(&key).is_ok_and(|found| !found.fields.is_empty() && found.choices.is_empty());
+        let group = explain::explain(&key)
+            .is_ok_and(|explanation| !explanation.fields.is_empty() && explanation.choices.is_empty());
         if !told && !group {
             missed.push(key);
         }
@@ -460,13 +461,13 @@ fn every_intervention_is_told_as_a_file_has_it() {
         "Only(of: Where(role: Rpc, node_share: \"50 %\"), change: Load(\"2x\"))",
     ];
     let plain = base("(version: 1)");
-    // A series stands for one `Load` per row, and is told as those.
-    for (choice, _) in choices.iter().filter(|own| !own.0.starts_with("LoadSeries")) {
+    // A series stands for one `Load` per row, and is reported as those.
+    for (choice, _) in choices.iter().filter(|choice| !choice.0.starts_with("LoadSeries")) {
         let name = choice.split('(').next().unwrap();
         let example = examples.iter().find(|example| example.split('(').next() == Some(name));
         let example = example.unwrap_or_else(|| panic!("no example of {name}"));
-        let plan = base(&format!("(version: 1, interventions: [(at: \"90 s\", change: {example})])"));
-        let lines = differences(&plain, &plan);
+        let model = base(&format!("(version: 1, interventions: [(at: \"90 s\", change: {example})])"));
+        let lines = differences(&plain, &model);
         assert_eq!(lines, [format!("interventions: not given -> [(at: \"1.5 min\", change: {example})]")]);
         assert_plain(&lines);
     }
@@ -482,11 +483,11 @@ fn what_a_further_chain_takes_over_is_told_once() {
 
 #[test]
 fn a_table_with_another_content_is_told_by_its_name() {
-    let plan = base("(version: 1, nodes: (count: 50))");
-    let mut other = plan.clone();
+    let model = base("(version: 1, nodes: (count: 50))");
+    let mut other = model.clone();
     other.network.latency.one_way_ns[0][1] = 5_000_000;
     other.chains[0].execution.profile.sender_recovery_ps += 1;
-    let lines = differences(&plan, &other);
+    let lines = differences(&model, &other);
     assert_eq!(lines.len(), 2, "{lines:?}");
     assert!(
         lines[0].starts_with("network.latency: `aws-2026` with ")

@@ -30,10 +30,10 @@ fn missed(record: &RunRecord, block: usize) -> BTreeSet<usize> {
 }
 
 /// The nodes that a selector takes down; it must bring them all back.
-fn killed(seed: u64, of: &str) -> (BTreeSet<usize>, RunRecord) {
-    let record = run(&scenario(seed, &format!("Kill({of})"), &format!("Restore({of})")));
-    assert!(missed(&record, record.blocks.len() - 1).is_empty(), "{of}");
-    assert_eq!(record.model.interventions[0].change.to_ron(&record.model), format!("Kill({of})"));
+fn killed(seed: u64, selector: &str) -> (BTreeSet<usize>, RunRecord) {
+    let record = run(&scenario(seed, &format!("Kill({selector})"), &format!("Restore({selector})")));
+    assert!(missed(&record, record.blocks.len() - 1).is_empty(), "{selector}");
+    assert_eq!(record.model.interventions[0].change.to_ron(&record.model), format!("Kill({selector})"));
     (missed(&record, 0), record)
 }
 
@@ -69,9 +69,9 @@ fn clients_and_hardware_classes_cut_across_each_other() {
     let (besu, record) = killed(1, r#"Client("besu")"#);
     let (home, _) = killed(1, r#"Hardware("home-staker")"#);
     assert_eq!([besu.len(), home.len(), besu.intersection(&home).count()], [50, 100, 25]);
-    let (plan, class) = (&record.model.nodes, |node: &usize| record.nodes[*node].class as usize);
-    assert!(besu.iter().all(|node| plan.client(class(node)) == Some("besu")));
-    assert!(home.iter().all(|node| plan.hardware[class(node)].0.name == "home-staker"));
+    let (nodes, class) = (&record.model.nodes, |node: &usize| record.nodes[*node].class as usize);
+    assert!(besu.iter().all(|node| nodes.client(class(node)) == Some("besu")));
+    assert!(home.iter().all(|node| nodes.hardware[class(node)].0.name == "home-staker"));
 }
 
 #[test]
@@ -89,40 +89,41 @@ fn a_share_is_taken_within_an_intersection() {
 
 #[test]
 fn bandwidth_changes_for_the_nodes_that_an_outage_would_hit() {
-    for of in [r#"Client("besu")"#, r#"Nodes(share: "40 %")"#] {
-        let record = run(&scenario(1, &format!("Bandwidth(factor: 0.1, of: {of})"), "Latency(1)"));
-        let (selected, _) = killed(1, of);
+    for selector in [r#"Client("besu")"#, r#"Nodes(share: "40 %")"#] {
+        let record = run(&scenario(1, &format!("Bandwidth(factor: 0.1, of: {selector})"), "Latency(1)"));
+        let (selected, _) = killed(1, selector);
         for (index, node) in record.nodes.iter().enumerate().filter(|(_, node)| node.uplink_busy_ns > 0) {
             let bps = node.sent_bytes.iter().sum::<u64>() * 8_000_000_000 / node.uplink_busy_ns;
             let factor = record.model.nodes.hardware[node.class as usize].0.up_bps / bps;
-            assert_eq!(factor, if selected.contains(&index) { 10 } else { 1 }, "{of}: node {index}");
+            assert_eq!(factor, if selected.contains(&index) { 10 } else { 1 }, "{selector}: node {index}");
         }
     }
 }
 
 #[test]
 fn a_share_is_set_by_its_path() {
-    let plan = |change: &str, set: &[&str]| parse(&scenario(1, change, "Restore(All)"), set).unwrap().base;
+    let model = |change: &str, set: &[&str]| parse(&scenario(1, change, "Restore(All)"), set).unwrap().base;
     for written in ["Kill(Stake(share: 0.1))", r#"{"Kill": {"Stake": {"share": 0.1}}}"#] {
         assert_eq!(
-            plan(written, &["interventions.0.change.share=25 %"]),
-            plan("Kill(Stake(share: 0.25))", &[])
+            model(written, &["interventions.0.change.share=25 %"]),
+            model("Kill(Stake(share: 0.25))", &[])
         );
     }
 }
 
 #[test]
 fn selectors_that_cannot_be_met_are_refused_or_reported() {
-    for (of, expected) in [
+    for (selector, expected) in [
         (r#"Client("gteh")"#, "did you mean `geth`"),
         (r#"Hardware("home-stakers")"#, "did you mean `home-staker`"),
         ("Nodes(share: 30)", "3000 % is too much; allowed: 0 % to 100 %"),
     ] {
-        let error = parse(&scenario(1, &format!("Kill({of})"), "Restore(All)"), &[]).expect_err(of);
+        let error =
+            parse(&scenario(1, &format!("Kill({selector})"), "Restore(All)"), &[]).expect_err(selector);
         assert!(error.contains(expected), "{error}");
     }
-    let warnings = |of: &str| {
-        let text = scenario(1, &format!("Kill({of})"), "Restore(All)");
+    let warnings = |selector: &str| {
+        let text = scenario(1, &format!("Kill({selector})"), "Restore(All)");
         run(&text.replace("count: 200, stake: Zipf(0.5)", "count: 25, stake: Equal")).warnings.join("\n")
     };
     assert!(warnings("Stake(share: 0.1)").contains("selects 12.0 % of the stake"));
@@ -130,13 +131,13 @@ fn selectors_that_cannot_be_met_are_refused_or_reported() {
     assert!(!warnings("Stake(share: 0.2)").contains("selects"));
 }
 
-/// The plan of some keys and one change.
+/// The scenario with some keys and one change.
 fn with_change(keys: &str, change: &str) -> Result<Scenario, String> {
     parse(&format!(r#"(version: 1, {keys}, interventions: [(at: "1 ms", change: {change})])"#), &[])
 }
 
-fn selected(plan: &Model) -> BTreeSet<u32> {
-    let all = Population::of(plan).select(plan.interventions[0].change.scope().expect("a scope"));
+fn selected(model: &Model) -> BTreeSet<u32> {
+    let all = Population::of(model).select(model.interventions[0].change.scope().expect("a scope"));
     (0..).zip(all).filter_map(|(node, is_selected)| is_selected.then_some(node)).collect()
 }
 
@@ -145,9 +146,9 @@ const MAINNET: &str = r#"base: "mainnet", run: (blocks: 1, warm_up: 0), nodes: (
 
 #[test]
 fn a_share_of_the_stake_spares_services_unless_it_names_them() {
-    let plan = |of: &str| with_change(MAINNET, &format!("Kill({of})")).unwrap().base;
-    let nodes = |of: &str| selected(&plan(of));
-    let placement = Simulation::of(plan("All")).unwrap().placement();
+    let model = |selector: &str| with_change(MAINNET, &format!("Kill({selector})")).unwrap().base;
+    let nodes = |selector: &str| selected(&model(selector));
+    let placement = Simulation::of(model("All")).unwrap().placement();
     let (builders, relays) = (nodes("Where(role: Builder)"), nodes("Where(role: Relay)"));
     assert_eq!(builders, placement.builders.iter().copied().collect());
     assert_eq!(relays, placement.relays.iter().copied().collect());
@@ -156,9 +157,9 @@ fn a_share_of_the_stake_spares_services_unless_it_names_them() {
     assert_eq!([small.len(), large.len(), nodes("Stake(share: 1)").len()], [12, 48, 60 - services.len()]);
     assert!(large.is_disjoint(&services) && small.is_disjoint(&nodes("Where(role: Rpc)")));
     assert_eq!(nodes("Where(role: Builder, stake_share: 0.5)").len(), builders.len() / 2);
-    // The plans of stored results have this scope, and keep their nodes.
+    // The models of stored results have this scope, and keep their nodes.
     let with_services = r#"Where(stake_share: "80 %", services: true)"#;
-    let released = plan(with_services);
+    let released = model(with_services);
     assert_eq!(released.interventions[0].change.scope(), Some(Scope::Stake { share_ppm: 800_000 }));
     assert_eq!(released.interventions[0].change.to_ron(&released), format!("Kill({with_services})"));
     assert_eq!(selected(&released), nodes("Nodes(share: 0.8)"));
@@ -166,9 +167,9 @@ fn a_share_of_the_stake_spares_services_unless_it_names_them() {
 
 #[test]
 fn a_run_takes_down_the_nodes_known_before_it_and_names_their_roles() {
-    let run_for = |ms: u64, of: &str| {
+    let run_for = |ms: u64, selector: &str| {
         let mut simulation =
-            Simulation::of(with_change(MAINNET, &format!("Kill({of})")).unwrap().base).unwrap();
+            Simulation::of(with_change(MAINNET, &format!("Kill({selector})")).unwrap().base).unwrap();
         simulation.run_until(SimTime::from_millis(ms), u64::MAX).unwrap();
         simulation.finish()
     };
@@ -184,10 +185,13 @@ fn a_run_takes_down_the_nodes_known_before_it_and_names_their_roles() {
 }
 
 /// Runs with a change for no node, for the nodes of a selector and for all, and returns these nodes too.
-fn for_none_some_and_all(keys: &str, of: &str, change: &str) -> ([RunRecord; 3], BTreeSet<u32>) {
-    let records = ["Restore(All)", &format!("Only(of: {of}, change: {change})"), change].map(|change| {
-        run(&format!(r#"(version: 1, host: None, {keys}, interventions: [(at: "1 ms", change: {change})])"#))
-    });
+fn for_none_some_and_all(keys: &str, selector: &str, change: &str) -> ([RunRecord; 3], BTreeSet<u32>) {
+    let records =
+        ["Restore(All)", &format!("Only(of: {selector}, change: {change})"), change].map(|change| {
+            run(&format!(
+                r#"(version: 1, host: None, {keys}, interventions: [(at: "1 ms", change: {change})])"#
+            ))
+        });
     let nodes = selected(&records[1].model);
     (records, nodes)
 }
@@ -273,7 +277,11 @@ fn load_changes_for_the_users_of_the_selected_nodes() {
         sent.map(|tx| tx.submitted_ns).collect::<BTreeSet<_>>()
     };
     assert_eq!([sent(&some, true), sent(&some, false)], [sent(&all, true), sent(&none, false)]);
-    assert!([true, false].into_iter().all(|own| sent(&all, own).len() > 2 * sent(&none, own).len()));
+    assert!(
+        [true, false]
+            .into_iter()
+            .all(|is_selected| sent(&all, is_selected).len() > 2 * sent(&none, is_selected).len())
+    );
 }
 
 #[test]
@@ -291,7 +299,7 @@ const ROLLUP: &str = r#"run: (blocks: 1, warm_up: 0), nodes: (count: 24), chain:
 #[test]
 fn a_slow_sequencer_or_follower_takes_the_time_it_takes_if_all_are_slow() {
     let executing = |change: &str| {
-        // Blocks are on their way to the follower by then.
+        // Blocks are in flight to the follower by then.
         let record =
             run(&format!(r#"(version: 1, {ROLLUP}, interventions: [(at: "1 s", change: {change})])"#));
         record.rollups.transactions.iter().map(|tx| tx.executed_ns).collect::<Vec<_>>()
@@ -311,16 +319,16 @@ fn load_changes_for_the_users_of_rollups_at_the_selected_nodes() {
         record.rollups.transactions.iter().filter(|tx| regions.contains(&tx.region) == is_selected).count()
     };
     assert_eq!([sent(&some, true), sent(&some, false)], [sent(&all, true), sent(&none, false)]);
-    assert!([true, false].into_iter().all(|own| sent(&all, own) > sent(&none, own)));
+    assert!([true, false].into_iter().all(|is_selected| sent(&all, is_selected) > sent(&none, is_selected)));
 }
 
 #[test]
 fn a_share_within_only_is_set_by_its_path() {
-    let plan = |share: &str, set: &[&str]| {
+    let model = |share: &str, set: &[&str]| {
         let change = format!(r#"Only(of: Where(client: "geth", stake_share: {share}), change: Latency(2))"#);
         parse(&scenario(1, &change, "Latency(1)"), set).unwrap().base
     };
-    assert_eq!(plan("0.1", &["interventions.0.change.of.stake_share=25 %"]), plan("0.25", &[]));
+    assert_eq!(model("0.1", &["interventions.0.change.of.stake_share=25 %"]), model("0.25", &[]));
     assert!(explain::number_kind("interventions.0.change.of.stake_share").is_some());
 }
 
@@ -353,7 +361,8 @@ fn what_takes_no_selector_or_matches_nothing_is_told_with_its_place() {
         ("Only(of: Stake(share: 0.1), change: Load(2))", "selects no RPC node"),
     ] {
         let warnings = with_change(MAINNET, change).unwrap().warnings;
-        let said: Vec<_> = warnings.iter().filter(|own| own.path == "interventions.0.change").collect();
+        let said: Vec<_> =
+            warnings.iter().filter(|warning| warning.path == "interventions.0.change").collect();
         assert!(said.len() == 1 && said[0].message.contains(expected), "{warnings:?}");
     }
 }
@@ -362,7 +371,7 @@ fn what_takes_no_selector_or_matches_nothing_is_told_with_its_place() {
 fn an_arm_in_which_a_selector_picks_other_nodes_has_blocks_of_its_own() {
     let text = r#"(version: 1, nodes: (count: 24, stake: Equal, clients: { "geth": 9, "besu": 1 }),
         interventions: [(at: "1 s", change: Only(of: Client("geth"), change: Load(0.01)))])"#;
-    let plan = |set: &[&str]| parse(text, set).unwrap().base;
-    assert!(same_contents(&plan(&[]), &plan(&["network.latency=2"])));
-    assert!(!same_contents(&plan(&[]), &plan(&[r#"nodes.clients={ "geth": 1, "besu": 9 }"#])));
+    let model = |set: &[&str]| parse(text, set).unwrap().base;
+    assert!(same_contents(&model(&[]), &model(&["network.latency=2"])));
+    assert!(!same_contents(&model(&[]), &model(&[r#"nodes.clients={ "geth": 1, "besu": 9 }"#])));
 }

@@ -1,4 +1,4 @@
-//! What moves a number: closed forms, doubts, and what is refused.
+//! The sensitivity of a metric: closed forms, uncertain parameters, and refusals.
 
 use sim_core::observe::record::Resource;
 use sim_core::scenario::Changes;
@@ -9,7 +9,7 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 
-/// A payload that one machine of two sends to the other: a second on the line, and next to nothing beside it.
+/// A payload that one machine of two sends to the other: a second on the link, and almost no other delay.
 const LINE: &str = "base: \"broadcast\", run: (blocks: 4, warm_up: 0), nodes: (count: 24, regions: { \"eu-central-1\": 1 }, \
      hardware: { \"one\": (up: \"8 Mbit/s\", down: \"8 Mbit/s\", cores: 1) }), network: (topology: FullMesh, links: Fifo), \
      consensus: Broadcast(interval: \"60 s\", payload: \"50 kB\")";
@@ -28,45 +28,46 @@ fn question(dir: &Path, text: &str, metric: Option<&str>) -> Result<Question, St
     Question::read(&file, &asked).map_err(|error| error.to_string())
 }
 
-fn found(text: &str, metric: Option<&str>) -> (Question, Sensitivity) {
+fn analysed(text: &str, metric: Option<&str>) -> (Question, Sensitivity) {
     let dir = tempfile::tempdir().expect("a folder");
     let question = question(dir.path(), text, metric).unwrap_or_else(|error| panic!("{error}"));
     let store = open(&dir.path().join("out")).expect("a new folder");
     let jobs = NonZeroUsize::new(2).expect("two");
     let progress = Progress::default();
-    let found = answer(&question, &store, jobs, &progress, &|| 0.0).unwrap_or_else(|error| panic!("{error}"));
+    let sensitivity =
+        answer(&question, &store, jobs, &progress, &|| 0.0).unwrap_or_else(|error| panic!("{error}"));
     let made = progress.made.load(Ordering::Relaxed);
-    // The same again is read from the folder.
+    // A repeated question is read from the folder.
     let again = answer(&question, &store, jobs, &progress, &|| 0.0).unwrap_or_else(|error| panic!("{error}"));
-    assert_eq!((&again, progress.made.load(Ordering::Relaxed)), (&found, made));
-    (question, found)
+    assert_eq!((&again, progress.made.load(Ordering::Relaxed)), (&sensitivity, made));
+    (question, sensitivity)
 }
 
-/// By how much a variation moves the metric, as a share of the base; `None` if it may be chance.
-fn moved(question: &Question, found: &Sensitivity, name: &str) -> Option<f64> {
+/// By how much a variation moves the metric, as a share of the base; `None` if it is not significant.
+fn moved(question: &Question, sensitivity: &Sensitivity, name: &str) -> Option<f64> {
     let effect =
-        found.effects.iter().find(|effect| question.variations[effect.variation].name.contains(name));
+        sensitivity.effects.iter().find(|effect| question.variations[effect.variation].name.contains(name));
     let change = effect.unwrap_or_else(|| panic!("nothing is called {name}")).change.expect("it was reached");
-    is_clear(&change).then(|| change.mean / found.base.mean)
+    is_clear(&change).then(|| change.mean / sensitivity.base.mean)
 }
 
 #[test]
 fn a_tenth_more_of_what_binds_buys_a_tenth() {
-    let (asked, lines) = found(LINE, None);
+    let (asked, lines) = analysed(LINE, None);
     assert_eq!(asked.subject(), "arrived p95");
     let bandwidth = moved(&asked, &lines, "bandwidth +10 %").expect("lines are all there is");
     assert!((bandwidth - (1.0 / 1.1 - 1.0)).abs() < 0.005, "{bandwidth}");
     assert!(moved(&asked, &lines, "latency -10 %").is_none_or(|share| share.abs() < 0.005));
     assert!(asked.variations.iter().all(|variation| !variation.name.contains("execution")));
 
-    let (asked, work) = found(WORK, None);
+    let (asked, work) = analysed(WORK, None);
     assert_eq!(asked.subject(), "verified p95");
     assert_eq!(work.binds, Some(Resource::Execution));
     let execution = moved(&asked, &work, "execution speed +10 %").expect("cores are all there is");
     assert!((execution - (1.0 / 1.1 - 1.0)).abs() < 0.01, "{execution}");
     let dearer = moved(&asked, &work, "execution cost +35 %").expect("the same");
     assert!((dearer - 0.35).abs() < 0.02, "{dearer}");
-    // What is dearer by a third could be a third more; nothing could be another bottleneck.
+    // A cost that is a third higher could add a third; nothing could change the bottleneck.
     let (low, high) = work.range(&asked);
     assert!(low < work.base.mean * 0.8 && high > work.base.mean * 1.3, "{low} {high}");
     assert_eq!((work.flips(&asked).count(), work.close), (0, None));
@@ -83,8 +84,13 @@ fn doubts_have_a_source_and_levers_have_none() {
     let dir = tempfile::tempdir().expect("a folder");
     let asked = question(dir.path(), "nodes: (count: 100)", Some("p95_final")).expect("a sound question");
     assert!(asked.variations.iter().all(|v| v.source.is_empty() == (v.kind == Kind::Lever)));
-    let of = |kind| asked.variations.iter().filter(|v| v.kind == kind).count();
-    assert!(of(Kind::Lever) >= 6 && of(Kind::Doubt) == 8, "{} {}", of(Kind::Lever), of(Kind::Doubt));
+    let count_of = |kind| asked.variations.iter().filter(|v| v.kind == kind).count();
+    assert!(
+        count_of(Kind::Lever) >= 6 && count_of(Kind::Doubt) == 8,
+        "{} {}",
+        count_of(Kind::Lever),
+        count_of(Kind::Doubt)
+    );
 }
 
 #[test]
@@ -95,8 +101,12 @@ fn hosts_are_in_doubt_unless_they_are_ideal() {
         std::fs::write(&file, format!("(version: 1, {host} nodes: (count: 100))")).expect("a file");
         let asked = Asked { metric: None, changes: Changes::default(), replications: 2 };
         let variations = Question::read(&file, &asked).expect("a sound question").variations;
-        let hosts = variations.iter().filter(|own| own.subject == "hosts");
-        Vec::from_iter(hosts.map(|own| own.plan.host.all).map(|own| [own.pause_ns, own.execution_p90_ppm]))
+        let hosts = variations.iter().filter(|variation| variation.subject == "hosts");
+        Vec::from_iter(
+            hosts
+                .map(|variation| variation.plan.host.all)
+                .map(|host| [host.pause_ns, host.execution_p90_ppm]),
+        )
     };
     assert_eq!(of_hosts(""), [[5_000_000, 1_414_214], [10_000_000, 3_000_000]]);
     assert!(of_hosts("host: None,").is_empty());

@@ -24,8 +24,11 @@ impl Swept {
 
     fn changed(name: &str, set: &[&str], replications: u32) -> Self {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios/sweeps").join(name);
-        let set =
-            ["nodes.count=80", "run.warm_up=1"].iter().chain(set).map(|own| (*own).to_owned()).collect();
+        let set = ["nodes.count=80", "run.warm_up=1"]
+            .iter()
+            .chain(set)
+            .map(|setting| (*setting).to_owned())
+            .collect();
         let changes = SweepChanges { set, replications: Some(replications) };
         let sweep = Sweep::load(&file, &changes).expect("a shipped sweep is sound");
         let folder = tempfile::tempdir().expect("a folder");
@@ -84,7 +87,7 @@ fn a_larger_mesh_is_faster_and_costs_bytes() {
     let swept = Swept::new("mesh-degree.ron");
     let bytes = &swept.grid("received_bps")[0];
     assert!(bytes.windows(2).all(|pair| pair[0] < pair[1]), "{bytes:?}");
-    // Copies start at once: hardly any is called off.
+    // Copies start at once: hardly any is cancelled.
     assert!(bytes[5] > 4.0 * bytes[0] && bytes[5] < 16.0 / 3.0 * bytes[0], "{bytes:?}");
     let p95 = &swept.grid("arrived_p95_ms")[0];
     assert!(falls(p95) && p95[5] < 0.6 * p95[0], "{p95:?}");
@@ -113,7 +116,7 @@ fn at_equal_throughput_small_blocks_often_are_verified_sooner_until_there_is_no_
     // Late votes come in whole blocks, so their shares need more of them.
     let swept = Swept::sampled("block-size-x-interval.ron", 12, 10);
     let (p95, gas) = (swept.grid("verified_p95_ms"), swept.grid("gas_per_second"));
-    // The diagonal of 7.5 Mgas a second.
+    // The diagonal of 7.5 Mgas per second.
     let diagonal = |grid: &[Vec<f64>]| (0..4).map(|n| grid[n][n]).collect::<Vec<_>>();
     let throughput = diagonal(&gas);
     assert!(throughput.iter().all(|g| (g / throughput[0] - 1.0).abs() < 0.05), "{throughput:?}");

@@ -26,14 +26,14 @@ fn full(set: &[&[&str]]) -> RunRecord {
 }
 
 fn received(record: &RunRecord) -> impl Iterator<Item = &NodeBlockRecord> {
-    record.node_blocks.iter().filter(|own| own.sender.is_some() && record.blocks[own.block as usize].measured)
+    record.node_blocks.iter().filter(|row| row.sender.is_some() && record.blocks[row.block as usize].measured)
 }
 
 /// From the arrival of the transactions until the block is verified.
 fn validation_ms(record: &RunRecord) -> u64 {
     median_ms(
         received(record)
-            .map(|own| own.verified_ns.expect("it is verified") - own.arrived_ns.expect("it has arrived")),
+            .map(|row| row.verified_ns.expect("it is verified") - row.arrived_ns.expect("it has arrived")),
     )
 }
 
@@ -182,8 +182,8 @@ fn what_cannot_work_is_refused_with_its_place() {
         let error = scenario(&[&FULL[..], &[&format!("chain.{set}")]].concat()).map(drop).expect_err(set);
         assert!(error.contains(cause), "{error}");
     }
-    let plan = scenario(&[r#"chain.sidecars=[(size: "2 B - 1 B * slot")]"#]).unwrap().base;
-    let error = sim_core::Simulation::of(plan).unwrap().run().map(drop).unwrap_err().to_string();
+    let model = scenario(&[r#"chain.sidecars=[(size: "2 B - 1 B * slot")]"#]).unwrap().base;
+    let error = sim_core::Simulation::of(model).unwrap().run().map(drop).unwrap_err().to_string();
     assert!(error.contains("slot 3: `2 B - 1 B * slot` is negative"), "{error}");
 }
 
@@ -222,7 +222,7 @@ fn publication_relays_and_proofs_work_without_a_clock() {
 fn a_deadline_that_no_sidecar_can_meet_is_named_and_no_payload_counts() {
     let early: &[&str] = &[r#"chain.sidecars=[(size: "1 kB", due: "1 s")]"#];
     let warnings = scenario(&[&FULL[..], &EPBS, early].concat()).unwrap().warnings;
-    assert!(warnings.iter().any(|own| own.path == "chain.sidecars.0.due"), "{warnings:?}");
+    assert!(warnings.iter().any(|warning| warning.path == "chain.sidecars.0.due"), "{warnings:?}");
     let record = full(&[&EPBS, early]);
     assert!(record.blocks.iter().all(|block| block.empty));
     assert!(
@@ -230,7 +230,7 @@ fn a_deadline_that_no_sidecar_can_meet_is_named_and_no_payload_counts() {
             .found
             .limits
             .iter()
-            .any(|found| found.limit.key == "chain.sidecars")
+            .any(|binding| binding.limit.key == "chain.sidecars")
     );
 }
 
@@ -245,7 +245,7 @@ fn keys_of_a_sidecar_that_change_nothing_are_named() {
         let sidecar = format!(r#"chain.sidecars=[(size: "1 kB", {idle})]"#);
         let is_named = |more: &[&str]| {
             let warnings = scenario(&[&FULL[..], &[&sidecar], more].concat()).unwrap().warnings;
-            warnings.iter().any(|own| own.path == format!("chain.sidecars.0.{key}"))
+            warnings.iter().any(|warning| warning.path == format!("chain.sidecars.0.{key}"))
         };
         assert!(is_named(&[]) && !is_named(&[active]), "{key}");
     }

@@ -1,4 +1,4 @@
-//! Whole simulations: they end, they account for every byte and nanosecond, and nothing but the plan matters.
+//! Whole simulations: they end, they account for every byte and nanosecond, and only the model matters.
 
 use crate::common;
 
@@ -15,25 +15,25 @@ use sim_core::simulation::{Resources, Simulation};
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 
-fn run_with(plan: Model, resources: &Resources) -> RunRecord {
-    let mut simulation = Simulation::with_resources(plan, resources).expect("the plan is sound");
+fn run_with(model: Model, resources: &Resources) -> RunRecord {
+    let mut simulation = Simulation::with_resources(model, resources).expect("the plan is sound");
     simulation.run().expect("the run ends");
     simulation.finish()
 }
 
-fn run(plan: Model) -> RunRecord {
-    run_with(plan, &Resources::default())
+fn run(model: Model) -> RunRecord {
+    run_with(model, &Resources::default())
 }
 
-/// Most nodes have fast lines. A block of a node with a slow one comes after the deadline, and a descendant
-/// makes it final; one of a node with a hopeless line comes after the next slot has begun, and one of the two
-/// is lost: mostly the late one, sometimes the one that everybody had executed in time.
+/// Most nodes have fast links. A block of a node with a slow one comes after the deadline, and a descendant
+/// makes it final; one of a node with a very slow link comes after the next slot has begun, and one of the two
+/// becomes stale: mostly the late one, sometimes the one that all nodes had executed in time.
 fn forking() -> Model {
-    let mut plan = plan(40);
-    plan.seed = 5;
-    plan.run.blocks = 18;
+    let mut model = plan(40);
+    model.seed = 5;
+    model.run.blocks = 18;
     // Blocks have room for what was lost, and only one proposer at a time has it.
-    if let WorkloadPlan::Users(users) = &mut plan.chains[0].workload {
+    if let WorkloadPlan::Users(users) = &mut model.chains[0].workload {
         users.rate_milli_tps = 100_000;
         users.delivery = Delivery::Leaders { ahead: 1 };
     }
@@ -42,16 +42,16 @@ fn forking() -> Model {
         up_bps,
         ..data::hardware_class("attester").unwrap()
     };
-    plan.nodes.hardware =
+    model.nodes.hardware =
         vec![(line("fast", 100_000_000), 70), (line("slow", 250_000), 18), (line("hopeless", 120_000), 12)];
-    plan
+    model
 }
 
 #[test]
 fn a_block_that_everybody_votes_for_in_time_has_all_stake() {
-    let mut plan = plan(40);
-    plan.nodes.hardware = vec![(data::hardware_class("attester").unwrap(), 1)];
-    let record = run(plan);
+    let mut model = plan(40);
+    model.nodes.hardware = vec![(data::hardware_class("attester").unwrap(), 1)];
+    let record = run(model);
     let missed = record.nodes.iter().filter(|node| node.votes_timely < node.votes_due).count();
     assert_eq!(missed, 0, "nobody votes late here");
     for block in record.blocks.iter().filter(|block| block.measured) {
@@ -59,7 +59,7 @@ fn a_block_that_everybody_votes_for_in_time_has_all_stake() {
     }
 }
 
-/// Plans that take different ways through the code.
+/// Models that take different code paths.
 fn varied() -> Vec<Model> {
     let mut flood = plan(40);
     flood.network.gossip = GossipPlan::Flood;
@@ -87,9 +87,9 @@ fn varied() -> Vec<Model> {
     held_up.network.connections = connections;
     let mut lossy = shared.clone();
     lossy.network.connections = connections;
-    let mut plans = vec![plan(60), flood, cautious, forking(), gossiped, shared, both_ends, held_up, lossy];
-    plans.iter_mut().for_each(common::shorten_calls);
-    plans
+    let mut models = vec![plan(60), flood, cautious, forking(), gossiped, shared, both_ends, held_up, lossy];
+    models.iter_mut().for_each(common::shorten_calls);
+    models
 }
 
 #[test]
@@ -112,8 +112,8 @@ fn a_small_chain_becomes_final_everywhere() {
 
 #[test]
 fn the_parts_of_every_time_add_up_to_the_nanosecond() {
-    for (number, plan) in varied().into_iter().enumerate() {
-        let record = run(plan);
+    for (number, model) in varied().into_iter().enumerate() {
+        let record = run(model);
         let mut finals = 0;
         for at in &record.node_blocks {
             let block = &record.blocks[at.block as usize];
@@ -131,11 +131,11 @@ fn the_parts_of_every_time_add_up_to_the_nanosecond() {
 
 #[test]
 fn the_number_of_partitions_does_not_change_a_result() {
-    for plan in varied() {
+    for model in varied() {
         let digest = |partitions: &_| {
-            let mut plan = plan.clone();
-            plan.run.partitions = *partitions;
-            run(plan).digest
+            let mut model = model.clone();
+            model.run.partitions = *partitions;
+            run(model).digest
         };
         let digests: Vec<String> = common::sample(&[1, 3][..], &[1, 2, 3, 8]).iter().map(digest).collect();
         assert!(digests.iter().all(|d| *d == digests[0]), "{digests:?}");
@@ -158,9 +158,9 @@ fn repeating_threads_and_observation_do_not_change_a_result() {
 
 #[test]
 fn a_restored_checkpoint_goes_on_as_if_nothing_had_happened() {
-    for plan in varied().into_iter().take(crate::common::sample(1, usize::MAX)) {
-        let undisturbed = run(plan.clone()).digest;
-        let mut simulation = Simulation::of(plan).unwrap();
+    for model in varied().into_iter().take(crate::common::sample(1, usize::MAX)) {
+        let undisturbed = run(model.clone()).digest;
+        let mut simulation = Simulation::of(model).unwrap();
         simulation.run_until(SimTime::from_millis(4_321), u64::MAX).unwrap();
         let checkpoint = simulation.checkpoint();
         let here = simulation.digest();
@@ -183,13 +183,13 @@ fn every_byte_sent_is_received() {
     quiet.network.gossip = GossipPlan::Flood;
     let mut lazy = broadcast(80, 12, 40_000);
     lazy.network.gossip = gossipsub();
-    for plan in [quiet, lazy, broadcast(200, 8, 100_000)] {
-        let record = run(plan);
+    for model in [quiet, lazy, broadcast(200, 8, 100_000)] {
+        let record = run(model);
         for kind in MessageKind::ALL.map(|k| k as usize) {
             let sent: u64 = record.nodes.iter().map(|n| n.sent_bytes[kind]).sum();
             let received: u64 = record.nodes.iter().map(|n| n.received_bytes[kind]).sum();
             if kind == MessageKind::Control as usize {
-                // Heartbeats go on until the end: a little is under way.
+                // Heartbeats continue until the end, so a few bytes are in flight.
                 assert!(received <= sent && received * 100 >= sent * 90, "{received} of {sent}");
             } else {
                 assert_eq!(sent, received, "kind {kind}");
@@ -212,13 +212,13 @@ fn flood_on_a_regular_graph_sends_exactly_the_copies_it_must() {
 
 #[test]
 fn no_node_hears_earlier_for_its_number() {
-    let mut plan = broadcast(500, 20, 200_000);
-    plan.network.latency = data::latency_table("uniform-50ms").unwrap();
-    plan.nodes.region_weights = vec![(0, 1)];
-    plan.run.blocks = 30;
+    let mut model = broadcast(500, 20, 200_000);
+    model.network.latency = data::latency_table("uniform-50ms").unwrap();
+    model.nodes.region_weights = vec![(0, 1)];
+    model.run.blocks = 30;
     for links in [LinkDiscipline::Fifo, LinkDiscipline::FairShare] {
-        plan.network.links = links;
-        let record = run(plan.clone());
+        model.network.links = links;
+        let record = run(model.clone());
         let mean = |nodes: std::ops::Range<u32>| {
             let here = record.node_blocks.iter().filter(|at| nodes.contains(&at.node) && at.hops > 0);
             let delays: Vec<u64> = here
@@ -233,16 +233,16 @@ fn no_node_hears_earlier_for_its_number() {
 
 #[test]
 fn a_dense_mesh_hardly_repeats_a_slow_message() {
-    let mut plan = broadcast(25, 24, 200_000);
-    plan.network.topology = TopologyPlan::FullMesh;
+    let mut model = broadcast(25, 24, 200_000);
+    model.network.topology = TopologyPlan::FullMesh;
     let line = HardwareClass { up_bps: 20_000_000, ..data::hardware_class("datacenter").unwrap() };
-    plan.nodes.hardware = vec![(line, 1)];
+    model.nodes.hardware = vec![(line, 1)];
     for mesh in [8, 16, 24] {
         let GossipPlan::Gossipsub(gossip) = gossipsub() else { unreachable!() };
         let (mesh_low, mesh_high) = (mesh * 3 / 4, mesh * 3 / 2);
-        plan.network.gossip =
+        model.network.gossip =
             GossipPlan::Gossipsub(GossipsubPlan { mesh, mesh_low, mesh_high, lazy: 0, ..gossip });
-        let record = run(plan.clone());
+        let record = run(model.clone());
         let duplicates: u64 = record.nodes.iter().map(|n| n.duplicates).sum();
         let per_item = duplicates as f64 / (record.nodes.len() * record.blocks.len()) as f64;
         assert!(per_item <= 3.5, "mesh of {mesh}: {per_item} duplicates");
@@ -273,7 +273,7 @@ fn finality_passes_over_a_fork() {
     simulation.run().unwrap();
     let contents = simulation.contents();
     let record = simulation.finish();
-    // Those of the last slots have nobody to pass over them.
+    // No later block can orphan those of the last slots.
     let last_slot = record.blocks.iter().map(|b| b.slot).max().unwrap();
     let lost = record.blocks.iter().filter(|b| !b.canonical && b.slot + 4 <= last_slot);
     let lost: Vec<&BlockRecord> = lost.collect();
@@ -285,7 +285,7 @@ fn finality_passes_over_a_fork() {
     assert!(lost.iter().any(|b| b.timely_stake == b.total_stake), "no block was lost that all had executed");
     let canonical = || record.blocks.iter().filter(|b| b.canonical);
 
-    // Somebody built on another block, all nodes agree on what came later, and nobody on what was lost.
+    // A proposer built on another block; all nodes agree on what came later, and none on the stale block.
     for block in &lost {
         assert!(block.final_quantiles_ns.iter().all(Option::is_none), "{block:?}");
         let beyond = canonical().filter(|b| b.slot > block.slot && b.final_quantiles_ns[3].is_some());
@@ -299,7 +299,7 @@ fn finality_passes_over_a_fork() {
         record.node_blocks.iter().filter(|n| final_at(n)).all(|n| record.blocks[n.block as usize].canonical)
     );
 
-    // What a lost block held is offered again and included, each transaction once; what it had in common with
+    // A stale block's transactions are offered again and included, each once; what it had in common with
     // a block before it, which its proposer did not have, is there already.
     let held =
         |block: &BlockRecord| contents[0].get(&block.slot).into_iter().flat_map(|ids| ids.iter()).copied();
@@ -307,7 +307,7 @@ fn finality_passes_over_a_fork() {
     let slot_of: BTreeMap<TxId, u32> = included.iter().copied().collect();
     assert_eq!(included.len(), slot_of.len(), "a transaction was included twice");
     for block in &lost {
-        // Taken by a node whose line lets it send them in time.
+        // Taken by a node whose link lets it send them in time.
         let sent = || held(block).filter(|id| record.nodes[id.producer as usize].class == 0);
         let slots: Vec<u32> = sent().filter_map(|id| slot_of.get(&id).copied()).collect();
         assert_eq!(slots.len(), sent().count(), "included after the loss of {block:?}");

@@ -10,15 +10,15 @@ use sim_core::scenario::plan::*;
 use sim_core::simulation::snapshot::{BlockKey, Leg, MESSAGES_MAX, NO_SENDER, Request, Snapshot};
 use sim_core::simulation::{Observer, Simulation};
 
-/// Plans that take different ways through the code.
+/// Models that take different code paths.
 fn varied() -> Vec<Model> {
     let mut cautious = plan(40);
     cautious.network.forward = ForwardRule::AfterExecution;
     let mut slow = plan(50);
     slow.network.bandwidth_scale_ppm = 150_000;
-    let mut plans = vec![plan(60), cautious, slow, broadcast(80, 8, 50_000)];
-    plans.iter_mut().for_each(common::shorten_calls);
-    plans
+    let mut models = vec![plan(60), cautious, slow, broadcast(80, 8, 50_000)];
+    models.iter_mut().for_each(common::shorten_calls);
+    models
 }
 
 fn taken(simulation: &Simulation, observer: &mut Observer, request: &Request) -> Snapshot {
@@ -29,10 +29,10 @@ fn taken(simulation: &Simulation, observer: &mut Observer, request: &Request) ->
 
 #[test]
 fn being_watched_changes_nothing() {
-    for plan in varied() {
-        let mut unwatched = Simulation::of(plan.clone()).unwrap();
+    for model in varied() {
+        let mut unwatched = Simulation::of(model.clone()).unwrap();
         unwatched.run().unwrap();
-        let mut watched = Simulation::of(plan).unwrap();
+        let mut watched = Simulation::of(model).unwrap();
         let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
         let mut turn = 0;
         while !watched.is_finished() {
@@ -49,9 +49,9 @@ fn being_watched_changes_nothing() {
 
 #[test]
 fn a_snapshot_agrees_with_the_record_of_the_run() {
-    for plan in varied() {
-        let executes = matches!(plan.chains[0].consensus, ConsensusPlan::Slots(_));
-        let mut simulation = Simulation::of(plan).unwrap();
+    for model in varied() {
+        let executes = matches!(model.chains[0].consensus, ConsensusPlan::Slots(_));
+        let mut simulation = Simulation::of(model).unwrap();
         let mut observer = Observer::default();
         let checkpoint_at = SimTime(simulation.end().0 / 2);
         simulation.run_until(checkpoint_at, u64::MAX).unwrap();
@@ -89,9 +89,9 @@ fn a_snapshot_agrees_with_the_record_of_the_run() {
 
 #[test]
 fn the_way_of_a_block_has_no_gaps_and_ends_when_the_node_has_executed_it() {
-    for plan in varied() {
-        let executes = matches!(plan.chains[0].consensus, ConsensusPlan::Slots(_));
-        let mut simulation = Simulation::of(plan).unwrap();
+    for model in varied() {
+        let executes = matches!(model.chains[0].consensus, ConsensusPlan::Slots(_));
+        let mut simulation = Simulation::of(model).unwrap();
         let mut observer = Observer::default();
         let (mut open, mut closed) = (0, 0);
         while !simulation.is_finished() {
@@ -143,7 +143,7 @@ fn many_nodes_are_listed_in_part() {
     assert_eq!(full.regions.iter().map(|r| r.nodes).sum::<u32>(), 60);
 }
 
-/// A plan whose links are crowded, under a change of rates half way.
+/// A model whose links are congested, with a change of rates half way.
 fn crowded() -> Simulation {
     let mut slow = plan(50);
     slow.network.bandwidth_scale_ppm = 100_000;
@@ -155,10 +155,10 @@ fn crowded() -> Simulation {
 
 #[test]
 fn looking_at_links_and_groups_changes_nothing() {
-    for plan in varied() {
-        let mut unwatched = Simulation::of(plan.clone()).unwrap();
+    for model in varied() {
+        let mut unwatched = Simulation::of(model.clone()).unwrap();
         unwatched.run().unwrap();
-        let mut watched = Simulation::of(plan).unwrap();
+        let mut watched = Simulation::of(model).unwrap();
         let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
         let mut turn = 0;
         while !watched.is_finished() {
@@ -225,9 +225,9 @@ fn a_mesh_is_among_the_neighbours() {
 
 #[test]
 fn a_group_and_the_rest_are_all_nodes() {
-    for plan in varied() {
-        let executes = matches!(plan.chains[0].consensus, ConsensusPlan::Slots(_));
-        let mut simulation = Simulation::of(plan).unwrap();
+    for model in varied() {
+        let executes = matches!(model.chains[0].consensus, ConsensusPlan::Slots(_));
+        let mut simulation = Simulation::of(model).unwrap();
         let mut observer = Observer::default();
         let mut compared = 0;
         while !simulation.is_finished() {
@@ -240,16 +240,18 @@ fn a_group_and_the_rest_are_all_nodes() {
             assert_eq!(groups[0].nodes + groups[1].nodes, snapshot.nodes);
             let arrived = snapshot.states.iter().filter(|s| s.arrived_ns > 0).count() as u32;
             assert_eq!(groups[0].progress.arrived + groups[1].progress.arrived, arrived);
-            let times = |of: bool| {
+            let times = |in_group: bool| {
                 let (states, group) = (snapshot.states.iter().enumerate(), &group);
-                let of = states.filter(move |(n, _)| group.contains(&(*n as u32)) == of).map(|(_, s)| *s);
-                let executed = of.filter(|s| if executes { s.executed_ns > 0 } else { s.arrived_ns > 0 });
+                let members =
+                    states.filter(move |(n, _)| group.contains(&(*n as u32)) == in_group).map(|(_, s)| *s);
+                let executed =
+                    members.filter(|s| if executes { s.executed_ns > 0 } else { s.arrived_ns > 0 });
                 let start = snapshot.blocks[at].slot_start_ns;
                 executed.map(move |s| (if executes { s.executed_ns } else { s.arrived_ns }) - start).sum()
             };
-            for (side, of) in [true, false].into_iter().enumerate() {
+            for (side, in_group) in [true, false].into_iter().enumerate() {
                 // The proposer has the block when it begins to build it, and spends the parts until then.
-                let sum: u64 = times(of);
+                let sum: u64 = times(in_group);
                 assert_eq!(groups[side].spent.total_ns(), sum, "the parts of all nodes add up");
                 compared += u32::from(sum > 0);
             }

@@ -13,15 +13,15 @@ const LINE: &str = r#"(version: 1, base: "broadcast", run: (blocks: 8, warm_up: 
     network: (topology: FullMesh), consensus: Broadcast(payload: "900 kB", interval: "1 s"))"#;
 
 fn drifts(text: &str, set: &[&str]) -> bool {
-    summary_of(text, set).typed_warnings().iter().any(|own| own.kind == RunWarningKind::Drift)
+    summary_of(text, set).typed_warnings().iter().any(|warning| warning.kind == RunWarningKind::Drift)
 }
 
 #[test]
 fn a_growing_queue_is_a_drift() {
     for warm_up in ["run.warm_up=0", "run.warm_up=100"] {
-        let found = ["consensus.payload=900 kB", "consensus.payload=1200 kB"]
+        let drifting = ["consensus.payload=900 kB", "consensus.payload=1200 kB"]
             .map(|size| drifts(LINE, &[size, warm_up]));
-        assert_eq!(found, [false, true], "{warm_up}");
+        assert_eq!(drifting, [false, true], "{warm_up}");
     }
 }
 
@@ -63,7 +63,7 @@ fn a_backlog_of_batches_is_a_drift() {
     assert_eq!([grows(&["rollups.0.demand.rate=40 tx/s"]), grows(&rare), grows(&[])], [false, false, true]);
 }
 
-/// A tenth of the offers are below the base fee, so each of 50 accounts is blocked after about ten transactions.
+/// 10 % of the offers are below the base fee, so each of 50 accounts is blocked after about ten transactions.
 #[test]
 fn a_backlog_behind_offers_below_the_base_fee_names_them() {
     let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 12, warm_up: 1), nodes: (count: 24), workload: Empty,
@@ -103,7 +103,8 @@ fn search(range: &str, longer_by: u32) -> Answer {
 #[test]
 fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
     let [short, long] = [1, 16].map(|longer_by| search("500 kB..2 MB", longer_by));
-    let [short_mb, long_mb] = [&short, &long].map(|own| own.limit.as_ref().expect("a limit").ends().0 / 1e6);
+    let [short_mb, long_mb] =
+        [&short, &long].map(|answer| answer.limit.as_ref().expect("a limit").ends().0 / 1e6);
     assert!(
         (1.2..1.3).contains(&short_mb) && short.notes.concat().contains("Do not quote this limit"),
         "{short:?}"

@@ -26,8 +26,8 @@ pub fn small(more: &[&str]) -> Model {
     mainnet(&[&set, more].concat()).unwrap_or_else(|error| panic!("{error}")).base
 }
 
-fn run(plan: &Model, resources: &Resources, folder: Option<&Path>) -> Simulation {
-    let mut simulation = Simulation::with_resources(plan.clone(), resources).expect("a sound plan");
+fn run(model: &Model, resources: &Resources, folder: Option<&Path>) -> Simulation {
+    let mut simulation = Simulation::with_resources(model.clone(), resources).expect("a sound plan");
     folder.into_iter().for_each(|folder| simulation.stream_to(folder, true));
     simulation.run().expect("it runs");
     simulation
@@ -37,7 +37,7 @@ fn run(plan: &Model, resources: &Resources, folder: Option<&Path>) -> Simulation
 fn assert_same(streamed: &RunRecord, kept: &RunRecord) {
     let sorted = |record: &RunRecord| {
         let mut all: Vec<_> = record.all_transactions().collect();
-        all.sort_by_key(|own| (own.submitted_ns, own.region));
+        all.sort_by_key(|tx| (tx.submitted_ns, tx.region));
         all
     };
     assert!(kept.streamed.is_empty());
@@ -52,14 +52,14 @@ fn assert_same(streamed: &RunRecord, kept: &RunRecord) {
 
 #[test]
 fn a_base_and_an_arm_with_its_blocks_give_the_same_records_when_they_stream() {
-    let (folder, plan) = (tempfile::tempdir().expect("a folder"), small(&[]));
-    let [streamed, kept] = [Some(folder.path()), None].map(|to| run(&plan, &Resources::default(), to));
+    let (folder, model) = (tempfile::tempdir().expect("a folder"), small(&[]));
+    let [streamed, kept] = [Some(folder.path()), None].map(|to| run(&model, &Resources::default(), to));
     assert_eq!(streamed.contents(), kept.contents());
     assert!(streamed.checkpoint_bytes() < kept.checkpoint_bytes());
     let pinned = Resources { pinned: Some(Arc::new(kept.contents())), ..Resources::default() };
     assert_same(&streamed.finish(), &kept.finish());
 
-    // Late blocks are lost, so that their transactions are offered again.
+    // Late blocks become stale, so that their transactions are offered again.
     let arm = small(&[
         r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "5 s"))]"#,
     ]);
@@ -96,24 +96,24 @@ fn shown(simulation: &Simulation, observer: &mut Observer, request: &Request) ->
 #[test]
 fn a_watched_run_shows_the_same_when_it_streams_and_after_going_back() {
     let late = r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "5 s"))]"#;
-    let plan = |base: &str, rate: u32, set: &str| {
+    let model = |base: &str, rate: u32, set: &str| {
         let text = format!(
             r#"(version: 1, base: "{base}", run: (blocks: {BLOCKS}), nodes: (count: 16), network: (topology: RandomRegular(degree: 6)),
             workload: Users(rate: "{rate} tx/s", accounts: 500, mix: {{ "transfer": 1 }}))"#
         );
         parse(&text, &[set]).unwrap_or_else(|error| panic!("{error}")).base
     };
-    let plans = [
+    let models = [
         (small(&[late]), 3),
         // The transactions of a withheld payload are freed with a later block.
-        (plan("glamsterdam", 3, "consensus.payload.withheld=0.1"), 1),
+        (model("glamsterdam", 3, "consensus.payload.withheld=0.1"), 1),
         // Its votes are not in the order of their slots.
-        (plan("bsc", 80, "consensus.every=2"), 1),
+        (model("bsc", 80, "consensus.every=2"), 1),
     ];
-    for (plan, every) in plans {
+    for (model, every) in models {
         let folder = tempfile::tempdir().expect("a folder");
         let mut runs = [true, false].map(|streams| {
-            let mut run = Simulation::of(plan.clone()).expect("a sound plan");
+            let mut run = Simulation::of(model.clone()).expect("a sound plan");
             run.observe_every(every);
             if streams {
                 run.stream_watched_to(folder.path()).expect("a temporary file");

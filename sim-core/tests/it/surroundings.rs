@@ -64,17 +64,18 @@ fn generating(function: &str) -> String {
 
 /// The record of an application whose calls are many, and all succeed.
 fn sound(record: &RunRecord) -> &ApplicationRecord {
-    let own = &record.applications[0];
+    let application = &record.applications[0];
     assert!(
-        own.calls.iter().all(|call| call.count > 20 && call.reverted == 0) && !own.calls.is_empty(),
+        application.calls.iter().all(|call| call.count > 20 && call.reverted == 0)
+            && !application.calls.is_empty(),
         "{:?}",
-        own.calls
+        application.calls
     );
-    own
+    application
 }
 
 fn is_warned(record: &RunRecord, words: &str) -> bool {
-    record.warnings.iter().any(|own| own.contains(words))
+    record.warnings.iter().any(|warning| warning.contains(words))
 }
 
 #[test]
@@ -103,12 +104,22 @@ fn an_estimate_of_gas_covers_what_a_call_does_with_a_tip_or_with_more_gas() {
 fn a_user_with_nothing_to_do_is_skipped_and_counted() {
     for place in ["L1", "op-like", "based", "venue"] {
         let record = run(place, &generating("some"));
-        let own = sound(&record);
+        let application = sound(&record);
         // One of ten users, who can be the only one of an RPC node with a third of the demand.
-        assert!(own.idle_turns > 0 && 2 * own.idle_turns < own.turns, "{place}: {own:?}");
-        assert!(own.calls[0].count <= own.turns - own.idle_turns, "{place}: {own:?}");
-        assert_eq!(is_warned(&record, "had no call for"), 20 * own.idle_turns > own.turns, "{place}");
-        let said = format!("In {} of {} turns", own.idle_turns, own.turns);
+        assert!(
+            application.idle_turns > 0 && 2 * application.idle_turns < application.turns,
+            "{place}: {application:?}"
+        );
+        assert!(
+            application.calls[0].count <= application.turns - application.idle_turns,
+            "{place}: {application:?}"
+        );
+        assert_eq!(
+            is_warned(&record, "had no call for"),
+            20 * application.idle_turns > application.turns,
+            "{place}"
+        );
+        let said = format!("In {} of {} turns", application.idle_turns, application.turns);
         assert!(analyse(std::slice::from_ref(&record)).answer.base.join(" ").contains(&said), "{place}");
     }
 }
@@ -145,11 +156,12 @@ fn users_who_run_out_of_ether_draw_a_warning() {
         ("op-like", paying("")),
     ] {
         let record = run(place, &application);
-        let own = &record.applications[0];
+        let outcome = &record.applications[0];
         // 1,000 ether buy three times.
         assert!(
-            own.calls.iter().all(|call| call.count <= 30) && (3..=10).contains(&own.users_out_of_ether),
-            "{own:?}"
+            outcome.calls.iter().all(|call| call.count <= 30)
+                && (3..=10).contains(&outcome.users_out_of_ether),
+            "{outcome:?}"
         );
         assert!(is_warned(&record, "ran out of ether"), "{:?}", record.warnings);
     }
@@ -169,15 +181,15 @@ fn slots_are_named_through_nested_mappings_structs_and_namespaces() {
 #[test]
 fn the_calls_of_a_generator_are_told_apart_by_their_function() {
     let records = [run("L1", &generating("either"))];
-    let own = sound(&records[0]);
-    let (all, [buy, supply]) = (&own.calls[0], &own.calls[0].generated[..]) else {
-        panic!("{:?}", own.calls)
+    let application = sound(&records[0]);
+    let (all, [buy, supply]) = (&application.calls[0], &application.calls[0].generated[..]) else {
+        panic!("{:?}", application.calls)
     };
     assert_eq!([&all.name, &buy.name, &supply.name], ["visitors.either", "probe.buy", "probe.supply"]);
     assert_eq!((buy.count + supply.count, buy.gas + supply.gas), (all.count, all.gas));
     // Overwriting a slot costs 5,000.
     assert!(supply.gas / supply.count > buy.gas / buy.count + 5_000, "{all:?}");
-    assert_eq!(own.conflicts[0].written_by, ["probe.supply"]);
+    assert_eq!(application.conflicts[0].written_by, ["probe.supply"]);
     let page = report::html(&records, &analyse(&records), &Default::default(), &figures::all(&records));
     assert!(page.contains("<code>probe.buy</code>"));
 }
@@ -206,8 +218,11 @@ fn a_call_can_come_from_one_user_alone() {
 #[test]
 fn a_keeper_with_nothing_to_do_sends_no_other_call() {
     let calls = r#"calls: [(to: "visitors", call: "some", generator: true, from: "user(0)"), (to: "probe", call: "buy")]"#;
-    let own = run("L1", calls).applications.remove(0);
-    assert!(3 * own.idle_turns > own.turns && 3 * own.idle_turns < 2 * own.turns, "{own:?}");
+    let application = run("L1", calls).applications.remove(0);
+    assert!(
+        3 * application.idle_turns > application.turns && 3 * application.idle_turns < 2 * application.turns,
+        "{application:?}"
+    );
 }
 
 #[test]

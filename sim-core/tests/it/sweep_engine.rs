@@ -1,4 +1,4 @@
-//! What tells engines apart: the files whose change keeps results apart. What other engines made is found. What is kept
+//! Engine identity: the files whose change separates results. Runs of other engines are found. What is kept
 //! of a run is documented.
 
 #[path = "../../build/sources.rs"]
@@ -84,7 +84,7 @@ fn only_the_dependencies_of_runs_tell_engines_apart() {
     }
 }
 
-/// Shared random numbers: no seed tells one point from another.
+/// Common random numbers: all points have the same seeds.
 const SWEEP: &str = "(version: 2, scenario: \"base.ron\", replications: Fixed(2), \
                      axes: [(path: \"network.latency\", values: [\"1x\", \"2x\", \"3x\"])])";
 const SCENARIO: &str =
@@ -126,7 +126,7 @@ fn an_engine_that_resolves_files_to_other_plans_finds_runs_by_what_was_asked_for
             |point: &PointRuns| point.runs.iter().map(|run| run.outcome.clone()).collect::<Vec<_>>();
         assert_eq!(outcomes(then), outcomes(now));
     }
-    // This engine's are all there: they are what is meant, unless others are asked for.
+    // This engine's runs are complete, so they are used unless others are requested.
     assert_eq!(merge_of(&sweep, stores, &Whose::MostComplete).expect("readable"), whole);
     fs::remove_dir_all(store.runs_of(ENGINE)).expect("removed");
     assert_eq!(merge_of(&sweep, stores, &Whose::MostComplete).expect("readable"), old);

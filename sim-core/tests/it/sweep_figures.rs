@@ -85,13 +85,13 @@ fn what_a_constraint_left_out_of_a_field_does_not_look_like_an_effect() {
     let sweep = cube(
         "constraints: [Exclude({ \"nodes.count\": 20, \"network.bandwidth\": \"1x\", \"network.latency\": \"2x\" })]",
     );
-    let of = |at: &[&str]| if at[2] == "1x" { 10.0 } else { 1_000.0 };
-    let merged = made_up(&sweep, |at, r| (r < 2).then_some(Some(of(at) + f64::from(at[1] == "2x"))));
+    let value_at = |at: &[&str]| if at[2] == "1x" { 10.0 } else { 1_000.0 };
+    let merged = made_up(&sweep, |at, r| (r < 2).then_some(Some(value_at(at) + f64::from(at[1] == "2x"))));
     assert_eq!(means(&sweep, &merged), [10.0, 11.0, 10.0, 11.0].map(Some));
     let heat = figure(&sweep, &merged, "heat-");
     assert!(heat.svg.contains("1 of 2 combinations of the other axes"), "the caption says what was compared");
     let lines = column(&figure(&sweep, &merged, "lines-"), "arrived");
-    // Along the latency, one line a number of nodes: where bandwidths differ they are those that all have.
+    // Along the latency, one line per node count: where bandwidths differ they are those that all have.
     assert_eq!(lines, ["11", "1001", "11", "1001"]);
 }
 
@@ -145,9 +145,9 @@ fn main_effects_of_a_drawn_design_stand_in_the_order_of_their_values() {
     );
     let merged = made_up(&sweep, |_, r| (r < 1).then_some(Some(1.0)));
     let metric = metrics::position(METRIC).expect("a metric");
-    let found = effects::main_effects(&sweep, &merged, metric, &mut Intervals::new(0.95));
+    let main_effects = effects::main_effects(&sweep, &merged, metric, &mut Intervals::new(0.95));
     let of_axis = |axis: usize| -> Vec<f64> {
-        let levels = found.iter().filter(|e| e.axis == axis);
+        let levels = main_effects.iter().filter(|e| e.axis == axis);
         levels.map(|e| e.level.trim_end_matches('x').parse().expect("a number")).collect()
     };
     for axis in [0, 1] {
@@ -199,7 +199,7 @@ fn sobol_indices_are_a_figure_with_its_numbers() {
         "design: SobolIndices(base: 64), axes: [(path: \"nodes.count\", from: 20, to: 4000), \
          (path: \"network.bandwidth\", from: \"1x\", to: \"4x\")]",
     );
-    // Only the nodes do something.
+    // Only the node count has an effect.
     let merged = made_up(&sweep, |at, r| (r < 1).then(|| at[0].parse::<f64>().ok()));
     let figure = figure(&sweep, &merged, "indices-");
     assert!(figure.svg.contains("<circle") && figure.svg.contains("95 % bootstrap intervals"));
@@ -228,7 +228,7 @@ fn text_from_the_sweep_file_and_from_failed_runs_stays_text_in_the_page() {
 #[test]
 fn the_sentence_names_the_strongest_effects_first_and_says_which_are_not_significant() {
     let (sweep, metric) = (cube(""), metrics::position(METRIC).expect("a metric"));
-    // Twice the latency adds a half, twice the bandwidth saves a tenth, and more nodes gain and lose in turn.
+    // Twice the latency adds 50 %, twice the bandwidth saves 10 %, and more nodes gain and lose in turn.
     let merged = made_up(&sweep, |at, r| {
         let noise =
             if at[0] == "30" { [1.1, 0.9, 1.0].get(r as usize)? } else { [1.0; 3].get(r as usize)? };

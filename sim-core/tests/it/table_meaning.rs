@@ -114,13 +114,13 @@ fn a_printed_cost_includes_data_and_a_fee_that_drifts_draws_a_warning() {
         r#"followers: 0, demand: (rate: "1 tx/s"), batch: (max_delay: "30 s", data: Calldata("120 kB"))"#,
     );
     let set = ["chain.base_fee=1 gwei", "run.blocks=12", "answer=action_data_cost_gwei"];
-    let found = replicated::run(
+    let runs = replicated::run(
         &parse(&text, &set).expect("a scenario"),
         Probing::Never,
         NonZeroUsize::MIN,
         &Monitor::new(1),
     );
-    let said = format!("{:?}", found.expect("it runs").analysis);
+    let said = format!("{:?}", runs.expect("it runs").analysis);
     assert!(
         said.contains("each for data on the L1") && said.contains("base fee went from 1.00 gwei to 0."),
         "{said}"
@@ -159,8 +159,9 @@ fn remarks_are_those_that_the_answer_does_not_rest_on() {
         );
         let scenario = parse(&text, &[]).unwrap();
         let runs = replicated::run(&scenario, Probing::Never, NonZeroUsize::MIN, &Monitor::new(2)).unwrap();
-        let parts = sim_core::observe::report::warnings::with_remarks(&runs.analysis).map(|own| own.concat());
-        move |words: &str| parts.each_ref().map(|own| own.contains(words))
+        let parts =
+            sim_core::observe::report::warnings::with_remarks(&runs.analysis).map(|lines| lines.concat());
+        move |words: &str| parts.each_ref().map(|part| part.contains(words))
     };
     let (of_tail, of_median) = (told("verified_p95_ms", 1), told("verified_p50_ms", 16));
     assert_eq!((of_tail("tail percentiles"), of_median("tail percentiles")), ([true, false], [false, true]));

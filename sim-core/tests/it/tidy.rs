@@ -1,13 +1,13 @@
-//! Rules of the house that the compiler does not know. They read the source tree as text.
+//! Project rules that the compiler does not check. They read the source tree as text.
 //!
-//! Each rule is a function from text to findings; beside it stands a test that a bad snippet is found.
+//! Each rule is a function from text to findings, followed by a test that a bad snippet is found.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Modules of `sim-core`, lowest first. A module may import itself and what stands before it.
+/// Modules of `sim-core`, lowest first. A module may import itself and those before it.
 const ORDER: [&str; 16] = [
     "kernel",
     "migrate",
@@ -73,23 +73,23 @@ fn read(path: &str) -> String {
 
 /// Files below `folder` with the ending `extension`, as sorted paths from the root.
 fn files(folder: &str, extension: &str) -> Vec<String> {
-    fn walk(folder: &Path, extension: &str, found: &mut Vec<PathBuf>) {
+    fn walk(folder: &Path, extension: &str, paths: &mut Vec<PathBuf>) {
         for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
             let path = entry.path();
             if path.is_dir() {
                 if path.file_name().is_some_and(|n| n != "target") {
-                    walk(&path, extension, found);
+                    walk(&path, extension, paths);
                 }
             } else if path.extension().is_some_and(|e| e == extension) {
-                found.push(path);
+                paths.push(path);
             }
         }
     }
-    let (root, mut found) = (root(), Vec::new());
-    walk(&root.join(folder), extension, &mut found);
+    let (root, mut absolute) = (root(), Vec::new());
+    walk(&root.join(folder), extension, &mut absolute);
     let relative =
         |p: PathBuf| p.strip_prefix(&root).expect("below the root").to_string_lossy().replace('\\', "/");
-    let mut paths: Vec<String> = found.into_iter().map(relative).collect();
+    let mut paths: Vec<String> = absolute.into_iter().map(relative).collect();
     paths.sort();
     paths
 }
@@ -105,7 +105,7 @@ fn stem(path: &str) -> &str {
     name.split('.').next().unwrap_or(name)
 }
 
-/// Fails with all findings, one a line.
+/// Fails with all findings, one per line.
 fn tidy(findings: Vec<String>) {
     assert!(findings.is_empty(), "\n{}\n", findings.join("\n"));
 }
@@ -173,7 +173,7 @@ fn code_only(text: &str) -> String {
     out
 }
 
-/// Where `word` stands in `code` as a whole word: byte offsets.
+/// The byte offsets at which `word` appears in `code` as a whole word.
 fn words<'a>(code: &'a str, word: &'a str) -> impl Iterator<Item = usize> + 'a {
     let part = |c: Option<char>| c.is_some_and(|c| c.is_alphanumeric() || c == '_');
     code.match_indices(word).map(|(at, _)| at).filter(move |at| {
@@ -192,14 +192,14 @@ fn line_of(text: &str, at: usize) -> usize {
 fn heads(after: &str) -> Vec<&str> {
     let head = |text: &str| text.find(|c: char| !(c.is_alphanumeric() || c == '_')).unwrap_or(text.len());
     let Some(group) = after.strip_prefix('{') else { return vec![&after[..head(after)]] };
-    let (mut depth, mut found, mut start) = (0_usize, Vec::new(), 0);
+    let (mut depth, mut names, mut start) = (0_usize, Vec::new(), 0);
     for (at, c) in group.char_indices() {
         match c {
             '{' => depth += 1,
             '}' if depth > 0 => depth -= 1,
             ',' | '}' if depth == 0 => {
                 let item = group[start..at].trim_start();
-                found.push(&item[..head(item)]);
+                names.push(&item[..head(item)]);
                 start = at + 1;
                 if c == '}' {
                     break;
@@ -208,19 +208,19 @@ fn heads(after: &str) -> Vec<&str> {
             _ => {}
         }
     }
-    found.retain(|name| !name.is_empty());
-    found
+    names.retain(|name| !name.is_empty());
+    names
 }
 
 /// Imports of a `sim-core` module that do not point down. `path` is relative to `sim-core/src`.
 fn upward_imports(path: &str, text: &str) -> Vec<String> {
     let parts: Vec<&str> = path.trim_end_matches(".rs").split('/').filter(|p| *p != "mod").collect();
-    let (own, depth) = (parts[0], parts.len());
-    let Some(rank) = ORDER.iter().position(|m| *m == own) else {
-        return if own == "lib" {
+    let (module, depth) = (parts[0], parts.len());
+    let Some(rank) = ORDER.iter().position(|m| *m == module) else {
+        return if module == "lib" {
             vec![]
         } else {
-            vec![format!("{path}: `{own}` is not in the order of modules")]
+            vec![format!("{path}: `{module}` is not in the order of modules")]
         };
     };
     let code = code_only(text);
@@ -241,7 +241,7 @@ fn upward_imports(path: &str, text: &str) -> Vec<String> {
     let mut findings = Vec::new();
     for (at, name) in uses {
         let problem = match ORDER.iter().position(|m| *m == name) {
-            Some(other) if other > rank => format!("`{own}` imports `{name}`, which stands above it"),
+            Some(other) if other > rank => format!("`{module}` imports `{name}`, which stands above it"),
             None if name.chars().next().is_some_and(char::is_lowercase) && name != "self" => {
                 format!("`crate::{name}` is not in the order of modules")
             }
@@ -291,25 +291,29 @@ fn a_venue_imports_no_user_bridge_or_market() {
 
 #[test]
 fn an_upward_import_is_found() {
-    let found = |path: &str, text: &str| upward_imports(path, text);
-    assert!(found("net/links.rs", "use crate::kernel::time;\nuse crate::net::data;").is_empty());
-    let message = found("net/links.rs", "use crate::kernel::time;\nuse crate::chain::block;").join("");
+    let findings = |path: &str, text: &str| upward_imports(path, text);
+    assert!(findings("net/links.rs", "use crate::kernel::time;\nuse crate::net::data;").is_empty());
+    let message = findings("net/links.rs", "use crate::kernel::time;\nuse crate::chain::block;").join("");
     assert!(message.starts_with("sim-core/src/net/links.rs:2: `net` imports `chain`"), "{message}");
-    assert_eq!(found("net/mod.rs", "use crate::{kernel::{ids, time}, gossip::flood, observe};").len(), 2);
-    assert_eq!(found("net/topology/random.rs", "use super::super::chain::x;").len(), 0);
-    assert_eq!(found("net/topology/random.rs", "use super::super::super::chain::x;").len(), 1);
-    assert_eq!(found("net/mod.rs", "use super::chain::x;").len(), 1);
-    assert_eq!(found("kernel.rs", "fn f() -> crate::net::Topology {}").len(), 1);
-    assert_eq!(found("novelty/mod.rs", "").len(), 1);
-    assert!(found("kernel.rs", "// crate::net\n/* crate::net */ const S: &str = \"crate::net\";").is_empty());
-    assert!(found("kernel.rs", "const S: &str = r#\"a \" crate::net\"#; const C: char = '\"';").is_empty());
-    assert_eq!(found("kernel.rs", "fn f<'a>(c: char) { if c == '\"' { crate::net::g() } }").len(), 1);
+    assert_eq!(findings("net/mod.rs", "use crate::{kernel::{ids, time}, gossip::flood, observe};").len(), 2);
+    assert_eq!(findings("net/topology/random.rs", "use super::super::chain::x;").len(), 0);
+    assert_eq!(findings("net/topology/random.rs", "use super::super::super::chain::x;").len(), 1);
+    assert_eq!(findings("net/mod.rs", "use super::chain::x;").len(), 1);
+    assert_eq!(findings("kernel.rs", "fn f() -> crate::net::Topology {}").len(), 1);
+    assert_eq!(findings("novelty/mod.rs", "").len(), 1);
+    assert!(
+        findings("kernel.rs", "// crate::net\n/* crate::net */ const S: &str = \"crate::net\";").is_empty()
+    );
+    assert!(
+        findings("kernel.rs", "const S: &str = r#\"a \" crate::net\"#; const C: char = '\"';").is_empty()
+    );
+    assert_eq!(findings("kernel.rs", "fn f<'a>(c: char) { if c == '\"' { crate::net::g() } }").len(), 1);
 }
 
 // ---------------------------------------------------------------------------------------------------------
 // Manifests: who may depend on whom; everything inherited.
 
-/// The lines of a manifest with the section each stands in.
+/// The lines of a manifest, each with its section.
 fn manifest_lines(text: &str) -> Vec<(String, &str)> {
     let mut section = String::new();
     let mut lines = Vec::new();
@@ -371,17 +375,17 @@ fn a_bad_manifest_is_found() {
     let package = "[package]\nversion.workspace = true\nedition.workspace = true\nrust-version.workspace = true\n\
                    license.workspace = true\n";
     let lints = "[lints]\nworkspace = true\n";
-    let found = |rest: &str| manifest_findings("gui", &["sim-core"], &format!("{package}{rest}")).len();
-    assert_eq!(found(&format!("{lints}[dependencies]\nsim-core.workspace = true\n")), 0);
+    let findings = |rest: &str| manifest_findings("gui", &["sim-core"], &format!("{package}{rest}")).len();
+    assert_eq!(findings(&format!("{lints}[dependencies]\nsim-core.workspace = true\n")), 0);
     assert_eq!(
-        found(&format!("{lints}[dependencies]\nserde = {{ workspace = true, optional = true }}\n")),
+        findings(&format!("{lints}[dependencies]\nserde = {{ workspace = true, optional = true }}\n")),
         0
     );
-    assert_eq!(found("[dependencies]\nsim-core.workspace = true\n"), 1, "no lints");
-    assert_eq!(found(&format!("{lints}[dependencies]\nheadless.workspace = true\n")), 1);
-    assert_eq!(found(&format!("{lints}[dev-dependencies]\nparallel-evm.workspace = true\n")), 1);
-    assert_eq!(found(&format!("{lints}[dependencies]\nserde = \"1\"\n")), 1);
-    assert_eq!(found(&format!("{lints}[dependencies.serde]\nversion = \"1\"\n")), 1);
+    assert_eq!(findings("[dependencies]\nsim-core.workspace = true\n"), 1, "no lints");
+    assert_eq!(findings(&format!("{lints}[dependencies]\nheadless.workspace = true\n")), 1);
+    assert_eq!(findings(&format!("{lints}[dev-dependencies]\nparallel-evm.workspace = true\n")), 1);
+    assert_eq!(findings(&format!("{lints}[dependencies]\nserde = \"1\"\n")), 1);
+    assert_eq!(findings(&format!("{lints}[dependencies.serde]\nversion = \"1\"\n")), 1);
     assert_eq!(manifest_findings("gui", &[], lints).len(), 4);
 }
 
@@ -433,13 +437,13 @@ fn unregistered(folder: &str, protocols: &[String], simulation: &str) -> Vec<Str
 /// Files of a folder of `sim-core/src` that hold a protocol.
 fn protocols(folder: &str, is_protocol: impl Fn(&str, &str) -> bool) -> Vec<String> {
     let sources = files(&format!("sim-core/src/{folder}"), "rs");
-    let found = sources.iter().filter(|p| is_protocol(stem(p), &code_only(&read(p))));
-    found.map(|p| stem(p).to_owned()).collect()
+    let matching = sources.iter().filter(|p| is_protocol(stem(p), &code_only(&read(p))));
+    matching.map(|p| stem(p).to_owned()).collect()
 }
 
 #[test]
 fn every_protocol_is_registered() {
-    let plans = |folder: &str| read(&format!("sim-core/src/{folder}/params.rs"));
+    let params = |folder: &str| read(&format!("sim-core/src/{folder}/params.rs"));
     let gossip = protocols("gossip", |_, code| code.contains("Dissemination for "));
     assert!(gossip.contains(&"flood".to_owned()) && gossip.contains(&"gossipsub".to_owned()), "{gossip:?}");
     let consensus =
@@ -461,7 +465,7 @@ fn every_protocol_is_registered() {
     findings.extend(
         unlisted.map(|p| format!("consensus/{p}.rs: no variant of `ConsensusPlan` in the list of protocols")),
     );
-    let missing = |name: &&String| !plans("gossip").to_lowercase().contains(&name.replace('_', ""));
+    let missing = |name: &&String| !params("gossip").to_lowercase().contains(&name.replace('_', ""));
     findings
         .extend(gossip.iter().filter(missing).map(|p| format!("gossip/{p}.rs: no variant of GossipPlan")));
     tidy(findings);
@@ -543,9 +547,9 @@ fn a_contract_without_a_hash_is_found() {
 }
 
 // ---------------------------------------------------------------------------------------------------------
-// What must not stand in a file.
+// What must not appear in a file.
 
-/// Words that may not stand in code, wherever.
+/// Words that may not appear anywhere in code.
 fn forbidden(path: &str, text: &str) -> Vec<String> {
     let code = code_only(text);
     let mut findings = Vec::new();
@@ -602,22 +606,22 @@ fn few_tests_are_ignored() {
 
 #[test]
 fn unfinished_or_unrepeatable_code_is_found() {
-    let found = |path: &str, text: &str| forbidden(path, text).len();
+    let findings = |path: &str, text: &str| forbidden(path, text).len();
     // Put together here, so that this file passes its own rule.
     let call = |name: &str| format!("fn f() {{ {name}!() }}");
     for name in ["todo", "unimplemented", "dbg"] {
-        assert_eq!(found("gui/src/main.rs", &call(name)), 1);
+        assert_eq!(findings("gui/src/main.rs", &call(name)), 1);
     }
-    assert_eq!(found("gui/src/main.rs", "// todo!()\nfn todo() {}"), 0);
-    assert_eq!(found("gui/src/main.rs", &format!("#[{}]\nfn f() {{}}", "ignore")), 1);
-    assert_eq!(found("gui/src/main.rs", "#[ignore = \"takes an hour\"]\nfn f() {}"), 0);
-    assert_eq!(found("gui/src/main.rs", "use std::collections::HashMap;"), 0);
+    assert_eq!(findings("gui/src/main.rs", "// todo!()\nfn todo() {}"), 0);
+    assert_eq!(findings("gui/src/main.rs", &format!("#[{}]\nfn f() {{}}", "ignore")), 1);
+    assert_eq!(findings("gui/src/main.rs", "#[ignore = \"takes an hour\"]\nfn f() {}"), 0);
+    assert_eq!(findings("gui/src/main.rs", "use std::collections::HashMap;"), 0);
     assert_eq!(
-        found("sim-core/src/net/data.rs", "use std::collections::HashMap;\nlet t = Instant::now();"),
+        findings("sim-core/src/net/data.rs", "use std::collections::HashMap;\nlet t = Instant::now();"),
         2
     );
     let whole_run = "let s = Simulation::of(p);\n#[cfg(test)]\nmod tests { fn f() { Simulation::of(p); } }";
-    assert_eq!(found("sim-core/src/simulation/world.rs", whole_run), 1);
+    assert_eq!(findings("sim-core/src/simulation/world.rs", whole_run), 1);
     assert_eq!(length_findings("gui/src/main.rs", LINES_MAX + 1).len(), 1);
     assert_eq!(length_findings("gui/src/main.rs", LINES_MAX).len(), 0);
 }
@@ -682,27 +686,27 @@ fn each_type_is_implemented_in_few_files() {
 
 #[test]
 fn a_type_in_too_many_files_is_found() {
-    let found = |package: &str, text: &str, files: usize| {
+    let findings = |package: &str, text: &str, files: usize| {
         let sources: Vec<_> = (0..files).map(|n| (format!("{n}.rs"), text.to_owned())).collect();
         scattered_types(package, &sources)
     };
-    assert!(found("gui", "impl A {}\nimpl A {}", IMPL_FILES_MAX - 1).is_empty());
-    let message = found("gui", "impl A {}", IMPL_FILES_MAX).join("");
+    assert!(findings("gui", "impl A {}\nimpl A {}", IMPL_FILES_MAX - 1).is_empty());
+    let message = findings("gui", "impl A {}", IMPL_FILES_MAX).join("");
     assert!(
         message.starts_with("`impl A` is in 5 files, 4 allowed") && message.contains("3.rs"),
         "{message}"
     );
     for inherent in ["impl<F: Fn() -> Vec<u8>> super::A<'_, F> {}", "impl<T> A<T>\nwhere\n    T: Copy,\n{}"] {
-        assert_eq!(found("gui", inherent, IMPL_FILES_MAX).len(), 1, "{inherent}");
+        assert_eq!(findings("gui", inherent, IMPL_FILES_MAX).len(), 1, "{inherent}");
     }
     for other in ["impl<T> From<T> for A {}", "// impl A {}", "fn f() -> impl A {}", "struct A;\nimpl A {}"] {
-        assert!(found("gui", other, 20).is_empty(), "{other}");
+        assert!(findings("gui", other, 20).is_empty(), "{other}");
     }
     let (package, name, limit) = WIDE_TYPES[0];
     let wide = format!("impl {name} {{}}");
-    assert!(found(package, &wide, limit - 1).is_empty());
-    assert_eq!(found(package, &wide, limit).len(), 1);
-    assert_eq!(found("headless", &wide, limit - 1).len(), 1);
+    assert!(findings(package, &wide, limit - 1).is_empty());
+    assert_eq!(findings(package, &wide, limit).len(), 1);
+    assert_eq!(findings("headless", &wide, limit - 1).len(), 1);
 }
 
 // ---------------------------------------------------------------------------------------------------------
@@ -721,13 +725,13 @@ const PARAPHRASES: [(&str, &str); 7] = [
 
 fn paraphrases(path: &str, text: &str) -> Vec<String> {
     let text = text.to_lowercase();
-    let found = |(phrase, term): &(&str, &str)| {
+    let finding = |(phrase, term): &(&str, &str)| {
         Some(format!(
             "{path}:{}: write \"{term}\" instead of \"{phrase}\"",
             line_of(&text, text.find(phrase)?)
         ))
     };
-    PARAPHRASES.iter().filter_map(found).collect()
+    PARAPHRASES.iter().filter_map(finding).collect()
 }
 
 #[test]
@@ -780,7 +784,7 @@ fn no_library_has_unit_tests_that_never_run() {
     tidy(
         CRATES
             .iter()
-            .map(|own| own.0)
+            .map(|package| package.0)
             .filter(is_untested)
             .map(|name| format!("{name}: `test = false`"))
             .collect(),

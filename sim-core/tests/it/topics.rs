@@ -1,4 +1,4 @@
-//! Each topic by a protocol of its own, and what the maker of an item sends to everybody itself.
+//! Each topic by a protocol of its own, and what an item's publisher sends directly to all nodes.
 
 use crate::common::assert_partition_invariant;
 use sim_core::observe::record::{BlockRecord, MessageKind, RunRecord};
@@ -31,7 +31,7 @@ fn who_sends_to_everybody_itself_needs_a_copy_for_each() {
     let sent: u64 = record.nodes.iter().map(|n| n.sent_bytes[MessageKind::Block as usize]).sum();
     assert_eq!(sent, 6 * 10 * 1_000_000);
     for block in &record.blocks {
-        // A copy takes 80 ms on the line: the fifth of ten makes half of the nodes, its maker included.
+        // A copy takes 80 ms on the link: the fifth of ten reaches half of the nodes, the publisher included.
         let [half, _, _, last] = block.arrival_quantiles_ns.map(|ns| ns.expect("it came") / 1_000_000);
         assert_eq!((half, last), (100 + 5 * 80, 100 + 10 * 80));
     }

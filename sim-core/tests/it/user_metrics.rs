@@ -66,8 +66,11 @@ fn they_equal_the_built_in_metrics_that_mean_the_same_and_change_no_digest() {
     let with = record(users, &defined, 1);
     let summary = summarise(&with);
     for (built_in, name, _) in same {
-        let [expected, found] = [built_in, name].map(|name| value(&summary, name).unwrap());
-        assert!(expected > 0.0 && (found / expected - 1.0).abs() < 1e-12, "{built_in}: {expected}, {found}");
+        let [expected, actual] = [built_in, name].map(|name| value(&summary, name).unwrap());
+        assert!(
+            expected > 0.0 && (actual / expected - 1.0).abs() < 1e-12,
+            "{built_in}: {expected}, {actual}"
+        );
     }
     let not_applicable = Err(Missing::NotApplicable);
     assert_eq!(
@@ -80,13 +83,13 @@ fn they_equal_the_built_in_metrics_that_mean_the_same_and_change_no_digest() {
 
 #[test]
 fn a_node_that_never_gets_a_block_flatters_no_statistic() {
-    let of = |statistic: &str| format!("{ARRIVAL}, statistic: {statistic}");
+    let definition = |statistic: &str| format!("{ARRIVAL}, statistic: {statistic}");
     let defined = [
-        ("mean_ms", of("Mean")),
-        ("max_ms", of("Max")),
-        ("p90_ms", of("Percentile(0.9)")),
-        ("p91_ms", of("Percentile(0.91)")),
-        ("reached_ms", of(r#"Mean, filter: "!is_null(arrived_ns)""#)),
+        ("mean_ms", definition("Mean")),
+        ("max_ms", definition("Max")),
+        ("p90_ms", definition("Percentile(0.9)")),
+        ("p91_ms", definition("Percentile(0.91)")),
+        ("reached_ms", definition(r#"Mean, filter: "!is_null(arrived_ns)""#)),
         (
             "slow",
             r#"table: "node_blocks", statistic: Share, value: "arrived_ns - slot_start_ns > 2e9""#.to_owned(),
@@ -170,11 +173,20 @@ fn what_only_a_run_shows_is_a_warning_with_its_place_and_no_number() {
         "metrics.3.table: `max_ms` is undefined: `node_blocks` has only one node in 2",
     ]) {
         assert_eq!(value(&summary, name), Err(Missing::Undefined));
-        let found = warnings.iter().find(|warning| warning.message.starts_with(expected));
-        assert_eq!(found.map(|warning| warning.kind), Some(RunWarningKind::UndefinedMetric), "{warnings:#?}");
+        let matching = warnings.iter().find(|warning| warning.message.starts_with(expected));
+        assert_eq!(
+            matching.map(|warning| warning.kind),
+            Some(RunWarningKind::UndefinedMetric),
+            "{warnings:#?}"
+        );
     }
     assert!(value(&summary, "mean_ms").is_ok());
-    assert!(summary.warnings.iter().any(|own| own.starts_with("`mean_ms` is estimated from one node in 2")));
+    assert!(
+        summary
+            .warnings
+            .iter()
+            .any(|warning| warning.starts_with("`mean_ms` is estimated from one node in 2"))
+    );
 }
 
 #[test]
@@ -236,6 +248,8 @@ fn bad_definitions_get_one_message_with_their_place() {
     let warnings =
         load("seed: 1", &[("own", &format!(r#"{fine}, filter: "chain_name != 'mains'""#))]).unwrap().warnings;
     assert!(
-        warnings.iter().any(|own| own.message == "no row has the chain_name `mains`; did you mean `main`?")
+        warnings
+            .iter()
+            .any(|warning| warning.message == "no row has the chain_name `mains`; did you mean `main`?")
     );
 }

@@ -34,8 +34,8 @@ fn wait_s(actions: ActionTotals) -> f64 {
 }
 
 #[track_caller]
-fn assert_near(found: f64, expected: f64, tolerance: f64) {
-    assert!((found / expected - 1.0).abs() <= tolerance, "{found}, expected {expected}");
+fn assert_near(actual: f64, expected: f64, tolerance: f64) {
+    assert!((actual / expected - 1.0).abs() <= tolerance, "{actual}, expected {expected}");
 }
 
 /// The cost at which this share of the users acts, with the default distribution of values, wei.
@@ -241,7 +241,7 @@ fn a_venue_that_meters_resources_is_as_full_as_the_scarcest() {
     assert_eq!(record.rollups.fleets[0].gas_used, 21_000 * times.len() as u64);
 }
 
-/// Only travellers from `a`, who bring 10 eth. Each venue has half of the liquidity, and a transfer costs 0.007 eth.
+/// Only cross-rollup users from `a`, who bring 10 eth. Each venue has half of the liquidity, and a transfer costs 0.007 eth.
 fn travelling(class: &str, travel: &str, set: &[&str]) -> RunRecord {
     let class = format!(
         r#"economy.classes=[({class}, home: "a", policy: Travel({travel}, size: 0.0001, size_p90: 1, slippage: 0.5))]"#
@@ -295,7 +295,7 @@ fn travellers_pay_for_every_leg_in_the_economys_account() {
 fn travellers_abstain_by_their_costs_and_the_solver_prices_their_transactions() {
     let (class, travel) = (r#"rate: "30 tx/s", value: (median: "0.016 eth")"#, r#"target: "b""#);
     let solve = [SOLVE, "economy.equilibrium.liquidity=false"];
-    // The way there and back costs their median value.
+    // The round trip costs their median value.
     let free = travelling(class, travel, &solve);
     assert_near(venue(&free, "b").record.expected_share.unwrap(), 0.5, 0.02);
     assert_near(venue(&free, "b").actions().begun as f64 / 18.0, 15.0, 0.15);
@@ -309,7 +309,7 @@ fn travellers_abstain_by_their_costs_and_the_solver_prices_their_transactions() 
 fn liquidity_follows_the_routes_of_travellers() {
     let class = r#"rate: "0.5 tx/s", value: (median: "1 eth")"#;
     let set = [SOLVE, "rollups.1.venue.liquidity=0.9"];
-    // At a depth of 0.1, the last of 10 eth loses 0.2 %, and the way there and back costs 0.12 %: 36 % of the amount goes at first.
+    // At a depth of 0.1, the last of 10 eth loses 0.2 %, and the round trip costs 0.12 %: 36 % of the amount goes at first.
     // Liquidity follows the rest, until nothing is worth bridging.
     for (strategy, on_b) in [("Remote()", 1.0), ("Route()", 0.0)] {
         let record = travelling(class, &format!("strategy: {strategy}"), &set);
@@ -552,16 +552,17 @@ fn traders_and_travellers_act_on_every_venue() {
         r#"economy.demand.rate="3 tx/s""#,
     ]);
     for chain in [1, 2] {
-        let of = |party| {
+        let sent_by = |party| {
             record.rollups.transactions.iter().filter(move |tx| (tx.chain, tx.party) == (chain, party))
         };
         assert!(
-            of(Party::Arbitrageur).filter(|tx| tx.trade.is_some_and(|trade| trade.bought > 0)).count() > 8,
+            sent_by(Party::Arbitrageur).filter(|tx| tx.trade.is_some_and(|trade| trade.bought > 0)).count()
+                > 8,
             "{chain}"
         );
         assert!(
-            of(Party::Searcher).any(|tx| !tx.legs.is_empty())
-                && of(Party::Provider).any(|tx| tx.moved.is_some()),
+            sent_by(Party::Searcher).any(|tx| !tx.legs.is_empty())
+                && sent_by(Party::Provider).any(|tx| tx.moved.is_some()),
             "{chain}"
         );
     }

@@ -98,7 +98,7 @@ fn a_leader_keeps_its_window_and_only_every_second_block_waits_for_votes() {
 
 #[test]
 fn timeouts_grow_while_leaders_fail_in_a_row() {
-    // Three views of 1, 2 and 4 s, each followed by the skip votes' way. The first timer starts two delays after the last block, and
+    // Three views of 1, 2 and 4 s, each followed by the skip votes' delay. The first timer starts two delays after the last block, and
     // the block before it is final one delay later.
     let leaders = run(&[&voting("rotation: true")]).blocks;
     let kills = from_the_start(leaders[7..10].iter().map(|block| format!("Kill(Node({}))", block.proposer)));
@@ -122,7 +122,7 @@ fn bft_is_one_setting() {
     let fail = r#"interventions=[(at: "1 s", change: Kill(Node(3)))]"#;
     let [a, b] =
         ["consensus=Bft(recovers: true)", &voting("pipelined: true, votes_to: NextLeader, recovers: true")]
-            .map(|own| run(&[own, fail]));
+            .map(|consensus| run(&[consensus, fail]));
     assert!(a.blocks == b.blocks && a.node_blocks == b.node_blocks);
 }
 
@@ -174,7 +174,7 @@ fn troubled(seed: u64) -> (Vec<String>, u64) {
 /// Whether all blocks that any node holds final lie on one chain.
 fn is_safe(record: &RunRecord) -> bool {
     let mut finals: Vec<u32> =
-        record.node_blocks.iter().filter(|own| own.final_ns.is_some()).map(|own| own.block).collect();
+        record.node_blocks.iter().filter(|row| row.final_ns.is_some()).map(|row| row.block).collect();
     finals.sort_unstable_by_key(|block| record.blocks[*block as usize].slot);
     let ancestors =
         |tip: u32| std::iter::successors(Some(tip), |block| record.blocks[*block as usize].parent);
@@ -227,7 +227,8 @@ fn a_rotation_warns_of_the_leaders_that_finality_needs_in_a_row() {
     ] {
         let set = voting(&format!("{rules}, rotation: true"));
         let warnings = scenario(&[&set]).expect("it is allowed").warnings;
-        let said = |own: &Warning| own.message.strip_prefix("finality needs ")?[..1].parse::<u32>().ok();
+        let said =
+            |warning: &Warning| warning.message.strip_prefix("finality needs ")?[..1].parse::<u32>().ok();
         assert_eq!(warnings.iter().find_map(said), needed, "{rules}");
     }
 }
@@ -266,8 +267,8 @@ fn a_node_that_fails_to_decode_a_block_fetches_it() {
         workload: Fill(Calldata))"#;
     let record = run_text(text, &[]);
     assert_eq!(summarise(&record).chains[0].measurement.ending, Ending::Complete);
-    let late = record.node_blocks.iter().filter(|own| {
-        own.arrived_ns.is_some_and(|ns| ns > record.blocks[own.block as usize].slot_start_ns + 300_000_000)
+    let late = record.node_blocks.iter().filter(|row| {
+        row.arrived_ns.is_some_and(|ns| ns > record.blocks[row.block as usize].slot_start_ns + 300_000_000)
     });
     assert!(late.count() > 0, "every node decoded every block, so this shows nothing");
     let last = measured(&record).last().expect("a block");

@@ -30,8 +30,8 @@ fn the_presets_full_blocks_have_amsterdams_sizes() {
         ("CalldataWith(Storage)", 5.40, data + keys * 48.0 / 64.0),
     ] {
         let record = run(&format!(r#"{FAST}, chain: (gas_limit: "20 Mgas"), workload: Fill({kind})"#));
-        let found = record.blocks[0].size_bytes as f64 / 1e5;
-        assert!((low..high * 1.01).contains(&found), "{kind}: {found} MB");
+        let size_mb = record.blocks[0].size_bytes as f64 / 1e5;
+        assert!((low..high * 1.01).contains(&size_mb), "{kind}: {size_mb} MB");
     }
     let transfers = |fork| {
         run(&format!(r#"{FAST}, chain: (gas_limit: "2 Mgas", fork: {fork}), workload: Fill(Transfers)"#))

@@ -1,4 +1,4 @@
-//! Small plans for whole-simulation tests, and a source of randomness.
+//! Small models for whole-simulation tests, and a source of randomness.
 
 mod partitions;
 pub mod uniform;
@@ -33,7 +33,7 @@ pub fn own_blocks() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../parallel-evm/tests/blocks")
 }
 
-/// A small network of `nodes` nodes with people on it.
+/// A small network of `nodes` nodes with users.
 pub fn plan(nodes: u32) -> Model {
     let latency = data::latency_table("aws-2026").unwrap();
     let region_weights = data::region_mix("ethereum-2026", &latency).unwrap();
@@ -79,9 +79,9 @@ pub fn plan(nodes: u32) -> Model {
     }
 }
 
-/// For a small sample, shortens the loops of a plan's calls, which take most of its CPU time.
-pub fn shorten_calls(plan: &mut Model) {
-    if let WorkloadPlan::Users(users) = &mut plan.chains[0].workload {
+/// For a small sample, shortens the loops of a model's calls, which take most of its CPU time.
+pub fn shorten_calls(model: &mut Model) {
+    if let WorkloadPlan::Users(users) = &mut model.chains[0].workload {
         users.compute_iterations = sample(20, users.compute_iterations);
     }
 }
@@ -167,17 +167,17 @@ pub fn chain(name: &str) -> ChainModel {
 
 /// A network study without a chain.
 pub fn broadcast(nodes: u32, degree: u32, bytes: u64) -> Model {
-    let mut plan = plan(nodes);
-    plan.network.topology = TopologyPlan::RandomRegular { degree };
-    plan.network.gossip = GossipPlan::Flood;
-    plan.network.forward = ForwardRule::AfterHeaderCheck { check_ns: 0 };
-    plan.chains[0].consensus = ConsensusPlan::Broadcast(BroadcastPlan {
+    let mut model = plan(nodes);
+    model.network.topology = TopologyPlan::RandomRegular { degree };
+    model.network.gossip = GossipPlan::Flood;
+    model.network.forward = ForwardRule::AfterHeaderCheck { check_ns: 0 };
+    model.chains[0].consensus = ConsensusPlan::Broadcast(BroadcastPlan {
         interval_ns: 3_000_000_000,
         poisson: false,
         payload_bytes: bytes,
     });
-    plan.chains[0].workload = WorkloadPlan::Empty;
-    plan
+    model.chains[0].workload = WorkloadPlan::Empty;
+    model
 }
 
 /// A small portable generator (SplitMix64) as the tests' source of randomness.

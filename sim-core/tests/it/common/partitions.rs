@@ -6,20 +6,20 @@ use sim_core::scenario::model::Model;
 use sim_core::scenario::plan::LinkDiscipline;
 use sim_core::simulation::{Resources, Simulation};
 
-/// Asserts that `plan` gives the same record in one, two and three partitions, and returns that record.
+/// Asserts that `model` gives the same record in one, two and three partitions, and returns that record.
 ///
 /// `MaxMin` always runs in one partition, so it is replaced by `FairShare`.
 #[track_caller]
-pub fn assert_partition_invariant(mut plan: Model) -> RunRecord {
-    if plan.network.links.shares_both_ends() {
-        plan.network.links = LinkDiscipline::FairShare;
+pub fn assert_partition_invariant(mut model: Model) -> RunRecord {
+    if model.network.links.shares_both_ends() {
+        model.network.links = LinkDiscipline::FairShare;
     }
     // Shared, so that equal blocks are executed once.
     let resources = Resources::default();
     let [one, others @ ..] = [1, 2, 3].map(|partitions| {
-        plan.run.partitions = partitions;
-        assert_eq!(partitions_in_effect(&plan, &resources), partitions as usize);
-        let mut simulation = Simulation::with_resources(plan.clone(), &resources).expect("a valid plan");
+        model.run.partitions = partitions;
+        assert_eq!(partitions_in_effect(&model, &resources), partitions as usize);
+        let mut simulation = Simulation::with_resources(model.clone(), &resources).expect("a valid plan");
         simulation.run().expect("the run succeeds");
         simulation.finish()
     });
@@ -38,9 +38,9 @@ pub fn assert_partition_invariant(mut plan: Model) -> RunRecord {
     one
 }
 
-fn partitions_in_effect(plan: &Model, resources: &Resources) -> usize {
+fn partitions_in_effect(model: &Model, resources: &Resources) -> usize {
     let mut partitions = 0;
-    Simulation::with_dissemination(plan.clone(), resources, |fabric| {
+    Simulation::with_dissemination(model.clone(), resources, |fabric| {
         partitions = fabric.scheduler.partitions();
         Flood::new(fabric)
     })

@@ -23,8 +23,8 @@ pub fn scenario(set: &[&str]) -> Result<Scenario, String> {
 }
 
 pub fn run_text(text: &str, set: &[&str]) -> RunRecord {
-    let plan = parse(text, set).unwrap_or_else(|error| panic!("{set:?}: {error}")).base;
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+    let model = parse(text, set).unwrap_or_else(|error| panic!("{set:?}: {error}")).base;
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().unwrap_or_else(|error| panic!("{set:?}: {error}"));
     simulation.finish()
 }
@@ -44,7 +44,7 @@ pub fn number(summary: &ArmSummary, name: &str) -> f64 {
 /// The warnings that a scenario draws before it runs, one per line.
 pub fn warnings_of(text: &str, set: &[&str]) -> String {
     let scenario = parse(text, set).unwrap_or_else(|error| panic!("{set:?}: {error}"));
-    scenario.warnings.iter().map(|own| format!("{}: {}\n", own.path, own.message)).collect()
+    scenario.warnings.iter().map(|warning| format!("{}: {}\n", warning.path, warning.message)).collect()
 }
 
 pub fn run(set: &[&str]) -> RunRecord {
@@ -76,6 +76,6 @@ pub fn finals_ns(record: &RunRecord) -> Vec<u64> {
 /// The key that makes some changes at the start.
 pub fn from_the_start(changes: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let list: String =
-        changes.into_iter().map(|own| format!(r#"(at: "0 s", change: {}), "#, own.as_ref())).collect();
+        changes.into_iter().map(|change| format!(r#"(at: "0 s", change: {}), "#, change.as_ref())).collect();
     format!("interventions=[{list}]")
 }

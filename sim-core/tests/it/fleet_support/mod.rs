@@ -6,7 +6,7 @@ use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::Simulation;
 use std::path::Path;
 
-/// The plan of a fleet, given as text, for so many blocks of the L1; or why there is none.
+/// The model of a fleet, given as text, for the given number of L1 blocks; or its error.
 pub fn parse(blocks: u32, fleet: &str) -> Result<Model, String> {
     let text = format!(
         "(version: 1, seed: 5, run: (blocks: {blocks}, warm_up: 1), nodes: (count: 24, hardware: \"attester\"), \
@@ -18,8 +18,8 @@ pub fn parse(blocks: u32, fleet: &str) -> Result<Model, String> {
 }
 
 /// The record of a run to its end.
-pub fn run(plan: Model) -> RunRecord {
-    let mut simulation = Simulation::of(plan).expect("a sound plan");
+pub fn run(model: Model) -> RunRecord {
+    let mut simulation = Simulation::of(model).expect("a sound plan");
     simulation.run().expect("it runs");
     simulation.finish()
 }

@@ -173,14 +173,14 @@ fn the_changelog_gives_the_cause_of_every_large_move_since_the_release() {
 #[test]
 fn a_large_move_needs_its_run_its_metric_its_size_and_a_cause_in_the_first_section() {
     let released = "a | arm | base | slow\na | x_ms | 100 | 200\na | y_share | 0 | never";
-    let found = |today: &str, changelog: &str| unexplained(released, today, changelog);
+    let moves = |today: &str, changelog: &str| unexplained(released, today, changelog);
     let small = "a | arm | slow | base | new\na | x_ms | 181 | 109 | 7\na | y_share | never | 0 | 1\nb | arm | base\nb | x_ms | 1";
-    assert_eq!(found(small, ""), [""; 0]);
+    assert_eq!(moves(small, ""), [""; 0]);
     let large = "a | arm | base | slow\na | x_ms | 73 | 200\na | y_share | 0 | never";
-    assert_eq!(found(large, ""), ["a, base: x_ms 100 -> 73 (-27.0 %)"]);
+    assert_eq!(moves(large, ""), ["a, base: x_ms 100 -> 73 (-27.0 %)"]);
     let log = |row: &str| format!("# Changelog\n## 2.0.0\n{HEADING}\n{row}\n## 1.0.0\n");
     let listed = log("| `a`, `b` | `x_ms` | 1 | -27 % | Votes are smaller. |");
-    assert_eq!(found(large, &listed), [""; 0]);
+    assert_eq!(moves(large, &listed), [""; 0]);
     for changelog in [
         log("| `a` | `x_ms` | 1 | -27 % | |"),
         log("| `b` | `x_ms` | 1 | -27 % | Votes are smaller. |"),
@@ -189,13 +189,13 @@ fn a_large_move_needs_its_run_its_metric_its_size_and_a_cause_in_the_first_secti
         log("| `a` | `x_ms` | 1 | -26 % to -11 % | Votes are smaller. |"),
         listed.replace("## 2.0.0", "## 3.0.0\n## 2.0.0"),
     ] {
-        assert_eq!(found(large, &changelog)[..1], found(large, ""), "{changelog}");
+        assert_eq!(moves(large, &changelog)[..1], moves(large, ""), "{changelog}");
     }
-    assert!(found(small, &listed)[0].starts_with("no such move: "));
+    assert!(moves(small, &listed)[0].starts_with("no such move: "));
     let further = "a | arm | base | slow\na | x_ms | 73 | 146\na | y_share | 0 | never";
-    assert!(found(further, &listed)[0].starts_with("covers 2 values"));
+    assert!(moves(further, &listed)[0].starts_with("covers 2 values"));
     let without_ratio = "a | arm | base | slow\na | x_ms | 100 | -\na | y_share | 0.01 | 0.5";
-    assert_eq!(found(without_ratio, "").len(), 3);
+    assert_eq!(moves(without_ratio, "").len(), 3);
     let listed = log("| `a` | `x_ms`, `y_share` | 3 | from 0; from never; to - | Votes are smaller. |");
-    assert_eq!(found(without_ratio, &listed), [""; 0]);
+    assert_eq!(moves(without_ratio, &listed), [""; 0]);
 }

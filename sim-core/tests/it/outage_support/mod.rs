@@ -1,4 +1,4 @@
-//! Which node sequences, and plans in which nodes are down for a while.
+//! Which node sequences, and models in which nodes are down for a while.
 
 use sim_core::kernel::time::SimTime;
 use sim_core::rollup::look::Step;
@@ -7,9 +7,9 @@ use sim_core::scenario::plan::{Change, Intervention, Scope};
 use sim_core::simulation::snapshot::{FleetRequest, Followed, Request, Snapshot};
 use sim_core::simulation::{Observer, Simulation};
 
-/// The node that the first transactions of a plan's only fleet are received at.
-pub fn sequencer(plan: &Model) -> u32 {
-    let mut simulation = Simulation::of(plan.clone()).expect("a sound plan");
+/// The node that receives the first transactions of a model's only fleet.
+pub fn sequencer(model: &Model) -> u32 {
+    let mut simulation = Simulation::of(model.clone()).expect("a sound plan");
     simulation.run_until(SimTime(20_000_000_000), u64::MAX).expect("it runs");
     let received = |tx: u32| {
         let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
@@ -22,11 +22,11 @@ pub fn sequencer(plan: &Model) -> u32 {
     (0..40).find_map(received).expect("something was received")
 }
 
-/// The plan with these nodes down from one time to another, ms.
-pub fn with_outage(plan: Model, nodes: impl IntoIterator<Item = u32>, [from, to]: [u64; 2]) -> Model {
-    let of: Vec<Scope> = nodes.into_iter().map(Scope::Node).collect();
+/// The model with these nodes down from one time to another, ms.
+pub fn with_outage(model: Model, nodes: impl IntoIterator<Item = u32>, [from, to]: [u64; 2]) -> Model {
+    let scopes: Vec<Scope> = nodes.into_iter().map(Scope::Node).collect();
     let at = |ms: u64, change| Intervention { at_ns: ms * 1_000_000, change };
-    let down = of.iter().map(|of| at(from, Change::Kill { of: *of }));
-    let back = of.iter().map(|of| at(to, Change::Restore { of: *of }));
-    Model { interventions: down.chain(back).collect(), ..plan }
+    let down = scopes.iter().map(|scope| at(from, Change::Kill { of: *scope }));
+    let back = scopes.iter().map(|scope| at(to, Change::Restore { of: *scope }));
+    Model { interventions: down.chain(back).collect(), ..model }
 }

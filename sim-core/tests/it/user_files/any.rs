@@ -1,11 +1,11 @@
-//! Whatever somebody writes, in whatever style.
+//! Arbitrary tables in arbitrary styles.
 
 use super::Desk;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use std::fmt::Write as _;
 
-/// A way to write a table: what separates, whether cells are quoted, how lines end, a byte-order mark.
+/// A table's style: separator, quoting of cells, line endings and byte-order mark.
 #[derive(Clone, Copy, Debug)]
 struct Style {
     separator: char,

@@ -11,8 +11,14 @@ const LINES: &str = r#"workload: Empty, chain: (slot: "12 s", publication: (meas
 /// The median of a file, ms.
 fn median_ms(content: impl AsRef<[u8]>) -> Result<u64, String> {
     let desk = Desk::new();
-    let plan = desk.put("times.csv", content).load(LINES, &[])?.model();
-    match &plan.chains[0].beacon.as_ref().and_then(|own| own.publication.as_ref()).expect("a rule").time {
+    let model = desk.put("times.csv", content).load(LINES, &[])?.model();
+    match &model.chains[0]
+        .beacon
+        .as_ref()
+        .and_then(|beacon| beacon.publication.as_ref())
+        .expect("a rule")
+        .time
+    {
         PublicationTime::Measured { relayed, .. } => Ok(relayed.quantile(500_000) / 1_000_000),
         other => panic!("{other:?}"),
     }
@@ -56,7 +62,7 @@ fn shares_that_do_not_add_up_are_weights_and_get_a_warning() {
     let desk = Desk::new();
     let scenario = desk.put("times.csv", "time_ms,share\n1000,0.5\n2000,0.2\n").load(LINES, &[]).unwrap();
     assert!(
-        scenario.warnings.iter().any(|own| own.message.contains("add up to 0.700")),
+        scenario.warnings.iter().any(|warning| warning.message.contains("add up to 0.700")),
         "{:?}",
         scenario.warnings
     );
@@ -73,9 +79,9 @@ fn read(setting: &str, table: &str, column: &str) -> Result<(Empirical, String),
     let scenario =
         desk.put("t.csv", table).load(r#"workload: Users(), chain: (blobs: "bpo2")"#, &[&setting])?;
     let beacon = scenario.model().chains[0].beacon.clone().expect("a distribution");
-    let read = match beacon.publication.map(|own| own.time) {
+    let read = match beacon.publication.map(|publication| publication.time) {
         Some(PublicationTime::Measured { relayed, .. }) => Some(relayed),
-        _ => beacon.blob_pool.and_then(|own| own.blobs).or(beacon.demand),
+        _ => beacon.blob_pool.and_then(|pool| pool.blobs).or(beacon.demand),
     };
     let lines = Library::of(&scenario.path).columns(scenario.plans()).expect("it was read before");
     Ok((read.expect("a distribution"), lines.join("\n")))

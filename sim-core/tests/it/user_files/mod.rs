@@ -1,5 +1,5 @@
-//! Files as people have them: saved by spreadsheets, graph libraries, nodes and by hand. They give the same network,
-//! or one message with the place and the way out.
+//! Files as users have them: saved by spreadsheets, graph libraries, nodes and by hand. They give the same network,
+//! or one message with the location and the remedy.
 
 mod any;
 mod columns;
@@ -42,7 +42,7 @@ impl Desk {
         self.load(lines, &[]).unwrap_or_else(|e| panic!("{e}")).base
     }
 
-    /// The edges of a file over so many nodes.
+    /// The edges of a file over the given number of nodes.
     fn edges(&self, content: impl AsRef<[u8]>, nodes: u32) -> Result<Vec<(u32, u32)>, String> {
         self.put("edges", content);
         let lines = format!("nodes: (count: {nodes}), network: (topology: File(\"edges\"))");
@@ -84,7 +84,7 @@ fn an_edge_list_is_the_same_however_it_was_saved() {
         ",source,target,weight\n0,0.0,1.0,7\n1,1.0,2.0,7\n2,2.0,3.0,7\n",
         "0.000000000000000000e+00 1.000000000000000000e+00\n1.0e+00 2.0e+00\n2.0e+00 3.0e+00\n",
         "% sym unweighted\n0 1\n1 2\n2 3\n",
-        // Gephi, with a label that holds what separates elsewhere.
+        // Gephi, with a label that contains a separator.
         "Source,Target,Type,Id,Label,timeset,Weight\n0,1,Undirected,0,\"a, #1\",,1.0\n1,2,Undirected,1,,,1.0\n\
          2,3,Undirected,2,,,1.0\n",
         "Id;Label;Weight;Source;Target\n0;;1,0;0;1\n1;x #2;1,0;1;2\n2;;1,0;2;3\n",
@@ -143,9 +143,9 @@ fn a_list_that_counts_from_one_is_told_how_to_say_so() {
         "EdgeList(file: \"edges\", first_node: 1)",
         "{\"EdgeList\": {\"file\": \"edges\", \"first_node\": 1}}",
     ] {
-        let plan = desk.plan(&format!("nodes: (count: 4), network: (topology: {topology})"));
+        let model = desk.plan(&format!("nodes: (count: 4), network: (topology: {topology})"));
         let edges = vec![(0, 1), (1, 2), (2, 3)];
-        assert_eq!(plan.network.topology, TopologyPlan::Given { name: "edges".to_owned(), edges });
+        assert_eq!(model.network.topology, TopologyPlan::Given { name: "edges".to_owned(), edges });
     }
     desk.put("edges", "0,1\n1,2\n");
     let error =
@@ -181,17 +181,17 @@ fn what_is_no_text_says_how_to_save_it() {
     assert!(error.contains("it is a folder"), "{error}");
 }
 
-/// Fenced blocks of a page: what stands behind the fence, and the text.
+/// Fenced blocks of a page: the info string and the text.
 fn blocks(page: &str) -> Vec<(String, String)> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(page);
     let text = std::fs::read_to_string(path).expect("the page");
     let mut parts = text.split("```");
-    let mut found = Vec::new();
+    let mut blocks = Vec::new();
     while let (Some(_), Some(block)) = (parts.next(), parts.next()) {
         let (info, body) = block.split_once('\n').expect("a fence on a line of its own");
-        found.push((info.to_owned(), body.to_owned()));
+        blocks.push((info.to_owned(), body.to_owned()));
     }
-    found
+    blocks
 }
 
 #[test]

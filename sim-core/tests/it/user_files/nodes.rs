@@ -41,7 +41,7 @@ fn a_table_of_nodes_is_the_same_however_it_was_saved() {
     assert_eq!(places.len(), 3);
     assert!(places[0] != places[1] && places[1] != places[2], "{places:?}");
     for table in [
-        // Rows in another order, from 1, in a spreadsheet's spelling, with columns that are nobody's.
+        // Rows in another order, from 1, in a spreadsheet's spelling, with unused columns.
         "node,region,up_mbps,down_mbps,cores,stake\n2,Sydney,15,50,8,0\n0,London,1000,1000,16,64\n1,Tokyo,25,50,4,1\n",
         "Node,Region,Up (Mbit/s),Down (Mbit/s),Cores,Stake\r\n1,London,1000,1000,16,64\r\n2,Tokyo,25,50,4,1\r\n\
          3,Sydney,15,50,8,0\r\n",
@@ -59,8 +59,8 @@ fn what_a_table_does_not_say_is_the_scenarios() {
     let [(home, _)] = &desk.plan("nodes: (count: 30, hardware: \"home-staker\")").nodes.hardware[..] else {
         panic!("one class")
     };
-    let own = (home.down_bps / 1_000_000, home.cores);
-    assert_eq!(machines(&nodes), [(100, own.0, own.1), (200, own.0, own.1)]);
+    let inherited = (home.down_bps / 1_000_000, home.cores);
+    assert_eq!(machines(&nodes), [(100, inherited.0, inherited.1), (200, inherited.0, inherited.1)]);
     assert_eq!(nodes.stake, desk.plan("nodes: (count: 30)").nodes.stake);
 }
 
@@ -113,10 +113,10 @@ fn machines_can_differ_by_region() {
         );
         desk.load(&lines, &[]).map(|scenario| scenario.base)
     };
-    let plan = load("us-east-1").unwrap_or_else(|e| panic!("{e}"));
-    let region = plan.network.latency.regions.iter().position(|r| r.name == "us-east-1");
-    let classes: Vec<String> = plan.nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect();
-    let mut simulation = Simulation::of(plan).expect("sound");
+    let model = load("us-east-1").unwrap_or_else(|e| panic!("{e}"));
+    let region = model.network.latency.regions.iter().position(|r| r.name == "us-east-1");
+    let classes: Vec<String> = model.nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect();
+    let mut simulation = Simulation::of(model).expect("sound");
     simulation.run().expect("ends");
     let nodes = simulation.finish().nodes;
     let fast = |node: &NodeRecord| classes[node.class as usize] == "datacenter";

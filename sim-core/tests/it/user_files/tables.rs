@@ -17,23 +17,23 @@ fn round_trips_are_halved_and_one_way_delays_are_not() {
         vec![132_900_000, 52_000_000, 150_000],
     ];
     assert_eq!(desk.round_trips(PINGS), Ok(halved.clone()));
-    let of = |latency: &str, set: &[&str]| {
+    let with_latency = |latency: &str, set: &[&str]| {
         let lines = format!("nodes: (regions: \"even\"), network: (latency: {latency})");
         desk.load(&lines, set).unwrap_or_else(|e| panic!("{e}")).base
     };
-    let whole = of("OneWay(\"pings.csv\")", &[]).network.latency.one_way_ns;
+    let whole = with_latency("OneWay(\"pings.csv\")", &[]).network.latency.one_way_ns;
     assert_eq!(whole[0], [400_000, 212_000_000, 266_000_000]);
     // The same in JSON, on the command line and in an arm.
-    let plan = of("{\"RoundTrip\": \"pings.csv\"}", &[]);
-    assert_eq!(plan.network.latency.one_way_ns, halved);
-    assert_eq!(plan.nodes.region_weights, [(0, 1), (1, 1), (2, 1)]);
+    let model = with_latency("{\"RoundTrip\": \"pings.csv\"}", &[]);
+    assert_eq!(model.network.latency.one_way_ns, halved);
+    assert_eq!(model.nodes.region_weights, [(0, 1), (1, 1), (2, 1)]);
     let places: Vec<_> =
-        plan.network.latency.regions.iter().map(|r| (r.latitude_mdeg, r.longitude_mdeg)).collect();
+        model.network.latency.regions.iter().map(|r| (r.latitude_mdeg, r.longitude_mdeg)).collect();
     assert_eq!(places, [(51_509, -126), (35_690, 139_692), (-33_868, 151_207)]);
-    let set = of("\"aws-2026\"", &["network.latency=RoundTrip(\"pings.csv\")"]);
-    assert_eq!(set.network, plan.network);
+    let set = with_latency("\"aws-2026\"", &["network.latency=RoundTrip(\"pings.csv\")"]);
+    assert_eq!(set.network, model.network);
     let arms = "nodes: (regions: \"even\"), compare: [(\"mine\", { \"network.latency\": RoundTrip(\"pings.csv\") })]";
-    assert_eq!(desk.load(arms, &[]).unwrap_or_else(|e| panic!("{e}")).arms[0].network, plan.network);
+    assert_eq!(desk.load(arms, &[]).unwrap_or_else(|e| panic!("{e}")).arms[0].network, model.network);
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn latencies_are_the_same_however_they_were_saved() {
         "\u{feff};London;Tokyo\r\nLondon;0,4;212,0\r\nTokyo;212,0;0,5\r\n",
         ",London,Tokyo\nLondon,\"0,4\",\"212,0\"\nTokyo,\"212,0\",\"0,5\"\n",
         "\tLondon\tTokyo\nLondon\t0.4\t212.0\nTokyo\t212.0\t0.5\n",
-        // As R writes it: no corner.
+        // As R writes it: no corner cell.
         "\"London\" \"Tokyo\"\n\"London\" 0.4 212\n\"Tokyo\" 212 0.5\n",
         "Ping, May 2026,,\n,,\n,London,Tokyo,,\nTokyo,212,0.5,,\nLondon,0.4,212 ms,,\n"
             .replacen("London,0.4", "London,400 us", 1)
@@ -153,11 +153,11 @@ fn shipped(folder: &str) -> Vec<(String, PathBuf)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("data").join(folder);
     let files = std::fs::read_dir(folder).expect("data").map(|entry| entry.expect("an entry").path());
     let named = |path: PathBuf| (path.file_stem().expect("a name").to_string_lossy().into_owned(), path);
-    let mut found: Vec<_> =
+    let mut tables: Vec<_> =
         files.filter(|path| path.extension().is_some_and(|e| e == "ron")).map(named).collect();
-    found.sort();
-    assert!(!found.is_empty());
-    found
+    tables.sort();
+    assert!(!tables.is_empty());
+    tables
 }
 
 #[test]
@@ -166,21 +166,21 @@ fn built_in_tables_saved_as_files_give_the_same_plans() {
     for (name, path) in shipped("network/latency") {
         desk.put("mine.ron", std::fs::read(path).expect("readable"));
         for regions in ["even", "ethereum-2026"] {
-            let of = |table: &str| {
+            let with_table = |table: &str| {
                 desk.plan(&format!("nodes: (regions: \"{regions}\"), network: (latency: \"{table}\")"))
             };
-            assert_eq!(of("mine.ron"), of(&name), "{name}, {regions}");
+            assert_eq!(with_table("mine.ron"), with_table(&name), "{name}, {regions}");
         }
     }
     for (name, path) in shipped("network/mix") {
         desk.put("mine.ron", std::fs::read(path).expect("readable"));
-        let of = |mix: &str| desk.plan(&format!("nodes: (regions: \"{mix}\")"));
-        assert_eq!(of("mine.ron"), of(&name), "{name}");
+        let with_mix = |mix: &str| desk.plan(&format!("nodes: (regions: \"{mix}\")"));
+        assert_eq!(with_mix("mine.ron"), with_mix(&name), "{name}");
     }
     for (name, path) in shipped("profiles") {
         desk.put("mine.ron", std::fs::read(path).expect("readable"));
-        let of = |profile: &str| desk.plan(&format!("execution: (profile: \"{profile}\")"));
-        assert_eq!(of("mine.ron"), of(&name), "{name}");
+        let with_profile = |profile: &str| desk.plan(&format!("execution: (profile: \"{profile}\")"));
+        assert_eq!(with_profile("mine.ron"), with_profile(&name), "{name}");
     }
     let hardware = Path::new(env!("CARGO_MANIFEST_DIR")).join("data/network/hardware.ron");
     desk.put("mine.ron", std::fs::read(hardware).expect("readable"));
@@ -189,8 +189,8 @@ fn built_in_tables_saved_as_files_give_the_same_plans() {
     for (class, share) in hardware {
         assert_eq!((data::hardware_class(&class.name), share), (Ok(class), 1));
     }
-    let of = |class: &str| desk.plan(&format!("nodes: (hardware: \"{class}\")"));
-    assert_eq!(of("mine.ron#laggy"), of("laggy"));
+    let with_class = |class: &str| desk.plan(&format!("nodes: (hardware: \"{class}\")"));
+    assert_eq!(with_class("mine.ron#laggy"), with_class("laggy"));
 }
 
 #[test]
@@ -278,6 +278,7 @@ fn a_mix_of_parts_of_the_world_needs_to_know_where_the_regions_are() {
         "{error}"
     );
     desk.put("pings.csv", ",alpha,beta,lat,lon\nalpha,1,90,50.1,8.7\nbeta,90,1,39.0,-77.5\n");
-    let plan = desk.plan("nodes: (regions: \"ethereum-2026\"), network: (latency: RoundTrip(\"pings.csv\"))");
-    assert_eq!(plan.nodes.region_weights.len(), 2);
+    let model =
+        desk.plan("nodes: (regions: \"ethereum-2026\"), network: (latency: RoundTrip(\"pings.csv\"))");
+    assert_eq!(model.nodes.region_weights.len(), 2);
 }
