@@ -1,4 +1,4 @@
-//! What it costs to spread a block: by flooding, announced first, and in coded parts.
+//! The cost of propagating a block: by flooding, by announcements, and in erasure-coded chunks.
 //!
 //! The yardstick is a loop written by hand (`support/flood_yardstick.rs`). The full model is measured beside
 //! it, in turn, through the public facade, on the same graph, sizes, rates and latencies. The ratio is that of the times
@@ -83,7 +83,7 @@ fn median(values: &mut [f64]) -> f64 {
     values[values.len() / 2]
 }
 
-/// The network as a plan.
+/// The network as a model.
 fn plan(network: &Network, blocks: u32) -> Model {
     let regions = REGIONS as usize;
     let region =
@@ -176,16 +176,16 @@ fn plan(network: &Network, blocks: u32) -> Model {
 }
 
 /// Seconds and events of a run through the facade, setting up not counted.
-fn full(plan: &Model, causes: bool) -> (f64, u64) {
+fn full(model: &Model, causes: bool) -> (f64, u64) {
     let resources = Resources { causes, ..Resources::default() };
-    let mut simulation = Simulation::with_resources(plan.clone(), &resources).expect("a sound plan");
+    let mut simulation = Simulation::with_resources(model.clone(), &resources).expect("a sound plan");
     let start = clock::Clock::start();
     simulation.run().expect("the run ends");
     (start.elapsed().as_secs_f64(), simulation.events())
 }
 
 /// The families that do not push: the full model over the loop written by hand, in turn.
-fn families((n_nodes, blocks, rounds): (u32, u32, usize)) {
+fn families(n_nodes: u32, blocks: u32, rounds: usize) {
     const PART_BYTES: u64 = 1_000;
     const PARTS: (u32, u32) = (50, 20);
     let network = Network::new(n_nodes);
@@ -200,21 +200,21 @@ fn families((n_nodes, blocks, rounds): (u32, u32, usize)) {
         repair_ns: 0,
         decode_ns_a_mb: 0,
     };
-    for (model, gossip) in
+    for (family, gossip) in
         [("announced", GossipPlan::Announce(announced)), ("coded", GossipPlan::Coded(coded))]
     {
-        let mut plan = plan(&network, blocks);
-        plan.network.gossip = gossip;
+        let mut model = plan(&network, blocks);
+        model.network.gossip = gossip;
         let (mut ratios, mut least, mut events) = (Vec::new(), [f64::INFINITY; 2], [0; 2]);
         for _ in 0..rounds {
             let start = clock::Clock::start();
-            let (handled, deliveries) = match model {
+            let (handled, deliveries) = match family {
                 "coded" => families_yardstick::coded(&flood, PART_BYTES, PARTS),
                 _ => families_yardstick::ask_first(&flood),
             };
             let seconds = start.elapsed().as_secs_f64();
             assert_eq!(deliveries, u64::from(n_nodes) * u64::from(blocks), "everybody gets everything");
-            let (taken, by_full) = full(&plan, false);
+            let (taken, by_full) = full(&model, false);
             least = [least[0].min(seconds), least[1].min(taken)];
             events = [handled, by_full];
             ratios.push(taken / seconds);
@@ -224,32 +224,32 @@ fn families((n_nodes, blocks, rounds): (u32, u32, usize)) {
             let (ns, ms) = (least[k] * 1e9 / events[k] as f64, least[k] * 1e3 / f64::from(blocks));
             println!(
                 "{:<18} {n_nodes:>9} {:>12} {ns:>10.1} {ms:>12.2} {ratio:>8.2}",
-                format!("{model}, {who}"),
+                format!("{family}, {who}"),
                 events[k]
             );
         }
     }
 }
 
-/// One model, again and again, for a profiler: `-- --only full`.
-fn profile(model: &str) {
+/// Repeats one variant for a profiler: `-- --only full`.
+fn profile(variant: &str) {
     let network = Network::new(100_000);
-    let plan = plan(&network, 8);
-    let mut shared = plan.clone();
+    let model = plan(&network, 8);
+    let mut shared = model.clone();
     shared.network.links = LinkDiscipline::FairShare;
     for _ in 0..5 {
-        let seconds = match model {
+        let seconds = match variant {
             "yardstick" => yardstick(&network, 8).0,
-            "full" => full(&plan, false).0,
-            "causes" => full(&plan, true).0,
+            "full" => full(&model, false).0,
+            "causes" => full(&model, true).0,
             "shared" => full(&shared, false).0,
             other => panic!("no model `{other}`: yardstick, full, causes, shared"),
         };
-        println!("{model:<10} {seconds:.3} s");
+        println!("{variant:<10} {seconds:.3} s");
     }
 }
 
-/// The most memory this process has held, MiB, where the system tells.
+/// The peak memory of this process, MiB, if the system reports it.
 fn peak_mib() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find(|line| line.starts_with("VmHWM:"))?;
@@ -276,18 +276,18 @@ fn main() {
     );
     for &(n_nodes, blocks, rounds) in sizes {
         let network = Network::new(n_nodes);
-        let plan = plan(&network, blocks);
-        let mut shared = plan.clone();
+        let model = plan(&network, blocks);
+        let mut shared = model.clone();
         shared.network.links = LinkDiscipline::FairShare;
         let mut least = [f64::INFINITY; 4];
         let mut events = [0; 4];
         let mut ratios = [Vec::new(), Vec::new(), Vec::new()];
         for _ in 0..rounds {
             let (seconds, result) = yardstick(&network, blocks);
-            // A regular graph is connected: everybody gets everything.
+            // A regular graph is connected: every node gets every block.
             assert_eq!(result.deliveries, u64::from(n_nodes) * u64::from(blocks));
             let runs =
-                [(seconds, result.events), full(&plan, false), full(&plan, true), full(&shared, false)];
+                [(seconds, result.events), full(&model, false), full(&model, true), full(&shared, false)];
             for (k, (taken, handled)) in runs.into_iter().enumerate() {
                 least[k] = least[k].min(taken * 1e9 / handled as f64);
                 events[k] = handled;
@@ -302,7 +302,8 @@ fn main() {
             println!("{model:<18} {n_nodes:>9} {:>12} {:>10.1} {ms:>12.2} {ratio:>8.2}", events[k], least[k]);
         }
     }
-    families(if has("--test") { (1_000, 2, 2) } else { (10_000, 8, 5) });
+    let (n_nodes, blocks, rounds) = if has("--test") { (1_000, 2, 2) } else { (10_000, 8, 5) };
+    families(n_nodes, blocks, rounds);
     if let Some(mib) = peak_mib() {
         println!("peak memory of all the above: {mib} MiB");
     }

@@ -40,7 +40,7 @@ impl Queue for Wheel {
     }
 }
 
-/// What one would write without thinking further: the event itself, its order reversed.
+/// The naive baseline: the event itself, with its order reversed.
 struct Earliest(Event);
 
 impl Ord for Earliest {
@@ -155,7 +155,7 @@ fn criterion_group(c: &mut Criterion) {
     group.finish();
 }
 
-/// Least ns per operation of each queue and the median of the ratios of neighbouring measurements.
+/// Minimum ns per operation of each queue and the median of the ratios of neighbouring measurements.
 fn in_turn(pending: u64, delays: &Delays) -> (f64, f64, f64) {
     let mut wheel = Hold::<Wheel>::new(pending, delays);
     let mut heap = Hold::<BinaryHeap<Earliest>>::new(pending, delays);

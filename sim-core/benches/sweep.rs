@@ -1,4 +1,4 @@
-//! What a sweep costs beyond its runs, and what a second worker is worth. Prints figures; asserts nothing.
+//! The overhead of a sweep, and the speed-up from a second worker. Prints figures; asserts nothing.
 //!
 //! `cargo bench --profile dist -p sim-core --bench sweep`; needs an idle machine with two cores.
 
@@ -24,7 +24,7 @@ const LARGER_SWEEP: &str = "(version: 1, scenario: \"base.ron\", axes: [(path: \
                             \"4x\", steps: 10)], replications: Fixed(4))";
 
 fn main() {
-    // `cargo test --benches` only wants to know that it runs.
+    // `cargo test --benches` only checks that it runs.
     if std::env::args().any(|argument| argument == "--test") {
         return;
     }
@@ -63,9 +63,9 @@ fn overhead() {
     let mut alone_s = 0.0;
     for point in 0..sweep.points.len() {
         for replication in 0..100 {
-            let plan = sweep.plan(point, replication).expect("a plan");
+            let model = sweep.plan(point, replication).expect("a plan");
             let started = Instant::now();
-            let mut simulation = Simulation::with_resources(plan, &resources).expect("a simulation");
+            let mut simulation = Simulation::with_resources(model, &resources).expect("a simulation");
             simulation.run().expect("it runs");
             std::hint::black_box(simulation.finish());
             alone_s += started.elapsed().as_secs_f64();

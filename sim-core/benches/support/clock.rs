@@ -1,4 +1,4 @@
-//! Time this process has spent on a processor: on a shared machine the wall clock measures the others.
+//! The CPU time of this process: on a shared machine, wall time includes other processes.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +14,7 @@ impl Clock {
         Self { wall: Instant::now(), on_cpu: on_cpu_ns() }
     }
 
-    /// Processor time since the start where the system tells (Linux), else wall time.
+    /// CPU time since the start if the system reports it (Linux), else wall time.
     pub fn elapsed(&self) -> Duration {
         match (self.on_cpu, on_cpu_ns()) {
             (Some(start), Some(end)) => Duration::from_nanos(end - start),
@@ -23,7 +23,7 @@ impl Clock {
     }
 }
 
-/// Nanoseconds on a processor; exact to a scheduler tick, so measure at least some ten milliseconds.
+/// CPU time in ns; exact to a scheduler tick, so measure at least tens of milliseconds.
 fn on_cpu_ns() -> Option<u64> {
     let text = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     text.split_whitespace().next()?.parse().ok()

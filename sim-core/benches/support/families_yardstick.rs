@@ -1,4 +1,4 @@
-//! The yardstick's sisters: blocks that are announced first, and blocks in coded parts, each in a loop written by hand for
+//! Further yardsticks: blocks that are announced first, and erasure-coded blocks, each in a loop written by hand for
 //! nothing but speed. The network and the physics are those of the flood; announcements and requests take their latency and
 //! nothing else.
 
@@ -44,7 +44,7 @@ impl<'a> Physics<'a> {
     }
 }
 
-/// Blocks that neighbours are told of and ask for. Returns events and deliveries.
+/// Blocks that are announced to neighbours, which request them. Returns events and deliveries.
 pub fn ask_first(flood: &Flood<'_>) -> (u64, u64) {
     let physics = Physics::new(flood, flood.bytes);
     let mut nodes = vec![Node::default(); flood.n_nodes as usize];
@@ -83,7 +83,7 @@ pub fn ask_first(flood: &Flood<'_>) -> (u64, u64) {
     (events, deliveries)
 }
 
-/// Blocks in `parts` coded parts, each sent to everybody by a relay of its own; `needed` are enough. Returns events and
+/// Blocks in `parts` erasure-coded chunks, each sent to all nodes by its own relay; `needed` are enough. Returns events and
 /// deliveries.
 pub fn coded(flood: &Flood<'_>, part_bytes: u64, (parts, needed): (u32, u32)) -> (u64, u64) {
     let physics = Physics::new(flood, part_bytes);

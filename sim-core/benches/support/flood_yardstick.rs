@@ -3,7 +3,7 @@
 //! What the full model costs beyond this loop is the price of its generality. Physics: every node has a
 //! FIFO uplink and a FIFO downlink; a node that sees a block for the first time sends it to its eight
 //! neighbours, one after the other; latency is a base by region times a jitter factor drawn per message.
-//! Two events a message (arrival at the downlink, download complete): 16 a node a block.
+//! Two events per message (arrival at the downlink, download complete): 16 per node and block.
 
 use sim_core::kernel::digest::DigestFold;
 use sim_core::kernel::prefetch::prefetch;
@@ -16,7 +16,7 @@ use sim_core::kernel::{
 pub const DEGREE: usize = 8;
 /// Blocks of a run, at most: a node remembers them in one word.
 pub const BLOCKS_MAX: u32 = 32;
-/// How many events ahead a node's line is fetched.
+/// How many events ahead a node's cache line is prefetched.
 const AHEAD: usize = 8;
 /// In `Hop::what`: the download is complete (else: the first bit has arrived).
 pub const COMPLETE: u32 = 1 << 31;
@@ -61,7 +61,7 @@ pub struct YardstickResult {
 /// 24 bytes: what a hop needs and not more.
 #[derive(Clone, Copy, Default)]
 pub struct Hop {
-    /// When, ns.
+    /// The event's time, ns.
     pub time: u64,
     /// Sender and its message number (block * 8 + neighbour): with `what` unique.
     pub origin: u64,
@@ -85,7 +85,7 @@ impl Timed for Hop {
     }
 }
 
-/// All there is to know of a node, in one cache line.
+/// A node's whole state, in one cache line.
 #[derive(Clone)]
 #[repr(C, align(64))]
 struct Node {
@@ -100,7 +100,7 @@ struct Node {
 const _: () = assert!(size_of::<Node>() == 64);
 
 impl Flood<'_> {
-    /// When blocks are made, and by whom.
+    /// The times and producers of the blocks.
     pub fn producers(&self) -> impl Iterator<Item = Hop> + '_ {
         (0..self.blocks).map(|block| {
             let bits = draw(self.seed, Purpose::PROPOSER, 0, u64::from(block));
@@ -114,7 +114,7 @@ impl Flood<'_> {
     }
 }
 
-/// Floods all blocks and runs until nothing is left to happen.
+/// Floods all blocks and runs until no event is left.
 pub fn run(flood: &Flood<'_>) -> YardstickResult {
     assert!(flood.blocks <= BLOCKS_MAX, "a node's memory of blocks is one word");
     assert_eq!(flood.adjacency.len(), flood.n_nodes as usize * DEGREE);
