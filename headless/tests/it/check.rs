@@ -1,4 +1,4 @@
-//! `check` says before a run what the run would say, and what it costs.
+//! `check` reports in advance the warnings and errors of a run, and its cost.
 
 use std::process::Command;
 

@@ -45,10 +45,10 @@ fn only_steps_that_have_not_passed_are_repeated_and_only_a_complete_run_is_all_g
         ("b", "true", &[], 0, "all green", "first second third"),
         ("b", "true", &["fourth"], 2, "", ""),
     ] {
-        let found = call(folder.path(), sources, second, arguments);
+        let outcome = call(folder.path(), sources, second, arguments);
         assert!(
-            found.0 == code && found.1.contains(verdict) && found.2 == steps,
-            "{second} {arguments:?}: {found:?}"
+            outcome.0 == code && outcome.1.contains(verdict) && outcome.2 == steps,
+            "{second} {arguments:?}: {outcome:?}"
         );
     }
 }

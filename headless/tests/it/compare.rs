@@ -8,7 +8,7 @@ struct Bench {
     folder: tempfile::TempDir,
 }
 
-/// A network that takes no time, with something added.
+/// A network that runs quickly, with extra keys.
 fn scenario(more: &str) -> String {
     format!(
         "(version: 1, base: \"broadcast\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 40), network: (topology: \
@@ -49,7 +49,7 @@ impl Bench {
     }
 }
 
-/// The moment at which `diff` says the runs part, s.
+/// The time at which `diff` says that the runs diverge, s.
 fn parts_at(text: &str) -> f64 {
     let after = text.split("histories: diverge at ").nth(1).unwrap_or_else(|| panic!("{text}"));
     after.split(' ').next().unwrap().parse().unwrap()
@@ -93,14 +93,14 @@ fn a_result_folder_is_run_again_and_said_to_be_as_recorded() {
     let text = bench.fine(&["diff", "found", "found", "--arm-b", "4x"]);
     assert_eq!(text.matches("as recorded").count(), 2, "{text}");
     assert!(text.contains("histories: diverge at") && text.contains("arrived_p95_ms"), "{text}");
-    // Somebody else's digest.
+    // The digest of another run.
     let manifest = fs::read_to_string(bench.path("found/manifest.json")).unwrap();
     let digest = text.split("digest ").nth(1).unwrap().split([' ', ',']).next().unwrap().to_owned();
     bench.file("found/manifest.json", &manifest.replace(&digest, &"0".repeat(32)));
     assert!(bench.fine(&["diff", "found", "a.ron"]).contains("made by another version"));
 }
 
-/// An arm repeats the base's blocks; made again it must do so too, or its digest would be another.
+/// An arm repeats the base's blocks; a rerun must do so too, or its digest would differ.
 #[test]
 fn an_arm_that_executes_the_bases_blocks_is_made_again_with_them() {
     let bench = Bench::new();

@@ -22,7 +22,7 @@ fn lightcone(command: &[&str], name: &str, options: &[&str]) -> (String, Value) 
         .output()
         .unwrap();
     let summary = std::fs::read(out.path().join("out/summary.json"))
-        .map_or(Value::Null, |own| serde_json::from_slice(&own).unwrap());
+        .map_or(Value::Null, |bytes| serde_json::from_slice(&bytes).unwrap());
     (String::from_utf8([output.stdout, output.stderr].concat()).unwrap(), summary)
 }
 

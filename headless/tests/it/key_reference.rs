@@ -26,11 +26,12 @@ fn depth(key: &str) -> usize {
 impl Reference {
     fn new() -> Self {
         let described = |key: String| {
-            let found = explain::explain(&key).expect("a key");
-            let choices: Vec<String> = found.choices.iter().map(|(name, _)| format!("`{name}`")).collect();
+            let explanation = explain::explain(&key).expect("a key");
+            let choices: Vec<String> =
+                explanation.choices.iter().map(|(name, _)| format!("`{name}`")).collect();
             let choices =
                 if choices.is_empty() { String::new() } else { format!(" Choices: {}.", choices.join(", ")) };
-            (key, (found.meaning + &choices).replace('|', "\\|").replace('\n', " "))
+            (key, (explanation.meaning + &choices).replace('|', "\\|").replace('\n', " "))
         };
         let meanings = explain::keys().into_iter().map(described).collect();
         let mut reference = Self { meanings, repeats: BTreeMap::new() };
@@ -60,7 +61,9 @@ impl Reference {
     /// The path under which a key is printed.
     fn printed_as(&self, key: &str) -> String {
         let of_chain = key.strip_prefix("chains.").and_then(|rest| {
-            [rest.to_owned(), format!("chain.{rest}")].into_iter().find(|own| self.meanings.contains_key(own))
+            [rest.to_owned(), format!("chain.{rest}")]
+                .into_iter()
+                .find(|candidate| self.meanings.contains_key(candidate))
         });
         let of_group = || {
             let rest = |group: &str| key.strip_prefix(group)?.strip_prefix('.');
@@ -86,10 +89,10 @@ impl Reference {
     }
 
     /// Adds the keys that a part of a scenario sets. The names in maps, such as classes of hardware, are no part of a key.
-    fn collect(&self, node: &Node, path: &str, found: &mut BTreeSet<String>) {
+    fn collect(&self, node: &Node, path: &str, keys: &mut BTreeSet<String>) {
         match &node.value {
-            Value::List(items) => items.iter().for_each(|item| self.collect(item, path, found)),
-            Value::Variant(_, Some(inner)) => self.collect(inner, path, found),
+            Value::List(items) => items.iter().for_each(|item| self.collect(item, path, keys)),
+            Value::Variant(_, Some(inner)) => self.collect(inner, path, keys),
             Value::Map(entries) => {
                 for entry in entries {
                     // An arm's changes begin at the root.
@@ -97,11 +100,11 @@ impl Reference {
                     for step in entry.key.split('.') {
                         let longer = format!("{key}.{step}").trim_start_matches('.').to_owned();
                         if self.meanings.contains_key(&longer) {
-                            found.insert(longer.clone());
+                            keys.insert(longer.clone());
                             key = longer;
                         }
                     }
-                    self.collect(&entry.value, &key, found);
+                    self.collect(&entry.value, &key, keys);
                 }
             }
             _ => {}
@@ -109,15 +112,15 @@ impl Reference {
     }
 
     fn set_by(&self, text: &str) -> BTreeSet<String> {
-        let mut found = BTreeSet::new();
-        self.collect(&reader::read(text, 0).expect("well-formed"), "", &mut found);
-        found
+        let mut keys = BTreeSet::new();
+        self.collect(&reader::read(text, 0).expect("well-formed"), "", &mut keys);
+        keys
     }
 
     /// The keys that many shipped scenarios set, without the groups that only hold them.
     fn common(&self) -> Vec<String> {
         let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-        for key in Shipped::all().flat_map(|own| self.set_by(own.text)) {
+        for key in Shipped::all().flat_map(|shipped| self.set_by(shipped.text)) {
             *counts.entry(key).or_default() += 1;
         }
         counts.retain(|_, count| *count >= COMMON_FROM);
@@ -191,7 +194,7 @@ fn the_keys_without_an_example_are_listed() {
             .map(str::to_owned)
             .collect::<Vec<_>>()
     });
-    let built_in = Shipped::all().map(|own| own.text).chain(presets::all().map(|own| own.text));
+    let built_in = Shipped::all().map(|shipped| shipped.text).chain(presets::all().map(|preset| preset.text));
     let texts = built_in.map(str::to_owned).chain(tutorials);
     let set: BTreeSet<String> =
         texts.flat_map(|text| reference.set_by(&text)).map(|key| reference.printed_as(&key)).collect();

@@ -22,14 +22,14 @@ pub fn assert_current(name: &str, text: &str) {
 fn help(command: &[&str]) -> String {
     let output =
         Command::new(PROGRAM).args(command).arg("-h").env("COLUMNS", "140").output().expect("it starts");
-    let own = String::from_utf8(output.stdout).expect("text");
+    let usage = String::from_utf8(output.stdout).expect("text");
     let listed =
-        own.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
+        usage.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
     let names =
         listed.filter(|line| !line.starts_with("   ")).filter_map(|line| line.split_whitespace().next());
     let below: String =
         names.filter(|name| *name != "help").map(|name| help(&[command, &[name]].concat())).collect();
-    format!("\n## {}\n```text\n{own}```\n{below}", [&["lightcone"], command].concat().join(" "))
+    format!("\n## {}\n```text\n{usage}```\n{below}", [&["lightcone"], command].concat().join(" "))
 }
 
 #[test]

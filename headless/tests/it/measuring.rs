@@ -44,10 +44,10 @@ fn a_machine_is_measured_and_scenarios_take_its_prices() {
     for snippet in ["storage_read_cold", "hash_word: hashes of 1 kB", "2 threads at once", "wrote mine.ron"] {
         assert!(text.contains(snippet), "{snippet}: {text}");
     }
-    let plan =
+    let resolved =
         fine(folder, &["check", "quickstart", "--set", "execution.profile=mine.ron", "--resolved=json"]);
-    let plan: serde_json::Value = serde_json::from_str(&plan).unwrap();
-    let profile = &plan["chains"][0]["execution"]["profile"];
+    let model: serde_json::Value = serde_json::from_str(&resolved).unwrap();
+    let profile = &model["chains"][0]["execution"]["profile"];
     assert_eq!((profile["name"].as_str(), profile["measured_cores"].as_u64()), (Some("mine"), Some(2)));
     // On any machine an ecrecover takes longer than an addition.
     let price = |class: &str| profile["unit_ps"][class].as_u64().unwrap();

@@ -1,4 +1,4 @@
-//! Scenarios that are out of all proportion are refused or run properly, also when the address space is limited.
+//! Oversized scenarios are refused or run properly, also when the address space is limited.
 
 use std::process::Command;
 

@@ -1,4 +1,4 @@
-//! The program as a whole: what it says and the exit code it leaves with.
+//! The program as a whole: its output and its exit code.
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -61,11 +61,11 @@ fn check_says_what_was_understood() {
 #[test]
 fn check_resolved_prints_a_plan_in_either_notation() {
     let json = fine(&["check", "--resolved=json", "scenarios/quickstart.ron", "--set", "seed=12"]);
-    let plan: serde_json::Value = serde_json::from_str(&json).unwrap();
-    assert_eq!((plan["name"].as_str(), plan["seed"].as_u64()), (Some("base"), Some(12)));
+    let model: serde_json::Value = serde_json::from_str(&json).unwrap();
+    assert_eq!((model["name"].as_str(), model["seed"].as_u64()), (Some("base"), Some(12)));
     let arm = fine(&["check", "--resolved=json", "--arm", "10x execution speed", "scenarios/quickstart.ron"]);
-    let plan: serde_json::Value = serde_json::from_str(&arm).unwrap();
-    assert_eq!(plan["chains"][0]["execution"]["speed_ppm"].as_u64(), Some(10_000_000));
+    let model: serde_json::Value = serde_json::from_str(&arm).unwrap();
+    assert_eq!(model["chains"][0]["execution"]["speed_ppm"].as_u64(), Some(10_000_000));
     assert!(fine(&["check", "--resolved", "scenarios/quickstart.ron"]).starts_with("(\n  name: \"base\","));
     assert!(
         refused(&["check", "--resolved", "--arm", "10x execution sped", "scenarios/quickstart.ron"])
@@ -102,7 +102,7 @@ fn a_scenario_without_its_data_says_what_to_do() {
     }
 }
 
-/// A run that takes no time, with one more line.
+/// A quick run, with one more line.
 fn small(line: &str) -> String {
     format!(
         "(\n  version: 1, base: \"broadcast\", seed: 1,\n  run: (blocks: 2, warm_up: 0),\n  \
@@ -153,7 +153,7 @@ fn a_run_that_cannot_start_is_one_message_and_leaves_no_folder() {
     assert!(names(place.path()).is_empty(), "{:?}", names(place.path()));
 }
 
-/// Needs a system that lets us mount a tiny file system in a name space of our own; says so where it does not.
+/// Needs permission to mount a tiny file system in a private namespace; prints a note without it.
 #[test]
 fn a_full_disk_fails_the_run_with_one_message_and_leaves_nothing() {
     let folder = tempfile::tempdir().unwrap();
@@ -213,7 +213,7 @@ fn told(output: Output) -> (Option<i32>, String, String) {
 /// One run per arm, for tests that do not look at the answer.
 const ONCE: [&str; 3] = ["--no-probes", "--replications", "1"];
 
-/// Makes a run of any shipped scenario take no time.
+/// Makes a run of any shipped scenario quick.
 const TINY: [&str; 8] =
     ["--set", "nodes.count=30", "--set", "run.blocks=2", "--set", "run.warm_up=0", "--set", "workload=Empty"];
 
@@ -260,7 +260,7 @@ fn an_earlier_run_of_other_inputs_is_moved_aside_and_its_new_place_told() {
     let digest = |text: &str| text.split("\ndigest ").nth(1).unwrap()[..32].to_owned();
     let manifest = std::fs::read_to_string(results.join("mine-2/manifest.json")).unwrap();
     assert!(manifest.contains(&digest(&first)) && !manifest.contains(&digest(&text)));
-    // Asked for, it stays where it is and the new one goes beside it; or it is deleted.
+    // On request, it is kept and the new one is written next to it; or it is deleted.
     assert!(run(&["--seed", "3", "--keep"]).1.contains("report results/mine-3/report.html"));
     assert!(run(&["--seed", "4", "--overwrite"]).1.contains("report results/mine/report.html"));
     assert_eq!(names(&results), ["mine", "mine-2", "mine-3"]);
@@ -283,7 +283,7 @@ fn of_two_runs_at_once_none_is_lost() {
     let out = &["--out", "results/mine"][..];
     let running: Vec<_> = (1..=6).map(|seed| start(seed, if seed > 4 { out } else { &[] })).collect();
     let done = running.into_iter().map(|run| run.wait_with_output().unwrap());
-    // One that was told a folder may find it taken before it starts; no other fails.
+    // A call with a named folder may find it taken before it starts; no other fails.
     let finished = done.filter(|output| output.status.success()).count();
     assert!(finished >= 4, "{finished}");
     let results = folder.path().join("results");
@@ -295,10 +295,10 @@ fn a_file_wins_over_a_shipped_scenario_of_its_name_and_that_is_told() {
     let folder = tempfile::tempdir().unwrap();
     file(&folder, "quickstart.ron", &small(FULL_MESH).replace("seed: 1", "seed: 77"));
     for name in ["quickstart", "quickstart.ron"] {
-        let (code, plan, messages) = told(called_in(folder.path(), &["check", "--resolved=json", name]));
+        let (code, resolved, messages) = told(called_in(folder.path(), &["check", "--resolved=json", name]));
         assert_eq!(code, Some(0), "{messages}");
-        let plan: serde_json::Value = serde_json::from_str(&plan).unwrap();
-        assert_eq!(plan["seed"], 77);
+        let model: serde_json::Value = serde_json::from_str(&resolved).unwrap();
+        assert_eq!(model["seed"], 77);
         assert!(messages.starts_with("note: the file `quickstart.ron` is used"), "{messages}");
     }
     let (_, text, messages) = told(called_in(folder.path(), &["check", "bandwidth-wall"]));
@@ -347,7 +347,7 @@ fn whatever_is_shipped_can_be_started_from() {
     }
 }
 
-/// In what the program says, in its messages, in what it repeats of its arguments.
+/// In the program's output, in its messages, and where it echoes its arguments.
 #[test]
 fn text_from_users_never_steers_the_terminal() {
     let folder = tempfile::tempdir().unwrap();
@@ -442,7 +442,7 @@ fn explain_tells_unit_default_and_choices() {
 
 #[test]
 fn explain_finds_keys_by_the_names_of_the_field() {
-    for (term, found) in [
+    for (term, key) in [
         (&["focil"][..], "consensus.inclusion_lists"),
         (&["EIP-7805"], "consensus.inclusion_lists"),
         (&["inclusion", "list"], "consensus.inclusion_lists"),
@@ -455,7 +455,7 @@ fn explain_finds_keys_by_the_names_of_the_field() {
         (&["Turbine"], "network.gossip: Coded"),
     ] {
         let text = fine(&[&["explain"], term].concat());
-        assert!(text.lines().any(|line| line.trim() == found), "{term:?}: {text}");
+        assert!(text.lines().any(|line| line.trim() == key), "{term:?}: {text}");
         assert!(!text.contains("chains."), "{term:?}: {text}");
     }
 }
@@ -489,7 +489,7 @@ fn the_old_name_is_the_same_program() {
         assert_eq!(old(args), new, "{args:?}");
         assert!(!new.1.contains("headless") && !new.2.contains("headless"), "{new:?}");
     }
-    // Who has completions for the old name keeps them.
+    // Existing completions for the old name are kept.
     assert!(old(&["completions", "bash"]).1.contains("-F _headless"));
 }
 
@@ -505,16 +505,16 @@ fn a_link_carries_a_scenario_back_into_a_file_and_a_bad_one_is_refused() {
     assert!(refused(&["link", &file(&folder, "slip.ron", "(version: 1, nodse: ())")]).contains("`nodes`"));
 }
 
-/// Equal plans have equal digests.
+/// Equal models have equal digests.
 #[test]
 fn a_preset_is_the_same_by_name_as_a_new_file_and_through_a_link() {
     let folder = tempfile::tempdir().unwrap();
-    let plan = |name: &str| fine(&["check", "--resolved=json", name]);
+    let resolved = |name: &str| fine(&["check", "--resolved=json", name]);
     for preset in sim_core::scenario::presets::all() {
         let copy = fine(&["new", "--from", preset.name]);
         let linked = fine(&["new", "--from", fine(&["link", preset.name]).trim()]);
         assert_eq!(copy, linked);
-        assert!(plan(&file(&folder, "copy.ron", &copy)) == plan(preset.name), "{}", preset.name);
+        assert!(resolved(&file(&folder, "copy.ron", &copy)) == resolved(preset.name), "{}", preset.name);
     }
 }
 

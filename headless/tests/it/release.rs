@@ -22,15 +22,15 @@ use std::process::Command;
 /// The engine of the first release.
 const ENGINE: &str = "4019c3ea697bf09c";
 
-fn own(name: &str) -> PathBuf {
+fn fixture(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/release").join(name)
 }
 
 fn fourth() -> PathBuf {
-    own("fourth")
+    fixture("fourth")
 }
 
-/// What was kept of the release outside of the project; `None`, and said, where there is nothing.
+/// The release's files in the external test data; `None`, with a note, if they are absent.
 fn kept(name: &str) -> Option<PathBuf> {
     let data = std::env::var_os("LIGHTCONE_DATA").map(PathBuf::from);
     let folder = data.map(|data| data.join("compat").join(name)).filter(|folder| folder.is_dir());
@@ -49,7 +49,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// What the program says to arguments that are given as one text; `{}` stands for the next of `paths`.
+/// The program's output for arguments that are given as one text; `{}` stands for the next of `paths`.
 fn fine(arguments: &str, paths: &[&Path]) -> String {
     let mut paths = paths.iter();
     let argument = |word: &str| match word {
@@ -68,8 +68,8 @@ fn fine(arguments: &str, paths: &[&Path]) -> String {
 fn scenario_files_run_and_say_what_scripts_read() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("small");
-    assert!(fine("check {}", &[&own("small.ron")]).contains("\nfine"));
-    let text = fine("run {} --quiet --out {}", &[&own("small.ron"), &out]);
+    assert!(fine("check {}", &[&fixture("small.ron")]).contains("\nfine"));
+    let text = fine("run {} --quiet --out {}", &[&fixture("small.ron"), &out]);
     assert!(
         text.lines().any(|line| line.strip_prefix("digest ").is_some_and(|digest| digest.len() == 32)),
         "{text}"
@@ -82,11 +82,11 @@ fn scenario_files_run_and_say_what_scripts_read() {
 
 #[test]
 fn shipped_scenarios_of_releases_are_sound_and_run_in_small() {
-    let of =
+    let sampled_files =
         |folder, every| kept(folder).into_iter().flat_map(|folder| files(&folder)).step_by(sample(every, 1));
-    for file in of("scenarios", 6)
-        .chain(of("d97e6862/scenarios", 17))
-        .chain(of("000d4c03/scenarios", 23))
+    for file in sampled_files("scenarios", 6)
+        .chain(sampled_files("d97e6862/scenarios", 17))
+        .chain(sampled_files("000d4c03/scenarios", 23))
         .chain([fourth().join("scenarios/quickstart.ron")])
     {
         assert!(fine("check {}", &[&file]).contains("\nfine"), "{}", file.display());
@@ -127,7 +127,7 @@ fn shipped_scenarios_and_sweeps_of_every_release_are_accepted() {
 fn sweep_files_run_from_plan_to_report() {
     let results = tempfile::tempdir().unwrap();
     let small = "--set nodes.count=30 --set run.blocks=2 --set run.warm_up=1 --replications 1";
-    let mut sweeps = vec![own("one-run-a-point.ron"), own("in-pairs.ron")];
+    let mut sweeps = vec![fixture("one-run-a-point.ron"), fixture("in-pairs.ron")];
     sweeps.extend(
         kept("scenarios/sweeps").iter().flat_map(|folder| files(folder)).rev().take(sample(1, usize::MAX)),
     );
@@ -143,7 +143,7 @@ fn sweep_files_run_from_plan_to_report() {
 
 #[test]
 fn result_folders_are_read_whole_and_compared() {
-    let mut folders = vec![(own("result"), 2)];
+    let mut folders = vec![(fixture("result"), 2)];
     folders.extend(
         kept("results").into_iter().flat_map(|f| [(f.join("quickstart"), 5), (f.join("bridges"), 6)]),
     );
@@ -156,8 +156,8 @@ fn result_folders_are_read_whole_and_compared() {
     }
     let page = tempfile::tempdir().unwrap();
     let (small, page) = (&folders[0].0, page.path().join("page"));
-    assert!(!fine("diff {} {}", &[small, &own("small.ron")]).is_empty());
-    fine("compare {} {} --replications 2 --quiet --out {}", &[small, &own("small.ron"), &page]);
+    assert!(!fine("diff {} {}", &[small, &fixture("small.ron")]).is_empty());
+    fine("compare {} {} --replications 2 --quiet --out {}", &[small, &fixture("small.ron"), &page]);
     assert!(page.join("report.html").is_file());
 }
 
@@ -166,8 +166,8 @@ fn sweep_folders_are_looked_at_merged_and_reported_with_the_engine_named() {
     let folder = tempfile::tempdir().unwrap();
     let small = " --set nodes.count=40 --set run.blocks=2 --set run.warm_up=1 --set workload.rate=\"50 tx/s\" --replications 2";
     let mut sweeps = vec![
-        (own("one-run-a-point"), own("one-run-a-point.ron"), 2, 2, ""),
-        (own("in-pairs"), own("in-pairs.ron"), 3, 6, ""),
+        (fixture("one-run-a-point"), fixture("one-run-a-point.ron"), 2, 2, ""),
+        (fixture("in-pairs"), fixture("in-pairs.ron"), 3, 6, ""),
     ];
     if let Some(sweep) = kept("sweep") {
         let file = sweep.with_file_name("scenarios").join("sweeps/exec-speed-x-latency.ron");

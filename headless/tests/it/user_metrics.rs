@@ -48,7 +48,7 @@ fn a_run_answers_with_one_and_reports_all() {
     let summary: serde_json::Value = serde_json::from_str(&read("summary.json")).unwrap();
     assert_eq!(summary["arms"][0]["metrics"]["headroom"], -20.0);
     assert_has(&read("report.html"), &["<td>headroom</td>"]);
-    // The stored plan has the definitions.
+    // The stored model has the definitions.
     assert_has(
         &printed(folder.path(), 0, "diff|out|a.ron|--set|chain.gas_limit=30 Mgas"),
         &["headroom", "-20.0", "10.0"],
@@ -85,7 +85,7 @@ fn shards_of_a_sweep_give_the_tables_of_one_call() {
     }
     printed(folder, 0, "sweep|merge|s.ron|--from|part2|--out|part1");
     for table in ["runs.parquet", "points.parquet"] {
-        let [whole, merged] = ["whole", "part1"].map(|own| fs::read(folder.join(own).join(table)).unwrap());
+        let [whole, merged] = ["whole", "part1"].map(|out| fs::read(folder.join(out).join(table)).unwrap());
         assert!(whole == merged, "{table}");
     }
     assert_has(&fs::read_to_string(folder.join("part1/SCHEMA.md")).unwrap(), &["| `headroom` |"]);

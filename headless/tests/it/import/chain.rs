@@ -10,7 +10,7 @@ use parallel_evm::{Address, B256, Bytes, Executor, evm_block};
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Is paid, and nobody looks at its balance. (Digits only: no two ways to write them.)
+/// Receives a payment, but its balance is never read. (Digits only, so that there is one spelling.)
 pub const PAYEE: &str = "0x0000000000000000000000000000000000002200";
 /// Exists although it is empty.
 pub const EMPTY: &str = "0x0000000000000000000000000000000000003300";
@@ -38,7 +38,7 @@ impl Chain {
         self.file["pre_state"][address]["balance"].as_str().unwrap().to_owned()
     }
 
-    /// The block as a node tells it.
+    /// The block as a node returns it.
     pub fn block(&self) -> &Value {
         &self.block
     }
@@ -104,7 +104,7 @@ impl Chain {
     }
 }
 
-/// An Osaka block after the second blob fork: a transaction of every type; one contract looks at the price of blob
+/// An Osaka block after the second blob fork: a transaction of every type; one contract reads the price of blob
 /// gas, the beacon root, the hash of the third block below, and a slot.
 pub fn osaka() -> Chain {
     let (number, timestamp) = (24_500_000_u64, 1_767_747_671 + 12_000);
@@ -149,7 +149,7 @@ pub fn osaka() -> Chain {
     executed["block_hashes"] = json!({ ((number - 3).to_string()): third });
     let output = execute(&executed);
     let seen = &output.receipts[2].logs[0].data.data;
-    // EIP-4844's exponential, computed apart.
+    // EIP-4844's exponential, computed independently.
     assert_eq!(seen[..32], U256::from(1_958_712_485_u64).to_be_bytes::<32>());
     assert_eq!((&seen[32..64], &seen[64..96]), (&beacon_root[..], &third[..]));
     assert_eq!(seen[96..], U256::from(42).to_be_bytes::<32>());
@@ -265,7 +265,7 @@ pub fn with_state_root() -> Chain {
     Chain { after: Some(after), ..finish(file, headers, &output, fields) }
 }
 
-/// A block before the Merge with the state root that follows from a reward of so many ether.
+/// A block before the Merge with the state root that follows from the given reward in ether.
 pub fn mined(spec: &str, number: u64, ether: u128, has_uncle: bool) -> Chain {
     let mut env = homestead().file["env"].take();
     env["number"] = json!(number);
@@ -341,7 +341,7 @@ pub fn amsterdam() -> (Chain, Bytes, Value) {
     (finish(file, headers, &output, fields), encoded, json)
 }
 
-/// A header that is none of the chain's.
+/// A header that is not in the chain.
 pub fn other_header(number: u64) -> Value {
     header(number, B256::repeat_byte(0x77), B256::ZERO, &json!({}))
 }
@@ -390,7 +390,7 @@ fn file(spec: &str, env: Value, wanted: &[(u8, Value)], contracts: &[(&str, Stri
     })
 }
 
-/// A transaction with a signature nobody made; whoever it belongs to is the sender.
+/// A transaction with an arbitrary signature; the recovered address is the sender.
 fn signed(tx_type: u8, wanted: &Value, replay_protected: bool) -> Value {
     let mut tx = wanted.clone();
     tx["type"] = json!(tx_type);
@@ -474,7 +474,7 @@ fn signed(tx_type: u8, wanted: &Value, replay_protected: bool) -> Value {
     tx
 }
 
-/// Puts header and block on top.
+/// Adds the header and the block.
 fn finish(
     mut file: Value,
     headers: BTreeMap<u64, Value>,
@@ -569,11 +569,11 @@ fn storage_leaves(account: &Value) -> BTreeMap<B256, Vec<u8>> {
     slots.map(|(slot, value)| (key(&B256::from(number(&json!(slot))).0), rlp(number(value)))).collect()
 }
 
-fn key(of: &[u8]) -> B256 {
-    keccak256(of)
+fn key(preimage: &[u8]) -> B256 {
+    keccak256(preimage)
 }
 
-/// The root of a trie, and the way to a key.
+/// The root of a trie, and the path to a key.
 fn trie(leaves: &BTreeMap<B256, Vec<u8>>, target: Option<B256>) -> (B256, Vec<Bytes>) {
     let path = target.map(Nibbles::unpack).unwrap_or_default();
     let mut builder = HashBuilder::default().with_proof_retainer(ProofRetainer::new(vec![path]));

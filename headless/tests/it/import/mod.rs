@@ -1,4 +1,4 @@
-//! `import-block` and `exec` against a node of our own that answers from recorded blocks and from a chain made here.
+//! `import-block` and `exec` against a mock node that answers from recorded blocks and from a generated chain.
 
 mod chain;
 mod fork;
@@ -11,7 +11,7 @@ mod witness;
 
 use crate::sample;
 use node::{Answer, Node};
-use recorded::{CALLS, TRANSFER, answer_from, own, recorded, rpc_block, traces};
+use recorded::{CALLS, TRANSFER, answer_from, fixture, recorded, rpc_block, traces};
 use serde_json::{Value, json};
 use std::path::Path;
 use std::process::{Command, Output};
@@ -26,7 +26,7 @@ fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).unwrap()
 }
 
-/// Imports a block, with little patience unless told otherwise.
+/// Imports a block, with short timeouts by default.
 fn import(node: &Node, number: &str, folder: &Path, more: &[&str]) -> Output {
     let folder = folder.display().to_string();
     let mut args = vec!["import-block", "--rpc", &node.url, "--dir", &folder, "--retries", "1", number];
@@ -88,7 +88,7 @@ fn requests(said: &str) -> u32 {
     before.rsplit_once(' ').unwrap().1.parse().unwrap()
 }
 
-/// Imports a block that is fine; what the program said and the file.
+/// Imports a valid block; returns the program's output and the file.
 fn imported(node: &Node, number: &str) -> (String, Value) {
     let folder = tempfile::tempdir().unwrap();
     let output = import(node, number, folder.path(), &[]);
@@ -104,7 +104,7 @@ fn imported(node: &Node, number: &str) -> (String, Value) {
     assert!(summary.starts_with("1 blocks, 1 verified, geometric-mean speed-up "), "{summary}");
     let file = std::fs::File::open(path).unwrap();
     let file: Value = serde_json::from_reader(flate2::read::GzDecoder::new(file)).unwrap();
-    // A header that says otherwise is not overlooked; the other files are executed all the same.
+    // A header that disagrees is reported; the other files are still executed.
     let mut forged = file.clone();
     forged["header"]["gasUsed"] = json!("0x1");
     let path = folder.path().join("forged.json");
@@ -114,7 +114,7 @@ fn imported(node: &Node, number: &str) -> (String, Value) {
     assert!(text(&executed.stderr).contains("header.gasUsed is 1"), "{}", text(&executed.stderr));
     let summary = text(&executed.stdout);
     assert!(summary.lines().last().unwrap().starts_with("2 blocks, 1 verified, 1 unreadable, "), "{summary}");
-    // Without what it was recorded to yield, the header alone counts.
+    // Without the recorded results, only the header is checked.
     forged["expected"] = json!({});
     std::fs::write(&path, forged.to_string()).unwrap();
     let executed = lightcone(&["exec", &path.display().to_string()]);
@@ -123,7 +123,7 @@ fn imported(node: &Node, number: &str) -> (String, Value) {
     (text(&output.stdout), file)
 }
 
-/// Refused: the message; and nothing was written.
+/// The message of a refused import, which must write nothing.
 fn refused(node: &Node, number: &str, code: i32) -> String {
     let folder = tempfile::tempdir().unwrap();
     let output = import(node, number, folder.path(), &[]);
@@ -142,7 +142,7 @@ fn recorded_blocks_are_imported_with_and_without_a_tracer() {
     let mainnet = sample(&["46147", "15537393", "19933122"][..], &mainnet)
         .iter()
         .filter_map(|name| Some((*name, recorded(name)?)));
-    for (name, file) in mainnet.chain([(CALLS, own(CALLS))]) {
+    for (name, file) in mainnet.chain([(CALLS, fixture(CALLS))]) {
         let block = rpc_block(&file);
         let recorded_size = file["block_size_bytes"].clone();
         // Before Shanghai there were none; then the record says null.
@@ -174,7 +174,7 @@ fn recorded_blocks_are_imported_with_and_without_a_tracer() {
 
 #[test]
 fn a_tracer_that_misleads_is_done_without() {
-    let file = own(CALLS);
+    let file = fixture(CALLS);
     let block = rpc_block(&file);
     let traces = traces(&file);
     // The first is missing, so that later states pass for earlier ones.
@@ -191,7 +191,7 @@ fn a_tracer_that_misleads_is_done_without() {
 
 #[test]
 fn a_node_that_lies_is_found_out() {
-    let file = own(CALLS);
+    let file = fixture(CALLS);
     type Lie = fn(&mut Value, &mut Value);
     let lies: [(&str, Lie); 10] = [
         ("withdrawals' root", |_, block| {
@@ -208,13 +208,13 @@ fn a_node_that_lies_is_found_out() {
         ("the header of block", |_, block| block["gasUsed"] = json!("0x5")),
         ("the header of block", |_, block| block["excessBlobGas"] = json!("0x20000")),
         ("asked for block", |_, block| block["number"] = json!("0x5")),
-        // Every balance is nothing: the first sender cannot pay.
+        // Every balance is zero: the first sender cannot pay.
         ("cannot be executed over its pre-state", |file, _| {
             for (_, account) in file["pre_state"].as_object_mut().unwrap() {
                 account["balance"] = json!("0x0");
             }
         }),
-        // No contract is one.
+        // No contract has code.
         ("does not yield the header", |file, _| {
             for (_, account) in file["pre_state"].as_object_mut().unwrap() {
                 account["code_hash"] = Value::Null;
@@ -255,7 +255,7 @@ fn a_node_that_does_not_answer_properly_is_an_error_and_no_hang() {
         assert!(started.elapsed() < Duration::from_secs(50), "{says}");
         assert!(message.contains(says), "{says}: {message}");
     }
-    // Nobody listens there; that is no address; there is nothing below the first block.
+    // A closed port, an invalid address, and a block without a parent.
     let nobody = Node { url: "http://127.0.0.1:1".to_owned() };
     assert!(refused(&nobody, "5", 1).contains("no answer from the node"));
     refused(&Node { url: "node.example".to_owned() }, "5", 2);
@@ -279,7 +279,7 @@ fn an_answer_without_end_is_not_read_to_its_end() {
 
 #[test]
 fn a_request_is_repeated_while_the_node_is_busy_but_not_forever() {
-    let file = own(TRANSFER);
+    let file = fixture(TRANSFER);
     let block = rpc_block(&file);
     for (busy, fine) in [(1, true), (2, false)] {
         let (file, block) = (file.clone(), block.clone());
@@ -299,7 +299,7 @@ fn a_request_is_repeated_while_the_node_is_busy_but_not_forever() {
 
 #[test]
 fn a_node_that_fails_in_the_middle_leaves_nothing_behind() {
-    let file = own(TRANSFER);
+    let file = fixture(TRANSFER);
     let block = rpc_block(&file);
     for method_that_fails in
         ["eth_getCode", "eth_getBalance", "eth_getTransactionCount"].into_iter().take(sample(1, 3))
@@ -378,7 +378,7 @@ fn nothing_gets_into_a_file_that_the_header_does_not_prove() {
         file
     };
     assert_eq!(anonymous(with_extras), anonymous(fine));
-    // What is not told is left out, and so is the size that it would be part of.
+    // Omitted data is left out, and so is the size that would include it.
     let (_, without) = imported(
         &Node::start(said_block(|block| drop(block.as_object_mut().unwrap().remove("withdrawals")))),
         &number.to_string(),
@@ -479,7 +479,7 @@ fn what_a_node_says_is_told_on_one_line_and_not_at_length() {
 #[test]
 fn what_the_header_does_not_show_a_proof_does() {
     let poor = |params: &Value| params[0] == json!(chain::PAYEE);
-    // Nobody looks at the balance of who is paid: without proofs a wrong one passes, and is said not to be proven.
+    // The payee's balance is never read: without proofs a wrong one passes, and is reported as unproven.
     let number = chain::osaka().number.to_string();
     let true_balance = chain::osaka().balance_of(chain::PAYEE);
     let lying = move |offers_proofs: bool, corrupt: bool| {
@@ -584,7 +584,7 @@ fn exec_refuses_what_is_no_block_and_fails_on_one_that_differs() {
     std::fs::write(&path, block.to_string()).unwrap();
     let fine = lightcone(&["exec", &shown]);
     assert!(fine.status.success(), "{}", text(&fine.stderr));
-    // There is no header, so nothing is said of one.
+    // There is no header, so the output mentions none.
     let table = text(&fine.stdout);
     assert!(table.lines().nth(1).is_some_and(|row| row.ends_with("as expected")), "{table}");
     let mut unknown = block.clone();

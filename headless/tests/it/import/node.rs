@@ -1,4 +1,4 @@
-//! A node of our own: a few lines of HTTP.
+//! A minimal mock node over HTTP.
 
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Read, Write};
@@ -29,7 +29,7 @@ pub enum Answer {
     Raw(u16, &'static str),
     /// The beginning of an answer, then the connection ends.
     Broken,
-    /// An answer without end.
+    /// An endless answer.
     Endless,
     Never,
 }

@@ -1,4 +1,4 @@
-//! Ranges, `latest`, resuming, and going on without proofs, on a chain with anvil's genesis.
+//! Ranges, `latest`, resuming, and continuing without proofs, on a chain with anvil's genesis.
 
 use super::node::{Answer, Node};
 use super::{Outcome, chain, import, text};

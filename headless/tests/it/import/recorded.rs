@@ -1,4 +1,4 @@
-//! Recorded blocks, told as a node tells them.
+//! Recorded blocks, in the form in which a node returns them.
 
 use super::node::Answer;
 use parallel_evm::evm_block::{self, LoadedBlock};
@@ -12,7 +12,7 @@ pub const TRANSFER: &str = "20000003";
 pub const CALLS: &str = "20000004";
 
 /// One of our own blocks as its file holds it.
-pub fn own(name: &str) -> Value {
+pub fn fixture(name: &str) -> Value {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../parallel-evm/tests/blocks");
     let file = std::fs::File::open(folder.join(format!("{name}.json.gz"))).unwrap();
     let mut file: Value = serde_json::from_reader(flate2::read::GzDecoder::new(file)).unwrap();
@@ -45,7 +45,7 @@ fn hex(value: &Value) -> Value {
     value.as_u64().map_or(value.clone(), |number| json!(format!("{number:#x}")))
 }
 
-/// The block as a node tells it.
+/// The block as a node returns it.
 pub fn rpc_block(file: &Value) -> Value {
     let names = [
         ("gas_limit", "gas"),
@@ -98,7 +98,7 @@ pub fn answer_from(file: &Value, block: &Value, method: &str, params: &Value) ->
         "eth_getUncleByBlockNumberAndIndex" if file["uncle_headers"].is_array() => {
             file["uncle_headers"][number(&params[1]).to::<usize>()].clone()
         }
-        // Of other blocks nothing was recorded.
+        // No other block was recorded.
         "eth_getBlockByNumber" => Value::Null,
         "eth_getBalance" => zero(&account()["balance"]),
         "eth_getTransactionCount" => zero(&account()["nonce"]),
@@ -109,8 +109,9 @@ pub fn answer_from(file: &Value, block: &Value, method: &str, params: &Value) ->
         "eth_getStorageAt" => {
             let wanted = number(&params[1]);
             let slots = account()["storage"].as_object();
-            let found = slots.and_then(|slots| slots.iter().find(|(slot, _)| number(&json!(slot)) == wanted));
-            found.map_or(json!("0x0"), |(_, value)| value.clone())
+            let stored =
+                slots.and_then(|slots| slots.iter().find(|(slot, _)| number(&json!(slot)) == wanted));
+            stored.map_or(json!("0x0"), |(_, value)| value.clone())
         }
         _ => return Answer::Refusal("the method does not exist"),
     })
@@ -120,7 +121,7 @@ pub fn number(value: &Value) -> alloy_primitives::U256 {
     serde_json::from_value(value.clone()).unwrap()
 }
 
-/// What the prestate tracer tells of a block: for every transaction the state before it of all it meets, the
+/// The prestate tracer's result for a block: for every transaction, the prior state of all it touches, the
 /// beneficiary included.
 pub fn traces(file: &Value) -> Value {
     let LoadedBlock { block, pre_state: mut state, .. } =
@@ -143,7 +144,7 @@ fn add(met: &mut Map<String, Value>, state: &MemoryState, location: Location) {
     let address = location.address();
     let account = state.account(address).unwrap();
     let entry = met.entry(address.to_string()).or_insert_with(|| {
-        // geth leaves out what is zero, save the balance.
+        // geth omits zero fields, except the balance.
         let mut entry = Map::new();
         let info = account.unwrap_or_default();
         entry.insert("balance".to_owned(), json!(info.balance));

@@ -133,7 +133,7 @@ fn runs_give_the_stored_key_metrics() {
             let measured = |tables: &Values| -> Vec<String> {
                 let rows = tables[column].iter().enumerate();
                 rows.filter(|(row, _)| !is_of_blocks || tables["blocks.measured"][*row] == "true")
-                    .map(|(_, own)| own.clone())
+                    .map(|(_, cell)| cell.clone())
                     .collect()
             };
             assert_eq!(measured(&now), measured(&stored), "{name}: {column}");

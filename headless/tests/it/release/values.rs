@@ -1,6 +1,6 @@
 //! Stored files of all releases keep the same values under the same names.
 
-use super::{copy, fine, kept, own};
+use super::{copy, fine, fixture, kept};
 use parquet::file::reader::SerializedFileReader;
 use serde_json::Value;
 use sim_core::execution::profile;
@@ -20,7 +20,7 @@ pub type Values = BTreeMap<String, Vec<String>>;
 
 /// Folders from the repository, and those from `LIGHTCONE_DATA` that exist.
 fn folders(shipped: &[&str], external: &[&str]) -> Vec<PathBuf> {
-    shipped.iter().copied().map(own).chain(external.iter().copied().filter_map(kept)).collect()
+    shipped.iter().copied().map(fixture).chain(external.iter().copied().filter_map(kept)).collect()
 }
 
 /// All columns of a folder's tables, as `TABLE.COLUMN`. A table with a row per metric adds the metric to the name.
@@ -118,28 +118,28 @@ fn a_result_of_the_last_release_runs_again_with_its_digests() {
 
 #[test]
 fn merging_a_stored_sweep_reproduces_its_tables() {
-    let mut found = String::new();
+    let mut differences = String::new();
     let external = ["sweep", "283972c/sweep", "edf2b83/sweep", "d97e6862/sweep", "000d4c03/sweep"];
     for stored in folders(&["in-pairs", "second/sweep", "fourth/sweep"], &external) {
         let home = tempfile::tempdir().unwrap();
         let sweep = home.path().join("sweep");
         copy(&stored, &sweep);
         fine("sweep merge {}", &[&sweep]);
-        found += &changes(&stored, &tables(&stored), &tables(&sweep), &[]);
+        differences += &changes(&stored, &tables(&stored), &tables(&sweep), &[]);
     }
-    assert!(found.is_empty(), "{found}");
+    assert!(differences.is_empty(), "{differences}");
 }
 
 #[test]
 fn merging_again_repairs_a_table_that_the_second_release_damaged() {
     let home = tempfile::tempdir().unwrap();
-    let (stored, sweep) = (own("in-pairs"), home.path().join("sweep"));
+    let (stored, sweep) = (fixture("in-pairs"), home.path().join("sweep"));
     copy(&stored, &sweep);
-    fs::copy(own("second/in-pairs-damaged.parquet"), sweep.join("runs.parquet")).unwrap();
-    let found = || changes(&stored, &tables(&stored), &tables(&sweep), &[]);
-    assert!(found().contains("runs.missed_votes_share"));
+    fs::copy(fixture("second/in-pairs-damaged.parquet"), sweep.join("runs.parquet")).unwrap();
+    let differences = || changes(&stored, &tables(&stored), &tables(&sweep), &[]);
+    assert!(differences().contains("runs.missed_votes_share"));
     fine("sweep merge {}", &[&sweep]);
-    assert_eq!(found(), "");
+    assert_eq!(differences(), "");
 }
 
 #[test]
@@ -156,7 +156,7 @@ fn a_result_folder_that_is_read_and_written_again_keeps_its_values() {
         "000d4c03/results/economy",
         "000d4c03/results/hosts",
     ];
-    let mut found = String::new();
+    let mut differences = String::new();
     for stored in folders(&["result", "second/result", "fourth/results/small"], &external) {
         let read = read_results(&stored).unwrap_or_else(|e| panic!("{e}"));
         let home = tempfile::tempdir().unwrap();
@@ -171,17 +171,17 @@ fn a_result_folder_that_is_read_and_written_again_keeps_its_values() {
                 *cell = "0".to_owned();
             }
         }
-        found += &changes(&stored, &then, &now, &[]);
+        differences += &changes(&stored, &then, &now, &[]);
         for (file, exempt) in [("manifest.json", &[".wall_seconds", ".plan"][..]), ("summary.json", &[])] {
             let [then, now] = [&stored, &again].map(|folder| leaves(&json(&folder.join(file))["arms"]));
-            found += &changes(&stored.join(file), &then, &now, exempt);
+            differences += &changes(&stored.join(file), &then, &now, exempt);
         }
         let [then, now] = [&stored, &again].map(|folder| json(&folder.join("manifest.json"))["arms"].take());
         for (plan, model) in then.as_array().unwrap().iter().zip(now.as_array().unwrap()) {
             assert_eq!(lost_settings(&plan["plan"], &model["model"]), [""; 0], "{}", stored.display());
         }
     }
-    assert!(found.is_empty(), "{found}");
+    assert!(differences.is_empty(), "{differences}");
 }
 
 /// Reading and writing again cannot reveal a reordering of these, because both would use the new order.
@@ -214,7 +214,7 @@ fn answers_of_find_keep_their_values_and_their_scenarios_load() {
 
 #[test]
 fn cost_profiles_keep_their_values() {
-    for stored in ["profile.ron", "second/profile.ron"].map(own) {
+    for stored in ["profile.ron", "second/profile.ron"].map(fixture) {
         let text = fs::read_to_string(&stored).unwrap();
         let then = serde_json::to_value(ron::from_str::<ron::Value>(&text).unwrap()).unwrap();
         let now = serde_json::to_value(profile::parse(&text).unwrap()).unwrap();

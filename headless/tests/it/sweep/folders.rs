@@ -1,4 +1,4 @@
-//! Folders of sweeps: whose they are, what they were begun with, who else works there.
+//! Sweep folders: ownership, the inputs they started with, and concurrent calls.
 
 use super::{Bench, SCENARIO, SWEEP, made_and_found};
 use std::fs;
@@ -117,9 +117,9 @@ fn two_calls_on_one_folder_share_the_runs_and_each_ends_with_all_of_them() {
     for call in calls {
         let output = call.wait_with_output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        let (own, found) = made_and_found(&String::from_utf8(output.stdout).unwrap());
-        assert_eq!(own + found, 24);
-        made += own;
+        let (computed, reused) = made_and_found(&String::from_utf8(output.stdout).unwrap());
+        assert_eq!(computed + reused, 24);
+        made += computed;
     }
     assert_eq!(made, 24, "none is made twice, none is lost");
     assert!(
@@ -207,19 +207,19 @@ fn runs_of_an_older_engine_are_looked_at_merged_and_reported_with_its_name() {
         bench.fine("report", "out", &[]);
         assert!(fs::read_to_string(bench.path("out/report.html")).unwrap().contains(OLD));
 
-        // Some made anew: never mixed, and either can be asked for.
+        // Some are rerun: engines are never mixed, and either can be selected.
         assert!(
             bench.fine("run", "out", &["--shard", "1/8"]).contains(&format!("24 runs of the engine {OLD}"))
         );
         assert!(bench.fine("merge", "out", &[]).contains(OLD));
-        let own = &sim_core::sweep::store::ENGINE[..6];
-        assert!(bench.refused("merge", "out", &["--engine", own]).contains("21 runs are missing"));
+        let current_engine = &sim_core::sweep::store::ENGINE[..6];
+        assert!(bench.refused("merge", "out", &["--engine", current_engine]).contains("21 runs are missing"));
         assert!(
             bench
                 .refused("merge", "out", &["--engine", "ffff"])
                 .contains("there are no runs of an engine ffff")
         );
-        // All made anew: they are what a person expects, and the others are still there.
+        // All are rerun: the new runs are the default, and the old ones remain.
         bench.fine("run", "out", &[]);
         assert!(!bench.fine("merge", "out", &[]).contains("another engine"));
         assert_eq!(bench.tables("out")[1], points);

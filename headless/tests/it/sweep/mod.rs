@@ -1,4 +1,4 @@
-//! Sweeps from the command line: what is refused, what survives, what comes out the same whatever happened.
+//! Sweeps from the command line: refusals, recovery, and results that interruptions do not change.
 
 mod files;
 mod folders;
@@ -9,7 +9,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-/// A folder with a scenario that takes no time and a sweep over it.
+/// A folder with a quick scenario and a sweep over it.
 struct Bench {
     folder: tempfile::TempDir,
 }
@@ -61,7 +61,7 @@ impl Bench {
         message
     }
 
-    /// What `merge` makes of a folder.
+    /// The result of `merge` on a folder.
     fn tables(&self, out: &str) -> [Vec<u8>; 2] {
         ["runs.parquet", "points.parquet"].map(|name| fs::read(self.path(out).join(name)).unwrap())
     }

@@ -1,4 +1,4 @@
-//! Runs from the command line: planned, made, killed, spread and brought together.
+//! Runs from the command line: planned, executed, killed, distributed and merged.
 
 use super::{Bench, SWEEP};
 use std::fs;
@@ -72,7 +72,7 @@ fn shards_in_folders_of_their_own_merge_to_the_same_bytes_in_any_order() {
     for shard in ["1/3", "2/3", "3/3"] {
         bench.fine("run", &shard.replace('/', "-"), &["--shard", shard]);
     }
-    // Overlapping parts are told and change nothing.
+    // Overlapping parts are reported and change nothing.
     bench.fine("run", "overlap", &["--shard", "1/2"]);
     let from = |names: [&str; 4]| names.map(|n| bench.path(n).display().to_string());
     let order = |names| from(names).into_iter().flat_map(|n| ["--from".to_owned(), n]).collect::<Vec<_>>();
@@ -87,7 +87,7 @@ fn shards_in_folders_of_their_own_merge_to_the_same_bytes_in_any_order() {
     assert!(bench.fine("merge", "2-3", &["--partial"]).contains("9 runs of 8 points merged, 15 missing"));
 }
 
-/// A number from 0 to 1 that nobody chose.
+/// An arbitrary number from 0 to 1.
 fn dice() -> f64 {
     use std::hash::{BuildHasher, RandomState};
     RandomState::new().hash_one(0) as f64 / u64::MAX as f64
@@ -261,12 +261,12 @@ fn a_damaged_run_file_is_found_and_made_again() {
 
 #[test]
 fn a_point_that_cannot_run_is_recorded_with_its_error_and_the_rest_goes_on() {
-    // That a given graph falls apart is only found when it is built.
+    // A disconnected graph is only detected when it is built.
     let sweep = "(version: 1, scenario: \"base.ron\", set: { \"nodes.count\": 5 }, axes: [
         (path: \"network.topology\", values: [FullMesh, File(\"two.csv\")])])";
     let bench = Bench::new(sweep);
     fs::write(bench.path("two.csv"), "0,1\n2,3\n3,4\n").unwrap();
-    // The rest is done first; then the exit code says that not all is well.
+    // The other runs finish first; then the exit code reports the failure.
     let some_failed = |more: &[&str]| {
         let output = bench.call("run", "out", more);
         let message = String::from_utf8(output.stderr).unwrap();
@@ -287,7 +287,7 @@ fn a_run_file_under_another_runs_name_does_not_count() {
     let bench = Bench::new(SWEEP);
     bench.fine("run", "a", &[]);
     bench.fine("run", "b", &["--shard", "1/8"]);
-    // A run file that vouches for itself and says something else: one of another run, under this one's name.
+    // An intact run file with other contents: that of another run, under this one's name.
     let (ours, other) = (bench.run_files("b")[0].clone(), bench.run_files("b")[1].clone());
     fs::copy(other, &ours).unwrap();
     let from = bench.path("b").display().to_string();
