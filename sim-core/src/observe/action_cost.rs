@@ -39,10 +39,10 @@ struct Totals {
     included: u64,
     gas_wei: f64,
     waited_s: f64,
-    /// Over the reserve of a pool that holds all liquidity.
+    /// Relative to the reserve of a pool that holds all liquidity.
     slippage: f64,
     bridge_fees: f64,
-    /// Those of a venue, which replace all others.
+    /// The totals of a venue, which replace all others.
     of_economy: Option<ActionTotals>,
 }
 
@@ -50,9 +50,9 @@ impl Totals {
     fn of(fleet: Fleet<'_>) -> Self {
         let mut sum = Self::default();
         let mut demand =
-            fleet.run.rollups.demand.iter().filter(|own| own.chain == fleet.record.chain).peekable();
+            fleet.run.rollups.demand.iter().filter(|row| row.chain == fleet.record.chain).peekable();
         if demand.peek().is_some() {
-            let all: ActionTotals = demand.map(|own| own.actions).sum();
+            let all: ActionTotals = demand.map(|row| row.actions).sum();
             let censored = all.begun - all.served - all.failed;
             return Self {
                 succeeded: all.served,
@@ -74,9 +74,9 @@ impl Totals {
                     sum.succeeded += 1;
                     sum.gas_wei += paid.fee_wei() as f64;
                     sum.waited_s += confirmed_ns.saturating_sub(tx.submitted_ns) as f64 / 1e9;
-                    sum.slippage += tx
-                        .trade
-                        .map_or(0.0, |own| own.size_ppb as f64 * own.cost_ppb.unwrap_or(0) as f64 / 1e18);
+                    sum.slippage += tx.trade.map_or(0.0, |trade| {
+                        trade.size_ppb as f64 * trade.cost_ppb.unwrap_or(0) as f64 / 1e18
+                    });
                 }
                 _ => sum.censored += 1,
             }
@@ -116,7 +116,7 @@ fn data_wei(fleet: Fleet<'_>, totals: &Totals) -> Result<f64, Missing> {
 
 /// An amount of tokens in wei, which needs their worth unless it is zero.
 fn tokens_wei(fleet: Fleet<'_>, reserves: f64) -> Result<f64, Missing> {
-    let worth_wei = fleet.plan.worth_milli_eth().map(|milli| milli as f64 * 1e15);
+    let worth_wei = fleet.model.worth_milli_eth().map(|milli| milli as f64 * 1e15);
     worth_wei.or((reserves == 0.0).then_some(0.0)).map(|wei| wei * reserves).ok_or(Missing::NotApplicable)
 }
 
@@ -124,17 +124,22 @@ impl ActionCost {
     pub fn of(fleets: &[Fleet<'_>]) -> Self {
         let totals: Vec<(Fleet<'_>, Totals)> =
             fleets.iter().map(|fleet| (*fleet, Totals::of(*fleet))).collect();
-        let count = |get: fn(&Totals) -> u64| totals.iter().map(|(_, own)| get(own)).sum::<u64>() as f64;
-        let (succeeded, failed, censored) =
-            (count(|own| own.succeeded), count(|own| own.failed), count(|own| own.censored));
+        let count = |get: fn(&Totals) -> u64| {
+            totals.iter().map(|(_, fleet_totals)| get(fleet_totals)).sum::<u64>() as f64
+        };
+        let (succeeded, failed, censored) = (
+            count(|totals| totals.succeeded),
+            count(|totals| totals.failed),
+            count(|totals| totals.censored),
+        );
         let allowed = (succeeded + failed + censored) * UNFINISHED_MAX;
         // Earlier releases did not store which transactions belong to journeys.
         let is_unknown =
             |fleet: &Fleet<'_>| fleet.journeys().count() > 0 && !fleet.measured().any(|tx| tx.of_journey);
         let mean = |of_economy: fn(ActionTotals) -> f64,
                     wei: fn(Fleet<'_>, &Totals) -> Result<f64, Missing>| {
-            let wei = |(fleet, own): &(Fleet<'_>, Totals)| {
-                own.of_economy.map(of_economy).map_or_else(|| wei(*fleet, own), Ok)
+            let wei = |(fleet, totals): &(Fleet<'_>, Totals)| {
+                totals.of_economy.map(of_economy).map_or_else(|| wei(*fleet, totals), Ok)
             };
             let sum = match totals.iter().map(wei).sum::<Result<f64, Missing>>() {
                 _ if fleets.iter().any(is_unknown) => Err(Missing::NotApplicable),
@@ -145,16 +150,16 @@ impl ActionCost {
             sum.map_or_else(Value::Missing, |wei| over(wei / 1e9, succeeded).into())
         };
         Self {
-            gas: mean(|all| all.gas_wei, |_, own| Ok(own.gas_wei)),
+            gas: mean(|all| all.gas_wei, |_, totals| Ok(totals.gas_wei)),
             data: mean(|all| all.data_wei, data_wei),
             slippage: mean(
                 |all| all.pool_fees_wei + all.impact_wei,
-                |fleet, own| tokens_wei(fleet, own.slippage),
+                |fleet, totals| tokens_wei(fleet, totals.slippage),
             ),
-            bridge: mean(|all| all.bridge_wei, |fleet, own| tokens_wei(fleet, own.bridge_fees)),
+            bridge: mean(|all| all.bridge_wei, |fleet, totals| tokens_wei(fleet, totals.bridge_fees)),
             waiting: mean(
                 |all| all.waiting_wei,
-                |fleet, own| Ok(own.waited_s * fleet.plan.options.waiting_wei_per_s as f64),
+                |fleet, totals| Ok(totals.waited_s * fleet.model.options.waiting_wei_per_s as f64),
             ),
             actions: succeeded + failed + censored,
             unserved_share: over(failed, succeeded + failed + censored),

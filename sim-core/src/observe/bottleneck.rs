@@ -45,7 +45,7 @@ const NAMED: usize = 4;
 pub struct Probe {
     levers: Vec<Lever>,
     factor: u64,
-    /// Its plan, with the base's seed.
+    /// Its model, with the base's seed.
     pub plan: Model,
     /// Its runs, with the seeds of the base's, or only with the first if that has ruled it out.
     pub runs: Vec<Values>,
@@ -53,15 +53,15 @@ pub struct Probe {
 
 impl Probe {
     fn new(base: &Model, levers: Vec<Lever>, factor: u64) -> Self {
-        let mut plan = base.clone();
-        levers.iter().for_each(|lever| lever.improve(&mut plan, factor));
-        plan.continue_from(base);
-        plan.name = levers.iter().map(|lever| lever.change(factor)).collect::<Vec<_>>().join(" and ");
-        Self { levers, factor, plan, runs: Vec::new() }
+        let mut model = base.clone();
+        levers.iter().for_each(|lever| lever.improve(&mut model, factor));
+        model.continue_from(base);
+        model.name = levers.iter().map(|lever| lever.change(factor)).collect::<Vec<_>>().join(" and ");
+        Self { levers, factor, plan: model, runs: Vec::new() }
     }
 }
 
-/// The plans that every [`probe`] of a base runs, whatever its results are.
+/// The models that every [`probe`] of a base runs, whatever its results are.
 pub fn first_probes(base: &Model) -> Vec<Model> {
     Lever::physical(base).into_iter().map(|lever| Probe::new(base, vec![lever], NEAR.0).plan).collect()
 }
@@ -77,13 +77,14 @@ fn depends_on_capacity(metric: &Metric) -> bool {
     metric.scope == Scope::Fleet || metric.better != Better::Less && !is_of_votes || is_of_users
 }
 
-/// Whether a fleet's final gas limit per second lies below the one in its plan.
-fn is_lowered(plan: &Model, gas_per_second: Option<f64>) -> bool {
-    let planned = plan.rollups.iter().map(|own| own.rules.gas_limit as f64 * 1e9 / own.rules.block_ns as f64);
+/// Whether a fleet's final gas limit per second is below the one in its model.
+fn is_lowered(model: &Model, gas_per_second: Option<f64>) -> bool {
+    let planned =
+        model.rollups.iter().map(|fleet| fleet.rules.gas_limit as f64 * 1e9 / fleet.rules.block_ns as f64);
     gas_per_second.is_some_and(|gas| gas < 0.99 * planned.fold(f64::MAX, f64::min))
 }
 
-/// Makes the probe runs from which [`Bottleneck::measured`] decides. `runs` are the base's, and `run` returns those of each plan
+/// Makes the probe runs from which [`Bottleneck::measured`] decides. `runs` are the base's, and `run` returns those of each model
 /// that it is given, with the same seeds.
 ///
 /// # Errors
@@ -153,12 +154,15 @@ fn in_stages<E>(
     let alone: Vec<Vec<Lever>> = levers.iter().map(|lever| vec![*lever]).collect();
     let pairs = (0..levers.len()).flat_map(|b| (0..b).map(move |a| (a, b)));
     let pairs: Vec<Vec<Lever>> = pairs.map(|(a, b)| vec![levers[a], levers[b]]).collect();
-    let own = Estimate::of(metric, runs, None);
-    let can_improve = match own.mean {
+    let base_estimate = Estimate::of(metric, runs, None);
+    let can_improve = match base_estimate.mean {
         Some(mean) => {
             metric.better != Better::Less || mean > 0.0 || mean < 0.0 && metric.definition().is_some()
         }
-        None => matches!(own.missing, None | Some(metrics::Missing::Censored | metrics::Missing::Failed)),
+        None => matches!(
+            base_estimate.missing,
+            None | Some(metrics::Missing::Censored | metrics::Missing::Failed)
+        ),
     };
     if can_improve
         && !stage(alone.clone(), NEAR.0)?
@@ -209,7 +213,7 @@ fn effects(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<Effect> {
     let estimates: Vec<Estimate> =
         probes.iter().map(|probe| Estimate::of(metric, &probe.runs, base.get(..probe.runs.len()))).collect();
     // A value that is never reached is worse than any that is.
-    let worst = estimates.iter().filter_map(|own| own.mean).fold(0.0, f64::max);
+    let worst = estimates.iter().filter_map(|estimate| estimate.mean).fold(0.0, f64::max);
     let unreached = if metric.better == Better::Less { (2.0 * worst).max(1.0) } else { 0.0 };
     let before = Estimate::of(metric, base, None).mean.unwrap_or(unreached);
     let gain = |after: f64| {
@@ -287,7 +291,7 @@ pub const NONE: &str = "none";
 /// The `resource` if the effect that would decide is not significant.
 pub const UNRESOLVED: &str = "unresolved";
 
-/// The resource that binds most blocks, unless those are the fast ones: then the one that takes the most time. A median does not
+/// The bottleneck of most blocks, unless those are the fast ones: then the resource that takes the most time. A median does not
 /// follow the slow blocks, so it gets the resource of the block nearest to it.
 fn largest_part(metric: &Metric, base: &ArmSummary) -> Option<Resource> {
     let is_measured = |part: &&Part| metric.name == format!("mean_{}_ms", part.name().replace(' ', "_"));
@@ -337,17 +341,17 @@ fn waits_for_hosts(metric: &Metric, base: &ArmSummary) -> bool {
 }
 
 /// Whether pauses set a tail that latency seems to lead. They fall on few nodes, so half of the mean latency is enough.
-fn has_tail_of_pauses(metric: &Metric, plan: &Model, base: &ArmSummary) -> bool {
+fn has_tail_of_pauses(metric: &Metric, model: &Model, base: &ArmSummary) -> bool {
     metric.name.contains("_p9")
-        && plan.host.any(HostRule::pauses)
+        && model.host.any(HostRule::pauses)
         && 2.0 * mean_ns(base, &[Part::Host]) > mean_ns(base, &[Part::Propagation, Part::Congestion])
 }
 
 /// Whether blocks spend more time in the consensus client than in execution. Both count as the resource "execution", and a wait
 /// for cores that are mostly idle is the client's, unless blocks wait longer than that for earlier ones to be written.
-fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
+fn waits_for_import(model: &Model, base: &ArmSummary) -> bool {
     let writing_ms = metrics::find("stage_writing_ms").and_then(|metric| metric.read(base).number());
-    let mut epochs = plan.chains.iter().filter_map(|chain| chain.epochs());
+    let mut epochs = model.chains.iter().filter_map(|chain| chain.epochs());
     epochs.any(|epochs| writing_ms <= Some(epochs.attestations.import_ns as f64 / 1e6))
         && base.execution_utilisation.is_none_or(|share| share < 0.25)
         && mean_ns(base, &[Part::CpuWait]) > mean_ns(base, &[Part::Build, Part::Execution])
@@ -355,20 +359,20 @@ fn waits_for_import(plan: &Model, base: &ArmSummary) -> bool {
 
 /// Whether blocks wait at uplinks for longer than the links are busy. They then wait behind messages that a window or a loss holds
 /// back, which takes round trips and no bandwidth.
-fn waits_for_windows(plan: &Model, base: &ArmSummary) -> bool {
+fn waits_for_windows(model: &Model, base: &ArmSummary) -> bool {
     /// Allows for nodes that receive more than the mean.
     const MARGIN: f64 = 4.0;
     let Some((received_bps, uplink)) = base.received_bps.zip(base.uplink_utilisation) else { return false };
     let measured_ns = base.chains.iter().map(|chain| chain.measurement.duration_ns()).max().unwrap_or(0);
-    let slowest_bps = plan.nodes.drawn_classes().map(|class| class.down_bps).min().unwrap_or(1) as f64;
-    let downlink = MARGIN * received_bps * 1e6 / (slowest_bps * plan.network.bandwidth_scale_ppm as f64);
+    let slowest_bps = model.nodes.drawn_classes().map(|class| class.down_bps).min().unwrap_or(1) as f64;
+    let downlink = MARGIN * received_bps * 1e6 / (slowest_bps * model.network.bandwidth_scale_ppm as f64);
     let busy_ns = f64::max(uplink * base.nodes as f64, downlink) * measured_ns as f64;
     let narrows =
         |change: &Change| matches!(change, Change::Bandwidth { factor_ppm, .. } if *factor_ppm < 1_000_000);
     let keeps_rates =
-        !plan.interventions.iter().any(|made| made.at_ns < base.end_ns && narrows(made.change.unscoped()));
-    let connections = &plan.network.connections;
-    (plan.network.transport.is_some() || connections.window_bytes > 0 || connections.loss_ppm > 0)
+        !model.interventions.iter().any(|made| made.at_ns < base.end_ns && narrows(made.change.unscoped()));
+    let connections = &model.network.connections;
+    (model.network.transport.is_some() || connections.window_bytes > 0 || connections.loss_ppm > 0)
         && keeps_rates
         && mean_ns(base, &[Part::QueueUp, Part::Sharing]) * base.blocks_measured as f64 > busy_ns
 }
@@ -410,24 +414,24 @@ impl Bottleneck {
         let helping = |count: usize, factor: u64| -> Vec<&Effect> {
             effects
                 .iter()
-                .filter(|own| own.resources.len() == count && own.factor == factor && own.helps())
+                .filter(|effect| effect.resources.len() == count && effect.factor == factor && effect.helps())
                 .collect()
         };
         let stages = [helping(1, NEAR.0), helping(1, FAR.0), helping(2, FAR.0)];
         let mut best = stages.into_iter().find(|stage| !stage.is_empty()).unwrap_or_default();
         let least = best.first().map_or(0.0, |first| COMPARABLE * first.gain);
-        best.retain(|own| own.gain >= least);
+        best.retain(|effect| effect.gain >= least);
         // A window limits the bytes per round trip, so less latency helps wherever a larger window does.
-        if best.iter().any(|own| own.resources == [Lever::Window.name()]) {
-            best.retain(|own| own.resources != [Lever::Latency.name()]);
+        if best.iter().any(|effect| effect.resources == [Lever::Window.name()]) {
+            best.retain(|effect| effect.resources != [Lever::Latency.name()]);
         }
-        let is_first_stage = |own: &&Effect| own.factor == NEAR.0;
+        let is_first_stage = |effect: &&Effect| effect.factor == NEAR.0;
         let open = best
             .first()
             .copied()
-            .or_else(|| effects.iter().filter(is_first_stage).find(|own| own.is_unresolved));
-        best.retain(|own| !own.is_unresolved);
-        let open_effect = effects.iter().position(|own| best.is_empty() && Some(own) == open);
+            .or_else(|| effects.iter().filter(is_first_stage).find(|effect| effect.is_unresolved));
+        best.retain(|effect| !effect.is_unresolved);
+        let open_effect = effects.iter().position(|effect| best.is_empty() && Some(effect) == open);
         // No probe lifts a throttle.
         let is_throttled =
             metric.scope == Scope::Fleet && rollup_bottleneck(base) == RollupBottleneck::Posting;
@@ -437,7 +441,7 @@ impl Bottleneck {
             None => NONE,
         };
         let needs_both = best.first().is_some_and(|first| first.resources.len() == 2);
-        let mut names = best.iter().flat_map(|own| own.resources.iter().cloned());
+        let mut names = best.iter().flat_map(|effect| effect.resources.iter().cloned());
         let (resource, second_resource) = (names.next().unwrap_or_else(|| nothing.to_owned()), names.next());
         Self {
             metric: metric.name,
@@ -453,19 +457,19 @@ impl Bottleneck {
     }
 
     /// The estimate without probes: the saturated resource of rollups, or else the largest part of the blocks' delay.
-    pub fn estimated(metric: &Metric, plan: &Model, base: &ArmSummary) -> Self {
+    pub fn estimated(metric: &Metric, model: &Model, base: &ArmSummary) -> Self {
         let of_resource = |resource: Resource| match resource {
             Resource::Uplink | Resource::Downlink => Some(Lever::Bandwidth),
             Resource::Latency => Some(Lever::Latency),
             Resource::Execution => Some(Lever::Execution),
             Resource::Protocol => None,
         };
-        let cap = Lever::saturated(plan, &[values_of(base)]).into_iter().find(|cap| *cap == Lever::GasLimit);
-        let is_timed = plan.chains.first().is_some_and(|chain| chain.building.build_time_ns.is_some())
+        let cap = Lever::saturated(model, &[values_of(base)]).into_iter().find(|cap| *cap == Lever::GasLimit);
+        let is_timed = model.chains.first().is_some_and(|chain| chain.building.build_time_ns.is_some())
             && base.gas_utilisation >= GAS_SATURATED;
-        let is_sustained = plan.rollups.iter().any(|fleet| fleet.options.sustain_ppm.is_some());
+        let is_sustained = model.rollups.iter().any(|fleet| fleet.options.sustain_ppm.is_some());
         let busy = |name: &str| metrics::find(name).and_then(|metric| metric.read(base).number());
-        let saturated = saturation::of(base).map(|(found, _)| found);
+        let saturated = saturation::of(base).map(|(bottleneck, _)| bottleneck);
         let is_led_by_protocol =
             base.verdict.leader().is_some_and(|(resource, _)| resource == Resource::Protocol);
         let is_of_arrival =
@@ -473,22 +477,22 @@ impl Bottleneck {
         let lever = match (metric.scope, saturated) {
             // A sustained gas limit follows the busiest machine, which it keeps just short of saturation.
             (Scope::Fleet, Some(RollupBottleneck::GasLimit))
-                if is_sustained && is_lowered(plan, busy("rollup_gas_limit_per_second")) =>
+                if is_sustained && is_lowered(model, busy("rollup_gas_limit_per_second")) =>
             {
                 let links = busy("follower_link_utilisation");
                 let is_links = links > busy("sequencer_utilisation") && links > busy("follower_utilisation");
                 Some(if is_links { Lever::Bandwidth } else { Lever::Execution })
             }
-            (Scope::Fleet, Some(RollupBottleneck::GasLimit)) if plan.rollups.len() == 1 => {
+            (Scope::Fleet, Some(RollupBottleneck::GasLimit)) if model.rollups.len() == 1 => {
                 Some(Lever::RollupGasLimit(0))
             }
-            (Scope::Fleet, Some(RollupBottleneck::SizeLimit)) if plan.rollups.len() == 1 => {
+            (Scope::Fleet, Some(RollupBottleneck::SizeLimit)) if model.rollups.len() == 1 => {
                 Some(Lever::RollupSizeLimit(0))
             }
             (Scope::Fleet, Some(RollupBottleneck::Blobs)) => Some(Lever::Blobs),
-            (Scope::Fleet, found) => found.and_then(|found| of_resource(found.resource())),
+            (Scope::Fleet, saturated) => saturated.and_then(|bottleneck| of_resource(bottleneck.resource())),
             // Attestations that are verified late cost participation and finality, but hold up no block.
-            (Scope::Chain, _) if !is_of_arrival && verification_overload(plan, base).is_some() => {
+            (Scope::Chain, _) if !is_of_arrival && verification_overload(model, base).is_some() => {
                 Some(Lever::Attestations)
             }
             (Scope::Chain, _) if depends_on_capacity(metric) => cap.or(is_timed.then_some(Lever::Execution)),
@@ -506,13 +510,13 @@ impl Bottleneck {
         let is_of_delay = metric.scope == Scope::Chain && !depends_on_capacity(metric);
         let lever = match lever {
             Some(Lever::Execution) if is_of_delay && waits_for_hosts(metric, base) => Some(Lever::Host),
-            Some(Lever::Latency) if is_of_delay && has_tail_of_pauses(metric, plan, base) => {
+            Some(Lever::Latency) if is_of_delay && has_tail_of_pauses(metric, model, base) => {
                 Some(Lever::Host)
             }
-            Some(Lever::Execution) if is_of_delay && waits_for_import(plan, base) => {
+            Some(Lever::Execution) if is_of_delay && waits_for_import(model, base) => {
                 Some(Lever::Attestations)
             }
-            Some(Lever::Bandwidth) if is_of_delay && waits_for_windows(plan, base) => Some(Lever::Latency),
+            Some(Lever::Bandwidth) if is_of_delay && waits_for_windows(model, base) => Some(Lever::Latency),
             other => other,
         };
         // No resource makes up for nodes that are down.
@@ -525,7 +529,7 @@ impl Bottleneck {
         let is_of_outage = base.has_outages()
             && !is_overloaded
             && (is_halted || metric.read(base).missing() == Some(metrics::Missing::Failed));
-        // Only the delays of canonical blocks are split into parts. They say little if many stale blocks never spread.
+        // Only the delays of canonical blocks are split into parts. They say little if many stale blocks never propagate.
         let is_of_stale_blocks = is_of_arrival
             && !base.has_outages()
             && base.verdict.unresolved == 0
@@ -537,15 +541,15 @@ impl Bottleneck {
             && base.metrics.waits_for_parts
             && largest_part(metric, base) == Some(Resource::Protocol);
         // No resource makes up for a censor either.
-        let filter = metric.definition().and_then(|own| own.filter.as_deref());
-        let is_of_censors = filter.is_some_and(|own| own.replace(' ', "").contains("=='censored'"));
+        let filter = metric.definition().and_then(|definition| definition.filter.as_deref());
+        let is_of_censors = filter.is_some_and(|text| text.replace(' ', "").contains("=='censored'"));
         let value = metric.read(base).number();
         let is_at_best = match metric.better {
             Better::Less => value == Some(0.0),
             Better::More => metric.unit == Unit::Share && value == Some(1.0),
             Better::Neither => false,
         };
-        let slot_ms = plan.chains.first().map(|chain| chain.consensus.interval_ns() as f64 / 1e6);
+        let slot_ms = model.chains.first().map(|chain| chain.consensus.interval_ns() as f64 / 1e6);
         let is_paced =
             metric.name == "block_interval_ms" && value.is_some() && value <= slot_ms.map(|ms| PACED * ms);
         let resource = match (lever, saturated) {
@@ -556,7 +560,7 @@ impl Bottleneck {
             _ if is_of_parts => UNRESOLVED.to_owned(),
             (Some(Lever::Execution), _) if is_of_delay && !base.executes => "network.forward".to_owned(),
             (Some(lever), _) => lever.name(),
-            // No single key stands for the limits of several fleets, or for posting.
+            // No single key covers the limits of several fleets, or posting.
             (
                 None,
                 Some(
@@ -595,7 +599,8 @@ impl Bottleneck {
     /// Why it is unresolved and what would settle it, as a sentence; `None` if it is resolved.
     pub fn doubt(&self) -> Option<String> {
         let open = self.open()?;
-        let is_shown = |own: &Effect| own.factor == open.factor && own.estimate.significant == Some(true);
+        let is_shown =
+            |effect: &Effect| effect.factor == open.factor && effect.estimate.significant == Some(true);
         let why = match self.effects.iter().any(is_shown) {
             true => format!("The effect of {} is not significant", open.change),
             false => "No effect is significant".to_owned(),
@@ -619,7 +624,10 @@ impl Bottleneck {
                 format!("Bottleneck: {resource} (an estimate from delays and saturation).")
             }
             None if !self.effects.is_empty()
-                && self.effects.iter().all(|own| own.estimate.missing == Some(metrics::Missing::Failed)) =>
+                && self
+                    .effects
+                    .iter()
+                    .all(|effect| effect.estimate.missing == Some(metrics::Missing::Failed)) =>
             {
                 format!(
                     "Bottleneck: {resource}. No probe gives the metric a value, as after an outage or a partition."
@@ -638,7 +646,7 @@ impl Bottleneck {
         let is_execution = [&self.resource]
             .into_iter()
             .chain(&self.second_resource)
-            .any(|own| *own == Lever::Execution.name());
+            .any(|resource| *resource == Lever::Execution.name());
         stages::in_words(self.stages_ns.filter(|_| is_execution)?.0)
     }
 
@@ -660,23 +668,27 @@ impl Bottleneck {
             return format!("The base has nothing to improve in {}; other arms are not probed.", metric.name);
         }
         let decisive =
-            self.effects.iter().filter(|own| own.helps() && own.resources.contains(&self.resource));
+            self.effects.iter().filter(|effect| effect.helps() && effect.resources.contains(&self.resource));
         let decisive = decisive.chain(self.open());
-        let stage = decisive.map(|own| (own.resources.len(), own.factor)).min().unwrap_or((1, NEAR.0));
-        let text = |own: &Effect| {
-            let change = own.estimate.change_text(metric);
+        let stage =
+            decisive.map(|effect| (effect.resources.len(), effect.factor)).min().unwrap_or((1, NEAR.0));
+        let text = |effect: &Effect| {
+            let change = effect.estimate.change_text(metric);
             let change = match change.as_str() {
-                "" if own.estimate.mean.is_none() => format!("no value ({})", own.estimate.text(metric)),
-                "" => own.estimate.text(metric),
+                "" if effect.estimate.mean.is_none() => {
+                    format!("no value ({})", effect.estimate.text(metric))
+                }
+                "" => effect.estimate.text(metric),
                 "none" => "no change".to_owned(),
                 _ => change,
             };
-            let seeds = if own.is_ruled_out { " (first seed only)" } else { "" };
-            format!("{} gives {change}{seeds}", own.change)
+            let seeds = if effect.is_ruled_out { " (first seed only)" } else { "" };
+            format!("{} gives {change}{seeds}", effect.change)
         };
         let mut effects: Vec<&Effect> = self.effects.iter().collect();
-        effects.cold_sort_by_key(|own| !own.resources.contains(&self.resource));
-        let named = effects.into_iter().filter(|own| (own.resources.len(), own.factor) == stage).take(NAMED);
+        effects.cold_sort_by_key(|effect| !effect.resources.contains(&self.resource));
+        let named =
+            effects.into_iter().filter(|effect| (effect.resources.len(), effect.factor) == stage).take(NAMED);
         format!("Effect on {}: {}.", metric.name, named.map(text).collect::<Vec<_>>().join("; "))
     }
 }

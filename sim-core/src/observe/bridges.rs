@@ -1,45 +1,45 @@
-//! Journeys and bridges in numbers: how long, how often it goes wrong and why, what it costs, what capital waits.
+//! Statistics of journeys and bridges: durations, failures and their causes, costs, and locked capital.
 //!
-//! Pure functions of records. Times are taken over all measured journeys that crossed or would have; one that did not
-//! end well counts as later than all that did (see [`super::stats`]).
+//! Pure functions of records. Times cover all measured journeys that crossed a bridge or would have; a failed one ranks after all
+//! successful ones (see [`super::stats`]).
 
 use super::format::{count, duration_or_never, percent, three_digits};
 use super::record::{BridgeRecord, CrossingRecord, OUTCOMES, Outcome, RunRecord, TripRecord};
 use super::stats::Sample;
 
-/// What became of the travellers of a plan.
+/// The results of a group of cross-rollup users.
 #[derive(Clone, Debug)]
 pub struct TravellersSummary {
     /// Name of their fleet.
     pub fleet: String,
     /// Their name.
     pub name: String,
-    /// The way they cross; `None`: they stay at home.
+    /// The bridge they use; `None` if they stay on their home rollup.
     pub bridge: Option<String>,
     /// Measured journeys.
     pub started: u64,
-    /// Of these by [`OUTCOMES`].
+    /// Their number by [`OUTCOMES`].
     pub outcomes: [u64; OUTCOMES.len()],
-    /// Under way at the end of the run.
+    /// In flight at the end of the run.
     pub under_way: u64,
-    /// From start to the traveller's knowing of the end, ns; missing where it did not end well.
+    /// From the start until the user learns of the end, ns; missing if it failed.
     pub completion: Sample,
-    /// Mean number of crossings of those that ended well.
+    /// Mean number of bridge transfers per successful journey.
     pub hops: Option<f64>,
-    /// Value lost by those that ended well, over all they brought.
+    /// Value lost in successful journeys, as a share of their input.
     pub loss: Option<f64>,
-    /// Of that, what bridges kept.
+    /// The part of that which bridges kept.
     pub bridge_fees: Option<f64>,
     /// They trade on several rollups at once.
     pub together: bool,
-    /// What went through, over all that those brought whose journeys ended.
+    /// The value that went through, as a share of the input of finished journeys.
     pub through: Option<f64>,
-    /// Mean of the fees for gas of those that ended, ether.
+    /// Mean gas fees of finished journeys, ether.
     pub gas_eth: Option<f64>,
 }
 
 impl TravellersSummary {
-    /// Share of those that ended that did not end as wished.
+    /// The share of finished journeys that failed.
     pub fn failure_rate(&self) -> Option<f64> {
         let ended: u64 = self.outcomes.iter().sum();
         let well = self.outcomes[Outcome::Done as usize];
@@ -47,28 +47,28 @@ impl TravellersSummary {
     }
 }
 
-/// What became of a bridge.
+/// The statistics of a bridge.
 #[derive(Clone, Debug)]
 pub struct BridgeSummary<'a> {
     /// The record.
     pub bridge: &'a BridgeRecord,
-    /// Measured crossings.
+    /// Measured transfers.
     pub crossings: u64,
-    /// From asking to arriving, ns.
+    /// From request to arrival, ns.
     pub times: Sample,
-    /// From being sent to what it waits for, ns.
+    /// From sending until the event that the transfer waits for, ns.
     pub waits: Sample,
-    /// What crossed, over a pool that holds all liquidity.
+    /// The value transferred, relative to a pool that holds all liquidity.
     pub value: f64,
-    /// Fees over it.
+    /// Fees as a share of that value.
     pub fee: Option<f64>,
-    /// Crossings whose relayer had too little when they came.
+    /// Transfers that found their relayer short of inventory.
     pub waited: u64,
 }
 
 /// Travellers of all fleets of a run, and those of its economy under the name of the L1.
 pub fn travellers(run: &RunRecord) -> Vec<TravellersSummary> {
-    let mut found = Vec::new();
+    let mut summaries = Vec::new();
     let names = run
         .model
         .chains
@@ -77,9 +77,10 @@ pub fn travellers(run: &RunRecord) -> Vec<TravellersSummary> {
         .chain(run.model.rollups.iter().map(|fleet| &fleet.name));
     for (chain, name) in (0..).zip(names) {
         let (bridges, travellers) = run.model.bridging_of(chain);
-        for (number, plan) in (0..).zip(travellers) {
-            let of = |trip: &&TripRecord| trip.chain == chain && trip.travellers == number && trip.measured;
-            let trips = || run.rollups.trips.iter().filter(of);
+        for (number, kind) in (0..).zip(travellers) {
+            let is_counted =
+                |trip: &&TripRecord| trip.chain == chain && trip.travellers == number && trip.measured;
+            let trips = || run.rollups.trips.iter().filter(is_counted);
             let well = |trip: &&TripRecord| trip.loss.is_some();
             let mut outcomes = [0; OUTCOMES.len()];
             for outcome in trips().filter_map(|trip| trip.outcome) {
@@ -99,10 +100,10 @@ pub fn travellers(run: &RunRecord) -> Vec<TravellersSummary> {
             let took = |trip: &TripRecord| {
                 trip.ended_ns.filter(|_| trip.loss.is_some()).map(|ns| ns - trip.started_ns)
             };
-            found.push(TravellersSummary {
+            summaries.push(TravellersSummary {
                 fleet: name.clone(),
-                name: plan.name.clone(),
-                bridge: plan.policy.bridge().map(|bridge| bridges[bridge as usize].clone()),
+                name: kind.name.clone(),
+                bridge: kind.policy.bridge().map(|bridge| bridges[bridge as usize].clone()),
                 started: trips().count() as u64,
                 outcomes,
                 under_way: trips().filter(|trip| trip.outcome.is_none()).count() as u64,
@@ -110,28 +111,28 @@ pub fn travellers(run: &RunRecord) -> Vec<TravellersSummary> {
                 hops: (many > 0).then(|| f64::from(hops) / many as f64),
                 loss: by_value(&|trip| trip.loss.unwrap_or(0.0)),
                 bridge_fees: by_value(&|trip| trip.bridge_fees),
-                together: plan.policy.is_together(),
+                together: kind.policy.is_together(),
                 through: (wished > 0.0).then(|| through / wished),
                 gas_eth: (over > 0).then(|| paid_wei as f64 / 1e18 / over as f64),
             });
         }
     }
-    found
+    summaries
 }
 
 /// Bridges of all fleets of a run.
 pub fn bridges(run: &RunRecord) -> Vec<BridgeSummary<'_>> {
-    let mut found: Vec<BridgeSummary<'_>> = Vec::new();
+    let mut summaries: Vec<BridgeSummary<'_>> = Vec::new();
     for (place, bridge) in run.rollups.bridges.iter().enumerate() {
         let before = run.rollups.bridges[..place].iter().filter(|other| other.chain == bridge.chain);
         let number = before.count() as u32;
-        let of = |c: &&CrossingRecord| c.chain == bridge.chain && c.bridge == number && c.measured;
-        let crossings = || run.rollups.crossings.iter().filter(of);
+        let is_counted = |c: &&CrossingRecord| c.chain == bridge.chain && c.bridge == number && c.measured;
+        let crossings = || run.rollups.crossings.iter().filter(is_counted);
         let sent = || crossings().filter(|c| c.sent_ns.is_some());
         let value: f64 = sent().map(|c| c.amount).sum();
         let fees: f64 = sent().map(|c| c.fee).sum();
         let since = |from: Option<u64>, to: Option<u64>| Some(to? - from?);
-        found.push(BridgeSummary {
+        summaries.push(BridgeSummary {
             bridge,
             crossings: crossings().count() as u64,
             times: crossings().map(|c| since(Some(c.asked_ns), c.arrived_ns)).collect(),
@@ -141,54 +142,54 @@ pub fn bridges(run: &RunRecord) -> Vec<BridgeSummary<'_>> {
             waited: crossings().filter(|c| c.waited).count() as u64,
         });
     }
-    found
+    summaries
 }
 
-/// What became of a run's bridges and travellers, in lines; none where there are none.
+/// Report lines on a run's bridges and cross-rollup users; empty without any.
 pub fn lines(run: &RunRecord) -> Vec<String> {
     let mut lines = Vec::new();
-    for found in travellers(run) {
-        let reasons = OUTCOMES.iter().zip(found.outcomes).filter(|(_, many)| *many > 0);
+    for summary in travellers(run) {
+        let reasons = OUTCOMES.iter().zip(summary.outcomes).filter(|(_, many)| *many > 0);
         let reasons: Vec<String> = reasons.map(|(name, many)| format!("{} {name}", count(many))).collect();
-        let [p50, p95, p99] = [500, 950, 990].map(|p| duration_or_never(found.completion.percentile(p)));
+        let [p50, p95, p99] = [500, 950, 990].map(|p| duration_or_never(summary.completion.percentile(p)));
         let part = |share: Option<f64>| share.map_or("-".to_owned(), percent);
         let mut line = format!(
             "{}: {}, {}: {} journeys: {}, {} in flight; p50 {p50}, p95 {p95}, p99 {p99}; failed {}; lost {} of the value, \
              bridges kept {}; {} bridge transfers each",
             run.model.name,
-            found.fleet,
-            found.name,
-            count(found.started),
+            summary.fleet,
+            summary.name,
+            count(summary.started),
             if reasons.is_empty() { "none finished".to_owned() } else { reasons.join(", ") },
-            count(found.under_way),
-            part(found.failure_rate()),
-            part(found.loss),
-            part(found.bridge_fees),
-            found.hops.map_or("-".to_owned(), three_digits),
+            count(summary.under_way),
+            part(summary.failure_rate()),
+            part(summary.loss),
+            part(summary.bridge_fees),
+            summary.hops.map_or("-".to_owned(), three_digits),
         );
-        if found.together {
-            let gas = found.gas_eth.map_or("-".to_owned(), |eth| three_digits(eth * 1e9));
-            line.push_str(&format!("; {} of all completed; {gas} gwei of gas each", part(found.through)));
+        if summary.together {
+            let gas = summary.gas_eth.map_or("-".to_owned(), |eth| three_digits(eth * 1e9));
+            line.push_str(&format!("; {} of all completed; {gas} gwei of gas each", part(summary.through)));
         }
         lines.push(line);
     }
-    for found in bridges(run) {
-        let [p50, p95] = [500, 950].map(|p| duration_or_never(found.times.percentile(p)));
-        let bridge = found.bridge;
+    for summary in bridges(run) {
+        let [p50, p95] = [500, 950].map(|p| duration_or_never(summary.times.percentile(p)));
+        let bridge = summary.bridge;
         let mut line = format!(
             "  bridge {} ({}): {} transfers totalling {} pools, arrival after p50 {p50}, p95 {p95}; kept {}",
             bridge.name,
             bridge.kind,
-            count(found.crossings),
-            three_digits(found.value),
-            found.fee.map_or("-".to_owned(), percent),
+            count(summary.crossings),
+            three_digits(summary.value),
+            summary.fee.map_or("-".to_owned(), percent),
         );
         if bridge.idle_mean + bridge.owed_mean > 0.0 {
             line.push_str(&format!(
                 "; relayers had {} pools of inventory and were owed {} (means); {} orders waited for them",
                 three_digits(bridge.idle_mean),
                 three_digits(bridge.owed_mean),
-                count(found.waited),
+                count(summary.waited),
             ));
         }
         if bridge.claims > 0 {

@@ -1,16 +1,14 @@
-//! How everybody fared while one application was in demand.
+//! The effects of a demand burst on one application on all users.
 //!
-//! Transactions are told apart by what they have to do with the application ([`Group`]) and by when they were
-//! submitted: before the demand, outside the warm-up; or while it lasted. One counts as included if a block of a
-//! slot at most [`INCLUSION_SLOTS`] after its submission holds it; those submitted so late that the run does not
-//! have so many slots left are not looked at. Prices are what was paid per gas, base fee, surcharge and tip
-//! together.
+//! Transactions are classified by their relation to the application ([`Group`]) and by when they were submitted: before the burst,
+//! outside the warm-up; or during it. One counts as included if a block at most [`INCLUSION_SLOTS`] slots after its submission holds
+//! it; those submitted with fewer slots left in the run are ignored. Prices are per gas: the sum of base fee, surcharge and tip.
 //!
 //! **Spill-over** of a group: the median price its included transactions paid in the burst over that before.
 //! **Isolation index**: `1 - (spill-over of unrelated - 1) / (spill-over of the bursting - 1)`: 1 if others pay what
-//! they paid before, 0 if they pay as much more as those who want the application. It says nothing where the
-//! bursting do not pay more (a cap alone rations by waiting), and is left out there. A median is that of those who
-//! got in: where many do not, read it with the inclusion.
+//! they paid before, 0 if their price rises as much as that of the application's users. It is undefined, and left out, if those do not
+//! pay more (a cap alone rations by waiting). Medians cover included transactions only: if many are not included, read them together
+//! with the inclusion rate.
 
 use super::measure::counts;
 use super::record::{Group, RunRecord, TransactionRecord};
@@ -41,15 +39,15 @@ pub struct Faring {
 pub struct GroupFaring {
     /// Name of the group.
     pub group: &'static str,
-    /// Before.
+    /// Before the burst.
     pub before: Faring,
-    /// While it lasted.
+    /// During the burst.
     pub burst: Faring,
     /// Median price in the burst over that before.
     pub spill_over: Option<f64>,
 }
 
-/// How everybody fared in a burst of demand.
+/// The results of all groups in a demand burst.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct BurstSummary {
     /// By group.
@@ -60,7 +58,7 @@ pub struct BurstSummary {
     pub utilisation: [f64; 2],
     /// The application's part of the gas used in the burst.
     pub hot_gas_share: f64,
-    /// Transactions that proposers executed in vain in the burst.
+    /// Transactions that proposers executed and then rejected in the burst.
     pub turned_away: u64,
     /// Base fees and surcharges over the whole run, ether; burnt.
     pub burnt_eth: f64,
@@ -69,13 +67,13 @@ pub struct BurstSummary {
 }
 
 impl BurstSummary {
-    /// The faring of a group.
+    /// The results of a group.
     pub fn of(&self, group: Group) -> Option<&GroupFaring> {
         self.groups.iter().find(|faring| faring.group == group.name())
     }
 }
 
-/// The burst of the first chain's plan, its slot time and last slot.
+/// The burst of the first chain's model, its slot time and last slot.
 pub(super) fn burst_of(record: &RunRecord) -> Option<(&BurstPlan, u64, u64)> {
     let chain = record.model.chains.first()?;
     let users = chain.workload.users()?;
@@ -83,7 +81,7 @@ pub(super) fn burst_of(record: &RunRecord) -> Option<(&BurstPlan, u64, u64)> {
     Some((users.burst.as_ref()?, chain.consensus.slot_ns()?, last_slot))
 }
 
-/// What one transaction paid per gas in all, wei.
+/// The total that a transaction paid per gas, wei.
 pub(super) fn price_wei(record: &RunRecord, transaction: &TransactionRecord) -> Option<u64> {
     let (block, paid) = (record.blocks.get(transaction.block? as usize)?, transaction.paid?);
     Some(block.base_fee_wei.saturating_add(paid.surcharge_wei).saturating_add(paid.tip_wei))
@@ -112,13 +110,13 @@ fn faring(record: &RunRecord, group: Group, (from_ns, until_ns): (u64, u64), hor
     }
 }
 
-/// How everybody fared; `None` for a plan without a burst on its first chain.
+/// The results of all groups; `None` without a burst on the first chain.
 pub fn summarise(record: &RunRecord) -> Option<BurstSummary> {
-    let (plan, slot_ns, last_slot) = burst_of(record)?;
+    let (burst, slot_ns, last_slot) = burst_of(record)?;
     let horizon_ns = INCLUSION_SLOTS * slot_ns;
     let first_ns = slot_ns * u64::from(record.measurement(0).first_slot);
     let last_ns = (slot_ns * last_slot).saturating_sub(horizon_ns);
-    let phases = [(first_ns, plan.from_ns.min(last_ns)), (plan.from_ns, plan.until_ns.min(last_ns))];
+    let phases = [(first_ns, burst.from_ns.min(last_ns)), (burst.from_ns, burst.until_ns.min(last_ns))];
     let groups = Group::ALL.map(|group| {
         let [before, burst] = phases.map(|phase| faring(record, group, phase, horizon_ns));
         let ratio = |(before, burst): (u64, u64)| burst as f64 / before.max(1) as f64;

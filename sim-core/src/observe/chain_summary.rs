@@ -41,7 +41,7 @@ pub struct ChainSummary {
 }
 
 impl ChainSummary {
-    /// The numbers of the plan's chain at `index`.
+    /// The numbers of the model's chain at `index`.
     pub fn of(record: &RunRecord, index: usize) -> Self {
         let blocks = || record.blocks.iter().filter(|block| block.chain as usize == index && counts(block));
         let (canonical, time_ns) = (blocks().count() as u64, measured_time_ns(record, index));
@@ -63,7 +63,7 @@ impl ChainSummary {
             transactions_per_second: per_second(blocks().map(|block| u64::from(block.transactions)).sum()),
             state_growth: blocks()
                 .filter_map(|block| block.execution.growth)
-                .reduce(|sum, own| sum + own)
+                .reduce(|sum, growth| sum + growth)
                 .and_then(|sum| sum.rates(time_ns)),
             to_verified: latencies.until(Milestone::Verified),
             to_final: latencies.until(Milestone::Final),

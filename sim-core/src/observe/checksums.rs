@@ -1,4 +1,4 @@
-//! The list of the files that a command wrote into a folder, by which a later command tells them from the user's.
+//! The list of the files that a command wrote into a folder, by which a later command distinguishes them from the user's.
 //!
 //! A file may be replaced only if it is listed and still has its checksum. A folder without a list counts as the user's.
 
@@ -60,7 +60,7 @@ fn list_name(output: &str) -> String {
     format!(".{output}.checksums")
 }
 
-/// The paths of all that is below `dir` and is no folder, with `/` as their separator. Links are not followed.
+/// The paths of all entries below `dir` except folders, with `/` as their separator. Links are not followed.
 fn file_names(dir: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in fs::read_dir(dir)? {

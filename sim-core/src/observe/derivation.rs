@@ -1,7 +1,7 @@
-//! Nodes that derive rollups from the L1: how far they are behind, what that takes.
+//! Nodes that derive rollups from the L1: their lag and their load.
 //!
-//! Pure functions of records. A transaction counts once for each node that is to derive its rollup; where a node has not
-//! got that far, it counts as later than all that have.
+//! Pure functions of records. A transaction counts once for each node that derives its rollup; if a node has not reached it, it ranks
+//! after all others.
 
 use super::format::{count, duration_or_never, percent};
 use super::record::{DerivationRecord, Fate, FleetRecord, RollupTxRecord, RunRecord};
@@ -11,10 +11,10 @@ use crate::kernel::sorted::SortedSet;
 use crate::records::usage;
 use crate::scenario::plan::SequencingPlan;
 
-/// The nodes of a fleet that derive.
+/// The deriving nodes of a fleet.
 #[derive(Clone, Debug)]
 pub struct DerivationSummary {
-    /// Nodes a rollup.
+    /// Nodes per rollup.
     pub derivers: u32,
     /// From submitting a transaction until a node has derived its block.
     pub since: Sample,
@@ -22,11 +22,11 @@ pub struct DerivationSummary {
     pub label: &'static str,
     /// From that label until a node has derived the transaction's block.
     pub behind: Sample,
-    /// From a node's having executed an L1 block until it had the bytes of a batch in it.
+    /// From a node's execution of an L1 block until it had the bytes of a batch in it.
     pub bytes: Sample,
     /// Batches derived from the canonical chain, over all nodes.
     pub batches: u64,
-    /// Batches derived from blocks that lost.
+    /// Batches derived from stale blocks.
     pub in_vain: u64,
     /// Execution for both, ns.
     pub execution_ns: u64,
@@ -34,14 +34,14 @@ pub struct DerivationSummary {
     pub busy: f64,
 }
 
-/// What nodes derived of a fleet; `None` if there are none that do.
+/// The summary of a fleet's deriving nodes; `None` if it has none.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<DerivationSummary> {
-    let plan = run.model.rollups.get((fleet.chain as usize).checked_sub(run.model.chains.len())?)?;
-    let derivers = plan.derivers;
+    let fleet_model = run.model.rollups.get((fleet.chain as usize).checked_sub(run.model.chains.len())?)?;
+    let derivers = fleet_model.derivers;
     if derivers == 0 {
         return None;
     }
-    let confirmed = !matches!(plan.rules.sequencing, SequencingPlan::Based { .. });
+    let confirmed = !matches!(fleet_model.rules.sequencing, SequencingPlan::Based { .. });
     let of_fleet =
         |tx: &RollupTxRecord| tx.measured && tx.of_people() && !matches!(tx.fate, Fate::Dropped(_));
     let after = |from: &dyn Fn(&RollupTxRecord) -> Option<u64>| -> Sample {
@@ -100,28 +100,28 @@ fn begun_ns(run: &RunRecord, fleet: &FleetRecord) -> u64 {
     begun_ns
 }
 
-/// The same in lines.
+/// The summary as report lines.
 pub fn lines(run: &RunRecord, fleet: &FleetRecord) -> Vec<String> {
-    let Some(found) = summarise(run, fleet) else { return Vec::new() };
+    let Some(summary) = summarise(run, fleet) else { return Vec::new() };
     let three = |sample: &Sample| [500, 950, 990].map(|p| duration_or_never(sample.percentile(p)));
-    let ([p50, p95, p99], behind) = (three(&found.behind), &found.behind);
-    let [here, here95, _] = three(&found.bytes);
-    let each_ns = found.execution_ns.checked_div(found.batches + found.in_vain);
+    let ([p50, p95, p99], behind) = (three(&summary.behind), &summary.behind);
+    let [here, here95, _] = three(&summary.bytes);
+    let each_ns = summary.execution_ns.checked_div(summary.batches + summary.in_vain);
     vec![
         format!(
             "    derived from the L1 at {} nodes per rollup, after {}: p50 {p50}, p95 {p95}, p99 {p99} ({} of {})",
-            found.derivers,
-            found.label,
+            summary.derivers,
+            summary.label,
             count(behind.len() - behind.missing()),
             count(behind.len()),
         ),
         format!(
             "    data received p50 {here}, p95 {here95} after the L1 block; {} batches derived, {} more from stale L1 blocks; \
              {} of execution per batch, {} of a node's time",
-            count(found.batches),
-            count(found.in_vain),
+            count(summary.batches),
+            count(summary.in_vain),
             duration_or_never(each_ns),
-            percent(found.busy),
+            percent(summary.busy),
         ),
     ]
 }

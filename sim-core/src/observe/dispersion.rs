@@ -1,7 +1,7 @@
-//! How far apart prices are, moment by moment, and how fast that passes.
+//! The dispersion of prices over time, and how fast it decays.
 //!
-//! Pure functions of records. A pool's *mispricing* is the logarithm of its price less that of the reference price; its
-//! *distance* is that of its price from the mean of its like on all rollups. Both are looked at on a grid of
+//! Pure functions of records. A pool's *mispricing* is the logarithm of its price minus that of the reference price; its
+//! *distance* is that of its price from the mean of the same pool on all rollups. Both are sampled on a grid of
 //! [`STEPS`] steps over the measured part of a run. **Half-life**: the time after which they are expected to be half of what they
 //! are, that is, where their autocorrelation about zero, over all pools, first falls to one half (linear between
 //! steps; `None` if it does not within half of the measured part, or in the first step). For an Ornstein-Uhlenbeck process
@@ -15,24 +15,24 @@ use crate::kernel::math;
 
 /// Steps of the grid.
 pub const STEPS: u64 = 600;
-/// At most so many pools, spread evenly, are followed for half-lives.
+/// The most pools, evenly spaced, that are tracked for half-lives.
 pub const POOLS_MAX: usize = 500;
 
-/// A moment.
+/// One sample.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Point {
-    /// When, ns.
+    /// Its time, ns.
     pub at_ns: u64,
-    /// Root of the mean square of mispricings.
+    /// Root mean square of mispricings.
     pub mispricing: f64,
-    /// Root of the mean square of distances; 0 with one rollup.
+    /// Root mean square of distances; 0 with one rollup.
     pub distance: f64,
 }
 
 /// Prices of a fleet over time.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Dispersion {
-    /// Moments, in order.
+    /// Samples, in order.
     pub points: Vec<Point>,
     /// Half-life of mispricings, ns.
     pub mispricing_half_life_ns: Option<u64>,
@@ -40,11 +40,12 @@ pub struct Dispersion {
     pub distance_half_life_ns: Option<u64>,
 }
 
-/// The prices of a fleet; `None` if there are none outside, or nothing was measured.
+/// The prices of a fleet; `None` without reference prices, or if nothing was measured.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Dispersion> {
     let pools = markets::pools(run, fleet)?;
     let (mut points, mut mispricings, mut distances) = (Vec::new(), Vec::new(), Vec::new());
-    let root_mean_square = |of: &[f64]| math::sqrt(of.iter().map(|x| x * x).sum::<f64>() / of.len() as f64);
+    let root_mean_square =
+        |values: &[f64]| math::sqrt(values.iter().map(|x| x * x).sum::<f64>() / values.len() as f64);
     markets::replay(run, fleet, STEPS, &mut |at_ns, logs, outside| {
         let rollups = (logs.len() / pools) as f64;
         let means: Vec<f64> =
@@ -68,7 +69,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Dispersion> {
     })
 }
 
-/// Steps after which values are expected to be half of what they are; values by moment and place.
+/// The half-life in steps, of values given by time and pool.
 pub fn half_life_steps(moments: &[Vec<f64>]) -> Option<f64> {
     let product = |lag: usize| {
         let pairs = moments.iter().zip(&moments[lag..]);
@@ -91,13 +92,15 @@ pub fn half_life_steps(moments: &[Vec<f64>]) -> Option<f64> {
     None
 }
 
-/// How far apart prices are, in a line of the report.
+/// The dispersion of prices as a report line.
 pub fn line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
-    let found = summarise(run, fleet)?;
-    let mean = |get: fn(&Point) -> f64| found.points.iter().map(get).sum::<f64>() / found.points.len() as f64;
-    let of = |half_life: Option<u64>| half_life.map_or("not detectable".to_owned(), duration);
+    let dispersion = summarise(run, fleet)?;
+    let mean = |get: fn(&Point) -> f64| {
+        dispersion.points.iter().map(get).sum::<f64>() / dispersion.points.len() as f64
+    };
+    let in_words = |half_life: Option<u64>| half_life.map_or("not detectable".to_owned(), duration);
     let apart = if fleet.rollups > 1 {
-        let half_life = of(found.distance_half_life_ns);
+        let half_life = in_words(dispersion.distance_half_life_ns);
         format!("; price dispersion across rollups {} (half-life {half_life})", percent(mean(|p| p.distance)))
     } else {
         String::new()
@@ -105,7 +108,7 @@ pub fn line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
     Some(format!(
         "    mispricing {} (root mean square, half-life {}){apart}",
         percent(mean(|p| p.mispricing)),
-        of(found.mispricing_half_life_ns),
+        in_words(dispersion.mispricing_half_life_ns),
     ))
 }
 
@@ -115,7 +118,7 @@ mod tests {
 
     #[test]
     fn half_lives_are_those_of_their_closed_forms() {
-        // A wave over a whole period of places: its correlation is cos(2 pi lag / 48) whenever it is looked at, one half at lag 8.
+        // A wave over a whole period of pools: its correlation is cos(2 pi lag / 48) at any time, one half at lag 8.
         let moments: Vec<Vec<f64>> = (0..64)
             .map(|step| {
                 let angle = |shift: f64| f64::from(step) * std::f64::consts::PI / 24.0 + shift;
@@ -124,8 +127,8 @@ mod tests {
                     .collect()
             })
             .collect();
-        let found = half_life_steps(&moments).expect("it halves");
-        assert!((found - 8.0).abs() < 1e-9, "{found}");
+        let steps = half_life_steps(&moments).expect("it halves");
+        assert!((steps - 8.0).abs() < 1e-9, "{steps}");
         assert_eq!(half_life_steps(&[]), None);
         assert_eq!(half_life_steps(&vec![vec![0.0]; 9]), None);
         assert_eq!(half_life_steps(&vec![vec![1.0]; 9]), None, "what stays has none");

@@ -21,7 +21,7 @@ use crate::scenario::units::Price;
 
 const BINS: usize = 12;
 const BINS_MIN: usize = 6;
-/// The least change over the measured time that counts.
+/// The minimum change over the measured time that counts.
 const FACTOR: f64 = 1.25;
 /// The probability with which independent values give such a slope, either way.
 const SIGNIFICANCE: f64 = 0.005;
@@ -108,8 +108,8 @@ fn of_chain(record: &RunRecord, model: &Model, index: usize) -> Vec<Quantity> {
     ];
     // A wait also moves by up to a bundle's time as the bundles shift against the blocks.
     let bundle_ns = match &chain.workload {
-        WorkloadPlan::Opaque(own) => own.bundle_ns,
-        other => other.users().map_or(0, |own| own.bundle_ns),
+        WorkloadPlan::Opaque(opaque) => opaque.bundle_ns,
+        other => other.users().map_or(0, |users| users.bundle_ns),
     };
     let waits = Series::of(turns, whole_run, waits);
     if waits.drift().is_some_and(|[first, last]| (last - first).abs() > bundle_ns as f64) {
@@ -140,7 +140,8 @@ fn of_chain(record: &RunRecord, model: &Model, index: usize) -> Vec<Quantity> {
 fn backlogs(record: &RunRecord, chain: usize, blocks: &[&BlockRecord]) -> impl Iterator<Item = u64> {
     let mut changes = vec![0_i64; blocks.len() + 1];
     for tx in record.all_transactions().filter(|tx| tx.chain as usize == chain) {
-        let slot = tx.block.and_then(|at| record.blocks.get(at as usize)).map_or(u32::MAX, |own| own.slot);
+        let slot =
+            tx.block.and_then(|at| record.blocks.get(at as usize)).map_or(u32::MAX, |block| block.slot);
         let from = blocks.partition_point(|block| block.slot_start_ns <= tx.submitted_ns);
         changes[from] += 1;
         changes[blocks.partition_point(|block| block.slot < slot).max(from)] -= 1;
@@ -152,7 +153,7 @@ fn backlogs(record: &RunRecord, chain: usize, blocks: &[&BlockRecord]) -> impl I
 }
 
 fn of_rollups(record: &RunRecord, model: &Model) -> Vec<Quantity> {
-    /// The least growth of a backlog that counts, as a share of the measured transactions.
+    /// The minimum growth of a backlog that counts, as a share of the measured transactions.
     const GROWTH_MIN: f64 = 0.02;
     let [from_ns, to_ns] = record.planned_window_ns(0);
     let window_ns = to_ns.saturating_sub(from_ns).max(1);
@@ -163,12 +164,12 @@ fn of_rollups(record: &RunRecord, model: &Model) -> Vec<Quantity> {
     let empty = || Series::of(BINS, to_ns as f64 / window_ns as f64, std::iter::empty());
     let [mut waits, mut fees, mut backlogs] = [(); 3].map(|()| empty());
     let (mut changes, mut least_growth, mut unposted) = ([0_i64; BINS + 1], 0.0, None);
-    for (fleet, plan) in record.rollups.fleets.iter().zip(&model.rollups) {
+    for (fleet, fleet_model) in record.rollups.fleets.iter().zip(&model.rollups) {
         // Those who are left at the end are no backlog if they cannot pay, or are about to be dropped like others.
         let keeps_all = 2 * fleet.priced_out < fleet.queued && fleet.dropped.iter().all(|count| *count == 0);
         // Between two blocks, a backlog builds up in any case.
-        let slot_ns = model.chains[plan.l1 as usize].consensus.interval_ns();
-        let block_ns = if plan.is_based() { slot_ns } else { plan.rules.block_ns };
+        let slot_ns = model.chains[fleet_model.l1 as usize].consensus.interval_ns();
+        let block_ns = if fleet_model.is_based() { slot_ns } else { fleet_model.rules.block_ns };
         let mut posting = empty();
         for tx in record.fleet_transactions(fleet.chain).filter(|tx| tx.of_people()) {
             let bin = bin_of(tx.submitted_ns);
@@ -187,7 +188,7 @@ fn of_rollups(record: &RunRecord, model: &Model) -> Vec<Quantity> {
         }
         // In a steady state too, that time varies by the interval between two batches.
         let sawtooth_ns = || (u64::from(longest_gap_slots(record, fleet.chain)) + 1) * slot_ns;
-        if !plan.is_based()
+        if !fleet_model.is_based()
             && posting.drift().is_some_and(|[first, last]| last - first > sawtooth_ns() as f64)
         {
             unposted.get_or_insert(posting);
@@ -205,11 +206,9 @@ fn of_rollups(record: &RunRecord, model: &Model) -> Vec<Quantity> {
             false => ("the median wait on rollups", waits, time),
         };
     let mut all = vec![queue, ("the base fee on rollups", fees, price)];
-    all.extend(
-        unposted.map(|own| -> Quantity {
-            ("the median time from execution on a rollup until posting", own, time)
-        }),
-    );
+    all.extend(unposted.map(|delays| -> Quantity {
+        ("the median time from execution on a rollup until posting", delays, time)
+    }));
     all
 }
 

@@ -18,14 +18,17 @@ pub fn effective_number(weights: impl Iterator<Item = f64> + Clone) -> Option<f6
 
 /// The actions of the rows that a filter keeps.
 pub fn actions(run: &RunRecord, keep: impl Fn(&DemandRecord) -> bool) -> ActionTotals {
-    run.rollups.demand.iter().filter(|own| keep(own)).map(|own| own.actions).sum()
+    run.rollups.demand.iter().filter(|row| keep(row)).map(|row| row.actions).sum()
 }
 
 /// Whether nodes fail or are cut off during a run.
 pub(super) fn has_outage(run: &RunRecord) -> bool {
-    run.model.interventions.iter().any(|own| {
-        own.at_ns < run.end_ns
-            && matches!(own.change, Change::Kill { .. } | Change::Partition { .. } | Change::Churn { .. })
+    run.model.interventions.iter().any(|intervention| {
+        intervention.at_ns < run.end_ns
+            && matches!(
+                intervention.change,
+                Change::Kill { .. } | Change::Partition { .. } | Change::Churn { .. }
+            )
     })
 }
 
@@ -60,7 +63,7 @@ impl<'a> VenueView<'a> {
 
     /// The actions that went to it.
     pub fn actions(self) -> ActionTotals {
-        actions(self.run, |own| (own.chain, own.rollup) == (self.record.chain, self.record.rollup))
+        actions(self.run, |row| (row.chain, row.rollup) == (self.record.chain, self.record.rollup))
     }
 
     /// Its share of the served actions.
@@ -69,14 +72,14 @@ impl<'a> VenueView<'a> {
     }
 
     fn has_queue(self) -> bool {
-        let plan = &self.run.model;
+        let model = &self.run.model;
         let block_ns = self
             .fleet()
-            .map_or_else(|| plan.chains[0].consensus.interval_ns(), |at| plan.rollups[at].rules.block_ns);
+            .map_or_else(|| model.chains[0].consensus.interval_ns(), |at| model.rollups[at].rules.block_ns);
         self.record.queue_s * 1e9 > QUEUED_BLOCKS * block_ns as f64
     }
 
-    /// Whether demand keeps the L1's base fee from falling, at a level that matters beside the tip.
+    /// Whether demand keeps the L1's base fee from falling, at a level that matters compared with the tip.
     fn is_dear_l1(self) -> bool {
         let (model, fee_wei) = (&self.run.model, self.record.base_fee_wei + self.record.surcharge_wei);
         let is_held =
@@ -87,7 +90,7 @@ impl<'a> VenueView<'a> {
             })
     }
 
-    /// What makes it dear or slow, if its base fee is raised or it has a queue.
+    /// Why it is expensive or slow, if its base fee is raised or it has a queue.
     pub fn bottleneck(self) -> RollupBottleneck {
         let has_queue = self.has_queue();
         let Some(at) = self.fleet() else {
@@ -127,7 +130,7 @@ impl<'a> VenueView<'a> {
 /// The name of a rollup or of the L1 as a venue.
 pub(super) fn name(run: &RunRecord, chain: u32, rollup: u32) -> String {
     match (chain as usize).checked_sub(run.model.chains.len()).map(|at| &run.model.rollups[at]) {
-        Some(plan) => venue_name(&plan.name, plan.count, rollup),
+        Some(fleet) => venue_name(&fleet.name, fleet.count, rollup),
         None => run.model.chains[chain as usize].name.clone(),
     }
 }
@@ -153,8 +156,11 @@ fn congestion_share(run: &RunRecord, kinds: &[RollupBottleneck]) -> Option<f64> 
 
 /// The share of the users' costs that is data fees, if the blob fee of an equilibrium is raised.
 fn blob_congestion_share(run: &RunRecord) -> Option<f64> {
-    let (all, own) = (actions(run, |_| true), run.rollups.equilibria.first()?);
-    over(if own.blob_fee_wei > RAISED * own.blob_floor_wei { all.data_wei } else { 0.0 }, all.cost_wei())
+    let (all, equilibrium) = (actions(run, |_| true), run.rollups.equilibria.first()?);
+    over(
+        if equilibrium.blob_fee_wei > RAISED * equilibrium.blob_floor_wei { all.data_wei } else { 0.0 },
+        all.cost_wei(),
+    )
 }
 
 /// What the metrics of an economy are read from.
@@ -180,7 +186,7 @@ impl EconomySummary {
     pub fn of(run: &RunRecord) -> Option<Self> {
         let (venues, all) = (VenueView::all(run), actions(run, |_| true));
         let has_pools = run.model.rollups[venues.clone().next()?.fleet()?].market.is_some();
-        let considered = (all.begun + run.rollups.demand.iter().map(|own| own.abstained).sum::<u64>()) as f64;
+        let considered = (all.begun + run.rollups.demand.iter().map(|row| row.abstained).sum::<u64>()) as f64;
         let allowed = UNFINISHED_MAX * all.begun as f64;
         // A mean over the actions that were served must not make an overloaded venue look cheap.
         let mean = |wei: f64, count: f64| match all.begun - all.served {
@@ -188,9 +194,10 @@ impl EconomySummary {
             unfinished if unfinished as f64 > allowed => Value::Missing(Missing::Censored),
             _ => over(wei / 1e9, count).into(),
         };
-        let effective_venues = effective_number(venues.clone().map(|own| own.actions().served as f64));
-        let others = venues.clone().filter_map(|own| own.record.other_shares).map(|[share, _]| share);
-        let is_same = run.rollups.equilibria.iter().any(|own| own.second_start == SecondStart::Same);
+        let effective_venues = effective_number(venues.clone().map(|venue| venue.actions().served as f64));
+        let others = venues.clone().filter_map(|venue| venue.record.other_shares).map(|[share, _]| share);
+        let is_same =
+            run.rollups.equilibria.iter().any(|equilibrium| equilibrium.second_start == SecondStart::Same);
         Some(Self {
             effective_venues,
             departure: departures(run)
@@ -205,9 +212,9 @@ impl EconomySummary {
                 blob_congestion_share(run),
                 congestion_share(run, &[RollupBottleneck::L1Blocks]),
             ],
-            effective_liquidity: effective_number(venues.clone().map(|own| own.record.liquidity_share))
+            effective_liquidity: effective_number(venues.clone().map(|venue| venue.record.liquidity_share))
                 .filter(|_| has_pools),
-            open: venues.filter(|own| own.record.is_open).count() as f64,
+            open: venues.filter(|venue| venue.record.is_open).count() as f64,
             considered,
             served_share: over(all.served as f64, considered),
             bridged_share: over(all.bridged as f64, all.begun as f64),

@@ -1,4 +1,4 @@
-//! What can go wrong while writing results. Every variant names the path and says what to do next.
+//! Errors in writing results. Every variant names the path and says what to do next.
 
 use super::tables::ParquetError;
 use std::path::{Path, PathBuf};
@@ -32,17 +32,17 @@ pub enum OutputError {
     NotAResultFolder {
         /// The folder asked for.
         path: PathBuf,
-        /// What gave it away.
+        /// What was found there.
         found: String,
     },
     /// The operating system refused.
     #[error("cannot {action} {}: {source}", path.display())]
     Io {
-        /// What was tried, as a verb.
+        /// The operation, as a verb.
         action: &'static str,
-        /// Where.
+        /// The path.
         path: PathBuf,
-        /// Why not.
+        /// The cause.
         #[source]
         source: std::io::Error,
     },
@@ -51,7 +51,7 @@ pub enum OutputError {
     Table {
         /// The table's file.
         path: PathBuf,
-        /// Why not.
+        /// The cause.
         #[source]
         source: ParquetError,
     },
@@ -60,7 +60,7 @@ pub enum OutputError {
     Json {
         /// The file.
         path: PathBuf,
-        /// Why not.
+        /// The cause.
         #[source]
         source: serde_json::Error,
     },

@@ -118,13 +118,14 @@ fn staged(
         return Err(OutputError::NoRuns { path: dir.to_owned() });
     }
     let mut staging = Staging::new(dir, Contents::Results, earlier)?;
-    // Errors name the place asked for, not the hidden one.
+    // Errors name the requested path, not the hidden one.
     fill(staging.path(), records, analysis, report, limit_bytes)
         .map_err(|e| e.moved(staging.path(), staging.dir()))?;
-    // Only the manifest has the plans and the version, and it differs between hosts.
-    let plans: Vec<_> = records.iter().map(|record| &record.model).collect();
-    let plans = encode::json(&plans).map_err(|source| OutputError::Json { path: dir.to_owned(), source })?;
-    staging.seal([checksums::of_bytes(plans.as_bytes()), report.meta.version.clone()].into())?;
+    // Only the manifest has the models and the version, and it differs between hosts.
+    let models: Vec<_> = records.iter().map(|record| &record.model).collect();
+    let models_json =
+        encode::json(&models).map_err(|source| OutputError::Json { path: dir.to_owned(), source })?;
+    staging.seal([checksums::of_bytes(models_json.as_bytes()), report.meta.version.clone()].into())?;
     Ok(staging)
 }
 
@@ -161,7 +162,8 @@ fn fill(
     let as_json = |name: &str, text: serde_json::Result<String>| {
         text.map_err(|source| OutputError::Json { path: dir.join(name), source })
     };
-    let shown = figures::chosen(records, &analysis.table, &figures).iter().map(|own| own.name).collect();
+    let shown =
+        figures::chosen(records, &analysis.table, &figures).iter().map(|figure| figure.name).collect();
     let summary =
         as_json("summary.json", json::marked_summary(analysis, meta, report.partial.as_deref(), shown))?;
     let manifest = as_json("manifest.json", json::marked_manifest(records, meta, report.partial.as_deref()))?;

@@ -3,7 +3,7 @@
 
 use crate::kernel::math;
 
-/// Mean of values; `None` of nothing.
+/// Mean of values; `None` if there are none.
 pub fn mean(values: &[f64]) -> Option<f64> {
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
 }
@@ -117,7 +117,7 @@ fn incomplete_beta(a: f64, b: f64, x: f64) -> f64 {
 /// A mean with its confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Interval {
-    /// Values.
+    /// Number of values.
     pub n: usize,
     /// Mean.
     pub mean: f64,
@@ -137,7 +137,7 @@ impl Interval {
     }
 }
 
-/// Two-sided t-intervals of one confidence; quantiles are computed once a degree of freedom.
+/// Two-sided t-intervals at one confidence level; quantiles are cached by degrees of freedom.
 #[derive(Clone, Debug)]
 pub struct Intervals {
     confidence: f64,
@@ -163,7 +163,7 @@ impl Intervals {
         *self.quantiles[freedom].get_or_insert_with(|| t_quantile(p, freedom as f64))
     }
 
-    /// The mean and its interval: `mean ± t s / sqrt(n)`. `None` of nothing.
+    /// The mean and its interval: `mean ± t s / sqrt(n)`. `None` without values.
     pub fn of(&mut self, values: &[f64]) -> Option<Interval> {
         let n = values.len();
         let half = deviation(values).map(|s| self.quantile(n - 1) * s / math::sqrt(n as f64));
@@ -246,10 +246,10 @@ mod tests {
             (0.0, 0.0, [0.0, 1.0]),
         ];
         for (events, trials, [low, high]) in cases {
-            let found = binomial_bounds(events, trials, 0.95);
+            let bounds = binomial_bounds(events, trials, 0.95);
             assert!(
-                (found[0] - low).abs() < 1e-6 && (found[1] - high).abs() < 1e-6,
-                "{events} of {trials}: {found:?}"
+                (bounds[0] - low).abs() < 1e-6 && (bounds[1] - high).abs() < 1e-6,
+                "{events} of {trials}: {bounds:?}"
             );
         }
     }
@@ -275,7 +275,7 @@ mod tests {
         assert!(paired.effect.unwrap() > 2.0 && alone.effect.unwrap() < 0.1);
     }
 
-    /// Welch's own kind of example: variances 1 and 4 over 3 values each give 2.94 degrees of freedom.
+    /// Welch's approximation: variances 1 and 4 over 3 values each give 2.94 degrees of freedom.
     #[test]
     fn welch_uses_its_own_degrees_of_freedom() {
         let (a, b) = ([-1.0, 0.0, 1.0], [8.0, 10.0, 12.0]);

@@ -54,7 +54,7 @@ struct Manifest<'a> {
     command: &'a str,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     warnings: &'a [String],
-    /// Of the base.
+    /// The base's digest.
     digest: &'a str,
     arms: Vec<ManifestArm<'a>>,
     host: BTreeMap<&'a str, &'a str>,
@@ -76,7 +76,7 @@ struct ManifestArm<'a> {
     mesh: Option<MeshRecord>,
     lost_bytes: [u64; MessageKind::COUNT],
     observed_every: u32,
-    /// The run's own; those about its numbers stand in `summary.json`.
+    /// The run's own warnings; those about its numbers are in `summary.json`.
     warnings: &'a [String],
     #[serde(skip_serializing_if = "Option::is_none")]
     wall_seconds: Option<f64>,
@@ -91,7 +91,7 @@ pub fn summary(analysis: &Analysis, meta: &ReportMeta) -> serde_json::Result<Str
     marked_summary(analysis, meta, None, Vec::new())
 }
 
-/// The same, saying what is missing from a `partial` result, and which `figures` the report shows.
+/// Like [`summary`], with what is missing from a `partial` result, and which `figures` the report shows.
 pub(super) fn marked_summary(
     analysis: &Analysis,
     meta: &ReportMeta,
@@ -116,7 +116,7 @@ pub(super) fn marked_summary(
     })
 }
 
-/// `manifest.json`: resolved plans, seeds, digests, version, command, host facts and wall time.
+/// `manifest.json`: resolved models, seeds, digests, version, command, host facts and wall time.
 ///
 /// # Errors
 /// When a value cannot be represented in JSON.
@@ -124,7 +124,7 @@ pub fn manifest(records: &[RunRecord], meta: &ReportMeta) -> serde_json::Result<
     marked_manifest(records, meta, None)
 }
 
-/// The same, saying what is missing from a `partial` result.
+/// Like [`manifest`], with what is missing from a `partial` result.
 pub(super) fn marked_manifest(
     records: &[RunRecord],
     meta: &ReportMeta,

@@ -1,7 +1,7 @@
-//! Prices on rollups against those outside, and what arbitrage takes.
+//! Prices on rollups compared with reference prices, and the gains of arbitrage.
 //!
-//! Pure functions of records. The reference path is worked out again from the plan; a pool's price is what its last
-//! swap left. A pool's *mispricing* is the difference of the two logarithms, whatever its sign; it is looked at
+//! Pure functions of records. The reference path is recomputed from the model; a pool's price is what its last
+//! swap left. A pool's *mispricing* is the absolute difference of the two logarithms; it is sampled
 //! [`TIMES`] times in the measured part of a run, for every rollup and pool, used or not.
 
 use super::format::{count, percent};
@@ -12,7 +12,7 @@ use crate::rollup::liquidity::trades::Trade;
 use crate::scenario::model::FleetModel;
 use std::borrow::Cow;
 
-/// How often in the measured part of a run prices are looked at.
+/// The number of price samples in the measured part of a run.
 pub const TIMES: u64 = 60;
 
 /// A fleet's prices and its arbitrageurs.
@@ -20,38 +20,42 @@ pub const TIMES: u64 = 60;
 pub struct MarketSummary {
     /// Mispricings, parts per billion.
     pub mispricing: Sample,
-    /// Swaps arbitrageurs sent.
+    /// Swaps that arbitrageurs sent.
     pub sent: u64,
-    /// Of these: went through.
+    /// Those that succeeded.
     pub done: u64,
-    /// Of these: were reverted.
+    /// Those that reverted.
     pub reverted: u64,
-    /// Part of the gas of all swaps that arbitrageurs' used.
+    /// The arbitrageurs' share of the gas of all swaps.
     pub gas_share: f64,
     /// What they gained at reference prices, over all liquidity of a pool (summed over pools).
     pub gained: f64,
     /// What they sold, at the same prices.
     pub sold: f64,
-    /// What people lost against reference prices, likewise.
+    /// What users lost against reference prices, likewise.
     pub people_lost: f64,
-    /// What people sold, likewise.
+    /// What users sold, likewise.
     pub people_sold: f64,
-    /// Part of the time that the reference price was beyond a pool's range; `None` where pools have liquidity at all prices.
+    /// Share of the time that the reference price was beyond a pool's range; `None` where pools have liquidity at all prices.
     pub out_of_range: Option<f64>,
-    /// Swaps, of whomever, that were reverted because the liquidity ended.
+    /// Swaps of any party that reverted because liquidity ran out.
     pub refused: u64,
 }
 
 /// The prices of a fleet; `None` if there is no reference price.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<MarketSummary> {
-    plan(run, fleet)?;
+    fleet_with_market(run, fleet)?;
     let swaps = || {
-        let own = |tx: Cow<'_, RollupTxRecord>| tx.swaps().map(|trade| (tx.party, trade)).collect::<Vec<_>>();
-        run.fleet_transactions(fleet.chain).flat_map(own)
+        let swaps_of =
+            |tx: Cow<'_, RollupTxRecord>| tx.swaps().map(|trade| (tx.party, trade)).collect::<Vec<_>>();
+        run.fleet_transactions(fleet.chain).flat_map(swaps_of)
     };
     let agents = || run.fleet_transactions(fleet.chain).filter(|tx| tx.party == Party::Arbitrageur);
     let sum = |party: Party, get: &dyn Fn(&Trade) -> f64| -> f64 {
-        swaps().filter(|(own, trade)| *own == party && trade.cost_ppb.is_some()).map(|(_, t)| get(&t)).sum()
+        swaps()
+            .filter(|(trader, trade)| *trader == party && trade.cost_ppb.is_some())
+            .map(|(_, t)| get(&t))
+            .sum()
     };
     let gas = |arbitrage: bool| -> u64 {
         let all = swaps().filter(|(party, _)| !arbitrage || *party == Party::Arbitrageur);
@@ -74,19 +78,19 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<MarketSummary> 
 }
 
 fn mispricing(run: &RunRecord, fleet: &FleetRecord) -> Sample {
-    let mut found = Vec::new();
+    let mut mispricings = Vec::new();
     replay(run, fleet, TIMES, &mut |_, logs, outside| {
         let off =
             |(place, log): (usize, &f64)| Some(((log - outside[place % outside.len()]).abs() * 1e9) as u64);
-        found.extend(logs.iter().enumerate().map(off));
+        mispricings.extend(logs.iter().enumerate().map(off));
     });
-    found.into_iter().collect()
+    mispricings.into_iter().collect()
 }
 
-/// Part of the time, over pools, that the reference price is beyond what a pool's range reaches.
+/// Share of the time, over pools, that the reference price is outside a pool's range.
 fn out_of_range(run: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
     const LOOKS: u64 = 600;
-    let end = plan(run, fleet)?.demand.trade?.pools.log_end()?;
+    let end = fleet_with_market(run, fleet)?.demand.trade?.pools.log_end()?;
     let (mut beyond, mut all) = (0, 0);
     replay(run, fleet, LOOKS, &mut |_, _, outside| {
         beyond += outside.iter().filter(|log| log.abs() > end).count() as u64;
@@ -95,25 +99,25 @@ fn out_of_range(run: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
     Some(ratio(beyond, all))
 }
 
-/// Pools a rollup of a fleet; `None` if there is no reference price.
+/// Pools per rollup of a fleet; `None` if there is no reference price.
 pub(super) fn pools(run: &RunRecord, fleet: &FleetRecord) -> Option<usize> {
-    Some(plan(run, fleet)?.demand.instances as usize).filter(|pools| *pools > 0)
+    Some(fleet_with_market(run, fleet)?.demand.instances as usize).filter(|pools| *pools > 0)
 }
 
-/// The plan of a fleet with reference prices.
-pub(super) fn plan<'a>(run: &'a RunRecord, fleet: &FleetRecord) -> Option<&'a FleetModel> {
+/// The model of a fleet with reference prices.
+pub(super) fn fleet_with_market<'a>(run: &'a RunRecord, fleet: &FleetRecord) -> Option<&'a FleetModel> {
     let index = (fleet.chain as usize).checked_sub(run.model.chains.len())?;
-    run.model.rollups.get(index).filter(|plan| plan.market.is_some())
+    run.model.rollups.get(index).filter(|fleet_model| fleet_model.market.is_some())
 }
 
-/// Looks at the logarithms of prices, of pools by rollup and pool and outside by pool, at a time in ns.
+/// Visits a time in ns, the log prices by rollup and pool, and the log reference prices by pool.
 pub(super) type Look<'a> = dyn FnMut(u64, &[f64], &[f64]) + 'a;
 
-/// Calls `look` at so many times of the measured part, the last at its end, with the time, the logarithms of all pools' prices by
+/// Calls `look` at `times` times of the measured part, the last at its end, with the time, the logarithms of all pools' prices by
 /// rollup and pool, and those of the reference prices by pool; `None` if there are none.
 pub(super) fn replay(run: &RunRecord, fleet: &FleetRecord, times: u64, look: &mut Look<'_>) -> Option<()> {
-    let (plan, pools) = (plan(run, fleet)?, pools(run, fleet)?);
-    let market = plan.market.as_ref()?;
+    let (fleet_model, pools) = (fleet_with_market(run, fleet)?, pools(run, fleet)?);
+    let market = fleet_model.market.as_ref()?;
     let mut swaps: Vec<(Option<u64>, u32, Trade)> = Vec::new();
     for tx in run.fleet_transactions(fleet.chain).filter(|tx| tx.fate == Fate::Included) {
         swaps.extend(tx.swaps().map(|trade| (tx.executed_ns, tx.rollup, trade)));
@@ -123,7 +127,7 @@ pub(super) fn replay(run: &RunRecord, fleet: &FleetRecord, times: u64, look: &mu
     let (from_ns, until_ns) = (measured().min().unwrap_or(0), measured().max().unwrap_or(0));
     let drawn_as = run.model.rollups[fleet.chain as usize - run.model.chains.len()].draws_as(fleet.chain);
     let mut path = Path::new(market.price, market.step_ns, run.model.seed, drawn_as, pools);
-    let mut logs = vec![0.0; plan.count as usize * pools];
+    let mut logs = vec![0.0; fleet_model.count as usize * pools];
     let mut next = swaps.iter().peekable();
     for time in 1..=times {
         let at_ns = from_ns + (until_ns - from_ns) * time / times;
@@ -136,12 +140,12 @@ pub(super) fn replay(run: &RunRecord, fleet: &FleetRecord, times: u64, look: &mu
     Some(())
 }
 
-/// What became of prices, in a line of the report.
+/// The summary of prices as a report line.
 pub fn line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
     let market = summarise(run, fleet)?;
     let at =
         |permille| market.mispricing.percentile(permille).map_or("-".to_owned(), |p| percent(p as f64 / 1e9));
-    let part = |amount: f64, of: f64| if of > 0.0 { percent(amount / of) } else { "-".to_owned() };
+    let part = |amount: f64, whole: f64| if whole > 0.0 { percent(amount / whole) } else { "-".to_owned() };
     let beyond = market.out_of_range.map_or(String::new(), |part| {
         format!(
             "; beyond pools' ranges {} of the time, {} swaps found no liquidity",

@@ -106,9 +106,9 @@ pub struct ArmSummary {
     pub verdict: Verdict,
     /// Block latency relative to its physical lower bound; `None` if there is no bound.
     pub physics: Option<Physics>,
-    /// The summary of each chain, in plan order.
+    /// The summary of each chain, in the model's order.
     pub chains: Vec<ChainSummary>,
-    /// The metrics of each fleet of rollups, in plan order.
+    /// The metrics of each fleet of rollups, in the model's order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fleets: Vec<FleetMetrics>,
     /// The source of the metrics over all rollups.
@@ -166,8 +166,9 @@ pub fn measured_time_ns(record: &RunRecord, chain: usize) -> u64 {
     if record.measurements.is_empty()
         && record.model.chains.get(chain).is_some_and(|c| !c.consensus.keeps_time())
     {
-        let own = record.blocks.iter().filter(|b| b.measured && b.canonical && b.chain as usize == chain);
-        let starts: Vec<u64> = own.map(|b| b.slot_start_ns).collect();
+        let chain_blocks =
+            record.blocks.iter().filter(|b| b.measured && b.canonical && b.chain as usize == chain);
+        let starts: Vec<u64> = chain_blocks.map(|b| b.slot_start_ns).collect();
         if let (Some(first), Some(last), gaps @ 1..) =
             (starts.iter().min(), starts.iter().max(), starts.len().saturating_sub(1) as u64)
         {
@@ -222,7 +223,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     let utilisation = |busy_ns: u64| ratio(busy_ns, usage_ns.saturating_mul(nodes));
     let (votes_due, votes_timely) = (sum(|n| n.votes_due), sum(|n| n.votes_timely));
 
-    // Where no node got there, there is no mean.
+    // There is no mean if no node verified a block.
     let parts = if to_verified.samples > to_verified.missing { &Part::ALL[..] } else { &[] };
     let mean = if is_tallied {
         let tallies = record.blocks.iter().zip(&record.streamed.tallies).filter(|(b, _)| is_timed(record, b));
@@ -293,7 +294,8 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     let fleets = Fleet::all(record);
     for fleet in &fleets {
         summary.rollups = RollupSummary::of(std::slice::from_ref(fleet));
-        let metrics = MetricValues::among(&summary, REGISTRY.iter().filter(|own| own.scope == Scope::Fleet));
+        let metrics =
+            MetricValues::among(&summary, REGISTRY.iter().filter(|metric| metric.scope == Scope::Fleet));
         summary.fleets.push(FleetMetrics { name: fleet.record.name.clone(), metrics });
     }
     if fleets.len() > 1 {

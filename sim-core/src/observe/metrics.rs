@@ -154,13 +154,15 @@ enum Reader {
 impl Metric {
     /// Its value in a run. A defined metric is not applicable to a run that does not define it in the same way.
     pub fn read(&self, summary: &ArmSummary) -> Value {
-        let measured = |position| summary.metrics.defined.iter().find(|own| own.position == position);
+        let measured = |position| summary.metrics.defined.iter().find(|defined| defined.position == position);
         match self.reader {
             Reader::BuiltIn(read) => read(summary),
             Reader::Defined { position, .. } => {
-                measured(position).map_or(Value::Missing(Missing::NotApplicable), |own| own.value)
+                measured(position).map_or(Value::Missing(Missing::NotApplicable), |defined| defined.value)
             }
-            Reader::SampleSize { position } => measured(position - 1).map(|own| own.sample_size).into(),
+            Reader::SampleSize { position } => {
+                measured(position - 1).map(|defined| defined.sample_size).into()
+            }
         }
     }
 
@@ -168,7 +170,7 @@ impl Metric {
     pub fn position(&self) -> usize {
         match self.reader {
             Reader::BuiltIn(_) => {
-                REGISTRY.iter().position(|own| own.name == self.name).expect("it is in the registry")
+                REGISTRY.iter().position(|metric| metric.name == self.name).expect("it is in the registry")
             }
             Reader::Defined { position, .. } | Reader::SampleSize { position } => position,
         }
@@ -293,7 +295,7 @@ pub fn find(name: &str) -> Option<&'static Metric> {
     REGISTRY.iter().find(|metric| metric.name == name)
 }
 
-/// The built-in metrics, and then those that a model or plan defines.
+/// The built-in metrics, and then those that a model defines.
 pub fn of_model(model: &Model) -> Vec<&'static Metric> {
     REGISTRY.iter().chain(model.metrics.iter().map(defined)).collect()
 }
@@ -315,9 +317,9 @@ pub fn key_figures(runs: &[ArmSummary]) -> impl Iterator<Item = &'static Metric>
     let has_outages = runs.iter().any(ArmSummary::has_outages);
     let groups =
         has_rollups.then_some((Scope::Fleet, ROLLUP_HEADLINE)).into_iter().chain([(Scope::Chain, HEADLINE)]);
-    let mut own: Vec<usize> = Vec::new();
+    let mut positions: Vec<usize> = Vec::new();
     for measured in runs.iter().flat_map(|run| &run.metrics.defined) {
-        own.extend(Some(measured.position).filter(|position| !own.contains(position)));
+        positions.extend(Some(measured.position).filter(|position| !positions.contains(position)));
     }
     let built_in = groups.flat_map(move |(scope, headline)| {
         let others = REGISTRY.iter().filter(move |metric| {
@@ -328,7 +330,7 @@ pub fn key_figures(runs: &[ArmSummary]) -> impl Iterator<Item = &'static Metric>
         });
         find(headline).into_iter().chain(others)
     });
-    built_in.chain(own.into_iter().map(at))
+    built_in.chain(positions.into_iter().map(at))
 }
 
 /// All metrics of a run by name, as `summary.json` and run files store them.
@@ -363,7 +365,7 @@ impl MetricValues {
     /// Reads all metrics of a run.
     pub fn of(summary: &ArmSummary) -> Self {
         let Self { online, defined, at_median, waits_for_parts, stages, .. } = summary.metrics.clone();
-        let all = REGISTRY.iter().chain(defined.iter().map(|own| at(own.position)));
+        let all = REGISTRY.iter().chain(defined.iter().map(|measured| at(measured.position)));
         let values = Self::among(summary, all);
         Self { online, defined, at_median, waits_for_parts, stages, ..values }
     }
@@ -409,9 +411,9 @@ fn block_percentile(
 fn online_percentile(summary: &ArmSummary, milestone: Milestone, permille: u32) -> Value {
     let online = summary.metrics.online.as_ref();
     let times = match milestone {
-        Milestone::Arrived => online.map_or(&summary.to_arrived, |own| &own.arrived),
-        Milestone::Final => online.map_or(&summary.to_final, |own| &own.finalised),
-        _ => online.map_or(&summary.to_verified, |own| &own.verified),
+        Milestone::Arrived => online.map_or(&summary.to_arrived, |online| &online.arrived),
+        Milestone::Final => online.map_or(&summary.to_final, |online| &online.finalised),
+        _ => online.map_or(&summary.to_verified, |online| &online.verified),
     };
     block_percentile(summary, times, permille, if permille == 500 { times.p50_ns } else { times.p95_ns })
 }
@@ -458,13 +460,15 @@ fn mean_part(summary: &ArmSummary, part: Part) -> Value {
 fn of_stage(summary: &ArmSummary, scope: Scope, stage: Option<Stage>) -> Value {
     let stages = summary.metrics.stages[usize::from(scope == Scope::Fleet)];
     stages
-        .map(|own| stage.map_or_else(|| own.total_ns(), |stage| own.times_ns()[stage as usize]) as f64 / 1e6)
+        .map(|stages| {
+            stage.map_or_else(|| stages.total_ns(), |stage| stages.times_ns()[stage as usize]) as f64 / 1e6
+        })
         .into()
 }
 
 fn of_disk(summary: &ArmSummary, scope: Scope) -> Value {
     let stages = summary.metrics.stages[usize::from(scope == Scope::Fleet)];
-    stages.and_then(|own| own.state).map(|own| own.disk_ns as f64 / 1e6).into()
+    stages.and_then(|stages| stages.state).map(|state| state.disk_ns as f64 / 1e6).into()
 }
 
 /// A figure of the first application on a chain, or on rollups. It has none if no call was included.
@@ -476,7 +480,7 @@ fn of_application(
     // Calls that only later blocks took would be in a longer run.
     let come_later = !is_fleet && summary.user_included.samples > summary.user_included.missing;
     let missing = || if come_later { Value::Missing(Missing::Censored) } else { without_blocks(summary) };
-    match summary.applications.iter().find(|own| own.is_fleet == is_fleet) {
+    match summary.applications.iter().find(|application| application.is_fleet == is_fleet) {
         Some(application) => read(application).map_or_else(missing, Value::from),
         None => Value::Missing(Missing::NotApplicable),
     }
@@ -493,12 +497,12 @@ fn of_growth(summary: &ArmSummary, read: fn(&GrowthRates) -> f64) -> Value {
         .iter()
         .filter_map(|chain| chain.state_growth.as_ref())
         .map(read)
-        .reduce(|sum, own| sum + own)
+        .reduce(|sum, rate| sum + rate)
         .into()
 }
 
 fn of_economy(summary: &ArmSummary, read: fn(&EconomySummary) -> Value) -> Value {
-    let economy = summary.rollups.as_ref().and_then(|own| own.economy.as_ref());
+    let economy = summary.rollups.as_ref().and_then(|rollups| rollups.economy.as_ref());
     economy.map_or(Value::Missing(Missing::NotApplicable), read)
 }
 

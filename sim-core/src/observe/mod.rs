@@ -12,7 +12,7 @@
 //! |---|---|
 //! | `sentence.rs`, `outcome.rs` | the answer's first sentence; its table of arms |
 //! | `bottleneck.rs` | chooses and evaluates probes, which are runs with one resource improved; `sweep` runs them |
-//! | `checksums.rs` | tells the files that a command wrote from those that the user added or edited |
+//! | `checksums.rs` | distinguishes the files that a command wrote from those that the user added or edited |
 //! | `precision.rs` | confidence intervals by kind of metric, using the statistics of `inference.rs` |
 //! | `metrics.rs` | the registry of metrics; `metrics/` evaluates user-defined ones over the rows of `tables/scan.rs` |
 //! | `slots.rs`, `rollup_summary.rs` | the values of the metrics of mainnet's mechanisms, and of rollups |

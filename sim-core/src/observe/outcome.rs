@@ -122,20 +122,20 @@ impl Estimate {
         before: Option<&[Observation]>,
     ) -> Self {
         let mut intervals = Intervals::new(CONFIDENCE);
-        let own = after.and_then(|after| Bounds::of(metric, after, &mut intervals));
+        let bounds = after.and_then(|after| Bounds::of(metric, after, &mut intervals));
         let pairs = before.zip(after).map(|(before, after)| Pairs { metric, before, after });
         let difference: Option<Interval> =
             pairs.and_then(|pairs| Some(pairs.difference(&mut intervals)?.interval));
         let relative_ends = pairs.and_then(|pairs| pairs.relative_ends(&mut intervals));
         Self {
-            mean: own.map(|own| own.mean),
-            half_width: own.and_then(|own| own.reach()),
+            mean: bounds.map(|bounds| bounds.mean),
+            half_width: bounds.and_then(|bounds| bounds.reach()),
             missing: None,
-            difference: difference.map(|own| own.mean),
-            difference_half_width: difference.and_then(|own| own.half),
-            significant: difference.and_then(|own| Some(own.mean.abs() > own.half?)),
-            low: own.and_then(|own| own.low()),
-            high: own.and_then(|own| own.high()),
+            difference: difference.map(|interval| interval.mean),
+            difference_half_width: difference.and_then(|interval| interval.half),
+            significant: difference.and_then(|interval| Some(interval.mean.abs() > interval.half?)),
+            low: bounds.and_then(|bounds| bounds.low()),
+            high: bounds.and_then(|bounds| bounds.high()),
             relative_ends: relative_ends.map(|ends| ends.map(|end| end.is_finite().then_some(end))),
         }
     }
@@ -178,8 +178,8 @@ impl Estimate {
         }
         let both = ends.and_then(|[low, high]| Some([low?, high?]));
         let text = if is_relative {
-            let own = if self.significant == Some(true) { fine_change(size) } else { change(size) };
-            format!("{own}{}", spread_text(size, ends))
+            let size_text = if self.significant == Some(true) { fine_change(size) } else { change(size) };
+            format!("{size_text}{}", spread_text(size, ends))
         } else if metric.unit == Unit::Share {
             let spread = both.map_or(String::new(), |[low, high]| {
                 match (low + high - 2.0 * size).abs() > 1e-6 * (high - low) {
@@ -246,10 +246,10 @@ pub(super) fn mean_of(name: &str, runs: &[Values]) -> Option<f64> {
     mean(&numbers(metrics::find(name)?, runs)?)
 }
 
-/// The first saturated resource of the rollups, by the means over several runs of one plan.
+/// The first saturated resource of the rollups, by the means over several runs of one model.
 pub fn rollup_bottleneck(runs: &[Values]) -> RollupBottleneck {
     let saturated = saturation::saturated(&|name| mean_of(name, runs));
-    saturated.first().map_or(RollupBottleneck::Nothing, |own| own.0)
+    saturated.first().map_or(RollupBottleneck::Nothing, |first| first.0)
 }
 
 /// An arm in the table.
@@ -281,25 +281,26 @@ pub struct Outcome {
 pub type Arm = (String, Vec<Values>);
 
 impl Outcome {
-    /// The table of a metric, of those that the scenario defines, and of the companions that tell the arms apart. The
+    /// The table of a metric, of those that the scenario defines, and of the companions that distinguish the arms. The
     /// first arm is the base.
     pub fn about(metric: &'static Metric, seeds: &[u64], arms: &[Arm]) -> Self {
-        let means = |own: &Metric| -> Vec<Option<f64>> {
-            arms.iter().map(|(_, runs)| mean(&numbers(own, runs)?)).collect()
+        let means = |candidate: &Metric| -> Vec<Option<f64>> {
+            arms.iter().map(|(_, runs)| mean(&numbers(candidate, runs)?)).collect()
         };
-        let is_of_interest = |own: &&Metric| {
-            let floor = if own.unit == Unit::Share { SHARE_RESOLUTION } else { 0.0 };
+        let is_of_interest = |candidate: &&Metric| {
+            let floor = if candidate.unit == Unit::Share { SHARE_RESOLUTION } else { 0.0 };
             // An L1 that only carries batches is of interest only if it is in trouble.
-            let is_idle_l1 =
-                metric.scope != own.scope && own.scope == metrics::Scope::Chain && own.unit != Unit::Share;
-            let explains_no_cost = own.name == "action_unserved_share" && metric.unit != Unit::Gwei;
-            own.name != metric.name
+            let is_idle_l1 = metric.scope != candidate.scope
+                && candidate.scope == metrics::Scope::Chain
+                && candidate.unit != Unit::Share;
+            let explains_no_cost = candidate.name == "action_unserved_share" && metric.unit != Unit::Gwei;
+            candidate.name != metric.name
                 && !explains_no_cost
                 && !is_idle_l1
-                && means(own).into_iter().flatten().any(|mean| mean > floor)
+                && means(candidate).into_iter().flatten().any(|mean| mean > floor)
         };
-        let is_constant = |own: &&Metric| {
-            let means = means(own);
+        let is_constant = |candidate: &&Metric| {
+            let means = means(candidate);
             let (low, high) =
                 means.iter().flatten().fold((f64::MAX, 0.0_f64), |(l, h), m| (l.min(*m), h.max(*m)));
             high - low < VARIES * high && means.iter().all(Option::is_some)
@@ -308,18 +309,19 @@ impl Outcome {
             COMPANIONS.into_iter().filter_map(metrics::find).filter(is_of_interest).collect();
         // With an outage, the question is usually about the nodes that stayed online.
         let online = metric.built_in_name().and_then(|name| metrics::find(&format!("online_{name}")));
-        let online = online.filter(|own| means(own) != means(metric));
+        let online = online.filter(|online| means(online) != means(metric));
         // The execution time only explains differences between arms.
-        companions.retain(|own| own.name != "mean_execution_ms" || !is_constant(own));
-        let is_trouble = |own: &&Metric| {
-            TROUBLES.contains(&own.name) && means(own).into_iter().flatten().any(|mean| mean > TROUBLE)
+        companions.retain(|candidate| candidate.name != "mean_execution_ms" || !is_constant(candidate));
+        let is_trouble = |candidate: &&Metric| {
+            TROUBLES.contains(&candidate.name)
+                && means(candidate).into_iter().flatten().any(|mean| mean > TROUBLE)
         };
-        companions.cold_sort_by_key(|own| (!is_trouble(own), is_constant(own)));
-        let troubles = companions.iter().filter(|own| is_trouble(own)).count().min(1);
+        companions.cold_sort_by_key(|candidate| (!is_trouble(candidate), is_constant(candidate)));
+        let troubles = companions.iter().filter(|candidate| is_trouble(candidate)).count().min(1);
         let first = arms.iter().flat_map(|(_, runs)| runs).next();
         let first: Vec<Option<f64>> = first.into_iter().flatten().map(|value| value.number()).collect();
         let mut defined = metrics::of_runs([&first[..]]);
-        defined.retain(|own| own.definition().is_some() && own.name != metric.name);
+        defined.retain(|candidate| candidate.definition().is_some() && candidate.name != metric.name);
         companions.truncate(COMPANIONS_MAX.saturating_sub(defined.len()).max(troubles));
         Self::of(&[&[metric], &defined[..], &companions[..], online.as_slice()].concat(), seeds, arms)
     }
@@ -330,7 +332,7 @@ impl Outcome {
             let base = (n > 0).then(|| arms[0].1.as_slice());
             Row {
                 arm: name.clone(),
-                estimates: metrics.iter().map(|own| Estimate::of(own, runs, base)).collect(),
+                estimates: metrics.iter().map(|column| Estimate::of(column, runs, base)).collect(),
             }
         };
         Self {
@@ -351,12 +353,14 @@ impl Outcome {
         }
         let (Stored { metrics, seeds, mut arms }, known) =
             (serde_json::from_value(table).ok()?, metrics::of_model(base));
-        let named = |name: &String| known.iter().copied().find(|own| own.name == name);
+        let named = |name: &String| known.iter().copied().find(|metric| metric.name == name);
         let metrics: Vec<&Metric> = metrics.iter().map(named).collect::<Option<_>>()?;
         // Earlier releases stored only symmetric intervals.
-        for own in arms.iter_mut().flat_map(|row| &mut row.estimates).filter(|own| own.low.is_none()) {
-            (own.low, own.high) =
-                own.mean.zip(own.half_width).map(|(mean, half)| (mean - half, mean + half)).unzip();
+        for estimate in
+            arms.iter_mut().flat_map(|row| &mut row.estimates).filter(|estimate| estimate.low.is_none())
+        {
+            (estimate.low, estimate.high) =
+                estimate.mean.zip(estimate.half_width).map(|(mean, half)| (mean - half, mean + half)).unzip();
         }
         arms.iter()
             .all(|row| row.estimates.len() == metrics.len())
@@ -367,8 +371,8 @@ impl Outcome {
     pub fn metric(&self, name: &str) -> Option<&'static Metric> {
         self.defined
             .iter()
-            .find(|own| own.name == name)
-            .map(|own| metrics::defined(own))
+            .find(|definition| definition.name == name)
+            .map(|definition| metrics::defined(definition))
             .or_else(|| metrics::find(name))
     }
 
@@ -432,7 +436,7 @@ impl std::fmt::Display for Outcome {
             let fits = |last: &&mut Vec<usize>| {
                 last.len() == 1
                     || f.width().is_none_or(|most| {
-                        last.iter().chain([&column]).map(|own| width(*own)).sum::<usize>() <= most
+                        last.iter().chain([&column]).map(|index| width(*index)).sum::<usize>() <= most
                     })
             };
             match tables.last_mut().filter(fits) {

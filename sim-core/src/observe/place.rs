@@ -1,8 +1,8 @@
-//! Where a result folder goes, and what becomes of results that lie there.
+//! The location of a result folder, and the handling of existing results.
 //!
-//! A folder is filled under a hidden name beside its place and renamed. Whatever lies there is renamed as well before
-//! anything is deleted, and looked at again once nobody else can reach it. So runs that end at the same moment neither
-//! overwrite nor lose each other.
+//! A folder is filled under a hidden name next to its destination and then renamed. An existing folder is also renamed before anything
+//! is deleted, and checked again once no other process can reach it. So runs that end at the same moment neither overwrite nor lose
+//! each other's results.
 //!
 //! A folder is deleted only if its checksums show that nothing in it was added or edited, and if it holds the same result
 //! as the new one or the caller asked to replace it.
@@ -21,19 +21,19 @@ const RESULT: &str = "result";
 /// Files that hold the command or the host, and therefore differ between two folders of the same result.
 const PROVENANCE: [&str; 3] = ["manifest.json", "question.json", "report.html"];
 
-/// How often an empty place is tried.
+/// The number of attempts at an empty destination.
 const ATTEMPTS: u32 = 10;
 
-/// What becomes of earlier results that lie where new ones are to go.
+/// What to do with earlier results at the destination.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Earlier {
-    /// They stay, and there is nothing new.
+    /// They stay, and nothing is written.
     Refuse,
     /// They are deleted, or move aside if a file was added or edited.
     Replace,
-    /// They move to a free name beside their place, such as `NAME-2`, unless they equal the new ones.
+    /// They move to a free sibling name, such as `NAME-2`, unless they equal the new ones.
     MoveAside,
-    /// They stay, and the new ones go to a free name beside them, unless they are equal.
+    /// They stay, and the new ones get a free sibling name, unless they are equal.
     Keep,
 }
 
@@ -42,14 +42,14 @@ pub enum Earlier {
 pub struct Placed {
     /// Their folder.
     pub path: PathBuf,
-    /// Where earlier results are now that lay there.
+    /// The new paths of earlier results that were moved aside.
     pub moved: Vec<PathBuf>,
 }
 
 /// Checks, before a long run, that its results can be placed at `dir`. Leaves nothing behind.
 ///
 /// # Errors
-/// Something is in the way that stays, or the place is not writable.
+/// The destination is occupied and cannot be replaced, or is not writable.
 pub fn check_place(dir: &Path, earlier: Earlier) -> Result<(), OutputError> {
     Staging::new(dir, Contents::Results, earlier).map(drop)
 }
@@ -119,13 +119,13 @@ fn destination(dir: &Path) -> Result<PathBuf, OutputError> {
     })
 }
 
-/// What lies at a place.
+/// What exists at a destination.
 enum Occupant {
     /// Nothing, or an empty folder.
     Nothing,
     /// A finished result folder, to which the user may have added files.
     Results,
-    /// Something else, and what gave it away.
+    /// Something else, with a description of what was found.
     Other { found: String },
 }
 
@@ -151,8 +151,8 @@ fn occupant(dir: &Path, contents: Contents<'_>) -> Result<Occupant, OutputError>
         return Ok(Occupant::Nothing);
     }
     names.cold_sort();
-    if let Contents::Files(own) = contents {
-        return Ok(match names.iter().find(|name| !own.contains(&name.as_str())) {
+    if let Contents::Files(expected) = contents {
+        return Ok(match names.iter().find(|name| !expected.contains(&name.as_str())) {
             Some(name) => Occupant::Other { found: format!("it holds `{name}`, which is not ours") },
             None => Occupant::Results,
         });
@@ -165,7 +165,7 @@ fn occupant(dir: &Path, contents: Contents<'_>) -> Result<Occupant, OutputError>
     Ok(Occupant::Other { found: format!("it holds {name}, and no manifest of a run") })
 }
 
-/// Refuses a place whose occupant is in the way.
+/// Refuses a destination whose occupant must not be replaced.
 fn permit(dir: &Path, contents: Contents<'_>, earlier: Earlier) -> Result<(), OutputError> {
     let path = dir.to_owned();
     match (occupant(dir, contents), earlier) {
@@ -183,15 +183,15 @@ fn is_same_result(old: &Checksums, new: &Checksums) -> bool {
     old.basis == new.basis && old.files.iter().filter(is_result).eq(new.files.iter().filter(is_result))
 }
 
-/// Creates what is missing of a folder's path; notes what it made, innermost first.
+/// Creates the missing folders of a path, and records them, innermost first.
 fn create_parents(parent: &Path, created: &mut Vec<PathBuf>) -> Result<(), OutputError> {
     let absent = parent.ancestors().filter(|a| !a.as_os_str().is_empty()).take_while(|a| !a.is_dir());
     for ancestor in absent.collect::<Vec<_>>().into_iter().rev() {
         match fs::create_dir(ancestor) {
             Ok(()) => created.insert(0, ancestor.to_owned()),
-            // Somebody else, perhaps another thread, has made it meanwhile: not ours to remove.
+            // Another process or thread has created it meanwhile, so we must not remove it.
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists && ancestor.is_dir() => {}
-            // What is above it was removed meanwhile: the next attempt makes it again.
+            // Its parent was removed meanwhile; the next attempt creates it again.
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
             Err(source) => {
                 return Err(OutputError::Io { action: "create", path: ancestor.to_owned(), source });
@@ -204,9 +204,9 @@ fn create_parents(parent: &Path, created: &mut Vec<PathBuf>) -> Result<(), Outpu
 /// A hidden sibling folder; removed with its contents unless published.
 pub(super) struct Staging<'a> {
     contents: Contents<'a>,
-    /// As it was asked for.
+    /// The destination as requested.
     asked: PathBuf,
-    /// Where it will stand.
+    /// The resolved destination.
     dir: PathBuf,
     path: PathBuf,
     /// Parents created for it, innermost first; removed again (if empty) unless published.
@@ -217,7 +217,7 @@ pub(super) struct Staging<'a> {
 }
 
 impl<'a> Staging<'a> {
-    /// A folder to be filled that is to stand at `asked`; refused at once if something is in the way.
+    /// Creates a staging folder for `asked`; fails at once if something is in the way.
     pub(super) fn new(asked: &Path, contents: Contents<'a>, earlier: Earlier) -> Result<Self, OutputError> {
         let dir = destination(asked)?;
         permit(&dir, contents, earlier)?;
@@ -238,7 +238,7 @@ impl<'a> Staging<'a> {
             let path = unused_sibling(dir, "partial");
             match fs::create_dir(&path) {
                 Ok(()) => break path,
-                // A process of another machine or container may have the same number.
+                // A process of another machine or container may have the same PID.
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
                 // Another run has removed the parents that it had made.
                 Err(error) if error.kind() == io::ErrorKind::NotFound && attempts < ATTEMPTS => attempts += 1,
@@ -254,12 +254,12 @@ impl<'a> Staging<'a> {
         &self.path
     }
 
-    /// Where it will stand.
+    /// The resolved destination.
     pub(super) fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// It stands.
+    /// Whether it has been moved to its destination.
     pub(super) fn is_published(&self) -> bool {
         self.published
     }
@@ -270,12 +270,12 @@ impl<'a> Staging<'a> {
         self.checksums.write(&self.path, RESULT).map_err(io_error("write", &self.dir))
     }
 
-    /// Moves the finished folder to its place.
+    /// Moves the finished folder to its destination.
     pub(super) fn publish(&mut self, earlier: Earlier) -> Result<Placed, OutputError> {
         let contents = self.contents;
         permit(&self.dir, contents, earlier)?;
         let is_same = |old: &Checksums| earlier != Earlier::Refuse && is_same_result(old, &self.checksums);
-        // What may be deleted, once it lies where nobody else can reach it.
+        // What may be deleted, once no other process can reach it.
         let spent = |path: &Path| match contents {
             Contents::Files(_) => matches!(occupant(path, contents), Ok(Occupant::Results)),
             Contents::Results => Checksums::read(path, RESULT).is_some_and(|old| {
@@ -284,7 +284,7 @@ impl<'a> Staging<'a> {
         };
         let (mut place, mut names, mut moved) = (self.dir.clone(), 2.., Vec::new());
         let mut attempts = 0;
-        // Taken away to be deleted: (where it lay, where it is).
+        // Moved aside for deletion: (old path, new path).
         let mut old: Vec<(PathBuf, PathBuf)> = Vec::new();
         loop {
             // Removes it only if empty.
@@ -341,7 +341,7 @@ impl<'a> Staging<'a> {
         Ok(Placed { path: self.shown(&place), moved: moved.iter().map(|path| self.shown(path)).collect() })
     }
 
-    /// A path beside the destination, in the words in which that was asked for.
+    /// A sibling of the destination, spelled like the requested path.
     fn shown(&self, path: &Path) -> PathBuf {
         let folder = |path: &Path| {
             let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty());
@@ -407,7 +407,7 @@ fn unused_sibling(dir: &Path, what: &str) -> PathBuf {
     }
 }
 
-/// An error of the system with its path.
+/// Wraps an I/O error with its path.
 pub(super) fn io_error<'a>(
     action: &'static str,
     path: &'a Path,

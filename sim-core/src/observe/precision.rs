@@ -16,16 +16,16 @@ use crate::scenario::metrics::{MetricDefinition, Statistic};
 const TAIL_SKEWNESS: f64 = 2.0;
 /// The series behind that correction overshoots with two seeds, where the exact factor is about this.
 const TAIL_FACTOR_MAX: f64 = 3.0;
-/// From this many events on, their count is about normal, and the variance between seeds tells enough.
+/// From this many events on, their count is about normal, and the variance between seeds suffices.
 const RARE_EVENTS: f64 = 30.0;
-/// The binomial distribution of so many trials stands in for Poisson's.
+/// A binomial distribution with this many trials approximates the Poisson distribution.
 const POISSON_TRIALS: f64 = 10_000.0;
 /// The probability with which the advised number of replications detects an effect.
 const POWER: f64 = 0.8;
 /// The most replications that are advised.
 pub const ADVISED_MAX: u32 = 1_000;
 
-/// How a metric's value in a run comes about.
+/// How a metric's value in a run is sampled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Sampling {
     /// Events among trials. The interval also contains the exact binomial one of the pooled counts.
@@ -88,15 +88,17 @@ fn sampling(metric: &Metric) -> (Sampling, &'static str) {
 
 /// The sampling of some runs. Those stored by release 0.4.0 or earlier keep their intervals, in which transactions were trials.
 fn sampling_in(metric: &Metric, runs: &[Observation]) -> Sampling {
-    let (own, size) = sampling(metric);
+    let (current, size) = sampling(metric);
     let is_of_blocks = metric
         .definition()
         .map_or(["slots_measured", "blocks_measured"].contains(&size), rows::is_grouped_by_block);
-    match own {
-        _ if !runs.iter().all(|run| run.is_former) => own,
-        _ if metric.definition().is_some_and(|own| own.statistic == Statistic::Mean) => Sampling::Smooth,
+    match current {
+        _ if !runs.iter().all(|run| run.is_former) => current,
+        _ if metric.definition().is_some_and(|definition| definition.statistic == Statistic::Mean) => {
+            Sampling::Smooth
+        }
         Sampling::PerBlock if !is_of_blocks => Sampling::Counted,
-        _ => own,
+        _ => current,
     }
 }
 
@@ -125,7 +127,7 @@ pub(crate) fn has_t_interval(metric: &Metric) -> bool {
 /// The values that a metric can take.
 pub fn range(metric: &Metric) -> [f64; 2] {
     match metric.unit {
-        _ if metric.definition().is_some_and(|own| own.statistic != Statistic::Share) => {
+        _ if metric.definition().is_some_and(|definition| definition.statistic != Statistic::Share) => {
             [f64::NEG_INFINITY, f64::INFINITY]
         }
         Unit::Share => [0.0, 1.0],
@@ -142,7 +144,7 @@ pub struct Observation {
     pub value: f64,
     /// Its sample size. Runs stored by release 0.3.0 or earlier have none, and keep their plain t intervals.
     pub size: Option<f64>,
-    /// Of a total over a few rows.
+    /// Set for a total over a few rows.
     rare: Option<Rare>,
     /// Whether it was stored before runs counted their leaders' turns.
     is_former: bool,
@@ -151,7 +153,7 @@ pub struct Observation {
 /// A total as a count of independent events.
 #[derive(Clone, Copy, Debug, PartialEq)]
 struct Rare {
-    /// What one of them adds to it, as far as the run or the definition tells.
+    /// What one event adds to the total, if the run or the definition shows that.
     each: Option<f64>,
     events: f64,
     trials: f64,
@@ -180,14 +182,14 @@ impl Rare {
         Some(Self { each: each.map(|each| each * rows_each), events, trials: trials.max(events) })
     }
 
-    /// The runs together, if they have few events. Those with an event tell best what one adds.
+    /// The pooled runs, if they have few events. Those with an event give the best estimate of what one adds.
     fn pooled<'a>(runs: impl Iterator<Item = &'a Observation>) -> Option<Self> {
-        let runs: Vec<Self> = runs.map(|own| own.rare).collect::<Option<_>>()?;
+        let runs: Vec<Self> = runs.map(|run| run.rare).collect::<Option<_>>()?;
         let (events, trials) =
-            (runs.iter().map(|own| own.events).sum(), runs.iter().map(|own| own.trials).sum());
+            (runs.iter().map(|run| run.events).sum(), runs.iter().map(|run| run.trials).sum());
         let each = match events {
-            0.0 => mean(&runs.iter().filter_map(|own| own.each).collect::<Vec<_>>()),
-            _ => Some(runs.iter().map(|own| own.each.unwrap_or(0.0) * own.events).sum::<f64>() / events),
+            0.0 => mean(&runs.iter().filter_map(|run| run.each).collect::<Vec<_>>()),
+            _ => Some(runs.iter().map(|run| run.each.unwrap_or(0.0) * run.events).sum::<f64>() / events),
         };
         (events < RARE_EVENTS).then_some(Self { each, events, trials })
     }
@@ -201,7 +203,7 @@ impl Observation {
 
     /// Reads a run, given its numbers by [position](Metric::position); `None` if the metric has no value.
     pub fn of(metric: &Metric, number: impl Fn(usize) -> Option<f64>) -> Option<Self> {
-        let named = |name: &str| number(REGISTRY.iter().position(|own| own.name == name)?);
+        let named = |name: &str| number(REGISTRY.iter().position(|metric| metric.name == name)?);
         let (value, (sampling, size_name)) = (number(metric.position())?, sampling(metric));
         let is_former = named("turns_measured").is_none();
         let Some(definition) = metric.definition() else {
@@ -234,25 +236,25 @@ impl Observation {
     /// The mean of runs that share their random numbers, which therefore count as one sample.
     pub(crate) fn averaged(runs: &[Self]) -> Option<Self> {
         let size =
-            runs.iter().map(|own| own.size).collect::<Option<Vec<f64>>>().and_then(|sizes| mean(&sizes));
+            runs.iter().map(|run| run.size).collect::<Option<Vec<f64>>>().and_then(|sizes| mean(&sizes));
         let count = runs.len() as f64;
-        let rare = Rare::pooled(runs.iter()).map(|own| Rare {
-            events: own.events / count,
-            trials: own.trials / count,
-            ..own
+        let rare = Rare::pooled(runs.iter()).map(|pooled| Rare {
+            events: pooled.events / count,
+            trials: pooled.trials / count,
+            ..pooled
         });
         Some(Self { value: mean(&values(runs))?, size, rare, is_former: runs[0].is_former })
     }
 }
 
 fn values(runs: &[Observation]) -> Vec<f64> {
-    runs.iter().map(|own| own.value).collect()
+    runs.iter().map(|run| run.value).collect()
 }
 
 /// The events and the trials of runs together.
 fn pooled(runs: &[Observation]) -> Option<[f64; 2]> {
-    runs.iter().try_fold([0.0; 2], |[events, trials], own| {
-        Some([events + own.value * own.size?, trials + own.size?])
+    runs.iter().try_fold([0.0; 2], |[events, trials], run| {
+        Some([events + run.value * run.size?, trials + run.size?])
     })
 }
 
@@ -392,10 +394,10 @@ pub(crate) struct Pairs<'a> {
 impl Pairs<'_> {
     /// The mean of the differences, with its interval.
     pub fn difference(self, intervals: &mut Intervals) -> Option<Difference> {
-        let mut found = intervals.paired(&values(self.before), &values(self.after))?;
-        found.interval.half =
-            found.interval.half.map(|half| half.max(normal(intervals) * self.count_error(1.0)));
-        Some(found)
+        let mut difference = intervals.paired(&values(self.before), &values(self.after))?;
+        difference.interval.half =
+            difference.interval.half.map(|half| half.max(normal(intervals) * self.count_error(1.0)));
+        Some(difference)
     }
 
     /// Fieller's confidence interval of the difference as a share of the mean before it; `None` unless that mean is positive and
@@ -419,7 +421,7 @@ impl Pairs<'_> {
     /// Whether the runs differ in so few events that no number of seeds behind them would make that significant.
     pub fn differ_in_few_events(self, intervals: &mut Intervals) -> bool {
         let least = normal(intervals) * self.count_error(1.0);
-        self.difference(intervals).is_some_and(|found| found.interval.mean.abs() < least)
+        self.difference(intervals).is_some_and(|difference| difference.interval.mean.abs() < least)
     }
 
     /// The number of seeds that would show a difference of this size; `None` if it is above [`ADVISED_MAX`].
@@ -452,7 +454,7 @@ impl Pairs<'_> {
             Some(Observation::sized((b.value - a.value).abs(), size))
         };
         let runs: Option<Vec<Observation>> = self.before.iter().zip(self.after).map(differing).collect();
-        let is_always = |share: f64| self.before.iter().chain(self.after).all(|own| own.value == share);
+        let is_always = |share: f64| self.before.iter().chain(self.after).all(|run| run.value == share);
         let has_no_event = is_always(0.0) || is_always(1.0);
         let sampling = sampling_in(self.metric, self.before);
         match (sampling, runs.as_deref().and_then(pooled).filter(|[_, trials]| *trials > 0.0)) {
@@ -470,9 +472,9 @@ impl Pairs<'_> {
     }
 }
 
-/// The least that a relative change can be, and at most the one that was `found`: a metric that is never negative falls by 100 %.
-pub(crate) fn least_relative(metric: &Metric, found: f64) -> f64 {
-    if range(metric)[0] == 0.0 { found.min(-1.0) } else { f64::NEG_INFINITY }
+/// The lower limit of a relative change, at most the `observed` one: a metric that is never negative falls by 100 %.
+pub(crate) fn least_relative(metric: &Metric, observed: f64) -> f64 {
+    if range(metric)[0] == 0.0 { observed.min(-1.0) } else { f64::NEG_INFINITY }
 }
 
 /// Fieller's interval of `difference / base`, from the t intervals of paired values. It holds the shares `q` for which
@@ -499,7 +501,7 @@ pub(crate) fn unpaired_difference(
     [before, after]: [&[Observation]; 2],
     intervals: &mut Intervals,
 ) -> Option<Difference> {
-    let mut found = intervals.independent(&values(before), &values(after))?;
+    let mut difference = intervals.independent(&values(before), &values(after))?;
     if let (Sampling::Counted, Some(a), Some(b)) =
         (sampling_in(metric, before), pooled(before), pooled(after))
     {
@@ -509,9 +511,9 @@ pub(crate) fn unpaired_difference(
             share * (1.0 - share) / (trials + 2.0)
         };
         let least = normal(intervals) * math::sqrt(variance(a) + variance(b));
-        found.interval.half = found.interval.half.map(|half| half.max(least));
+        difference.interval.half = difference.interval.half.map(|half| half.max(least));
     }
-    Some(found)
+    Some(difference)
 }
 
 fn normal(intervals: &Intervals) -> f64 {

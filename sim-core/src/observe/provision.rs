@@ -1,8 +1,7 @@
-//! Liquidity that providers took out of pools: how much of it lay idle, and for how long.
+//! Liquidity that providers withdrew from pools: how much of it was idle, and for how long.
 //!
-//! Pure functions of records, over the whole run. What is out is counted in shares of the pools, over those there were at
-//! first in all pools of the fleet; a change counts from the time its block was executed. *Idle capital* is what is out,
-//! on average over time.
+//! Pure functions of records, over the whole run. Withdrawn liquidity is counted in pool shares, relative to the initial shares of all
+//! pools of the fleet; a change counts from the execution of its block. *Idle capital* is its time average.
 
 use super::format::{count, percent};
 use super::markets;
@@ -12,25 +11,25 @@ use crate::kernel::cold_sort::ColdSort;
 /// What providers did.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Provision {
-    /// Times liquidity was taken out.
+    /// Number of withdrawals.
     pub removed: u64,
-    /// Times it was brought back.
+    /// Number of returns.
     pub added: u64,
-    /// Out on average over the run, over all there was.
+    /// Mean withdrawn share over the run.
     pub idle: f64,
-    /// Out at the end.
+    /// Withdrawn share at the end.
     pub idle_at_end: f64,
-    /// Most that was out at a time.
+    /// Maximum withdrawn share.
     pub idle_most: f64,
 }
 
-/// What providers of a fleet did; `None` where nobody can leave.
+/// What providers of a fleet did; `None` if they cannot withdraw.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Provision> {
     fleet.provided_ppm?;
-    let plan = markets::plan(run, fleet)?;
+    let fleet_model = markets::fleet_with_market(run, fleet)?;
     // A pool of each kind has all liquidity, or every rollup's has.
-    let wholes = if plan.liquidity.is_some() { 1 } else { plan.count };
-    let all = f64::from(plan.demand.instances) * f64::from(wholes);
+    let wholes = if fleet_model.liquidity.is_some() { 1 } else { fleet_model.count };
+    let all = f64::from(fleet_model.demand.instances) * f64::from(wholes);
     let mut moves: Vec<(u64, bool, f64)> = run
         .fleet_transactions(fleet.chain)
         .filter(|tx| tx.fate == Fate::Included)
@@ -50,17 +49,17 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Provision> {
         most = most.max(out);
     }
     area += out * (end_ns - since_ns) as f64;
-    let of = |kind: bool| moves.iter().filter(|(_, added, _)| *added == kind).count() as u64;
+    let count_moves = |kind: bool| moves.iter().filter(|(_, added, _)| *added == kind).count() as u64;
     Some(Provision {
-        removed: of(false),
-        added: of(true),
+        removed: count_moves(false),
+        added: count_moves(true),
         idle: if end_ns > 0 { area / end_ns as f64 } else { 0.0 },
         idle_at_end: out,
         idle_most: most,
     })
 }
 
-/// What providers did, in a line of the report; none where nobody can leave.
+/// What providers did, as a report line; none if they cannot withdraw.
 pub fn line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
     let provision = summarise(run, fleet)?;
     Some(format!(

@@ -137,13 +137,13 @@ pub struct ManifestArm {
 pub struct ResultFolder {
     /// Its path.
     pub path: PathBuf,
-    /// The plans and host information.
+    /// The models and host information.
     pub manifest: Manifest,
     /// By run, the base first.
     pub records: Vec<RunRecord>,
 }
 
-/// Reads the manifest of a result folder: plans, digests, versions, without the tables.
+/// Reads the manifest of a result folder: models, digests, versions, without the tables.
 ///
 /// # Errors
 /// [`ReadError`] if the folder is unfinished, damaged or in another format.
@@ -158,7 +158,7 @@ pub fn read_manifest(dir: &Path) -> Result<Manifest, ReadError> {
     let broken = |source| ReadError::Manifest { path: path.clone(), source };
     let mut manifest: serde_json::Value = serde_json::from_str(&text).map_err(broken)?;
     if manifest["format"] == FORMAT {
-        // From the text, so that an error has its line.
+        // Parse the text, so that an error has a line number.
         return serde_json::from_str(&text).map_err(broken);
     }
     migrate::manifest(&mut manifest);

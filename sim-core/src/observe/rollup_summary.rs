@@ -1,6 +1,6 @@
 //! The numbers of rollups that the registry of metrics reads: of all fleets of a run together, or of one.
 //!
-//! They cover what people submitted in the measured time. A dropped transaction has failed, and one that was still waiting
+//! They cover what users submitted in the measured time. A dropped transaction has failed, and one that was still waiting
 //! when the run ended is censored.
 
 use super::action_cost::ActionCost;
@@ -15,23 +15,23 @@ use crate::scenario::plan::{PolicyPlan, SequencingPlan};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// A fleet with its plan.
+/// A fleet with its model.
 #[derive(Clone, Copy)]
 pub(super) struct Fleet<'a> {
     pub run: &'a RunRecord,
     pub record: &'a FleetRecord,
-    pub plan: &'a FleetModel,
+    pub model: &'a FleetModel,
 }
 
 impl<'a> Fleet<'a> {
     pub fn all(run: &'a RunRecord) -> Vec<Self> {
-        let plan = |record: &FleetRecord| {
+        let model_of = |record: &FleetRecord| {
             run.model.rollups.get((record.chain as usize).checked_sub(run.model.chains.len())?)
         };
         run.rollups
             .fleets
             .iter()
-            .filter_map(|record| Some(Self { run, record, plan: plan(record)? }))
+            .filter_map(|record| Some(Self { run, record, model: model_of(record)? }))
             .collect()
     }
 
@@ -39,15 +39,15 @@ impl<'a> Fleet<'a> {
         self.run.fleet_transactions(self.record.chain)
     }
 
-    /// What people submitted in the measured time.
+    /// What users submitted in the measured time.
     pub fn measured(self) -> impl Iterator<Item = Cow<'a, RollupTxRecord>> {
         self.transactions().filter(|tx| tx.measured && tx.of_people())
     }
 
-    /// Those of an economy count with its first venue.
+    /// The journeys of an economy count with its first venue.
     pub fn journeys(self) -> impl Iterator<Item = &'a TripRecord> + Clone {
         let is_first = self.run.rollups.venues.first().is_some_and(|venue| venue.chain == self.record.chain);
-        let chain = if is_first { self.plan.l1 } else { self.record.chain };
+        let chain = if is_first { self.model.l1 } else { self.record.chain };
         self.run.rollups.trips.iter().filter(move |trip| trip.chain == chain && trip.measured)
     }
 
@@ -61,7 +61,7 @@ impl<'a> Fleet<'a> {
 
     /// When a user has the first confirmation, ns. That of a based rollup is the L1 block.
     pub fn confirmed_ns(self, tx: &RollupTxRecord) -> Option<u64> {
-        if matches!(self.plan.rules.sequencing, SequencingPlan::Based { .. }) {
+        if matches!(self.model.rules.sequencing, SequencingPlan::Based { .. }) {
             tx.posted_ns
         } else {
             tx.soft_ns
@@ -77,7 +77,7 @@ pub struct RollupSummary {
     pub(super) posted: Distribution,
     pub(super) finalised: Distribution,
     pub(super) proven: Distribution,
-    /// From the start of a journey until it ended well.
+    /// From the start of a journey until it succeeded.
     pub(super) journeys: Distribution,
     pub(super) served_share: Option<f64>,
     pub(super) tx_per_second: Option<f64>,
@@ -88,7 +88,7 @@ pub struct RollupSummary {
     pub(super) full_blocks_share: Option<f64>,
     pub(super) throttled_share: Option<f64>,
     pub(super) size_limited_share: Option<f64>,
-    /// Of each fleet.
+    /// By fleet.
     pub(super) state_growth: Vec<super::record::GrowthRates>,
     pub(super) sequencer_utilisation: Option<f64>,
     pub(super) follower_utilisation: Option<f64>,
@@ -111,12 +111,12 @@ pub struct RollupSummary {
     pub(super) economy: Option<EconomySummary>,
 }
 
-/// `None` of nothing.
+/// `part / whole`; `None` if `whole` is zero.
 pub(super) fn over(part: f64, whole: f64) -> Option<f64> {
     (whole > 0.0).then(|| part / whole)
 }
 
-/// Of durations, each with whether it can still happen if it is missing.
+/// The distribution of durations, each with whether it is censored if it is missing.
 fn distribution(durations: impl Iterator<Item = (Option<u64>, bool)>) -> Distribution {
     let mut censored = 0;
     let durations = durations.inspect(|(ns, is_open)| censored += u64::from(ns.is_none() && *is_open));
@@ -164,7 +164,7 @@ impl Counts {
             self.base_fees_wei += base_fee_wei.unwrap_or(0) as f64;
             self.base_fee_peak_wei = self.base_fee_peak_wei.max(base_fee_wei);
             if let Some((size, cost)) =
-                tx.trade.and_then(|own| Some((own.size_ppb as f64, own.cost_ppb? as f64 / 1e9)))
+                tx.trade.and_then(|trade| Some((trade.size_ppb as f64, trade.cost_ppb? as f64 / 1e9)))
             {
                 (self.sold, self.lost) = (self.sold + size, self.lost + size * cost);
             }
@@ -187,18 +187,18 @@ impl Counts {
 }
 
 impl RollupSummary {
-    /// Of these fleets of one run together; `None` of none.
+    /// The summary of these fleets of one run together; `None` without fleets.
     pub(super) fn of(fleets: &[Fleet<'_>]) -> Option<Self> {
         let first = fleets.first()?;
         let since_submission =
             |applies: fn(&FleetModel) -> bool, at_ns: fn(&Fleet<'_>, &RollupTxRecord) -> Option<u64>| {
-                distribution(fleets.iter().filter(|fleet| applies(fleet.plan)).flat_map(|fleet| {
+                distribution(fleets.iter().filter(|fleet| applies(fleet.model)).flat_map(|fleet| {
                     let since =
                         move |tx: &RollupTxRecord| Some(at_ns(fleet, tx)?.saturating_sub(tx.submitted_ns));
                     fleet.measured().map(move |tx| (since(&tx), !is_dropped(&tx)))
                 }))
             };
-        let [from_ns, to_ns] = first.run.planned_window_ns(first.plan.l1 as usize);
+        let [from_ns, to_ns] = first.run.planned_window_ns(first.model.l1 as usize);
         let seconds = to_ns.saturating_sub(from_ns) as f64 / 1e9;
         let people = || fleets.iter().flat_map(|fleet| fleet.transactions()).filter(|tx| tx.of_people());
         let mut counts = Counts::default();
@@ -217,21 +217,25 @@ impl RollupSummary {
         let timed = fleets.iter().flat_map(|fleet| fleet.timed_journeys());
         let took_ns = |trip: &TripRecord| trip.loss.and(trip.ended_ns).map(|ns| ns - trip.started_ns);
         let ended = || journeys().filter_map(|trip| trip.outcome);
-        let gas_limit_per_second =
-            |fleet: &Fleet<'_>| Some(fleet.record.gas_limit? as f64 * 1e9 / fleet.plan.rules.block_ns as f64);
-        let is_early = stops_early(&first.run.model, first.plan.l1);
+        let gas_limit_per_second = |fleet: &Fleet<'_>| {
+            Some(fleet.record.gas_limit? as f64 * 1e9 / fleet.model.rules.block_ns as f64)
+        };
+        let is_early = stops_early(&first.run.model, first.model.l1);
         let of_finality = |times: Distribution| match is_early {
             true => without_percentiles_if_censored(times),
             false => times,
         };
         let is_included = |venue: &VenueRecord| {
-            fleets.iter().any(|fleet| [fleet.record.chain, fleet.plan.l1].contains(&venue.chain))
+            fleets.iter().any(|fleet| [fleet.record.chain, fleet.model.l1].contains(&venue.chain))
         };
         Some(Self {
             soft: since_submission(|_| true, |fleet, tx| fleet.confirmed_ns(tx)),
             posted: since_submission(|_| true, |_, tx| tx.posted_ns),
             finalised: of_finality(since_submission(|_| true, |_, tx| tx.final_ns)),
-            proven: of_finality(since_submission(|plan| plan.proof.is_some(), |_, tx| tx.proven_ns)),
+            proven: of_finality(since_submission(
+                |fleet_model| fleet_model.proof.is_some(),
+                |_, tx| tx.proven_ns,
+            )),
             journeys: distribution(timed.map(|trip| (took_ns(trip), trip.outcome.is_none()))),
             served_share: over(counts.served as f64, measured),
             tx_per_second: over(executed, seconds),
@@ -273,7 +277,7 @@ impl RollupSummary {
     }
 }
 
-/// That of the fleet with the slowest followers.
+/// The lag of the fleet with the slowest followers.
 fn follower_lag_p95_ms(fleets: &[Fleet<'_>]) -> Value {
     let followed = fleets.iter().filter(|fleet| fleet.record.follower_busy_ppm.is_some());
     match followed.map(|fleet| fleet.record.follower_lag_p95_ns).collect::<Option<Vec<u64>>>() {
@@ -284,14 +288,14 @@ fn follower_lag_p95_ms(fleets: &[Fleet<'_>]) -> Value {
 
 /// The fleets' blobs in measured L1 blocks, over the most that the measured slots could hold.
 fn blob_utilisation(fleets: &[Fleet<'_>]) -> Option<f64> {
-    let (run, l1) = fleets.first().map(|fleet| (fleet.run, fleet.plan.l1 as usize))?;
+    let (run, l1) = fleets.first().map(|fleet| (fleet.run, fleet.model.l1 as usize))?;
     let (period, most) = (run.measurement(l1), run.model.chains.get(l1)?.blobs.as_ref()?.max_blobs());
-    let own = run
+    let l1_batches = run
         .rollups
         .batches
         .iter()
         .filter(|batch| fleets.iter().any(|fleet| fleet.record.chain == batch.chain));
-    let measured = own.filter(|batch| batch.slot.is_some_and(|slot| period.contains(slot)));
+    let measured = l1_batches.filter(|batch| batch.slot.is_some_and(|slot| period.contains(slot)));
     let blobs =
         measured.fold(0.0, |blobs, batch| blobs + f64::from(batch.blobs) / f64::from(batch.shared_by.max(1)));
     // Parts of shared blobs may add up to a rounding error more than the whole.
@@ -300,7 +304,7 @@ fn blob_utilisation(fleets: &[Fleet<'_>]) -> Option<f64> {
 
 /// The share of the gas that searchers used, if there are any.
 fn spam_share(fleets: &[Fleet<'_>]) -> Option<f64> {
-    fleets.iter().find(|fleet| fleet.plan.demand.trade.is_some_and(|trade| trade.searchers > 0))?;
+    fleets.iter().find(|fleet| fleet.model.demand.trade.is_some_and(|trade| trade.searchers > 0))?;
     let gas = |counts: fn(Party) -> bool| {
         let all =
             fleets.iter().flat_map(|fleet| fleet.transactions()).filter(|tx| tx.measured && counts(tx.party));

@@ -1,4 +1,4 @@
-//! Rollups in numbers: what happened, what users waited for, how much of the data layer was used.
+//! Statistics of rollups: their activity, the users' waits, and the use of the data availability layer.
 //!
 //! Pure functions of records. Times to a label are taken over all measured transactions that were not dropped;
 //! one that never got the label counts as later than all that did (see [`super::stats`]).
@@ -14,10 +14,10 @@ use crate::chain::fee_market::blob::BLOB_BYTES;
 /// The labels of a transaction, in their order.
 pub const LABELS: [&str; 4] = ["soft", "posted", "L1-final", "proven"];
 
-/// A fleet in numbers.
+/// The statistics of a fleet.
 #[derive(Clone, Debug)]
 pub struct FleetSummary<'a> {
-    /// What became of it.
+    /// Its record.
     pub fleet: &'a FleetRecord,
     /// From submission to each of [`LABELS`].
     pub labels: [Sample; 4],
@@ -25,15 +25,15 @@ pub struct FleetSummary<'a> {
     pub batches: u64,
     /// Bytes as signed.
     pub raw_bytes: u64,
-    /// Compressed.
+    /// Bytes after compression.
     pub compressed_bytes: u64,
     /// Transactions in them.
     pub posted_transactions: u64,
     /// What the L1 was paid for them, wei; a transaction with several batches counts by equal parts.
     pub data_cost_wei: f64,
-    /// Costs of measured swaps of a followed size, parts per billion; those that were reverted count as missing.
+    /// Costs of measured swaps with a tracked size, parts per billion; reverted ones count as missing.
     pub trade_costs: Sample,
-    /// What all of them that went through lost, over what they sold.
+    /// The loss of all successful ones, as a share of what they sold.
     pub mean_trade_cost: Option<f64>,
     /// From being due until it was closed and offered, over all batches: the wait for a turn.
     pub turn: Sample,
@@ -46,18 +46,18 @@ impl FleetSummary<'_> {
     }
 }
 
-/// The data layer of one run in numbers.
+/// The statistics of a run's data availability layer.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DataSummary {
     /// Blocks on the canonical chain after the warm-up.
     pub blocks: u64,
     /// Blobs in them.
     pub blobs: u64,
-    /// Bytes a second at the target and at most.
+    /// Bytes per second at the target and at the maximum.
     pub bound_bytes_per_s: [u64; 2],
-    /// Bytes of blobs a second that were included.
+    /// Included blob bytes per second.
     pub blob_bytes_per_s: f64,
-    /// Bytes of batches a second in them: without what blobs were padded with.
+    /// Batch bytes per second in them, without padding.
     pub payload_bytes_per_s: f64,
     /// First, highest and last price of blob gas, wei.
     pub fee_wei: [u128; 3],
@@ -114,12 +114,16 @@ fn fleet_chain(fleet: &FleetRecord) -> u32 {
     fleet.chain
 }
 
-/// The data layer: the first chain with blobs; `None` if there is none, or no block of it was measured.
+/// The data availability layer: the first chain with blobs; `None` if there is none, or no block of it was measured.
 pub fn data(run: &RunRecord) -> Option<DataSummary> {
-    let (chain, plan) = run.model.chains.iter().enumerate().find(|(_, chain)| chain.blobs.is_some())?;
-    let slot_ns =
-        if run.model.rollups.is_empty() { plan.consensus.slot_ns()? } else { plan.consensus.interval_ns() };
-    let market = plan.blobs.as_ref()?.market;
+    let (chain, chain_model) =
+        run.model.chains.iter().enumerate().find(|(_, chain)| chain.blobs.is_some())?;
+    let slot_ns = if run.model.rollups.is_empty() {
+        chain_model.consensus.slot_ns()?
+    } else {
+        chain_model.consensus.interval_ns()
+    };
+    let market = chain_model.blobs.as_ref()?.market;
     let period = run.measurement(chain);
     let inside = |slot: Option<u32>| slot.is_some_and(|slot| period.contains(slot));
     let measured = |b: &&BlobBlockRecord| b.chain as usize == chain && b.canonical && inside(Some(b.slot));
@@ -141,7 +145,7 @@ pub fn data(run: &RunRecord) -> Option<DataSummary> {
     })
 }
 
-/// What became of a run's rollups, in lines; none where there are none.
+/// Report lines on a run's rollups; empty without any.
 pub fn lines(run: &RunRecord) -> Vec<String> {
     let mut lines = Vec::new();
     let Some(data) = data(run).filter(|_| !run.rollups.fleets.is_empty()) else { return lines };
@@ -206,8 +210,9 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         lines.extend(markets::line(run, fleet));
         lines.extend(dispersion::line(run, fleet));
         lines.extend(welfare::lines(run, fleet));
-        let has_proofs =
-            Fleet::all(run).iter().any(|own| own.record.chain == fleet.chain && own.plan.proof.is_some());
+        let has_proofs = Fleet::all(run)
+            .iter()
+            .any(|other| other.record.chain == fleet.chain && other.model.proof.is_some());
         for (label, sample) in LABELS.iter().zip(&summary.labels) {
             let missing =
                 if *label == "proven" && !has_proofs { Missing::NotApplicable } else { Missing::Censored };
@@ -227,19 +232,19 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
     lines
 }
 
-/// What was accounted for, and after how many blocks.
+/// The conservation checks, and the number of blocks that they covered.
 fn accounts_line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
-    let found = run.rollups.conservation.iter().find(|found| found.chain == fleet_chain(fleet))?;
+    let accounts = run.rollups.conservation.iter().find(|accounts| accounts.chain == fleet_chain(fleet))?;
     let bridged = run.rollups.bridges.iter().any(|bridge| bridge.chain == fleet_chain(fleet));
-    (found.blocks > 0).then(|| {
+    (accounts.blocks > 0).then(|| {
         format!(
             "    conservation checked exactly after each of {} blocks, and {} times against genesis: tokens on rollups{}; ether \
              ({} wei burnt, {} tips)",
-            count(found.blocks),
-            count(found.states),
+            count(accounts.blocks),
+            count(accounts.states),
             if bridged { " and bridges" } else { "" },
-            found.burnt_wei,
-            found.tips_wei,
+            accounts.burnt_wei,
+            accounts.tips_wei,
         )
     })
 }

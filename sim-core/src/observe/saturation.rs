@@ -112,16 +112,19 @@ pub(crate) fn of_sequencers(read: &impl Fn(&str) -> Option<f64>) -> RollupBottle
 /// Everything that is saturated, each with the metric that shows it, given the values of metrics by name. The congestion that costs an
 /// economy's users most comes first.
 pub(crate) fn saturated(read: &impl Fn(&str) -> Option<f64>) -> Vec<(RollupBottleneck, &'static str)> {
-    let share = |(own, name)| Some((own, name, read(name).filter(|share| *share >= CONGESTED)?));
+    let share =
+        |(bottleneck, name)| Some((bottleneck, name, read(name).filter(|share| *share >= CONGESTED)?));
     let mut reached: Vec<_> = CONGESTION.into_iter().filter_map(share).collect();
     reached.cold_sort_by(|a, b| b.2.total_cmp(&a.2));
-    for (own, name, least) in THRESHOLDS {
-        if read(name).is_some_and(|value| value >= least) && reached.iter().all(|other| other.0 != own) {
-            reached.push((own, name, least));
+    for (bottleneck, name, least) in THRESHOLDS {
+        if read(name).is_some_and(|value| value >= least) && reached.iter().all(|other| other.0 != bottleneck)
+        {
+            reached.push((bottleneck, name, least));
         }
     }
-    let named = |own| if own == RollupBottleneck::Sequencer { of_sequencers(read) } else { own };
-    reached.into_iter().map(|(own, name, _)| (named(own), name)).collect()
+    let named =
+        |bottleneck| if bottleneck == RollupBottleneck::Sequencer { of_sequencers(read) } else { bottleneck };
+    reached.into_iter().map(|(bottleneck, name, _)| (named(bottleneck), name)).collect()
 }
 
 impl Forecast {

@@ -31,13 +31,16 @@ impl Analysis {
 
 fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<String> {
     let (metric, (base, arms)) = (table.main_metric()?, table.arms.split_first()?);
-    let own = &base.estimates[0];
-    let value =
-        format!("{} {}", if own.mean.is_some() { "is" } else { "has no value" }, in_words(metric, own));
+    let base_estimate = &base.estimates[0];
+    let value = format!(
+        "{} {}",
+        if base_estimate.mean.is_some() { "is" } else { "has no value" },
+        in_words(metric, base_estimate)
+    );
     let question = Notes::of(comment).question.replace(['“', '”'], "\"");
     let (asked, others): (Vec<&Row>, Vec<&Row>) =
         arms.iter().partition(|row| question.contains(&format!("\"{}\"", row.arm)));
-    let result = match own.mean {
+    let result = match base_estimate.mean {
         _ if arms.is_empty() => value,
         None => format!("{value} in the base, {}", without_base(metric, arms, &asked)),
         _ if asked.is_empty() => format!("{value} in the base, and {}", changes(metric, &others, arms.len())),
@@ -67,8 +70,8 @@ fn other_failure(table: &Outcome, asked: &[&Row]) -> Option<String> {
     let worst = |rows: &[&Row]| {
         let cells = failures.clone().flat_map(|column| rows.iter().map(move |row| (column, *row)));
         let frequent = cells.filter_map(|((column, name), row)| {
-            let (own, other) = (row.estimates[0].mean?, row.estimates[column].mean?);
-            (own <= TROUBLE && other > TROUBLE).then_some((other, column, name, row))
+            let (main_mean, other) = (row.estimates[0].mean?, row.estimates[column].mean?);
+            (main_mean <= TROUBLE && other > TROUBLE).then_some((other, column, name, row))
         });
         let (_, column, name, row) = frequent.max_by(|a, b| a.0.total_cmp(&b.0))?;
         let place = match table.arms.len() {
@@ -96,9 +99,10 @@ pub(crate) fn largest<T>(
     candidates: impl Iterator<Item = T>,
     estimate: impl Fn(&T) -> &Estimate,
 ) -> Option<T> {
-    let size = |own: &T| estimate(own).difference.map_or(0.0, f64::abs);
-    let counting = candidates.filter(|own| estimate(own).significant != Some(false) && size(own) > 0.0);
-    counting.reduce(|best, own| if size(&own) > size(&best) { own } else { best })
+    let size = |candidate: &T| estimate(candidate).difference.map_or(0.0, f64::abs);
+    let counting = candidates
+        .filter(|candidate| estimate(candidate).significant != Some(false) && size(candidate) > 0.0);
+    counting.reduce(|best, candidate| if size(&candidate) > size(&best) { candidate } else { best })
 }
 
 /// A change as it follows "changes it by".
@@ -109,11 +113,11 @@ pub(crate) fn by(estimate: &Estimate, metric: &Metric) -> String {
 
 /// An arm's value and its name.
 fn item(metric: &Metric, row: &Row) -> String {
-    let own = &row.estimates[0];
-    let lacks = if own.mean.is_some() { "" } else { "without a value " };
-    let is_noise = own.significant == Some(false) && own.difference != Some(0.0);
+    let estimate = &row.estimates[0];
+    let lacks = if estimate.mean.is_some() { "" } else { "without a value " };
+    let is_noise = estimate.significant == Some(false) && estimate.difference != Some(0.0);
     let noise = if is_noise { " (not significantly different from the base)" } else { "" };
-    format!("{lacks}{} with {}{noise}", in_words(metric, own), quoted(row))
+    format!("{lacks}{} with {}{noise}", in_words(metric, estimate), quoted(row))
 }
 
 /// What the arms that the question names do to the metric. The `others` follow if one of them does more, or has no value.
@@ -133,8 +137,8 @@ fn asked_for(metric: &Metric, asked: &[&Row], others: &[&Row]) -> String {
         }
     };
     let most = |rows: &[&Row]| {
-        largest(rows.iter().map(|row| &row.estimates[0]), |own| own)
-            .map(|own| (own.difference.map_or(0.0, f64::abs), own.significant.is_none()))
+        largest(rows.iter().map(|row| &row.estimates[0]), |estimate| estimate)
+            .map(|estimate| (estimate.difference.map_or(0.0, f64::abs), estimate.significant.is_none()))
     };
     let ((own_size, is_doubtful), other) = (most(asked).unwrap_or_default(), most(others));
     let is_lost = others.iter().any(|row| row.estimates[0].mean.is_none());
@@ -146,22 +150,24 @@ fn asked_for(metric: &Metric, asked: &[&Row], others: &[&Row]) -> String {
     format!("{named}{rest}{doubt}")
 }
 
-/// What some of `count` arms do to a metric that has a value in the base. An arm without a value is never passed over.
+/// What some of `count` arms do to a metric that has a value in the base. An arm without a value is never omitted.
 fn changes(metric: &Metric, arms: &[&Row], count: usize) -> String {
     let (valued, lost): (Vec<&Row>, Vec<&Row>) = arms.iter().partition(|row| row.estimates[0].mean.is_some());
     let others = if lost.is_empty() { "" } else { " other" };
     let change = match largest(valued.iter(), |row| &row.estimates[0]) {
         Some(row) => {
-            let own = &row.estimates[0];
-            let (which, doubt) = match (own.significant, count) {
+            let estimate = &row.estimates[0];
+            let (which, doubt) = match (estimate.significant, count) {
                 (Some(_), 1) => ("", ""),
                 (Some(_), _) => (" largest significant", ""),
                 (None, 1) => ("", ONE_SEED),
                 (None, _) => (" largest", ONE_SEED),
             };
-            let (text, value) = (own.change_text(metric), metric.format(own.mean.unwrap_or_default()));
+            let (text, value) =
+                (estimate.change_text(metric), metric.format(estimate.mean.unwrap_or_default()));
             // The largest change alone would hide that another arm does nearly as much the other way.
-            let ratio = |other: &Row| other.estimates[0].difference.zip(own.difference).map(|(a, b)| a / b);
+            let ratio =
+                |other: &Row| other.estimates[0].difference.zip(estimate.difference).map(|(a, b)| a / b);
             let opposed = valued.iter().filter(|other| ratio(other).is_some_and(|ratio| ratio <= -OPPOSED));
             let but = largest(opposed, |other| &other.estimates[0]).map_or_else(String::new, |other| {
                 format!(", whereas {} gives {}", quoted(other), other.estimates[0].change_text(metric))
@@ -214,8 +220,10 @@ mod tests {
                 if *number < 0.0 { Value::Missing(Missing::Censored) } else { Value::Number(*number) };
             values
         };
-        let arms: Vec<_> =
-            arms.iter().map(|(name, own)| ((*name).to_owned(), own.iter().map(run).collect())).collect();
+        let arms: Vec<_> = arms
+            .iter()
+            .map(|(name, numbers)| ((*name).to_owned(), numbers.iter().map(run).collect()))
+            .collect();
         let mut bottleneck = Bottleneck::default();
         (bottleneck.resource, bottleneck.measured) = ("latency".to_owned(), true);
         sentence(&Outcome::of(&[metric], &[], &arms), &bottleneck, &format!("Question: {question}")).unwrap()
@@ -224,7 +232,7 @@ mod tests {
     #[test]
     fn a_larger_change_that_is_not_significant_is_passed_over() {
         let (base, noisy) = (("base", &[99.0, 100.0, 101.0][..]), ("noisy", &[100.0, 200.0, 300.0][..]));
-        // t(0.975, 2) / sqrt(3) = 2.48, and each seed loses a tenth.
+        // t(0.975, 2) / sqrt(3) = 2.48, and each seed loses 10 %.
         assert_eq!(
             of("mean_build_ms", "", &[base, noisy, ("fast", &[89.1, 90.0, 90.9])]),
             "The mean build time is 100 ± 2 ms in the base, and the largest significant change is -10 %, to 90.0 ms with \"fast\"."
@@ -306,7 +314,8 @@ mod tests {
                 }
                 vec![values]
             };
-            let arms: Vec<_> = arms.iter().map(|(name, own)| ((*name).to_owned(), run(own))).collect();
+            let arms: Vec<_> =
+                arms.iter().map(|(name, numbers)| ((*name).to_owned(), run(numbers))).collect();
             let (table, comment) = (Outcome::of(&columns, &[], &arms), format!("Question: {question}"));
             let whole = sentence(&table, &Bottleneck::default(), &comment).unwrap();
             whole

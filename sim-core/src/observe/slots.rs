@@ -19,7 +19,7 @@ const ARRIVAL_CLASSES: [f64; 2] = [0.5, 0.7];
 /// What the metrics of slots are read from. Read it through the registry, [`super::metrics`].
 #[derive(Clone, Debug)]
 pub struct SlotSummary {
-    /// Of the blocks, or of their consensus part under ePBS.
+    /// Publication times of the blocks, or of their consensus part under ePBS.
     pub(super) published: Sample,
     pub(super) head_votes_share: Option<f64>,
     pub(super) latest_publication_ms: Value,
@@ -54,7 +54,7 @@ fn share(part: u64, whole: u64) -> Option<f64> {
     (whole > 0).then(|| part as f64 / whole as f64)
 }
 
-/// A time that is usually many minutes.
+/// Formats a time that is usually many minutes.
 fn minutes(ns: u64) -> String {
     if ns < 120_000_000_000 { duration(ns) } else { format!("{:.1} min", ns as f64 / 60e9) }
 }
@@ -72,28 +72,30 @@ fn head_votes<'a>(blocks: impl Iterator<Item = &'a BlockRecord>) -> Option<f64> 
 /// The time of the last `Restore` or `Heal` that had something to end, ns; `None` if a partition lasts until the end.
 fn last_repair_ns(run: &RunRecord) -> Option<u64> {
     let (outages, mut is_split) = (Outages::of(run), false);
-    let made = run.model.interventions.iter().filter(|own| own.at_ns < run.end_ns);
-    let repairs = made.filter(|own| match own.change {
+    let made = run.model.interventions.iter().filter(|intervention| intervention.at_ns < run.end_ns);
+    let repairs = made.filter(|intervention| match intervention.change {
         Change::Partition { .. } => {
             is_split = true;
             false
         }
         Change::Heal => std::mem::take(&mut is_split),
-        Change::Restore { .. } => outages.down_at(own.at_ns.saturating_sub(1)).next().is_some(),
+        Change::Restore { .. } => outages.down_at(intervention.at_ns.saturating_sub(1)).next().is_some(),
         _ => false,
     });
-    repairs.map(|own| own.at_ns).max().filter(|_| !is_split)
+    repairs.map(|intervention| intervention.at_ns).max().filter(|_| !is_split)
 }
 
 /// From the last `Restore` or `Heal` until the first canonical block of a later slot has reached a milestone.
 pub(super) fn recovery_ms(run: &RunRecord, after_start_ns: impl Fn(&BlockRecord) -> Option<u64>) -> Value {
     let Some(since_ns) = last_repair_ns(run) else { return Value::Missing(Missing::NotApplicable) };
-    if run.warnings.iter().any(|own| own == CONFLICTING_FINALITY) {
+    if run.warnings.iter().any(|warning| warning == CONFLICTING_FINALITY) {
         return Value::Missing(Missing::Failed);
     }
-    let later =
-        run.blocks.iter().filter(|own| own.chain == 0 && !own.is_stale() && own.slot_start_ns >= since_ns);
-    let reached_ns = later.filter_map(|own| Some(own.slot_start_ns + after_start_ns(own)?)).min();
+    let later = run
+        .blocks
+        .iter()
+        .filter(|block| block.chain == 0 && !block.is_stale() && block.slot_start_ns >= since_ns);
+    let reached_ns = later.filter_map(|block| Some(block.slot_start_ns + after_start_ns(block)?)).min();
     let has_stalled = run.measurement(0).ending == Ending::Stalled;
     let missing = Value::Missing(if has_stalled { Missing::Failed } else { Missing::Censored });
     reached_ns.map_or(missing, |ns| ((ns - since_ns) as f64 / 1e6).into())
@@ -115,11 +117,11 @@ impl<'a> Measured<'a> {
 
     fn slots(self) -> impl Iterator<Item = &'a SlotRecord> {
         let measured = self.run.measurement(0);
-        self.run.slots.iter().filter(move |own| own.chain == 0 && measured.contains(own.slot))
+        self.run.slots.iter().filter(move |record| record.chain == 0 && measured.contains(record.slot))
     }
 
     fn slot(self, slot: u32) -> Option<&'a SlotRecord> {
-        self.run.slots.get(slot.checked_sub(1)? as usize).filter(|own| own.chain == 0)
+        self.run.slots.get(slot.checked_sub(1)? as usize).filter(|record| record.chain == 0)
     }
 
     /// Slot and number of blobs of the measured blocks.
@@ -130,8 +132,8 @@ impl<'a> Measured<'a> {
             .rollups
             .blob_blocks
             .iter()
-            .filter(move |own| own.chain == 0 && measured.contains(own.slot));
-        blocks.map(|own| (own.slot, own.blobs))
+            .filter(move |block| block.chain == 0 && measured.contains(block.slot));
+        blocks.map(|block| (block.slot, block.blobs))
     }
 
     fn missing(self) -> Value {
@@ -149,7 +151,7 @@ impl<'a> Measured<'a> {
     }
 
     fn of_attestations(self, time_ns: fn(&SlotRecord) -> Option<u64>) -> Value {
-        self.median_ms(self.slots().filter(|own| own.attestations.is_some()).map(time_ns))
+        self.median_ms(self.slots().filter(|record| record.attestations.is_some()).map(time_ns))
     }
 
     /// From the proposer's signature until two thirds of the observed stake had accepted a block, ns.
@@ -162,7 +164,7 @@ impl<'a> Measured<'a> {
             AtNodes::Tally(tally) => tally.two_thirds_accepted_ns,
         }?;
         let signed_ns =
-            self.slot(block.slot).and_then(|own| own.signed_ns).map(|ns| block.slot_start_ns + ns);
+            self.slot(block.slot).and_then(|record| record.signed_ns).map(|ns| block.slot_start_ns + ns);
         Some(at_ns.saturating_sub(signed_ns.unwrap_or(block.published_ns)))
     }
 
@@ -181,7 +183,9 @@ impl<'a> Measured<'a> {
     /// The median over the canonical blocks. Nothing keeps a run going until they are confirmed.
     fn confirmed_p50_ms(self) -> Value {
         let slots = self.blocks().filter(|block| !block.is_stale()).filter_map(|block| self.slot(block.slot));
-        match self.median_ms(slots.filter(|own| own.attestations.is_some()).map(|own| own.confirmed_ns[0])) {
+        match self.median_ms(
+            slots.filter(|record| record.attestations.is_some()).map(|record| record.confirmed_ns[0]),
+        ) {
             Value::Missing(Missing::Failed) if self.run.measurement(0).ending != Ending::Stalled => {
                 Value::Missing(Missing::Censored)
             }
@@ -190,7 +194,7 @@ impl<'a> Measured<'a> {
     }
 
     fn received_per_slot_bytes(self) -> Option<f64> {
-        let slots = self.run.slots.iter().filter(|own| own.chain == 0).count();
+        let slots = self.run.slots.iter().filter(|record| record.chain == 0).count();
         let received: Sample =
             usage::by_node(self.run).map(|usage| Some(usage.received_bytes.iter().sum())).collect();
         let covered_slots = match usage::is_recorded(self.run) {
@@ -202,58 +206,59 @@ impl<'a> Measured<'a> {
 }
 
 impl SlotSummary {
-    /// Of a run whose first chain has slots.
+    /// The summary of a run whose first chain has slots.
     pub(super) fn of(run: &RunRecord) -> Option<Self> {
-        let own = Measured::of(run)?;
-        let sum = |get: fn(&SlotRecord) -> Option<u64>| own.slots().filter_map(get).sum::<u64>();
-        let (measured, blocks) = (run.measurement(0), own.blocks().count() as u64);
+        let period = Measured::of(run)?;
+        let sum = |get: fn(&SlotRecord) -> Option<u64>| period.slots().filter_map(get).sum::<u64>();
+        let (measured, blocks) = (run.measurement(0), period.blocks().count() as u64);
         let begun = (measured.first_slot..=measured.last_slot)
-            .filter(|slot| u64::from(*slot) * own.clock.slot_ns < run.end_ns)
+            .filter(|slot| u64::from(*slot) * period.clock.slot_ns < run.end_ns)
             .count() as u64;
-        let beacon = own.beacon();
+        let beacon = period.beacon();
         let has = |has: fn(&BeaconPlan) -> bool| beacon.as_ref().is_some_and(has);
-        let is_built = |block: &&BlockRecord| own.slot(block.slot).is_some_and(|slot| slot.builder.is_some());
-        // The blobs of a late payload count, although its block has none. Earlier releases did not tell them apart.
-        let with_blobs = own.blobs().filter_map(|(slot, blobs)| {
-            own.slot(slot).filter(|own| own.published_blobs.unwrap_or(blobs.into()) > 0)
+        let is_built =
+            |block: &&BlockRecord| period.slot(block.slot).is_some_and(|slot| slot.builder.is_some());
+        // The blobs of a late payload count, although its block has none. Earlier releases did not distinguish them.
+        let with_blobs = period.blobs().filter_map(|(slot, blobs)| {
+            period.slot(slot).filter(|record| record.published_blobs.unwrap_or(blobs.into()) > 0)
         });
-        let proved = own
+        let proved = period
             .blocks()
-            .filter(|_| has(|plan| plan.proofs.is_some()))
-            .filter_map(|block| own.slot(block.slot));
+            .filter(|_| has(|beacon| beacon.proofs.is_some()))
+            .filter_map(|block| period.slot(block.slot));
         // The blocks that a stalled chain has left undecided are lost.
         let is_kept =
             |block: &&BlockRecord| block.canonical || block.undecided && measured.ending != Ending::Stalled;
         let since_start =
             |block: &BlockRecord| (block.published_ns > 0).then(|| block.published_ns - block.slot_start_ns);
         Some(Self {
-            published: own.blocks().map(since_start).collect(),
-            head_votes_share: head_votes(own.blocks()),
-            latest_publication_ms: own.latest_publication_ms(),
+            published: period.blocks().map(since_start).collect(),
+            head_votes_share: head_votes(period.blocks()),
+            latest_publication_ms: period.latest_publication_ms(),
             missed_slots_share: share(
-                begun.saturating_sub(own.blocks().filter(is_kept).count() as u64),
+                begun.saturating_sub(period.blocks().filter(is_kept).count() as u64),
                 begun,
             ),
-            relayed_share: share(own.blocks().filter(is_built).count() as u64, blocks)
-                .filter(|_| has(|plan| plan.relays.is_some())),
+            relayed_share: share(period.blocks().filter(is_built).count() as u64, blocks)
+                .filter(|_| has(|beacon| beacon.relays.is_some())),
             blobs_per_block: share(
-                own.blobs().map(|(_, blobs)| u64::from(blobs)).sum(),
-                own.blobs().count() as u64,
+                period.blobs().map(|(_, blobs)| u64::from(blobs)).sum(),
+                period.blobs().count() as u64,
             ),
             pool_miss_share: share(sum(|slot| slot.pool_misses), sum(|slot| slot.pool_lookups)),
-            attested_p50_ms: own.of_attestations(|slot| slot.attested_ns[0]),
-            attested_p95_ms: own.of_attestations(|slot| slot.attested_ns[2]),
-            quorum_p50_ms: own.of_attestations(|slot| slot.quorum_ns[0]),
-            confirmed_p50_ms: own.confirmed_p50_ms(),
+            attested_p50_ms: period.of_attestations(|slot| slot.attested_ns[0]),
+            attested_p95_ms: period.of_attestations(|slot| slot.attested_ns[2]),
+            quorum_p50_ms: period.of_attestations(|slot| slot.quorum_ns[0]),
+            confirmed_p50_ms: period.confirmed_p50_ms(),
             head_recovery_ms: recovery_ms(run, |block| {
                 (3 * u128::from(block.timely_stake) >= 2 * u128::from(block.total_stake)).then_some(0)
             }),
             finality_recovery_ms: recovery_ms(run, |block| block.final_quantiles_ns[0]),
-            columns_p95_ms: own.median_ms(with_blobs.map(|slot| slot.columns_ns[1])),
-            proofs_p95_ms: match own.median_ms(proved.map(|slot| slot.proofs_ns[1])) {
+            columns_p95_ms: period.median_ms(with_blobs.map(|slot| slot.columns_ns[1])),
+            proofs_p95_ms: match period.median_ms(proved.map(|slot| slot.proofs_ns[1])) {
                 // The run does not wait for optional proofs.
                 Value::Missing(Missing::Failed)
-                    if has(|plan| plan.proofs.as_ref().is_some_and(|own| own.needed == 0)) =>
+                    if has(|beacon| beacon.proofs.as_ref().is_some_and(|proofs| proofs.needed == 0)) =>
                 {
                     Value::Missing(Missing::Censored)
                 }
@@ -270,7 +275,7 @@ impl SlotSummary {
                 .filter_map(|slot| slot.epochs_since_finality)
                 .max()
                 .map(|epochs| epochs as f64),
-            received_per_slot_bytes: own.received_per_slot_bytes(),
+            received_per_slot_bytes: period.received_per_slot_bytes(),
         })
     }
 }
@@ -279,7 +284,7 @@ impl SlotSummary {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SlotFigure {
-    /// Whether the scenario puts the figure in. Only the other figures are results.
+    /// Whether the figure is an input of the scenario. Only the other figures are results.
     pub is_input: bool,
     /// What it is.
     pub label: String,
@@ -289,7 +294,8 @@ pub struct SlotFigure {
 
 /// The figures by which a chain is compared with Ethereum's mainnet; none unless the first chain has a [`BeaconPlan`].
 pub fn figures(run: &RunRecord, summary: &ArmSummary) -> Vec<SlotFigure> {
-    let (Some(own), Some(slots)) = (Measured::of(run).filter(|own| own.beacon().is_some()), &summary.slots)
+    let (Some(period), Some(slots)) =
+        (Measured::of(run).filter(|period| period.beacon().is_some()), &summary.slots)
     else {
         return Vec::new();
     };
@@ -302,21 +308,22 @@ pub fn figures(run: &RunRecord, summary: &ArmSummary) -> Vec<SlotFigure> {
         all.iter().map(|ns| ns.map(duration)).collect::<Option<Vec<_>>>().map(|all| all.join(" / "))
     };
     let both = |first: Value, second: Value| Some(format!("{} / {}", time(first)?, time(second)?));
-    let canonical = || own.blocks().filter(|block| counts(block) && !block.empty);
+    let canonical = || period.blocks().filter(|block| counts(block) && !block.empty);
     let mean = |get: fn(&BlockRecord) -> u64| share(canonical().map(get).sum(), canonical().count() as u64);
     let block = mean(|block| block.gas_used)
         .zip(mean(|block| block.transactions.into()))
         .zip(mean(|block| block.size_bytes));
-    let blobs = slots
-        .blobs_per_block
-        .zip(share(own.blobs().filter(|(_, blobs)| *blobs == 0).count() as u64, own.blobs().count() as u64));
+    let blobs = slots.blobs_per_block.zip(share(
+        period.blobs().filter(|(_, blobs)| *blobs == 0).count() as u64,
+        period.blobs().count() as u64,
+    ));
     let published = (!slots.published.is_empty())
         .then(|| [100, 500, 900].map(|permille| slots.published.percentile(permille)));
     let blobs = blobs.map(|(mean, none)| format!("{mean:.1}; none in {}", percent(none)));
     // Simulated batchers decide how many blobs they post.
     let has_batchers = run.model.rollups.iter().any(|fleet| fleet.l1 == 0);
     let inputs = [
-        ("publication, p10 / p50 / p90", published.and_then(|own| times(&own))),
+        ("publication, p10 / p50 / p90", published.and_then(|sample| times(&sample))),
         ("blocks from builders", slots.relayed_share.map(percent)),
         (
             "mean block",
@@ -329,7 +336,7 @@ pub fn figures(run: &RunRecord, summary: &ArmSummary) -> Vec<SlotFigure> {
             }),
         ),
         ("blobs per block", blobs.clone().filter(|_| !has_batchers)),
-        ("aggregates published, p50", time(own.of_attestations(|slot| slot.aggregated_ns))),
+        ("aggregates published, p50", time(period.of_attestations(|slot| slot.aggregated_ns))),
     ];
     let missed = slots
         .missed_slots_share
@@ -354,12 +361,12 @@ pub fn figures(run: &RunRecord, summary: &ArmSummary) -> Vec<SlotFigure> {
         inputs.into_iter().filter_map(|row| rows(true, row)),
         results.into_iter().filter_map(|row| rows(false, row)),
     );
-    inputs.chain(results).chain(by_arrival(own)).collect()
+    inputs.chain(results).chain(by_arrival(period)).collect()
 }
 
 /// Head votes by the time at which the median node had the block. Under ePBS that time is the payload's, so there are none.
-fn by_arrival(own: Measured<'_>) -> Vec<SlotFigure> {
-    let [early_ns, late_ns] = ARRIVAL_CLASSES.map(|share| (own.clock.attest_by_ns as f64 * share) as u64);
+fn by_arrival(period: Measured<'_>) -> Vec<SlotFigure> {
+    let [early_ns, late_ns] = ARRIVAL_CLASSES.map(|share| (period.clock.attest_by_ns as f64 * share) as u64);
     let (early, late) = (duration(early_ns), duration(late_ns));
     let classes = [
         (0..early_ns, format!("before {early}")),
@@ -368,27 +375,29 @@ fn by_arrival(own: Measured<'_>) -> Vec<SlotFigure> {
     ];
     let figure = |(range, name): (std::ops::Range<u64>, String)| {
         let blocks = || {
-            own.blocks().filter(|block| block.arrival_quantiles_ns[0].is_some_and(|ns| range.contains(&ns)))
+            period
+                .blocks()
+                .filter(|block| block.arrival_quantiles_ns[0].is_some_and(|ns| range.contains(&ns)))
         };
         let (part, votes) =
-            (share(blocks().count() as u64, own.blocks().count() as u64)?, head_votes(blocks())?);
+            (share(blocks().count() as u64, period.blocks().count() as u64)?, head_votes(blocks())?);
         let value = format!("{} of the blocks, {:.2} % head votes", percent(part), votes * 100.0);
         Some(SlotFigure { is_input: false, label: format!("arrival {name}"), value })
     };
-    classes.into_iter().filter(|_| own.clock.payload.is_none()).filter_map(figure).collect()
+    classes.into_iter().filter(|_| period.clock.payload.is_none()).filter_map(figure).collect()
 }
 
 /// What finality means on a run's first chain, and under epochs what became of it; `None` unless it has slots.
 pub fn finality(run: &RunRecord, summary: &ArmSummary) -> Option<String> {
-    let (own, slots) = (Measured::of(run)?, summary.slots.as_ref()?);
-    let Some(epochs) = own.beacon().and_then(|beacon| beacon.epochs) else {
+    let (period, slots) = (Measured::of(run)?, summary.slots.as_ref()?);
+    let Some(epochs) = period.beacon().and_then(|beacon| beacon.epochs) else {
         return Some(
             "Finality is single-slot here, not Ethereum's two epochs; the preset `mainnet` has those."
                 .to_owned(),
         );
     };
     let [least, most] = [2 * epochs.slots, epochs.finality_slots()]
-        .map(|slots| minutes(u64::from(slots) * own.clock.slot_ns));
+        .map(|slots| minutes(u64::from(slots) * period.clock.slot_ns));
     // With one slot per epoch, a slot's attestations are only included in the next epoch.
     let usual = if epochs.slots < 3 { 3.0 } else { 2.0 };
     let lag = slots.epochs_since_finality.filter(|lag| *lag > usual);
@@ -398,7 +407,7 @@ pub fn finality(run: &RunRecord, summary: &ArmSummary) -> Option<String> {
     let online = Latencies { record: run, chain: Some(0) }.online();
     let (chain, place) =
         (summary.chains.first()?, if online.is_some() { " at the online nodes" } else { "" });
-    let to_final = online.as_ref().map_or(&chain.to_final, |own| &own.finalised);
+    let to_final = online.as_ref().map_or(&chain.to_final, |online| &online.finalised);
     Some(match (to_final.p50_ns, to_final.p95_ns, slots.participation_share) {
         (Some(p50_ns), Some(p95_ns), _) => format!(
             "Blocks were final{place} after {} (median) and {} (p95).{lag}",

@@ -1,7 +1,7 @@
 //! Swaps by size: what they cost, with and without the gas they pay.
 //!
-//! Pure functions of records. Sizes are over the reserve that one pool with all liquidity would hold; costs are parts of what
-//! was sold, against the pool's price the moment before.
+//! Pure functions of records. Sizes are relative to the reserve that one pool with all liquidity would hold; costs are shares of what
+//! was sold, against the pool's price just before.
 
 use super::markets;
 use super::record::{RollupTxRecord, RunRecord};
@@ -9,15 +9,15 @@ use super::stats::Sample;
 use crate::kernel::math;
 use crate::rollup::liquidity::trades::Trade;
 
-/// Bins of size, two for every factor of ten, from a billionth on.
+/// Bins of size, two per decade, starting at 1e-9.
 pub const BINS: usize = 18;
-/// Fewer swaps make no median.
+/// The minimum number of swaps for a median.
 pub const LEAST: u64 = 10;
 
-/// Logarithm of a ratio of costs that makes a difference.
-const APART: f64 = 0.1;
+/// The logarithm of the smallest cost ratio that counts as a difference.
+const LOG_RATIO_MIN: f64 = 0.1;
 
-/// Where a bin begins, over all liquidity.
+/// The lower edge of a bin, as a share of all liquidity.
 pub fn begins(bin: usize) -> f64 {
     1e-9 * math::pow(10.0, bin as f64 / 2.0)
 }
@@ -25,7 +25,7 @@ pub fn begins(bin: usize) -> f64 {
 /// A swap, and what it cost with its gas, parts per billion of what was sold; `None` where that is not known.
 pub type Swap = (Trade, Option<u64>);
 
-/// Measured swaps of people.
+/// Measured swaps of users.
 pub fn swaps(run: &RunRecord) -> impl Iterator<Item = Swap> + '_ {
     let of_people = run.rollup_transactions().filter(|tx| tx.measured && tx.of_people());
     of_people.filter_map(|tx| tx.trade.map(|trade| (trade, with_gas_ppb(run, &tx, trade))))
@@ -42,21 +42,21 @@ pub fn bins(run: &RunRecord) -> Vec<Vec<Swap>> {
     bins
 }
 
-/// What the reserve that one pool with all liquidity holds of a token is worth, ether, where a plan says so.
+/// The worth of one token's reserve in a pool with all liquidity, ether, if the model specifies it.
 pub fn worth_eth(run: &RunRecord) -> Option<f64> {
     let mut worth = run.model.rollups.iter().filter_map(|fleet| fleet.market.as_ref()?.worth_milli_eth);
     worth.next().map(|milli| milli as f64 / 1e3)
 }
 
-/// What a swap that went through cost with its gas, over what was sold, parts per billion.
+/// The cost of a successful swap with its gas, in parts per billion of what was sold.
 fn with_gas_ppb(run: &RunRecord, tx: &RollupTxRecord, trade: Trade) -> Option<u64> {
     let fleet = run.rollups.fleets.iter().find(|fleet| fleet.chain == tx.chain)?;
-    let worth_milli_eth = markets::plan(run, fleet)?.market.as_ref()?.worth_milli_eth?;
+    let worth_milli_eth = markets::fleet_with_market(run, fleet)?.market.as_ref()?.worth_milli_eth?;
     let sold_wei = trade.size_ppb as f64 * worth_milli_eth as f64 * 1e6;
     Some((trade.cost_ppb? as f64 + 1e9 * tx.paid?.fee_wei() as f64 / sold_wei) as u64)
 }
 
-/// Median sizes (ether) and costs with gas (parts) of the bins with enough swaps.
+/// Median sizes (ether) and costs with gas (shares) of the bins with enough swaps.
 fn curve(run: &RunRecord) -> Vec<(f64, f64)> {
     let Some(worth_eth) = worth_eth(run) else { return Vec::new() };
     let point = |swaps: &Vec<Swap>| {
@@ -72,7 +72,7 @@ fn curve(run: &RunRecord) -> Vec<(f64, f64)> {
 /// two do not cross that way.
 pub fn cheaper_up_to_eth(base: &RunRecord, other: &RunRecord) -> Option<f64> {
     let (base, other) = (curve(base), curve(other));
-    // Logarithm of the ratio of costs at a size of the other's, between the base's points.
+    // Logarithm of the cost ratio at one of `other`'s sizes, interpolated between the base's points.
     let ratio = |&(size, cost): &(f64, f64)| {
         let after = base.iter().position(|(at, _)| *at >= size)?;
         let (low, high) = (base.get(after.checked_sub(1)?)?, base[after]);
@@ -82,9 +82,9 @@ pub fn cheaper_up_to_eth(base: &RunRecord, other: &RunRecord) -> Option<f64> {
     };
     let ratios: Vec<(f64, f64)> = other.iter().filter_map(ratio).collect();
     let at = ratios.windows(2).position(|pair| pair[0].1 < 0.0 && pair[1].1 >= 0.0)?;
-    // Curves that cross because they are nearly the same say nothing.
+    // Ignore curves that cross only because they are nearly equal.
     let (smaller, larger) = ratios.split_at(at + 1);
-    let apart = smaller.iter().any(|r| r.1 < -APART) && larger.iter().any(|r| r.1 > APART);
+    let apart = smaller.iter().any(|r| r.1 < -LOG_RATIO_MIN) && larger.iter().any(|r| r.1 > LOG_RATIO_MIN);
     let [(from, below), (to, above)] = [ratios[at], ratios[at + 1]];
     apart.then(|| math::exp(from + (to - from) * below / (below - above)))
 }

@@ -104,15 +104,19 @@ fn of_large_messages(record: &RunRecord) -> Option<RunWarning> {
     let model = &record.model;
     model.network.transport?;
     let is_gossiped = |chain: u32| {
-        model.chains.get(chain as usize).is_some_and(|own| {
+        model.chains.get(chain as usize).is_some_and(|chain_model| {
             !matches!(
-                model.network.gossip_of_contents(&own.consensus),
+                model.network.gossip_of_contents(&chain_model.consensus),
                 GossipPlan::Coded(_) | GossipPlan::Direct
             )
         })
     };
     let sizes = || {
-        record.blocks.iter().filter(|own| own.measured && is_gossiped(own.chain)).map(|own| own.size_bytes)
+        record
+            .blocks
+            .iter()
+            .filter(|block| block.measured && is_gossiped(block.chain))
+            .map(|block| block.size_bytes)
     };
     let mean_bytes = sizes().sum::<u64>().checked_div(sizes().count() as u64)?;
     let message = "Blocks are larger than 250 kB, and the network model was validated against mainnet only up to 238 kB, so the result depends \
@@ -123,7 +127,7 @@ fn of_large_messages(record: &RunRecord) -> Option<RunWarning> {
 /// Warnings about stalls, censored values, and chains that are slower than planned.
 fn of_chains(record: &RunRecord, chains: &[ChainSummary]) -> Vec<RunWarning> {
     let mut warnings = Vec::new();
-    for (chain, plan) in chains.iter().zip(&record.model.chains) {
+    for (chain, chain_model) in chains.iter().zip(&record.model.chains) {
         let name =
             if chains.len() > 1 { format!("The chain `{}`", chain.name) } else { "The chain".to_owned() };
         match chain.measurement.ending {
@@ -140,29 +144,31 @@ fn of_chains(record: &RunRecord, chains: &[ChainSummary]) -> Vec<RunWarning> {
                 count(chain.to_verified.samples),
             ))),
         }
-        if let Some(achieved_ns) = chain.block_interval_ns.and_then(|ns| overrun_ns(&plan.consensus, ns)) {
+        if let Some(achieved_ns) =
+            chain.block_interval_ns.and_then(|ns| overrun_ns(&chain_model.consensus, ns))
+        {
             warnings.push(RunWarning::new(
                 Kind::SlowerThanPlanned,
                 format!(
                     "{name} achieved a block every {}, although `chain.slot` is {}.",
                     duration(achieved_ns),
-                    duration(plan.consensus.interval_ns())
+                    duration(chain_model.consensus.interval_ns())
                 ),
             ));
         }
-        if let WorkloadPlan::Opaque(own) = &plan.workload
+        if let WorkloadPlan::Opaque(opaque) = &chain_model.workload
             && !changes_load(&record.model.interventions, chain.measurement.from_ns)
-            && chain.transactions_per_second * 1e3 < 0.9 * own.rate_milli_tps as f64
+            && chain.transactions_per_second * 1e3 < 0.9 * opaque.rate_milli_tps as f64
         {
             let message = format!(
                 "Blocks took only {} of the {} opaque transactions per second, so a backlog grows. Check `chain.transaction_limit`, \
                  `chain.size_limit` and the bandwidth.",
                 count(chain.transactions_per_second.round() as u64),
-                count((own.rate_milli_tps + 500) / 1_000)
+                count((opaque.rate_milli_tps + 500) / 1_000)
             );
             warnings.push(RunWarning::new(Kind::LostDemand, message));
         }
-        let has_users = plan.workload.has_users();
+        let has_users = chain_model.workload.has_users();
         let spare_ns = chain.measurement.duration_ns() / 2;
         let later = chains.iter().find(|other| other.measurement.to_ns > chain.measurement.to_ns + spare_ns);
         if let Some(other) = later.filter(|_| has_users) {
@@ -177,7 +183,7 @@ fn of_chains(record: &RunRecord, chains: &[ChainSummary]) -> Vec<RunWarning> {
     warnings
 }
 
-/// Whether another number of transactions reaches the leaders in a time that is measured from `from_ns` on.
+/// Whether the rate at which transactions reach the leaders changes in a time that is measured from `from_ns` on.
 fn changes_load(interventions: &[Intervention], from_ns: u64) -> bool {
     let is_healed = |since_ns: u64| {
         interventions

@@ -1,12 +1,11 @@
 //! Who gains and who pays on rollups with reference prices, party by party.
 //!
-//! Pure functions of records, over the whole run. A party's *surplus* is what its swaps bought less what they sold, at the
-//! tokens' reference prices when they were executed, in ether at the worth of liquidity that the plan states; without one
-//! there is no summary. What traders gain, pools lose: the pools' result is theirs against
-//! a portfolio that makes the same trades outside (rebalancing), fees included, and is taken from the pools' own
-//! storage. *Loss versus rebalancing* is what those took who trade because prices are off (arbitrageurs, searchers).
-//! Fees go to the rollup, which pays its L1. So everything sums to zero, but for rounding: [`Welfare::off_eth`]. What
-//! people want their trades for is not known; their surplus is the price of trading, mostly.
+//! Pure functions of records, over the whole run. A party's *surplus* is what its swaps bought minus what they sold, at the tokens'
+//! reference prices when they were executed, in ether at the worth of liquidity that the model specifies; without one there is no
+//! summary. What traders gain, pools lose: the pools' result is relative to a portfolio that makes the same trades at reference prices
+//! (rebalancing), fees included, and is read from the pools' storage. *Loss versus rebalancing* is the gain of those who trade on
+//! mispricing (arbitrageurs, searchers). Fees go to the rollup, which pays its L1. So everything sums to zero, except for rounding:
+//! [`Welfare::off_eth`]. The users' utility from their trades is unknown; their surplus is mostly the cost of trading.
 
 use super::format::{count, percent, three_digits};
 use super::record::{Fate, FleetRecord, Party, RunRecord};
@@ -14,40 +13,40 @@ use super::stats::ratio;
 use super::{markets, provision, rollups};
 use crate::workload::economy::RESERVE;
 
-/// What became of what a party sent.
+/// The totals of a party's transactions.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct PartySummary {
     /// Transactions it sent.
     pub sent: u64,
-    /// Of these: in a block.
+    /// Those that were included.
     pub included: u64,
-    /// Of these: reverted.
+    /// The included ones that reverted.
     pub reverted: u64,
-    /// Of those in a block: swapped nothing, reverted ones included.
+    /// The included ones that swapped nothing, reverted or not.
     pub idle: u64,
     /// Gas they used.
     pub gas: u64,
     /// What its swaps sold, at reference prices, over all liquidity of a pool.
     pub sold: f64,
-    /// Bought less sold at reference prices, ether.
+    /// Bought minus sold at reference prices, ether.
     pub surplus_eth: f64,
     /// Fees, ether.
     pub fees_eth: f64,
 }
 
 impl PartySummary {
-    /// Surplus less fees, ether.
+    /// Surplus minus fees, ether.
     pub fn net_eth(&self) -> f64 {
         self.surplus_eth - self.fees_eth
     }
 }
 
-/// A fleet's parties and where everything went.
+/// A fleet's parties and their gains and payments.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Welfare {
     /// In the order of [`Party::ALL`].
     pub parties: [PartySummary; Party::ALL.len()],
-    /// What pools gained at reference prices, ether; where all of it is providers', it is among their surplus and this is zero.
+    /// What pools gained at reference prices, ether; zero if providers own all liquidity, because it is then part of their surplus.
     pub pools_eth: f64,
     /// Base fees the rollups received, ether.
     pub base_eth: f64,
@@ -57,7 +56,7 @@ pub struct Welfare {
     pub l1_eth: f64,
     /// Transactions in batches on the L1.
     pub posted: u64,
-    /// What the reserve that one pool with all liquidity holds of a token is worth, ether.
+    /// The worth of one token's reserve in a pool with all liquidity, ether.
     pub reserve_eth: f64,
 }
 
@@ -67,12 +66,12 @@ impl Welfare {
         self.parties[party as usize]
     }
 
-    /// Part of the gas that a party used.
+    /// A party's share of the gas.
     pub fn gas_share(&self, party: Party) -> f64 {
         ratio(self.party(party).gas, self.parties.iter().map(|p| p.gas).sum())
     }
 
-    /// Part of the fees that a party paid.
+    /// A party's share of the fees.
     pub fn fee_share(&self, party: Party) -> f64 {
         let all: f64 = self.parties.iter().map(|p| p.fees_eth).sum();
         if all > 0.0 { self.party(party).fees_eth / all } else { 0.0 }
@@ -85,12 +84,12 @@ impl Welfare {
         (sold > 0.0).then(|| taken / (sold * self.reserve_eth))
     }
 
-    /// The rollups' result: fees less what they paid to the L1, ether.
+    /// The rollups' result: fees minus what they paid to the L1, ether.
     pub fn rollups_eth(&self) -> f64 {
         self.base_eth + self.tips_eth - self.l1_eth
     }
 
-    /// Fees a transaction, ether.
+    /// Fees per transaction, ether.
     pub fn fee_eth(&self) -> Option<f64> {
         let included: u64 = self.parties.iter().map(|p| p.included).sum();
         (included > 0).then(|| (self.base_eth + self.tips_eth) / included as f64)
@@ -101,7 +100,7 @@ impl Welfare {
         (self.posted > 0).then(|| self.l1_eth / self.posted as f64)
     }
 
-    /// By how much surpluses and fees do not add up to zero: rounding.
+    /// The rounding error in the sum of surpluses and fees.
     pub fn off_eth(&self) -> f64 {
         let surplus: f64 = self.parties.iter().map(|p| p.surplus_eth).sum();
         let fees: f64 = self.parties.iter().map(|p| p.fees_eth).sum();
@@ -111,9 +110,9 @@ impl Welfare {
     }
 }
 
-/// The parties of a fleet; `None` if there is no reference price, or the plan does not say what liquidity is worth.
+/// The parties of a fleet; `None` if there is no reference price, or the model does not specify what liquidity is worth.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Welfare> {
-    let market = markets::plan(run, fleet)?.market.as_ref()?;
+    let market = markets::fleet_with_market(run, fleet)?.market.as_ref()?;
     let (books, reserve_eth) = (fleet.books?, market.worth_milli_eth? as f64 / 1e3);
     let of_fleet = || run.fleet_transactions(fleet.chain);
     let mut parties = [PartySummary::default(); Party::ALL.len()];
@@ -134,7 +133,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Welfare> {
             party.sold += trade.sold_units as f64 / RESERVE as f64;
         }
     }
-    // What is in the pools is providers' as what they took out.
+    // Liquidity in the pools belongs to providers, like what they withdrew.
     let owned = fleet.provided_ppm.is_some();
     if owned {
         units[Party::Provider as usize] += books.pools_units;
@@ -155,7 +154,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Welfare> {
     })
 }
 
-/// Who gained and who paid, in lines of the report; none where that is not known.
+/// Report lines on who gained and who paid; empty if that is unknown.
 pub fn lines(run: &RunRecord, fleet: &FleetRecord) -> Vec<String> {
     let Some(welfare) = summarise(run, fleet) else { return Vec::new() };
     let eth = |eth: f64| format!("{} ETH", amount(eth));
@@ -198,31 +197,31 @@ fn amount(value: f64) -> String {
     if value != 0.0 && value.abs() < 0.01 { format!("{value:.2e}") } else { three_digits(value) }
 }
 
-/// A line of the books: someone, and what they end up with.
+/// A ledger entry: a participant and its result.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entry {
     /// Parties by their names; pools, rollups, the L1.
     pub name: &'static str,
-    /// What became of what it sent; `None` for those who send nothing on rollups.
+    /// The totals of its transactions; `None` if it sends none on rollups.
     pub sent: Option<PartySummary>,
-    /// Part of all gas.
+    /// Share of all gas.
     pub gas_share: Option<f64>,
-    /// Part of all fees.
+    /// Share of all fees.
     pub fee_share: Option<f64>,
-    /// Won by trading at reference prices, ether.
+    /// Gained by trading at reference prices, ether.
     pub surplus_eth: f64,
     /// Paid for gas or data (above 0) or received (below), ether.
     pub fees_eth: f64,
 }
 
 impl Entry {
-    /// What it ends up with, ether. Over all entries this sums to zero.
+    /// Its net result, ether. Over all entries this sums to zero.
     pub fn net_eth(&self) -> f64 {
         self.surplus_eth - self.fees_eth
     }
 }
 
-/// The books, line by line.
+/// The entries of the ledger.
 pub fn ledger(welfare: &Welfare) -> Vec<Entry> {
     let parties = Party::ALL.iter().map(|party| {
         let summary = welfare.party(*party);

@@ -14,7 +14,7 @@ use crate::scenario::plan::WorkloadPlan;
 /// Blocks on a chain's own network.
 pub struct Blocks;
 
-/// Fewer blocks make no verdict.
+/// The minimum number of blocks for a verdict.
 pub const LEAST: u64 = 5;
 /// Blocks that use less of their gas limit say nothing about load.
 const NEARLY_EMPTY: f64 = 0.01;
@@ -25,8 +25,8 @@ pub fn bottleneck(resource: Resource, bound: u64, blocks: u64) -> String {
     format!("Largest part of the delay: {} in {} of blocks.", resource.name(), format::percent(share))
 }
 
-/// Why what limits blocks means nothing: there are too few, or they are nearly empty. `gas_share` is the gas they use over their
-/// limit; `None` where nobody sends anything.
+/// Why the verdict on blocks is meaningless: there are too few, or they are nearly empty. `gas_share` is gas used over gas limit;
+/// `None` if nobody sends transactions.
 pub fn no_verdict(blocks: u64, gas_share: Option<f64>) -> Option<String> {
     if blocks < LEAST {
         let were = if blocks == 1 { "1 was".to_owned() } else { format!("{blocks} were") };
@@ -41,7 +41,7 @@ pub fn no_verdict(blocks: u64, gas_share: Option<f64>) -> Option<String> {
     ))
 }
 
-/// Gas used over gas limit where people send transactions.
+/// Gas used over gas limit, if users send transactions.
 fn gas_share(run: &Run<'_>) -> Option<f64> {
     let users = run.record.model.chains.iter().any(|chain| chain.workload.users().is_some());
     (users && run.summary.executes).then_some(run.summary.gas_utilisation)
@@ -51,7 +51,7 @@ fn no_verdict_of(run: &Run<'_>) -> Option<String> {
     no_verdict(run.summary.verdict.blocks, gas_share(run))
 }
 
-/// What limits blocks next, and how far they are from what physics allows.
+/// The next bottleneck of blocks, and their distance from the physical lower bound.
 pub(super) fn beyond(run: &Run<'_>) -> Vec<String> {
     if no_verdict_of(run).is_some() {
         return Vec::new();
@@ -75,12 +75,12 @@ fn change_text(base: &ArmSummary, arm: &ArmSummary) -> String {
     }
 }
 
-/// Where votes are late in another measure: `, late votes 37 % -> 2 %`.
+/// The change in late votes, if any: `, late votes 37 % -> 2 %`.
 fn votes_text(base: &Run<'_>, arm: &Run<'_>) -> String {
-    /// A smaller difference says little.
-    const WORTH_TELLING: f64 = 0.05;
+    /// A smaller difference is not reported.
+    const DIFFERENCE_MIN: f64 = 0.05;
     let late = [base, arm].map(|run| run.summary.missed_votes_share);
-    if (late[0] - late[1]).abs() < WORTH_TELLING || arm.summary.votes_due == 0 {
+    if (late[0] - late[1]).abs() < DIFFERENCE_MIN || arm.summary.votes_due == 0 {
         return String::new();
     }
     format!(", late votes {} -> {}", percent(late[0]), percent(late[1]))
@@ -105,7 +105,7 @@ fn reaches_most(run: &Run<'_>) -> bool {
 fn below_two_thirds(run: &Run<'_>) -> String {
     let rules = run.record.model.chains.first().and_then(|chain| chain.voting.clone());
     let quorum_ppm =
-        rules.map(|own| own.finality_ppm.max(own.quorum_ppm)).filter(|ppm| *ppm < TWO_THIRDS_PPM);
+        rules.map(|voting| voting.finality_ppm.max(voting.quorum_ppm)).filter(|ppm| *ppm < TWO_THIRDS_PPM);
     let Some(quorum) = quorum_ppm.map(|ppm| format::percent(ppm as f64 / 1e6)) else {
         return "No measured block reached 2/3 of the stake.".to_owned();
     };
@@ -125,12 +125,12 @@ impl Subject for Blocks {
         "blocks"
     }
 
-    /// Where there are rollups, the blocks of an L1 without users of its own are no question.
-    fn asked(&self, plan: &Model) -> bool {
+    /// With rollups, the blocks of an L1 without users of its own are not of interest.
+    fn asked(&self, model: &Model) -> bool {
         let carries = |chain: &crate::scenario::model::ChainModel| {
             !matches!(chain.workload, WorkloadPlan::Empty) || !chain.consensus.executes()
         };
-        plan.rollups.is_empty() || plan.chains.iter().any(carries)
+        model.rollups.is_empty() || model.chains.iter().any(carries)
     }
 
     fn tell(&self, _: &Run<'_>) -> Vec<Statement> {

@@ -1,4 +1,4 @@
-//! How far blocks are from what [physics](crate::observe::physics) allows, and what binds next.
+//! The distance of blocks from their [physical lower bound](crate::observe::physics), and the next bottleneck.
 
 use super::facts::list;
 use crate::kernel::cold_sort::ColdSort;
@@ -7,12 +7,12 @@ use crate::observe::measure::ArmSummary;
 use crate::observe::record::Resource;
 use crate::observe::verdict::Verdict;
 
-/// Less than this part of the time above the bound is not told.
+/// An excess over the bound below this share of the time is not reported.
 const LITTLE: f64 = 0.05;
 
 /// `The largest part would be execution if latency took 1.8x less time.`
 pub fn next(verdict: &Verdict) -> Option<String> {
-    /// What is further away does not follow.
+    /// A bottleneck beyond this factor is not reported.
     const FAR: f64 = 20.0;
     let (leader, _) = verdict.leader()?;
     let (next, times) = verdict.next().filter(|(_, times)| *times < FAR)?;
@@ -24,7 +24,7 @@ pub fn next(verdict: &Verdict) -> Option<String> {
     ))
 }
 
-/// What blocks take over the least possible, and where it goes.
+/// The blocks' time in excess of the lower bound, and its causes.
 pub fn distance(summary: &ArmSummary) -> Option<String> {
     let physics = summary.physics.as_ref()?;
     let times = physics.ratio()?;
@@ -40,10 +40,10 @@ pub fn distance(summary: &ArmSummary) -> Option<String> {
     ];
     parts.cold_sort_by(|a, b| b.1.total_cmp(&a.1));
     let gap_ns = physics.took_ns - physics.least_ns;
-    let told = parts.iter().filter(|(_, ns)| *ns > (LITTLE * gap_ns).max(1.0));
-    let told: Vec<String> = told.map(|(name, ns)| format!("{name} {}", duration(*ns as u64))).collect();
+    let causes = parts.iter().filter(|(_, ns)| *ns > (LITTLE * gap_ns).max(1.0));
+    let causes: Vec<String> = causes.map(|(name, ns)| format!("{name} {}", duration(*ns as u64))).collect();
     let adds =
-        if told.is_empty() { String::new() } else { format!(" The excess is due to {}.", list(&told)) };
+        if causes.is_empty() { String::new() } else { format!(" The excess is due to {}.", list(&causes)) };
     Some(format!(
         "Two thirds of the stake have {} a block after {} on average, {}x the physical lower bound.{adds}",
         if summary.executes { "executed" } else { "received" },

@@ -1,4 +1,4 @@
-//! One application in demand: what everybody else pays, and how many of them get in.
+//! A demand burst on one application: what the other users pay, and how many of them are included.
 
 use super::facts::{Fact, Statement};
 use super::{Run, Subject};
@@ -10,7 +10,7 @@ use crate::scenario::model::Model;
 /// A burst of demand.
 pub struct Burst;
 
-/// What a group pays and whether it gets in; `names` are those of the two facts.
+/// What a group pays and whether it is included; `names` are those of the two facts.
 fn tell(subject: &str, names: [&'static str; 2], group: &GroupFaring) -> Statement {
     let pays = group.spill_over.map(|times| {
         let value = format!("{} times", three_digits(times));
@@ -27,8 +27,8 @@ impl Subject for Burst {
         "burst"
     }
 
-    fn asked(&self, plan: &Model) -> bool {
-        let first = plan.chains.first().and_then(|chain| chain.workload.users());
+    fn asked(&self, model: &Model) -> bool {
+        let first = model.chains.first().and_then(|chain| chain.workload.users());
         first.is_some_and(|users| users.burst.is_some())
     }
 
@@ -38,8 +38,8 @@ impl Subject for Burst {
             ("users of other applications", ["others pay", "others included"], Group::Unrelated),
             ("users of the congested application", ["its users pay", "its users included"], Group::Hot),
         ];
-        let told = groups.map(|(subject, names, group)| Some(tell(subject, names, burst.of(group)?)));
-        told.into_iter().flatten().collect()
+        let statements = groups.map(|(subject, names, group)| Some(tell(subject, names, burst.of(group)?)));
+        statements.into_iter().flatten().collect()
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {

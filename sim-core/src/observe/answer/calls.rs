@@ -13,12 +13,14 @@ pub(super) struct Calls;
 
 /// The stage that takes longer than the transactions, if there is one, as the end of a sentence.
 fn larger_stage(record: &RunRecord, name: &str) -> Option<String> {
-    let is_own = |chain: u32| record.model.chains.get(chain as usize).is_some_and(|own| own.name == name);
+    let has_name = |chain: u32| {
+        record.model.chains.get(chain as usize).is_some_and(|chain_model| chain_model.name == name)
+    };
     let of_fleet = || of_fleets(record).find(|role| role.fleet == name).map(|role| role.stages);
-    let own = of_chains(record, &is_own).or_else(of_fleet)?;
-    let (stage, time_ns) = Stage::ALL.into_iter().zip(own.times_ns()).max_by_key(|(_, ns)| *ns)?;
-    let share = percent(time_ns as f64 / own.total_ns() as f64);
-    (time_ns > own.evm_ns)
+    let stages = of_chains(record, &has_name).or_else(of_fleet)?;
+    let (stage, time_ns) = Stage::ALL.into_iter().zip(stages.times_ns()).max_by_key(|(_, ns)| *ns)?;
+    let share = percent(time_ns as f64 / stages.total_ns() as f64);
+    (time_ns > stages.evm_ns)
         .then(|| format!(". The largest stage of a block is \"{}\", with {share} of its time", stage.label()))
 }
 
@@ -78,7 +80,7 @@ impl Subject for Calls {
     }
 
     fn sentences(&self, run: &Run<'_>, _: &[Statement]) -> Vec<String> {
-        run.record.applications.iter().filter_map(|own| sentence(run.record, own)).collect()
+        run.record.applications.iter().filter_map(|application| sentence(run.record, application)).collect()
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {

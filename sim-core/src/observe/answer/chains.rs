@@ -7,12 +7,12 @@ use crate::observe::measure::{ChainSummary, overrun_ns};
 use crate::observe::stats::{Distribution, relative_change};
 use crate::scenario::model::{ChainModel, Model};
 
-/// The chains of a plan, one by one.
+/// The chains of a model, one by one.
 pub(super) struct Chains;
 
 /// The percentiles that describe a chain, with their names.
-fn latencies<'a>(chain: &'a ChainSummary, plan: &ChainModel) -> Vec<(&'static str, &'a Distribution)> {
-    match plan.consensus.executes() {
+fn latencies<'a>(chain: &'a ChainSummary, chain_model: &ChainModel) -> Vec<(&'static str, &'a Distribution)> {
+    match chain_model.consensus.executes() {
         true => vec![("verified", &chain.to_verified), ("final", &chain.to_final)],
         false => vec![("arrived", &chain.to_verified)],
     }
@@ -37,18 +37,18 @@ impl Subject for Chains {
     }
 
     fn sentences(&self, run: &Run<'_>, _: &[Statement]) -> Vec<String> {
-        let sentence = |(chain, plan): (&ChainSummary, &ChainModel)| {
+        let sentence = |(chain, chain_model): (&ChainSummary, &ChainModel)| {
             let interval_ns = chain.block_interval_ns?;
             if run.summary.chains.len() == 1 {
                 let (achieved, planned) =
-                    (overrun_ns(&plan.consensus, interval_ns)?, plan.consensus.interval_ns());
+                    (overrun_ns(&chain_model.consensus, interval_ns)?, chain_model.consensus.interval_ns());
                 return Some(format!(
                     "The chain makes a block every {}; `chain.slot` is {}.",
                     duration(achieved),
                     duration(planned)
                 ));
             }
-            let times: Vec<String> = latencies(chain, plan)
+            let times: Vec<String> = latencies(chain, chain_model)
                 .iter()
                 .map(|(name, times)| format!("{name} p95 {}", p95(times)))
                 .collect();
@@ -67,8 +67,8 @@ impl Subject for Chains {
         (base, _): (&Run<'_>, &[Statement]),
         (arm, _): (&Run<'_>, &[Statement]),
     ) -> Vec<String> {
-        let compared = |(chain, plan): (&ChainSummary, &ChainModel)| {
-            let before = base.summary.chains.iter().find(|own| own.name == chain.name)?;
+        let compared = |(chain, chain_model): (&ChainSummary, &ChainModel)| {
+            let before = base.summary.chains.iter().find(|base_chain| base_chain.name == chain.name)?;
             if base.summary.chains.len() == 1 {
                 let (before_ns, after_ns) = (before.block_interval_ns?, chain.block_interval_ns?);
                 return (duration(before_ns as u64) != duration(after_ns as u64))
@@ -79,8 +79,11 @@ impl Subject for Chains {
                 let relative = both.and_then(|(before, after)| relative_change(before as f64, after as f64));
                 format!("{name} p95 {}", relative.map_or_else(|| p95(after), change))
             };
-            let times: Vec<String> =
-                latencies(before, plan).into_iter().zip(latencies(chain, plan)).map(relative).collect();
+            let times: Vec<String> = latencies(before, chain_model)
+                .into_iter()
+                .zip(latencies(chain, chain_model))
+                .map(relative)
+                .collect();
             Some(format!("`{}` {}", chain.name, times.join(" and ")))
         };
         arm.summary.chains.iter().zip(&arm.record.model.chains).filter_map(compared).collect()

@@ -25,7 +25,7 @@ fn largest(
 ) -> Option<String> {
     let mut all: Vec<_> =
         VenueView::all(run).map(|venue| Some((venue.name(), shares(venue)?))).collect::<Option<_>>()?;
-    let effective = three_digits(effective_number(all.iter().map(|own| own.1[0]))?);
+    let effective = three_digits(effective_number(all.iter().map(|venue| venue.1[0]))?);
     all.cold_sort_by(|a, b| b.1[0].total_cmp(&a.1[0]));
     let named = all.iter().take(NAMED).map(|(name, [actions, liquidity])| {
         let liquidity = if has_pools { format!(" ({})", percent(*liquidity)) } else { String::new() };
@@ -57,7 +57,7 @@ fn costs(run: &RunRecord, summary: &EconomySummary) -> Option<String> {
     ];
     let parts = parts
         .iter()
-        .filter(|own| own.1 > 0.0)
+        .filter(|part| part.1 > 0.0)
         .map(|(name, wei)| format!("{name} {}", percent(wei / all.cost_wei())));
     Some(format!(
         "{served} of the demand is served, {bridged} of it over a bridge. Without pool fees, an action costs {} gwei: {}.",
@@ -161,8 +161,8 @@ impl Subject for Economy {
         let has_pools = summary.effective_liquidity.is_some();
         let shares = largest(run, has_pools, |venue| Some([venue.share()?, venue.record.liquidity_share]));
         let closed: Vec<String> = VenueView::all(run)
-            .filter(|own| !own.record.is_open)
-            .map(|own| format!("`{}`", own.name()))
+            .filter(|venue| !venue.record.is_open)
+            .map(|venue| format!("`{}`", venue.name()))
             .collect();
         let state = match &summary.equilibrium {
             None if run.model.economy.as_ref().is_some_and(|economy| economy.l1.is_some()) => {
@@ -172,24 +172,26 @@ impl Subject for Economy {
                 "This is no equilibrium: funds and liquidity are inputs, and fees start at their minimum."
                     .to_owned()
             }
-            Some(own) if own.backlog_s.is_some() => {
+            Some(equilibrium) if equilibrium.backlog_s.is_some() => {
                 "This is no equilibrium: the solver's state leads to a backlog that it does not expect.".to_owned()
             }
-            Some(own) => format!(
+            Some(equilibrium) => format!(
                 "This is an equilibrium{}, with a residual of {:.3} after {} runs and a blob fee of {} gwei{}.",
                 if run.model.interventions.is_empty() { "" } else { " only until the first intervention" },
-                own.residual,
-                own.runs,
-                three_digits(own.blob_fee_wei / 1e9),
-                if own.second_start == SecondStart::Same {
+                equilibrium.residual,
+                equilibrium.runs,
+                three_digits(equilibrium.blob_fee_wei / 1e9),
+                if equilibrium.second_start == SecondStart::Same {
                     "; an even start and concentrated ones end in it too"
                 } else {
                     ""
                 }
             ),
         };
-        let is_even =
-            summary.equilibrium.as_ref().is_some_and(|own| own.second_start == SecondStart::EvenDiffers);
+        let is_even = summary
+            .equilibrium
+            .as_ref()
+            .is_some_and(|equilibrium| equilibrium.second_start == SecondStart::EvenDiffers);
         let start = if is_even { "An even" } else { "A concentrated" };
         let other = largest(run, has_pools, |venue| venue.record.other_shares);
         let sentences = [
@@ -215,7 +217,8 @@ impl Subject for Economy {
     ) -> Vec<String> {
         let figures = |run: &Run<'_>| {
             let summary = EconomySummary::of(run.record)?;
-            let limit = saturation::of(run.summary).map_or(RollupBottleneck::Nothing, |own| own.0);
+            let limit =
+                saturation::of(run.summary).map_or(RollupBottleneck::Nothing, |saturated| saturated.0);
             Some([
                 format!("{} effective venues", three_digits(summary.effective_venues?)),
                 format!("{} of the demand served", percent(summary.served_share?)),

@@ -1,24 +1,24 @@
-//! Numbers with the words around them, and the one rule by which two runs' are compared.
+//! Numbers with their wording, and the rule for comparing them between two runs.
 //!
 //! A [`Fact`] is a clause of a sentence: users `wait` `23.1 s` `for their sequencer's confirmation`. Its constructors
-//! take plain numbers, so that whoever has them from elsewhere says the same in the same words.
+//! take plain numbers, so that callers with other sources get the same wording.
 
 use crate::observe::format::{count, duration, three_digits};
 use serde::Serialize;
 
-/// Relative differences up to this are none.
-const ALIKE: f64 = 0.1;
-/// An arm tells so many differences, the most important ones.
-const TOLD: usize = 3;
+/// Relative differences up to this are ignored.
+const TOLERANCE: f64 = 0.1;
+/// The maximum number of differences reported per arm.
+const DIFFERENCES_MAX: usize = 3;
 
-/// A number that people compare, as a clause.
+/// A number that readers compare, as a clause.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Fact {
-    /// What it is, in a word or two that stand before the value: `wait`. Finds it in other runs.
+    /// A short label that precedes the value: `wait`. It identifies the fact across runs.
     pub what: &'static str,
     /// What comes before the value in a sentence: `wait`.
     pub verb: &'static str,
-    /// The value, as one reads it.
+    /// The formatted value.
     pub value: String,
     /// What comes after it.
     pub rest: String,
@@ -26,10 +26,10 @@ pub struct Fact {
     pub number: Option<f64>,
     /// `s`, `eth`, or `1` for shares and factors.
     pub unit: &'static str,
-    /// Differences up to this are none, in `unit`.
+    /// Differences up to this are ignored, in `unit`.
     #[serde(skip)]
     slack: f64,
-    /// Worth a word only where it differs.
+    /// Whether it is reported only if it differs.
     #[serde(skip)]
     quiet: bool,
 }
@@ -43,14 +43,14 @@ impl Fact {
         Self { what, verb, value, rest: rest.into(), number, unit: "s", slack: 0.0, quiet: false }
     }
 
-    /// A share of cases, to the per cent: differences below two of them are none, and nothing is said of less than one.
+    /// A share of cases, rounded to 1 %. Differences below 2 points are ignored, and a share below 1 % is not reported.
     pub fn share(what: &'static str, verb: &'static str, share: f64, rest: impl Into<String>) -> Self {
         let quiet = share < 0.01;
         let value = if quiet && share > 0.0 { "< 1 %".to_owned() } else { percent(share) };
         Self { what, verb, value, rest: rest.into(), number: Some(share), unit: "1", slack: 0.02, quiet }
     }
 
-    /// A part of a value, such as what a swap costs: differences below two hundredths of a per cent are none.
+    /// A fraction of a value, such as the cost of a swap. Differences below 0.02 % are ignored.
     pub fn part(what: &'static str, verb: &'static str, part: f64, rest: impl Into<String>) -> Self {
         let (value, quiet) = (percent(part), part < 0.000_05);
         Self { what, verb, value, rest: rest.into(), number: Some(part), unit: "1", slack: 0.0002, quiet }
@@ -71,7 +71,7 @@ impl Fact {
         }
     }
 
-    /// A number with words of its own.
+    /// A number with custom wording.
     pub fn worded(
         what: &'static str,
         verb: &'static str,
@@ -91,10 +91,10 @@ impl Fact {
         }
     }
 
-    /// Whether it differs enough from another run's to be told.
+    /// Whether it differs enough from another run's to be reported.
     pub fn differs(&self, other: &Self) -> bool {
         match (self.number, other.number) {
-            (Some(a), Some(b)) => (a - b).abs() > (ALIKE * a.abs().max(b.abs())).max(self.slack),
+            (Some(a), Some(b)) => (a - b).abs() > (TOLERANCE * a.abs().max(b.abs())).max(self.slack),
             (a, b) => a.is_some() != b.is_some(),
         }
     }
@@ -104,24 +104,24 @@ impl Fact {
         format!("{} {}{space}{}", self.verb, self.value, self.rest)
     }
 
-    /// `wait 1.13 s (base: 23.1 s)`; with what comes after the value where that is other than the base's.
+    /// `wait 1.13 s (base: 23.1 s)`; with the text after the value if that differs from the base's.
     fn against(&self, base: &Self) -> String {
         let rest = if self.rest == base.rest { String::new() } else { format!(" {}", self.rest) };
         format!("{} {}{rest} (base: {})", self.what, self.value, base.value)
     }
 
-    /// `wait 1.13 s`, where the base says nothing of the kind.
+    /// `wait 1.13 s`, if the base has no such fact.
     fn alone(&self) -> String {
         format!("{} {}", self.what, self.value)
     }
 }
 
-/// What a run says of somebody or something.
+/// A run's facts about one subject.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Statement {
-    /// Of whom, in the plural: `users`.
+    /// The subject, in the plural: `users`.
     pub subject: String,
-    /// What, the most important first.
+    /// The facts, the most important first.
     pub facts: Vec<Fact>,
 }
 
@@ -142,12 +142,12 @@ impl Statement {
     }
 }
 
-/// What an arm says otherwise than the base, the most important first.
+/// An arm's differences from the base, the most important first.
 pub fn differences(base: &[Statement], arm: &[Statement]) -> Vec<String> {
     let mut told = Vec::new();
     for statement in arm {
         let before = base.iter().find(|other| other.subject == statement.subject);
-        // Whose it is, where others have numbers of the same name.
+        // Name the subject if others have facts of the same name.
         let others = |fact: &Fact| arm.iter().filter(|other| other.fact(fact.what).is_some()).count() > 1;
         for fact in &statement.facts {
             let text = match before.and_then(|before| before.fact(fact.what)) {
@@ -158,7 +158,7 @@ pub fn differences(base: &[Statement], arm: &[Statement]) -> Vec<String> {
             told.push(if others(fact) { format!("{}: {text}", statement.subject) } else { text });
         }
     }
-    told.truncate(TOLD);
+    told.truncate(DIFFERENCES_MAX);
     told
 }
 
@@ -171,13 +171,13 @@ pub fn list(parts: &[String]) -> String {
     }
 }
 
-/// With a capital at its start.
+/// Capitalises the first letter.
 pub fn capital(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().map_or_else(String::new, |first| first.to_uppercase().chain(chars).collect())
 }
 
-/// A time as people say it, from nanoseconds to days.
+/// Formats a time, from nanoseconds to days.
 pub fn time(ns: u64) -> String {
     const MINUTE: f64 = 60e9;
     const UNITS: [(f64, &str); 3] = [(1_440.0 * MINUTE, "days"), (60.0 * MINUTE, "h"), (MINUTE, "min")];
@@ -185,7 +185,7 @@ pub fn time(ns: u64) -> String {
     large.map_or_else(|| duration(ns), |(unit, name)| format!("{} {name}", three_digits(ns as f64 / unit)))
 }
 
-/// A part as a percentage with two digits at least: `0.33 %`, `2.1 %`, `41 %`.
+/// Formats a share as a percentage with at least two digits: `0.33 %`, `2.1 %`, `41 %`.
 pub fn percent(part: f64) -> String {
     let value = part * 100.0;
     match value.abs() {
@@ -197,7 +197,7 @@ pub fn percent(part: f64) -> String {
     }
 }
 
-/// An amount of ether as people say it: `0.0029 ETH`, `35.0 gwei`, `12 wei`.
+/// Formats an amount of ether: `0.0029 ETH`, `35.0 gwei`, `12 wei`.
 pub fn ether(wei: f64) -> String {
     if wei >= 1e15 {
         format!("{} ETH", three_digits(wei / 1e18))
@@ -252,10 +252,10 @@ mod tests {
 
     #[test]
     fn numbers_of_the_same_name_are_told_with_whose_they_are() {
-        let of = |name: &str, seconds: u64| {
+        let waiting = |name: &str, seconds: u64| {
             Statement::new(name, [Fact::time("wait", "wait", Some(seconds * 1_000_000_000), RECEIPT)])
         };
-        let told = differences(&[of("a", 2), of("b", 2)], &[of("a", 9), of("b", 2)]);
+        let told = differences(&[waiting("a", 2), waiting("b", 2)], &[waiting("a", 9), waiting("b", 2)]);
         assert_eq!(told, ["a: wait 9.00 s (base: 2.00 s)"]);
     }
 

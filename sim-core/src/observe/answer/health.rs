@@ -1,6 +1,6 @@
-//! What is wrong with a chain as such: blocks that never become final, forks, slots without a block.
+//! Problems of a chain itself: blocks that never become final, forks, slots without a block.
 //!
-//! Plain numbers, from a record or from a running simulation; the words are the same.
+//! The inputs are plain numbers, so a record and a running simulation get the same wording.
 
 use super::facts::{capital, list};
 use crate::observe::format::{count, percent};
@@ -8,15 +8,15 @@ use crate::observe::latency::stops_early;
 use crate::observe::measure::counts;
 use crate::observe::record::{Ending, RunRecord};
 
-/// A chain stands still if the last final block lies more than so many slots back.
+/// A chain has stalled if its last final block is more than this many slots old.
 const BEHIND_SLOTS: u64 = 4;
 /// Fewer stale blocks or empty slots than this share are nothing unusual.
 const USUAL: f64 = 0.1;
 
-/// How chains with slots fare.
+/// The health of chains with slots.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Health {
-    /// Slots looked at.
+    /// Slots considered.
     pub slots: u64,
     /// Blocks on the canonical chain in them.
     pub canonical: u64,
@@ -24,7 +24,7 @@ pub struct Health {
     pub stale: u64,
     /// Blocks on the canonical chain that are final at half of the nodes.
     pub finalised: u64,
-    /// Blocks on the canonical chain whose payload did not count.
+    /// Blocks on the canonical chain whose payload was missed.
     pub empty: u64,
     /// From the last of these to the last block on the canonical chain, slots.
     pub slots_since_final: u64,
@@ -50,7 +50,7 @@ pub fn of(run: &RunRecord) -> Health {
         let settled = || canonical().filter(|block| is_early || block.final_quantiles_ns[0].is_some());
         let last = |slot: Option<u32>| slot.map_or(0, u64::from);
         let measured = run.measurement(index);
-        // This many come on top of a block before it is final.
+        // The confirmation depth at which a block is final.
         let is_mined = chain.consensus.confirmations().is_some();
         let confirmations = chain.consensus.confirmations().map_or(0, u64::from);
         let behind = last(canonical().map(|b| b.slot).max())
@@ -59,7 +59,7 @@ pub fn of(run: &RunRecord) -> Health {
         let slots = match measured.ending {
             // Where blocks are found at random times, none is missing.
             _ if is_mined => blocks().count() as u64,
-            // What the run did not reach is not missing either.
+            // Slots that the run did not reach are not missing either.
             Ending::CutOff => {
                 (last(blocks().map(|b| b.slot).max()) + 1).saturating_sub(measured.first_slot.into())
             }
@@ -76,36 +76,36 @@ pub fn of(run: &RunRecord) -> Health {
 }
 
 impl Health {
-    /// What is wrong, worst first.
+    /// The problems, worst first.
     pub fn troubles(&self) -> Vec<String> {
-        let mut found = Vec::new();
+        let mut troubles = Vec::new();
         if self.canonical > 0 && self.finalised == 0 {
-            found.push("no block became final at half of all nodes".to_owned());
+            troubles.push("no block became final at half of all nodes".to_owned());
         } else if self.slots_since_final > BEHIND_SLOTS {
-            found.push(format!("no block of the last {} slots is final", count(self.slots_since_final)));
+            troubles.push(format!("no block of the last {} slots is final", count(self.slots_since_final)));
         }
         let stale = self.stale as f64 / (self.canonical + self.stale).max(1) as f64;
         if stale > USUAL {
-            found.push(format!("{} of the blocks are stale", percent(stale)));
+            troubles.push(format!("{} of the blocks are stale", percent(stale)));
         }
         if self.empty > 0 {
             let (empty, all) = (count(self.empty), count(self.canonical));
-            found.push(format!("{empty} of {all} blocks missed their payload"));
+            troubles.push(format!("{empty} of {all} blocks missed their payload"));
         }
         let empty = self.slots.saturating_sub(self.canonical + self.stale);
         if empty as f64 > USUAL * self.slots as f64 {
-            found.push(format!("{} of {} slots have no block", count(empty), count(self.slots)));
+            troubles.push(format!("{} of {} slots have no block", count(empty), count(self.slots)));
         }
-        found
+        troubles
     }
 
-    /// The same as a clause; `None` where nothing is wrong.
+    /// The problems as a clause; `None` if there are none.
     pub fn clause(&self) -> Option<String> {
         let troubles = self.troubles();
         (!troubles.is_empty()).then(|| list(&troubles))
     }
 
-    /// The same as a sentence.
+    /// The problems as a sentence.
     pub fn sentence(&self) -> Option<String> {
         self.clause().map(|clause| format!("{}.", capital(&clause)))
     }

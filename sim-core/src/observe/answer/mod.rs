@@ -1,13 +1,12 @@
-//! What runs answer to the question they were made for, in words.
+//! The answer of runs to their scenario's question, in words.
 //!
-//! A [`Subject`] is something that scenarios ask about: how long users of rollups wait, what swaps cost, how journeys over
-//! bridges end, what limits the blocks of a chain. Each is a small file that says which plans ask about it and what a
-//! run tells; a line in [`SUBJECTS`] makes it known. What a run tells are numbers with words ([`facts`]), so that
-//! every arm is compared with the base by one rule. [`limits`] names what binds, with its key and value; [`health`] says
-//! what is wrong with a chain as such.
+//! A [`Subject`] is something that scenarios ask about: how long users of rollups wait, what swaps cost, how journeys over bridges
+//! end, what limits the blocks of a chain. Each is a small file, registered in [`SUBJECTS`], that specifies which models ask about it
+//! and what a run reports. A run reports numbers with their wording ([`facts`]), so that every arm is compared with the base by one
+//! rule. [`limits`] names the limits reached, with key and value; [`health`] reports problems of the chain itself.
 //!
-//! Pure functions of records. The constructors of facts, limits and troubles take plain numbers: who has them from a
-//! running simulation says the same in the same words.
+//! Pure functions of records. The constructors of facts, limits and troubles take plain numbers, so a running simulation can use the
+//! same wording.
 
 pub mod blocks;
 pub mod bounds;
@@ -38,9 +37,9 @@ use serde::Serialize;
 
 /// A run with the numbers that several subjects need.
 pub struct Run<'a> {
-    /// What it left behind.
+    /// Its record.
     pub record: &'a RunRecord,
-    /// Its numbers.
+    /// Its summary.
     pub summary: &'a ArmSummary,
     /// Its fleets of rollups.
     pub fleets: Vec<FleetSummary<'a>>,
@@ -52,16 +51,18 @@ impl<'a> Run<'a> {
         Self { record, summary, fleets: rollups::fleets(record) }
     }
 
-    /// Fleets of a kind, with their plans.
+    /// Fleets of a kind, with their models.
     fn fleets_of(
         &self,
         is: fn(&FleetModel) -> bool,
     ) -> impl Iterator<Item = (&FleetSummary<'a>, &'a FleetModel)> {
         let chains = self.record.model.chains.len();
-        let plan = move |fleet: &FleetSummary<'a>| {
+        let model_of = move |fleet: &FleetSummary<'a>| {
             self.record.model.rollups.get((fleet.fleet.chain as usize).checked_sub(chains)?)
         };
-        self.fleets.iter().filter_map(move |fleet| Some((fleet, plan(fleet).filter(|plan| is(plan))?)))
+        self.fleets
+            .iter()
+            .filter_map(move |fleet| Some((fleet, model_of(fleet).filter(|fleet_model| is(fleet_model))?)))
     }
 }
 
@@ -70,28 +71,28 @@ pub trait Subject: Sync {
     /// Its name, as in `summary.json`.
     fn name(&self) -> &'static str;
 
-    /// Whether a plan asks about it.
-    fn asked(&self, plan: &Model) -> bool;
+    /// Whether a model asks about it.
+    fn asked(&self, model: &Model) -> bool;
 
-    /// What a run says.
+    /// A run's statements on it.
     fn tell(&self, run: &Run<'_>) -> Vec<Statement>;
 
-    /// The same in sentences.
-    fn sentences(&self, run: &Run<'_>, told: &[Statement]) -> Vec<String> {
+    /// The statements as sentences.
+    fn sentences(&self, run: &Run<'_>, reported: &[Statement]) -> Vec<String> {
         let _ = run;
-        told.iter().filter_map(Statement::sentence).collect()
+        reported.iter().filter_map(Statement::sentence).collect()
     }
 
-    /// What an arm says otherwise than the base, the most important first.
+    /// An arm's differences from the base, the most important first.
     fn changes(&self, base: (&Run<'_>, &[Statement]), arm: (&Run<'_>, &[Statement])) -> Vec<String> {
         differences(base.1, arm.1)
     }
 
-    /// What the numbers are and how many there were, in a sentence.
+    /// The definition and the sample size of the numbers, as a sentence.
     fn how(&self, run: &Run<'_>) -> Option<String>;
 }
 
-/// All subjects, the most special first.
+/// All subjects, the most specific first.
 pub const SUBJECTS: [&dyn Subject; 9] = [
     &searchers::Searchers,
     &journeys::Journeys,
@@ -104,28 +105,27 @@ pub const SUBJECTS: [&dyn Subject; 9] = [
     &blocks::Blocks,
 ];
 
-/// An arm tells so many changes at most.
+/// The most changes reported per arm.
 const CHANGES: usize = 4;
 
 /// The answer: what a person reads at a glance.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Answer {
-    /// All of it in a line: the base, what every arm changes, what binds.
+    /// Everything in one line: the base, each arm's changes, the limits reached.
     pub headline: String,
     /// The sentence that names the bottleneck, with which the headline begins.
     pub bottleneck: String,
     /// What the probes measured, as a sentence.
     pub evidence: String,
-    /// What its numbers are, the base's sample size among it.
+    /// The definition of its numbers, including the base's sample size.
     pub detail: String,
-    /// What the base says, a sentence each, the most important first.
+    /// The base's results, a sentence each, the most important first.
     pub base: Vec<String>,
     /// What every arm changes, in the order of the runs.
     pub arms: Vec<ArmAnswer>,
-    /// What binds, a sentence each.
+    /// The limits reached, a sentence each.
     pub limits: Vec<String>,
-    /// Where the base's blocks are asked about: what limits them next, and how far they are from what physics allows, a
-    /// sentence each.
+    /// If the base's blocks are a subject: their next bottleneck, and their distance from the physical lower bound, a sentence each.
     pub beyond: Vec<String>,
     /// What finality means in the base, and under epochs what became of it; empty without slots.
     pub finality: String,
@@ -141,7 +141,7 @@ pub struct ArmAnswer {
 }
 
 impl std::fmt::Display for Answer {
-    /// In lines: the base, an arm each, what binds, and what the numbers are.
+    /// One line each for the base, the arms, the limits and the definition of the numbers.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if !self.bottleneck.is_empty() {
             writeln!(f, "{} {}", self.bottleneck, self.evidence)?;
@@ -163,7 +163,7 @@ impl std::fmt::Display for Answer {
     }
 }
 
-/// What all runs say of a subject.
+/// The statements of all runs on a subject.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Finding {
     /// Name of the subject.
@@ -172,12 +172,12 @@ pub struct Finding {
     pub runs: Vec<Vec<Statement>>,
 }
 
-/// Everything that was found to answer with.
+/// The data behind an answer.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Findings {
-    /// By subject that the scenario asks about, the most special first.
+    /// By subject that the scenario asks about, the most specific first.
     pub findings: Vec<Finding>,
-    /// What binds, and in which runs.
+    /// The limits reached, and in which runs.
     pub limits: Vec<Binding>,
 }
 
@@ -189,38 +189,38 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
         let headline = "No answer: no run.".to_owned();
         return (Answer { base: vec![headline.clone()], headline, ..Answer::default() }, Findings::default());
     };
-    let mut told: Vec<(&dyn Subject, Vec<Vec<Statement>>)> = SUBJECTS
+    let mut reported: Vec<(&dyn Subject, Vec<Vec<Statement>>)> = SUBJECTS
         .into_iter()
         .filter(|subject| asked(*subject, &runs))
         .map(|subject| (subject, runs.iter().map(|run| subject.tell(run)).collect()))
         .collect();
-    told.retain(|(subject, by_run)| !subject.sentences(base, &by_run[0]).is_empty());
+    reported.retain(|(subject, by_run)| !subject.sentences(base, &by_run[0]).is_empty());
     if !base.record.rollups.venues.is_empty() {
-        // It speaks for all venues at once.
+        // It covers all venues at once.
         let has_others = base.record.model.rollups.iter().any(|fleet| fleet.venue.is_none());
         let is_covered =
             |name| [users::Users.name(), swaps::Swaps.name(), prices::Prices.name()].contains(&name);
-        told.retain(|(subject, _)| has_others || !is_covered(subject.name()));
-        told.insert(0, (&economy::Economy, vec![Vec::new(); runs.len()]));
+        reported.retain(|(subject, _)| has_others || !is_covered(subject.name()));
+        reported.insert(0, (&economy::Economy, vec![Vec::new(); runs.len()]));
     }
-    if told.is_empty() {
-        told.push((&blocks::Blocks, vec![Vec::new(); runs.len()]));
+    if reported.is_empty() {
+        reported.push((&blocks::Blocks, vec![Vec::new(); runs.len()]));
     }
     // The length of `SUBJECTS` is public.
     if runs.iter().any(|run| !chains::Chains.sentences(run, &[]).is_empty()) {
-        told.push((&chains::Chains, vec![Vec::new(); runs.len()]));
+        reported.push((&chains::Chains, vec![Vec::new(); runs.len()]));
     }
-    let asks_for_blocks = told.iter().any(|(subject, _)| subject.name() == blocks::Blocks.name());
+    let asks_for_blocks = reported.iter().any(|(subject, _)| subject.name() == blocks::Blocks.name());
     if asks_for_blocks && summaries.iter().any(ArmSummary::has_outages) {
-        told.push((&online::Online, vec![Vec::new(); runs.len()]));
+        reported.push((&online::Online, vec![Vec::new(); runs.len()]));
     }
     if !base.record.applications.is_empty() {
-        told.insert(0, (&calls::Calls, vec![Vec::new(); runs.len()]));
+        reported.insert(0, (&calls::Calls, vec![Vec::new(); runs.len()]));
     }
     let binding = limits::find(&runs);
     let beyond = if asks_for_blocks { blocks::beyond(base) } else { Vec::new() };
 
-    let sentences = told.iter().flat_map(|(subject, by_run)| subject.sentences(base, &by_run[0]));
+    let sentences = reported.iter().flat_map(|(subject, by_run)| subject.sentences(base, &by_run[0]));
     let base_says: Vec<String> = match health::of(base.record) {
         health if base.fleets.is_empty() => health.sentence().into_iter().chain(sentences).collect(),
         health => sentences.chain(health.clause().map(|clause| format!("On the L1, {clause}."))).collect(),
@@ -232,7 +232,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
         let has_stalled = arm.summary.chains.iter().any(|chain| chain.measurement.ending == Ending::Stalled);
         let trouble =
             health::of(arm.record).clause().or_else(|| has_stalled.then(|| "the chain stalls".to_owned()));
-        let mut changes: Vec<String> = trouble.into_iter().chain(told.iter().flat_map(changes)).collect();
+        let mut changes: Vec<String> = trouble.into_iter().chain(reported.iter().flat_map(changes)).collect();
         changes.truncate(CHANGES);
         let text = if changes.is_empty() { "as the base".to_owned() } else { changes.join(", ") };
         ArmAnswer { arm: arm.summary.name.clone(), text }
@@ -244,7 +244,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
     let headline = base_says.iter().cloned().chain(changes).chain(limits.iter().cloned());
     let answer = Answer {
         headline: headline.collect::<Vec<_>>().join(" "),
-        detail: told.iter().filter_map(|(subject, _)| subject.how(base)).collect::<Vec<_>>().join(" "),
+        detail: reported.iter().filter_map(|(subject, _)| subject.how(base)).collect::<Vec<_>>().join(" "),
         base: base_says,
         arms,
         limits,
@@ -252,16 +252,16 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
         finality: super::slots::finality(base.record, base.summary).unwrap_or_default(),
         ..Answer::default()
     };
-    let findings = told.into_iter().filter(|(_, by_run)| by_run.iter().any(|run| !run.is_empty()));
+    let findings = reported.into_iter().filter(|(_, by_run)| by_run.iter().any(|run| !run.is_empty()));
     let findings = findings.map(|(subject, runs)| Finding { subject: subject.name(), runs }).collect();
     (answer, Findings { findings, limits: binding })
 }
 
-/// The base asks, or an arm where only arms have rollups.
+/// Whether the base asks about a subject, or an arm if only arms have rollups.
 fn asked(subject: &dyn Subject, runs: &[Run<'_>]) -> bool {
     let without = runs[0].record.model.rollups.is_empty();
     runs.iter()
         .map(|run| &run.record.model)
         .enumerate()
-        .any(|(n, plan)| (n == 0 || without && !plan.rollups.is_empty()) && subject.asked(plan))
+        .any(|(n, model)| (n == 0 || without && !model.rollups.is_empty()) && subject.asked(model))
 }

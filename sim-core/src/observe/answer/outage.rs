@@ -17,8 +17,8 @@ use crate::scenario::plan::{Change, Scope};
 pub struct Outage;
 
 /// When nodes came back, and which, in order.
-fn returns(plan: &Model) -> impl Iterator<Item = (u64, Scope)> + '_ {
-    plan.interventions.iter().filter_map(|made| match made.change {
+fn returns(model: &Model) -> impl Iterator<Item = (u64, Scope)> + '_ {
+    model.interventions.iter().filter_map(|made| match made.change {
         Change::Restore { of } => Some((made.at_ns, of)),
         _ => None,
     })
@@ -26,17 +26,18 @@ fn returns(plan: &Model) -> impl Iterator<Item = (u64, Scope)> + '_ {
 
 /// By observed node that came back: from then until it had executed every block of the canonical chain that was there before, ns.
 fn caught_up(run: &RunRecord) -> Sample {
-    let times = returns(&run.model).flat_map(|(back_ns, of)| {
-        let select = |of| {
-            run.model.select(of, run.nodes.iter().map(|n| (n.region as usize, n.class as usize, n.stake)))
+    let times = returns(&run.model).flat_map(|(back_ns, scope)| {
+        let select = |scope| {
+            run.model.select(scope, run.nodes.iter().map(|n| (n.region as usize, n.class as usize, n.stake)))
         };
         let killed = run.model.interventions.iter().filter_map(|made| match made.change {
             Change::Kill { of } if made.at_ns <= back_ns => Some(select(of)),
             _ => None,
         });
-        let (restored, killed): (_, Vec<_>) = (select(of), killed.collect());
+        let (restored, killed): (_, Vec<_>) = (select(scope), killed.collect());
         let has = |selected: &Vec<bool>, node: u32| selected.get(node as usize) == Some(&true);
-        let was_down = |node: u32| has(&restored, node) && killed.iter().any(|own| has(own, node));
+        let was_down =
+            |node: u32| has(&restored, node) && killed.iter().any(|selection| has(selection, node));
         let missed = run.node_blocks.iter().filter(|nb| was_down(nb.node)).filter_map(|nb| {
             let block = run.blocks.get(nb.block as usize)?;
             let is_missed =
@@ -56,18 +57,18 @@ fn caught_up(run: &RunRecord) -> Sample {
     times.collect()
 }
 
-/// Each time at which it changes, ns, with the number of nodes that are down and the number that are back but behind. A node is
+/// Each time at which they change, ns, with the number of nodes that are down and the number that are back but behind. A node is
 /// behind until it has executed the canonical blocks that were published while it was down; only observed nodes count.
 pub fn down_and_behind(run: &RunRecord) -> Vec<(u64, [u32; 2])> {
     let outages = Outages::of(run);
     let mut rows: SortedMap<u32, Vec<[u64; 2]>> = outages.all().map(|(node, _)| (node, Vec::new())).collect();
     for nb in run.node_blocks.iter() {
         let block = run.blocks.get(nb.block as usize);
-        if let Some((own, block)) = rows.get_mut(&nb.node).zip(block)
+        if let Some((node_rows, block)) = rows.get_mut(&nb.node).zip(block)
             && block.canonical
             && !is_broadcast(run, block.chain)
         {
-            own.push([block.published_ns, nb.verified_ns.or(nb.late_ns).unwrap_or(u64::MAX)]);
+            node_rows.push([block.published_ns, nb.verified_ns.or(nb.late_ns).unwrap_or(u64::MAX)]);
         }
     }
     let mut changes: Vec<(u64, [i32; 2])> = Vec::new();
@@ -107,8 +108,8 @@ impl Subject for Outage {
         "outage"
     }
 
-    fn asked(&self, plan: &Model) -> bool {
-        returns(plan).next().is_some() && plan.rollups.is_empty() || is_partitioned(plan)
+    fn asked(&self, model: &Model) -> bool {
+        returns(model).next().is_some() && model.rollups.is_empty() || is_partitioned(model)
     }
 
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {
@@ -151,8 +152,8 @@ impl Subject for Outage {
     }
 }
 
-fn is_partitioned(plan: &Model) -> bool {
-    plan.interventions.iter().any(|made| matches!(made.change, Change::Partition { .. }))
+fn is_partitioned(model: &Model) -> bool {
+    model.interventions.iter().any(|made| matches!(made.change, Change::Partition { .. }))
 }
 
 /// What a partition has cost, and how soon finality returned.

@@ -14,10 +14,10 @@ impl Subject for Posting {
         "posting"
     }
 
-    /// Many rollups, nothing that is traded, and time enough in the run for a batch of each.
-    fn asked(&self, plan: &Model) -> bool {
-        let span_ns = plan.end_ns().unwrap_or(0);
-        plan.rollups.iter().any(|fleet| {
+    /// Requires many rollups, no trading, and a run long enough for a batch of each.
+    fn asked(&self, model: &Model) -> bool {
+        let span_ns = model.end_ns().unwrap_or(0);
+        model.rollups.iter().any(|fleet| {
             fleet.count > 1
                 && fleet.demand.trade.is_none()
                 && fleet.batcher.max_delay_ns.saturating_mul(2) <= span_ns

@@ -1,4 +1,4 @@
-//! Prices on rollups against those outside: how far off they are, and what arbitrage takes for keeping them near.
+//! Prices on rollups compared with reference prices: the mispricing, and what arbitrageurs earn for limiting it.
 
 use super::facts::{Fact, Statement};
 use super::swaps::is_market;
@@ -6,7 +6,7 @@ use super::{Run, Subject};
 use crate::observe::{markets, welfare};
 use crate::scenario::model::{FleetModel, Model};
 
-/// Prices of pools where there are others outside.
+/// Prices of pools that have reference prices.
 pub struct Prices;
 
 fn is_priced(fleet: &FleetModel) -> bool {
@@ -18,13 +18,13 @@ impl Subject for Prices {
         "prices"
     }
 
-    fn asked(&self, plan: &Model) -> bool {
-        plan.rollups.iter().any(is_priced)
+    fn asked(&self, model: &Model) -> bool {
+        model.rollups.iter().any(is_priced)
     }
 
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {
         let several = run.fleets.len() > 1;
-        let told = run.fleets_of(|fleet| fleet.market.is_some()).filter_map(|(fleet, plan)| {
+        let statements = run.fleets_of(|fleet| fleet.market.is_some()).filter_map(|(fleet, fleet_model)| {
             let market = markets::summarise(run.record, fleet.fleet)?;
             let taken =
                 welfare::summarise(run.record, fleet.fleet).and_then(|welfare| welfare.lvr_over_volume());
@@ -44,10 +44,11 @@ impl Subject for Prices {
                     .out_of_range
                     .map(|part| Fact::share("out of range", "leave the pools' ranges", part, "of the time")),
             ];
-            let subject = if several { format!("prices on {}", plan.name) } else { "prices".to_owned() };
+            let subject =
+                if several { format!("prices on {}", fleet_model.name) } else { "prices".to_owned() };
             Some(Statement::new(subject, facts.into_iter().flatten()))
         });
-        told.collect()
+        statements.collect()
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {

@@ -18,26 +18,26 @@ impl Subject for Searchers {
         "searchers"
     }
 
-    fn asked(&self, plan: &Model) -> bool {
-        plan.rollups.iter().any(is_probed)
+    fn asked(&self, model: &Model) -> bool {
+        model.rollups.iter().any(is_probed)
     }
 
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {
         let several = run.fleets.len() > 1;
-        let told = run.fleets_of(|fleet| fleet.market.is_some()).filter_map(|(fleet, plan)| {
+        let statements = run.fleets_of(|fleet| fleet.market.is_some()).filter_map(|(fleet, fleet_model)| {
             let welfare = welfare::summarise(run.record, fleet.fleet)?;
-            let found = welfare.party(Party::Searcher);
-            let spent = (found.surplus_eth > 0.0).then(|| found.fees_eth / found.surplus_eth);
+            let searchers = welfare.party(Party::Searcher);
+            let spent = (searchers.surplus_eth > 0.0).then(|| searchers.fees_eth / searchers.surplus_eth);
             let facts = [
                 Some(Fact::part("searchers use", "use", welfare.gas_share(Party::Searcher), "of the gas")),
                 Some(Fact::part("pay", "pay", welfare.fee_share(Party::Searcher), "of the fees")),
                 spent.map(|part| Fact::share("spend", "spend on gas", part, "of their gains")),
             ];
             let subject =
-                if several { format!("searchers on {}", plan.name) } else { "searchers".to_owned() };
+                if several { format!("searchers on {}", fleet_model.name) } else { "searchers".to_owned() };
             Some(Statement::new(subject, facts.into_iter().flatten()))
         });
-        told.collect()
+        statements.collect()
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {

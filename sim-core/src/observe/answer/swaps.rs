@@ -1,4 +1,4 @@
-//! Swaps: what people lose by them, and up to which size an arm is the cheaper place.
+//! Swaps: what users lose by them, and up to which size an arm is cheaper.
 
 use super::facts::{Fact, Statement, differences, ether, percent};
 use super::{Run, Subject};
@@ -8,10 +8,10 @@ use crate::observe::trades;
 use crate::scenario::model::{FleetModel, Model};
 use crate::scenario::plan::TxKind;
 
-/// Swaps whose sizes are followed.
+/// Swaps whose sizes are tracked.
 pub struct Swaps;
 
-/// Somebody swaps, and nobody crosses bridges or trades on several rollups at once: then that is the question.
+/// Whether users swap, and none cross bridges or trade on several rollups at once, which would take precedence.
 pub(super) fn is_market(fleet: &FleetModel) -> bool {
     let swaps = fleet.demand.mix.iter().any(|(kind, weight)| *kind == TxKind::Swap && *weight > 0);
     let crosses = !fleet.bridges.is_empty() || fleet.travellers.iter().any(|t| t.policy.is_together());
@@ -23,13 +23,13 @@ impl Subject for Swaps {
         "swaps"
     }
 
-    fn asked(&self, plan: &Model) -> bool {
-        plan.rollups.iter().any(is_market)
+    fn asked(&self, model: &Model) -> bool {
+        model.rollups.iter().any(is_market)
     }
 
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {
         let several = run.fleets.len() > 1;
-        let told = run.fleets_of(|fleet| fleet.demand.trade.is_some()).map(|(fleet, plan)| {
+        let statements = run.fleets_of(|fleet| fleet.demand.trade.is_some()).map(|(fleet, fleet_model)| {
             let costs = &fleet.trade_costs;
             let with_gas: Sample = trades::swaps(run.record).map(|(_, with_gas)| with_gas).collect();
             let with_gas =
@@ -55,10 +55,10 @@ impl Subject for Swaps {
                     )
                 }),
             ];
-            let subject = if several { format!("swaps on {}", plan.name) } else { "swaps".to_owned() };
+            let subject = if several { format!("swaps on {}", fleet_model.name) } else { "swaps".to_owned() };
             Statement::new(subject, facts.into_iter().flatten())
         });
-        told.collect()
+        statements.collect()
     }
 
     fn changes(&self, base: (&Run<'_>, &[Statement]), arm: (&Run<'_>, &[Statement])) -> Vec<String> {

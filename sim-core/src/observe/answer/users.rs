@@ -11,10 +11,10 @@ use crate::observe::stats::{Sample, ratio};
 use crate::scenario::model::{FleetModel, Model};
 use crate::scenario::plan::{SequencingPlan, TxKind};
 
-/// People with a use for rollups.
+/// General users of rollups.
 pub struct Users;
 
-/// Somebody sends something else than swaps whose sizes are followed.
+/// Whether users send anything other than swaps with tracked sizes.
 fn is_general(fleet: &FleetModel) -> bool {
     let demand = &fleet.demand;
     let only_swaps = demand.trade.is_some() && demand.mix.iter().all(|(kind, _)| *kind == TxKind::Swap);
@@ -29,7 +29,7 @@ pub fn acts_on(sequencing: SequencingPlan) -> (usize, &'static str) {
     }
 }
 
-/// How long users wait until they can act, ns; `None`: half of them longer than the run lasts.
+/// How long users wait until they can act, ns; `None` if the median exceeds the run.
 pub fn wait(sequencing: SequencingPlan, median_ns: Option<u64>) -> Fact {
     Fact::time("wait", "wait", median_ns, acts_on(sequencing).1)
 }
@@ -44,7 +44,7 @@ pub fn data(mean_wei: f64) -> Fact {
     Fact::ether("data", "cost their rollup a mean of", mean_wei, "each for data on the L1")
 }
 
-/// The share of their transactions that no block holds in the end.
+/// The share of their transactions that are never included.
 pub fn unserved(share: f64) -> Fact {
     Fact::share("not served", "are not served in", share, "of cases")
 }
@@ -54,13 +54,13 @@ impl Subject for Users {
         "users"
     }
 
-    fn asked(&self, plan: &Model) -> bool {
-        plan.rollups.iter().any(is_general)
+    fn asked(&self, model: &Model) -> bool {
+        model.rollups.iter().any(is_general)
     }
 
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {
         let several = run.fleets_of(is_general).count() > 1;
-        let told = run.fleets_of(is_general).map(|(fleet, plan)| {
+        let statements = run.fleets_of(is_general).map(|(fleet, fleet_model)| {
             let half = |label: usize| fleet.labels[label].percentile(500);
             let later = |label: usize, what, verb| half(label).map(|ns| Fact::time(what, verb, Some(ns), ""));
             let (mut all, mut left_out) = (0, 0);
@@ -71,23 +71,24 @@ impl Subject for Users {
                 .filter_map(|tx| tx.paid.map(|paid| Some(u64::try_from(paid.fee_wei()).unwrap_or(u64::MAX))))
                 .collect();
             let facts = [
-                (!fleet.labels[0].is_empty())
-                    .then(|| wait(plan.rules.sequencing, half(acts_on(plan.rules.sequencing).0))),
+                (!fleet.labels[0].is_empty()).then(|| {
+                    wait(fleet_model.rules.sequencing, half(acts_on(fleet_model.rules.sequencing).0))
+                }),
                 later(2, "final after", "have it final on the L1 after"),
                 later(3, "proven after", "have it proven after"),
                 fees.percentile(500).map(|wei| fee(wei as f64)),
                 fleet.data_cost_gwei().map(|gwei| data(gwei * 1e9)),
                 Some(unserved(ratio(left_out, all))),
             ];
-            let subject = if several { format!("users of {}", plan.name) } else { "users".to_owned() };
+            let subject = if several { format!("users of {}", fleet_model.name) } else { "users".to_owned() };
             Statement::new(subject, facts.into_iter().flatten())
         });
-        told.collect()
+        statements.collect()
     }
 
     fn how(&self, run: &Run<'_>) -> Option<String> {
-        let samples = run.fleets_of(is_general).map(|(fleet, plan)| {
-            let sample = &fleet.labels[acts_on(plan.rules.sequencing).0];
+        let samples = run.fleets_of(is_general).map(|(fleet, fleet_model)| {
+            let sample = &fleet.labels[acts_on(fleet_model.rules.sequencing).0];
             (sample.len(), sample.percentile(950))
         });
         let samples: Vec<(u64, Option<u64>)> = samples.collect();

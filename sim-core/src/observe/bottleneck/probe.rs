@@ -6,7 +6,7 @@ use crate::scenario::limits::SCALE_PPM;
 use crate::scenario::model::{Model, frontier};
 use crate::scenario::plan::{BeaconPlan, FeesPlan, PublicationTime, WorkloadPlan};
 
-/// Something of which a probe run has more.
+/// A resource that a probe run improves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lever {
     Bandwidth,
@@ -44,46 +44,51 @@ const FULL_BLOCKS: f64 = 0.05;
 const INCLUDED: f64 = 0.99;
 
 impl Lever {
-    /// The hardware, and those of the connection window, packet loss, the hosts' and the beacon chain's delays that the plan has.
-    pub fn physical(plan: &Model) -> Vec<Self> {
-        let executes = !plan.rollups.is_empty() || plan.chains.iter().any(|chain| chain.consensus.executes());
-        let has_window = plan.network.connections.window_bytes > 0;
-        let has_loss = plan.network.transport.is_some_and(|own| {
-            plan.network.connections.loss_ppm > 0 || own.class_loss.iter().any(Option::is_some)
+    /// The hardware, and those of the connection window, packet loss, the hosts' and the beacon chain's delays that the model has.
+    pub fn physical(model: &Model) -> Vec<Self> {
+        let executes =
+            !model.rollups.is_empty() || model.chains.iter().any(|chain| chain.consensus.executes());
+        let has_window = model.network.connections.window_bytes > 0;
+        let has_loss = model.network.transport.is_some_and(|transport| {
+            model.network.connections.loss_ppm > 0 || transport.class_loss.iter().any(Option::is_some)
         });
-        let first = plan.chains.first().and_then(|chain| chain.beacon.as_ref());
+        let first = model.chains.first().and_then(|chain| chain.beacon.as_ref());
         let has = |has: fn(&BeaconPlan) -> Option<bool>| first.and_then(has) == Some(true);
         let waits = |time: &PublicationTime| {
             !matches!(time, PublicationTime::At { ns: 0 } | PublicationTime::Latest { .. })
         };
         let is_late = first
-            .and_then(|own| own.publication.as_ref())
-            .is_some_and(|own| waits(&own.time) || own.per_blob_ns > 0);
+            .and_then(|beacon| beacon.publication.as_ref())
+            .is_some_and(|publication| waits(&publication.time) || publication.per_blob_ns > 0);
         let levers = [
             (Self::Bandwidth, true),
             (Self::Latency, true),
             (Self::Execution, executes),
             (Self::Window, has_window),
             (Self::Loss, has_loss),
-            (Self::Host, !plan.host.is_ideal()),
+            (Self::Host, !model.host.is_ideal()),
             (Self::Publication, is_late),
-            (Self::Proving, has(|own| own.proofs.as_ref().map(|own| own.delay_ns + own.per_mgas_ns > 0))),
+            (
+                Self::Proving,
+                has(|beacon| beacon.proofs.as_ref().map(|proofs| proofs.delay_ns + proofs.per_mgas_ns > 0)),
+            ),
             (
                 Self::Sidecars,
-                plan.chains
+                model
+                    .chains
                     .iter()
                     .take(1)
-                    .flat_map(|own| &own.path.sidecars)
-                    .any(|own| [&own.delay, &own.verify] != ["0 s"; 2]),
+                    .flat_map(|chain| &chain.path.sidecars)
+                    .any(|sidecar| [&sidecar.delay, &sidecar.verify] != ["0 s"; 2]),
             ),
-            (Self::Attestations, has(|own| Some(own.epochs.is_some()))),
+            (Self::Attestations, has(|beacon| Some(beacon.epochs.is_some()))),
         ];
         levers.into_iter().filter_map(|(lever, applies)| applies.then_some(lever)).collect()
     }
 
-    /// The protocol's caps that these runs of a plan saturate.
-    pub fn saturated(plan: &Model, runs: &[Values]) -> Vec<Self> {
-        let Some(chain) = plan.chains.first() else { return Vec::new() };
+    /// The protocol's caps that these runs of a model saturate.
+    pub fn saturated(model: &Model, runs: &[Values]) -> Vec<Self> {
+        let Some(chain) = model.chains.first() else { return Vec::new() };
         let reaches = |name: &str, least: f64| mean_of(name, runs).is_some_and(|mean| mean >= least);
         let has_users = chain.workload.has_users();
         let leaves_out = has_users && !reaches("user_included_share", INCLUDED);
@@ -107,15 +112,15 @@ impl Lever {
             (Self::TransactionLimit, leaves_out && chain.limits.transactions.is_some()),
             (Self::Blobs, chain.blobs.is_some() && lacks_blobs),
         ];
-        let fleets = (0..plan.rollups.len()).filter(|_| lacks_gas);
+        let fleets = (0..model.rollups.len()).filter(|_| lacks_gas);
         let caps = caps.into_iter().filter_map(|(lever, is_saturated)| is_saturated.then_some(lever));
         let caps = caps.filter(|lever| match lever {
             Self::GasLimit => !chain.frontier_sets_gas(),
             Self::Blobs => !chain.frontier_sets_blobs(),
             _ => true,
         });
-        let is_limited = |fleet: &usize| plan.rollups[*fleet].limits().size_bytes > 0;
-        let sized = (0..plan.rollups.len())
+        let is_limited = |fleet: &usize| model.rollups[*fleet].limits().size_bytes > 0;
+        let sized = (0..model.rollups.len())
             .filter(is_limited)
             .filter(|_| reaches("rollup_size_limited_share", FULL_BLOCKS));
         caps.chain(fleets.map(Self::RollupGasLimit)).chain(sized.map(Self::RollupSizeLimit)).collect()
@@ -160,33 +165,37 @@ impl Lever {
     }
 
     fn shorten(self, beacon: &mut BeaconPlan, factor: u64) {
-        if let Some(own) = beacon.data_columns.as_mut().filter(|_| self == Self::Attestations) {
-            let times =
-                [&mut own.verify_ns, &mut own.verify_cell_ns, &mut own.extend_ns, &mut own.reconstruct_ns];
+        if let Some(columns) = beacon.data_columns.as_mut().filter(|_| self == Self::Attestations) {
+            let times = [
+                &mut columns.verify_ns,
+                &mut columns.verify_cell_ns,
+                &mut columns.extend_ns,
+                &mut columns.reconstruct_ns,
+            ];
             times.into_iter().for_each(|ns| *ns /= factor);
         }
         let times = match (self, beacon) {
-            (Self::Publication, BeaconPlan { publication: Some(own), .. }) => {
-                own.per_blob_ns /= factor;
-                if let PublicationTime::Drawn(slots) = &mut own.time {
+            (Self::Publication, BeaconPlan { publication: Some(publication), .. }) => {
+                publication.per_blob_ns /= factor;
+                if let PublicationTime::Drawn(slots) = &mut publication.time {
                     slots.per_blob_ns /= factor;
                 }
-                return own.time.scale(|ns| ns / factor);
+                return publication.time.scale(|ns| ns / factor);
             }
-            (Self::Proving, BeaconPlan { proofs: Some(own), .. }) => {
-                vec![&mut own.delay_ns, &mut own.per_mgas_ns]
+            (Self::Proving, BeaconPlan { proofs: Some(proofs), .. }) => {
+                vec![&mut proofs.delay_ns, &mut proofs.per_mgas_ns]
             }
-            (Self::Attestations, BeaconPlan { epochs: Some(own), .. }) => {
-                let (first_block_ns, transition_ns) = (&mut own.first_block_ns, &mut own.transition_ns);
-                let own = &mut own.attestations;
+            (Self::Attestations, BeaconPlan { epochs: Some(epochs), .. }) => {
+                let (first_block_ns, transition_ns) = (&mut epochs.first_block_ns, &mut epochs.transition_ns);
+                let attestations = &mut epochs.attestations;
                 vec![
                     first_block_ns,
                     transition_ns,
-                    &mut own.signing_ns,
-                    &mut own.import_ns,
-                    &mut own.verify_ns,
-                    &mut own.verify_aggregate_ns,
-                    &mut own.aggregation_ns,
+                    &mut attestations.signing_ns,
+                    &mut attestations.import_ns,
+                    &mut attestations.verify_ns,
+                    &mut attestations.verify_aggregate_ns,
+                    &mut attestations.aggregation_ns,
                 ]
             }
             _ => Vec::new(),
@@ -194,49 +203,56 @@ impl Lever {
         times.into_iter().for_each(|ns| *ns /= factor);
     }
 
-    /// Improves a plan by a factor.
-    pub fn improve(self, plan: &mut Model, factor: u64) {
+    /// Improves a model by a factor.
+    pub fn improve(self, model: &mut Model, factor: u64) {
         let scaled = |ppm: u64| ppm.saturating_mul(factor).min(SCALE_PPM.1);
-        let limits = &mut plan.chains[0].limits;
+        let limits = &mut model.chains[0].limits;
         match self {
             Self::SizeLimit => limits.size_bytes = limits.size_bytes.saturating_mul(factor),
             Self::TransactionLimit => {
                 limits.transactions = limits.transactions.map(|most| most.saturating_mul(factor as u32));
             }
-            Self::Bandwidth => plan.network.bandwidth_scale_ppm = scaled(plan.network.bandwidth_scale_ppm),
+            Self::Bandwidth => model.network.bandwidth_scale_ppm = scaled(model.network.bandwidth_scale_ppm),
             Self::Latency => {
-                plan.network.latency_scale_ppm = (plan.network.latency_scale_ppm / factor).max(SCALE_PPM.0);
+                model.network.latency_scale_ppm = (model.network.latency_scale_ppm / factor).max(SCALE_PPM.0);
             }
             Self::Execution => {
-                let chains = plan.chains.iter_mut().map(|chain| &mut chain.execution);
-                for execution in chains.chain(plan.rollups.iter_mut().map(|fleet| &mut fleet.execution)) {
+                let chains = model.chains.iter_mut().map(|chain| &mut chain.execution);
+                for execution in chains.chain(model.rollups.iter_mut().map(|fleet| &mut fleet.execution)) {
                     execution.speed_ppm = scaled(execution.speed_ppm);
                 }
             }
-            Self::Host => plan.host.improve(factor),
-            Self::Window => plan.network.connections.window_bytes *= factor,
+            Self::Host => model.host.improve(factor),
+            Self::Window => model.network.connections.window_bytes *= factor,
             Self::Loss => {
-                plan.network.connections.loss_ppm /= factor;
-                if let Some(transport) = &mut plan.network.transport {
-                    transport.class_loss.iter_mut().flatten().for_each(|own| own.loss_ppm /= factor as u32);
+                model.network.connections.loss_ppm /= factor;
+                if let Some(transport) = &mut model.network.transport {
+                    transport
+                        .class_loss
+                        .iter_mut()
+                        .flatten()
+                        .for_each(|class| class.loss_ppm /= factor as u32);
                 }
             }
             Self::Publication | Self::Proving | Self::Attestations => {
-                if let Some(beacon) = &mut plan.chains[0].beacon {
+                if let Some(beacon) = &mut model.chains[0].beacon {
                     self.shorten(beacon, factor);
                 }
             }
             Self::Sidecars => {
-                for text in
-                    plan.chains[0].path.sidecars.iter_mut().flat_map(|own| [&mut own.delay, &mut own.verify])
+                for text in model.chains[0]
+                    .path
+                    .sidecars
+                    .iter_mut()
+                    .flat_map(|sidecar| [&mut sidecar.delay, &mut sidecar.verify])
                 {
                     *text = format!("({text}) / {factor}");
                 }
             }
-            Self::GasLimit => plan.chains[0].gas_limit *= factor,
+            Self::GasLimit => model.chains[0].gas_limit *= factor,
             Self::Blobs => {
-                if let Some(blobs) = &mut plan.chains[0].blobs {
-                    // The first price stays.
+                if let Some(blobs) = &mut model.chains[0].blobs {
+                    // The initial price is unchanged.
                     blobs.initial_excess *= factor;
                     let market = &mut blobs.market;
                     market.target_blobs *= factor;
@@ -245,7 +261,7 @@ impl Lever {
                 }
             }
             Self::RollupGasLimit(fleet) => {
-                let rules = &mut plan.rollups[fleet].rules;
+                let rules = &mut model.rollups[fleet].rules;
                 rules.gas_limit *= factor;
                 // As under EIP-1559, the targets follow the limit.
                 if let FeesPlan::Windows(targets) = &mut rules.fees {
@@ -253,11 +269,12 @@ impl Lever {
                 }
             }
             Self::RollupSizeLimit(fleet) => {
-                plan.rollups[fleet].block_size_bytes = Some(plan.rollups[fleet].limits().size_bytes * factor);
+                model.rollups[fleet].block_size_bytes =
+                    Some(model.rollups[fleet].limits().size_bytes * factor);
             }
         }
         if matches!(self, Self::Bandwidth | Self::Execution) {
-            frontier::follow(plan);
+            frontier::follow(model);
         }
     }
 }

@@ -22,11 +22,12 @@ fn leader<'p>(metric: &Metric, base: &[Values], probes: &'p [Probe]) -> Option<(
     gains.max_by(|a, b| a.1.total_cmp(&b.1)).filter(|(_, gain)| *gain >= NEAR.1)
 }
 
-/// The positions of the probes that go on after the first seed.
+/// The positions of the probes that continue after the first seed.
 pub(crate) fn contenders(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<usize> {
     let best = leader(metric, base, probes).map(|(_, gain)| gain);
-    let is_behind =
-        |probe| gain(metric, base, probe, 0).zip(best).is_some_and(|(own, best)| own < BEHIND * best);
+    let is_behind = |probe| {
+        gain(metric, base, probe, 0).zip(best).is_some_and(|(probe_gain, best)| probe_gain < BEHIND * best)
+    };
     (0..probes.len()).filter(|at| !is_behind(&probes[*at])).collect()
 }
 
@@ -48,7 +49,9 @@ pub(crate) fn reopened(metric: &Metric, base: &[Values], probes: &[Probe]) -> Ve
         .and_then(|gains| gains.into_iter().reduce(f64::min));
     let is_settled = |probe: &Probe| {
         probe.runs.len() == base.len()
-            || gain(metric, base, probe, 0).zip(least).is_some_and(|(own, least)| own < COMPARABLE * least)
+            || gain(metric, base, probe, 0)
+                .zip(least)
+                .is_some_and(|(probe_gain, least)| probe_gain < COMPARABLE * least)
     };
     (0..probes.len()).filter(|at| !is_settled(&probes[*at])).collect()
 }

@@ -15,7 +15,7 @@ pub(super) const NAME: &str = "metric-by-arm";
 pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
     let metric = outcome.main_metric()?;
     let estimates = || outcome.arms.iter().map(|row| &row.estimates[0]);
-    let ends = || estimates().flat_map(|own| [own.mean, own.low, own.high]).flatten();
+    let ends = || estimates().flat_map(|estimate| [estimate.mean, estimate.low, estimate.high]).flatten();
     let (low, high) = (ends().reduce(f64::min)?, ends().reduce(f64::max)?);
     let (title, unit) = (format!("The {} by arm", metric.label), metric.scaled(high.max(-low)));
     let mut canvas = Canvas::column(&title, "Mean over the seeds");
@@ -23,16 +23,20 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
     let scale = Scale::including_zero(low / unit.size, high / unit.size);
     let rows = Rows::new(&mut canvas, &labels, 36.0, scale, &unit.axis(metric.label));
     let mut table = DataTable::new(["arm", metric.name, "low", "high"]);
-    for (at, (name, own)) in labels.into_iter().zip(estimates()).enumerate() {
-        let (y, text) = (rows.middle(at), own.text(metric));
-        let [mean, low, high] = [own.mean, own.low, own.high].map(|value| Some(value? / unit.size));
+    for (at, (name, estimate)) in labels.into_iter().zip(estimates()).enumerate() {
+        let (y, text) = (rows.middle(at), estimate.text(metric));
+        let [mean, low, high] =
+            [estimate.mean, estimate.low, estimate.high].map(|value| Some(value? / unit.size));
         if let Some(mean) = mean {
             rows.estimate(&mut canvas.svg, y + 5.0, mean, low.zip(high), theme::series_colour(at));
         }
         let x = rows.panel.px(mean.unwrap_or(0.0)) - theme::text_width(&text, theme::TICK_SIZE) / 2.0;
         canvas.svg.text((x.max(rows.panel.left), y - 4.0), TextStyle::NOTE, &text);
         table.push(
-            [Cell::Text(name)].into_iter().chain([own.mean, own.low, own.high].map(Cell::maybe)).collect(),
+            [Cell::Text(name)]
+                .into_iter()
+                .chain([estimate.mean, estimate.low, estimate.high].map(Cell::maybe))
+                .collect(),
         );
     }
     Some(Figure {

@@ -1,4 +1,4 @@
-//! Where the time went: mean parts of the road from slot start to verified.
+//! The breakdown of the mean time from slot start to verified.
 
 use super::Figure;
 use super::grid::{self, Grid};
@@ -73,7 +73,7 @@ pub fn by_arm(records: &[RunRecord]) -> Option<Figure> {
     )
 }
 
-/// By region, slowest first, a panel a run; `None` with fewer than two regions in the base.
+/// By region, slowest first, one panel per run; `None` with fewer than two regions in the base.
 pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
     let all: Vec<Vec<(f64, [Bar; 2])>> = records.iter().map(regions_of).collect();
     let order: Vec<String> = all.first()?.iter().map(|(_, pair)| pair[0].names[1].clone()).collect();

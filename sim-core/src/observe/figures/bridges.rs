@@ -1,4 +1,4 @@
-//! Bridges: how long journeys take, how they end, and what relayers have at hand. Runs keep their colours; each kind of
+//! Bridges: how long journeys take, how they end, and the relayers' inventories. Runs keep their colours; each kind of
 //! travellers has a panel.
 
 use super::Figure;
@@ -10,7 +10,7 @@ use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::{Axis, Chart, Series};
 use crate::observe::record::{InventoryRecord, OUTCOMES, RunRecord};
 
-/// Completion times of journeys, one line an arm.
+/// Completion times of journeys, one line per arm.
 pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
     let all: Vec<(usize, TravellersSummary)> = (0..)
         .zip(records)
@@ -20,27 +20,31 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
     let tail = ["failed", "value lost", "bridges kept", "crossings", "completed", "gas (ether)"];
     let mut table = DataTable::new(head.into_iter().chain(OUTCOMES).chain(tail));
     let seconds = |ns: u64| ns as f64 / 1e9;
-    for (n, found) in &all {
+    for (n, travellers) in &all {
         let mut row = vec![
             Cell::Text(records[*n].model.name.clone()),
-            Cell::Text(found.name.clone()),
-            Cell::Text(found.bridge.clone().unwrap_or_else(|| "-".to_owned())),
-            Cell::Int(found.started),
-            Cell::Int(found.under_way),
+            Cell::Text(travellers.name.clone()),
+            Cell::Text(travellers.bridge.clone().unwrap_or_else(|| "-".to_owned())),
+            Cell::Int(travellers.started),
+            Cell::Int(travellers.under_way),
         ];
-        row.extend([500, 950, 990].map(|p| Cell::maybe(found.completion.percentile(p).map(seconds))));
-        row.extend(found.outcomes.map(Cell::Int));
-        row.extend([found.failure_rate(), found.loss, found.bridge_fees, found.hops].map(Cell::maybe));
-        row.extend([found.through, found.gas_eth].map(Cell::maybe));
+        row.extend([500, 950, 990].map(|p| Cell::maybe(travellers.completion.percentile(p).map(seconds))));
+        row.extend(travellers.outcomes.map(Cell::Int));
+        row.extend(
+            [travellers.failure_rate(), travellers.loss, travellers.bridge_fees, travellers.hops]
+                .map(Cell::maybe),
+        );
+        row.extend([travellers.through, travellers.gas_eth].map(Cell::maybe));
         table.push(row);
     }
-    // Who has nowhere to go is there at once; such journeys begin every curve at the left edge.
-    let values = || all.iter().flat_map(|(_, found)| found.completion.values()).filter(|ns| **ns > 0);
+    // Journeys that need no transfer take no time; they begin every curve at the left edge.
+    let values =
+        || all.iter().flat_map(|(_, travellers)| travellers.completion.values()).filter(|ns| **ns > 0);
     let (least, most) = (values().copied().min()?, values().copied().max()?);
     let mut kinds: Vec<String> = Vec::new();
-    for (_, found) in &all {
-        if !kinds.contains(&found.name) {
-            kinds.push(found.name.clone());
+    for (_, travellers) in &all {
+        if !kinds.contains(&travellers.name) {
+            kinds.push(travellers.name.clone());
         }
     }
     let subtitle = "Share of journeys (%) by time from the start until the user learns of completion";
@@ -51,8 +55,8 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
     let grid = Grid::new(&mut canvas, kinds.clone(), height, x, Scale::Linear { low: 0.0, high: 100.0 });
     grid.axes(&mut canvas.svg, "journeys (%)", "time (s)");
     for (panel, kind) in grid.panels.iter().zip(&kinds) {
-        for (n, found) in all.iter().rev().filter(|(_, found)| found.name == *kind) {
-            Series::cumulative(*n, &found.completion, seconds).draw(&mut canvas.svg, panel);
+        for (n, travellers) in all.iter().rev().filter(|(_, travellers)| travellers.name == *kind) {
+            Series::cumulative(*n, &travellers.completion, seconds).draw(&mut canvas.svg, panel);
         }
     }
     Some(Figure {
@@ -71,34 +75,35 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
     })
 }
 
-/// What the relayers of a bridge had over time.
+/// The inventory of a bridge's relayers over time.
 struct Inventory<'a> {
     run: usize,
     bridge: &'a str,
     samples: Vec<InventoryRecord>,
 }
 
-/// What relayers have at hand and are owed over time.
+/// What relayers hold and are owed over time.
 pub fn inventories(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new(["arm", "bridge", "time (s)", "inventory (pools)", "owed (pools)"]);
     let mut all: Vec<Inventory<'_>> = Vec::new();
     for (n, run) in records.iter().enumerate() {
-        for found in &run.rollups.bridges {
-            let of_chain = run.rollups.bridges.iter().filter(|other| other.chain == found.chain);
-            let number = of_chain.take_while(|other| other.name != found.name).count() as u32;
-            let of = |i: &&InventoryRecord| i.chain == found.chain && i.bridge == number;
-            let samples: Vec<InventoryRecord> = run.rollups.inventories.iter().filter(of).copied().collect();
+        for bridge in &run.rollups.bridges {
+            let of_chain = run.rollups.bridges.iter().filter(|other| other.chain == bridge.chain);
+            let number = of_chain.take_while(|other| other.name != bridge.name).count() as u32;
+            let is_of_bridge = |i: &&InventoryRecord| i.chain == bridge.chain && i.bridge == number;
+            let samples: Vec<InventoryRecord> =
+                run.rollups.inventories.iter().filter(is_of_bridge).copied().collect();
             for sample in &samples {
                 table.push(vec![
                     Cell::Text(run.model.name.clone()),
-                    Cell::Text(found.name.clone()),
+                    Cell::Text(bridge.name.clone()),
                     Cell::Num(sample.at_ns as f64 / 1e9),
                     Cell::Num(sample.idle),
                     Cell::Num(sample.owed),
                 ]);
             }
             if !samples.is_empty() {
-                all.push(Inventory { run: n, bridge: &found.name, samples });
+                all.push(Inventory { run: n, bridge: &bridge.name, samples });
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Who pays and who gets in while one application is in demand, arm by arm.
+//! Prices and inclusion during a demand burst, arm by arm.
 
 use super::{Figure, grid};
 use crate::observe::burst::{self, BurstSummary, INCLUSION_SLOTS};
@@ -9,7 +9,7 @@ use crate::observe::plot::{Axis, Chart, Series};
 use crate::observe::record::{Group, RunRecord};
 use crate::observe::stats::Sample;
 
-/// Slots whose submissions make a point.
+/// Slots of submissions per point.
 const BIN_SLOTS: u64 = 4;
 
 /// Median price that a group's transactions paid, by the time of their submission: (s, gwei).
@@ -74,13 +74,13 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let arms: Vec<(&RunRecord, BurstSummary)> =
         records.iter().filter_map(|record| Some((record, burst::summarise(record)?))).collect();
     let (first, _) = arms.first()?;
-    let (plan, slot_ns, last_slot) = burst::burst_of(first)?;
+    let (first_burst, slot_ns, last_slot) = burst::burst_of(first)?;
     let mut canvas = Canvas::column(
         "Who pays for a burst of demand",
         &format!(
             "Median price paid, by time of submission; the burst lasts from {} to {} s",
-            plan.from_ns / 1_000_000_000,
-            plan.until_ns / 1_000_000_000
+            first_burst.from_ns / 1_000_000_000,
+            first_burst.until_ns / 1_000_000_000
         ),
     );
     canvas.legend(&grid::legend(records));

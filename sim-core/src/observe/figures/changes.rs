@@ -23,14 +23,14 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
     let changes: Vec<Option<Change>> = arms.iter().map(|row| row.estimates[0].change(metric)).collect();
     let known = || changes.iter().flatten();
     let extent = |[low, high]: [f64; 2], value: f64| [low.min(value), high.max(value)];
-    let [least, most] = known().map(|own| own.size).fold([0.0; 2], extent);
+    let [least, most] = known().map(|change| change.size).fold([0.0; 2], extent);
     let unit = match (known().next()?.is_relative, metric.unit) {
         (true, _) => Scaled { size: 0.01, symbol: "%".to_owned() },
         (false, Unit::Share) => Scaled { size: 0.01, symbol: "points".to_owned() },
         (false, _) => metric.scaled(most.max(-least)),
     };
     let reach = if most > least { REACH * (most - least) } else { f64::INFINITY };
-    let ends = known().filter_map(|own| own.ends).flatten().flatten();
+    let ends = known().filter_map(|change| change.ends).flatten().flatten();
     let [low, high] = ends
         .map(|end| end.clamp(least - reach, most + reach))
         .fold([least, most], extent)
@@ -38,7 +38,7 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
     let margin = if high > low { 0.06 * (high - low) } else { 1.0 };
 
     let title = format!("Change in the {}", metric.label);
-    let has_intervals = known().any(|own| own.ends.is_some());
+    let has_intervals = known().any(|change| change.ends.is_some());
     let intervals = if has_intervals { ", with 95 % confidence intervals" } else { "" };
     let mut canvas =
         Canvas::column(&title, &format!("Against {} in the base{intervals}", base.estimates[0].text(metric)));
@@ -49,10 +49,14 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
     let mut table =
         DataTable::new(["arm".to_owned(), unit.axis("change"), "low".to_owned(), "high".to_owned()]);
     for (at, (row, change)) in arms.iter().zip(&changes).enumerate() {
-        let (own, y, style) = (&row.estimates[0], rows.middle(at), TextStyle::NOTE.at(Anchor::Middle).halo());
-        let [low, high] =
-            change.as_ref().and_then(|own| own.ends).unwrap_or_default().map(|end| Some(end? / unit.size));
-        let size = change.as_ref().map(|own| own.size / unit.size);
+        let (estimate, y, style) =
+            (&row.estimates[0], rows.middle(at), TextStyle::NOTE.at(Anchor::Middle).halo());
+        let [low, high] = change
+            .as_ref()
+            .and_then(|change| change.ends)
+            .unwrap_or_default()
+            .map(|end| Some(end? / unit.size));
+        let size = change.as_ref().map(|change| change.size / unit.size);
         table.push(
             [Cell::Text(row.arm.clone())].into_iter().chain([size, low, high].map(Cell::maybe)).collect(),
         );
@@ -61,8 +65,8 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
             Some(change) => {
                 (format!("{}{}", if change.size > 0.0 { "+" } else { "" }, unit.text(change.size)), y - 4.0)
             }
-            None if own.mean.is_none() => (format!("no value ({})", own.text(metric)), y + 4.0),
-            None => (own.text(metric), y + 4.0),
+            None if estimate.mean.is_none() => (format!("no value ({})", estimate.text(metric)), y + 4.0),
+            None => (estimate.text(metric), y + 4.0),
         };
         let half = theme::text_width(&text, style.size) / 2.0;
         // On the line at zero, an arm without a value would seem to change nothing.
@@ -73,7 +77,7 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
             let interval =
                 change.ends.map(|_| (low.unwrap_or(f64::NEG_INFINITY), high.unwrap_or(f64::INFINITY)));
             let colour =
-                if own.significant == Some(false) { theme::AXIS } else { theme::series_colour(at + 1) };
+                if estimate.significant == Some(false) { theme::AXIS } else { theme::series_colour(at + 1) };
             rows.estimate(&mut canvas.svg, y + 5.0, size, interval, colour);
         }
     }

@@ -22,12 +22,12 @@ const OF_CHAIN: [&str; 9] = [
 /// The figures worth showing, in their order: at most eight, and none that is empty, constant or about an L1 that only carries
 /// rollups.
 pub fn chosen<'a>(records: &[RunRecord], outcome: &Outcome, figures: &'a [Figure]) -> Vec<&'a Figure> {
-    let own = outcome.main_metric().and_then(of_metric);
+    let of_main_metric = outcome.main_metric().and_then(of_metric);
     let has_changes = figures.iter().any(|figure| figure.name == changes::NAME && !is_flat(figure));
     let is_off_subject = |figure: &Figure| match figure.name {
         // The table above it has the same values.
         arms::NAME => has_changes || outcome.arms.len() < 2,
-        name => Some(name) != own && is_aside(records) && OF_CHAIN.contains(&name),
+        name => Some(name) != of_main_metric && is_aside(records) && OF_CHAIN.contains(&name),
     };
     figures.iter().filter(|figure| !is_off_subject(figure) && !is_flat(figure)).take(FIGURES_MAX).collect()
 }
@@ -36,7 +36,7 @@ pub fn chosen<'a>(records: &[RunRecord], outcome: &Outcome, figures: &'a [Figure
 fn is_flat(figure: &Figure) -> bool {
     let table = &figure.table;
     let column = |name: &str| {
-        let at = table.columns.iter().position(|own| own == name);
+        let at = table.columns.iter().position(|heading| heading == name);
         table.rows.iter().filter_map(move |row| row.get(at?))
     };
     let is_constant = |name: &str| column(name).all(|cell| Some(cell) == column(name).next());
@@ -44,7 +44,7 @@ fn is_flat(figure: &Figure) -> bool {
     match figure.name {
         "blobs" => {
             ["blobs", "price of blob gas (wei)"].into_iter().all(is_constant)
-                || column("blobs").all(|own| *own == Cell::Int(0))
+                || column("blobs").all(|cell| *cell == Cell::Int(0))
         }
         "gas" => ["gas used (Mgas)", "base fee (gwei)"].into_iter().all(is_constant),
         "block-space" => {

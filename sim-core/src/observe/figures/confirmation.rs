@@ -1,4 +1,4 @@
-//! How long users wait: a line a run, or, of one alone, by region.
+//! How long users wait: one line per run, or per region for a single run.
 
 use super::Figure;
 use super::grid::{legend, whose};
@@ -16,7 +16,7 @@ struct Curve {
 }
 
 impl Curve {
-    /// Of a run's users in a region, or of all; `None` without any.
+    /// The waits of a run's users in one region or in all; `None` without any.
     fn new(run: &RunRecord, name: String, region: Option<u32>) -> Option<Self> {
         let sample = |f: fn(&TransactionRecord) -> Option<u64>| -> Sample {
             let here = |t: &TransactionRecord| t.measured && region.is_none_or(|r| t.region == r);

@@ -44,12 +44,13 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
     for run in records.iter().filter(|run| !run.rollups.venues.is_empty()) {
         let mut pieces = [Vec::new(), Vec::new()];
         for venue in VenueView::all(run) {
-            let (name, own) = (venue.name(), venue.record);
+            let (name, record) = (venue.name(), venue.record);
             if names.iter().all(|(known, _)| *known != name) {
-                names.push((name.clone(), colour_of(run, own.chain, own.rollup)));
+                names.push((name.clone(), colour_of(run, record.chain, record.rollup)));
             }
             let colour = theme::series_colour(names.iter().find(|(known, _)| *known == name)?.1);
-            for (pieces, share) in pieces.iter_mut().zip([venue.share().unwrap_or(0.0), own.liquidity_share])
+            for (pieces, share) in
+                pieces.iter_mut().zip([venue.share().unwrap_or(0.0), record.liquidity_share])
             {
                 pieces.push(Piece {
                     value: 100.0 * share,
@@ -58,7 +59,8 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
                 });
             }
             let numbers =
-                [own.funds_share, own.liquidity_share, own.base_fee_wei / 1e9, own.queue_s].map(Cell::Num);
+                [record.funds_share, record.liquidity_share, record.base_fee_wei / 1e9, record.queue_s]
+                    .map(Cell::Num);
             let head = [Cell::Text(run.model.name.clone()), Cell::Text(name), Cell::maybe(venue.share())];
             table.push(
                 head.into_iter()
@@ -105,9 +107,9 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new(["arm", "region", "served actions"].into_iter().chain(PARTS));
     let (drawn, mut rows) = (records.iter().find(|run| !run.rollups.demand.is_empty())?, Vec::new());
     for run in records {
-        for region in run.rollups.demand.iter().map(|own| own.region).collect::<SortedSet<_>>() {
+        for region in run.rollups.demand.iter().map(|row| row.region).collect::<SortedSet<_>>() {
             let (all, name) = (
-                economy::actions(run, |own| own.region == region),
+                economy::actions(run, |row| row.region == region),
                 &run.model.network.latency.regions[region as usize].name,
             );
             if all.served == 0 {
@@ -171,7 +173,7 @@ pub fn base_fees(records: &[RunRecord]) -> Option<Figure> {
             let name = economy::name(run, chain, rollup);
             let name = if records.len() > 1 { format!("{}: {name}", run.model.name) } else { name };
             let points = steps.into_values().map(|(wei, ns)| [ns as f64 / 1e9, wei as f64 / 1e9]);
-            // Dashes tell the arms of several rollups apart.
+            // Dashes distinguish the arms of several rollups.
             let is_alone = run.model.rollups.iter().map(|fleet| u64::from(fleet.count)).sum::<u64>() == 1;
             let style = match records.len() {
                 2.. if is_alone => arm,

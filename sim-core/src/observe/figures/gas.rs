@@ -1,4 +1,4 @@
-//! Gas and the base fee, slot by slot: a panel of gas a run, and their base fees together.
+//! Gas and the base fee, slot by slot: one panel of gas per run, and one of all base fees.
 
 use super::Figure;
 use super::grid::{Grid, legend, names, whose};
@@ -21,11 +21,11 @@ fn gwei(wei: u64) -> f64 {
 
 /// The figure for the first chain of every run; `None` where no block on a canonical chain has gas.
 pub fn figure(records: &[RunRecord]) -> Option<Figure> {
-    let of = |run| -> Vec<&BlockRecord> {
+    let blocks_of = |run| -> Vec<&BlockRecord> {
         let run: &RunRecord = run;
         run.blocks.iter().filter(|b| b.chain == 0 && b.canonical).collect()
     };
-    let runs: Vec<Vec<&BlockRecord>> = records.iter().map(of).collect();
+    let runs: Vec<Vec<&BlockRecord>> = records.iter().map(blocks_of).collect();
     let all = || runs.iter().flatten();
     if all().all(|b| b.gas_used == 0) {
         return None;

@@ -1,4 +1,4 @@
-//! Small multiples: a panel a run, all of one shape and one scale, so that runs are compared at a glance.
+//! Small multiples: one panel per run, all of one shape and one scale, so that runs are compared at a glance.
 
 use crate::observe::plot::canvas::{Canvas, LegendItem, PANEL_LEFT, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
@@ -15,17 +15,17 @@ const LABEL: f64 = 16.0;
 
 /// The style of a panel's name.
 pub(super) const NAME: TextStyle = TextStyle::NOTE.bold().colour(theme::INK);
-/// The least width of a panel with its ticks.
+/// The minimum width of a panel with its ticks.
 const NARROWEST: f64 = 200.0;
 
 /// Panels in rows.
 pub struct Grid {
-    /// One after the other, row by row.
+    /// In row-major order.
     pub panels: Vec<Panel>,
     names: Vec<String>,
 }
 
-/// Panels side by side: so many that each stays readable.
+/// The number of panels per row at which each stays readable.
 pub fn columns(panels: usize) -> usize {
     match panels {
         0 | 1 => 1,
@@ -35,7 +35,7 @@ pub fn columns(panels: usize) -> usize {
 }
 
 impl Grid {
-    /// A panel for every name below everything drawn; takes the room it needs. One alone is as high as `alone`, others are half of that.
+    /// Allocates a panel for every name below everything drawn. A single panel has the height `alone`, several have half of that.
     pub fn new(canvas: &mut Canvas, names: Vec<String>, alone: f64, x: Scale, y: Scale) -> Self {
         let columns = columns(names.len()).min((canvas.svg.inner_width() / NARROWEST) as usize);
         Self::with_columns(canvas, names, columns, if columns == 1 { alone } else { alone / 2.0 }, x, y)
@@ -66,7 +66,7 @@ impl Grid {
         Self { panels, names }
     }
 
-    /// Draws axes and names; `vertical` says what goes up, `across` what goes along the last row.
+    /// Draws axes and names; `vertical` labels the vertical axis, `across` the horizontal one in the last row.
     pub fn axes(&self, svg: &mut Svg, vertical: &str, across: &str) {
         if let [only] = &self.panels[..] {
             only.draw_y(svg, vertical);
@@ -97,7 +97,7 @@ pub fn names(records: &[RunRecord]) -> Vec<String> {
     records.iter().map(|run| run.model.name.clone()).collect()
 }
 
-/// A legend of runs in their colours; nothing for one alone.
+/// A legend of runs in their colours; empty for a single run.
 pub fn legend(records: &[RunRecord]) -> Vec<LegendItem> {
     legend_of(records.iter().filter(|_| records.len() > 1).map(|run| run.model.name.as_str()).enumerate())
 }
@@ -124,7 +124,7 @@ pub(super) fn fleets(records: &[RunRecord]) -> Vec<(usize, String, &RunRecord, &
     all
 }
 
-/// Whose figure it is: the run's name, or what every run has of its own.
+/// The subject of a figure: the name of a single run, or else `several`.
 pub fn whose(records: &[RunRecord], several: &str) -> String {
     match records {
         [only] => format!("Arm: {}", only.model.name),

@@ -1,4 +1,4 @@
-//! The figures of a report, one a file: data from the records, drawn with [`super::plot`].
+//! The figures of a report, one per file: data from the records, drawn with [`super::plot`].
 //!
 //! A figure that does not apply (votes on a `Broadcast` chain, users where there are none) is left out. What
 //! is drawn and the table beside it come from the same numbers.
@@ -35,7 +35,7 @@ use super::record::RunRecord;
 /// A finished figure.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Figure {
-    /// Name of its files, without an ending.
+    /// Name of its files, without an extension.
     pub name: &'static str,
     /// Title.
     pub title: String,
@@ -133,13 +133,13 @@ fn of_metric(metric: &Metric) -> Option<&'static str> {
 pub fn about(records: &[RunRecord], outcome: &Outcome) -> Vec<Figure> {
     let mut figures = all(records);
     let wanted = outcome.main_metric().and_then(of_metric);
-    let own = figures.iter().position(|figure| Some(figure.name) == wanted);
-    if let Some(at) = own {
+    let wanted_at = figures.iter().position(|figure| Some(figure.name) == wanted);
+    if let Some(at) = wanted_at {
         figures[..=at].rotate_right(1);
     }
     let has_intervals =
-        outcome.arms.iter().any(|row| row.estimates.first().is_some_and(|own| own.low.is_some()));
-    if has_intervals || own.is_none() && outcome.arms.len() > 1 {
+        outcome.arms.iter().any(|row| row.estimates.first().is_some_and(|estimate| estimate.low.is_some()));
+    if has_intervals || wanted_at.is_none() && outcome.arms.len() > 1 {
         figures.splice(0..0, arms::figure(outcome));
     }
     figures.splice(0..0, changes::figure(outcome));
@@ -153,7 +153,7 @@ impl Figure {
     }
 }
 
-/// Whether the figures of the chain itself are beside the question: it carries rollups and nothing else.
+/// Whether the figures of the chain itself are irrelevant, because it only carries rollups.
 pub fn is_aside(records: &[RunRecord]) -> bool {
     records.first().is_some_and(|base| !Blocks.asked(&base.model))
 }

@@ -44,7 +44,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         table.push(std::iter::once(Cell::Int(share.into())).chain(values).collect());
     }
 
-    // With so many runs that colours repeat, dashes tell runs apart and each stage needs a panel of its own.
+    // With so many runs that colours repeat, dashes distinguish runs and each stage needs a panel of its own.
     let apart = records.len() > theme::COLOURS;
     let subtitle = if apart {
         "Share of nodes that hold the block, and that have executed it"

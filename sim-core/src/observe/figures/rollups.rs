@@ -13,21 +13,21 @@ use crate::observe::record::{BlobBlockRecord, RunRecord};
 use crate::observe::rollups::{self, LABELS};
 use crate::observe::stats::Sample;
 
-/// What a transaction is at a node that took it from the L1.
+/// The label of a transaction at a node that derived it from the L1.
 const DERIVED: &str = "derived";
 
 /// Name of a panel, its run and fleet, and the samples of its labels and of nodes that derive it.
 type Drawn<'a> = (String, &'a RunRecord, String, Vec<(&'static str, Sample)>);
 
-/// Time to each label: a panel a run and fleet.
+/// Time to each label: one panel per run and fleet.
 pub fn labels(records: &[RunRecord]) -> Option<Figure> {
     let several = records.iter().any(|run| run.rollups.fleets.len() > 1);
     let mut all: Vec<Drawn<'_>> = Vec::new();
     for run in records {
-        for found in rollups::fleets(run) {
-            let derived = derivation::summarise(run, found.fleet).map(|found| (DERIVED, found.since));
-            let fleet = found.fleet.name.clone();
-            let labels = LABELS.into_iter().zip(found.labels).chain(derived).collect();
+        for summary in rollups::fleets(run) {
+            let derived = derivation::summarise(run, summary.fleet).map(|derived| (DERIVED, derived.since));
+            let fleet = summary.fleet.name.clone();
+            let labels = LABELS.into_iter().zip(summary.labels).chain(derived).collect();
             let name = match (several, records.len()) {
                 (true, 1) => fleet.clone(),
                 (true, _) => format!("{}: {fleet}", run.model.name),
@@ -56,7 +56,7 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
     let shown = LABELS.into_iter().chain([DERIVED]).enumerate().filter(|(_, label)| {
         all.iter()
             .flat_map(|(.., labels)| labels)
-            .any(|(own, sample)| own == label && !sample.values().is_empty())
+            .any(|(name, sample)| name == label && !sample.values().is_empty())
     });
     let legend: Vec<LegendItem> =
         shown.map(|(n, l)| LegendItem::new(l, theme::series_colour(n), Swatch::Line(""))).collect();
@@ -90,10 +90,11 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
 
 /// Blobs and the price of blob gas, slot by slot, all arms.
 pub fn blobs(records: &[RunRecord]) -> Option<Figure> {
-    let of = |run: &RunRecord| -> Vec<BlobBlockRecord> {
+    let blob_blocks = |run: &RunRecord| -> Vec<BlobBlockRecord> {
         run.rollups.blob_blocks.iter().filter(|b| b.canonical && b.chain == 0).cloned().collect()
     };
-    let arms: Vec<(&RunRecord, Vec<BlobBlockRecord>)> = records.iter().map(|run| (run, of(run))).collect();
+    let arms: Vec<(&RunRecord, Vec<BlobBlockRecord>)> =
+        records.iter().map(|run| (run, blob_blocks(run))).collect();
     let all = || arms.iter().flat_map(|(_, blocks)| blocks);
     let (first, most) = (all().next()?, all().map(|b| b.max).max()?);
     let mut table = DataTable::new(["arm", "slot", "blobs", "price of blob gas (wei)", "excess (blob gas)"]);
@@ -134,7 +135,7 @@ pub fn blobs(records: &[RunRecord]) -> Option<Figure> {
     })
 }
 
-/// What happened by number of rollups, one point an arm.
+/// Results by number of rollups, one point per arm.
 pub fn scale(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new([
         "arm",
@@ -205,7 +206,7 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
         let at = (lower.px(*total), lower.py(share * 100.0));
         canvas.svg.circle(at, 5.0, theme::INK, 1.0, &format!("{:.1} %", share * 100.0));
     }
-    // Names of the arms with so many rollups, neighbours at two heights.
+    // Names of the arms at their numbers of rollups, neighbours at two heights.
     names.cold_sort_by_key(|(total, _)| *total);
     for (n, same) in names.chunk_by(|a, b| a.0 == b.0).enumerate() {
         let x = upper.px(same[0].0 as f64).clamp(upper.left + 40.0, upper.right() - 40.0);

@@ -1,4 +1,4 @@
-//! Execution per wire byte against what the wires can carry.
+//! Execution time per wire byte compared with the network's capacity.
 
 use super::Figure;
 use crate::kernel::cold_sort::ColdSort;
@@ -57,7 +57,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         ]);
     }
 
-    // Pace in Mbit/s of something that takes so many ns per byte.
+    // Converts ns per byte to Mbit/s.
     let pace = |ns_per_byte: f64| 8e3 / ns_per_byte;
     let mut canvas = Canvas::column(
         "Roofline: network time versus execution time",

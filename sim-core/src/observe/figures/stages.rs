@@ -17,7 +17,8 @@ const TITLE: &str = "The stages of execution";
 /// The machines of a run that execute transactions, with their mean blocks.
 fn machines(run: &RunRecord) -> Vec<(String, Stages)> {
     let chains = (0..).zip(&run.model.chains).filter_map(|(number, chain)| {
-        let stages = of_chains(run, &|own| own == number).filter(|own| own.total_ns() > own.fixed_ns)?;
+        let stages =
+            of_chains(run, &|index| index == number).filter(|stages| stages.total_ns() > stages.fixed_ns)?;
         Some((
             if run.model.chains.len() > 1 { format!("{} nodes", chain.name) } else { "nodes".to_owned() },
             stages,
@@ -45,8 +46,10 @@ pub(super) fn figure(records: &[RunRecord]) -> Option<Figure> {
         records.iter().map(|run| (&run.model.name, machines(run))).collect();
     let all = || runs.iter().flat_map(|(_, machines)| machines).map(|(_, stages)| stages);
     let unit = TimeUnit::for_max(all().map(Stages::total_ns).max().filter(|ns| *ns > 0)?);
-    let shown: Vec<Stage> =
-        Stage::ALL.into_iter().filter(|stage| all().any(|own| own.times_ns()[*stage as usize] > 0)).collect();
+    let shown: Vec<Stage> = Stage::ALL
+        .into_iter()
+        .filter(|stage| all().any(|stages| stages.times_ns()[*stage as usize] > 0))
+        .collect();
     let heads = shown
         .iter()
         .map(|stage| stage.label())

@@ -1,4 +1,4 @@
-//! What happened in each slot, from its start to finality: a panel a run.
+//! What happened in each slot, from its start to finality: one panel per run.
 
 use super::Figure;
 use super::grid::{Grid, names, whose};

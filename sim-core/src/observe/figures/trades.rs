@@ -1,4 +1,4 @@
-//! What swaps cost, by their size and by how liquidity is spread; how far prices are off those outside.
+//! The cost of swaps by size and by distribution of liquidity, and the deviation from reference prices.
 
 use super::{Figure, grid};
 use crate::observe::dispersion::{self, Dispersion};
@@ -90,7 +90,7 @@ fn share(ppb: Option<u64>) -> Option<f64> {
     ppb.map(|ppb| ppb as f64 / 1e9)
 }
 
-/// How far prices are off those outside, arm by arm.
+/// The deviation from reference prices, arm by arm.
 pub fn mispricing(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new([
         "arm",
@@ -127,8 +127,8 @@ pub fn mispricing(records: &[RunRecord]) -> Option<Figure> {
             Cell::Num(market.gas_share),
             over(market.gained, market.sold),
             over(market.people_lost, market.people_sold),
-            half_life(|found| found.mispricing_half_life_ns),
-            half_life(|found| found.distance_half_life_ns),
+            half_life(|prices| prices.mispricing_half_life_ns),
+            half_life(|prices| prices.distance_half_life_ns),
             Cell::Text(fleet.name.clone()),
         ]);
         arms.push((n, name, market.mispricing));

@@ -13,14 +13,14 @@ use crate::observe::record::{NodeRecord, RunRecord};
 
 /// Groups of nodes by one property: their names, and what part of their due votes each run missed, %.
 struct Groups {
-    /// As in the table.
+    /// The property's name in the table.
     by: &'static str,
-    /// As under the axis.
+    /// The label of the axis.
     floor: &'static str,
     groups: Vec<(String, Vec<Option<f64>>)>,
 }
 
-/// Ten groups by stake; `None` where all have the same in all runs.
+/// Ten groups by stake; `None` if all stakes are equal in all runs.
 fn by_stake(records: &[RunRecord]) -> Option<Groups> {
     let differ = |run: &RunRecord| {
         let mut stakes = run.nodes.iter().filter(|n| n.votes_due > 0).map(|n| n.stake);
@@ -59,7 +59,7 @@ fn by_hardware(records: &[RunRecord]) -> Groups {
     Groups { by: "hardware", floor: "hardware class", groups: classes.into_iter().map(group).collect() }
 }
 
-/// Where nodes run several clients.
+/// Groups by client, if nodes run several.
 fn by_client(records: &[RunRecord]) -> Option<Groups> {
     let mut clients: Vec<&str> = Vec::new();
     for (client, _) in records.iter().flat_map(|run| &run.model.nodes.clients) {

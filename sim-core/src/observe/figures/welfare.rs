@@ -1,4 +1,4 @@
-//! Who uses the block space of rollups, who pays for it, who gains; how far apart prices are over time.
+//! Who uses the block space of rollups, who pays for it and who gains; the dispersion of prices over time.
 
 use super::{Figure, grid};
 use crate::observe::dispersion::{self, Dispersion};
@@ -92,14 +92,14 @@ fn pair(name: &str, welfare: &Welfare) -> [Row; 2] {
     ]
 }
 
-/// How far apart prices are over time, arm by arm.
+/// The dispersion of prices over time, arm by arm.
 pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
     const EVERY: usize = 5;
     let mut table = DataTable::new(["arm", "s", "from reference price", "rollups apart", "fleet"]);
     let mut arms: Vec<(usize, String, Dispersion, bool)> = Vec::new();
     for (n, name, run, fleet) in grid::fleets(records) {
-        let Some(found) = dispersion::summarise(run, fleet) else { continue };
-        for point in found.points.iter().step_by(EVERY) {
+        let Some(prices) = dispersion::summarise(run, fleet) else { continue };
+        for point in prices.points.iter().step_by(EVERY) {
             table.push(vec![
                 Cell::Text(run.model.name.clone()),
                 Cell::Num(point.at_ns as f64 / 1e9),
@@ -108,7 +108,7 @@ pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
                 Cell::Text(fleet.name.clone()),
             ]);
         }
-        arms.push((n, name, found, fleet.rollups > 1));
+        arms.push((n, name, prices, fleet.rollups > 1));
     }
     let several = arms.iter().any(|(.., several)| *several);
     let value = |point: &dispersion::Point| if several { point.distance } else { point.mispricing };
@@ -117,11 +117,11 @@ pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
     } else {
         "Root mean square distance of pools' prices from reference prices"
     };
-    let lines = arms.iter().map(|(n, name, found, several)| {
-        let half_life = if *several { found.distance_half_life_ns } else { found.mispricing_half_life_ns };
+    let lines = arms.iter().map(|(n, name, prices, several)| {
+        let half_life = if *several { prices.distance_half_life_ns } else { prices.mispricing_half_life_ns };
         let half_life = half_life
             .map_or("no half-life seen".to_owned(), |ns| format!("half-life {:.0} s", ns as f64 / 1e9));
-        let points = found.points.iter().step_by(EVERY).map(|p| [p.at_ns as f64 / 1e9, value(p) * 100.0]);
+        let points = prices.points.iter().step_by(EVERY).map(|p| [p.at_ns as f64 / 1e9, value(p) * 100.0]);
         Series::line(*n, points).named(format!("{name} ({half_life})"))
     });
     let chart = Chart::new(Axis::from_zero("time", "s"), Axis::from_zero("apart by", "%"), lines);

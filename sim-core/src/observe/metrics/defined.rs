@@ -78,17 +78,17 @@ pub(crate) fn get(position: usize) -> Option<&'static Metric> {
 
 /// The built-in metrics, and then the defined ones of these runs by name. A run is given as its numbers by position.
 pub fn of_runs<'a>(runs: impl IntoIterator<Item = &'a [Option<f64>]>) -> Vec<&'static Metric> {
-    let mut found: Vec<&'static Metric> = Vec::new();
+    let mut metrics: Vec<&'static Metric> = Vec::new();
     for numbers in runs {
         // A run has the sample size of each metric that it defines, even without a value.
-        let own = (REGISTRY.len()..numbers.len())
+        let positions = (REGISTRY.len()..numbers.len())
             .step_by(2)
             .filter(|at| matches!(numbers.get(at + 1), Some(Some(_))));
-        found.extend(own.filter_map(get));
+        metrics.extend(positions.filter_map(get));
     }
-    found.cold_sort_by_key(|metric| metric.definition());
-    found.dedup_by_key(|metric| metric.definition());
-    REGISTRY.iter().chain(found).collect()
+    metrics.cold_sort_by_key(|metric| metric.definition());
+    metrics.dedup_by_key(|metric| metric.definition());
+    REGISTRY.iter().chain(metrics).collect()
 }
 
 /// A defined metric in one run.

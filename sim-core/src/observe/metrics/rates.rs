@@ -70,7 +70,7 @@ impl<'a> Covered<'a> {
         }
     }
 
-    /// That of a row with this chain and fleet, s.
+    /// The time covered by a row with this chain and fleet, s.
     pub fn seconds(&self, chain: usize, fleet: Option<&str>) -> f64 {
         let fleet_ns = self.by_fleet_ns.iter().find(|(name, _)| Some(*name) == fleet).map(|(_, ns)| ns);
         fleet_ns.or(self.by_chain_ns.get(chain)).map_or(0.0, |ns| *ns as f64 / 1e9)

@@ -22,7 +22,7 @@ use crate::scenario::plan::WorkloadPlan;
 const MOMENTS: &str = "accepted arrived derived derived_first derived_last ended executed final here included late next_down \
                        posted proven published ready received sent settled soft two_thirds_accepted verified";
 
-/// The metrics that a run's plan defines, and the warnings about them.
+/// The metrics that a run's model defines, and the warnings about them.
 pub(in crate::observe) fn measure(record: &RunRecord) -> (Vec<Measured>, Vec<RunWarning>) {
     let (mut measured, mut warnings) = (Vec::new(), Vec::new());
     let model = record.model.clone();
@@ -109,11 +109,11 @@ fn sample(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> O
     (every > 1).then(|| format!("one {what} in {every}"))
 }
 
-/// By chain: the transactions that a row of `transactions` stands for.
+/// By chain: the transactions that a row of `transactions` represents.
 fn transactions_per_row(record: &RunRecord, model: &Model) -> Vec<u64> {
     let validators = record.nodes.iter().filter(|node| node.stake > 0).count();
     let of_chain = |chain: &ChainModel| match &chain.workload {
-        WorkloadPlan::Opaque(own) => own.transactions_per_sample(validators),
+        WorkloadPlan::Opaque(opaque) => opaque.transactions_per_sample(validators),
         _ => 1,
     };
     model.chains.iter().map(of_chain).collect()
@@ -231,7 +231,7 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
             let zero = Cell::Integer(0);
             let filled = |(column, cell): (&Column, &&'_ Cell)| is_of_arrival(column) && **cell == Cell::Null;
             let reached: Vec<&Cell> =
-                columns.iter().zip(cells).map(|own| if filled(own) { &zero } else { *own.1 }).collect();
+                columns.iter().zip(cells).map(|pair| if filled(pair) { &zero } else { *pair.1 }).collect();
             filtered.dropped += u64::from(
                 !passes(row)
                     && passes(Row { cells: &reached, earliest_ns: Some(&earliest_ns(cells)), ..row }),
@@ -275,7 +275,7 @@ fn is_of_arrival(column: &Column) -> bool {
     [("transactions", "block"), ("node_blocks", "hops")].contains(&(column.table, column.name))
 }
 
-/// Whether a column holds the time from the slot's start until nodes got somewhere.
+/// Whether a column holds the time from the slot's start until nodes reached a milestone.
 fn counts_from_slot_start(column: &Column) -> bool {
     let is_quantile =
         ["_p50_ns", "_p90_ns", "_p95_ns", "_p100_ns"].iter().any(|end| column.name.ends_with(end));
@@ -319,15 +319,16 @@ fn scan(
     mut visit: impl FnMut(&[&Cell]) -> Result<(), Fault>,
 ) -> Result<(), Fault> {
     let locate = |table: &str, name: &str| {
-        let found = Table::named(table)
-            .and_then(|own| Some((own, own.columns().iter().position(|own| own.name == name)?)));
-        found.ok_or_else(|| ("table", format!("`{table}` has no column `{name}`")))
+        let located = Table::named(table).and_then(|schema| {
+            Some((schema, schema.columns().iter().position(|column| column.name == name)?))
+        });
+        located.ok_or_else(|| ("table", format!("`{table}` has no column `{name}`")))
     };
     // By column: the cell of the table's own row, and if that is a row number, the whole column that it refers to.
-    let (mut own, mut joined) = (Vec::new(), Vec::new());
+    let (mut positions, mut joined) = (Vec::new(), Vec::new());
     for column in columns {
         let key = JOINED.into_iter().find(|(other, _)| *other == column.table && *other != table);
-        own.push(locate(table, key.map_or(column.name, |(_, key)| key))?.1);
+        positions.push(locate(table, key.map_or(column.name, |(_, key)| key))?.1);
         let other = key.map(|_| locate(column.table, column.name)).transpose()?;
         joined.push(other.map(|(other, index)| {
             let mut cells = Vec::new();
@@ -335,7 +336,7 @@ fn scan(
             cells
         }));
     }
-    locate(table, "arm")?.0.try_scan(record, &own, |cells| {
+    locate(table, "arm")?.0.try_scan(record, &positions, |cells| {
         let cells = cells.iter().zip(&joined).map(|pair| match pair {
             (Cell::Integer(number), Some(other)) => other.get(*number as usize).unwrap_or(&Cell::Null),
             (cell, _) => cell,

@@ -97,7 +97,7 @@ impl Accumulator {
         }
     }
 
-    /// Notes a row of which the end of the run leaves open whether or how it counts.
+    /// Notes a row for which the end of the run leaves open whether or how it counts.
     pub fn censor(&mut self) {
         self.missing = self.missing.max(Some(Missing::Censored));
     }
@@ -177,7 +177,7 @@ mod tests {
         assert_eq!(of(Statistic::Mean, &rows[1..], 0), Some(censored));
         assert_eq!(of(Statistic::Mean, &rows[1..3], 0), Some(12.5.into()));
         assert_eq!(
-            [Statistic::Min, Statistic::Max].map(|own| of(own, &rows, 3)),
+            [Statistic::Min, Statistic::Max].map(|statistic| of(statistic, &rows, 3)),
             [Some(10.0.into()), Some(failed)]
         );
     }

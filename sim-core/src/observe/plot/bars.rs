@@ -24,7 +24,7 @@ pub struct Row {
     pub label: String,
     /// Pieces from left to right.
     pub pieces: Vec<Piece>,
-    /// Written at its end.
+    /// Text at its end.
     pub end: String,
     /// Starts a new group: some space above.
     pub group_start: bool,
@@ -93,7 +93,7 @@ pub(crate) struct Rows {
 }
 
 impl Rows {
-    /// Draws the labels and the axis below everything on the canvas. `step` is the least height of a row.
+    /// Draws the labels and the axis below everything on the canvas. `step` is the minimum height of a row.
     pub(crate) fn new(canvas: &mut Canvas, labels: &[String], step: f64, x: Scale, axis: &str) -> Self {
         let width = label_width(canvas, labels.iter());
         let step =
@@ -157,7 +157,7 @@ impl Rows {
 }
 
 /// Draws groups of vertical bars in a panel: `values[group][series]`, in data units of the panel's `y`.
-/// A missing value is written as a dash on the floor.
+/// A missing value is drawn as a dash on the axis.
 pub fn grouped_columns(
     svg: &mut Svg,
     panel: &Panel,

@@ -41,7 +41,7 @@ impl LegendItem {
 pub struct Canvas {
     /// What has been drawn.
     pub svg: Svg,
-    /// Everything above is taken.
+    /// The top of the free space.
     pub top: f64,
     title: String,
 }
@@ -130,7 +130,7 @@ pub const PANEL_FOOT: f64 = 44.0;
 pub const PANEL_LEFT: f64 = 56.0;
 
 impl Panel {
-    /// A panel over the page's width, below everything drawn; takes the room it needs.
+    /// Allocates a page-wide panel below everything drawn.
     pub fn below(canvas: &mut Canvas, height: f64, x: Scale, y: Scale) -> Self {
         Self::row(canvas, 1, height, x, y).remove(0)
     }
@@ -167,8 +167,7 @@ impl Panel {
         self.left + self.width
     }
 
-    /// Grid, ticks and labels of the vertical axis; its label stands above the axis, so that it reads
-    /// without turning one's head.
+    /// Grid, ticks and label of the vertical axis. The label is above the axis, so that it need not be rotated.
     pub fn draw_y(&self, svg: &mut Svg, label: &str) {
         for tick in self.y.ticks(5.0) {
             let y = self.py(tick.at);

@@ -81,7 +81,7 @@ pub enum Mark {
     Dashed,
     /// Dots.
     Dots,
-    /// Bars from the floor, for values of `x` that are whole numbers.
+    /// Bars from the axis, for values of `x` that are whole numbers.
     Bars,
 }
 
@@ -90,7 +90,7 @@ pub enum Mark {
 pub enum Colour {
     /// The n-th of several runs or curves.
     Nth(usize),
-    /// That of a resource.
+    /// The colour of a resource.
     Resource(Resource),
     /// Something that is full or lost.
     Alert,

@@ -21,7 +21,7 @@ pub(crate) fn pieces(values: &[Vec<Option<f64>>], level: f64) -> Vec<[(f64, f64)
         Some(crossings.chunks(2).map(|pair| [pair[0], pair[1]]).collect::<Vec<_>>())
     };
     let squares =
-        values.iter().enumerate().flat_map(|(row, own)| (0..own.len()).map(move |column| (row, column)));
+        values.iter().enumerate().flat_map(|(row, cells)| (0..cells.len()).map(move |column| (row, column)));
     squares.filter_map(|(row, column)| square(row, column)).flatten().collect()
 }
 
@@ -33,9 +33,9 @@ mod tests {
     fn the_contour_of_a_plane_is_its_straight_line() {
         let mut plane: Vec<Vec<_>> =
             (0..3).map(|y| (0..4).map(|x| Some(f64::from(x + 2 * y))).collect()).collect();
-        let found = pieces(&plane, 2.5);
-        assert_eq!(found.len(), 4);
-        assert!(found.iter().flatten().all(|(x, y)| (x + 2.0 * y - 2.5).abs() < 1e-12), "{found:?}");
+        let segments = pieces(&plane, 2.5);
+        assert_eq!(segments.len(), 4);
+        assert!(segments.iter().flatten().all(|(x, y)| (x + 2.0 * y - 2.5).abs() < 1e-12), "{segments:?}");
         plane[0][3] = None;
         assert_eq!(pieces(&plane, 2.5).len(), 3);
     }

@@ -1,4 +1,4 @@
-//! A world map: equirectangular, a graticule, circles with names that keep out of each other's way.
+//! A world map: equirectangular, with a graticule and circles whose names do not overlap.
 
 use super::canvas::Canvas;
 use super::svg::{Anchor, TextStyle};

@@ -1,4 +1,4 @@
-//! A small SVG plotter: just what the figures need, one concept a file.
+//! A small SVG plotter: just what the figures need, one concept per file.
 //!
 //! Output is a pure function of the data: coordinates are rounded to 1/100 of a user unit, and the only
 //! transcendental functions are those of `kernel::math`. Colours come from [`theme`] and nowhere

@@ -1,4 +1,4 @@
-//! Plots for papers: without title and subtitle, whose place there is the caption; in the paper's font and width.
+//! Plots for papers: in the paper's font and width, and without title and subtitle, which the caption replaces.
 
 use super::svg::{HEADING, HEADING_END};
 use super::theme;
@@ -9,7 +9,7 @@ const COLUMN_MM: f64 = 88.0;
 /// The height of a heading that does not state it, user units.
 const HEADING_HEIGHT: f64 = 58.0;
 
-/// A plot taken apart. Texts are escaped as they are in the document, for HTML as for XML.
+/// The parts of a plot. Texts are escaped as they are in the document, for HTML as for XML.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plain {
     /// Its title.
@@ -20,7 +20,7 @@ pub struct Plain {
     pub svg: String,
 }
 
-/// Takes a document of [`Canvas`](super::canvas::Canvas) apart; `None` if it is no such document.
+/// Splits a document of [`Canvas`](super::canvas::Canvas) into its parts; `None` for any other document.
 pub fn plain(svg: &str) -> Option<Plain> {
     let (before, rest) = svg.split_once(HEADING)?;
     let (heading, after) = rest.split_once(HEADING_END)?;

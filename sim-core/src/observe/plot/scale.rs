@@ -1,4 +1,4 @@
-//! From data to positions, and where the ticks go.
+//! Scales from data to positions, and their ticks.
 
 use crate::kernel::math::log10;
 use crate::observe::format::three_digits;
@@ -28,7 +28,7 @@ pub enum Scale {
     },
 }
 
-/// A labelled place on an axis.
+/// A labelled position on an axis.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Tick {
     /// Value.
@@ -180,12 +180,12 @@ fn round_log(value: f64, up: bool) -> f64 {
     }
 }
 
-/// Seconds or milliseconds, whichever suits the greatest of the values to be shown.
+/// Seconds or milliseconds, whichever suits the largest value to be shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TimeUnit {
     /// `s` or `ms`.
     pub name: &'static str,
-    /// Nanoseconds in one.
+    /// Nanoseconds per unit.
     pub ns: u64,
 }
 

@@ -5,7 +5,7 @@ use super::theme;
 use crate::observe::format::escape;
 use std::fmt::Write;
 
-/// Around title and subtitle.
+/// The group around title and subtitle.
 pub(super) const HEADING: &str = "<g class=\"heading\"";
 pub(super) const HEADING_END: &str = "</g>\n";
 
@@ -182,7 +182,7 @@ impl Svg {
         self.lines(at, style, text, &[text.to_owned()]);
     }
 
-    /// A line of text that the figure can do without: it is left out if it would touch another. Returns whether it was drawn.
+    /// An optional line of text, which is left out if it would touch another. Returns whether it was drawn.
     pub fn optional_text(&mut self, at: (f64, f64), style: TextStyle, text: &str) -> bool {
         const GAP: f64 = 3.0;
         let (_, [left, top, right, bottom]) = self.place(at, style, style.width(text), 1);

@@ -28,7 +28,7 @@ impl Cell {
         match self {
             Self::Text(text) => text.clone(),
             Self::Int(value) => value.to_string(),
-            // Six places would leave nothing of it.
+            // Six decimals would round it to zero.
             Self::Num(value) if *value != 0.0 && value.abs() < 1e-4 => format!("{value:.4e}"),
             Self::Num(value) => {
                 let rounded = (value * 1e6).round() / 1e6;
@@ -97,14 +97,14 @@ impl DataTable {
     }
 }
 
-/// A text as a cell of a CSV file that stays a text in a spreadsheet.
+/// Escapes a CSV cell so that a spreadsheet treats it as text.
 ///
-/// What a spreadsheet would compute, because it begins with `=`, `+`, `-` or `@`, has an apostrophe in front. So has what
-/// begins with an apostrophe of its own: whoever takes one away has the text again. Control characters are shown as
-/// escapes ([`visible`]). A plain number, `-3.5`, is a number and stays one.
+/// A text that would be a formula, because it begins with `=`, `+`, `-` or `@`, is prefixed with an apostrophe. So is one that begins
+/// with an apostrophe, so that removing one restores the text. Control characters are shown as escapes ([`visible`]). A plain number,
+/// such as `-3.5`, is unchanged.
 pub fn csv_text(text: &str) -> String {
     let text = visible(text);
-    // Some spreadsheets pass over blanks in front, and take the wide forms of Asian keyboards.
+    // Some spreadsheets skip leading blanks, and accept the full-width forms of these characters.
     let first = text.trim_start().chars().next();
     let computed = matches!(first, Some('=' | '+' | '-' | '@' | '\'' | '＝' | '＋' | '－' | '＠'));
     let mark = if computed && !is_number(&text) { "'" } else { "" };
@@ -115,7 +115,7 @@ pub fn csv_text(text: &str) -> String {
     }
 }
 
-/// Digits with a minus in front and nothing else but a point and an exponent.
+/// Whether it has only digits, a leading minus, a point and an exponent.
 fn is_number(text: &str) -> bool {
     text.strip_prefix('-').is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()))
         && text.parse::<f64>().is_ok()

@@ -1,6 +1,6 @@
 //! Colours, sizes and fonts.
 //!
-//! Colours keep apart under the common colour-vision deficiencies: arms, rollups and regions have Okabe and Ito's
+//! Colours stay distinct under the common colour-vision deficiencies: arms, rollups and regions have Okabe and Ito's
 //! scheme led by near-black, in the order that the GUI uses; resources are one hue each (blue, violet, green, orange, grey) and the parts of
 //! a resource differ in lightness, so that a stack still reads in greyscale. Lines also differ by dash.
 
@@ -16,11 +16,11 @@ pub const FAINT_INK: &str = "#5b6875";
 pub const GRID: &str = "#e4e8ec";
 /// Axis lines.
 pub const AXIS: &str = "#9aa5b1";
-/// Fill of an area that only sets the scene.
+/// Fill of a background area.
 pub const SHADE: &str = "#f3f5f7";
 /// Lines that are limits rather than data.
 pub const LIMIT: &str = "#b3261e";
-/// Fonts, most wanted first.
+/// Fonts, in order of preference.
 pub const FONT: &str = "Inter, 'Helvetica Neue', Arial, 'DejaVu Sans', sans-serif";
 /// Width of a figure that spans a page, user units.
 pub const WIDTH: f64 = 880.0;

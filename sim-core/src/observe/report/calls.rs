@@ -6,8 +6,10 @@ use maud::{Markup, html};
 
 /// The tables of every run that has an application. Those of arms are folded away.
 pub(super) fn markup(records: &[RunRecord]) -> Markup {
-    let all: Vec<(&RunRecord, &ApplicationRecord)> =
-        records.iter().flat_map(|run| run.applications.iter().map(move |own| (run, own))).collect();
+    let all: Vec<(&RunRecord, &ApplicationRecord)> = records
+        .iter()
+        .flat_map(|run| run.applications.iter().map(move |application| (run, application)))
+        .collect();
     html! {
         @if let Some((first, _)) = all.first() {
             h2 id="calls" { "Calls and conflicts" }
@@ -31,7 +33,7 @@ pub(super) fn markup(records: &[RunRecord]) -> Markup {
 
 /// A function's row, and for a generator those of the functions that it has chosen.
 fn with_parts(call: &CallRecord) -> impl Iterator<Item = (bool, &CallRecord)> {
-    std::iter::once((false, call)).chain(call.generated.iter().map(|own| (true, own)))
+    std::iter::once((false, call)).chain(call.generated.iter().map(|part| (true, part)))
 }
 
 fn calls(application: &ApplicationRecord) -> Markup {

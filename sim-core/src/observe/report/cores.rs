@@ -14,18 +14,18 @@ const TICKS: u32 = 4;
 
 /// A figure with a row for each core that has work. It is empty without transactions.
 pub(super) fn markup(transactions: &[ScheduledRecord]) -> Markup {
-    let Some(end_ns) = transactions.iter().map(|own| own.end_ns.max(1)).max() else { return html! {} };
-    let rows = transactions.iter().map(|own| own.core + 1).max().unwrap_or(1);
-    let mut names: Vec<&str> = transactions.iter().map(|own| own.name.as_str()).collect();
+    let Some(end_ns) = transactions.iter().map(|tx| tx.end_ns.max(1)).max() else { return html! {} };
+    let rows = transactions.iter().map(|tx| tx.core + 1).max().unwrap_or(1);
+    let mut names: Vec<&str> = transactions.iter().map(|tx| tx.name.as_str()).collect();
     names.cold_sort();
     names.dedup();
     // The first colour is that of the conflicts' lines.
     let colour = |name: &str| theme::series_colour(1 + names.binary_search(&name).unwrap_or(0));
     let x = |ns: u64| (LEFT + (WIDTH - LEFT - RIGHT) * ns as f64 / end_ns as f64).round();
     let y = |core: u32| ROW * (f64::from(core) + 0.5);
-    let middle = |own: &ScheduledRecord| (x(own.start_ns / 2 + own.end_ns / 2), y(own.core));
+    let middle = |tx: &ScheduledRecord| (x(tx.start_ns / 2 + tx.end_ns / 2), y(tx.core));
     let bottom = ROW * f64::from(rows);
-    let earlier = |own: &ScheduledRecord| transactions.get(own.depends_on? as usize);
+    let earlier = |tx: &ScheduledRecord| transactions.get(tx.depends_on? as usize);
     html! {
         figure {
             svg viewBox={ "0 0 " (WIDTH) " " (bottom + ROW) } role="img" aria-label="Transactions on the cores" font-size=(TICK_SIZE) {
@@ -33,18 +33,18 @@ pub(super) fn markup(transactions: &[ScheduledRecord]) -> Markup {
                     rect x=(LEFT) y=(y(core) - BAR / 2.0) width=(WIDTH - LEFT - RIGHT) height=(BAR) fill=(SHADE) {}
                     text x=(LEFT - 8.0) y=(y(core) + 4.0) text-anchor="end" fill=(FAINT_INK) { "core " (core + 1) }
                 }
-                @for (position, own) in transactions.iter().enumerate() {
-                    rect x=(x(own.start_ns)) y=(y(own.core) - BAR / 2.0) width=((x(own.end_ns) - x(own.start_ns) - 1.0).max(1.0))
-                        height=(BAR) fill=(colour(&own.name)) {
+                @for (position, tx) in transactions.iter().enumerate() {
+                    rect x=(x(tx.start_ns)) y=(y(tx.core) - BAR / 2.0) width=((x(tx.end_ns) - x(tx.start_ns) - 1.0).max(1.0))
+                        height=(BAR) fill=(colour(&tx.name)) {
                         title {
-                            "Transaction " (position) ", " (own.name)
-                            @if let Some((writer, state)) = own.depends_on.zip(own.conflict.as_ref()) {
+                            "Transaction " (position) ", " (tx.name)
+                            @if let Some((writer, state)) = tx.depends_on.zip(tx.conflict.as_ref()) {
                                 ", reads " (state) " after transaction " (writer)
                             }
                         }
                     }
                 }
-                @for (from, to) in transactions.iter().filter_map(|own| Some((middle(earlier(own)?), middle(own)))) {
+                @for (from, to) in transactions.iter().filter_map(|tx| Some((middle(earlier(tx)?), middle(tx)))) {
                     line x1=(from.0) y1=(from.1) x2=(to.0) y2=(to.1) stroke=(INK) pointer-events="none" {}
                     circle cx=(to.0) cy=(to.1) r="2.5" fill=(INK) pointer-events="none" {}
                 }

@@ -7,7 +7,7 @@ use crate::observe::metrics::{self, Better};
 use crate::observe::stats::relative_change;
 use maud::{Markup, html};
 
-/// Arms beside the base in one block of the table: more do not fit a printed page.
+/// Arms in addition to the base in one block of the table: more do not fit a printed page.
 const BESIDE: usize = 4;
 /// Widths of the first column and of each further one, % of the page.
 const WIDTHS: (f64, f64) = (28.0, 14.4);
@@ -42,8 +42,8 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
         None => "none".to_owned(),
     };
     let asked = analysis.table.metrics.first().and_then(|name| analysis.table.metric(name));
-    let others =
-        metrics::key_figures(&analysis.arms).filter(|own| asked.is_none_or(|asked| asked.name != own.name));
+    let others = metrics::key_figures(&analysis.arms)
+        .filter(|metric| asked.is_none_or(|asked| asked.name != metric.name));
     html! {
         table.key style=(format!("width:{width:.1}%")) {
             colgroup { col style=(format!("width:{:.1}%", WIDTHS.0 / width * 100.0)); }

@@ -1,8 +1,8 @@
 //! `report.html`: one self-contained page: the question, the answer, key figures, figures, configuration.
 //!
 //! Style and drawings are inline; nothing is loaded from anywhere, there are no scripts. It holds nothing
-//! about the host, so that the same records give the same page. In print everything is there that the screen shows on
-//! request: no table runs off, no plot is cut.
+//! about the host, so that the same records give the same page. A printout has everything that the screen shows on request: no table
+//! overflows and no plot is cut.
 
 mod calls;
 mod cores;
@@ -32,13 +32,13 @@ use section::Section;
 /// The most figures on a page.
 pub(crate) const FIGURES_MAX: usize = 8;
 
-/// What is said beside the numbers, and how plots are drawn. A [`ReportMeta`] becomes one with `into`.
+/// The text that accompanies the numbers, and how plots are drawn. A [`ReportMeta`] becomes one with `into`.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[non_exhaustive]
 pub struct Report {
     /// What the caller knows about a run and the records do not.
     pub meta: ReportMeta,
-    /// What was changed in the file from outside, as typed: the notes speak of the file as written.
+    /// The overrides of the scenario file, as typed. The notes describe the file as written.
     pub changed: Vec<String>,
     /// Plots in `plots/` are for a paper: without titles, in its font and width.
     pub plain_plots: bool,
@@ -83,16 +83,16 @@ pub fn html(records: &[RunRecord], analysis: &Analysis, meta: &ReportMeta, figur
     page(records, analysis, &meta.clone().into(), figures)
 }
 
-/// The page, with all that is said beside the numbers.
+/// The page, with all accompanying text.
 pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures: &[Figure]) -> String {
     let meta = &report.meta;
     let notes = Notes::of(&meta.question);
     let [of_runs, remarks] = warnings::with_remarks(analysis);
     let warnings: Vec<String> = meta.warnings.iter().cloned().chain(of_runs).collect();
     let shown = chosen(records, &analysis.table, figures);
-    let mut sections = (1..).zip(&shown).map(|(number, own)| {
-        let seeds = if own.covers_all_seeds() { analysis.table.seeds.len() } else { 1 };
-        Section::from(*own).markup(Some(number), &conditions(records, report, seeds))
+    let mut sections = (1..).zip(&shown).map(|(number, figure)| {
+        let seeds = if figure.covers_all_seeds() { analysis.table.seeds.len() } else { 1 };
+        Section::from(*figure).markup(Some(number), &conditions(records, report, seeds))
     });
     let body = html! {
         (heading(report, &notes))
@@ -106,7 +106,7 @@ pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures
         }
         div id="warnings" { (warnings::markup(&warnings)) }
         h2 id="key-figures" { "Key figures" }
-        @if analysis.table.arms.iter().any(|row| row.estimates.iter().any(|own| own.low.is_some())) {
+        @if analysis.table.arms.iter().any(|row| row.estimates.iter().any(|estimate| estimate.low.is_some())) {
             p.small { "These values come from the first seed, so small changes may be noise." }
         }
         (key_figures::markup(analysis))
@@ -118,7 +118,7 @@ pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures
             @for remark in &remarks { p.note { (prose(&capital(remark.trim_end_matches('.')))) "." } }
         }
         @for section in sections { (section) }
-        (section::links(figures.iter().filter(|own| !shown.contains(own)).map(|own| (own.name, own.title.as_str()))))
+        (section::links(figures.iter().filter(|figure| !shown.contains(figure)).map(|figure| (figure.name, figure.title.as_str()))))
         (configuration(records, meta))
     };
     document(&meta.scenario_name, &meta.scenario_name, body)
@@ -215,14 +215,18 @@ fn slot_figures(records: &[RunRecord], analysis: &Analysis) -> Markup {
             h2 id="slots" { "The slots of the base" }
             div.scroll { table {
                 thead { tr { th { "figure" } th { "value" } th { "origin" } } }
-                tbody { @for own in &figures { tr { td { (own.label) } td { (own.value) } td { (if own.is_input { "input" } else { "result" }) } } } }
+                tbody {
+                    @for figure in &figures {
+                        tr { td { (figure.label) } td { (figure.value) } td { (if figure.is_input { "input" } else { "result" }) } }
+                    }
+                }
             } }
             p.small { "Times count from the slot's start. An input is drawn from what the scenario puts in, so it is no evidence for the model." }
         }
     }
 }
 
-/// One bar: share of blocks bound by each resource; the same in words, for parts too small to be written in.
+/// One bar with the share of blocks by bottleneck, repeated in words for segments too small for a label.
 fn bottleneck_shares(verdict: &Verdict) -> Markup {
     let bound: Vec<(Resource, f64)> = Resource::ALL
         .into_iter()
@@ -252,7 +256,7 @@ fn bottleneck_shares(verdict: &Verdict) -> Markup {
 /// What every caption ends with, so that it can stand alone.
 fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report, means_of: usize) -> String {
     let blocks = |record: &RunRecord| match (partial, record.measurement(0)) {
-        (Some(_), own) => own.last_slot + 1 - own.first_slot,
+        (Some(_), measured) => measured.last_slot + 1 - measured.first_slot,
         (None, _) => record.model.run.blocks,
     };
     let range = |value: &dyn Fn(&RunRecord) -> u64| {

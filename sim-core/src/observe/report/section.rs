@@ -6,7 +6,7 @@ use crate::observe::plot::plain::{plain, without_heading};
 use crate::observe::plot::table::DataTable;
 use maud::{Markup, PreEscaped, html};
 
-/// A plot and what is said of it.
+/// A plot and its description.
 #[derive(Clone, Copy, Debug)]
 pub struct Section<'a> {
     /// Name of its files in `plots/`.

@@ -15,7 +15,7 @@ const NAMED: usize = 6;
 /// A run's name and its warnings.
 pub type Warned = (String, Vec<RunWarning>);
 
-/// The warnings of all arms, the most serious kinds first. What differs in its numbers only is one warning, with the range of each.
+/// The warnings of all arms, the most serious kinds first. Those that differ only in their numbers are merged, with the range of each.
 pub fn told(analysis: &Analysis) -> Vec<String> {
     together(&analysis.arms.iter().map(|arm| (arm.name.clone(), arm.typed_warnings())).collect::<Vec<_>>())
 }
@@ -28,12 +28,12 @@ pub fn with_remarks(analysis: &Analysis) -> [Vec<String>; 2] {
     let split = |arm: &ArmSummary| {
         let all = arm.typed_warnings();
         // The one that says what undelivered blocks do to the metrics, or else the first.
-        let of_kind = all.iter().filter(|own| own.kind == RunWarningKind::Undelivered);
-        let undelivered = of_kind.min_by_key(|own| !own.message.contains("never verified")).cloned();
-        let (warnings, remarks) = all.into_iter().partition(|own| match own.kind {
-            RunWarningKind::Undelivered => Some(own) == undelivered.as_ref(),
-            RunWarningKind::SmallSample => is_of_tail || !own.message.contains("tail percentiles"),
-            RunWarningKind::Extrapolated => !of_base.contains(own),
+        let of_kind = all.iter().filter(|warning| warning.kind == RunWarningKind::Undelivered);
+        let undelivered = of_kind.min_by_key(|warning| !warning.message.contains("never verified")).cloned();
+        let (warnings, remarks) = all.into_iter().partition(|warning| match warning.kind {
+            RunWarningKind::Undelivered => Some(warning) == undelivered.as_ref(),
+            RunWarningKind::SmallSample => is_of_tail || !warning.message.contains("tail percentiles"),
+            RunWarningKind::Extrapolated => !of_base.contains(warning),
             kind => !kind.is_remark(),
         });
         ((arm.name.clone(), warnings), (arm.name.clone(), remarks))
@@ -70,23 +70,23 @@ pub(crate) fn markup<W: ToString>(warnings: &[W]) -> Markup {
     }
 }
 
-/// A warning that some arms share but for its numbers.
+/// A warning that some arms share except for its numbers.
 struct Shared<'a> {
     kind: RunWarningKind,
     words: Vec<&'a str>,
     /// Positions of the arms.
     arms: Vec<usize>,
-    /// Least and greatest number at each place between the words.
+    /// Minimum and maximum of each number between the words.
     ranges: Vec<[&'a str; 2]>,
 }
 
 fn shared(arms: &[Warned]) -> Vec<Shared<'_>> {
-    let mut found: Vec<Shared<'_>> = Vec::new();
+    let mut groups: Vec<Shared<'_>> = Vec::new();
     for (arm, (_, warnings)) in arms.iter().enumerate() {
         for RunWarning { kind, message } in warnings {
             let (words, numbers) = parts(message);
-            // Two alike warnings of one arm stay two.
-            match found
+            // Two similar warnings of one arm are not merged.
+            match groups
                 .iter_mut()
                 .find(|s| s.kind == *kind && s.words == words && s.arms.last() != Some(&arm))
             {
@@ -102,13 +102,13 @@ fn shared(arms: &[Warned]) -> Vec<Shared<'_>> {
                 }
                 None => {
                     let ranges = numbers.into_iter().map(|number| [number; 2]).collect();
-                    found.push(Shared { kind: *kind, words, arms: vec![arm], ranges });
+                    groups.push(Shared { kind: *kind, words, arms: vec![arm], ranges });
                 }
             }
         }
     }
-    found.cold_sort_by_key(|shared| shared.kind);
-    found
+    groups.cold_sort_by_key(|shared| shared.kind);
+    groups
 }
 
 fn together(arms: &[Warned]) -> Vec<String> {
@@ -136,7 +136,7 @@ impl Shared<'_> {
     }
 }
 
-/// Which arms, as the beginning of a line; nothing where there is one run only.
+/// The affected arms, as the prefix of a line; empty for a single run.
 fn about(arms: &[Warned], about: &[usize]) -> String {
     let named =
         |list: &[usize]| listed(&list.iter().map(|arm| arms[*arm].0.as_str()).collect::<Vec<_>>(), ", ");

@@ -128,12 +128,12 @@ pub struct NodeBlockRow<'a> {
 }
 
 impl NodeBlockRow<'_> {
-    /// A value that only a block has which reached the node.
+    /// The value, if the block reached the node.
     fn if_arrived<T>(&self, value: T) -> Option<T> {
         self.record.arrived_ns.map(|_| value)
     }
 
-    /// A time that only a block has which the node verified.
+    /// The time, if the node verified the block.
     fn if_verified(&self, ns: u64) -> Option<u64> {
         to_verified_ns(self.run, self.record, self.run.blocks.get(self.record.block as usize)?).map(|_| ns)
     }

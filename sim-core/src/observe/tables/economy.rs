@@ -32,8 +32,8 @@ columns! {
         field revenue_wei_per_s, "wei/s", "fees for gas and data that users and relayers paid it";
         field cost_wei_per_s, "wei/s", "its fixed cost, and what posting and proofs cost at its rate of transactions";
         derived bottleneck = view(r).bottleneck().name().to_owned(), "-", "what raises its base fee or makes its queue; `none` if neither happens";
-        let other_share = r.record.other_shares.map(|own| own[0]), "-", "its share of the actions in a second equilibrium; null: none was found";
-        let other_liquidity_share = r.record.other_shares.map(|own| own[1]), "-", "its share of the liquidity there; null: as above";
+        let other_share = r.record.other_shares.map(|shares| shares[0]), "-", "its share of the actions in a second equilibrium; null: none was found";
+        let other_liquidity_share = r.record.other_shares.map(|shares| shares[1]), "-", "its share of the liquidity there; null: as above";
         field surcharge_wei, "wei", "what gas costs for its dearest account beyond the base fee, mean over the measured time", or 0.0;
         field appeal, "-", "its appeal; fitted if the scenario has `economy.fit_appeal`", or 1.0;
         field expected_share, "-", "share of all considered actions that the solver expects users to begin on it; null: no equilibrium", or None;

@@ -42,13 +42,13 @@ pub enum Get<R> {
     U64(fn(&R) -> u64),
     /// Unsigned 64-bit integer, or null.
     OptU64(fn(&R) -> Option<u64>),
-    /// The `usize`-th of several like values; for columns made in a loop.
+    /// The `usize`-th of several similar values; for columns made in a loop.
     Nth(fn(&R, usize) -> Option<u64>, usize),
     /// 64-bit floating point number, or null.
     OptF64(fn(&R) -> Option<f64>),
-    /// The `usize`-th of several like floating point numbers, or null.
+    /// The `usize`-th of several similar floating point numbers, or null.
     NthF64(fn(&R, usize) -> Option<f64>, usize),
-    /// The `usize`-th of several like texts, or null.
+    /// The `usize`-th of several similar texts, or null.
     NthText(fn(&R, usize) -> Option<String>, usize),
     /// True or false, or null.
     OptBool(fn(&R) -> Option<bool>),

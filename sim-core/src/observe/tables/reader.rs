@@ -29,7 +29,7 @@ pub enum TableError {
         /// What is wrong with it.
         problem: &'static str,
     },
-    /// A value makes no sense.
+    /// A value is invalid.
     #[error("row {row}: {problem}")]
     Value {
         /// Row in the file, from 0.
@@ -66,7 +66,7 @@ impl Values {
 pub struct Group {
     /// Row in the file of the first of them.
     pub first: usize,
-    /// How many.
+    /// Their number.
     pub rows: usize,
     pub(super) columns: BTreeMap<String, Values>,
 }
@@ -119,7 +119,7 @@ impl Group {
         self.columns.contains_key(name)
     }
 
-    /// A column of truths without null.
+    /// A column of booleans without null.
     ///
     /// # Errors
     /// As [`Group::whole`].
@@ -127,7 +127,7 @@ impl Group {
         self.all(name, self.maybe_truths(name)?.iter().copied())
     }
 
-    /// A column of truths that may be null.
+    /// A column of booleans that may be null.
     ///
     /// # Errors
     /// As [`Group::numbers`].
@@ -156,7 +156,7 @@ impl Group {
         values.enumerate().map(at).collect()
     }
 
-    /// A value of a row makes no sense.
+    /// The error for an invalid value in a row.
     pub fn value(&self, row: usize, problem: impl Into<String>) -> TableError {
         TableError::Value { row: self.first + row, problem: problem.into() }
     }
@@ -165,7 +165,7 @@ impl Group {
 /// Reads a file, group by group in its order.
 ///
 /// # Errors
-/// [`TableError`], or what `take` says.
+/// [`TableError`], or the error of `take`.
 pub fn read(path: &Path, mut take: impl FnMut(&Group) -> Result<(), TableError>) -> Result<(), TableError> {
     read_groups(File::open(path)?, &mut take)
 }

@@ -25,9 +25,9 @@ pub struct Row<'a, T> {
 /// All records of a kind of all arms.
 pub fn rows<'a, T: 'a>(
     records: &'a [RunRecord],
-    of: fn(&RollupsRecord) -> &Vec<T>,
+    records_of: fn(&RollupsRecord) -> &Vec<T>,
 ) -> impl Iterator<Item = Row<'a, T>> {
-    records.iter().flat_map(move |run| of(&run.rollups).iter().map(move |record| Row { run, record }))
+    records.iter().flat_map(move |run| records_of(&run.rollups).iter().map(move |record| Row { run, record }))
 }
 
 /// A transaction and the run it belongs to.

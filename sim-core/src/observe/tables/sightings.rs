@@ -32,11 +32,11 @@ columns! {
     }
 
     fn read(run) {
-        let at = run.slots.binary_search_by_key(&(chain, slot), |own| (own.chain, own.slot));
-        let own = &mut run.slots[at.map_err(|_| "there is no such slot")?];
-        if subnet != own.sightings.len() as u64 {
+        let at = run.slots.binary_search_by_key(&(chain, slot), |slot_record| (slot_record.chain, slot_record.slot));
+        let slot_record = &mut run.slots[at.map_err(|_| "there is no such slot")?];
+        if subnet != slot_record.sightings.len() as u64 {
             return Err("the subnets of a slot are not in order".into());
         }
-        own.sightings.push(Sighting { seen_ns: first_seen_ns, verified_ns: first_verified_ns, computed_ns: first_computed_ns });
+        slot_record.sightings.push(Sighting { seen_ns: first_seen_ns, verified_ns: first_verified_ns, computed_ns: first_computed_ns });
     }
 }

@@ -4,14 +4,14 @@ use super::{Column, Get, column};
 use crate::observe::record::RunRecord;
 use crate::observe::welfare::{Entry, PartySummary, ledger, summarise};
 
-/// A line of the books of a fleet.
+/// An entry of a fleet's ledger.
 pub struct Row {
     arm: String,
     fleet: String,
     entry: Entry,
 }
 
-/// All lines of all arms.
+/// All entries of all arms.
 pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = Row> + '_ {
     records.iter().flat_map(|run| {
         run.rollups.fleets.iter().flat_map(move |fleet| {

@@ -1,4 +1,4 @@
-//! What binds a chain: gas and blobs in its blocks, what people offer, the deadline for votes.
+//! The limits of a chain: gas and blobs in its blocks, users' fee caps, the deadline for votes.
 
 use super::super::Run;
 use super::super::facts::percent;
@@ -15,14 +15,14 @@ use crate::observe::tables::series::waiting_by_block;
 use crate::scenario::plan::{Change, Pipeline, UsersPlan};
 use crate::scenario::units::{Duration, GasAmount, Price};
 
-/// Blocks or people of which something is true, from which on it binds.
+/// The share of affected blocks or users from which a limit counts as reached.
 const MOST: f64 = 0.5;
-/// Gas used over gas limit of a block that is full: what transactions reserve and do not use is left over.
+/// Gas used over gas limit of a full block: gas that transactions reserve and do not use is left over.
 const FULL: f64 = 0.9;
-/// Votes that come too late, over all, from which on it is worth a word.
+/// The share of late votes from which they are reported.
 const LATE: f64 = 0.25;
 
-/// The key of a chain's parameter; the first chain's stand at the top of a scenario.
+/// The key of a chain's parameter; those of the first chain are top-level keys.
 pub(super) fn key(chain: usize, name: &str) -> String {
     crate::scenario::model::Model::chain_key(chain, name)
 }
@@ -52,7 +52,7 @@ pub(super) fn blobs(run: &Run<'_>) -> Vec<Limit> {
     run.record.model.chains.iter().enumerate().filter_map(limit).collect()
 }
 
-/// Blocks that are full while people wait.
+/// Blocks that are full while users wait.
 pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
     let limit = |(index, chain): (usize, &crate::scenario::model::ChainModel)| {
         let others = ["chain.size_limit", "chain.transaction_limit"].map(|name| key(index, name));
@@ -81,14 +81,14 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
     run.record.model.chains.iter().enumerate().filter_map(limit).collect()
 }
 
-/// The share of people who offer less than a base fee, wei per gas: what they offer is log-normal.
+/// The share of users who offer less than a base fee, wei per gas. Offers are log-normal.
 pub fn priced_out(users: &UsersPlan, base_fee_wei: u64) -> f64 {
     let sigma = ln(users.max_fee_p90_ppm as f64 / 1e6) / normal_quantile(0.9);
     let above = ln(base_fee_wei.max(1) as f64 / users.max_fee_median_wei.max(1) as f64);
     if sigma > 0.0 { normal_cdf(above / sigma) } else { f64::from(above > 0.0) }
 }
 
-/// What people offer, given the share of them that offer less than the base fee.
+/// The users' fee cap, given the share of them that offer less than the base fee.
 pub fn low_offers(chain: usize, users: &UsersPlan, share: f64) -> Limit {
     Limit {
         key: key(chain, "workload.max_fee"),
@@ -135,8 +135,8 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
             let has =
                 |is: fn(&Change) -> bool| run.record.model.interventions.iter().any(|made| is(&made.change));
             let causes = match [
-                has(|own| matches!(own, Change::Kill { .. })),
-                has(|own| matches!(own, Change::Churn { .. })),
+                has(|change| matches!(change, Change::Kill { .. })),
+                has(|change| matches!(change, Change::Churn { .. })),
             ] {
                 [true, true] => "Kill and Churn",
                 [false, true] => "Churn",
@@ -169,7 +169,8 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
         }
         let has_slots = chain.consensus.slots().is_some();
         let model = &run.record.model;
-        let has_columns = model.chains[index].beacon.as_ref().is_some_and(|own| own.data_columns.is_some());
+        let has_columns =
+            model.chains[index].beacon.as_ref().is_some_and(|beacon| beacon.data_columns.is_some());
         let lacks = match chain.execution.pipeline {
             Pipeline::BeforeVoting if has_columns => "has not executed a block or verified its columns",
             Pipeline::BeforeVoting => "has not executed a block",
@@ -196,17 +197,18 @@ fn down_share(run: &Run<'_>, chain: usize) -> f64 {
 
 /// Late votes by client, most first, where nodes run several and vote on one chain.
 fn late_clients(run: &Run<'_>) -> String {
-    let plan = &run.record.model;
-    if plan.chains.len() > 1 {
+    let model = &run.record.model;
+    if model.chains.len() > 1 {
         return String::new();
     }
     let late = |client: &str| {
-        let own = run.record.nodes.iter().filter(|n| plan.nodes.client(n.class as usize) == Some(client));
-        let (due, timely) = own.fold((0, 0), |(d, t), n| (d + n.votes_due, t + n.votes_timely));
+        let client_nodes =
+            run.record.nodes.iter().filter(|n| model.nodes.client(n.class as usize) == Some(client));
+        let (due, timely) = client_nodes.fold((0, 0), |(d, t), n| (d + n.votes_due, t + n.votes_timely));
         (due > 0).then(|| (due.saturating_sub(timely) as f64 / due as f64, client.to_owned()))
     };
     let mut clients: Vec<(f64, String)> =
-        plan.nodes.clients.iter().filter_map(|(client, _)| late(&client.name)).collect();
+        model.nodes.clients.iter().filter_map(|(client, _)| late(&client.name)).collect();
     clients.cold_sort_by(|a, b| b.0.total_cmp(&a.0).then_with(|| a.1.cmp(&b.1)));
     let words: Vec<String> =
         clients.iter().take(3).map(|(late, name)| format!("{name} {}", percent(*late))).collect();
@@ -216,11 +218,11 @@ fn late_clients(run: &Run<'_>) -> String {
 /// Payloads are missed on a chain that waits for more than them.
 pub(super) fn sidecars(run: &Run<'_>) -> Vec<Limit> {
     let limit = |(index, chain): (usize, &crate::scenario::model::ChainModel)| {
-        let is_awaited = |own: &SidecarModel| {
+        let is_awaited = |sidecar: &SidecarModel| {
             let mut classes = chain.path.validation.iter().map(|class| class.1).chain([Default::default()]);
-            own.due.is_some() || classes.any(|by| own.rule.gate(by) != AwaitedBy::Nothing)
+            sidecar.due.is_some() || classes.any(|by| sidecar.rule.gate(by) != AwaitedBy::Nothing)
         };
-        let (position, sidecar) = chain.sidecars().enumerate().find(|(_, own)| is_awaited(own))?;
+        let (position, sidecar) = chain.sidecars().enumerate().find(|(_, sidecar)| is_awaited(sidecar))?;
         let all = || {
             run.record
                 .blocks

@@ -1,7 +1,7 @@
-//! What binds: parameters of the scenario that hold a run back, each with its key, its value and how that shows.
+//! Limits reached: parameters of the scenario that hold a run back, each with its key, its value and the evidence.
 //!
-//! A rule is a function in a file of its own subject; a line in [`RULES`] makes it known. It names a parameter only where the
-//! run shows that it binds: blocks that left somebody out, offers below the base fee, votes that came too late.
+//! A rule is a function in the file of its subject, registered in [`RULES`]. It names a parameter only if the run has evidence for it:
+//! blocks that left a transaction out, offers below the base fee, late votes.
 
 mod block_limits;
 pub mod chain;
@@ -12,34 +12,34 @@ use super::Run;
 use super::facts::list;
 use serde::Serialize;
 
-/// A parameter that binds.
+/// A parameter that limits a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Limit {
     /// Its key in scenario files.
     pub key: String,
-    /// Its value, as one writes it there.
+    /// Its value in scenario syntax.
     pub value: String,
-    /// How it shows, as a sentence without its end.
+    /// The evidence, as a sentence without its full stop.
     pub shows: String,
 }
 
-/// A limit and the runs that it binds.
+/// A limit and the runs that reach it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Binding {
-    /// What binds; how it shows is that of the first of the runs.
+    /// The limit, with the evidence of the first run.
     #[serde(flatten)]
     pub limit: Limit,
     /// Names of the runs.
     pub arms: Vec<String>,
-    /// It shows in another way in some of them.
+    /// Whether the evidence differs between the runs.
     #[serde(skip)]
     pub varies: bool,
 }
 
-/// From a run to what binds it.
+/// Finds the limits that a run reaches.
 type Rule = fn(&Run<'_>) -> Vec<Limit>;
 
-/// All rules, in the order in which what they find is told.
+/// All rules, in the order in which their findings are reported.
 const RULES: [Rule; 15] = [
     rollups::execution,
     rollups::followers,
@@ -58,38 +58,38 @@ const RULES: [Rule; 15] = [
     chain::sidecars,
 ];
 
-/// Runs that are named one by one; of more it is told how many.
+/// The most runs that are named; more are only counted.
 const NAMED: usize = 3;
 
-/// What binds runs.
+/// The limits that runs reach.
 pub fn find(runs: &[Run<'_>]) -> Vec<Binding> {
-    let mut found: Vec<Binding> = Vec::new();
+    let mut bindings: Vec<Binding> = Vec::new();
     for rule in RULES {
         for run in runs {
             for limit in rule(run) {
                 let name = run.summary.name.clone();
                 let same =
                     |known: &&mut Binding| known.limit.key == limit.key && known.limit.value == limit.value;
-                match found.iter_mut().find(same) {
+                match bindings.iter_mut().find(same) {
                     Some(known) => {
                         known.varies |= known.limit.shows != limit.shows;
                         known.arms.push(name);
                     }
-                    None => found.push(Binding { limit, arms: vec![name], varies: false }),
+                    None => bindings.push(Binding { limit, arms: vec![name], varies: false }),
                 }
             }
         }
     }
-    found
+    bindings
 }
 
-/// A run as one speaks of it.
+/// The name of a run in a sentence.
 fn named(arm: &str) -> String {
     if arm == "base" { "the base".to_owned() } else { format!("`{arm}`") }
 }
 
 impl Binding {
-    /// In a sentence, given how many runs there are.
+    /// The limit as a sentence, given the number of runs.
     pub fn sentence(&self, runs: usize) -> String {
         let Limit { key, value, shows } = &self.limit;
         let place = match self.arms.len() {
@@ -118,20 +118,24 @@ mod tests {
             value: "40 Mgas".to_owned(),
             shows: "97 % of the blocks left somebody out".to_owned(),
         };
-        let of = |arms: &[&str]| Binding {
+        let binding_in = |arms: &[&str]| Binding {
             limit: limit.clone(),
             arms: arms.iter().map(|a| (*a).to_owned()).collect(),
             varies: arms.contains(&"c"),
         };
         let expected =
             "Limit reached: 97 % of the blocks left somebody out (`rollups.0.gas_limit`, 40 Mgas).";
-        assert_eq!(of(&["base"]).sentence(1), expected);
-        assert!(of(&["base", "x"]).sentence(5).starts_with("Limit reached in the base and `x`: "));
+        assert_eq!(binding_in(&["base"]).sentence(1), expected);
+        assert!(binding_in(&["base", "x"]).sentence(5).starts_with("Limit reached in the base and `x`: "));
         assert!(
-            of(&["a", "c"]).sentence(3).starts_with("Limit reached in `a` and `c`: in `a`, 97 % of the ")
+            binding_in(&["a", "c"])
+                .sentence(3)
+                .starts_with("Limit reached in `a` and `c`: in `a`, 97 % of the ")
         );
         assert!(
-            of(&["a", "b", "c", "d"]).sentence(9).starts_with("Limit reached in 4 of 9 runs, first in `a`: ")
+            binding_in(&["a", "b", "c", "d"])
+                .sentence(9)
+                .starts_with("Limit reached in 4 of 9 runs, first in `a`: ")
         );
     }
 }

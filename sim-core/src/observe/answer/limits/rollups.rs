@@ -1,4 +1,4 @@
-//! What binds rollups: gas and execution at their sequencers, what people offer, posting that is behind.
+//! The limits of rollups: gas and execution at their sequencers, users' fee caps, delayed posting.
 
 use super::super::Run;
 use super::super::facts::percent;
@@ -11,43 +11,44 @@ use crate::scenario::model::FleetModel;
 use crate::scenario::plan::{Algorithm, DataPlan};
 use crate::scenario::units::{Duration, Factor, GasAmount, Price, Real, Size};
 
-/// Blocks that have no room for somebody, or transactions of which something else is true, from which on it binds.
+/// The share of full blocks, or of affected transactions, from which a limit counts as reached.
 const MOST: f64 = 0.5;
-/// Part of the time for which cores are busy that leaves no room for more.
+/// The utilisation at which cores count as saturated.
 const BUSY: f64 = 0.85;
-/// Transactions that are dropped, over all, from which on it is worth a word.
+/// The share of dropped transactions from which they are reported.
 const MANY: f64 = 0.05;
 
-/// Fleets with their plans and positions.
+/// Fleets with their models and indices.
 fn fleets<'a>(run: &Run<'a>) -> Vec<(usize, &'a FleetRecord, &'a FleetModel)> {
     let chains = run.record.model.chains.len();
-    let plan = |fleet: &'a FleetRecord| {
+    let with_model = |fleet: &'a FleetRecord| {
         let index = (fleet.chain as usize).checked_sub(chains)?;
         Some((index, fleet, run.record.model.rollups.get(index)?))
     };
-    run.record.rollups.fleets.iter().filter_map(plan).collect()
+    run.record.rollups.fleets.iter().filter_map(with_model).collect()
 }
 
 /// The gas limit of a rollup's blocks, given the share of them that left out somebody who could pay.
-pub fn full_blocks(index: usize, plan: &FleetModel, share: f64) -> Limit {
+pub fn full_blocks(index: usize, fleet_model: &FleetModel, share: f64) -> Limit {
     let shows = format!(
         "{} of the blocks of {} were too full for a transaction that offered the base fee",
         percent(share),
-        plan.name
+        fleet_model.name
     );
-    let preset = presets::named(&plan.preset).filter(|preset| preset.rules.gas_limit == plan.rules.gas_limit);
+    let preset = presets::named(&fleet_model.preset)
+        .filter(|preset| preset.rules.gas_limit == fleet_model.rules.gas_limit);
     let whose = preset.map_or(String::new(), |preset| format!(", as in the preset {}", preset.name));
     Limit {
         key: format!("rollups.{index}.gas_limit"),
-        value: format!("{}{whose}", GasAmount(plan.rules.gas_limit)),
+        value: format!("{}{whose}", GasAmount(fleet_model.rules.gas_limit)),
         shows,
     }
 }
 
 pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
-    let full = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
+    let full = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
         let share = ratio(fleet.full_blocks, fleet.blocks);
-        let mut limit = (share >= MOST).then(|| full_blocks(index, plan, share))?;
+        let mut limit = (share >= MOST).then(|| full_blocks(index, fleet_model, share))?;
         if let Some(ppm) = run.record.model.rollups[index].key_cap_ppm() {
             limit.shows += &format!(
                 ", or an account that it touches had used the {} of their gas that `fees.cap` allows",
@@ -58,7 +59,7 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
             .options
             .sustain_ppm
             .zip(fleet.gas_limit)
-            .filter(|(_, gas)| *gas < plan.rules.gas_limit);
+            .filter(|(_, gas)| *gas < fleet_model.rules.gas_limit);
         let Some((sustain_ppm, gas)) = lowered else { return Some(limit) };
         Some(Limit {
             key: format!("rollups.{index}.sustain"),
@@ -75,11 +76,11 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
 
 /// Sequencers that execute all the time.
 pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
-    let busy = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
-        let nodes = u64::from(plan.sequencers).min(fleet.active);
+    let busy = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
+        let nodes = u64::from(fleet_model.sequencers).min(fleet.active);
         let mean = || ratio(fleet.execution_ns, run.record.end_ns.saturating_mul(nodes));
         let share = fleet.sequencer_busy_ppm.map_or_else(mean, |ppm| ppm as f64 / 1e6);
-        let execution = &plan.execution;
+        let execution = &fleet_model.execution;
         let is_own = execution.speed_ppm != run.record.model.chains[0].execution.speed_ppm;
         let key =
             if is_own { format!("rollups.{index}.execution.speed") } else { "execution.speed".to_owned() };
@@ -99,7 +100,7 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
             value: Factor(execution.speed_ppm).to_string(),
             shows: format!(
                 "sequencers of {} {verb} for {} of the time, on {cores}{shared}",
-                plan.name,
+                fleet_model.name,
                 percent(share)
             ),
         })
@@ -109,9 +110,9 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
 
 /// Followers whose CPUs or links are saturated.
 pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
-    let mut found = Vec::new();
+    let mut limits = Vec::new();
     let model = &run.record.model;
-    for (index, fleet, plan) in fleets(run) {
+    for (index, fleet, fleet_model) in fleets(run) {
         let class = model.rollups[index]
             .options
             .follower
@@ -124,82 +125,88 @@ pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
             let Some(share) = ppm.map(|ppm| ppm as f64 / 1e6).filter(|share| *share >= BUSY) else {
                 continue;
             };
-            let shows =
-                format!("the busiest {what} of {} was in use for {} of the time", plan.name, percent(share));
-            found.push(Limit { key: format!("rollups.{index}.follower"), value: class.to_owned(), shows });
+            let shows = format!(
+                "the busiest {what} of {} was in use for {} of the time",
+                fleet_model.name,
+                percent(share)
+            );
+            limits.push(Limit { key: format!("rollups.{index}.follower"), value: class.to_owned(), shows });
         }
     }
-    found
+    limits
 }
 
-/// People who offer less than the base fee.
+/// Users who offer less than the base fee.
 pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
-    let poor = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
+    let fee_limit = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
         let share = ratio(fleet.priced_out + fleet.underpriced, fleet.submitted);
         (share >= MANY).then(|| Limit {
             key: format!("rollups.{index}.demand.max_fee"),
-            value: format!("median {}", Price(plan.demand.max_fee_median_wei)),
+            value: format!("median {}", Price(fleet_model.demand.max_fee_median_wei)),
             shows: format!(
                 "{} of the transactions to {} {} because they offer less than the base fee",
                 percent(share),
-                plan.name,
+                fleet_model.name,
                 if fleet.underpriced > 0 { "are refused" } else { "wait" }
             ),
         })
     };
-    fleets(run).into_iter().filter_map(poor).collect()
+    fleets(run).into_iter().filter_map(fee_limit).collect()
 }
 
 /// Batchers that offer less than the blob fee.
 pub(super) fn blob_fee(run: &Run<'_>) -> Vec<Limit> {
-    let poor = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
+    let fee_limit = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
         let (measured, offer_wei) =
-            (run.record.measurement(plan.l1 as usize), plan.batcher.max_blob_fee_median_wei);
+            (run.record.measurement(fleet_model.l1 as usize), fleet_model.batcher.max_blob_fee_median_wei);
         let blocks = run.record.rollups.blob_blocks.iter();
-        let blocks =
-            blocks.filter(|own| own.chain == plan.l1 && own.canonical && measured.contains(own.slot));
-        let dear = blocks.clone().filter(|own| own.blob_fee_wei > offer_wei.into());
-        let share = ratio(dear.count() as u64, blocks.count() as u64);
-        (share >= MOST && fleet.waiting_to_post > 0 && plan.batcher.data == DataPlan::Blobs).then(|| Limit {
-            key: format!("rollups.{index}.batch.max_blob_fee"),
-            value: format!("median {}", Price(offer_wei)),
-            shows: format!(
-                "the blob fee exceeded what the batchers of {} offer in {} of the L1's blocks",
-                plan.name,
-                percent(share)
-            ),
-        })
+        let blocks = blocks.filter(|block| {
+            block.chain == fleet_model.l1 && block.canonical && measured.contains(block.slot)
+        });
+        let unaffordable = blocks.clone().filter(|block| block.blob_fee_wei > offer_wei.into());
+        let share = ratio(unaffordable.count() as u64, blocks.count() as u64);
+        (share >= MOST && fleet.waiting_to_post > 0 && fleet_model.batcher.data == DataPlan::Blobs).then(
+            || Limit {
+                key: format!("rollups.{index}.batch.max_blob_fee"),
+                value: format!("median {}", Price(offer_wei)),
+                shows: format!(
+                    "the blob fee exceeded what the batchers of {} offer in {} of the L1's blocks",
+                    fleet_model.name,
+                    percent(share)
+                ),
+            },
+        )
     };
     let model = &run.record.model;
     fleets(run)
         .into_iter()
         .filter(|(index, ..)| model.rollups[*index].data_layer.is_none())
-        .filter_map(poor)
+        .filter_map(fee_limit)
         .collect()
 }
 
 /// Blocks that are kept small while posting is behind.
 pub(super) fn throttle(run: &Run<'_>) -> Vec<Limit> {
-    let behind = |(index, fleet, plan): (usize, &FleetRecord, &FleetModel)| {
-        let (share, throttle) = (ratio(fleet.throttled_blocks, fleet.blocks), plan.batcher.throttle?);
+    let behind = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
+        let (share, throttle) = (ratio(fleet.throttled_blocks, fleet.blocks), fleet_model.batcher.throttle?);
         (share >= MOST).then(|| Limit {
             key: format!("rollups.{index}.batch.throttle_at"),
             value: Size(throttle.backlog_bytes).to_string(),
             shows: format!(
                 "{} of the blocks of {} were throttled because batch posting is behind",
                 percent(share),
-                plan.name
+                fleet_model.name
             ),
         })
     };
     fleets(run).into_iter().filter_map(behind).collect()
 }
 
-/// Queues that are full, or in which people wait too long.
+/// Queues that are full, or in which users wait too long.
 pub(super) fn drops(run: &Run<'_>) -> Vec<Limit> {
-    let mut found = Vec::new();
-    for (index, fleet, plan) in fleets(run) {
-        let rules = &plan.rules;
+    let mut reached = Vec::new();
+    for (index, fleet, fleet_model) in fleets(run) {
+        let rules = &fleet_model.rules;
         let limits =
             [("queue", count(rules.queue_max.into())), ("timeout", Duration(rules.timeout_ns).to_string())];
         for ((key, value), (reason, dropped)) in
@@ -207,11 +214,14 @@ pub(super) fn drops(run: &Run<'_>) -> Vec<Limit> {
         {
             let share = ratio(dropped, fleet.submitted);
             if share >= MANY {
-                let shows =
-                    format!("{} of the transactions to {} were dropped: {reason}", percent(share), plan.name);
-                found.push(Limit { key: format!("rollups.{index}.{key}"), value, shows });
+                let shows = format!(
+                    "{} of the transactions to {} were dropped: {reason}",
+                    percent(share),
+                    fleet_model.name
+                );
+                reached.push(Limit { key: format!("rollups.{index}.{key}"), value, shows });
             }
         }
     }
-    found
+    reached
 }

@@ -61,8 +61,9 @@ pub(super) fn undecoded_on(run: &Run<'_>, chain: usize) -> Option<Limit> {
     let blocks = at_nodes(record).filter(|(block, _)| block.chain as usize == chain);
     let lacking: Vec<u64> = blocks.map(|(block, nodes)| lacking(block, nodes, &outages)).collect();
     let most = lacking.iter().copied().max().filter(|most| *most > 0)?;
-    let own = network.protocols.iter().find(|(_, own)| std::ptr::eq(own, gossip));
-    let path = own.map_or("network.gossip".to_owned(), |(topic, _)| format!("network.protocols.{topic:?}"));
+    let of_topic = network.protocols.iter().find(|(_, protocol)| std::ptr::eq(protocol, gossip));
+    let path =
+        of_topic.map_or("network.gossip".to_owned(), |(topic, _)| format!("network.protocols.{topic:?}"));
     Some(Limit {
         key: format!("{path}.redundancy"),
         value: Factor(coded.redundancy_ppm).to_string(),
@@ -87,16 +88,16 @@ fn low_participation(summary: &ArmSummary) -> Option<f64> {
 
 /// The number of attestations that a node of the first chain verifies per slot, and the time that the median node needs for them,
 /// ns; `None` unless participation is low and that time is longer than the one from the attestation deadline to aggregation.
-pub(crate) fn verification_overload(plan: &Model, summary: &ArmSummary) -> Option<(u64, u64)> {
+pub(crate) fn verification_overload(model: &Model, summary: &ArmSummary) -> Option<(u64, u64)> {
     low_participation(summary)?;
-    let chain = plan.chains.first()?;
+    let chain = model.chains.first()?;
     let (clock, epochs) = (chain.consensus.slots()?, chain.epochs()?);
     let layout = Layout::new(clock, epochs);
-    let subscribed = layout.subnets_per_node(&epochs.attestations, plan.nodes.count);
+    let subscribed = layout.subnets_per_node(&epochs.attestations, model.nodes.count);
     let attestations = u64::from(layout.votes) * u64::from(subscribed) / u64::from(layout.subnets);
     let work_ns = attestations as f64 * epochs.attestations.verify_ns as f64;
     // Half of a node's cores verify.
-    let classes = plan.nodes.hardware.iter().map(|(class, weight)| {
+    let classes = model.nodes.hardware.iter().map(|(class, weight)| {
         ((work_ns * 1e6 / (f64::from((class.cores / 2).max(1)) * class.speed_ppm as f64)) as u64, *weight)
     });
     let mut classes: Vec<(u64, u64)> = classes.collect();
@@ -117,8 +118,8 @@ pub(super) fn attestations(run: &Run<'_>) -> Vec<Limit> {
         let (participation, model) = (low_participation(run.summary)?, &record.model);
         let chain = &model.chains[0];
         let (aggregate_by_ns, measured) = (chain.consensus.slots()?.aggregate_by_ns, record.measurement(0));
-        let slots = record.slots.iter().filter(|own| own.chain == 0 && measured.contains(own.slot));
-        let attested_ns = slots.map(|own| own.attested_ns[1]).collect::<Sample>().percentile(500);
+        let slots = record.slots.iter().filter(|slot| slot.chain == 0 && measured.contains(slot.slot));
+        let attested_ns = slots.map(|slot| slot.attested_ns[1]).collect::<Sample>().percentile(500);
         let late = format!(
             "participation is {}, because two thirds of the attestations are verified only after {}, and aggregation begins at {}",
             percent(participation),

@@ -39,14 +39,18 @@ fn value(text: &str, expected: Type) -> Result<String, String> {
 
 #[test]
 fn scenarios_know_the_columns_that_the_tables_have() {
-    let known: Vec<_> = ALL.iter().map(|own| (own.table, own.name.to_owned(), own.kind, own.unit)).collect();
+    let known: Vec<_> =
+        ALL.iter().map(|column| (column.table, column.name.to_owned(), column.kind, column.unit)).collect();
     let kind = |cell_type| match cell_type {
         CellType::Bool => Type::Bool,
         CellType::Text => Type::Text,
         CellType::Integer | CellType::Real => Type::Number,
     };
     let of_table = |table: &'static Table| {
-        table.columns().into_iter().map(move |own| (table.name(), own.name, kind(own.cell_type), own.unit))
+        table
+            .columns()
+            .into_iter()
+            .map(move |column| (table.name(), column.name, kind(column.cell_type), column.unit))
     };
     assert_eq!(known, Table::all().iter().flat_map(of_table).collect::<Vec<_>>());
 }
@@ -176,7 +180,8 @@ fn random_tokens_give_a_value_of_the_right_type_or_a_message() {
             let is_operand_due = side == 1 && token != ")" || token.ends_with(['(', '!', '-']);
             side = if dice.below(20) == 0 { dice.below(2) } else { usize::from(!is_operand_due) };
         }
-        accepted += [Type::Number, Type::Bool].iter().filter(|own| value(&text, **own).is_ok()).count();
+        accepted +=
+            [Type::Number, Type::Bool].iter().filter(|expected| value(&text, **expected).is_ok()).count();
     }
     assert!(accepted > 1_000, "only {accepted} were expressions");
 }
