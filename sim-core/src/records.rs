@@ -13,7 +13,7 @@
 //! | `usage.rs` | what a node's links and cores did in the measured time |
 //! | `outages.rs` | when each node was offline |
 //! | `warnings.rs` | the warnings that the engine stores in a record |
-//! | `format.rs` | formats numbers for people; a metric's value goes through `Metric::format` |
+//! | `format.rs` | formats numbers for display; a metric's value goes through `Metric::format` |
 
 pub mod causes;
 pub mod format;

@@ -1,17 +1,14 @@
-//! Where the time went: the chain of causes from a slot's start to an event at a node, in parts that add up
-//! to the nanosecond.
+//! The breakdown of a delay: the chain of causes from a slot's start to an event at a node, in parts that add up to the nanosecond.
 //!
 //! The first copy of an item at a node was sent by a node whose own first copy was sent by another, back to
-//! the producer. Each hop is cut at known instants: complete at the sender, passed on, on the wire, off the
+//! the producer. Each hop is cut at known instants: complete at the sender, forwarded, on the wire, off the
 //! wire, at the downlink, at the host, complete. Nothing is estimated and nothing is left over.
 //!
-//! Definitions: serialisation is bytes over the uplink's own rate, or the rates it had while they passed, and on the
-//! downlink what comes on top because it is slower; copies that wait for others queue, and copies that share the line
-//! with others lose time to sharing; the round trips that a connection's windows and losses cost are congestion
-//! control, or propagation where connections have none;
-//! an item that was asked for waited for the protocol until its copy began, less the time for which the node was down.
-//! Where an item travels in parts that nodes pass on one by one, its way to a node is that of the part with which the
-//! node had enough; putting them together counts as a check.
+//! Definitions: serialisation is bytes over the uplink's own rate, or the rates it had during the transfer, and on the downlink the
+//! extra time because it is slower; copies that wait for others queue, and copies that share the link with others lose time to
+//! sharing; the round trips that a connection's windows and losses cost are congestion control, or propagation where connections have
+//! none; a requested item waited for the protocol until its copy began, minus the node's downtime. If nodes forward an item chunk by
+//! chunk, its path to a node is that of the chunk that completed it; reassembly counts as a check.
 
 use super::record::{Breakdown, Part};
 use crate::kernel::ids::NodeId;
@@ -28,7 +25,7 @@ pub struct Spread {
     pub hops: Vec<u32>,
 }
 
-/// What happened at a node between having an item and passing it on.
+/// What happened at a node between receiving an item and forwarding it.
 pub trait Holding {
     /// Adds the parts of the time for which `node` held the item.
     fn explain(&self, node: NodeId, from_ns: u64, until_ns: u64, breakdown: &mut Breakdown);
@@ -67,40 +64,41 @@ pub fn follow(
         let from = arrival.from();
         let sender = &arrivals[from.index()];
         let mut breakdown = spread.arrived[from.index()].expect("the sender had the item first");
-        // Who is asked may answer before it passes the item on, or without ever doing so.
-        let passed_on_ns = match sender.forwarded_ns {
+        // A node may answer a request before it forwards the item, or without ever doing so.
+        let relayed_ns = match sender.forwarded_ns {
             0 => sender.delivered_ns,
             ns => ns.min(arrival.up_start_ns),
         };
-        holding.explain(from, sender.delivered_ns, passed_on_ns, &mut breakdown);
-        add_hop(fabric, (slot, node), arrival, passed_on_ns, &mut breakdown);
+        holding.explain(from, sender.delivered_ns, relayed_ns, &mut breakdown);
+        add_hop(fabric, slot, node, arrival, relayed_ns, &mut breakdown);
         spread.arrived[node.index()] = Some(breakdown);
         spread.hops[node.index()] = spread.hops[from.index()] + 1;
     }
     spread
 }
 
-/// Adds the way of a copy to a node, from the moment its sender passed it on.
+/// Adds the hop of a copy to a node, from the moment its sender forwarded it.
 fn add_hop(
     fabric: &Fabric,
-    (slot, node): (Slot, NodeId),
+    slot: Slot,
+    node: NodeId,
     arrival: &Arrival,
-    passed_on_ns: u64,
+    relayed_ns: u64,
     breakdown: &mut Breakdown,
 ) {
     let legs = fabric.legs(slot, node, arrival);
-    let mut down_ns = fabric.down_ns(arrival.from(), passed_on_ns, legs.up_start_ns);
+    let mut down_ns = fabric.down_ns(arrival.from(), relayed_ns, legs.up_start_ns);
     let mut waited = Part::QueueUp;
     if arrival.pulled() {
         waited = Part::Protocol;
-        down_ns = down_ns.max(fabric.down_ns(node, passed_on_ns, legs.up_start_ns));
+        down_ns = down_ns.max(fabric.down_ns(node, relayed_ns, legs.up_start_ns));
     }
     breakdown.add(Part::Offline, down_ns);
-    breakdown.add(waited, legs.up_start_ns - passed_on_ns - down_ns);
+    breakdown.add(waited, legs.up_start_ns - relayed_ns - down_ns);
     breakdown.add(Part::SerialisationUp, legs.line_ns);
     breakdown.add(Part::Sharing, legs.shared_ns);
     let sent_ns = legs.up_start_ns + legs.line_ns + legs.shared_ns;
-    // A latency that was too long to keep hides when the last bit left.
+    // A latency that was too long to store hides when the last bit left.
     let is_controlled = fabric.transport().is_some() && arrival.latency_ns < u32::MAX;
     let congestion_ns = if is_controlled { legs.up_finish_ns.saturating_sub(sent_ns) } else { 0 };
     breakdown.add(Part::Congestion, congestion_ns);
@@ -111,7 +109,7 @@ fn add_hop(
     breakdown.add(Part::Host, host_ns);
 }
 
-/// An item whose parts nodes pass on before they have the whole.
+/// An item whose parts nodes forward before they have the whole.
 struct InParts<'a> {
     fabric: &'a Fabric,
     slot: Slot,
@@ -137,23 +135,23 @@ impl InParts<'_> {
             }
             let mut place = (None, node);
             let (mut breakdown, mut hops) = loop {
-                if let Some(found) = known.get(&place) {
-                    break *found;
+                if let Some(cached) = known.get(&place) {
+                    break *cached;
                 }
                 if place.1 == producer.0 {
                     break (at_producer, 0);
                 }
                 let part = place.0.or_else(|| self.ways.last(NodeId(place.1)));
-                let arrival = part.and_then(|part| find(&by_part, self.ways, (part, place.1)));
-                // Without a last part it got the whole at once, from one that had it.
+                let arrival = part.and_then(|part| find(&by_part, self.ways, part, place.1));
+                // Without a last part, it got the whole item at once from a node that had it.
                 let part = part.filter(|_| arrival.is_some());
                 let arrival = arrival.unwrap_or(&self.arrivals[place.1 as usize]);
                 let from = arrival.from();
                 let part = part.map(|part| self.ways.origin(part).unwrap_or(part));
-                // Who had not received the part when it sent it had put the whole together.
-                let had = part.and_then(|part| find(&by_part, self.ways, (part, from.0)));
+                // A node that sent a part without having received it had reassembled the whole.
+                let had = part.and_then(|part| find(&by_part, self.ways, part, from.0));
                 let had = had.filter(|had| had.delivered_ns <= arrival.up_start_ns);
-                // If it had neither, it answered a request with a part that it never passed on, whose way is not kept.
+                // If it had neither, it answered a request with a part that it never forwarded, whose path is not stored.
                 let has_whole = (1..=arrival.up_start_ns).contains(&self.arrivals[from.index()].delivered_ns);
                 let from = if had.is_some() || has_whole { from } else { producer };
                 let had_ns = had.unwrap_or(&self.arrivals[from.index()]).delivered_ns;
@@ -161,7 +159,7 @@ impl InParts<'_> {
                 place = (part.filter(|_| had.is_some()), from.0);
             };
             while let Some((place, arrival, had_ns)) = climb.pop() {
-                add_hop(self.fabric, (self.slot, NodeId(place.1)), arrival, had_ns, &mut breakdown);
+                add_hop(self.fabric, self.slot, NodeId(place.1), arrival, had_ns, &mut breakdown);
                 hops += 1;
                 if place.0.is_none() {
                     let whole_ns = self.arrivals[place.1 as usize].delivered_ns;
@@ -175,11 +173,11 @@ impl InParts<'_> {
         spread
     }
 
-    /// By part: where a node's arrival is among those that are kept, if many are.
+    /// By part: the index of each node's arrival among the stored ones, if there are many.
     fn by_part(&self) -> Vec<Vec<u32>> {
         let index = |part: u32| {
             let arrivals = self.ways.of_part(part);
-            if arrivals.len() < SEARCHED {
+            if arrivals.len() < INDEXED_MIN {
                 return Vec::new();
             }
             let mut index = vec![u32::MAX; self.arrivals.len()];
@@ -190,20 +188,20 @@ impl InParts<'_> {
     }
 }
 
-/// Fewer arrivals than these are looked through.
-const SEARCHED: usize = 64;
+/// Fewer arrivals than this are searched linearly.
+const INDEXED_MIN: usize = 64;
 
-fn find<'a>(by_part: &[Vec<u32>], ways: &'a Ways, (part, node): (u32, u32)) -> Option<&'a Arrival> {
+fn find<'a>(by_part: &[Vec<u32>], ways: &'a Ways, part: u32, node: u32) -> Option<&'a Arrival> {
     let arrivals = ways.of_part(part);
     let place = match &by_part[part as usize][..] {
-        [] => arrivals.iter().position(|(own, _)| *own == node)?,
+        [] => arrivals.iter().position(|(receiver, _)| *receiver == node)?,
         index => index[node as usize] as usize,
     };
     arrivals.get(place).map(|(_, arrival)| arrival)
 }
 
 /// Adds the parts of a direct message, from the moment it was handed to the uplink until it was complete.
-/// `down_start_ns` is from when on only the receiver's downlink held it up.
+/// From `down_start_ns` on, only the receiver's downlink delayed it.
 pub fn add_direct(breakdown: &mut Breakdown, message: &Direct, down_start_ns: u64) {
     breakdown.add(Part::QueueUp, message.up_start_ns - message.enqueued_ns);
     let [line_ns, shared_ns] = message.sending_ns();

@@ -1,5 +1,4 @@
-//! Numbers as people read them: three significant digits, a unit, thousands separators. Texts as they were typed,
-//! wherever they are shown.
+//! Formats numbers for display: three significant digits, a unit, thousands separators. Escapes texts so that they appear as typed.
 
 use crate::kernel::math::log10;
 use maud::{Markup, html};
@@ -16,7 +15,7 @@ pub fn three_digits(value: f64) -> String {
     }
 }
 
-/// A number with so many decimals, and without a sign if it is rounded to zero.
+/// A number with the given decimals, and without a sign if it is rounded to zero.
 fn fixed(value: f64, decimals: usize) -> String {
     let text = format!("{value:.decimals$}");
     text.strip_prefix('-').filter(|size| size.bytes().all(|b| b"0.".contains(&b))).unwrap_or(&text).to_owned()
@@ -32,7 +31,7 @@ fn grouped(value: f64, decimals: usize) -> String {
     }
 }
 
-/// The decimals that give a number so many significant digits.
+/// The decimals that give a number `digits` significant digits.
 fn decimals(value: f64, digits: u8) -> usize {
     if value == 0.0 {
         0
@@ -121,7 +120,7 @@ pub fn duration(ns: u64) -> String {
     }
 }
 
-/// A duration that may not have happened: `never` then.
+/// A duration, or `never` if there is none.
 pub fn duration_or_never(ns: Option<u64>) -> String {
     ns.map_or_else(|| "never".to_owned(), duration)
 }
@@ -190,16 +189,15 @@ pub fn change(relative: f64) -> String {
     }
 }
 
-/// A character that would be obeyed and not shown: control characters, and those that turn the direction of what
-/// follows.
-fn is_obeyed(c: char) -> bool {
+/// Whether a character would be interpreted instead of shown: control characters and bidirectional overrides.
+fn needs_escape(c: char) -> bool {
     c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{fffe}' | '\u{ffff}')
 }
 
-/// A text on one line, for a terminal, a cell or a name: what would be obeyed is written as in Rust and in scenario
+/// A text on one line, for a terminal, a cell or a name: control characters are escaped as in Rust and in scenario
 /// files, `\n`, `\u{1b}`.
 pub fn visible(text: &str) -> Cow<'_, str> {
-    spell_out(text, is_obeyed)
+    spell_out(text, needs_escape)
 }
 
 fn spell_out(text: &str, selected: fn(char) -> bool) -> Cow<'_, str> {
@@ -216,16 +214,16 @@ fn spell_out(text: &str, selected: fn(char) -> bool) -> Cow<'_, str> {
 /// Markup as text. Templates leave control characters alone, so they are written here as in [`visible`], except for line
 /// breaks and tabs.
 pub(crate) fn render(markup: Markup) -> String {
-    spell_out(&markup.0, |c| is_obeyed(c) && !matches!(c, '\n' | '\r' | '\t')).into_owned()
+    spell_out(&markup.0, |c| needs_escape(c) && !matches!(c, '\n' | '\r' | '\t')).into_owned()
 }
 
-/// Text made safe for XML and HTML, in content and in quoted attributes. Lines and tabs stay; what else would be obeyed
-/// is written as in [`visible`].
+/// Text made safe for XML and HTML, in content and in quoted attributes. Line breaks and tabs stay; other control characters
+/// are written as in [`visible`].
 pub fn escape(text: &str) -> String {
     render(html! { (text) }).replace('\'', "&#39;")
 }
 
-/// A text for HTML: what stands between backquotes as code, and percentages in one piece.
+/// A text for HTML, with backquoted spans as code and no line break within percentages.
 pub fn marked_up(text: &str) -> String {
     render(prose(text))
 }

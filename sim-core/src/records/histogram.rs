@@ -17,7 +17,7 @@ pub(crate) fn bin_of(ns: u64) -> u16 {
     ((u64::from(shift) << MANTISSA_BITS) + (ns >> shift)) as u16
 }
 
-/// The time that stands for a bin, ns.
+/// The time that represents a bin, ns.
 pub(crate) fn middle_ns(bin: u16) -> u64 {
     let shift = (u32::from(bin) >> MANTISSA_BITS).saturating_sub(1);
     let mantissa = u64::from(bin) - (u64::from(shift) << MANTISSA_BITS);

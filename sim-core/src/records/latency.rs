@@ -76,13 +76,17 @@ fn distribution(durations: impl Iterator<Item = (Option<u64>, bool)>) -> Distrib
 }
 
 /// Whether a chain has epochs and its run does not wait for them.
-pub(crate) fn stops_early(plan: &Model, chain: u32) -> bool {
-    plan.chains.get(chain as usize).and_then(|own| own.epochs()).is_some_and(|own| !own.until_final)
+pub(crate) fn stops_early(model: &Model, chain: u32) -> bool {
+    model
+        .chains
+        .get(chain as usize)
+        .and_then(|chain_model| chain_model.epochs())
+        .is_some_and(|epochs| !epochs.until_final)
 }
 
 /// Whether the run ended while a node could still expect a block to become final.
-pub(crate) fn awaits_finality(plan: &Model, block: &BlockRecord, row: &NodeBlockRecord) -> bool {
-    row.censored || row.accepted_ns.is_some() && stops_early(plan, block.chain)
+pub(crate) fn awaits_finality(model: &Model, block: &BlockRecord, row: &NodeBlockRecord) -> bool {
+    row.censored || row.accepted_ns.is_some() && stops_early(model, block.chain)
 }
 
 /// Where a run does not wait for finality, its censored times are not the long ones but the recent ones. Ranking them last
@@ -111,7 +115,7 @@ pub(crate) struct Latencies<'a> {
 struct Timed<'a> {
     block: &'a BlockRecord,
     index: usize,
-    /// The block whose times stand for its own: itself, except that a stale block counts until the next canonical one was final,
+    /// The block whose times are used for it: itself, except that a stale block counts until the next canonical one was final,
     /// which settles its slot. A leader that lags can start its view after later ones, and those do not count as next.
     source: Option<usize>,
     /// Whether a missing time can be censored. Finality that has stalled is not.
@@ -174,21 +178,22 @@ impl<'a> Latencies<'a> {
                 let from_ns = source.map_or(block, |at| &record.blocks[at]).slot_start_ns;
                 let others = source.map_or(&[][..], |at| rows[at]);
                 let latest_ns = others.iter().filter_map(|row| milestone.at_ns(row, executes)).max();
-                rows[index].iter().filter_map(move |own| {
+                rows[index].iter().filter_map(move |block_row| {
                     let row = match source == Some(index) {
-                        true => Some(own),
-                        false => {
-                            others.binary_search_by_key(&own.node, |row| row.node).ok().map(|at| &others[at])
-                        }
+                        true => Some(block_row),
+                        false => others
+                            .binary_search_by_key(&block_row.node, |row| row.node)
+                            .ok()
+                            .map(|at| &others[at]),
                     };
                     let at_ns = row.and_then(|row| milestone.at_ns(row, executes));
                     let span_ns = [from_ns, at_ns.or(latest_ns).unwrap_or(from_ns)];
                     let is_awaited = match milestone {
-                        Milestone::Final => awaits_finality(model, block, row.unwrap_or(own)),
-                        _ => own.censored,
+                        Milestone::Final => awaits_finality(model, block, row.unwrap_or(block_row)),
+                        _ => block_row.censored,
                     };
                     let ns = at_ns.map(|ns| ns.saturating_sub(block.slot_start_ns));
-                    let is_online = outages.is_none_or(|outages| !outages.was_down(own.node, span_ns));
+                    let is_online = outages.is_none_or(|outages| !outages.was_down(block_row.node, span_ns));
                     is_online.then_some((ns, is_awaited && may_be_censored))
                 })
             },
@@ -232,10 +237,10 @@ impl<'a> Latencies<'a> {
         self.of_finality(self.users(|tx| tx.final_ns), |chain| chain.workload.has_users())
     }
 
-    /// `has_samples` tells the chains that the times can come from.
+    /// `has_samples` selects the chains that the times can come from.
     fn of_finality(self, times: Distribution, has_samples: fn(&ChainModel) -> bool) -> Distribution {
         let mut chains = (0..self.record.model.chains.len() as u32)
-            .filter(|own| self.chain.is_none_or(|chain| chain == *own));
+            .filter(|index| self.chain.is_none_or(|chain| chain == *index));
         let model = &self.record.model;
         if chains.any(|chain| has_samples(&model.chains[chain as usize]) && stops_early(model, chain)) {
             without_percentiles_if_censored(times)

@@ -23,8 +23,8 @@ impl Outages {
                 _ => {}
             }
         };
-        let (plan, mut downtime) = (&record.model, Downtime::default());
-        let changes = plan.interventions.iter().filter(|made| Downtime::concerns(&made.change));
+        let (model, mut downtime) = (&record.model, Downtime::default());
+        let changes = model.interventions.iter().filter(|made| Downtime::concerns(&made.change));
         let mut changes: Vec<_> = changes.filter(|made| made.at_ns < record.end_ns).collect();
         changes.cold_sort_by_key(|made| made.at_ns);
         for made in changes.into_iter().map(Some).chain([None]) {
@@ -33,7 +33,7 @@ impl Outages {
             }
             let Some(made) = made else { break };
             let selected = selected(record, &made.change);
-            downtime.change(plan.seed, made.at_ns, &made.change, &selected);
+            downtime.change(model.seed, made.at_ns, &made.change, &selected);
             let nodes = (0..).zip(selected).filter(|(_, is_selected)| *is_selected);
             nodes.for_each(|(node, _)| note(&downtime, (made.at_ns, node)));
         }
@@ -77,7 +77,7 @@ fn selected(record: &RunRecord, change: &Change) -> Vec<bool> {
 
 /// The stake that still votes at the end of a run, apart from churn, and since when it does, ns. `None` without interventions on it.
 pub(crate) fn voting_stake(record: &RunRecord) -> Option<(u64, u64)> {
-    let (mut downtime, mut is_silent, mut found) =
+    let (mut downtime, mut is_silent, mut latest) =
         (Downtime::default(), vec![false; record.nodes.len()], None);
     for made in record.model.interventions.iter().filter(|made| made.at_ns < record.end_ns) {
         match made.change {
@@ -86,15 +86,17 @@ pub(crate) fn voting_stake(record: &RunRecord) -> Option<(u64, u64)> {
             }
             Change::Behave { behaviour, .. } => {
                 let nodes = is_silent.iter_mut().zip(selected(record, &made.change));
-                nodes.filter(|(_, is_selected)| *is_selected).for_each(|(own, _)| *own = !behaviour.votes());
+                nodes
+                    .filter(|(_, is_selected)| *is_selected)
+                    .for_each(|(silent, _)| *silent = !behaviour.votes());
             }
             _ => continue,
         }
         let voters = (0..)
             .zip(&record.nodes)
             .filter(|(node, _)| !downtime.is_killed(*node) && !is_silent[*node as usize]);
-        let stake = voters.map(|(_, own)| own.stake).sum();
-        found = found.filter(|(before, _)| *before == stake).or(Some((stake, made.at_ns)));
+        let stake = voters.map(|(_, voter)| voter.stake).sum();
+        latest = latest.filter(|(before, _)| *before == stake).or(Some((stake, made.at_ns)));
     }
-    found
+    latest
 }

@@ -10,7 +10,7 @@ impl RunRecord {
     pub fn cut_short(mut self) -> Self {
         self.cut_measurements();
         let last_slots: Vec<u32> = self.measurements.iter().map(|measured| measured.last_slot).collect();
-        // Until when users' transactions count, by chain and then by fleet.
+        // The time until which users' transactions count, by chain and then by fleet.
         let of_chains = (0..last_slots.len()).map(|chain| self.submission_window_ns(chain));
         let of_fleets = self.model.rollups.iter().map(|fleet| self.planned_window_ns(fleet.l1 as usize));
         let until_ns: Vec<u64> = of_chains.chain(of_fleets).map(|[_, until_ns]| until_ns).collect();

@@ -1,16 +1,16 @@
-//! How far blocks are from what physics allows.
+//! The distance of blocks from their physical lower bound.
 //!
-//! **Definition.** For every measured canonical block, the least time after which two thirds of the observed stake can have
-//! executed it, with the run's own machines, lines and places: light in fibre along the great circle from the proposer; the
-//! block's bytes once over the proposer's uplink and the node's downlink, or over all uplinks together for all these nodes;
-//! the block's work spread over all cores, or its longest transaction, at the speed that the node's host had for this block. Compared with what it took, at the node that the
-//! [`verdict`](super::verdict) looks at. For finality, one vote of every node travels straight to every other at the speed
-//! of light; nodes vote as early as they may, and half of them have to know.
+//! **Definition.** For every measured canonical block, the minimum time after which two thirds of the observed stake can have executed
+//! it, with the run's own machines, links and locations: light in fibre along the great circle from the proposer; the block's bytes
+//! once over the proposer's uplink and the node's downlink, or over all uplinks together for all these nodes; the block's work spread
+//! over all cores, or its longest transaction, at the speed that the node's host had for this block. It is compared with the actual
+//! time at the node that the [`verdict`](super::verdict) uses. For finality, one vote of every node travels straight to every other at
+//! the speed of light; nodes vote as early as they may, and half of them must receive a quorum.
 //!
 //! **Leaves out.** That execution could begin before the last byte is there, so a protocol that did so could come below
 //! this bound. The state root is taken to be as parallel as the rest. Machines with fewer cores than the reference are taken
-//! to use theirs as well as it does. Where latencies are set below those of light, the scenario's hold. There is no bound
-//! where payloads follow their blocks, with the mechanisms of the preset `mainnet`, or where a run is changed on its way.
+//! to use theirs as efficiently. Where latencies are set below those of light, the scenario's apply. There is no bound
+//! where payloads follow their blocks, with the mechanisms of the preset `mainnet`, or where interventions change a run.
 //!
 //! **Source.** The bytes: the fluid bound of Kumar and Ross, "Peer-assisted file distribution" (2006). The cores: Graham's
 //! bounds. **Checked against** closed forms and runs that come close to them (`tests/it/physics.rs`).
@@ -23,14 +23,14 @@ use crate::scenario::model::Model;
 use crate::scenario::plan::{HardwareClass, Pipeline};
 use serde::Serialize;
 
-/// What blocks took, and what physics allows, on average over the measured canonical blocks.
+/// The actual times of blocks and their lower bounds, on average over the measured canonical blocks.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Physics {
     /// Blocks compared.
     pub blocks: u64,
     /// Slot start until two thirds of the stake have executed the block, ns.
     pub took_ns: f64,
-    /// The least that it can take, ns.
+    /// Its lower bound, ns.
     pub least_ns: f64,
     /// `took_ns` by resource, in the order of `Resource::ALL`.
     pub took_by_ns: [f64; 5],
@@ -38,18 +38,18 @@ pub struct Physics {
     pub least_by_ns: [f64; 5],
     /// Slot start until half of the nodes hold the block final, ns; `None` where nobody votes, or it was not reached.
     pub final_ns: Option<f64>,
-    /// The least that this can take, ns.
+    /// Its lower bound, ns.
     pub least_final_ns: Option<f64>,
 }
 
 impl Physics {
-    /// How many times as long as physics allows it takes; `None` where nothing has to take time.
+    /// The actual time over its lower bound; `None` if the bound is zero.
     pub fn ratio(&self) -> Option<f64> {
         (self.least_ns > 0.0).then(|| self.took_ns / self.least_ns)
     }
 }
 
-/// Least times of a block at a node, ns, by resource.
+/// The minimum times of a block at a node, ns, by resource.
 type Terms = [u64; 5];
 
 #[inline]
@@ -73,7 +73,7 @@ pub fn physics(record: &RunRecord) -> Option<Physics> {
     let mut sum = Physics::default();
     let (mut finals, mut votes) = ([0.0; 2], 0_u64);
     for (block, nodes) in at_nodes(record).filter(|(block, _)| counts(block)) {
-        if !has_bound(&network.plan, block) {
+        if !has_bound(&network.model, block) {
             return None;
         }
         let Some(took) = nodes.closing_ns(record) else { continue };
@@ -106,7 +106,7 @@ pub fn physics(record: &RunRecord) -> Option<Physics> {
     Some(sum)
 }
 
-/// A node, and the least times of a block there.
+/// A node, and the minimum times of a block there.
 struct Reached {
     region: usize,
     /// Its weight: stake, or 1 where nobody observed has any.
@@ -114,8 +114,8 @@ struct Reached {
     terms: Terms,
 }
 
-fn has_bound(plan: &Model, block: &BlockRecord) -> bool {
-    plan.chains.get(block.chain as usize).is_some_and(|chain| plan.has_lower_bound(chain))
+fn has_bound(model: &Model, block: &BlockRecord) -> bool {
+    model.chains.get(block.chain as usize).is_some_and(|chain| model.has_lower_bound(chain))
 }
 
 /// Where a node is, what it runs on, and its stake.
@@ -127,9 +127,9 @@ pub(crate) struct Site {
 
 /// What all blocks of a run share.
 pub(crate) struct Network {
-    pub plan: Model,
+    pub model: Model,
     pub nodes: Vec<Site>,
-    /// Least latency between regions, ns.
+    /// Minimum latency between regions, ns.
     light_ns: Vec<Vec<u64>>,
     /// All uplinks together, bit/s.
     uplinks_bps: u128,
@@ -137,26 +137,27 @@ pub(crate) struct Network {
 
 impl Network {
     /// The network of nodes with these regions, hardware classes and stakes.
-    pub fn new(plan: Model, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Self {
+    pub fn new(model: Model, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Self {
         let site = |(region, class, stake): (usize, usize, u64)| Site {
             region: region as u32,
             class: class as u32,
             stake,
         };
         let nodes: Vec<Site> = nodes.map(site).collect();
-        let regions = &plan.network.latency.regions;
+        let regions = &model.network.latency.regions;
         let scaled = |ns: u64| {
-            let part = u128::from(plan.network.latency_scale_ppm) * u128::from(plan.network.jitter.floor_ppm);
+            let part =
+                u128::from(model.network.latency_scale_ppm) * u128::from(model.network.jitter.floor_ppm);
             (u128::from(ns) * part / 1_000_000_000_000) as u64
         };
         let between = |from: usize, to: usize| {
             let light_ns = great_circle_m(&regions[from], &regions[to]) * FIBRE_NS_PER_M;
-            light_ns.min(scaled(plan.network.latency.one_way_ns[from][to]))
+            light_ns.min(scaled(model.network.latency.one_way_ns[from][to]))
         };
         let all = 0..regions.len();
         let light_ns = all.clone().map(|from| all.clone().map(|to| between(from, to)).collect()).collect();
-        let uplinks_bps = nodes.iter().map(|node| u128::from(line_bps(&plan, node.class)[0])).sum();
-        Self { plan, nodes, light_ns, uplinks_bps }
+        let uplinks_bps = nodes.iter().map(|node| u128::from(link_bps(&model, node.class)[0])).sum();
+        Self { model, nodes, light_ns, uplinks_bps }
     }
 
     /// The bounds of a block, given the number of each observed node and the time for which it executed the block, ns.
@@ -165,7 +166,7 @@ impl Network {
         block: &BlockRecord,
         observed: impl Iterator<Item = (u32, u64)> + Clone,
     ) -> Option<Bound> {
-        let chain = self.plan.chains.get(block.chain as usize).filter(|_| has_bound(&self.plan, block))?;
+        let chain = self.model.chains.get(block.chain as usize).filter(|_| has_bound(&self.model, block))?;
         let nodes = self.reached(block, observed);
         let is_final = chain.consensus.votes_by_ns().is_some() && block.final_quantiles_ns[0].is_some();
         let executes = chain.execution.pipeline == Pipeline::BeforeVoting;
@@ -175,40 +176,40 @@ impl Network {
         })
     }
 
-    /// The least times of a block at its observed nodes.
+    /// The minimum times of a block at its observed nodes.
     fn reached(
         &self,
         block: &BlockRecord,
         observed: impl Iterator<Item = (u32, u64)> + Clone,
     ) -> Vec<Reached> {
-        let plan = &self.plan;
+        let model = &self.model;
         let has_stake = observed.clone().any(|(number, _)| self.nodes[number as usize].stake > 0);
-        // The same for all ideal machines of a class; some may not have got there.
-        let mut executing_ns = vec![0; plan.nodes.hardware.len()];
+        // The same for all ideal machines of a class; some may not have executed the block.
+        let mut executing_ns = vec![0; model.nodes.hardware.len()];
         for (number, own_ns) in observed.clone() {
             if let Some(longest) = executing_ns.get_mut(self.nodes[number as usize].class as usize) {
                 *longest = own_ns.max(*longest);
             }
         }
         let proposer = &self.nodes[block.proposer as usize];
-        let up_bps = line_bps(plan, proposer.class)[0];
-        let is_ideal = plan.host.is_ideal();
+        let up_bps = link_bps(model, proposer.class)[0];
+        let is_ideal = model.host.is_ideal();
         let reached = |(number, own_ns): (u32, u64)| {
             let node = &self.nodes[number as usize];
             let mut terms = Terms::default();
             if number != block.proposer {
                 let (up_ns, down_ns) = (
-                    carried_ns(block.size_bytes, up_bps),
-                    carried_ns(block.size_bytes, line_bps(plan, node.class)[1]),
+                    transmission_ns(block.size_bytes, up_bps),
+                    transmission_ns(block.size_bytes, link_bps(model, node.class)[1]),
                 );
                 let line = if up_ns >= down_ns { Resource::Uplink } else { Resource::Downlink };
                 terms[line as usize] = up_ns.max(down_ns);
                 terms[Resource::Latency as usize] =
                     self.light_ns[proposer.region as usize][node.region as usize];
-                if plan.chains[block.chain as usize].consensus.executes() {
+                if model.chains[block.chain as usize].consensus.executes() {
                     let class = node.class as usize;
                     let ns = if is_ideal { executing_ns.get(class).copied().unwrap_or(0) } else { own_ns };
-                    terms[Resource::Execution as usize] = ideally_ns(plan, block, class, ns);
+                    terms[Resource::Execution as usize] = ideal_execution_ns(model, block, class, ns);
                 }
             }
             let weight = if has_stake { u128::from(node.stake) } else { 1 };
@@ -217,7 +218,7 @@ impl Network {
         observed.map(reached).collect()
     }
 
-    /// The least times at the node that completes two thirds of the stake.
+    /// The minimum times at the node that completes two thirds of the stake.
     fn least(&self, block: &BlockRecord, nodes: &[Reached]) -> Terms {
         let mut order: Vec<&Reached> = nodes.iter().collect();
         order.sort_by_key(|node| total(&node.terms));
@@ -229,8 +230,8 @@ impl Network {
         });
         let Some(last) = last else { return Terms::default() };
         let terms = order[last].terms;
-        // However they are chosen, the fewest nodes with so much stake need a copy each, but for the proposer's own. The last of these
-        // copies is executed after it came.
+        // However they are chosen, the fewest nodes with this much stake need a copy each, except for the proposer. The last of these
+        // copies is executed after it arrives.
         let mut weights: Vec<u128> = nodes.iter().map(|node| node.weight).collect();
         weights.sort_unstable_by(|a, b| b.cmp(a));
         let mut sum = 0;
@@ -279,25 +280,27 @@ impl Network {
 }
 
 /// Uplink and downlink of a class, bit/s.
-fn line_bps(plan: &Model, class: u32) -> [u64; 2] {
+fn link_bps(model: &Model, class: u32) -> [u64; 2] {
     let scaled =
-        |bps: u64| (u128::from(bps) * u128::from(plan.network.bandwidth_scale_ppm) / 1_000_000) as u64;
-    let class: Option<&HardwareClass> = plan.nodes.hardware.get(class as usize).map(|(class, _)| class);
+        |bps: u64| (u128::from(bps) * u128::from(model.network.bandwidth_scale_ppm) / 1_000_000) as u64;
+    let class: Option<&HardwareClass> = model.nodes.hardware.get(class as usize).map(|(class, _)| class);
     class.map_or([0; 2], |class| [scaled(class.up_bps), scaled(class.down_bps)])
 }
 
-/// Bytes over a line, ns.
-fn carried_ns(bytes: u64, bps: u64) -> u64 {
+/// The time to transmit bytes over a link, ns.
+fn transmission_ns(bytes: u64, bps: u64) -> u64 {
     (u128::from(bytes) * 8_000_000_000 / u128::from(bps.max(1))) as u64
 }
 
-/// What a machine needs for a block if all its cores are busy all the time, given what it takes, ns.
-fn ideally_ns(plan: &Model, block: &BlockRecord, class: usize, executing_ns: u64) -> u64 {
-    let (execution, own) = (&block.execution, &plan.chains[block.chain as usize].execution);
-    let cores = own.cores.or_else(|| plan.nodes.hardware.get(class).map(|(class, _)| class.cores));
+/// A machine's time for a block with all its cores always busy, given its actual time, ns.
+fn ideal_execution_ns(model: &Model, block: &BlockRecord, class: usize, executing_ns: u64) -> u64 {
+    let (execution, configured) = (&block.execution, &model.chains[block.chain as usize].execution);
+    let cores = configured.cores.or_else(|| model.nodes.hardware.get(class).map(|(class, _)| class.cores));
     let cores = cores.unwrap_or(1).max(execution.cores).max(1);
     // Under a profile that follows the trie, even `Serial` uses several cores.
-    let counted = execution.stages.and_then(|own| Some((own.state?.cpu_ns, own.total_ns() - own.writing_ns)));
+    let counted = execution
+        .stages
+        .and_then(|stages| Some((stages.state?.cpu_ns, stages.total_ns() - stages.writing_ns)));
     let (work_ns, scheduled_ns) = counted.unwrap_or((execution.serial_ns, execution.scheduled_ns));
     let ideal_ns = (work_ns / u64::from(cores)).max(execution.longest_transaction_ns);
     let scheduled_ns = scheduled_ns.max(1);

@@ -435,7 +435,7 @@ pub struct TransactionRecord {
     pub chain: u32,
     /// Region of the user.
     pub region: u32,
-    /// Index into the plan's mix.
+    /// Index into the model's mix.
     pub kind: u32,
     /// When it was submitted to the RPC node, ns.
     pub submitted_ns: u64,

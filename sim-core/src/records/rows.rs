@@ -1,4 +1,4 @@
-//! What the rows of blocks and nodes say, for every statistic alike.
+//! Definitions on the rows of blocks and nodes that all statistics share.
 
 use super::record::{BlockRecord, NodeBlockRecord, RunRecord};
 use crate::consensus::chain::two_thirds;

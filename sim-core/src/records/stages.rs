@@ -16,7 +16,7 @@ fn is_counted(block: &BlockRecord) -> bool {
 pub(crate) fn of_chains(record: &RunRecord, is_chosen: &dyn Fn(u32) -> bool) -> Option<Stages> {
     let blocks = record.blocks.iter().filter(|block| is_counted(block) && is_chosen(block.chain));
     let stages = blocks.filter_map(|block| block.execution.stages.as_ref());
-    stages.fold(StageSum::default(), |sum, own| sum.and(StageSum::of(own))).mean()
+    stages.fold(StageSum::default(), |sum, block_stages| sum.and(StageSum::of(block_stages))).mean()
 }
 
 /// A role of a fleet that executes blocks.
@@ -27,9 +27,10 @@ pub(crate) struct Role<'a> {
 }
 
 pub(crate) fn of_fleets(record: &RunRecord) -> impl DoubleEndedIterator<Item = Role<'_>> {
-    record.rollups.fleets.iter().flat_map(|own| {
-        let roles = [("sequencers", own.sequencer_stages), ("followers", own.follower_stages)].into_iter();
-        roles.filter_map(|(name, stages)| Some(Role { fleet: &own.name, name, stages: stages? }))
+    record.rollups.fleets.iter().flat_map(|fleet| {
+        let roles =
+            [("sequencers", fleet.sequencer_stages), ("followers", fleet.follower_stages)].into_iter();
+        roles.filter_map(|(name, stages)| Some(Role { fleet: &fleet.name, name, stages: stages? }))
     })
 }
 

@@ -35,7 +35,7 @@ impl Sample {
         self.sorted.len() as u64 + self.missing
     }
 
-    /// Nothing was awaited.
+    /// Whether nothing was awaited.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -91,7 +91,7 @@ pub struct Distribution {
     pub censored: u64,
     /// Mean of those that happened, ns.
     pub mean_ns: Option<f64>,
-    /// Least, ns.
+    /// Minimum, ns.
     pub min_ns: Option<u64>,
     /// 50th percentile, ns.
     pub p50_ns: Option<u64>,
@@ -101,22 +101,22 @@ pub struct Distribution {
     pub p95_ns: Option<u64>,
     /// 99th percentile, ns.
     pub p99_ns: Option<u64>,
-    /// Greatest that happened, ns.
+    /// Maximum of those that happened, ns.
     pub max_ns: Option<u64>,
 }
 
-/// Median by nearest rank of signed values; `None` of nothing. Sorts its argument.
+/// Median by nearest rank of signed values; `None` if empty. Sorts its argument.
 pub fn median_signed(values: &mut [i64]) -> Option<i64> {
     quantile_signed(values, 500)
 }
 
-/// Nearest-rank percentile (in permille) of signed values; `None` of nothing. Sorts its argument.
+/// Nearest-rank percentile (in permille) of signed values; `None` if empty. Sorts its argument.
 pub fn quantile_signed(values: &mut [i64], permille: u32) -> Option<i64> {
     values.sort_unstable();
     values.get(nearest_rank(values.len() as u64, permille) as usize - 1).copied()
 }
 
-/// `part / whole`, and 0 of nothing.
+/// `part / whole`, or 0 if `whole` is zero.
 pub fn ratio(part: u64, whole: u64) -> f64 {
     if whole == 0 { 0.0 } else { part as f64 / whole as f64 }
 }

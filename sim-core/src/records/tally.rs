@@ -53,7 +53,7 @@ impl Bin {
 pub(crate) struct BlockTally {
     /// Empty if the block was never published. A `Broadcast` chain has only arrivals.
     pub(crate) bins: Vec<Bin>,
-    /// The parts of the time until verified, summed over the nodes that got there.
+    /// The parts of the time until verified, summed over the nodes that verified the block.
     pub(crate) verified_parts: Breakdown,
     /// That time by resource at the node that completes two thirds of the stake, ns.
     pub(crate) closing_ns: Option<[u64; 5]>,
@@ -91,8 +91,8 @@ pub(crate) struct Tallier(Network);
 
 impl Tallier {
     /// The tallier for nodes with these regions, hardware classes and stakes.
-    pub fn new(plan: &Model, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Self {
-        Self(Network::new(plan.clone(), nodes))
+    pub fn new(model: &Model, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Self {
+        Self(Network::new(model.clone(), nodes))
     }
 
     /// The tally of a block, given its `row` at each of `nodes` nodes and whether a node `was_down` in a span of time.
@@ -103,7 +103,7 @@ impl Tallier {
         was_down: impl Fn(u32, [u64; 2]) -> bool,
     ) -> BlockTally {
         let (network, start_ns) = (&self.0, block.slot_start_ns);
-        let executes = network.plan.chains[block.chain as usize].consensus.executes();
+        let executes = network.model.chains[block.chain as usize].consensus.executes();
         let mut tally = BlockTally::default();
         let times = (0..nodes).map(&row).map(|row| {
             if Milestone::Verified.at_ns(&row, executes).is_some() {
@@ -113,20 +113,27 @@ impl Tallier {
                 }
             }
             Times {
-                at_ns: Milestone::ALL.map(|own| own.at_ns(&row, executes).and_then(NonZeroU64::new)),
+                at_ns: Milestone::ALL
+                    .map(|milestone| milestone.at_ns(&row, executes).and_then(NonZeroU64::new)),
                 executing_ns: row.executing_ns,
                 is_censored: row.censored,
-                awaits_finality: awaits_finality(&network.plan, block, &row),
+                awaits_finality: awaits_finality(&network.model, block, &row),
             }
         });
         let times: Vec<Times> = times.collect();
-        for milestone in Milestone::ALL.into_iter().filter(|own| executes || *own == Milestone::Arrived) {
-            let latest_ns = times.iter().filter_map(|own| own.at_ns(milestone)).max().unwrap_or(start_ns);
-            let bin = |(node, own): (u32, &Times)| {
-                let at_ns = own.at_ns(milestone);
+        for milestone in
+            Milestone::ALL.into_iter().filter(|milestone| executes || *milestone == Milestone::Arrived)
+        {
+            let latest_ns =
+                times.iter().filter_map(|node_times| node_times.at_ns(milestone)).max().unwrap_or(start_ns);
+            let bin = |(node, node_times): (u32, &Times)| {
+                let at_ns = node_times.at_ns(milestone);
                 let is_online = !was_down(node, [start_ns, at_ns.unwrap_or(latest_ns)]);
-                let is_censored =
-                    if milestone == Milestone::Final { own.awaits_finality } else { own.is_censored };
+                let is_censored = if milestone == Milestone::Final {
+                    node_times.awaits_finality
+                } else {
+                    node_times.is_censored
+                };
                 Bin::new(milestone, is_online, at_ns.map(|ns| ns.saturating_sub(start_ns)), is_censored, 1)
             };
             let mut bins: Vec<Bin> = (0..).zip(&times).map(bin).collect();
@@ -136,15 +143,19 @@ impl Tallier {
         }
         tally.bins.shrink_to_fit();
         let with_stake = |milestone: Milestone| {
-            times.iter().zip(&network.nodes).map(move |(own, site)| (own.at_ns(milestone), site.stake))
+            times
+                .iter()
+                .zip(&network.nodes)
+                .map(move |(node_times, site)| (node_times.at_ns(milestone), site.stake))
         };
         let closing = closing_position(with_stake(Milestone::Verified));
         BlockTally {
             closing_ns: closing.map(|node| by_resource(&row(node).to_verified)),
-            bound: closing
-                .and_then(|_| network.bound(block, (0..).zip(times.iter().map(|own| own.executing_ns)))),
+            bound: closing.and_then(|_| {
+                network.bound(block, (0..).zip(times.iter().map(|node_times| node_times.executing_ns)))
+            }),
             two_thirds_accepted_ns: two_thirds_accepted_ns(with_stake(Milestone::Accepted)),
-            is_awaited: times.iter().any(|own| own.is_censored),
+            is_awaited: times.iter().any(|node_times| node_times.is_censored),
             ..tally
         }
     }

@@ -19,7 +19,7 @@ pub const DEFINITION: &str = "For every measured canonical block, take the node 
      observed stake. Its time since the start of the slot is split exactly by cause; the resource with the largest sum is the \
      largest part of the delay of that block.";
 
-/// What binds, over the measured canonical blocks of a run.
+/// The bottlenecks of the measured canonical blocks of a run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Verdict {
     /// Blocks with a bottleneck.
@@ -35,7 +35,7 @@ pub struct Verdict {
 }
 
 impl Verdict {
-    /// The resource that binds most blocks and its share of blocks; `None` without blocks. Of equals, it is the one that takes
+    /// The bottleneck of most blocks and its share of blocks; `None` without blocks. In a tie, it is the one that takes
     /// the most time.
     pub fn leader(&self) -> Option<(Resource, f64)> {
         let mut best: Option<(Resource, (u64, f64))> = None;
@@ -51,22 +51,22 @@ impl Verdict {
 }
 
 impl Verdict {
-    /// Whether the resource that binds most blocks binds the fast ones, while others take most of the time.
+    /// Whether the bottleneck of most blocks is that of the fast ones, while other resources take most of the time.
     pub(crate) fn is_led_by_fast_blocks(&self) -> bool {
         /// One of five resources takes at least this share of the time.
         const LEAST_SHARE: f64 = 0.2;
         self.leader().is_some_and(|(leader, _)| self.time_share[leader as usize] < LEAST_SHARE)
     }
 
-    /// What binds once the resource that binds most blocks takes so many times less time; `None` if nothing else takes
+    /// The next bottleneck, and the speed-up of the current one at which it takes over; `None` if nothing else takes
     /// much. Times are those of the closing nodes: another node may close a block by then.
     pub fn next(&self) -> Option<(Resource, f64)> {
-        /// Below this share of the time nothing is worth a word.
+        /// A smaller share of the time is not reported.
         const LITTLE: f64 = 0.02;
         let (leader, _) = self.leader()?;
         let share = |resource: Resource| self.time_share[resource as usize];
         let others = Resource::ALL.into_iter().filter(|other| *other != leader && share(*other) >= LITTLE);
-        // The first of equals.
+        // Ties go to the first.
         let next = others.rev().max_by(|a, b| share(*a).total_cmp(&share(*b)))?;
         let times = share(leader) / share(next);
         (times > 1.0).then_some((next, times))
@@ -131,8 +131,8 @@ pub(crate) fn bottleneck_near(record: &RunRecord, ns: u64) -> Option<Resource> {
     let closing =
         at_nodes(record).filter(|(block, _)| counts(block)).filter_map(|(_, nodes)| nodes.closing_ns(record));
     let ratio = |sums: &[u64; 5]| {
-        let own: u64 = sums.iter().sum();
-        own.max(ns) as f64 / own.min(ns).max(1) as f64
+        let total_ns: u64 = sums.iter().sum();
+        total_ns.max(ns) as f64 / total_ns.min(ns).max(1) as f64
     };
     closing.min_by(|a, b| ratio(a).total_cmp(&ratio(b))).and_then(largest)
 }

@@ -70,19 +70,19 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
             format!("measured blocks that had not reached every node when the run ended: {unfinished}"),
         ));
     }
-    let plan = &record.model;
-    let is_skipped = |at_ns: u64| at_ns >= record.end_ns && at_ns < plan.latest_end_ns();
-    let skipped = plan.interventions.iter().filter(|i| is_skipped(i.at_ns)).count();
-    if skipped > 0 && plan.chains.iter().any(|chain| !chain.consensus.keeps_time()) {
+    let model = &record.model;
+    let is_skipped = |at_ns: u64| at_ns >= record.end_ns && at_ns < model.latest_end_ns();
+    let skipped = model.interventions.iter().filter(|i| is_skipped(i.at_ns)).count();
+    if skipped > 0 && model.chains.iter().any(|chain| !chain.consensus.keeps_time()) {
         warnings.push(RunWarning::new(
             Kind::Intervention,
             format!("interventions that had no effect because the run ended before them: {skipped}"),
         ));
     }
     let nodes: Vec<_> = record.nodes.iter().map(|n| (n.region as usize, n.class as usize, n.stake)).collect();
-    let selections = plan.selection_warnings(&nodes).into_iter();
+    let selections = model.selection_warnings(&nodes).into_iter();
     warnings.extend(selections.map(|message| RunWarning::new(Kind::Intervention, message)));
-    warnings.extend(below_quorum(record, plan));
+    warnings.extend(below_quorum(record, model));
     warnings.extend(unseen_columns(record));
     let lost: u64 = record.lost_bytes.iter().sum();
     let drops =
@@ -92,12 +92,12 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
             || matches!(change, Change::Kill { .. } | Change::Churn { .. } | Change::Partition { .. })
     };
     // Otherwise these are datagrams, whose loss is expected.
-    if lost > 0 && plan.interventions.iter().any(|made| made.at_ns < record.end_ns && loses(&made.change)) {
+    if lost > 0 && model.interventions.iter().any(|made| made.at_ns < record.end_ns && loses(&made.change)) {
         let has_partition =
-            plan.interventions.iter().any(|made| matches!(made.change, Change::Partition { .. }));
+            model.interventions.iter().any(|made| matches!(made.change, Change::Partition { .. }));
         let cut_off = if has_partition { " or cut off" } else { "" };
         let dropped =
-            if plan.interventions.iter().any(|made| drops(&made.change)) { ", or were dropped" } else { "" };
+            if model.interventions.iter().any(|made| drops(&made.change)) { ", or were dropped" } else { "" };
         warnings.push(RunWarning::new(
             Kind::Undelivered,
             format!(
@@ -125,11 +125,16 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
     let reverted = record
         .applications
         .iter()
-        .flat_map(|own| [out_of_gas(own), inner_out_of_gas(own), reverts(own)])
+        .flat_map(|application| {
+            [out_of_gas(application), inner_out_of_gas(application), reverts(application)]
+        })
         .flatten();
     warnings.extend(reverted.map(|message| RunWarning::new(Kind::Reverts, message)));
-    let unsent =
-        record.applications.iter().flat_map(|own| [out_of_ether(own), idle(own), silent(own)]).flatten();
+    let unsent = record
+        .applications
+        .iter()
+        .flat_map(|application| [out_of_ether(application), idle(application), silent(application)])
+        .flatten();
     warnings.extend(
         unsent
             .chain(rollup_limits::censored(record).chain(rollup_limits::lost_batches(record)))
@@ -137,28 +142,28 @@ pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
     );
     let reached = block_limits::reached(record).into_iter().map(|reached| reached.message());
     let limits = block_limits::too_large(record).into_iter().chain(reached);
-    let limits = limits.chain(rollup_limits::reached(record, plan));
+    let limits = limits.chain(rollup_limits::reached(record, model));
     warnings.extend(limits.map(|message| RunWarning::new(Kind::BlockLimit, message)));
     warnings.extend(
         rollup_limits::behind(record)
             .chain(rollup_limits::off_pace(record))
-            .chain(rollup_limits::fixed_costs(record, plan))
+            .chain(rollup_limits::fixed_costs(record, model))
             .map(|message| RunWarning::new(Kind::SlowerThanPlanned, message)),
     );
     warnings.extend(
-        rollup_limits::idle_estimates(record, plan)
+        rollup_limits::idle_estimates(record, model)
             .map(|message| RunWarning::new(Kind::SmallSample, message)),
     );
     warnings
-        .extend(economy::messages(record, plan).map(|message| RunWarning::new(Kind::Equilibria, message)));
+        .extend(economy::messages(record, model).map(|message| RunWarning::new(Kind::Equilibria, message)));
     warnings
 }
 
 /// A warning if the stake that votes at the end of the run cannot finalise the blocks of a chain.
-fn below_quorum(record: &RunRecord, plan: &Model) -> Option<RunWarning> {
+fn below_quorum(record: &RunRecord, model: &Model) -> Option<RunWarning> {
     let (stake, since_ns) = voting_stake(record)?;
     let total: u64 = record.nodes.iter().map(|node| node.stake).sum();
-    let mut quorums = plan.chains.iter().filter_map(ChainModel::quorum_rules);
+    let mut quorums = model.chains.iter().filter_map(ChainModel::quorum_rules);
     let rules = quorums.find(|rules| stake < rules.needed_stake(total))?;
     let message = format!(
         "From {} on, only {:.1} % of the stake is online and votes. That is below the quorum of {:.1} %, so no later block can become final.",
@@ -166,17 +171,17 @@ fn below_quorum(record: &RunRecord, plan: &Model) -> Option<RunWarning> {
         100.0 * stake as f64 / total as f64,
         rules.finality_ppm.max(rules.quorum_ppm) as f64 / 1e4,
     );
-    let has_stalled = record.measurements.iter().any(|own| own.ending == Ending::Stalled);
+    let has_stalled = record.measurements.iter().any(|measurement| measurement.ending == Ending::Stalled);
     Some(RunWarning::new(if has_stalled { Kind::Stalled } else { Kind::Intervention }, message))
 }
 
 /// A warning if observers never received more than 1 % of the measured slots' columns.
 fn unseen_columns(record: &RunRecord) -> Option<RunWarning> {
-    let observed = record.slots.iter().filter(|own| !own.sightings.is_empty());
+    let observed = record.slots.iter().filter(|slot| !slot.sightings.is_empty());
     let times = observed
-        .filter(|own| record.measurement(own.chain as usize).contains(own.slot))
-        .flat_map(|own| &own.sightings);
-    let (unseen, all) = (times.clone().filter(|own| own.seen_ns.is_none()).count(), times.count());
+        .filter(|slot| record.measurement(slot.chain as usize).contains(slot.slot))
+        .flat_map(|slot| &slot.sightings);
+    let (unseen, all) = (times.clone().filter(|sighting| sighting.seen_ns.is_none()).count(), times.count());
     let message = || {
         format!(
             "No observer received {} of the columns by gossip, because none keeps them or all computed them from their blobpools first. \

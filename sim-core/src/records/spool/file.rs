@@ -27,8 +27,8 @@ impl SpoolFile {
 
     /// Like [`SpoolFile::new`], but creates the file at once.
     pub fn created(folder: &Path) -> io::Result<Self> {
-        let mut own = Self::new(folder);
-        own.append(&[]).map(|_| own)
+        let mut spool = Self::new(folder);
+        spool.append(&[]).map(|_| spool)
     }
 
     pub fn folder(&self) -> &Path {

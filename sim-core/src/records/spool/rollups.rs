@@ -15,7 +15,7 @@ const SEGMENT_BYTES: usize = 16 << 10;
 /// The transactions of one RPC node: two sequences, each in the order of submission.
 #[derive(Clone, Debug, Default)]
 struct RpcNode {
-    /// Those that were taken out while the run went on, and the last of them, which are not written.
+    /// Those that were moved out during the run, and the last of them, which are not yet written.
     segments: Vec<Segment>,
     unwritten: Vec<u8>,
     /// Those that were left at its end.
@@ -60,13 +60,13 @@ impl RollupSpool {
         self.rpc_nodes.range((chain, 0)..=(chain, usize::MAX)).next().is_some()
     }
 
-    /// Adds a transaction while the run goes on.
+    /// Adds a transaction during the run.
     pub fn append(&mut self, chain: u32, rpc_node: usize, tx: &Settled) -> io::Result<()> {
-        let own = self.rpc_nodes.entry((chain, rpc_node)).or_default();
-        encode(tx, &mut own.unwritten);
-        if own.unwritten.len() >= SEGMENT_BYTES {
-            own.segments.push(self.file.append(&own.unwritten)?);
-            own.unwritten.clear();
+        let spooled = self.rpc_nodes.entry((chain, rpc_node)).or_default();
+        encode(tx, &mut spooled.unwritten);
+        if spooled.unwritten.len() >= SEGMENT_BYTES {
+            spooled.segments.push(self.file.append(&spooled.unwritten)?);
+            spooled.unwritten.clear();
         }
         Ok(())
     }
@@ -78,12 +78,12 @@ impl RollupSpool {
 
     /// The records of a fleet, by RPC node and order of submission.
     pub fn records(&self, chain: u32) -> impl Iterator<Item = RollupTxRecord> {
-        let outcomes = self.outcomes.iter().find(|own| own.chain == chain);
+        let outcomes = self.outcomes.iter().find(|fleet| fleet.chain == chain);
         let rpc_nodes = self.rpc_nodes.range((chain, 0)..=(chain, usize::MAX));
-        rpc_nodes.flat_map(move |(&(_, rpc_node), own)| {
-            let written = own.segments.iter().map(|segment| Cow::Owned(self.file.read(*segment)));
-            let mut early = written.chain([Cow::from(&own.unwritten)]).flat_map(decode).peekable();
-            let mut rest = decode(Cow::from(&own.rest)).peekable();
+        rpc_nodes.flat_map(move |(&(_, rpc_node), spooled)| {
+            let written = spooled.segments.iter().map(|segment| Cow::Owned(self.file.read(*segment)));
+            let mut early = written.chain([Cow::from(&spooled.unwritten)]).flat_map(decode).peekable();
+            let mut rest = decode(Cow::from(&spooled.rest)).peekable();
             std::iter::from_fn(move || {
                 let is_next = |tx: &Settled| early.peek().is_none_or(|other| tx.sequence < other.sequence);
                 let tx = rest.next_if(is_next).or_else(|| early.next())?;

@@ -10,7 +10,7 @@ pub(crate) struct Reached {
     /// The limit's key and value in the scenario.
     pub key: String,
     pub value: String,
-    /// The evidence, as a sentence without its end.
+    /// The evidence, as a sentence without its full stop.
     pub shows: String,
     /// Whether at least half of the measured blocks reached it.
     pub is_usual: bool,

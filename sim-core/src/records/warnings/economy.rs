@@ -24,29 +24,29 @@ pub(crate) fn departures(record: &RunRecord) -> impl Iterator<Item = (usize, [f6
 }
 
 /// A message if a fitted appeal mostly makes up for liquidity that the solver has taken from a large venue.
-fn drained(record: &RunRecord, plan: &Model) -> Option<String> {
+fn drained(record: &RunRecord, model: &Model) -> Option<String> {
     let venues =
-        record.rollups.venues.iter().enumerate().filter(|_| plan.fits_appeal() && !plan.inherits_appeal());
+        record.rollups.venues.iter().enumerate().filter(|_| model.fits_appeal() && !model.inherits_appeal());
     let (at, venue) = venues.max_by(|a, b| a.1.appeal.total_cmp(&b.1.appeal))?;
     (venue.liquidity_share < DRAINED * venue.funds_share).then(|| {
         format!(
             "The fit leaves `{}` {} of the funds but hardly any liquidity, and its appeal of {} makes up for that. A small change can \
              then tip the economy; try a lower `economy.substitution`.",
-            plan.venues()[at].name(),
+            model.venues()[at].name(),
             percent(venue.funds_share),
             three_digits(venue.appeal)
         )
     })
 }
 
-pub(super) fn messages(record: &RunRecord, plan: &Model) -> impl Iterator<Item = String> {
-    let second = record.rollups.equilibria.first().and_then(|own| match own.second_start {
+pub(super) fn messages(record: &RunRecord, model: &Model) -> impl Iterator<Item = String> {
+    let second = record.rollups.equilibria.first().and_then(|equilibrium| match equilibrium.second_start {
         SecondStart::NotTried | SecondStart::Same => None,
         SecondStart::NotConverged => Some("A second start did not converge, so the economy may have other equilibria."),
         _ => Some("The economy has a second equilibrium. All metrics describe the one that the scenario's shares lead to."),
     });
     let is_overtaken = |venue: &VenueRecord| {
-        let Some(rules) = plan.fleet_of(venue.chain).map(|fleet| fleet.rules) else { return false };
+        let Some(rules) = model.fleet_of(venue.chain).map(|fleet| fleet.rules) else { return false };
         rules.order == OrderPlan::PriorityFee && venue.queue_s * 1e9 > rules.block_ns as f64
     };
     let overtaken = (!record.rollups.equilibria.is_empty() && record.rollups.venues.iter().any(is_overtaken)).then_some(
@@ -55,10 +55,10 @@ pub(super) fn messages(record: &RunRecord, plan: &Model) -> impl Iterator<Item =
     );
     let mut open = record.rollups.venues.iter().filter(|venue| venue.is_open);
     let is_last_at_a_loss = open.next().filter(|_| open.next().is_none()).is_some_and(|venue| {
-        let has_fixed_cost = plan
+        let has_fixed_cost = model
             .fleet_of(venue.chain)
             .and_then(|fleet| fleet.venue)
-            .is_some_and(|own| own.fixed_wei_per_day > 0);
+            .is_some_and(|operator| operator.fixed_wei_per_day > 0);
         has_fixed_cost && venue.revenue_wei_per_s < venue.cost_wei_per_s
     });
     let loss =
@@ -67,14 +67,14 @@ pub(super) fn messages(record: &RunRecord, plan: &Model) -> impl Iterator<Item =
         "The economy has jumped to another equilibrium than its base's, so the difference between them depends on history and is not the \
          effect of the change alone.",
     );
-    let is_steady = plan.interventions.is_empty() && !plan.has_burst();
+    let is_steady = model.interventions.is_empty() && !model.has_burst();
     let departure = departures(record)
         .find(|(_, [share, expected, actions])| is_steady && departs(*share, *expected, *actions));
     let departure = departure.map(|(at, [share, expected, _])| {
         format!(
             "The run departs from the solver: `{}` got {} of the considered actions, and would get {} at steady prices. Its fee or its \
              queue may oscillate. The figures are the run's, with the solver's funds and liquidity.",
-            plan.venues()[at].name(),
+            model.venues()[at].name(),
             percent(share),
             percent(expected)
         )
@@ -97,6 +97,6 @@ pub(super) fn messages(record: &RunRecord, plan: &Model) -> impl Iterator<Item =
         .into_iter()
         .chain(backlog)
         .chain(failures)
-        .chain(drained(record, plan))
+        .chain(drained(record, model))
         .chain([jump, second, overtaken, loss].into_iter().flatten().map(str::to_owned))
 }

@@ -10,8 +10,8 @@ use crate::scenario::units::Size;
 /// One message for each fleet and limit that was reached.
 pub(super) fn reached(record: &RunRecord, model: &Model) -> impl Iterator<Item = String> {
     let fleets = record.rollups.fleets.iter().zip(&model.rollups).enumerate();
-    fleets.flat_map(|(index, (fleet, plan))| {
-        let (name, limits, key) = (&fleet.name, plan.limits(), format!("rollups.{index}"));
+    fleets.flat_map(|(index, (fleet, fleet_model))| {
+        let (name, limits, key) = (&fleet.name, fleet_model.limits(), format!("rollups.{index}"));
         let blocks = |count: u64| format!("On `{name}`, {} of {} blocks", thousands(count), thousands(fleet.blocks));
         let refused = |count: u64| {
             format!("On `{name}`, {} of {} transactions were refused", thousands(count), thousands(fleet.submitted))
@@ -28,7 +28,7 @@ pub(super) fn reached(record: &RunRecord, model: &Model) -> impl Iterator<Item =
                 let blocks = blocks(fleet.size_limited_blocks);
                 format!("{blocks} reached their size limit (`{key}.size_limit`, {})", Size(limits.size_bytes))
             }),
-            (plan.is_based() && fleet.throttled_blocks > 0)
+            (fleet_model.is_based() && fleet.throttled_blocks > 0)
                 .then(|| format!("{} filled a whole batch (`{key}.batch.max_blobs`)", blocks(fleet.throttled_blocks))),
             (fleet.too_large_for_block > 0).then(|| {
                 format!(
@@ -51,15 +51,16 @@ pub(super) fn reached(record: &RunRecord, model: &Model) -> impl Iterator<Item =
 pub(crate) fn data_layer_load(record: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
     let batches = record.rollups.batches.iter().filter(|batch| batch.chain == fleet.chain);
     let [raw, packed] =
-        batches.fold([0; 2], |[raw, packed], own| [raw + own.raw_bytes, packed + own.compressed_bytes]);
+        batches.fold([0; 2], |[raw, packed], batch| [raw + batch.raw_bytes, packed + batch.compressed_bytes]);
     Some(raw_load(record, fleet)? * packed as f64 / raw as f64).filter(|load| load.is_finite())
 }
 
 /// The same before compression.
 fn raw_load(record: &RunRecord, fleet: &FleetRecord) -> Option<f64> {
-    let plan = &record.model.rollups[fleet.chain as usize - record.model.chains.len()];
-    let seconds = fleet.demand_until_ns.unwrap_or(record.planned_window_ns(plan.l1 as usize)[1]) as f64 / 1e9;
-    Some(8.0 * fleet.raw_bytes as f64 / seconds / plan.data_layer?.throughput_bps as f64)
+    let fleet_model = &record.model.rollups[fleet.chain as usize - record.model.chains.len()];
+    let seconds =
+        fleet.demand_until_ns.unwrap_or(record.planned_window_ns(fleet_model.l1 as usize)[1]) as f64 / 1e9;
+    Some(8.0 * fleet.raw_bytes as f64 / seconds / fleet_model.data_layer?.throughput_bps as f64)
 }
 
 /// One message for each fleet whose external layer cannot keep up.
@@ -102,9 +103,9 @@ pub(super) fn off_pace(record: &RunRecord) -> Option<String> {
 
 /// One message for each fleet whose machines do not sustain the fixed cost of its blocks or flashblocks.
 pub(super) fn fixed_costs(record: &RunRecord, model: &Model) -> impl Iterator<Item = String> {
-    record.rollups.fleets.iter().zip(&model.rollups).filter_map(|(fleet, plan)| {
-        let allowed_ns = fleet.sustained_interval_ns.unwrap_or(plan.rules.soft_ns) * plan.options.sustain_ppm? / 1_000_000;
-        let hosted = u64::from(plan.count.div_ceil(plan.sequencers.max(1)));
+    record.rollups.fleets.iter().zip(&model.rollups).filter_map(|(fleet, fleet_model)| {
+        let allowed_ns = fleet.sustained_interval_ns.unwrap_or(fleet_model.rules.soft_ns) * fleet_model.options.sustain_ppm? / 1_000_000;
+        let hosted = u64::from(fleet_model.count.div_ceil(fleet_model.sequencers.max(1)));
         let fixed_ns = fleet.sequencer_stages.map(|stages| stages.fixed_ns * hosted).max(fleet.follower_stages.map(|stages| stages.fixed_ns));
         if let Some(fixed_ns) = fixed_ns.filter(|ns| *ns >= allowed_ns) {
             let (name, [fixed, allowed]) = (&fleet.name, [fixed_ns, allowed_ns].map(duration));
@@ -116,17 +117,18 @@ pub(super) fn fixed_costs(record: &RunRecord, model: &Model) -> impl Iterator<It
             "`{}` confirms every {}, although its `flashblock` is {}: `sustain` allows the fixed cost of a block no more often.",
             fleet.name,
             duration(fleet.sustained_interval_ns?),
-            duration(plan.rules.soft_ns)
+            duration(fleet_model.rules.soft_ns)
         ))
     })
 }
 
 /// A message if `sustain` has estimated gas limits from blocks that were less than a twentieth as large.
 pub(super) fn idle_estimates(record: &RunRecord, model: &Model) -> Option<String> {
-    let idle = record.rollups.fleets.iter().zip(&model.rollups).filter_map(|(fleet, plan)| {
-        plan.options.sustain_ppm.filter(|_| follows_trie(&plan.execution.profile))?;
-        let limit = fleet.gas_limit.filter(|gas| *gas < plan.rules.gas_limit)?;
-        let parts = plan.rules.block_ns / fleet.sustained_interval_ns.unwrap_or(plan.rules.soft_ns);
+    let idle = record.rollups.fleets.iter().zip(&model.rollups).filter_map(|(fleet, fleet_model)| {
+        fleet_model.options.sustain_ppm.filter(|_| follows_trie(&fleet_model.execution.profile))?;
+        let limit = fleet.gas_limit.filter(|gas| *gas < fleet_model.rules.gas_limit)?;
+        let parts =
+            fleet_model.rules.block_ns / fleet.sustained_interval_ns.unwrap_or(fleet_model.rules.soft_ns);
         (fleet.gas_used.checked_div(fleet.blocks)? * parts < limit / 20).then(|| format!("`{}`", fleet.name))
     });
     let idle: Vec<String> = idle.collect();
@@ -154,11 +156,11 @@ pub(super) fn censored(record: &RunRecord) -> impl Iterator<Item = String> {
 /// One message for each based fleet that loses many of its batches.
 pub(super) fn lost_batches(record: &RunRecord) -> impl Iterator<Item = String> {
     let fleets = record.rollups.fleets.iter().zip(&record.model.rollups).enumerate();
-    fleets.filter(|(_, (_, plan))| plan.is_based()).filter_map(|(index, (fleet, plan))| {
+    fleets.filter(|(_, (_, fleet_model))| fleet_model.is_based()).filter_map(|(index, (fleet, fleet_model))| {
         let built = record.rollups.batches.iter().filter(|batch| batch.chain == fleet.chain).count() as u64;
         let lost = built.saturating_sub(fleet.blocks);
         // The run may end before the last batch of each rollup lands.
-        (lost > built / 4 + u64::from(plan.count)).then(|| {
+        (lost > built / 4 + u64::from(fleet_model.count)).then(|| {
             format!(
                 "On `{}`, {lost} of {built} batches had no effect: they were not in a canonical block, or were built before the proposer \
                  had executed the previous batch. Check `rollups.{index}.sequencing.lead`.",
