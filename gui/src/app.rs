@@ -26,7 +26,7 @@ use eframe::egui::{CentralPanel, Context, Frame, Ui};
 use std::path::Path;
 use std::time::Duration;
 
-/// Names the folder in which things are remembered between starts.
+/// Names the folder of the state that persists between sessions.
 pub const NAME: &str = "lightcone";
 
 /// That folder. In a browser, the address keeps unsaved work instead.
@@ -43,7 +43,7 @@ pub struct App {
     pub(crate) session: Session,
     /// Finished result folders.
     pub(crate) results: Results,
-    /// Scenario files: what is open as text.
+    /// The open scenario text and its file.
     pub(crate) files: Files,
     /// Settings.
     pub(crate) settings: Settings,
@@ -51,9 +51,9 @@ pub struct App {
     pub(crate) notices: Notices,
     /// Command palette.
     pub(crate) palette: Palette,
-    /// All keys are shown.
+    /// Whether the list of shortcuts is shown.
     pub(crate) shortcuts: bool,
-    /// What the window's title says.
+    /// The window's title.
     pub(crate) title: String,
     /// The start page, the form and the experiments.
     pub(crate) pages: Pages,
@@ -63,7 +63,7 @@ pub struct App {
 }
 
 impl App {
-    /// The app with what was remembered.
+    /// Creates the app from its persisted state.
     pub fn new(creation: &eframe::CreationContext<'_>) -> Self {
         let load = |storage: &dyn eframe::Storage| {
             let settings = eframe::get_value(storage, settings::KEY).unwrap_or_default();
@@ -72,7 +72,7 @@ impl App {
         };
         let (settings, tree, numbers) = creation.storage.map(load).unwrap_or_default();
         let mut app = Self::with(&creation.egui_ctx, settings, Layout::new(tree, numbers));
-        // Where nothing is remembered, nothing is kept for the case of a crash.
+        // Without persistence, there is no crash recovery either.
         if creation.storage.is_some()
             && let Some(folder) = storage_folder()
         {
@@ -81,17 +81,17 @@ impl App {
         app
     }
 
-    /// The app with nothing remembered, in a context of the caller's own: for tests and measurements.
+    /// The app without persisted state, in the caller's context, for tests and benchmarks.
     pub fn in_context(context: &Context) -> Self {
         Self::with(context, Settings::default(), Layout::new(None, Default::default()))
     }
 
-    /// The simulation has something to show.
+    /// Whether the simulation has something to show.
     pub fn is_ready(&self) -> bool {
         self.session.is_ready() && self.session.frame.busy.is_none()
     }
 
-    /// Sets how fast time passes: simulated seconds a second; infinite: no limit.
+    /// Sets the speed in simulated seconds per second; infinite for no limit.
     pub fn set_speed(&mut self, times: f64) {
         use crate::worker::Speed;
         self.session.set_speed(if times.is_finite() { Speed::Times(times) } else { Speed::Unlimited });
@@ -102,7 +102,7 @@ impl App {
         (self.session.frame.now_ns, self.session.frame.snapshot.end_ns)
     }
 
-    /// What saved states hold, bytes.
+    /// The size of the checkpoints, bytes.
     pub fn checkpoint_bytes(&self) -> u64 {
         self.session.frame.checkpoint_bytes
     }
@@ -155,7 +155,7 @@ impl App {
         self.layout.follow(&self.session);
     }
 
-    /// Puts a panel into the window, or takes it out.
+    /// Shows or hides a panel.
     pub(crate) fn toggle_panel(&mut self, panel: &str) {
         self.layout.toggle(panel);
     }
@@ -185,7 +185,7 @@ impl App {
         self.turn_to(Page::Results);
     }
 
-    /// Takes a picture of the window.
+    /// Takes a screenshot of the window.
     pub(crate) fn export_picture(&mut self) {
         self.pictures.take("window.png", None);
     }
@@ -205,7 +205,7 @@ impl App {
         self.layout.toggle_all_numbers();
     }
 
-    /// Puts all panels back.
+    /// Restores the default layout.
     pub(crate) fn reset_layout(&mut self) {
         self.layout.reset();
     }

@@ -15,9 +15,9 @@ const HEIGHT: f32 = 48.0;
 const SENTENCE: f32 = 24.0;
 
 /// A finding about the run.
-struct Words {
+struct Finding {
     colour: Color32,
-    /// Of when.
+    /// The period that it covers.
     when: String,
     headline: String,
     /// Its details.
@@ -48,7 +48,7 @@ impl App {
                 } else if [Some(now), self.bottleneck(tokens)]
                     .iter()
                     .flatten()
-                    .filter(|own| own.show(ui, tokens))
+                    .filter(|words| words.show(ui, tokens))
                     .count()
                     > 0
                 {
@@ -59,21 +59,21 @@ impl App {
     }
 
     /// The latest blocks: what is wrong, or else the largest part of their delay.
-    fn now(&self, tokens: &Tokens) -> Words {
+    fn now(&self, tokens: &Tokens) -> Finding {
         let (session, terms) = (&self.session, self.session.terms());
-        let words = |colour: Color32, headline: &str, text: String| Words {
+        let words = |colour: Color32, headline: &str, text: String| Finding {
             colour,
             when: format!("last {RECENT} {}s", terms.step),
             headline: headline.to_owned(),
             text,
         };
         if let Some(reason) = &session.failed {
-            return Words {
+            return Finding {
                 when: String::new(),
                 ..words(tokens.error, "This run has stopped", reason.clone())
             };
         }
-        if session.opened.as_ref().is_some_and(|own| own.metric.scope == Scope::Fleet) {
+        if session.opened.as_ref().is_some_and(|opened| opened.metric.scope == Scope::Fleet) {
             return self.rollups(tokens);
         }
         let ready = session.is_ready();
@@ -85,32 +85,33 @@ impl App {
         let mut facts = health.as_ref().map(|health| health.facts(slot_ns)).unwrap_or_default();
         let wrong = health.as_ref().and_then(Health::headline);
         match (session.verdict().filter(|_| ready), wrong) {
-            (found, Some(wrong)) => {
-                let limit = found.map(|v| format!("{}: {}", v.headline(), v.explanation(terms)));
+            (verdict, Some(wrong)) => {
+                let limit = verdict.map(|v| format!("{}: {}", v.headline(), v.explanation(terms)));
                 let text = format!("{}. {}", capital(&facts.join("; ")), limit.unwrap_or_default());
                 words(tokens.error, wrong, text)
             }
-            (Some(found), None) => {
+            (Some(verdict), None) => {
                 facts.iter_mut().for_each(|fact| *fact = format!("{}. ", capital(fact)));
-                let text = format!("{}{}", facts.concat(), found.explanation(terms));
-                words(found.kind.colour(tokens), &found.headline(), text)
+                let text = format!("{}{}", facts.concat(), verdict.explanation(terms));
+                words(verdict.kind.colour(tokens), &verdict.headline(), text)
             }
             (None, None) => {
                 let what = session.frame.busy.as_ref().map_or("No block has been executed yet", |b| &b.what);
                 let text = format!("Appears once two thirds of the {} have executed a block.", terms.weight);
-                Words { when: String::new(), ..words(tokens.faint, what, text) }
+                Finding { when: String::new(), ..words(tokens.faint, what, text) }
             }
         }
     }
 
     /// What a mined chain loses to forks, before the largest part of its delay; `None` until a block has won or lost.
-    fn stale_blocks(&self, tokens: &Tokens) -> Option<Words> {
+    fn stale_blocks(&self, tokens: &Tokens) -> Option<Finding> {
         let blocks = &self.session.snapshot().blocks;
-        let count =
-            |standing| blocks.iter().filter(|own| own.measured && own.standing == standing).count() as u64;
+        let count = |standing| {
+            blocks.iter().filter(|block| block.measured && block.standing == standing).count() as u64
+        };
         let (stale, canonical) = (count(Standing::Stale), count(Standing::Canonical));
         let delay = self.session.verdict().filter(|_| stale + canonical > 0)?;
-        Some(Words {
+        Some(Finding {
             colour: if stale > 0 { tokens.warning } else { tokens.good },
             when: "since the warm-up".to_owned(),
             headline: format!("Stale blocks: {stale} of {}", format::count(stale + canonical)),
@@ -119,11 +120,12 @@ impl App {
     }
 
     /// Which resource of the rollups is saturated so far.
-    fn rollups(&self, tokens: &Tokens) -> Words {
+    fn rollups(&self, tokens: &Tokens) -> Finding {
         let whole = self.session.whole().filter(|whole| whole.summary.has_answer());
         let when = "rollups, so far".to_owned();
         let Some(run) = whole.and_then(|whole| whole.summary.runs.get(self.session.lane())) else {
-            let so_far = self.session.venues().and_then(|own| Some((own.confirmed, own.soft_p95_ns?)));
+            let so_far =
+                self.session.venues().and_then(|venues| Some((venues.confirmed, venues.soft_p95_ns?)));
             let waiting =
                 self.session.frame.busy.as_ref().map_or("No rollup block yet", |busy| &busy.what).to_owned();
             let headline = so_far.map_or(waiting, |(count, p95_ns)| {
@@ -134,25 +136,25 @@ impl App {
                 )
             });
             let text = "These figures include the warm-up. Metrics appear three slots after the first measured L1 slot.".to_owned();
-            return Words { colour: tokens.faint, when, headline, text };
+            return Finding { colour: tokens.faint, when, headline, text };
         };
-        let venues = self.session.venues().into_iter().flat_map(|own| &own.list);
-        let down = venues.filter(|own| self.session.is_down(own)).count() as u64;
+        let venues = self.session.venues().into_iter().flat_map(|venues| &venues.list);
+        let down = venues.filter(|venue| self.session.is_down(venue)).count() as u64;
         let (colour, headline, shown) = match &run.saturated {
             _ if down > 0 => {
                 (tokens.error, format!("Sequencer down: {}", format::plural(down, "rollup")), None)
             }
-            Some(found) => (
-                tokens.resource(found.resource),
-                format!("Saturated: {}", found.name),
-                Some(found.evidence.clone()),
+            Some(saturated) => (
+                tokens.resource(saturated.resource),
+                format!("Saturated: {}", saturated.name),
+                Some(saturated.evidence.clone()),
             ),
             None => (tokens.faint, "No rollup resource is saturated".to_owned(), None),
         };
         let figures = shown.into_iter().chain(figures(run, ["soft_p95_ms", "rollup_served_share"]));
         let l1 =
             self.session.health().as_ref().and_then(Health::headline).map(|wrong| format!("L1: {wrong}"));
-        Words { colour, when, headline, text: figures.chain(l1).collect::<Vec<_>>().join(" · ") }
+        Finding { colour, when, headline, text: figures.chain(l1).collect::<Vec<_>>().join(" · ") }
     }
 
     /// The answer of the whole run so far, and its details; `None` until something was measured, and if the run has failed.
@@ -162,7 +164,8 @@ impl App {
         let (answer, metric) = (&whole.summary.answer, session.opened.as_ref()?.metric);
         let former =
             self.files.variation().filter(|_| self.files.document.has_run() && session.comparison.is_none());
-        let sentence = match former.and_then(|own| own.former.as_ref()).zip(session.main_value()) {
+        let sentence = match former.and_then(|variation| variation.former.as_ref()).zip(session.main_value())
+        {
             Some((former, value)) => format!("The {} goes from {former} to {value}.", metric.label),
             None if whole.finished => answer.sentence.clone(),
             None => {
@@ -175,24 +178,25 @@ impl App {
     }
 
     /// The bottleneck of the whole run, if the metric has one and it is known.
-    fn bottleneck(&self, tokens: &Tokens) -> Option<Words> {
+    fn bottleneck(&self, tokens: &Tokens) -> Option<Finding> {
         let whole = self.session.whole().filter(|whole| whole.summary.answer.has_bottleneck)?;
-        let colour = |resource: Option<_>| resource.map_or(tokens.faint, |own| tokens.resource(own));
-        if let Some(found) = self.session.bottleneck() {
-            let (headline, text) = (found.verdict.clone(), found.evidence.clone());
-            return Some(Words {
-                colour: colour(found.kind),
+        let colour =
+            |resource: Option<_>| resource.map_or(tokens.faint, |resource| tokens.resource(resource));
+        if let Some(bottleneck) = self.session.bottleneck() {
+            let (headline, text) = (bottleneck.verdict.clone(), bottleneck.evidence.clone());
+            return Some(Finding {
+                colour: colour(bottleneck.kind),
                 when: "measured by probe runs".to_owned(),
                 headline,
                 text,
             });
         }
-        // That nothing is saturated does not show that nothing would help.
+        // Even if nothing is saturated, an improvement may still help.
         let (answer, base) =
             (&whole.summary.answer, whole.summary.runs.first().filter(|_| whole.has_estimate)?);
-        Some(Words {
+        Some(Finding {
             colour: colour(if base.has_rollups {
-                base.saturated.as_ref().map(|own| own.resource)
+                base.saturated.as_ref().map(|saturated| saturated.resource)
             } else {
                 base.leader
             }),
@@ -211,8 +215,8 @@ fn figures<const N: usize>(run: &Run, names: [&str; N]) -> impl Iterator<Item = 
         .map(move |metric| format!("{}: {}", metric.label, run.text(metric.name)))
 }
 
-impl Words {
-    /// Draws it in one line; whether it was clicked.
+impl Finding {
+    /// Draws it on one line, and returns whether it was clicked.
     fn show(&self, ui: &mut Ui, tokens: &Tokens) -> bool {
         let (mark, _) = ui.allocate_exact_size(vec2(9.0, 9.0), Sense::hover());
         ui.painter().rect_filled(mark, 2, self.colour);

@@ -48,7 +48,7 @@ impl App {
     }
 
     fn page_tabs(&self, ui: &mut Ui, commands: &mut Vec<Command>) {
-        let running = self.pages.experiments.iter().filter(|own| own.is_running()).count();
+        let running = self.pages.experiments.iter().filter(|experiment| experiment.is_running()).count();
         for page in Page::ALL {
             let name = match page {
                 Page::Experiments if running > 0 => format!("{} ({running} running)", page.name()),

@@ -1,4 +1,4 @@
-//! All keys at a glance.
+//! The list of keyboard shortcuts.
 
 use super::App;
 use crate::command::{Command, Menu};
@@ -17,7 +17,7 @@ impl App {
             ui.add_space(6.0);
             ScrollArea::vertical().max_height(620.0).show(ui, |ui| {
                 ui.columns(2, |columns| {
-                    // The longest menu is that of time; it has a column of its own.
+                    // The time menu is the longest, so it has its own column.
                     let halves = [&[Menu::File, Menu::Edit, Menu::View][..], &[Menu::Run]];
                     for (ui, menus) in columns.iter_mut().zip(halves) {
                         menus.iter().for_each(|menu| of_menu(ui, tokens, *menu));

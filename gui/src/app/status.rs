@@ -1,4 +1,4 @@
-//! The line at the bottom of the window: the latest notice, and the digest that tells runs apart.
+//! The status line at the bottom of the window: the latest notice, and the run's digest.
 
 use super::App;
 use crate::format;
@@ -19,12 +19,12 @@ impl App {
                 if self.pages.shown == Page::Live {
                     self.digest(ui, tokens);
                 }
-                let experiment = self.pages.experiments.iter().find(|own| own.is_running());
+                let experiment = self.pages.experiments.iter().find(|experiment| experiment.is_running());
                 let busy =
                     self.results.busy().map(|(what, _)| what).filter(|_| self.pages.shown != Page::Results);
-                if let Some(what) =
-                    busy.or_else(|| experiment.map(|own| format!("{} is running", own.setup.title())))
-                {
+                if let Some(what) = busy.or_else(|| {
+                    experiment.map(|experiment| format!("{} is running", experiment.setup.title()))
+                }) {
                     ui.label(RichText::new(what).size(size::SMALL).color(tokens.accent));
                 }
                 ui.with_layout(Layout::left_to_right(Align::Center), |ui| self.notices.line(ui, tokens));
@@ -32,7 +32,7 @@ impl App {
         });
     }
 
-    /// The run's digest once it is over, before that the hash of its state; and whether a replay was equal.
+    /// The run's digest once it is over, before that its state hash; and whether a replay matched.
     fn digest(&self, ui: &mut Ui, tokens: &Tokens) {
         let frame = &self.session.frame;
         let (name, digest, meaning) = match self.session.digests().first() {

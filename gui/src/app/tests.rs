@@ -1,4 +1,4 @@
-//! The window driven as a person would drive it, through the names that screen readers see.
+//! Drives the GUI as a user would, through the names that screen readers see.
 
 mod answers;
 mod compare;
@@ -34,7 +34,7 @@ fn assert_legible(folder: &std::path::Path) {
     let mut faults = Vec::new();
     for file in std::fs::read_dir(folder).expect("the folder is made").flatten() {
         let name = file.file_name().to_string_lossy().into_owned();
-        if file.path().extension().is_some_and(|own| own == "svg") {
+        if file.path().extension().is_some_and(|extension| extension == "svg") {
             faults.extend(figure_layout::faults(&name, &std::fs::read_to_string(file.path()).expect("text")));
             if let Some(kept) = std::env::var_os("LIGHTCONE_SCREENSHOTS") {
                 std::fs::copy(file.path(), PathBuf::from(kept).join(name)).expect("it is copied");
@@ -73,7 +73,7 @@ fn window(name: &str, text: &str) -> Harness<'static, App> {
     })
 }
 
-/// Turns a slider to a share of its way.
+/// Moves a slider to a fraction of its range.
 fn turn(window: &mut Harness<'_, App>, name: &str, share: f32) {
     let rect = window.get_by_role_and_label(Role::Slider, name).rect();
     window.drag_at(rect.center());
@@ -85,7 +85,7 @@ fn turn(window: &mut Harness<'_, App>, name: &str, share: f32) {
     window.run_steps(2);
 }
 
-/// Steps until something holds.
+/// Steps until a condition holds.
 fn until(window: &mut Harness<'_, App>, what: &str, mut holds: impl FnMut(&App) -> bool) {
     let started = Instant::now();
     loop {
@@ -157,7 +157,7 @@ fn the_speed_slider_and_the_keys_change_how_fast_time_passes() {
         let snapshot = app.session.snapshot();
         snapshot.now_ns == snapshot.end_ns && snapshot.end_ns > 0
     });
-    // The worker tells of it after the picture that shows the end.
+    // The worker reports it after the frame that shows the end.
     until(&mut window, "it says so", |app| {
         app.notices.list().iter().any(|n| n.text.starts_with("The run is over"))
     });
@@ -199,17 +199,17 @@ fn the_palette_finds_and_runs_a_command() {
     assert_ne!(window.state().settings.dark, dark);
 }
 
-/// Whether this machine has anything to draw with, be it in software.
+/// Whether this machine has a renderer, even a software one.
 fn has_renderer() -> bool {
     let create = || {
         egui_kittest::wgpu::create_render_state(egui_kittest::wgpu::default_wgpu_setup(), Default::default())
     };
-    let found = std::panic::catch_unwind(create).is_ok();
-    if !found {
+    let has_adapter = std::panic::catch_unwind(create).is_ok();
+    if !has_adapter {
         // Not `eprintln!`, which the test harness hides.
         let _ = writeln!(std::io::stderr(), "skipped: no graphics adapter (in software: Mesa's lavapipe)");
     }
-    found
+    has_adapter
 }
 
 #[test]
@@ -260,7 +260,7 @@ fn a_slider_is_an_intervention_that_undo_takes_back() {
     assert!(
         matches!(made.change, Change::Bandwidth { of: Scope::All, factor_ppm } if factor_ppm > 1_500_000)
     );
-    // On for a while, so that it makes a difference.
+    // Run on for a while, so that the change has an effect.
     let later = at + 3_000_000_000;
     window.state_mut().session.seek(later);
     until(&mut window, "later", |app| now_ns(app) == later && app.session.frame.busy.is_none());
@@ -294,9 +294,9 @@ fn a_run_with_interventions_replays_without_the_window_to_the_same_digest() {
         until(&mut window, "further on", |app| now_ns(app) == next && app.session.frame.busy.is_none());
     }
     let frame = Arc::clone(&window.state().session.frame);
-    let mut plan = (**window.state().session.plan().expect("a scenario is open")).clone();
-    plan.interventions = frame.interventions.to_vec();
-    let mut alone = Simulation::of(plan).expect("the plan is sound");
+    let mut model = (**window.state().session.plan().expect("a scenario is open")).clone();
+    model.interventions = frame.interventions.to_vec();
+    let mut alone = Simulation::of(model).expect("the plan is sound");
     alone.run_until(SimTime(frame.snapshot.now_ns), u64::MAX).expect("it runs");
     assert_eq!(alone.digest(), frame.snapshot.digest);
 }

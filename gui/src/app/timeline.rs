@@ -1,4 +1,4 @@
-//! The timeline: blocks as they went, those that were computed and lie ahead, interventions, checkpoints; drag to go
+//! The timeline: past blocks, computed blocks that lie ahead, interventions and checkpoints; drag to seek
 //! anywhere. It zooms, loops a range, and has lanes for nodes that are down and for each rollup.
 
 mod absences;
@@ -25,7 +25,7 @@ pub struct Timeline {
 
 /// Height of the strip of blocks.
 const TRACK: f32 = 26.0;
-/// How strongly blocks are drawn that were computed and lie ahead.
+/// The opacity of computed blocks that lie ahead.
 const AHEAD: f32 = 0.35;
 
 /// The shortest time that can be shown, ns.
@@ -34,12 +34,12 @@ const SPAN_MIN_NS: f64 = 1e6;
 /// The height of the lanes, points.
 pub fn lanes_height(session: &Session) -> f32 {
     let rollups =
-        session.plan().map_or(0, |plan| plan.rollups.iter().map(|fleet| fleet.count as usize).sum());
+        session.plan().map_or(0, |model| model.rollups.iter().map(|fleet| fleet.count as usize).sum());
     absences::HEIGHT + lanes::height(rollups.min(crate::venues::SHOWN_MAX))
 }
 
 impl Timeline {
-    /// Draws it; dragging goes to where the pointer is.
+    /// Draws it; dragging seeks to the pointer.
     pub fn show(&mut self, ui: &mut Ui, session: &mut Session, tokens: &Tokens) {
         let width = ui.available_width();
         let (rect, response) =
@@ -62,7 +62,7 @@ impl Timeline {
         let past = Rect::from_min_max(track.min, pos2(x(now_ns), track.bottom()));
         painter.rect_filled(past, 4, tokens.line.gamma_multiply(0.6));
         let slot_ns = session.opened.as_ref().map_or(1, |o| o.slot_ns);
-        let consensus = session.plan().and_then(|plan| Some(plan.chains.first()?.consensus.deadlines()));
+        let consensus = session.plan().and_then(|model| Some(model.chains.first()?.consensus.deadlines()));
         let deadlines = consensus.unwrap_or_default().into_iter().map(|(ns, _)| ns as f32 / slot_ns as f32);
         let deadlines: Vec<f32> = deadlines.filter(|share| *share < 1.0).collect();
         let is_seen = |block: &&Arc<BlockSummary>| {
@@ -82,13 +82,13 @@ impl Timeline {
         }
         let font = FontId::proportional(10.5);
         if let Some((whole, steps)) =
-            session.whole().and_then(|own| Some((own, own.absences.get(session.lane())?)))
+            session.whole().and_then(|whole| Some((whole, whole.absences.get(session.lane())?)))
         {
             let lane = Rect::from_x_y_ranges(
                 track.x_range(),
                 track.bottom() + 1.0..=track.bottom() + absences::HEIGHT,
             );
-            absences::draw(&painter, tokens, (steps, whole.at_ns), lane, &x);
+            absences::draw(&painter, tokens, steps, whole.at_ns, lane, &x);
         }
         if let Some((whole, venues)) = session.whole().zip(session.venues()) {
             let below = all.with_min_y(track.bottom() + absences::HEIGHT + 1.0);
@@ -203,8 +203,8 @@ impl Timeline {
                     ui.label(format!("block {}, slot {}, already computed", block.height, block.key.slot));
                 }
                 let near = session.frame.interventions.iter().filter(|i| i.at_ns.abs_diff(ns) < (to_ns - from_ns) / 150);
-                if let Some(plan) = session.plan() {
-                    near.for_each(|i| _ = ui.label(crate::change::words(&i.change, plan)));
+                if let Some(model) = session.plan() {
+                    near.for_each(|i| _ = ui.label(crate::change::words(&i.change, model)));
                 }
                 if session.has_rollups() {
                     ui.label("A rollup's lane has its blocks, and below them its batches until they are posted (orange) and final (green)");
@@ -279,7 +279,7 @@ fn draw_block(
             from = to;
         }
     }
-    // There is room for what is due in a slot.
+    // There is room for the slot's deadlines.
     if cell.width() > 24.0 {
         for share in deadlines {
             let at = cell.left() + share * cell.width();
@@ -290,7 +290,7 @@ fn draw_block(
         painter.rect_filled(Rect::from_min_size(cell.min, vec2(2.0, cell.height())), 1, tokens.arrived);
     }
     if block.standing == Standing::Stale {
-        // On an abandoned fork.
+        // A stale block.
         let below = Rect::from_min_max(pos2(cell.left(), cell.bottom() - 3.0), cell.max);
         painter.rect_filled(below, 0.0, tokens.error.gamma_multiply(strength));
     }

@@ -11,7 +11,7 @@ use eframe::egui::{
 
 /// Height of the bar.
 const HEIGHT: f32 = 96.0;
-/// Position of the speed slider that means no limit, decimal exponent.
+/// The speed slider's position for no limit, as a decimal exponent.
 const UNLIMITED: f64 = 3.35;
 
 impl App {
@@ -108,13 +108,13 @@ impl App {
         ui.label(RichText::new(speed.text()).color(tokens.ink));
     }
 
-    /// What takes a while, and how fast time passes.
+    /// The work in progress, and the current speed.
     fn progress(&mut self, ui: &mut Ui, tokens: &Tokens, commands: &mut Vec<Command>) {
         let frame = std::sync::Arc::clone(&self.session.frame);
         let Some(busy) = &frame.busy else {
             if frame.playing {
                 let events = format::prefixed(frame.events_per_s);
-                let skips = self.session.plan().is_some_and(|plan| crate::worker::skips_idle_time(plan));
+                let skips = self.session.plan().is_some_and(|model| crate::worker::skips_idle_time(model));
                 let note = if skips { "idle time is skipped · " } else { "" };
                 let text = format!("{note}{:.2}x achieved · {events}events/s", frame.achieved);
                 ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));
@@ -137,7 +137,7 @@ impl App {
     }
 }
 
-/// Pictures on the buttons.
+/// The buttons' icons.
 #[derive(Clone, Copy)]
 enum Icon {
     Play,

@@ -47,12 +47,12 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
     let shares = |window: &mut Harness<'_, App>, speed_ppm: u64| {
         until(window, "the venues are shown", |app| {
             let is_new =
-                app.session.plan().is_some_and(|plan| plan.rollups[1].execution.speed_ppm == speed_ppm);
+                app.session.plan().is_some_and(|model| model.rollups[1].execution.speed_ppm == speed_ppm);
             is_new
                 && app
                     .session
                     .venues()
-                    .is_some_and(|own| own.list.iter().all(|venue| !venue.blocks.is_empty()))
+                    .is_some_and(|venues| venues.list.iter().all(|venue| !venue.blocks.is_empty()))
         });
         until_shown(window, "The way to the equilibrium");
         let newcomer = &window.state().session.venues().expect("they are shown").list[1];
@@ -86,7 +86,9 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
     click(&mut window, "Export the figure");
     screenshot(&mut window, "5-answer");
     let exported = std::fs::read_dir(folder.path().join(crate::export::FOLDER)).expect("exported").flatten();
-    let svg = exported.map(|own| own.path()).find(|path| path.extension().is_some_and(|own| own == "svg"));
+    let svg = exported
+        .map(|entry| entry.path())
+        .find(|path| path.extension().is_some_and(|extension| extension == "svg"));
     let svg = std::fs::read_to_string(svg.expect("a figure")).expect("text");
     assert!(svg.contains("newcomer: speed 0.2"), "{svg}");
 }
@@ -143,7 +145,7 @@ fn seconds(printed: &str) -> f64 {
 }
 
 /// `LIGHTCONE_PRINTED` is a folder with what the command printed and wrote, and `LIGHTCONE_SCENARIOS` can list some of the scenarios.
-/// The plans determine the results, so where they are equal and expensive, the GUI opens the command's results.
+/// The models determine the results, so where they are equal and expensive, the GUI opens the command's results.
 #[test]
 #[ignore = "needs the runs of every scenario; the step `answers` of .ci/full"]
 fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints() {
@@ -153,23 +155,28 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
     let has_data = std::env::var_os("LIGHTCONE_DATA").is_some();
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     // The GUI lists the presets after these.
-    let scenarios = (0..=u8::MAX).zip(shipped::Shipped::all()).filter(|(_, own)| own.question().is_some());
-    for (position, own) in scenarios {
-        if chosen.as_ref().is_some_and(|names| !names.split(',').any(|name| name == own.name)) {
+    let scenarios =
+        (0..=u8::MAX).zip(shipped::Shipped::all()).filter(|(_, scenario)| scenario.question().is_some());
+    for (position, listed) in scenarios {
+        if chosen.as_ref().is_some_and(|names| !names.split(',').any(|name| name == listed.name)) {
             continue;
-        } else if !has_data && own.text.contains("LIGHTCONE_DATA") {
-            _ = writeln!(std::io::stderr(), "skipped: {} needs LIGHTCONE_DATA", own.name);
+        } else if !has_data && listed.text.contains("LIGHTCONE_DATA") {
+            _ = writeln!(std::io::stderr(), "skipped: {} needs LIGHTCONE_DATA", listed.name);
             continue;
         }
         let (mut window, _home) = start_page();
-        let output = Path::new(&outputs).join(own.name).with_extension("txt");
+        let output = Path::new(&outputs).join(listed.name).with_extension("txt");
         let printed = std::fs::read_to_string(output).expect("the step `scenarios` has run it");
         let context = window.ctx.clone();
-        let folder = Path::new(&outputs).join(own.name);
+        let folder = Path::new(&outputs).join(listed.name);
         let manifest = sim_core::observe::reader::read_manifest(&folder).expect("the command's results");
         let scenario =
-            crate::files::check::check(own.text, Path::new(own.name)).scenario.expect("it is sound");
-        assert!(scenario.plans().eq(manifest.arms.iter().map(|arm| &arm.model)), "{}: other plans", own.name);
+            crate::files::check::check(listed.text, Path::new(listed.name)).scenario.expect("it is sound");
+        assert!(
+            scenario.plans().eq(manifest.arms.iter().map(|arm| &arm.model)),
+            "{}: other plans",
+            listed.name
+        );
         if seconds(&printed) <= REPEATED_S {
             crate::command::Command::AnswerShipped(position).run(window.state_mut(), &context);
         } else {
@@ -178,27 +185,27 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
         let summary = &answered(&mut window).summary;
         let (answer, rows) = (summary.answer.clone(), summary.table.cells.clone());
         for said in [&answer.sentence, &answer.bottleneck] {
-            assert!(words(&printed).contains(&words(said)), "{}: {said}\n{printed}", own.name);
+            assert!(words(&printed).contains(&words(said)), "{}: {said}\n{printed}", listed.name);
         }
         window.get_by_label(&crate::format::advice(&answer.sentence));
         assert_eq!(
             window.query_by_label(&answer.bottleneck).is_some(),
             answer.has_bottleneck,
             "{}",
-            own.name
+            listed.name
         );
         for (n, row) in rows.iter().enumerate() {
             assert!(
                 printed.lines().any(|line| words(line) == words(&row.join(" "))),
                 "{}: {row:?}\n{printed}",
-                own.name
+                listed.name
             );
             let is_shown = |cell: &String| {
                 cell.is_empty() || window.query_all_by_label(&crate::format::line(cell, 80)).next().is_some()
             };
             // The GUI has the headings in words.
-            assert!(n == 0 || row.iter().all(is_shown), "{}: {row:?}", own.name);
+            assert!(n == 0 || row.iter().all(is_shown), "{}: {row:?}", listed.name);
         }
-        screenshot(&mut window, own.name);
+        screenshot(&mut window, listed.name);
     }
 }

@@ -7,7 +7,7 @@ use sim_core::simulation::Resources;
 
 /// The small chain with two arms that repeat its blocks and one that cannot.
 fn arms() -> String {
-    // As much stake on every line: with few blocks, who proposes them would hide what a line changes.
+    // Equal stake on every link: with few blocks, the choice of proposers would hide a link's effect.
     SMALL.replace("(count: 60)", "(count: 60, stake: Equal)").replace(
         "workload:",
         r#"compare: [
@@ -52,7 +52,7 @@ fn compared_arms_stand_on_one_clock_and_have_the_digests_they_have_without_the_w
     let ends: Vec<u64> = scenario.plans().filter_map(Model::end_ns).collect();
     let at = 9_123_456_789;
     assert!(ends.iter().all(|end| *end > at));
-    // There and back, so that checkpoints and replay take part.
+    // Forward and back, to exercise checkpoints and replay.
     for to in [at, 2_500_000_000, at] {
         go(&mut window, to);
         let session = &window.state().session;
@@ -63,9 +63,9 @@ fn compared_arms_stand_on_one_clock_and_have_the_digests_they_have_without_the_w
     let mut base = Simulation::of(scenario.base.clone()).expect("the plan is sound");
     base.run().expect("it runs");
     let contents = Arc::new(base.contents());
-    let alone = |plan: &Model, pinned: bool| {
+    let alone = |model: &Model, pinned: bool| {
         let resources = Resources { pinned: pinned.then(|| Arc::clone(&contents)), ..Resources::default() };
-        let mut run = Simulation::with_resources(plan.clone(), &resources).expect("the plan is sound");
+        let mut run = Simulation::with_resources(model.clone(), &resources).expect("the plan is sound");
         run.run_until(SimTime(at), u64::MAX).expect("it runs");
         run.digest().to_string()
     };
@@ -94,11 +94,11 @@ fn a_name_shows_that_run_in_the_other_panels_and_numbers_have_differences() {
     {
         window.get_by_label(label);
     }
-    let plan = session.plan().expect("it is open");
-    let network = crate::compare::rows(&[session.snapshot_of(0), session.snapshot_of(2)], &[plan, plan]);
+    let model = session.plan().expect("it is open");
+    let network = crate::compare::rows(&[session.snapshot_of(0), session.snapshot_of(2)], &[model, model]);
     let change = network[0].cells[1].change.expect("both have blocks");
     assert!(change > 0.1, "half the bandwidth makes the network slower: {change}");
-    // Knobs stay: what is compared stays what it is.
+    // The controls are disabled, so the compared runs cannot change.
     session.apply(Change::Load { factor_ppm: 2_000_000 });
     until(&mut window, "it is refused", |app| {
         app.notices.list().iter().any(|n| n.text.contains("end the comparison"))
@@ -110,20 +110,20 @@ fn the_first_difference_is_found_and_all_clocks_go_there() {
     let mut window = compared("difference.ron");
     window.get_by_label("First difference of 10x execution speed").click();
     until(&mut window, "it is found", |app| {
-        let found = app.session.comparison.as_ref().and_then(|c| c.lanes[1].diverged.clone());
-        found.is_some_and(|f| app.session.frame.now_ns == f.at_ns + 1 && app.session.frame.busy.is_none())
+        let diverged = app.session.comparison.as_ref().and_then(|c| c.lanes[1].diverged.clone());
+        diverged.is_some_and(|f| app.session.frame.now_ns == f.at_ns + 1 && app.session.frame.busy.is_none())
     });
     let session = &window.state().session;
-    let found = session.comparison.as_ref().and_then(|c| c.lanes[1].diverged.clone()).expect("found");
-    assert!(found.at_ns < found.second * 1_000_000_000);
-    assert_eq!(session.selection.node, Some(found.nodes[0]));
+    let diverged = session.comparison.as_ref().and_then(|c| c.lanes[1].diverged.clone()).expect("found");
+    assert!(diverged.at_ns < diverged.second * 1_000_000_000);
+    assert_eq!(session.selection.node, Some(diverged.nodes[0]));
     // Blocks are built ahead of their slot: faster execution first shows where another node has executed one.
-    let block = found.block.expect("a block differs");
+    let block = diverged.block.expect("a block differs");
     assert_eq!(session.selection.block, Some(block));
-    assert_ne!(found.nodes[0], block.proposer);
+    assert_ne!(diverged.nodes[0], block.proposer);
     let there = digests(window.state());
     assert_ne!(there[0], there[1]);
-    go(&mut window, found.at_ns);
+    go(&mut window, diverged.at_ns);
     let before = digests(window.state());
     assert_eq!(before[0], before[1]);
 }

@@ -70,7 +70,9 @@ fn text(window: &Harness<'_, App>) -> String {
 }
 
 pub(super) fn finished<'w>(window: &'w mut Harness<'_, App>) -> &'w View {
-    until(window, "it ends", |app| app.pages.experiments.last().is_some_and(|own| !own.is_running()));
+    until(window, "it ends", |app| {
+        app.pages.experiments.last().is_some_and(|experiment| !experiment.is_running())
+    });
     window.run_steps(2);
     let app = window.state();
     match &app.pages.experiments.last().expect("it was started").state {
@@ -90,7 +92,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     until_shown(&mut window, "Key settings");
     // Beyond nodes and speed, these only make the runs short.
     let shorter = ["rollups.0.demand.rate=10 tx/s", "rollups.0.demand.accounts=100", "run.blocks=2"];
-    for (path, value) in shorter.iter().filter_map(|own| own.split_once('=')) {
+    for (path, value) in shorter.iter().filter_map(|assignment| assignment.split_once('=')) {
         set(&mut window, path, value);
     }
     enter(&mut window, "Search the settings", "");
@@ -184,7 +186,9 @@ fn bsc_is_swept_over_execution_speed_and_bandwidth_read_in_a_sentence_and_export
     click(&mut window, "Export the figure");
     super::answers::screenshot(&mut window, "bsc-2-map");
     let exported = std::fs::read_dir(folder.path().join("exports")).expect("exported").flatten();
-    let svg = exported.map(|own| own.path()).find(|path| path.extension().is_some_and(|own| own == "svg"));
+    let svg = exported
+        .map(|entry| entry.path())
+        .find(|path| path.extension().is_some_and(|extension| extension == "svg"));
     let svg = std::fs::read_to_string(svg.expect("a figure")).expect("text");
     assert!(svg.contains("over execution.speed and network.bandwidth") && svg.contains(&range), "{svg}");
 }
@@ -270,9 +274,9 @@ fn a_scenario_that_names_a_file_by_a_relative_path_is_run_with_that_file() {
     click(&mut window, "Sweep nodes.count");
     click(&mut window, "Start");
     let View::Sweep(opened) = finished(&mut window) else { panic!("it is a sweep") };
-    let plan = opened.scenario(2).expect("its last point").base;
+    let model = opened.scenario(2).expect("its last point").base;
     assert_eq!(
-        (plan.nodes.count, plan.nodes.region_weights.iter().filter(|(_, share)| *share > 0).count()),
+        (model.nodes.count, model.nodes.region_weights.iter().filter(|(_, share)| *share > 0).count()),
         (24, 2)
     );
 }
@@ -337,5 +341,5 @@ fn an_argument_may_name_a_shipped_scenario_or_a_preset() {
         assert_eq!(window.state().files.document.name(), name);
     }
     window.state_mut().open_argument(Path::new("monda"), &context);
-    assert!(window.state().notices.list().iter().any(|own| own.text.contains("did you mean `monad`")));
+    assert!(window.state().notices.list().iter().any(|notice| notice.text.contains("did you mean `monad`")));
 }

@@ -14,7 +14,7 @@ fn idle(window: &mut Harness<'_, App>) {
     until(window, "it is idle", |app| app.session.is_ready() && app.session.frame.busy.is_none());
 }
 
-/// Has a change made, then some time passes.
+/// Applies a change, then lets some time pass.
 fn change(window: &mut Harness<'_, App>, change: Change) {
     let before = window.state().session.frame.interventions.len();
     window.state().session.apply(change);
@@ -24,7 +24,7 @@ fn change(window: &mut Harness<'_, App>, change: Change) {
     until(window, "further on", |app| now_ns(app) == next && app.session.frame.busy.is_none());
 }
 
-/// Puts a text into the editor, as if it had been written.
+/// Puts a text into the editor, as if it had been typed.
 fn write(window: &mut Harness<'_, App>, text: &str) {
     let document = &mut window.state_mut().files.document;
     *document.text_mut() = text.to_owned();
@@ -143,7 +143,7 @@ fn a_broken_file_is_shown_with_its_problem_at_the_line_and_can_be_mended_and_run
     drop_on(&mut window, &broken);
     until(&mut window, "it is open", |app| app.files.document.text().contains("cuont"));
     window.run_steps(3);
-    // What ran goes on.
+    // The previous run continues.
     assert_eq!(window.state().session.plan().expect("a plan").nodes.count, 60);
     let before = now_ns(window.state());
     until(&mut window, "it goes on", |app| now_ns(app) > before);
@@ -157,7 +157,7 @@ fn a_broken_file_is_shown_with_its_problem_at_the_line_and_can_be_mended_and_run
         app.files.checked().is_some_and(|checked| checked.problems.is_empty())
     });
     window.key_press_modifiers(Modifiers::COMMAND, Key::Enter);
-    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|plan| plan.nodes.count == 40));
+    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|model| model.nodes.count == 40));
     window.run_steps(2);
     window.get_by_label("running");
 }
@@ -203,7 +203,7 @@ fn unsaved_work_is_asked_about_before_the_window_closes() {
     paused(&mut window);
     write(&mut window, &SMALL.replace("seed: 3", "seed: 4"));
     let asked = |window: &Harness<'_, App>| window.query_by_label("Save the changes to close.ron?").is_some();
-    // The window's own button.
+    // The window's close button.
     let viewport = window.input_mut().viewports.get_mut(&ViewportId::ROOT).expect("the window");
     viewport.events.push(ViewportEvent::Close);
     window.step();
@@ -240,7 +240,7 @@ fn a_dropped_scenario_opens_after_the_question_about_unsaved_work() {
     assert!(window.query_by_label("Save the changes to first.ron?").is_some());
     assert!(window.state().files.document.text().contains("seed: 4"));
     window.get_by_label("Don't save").click();
-    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|plan| plan.nodes.count == 30));
+    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|model| model.nodes.count == 30));
     assert_eq!(window.state().files.document.path.as_deref(), Some(&*other));
     assert_eq!(window.state().settings.recent[0], other);
     assert!(text_of(&file("first.ron", SMALL)).contains("seed: 3"));
@@ -374,7 +374,7 @@ fn unsaved_work_of_a_window_that_is_gone_is_offered_and_goes_on() {
             files.into_iter().any(|f| f.path().extension().is_some_and(|e| e == "ron"))
         };
         until(&mut window, "it is kept", |_| is_kept());
-        // The window goes without having been asked, as in a crash.
+        // The window disappears without a prompt, as in a crash.
     }
     let mut window = window("found.ron", SMALL);
     window.state_mut().recover_from(folder.path());
@@ -385,8 +385,8 @@ fn unsaved_work_of_a_window_that_is_gone_is_offered_and_goes_on() {
     until(&mut window, "it is there", |app| app.files.document.text() == mine);
     assert!(window.state().files.document.is_dirty());
     assert_eq!(window.state().files.document.name(), "lost.ron");
-    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|plan| plan.seed == 4));
-    // Saved, nothing is kept any more.
+    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|model| model.seed == 4));
+    // After saving, no recovery file is left.
     window.key_press_modifiers(Modifiers::COMMAND, Key::S);
     until(&mut window, "it is saved", |app| !app.files.document.is_dirty());
     window.run_steps(2);
@@ -411,12 +411,12 @@ fn every_command_is_in_the_palette_and_the_keys_are_listed() {
     assert!(listed.contains(&Command::OpenRecent(0)) && listed.contains(&Command::TogglePanel(0)));
     let titles: Vec<String> = listed.iter().map(|c| c.title(window.state())).collect();
     assert!(titles.contains(&"Open shipped quickstart".to_owned()), "{titles:?}");
-    // Escape closes the palette; what is chosen stays.
+    // Escape closes the palette; the selection stays.
     window.state_mut().session.selection.node = Some(3);
     window.key_press_modifiers(Modifiers::COMMAND, Key::K);
     window.run_steps(3);
     assert!(window.state().palette.is_open());
-    // Escape takes the focus from the field at once: it must not be somebody else's key then.
+    // Escape unfocuses the field at once, and must not also trigger another action.
     for _ in 0..2 {
         window.key_press(Key::Escape);
         window.run_steps(2);

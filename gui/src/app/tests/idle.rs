@@ -1,4 +1,4 @@
-//! Times in which nothing happens: in the window, and between mined blocks.
+//! Idle time: in the GUI, and between mined blocks.
 
 use super::sweep::{has, until_shown};
 use super::*;

@@ -61,8 +61,8 @@ fn frames_summaries_and_answers_survive_their_encoding() {
     assert_survives(&*session.frame);
     assert_survives(session.whole().expect("it is added up"));
     assert_survives(session.placement().expect("it is set up"));
-    let plan: &crate::change::Model = session.plan().expect("it is open");
-    assert_eq!(wire::read_request::<crate::change::Model>(&wire::request(plan)), *plan);
+    let model: &crate::change::Model = session.plan().expect("it is open");
+    assert_eq!(wire::read_request::<crate::change::Model>(&wire::request(model)), *model);
 
     let context = window.ctx.clone();
     window.state_mut().answer(&context);

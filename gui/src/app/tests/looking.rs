@@ -1,9 +1,9 @@
-//! Looking closer: nodes, links, blocks, groups; numbers beside plots; files.
+//! Inspecting nodes, links, blocks and groups; numbers beside plots; files.
 
 use super::*;
 use crate::session::Focus;
 
-/// Paused in the middle of a block's way.
+/// Paused while a block propagates.
 fn on_its_way(name: &str) -> Harness<'static, App> {
     let mut window = window(name, SMALL);
     paused(&mut window);
@@ -24,7 +24,7 @@ fn a_node_and_its_links_are_looked_at_with_clicks() {
     window.run_steps(3);
     window.get_by_role_and_label(Role::Label, "Node 7");
     let peer = window.state().session.placement().expect("placed").topology.neighbours(7)[0];
-    // It may be scrolled out of sight: by the way of a screen reader.
+    // It may be scrolled out of view, so it is reached as by a screen reader.
     window.get_by_label(&format!("Link to node {peer}")).click_accesskit();
     window.run_steps(3);
     let ends = [peer.min(7), peer.max(7)];
@@ -140,7 +140,7 @@ fn all_plots_are_written_as_drawings_and_numbers() {
     for node in [None, Some(7)] {
         window.state_mut().session.selection.choose_node(node);
         until(&mut window, "it is described", |app| {
-            app.session.snapshot().node.as_ref().map(|own| own.node) == node
+            app.session.snapshot().node.as_ref().map(|detail| detail.node) == node
         });
         for tab in ["inspector", "network"] {
             window.state_mut().reveal(tab);
@@ -161,12 +161,12 @@ fn a_node_is_found_in_the_tree_and_in_the_network() {
         let rect = window.get_by_label(image).rect();
         // Somewhere there is a node under the pointer.
         let places = (0..40).flat_map(|x| (0..30).map(move |y| vec2(x as f32 / 40.0, y as f32 / 30.0)));
-        let found = places.into_iter().any(|share| {
+        let has_hit = places.into_iter().any(|share| {
             window.hover_at(rect.min + share * rect.size());
             window.run_steps(2);
             window.state().session.selection.hovered.is_some()
         });
-        assert!(found, "{tab}");
+        assert!(has_hit, "{tab}");
     }
 }
 
@@ -176,7 +176,7 @@ fn a_block_in_parts_shows_how_much_of_it_is_there_and_who_sent_it() {
                 Chunks(chunks: 16)), consensus: Broadcast(payload: \"4 MB\", interval: \"20 s\"))";
     let mut window = window("parts.ron", text);
     paused(&mut window);
-    // Half of it is on its way.
+    // Half of it is in flight.
     let (mut at_ns, mut there) = (21_000_000_000, None);
     while there.is_none() {
         window.state_mut().session.seek(at_ns);

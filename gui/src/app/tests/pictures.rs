@@ -1,4 +1,4 @@
-//! Pictures of the window, drawn in software, against those in `tests/pictures`.
+//! Compares software-rendered screenshots with those in `tests/pictures`.
 //!
 //! Fixed seed, simulated time and size. What depends on the host lies in the transport bar (checkpoints are
 //! saved when the machine has time), which is painted over.
@@ -12,10 +12,10 @@ use egui_kittest::{SnapshotOptions, try_image_snapshot_options};
 const PAINTED_OVER: u32 = 112;
 
 /// Smoothed edges differ between versions of the software renderer by a shade here and there: 2 of 1,000 pixels
-/// may. A panel that moves or a line that is missing changes more.
+/// may differ. A moved panel or a missing line changes more.
 const DIFFERENT_PER_MILLE: usize = 2;
 
-/// The picture of a window of this size.
+/// A screenshot of a window of this size.
 fn small(name: &str, text: &str) -> Harness<'static, App> {
     let path = file(name, text);
     let builder = Harness::builder().with_size(vec2(1100.0, 720.0)).with_max_steps(4);
@@ -77,7 +77,7 @@ fn the_first_screen_a_paused_inspection_and_a_comparison_look_as_they_did() {
         app.session.frame.arms.len() == 2 && app.session.is_ready() && app.session.frame.busy.is_none()
     });
     at(&mut window, 12_700_000_000);
-    // Another thread adds them up.
+    // Another thread analyses them.
     until(&mut window, "the whole runs have their headline", |app| {
         app.session.whole().is_some_and(|whole| whole.at_ns == 12_700_000_000)
     });

@@ -123,8 +123,9 @@ fn a_folder_with_a_damaged_summary_says_so() {
 
 #[test]
 fn the_folders_of_all_releases_open_with_their_figures() {
-    let own = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../headless/tests/release");
-    let mut folders = ["result", "second/result", "fourth/results/small"].map(|name| own.join(name)).to_vec();
+    let releases = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../headless/tests/release");
+    let mut folders =
+        ["result", "second/result", "fourth/results/small"].map(|name| releases.join(name)).to_vec();
     let external = [
         "results/bridges",
         "283972c/results/monad",

@@ -59,7 +59,7 @@ fn rollups_are_looked_at_and_a_transaction_is_followed_back_and_forth() {
     let before = followed.steps.iter().rev().find(|s| s.at_ns + 1 < now).expect("it was handed in").at_ns + 1;
     window.get_by_label("Previous step").click();
     until(&mut window, "it is back there", |app| now_ns(app) == before && app.session.frame.busy.is_none());
-    // What lies ahead is remembered: it can be gone to.
+    // Later steps are remembered, and one can seek to them.
     window.state_mut().session.seek(followed.steps[0].at_ns + 1);
     let first = followed.steps[0].at_ns + 1;
     until(&mut window, "it is handed in", |app| now_ns(app) == first && app.session.frame.busy.is_none());

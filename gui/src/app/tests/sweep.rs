@@ -58,11 +58,15 @@ fn a_sweep_is_opened_a_point_clicked_and_its_scenario_run() {
     assert!(has(&window, "Point 3: execution.cores 8, network.bandwidth 4x"));
     window.get_by_label("Open the point's scenario").click();
     until(&mut window, "it runs", |app| {
-        let plan = app.session.opened.as_ref().map(|o| &o.scenario.base);
-        app.session.is_ready() && plan.is_some_and(|p| p.network.bandwidth_scale_ppm == 4_000_000)
+        let model = app.session.opened.as_ref().map(|o| &o.scenario.base);
+        app.session.is_ready() && model.is_some_and(|p| p.network.bandwidth_scale_ppm == 4_000_000)
     });
-    let plan = &window.state().session.opened.as_ref().expect("open").scenario.base;
-    assert_eq!((plan.chains[0].execution.cores, plan.run.blocks), (Some(8), 2), "the file's `set` holds too");
+    let model = &window.state().session.opened.as_ref().expect("open").scenario.base;
+    assert_eq!(
+        (model.chains[0].execution.cores, model.run.blocks),
+        (Some(8), 2),
+        "the file's `set` holds too"
+    );
 }
 
 #[test]
@@ -101,8 +105,8 @@ fn points_that_make_no_grid_are_listed_and_can_be_run() {
     assert!(has(&window, "Point 4: network.bandwidth 4x"));
     window.get_by_label("Open the point's scenario").click();
     until(&mut window, "it runs", |app| {
-        let plan = app.session.opened.as_ref().map(|o| &o.scenario.base);
-        app.session.is_ready() && plan.is_some_and(|p| p.network.bandwidth_scale_ppm == 4_000_000)
+        let model = app.session.opened.as_ref().map(|o| &o.scenario.base);
+        app.session.is_ready() && model.is_some_and(|p| p.network.bandwidth_scale_ppm == 4_000_000)
     });
 }
 
@@ -159,8 +163,8 @@ fn a_map_of_limits_is_opened_and_the_scenario_at_a_limit_is_run() {
     let wanted =
         question.at(&answers[limit].cell, answers[limit].limit.as_ref().expect("it is one")).expect("a plan");
     until(&mut window, "it runs", |app| {
-        let plan = app.session.opened.as_ref().map(|o| &o.scenario.base);
+        let model = app.session.opened.as_ref().map(|o| &o.scenario.base);
         app.session.is_ready()
-            && plan.is_some_and(|p| p.network.bandwidth_scale_ppm == wanted.network.bandwidth_scale_ppm)
+            && model.is_some_and(|p| p.network.bandwidth_scale_ppm == wanted.network.bandwidth_scale_ppm)
     });
 }

@@ -25,7 +25,7 @@ fn the_keys_play_pause_and_step_by_events_and_blocks() {
     window.key_press(Key::ArrowRight);
     until(&mut window, "and another", |app| published(app) == before + 2);
     still(&mut window);
-    // Back, by either key; and there everything is as it was.
+    // Either key goes back, and restores the earlier state.
     window.key_press(Key::J);
     until(&mut window, "back", |app| published(app) == before + 1);
     still(&mut window);
@@ -66,7 +66,7 @@ fn speeds_go_from_a_thousandth_to_no_limit_by_keys_and_slider() {
     }
     until(&mut window, "no limit", |app| app.session.frame.speed == Speed::Unlimited);
     let rect = window.get_by_role_and_label(Role::Slider, "Speed").rect();
-    // Nine tenths of the decades from 1/1000 to no limit, and of the way.
+    // 90 % of the slider, and so of the decades from 1/1000 to no limit.
     for (share, low, high) in [(0.05, 1e-3, 1e-2), (0.5, 0.3, 5.0), (0.85, 50.0, 1e3)] {
         let at = rect.left_center() + vec2(rect.width() * share, 0.0);
         window.drag_at(at);
@@ -87,7 +87,7 @@ fn at_a_thousandth_of_real_time_little_happens_and_without_a_limit_much() {
     window.key_press(Key::Space);
     let began = Instant::now();
     until(&mut window, "it moves", |app| now_ns(app) > start);
-    // Never further than the clock allows, with the 150 ms that may be made up for.
+    // Never ahead of the clock, allowing 150 ms for catching up.
     let most = (began.elapsed().as_secs_f64() + 0.2) * 1e6;
     let went = now_ns(window.state()) - start;
     assert!((went as f64) < most + 2e6, "{went} ns");
@@ -101,7 +101,7 @@ fn at_a_thousandth_of_real_time_little_happens_and_without_a_limit_much() {
 #[test]
 fn every_knob_is_an_intervention_with_its_time_in_the_text_and_can_be_taken_back() {
     let mut window = window("knobs.ron", SMALL);
-    // So high that all knobs are in sight.
+    // Tall enough to show all controls.
     window.set_size(vec2(1400.0, 1600.0));
     paused(&mut window);
     window.state_mut().session.selection.node = Some(5);
@@ -129,7 +129,7 @@ fn every_knob_is_an_intervention_with_its_time_in_the_text_and_can_be_taken_back
         ("Region's bandwidth", |c| matches!(c, Change::Bandwidth { of: Scope::Region(_), .. })),
         ("Node's bandwidth", |c| matches!(c, Change::Bandwidth { of: Scope::Node(5), .. })),
     ];
-    // Each to a place of its own: a region's links turned to where all links stand would be no change.
+    // Each to a different position: setting a region's links to the global value would be no change.
     for (place, (name, holds)) in sliders.into_iter().enumerate() {
         turn(&mut window, name, 0.9 - 0.1 * place as f32);
         made(&mut window, name, &holds);

@@ -1,4 +1,4 @@
-//! What the window says of a run, against the run itself: above all where a chain breaks.
+//! Checks what the GUI reports against the run itself, especially where a chain breaks.
 
 use super::*;
 use crate::session::health::Clock;
@@ -23,7 +23,7 @@ fn has(window: &Harness<'_, App>, label: &str) -> bool {
     window.query_all_by_label_contains(label).next().is_some()
 }
 
-/// Runs to the end, until the whole run is added up.
+/// Runs to the end, until the whole run is analysed.
 fn finished(window: &mut Harness<'_, App>) {
     until(window, "it is ready", |app| app.session.is_ready());
     window.state_mut().session.set_speed(crate::worker::Speed::Unlimited);
@@ -50,8 +50,8 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
     assert_eq!((&answer.headline, &answer.detail), (&analysis.answer.headline, &analysis.answer.detail));
     assert_eq!(whole.summary.runs[0].gas_per_second, report.gas_per_second);
     // The same from what is drawn, block by block.
-    let (snapshot, plan) = (session.snapshot(), session.plan().expect("it is open"));
-    let rate = Clock::of(snapshot, plan).and_then(|clock| clock.measured_rate()).expect("slots are over");
+    let (snapshot, model) = (session.snapshot(), session.plan().expect("it is open"));
+    let rate = Clock::of(snapshot, model).and_then(|clock| clock.measured_rate()).expect("slots are over");
     assert_eq!((rate.gas, rate.transactions), (report.gas_per_second, report.transactions_per_second));
     for block in record.blocks.iter() {
         let key = (block.slot, block.proposer);
@@ -59,7 +59,7 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
         let on_chain = shown.expect("every block is shown").standing == Standing::Canonical;
         assert_eq!(on_chain, block.canonical, "slot {}", block.slot);
     }
-    // It is said, and plotted.
+    // It is reported and plotted.
     for label in [crate::format::prose(&analysis.sentence("")).as_str(), "gas, whole run"] {
         assert!(has(&window, label), "{label}");
     }
@@ -87,7 +87,7 @@ fn confirmation_times_count_transactions_that_are_still_pending() {
 
 #[test]
 fn the_whole_run_so_far_is_that_of_a_shorter_plan() {
-    // Transactions and building for later slots, which the shorter plan lacks, would delay its last blocks slightly.
+    // Transactions and building for later slots, which the shorter model lacks, would delay its last blocks slightly.
     let text = SMALL
         .replace(r#"Users(rate: "50 tx/s")"#, "Fill(Transfers)")
         .replace(r#"gas_limit: "20 Mgas""#, r#"gas_limit: "2 Mgas", build_ahead: "0 s""#);
@@ -182,19 +182,19 @@ fn the_first_difference_names_the_event_and_the_settings() {
     );
     let mut window = window("cause.ron", &arms);
     paused(&mut window);
-    let plans = window.state().session.opened.as_ref().expect("it is open").scenario.arms.clone();
-    window.state_mut().session.compare(plans);
+    let models = window.state().session.opened.as_ref().expect("it is open").scenario.arms.clone();
+    window.state_mut().session.compare(models);
     until(&mut window, "both run", |app| app.session.is_ready() && app.session.frame.arms.len() == 1);
     window.state_mut().session.find_divergence(1);
     until(&mut window, "it is found", |app| {
         app.session.comparison.as_ref().is_some_and(|c| c.lanes[1].diverged.is_some() && !c.searching)
     });
     let comparison = window.state().session.comparison.as_ref().expect("it runs");
-    let found = comparison.lanes[1].diverged.clone().expect("found");
-    let cause = found.cause.clone().expect("it is known");
+    let diverged = comparison.lanes[1].diverged.clone().expect("found");
+    let cause = diverged.cause.clone().expect("it is known");
     // The faster arm has executed its block sooner.
     assert!(cause.in_arm && matches!(cause.act, Act::Executed(_)), "{cause:?}");
-    assert!(cause.other_ns.is_some_and(|ns| ns > found.at_ns), "{cause:?}");
+    assert!(cause.other_ns.is_some_and(|ns| ns > diverged.at_ns), "{cause:?}");
     let text = comparison.difference(1).expect("in words");
     for part in [
         "has executed the block of slot 1 in 10x execution speed; in the base",
@@ -218,7 +218,7 @@ fn notices_cover_nothing_and_errors_go_when_they_are_mended() {
     until(&mut window, "it is told", |app| errors(app) == 1);
     window.run_steps(4);
     assert_eq!(panel(&window), above);
-    // The message stands between the panels and the timeline.
+    // The message is between the panels and the timeline.
     let message =
         window.get_all_by_label_contains("there is no field").map(|m| m.rect()).next_back().expect("shown");
     let timeline = window.get_by_label("Timeline").rect();
@@ -264,7 +264,7 @@ fn names_with_control_characters_and_of_any_length_do_no_harm() {
 
 #[test]
 fn what_is_written_in_the_window_is_plain_english_with_units() {
-    /// Told apart by what comes before: none of these may stand in a text.
+    /// Distinguished by what precedes them; none of these may appear in a text.
     const BAD: [&str; 22] = [
         "on its way",
         "under way",
@@ -289,42 +289,42 @@ fn what_is_written_in_the_window_is_plain_english_with_units() {
         "ppm",
         " ppb",
     ];
-    let mut found = Vec::new();
+    let mut offences = Vec::new();
     for path in sources(std::path::Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/src"))) {
         let text = std::fs::read_to_string(&path).expect("a source file");
         let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
         for literal in literals(code) {
             let lower = literal.to_lowercase();
-            found.extend(
+            offences.extend(
                 BAD.iter()
                     .filter(|bad| lower.contains(**bad))
                     .map(|bad| format!("{}: `{bad}` in {literal:?}", path.display())),
             );
         }
     }
-    assert!(found.is_empty(), "\n{}", found.join("\n"));
+    assert!(offences.is_empty(), "\n{}", offences.join("\n"));
     let code = r#"let a = "b \" c"; // "d"
         let e: &'static str = ['"', '\''].g("h")"#;
     assert_eq!(literals(code), [r#"b \" c"#, "h"]);
 }
 
-/// Source files of the window, tests left out.
+/// The GUI's source files, without tests.
 fn sources(folder: &std::path::Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).expect("a folder").flatten().map(|entry| entry.path());
-    let mut found = Vec::new();
+    let mut files = Vec::new();
     for path in entries {
         if path.is_dir() && !path.ends_with("tests") {
-            found.extend(sources(&path));
+            files.extend(sources(&path));
         } else if path.extension().is_some_and(|e| e == "rs") && !path.ends_with("tests.rs") {
-            found.push(path);
+            files.push(path);
         }
     }
-    found
+    files
 }
 
-/// Texts between quotes, comments left out.
+/// The string literals, ignoring comments.
 fn literals(code: &str) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut strings = Vec::new();
     let mut rest = code;
     while let Some(at) = rest.find(['"', '/', '\'']) {
         let tail = &rest[at..];
@@ -340,7 +340,7 @@ fn literals(code: &str) -> Vec<String> {
                 ends
             });
             let end = end.unwrap_or(text.len());
-            found.push(text[..end].to_owned());
+            strings.push(text[..end].to_owned());
             end + 2
         } else if tail.chars().nth(2) == Some('\'') {
             tail.chars().take(3).map(char::len_utf8).sum()
@@ -349,7 +349,7 @@ fn literals(code: &str) -> Vec<String> {
         };
         rest = tail.get(skipped..).unwrap_or_default();
     }
-    found
+    strings
 }
 
 #[test]

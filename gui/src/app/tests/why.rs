@@ -75,16 +75,17 @@ fn the_effect_of_a_change_is_measured_by_a_paired_run() {
     window.state_mut().session.is_probing = true;
     let mut values = |change: Change, number: usize| {
         window.state().session.apply(change);
-        let mut found = None;
+        let mut measured = None;
         until(&mut window, "it is measured", |app| {
             let state =
                 app.session.frame.interventions.get(number).and_then(|made| app.session.effects.of(made));
             if let Some(State::Ended(effect)) = state {
-                found = Some(effect.clone().expect("the runs end").values.map(|own| own.expect("a value")));
+                measured =
+                    Some(effect.clone().expect("the runs end").values.map(|value| value.expect("a value")));
             }
-            found.is_some()
+            measured.is_some()
         });
-        found.expect("it is measured")
+        measured.expect("it is measured")
     };
     let [before, after] = values(Change::Latency { factor_ppm: 3_000_000 }, 0);
     assert!(after > 1.5 * before, "from {before} to {after}");
@@ -101,26 +102,29 @@ fn no_control_moves_through_an_outage_and_a_sliders_effect_appears_under_it() {
     window.state_mut().turn_to(Page::Live);
     paused(&mut window);
     let places = |window: &Harness<'_, App>| {
-        window.query_all_by_role(Role::Slider).map(|own| own.rect()).collect::<Vec<_>>()
+        window.query_all_by_role(Role::Slider).map(|slider| slider.rect()).collect::<Vec<_>>()
     };
     let before = places(&window);
-    let of = Scope::Region(6);
-    for (at_ns, change) in [(4_100_000_000, Change::Kill { of }), (9_000_000_000, Change::Restore { of })] {
+    let region = Scope::Region(6);
+    for (at_ns, change) in
+        [(4_100_000_000, Change::Kill { of: region }), (9_000_000_000, Change::Restore { of: region })]
+    {
         at(&mut window, at_ns);
         window.state().session.apply(change);
         until(&mut window, "it is made", |app| {
-            app.session.frame.interventions.iter().any(|own| own.at_ns >= at_ns)
+            app.session.frame.interventions.iter().any(|made| made.at_ns >= at_ns)
         });
     }
     at(&mut window, 12_000_000_000);
     turn(&mut window, "Latency", 0.8);
     until(&mut window, "it is added up", |app| {
-        app.session.whole().is_some_and(|own| own.at_ns >= 12_000_000_000)
+        app.session.whole().is_some_and(|whole| whole.at_ns >= 12_000_000_000)
     });
-    let is_effect = |own: &egui_kittest::Node<'_>| own.value().is_some_and(|text| text.starts_with("from "));
+    let is_effect =
+        |node: &egui_kittest::Node<'_>| node.value().is_some_and(|text| text.starts_with("from "));
     until(&mut window, "it is measured", |app| {
         let made = app.session.frame.interventions.get(2);
-        matches!(made.and_then(|own| app.session.effects.of(own)), Some(State::Ended(_)))
+        matches!(made.and_then(|intervention| app.session.effects.of(intervention)), Some(State::Ended(_)))
     });
     let effect = window.query_all_by_role(Role::Label).find(is_effect).expect("it is there").rect();
     let slider = window.get_by_role_and_label(Role::Slider, "Latency").rect();
@@ -128,7 +132,8 @@ fn no_control_moves_through_an_outage_and_a_sliders_effect_appears_under_it() {
     assert_eq!(places(&window), before);
 
     let session = &window.state().session;
-    let down = session.placement().expect("placed").regions.iter().filter(|own| **own == 6).count() as u32;
+    let down =
+        session.placement().expect("placed").regions.iter().filter(|region| **region == 6).count() as u32;
     let steps = &session.whole().expect("it is added up").absences[0];
     let [(killed_ns, first), (back_ns, second), .., (_, last)] = steps[..] else { panic!("{steps:?}") };
     assert_eq!([killed_ns, back_ns].map(|ns| ns / 1_000_000), [4_100, 9_000]);

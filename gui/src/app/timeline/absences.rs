@@ -10,11 +10,12 @@ pub const HEIGHT: f32 = 10.0;
 /// From a time on, ns: the nodes that are down, and those that are behind.
 type Step = (u64, [u32; 2]);
 
-/// Draws the steps up to `known_ns`. The height of a bar is its share of the largest number. `x` places a time.
+/// Draws the steps up to `known_ns`. Bar heights are relative to the maximum. `x` maps a time to a position.
 pub fn draw(
     painter: &Painter,
     tokens: &Tokens,
-    (steps, known_ns): (&[Step], u64),
+    steps: &[Step],
+    known_ns: u64,
     rect: Rect,
     x: &impl Fn(u64) -> f32,
 ) {

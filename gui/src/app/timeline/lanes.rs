@@ -5,13 +5,13 @@ use crate::venues::Venues;
 use eframe::egui::{Align2, FontId, Mesh, Painter, Rect, Shape, pos2};
 use std::sync::Arc;
 
-/// The height of a lane, and of all together at most, points.
+/// The height of a lane, and the maximum of all together, points.
 const LANE: f32 = 15.0;
 const HEIGHT_MAX: f32 = 96.0;
 /// Blocks closer than this are drawn as one, points.
 const APART: f32 = 3.0;
 
-/// The height that so many lanes take, points.
+/// The height of this many lanes, points.
 pub fn height(lanes: usize) -> f32 {
     (lanes as f32 * LANE).min(HEIGHT_MAX)
 }
@@ -24,7 +24,7 @@ pub type Key = ([u64; 4], [u64; 2], Rect, bool);
 pub struct Lanes(Option<(Key, Arc<Mesh>)>);
 
 impl Lanes {
-    /// Draws them into the key's rectangle. `x` places a time.
+    /// Draws them into the key's rectangle. `x` maps a time to a position.
     pub fn draw(
         &mut self,
         painter: &Painter,
@@ -33,7 +33,7 @@ impl Lanes {
         key: Key,
         x: &impl Fn(u64) -> f32,
     ) {
-        self.0.take_if(|(own, _)| *own != key);
+        self.0.take_if(|(cached_key, _)| *cached_key != key);
         let (_, mesh) = self.0.get_or_insert_with(|| (key, Arc::new(mesh(tokens, venues, key, x))));
         painter.add(Shape::Mesh(Arc::clone(mesh)));
     }
