@@ -4,8 +4,8 @@
 //! - `run`: makes the runs with the library code of that command.
 //! - `study_map`: the stored map of the main study.
 //!
-//! Must never be true: that an experiment's command gives another result than the GUI, or that a part of a result is shown as
-//! the whole.
+//! Must never be true: that an experiment's command gives a different result from the GUI, or that a partial result is shown as
+//! complete.
 
 mod run;
 pub mod setup;
@@ -21,13 +21,13 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use task::{Inputs, Source, Task};
 
-/// What has become of an experiment.
+/// The state of an experiment.
 pub enum State {
-    /// Its runs are being made.
+    /// Its runs are in progress.
     Running(Job<Option<Outcome>>),
     /// It was cancelled. Its finished runs are stored.
     Cancelled,
-    /// It cannot be made, for this reason.
+    /// It failed, for this reason.
     Failed(String),
     /// A browser cannot store its runs, so it is left to its command, which reads these files.
     NeedsCommand(Inputs),
@@ -41,9 +41,9 @@ pub struct Experiment {
     pub setup: Setup,
     /// The scenario as it was then.
     pub source: Source,
-    /// What has become of it.
+    /// Its state.
     pub state: State,
-    /// How far it is.
+    /// Its progress.
     pub progress: Arc<Progress>,
     task: Arc<OnceLock<Task>>,
 }
@@ -88,7 +88,7 @@ impl Experiment {
         ended.ok()?
     }
 
-    /// Whether its runs are being made.
+    /// Whether its runs are in progress.
     pub fn is_running(&self) -> bool {
         matches!(self.state, State::Running(_))
     }

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use web_time::Instant;
 
-/// How far an experiment is. Each kind counts in its own fields.
+/// The progress of an experiment. Each kind counts in its own fields.
 #[derive(Default)]
 pub struct Progress {
     limits: find::Progress,
@@ -78,7 +78,7 @@ pub fn run(task: &Task, progress: &Progress) -> Result<Option<Outcome>, String> 
     let mut warnings = Vec::new();
     let ended = match task {
         Task::Compare { sides, path, names, replications, out } => {
-            call.compare(sides, (path, names), (*replications, out), &mut warnings)
+            call.compare(sides, path, names, *replications, out, &mut warnings)
         }
         Task::Sweep { file, out } => call.sweep(file, out, &mut warnings),
         Task::Find { scenario, asked, out } => call.find(scenario, asked, out),
@@ -135,8 +135,10 @@ impl Call<'_> {
     fn compare(
         &self,
         [a, b]: &[PathBuf; 2],
-        (key, names): (&str, &[String; 2]),
-        (pairs, out): (u32, &Path),
+        key: &str,
+        names: &[String; 2],
+        pairs: u32,
+        out: &Path,
         warnings: &mut Vec<String>,
     ) -> Ended {
         let (mut answer, mut first) = (None, None);
@@ -146,7 +148,9 @@ impl Call<'_> {
                 path,
                 &Changes { set: vec!["compare=[]".to_owned()], ..Changes::default() },
             )?;
-            warnings.extend(scenario.warnings.iter().map(|own| format!("{}: {}", own.path, own.message)));
+            warnings.extend(
+                scenario.warnings.iter().map(|warning| format!("{}: {}", warning.path, warning.message)),
+            );
             answer = answer.or(scenario.answer);
             let base = first.get_or_insert_with(|| scenario.model());
             scenario.base.continue_from(base);
@@ -165,10 +169,10 @@ impl Call<'_> {
         let mut count = 0;
         while !self.progress.is_cancelled() {
             count = pairs.min(count + options.jobs.get() as u32);
-            let found = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
+            let replicated = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
             done.store(count as usize, Ordering::Relaxed);
             if count == pairs {
-                let about = (&found, metric_of(answer, sides[0].plan()));
+                let about = (&replicated, metric_of(answer, sides[0].plan()));
                 let mut placed = compare::page::write_about(out, sides, about, &self.command, false)?;
                 placed.moved.extend(moved);
                 return Ok(Some(report_of(placed, warnings)));

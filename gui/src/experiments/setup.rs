@@ -38,7 +38,7 @@ impl Kind {
         format!("{}{} {}", self.name(), if self == Self::Find { " of" } else { "" }, row.id())
     }
 
-    /// Why it cannot be done to a field, if it cannot.
+    /// Why it does not apply to a field, if it does not.
     pub fn refusal(self, row: &Row) -> Option<&'static str> {
         match self {
             _ if matches!(row.path.split('.').next(), Some("answer" | "metrics")) => {
@@ -81,7 +81,7 @@ impl Bound {
 /// An experiment before it is started.
 #[derive(Clone, Debug)]
 pub struct Setup {
-    /// Which.
+    /// Its kind.
     pub kind: Kind,
     /// The field that is varied.
     pub row: Row,
@@ -206,7 +206,7 @@ impl Setup {
         Some(points * self.seeds as usize)
     }
 
-    /// What is wrong with it, as far as can be said without resolving the scenario.
+    /// What is wrong with it, as far as is known without resolving the scenario.
     pub fn problem(&self) -> Option<String> {
         match self.kind {
             Kind::Compare => return self.other_value().err(),
@@ -240,7 +240,7 @@ pub fn separator(row: &Row) -> &'static str {
 pub fn swept(row: &Row, typed: &str) -> Result<Vec<String>, String> {
     match &value::split(typed, separator(row))[..] {
         [] | [_] => Err(format!("Enter at least two values for {}.", row.id())),
-        values => values.iter().map(|own| row.ron(own)).collect(),
+        values => values.iter().map(|text| row.ron(text)).collect(),
     }
 }
 
@@ -268,11 +268,11 @@ fn usual_bounds(rows: &[Row]) -> Vec<Bound> {
 pub fn proposed(kind: Kind, row: &Row) -> String {
     let around = |numbers: NumberKind| {
         // A factor without a value changes nothing.
-        let of_factor = || Some(1_000_000).filter(|own| numbers.format(*own) == "1x");
-        let Some(own) = row.value.as_ref().map_or_else(of_factor, |node| numbers.parse(node).ok()) else {
+        let of_factor = || Some(1_000_000).filter(|ppm| numbers.format(*ppm) == "1x");
+        let Some(current) = row.value.as_ref().map_or_else(of_factor, |node| numbers.parse(node).ok()) else {
             return Vec::new();
         };
-        let mut values = vec![own / 2, own, own.saturating_mul(2)];
+        let mut values = vec![current / 2, current, current.saturating_mul(2)];
         values.retain(|value| *value > 0);
         values.into_iter().map(|value| numbers.format(value)).collect()
     };
@@ -282,8 +282,11 @@ pub fn proposed(kind: Kind, row: &Row) -> String {
         Shape::Flag => vec![(row.shown() == "true").to_string(), (row.shown() != "true").to_string()],
         Shape::Choice(variants) => {
             // The chosen variant keeps its settings.
-            let chosen = row.variant().map(|own| &own.name);
-            let others = variants.iter().filter(|own| Some(&own.name) != chosen).map(|own| own.name.clone());
+            let chosen = row.variant().map(|variant| &variant.name);
+            let others = variants
+                .iter()
+                .filter(|variant| Some(&variant.name) != chosen)
+                .map(|variant| variant.name.clone());
             chosen.map(|_| row.shown()).into_iter().chain(others).collect()
         }
         _ => Vec::new(),

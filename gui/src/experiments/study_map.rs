@@ -21,7 +21,7 @@ pub struct Cell {
     pub speed: f64,
     /// The congestion that costs users most.
     pub bottleneck: &'static str,
-    /// The effective number of venues, the percentage of people's actions that is served, and their cost in µETH; `None` without an equilibrium.
+    /// The effective number of venues, the percentage of users' actions that is served, and their cost in µETH; `None` without an equilibrium.
     pub results: Option<[f64; 3]>,
 }
 
@@ -62,7 +62,7 @@ impl Cell {
     /// Today's rollups with the cell as their only arm, which keeps their fitted appeals.
     ///
     /// # Errors
-    /// The shipped scenario cannot be changed so.
+    /// The change does not apply to the shipped scenario.
     pub fn scenario(&self) -> Result<String, String> {
         let (Self { demand, speed, bandwidth, .. }, place) = (self, self.place());
         let rates =
@@ -87,8 +87,8 @@ mod tests {
     #[test]
     fn every_cell_is_read_and_scales_todays_scenario() {
         assert_eq!(cells().len(), 3 * 5 * 5);
-        let rates = |plan: &Model, factor: u32| -> Vec<u64> {
-            let economy = plan.economy.as_ref().expect("an economy");
+        let rates = |model: &Model, factor: u32| -> Vec<u64> {
+            let economy = model.economy.as_ref().expect("an economy");
             let all =
                 economy.classes.iter().map(|class| class.rate_milli_tps).chain([economy.rate_milli_tps]);
             all.map(|rate| rate * u64::from(factor)).collect()
@@ -96,9 +96,9 @@ mod tests {
         for cell in cells().iter().step_by(6) {
             let checked = check(&cell.scenario().expect("a text"), "cell.ron".as_ref());
             let scenario = checked.scenario.unwrap_or_else(|| panic!("{cell:?}: {:?}", checked.refusal));
-            let plan = scenario.plans().last().expect("a base");
-            assert_eq!(rates(plan, 1), rates(&scenario.base, cell.demand));
-            let factors = [plan.chains[0].execution.speed_ppm, plan.network.bandwidth_scale_ppm];
+            let model = scenario.plans().last().expect("a base");
+            assert_eq!(rates(model, 1), rates(&scenario.base, cell.demand));
+            let factors = [model.chains[0].execution.speed_ppm, model.network.bandwidth_scale_ppm];
             assert_eq!(factors.map(|ppm| ppm as f64 / 1e6), [cell.speed, cell.bandwidth]);
         }
     }

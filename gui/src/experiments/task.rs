@@ -72,8 +72,8 @@ impl Source {
         let scenario = read(&self.reference).map_err(|error| check::in_words(&error))?;
         let is_same = |path: &Path| read(path).is_ok_and(|there| there.plans().eq(scenario.plans()));
         let name = PathBuf::from(self.name());
-        let found = shipped::find(shipped::Kind::Scenario, &name);
-        if found.is_ok_and(|found| found.is_shipped && found.text == text) && is_same(&name) {
+        let lookup = shipped::find(shipped::Kind::Scenario, &name);
+        if lookup.is_ok_and(|file| file.is_shipped && file.text == text) && is_same(&name) {
             return Ok((name, scenario));
         }
         let file = format!("{}.ron", self.tagged(text));
@@ -134,8 +134,8 @@ impl Task {
                     .results
                     .join("comparisons")
                     .join(source.tagged(&format!("{}{changed}", source.text)));
-                let own = Some(setup.row.shown()).filter(|own| !own.is_empty());
-                let names = [own.unwrap_or_else(|| "default".to_owned()), setup.values.trim().to_owned()];
+                let current = Some(setup.row.shown()).filter(|text| !text.is_empty());
+                let names = [current.unwrap_or_else(|| "default".to_owned()), setup.values.trim().to_owned()];
                 Self::Compare { sides: [stored, other], path: path.clone(), names, replications, out }
             }
             Kind::Sweep => {
@@ -156,7 +156,7 @@ impl Task {
                     axes.collect::<Result<String, String>>()?,
                     metric_of(scenario.answer, &scenario.base).name,
                 );
-                // An edited table changes the plan and not the text, and a folder holds one version of a sweep.
+                // An edited table changes the model and not the text, and a folder holds one version of a sweep.
                 let name = source.tagged(&format!("{text}{}", run_key(&scenario.base, None)));
                 let file = source.inputs().join(format!("{name}-sweep.ron"));
                 inputs.push((file.clone(), text));
