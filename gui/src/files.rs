@@ -1,15 +1,15 @@
-//! Scenario files in the window: what is open as text, what of it is saved, what of it runs.
+//! Scenario files in the GUI: the open text, its saved version and its running version.
 //!
 //! - `document`: the text; interventions get into it as they are made.
-//! - `flow`: what the commands about files do, step by step.
-//! - `desk`: the thread on which all of it is done that may take a while.
+//! - `flow`: the file commands, step by step.
+//! - `desk`: the thread for slow operations.
 //! - `disk`, `check`: reading and writing files, finding what is wrong with a text.
-//! - `chooser`, `system`: dialogs for paths, in the window and of the desktop.
-//! - `question`, `recovery`: what is asked before work could be lost, and what survives a crash.
+//! - `chooser`, `system`: the built-in and the native file dialog.
+//! - `question`, `recovery`: prompts before work could be lost, and crash recovery.
 //! - `shipped`: the scenarios that come with the program. `variation`: changes made from the live run.
 //!
-//! Must never be true: that the window waits for a disk or a dialog; that a file is half written, or replaced
-//! without its owner's word; that unsaved work goes away unasked.
+//! Must never be true: that the GUI waits for a disk or a dialog; that a file is half written, or replaced
+//! without consent; that unsaved work is discarded without a prompt.
 
 pub mod check;
 mod chooser;
@@ -41,26 +41,26 @@ use std::time::Duration;
 use variation::Variation;
 use web_time::Instant;
 
-/// A pause in typing after which the text is looked at.
+/// The pause in typing after which the text is checked.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// All about files.
+/// The state of file handling.
 pub struct Files {
-    /// What is open.
+    /// The open document.
     pub document: Document,
     /// The folder for the results and exports of a scenario without a file; empty: the current one.
     pub home: PathBuf,
-    /// What the last check found, and of which text: number and version of the document.
+    /// The result of the last check, with the document's number and version.
     checked: Option<((u64, u64), Checked)>,
-    /// The text whose check is under way.
+    /// The text that is being checked.
     checking: Option<(u64, u64)>,
     /// When the text was last seen to change.
     changed: (u64, Instant),
     /// What is being read, with the document's version when that began.
     reading: Option<(PathBuf, u64)>,
-    /// What is being written: what is to come after it.
+    /// A write is in progress, with the action to follow it.
     writing: Option<Option<Intent>>,
-    /// A path is being chosen: what is to come after it is saved there.
+    /// The action to follow saving, while a path is being chosen.
     after_saving: Option<Intent>,
     asking_system: bool,
     desk: Desk,
@@ -81,7 +81,7 @@ pub struct Files {
 }
 
 impl Files {
-    /// Nothing open but an empty text; `wake` is called from another thread when there is something new.
+    /// Starts with an empty text; `wake` is called from another thread on updates.
     pub fn new(wake: impl Fn() + Send + Sync + 'static) -> Self {
         Self {
             document: Document::new("untitled", ""),
@@ -106,10 +106,10 @@ impl Files {
         }
     }
 
-    /// Keeps unsaved work in `folder` from now on, and looks there for that of windows that are gone.
+    /// Backs up unsaved work in `folder` from now on, and looks there for that of closed windows.
     ///
     /// # Errors
-    /// Why nothing can be kept there.
+    /// The folder cannot be used.
     pub fn recover_from(&mut self, folder: &Path) -> Result<(), String> {
         self.recovery = Recovery::within(folder)?;
         let folder = folder.to_path_buf();
@@ -139,10 +139,10 @@ impl Files {
 
     /// The changes made from the live run, unless the text has been changed otherwise since.
     pub fn variation(&self) -> Option<&Variation> {
-        self.variation.as_ref().filter(|own| own.after == self.document.text())
+        self.variation.as_ref().filter(|variation| variation.after == self.document.text())
     }
 
-    /// What is under way, in words; `None`: nothing.
+    /// The operation in progress, in words, if any.
     pub fn busy(&self) -> Option<String> {
         let reading = self.reading.as_ref().map(|(path, _)| {
             let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -151,7 +151,7 @@ impl Files {
         reading.or_else(|| self.writing.is_some().then(|| "Saving".to_owned()))
     }
 
-    /// The file that is being read is not wanted any more.
+    /// Cancels reading a file.
     pub fn cancel_reading(&mut self) {
         self.reading = None;
     }
@@ -159,16 +159,19 @@ impl Files {
     /// What is wrong with the text as it is, or as it was a moment ago; `None`: not yet known.
     pub fn checked(&self) -> Option<&Checked> {
         let number = self.document.number();
-        self.checked.as_ref().filter(|((of, _), _)| *of == number).map(|(_, checked)| checked)
+        self.checked
+            .as_ref()
+            .filter(|((checked_number, _), _)| *checked_number == number)
+            .map(|(_, checked)| checked)
     }
 
-    /// What a field means, once that is known; asks for it. `path` may go further than there are fields.
+    /// A field's explanation, once it is known; requests it. `path` may be deeper than the fields.
     pub fn meaning(&mut self, path: &str) -> Option<&Explanation> {
         if !self.meanings.contains_key(path) {
             self.meanings.insert(path.to_owned(), None);
             let path = path.to_owned();
             self.desk.ask(move || {
-                // The nearest field of which something is known.
+                // The nearest field with an explanation.
                 let mut shorter = Some(path.as_str());
                 let mut meaning = None;
                 while let Some(key) = shorter.filter(|_| meaning.is_none()) {
@@ -181,13 +184,13 @@ impl Files {
         self.meanings.get(path)?.as_deref()
     }
 
-    /// Has the text checked when its writer pauses, and its unsaved part kept.
+    /// Checks the text when typing pauses, and backs up unsaved work.
     fn look_after(&mut self) {
         let now = (self.document.number(), self.document.version());
         if self.changed.0 != now.1 {
             self.changed = (now.1, Instant::now());
         }
-        let known = self.checked.as_ref().is_some_and(|(of, _)| *of == now);
+        let known = self.checked.as_ref().is_some_and(|(revision, _)| *revision == now);
         if !known && self.checking.is_none() && self.changed.1.elapsed() >= PAUSE {
             self.check(false);
         }
@@ -202,7 +205,7 @@ impl Files {
         }
     }
 
-    /// Has the text checked now, and run if it can be.
+    /// Checks the text now, and runs it if it is valid.
     fn check(&mut self, run: bool) {
         let (number, version) = (self.document.number(), self.document.version());
         let (text, path) = (self.document.text().to_owned(), self.document.reference());
@@ -213,10 +216,10 @@ impl Files {
         });
     }
 
-    /// Something will have to be done in a moment, even if nothing happens.
+    /// Whether work is due shortly, even without input.
     pub fn is_waiting(&self) -> bool {
         let now = (self.document.number(), self.document.version());
-        let unchecked = self.checked.as_ref().is_none_or(|(of, _)| *of != now);
+        let unchecked = self.checked.as_ref().is_none_or(|(revision, _)| *revision != now);
         unchecked || self.recovery.is_behind(self.document.is_dirty().then(|| self.document.text()))
     }
 
@@ -230,7 +233,7 @@ impl Files {
             Purpose::Save => reference.file_name().unwrap_or_default().to_string_lossy().into_owned(),
             Purpose::Open | Purpose::Results => String::new(),
         };
-        // The desktop's dialog does not say which folders hold results.
+        // The native dialog does not show which folders hold results.
         if system && system::is_there() && purpose != Purpose::Results {
             self.asking_system = true;
             self.desk
@@ -240,7 +243,7 @@ impl Files {
         }
     }
 
-    /// Where a dialog begins.
+    /// The initial folder of a dialog.
     fn folder(&self, recent: &[PathBuf]) -> PathBuf {
         let last = self.document.path.as_deref().or(recent.first().map(PathBuf::as_path));
         let folder = last.and_then(Path::parent).map(Path::to_path_buf);
@@ -248,13 +251,13 @@ impl Files {
     }
 }
 
-/// What the window's title says.
+/// The window's title.
 pub fn title(files: &Files) -> String {
     let mark = if files.document.is_dirty() { "\u{25cf} " } else { "" };
     format!("{mark}{} \u{2014} Lightcone", files.document.name())
 }
 
-/// The interventions of the simulation are in the text.
+/// Writes the simulation's interventions into the text.
 pub fn follow(files: &mut Files, session: &crate::session::Session) {
     if session.comparison.is_none() {
         files.document.runs_only_in(session.generation());
@@ -263,8 +266,8 @@ pub fn follow(files: &mut Files, session: &crate::session::Session) {
         let list = Arc::clone(&session.frame.interventions);
         let was_varied = files.variation().is_some();
         files.document.follow(session.generation(), &list);
-        if let Some((varied, plan)) = files.variation.as_mut().filter(|_| was_varied).zip(session.plan()) {
-            varied.follow(files.document.text(), plan, &list);
+        if let Some((varied, model)) = files.variation.as_mut().filter(|_| was_varied).zip(session.plan()) {
+            varied.follow(files.document.text(), model, &list);
         }
     }
 }

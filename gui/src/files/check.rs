@@ -10,10 +10,10 @@ use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
 use sim_core::sweep::replicated::estimated_cpu_s;
 use std::path::Path;
 
-/// Something in a text that is wrong, or to be checked.
+/// An error or a warning in a text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// It cannot be run.
+    /// Whether it prevents a run.
     pub fatal: bool,
     /// Line from 1; 0: nowhere in this text.
     pub line: u32,
@@ -23,11 +23,11 @@ pub struct Problem {
     pub path: String,
     /// What is wrong and what is allowed.
     pub text: String,
-    /// What was probably meant instead of the word that stands there.
+    /// The suggested replacement for the word there.
     pub meant: Option<String>,
 }
 
-/// What a text turned out to be.
+/// The result of checking a text.
 #[derive(Debug)]
 pub struct Checked {
     /// The scenario, if it can be run here.
@@ -66,12 +66,12 @@ fn name(path: &Path) -> String {
     path.file_stem().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// Checks that a plan of the scenario at `path` can be run here.
+/// Checks that a model of the scenario at `path` can be run here.
 ///
 /// # Errors
 /// It is too large, in words.
-pub fn fits(plan: &Model, path: &Path) -> Result<(), String> {
-    estimate(plan).check(&plan.name, available_bytes()).map_err(|error| match error {
+pub fn fits(model: &Model, path: &Path) -> Result<(), String> {
+    estimate(model).check(&model.name, available_bytes()).map_err(|error| match error {
         TooLarge::Memory { .. } if browser().is_some() => {
             format!("This run is too large for a browser: {error}. {}", instead(&name(path)))
         }

@@ -1,5 +1,5 @@
-//! A dialog for paths in the window itself: a field that completes, and what is in the folder. For where the
-//! desktop has none of its own.
+//! The built-in file dialog: a field with completion, and the folder's contents. It is used where the
+//! desktop has no native one.
 
 use crate::theme::{Tokens, size};
 use eframe::egui::{
@@ -8,7 +8,7 @@ use eframe::egui::{
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-/// Most entries of a folder that are shown.
+/// The maximum number of entries shown.
 const ENTRIES_MAX: usize = 2_000;
 
 /// What is asked for.
@@ -22,24 +22,24 @@ pub enum Purpose {
     Save,
 }
 
-/// What is in a folder.
+/// A folder's contents.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listing {
-    /// Which.
+    /// Its path.
     pub folder: PathBuf,
-    /// Names, folders first, with whether they are folders; or why it cannot be looked into.
+    /// Names, folders first, with whether they are folders; or why it cannot be read.
     pub entries: Result<Vec<(String, bool)>, String>,
     /// The names of the folders that hold results.
     pub results: BTreeSet<String>,
 }
 
-/// Looks into a folder: other folders, and what may be a scenario.
+/// Lists a folder's subfolders and possible scenarios.
 pub fn list(folder: &Path) -> Listing {
     let read = || {
         let mut entries = Vec::new();
         for entry in std::fs::read_dir(folder)?.flatten() {
             let name = entry.file_name().to_string_lossy().into_owned();
-            // Through links.
+            // Follows symbolic links.
             let is_folder = entry.path().is_dir();
             let known = Path::new(&name).extension().is_some_and(|e| e == "ron" || e == "json");
             if !name.starts_with('.') && (is_folder || known) {
@@ -73,13 +73,13 @@ pub struct Chooser {
     fresh: bool,
 }
 
-/// What came of drawing it.
+/// The outcome of a frame.
 pub enum Outcome {
-    /// It stays.
+    /// It stays open.
     Open,
     /// It was closed.
     Cancelled,
-    /// This path.
+    /// This path was chosen.
     Chosen(PathBuf),
 }
 
@@ -95,7 +95,7 @@ impl Chooser {
         Self { purpose, field, listing: None, asked: None, chosen: None, fresh: true }
     }
 
-    /// The folder to be listed, if it is another one than was asked for before.
+    /// The folder to list, if it differs from the last one requested.
     pub fn wants(&mut self) -> Option<PathBuf> {
         let folder = self.folder();
         (self.asked.as_ref() != Some(&folder)).then(|| {
@@ -104,7 +104,7 @@ impl Chooser {
         })
     }
 
-    /// A folder was looked into.
+    /// Receives a folder's listing.
     pub fn listed(&mut self, listing: Listing) {
         if self.asked.as_ref() == Some(&listing.folder) {
             self.listing = Some(listing);
@@ -122,7 +122,7 @@ impl Chooser {
         expanded(folder)
     }
 
-    /// Entries that begin as what is written after the folder.
+    /// Entries that start with the text after the folder.
     fn matching(&self) -> Vec<(String, bool)> {
         let (_, typed) = self.split();
         let typed = typed.to_lowercase();
@@ -135,7 +135,8 @@ impl Chooser {
 
     /// Whether a listed folder is one to open, not to enter.
     fn is_result(&self, name: &str) -> bool {
-        self.purpose != Purpose::Save && self.listing.as_ref().is_some_and(|own| own.results.contains(name))
+        self.purpose != Purpose::Save
+            && self.listing.as_ref().is_some_and(|listing| listing.results.contains(name))
     }
 
     /// Puts an entry into the field; true if that is a file or a result, so that it is chosen.
@@ -150,16 +151,16 @@ impl Chooser {
         !is_entered
     }
 
-    /// Writes as much as all matching entries have in common.
+    /// Completes the common prefix of all matching entries.
     fn complete(&mut self) {
         let (folder, typed) = self.split();
         let (folder, typed) = (folder.to_owned(), typed.to_owned());
         let lower = typed.to_lowercase();
-        let mut found = self.matching();
-        found.retain(|(name, _)| name.to_lowercase().starts_with(&lower));
-        if let [only] = found.as_slice() {
+        let mut matches = self.matching();
+        matches.retain(|(name, _)| name.to_lowercase().starts_with(&lower));
+        if let [only] = matches.as_slice() {
             self.take(&only.clone());
-        } else if let Some(((first, _), rest)) = found.split_first() {
+        } else if let Some(((first, _), rest)) = matches.split_first() {
             let common = |a: &str, b: &str| a.chars().zip(b.chars()).take_while(|(a, b)| a == b).count();
             let length = rest.iter().map(|(name, _)| common(first, name)).min().unwrap_or(0);
             let shared: String = first.chars().take(length).collect();
@@ -183,19 +184,20 @@ impl Chooser {
             let mut pressed = |key| i.consume_key(Modifiers::NONE, key);
             (pressed(Key::ArrowUp), pressed(Key::ArrowDown), pressed(Key::Tab), pressed(Key::Enter))
         });
-        let found = self.matching();
+        let matches = self.matching();
         if down {
             self.chosen = Some(self.chosen.map_or(0, |c| c + 1));
         }
         if up {
             self.chosen = self.chosen.and_then(|c| c.checked_sub(1));
         }
-        self.chosen = self.chosen.map(|c| c.min(found.len().saturating_sub(1))).filter(|_| !found.is_empty());
+        self.chosen =
+            self.chosen.map(|c| c.min(matches.len().saturating_sub(1))).filter(|_| !matches.is_empty());
         if tab {
             self.complete();
         }
         let mut accepted = enter;
-        if enter && let Some(entry) = self.chosen.and_then(|c| found.get(c)) {
+        if enter && let Some(entry) = self.chosen.and_then(|c| matches.get(c)) {
             accepted = self.take(entry);
         }
         let mut cancelled = false;
@@ -208,7 +210,7 @@ impl Chooser {
             };
             ui.label(RichText::new(title).size(size::HEADLINE).color(tokens.ink));
             self.path_row(ui, tab);
-            self.entries(ui, tokens, &found, &mut accepted);
+            self.entries(ui, tokens, &matches, &mut accepted);
             ui.add_space(4.0);
             ui.horizontal(|ui| {
                 let name = if self.purpose == Purpose::Save { "Save" } else { "Open" };
@@ -262,20 +264,20 @@ impl Chooser {
         });
     }
 
-    fn entries(&mut self, ui: &mut Ui, tokens: &Tokens, found: &[(String, bool)], accepted: &mut bool) {
+    fn entries(&mut self, ui: &mut Ui, tokens: &Tokens, matches: &[(String, bool)], accepted: &mut bool) {
         let area = ScrollArea::vertical().max_height(340.0).min_scrolled_height(340.0).auto_shrink(false);
         area.show(ui, |ui| match self.listing.as_ref().filter(|l| l.folder == self.folder()) {
             None => _ = ui.spinner(),
             Some(Listing { entries: Err(why), .. }) => {
                 ui.label(RichText::new(why).color(tokens.error));
             }
-            Some(_) if found.is_empty() => {
+            Some(_) if matches.is_empty() => {
                 ui.label(
                     RichText::new("This folder has no scenarios, results or folders.").color(tokens.faint),
                 );
             }
             Some(_) => {
-                for (index, entry) in found.iter().enumerate() {
+                for (index, entry) in matches.iter().enumerate() {
                     let (name, colour) = match entry {
                         (name, true) if self.is_result(name) => (format!("{name} (results)"), tokens.ink),
                         (name, true) => (format!("{name}/"), tokens.faint),
@@ -289,7 +291,7 @@ impl Chooser {
                         response.scroll_to_me(None);
                     }
                     if response.clicked() && self.take(entry) {
-                        // A file to save over is not yet agreed to.
+                        // Overwriting a file has not been confirmed yet.
                         *accepted |= self.purpose != Purpose::Save;
                     }
                 }
@@ -298,7 +300,7 @@ impl Chooser {
     }
 }
 
-/// A path as it was typed: `~` is the home folder; `.` and `..` are followed.
+/// Resolves a typed path: `~` is the home folder; `.` and `..` are followed.
 fn expanded(typed: &str) -> PathBuf {
     let path = match (typed.strip_prefix("~/"), std::env::home_dir()) {
         (Some(rest), Some(home)) => home.join(rest),
@@ -315,7 +317,7 @@ fn expanded(typed: &str) -> PathBuf {
     plain
 }
 
-/// A file name without an ending gets one.
+/// A file name without an extension gets one.
 pub fn with_ending(path: PathBuf) -> PathBuf {
     if path.extension().is_some() { path } else { path.with_extension("ron") }
 }

@@ -1,5 +1,5 @@
-//! A thread for all that may take a while: disks, parsing, explaining. Jobs are done in order; each has one
-//! answer. The window never waits for it.
+//! A thread for slow operations: disk access, parsing, explaining. Jobs run in order; each has one
+//! answer. The GUI never waits for it.
 
 use super::check::Checked;
 use super::chooser::{Listing, Purpose};
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread::JoinHandle;
 
-/// What has become of a job.
+/// The result of a job.
 #[derive(Debug)]
 pub enum Answer {
     /// A file was read to be opened.
@@ -21,19 +21,19 @@ pub enum Answer {
     /// A text was checked, that of the document in a version or else what runs; it is to be run, if it was
     /// checked for that.
     Checked { number: u64, version: Option<u64>, run: Option<String>, checked: Checked },
-    /// A file was written, or not.
+    /// A file was written, or writing failed.
     Written { path: PathBuf, text: String, result: Result<(), Unwritten> },
-    /// A folder was looked into.
+    /// A folder was listed.
     Listed(Listing),
-    /// A dialog of the desktop was answered.
+    /// A native dialog was answered.
     Asked { purpose: Purpose, asked: Asked },
     /// Unsaved work of former windows.
     Found(Vec<Kept>),
-    /// Unsaved work could not be kept for the case of a crash.
+    /// Unsaved work could not be backed up.
     NotKept(String),
     /// What a field means.
     Explained { path: String, meaning: Option<Box<Explanation>> },
-    /// Done, and nothing to say.
+    /// Done, with nothing to report.
     Done,
     /// A job panicked.
     Panicked(String),
@@ -46,7 +46,7 @@ fn answer_of(job: impl FnOnce() -> Answer) -> Answer {
         .unwrap_or_else(|panic| Answer::Panicked(crate::worker::words(panic.as_ref()).to_owned()))
 }
 
-/// The window's end.
+/// The GUI's handle to the thread.
 pub struct Desk {
     jobs: Option<Sender<Job>>,
     answers: Receiver<Answer>,
@@ -74,7 +74,7 @@ impl Desk {
         Self { jobs: Some(jobs), answers, outbox, wake, thread: thread.ok() }
     }
 
-    /// Asks for something.
+    /// Submits a job.
     pub fn ask(&self, job: impl FnOnce() -> Answer + Send + 'static) {
         if crate::browser::browser().is_some() {
             // A page has no thread, and no disk to wait for.
@@ -87,7 +87,7 @@ impl Desk {
         }
     }
 
-    /// Asks for something on a thread of its own, because it waits for a person.
+    /// Runs a job on its own thread, because it waits for the user.
     pub fn ask_apart(&self, job: impl FnOnce() -> Answer + Send + 'static) {
         let (outbox, wake) = (self.outbox.clone(), Arc::clone(&self.wake));
         std::thread::spawn(move || {
@@ -104,7 +104,7 @@ impl Desk {
 
 impl Drop for Desk {
     fn drop(&mut self) {
-        // What has been asked for is still done: a save is not lost because the window closes.
+        // Pending jobs are finished, so that closing the window loses no save.
         self.jobs = None;
         if let Some(thread) = self.thread.take() {
             let _ = thread.join();

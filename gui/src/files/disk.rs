@@ -1,4 +1,4 @@
-//! Reading and writing files: whole or not at all.
+//! Reading files, and writing them atomically.
 
 use sim_core::kernel::{Durability, write_atomically};
 use sim_core::scenario::reader::MAX_BYTES;
@@ -12,7 +12,7 @@ use std::path::Path;
 /// Why it cannot be one, naming the file.
 pub fn read(path: &Path) -> Result<String, String> {
     let refuse = |why: &str| Err(format!("{}: {why}", path.display()));
-    // Asked before it is opened: opening a pipe would wait for a writer.
+    // Checked before opening, because opening a pipe would wait for a writer.
     let about = match fs::metadata(path) {
         Ok(about) => about,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return refuse("there is no such file"),
@@ -25,8 +25,8 @@ pub fn read(path: &Path) -> Result<String, String> {
         return refuse("is not a file");
     }
     let too_long = |bytes: u64| {
-        let (found, most) = (bytes >> 10, MAX_BYTES >> 10);
-        refuse(&format!("is too long for a scenario: {found} KiB, at most {most} KiB"))
+        let (size_kib, most) = (bytes >> 10, MAX_BYTES >> 10);
+        refuse(&format!("is too long for a scenario: {size_kib} KiB, at most {most} KiB"))
     };
     if about.len() > MAX_BYTES as u64 {
         return too_long(about.len());
@@ -48,9 +48,9 @@ pub fn read(path: &Path) -> Result<String, String> {
 /// Why a file was not written.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Unwritten {
-    /// There is one that nobody has agreed to replace, and why that matters.
+    /// A file exists that the user has not agreed to replace, and why that matters.
     Exists(&'static str),
-    /// It cannot be.
+    /// Writing failed.
     Failed(String),
 }
 
@@ -69,10 +69,10 @@ pub enum Replace {
 /// the new one.
 ///
 /// # Errors
-/// [`Unwritten`]; what was there is then as it was.
+/// [`Unwritten`]; an existing file is then unchanged.
 pub fn write(path: &Path, text: &str, replace: &Replace) -> Result<(), Unwritten> {
     let failed = |e: io::Error| Unwritten::Failed(format!("{}: cannot be written: {e}", path.display()));
-    // A link stays a link: what it points to is replaced.
+    // A symbolic link is kept, and its target is replaced.
     let target = fs::canonicalize(path).unwrap_or_else(|_| path.to_path_buf());
     if target.is_dir() {
         return Err(Unwritten::Failed(format!("{}: is a folder", path.display())));
@@ -81,7 +81,7 @@ pub fn write(path: &Path, text: &str, replace: &Replace) -> Result<(), Unwritten
     match replace {
         Replace::Nothing if exists => return Err(Unwritten::Exists("A file with this name already exists.")),
         Replace::This(known) if exists => {
-            let same = fs::read(&target).is_ok_and(|found| found == known.as_bytes());
+            let same = fs::read(&target).is_ok_and(|contents| contents == known.as_bytes());
             if !same {
                 return Err(Unwritten::Exists("Another program has changed this file since it was opened."));
             }

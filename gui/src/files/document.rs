@@ -1,8 +1,8 @@
-//! The scenario that is open, as text: what is in the editor, what of it is saved, what of it runs.
+//! The open scenario as text: the editor's version, the saved one and the running one.
 //!
-//! The text is the one place where unsaved work lies: an intervention that is made in the window is at once in
-//! the text, and taken back it is gone from it. So saving is writing the text, and a crash loses what the text
-//! would have lost.
+//! All unsaved work is in the text: an intervention made in the GUI is added to it at once, and
+//! removed when it is undone. So saving only writes the text, and a crash loses nothing but
+//! the text.
 
 use crate::change::Intervention;
 use sim_core::scenario::model::Model;
@@ -14,8 +14,8 @@ use std::sync::Arc;
 struct Run {
     /// Number of the opened simulation.
     generation: u64,
-    /// As it was started, its own interventions included.
-    plan: Arc<Model>,
+    /// The model at the start, with its initial interventions.
+    model: Arc<Model>,
     /// The text it was started from.
     original: String,
     /// The same with the interventions as they are now.
@@ -28,7 +28,7 @@ struct Run {
 
 /// The scenario that is open.
 pub struct Document {
-    /// Where it is saved; `None`: nowhere yet.
+    /// Its path; `None` until it is saved.
     pub path: Option<PathBuf>,
     name: String,
     text: String,
@@ -40,7 +40,7 @@ pub struct Document {
 }
 
 impl Document {
-    /// A text that is nowhere saved, called `name`; what comes with the program is not unsaved work.
+    /// A text without a file, called `name`; shipped texts are not unsaved work.
     pub fn new(name: &str, text: &str) -> Self {
         Self {
             path: None,
@@ -54,14 +54,14 @@ impl Document {
         }
     }
 
-    /// Another text takes its place. What runs goes on, and belongs to nobody until the text is run.
+    /// Replaces the document. The simulation continues, detached until the text is run.
     pub fn replace(&mut self, path: Option<PathBuf>, name: &str, text: String, saved: String) {
         let number = self.number + 1;
         let version = self.version + 1;
         *self = Self { path, text, saved, number, version, ..Self::new(name, "") };
     }
 
-    /// What it is called in the window.
+    /// Its display name.
     pub fn name(&self) -> String {
         let file = self.path.as_deref().and_then(Path::file_name);
         file.map_or_else(|| self.name.clone(), |f| f.to_string_lossy().into_owned())
@@ -88,7 +88,7 @@ impl Document {
         self.edited();
     }
 
-    /// The text was changed.
+    /// Records an edit.
     pub fn edited(&mut self) {
         self.version += 1;
         self.note_lists();
@@ -109,12 +109,12 @@ impl Document {
         self.version
     }
 
-    /// There is something that is not saved.
+    /// Whether there are unsaved changes.
     pub fn is_dirty(&self) -> bool {
         self.text != self.saved
     }
 
-    /// The text as it is on disk, as far as is known; as it came, where it is on no disk.
+    /// The last known text on disk, or the initial text if there is no file.
     pub fn saved(&self) -> &str {
         &self.saved
     }
@@ -131,24 +131,24 @@ impl Document {
     }
 
     /// `text`, a text of this document, was started as simulation `generation`.
-    pub fn runs(&mut self, generation: u64, plan: Arc<Model>, text: String) {
-        let list = Arc::new(plan.interventions.clone());
+    pub fn runs(&mut self, generation: u64, model: Arc<Model>, text: String) {
+        let list = Arc::new(model.interventions.clone());
         let written = written(&text);
-        self.run = Some(Run { generation, plan, original: text.clone(), text, list, written });
+        self.run = Some(Run { generation, model, original: text.clone(), text, list, written });
         self.note_lists();
     }
 
-    /// `generation` is what runs now: if it was started from something else, this text runs no more.
+    /// Detaches the text if the running simulation `generation` was started from something else.
     pub fn runs_only_in(&mut self, generation: u64) {
         self.run.take_if(|run| run.generation != generation);
     }
 
-    /// What runs is exactly this text.
+    /// Whether exactly this text is running.
     pub fn is_running(&self) -> bool {
         self.run.as_ref().is_some_and(|run| run.text == self.text)
     }
 
-    /// What runs was once this text.
+    /// Whether an earlier version of this text is running.
     pub fn has_run(&self) -> bool {
         self.run.is_some()
     }
@@ -162,10 +162,10 @@ impl Document {
     /// not in a form they can be written into.
     pub fn is_apart(&self) -> bool {
         let run = self.run.as_ref();
-        self.apart && run.is_some_and(|run| *run.list != run.plan.interventions)
+        self.apart && run.is_some_and(|run| *run.list != run.model.interventions)
     }
 
-    /// The interventions of simulation `generation` are `list` now: so they are in the text, too.
+    /// Writes `list`, the current interventions of simulation `generation`, into the text.
     pub fn follow(&mut self, generation: u64, list: &Arc<Vec<Intervention>>) {
         let Some(run) = self.run.as_mut().filter(|run| run.generation == generation) else { return };
         if Arc::ptr_eq(&run.list, list) {
@@ -176,10 +176,13 @@ impl Document {
         if !changed {
             return;
         }
-        let (same, own) = (run.text == self.text, run.plan.interventions == **list);
-        let plan = Model { interventions: list.to_vec(), ..(*run.plan).clone() };
-        let text =
-            if own { Some(run.original.clone()) } else { save::with_interventions(&run.original, &plan) };
+        let (same, is_original) = (run.text == self.text, run.model.interventions == **list);
+        let model = Model { interventions: list.to_vec(), ..(*run.model).clone() };
+        let text = if is_original {
+            Some(run.original.clone())
+        } else {
+            save::with_interventions(&run.original, &model)
+        };
         let Some(text) = text else {
             self.apart = true;
             return;
@@ -188,7 +191,7 @@ impl Document {
         if same {
             self.text.clone_from(&run.text);
         } else if written(&self.text) == run.written
-            && let Some(text) = save::with_interventions(&self.text, &plan)
+            && let Some(text) = save::with_interventions(&self.text, &model)
         {
             self.text = text;
         } else {
@@ -213,7 +216,7 @@ mod tests {
 
     const TEXT: &str = "// Mine.\n(version: 1, nodes: (count: 40), seed: 5)\n";
 
-    fn plan(text: &str) -> Arc<Model> {
+    fn model(text: &str) -> Arc<Model> {
         let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
         Arc::new(read.expect("a scenario").base)
     }
@@ -224,7 +227,7 @@ mod tests {
 
     fn running() -> Document {
         let mut document = Document::new("a", TEXT);
-        document.runs(1, plan(TEXT), TEXT.to_owned());
+        document.runs(1, model(TEXT), TEXT.to_owned());
         document
     }
 
@@ -234,7 +237,7 @@ mod tests {
         assert!(document.is_running() && !document.is_dirty());
         document.follow(1, &Arc::new(vec![made(7, 2)]));
         assert!(document.is_running() && document.is_dirty());
-        assert_eq!(plan(document.text()).interventions, [made(7, 2)]);
+        assert_eq!(model(document.text()).interventions, [made(7, 2)]);
         assert!(document.text().starts_with("// Mine.\n(version: 1, nodes: (count: 40), seed: 5,"));
         document.follow(1, &Arc::default());
         assert_eq!(document.text(), TEXT);
@@ -248,11 +251,11 @@ mod tests {
         document.edited();
         assert!(!document.is_running());
         document.follow(1, &Arc::new(vec![made(7, 2)]));
-        let read = plan(document.text());
+        let read = model(document.text());
         assert_eq!((read.nodes.count, read.interventions.clone()), (50, vec![made(7, 2)]));
         assert!(!document.is_apart());
         // The text that runs has them without the edit.
-        assert_eq!(plan(document.running_text().expect("it runs")).nodes.count, 40);
+        assert_eq!(model(document.running_text().expect("it runs")).nodes.count, 40);
         *document.text_mut() = document.text().replace("Cores(2)", "Cores(4)");
         document.edited();
         let by_hand = document.text().to_owned();

@@ -1,4 +1,4 @@
-//! What the commands about files do, step by step: each step ends where something else has to answer first.
+//! The file commands, step by step: each step ends where it has to wait for an answer.
 
 use super::check::Checked;
 use super::chooser::{self, Outcome, Purpose};
@@ -42,14 +42,14 @@ impl App {
         if argument.exists() && (!argument.is_dir() || holds_results(argument)) {
             return self.dropped(&[argument.to_owned()], context);
         }
-        if let Some(url) = argument.to_str().filter(|own| Link::is_meant(own)) {
+        if let Some(url) = argument.to_str().filter(|text| Link::is_meant(text)) {
             return self.open_link(url);
         }
         match shipped::find(shipped::Kind::Scenario, argument) {
-            Ok(found) if found.is_shipped => {
-                self.carry_out(Intent::Text { name: found.path.display().to_string(), text: found.text });
+            Ok(file) if file.is_shipped => {
+                self.carry_out(Intent::Text { name: file.path.display().to_string(), text: file.text });
             }
-            Ok(found) => self.open(&found.path),
+            Ok(file) => self.open(&file.path),
             Err(error) => {
                 self.pages.shown = Page::Start;
                 self.notices.error(About::Reading, error.to_string());
@@ -116,7 +116,7 @@ impl App {
         }
     }
 
-    /// Does it, once nothing can be lost by it.
+    /// Carries out an intent, once no work can be lost by it.
     pub(crate) fn request(&mut self, intent: Intent) {
         if self.files.document.is_dirty() {
             self.files.question = Some(Question::Unsaved(intent));
@@ -145,7 +145,7 @@ impl App {
                 self.files.compared = Some(self.files.document.number());
             }
             Intent::Link(link) => {
-                self.notices.mended(About::Reading);
+                self.notices.clear_errors(About::Reading);
                 self.pages.shown = Page::Live;
                 self.carry_out(Intent::Text { name: link.name().to_owned(), text: link.text().to_owned() });
                 self.files.linked = Some((self.files.document.number(), link.warning()));
@@ -161,7 +161,7 @@ impl App {
             },
             Intent::Restore(kept) => {
                 let work = kept.work.clone();
-                // What is on disk is what the work is compared with.
+                // The work is compared with the text on disk.
                 let saved = work.path.as_deref().and_then(|path| disk::read(path).ok()).unwrap_or_default();
                 let name = work.name.trim_end_matches(".ron").to_owned();
                 self.files.document.replace(work.path, &name, work.text, saved);
@@ -190,7 +190,7 @@ impl App {
             let why = "A browser cannot read a folder of results. Open it with `lightcone-gui FOLDER`.";
             return self.notices.error(About::Results, why);
         }
-        let start = Some(self.files.beside("results")).filter(|own| own.is_dir());
+        let start = Some(self.files.beside("results")).filter(|folder| folder.is_dir());
         let start = start.unwrap_or_else(|| self.files.folder(&self.settings.recent));
         self.files.choose(Purpose::Results, false, start);
     }
@@ -200,7 +200,7 @@ impl App {
         let (text, reference) = (self.files.document.text(), self.files.document.reference());
         let model = |text: &str| {
             let checked = super::check::check(text, &reference);
-            checked.scenario.map(|own| own.base.clone()).ok_or(checked.refusal.unwrap_or_default())
+            checked.scenario.map(|scenario| scenario.base.clone()).ok_or(checked.refusal.unwrap_or_default())
         };
         let so_far = self.files.variation().cloned();
         let so_far = so_far.unwrap_or_else(|| {
@@ -209,8 +209,8 @@ impl App {
             )
         });
         let fleet = self.session.selection.fleet as usize;
-        let varied = model(text).and_then(|own| so_far.with(&own, fleet, (setting, doubles)));
-        match varied.and_then(|own| model(&own.after).map(|_| own)) {
+        let varied = model(text).and_then(|base| so_far.with(&base, fleet, setting, doubles));
+        match varied.and_then(|variation| model(&variation.after).map(|_| variation)) {
             Ok(varied) => {
                 self.files.document.set_text(varied.after.clone());
                 self.files.variation = Some(varied);
@@ -232,7 +232,7 @@ impl App {
         }
     }
 
-    /// Saves where it was saved before, or asks where.
+    /// Saves to the document's path, or asks for one.
     pub(crate) fn save(&mut self, then: Option<Intent>) {
         match self.files.document.path.clone() {
             Some(path) => {
@@ -283,7 +283,7 @@ impl App {
         self.files.check(true);
     }
 
-    /// Runs again what runs, from its start and with the interventions it has.
+    /// Restarts the running scenario with its current interventions.
     pub(crate) fn restart(&mut self) {
         let Some(text) = self.files.document.running_text().map(str::to_owned) else {
             if let Some(opened) = &self.session.opened {
@@ -312,8 +312,8 @@ impl App {
             warning.into_iter().for_each(|warning| self.notices.error(About::Other, warning));
         }
         self.reveal_run();
-        if let Some(plan) = self.session.plan() {
-            self.files.document.runs(generation, Arc::clone(plan), text);
+        if let Some(model) = self.session.plan() {
+            self.files.document.runs(generation, Arc::clone(model), text);
         }
     }
 
@@ -334,7 +334,7 @@ impl App {
         }
     }
 
-    /// What happened since the last frame: answers, files dropped on the window, the wish to close it.
+    /// Handles the events since the last frame: answers, dropped files, and close requests.
     pub(crate) fn update_files(&mut self, context: &Context) {
         self.compare_if_due();
         while let Some(answer) = self.files.desk.answer() {
@@ -347,7 +347,7 @@ impl App {
         if context.input(|i| i.viewport().close_requested()) && !self.files.closing {
             if self.files.document.is_dirty() {
                 context.send_viewport_cmd(ViewportCommand::CancelClose);
-                // A question that is open already stays: it is about the same work.
+                // An open question stays, since it is about the same work.
                 if !matches!(self.files.question, Some(Question::Unsaved(_))) {
                     self.files.question = Some(Question::Unsaved(Intent::Quit));
                 }
@@ -384,7 +384,7 @@ impl App {
                 }
                 Outcome::Chosen(path) => {
                     self.files.chooser = None;
-                    // Nobody has been asked yet about a file of that name.
+                    // Replacing a file of that name has not been confirmed yet.
                     self.chosen(purpose, path, Replace::Nothing, context);
                 }
             }
@@ -399,14 +399,14 @@ impl App {
             Purpose::Open | Purpose::Results => self.dropped(&[path], context),
             Purpose::Save => {
                 let then = self.files.after_saving.take();
-                let own = self.files.document.path.as_ref() == Some(&path);
+                let is_same_file = self.files.document.path.as_ref() == Some(&path);
                 let known = Replace::This(self.files.document.saved().to_owned());
-                self.write(path, if own { known } else { replace }, then);
+                self.write(path, if is_same_file { known } else { replace }, then);
             }
         }
     }
 
-    /// Files and folders were let go over the window, or chosen to be opened.
+    /// Handles files and folders that were dropped on the window or chosen in a dialog.
     pub(crate) fn dropped(&mut self, paths: &[PathBuf], context: &Context) {
         let (folders, files): (Vec<_>, Vec<_>) = paths.iter().partition(|path| path.is_dir());
         for folder in folders {
@@ -417,7 +417,7 @@ impl App {
             } else if let Some(answer) = newest_answer(folder) {
                 self.open_sweep(&answer);
             } else {
-                let is_unfinished = ["runs", "blocks.parquet"].iter().any(|own| folder.join(own).exists());
+                let is_unfinished = ["runs", "blocks.parquet"].iter().any(|name| folder.join(name).exists());
                 let why = if is_unfinished {
                     "its run or search has not finished"
                 } else {
@@ -440,7 +440,7 @@ impl App {
             (Question::Unsaved(intent), Reply::Save) => self.save(Some(intent)),
             (Question::Unsaved(intent), Reply::Discard) => {
                 if intent == Intent::Quit {
-                    // It was asked and answered: not offered again.
+                    // The user has answered, so it is not offered again.
                     let saved = self.files.document.saved().to_owned();
                     self.files.document.set_text(saved);
                     self.files.look_after();
@@ -480,7 +480,7 @@ impl App {
             Answer::Asked { purpose, asked } => {
                 self.files.asking_system = false;
                 match asked {
-                    // The desktop's dialog has asked about a file of that name.
+                    // The native dialog has already confirmed the replacement.
                     system::Asked::Chosen(path) => {
                         let path = if purpose == Purpose::Save { chooser::with_ending(path) } else { path };
                         self.chosen(purpose, path, Replace::Anything, context);
@@ -522,7 +522,7 @@ impl App {
             }
         };
         if self.files.document.version() != version && self.files.document.is_dirty() {
-            // Somebody went on writing while it was read.
+            // The user kept typing while it was read.
             self.files.question = Some(Question::Unsaved(Intent::Open(path.to_path_buf())));
             return;
         }
@@ -534,10 +534,10 @@ impl App {
         self.checked(number, Some(version), Some(text), checked);
     }
 
-    /// A text was checked: the document's in that version, or without one, what runs.
+    /// Handles the check of that version of the document, or without one, of the running text.
     fn checked(&mut self, number: u64, version: Option<u64>, run: Option<String>, mut checked: Checked) {
-        let of = version.map(|version| (number, version));
-        self.files.checking.take_if(|checking| Some(*checking) == of);
+        let revision = version.map(|version| (number, version));
+        self.files.checking.take_if(|checking| Some(*checking) == revision);
         if number != self.files.document.number() {
             return;
         }
@@ -546,8 +546,8 @@ impl App {
         if scenario.is_some() {
             self.notices.mended(About::Scenario);
         }
-        if let Some(of) = of {
-            self.files.checked = Some((of, checked));
+        if let Some(revision) = revision {
+            self.files.checked = Some((revision, checked));
         }
         match (run, scenario) {
             // Away from the live run, a scenario opens in the form, which also shows its errors.
@@ -569,7 +569,7 @@ impl App {
                 self.notices.written(Ok(path.display().to_string()));
                 self.files.document.is_saved(path, text);
                 if let Some(intent) = then {
-                    // Changed again while it was written: asked again.
+                    // The text changed during the write, so ask again.
                     self.request(intent);
                 }
             }
@@ -583,9 +583,9 @@ impl App {
 fn newest_answer(folder: &Path) -> Option<PathBuf> {
     let answers = std::fs::read_dir(folder.join("answers")).ok()?.flatten().map(|entry| entry.path());
     answers
-        .filter_map(|own| Some((own.join(kept::FILE).metadata().ok()?.modified().ok()?, own)))
+        .filter_map(|answer| Some((answer.join(kept::FILE).metadata().ok()?.modified().ok()?, answer)))
         .max()
-        .map(|(_, own)| own)
+        .map(|(_, answer)| answer)
 }
 
 /// Whether a folder is that of a run, a sweep, a search or one of its answers.

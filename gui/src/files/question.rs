@@ -1,4 +1,4 @@
-//! What is asked before something could be lost.
+//! Prompts before work could be lost.
 
 use super::recovery::Kept;
 use super::shipped::Shipped;
@@ -7,14 +7,14 @@ use eframe::egui::{Button, Context, Id, Modal, RichText, Ui};
 use sim_core::scenario::link::Link;
 use std::path::PathBuf;
 
-/// Something that takes the place of what is open.
+/// An action that replaces the open document.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Intent {
     /// Close the window.
     Quit,
     /// Open a file.
     Open(PathBuf),
-    /// Open what comes with the program.
+    /// Open a shipped scenario.
     Shipped(Shipped),
     /// The same, and run it for its answer.
     Answer(Shipped),
@@ -24,9 +24,9 @@ pub enum Intent {
     Comparison { name: String, text: String },
     /// Open the scenario of a link, and run it to its digest.
     Link(Link),
-    /// Back to what is saved.
+    /// Revert to the saved text.
     Revert,
-    /// Go on with work of a window that is gone.
+    /// Recover the work of a closed window.
     Restore(Kept),
 }
 
@@ -37,31 +37,31 @@ pub enum Question {
     Unsaved(Intent),
     /// A file would be replaced: why that matters, and what comes after.
     Replace { path: PathBuf, why: &'static str, then: Option<Intent> },
-    /// There is unsaved work of windows that are gone.
+    /// Closed windows have left unsaved work.
     Found(Vec<Kept>),
 }
 
 /// An answer.
 #[derive(Debug, PartialEq)]
 pub enum Reply {
-    /// Save, then go on.
+    /// Save, then continue.
     Save,
-    /// Go on without.
+    /// Continue without saving.
     Discard,
-    /// Leave all as it is.
+    /// Cancel.
     Cancel,
     /// Replace the file.
     Replace,
     /// Save under another name.
     SaveAs,
-    /// Go on with this work.
+    /// Recover this work.
     Restore(usize),
     /// Delete this work.
     Forget(usize),
 }
 
 impl Question {
-    /// Draws it; the answer, once there is one.
+    /// Draws it, and returns the answer once there is one.
     pub fn show(&self, context: &Context, tokens: &Tokens, name: &str) -> Option<Reply> {
         let mut reply = None;
         let modal = Modal::new(Id::unique("question")).show(context, |ui| {

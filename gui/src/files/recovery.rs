@@ -1,7 +1,7 @@
-//! Unsaved work that survives a crash: kept in a folder of the program's own, offered at the next start.
+//! Crash recovery: unsaved work is backed up in the program's folder and offered at the next start.
 //!
-//! Each window keeps its work in one file and holds a lock on another beside it. The system lets go of the lock
-//! when the process ends, however it ends; so work whose lock can be had belongs to nobody any more.
+//! Each window keeps its work in one file and holds a lock on another beside it. The system releases the lock
+//! however the process ends, so work whose lock can be acquired is orphaned.
 
 use super::disk::{self, Replace, Unwritten};
 use serde::{Deserialize, Serialize};
@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Time between two times that work is kept.
+/// The interval between backups.
 const EVERY: Duration = Duration::from_millis(1_500);
 
 /// Unsaved work.
@@ -25,18 +25,18 @@ pub struct Work {
     pub text: String,
 }
 
-/// Unsaved work of a window that is gone.
+/// Unsaved work of a closed window.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Kept {
     /// The work.
     pub work: Work,
-    /// How long ago it was kept.
+    /// The age of the backup.
     pub age: Duration,
     file: PathBuf,
 }
 
 impl Kept {
-    /// Deletes what is kept of it.
+    /// Deletes its backup.
     pub fn forget(&self) {
         let _ = fs::remove_file(&self.file);
         let _ = fs::remove_file(self.file.with_extension("lock"));
@@ -53,7 +53,7 @@ pub struct Recovery {
 /// The two files of a window.
 struct Place {
     file: PathBuf,
-    /// Held as long as the window is there.
+    /// Held as long as the window is open.
     lock: File,
 }
 
@@ -66,16 +66,16 @@ impl Recovery {
     /// Keeps this window's work in `folder`.
     ///
     /// # Errors
-    /// Why that is not possible.
+    /// The folder cannot be used.
     pub fn within(folder: &Path) -> Result<Self, String> {
         let place = Place::new(folder).map_err(|e| format!("{}: {e}", folder.display()))?;
         Ok(Self { place: Some(Arc::new(place)), kept: None, when: None })
     }
 
-    /// What is to be done now so that `work` is kept; `None` as work: everything is saved.
+    /// The job that backs up `work`, if one is due; `work` is `None` if everything is saved.
     pub fn keep(&mut self, work: Option<Work>) -> Option<impl FnOnce() -> Result<(), String> + Send + use<>> {
         let place = Arc::clone(self.place.as_ref()?);
-        // What is saved is let go of at once; what is typed is kept now and then.
+        // Saving deletes the backup at once; typing is backed up periodically.
         let due = work.is_none() || self.when.is_none_or(|at| at.elapsed() >= EVERY);
         if work == self.kept || !due {
             return None;
@@ -119,7 +119,7 @@ impl Place {
 
 impl Drop for Place {
     fn drop(&mut self) {
-        // Without work the lock is of no use. With it, the window went without an answer: it is offered again.
+        // Without work the lock is not needed. With it, the window closed without an answer, so it is offered again.
         if !self.file.exists() {
             let _ = fs::remove_file(self.file.with_extension("lock"));
         }
@@ -127,9 +127,9 @@ impl Drop for Place {
     }
 }
 
-/// Work in `folder` whose window is gone, newest first.
+/// The work in `folder` of closed windows, newest first.
 pub fn orphans(folder: &Path) -> Vec<Kept> {
-    let mut found = Vec::new();
+    let mut orphaned = Vec::new();
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let file = entry.path();
         let is_work = file.extension().is_some_and(|e| e == "ron");
@@ -140,10 +140,10 @@ pub fn orphans(folder: &Path) -> Vec<Kept> {
         let Some(work) = text.and_then(|text| ron::from_str::<Work>(&text).ok()) else { continue };
         let kept = entry.metadata().and_then(|m| m.modified()).ok();
         let age = kept.and_then(|at| at.elapsed().ok()).unwrap_or_default();
-        found.push(Kept { work, age, file });
+        orphaned.push(Kept { work, age, file });
     }
-    found.sort_by_key(|kept| kept.age);
-    found
+    orphaned.sort_by_key(|kept| kept.age);
+    orphaned
 }
 
 /// Nobody holds this lock.
@@ -176,10 +176,10 @@ mod tests {
         keep(&mut other, Some(work("other")));
         assert_eq!(orphans(folder.path()), []);
         drop(one);
-        let found = orphans(folder.path());
-        assert_eq!(found.iter().map(|k| &k.work).collect::<Vec<_>>(), [&work("\"one\"\n// \\")]);
-        found[0].forget();
-        // What was saved in the end is not offered.
+        let orphaned = orphans(folder.path());
+        assert_eq!(orphaned.iter().map(|k| &k.work).collect::<Vec<_>>(), [&work("\"one\"\n// \\")]);
+        orphaned[0].forget();
+        // Work that was eventually saved is not offered.
         keep(&mut other, None);
         drop(other);
         assert_eq!(orphans(folder.path()), []);

@@ -1,4 +1,4 @@
-//! The scenarios that come with the program, as the window uses them.
+//! The shipped scenarios, as the GUI uses them.
 
 use sim_core::scenario::presets;
 pub use sim_core::scenario::shipped::Shipped;
@@ -11,7 +11,7 @@ pub const TEMPLATE: Shipped = Shipped { name: "untitled", text: presets::STARTER
 
 /// The shipped scenarios, and then the presets.
 pub fn all() -> impl Iterator<Item = Shipped> {
-    Shipped::all().chain(presets::all().map(|own| own.scenario()))
+    Shipped::all().chain(presets::all().map(|preset| preset.scenario()))
 }
 
 #[cfg(test)]
@@ -22,12 +22,12 @@ mod tests {
 
     #[test]
     fn a_preset_has_the_plan_of_a_scenario_that_only_names_it() {
-        let plan = |text: &str| check(text, Path::new("a.ron")).scenario.expect("a scenario").base;
+        let model = |text: &str| check(text, Path::new("a.ron")).scenario.expect("a scenario").base;
         // The scenario `monad` comes before the preset of that name.
         for preset in presets::all() {
-            let shown = all().filter(|own| own.name == preset.name).last().expect("it is listed");
+            let shown = all().filter(|scenario| scenario.name == preset.name).last().expect("it is listed");
             assert!(
-                plan(shown.text) == plan(&format!(r#"(version: 1, base: "{}")"#, preset.name)),
+                model(shown.text) == model(&format!(r#"(version: 1, base: "{}")"#, preset.name)),
                 "{}",
                 preset.name
             );

@@ -1,22 +1,22 @@
-//! The desktop's own dialogs for files, where there are any. Asked on a thread of their own.
+//! The desktop's native file dialogs, where available. They run on their own thread.
 
 use super::chooser::Purpose;
 use std::env;
 use std::path::{Path, PathBuf};
 
-/// What came of asking.
+/// The outcome of a dialog.
 #[derive(Debug)]
 #[cfg_attr(target_family = "wasm", expect(dead_code, reason = "a browser has no such dialog"))]
 pub enum Asked {
-    /// This path.
+    /// This path was chosen.
     Chosen(PathBuf),
-    /// The person closed it.
+    /// The user closed it.
     Cancelled,
     /// There was no dialog after all.
     Absent,
 }
 
-/// Whether this desktop has dialogs for files: everywhere but on Unix for sure, there if there is a portal that
+/// Whether this desktop has file dialogs. Outside Unix it always does; on Unix it needs a portal that
 /// can be started, or `zenity`.
 pub fn is_there() -> bool {
     if !cfg!(all(unix, not(target_os = "macos"))) {
@@ -32,7 +32,7 @@ pub fn is_there() -> bool {
     display && found(&data, has_bus(), &list("PATH", ""))
 }
 
-/// There is a bus to ask a portal over.
+/// Whether there is a session bus to reach a portal.
 fn has_bus() -> bool {
     env::var_os("DBUS_SESSION_BUS_ADDRESS").is_some_and(|v| !v.is_empty())
         || env::var_os("XDG_RUNTIME_DIR").is_some_and(|d| Path::new(&d).join("bus").exists())
@@ -47,7 +47,7 @@ fn found(data: &[PathBuf], bus: bool, path: &[PathBuf]) -> bool {
 /// Shows the dialog and waits for the answer.
 #[cfg(not(target_family = "wasm"))]
 pub fn ask(purpose: Purpose, folder: &Path, name: &str) -> Asked {
-    /// Sooner than this nobody has closed a dialog.
+    /// No user closes a dialog faster than this.
     const AT_ONCE: std::time::Duration = std::time::Duration::from_millis(150);
     let dialog = rfd::FileDialog::new()
         .set_directory(folder)

@@ -1,4 +1,4 @@
-//! Settings of a fleet that were changed from the live run. They can be taken back, or become an arm of the scenario as it was.
+//! Settings of a fleet that were changed from the live run. They can be reverted, or become an arm of the original scenario.
 
 use crate::form::arms::Arm;
 use crate::form::text;
@@ -37,12 +37,12 @@ impl Setting {
     }
 
     fn path(self, model: &Model, fleet: usize) -> String {
-        let plan = &model.rollups[fleet];
+        let rollups = &model.rollups[fleet];
         let key = match self {
             Self::Speed => "execution.speed",
-            Self::BlockTime if plan.rules.soft_ns < plan.rules.block_ns => "flashblock",
+            Self::BlockTime if rollups.rules.soft_ns < rollups.rules.block_ns => "flashblock",
             Self::BlockTime => "block",
-            Self::Demand if plan.venue.is_some() => return "economy.demand.rate".to_owned(),
+            Self::Demand if rollups.venue.is_some() => return "economy.demand.rate".to_owned(),
             Self::Demand => "demand.rate",
         };
         format!("rollups.{fleet}.{key}")
@@ -50,12 +50,14 @@ impl Setting {
 
     /// Its value in the smallest unit; `None` if the fleet has none.
     pub fn value(self, model: &Model, fleet: usize) -> Option<u64> {
-        let plan = model.rollups.get(fleet)?;
+        let rollups = model.rollups.get(fleet)?;
         match self {
-            Self::Speed => Some(plan.execution.speed_ppm),
-            Self::BlockTime => (!plan.is_based()).then_some(plan.rules.soft_ns),
-            Self::Demand if plan.venue.is_some() => model.economy.as_ref().map(|own| own.rate_milli_tps),
-            Self::Demand => Some(plan.demand.rate_milli_tps),
+            Self::Speed => Some(rollups.execution.speed_ppm),
+            Self::BlockTime => (!rollups.is_based()).then_some(rollups.rules.soft_ns),
+            Self::Demand if rollups.venue.is_some() => {
+                model.economy.as_ref().map(|economy| economy.rate_milli_tps)
+            }
+            Self::Demand => Some(rollups.demand.rate_milli_tps),
         }
     }
 
@@ -95,12 +97,13 @@ impl Variation {
     /// The same with a setting doubled or halved. `model` is that of the text with the changes so far.
     ///
     /// # Errors
-    /// The text cannot be changed so.
+    /// The change does not apply to the text.
     pub fn with(
         mut self,
         model: &Model,
         fleet: usize,
-        (setting, doubles): (Setting, bool),
+        setting: Setting,
+        doubles: bool,
     ) -> Result<Self, String> {
         let value = setting.value(model, fleet).ok_or("the fleet has no such setting")?;
         let (path, mut value) =
@@ -124,11 +127,11 @@ impl Variation {
         Ok(self)
     }
 
-    /// The run's interventions have been written into `text`. They stay when the changes are taken back.
-    pub fn follow(&mut self, text: &str, plan: &Model, interventions: &[Intervention]) {
-        let plan = || Model { interventions: interventions.to_vec(), ..plan.clone() };
+    /// The run's interventions have been written into `text`. They stay when the changes are reverted.
+    pub fn follow(&mut self, text: &str, model: &Model, interventions: &[Intervention]) {
+        let with_interventions = || Model { interventions: interventions.to_vec(), ..model.clone() };
         if self.after != text
-            && let Some(before) = save::with_interventions(&self.before, &plan())
+            && let Some(before) = save::with_interventions(&self.before, &with_interventions())
         {
             (self.before, self.after) = (before, text.to_owned());
         }
@@ -159,7 +162,7 @@ mod tests {
     fn a_doubled_flashblock_still_divides_its_block() {
         let text = r#"(version: 1, rollups: [Fleet(block: "1 s", flashblock: "200 ms")])"#;
         let model = |text: &str| check(text, "a.ron".as_ref()).scenario.expect("it is sound").base;
-        let varied = Variation::of(text).with(&model(text), 0, (Setting::BlockTime, true));
+        let varied = Variation::of(text).with(&model(text), 0, Setting::BlockTime, true);
         assert_eq!(model(&varied.expect("it is changed").after).rollups[0].rules.soft_ns, 500_000_000);
     }
 
@@ -168,16 +171,16 @@ mod tests {
         let text = "(version: 1, rollups: [Fleet()])";
         let scenario = |text: &str| check(text, "a.ron".as_ref()).scenario.expect("it is sound");
         let base = scenario(text).base;
-        let varied = Variation::of(text).with(&base.clone(), 0, (Setting::Speed, true));
+        let varied = Variation::of(text).with(&base.clone(), 0, Setting::Speed, true);
         let mut varied = varied.expect("it is changed");
         let change = sim_core::scenario::plan::Change::Latency { factor_ppm: 2_000_000 };
-        let plan =
+        let model =
             Model { interventions: vec![Intervention { at_ns: 7, change }], ..scenario(&varied.after).base };
-        let text = save::with_interventions(&varied.after, &plan).expect("it takes them");
-        varied.follow(&text, &plan, &plan.interventions);
+        let text = save::with_interventions(&varied.after, &model).expect("it takes them");
+        varied.follow(&text, &model, &model.interventions);
         let with_arm = scenario(&varied.as_arm().expect("it takes an arm"));
-        assert_eq!((varied.after, &with_arm.base.interventions), (text, &plan.interventions));
-        let speeds = [&with_arm.base, &with_arm.arms[0]].map(|own| own.rollups[0].execution.speed_ppm);
+        assert_eq!((varied.after, &with_arm.base.interventions), (text, &model.interventions));
+        let speeds = [&with_arm.base, &with_arm.arms[0]].map(|model| model.rollups[0].execution.speed_ppm);
         assert_eq!(speeds, [1_000_000, 2_000_000]);
     }
 }
