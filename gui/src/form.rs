@@ -32,7 +32,7 @@ struct Draft {
 pub enum Edit {
     /// Writes a value in RON.
     Set(String),
-    /// Takes the key out of the text.
+    /// Removes the key from the text.
     Remove,
     /// Adds an item to a list.
     Append,
@@ -68,8 +68,8 @@ impl Form {
     pub fn rows(&mut self, document: &Document) -> Rows {
         let now = (document.number(), document.version());
         match &self.read {
-            Some((of, rows)) if *of == now => return rows.clone(),
-            Some((of, _)) if of.0 != now.0 => *self = Self::default(),
+            Some((revision, rows)) if *revision == now => return rows.clone(),
+            Some((revision, _)) if revision.0 != now.0 => *self = Self::default(),
             _ => {}
         }
         let rows: Rows = rows::of(document.text()).map(Arc::from);
@@ -108,7 +108,7 @@ impl Form {
         self.drafts.values().filter_map(|draft| Some((&draft.row, draft.problem.as_deref()?)))
     }
 
-    /// What names an arm among the drafts.
+    /// The id of an arm's draft.
     pub fn arm_id(at: usize) -> String {
         format!("arm {}", at + 1)
     }
@@ -118,7 +118,7 @@ impl Form {
         let mut all: BTreeMap<usize, &Arm> = self.arms.iter().enumerate().collect();
         all.extend(self.arm_drafts.iter().map(|(at, arm)| (*at, arm)));
         all.into_iter()
-            .map(|(at, arm)| (arm.clone(), self.arm_drafts.get(&at).and_then(|own| own.ron().err())))
+            .map(|(at, arm)| (arm.clone(), self.arm_drafts.get(&at).and_then(|draft| draft.ron().err())))
             .collect()
     }
 
@@ -130,11 +130,11 @@ impl Form {
     /// Takes an arm out of the text and the drafts.
     ///
     /// # Errors
-    /// Why the text is left as it is.
+    /// Why the text is unchanged.
     pub fn remove_arm(&mut self, document: &mut Document, at: usize) -> Result<(), String> {
         self.write(document, text::remove(document.text(), &format!("compare.{at}"))?);
-        let others = std::mem::take(&mut self.arm_drafts).into_iter().filter(|(own, _)| *own != at);
-        self.arm_drafts = others.map(|(own, arm)| (own - usize::from(own > at), arm)).collect();
+        let others = std::mem::take(&mut self.arm_drafts).into_iter().filter(|(index, _)| *index != at);
+        self.arm_drafts = others.map(|(index, arm)| (index - usize::from(index > at), arm)).collect();
         Ok(())
     }
 
@@ -172,7 +172,7 @@ impl Form {
 
     /// Writes the drafts into the text, except that of the row being typed into. Those that cannot be written stay.
     pub fn commit(&mut self, document: &mut Document, except: Option<&str>) {
-        if self.read.as_ref().is_none_or(|(of, _)| of.0 != document.number()) {
+        if self.read.as_ref().is_none_or(|(revision, _)| revision.0 != document.number()) {
             return;
         }
         self.commit_arms(document, except);
@@ -198,7 +198,7 @@ impl Form {
     /// Changes a row in the text.
     ///
     /// # Errors
-    /// Why the text is left as it is.
+    /// Why the text is unchanged.
     pub fn edit(&mut self, document: &mut Document, row: &Row, edit: Edit) -> Result<(), String> {
         let before = document.text().to_owned();
         let after = match edit {

@@ -18,12 +18,17 @@ pub struct Arm {
 pub fn of(text: &str) -> Vec<Arm> {
     let file = reader::read(text, 0).ok();
     let arms = overrides::arms(file.as_ref().and_then(|file| file.get("compare")), &Sources::default());
-    let change = |own: &Override| {
+    let change = |change: &Override| {
         // A text loses its quotes only if it is read back as the same.
-        let is_plain = |text: &&str| ron(&own.path, text).is_ok_and(|ron| ron == value::written(&own.value));
+        let is_plain =
+            |text: &&str| ron(&change.path, text).is_ok_and(|ron| ron == value::written(&change.value));
         [
-            own.path.clone(),
-            own.value.as_text().filter(is_plain).map_or_else(|| value::written(&own.value), str::to_owned),
+            change.path.clone(),
+            change
+                .value
+                .as_text()
+                .filter(is_plain)
+                .map_or_else(|| value::written(&change.value), str::to_owned),
         ]
     };
     arms.into_iter()
@@ -38,7 +43,7 @@ fn ron(path: &str, typed: &str) -> Result<String, String> {
 }
 
 impl Arm {
-    /// It in RON. Changes with neither a path nor a value are left out.
+    /// The arm in RON. Changes with neither a path nor a value are left out.
     ///
     /// # Errors
     /// What is missing or cannot be read. Whether the scenario has these keys is checked later.

@@ -20,7 +20,7 @@ pub struct Row {
     pub within: Vec<&'static str>,
     /// Its meaning, bounds and default.
     pub help: &'static str,
-    /// What it takes.
+    /// The shape of its value.
     pub shape: &'static Shape,
     /// Its value, from the text or the preset.
     pub value: Option<Node>,
@@ -67,16 +67,16 @@ pub fn named(rows: &[Row], path: &str) -> String {
 
 /// The innermost row on the path of an error, which may include the names of variants.
 pub fn nearest<'r>(rows: &'r [Row], path: &str) -> Option<&'r Row> {
-    let mut found: Option<&Row> = None;
+    let mut innermost: Option<&Row> = None;
     for key in path.split('.') {
-        let longer = found.map_or_else(|| key.to_owned(), |row| format!("{}.{key}", row.path));
+        let longer = innermost.map_or_else(|| key.to_owned(), |row| format!("{}.{key}", row.path));
         match find(rows, &longer) {
-            Some(row) => found = Some(row),
+            Some(row) => innermost = Some(row),
             None if key.starts_with(char::is_uppercase) => {}
             None => break,
         }
     }
-    found
+    innermost
 }
 
 impl Row {
@@ -104,8 +104,8 @@ impl Row {
         let value = self.value.as_ref();
         let of_fields = |fields: &'static [Field]| {
             let row = |field: &'static Field| {
-                let own = value.and_then(|node| node.get(&field.key));
-                Self::of_field(format!("{}.{}", self.path, field.key), field, own, sources)
+                let child = value.and_then(|node| node.get(&field.key));
+                Self::of_field(format!("{}.{}", self.path, field.key), field, child, sources)
             };
             fields.iter().map(row).collect()
         };
@@ -131,7 +131,7 @@ impl Row {
         }
     }
 
-    /// Tells it from every other row.
+    /// Its unique id.
     pub fn id(&self) -> String {
         self.within.iter().fold(self.path.clone(), |id, variant| format!("{id} {variant}"))
     }
@@ -144,8 +144,8 @@ impl Row {
     /// The name that the scenario gives it, if it is an item of a list.
     pub fn given_name(&self) -> Option<String> {
         self.name().parse::<usize>().ok()?;
-        let name = all(&self.children).into_iter().find(|own| own.path == format!("{}.name", self.path))?;
-        Some(crate::format::name(&name.shown())).filter(|own| !own.is_empty())
+        let name = all(&self.children).into_iter().find(|row| row.path == format!("{}.name", self.path))?;
+        Some(crate::format::name(&name.shown())).filter(|name| !name.is_empty())
     }
 
     /// Whether a path is its own or lies inside it.
@@ -249,7 +249,7 @@ mod tests {
                 Shape::Group(fields) | Shape::Free(fields) => among(fields, keys),
                 Shape::List(item) => has(item, keys),
                 Shape::Choice(variants) => {
-                    variants.iter().flat_map(|own| &own.payload).any(|own| has(own, keys))
+                    variants.iter().flat_map(|variant| &variant.payload).any(|payload| has(payload, keys))
                 }
                 _ => false,
             }

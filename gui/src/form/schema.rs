@@ -5,7 +5,7 @@ use sim_core::scenario::explain;
 use sim_core::scenario::units::Dimension;
 use std::sync::LazyLock;
 
-/// What a key takes.
+/// The shape of a key's value.
 #[derive(Debug)]
 pub enum Shape {
     /// `true` or `false`.
@@ -16,7 +16,7 @@ pub enum Shape {
     Quantity(&'static Dimension),
     /// A name or a path.
     Text,
-    /// Keys of its own.
+    /// A group of keys.
     Group(Vec<Field>),
     /// One of several variants.
     Choice(Vec<Variant>),
@@ -33,9 +33,9 @@ pub struct Field {
     pub key: String,
     /// Its meaning, bounds and default.
     pub help: String,
-    /// What it takes.
+    /// The shape of its value.
     pub shape: Shape,
-    /// Whether it has to be written.
+    /// Whether it is required.
     pub is_required: bool,
 }
 
@@ -46,7 +46,7 @@ pub struct Variant {
     pub name: String,
     /// Its meaning.
     pub help: String,
-    /// What stands in its parentheses.
+    /// The value in its parentheses.
     pub payload: Option<Shape>,
 }
 
@@ -82,8 +82,9 @@ impl<'s> Reader<'s> {
     }
 
     fn help(&self, schema: &'s Value) -> String {
-        let own = schema["description"].as_str();
-        let text = own.or_else(|| self.definition(schema)?.1["description"].as_str()).unwrap_or_default();
+        let description = schema["description"].as_str();
+        let text =
+            description.or_else(|| self.definition(schema)?.1["description"].as_str()).unwrap_or_default();
         text.split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
@@ -100,14 +101,15 @@ impl<'s> Reader<'s> {
             self.open.pop();
             return shape;
         }
-        let alternatives: Vec<&Value> = items(&schema["anyOf"]).filter(|own| own["type"] != "null").collect();
+        let alternatives: Vec<&Value> =
+            items(&schema["anyOf"]).filter(|alternative| alternative["type"] != "null").collect();
         match alternatives[..] {
             [] => {}
             [only] => return self.shape(only),
             _ => {
                 // Groups that are described in place are variants, such as `RoundTrip(..)`.
-                let named = alternatives.into_iter().filter(|own| own["$ref"].is_string());
-                let group = named.map(|own| self.shape(own)).find_map(|shape| match shape {
+                let named = alternatives.into_iter().filter(|alternative| alternative["$ref"].is_string());
+                let group = named.map(|alternative| self.shape(alternative)).find_map(|shape| match shape {
                     Shape::Group(fields) => Some(fields),
                     _ => None,
                 });
@@ -117,9 +119,9 @@ impl<'s> Reader<'s> {
         let choices =
             if schema["oneOf"].is_array() { items(&schema["oneOf"]).collect() } else { vec![schema] };
         let is_choice = schema["oneOf"].is_array() || schema["enum"].is_array();
-        let is = |kind: &str| schema["type"] == kind || items(&schema["type"]).any(|own| own == kind);
+        let is = |kind: &str| schema["type"] == kind || items(&schema["type"]).any(|listed| listed == kind);
         if is_choice {
-            Shape::Choice(choices.into_iter().flat_map(|own| self.variants(own)).collect())
+            Shape::Choice(choices.into_iter().flat_map(|choice| self.variants(choice)).collect())
         } else if schema["properties"].is_object() {
             Shape::Group(self.fields(schema))
         } else if schema["items"].is_object() {

@@ -131,8 +131,8 @@ fn new_line(text: &str, at: usize) -> String {
 /// The comments in a part of a text, each followed by a line break.
 fn comments(text: &str, part: Range<usize>) -> String {
     let line = new_line(text, part.start);
-    let found = tokens(&text[part]).filter(|(_, token)| is_blank(token) && !token.trim().is_empty());
-    found.flat_map(|(_, comment)| [comment.trim_end(), line.as_str()]).collect()
+    let comment_tokens = tokens(&text[part]).filter(|(_, token)| is_blank(token) && !token.trim().is_empty());
+    comment_tokens.flat_map(|(_, comment)| [comment.trim_end(), line.as_str()]).collect()
 }
 
 /// A value as it is written, by byte offsets.
@@ -270,7 +270,7 @@ pub fn with_question(text: &str, question: &str) -> String {
     if words.is_empty() {
         return with("");
     }
-    // A long line goes on in the next one, unless an empty line parts them.
+    // A long line continues in the next one, unless an empty line separates them.
     let tight = with(&format!("// Question: {words}{end}"));
     let is_whole = Notes::of(&reader::head_comment(&tight).join("\n")).question == words;
     if is_whole { tight } else { with(&format!("// Question: {words}{end}//{end}")) }

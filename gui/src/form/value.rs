@@ -16,13 +16,13 @@ pub fn shown(shape: &Shape, node: &Node) -> String {
         (_, Value::Text(text)) => text.clone(),
         (Shape::Free(_), Value::Map(entries))
             if !entries.is_empty()
-                && entries.iter().all(|own| is_plain(&own.key) && is_number(&own.value)) =>
+                && entries.iter().all(|entry| is_plain(&entry.key) && is_number(&entry.value)) =>
         {
-            let shares = entries.iter().map(|own| format!("{}: {}", own.key, own.value.to_ron()));
+            let shares = entries.iter().map(|entry| format!("{}: {}", entry.key, entry.value.to_ron()));
             shares.collect::<Vec<_>>().join(", ")
         }
         (Shape::List(item), Value::List(items)) if !items.is_empty() && items.iter().all(is_word) => {
-            items.iter().map(|own| shown(item, own)).collect::<Vec<_>>().join(", ")
+            items.iter().map(|element| shown(item, element)).collect::<Vec<_>>().join(", ")
         }
         _ => written(node),
     }
@@ -58,15 +58,17 @@ pub fn ron(shape: &Shape, typed: &str) -> Result<String, String> {
         }
         Shape::Text if !typed.starts_with('"') => Ok(quoted(typed)),
         _ if is_ron(typed) => checked(typed),
-        Shape::Choice(variants) => match variants.iter().find(|own| own.name.eq_ignore_ascii_case(typed)) {
-            Some(variant) => Ok(blank_variant(variant)),
-            None => {
-                let names: Vec<&str> = variants.iter().map(|own| own.name.as_str()).collect();
-                Err(format!("`{typed}` is not one of {}", names.join(", ")))
+        Shape::Choice(variants) => {
+            match variants.iter().find(|variant| variant.name.eq_ignore_ascii_case(typed)) {
+                Some(variant) => Ok(blank_variant(variant)),
+                None => {
+                    let names: Vec<&str> = variants.iter().map(|variant| variant.name.as_str()).collect();
+                    Err(format!("`{typed}` is not one of {}", names.join(", ")))
+                }
             }
-        },
+        }
         Shape::List(item) => {
-            let items = split(typed, ",").into_iter().map(|own| ron(item, own));
+            let items = split(typed, ",").into_iter().map(|element| ron(item, element));
             Ok(format!("[{}]", items.collect::<Result<Vec<_>, _>>()?.join(", ")))
         }
         Shape::Free(_) if typed.contains(':') => {
