@@ -68,7 +68,7 @@ pub struct Pages {
 }
 
 impl Pages {
-    /// Hands finished experiments to the page of results, and turns to it if the user is waiting for them.
+    /// Hands finished experiments to the results page, and switches to it if the user is waiting for them.
     pub fn update(&mut self, results: &mut Results) {
         for outcome in self.experiments.iter_mut().filter_map(Experiment::update) {
             let looked_at = results.shown.clone();
@@ -120,7 +120,7 @@ impl Pages {
 
     fn results(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         // A new set-up or experiment appears at the top, so the list starts there again.
-        let top = (self.setup.as_ref().map(|(own, _)| own.title()), self.experiments.len());
+        let top = (self.setup.as_ref().map(|(setup, _)| setup.title()), self.experiments.len());
         ScrollArea::vertical().id_salt(top).auto_shrink(false).show(ui, |ui| {
             self.set_up(ui, cx);
             if self.setup.is_none() && self.experiments.is_empty() {
@@ -129,15 +129,15 @@ impl Pages {
                 ui.add(Label::new(RichText::new(text).color(cx.tokens.faint)).wrap());
             }
             let mut closed = None;
-            for (index, own) in self.experiments.iter_mut().enumerate().rev() {
+            for (index, shown) in self.experiments.iter_mut().enumerate().rev() {
                 let tokens = cx.tokens;
-                match ui.push_id(index, |ui| card(ui, tokens, |ui| experiment::show(ui, cx, own))).inner {
+                match ui.push_id(index, |ui| card(ui, tokens, |ui| experiment::show(ui, cx, shown))).inner {
                     Some(experiment::Wish::Close) => closed = Some(index),
                     Some(experiment::Wish::Again) => {
-                        self.setup = Some((own.setup.clone(), cx.files.document.number()));
+                        self.setup = Some((shown.setup.clone(), cx.files.document.number()));
                     }
                     Some(experiment::Wish::Show(folder)) => {
-                        if cx.results.outcomes.iter().all(|own| own.path != folder) {
+                        if cx.results.outcomes.iter().all(|outcome| outcome.path != folder) {
                             cx.results.open_experiment(&folder, || ());
                         }
                         (cx.results.shown, self.shown) = (Some(folder), Page::Results);
@@ -162,18 +162,18 @@ impl Pages {
                 None
             }
         };
-        let run_cpu_s = cx.files.checked().and_then(|own| Some(own.cpu_s?[0]));
-        match card(ui, cx.tokens, |ui| setup::show(ui, cx.tokens, setup, &rows, (obstacle, run_cpu_s))) {
-            Some(setup::Wish::Start) => {
+        let run_cpu_s = cx.files.checked().and_then(|checked| Some(checked.cpu_s?[0]));
+        match card(ui, cx.tokens, |ui| setup::show(ui, cx.tokens, setup, &rows, obstacle, run_cpu_s)) {
+            Some(setup::Action::Start) => {
                 let source = cx.files.source();
                 let context = ui.ctx().clone();
                 // A failed experiment has nothing to keep, and this one is usually its correction.
-                self.experiments.retain(|own| !matches!(own.state, State::Failed(_)));
+                self.experiments.retain(|experiment| !matches!(experiment.state, State::Failed(_)));
                 self.experiments
                     .push(Experiment::start(setup.clone(), source, move || context.request_repaint()));
                 self.setup = None;
             }
-            Some(setup::Wish::Close) => self.setup = None,
+            Some(setup::Action::Close) => self.setup = None,
             None => {}
         }
     }
@@ -208,7 +208,7 @@ fn small_button(ui: &mut Ui, text: &str, name: &str) -> Response {
     response
 }
 
-/// The button that a card is about.
+/// A card's primary button.
 fn main_button<'a>(tokens: &Tokens, text: &str) -> Button<'a> {
     Button::new(RichText::new(text).color(tokens.on_accent)).fill(tokens.accent)
 }

@@ -6,18 +6,18 @@ use crate::form::arms::Arm;
 use crate::theme::Tokens;
 use eframe::egui::{CollapsingHeader, RichText, Ui};
 
-/// What is to be done after they are drawn.
+/// The actions requested while drawing.
 #[derive(Default)]
-pub struct Wishes {
+pub struct Actions {
     /// The id of the arm that is being typed into.
     pub focused: Option<String>,
-    /// The position of an arm that is to go.
+    /// The position of an arm to remove.
     pub removed: Option<usize>,
 }
 
 /// Draws them. A new arm proposes to change the key `proposed`.
-pub fn show(ui: &mut Ui, tokens: &Tokens, form: &mut Form, proposed: &str) -> Wishes {
-    let (mut wishes, arms) = (Wishes::default(), form.arms());
+pub fn show(ui: &mut Ui, tokens: &Tokens, form: &mut Form, proposed: &str) -> Actions {
+    let (mut actions, arms) = (Actions::default(), form.arms());
     ui.horizontal(|ui| {
         ui.label(RichText::new("Arms").color(tokens.ink).strong());
         if small_button(ui, "Add an arm", "Add an arm").clicked() {
@@ -42,28 +42,28 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, form: &mut Form, proposed: &str) -> Wi
                     typed.changes.push([proposed.to_owned(), String::new()]);
                 }
                 if small_button(ui, "Remove", &format!("Remove arm {}", at + 1)).clicked() {
-                    wishes.removed = Some(at);
+                    actions.removed = Some(at);
                 }
             });
             let mut number = 0;
             typed.changes.retain_mut(|[path, value]| {
                 number += 1;
-                let of = format!("change {number} of arm {}", at + 1);
+                let which = format!("change {number} of arm {}", at + 1);
                 let is_removed = ui.horizontal(|ui| {
-                    has_focus |= line(ui, path, &format!("Key of {of}"), "key", width).has_focus();
-                    has_focus |= line(ui, value, &format!("Value of {of}"), "value", width).has_focus();
-                    small_button(ui, "\u{d7}", &format!("Remove {of}")).clicked()
+                    has_focus |= line(ui, path, &format!("Key of {which}"), "key", width).has_focus();
+                    has_focus |= line(ui, value, &format!("Value of {which}"), "value", width).has_focus();
+                    small_button(ui, "\u{d7}", &format!("Remove {which}")).clicked()
                 });
                 !is_removed.inner
             });
             problem.iter().for_each(|text| _ = note(ui, tokens.error, text));
             if has_focus {
-                wishes.focused = Some(id.clone());
+                actions.focused = Some(id.clone());
             }
         });
         if typed != arm {
             form.type_arm(at, typed);
         }
     }
-    wishes
+    actions
 }

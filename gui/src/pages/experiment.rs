@@ -10,21 +10,21 @@ use eframe::egui::{Label, ProgressBar, RichText, Ui};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Between two updates of the progress.
+/// The interval between progress updates.
 const UPDATE: Duration = Duration::from_secs(1);
 
-/// What is to be done with it.
-pub enum Wish {
-    /// Take it off the list. Its files stay.
+/// An action that the user requests.
+pub enum Action {
+    /// Remove it from the list. Its files stay.
     Close,
     /// Set up another one like it.
     Again,
-    /// Turn to the result in this folder.
+    /// Show the result in this folder.
     Show(PathBuf),
 }
 
 /// Draws it.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, experiment: &mut Experiment) -> Option<Wish> {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, experiment: &mut Experiment) -> Option<Action> {
     let (tokens, setup) = (cx.tokens, &experiment.setup);
     heading(ui, tokens, &setup.title());
     let until: Vec<String> = setup.until.iter().map(Bound::text).collect();
@@ -60,7 +60,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, experiment: &mut Experiment) -> Option
             _ = ui.add(Label::new(RichText::new(format::advice(sentence)).color(tokens.ink)).wrap())
         }
     }
-    let mut wish = None;
+    let mut action = None;
     ui.horizontal_wrapped(|ui| {
         match &experiment.state {
             State::Running(_) if experiment.progress.is_cancelled() => {
@@ -72,7 +72,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, experiment: &mut Experiment) -> Option
                 experiment.resume(move || context.request_repaint());
             }
             State::Done(folder, _) if ui.add(main_button(tokens, "Show the result")).clicked() => {
-                wish = Some(Wish::Show(folder.clone()));
+                action = Some(Action::Show(folder.clone()));
             }
             State::NeedsCommand(inputs)
                 if !inputs.is_empty()
@@ -86,16 +86,16 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, experiment: &mut Experiment) -> Option
             _ => {}
         }
         if is_its_own && ui.button("Set up again").clicked() {
-            wish = Some(Wish::Again);
+            action = Some(Action::Again);
         }
         if !experiment.is_running() && ui.button("Close").on_hover_text("Its files are kept.").clicked() {
-            wish = Some(Wish::Close);
+            action = Some(Action::Close);
         }
     });
     if let Some(command) = experiment.command() {
         copyable(ui, tokens, "Equivalent command", &command);
     }
-    wish
+    action
 }
 
 fn copyable(ui: &mut Ui, tokens: &Tokens, name: &str, text: &str) {

@@ -88,7 +88,7 @@ impl Fields {
                 }
             }
         });
-        let cpu_s = cx.files.checked().and_then(|own| own.cpu_s);
+        let cpu_s = cx.files.checked().and_then(|checked| checked.cpu_s);
         note(
             ui,
             tokens.faint,
@@ -145,7 +145,7 @@ impl Fields {
             cx.notices.error(About::Scenario, format!("The scenario was not changed: {why}"));
         }
         let ((kind, row), rows) = (wanted?, form.rows(document).ok()?);
-        let row = rows::all(&rows).into_iter().find(|own| own.id() == row.id())?;
+        let row = rows::all(&rows).into_iter().find(|candidate| candidate.id() == row.id())?;
         Some(Setup::new(kind, row, document.text(), &rows))
     }
 
@@ -193,7 +193,7 @@ fn key_settings(text: &str) -> Vec<String> {
     let arms = overrides::arms(file.as_ref().and_then(|file| file.get("compare")), &Sources::default());
     let of_arms = arms.into_iter().flatten().flat_map(|arm| arm.changes).map(|change| change.path);
     let mut paths = vec!["nodes.count".to_owned()];
-    for path in Recommended::of(text).map(|own| own.path).into_iter().chain(of_arms) {
+    for path in Recommended::of(text).map(|recommended| recommended.path).into_iter().chain(of_arms) {
         if !paths.contains(&path) {
             paths.push(path);
         }
@@ -216,11 +216,11 @@ impl Drawing<'_> {
                 let text = text.to_lowercase();
                 wanted.split_whitespace().all(|word| text.contains(word))
             };
-            let mut found = rows::all(rows);
-            found.retain(|row| row.has_field() && (has(&row.path) || has(row.help)));
-            found.sort_by_key(|row| !has(&row.path));
-            found.iter().take(FOUND_MAX).for_each(|row| self.field(ui, row, &rows::named(rows, &row.id())));
-            match found.len() {
+            let mut matches = rows::all(rows);
+            matches.retain(|row| row.has_field() && (has(&row.path) || has(row.help)));
+            matches.sort_by_key(|row| !has(&row.path));
+            matches.iter().take(FOUND_MAX).for_each(|row| self.field(ui, row, &rows::named(rows, &row.id())));
+            match matches.len() {
                 0 => _ = note(ui, self.tokens.faint, "No setting of this scenario contains this text."),
                 1..=FOUND_MAX => {}
                 count => _ = note(ui, self.tokens.faint, &format!("and {} more", count - FOUND_MAX)),
@@ -237,8 +237,8 @@ impl Drawing<'_> {
             }
         });
         ui.separator();
-        let wishes = arms::show(ui, self.tokens, self.form, leading.last().map_or("", String::as_str));
-        (self.focused, self.removed_arm) = (self.focused.take().or(wishes.focused), wishes.removed);
+        let actions = arms::show(ui, self.tokens, self.form, leading.last().map_or("", String::as_str));
+        (self.focused, self.removed_arm) = (self.focused.take().or(actions.focused), actions.removed);
         ui.separator();
         ui.label(RichText::new("All settings").color(self.tokens.ink).strong());
         for row in rows {
@@ -263,8 +263,9 @@ impl Drawing<'_> {
     fn folded(&mut self, ui: &mut Ui, row: &Row, inside: impl FnOnce(&mut Self, &mut Ui)) {
         let problem = self.problems.iter().find(|(id, ..)| row.holds(id.split(' ').next().unwrap_or(id)));
         let colour = problem.map_or(self.tokens.ink, |(_, colour, _)| *colour);
-        let name =
-            row.given_name().map_or_else(|| row.name().to_owned(), |own| format!("{} ({own})", row.name()));
+        let name = row
+            .given_name()
+            .map_or_else(|| row.name().to_owned(), |given| format!("{} ({given})", row.name()));
         let header = CollapsingHeader::new(RichText::new(name).color(colour)).id_salt(row.id());
         let header = header.show(ui, |ui| inside(self, ui)).header_response;
         header.widget_info(|| WidgetInfo::labeled(Role::Button, true, format!("Settings of {}", row.id())));
@@ -289,15 +290,17 @@ impl Drawing<'_> {
 
     /// The rows inside a row. Those without a value appear on request, unless they are few.
     fn children(&mut self, ui: &mut Ui, row: &Row) {
-        let is_unset = |own: &Row| {
-            own.value.is_none() && !own.is_required && self.problems.iter().all(|(id, ..)| !own.holds(id))
+        let is_unset = |child: &Row| {
+            child.value.is_none()
+                && !child.is_required
+                && self.problems.iter().all(|(id, ..)| !child.holds(id))
         };
         let unset: Vec<bool> = row.children.iter().map(is_unset).collect();
         let count = unset.iter().filter(|unset| **unset).count();
         let (is_foldable, is_unfolded) = (count > 3, self.fields.unfolded.contains(&row.id()));
-        for (own, unset) in row.children.iter().zip(unset) {
+        for (child, unset) in row.children.iter().zip(unset) {
             if !unset || !is_foldable || is_unfolded {
-                self.row(ui, own);
+                self.row(ui, child);
             }
         }
         let text = format!("{} {count} settings with defaults", if is_unfolded { "Hide" } else { "Show" });
@@ -323,7 +326,8 @@ impl Drawing<'_> {
                 self.editor(ui, row);
                 self.buttons(ui, row);
             });
-            let meaning = row.variant().filter(|_| row.help.is_empty()).map_or(row.help, |own| &own.help);
+            let meaning =
+                row.variant().filter(|_| row.help.is_empty()).map_or(row.help, |variant| &variant.help);
             note(ui, tokens.faint, format!("{} {}", first_sentence(meaning), units(row)).trim());
             self.problems_of(ui, row);
             ui.add_space(2.0);
@@ -337,7 +341,7 @@ impl Drawing<'_> {
         let colour = if row.is_written { self.tokens.ink } else { self.tokens.faint };
         let names: Vec<(&str, &str)> = match row.shape {
             Shape::Choice(variants) => {
-                variants.iter().map(|own| (own.name.as_str(), own.help.as_str())).collect()
+                variants.iter().map(|variant| (variant.name.as_str(), variant.help.as_str())).collect()
             }
             Shape::Flag => vec![("true", ""), ("false", "")],
             _ if row.path == "base" => presets::all().map(|preset| (preset.name, "")).collect(),
@@ -404,15 +408,16 @@ impl Drawing<'_> {
             note(ui, *colour, text);
         }
         if row.path.starts_with("execution.")
-            && let Some(own) =
-                rows::find(self.rows, &format!("rollups.0.{}", row.path)).filter(|own| own.is_written)
+            && let Some(overriding) = rows::find(self.rows, &format!("rollups.0.{}", row.path))
+                .filter(|fleet_row| fleet_row.is_written)
         {
-            note(ui, self.tokens.warning, &format!("The rollups use {} instead.", own.path));
+            note(ui, self.tokens.warning, &format!("The rollups use {} instead.", overriding.path));
         }
     }
 
     fn explain(&mut self, row: &Row) {
-        let variant = row.variant().map(|own| format!(" {}: {}", own.name, own.help)).unwrap_or_default();
+        let variant =
+            row.variant().map(|variant| format!(" {}: {}", variant.name, variant.help)).unwrap_or_default();
         self.fields.explained = Some((row.id(), format!("{}{variant}", row.help)));
     }
 }

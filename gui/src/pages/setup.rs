@@ -13,11 +13,11 @@ use sim_core::sweep::metrics;
 /// Further fields of a search; two are drawn as a map.
 const ALONG_MAX: usize = 2;
 
-/// What is to be done with it.
-pub enum Wish {
+/// An action that the user requests.
+pub enum Action {
     /// Start it.
     Start,
-    /// Forget it.
+    /// Discard it.
     Close,
 }
 
@@ -27,8 +27,9 @@ pub fn show(
     tokens: &Tokens,
     setup: &mut Setup,
     rows: &[Row],
-    (obstacle, run_cpu_s): (Option<String>, Option<f64>),
-) -> Option<Wish> {
+    obstacle: Option<String>,
+    run_cpu_s: Option<f64>,
+) -> Option<Action> {
     heading(ui, tokens, &setup.title());
     match setup.kind {
         Kind::Compare => {
@@ -38,8 +39,8 @@ pub fn show(
                 "Runs the scenario and a changed copy with the same seeds, and reports their differences.",
             );
             ui.horizontal_wrapped(|ui| {
-                let own = Some(setup.row.shown()).filter(|own| !own.is_empty());
-                ui.label(format!("Compare {} with", own.as_deref().unwrap_or("the default")));
+                let current = Some(setup.row.shown()).filter(|text| !text.is_empty());
+                ui.label(format!("Compare {} with", current.as_deref().unwrap_or("the default")));
                 line(ui, &mut setup.values, "Other value", "", 220.0);
             });
         }
@@ -63,7 +64,7 @@ pub fn show(
         ui.add(DragValue::new(&mut setup.seeds).range(2..=10_000).speed(0.1)).labelled_by(label.id);
         let start = ui.add_enabled(problem.is_none(), main_button(tokens, "Start")).clicked();
         let close = ui.button("Discard").clicked();
-        start.then_some(Wish::Start).or(close.then_some(Wish::Close))
+        start.then_some(Action::Start).or(close.then_some(Action::Close))
     });
     buttons.inner
 }
@@ -141,7 +142,7 @@ fn search(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup, rows: &[Row]) {
                 let mut numeric: Vec<&Row> = rows::all(rows).into_iter().filter(is_numeric).collect();
                 numeric.sort_by_key(|row| (!row.is_written, row.path.split('.').count()));
                 for row in numeric {
-                    let is_new = setup.along.iter().all(|(own, _)| *own != row.path);
+                    let is_new = setup.along.iter().all(|(path, _)| *path != row.path);
                     if is_new && ui.selectable_label(false, format!("for each {}", row.path)).clicked() {
                         setup.along.push((row.path.clone(), proposed(Kind::Sweep, row)));
                     }

@@ -26,15 +26,16 @@ struct Entry {
 }
 
 static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
-    let entry = |(group, own, question): (&'static str, Shipped, Option<String>)| {
-        let (position, _) = (0..=u8::MAX).zip(shipped::all()).find(|(_, listed)| *listed == own)?;
+    let entry = |(group, scenario, question): (&'static str, Shipped, Option<String>)| {
+        let (position, _) = (0..=u8::MAX).zip(shipped::all()).find(|(_, listed)| *listed == scenario)?;
         let question = format::prose(&format::capital(&question.unwrap_or_default()));
-        Some(Entry { position, group, shipped: own, question, cost: OnceLock::new() })
+        Some(Entry { position, group, shipped: scenario, question, cost: OnceLock::new() })
     };
-    let scenarios = Topic::all()
-        .flat_map(|topic| topic.scenarios().into_iter().map(move |own| (topic.title(), own, own.question())));
-    let presets = presets::all().map(|own| {
-        ("Presets", own.scenario(), own.description().split_inclusive(". ").next().map(str::to_owned))
+    let scenarios = Topic::all().flat_map(|topic| {
+        topic.scenarios().into_iter().map(move |scenario| (topic.title(), scenario, scenario.question()))
+    });
+    let presets = presets::all().map(|preset| {
+        ("Presets", preset.scenario(), preset.description().split_inclusive(". ").next().map(str::to_owned))
     });
     scenarios.chain(presets).filter_map(entry).collect()
 });
@@ -82,13 +83,13 @@ impl Start {
         let fits = |entry: &&Entry| {
             entry.shipped.name.contains(&wanted) || entry.question.to_lowercase().contains(&wanted)
         };
-        let found: Vec<&Entry> = ENTRIES.iter().filter(fits).collect();
+        let matches: Vec<&Entry> = ENTRIES.iter().filter(fits).collect();
         ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
-            if found.is_empty() {
+            if matches.is_empty() {
                 note(ui, tokens.faint, "No question or preset contains this text.");
             }
             ui.spacing_mut().item_spacing.y = 0.0;
-            for group in found.chunk_by(|a, b| a.group == b.group) {
+            for group in matches.chunk_by(|a, b| a.group == b.group) {
                 ui.label(RichText::new(group[0].group).color(tokens.accent).strong());
                 ui.add_space(2.0);
                 group.iter().for_each(|entry| entry.show(ui, cx));
