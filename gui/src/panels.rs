@@ -1,8 +1,8 @@
 //! The panels of the window, one file each.
 //!
-//! A panel draws one view of the session. It is known by its line in [`REGISTRY`]; where it stands is the
-//! layout's business. A panel may change the session and ask for commands; it may not look at other panels:
-//! what they share (what is chosen, what is under the pointer) lies in the session.
+//! A panel draws one view of the session. It is listed in [`REGISTRY`], and the layout decides its
+//! position. A panel may change the session and request commands, but may not access other panels:
+//! shared state (the selection, the hovered item) is in the session.
 
 mod compare;
 mod controls;
@@ -51,13 +51,13 @@ pub struct Cx<'a> {
     pub notices: &'a mut Notices,
     /// Commands to run after all panels are drawn.
     pub commands: &'a mut Vec<Command>,
-    /// Pictures to take.
+    /// Screenshots to take.
     pub pictures: &'a mut Pictures,
     /// Colours.
     pub tokens: &'static Tokens,
 }
 
-/// A view of the session, which can leave the window.
+/// An exportable view of the session.
 pub trait Panel: Exportable {
     /// Draws it into all of `ui`.
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>);
@@ -79,16 +79,16 @@ pub enum Subject {
 }
 
 impl Subject {
-    /// Whether a run of this plan has anything to show of it.
-    pub fn is_in(self, plan: &Model) -> bool {
-        let mut chains = plan.chains.iter().take(1);
+    /// Whether a run of this model has anything to show of it.
+    pub fn is_in(self, model: &Model) -> bool {
+        let mut chains = model.chains.iter().take(1);
         match self {
             Self::Any | Self::Blocks => true,
             Self::Execution => {
-                chains.any(|own| own.consensus.executes() && own.workload != WorkloadPlan::Empty)
+                chains.any(|chain| chain.consensus.executes() && chain.workload != WorkloadPlan::Empty)
             }
-            Self::Users => !plan.rollups.is_empty() || chains.any(|own| own.workload.users().is_some()),
-            Self::Rollups => !plan.rollups.is_empty(),
+            Self::Users => !model.rollups.is_empty() || chains.any(|chain| chain.workload.users().is_some()),
+            Self::Rollups => !model.rollups.is_empty(),
         }
     }
 }
@@ -99,16 +99,16 @@ pub struct Registration {
     pub id: &'static str,
     /// Title of its tab.
     pub title: &'static str,
-    /// It is a plot, whose numbers are of interest; else something to read or to work with.
+    /// Whether it is a plot with numbers, rather than text or controls.
     pub is_plot: bool,
     /// What it shows.
     pub subject: Subject,
-    /// Makes one.
+    /// Creates one.
     pub make: fn() -> Box<dyn Panel>,
 }
 
-/// All panels. A new one needs its file and a line here (and a place in `layout`, if it is to be seen at
-/// first).
+/// All panels. A new one needs its file and a line here (and a place in `layout`, if it is to be visible by
+/// default).
 pub const REGISTRY: &[Registration] = &[
     other("controls", "Controls", || Box::<controls::Controls>::default()),
     plot("map", "Map", Subject::Any, || Box::<map::Map>::default()),

@@ -100,12 +100,12 @@ impl Compare {
         let path = self.path.trim().to_owned();
         match Scenario::load(&path) {
             Ok(other) => {
-                let mut plan = other.base;
+                let mut model = other.base;
                 let stem = Path::new(&path).file_stem().unwrap_or_default();
-                plan.name = stem.to_string_lossy().into_owned();
-                cx.notices.mended(About::Comparison);
-                self.others.retain(|c| c.plan.name != plan.name);
-                self.others.push(Candidate::new(base, plan));
+                model.name = stem.to_string_lossy().into_owned();
+                cx.notices.clear_errors(About::Comparison);
+                self.others.retain(|c| c.plan.name != model.name);
+                self.others.push(Candidate::new(base, model));
                 self.path.clear();
             }
             Err(error) => cx.notices.error(About::Comparison, error.to_string()),
@@ -126,7 +126,7 @@ impl Compare {
             let head = Rect::from_min_max(cell.min, pos2(cell.right(), cell.top() + 20.0));
             title(ui, cx, head, lane, lane == before);
             let below = Rect::from_min_max(head.left_bottom(), cell.max);
-            // The map draws whichever run is looked at.
+            // The map draws the selected run.
             let chosen = cx.session.lane();
             cx.session.look_at(lane);
             ui.scope_builder(UiBuilder::new().max_rect(below).id_salt(("lane", lane)), |ui| map.show(ui, cx));
@@ -154,15 +154,15 @@ fn columns(lanes: usize, area: Rect) -> usize {
     (1..=lanes.max(1)).max_by(|a, b| size(a).total_cmp(&size(b))).unwrap_or(1)
 }
 
-/// What can be done with the comparison.
+/// The comparison's actions.
 fn bar(ui: &mut Ui, cx: &mut Cx<'_>) {
     let tokens = cx.tokens;
     let Some(comparison) = &cx.session.comparison else { return };
     let (lane, searching) = (cx.session.lane(), comparison.searching);
     let target = if lane == 0 { 1 } else { lane };
     let name = comparison.lanes.get(target).map_or_else(String::new, |l| l.name.clone());
-    let found = comparison.difference(target);
-    let text = found.unwrap_or_else(|| "Click a name to show that run in the other panels".to_owned());
+    let difference = comparison.difference(target);
+    let text = difference.unwrap_or_else(|| "Click a name to show that run in the other panels".to_owned());
     ui.horizontal(|ui| {
         ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
             if ui.button(Command::EndComparison.info().name).clicked() {
@@ -207,7 +207,7 @@ fn title(ui: &mut Ui, cx: &mut Cx<'_>, rect: Rect, lane: usize, chosen: bool) {
     }
 }
 
-/// The maps leave the window as a picture; their numbers are the differences.
+/// The maps are exported as a screenshot; their numbers are the differences.
 impl crate::export::Exportable for Compare {
     fn stem(&self) -> &'static str {
         "side-by-side"

@@ -1,4 +1,4 @@
-//! The controls: every slider is an intervention, made when it is let go, taken back with undo.
+//! The controls: every slider is an intervention, which is applied on release and can be undone.
 
 mod history;
 mod late;
@@ -24,7 +24,7 @@ use std::sync::Arc;
 /// The controls.
 #[derive(Default)]
 pub struct Controls {
-    /// The slider that is being moved, and where it stands.
+    /// The slider that is being dragged, and its value.
     turning: Option<(&'static str, f64)>,
     /// Region of the regional knobs.
     region: Option<usize>,
@@ -41,13 +41,13 @@ pub struct Controls {
 /// A slider on a logarithmic scale.
 struct Knob<'a> {
     name: &'static str,
-    /// Value in force.
+    /// The current value.
     value: f64,
     range: (f64, f64),
-    /// The value as one would say it.
+    /// Formats the value.
     text: &'a dyn Fn(f64) -> String,
     whole: bool,
-    /// The resource whose probe says what it does; empty without one.
+    /// The resource whose probe gives its effect; empty without one.
     reach: &'static str,
 }
 
@@ -57,18 +57,22 @@ const FACTOR: (f64, f64) = (0.05, 20.0);
 impl Panel for Controls {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
-        let (Some(plan), Some(opened)) = (cx.session.plan().cloned(), &cx.session.opened) else {
+        let (Some(model), Some(opened)) = (cx.session.plan().cloned(), &cx.session.opened) else {
             nothing(ui, tokens, "");
             return;
         };
-        let (frame, model, metric) =
-            (Arc::clone(&cx.session.frame), Arc::clone(&opened.model), opened.metric);
-        let levels = Levels::at(&plan, &frame.interventions, frame.snapshot.now_ns);
-        self.probed = cx.session.bottleneck().iter().flat_map(|own| own.effects.iter().cloned()).collect();
+        let (frame, base, metric) = (Arc::clone(&cx.session.frame), Arc::clone(&opened.model), opened.metric);
+        let levels = Levels::at(&model, &frame.interventions, frame.snapshot.now_ns);
+        self.probed = cx
+            .session
+            .bottleneck()
+            .iter()
+            .flat_map(|bottleneck| bottleneck.effects.iter().cloned())
+            .collect();
         self.effects = effects(cx.session);
         self.metric = metric.label;
         let (mut made, corner) = (Vec::new(), ui.max_rect().right_top());
-        late::show(ui, cx.session, tokens, &plan, corner);
+        late::show(ui, cx.session, tokens, &model, corner);
         // Otherwise the scroll bar covers the values.
         ui.spacing_mut().scroll.floating_allocated_width = 6.0;
         ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
@@ -78,23 +82,23 @@ impl Panel for Controls {
                 ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.warning)).wrap());
                 ui.disable();
             }
-            venue::show(ui, cx, &model);
+            venue::show(ui, cx, &base);
             if !cx.session.is_ready() {
                 return;
             }
-            self.network(ui, tokens, &plan, &levels, &mut made);
+            self.network(ui, tokens, &model, &levels, &mut made);
             ui.add_space(size::GAP);
-            self.execution(ui, tokens, &plan, &levels, &mut made);
+            self.execution(ui, tokens, &model, &levels, &mut made);
             ui.add_space(size::GAP);
-            self.slot(ui, tokens, &plan, &levels, &mut made);
-            self.demand(ui, tokens, &plan, &levels, &mut made);
+            self.slot(ui, tokens, &model, &levels, &mut made);
+            self.demand(ui, tokens, &model, &levels, &mut made);
             ui.add_space(size::GAP);
-            self.regions(ui, tokens, &plan, &levels, &mut made);
+            self.regions(ui, tokens, &model, &levels, &mut made);
             ui.add_space(size::GAP);
-            self.selected_nodes(ui, tokens, (&plan, &frame), &mut made);
+            self.selected_nodes(ui, tokens, &model, &frame, &mut made);
             self.node(ui, cx, &frame, &mut made);
             ui.add_space(size::GAP);
-            history::show(ui, cx, &plan);
+            history::show(ui, cx, &model);
         });
         made.into_iter().for_each(|change| cx.session.apply(change));
     }
@@ -102,19 +106,22 @@ impl Panel for Controls {
 
 /// The changes of a run that are measured, newest first, each with its effect in few words and in full.
 fn effects(session: &Session) -> Vec<(Change, [String; 2])> {
-    let told = |state| match state {
+    let describe = |state| match state {
         State::Running(_) => ["measuring its effect", "Two paired runs measure it."].map(str::to_owned),
         State::Ended(Ok(effect)) => [effect.brief.clone(), format::capital(&effect.text)],
         State::Ended(Err(why)) => ["not measured".to_owned(), why.clone()],
     };
     let made = session.frame.interventions.iter().rev();
-    made.filter_map(|own| Some((own.change.clone(), told(session.effects.of(own)?)))).collect()
+    made.filter_map(|intervention| {
+        Some((intervention.change.clone(), describe(session.effects.of(intervention)?)))
+    })
+    .collect()
 }
 
 /// The slowest and the fastest uplink with a factor on the scenario's bandwidth.
-fn uplinks(plan: &Model, factor: f64) -> String {
-    let factor = factor * ppm(plan.network.bandwidth_scale_ppm);
-    let classes = plan.nodes.hardware.iter().filter(|(_, share)| *share > 0).map(|(class, _)| class.up_bps);
+fn uplinks(model: &Model, factor: f64) -> String {
+    let factor = factor * ppm(model.network.bandwidth_scale_ppm);
+    let classes = model.nodes.hardware.iter().filter(|(_, share)| *share > 0).map(|(class, _)| class.up_bps);
     let ends = [classes.clone().min(), classes.max()];
     match ends.map(|bps| format::bits_per_s((bps.unwrap_or(0) as f64 * factor) as u64).replace(' ', "\u{a0}"))
     {
@@ -128,7 +135,7 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        plan: &Model,
+        model: &Model,
         levels: &Levels,
         made: &mut Vec<Change>,
     ) {
@@ -144,7 +151,8 @@ impl Controls {
         let factor =
             self.turning.filter(|(name, _)| *name == knob.name).map_or(knob.value, |(_, value)| value);
         ui.add(
-            Label::new(RichText::new(uplinks(plan, factor)).size(size::SMALL).color(tokens.faint)).truncate(),
+            Label::new(RichText::new(uplinks(model, factor)).size(size::SMALL).color(tokens.faint))
+                .truncate(),
         );
         self.turn(ui, tokens, &knob, made, |f| Change::Bandwidth { of: Scope::All, factor_ppm: to_ppm(f) });
         let knob = Knob {
@@ -162,7 +170,7 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        plan: &Model,
+        model: &Model,
         levels: &Levels,
         made: &mut Vec<Change>,
     ) {
@@ -176,8 +184,8 @@ impl Controls {
             reach: "execution",
         };
         self.turn(ui, tokens, &knob, made, |f| Change::ExecutionSpeed { factor_ppm: to_ppm(f) });
-        let own = plan.nodes.hardware.first().map_or(1, |(c, _)| c.cores);
-        let cores = f64::from(levels.cores.unwrap_or(own));
+        let class_cores = model.nodes.hardware.first().map_or(1, |(c, _)| c.cores);
+        let cores = f64::from(levels.cores.unwrap_or(class_cores));
         let text = |c: f64| format!("{c:.0}");
         let knob =
             Knob { name: "Cores", value: cores, range: (1.0, 64.0), text: &text, whole: true, reach: "" };
@@ -197,16 +205,16 @@ impl Controls {
             choose(&mut columns[0], "Serial", Algorithm::Serial);
             choose(&mut columns[1], "Block-STM", Algorithm::BlockStm);
         });
-        if plan.chains.iter().all(ChainModel::has_access_lists) {
+        if model.chains.iter().all(ChainModel::has_access_lists) {
             choose(ui, "By access lists", Algorithm::AccessList);
         }
     }
 
-    /// When what happens in a slot: execution, and the deadlines of votes and payloads.
-    fn slot(&mut self, ui: &mut Ui, tokens: &Tokens, plan: &Model, levels: &Levels, made: &mut Vec<Change>) {
+    /// The timing of a slot: execution, and the deadlines of votes and payloads.
+    fn slot(&mut self, ui: &mut Ui, tokens: &Tokens, model: &Model, levels: &Levels, made: &mut Vec<Change>) {
         let Some(pipeline) = levels.pipeline else { return };
-        let whose = if plan.rollups.is_empty() { "Blocks" } else { "L1 blocks" };
-        title(ui, tokens, &format!("{whose} executed before or after {}", Terms::of(Some(plan)).act));
+        let whose = if model.rollups.is_empty() { "Blocks" } else { "L1 blocks" };
+        title(ui, tokens, &format!("{whose} executed before or after {}", Terms::of(Some(model)).act));
         let later = Pipeline::Deferred { blocks: 3 };
         let all = [("Before", Pipeline::BeforeVoting), ("After", Pipeline::AfterVoting), ("3 later", later)];
         ui.columns(3, |columns| {
@@ -216,15 +224,15 @@ impl Controls {
                 let button = Button::selectable(pipeline == wanted, name)
                     .wrap_mode(TextWrapMode::Extend)
                     .min_size(size);
-                let can_be = Change::Pipeline(wanted).check(plan).is_ok() || pipeline == wanted;
+                let can_be = Change::Pipeline(wanted).check(model).is_ok() || pipeline == wanted;
                 let shown = column.add_enabled(can_be, button);
-                let text = format!("Blocks are executed {}", when(wanted, plan));
+                let text = format!("Blocks are executed {}", when(wanted, model));
                 if shown.on_hover_text(text).clicked() && pipeline != wanted {
                     made.push(Change::Pipeline(wanted));
                 }
             }
         });
-        let Some(slots) = plan.chains.first().and_then(|chain| chain.consensus.slots()) else {
+        let Some(slots) = model.chains.first().and_then(|chain| chain.consensus.slots()) else {
             return;
         };
         let text = |ms: f64| format::duration((ms * 1e6) as u64);
@@ -250,18 +258,18 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        plan: &Model,
+        model: &Model,
         levels: &Levels,
         made: &mut Vec<Change>,
     ) {
-        let users = plan.chains.first().is_some_and(|chain| chain.workload.users().is_some());
-        if plan.chains.is_empty() {
+        let users = model.chains.first().is_some_and(|chain| chain.workload.users().is_some());
+        if model.chains.is_empty() {
             return;
         }
         title(ui, tokens, "Demand");
         let gas = |g: f64| format!("{}gas", format::prefixed(g));
         let knob = Knob {
-            name: if plan.rollups.is_empty() { "Gas limit" } else { "L1 gas limit" },
+            name: if model.rollups.is_empty() { "Gas limit" } else { "L1 gas limit" },
             value: levels.gas_limit as f64,
             range: (5e6, 2e9),
             text: &gas,
@@ -292,12 +300,12 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        plan: &Model,
+        model: &Model,
         levels: &Levels,
         made: &mut Vec<Change>,
     ) {
         let mut regions: Vec<(usize, u64)> =
-            plan.nodes.region_weights.iter().copied().filter(|(_, w)| *w > 0).collect();
+            model.nodes.region_weights.iter().copied().filter(|(_, w)| *w > 0).collect();
         regions.sort_by_key(|(region, weight)| (std::cmp::Reverse(*weight), *region));
         let Some(first) = regions.first() else { return };
         let region = *self.region.get_or_insert(first.0);
@@ -308,18 +316,18 @@ impl Controls {
                 let text = if down { "Restore" } else { "Kill" };
                 let colour = if down { tokens.good } else { tokens.error };
                 if ui.add(Button::new(RichText::new(text).color(colour))).clicked() {
-                    let of = Scope::Region(region);
-                    made.push(if down { Change::Restore { of } } else { Change::Kill { of } });
+                    let scope = Scope::Region(region);
+                    made.push(if down { Change::Restore { of: scope } } else { Change::Kill { of: scope } });
                 }
             });
         });
         let choice = ComboBox::from_id_salt("region")
-            .selected_text(region_name(plan, region))
+            .selected_text(region_name(model, region))
             .width(ui.available_width());
         let shown = choice.show_ui(ui, |ui| {
             for (index, _) in &regions {
                 let down = if levels.down.contains(index) { " (down)" } else { "" };
-                let name = format!("{}{down}", region_name(plan, *index));
+                let name = format!("{}{down}", region_name(model, *index));
                 ui.selectable_value(&mut self.region, Some(*index), name);
             }
         });
@@ -333,38 +341,38 @@ impl Controls {
             whole: false,
             reach: "",
         };
-        let of = Scope::Region(region);
-        self.turn(ui, tokens, &knob, made, |f| Change::Bandwidth { of, factor_ppm: to_ppm(f) });
+        let scope = Scope::Region(region);
+        self.turn(ui, tokens, &knob, made, |f| Change::Bandwidth { of: scope, factor_ppm: to_ppm(f) });
     }
 
-    /// The node that is chosen, if one is.
+    /// The selected node, if any.
     fn node(&mut self, ui: &mut Ui, cx: &Cx<'_>, frame: &crate::worker::Frame, made: &mut Vec<Change>) {
         let tokens = cx.tokens;
-        let (Some(plan), Some(placement)) = (cx.session.plan(), cx.session.placement()) else { return };
+        let (Some(model), Some(placement)) = (cx.session.plan(), cx.session.placement()) else { return };
         let Some(node) = cx.session.selection.node.filter(|node| (*node as usize) < placement.regions.len())
         else {
             return;
         };
         let (factor, down) =
-            at_node(self.selection.population(plan), &frame.interventions, frame.snapshot.now_ns, node);
-        let of = Scope::Node(node);
+            at_node(self.selection.population(model), &frame.interventions, frame.snapshot.now_ns, node);
+        let scope = Scope::Node(node);
         ui.horizontal(|ui| {
             title(ui, tokens, &format!("One node: {node}"));
             ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
                 let text = if down { "Restore node" } else { "Kill node" };
                 let colour = if down { tokens.good } else { tokens.error };
                 if ui.add(Button::new(RichText::new(text).color(colour))).clicked() {
-                    made.push(if down { Change::Restore { of } } else { Change::Kill { of } });
+                    made.push(if down { Change::Restore { of: scope } } else { Change::Kill { of: scope } });
                 }
             });
         });
         let name = "Node's bandwidth";
         let knob = Knob { name, value: ppm(factor), range: FACTOR, text: &times, whole: false, reach: "" };
-        self.turn(ui, tokens, &knob, made, |f| Change::Bandwidth { of, factor_ppm: to_ppm(f) });
+        self.turn(ui, tokens, &knob, made, |f| Change::Bandwidth { of: scope, factor_ppm: to_ppm(f) });
         ui.add_space(size::GAP);
     }
 
-    /// A slider: the change is made when it is let go.
+    /// A slider whose change is applied on release.
     fn turn(
         &mut self,
         ui: &mut Ui,
@@ -384,7 +392,7 @@ impl Controls {
                 let text = (knob.text)(value);
                 let font = FontId::proportional(size::SMALL);
                 let width = ui.painter().layout_no_wrap(text.clone(), font, colour).size().x;
-                // Where both have no room, the value in units stands without its factor.
+                // Without room for both, the value is shown without its factor.
                 let shown = match text.split_once(' ') {
                     Some((_, units)) if width > ui.available_width() => units.trim_start(),
                     _ => &text,
@@ -407,8 +415,11 @@ impl Controls {
             self.turning = Some((knob.name, value));
         }
         // The line is there even if it is empty, so that no control moves when an effect appears.
-        let made_here =
-            self.effects.iter().find(|(own, _)| *own == change(knob.value)).map(|(_, told)| told.clone());
+        let made_here = self
+            .effects
+            .iter()
+            .find(|(measured, _)| *measured == change(knob.value))
+            .map(|(_, texts)| texts.clone());
         let probed =
             self.probed.iter().find(|(resource, _)| resource == knob.reach).map(|(_, text)| {
                 [text.clone(), format!("Probe runs measured this for the {}.", self.metric)]
@@ -435,7 +446,7 @@ impl Exportable for Controls {
     }
 
     fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (plan, frame) = (session.plan()?, &session.frame);
+        let (model, frame) = (session.plan()?, &session.frame);
         let metric = session.opened.as_ref()?.metric.name;
         let columns = [
             "time (s)".to_owned(),
@@ -450,7 +461,7 @@ impl Exportable for Controls {
             } else {
                 [None; 2]
             };
-            let cells = [Cell::Num(made.at_ns as f64 / 1e9), Cell::Text(words(&made.change, plan))];
+            let cells = [Cell::Num(made.at_ns as f64 / 1e9), Cell::Text(words(&made.change, model))];
             table.push([cells, values.map(Cell::maybe)].concat());
         }
         Some(table)

@@ -1,4 +1,4 @@
-//! Network or execution: the time of each in the way of every block to the node that completes two thirds of the stake. These are
+//! Network or execution: the time of each on the path of every block to the node that completes two thirds of the stake. These are
 //! the times of the panel *Where the time went*.
 
 mod figure;
@@ -38,7 +38,7 @@ impl Panel for Crossover {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
         let dots = dots(cx.session.snapshot(), cx.session.imports());
-        // In a narrow panel the choice stands below.
+        // In a narrow panel the choice is below.
         ui.horizontal_wrapped(|ui| {
             ui.label(RichText::new(headline(cx.session)).color(tokens.ink));
             for (over_time, name) in [(false, "scatter plot"), (true, "over time")] {
@@ -77,7 +77,7 @@ fn times_ms(spent: &Spent) -> Option<[f64; 2]> {
     (execution_ns > 0).then(|| [network_ns.max(1), execution_ns].map(|ns| ns as f64 / 1e6))
 }
 
-/// What the recent blocks say on average.
+/// The mean of the recent blocks.
 fn headline(session: &Session) -> String {
     match session.verdict().and_then(|verdict| times_ms(&verdict.spent)) {
         Some([network, execution]) if network >= execution => {
@@ -90,7 +90,7 @@ fn headline(session: &Session) -> String {
     }
 }
 
-/// Where the shown block stands for the brushed nodes and for the others: name and place.
+/// The shown block's point for the brushed nodes and for the others: name and position.
 fn groups(session: &Session) -> Vec<(&'static str, [f64; 2])> {
     session
         .groups()
@@ -149,15 +149,15 @@ fn against(
             let fill = colour.gamma_multiply(if tokens.is_dark() { 0.10 } else { 0.08 });
             Polygon::new(name.to_owned(), points).fill_color(fill).stroke(Stroke::NONE).allow_hover(false)
         };
-        let (wires, evm) = (tokens.resource(Resource::Uplink), tokens.resource(Resource::Execution));
+        let (network, evm) = (tokens.resource(Resource::Uplink), tokens.resource(Resource::Execution));
         let (a, b) = (low - 1.0, high + 1.0);
-        plot.polygon(half("network", vec![[a, a], [b, a], [b, b]], wires));
+        plot.polygon(half("network", vec![[a, a], [b, a], [b, b]], network));
         plot.polygon(half("execution", vec![[a, a], [b, b], [a, b]], evm));
         let inset = (high - low) * 0.03;
         let text = |resource| tokens.resource_text(resource);
         let right = [high - inset, low + inset];
-        let wires = ("network is slower", "than execution", text(Resource::Uplink));
-        corner(plot, right, wires, Align2::RIGHT_BOTTOM);
+        let network = ("network is slower", "than execution", text(Resource::Uplink));
+        corner(plot, right, network, Align2::RIGHT_BOTTOM);
         let left = [low + inset, high - inset];
         let evm = ("execution is slower", "than the network", text(Resource::Execution));
         corner(plot, left, evm, Align2::LEFT_TOP);
@@ -193,12 +193,12 @@ fn against(
     under.map(|key| (key, response.clicked()))
 }
 
-/// Where a block lies: logarithms of ms.
+/// A block's position, in logarithms of ms.
 pub fn place(dot: &Dot) -> [f64; 2] {
     [dot.network_ms.log10(), dot.execution_ms.log10()]
 }
 
-/// Which side of the diagonal it is, and what follows.
+/// Labels a side of the diagonal with its consequence.
 fn corner(
     plot: &mut PlotUi<'_>,
     at: [f64; 2],
@@ -209,7 +209,7 @@ fn corner(
     plot.text(Text::new("", PlotPoint::new(at[0], at[1]), text).anchor(anchor).allow_hover(false));
 }
 
-/// Both over the slots, so that one sees what an intervention did.
+/// Both times by slot, to show the effect of an intervention.
 fn over_time(ui: &mut Ui, tokens: &'static Tokens, dots: &[Dot], cx: &Cx<'_>) {
     let slot_ns = cx.session.opened.as_ref().map_or(1, |o| o.slot_ns).max(1);
     let interventions: Vec<f64> =

@@ -37,11 +37,13 @@ impl Panel for Differences {
 pub fn compared(session: &Session) -> Option<(Vec<String>, Vec<Row>)> {
     let comparison = session.comparison.as_ref().filter(|_| session.is_ready())?;
     let snapshots: Vec<_> = (0..comparison.lanes.len()).map(|n| session.snapshot_of(n)).collect();
-    let plans: Vec<_> = comparison.lanes.iter().map(|l| &*l.plan).collect();
+    let models: Vec<_> = comparison.lanes.iter().map(|l| &*l.plan).collect();
     let names = comparison.lanes.iter().map(|l| l.name.clone()).collect();
-    let mut rows = rows(&snapshots, &plans);
+    let mut rows = rows(&snapshots, &models);
     let largest = |lane| {
-        verdict(snapshots[lane], session.imports_of(lane)).map_or("-", |own| own.kind.name()).to_owned()
+        verdict(snapshots[lane], session.imports_of(lane))
+            .map_or("-", |verdict| verdict.kind.name())
+            .to_owned()
     };
     rows.insert(rows.len() - 2, words("largest part of the delay", (0..snapshots.len()).map(largest)));
     if session.has_rollups() {
@@ -50,13 +52,13 @@ pub fn compared(session: &Session) -> Option<(Vec<String>, Vec<Row>)> {
             .for_each(|row| row.name.insert_str(0, "L1: "));
     }
     if let Some(summary) =
-        session.whole().map(|whole| &whole.summary).filter(|own| own.runs.len() == snapshots.len())
+        session.whole().map(|whole| &whole.summary).filter(|summary| summary.runs.len() == snapshots.len())
     {
         let runs: Vec<_> = summary.runs.iter().collect();
         rows.splice(0..0, summary.table.metrics.iter().filter_map(|metric| metric_row(metric, &runs)));
     }
     if !session.digests().is_empty() {
-        // The runs are over: what came of them, as the command line prints it.
+        // The runs are over: their results, as the command line prints them.
         rows.push(words("digest", session.digests().iter().map(|d| d.chars().take(12).collect())));
     }
     Some((names, rows))
@@ -89,7 +91,7 @@ pub fn table(ui: &mut Ui, tokens: &Tokens, id: &str, names: &[(String, Color32)]
     });
 }
 
-/// A table: it leaves the window as numbers, or as a picture.
+/// The table is exported as numbers or as a screenshot.
 impl crate::export::Exportable for Differences {
     fn stem(&self) -> &'static str {
         "differences"

@@ -1,5 +1,5 @@
-//! The scenario's text: in colours, with what is wrong at its line while it is written, what the field under the
-//! cursor means, and a way to run it.
+//! The scenario editor: syntax highlighting, errors at their lines while typing, help for the field under the
+//! cursor, and a button to run it.
 
 mod colours;
 mod place;
@@ -17,11 +17,11 @@ use eframe::egui::{
 };
 use std::sync::Arc;
 
-/// A longer text is not edited here, bytes: laying it out at every letter would take too long.
+/// The maximum editable length, bytes: laying out more at every keystroke would take too long.
 const LONG: usize = 256 << 10;
-/// Height of what stands below the text.
+/// Height of the area below the text.
 const BELOW: f32 = 116.0;
-/// Type size of the text.
+/// Font size of the text.
 const TYPE: f32 = 12.5;
 
 /// The editor.
@@ -33,7 +33,7 @@ pub struct Editor {
     number: Option<u64>,
     /// Where to put the cursor.
     jump: Option<std::ops::Range<usize>>,
-    /// Character at which the cursor stood last.
+    /// The last cursor position, in characters.
     cursor: Option<usize>,
 }
 
@@ -43,7 +43,7 @@ impl Panel for Editor {
         let problems = cx.files.checked().map(|c| c.problems.clone()).unwrap_or_default();
         let id = Id::unique("scenario text");
         if self.number != Some(cx.files.document.number()) {
-            // Another text: what was typed in the last one cannot be taken back here.
+            // A new document: edits of the previous one cannot be undone here.
             self.number = Some(cx.files.document.number());
             TextEdit::store_state(ui.ctx(), id, Default::default());
             (self.laid_out, self.cursor) = (None, None);
@@ -65,7 +65,7 @@ impl Panel for Editor {
     }
 }
 
-/// Leaves the window as a picture; as text it is the scenario's file.
+/// Exported as a screenshot; its text is the scenario's file.
 impl crate::export::Exportable for Editor {
     fn stem(&self) -> &'static str {
         "scenario"
@@ -145,7 +145,7 @@ impl Editor {
                 self.problem(ui, cx, problem);
             }
             let field = self.cursor.and_then(|at| place::field(cx.files.document.text(), at));
-            let Some(found) = field.and_then(|path| cx.files.meaning(&path).cloned()) else {
+            let Some(entry) = field.and_then(|path| cx.files.meaning(&path).cloned()) else {
                 if problems.is_empty() {
                     let text = "No problems found. Put the cursor on a field to see what it means.";
                     ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));
@@ -154,15 +154,15 @@ impl Editor {
             };
             ui.horizontal_wrapped(|ui| {
                 ui.spacing_mut().item_spacing.x = 6.0;
-                ui.label(RichText::new(&found.path).monospace().color(tokens.accent));
-                ui.label(RichText::new(&found.meaning).size(12.0).color(tokens.ink));
-                ui.label(RichText::new(format!("Form: {}.", found.form)).size(12.0).color(tokens.faint));
-                if let Some(default) = &found.default {
+                ui.label(RichText::new(&entry.path).monospace().color(tokens.accent));
+                ui.label(RichText::new(&entry.meaning).size(12.0).color(tokens.ink));
+                ui.label(RichText::new(format!("Form: {}.", entry.form)).size(12.0).color(tokens.faint));
+                if let Some(default) = &entry.default {
                     let text = format!("Preset value: {default}.");
                     ui.label(RichText::new(text).size(12.0).color(tokens.faint));
                 }
             });
-            for (name, meaning) in found.choices.iter().chain(&found.fields) {
+            for (name, meaning) in entry.choices.iter().chain(&entry.fields) {
                 ui.horizontal_wrapped(|ui| {
                     ui.label(RichText::new(name).monospace().size(size::SMALL).color(tokens.ink));
                     ui.label(RichText::new(meaning).size(size::SMALL).color(tokens.faint));
@@ -186,7 +186,8 @@ impl Editor {
             if let Some(meant) = &problem.meant {
                 let name = format!("Write `{meant}`");
                 if ui.add(Button::new(RichText::new(name).size(size::SMALL))).clicked() {
-                    let text = place::mended(cx.files.document.text(), problem.line, problem.column, meant);
+                    let text =
+                        place::corrected(cx.files.document.text(), problem.line, problem.column, meant);
                     cx.files.document.set_text(text);
                 }
             }
@@ -201,7 +202,7 @@ fn named(mut info: WidgetInfo, name: &str) -> WidgetInfo {
     info
 }
 
-/// How the text stands to what runs and to what is saved, and what can be done about it.
+/// Whether the text is running and saved, with the matching actions.
 fn state(ui: &mut Ui, cx: &mut Cx<'_>, problems: &[Problem]) {
     let tokens = cx.tokens;
     let document = &cx.files.document;
@@ -234,7 +235,7 @@ fn state(ui: &mut Ui, cx: &mut Cx<'_>, problems: &[Problem]) {
     ui.add_space(4.0);
 }
 
-/// Numbers of the lines, and marks at those with problems.
+/// Line numbers, and marks at lines with problems.
 fn numbers(ui: &Ui, t: &Tokens, output: &TextEditOutput, left: f32, width: f32, problems: &[Problem]) {
     let painter = ui.painter();
     let font = FontId::monospace(size::SMALL);
@@ -259,7 +260,7 @@ fn numbers(ui: &Ui, t: &Tokens, output: &TextEditOutput, left: f32, width: f32, 
     }
 }
 
-/// Waves under words that are wrong; the message when the pointer is there.
+/// Wavy underlines at errors, with the message on hover.
 fn marks(ui: &mut Ui, t: &Tokens, output: &TextEditOutput, text: &str, problems: &[Problem]) {
     for problem in problems.iter().filter(|p| p.line > 0) {
         let range = place::word(text, problem.line, problem.column);

@@ -33,7 +33,7 @@ struct Directions {
 impl Panel for Graph {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
-        let (Some(placement), Some(plan), true) =
+        let (Some(placement), Some(model), true) =
             (cx.session.placement().cloned(), cx.session.plan().cloned(), cx.session.is_ready())
         else {
             nothing(ui, tokens, "");
@@ -41,7 +41,7 @@ impl Panel for Graph {
         };
         let key = Arc::as_ptr(&placement) as usize;
         if self.directions.as_ref().is_none_or(|d| d.key != key) {
-            self.directions = Some(Directions::new(&plan, &placement, key));
+            self.directions = Some(Directions::new(&model, &placement, key));
         }
         let Some(directions) = &self.directions else { return };
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click());
@@ -52,7 +52,7 @@ impl Panel for Graph {
         let (shown_ns, every) = (cx.session.shown_ns(), snapshot.states_every);
         // The note has the first line.
         let centre = rect.center() + vec2(0.0, 7.0);
-        // Names of regions stand beside and above.
+        // Names of regions are beside and above.
         let outer = (rect.width() / 2.0 - 84.0).min(rect.height() / 2.0 - 26.0).max(10.0);
         let rim = outer * 0.9;
         let elapsed = shown_ns.saturating_sub(block.published_ns.max(1));
@@ -68,7 +68,7 @@ impl Panel for Graph {
         for (region, middle, half) in &directions.sectors {
             if *half > 0.07 {
                 let at = centre + Vec2::angled(*middle) * (outer + 9.0);
-                let name = region_name(&plan, *region);
+                let name = region_name(&model, *region);
                 let anchor = match middle.cos() {
                     c if c > 0.35 => Align2::LEFT_CENTER,
                     c if c < -0.35 => Align2::RIGHT_CENTER,
@@ -76,7 +76,7 @@ impl Panel for Graph {
                 };
                 let name = painter.layout_no_wrap(name, FontId::proportional(10.0), tokens.faint);
                 let place = anchor.anchor_size(at, name.size());
-                if taken.iter().all(|own| !own.intersects(place)) {
+                if taken.iter().all(|label| !label.intersects(place)) {
                     taken.push(place);
                     painter.galley(place.min, name, tokens.faint);
                 }
@@ -128,7 +128,7 @@ impl Panel for Graph {
         let (mut dots, deadline) = (Dots::new(ui.ctx(), positions.len()), Deadline::of(cx.session));
         for (index, state) in snapshot.states.iter().enumerate() {
             let node = index as u32 * every;
-            let is_late = deadline.as_ref().is_some_and(|own| own.is_missed(node, state));
+            let is_late = deadline.as_ref().is_some_and(|deadline| deadline.is_missed(node, state));
             let colour = if is_late { tokens.error } else { Stage::of(state, shown_ns).0.colour(tokens) };
             let colour = if within(node) { colour } else { colour.gamma_multiply(0.25) };
             dots.add(positions[node as usize], radius, colour);
@@ -168,8 +168,8 @@ impl Panel for Graph {
 }
 
 impl Directions {
-    fn new(plan: &Model, placement: &Placement, key: usize) -> Self {
-        let regions = &plan.network.latency.regions;
+    fn new(model: &Model, placement: &Placement, key: usize) -> Self {
+        let regions = &model.network.latency.regions;
         let mut members: Vec<Vec<usize>> = vec![Vec::new(); regions.len()];
         for (node, region) in placement.regions.iter().enumerate() {
             members[usize::from(*region)].push(node);

@@ -1,4 +1,4 @@
-//! How the chain is doing over time: what became of every slot, late votes, and how far finality is behind.
+//! The chain's health over time: the outcome of every slot, late votes, and the finality lag.
 
 use super::{Cx, Panel, nothing};
 use crate::export::Exportable;
@@ -27,36 +27,39 @@ const LEFT: f32 = 34.0;
 const TITLE: f32 = 14.0;
 
 fn slots(session: &Session) -> Vec<SlotState> {
-    session.plan().map_or_else(Vec::new, |plan| health::slots(session.snapshot(), plan))
+    session.plan().map_or_else(Vec::new, |model| health::slots(session.snapshot(), model))
 }
 
-/// What became of a slot: of blocks on the chain, on forks, and slots without any.
+/// The outcome of a slot: a canonical block, a stale one, or none.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Became {
+enum SlotOutcome {
     Chain,
     Fork,
     Missed,
     Open,
 }
 
-const NAMES: [(Became, &str); 3] =
-    [(Became::Chain, "canonical"), (Became::Fork, "stale block"), (Became::Missed, "no block")];
+const NAMES: [(SlotOutcome, &str); 3] = [
+    (SlotOutcome::Chain, "canonical"),
+    (SlotOutcome::Fork, "stale block"),
+    (SlotOutcome::Missed, "no block"),
+];
 
-fn became(slot: &SlotState) -> Became {
+fn outcome(slot: &SlotState) -> SlotOutcome {
     match slot {
-        s if s.canonical => Became::Chain,
-        s if s.open => Became::Open,
-        s if s.stale > 0 => Became::Fork,
-        _ => Became::Missed,
+        s if s.canonical => SlotOutcome::Chain,
+        s if s.open => SlotOutcome::Open,
+        s if s.stale > 0 => SlotOutcome::Fork,
+        _ => SlotOutcome::Missed,
     }
 }
 
-fn colour(tokens: &Tokens, became: Became) -> Color32 {
-    match became {
-        Became::Chain => tokens.accent,
-        Became::Fork => tokens.error,
-        Became::Missed => tokens.warning,
-        Became::Open => tokens.waiting,
+fn colour(tokens: &Tokens, outcome: SlotOutcome) -> Color32 {
+    match outcome {
+        SlotOutcome::Chain => tokens.accent,
+        SlotOutcome::Fork => tokens.error,
+        SlotOutcome::Missed => tokens.warning,
+        SlotOutcome::Open => tokens.waiting,
     }
 }
 
@@ -87,14 +90,14 @@ impl Panel for Health {
         ui.spacing_mut().interact_size.y = 12.0;
         ui.horizontal_wrapped(|ui| {
             ui.spacing_mut().item_spacing.y = 0.0;
-            for (became, name) in NAMES {
+            for (outcome, name) in NAMES {
                 let name =
                     ui.painter().layout_no_wrap(name.to_owned(), FontId::proportional(10.0), tokens.faint);
                 let (rect, _) = ui.allocate_exact_size(name.size() + vec2(11.0, 0.0), Sense::hover());
                 ui.painter().rect_filled(
                     Rect::from_min_size(rect.min + vec2(0.0, 2.0), vec2(8.0, 8.0)),
                     1,
-                    colour(tokens, became),
+                    colour(tokens, outcome),
                 );
                 ui.painter().galley(rect.min + vec2(11.0, 0.0), name, tokens.faint);
             }
@@ -112,7 +115,7 @@ impl Panel for Health {
         }
         for slot in &slots {
             let cell = Rect::from_x_y_ranges(strips.columns(slot.slot), strips.strips[0].y_range());
-            painter.rect_filled(cell, 0.0, colour(tokens, became(slot)));
+            painter.rect_filled(cell, 0.0, colour(tokens, outcome(slot)));
             if slot.starts_epoch {
                 let all = strips.strips[0].top()..=strips.strips[2].bottom();
                 painter.vline(cell.left() - 0.5, all, Stroke::new(1.0, tokens.faint));
@@ -187,7 +190,7 @@ impl Strips {
     }
 }
 
-/// What the slot under the pointer is; a click looks at its block.
+/// Describes the slot under the pointer; a click selects its block.
 fn point(
     cx: &mut Cx<'_>,
     response: &Response,
@@ -222,12 +225,12 @@ fn point(
 }
 
 fn state(slot: &SlotState) -> &'static str {
-    match became(slot) {
-        Became::Chain if slot.stale > 0 => "one canonical block and one stale block",
-        Became::Chain => "its block is canonical",
-        Became::Fork => "its block is stale",
-        Became::Missed => "no block",
-        Became::Open => "its block is not yet canonical",
+    match outcome(slot) {
+        SlotOutcome::Chain if slot.stale > 0 => "one canonical block and one stale block",
+        SlotOutcome::Chain => "its block is canonical",
+        SlotOutcome::Fork => "its block is stale",
+        SlotOutcome::Missed => "no block",
+        SlotOutcome::Open => "its block is not yet canonical",
     }
 }
 
@@ -256,13 +259,13 @@ impl Exportable for Health {
         let slots = slots(session);
         let last = f64::from(slots.last()?.slot);
         let mut canvas = Canvas::column("Forks and finality", "Slot outcomes, late votes and finality");
-        let ink = |became: Became| match became {
-            Became::Chain => paper::resource_colour(Resource::Uplink),
-            Became::Fork => paper::resource_colour(Resource::Execution),
-            Became::Missed => paper::INK,
-            Became::Open => paper::GRID,
+        let ink = |outcome: SlotOutcome| match outcome {
+            SlotOutcome::Chain => paper::resource_colour(Resource::Uplink),
+            SlotOutcome::Fork => paper::resource_colour(Resource::Execution),
+            SlotOutcome::Missed => paper::INK,
+            SlotOutcome::Open => paper::GRID,
         };
-        let legend = NAMES.map(|(became, name)| LegendItem::new(name, ink(became), Swatch::Square));
+        let legend = NAMES.map(|(outcome, name)| LegendItem::new(name, ink(outcome), Swatch::Square));
         canvas.legend(&legend);
         let scale = Scale::Linear { low: 0.5, high: last + 0.5 };
         let plot = Plot::below(&mut canvas, 40.0, scale, Scale::Linear { low: 0.0, high: 1.0 });
@@ -270,7 +273,7 @@ impl Exportable for Health {
             let at = f64::from(slot.slot);
             let (left, right) = (plot.px(at - 0.45), plot.px(at + 0.45));
             let tip = format!("slot {}: {}", slot.slot, state(slot));
-            canvas.svg.rect((left, plot.top, right - left, plot.height), ink(became(slot)), &tip);
+            canvas.svg.rect((left, plot.top, right - left, plot.height), ink(outcome(slot)), &tip);
         }
         plot.draw_floor(&mut canvas.svg, "");
         let far = slots.iter().map(|slot| f64::from(slot.behind)).fold(4.0, f64::max);

@@ -1,5 +1,5 @@
-//! One thing, closely: what was chosen last: a node with its queues and how the shown block came to it, a link,
-//! the nodes that were brushed; else the block that is shown.
+//! Details of the latest selection: a node with its queues and the shown block's path to it, a link, or
+//! the brushed nodes; otherwise the shown block.
 
 mod block;
 mod group;
@@ -25,7 +25,7 @@ pub struct Inspector;
 impl Panel for Inspector {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
-        let Some(plan) = cx.session.plan().cloned().filter(|_| cx.session.is_ready()) else {
+        let Some(model) = cx.session.plan().cloned().filter(|_| cx.session.is_ready()) else {
             nothing(ui, tokens, "");
             return;
         };
@@ -34,14 +34,14 @@ impl Panel for Inspector {
             ui.spacing_mut().item_spacing.y = 3.0;
             let selection = &cx.session.selection;
             match (selection.focus, selection.link, node_of(cx.session)) {
-                (Focus::Link, Some(ends), _) => link::show(ui, cx, &plan, ends),
+                (Focus::Link, Some(ends), _) => link::show(ui, cx, &model, ends),
                 (Focus::Node, _, Some(detail)) => {
                     let detail = detail.clone();
-                    node::show(ui, cx, &plan, &detail);
+                    node::show(ui, cx, &model, &detail);
                 }
-                (Focus::Group, ..) if !selection.nodes.is_empty() => group::show(ui, cx, &plan),
+                (Focus::Group, ..) if !selection.nodes.is_empty() => group::show(ui, cx, &model),
                 _ => match cx.session.block().cloned() {
-                    Some(found) => block::show(ui, cx, &found),
+                    Some(selected) => block::show(ui, cx, &selected),
                     None => nothing(ui, tokens, "Click a node, a link or a block for details"),
                 },
             }
@@ -49,12 +49,12 @@ impl Panel for Inspector {
     }
 }
 
-/// The detail of the chosen node, once it has come.
+/// The detail of the selected node, once it has come.
 fn node_of(session: &Session) -> Option<&NodeDetail> {
     session.snapshot().node.as_deref().filter(|d| Some(d.node) == session.selection.node)
 }
 
-/// What else is chosen: one step away.
+/// Shortcuts to the rest of the selection.
 fn tabs(ui: &mut Ui, cx: &mut Cx<'_>) {
     let selection = &cx.session.selection;
     let mut there = vec![(Focus::Block, "Block".to_owned())];

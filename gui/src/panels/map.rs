@@ -1,4 +1,4 @@
-//! The world: where the shown block is, node by node, and the copies on their way.
+//! The world: where the shown block is, node by node, and the copies in flight.
 
 mod captions;
 mod figure;
@@ -35,12 +35,12 @@ struct Drawn {
     places: Places,
 }
 
-/// How far a node is with the shown block at the shown time.
+/// A node's stage with the shown block at the shown time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
-    /// Not there.
+    /// Not received.
     Waiting,
-    /// There.
+    /// Received.
     Arrived,
     /// Executed.
     Executed,
@@ -93,15 +93,15 @@ impl Stage {
     }
 }
 
-/// A change of stage flashes for so long, simulated ns.
+/// The duration of the flash at a change of stage, simulated ns.
 const FLASH_NS: f32 = 140e6;
-/// Copies drawn on their way at most.
+/// The maximum number of copies drawn in flight.
 const COPIES_MAX: usize = 500;
-/// More nodes than this are drawn in part: those that are listed.
+/// With more nodes than this, only the listed ones are drawn.
 const DRAWN_MAX: usize = 10_000;
 /// Below this size a map has smaller dots and fewer words: one of several side by side.
 const ROOMY: Vec2 = vec2(760.0, 400.0);
-/// Largest zoom.
+/// The maximum zoom.
 const ZOOM_MAX: f32 = 12.0;
 
 impl Panel for Map {
@@ -114,7 +114,7 @@ impl Panel for Map {
         // Until its first frame comes, the snapshot is that of another run, which may be larger.
         let nodes = cx.session.snapshot().nodes as usize;
         let placement = cx.session.placement().filter(|placement| placement.regions.len() >= nodes);
-        let (Some(placement), Some(plan)) = (placement.cloned(), cx.session.plan().cloned()) else {
+        let (Some(placement), Some(model)) = (placement.cloned(), cx.session.plan().cloned()) else {
             ui.scope_builder(eframe::egui::UiBuilder::new().max_rect(rect), |ui| {
                 let idle = cx.session.opened.is_none();
                 let what = if idle {
@@ -136,7 +136,7 @@ impl Panel for Map {
                 key,
                 land: Land::bundled().mesh(&projection, tokens.land),
                 coast: coast.collect(),
-                places: Places::new(&plan, &placement, &projection, self.dots(rect)),
+                places: Places::new(&model, &placement, &projection, self.dots(rect)),
             });
         }
         let Some(drawn) = &self.drawn else { return };
@@ -149,14 +149,15 @@ impl Panel for Map {
         let flying = layers::copies(&painter, cx.session, tokens, &drawn.places, &placement);
         let counts = layers::nodes(&painter, cx.session, tokens, &drawn.places, self.dots(rect));
         if rect.width() >= ROOMY.x * 0.75 && !cx.session.has_rollups() {
-            captions::region_names(&painter, &plan.network.latency.regions, tokens, &drawn.places, rect);
+            captions::region_names(&painter, &model.network.latency.regions, tokens, &drawn.places, rect);
         }
         if let Some(venues) = cx.session.venues() {
             rollups::draw(
                 &painter,
                 cx.session,
                 tokens,
-                (&drawn.places, &Projection::new(rect, self.view)),
+                &drawn.places,
+                &Projection::new(rect, self.view),
                 venues,
             );
             let legend = painter.layout(
@@ -174,7 +175,7 @@ impl Panel for Map {
 }
 
 impl Map {
-    /// How much larger dots are than on a whole map with room enough.
+    /// The size of dots relative to a full-size map of the whole world.
     fn dots(&self, rect: Rect) -> f32 {
         self.view.zoom.sqrt() * (rect.size() / ROOMY).min_elem().min(1.0)
     }

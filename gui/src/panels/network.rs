@@ -1,5 +1,5 @@
-//! Who is connected to whom: the chosen node with its peers, or all. Many nodes are drawn by region, and it is
-//! said so.
+//! The topology: the selected node with its peers, or all nodes. Many nodes are drawn by region, with a note
+//! that says so.
 
 mod around;
 mod whole;
@@ -14,27 +14,27 @@ use sim_core::observe::plot::table::DataTable;
 /// The graph.
 #[derive(Default)]
 pub struct Network {
-    /// All nodes, though one is chosen.
+    /// Whether all nodes are shown although one is selected.
     all: bool,
     whole: Option<whole::Whole>,
 }
 
 impl Network {
-    /// The node whose peers are shown, if one's are.
+    /// The node whose peers are shown, if any.
     fn centre(&self, session: &Session) -> Option<u32> {
         session.selection.node.filter(|_| !self.all)
     }
 
     fn prepare(&mut self, session: &Session) {
-        let (Some(plan), Some(placement)) = (session.plan(), session.placement()) else { return };
+        let (Some(model), Some(placement)) = (session.plan(), session.placement()) else { return };
         if self.whole.as_ref().is_none_or(|w| !w.is_of(placement)) {
-            self.whole = Some(whole::Whole::new(plan, placement));
+            self.whole = Some(whole::Whole::new(model, placement));
         }
     }
 }
 
 /// Where it is drawn, and the pointer.
-struct Stand {
+struct Surface {
     rect: Rect,
     response: Response,
 }
@@ -64,10 +64,10 @@ impl Panel for Network {
         });
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click());
         response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Network topology"));
-        let stand = Stand { rect, response };
+        let surface = Surface { rect, response };
         match centre {
-            Some(node) => around::show(ui, cx, &stand, node),
-            None => whole.show(ui, cx, &stand),
+            Some(node) => around::show(ui, cx, &surface, node),
+            None => whole.show(ui, cx, &surface),
         }
     }
 }

@@ -35,7 +35,7 @@ pub struct Curve {
     pub lane: usize,
     /// Logarithms of ms, by block: the time in the network and in execution.
     pub crossover: Vec<[f64; 2]>,
-    /// Waits of users until final: s, and % who waited no longer.
+    /// Users' waits until finality: s, and the cumulative percentage.
     pub waits: Vec<[f64; 2]>,
     /// Gas by slot.
     pub gas: Vec<[f64; 2]>,
@@ -63,7 +63,7 @@ const ROLLUP_WAITS: &str = "Rollup users: time until the sequencer's confirmatio
 
 /// The waits on the chosen fleet in every run, if the scenario is about rollups.
 fn rollup_waits(session: &Session) -> Option<Chart> {
-    session.opened.as_ref().filter(|own| own.metric.scope == Scope::Fleet)?;
+    session.opened.as_ref().filter(|opened| opened.metric.scope == Scope::Fleet)?;
     let lanes = session
         .comparison
         .as_ref()?
@@ -171,11 +171,11 @@ fn legend(ui: &mut Ui, tokens: &Tokens, curves: &[Curve]) {
         }
         ui.separator();
         let drawn: Vec<_> = curves.iter().filter_map(|run| run.spent).collect();
-        parts::legend(ui, (tokens, Colouring::Resources), &drawn, None);
+        parts::legend(ui, tokens, Colouring::Resources, &drawn, None);
     });
 }
 
-/// Gas a second over the last blocks on the chain, by slot.
+/// Gas per second over the last canonical blocks, by slot.
 fn mean_gas<'a>(blocks: impl Iterator<Item = &'a BlockSummary>, slot_ns: u64) -> Vec<[f64; 2]> {
     let known: Vec<(f64, f64)> = blocks
         .filter(|b| b.published_ns > 0 && b.standing == Standing::Canonical)
@@ -190,7 +190,7 @@ fn mean_gas<'a>(blocks: impl Iterator<Item = &'a BlockSummary>, slot_ns: u64) ->
     (0..known.len()).map(mean).collect()
 }
 
-/// One stacked bar a run.
+/// One stacked bar per run.
 fn bars(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve]) {
     let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::hover());
     response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Where the time went, by run"));

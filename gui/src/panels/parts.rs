@@ -1,4 +1,4 @@
-//! Where the time went: for the last blocks, the way to the node that completes two thirds of the stake, cut
+//! Where the time went: for the last blocks, the path to the node that completes two thirds of the stake, split
 //! into its causes. The parts add up.
 
 use super::{Cx, Panel, nothing};
@@ -43,7 +43,7 @@ const ROWS_MAX: usize = 12;
 /// Space left of the bars.
 const LABELS: f32 = 58.0;
 
-/// The marks of an axis from 0 to `end`, ns: as many as have room for their words, where a step is `room` points wide.
+/// The ticks of an axis from 0 to `end`, ns: as many as have room for their labels, where a step is `room` points wide.
 pub fn marks(step: u64, end: u64, room: f32) -> impl Iterator<Item = u64> {
     let every = (46.0 / room.max(1.0)).ceil().max(1.0) as u64;
     (0..=end / (step * every)).map(move |n| n * step * every)
@@ -73,9 +73,10 @@ impl Panel for Parts {
         };
         let is_large = ui.available_height() >= 260.0 || ui.available_width() >= 480.0;
         let colouring = if is_large { Colouring::Parts } else { Colouring::Resources };
-        let newest = spent(cx.session).into_iter().rev().take(ROWS_MAX).map(|(_, own)| own);
-        let drawn: Vec<Spent> = newest.chain(cx.session.groups().into_iter().map(|(_, own)| own)).collect();
-        legend(ui, (tokens, colouring), &drawn, Some(&verdict.spent));
+        let newest = spent(cx.session).into_iter().rev().take(ROWS_MAX).map(|(_, spent)| spent);
+        let drawn: Vec<Spent> =
+            newest.chain(cx.session.groups().into_iter().map(|(_, spent)| spent)).collect();
+        legend(ui, tokens, colouring, &drawn, Some(&verdict.spent));
         ui.add_space(2.0);
         let blocks = spent(cx.session);
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click());
@@ -88,7 +89,7 @@ impl Panel for Parts {
         let head = (bar + gap) * (1 + groups.len()) as f32 + 6.0;
         let rows = (((rect.height() - axis - head) / (bar * 0.62 + gap)) as usize).clamp(1, ROWS_MAX);
         let rows = &blocks[blocks.len().saturating_sub(rows)..];
-        let totals = rows.iter().map(|(_, own)| own.total_ns());
+        let totals = rows.iter().map(|(_, spent)| spent.total_ns());
         let totals = totals.chain(groups.iter().map(|(_, spent)| spent.total_ns()));
         let longest = totals.chain([verdict.spent.total_ns()]).max().unwrap_or(1);
         let step = nice_step(longest);
@@ -98,7 +99,7 @@ impl Panel for Parts {
             let at = pos2(x(tick), rect.bottom() - axis);
             painter.vline(at.x, rect.top()..=at.y, Stroke::new(1.0, tokens.line));
             let text = if tick == 0 { "0".to_owned() } else { short(tick) };
-            // The last one may stand at the edge.
+            // The last one may be at the edge.
             let (at, align) = match at.x + 16.0 > rect.right() {
                 true => (pos2(rect.right(), at.y), Align2::RIGHT_TOP),
                 false => (at, Align2::CENTER_TOP),
@@ -151,7 +152,7 @@ impl Panel for Parts {
     }
 }
 
-/// Draws one stacked bar; the part under the pointer.
+/// Draws one stacked bar, and returns the part under the pointer.
 pub fn stack(
     painter: &Painter,
     (tokens, colouring): (&Tokens, Colouring),
@@ -183,10 +184,10 @@ pub fn stack(
 }
 
 /// Every colour that can be seen in these bars, with its share of their mean if that is given.
-pub fn legend(ui: &mut Ui, (tokens, colouring): (&Tokens, Colouring), bars: &[Spent], mean: Option<&Spent>) {
+pub fn legend(ui: &mut Ui, tokens: &Tokens, colouring: Colouring, bars: &[Spent], mean: Option<&Spent>) {
     let share = |bar: &Spent, name: &str| {
-        let own = Cause::ORDER.into_iter().filter(|part| colouring.of(tokens, *part).0 == name);
-        own.map(|part| bar.get(part)).sum::<u64>() as f64 / bar.total_ns().max(1) as f64
+        let parts = Cause::ORDER.into_iter().filter(|part| colouring.of(tokens, *part).0 == name);
+        parts.map(|part| bar.get(part)).sum::<u64>() as f64 / bar.total_ns().max(1) as f64
     };
     let mut listed = Vec::new();
     ui.spacing_mut().interact_size.y = 16.0;
@@ -253,7 +254,7 @@ impl Exportable for Parts {
     }
 }
 
-/// Times by part as stacked bars on white ground, with a legend of the parts there are; some space before row `apart`.
+/// Times by part as stacked bars on white, with a legend of the parts that occur; some space before row `apart`.
 pub fn draw_bars(canvas: &mut Canvas, rows: &[(String, Spent)], apart: Option<usize>, axis: &str) {
     let used = |part: &Cause| rows.iter().any(|(_, spent)| spent.get(*part) > 0);
     let parts: Vec<Cause> = Cause::ORDER.into_iter().filter(used).collect();

@@ -24,7 +24,7 @@ use sim_core::scenario::notes::Notes;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// From this width on the figure stands beside the text, and the width of its column, points.
+/// The minimum width for the figure to be beside the text, and the width of its column, points.
 const WIDE: f32 = 1_000.0;
 const FIGURE: f32 = 600.0;
 
@@ -86,7 +86,7 @@ fn beside(
     });
 }
 
-/// The open folders, the way to another one, and the work in progress.
+/// The open folders, a button to open another, and the work in progress.
 fn tabs(ui: &mut Ui, cx: &mut Cx<'_>) {
     ui.horizontal_wrapped(|ui| {
         for (name, path) in cx.results.tabs() {
@@ -153,7 +153,7 @@ fn answer(ui: &mut Ui, cx: &Cx<'_>, path: &Path) {
         text(ui, small(tokens, &format::advice(&folder.summary.table.caption)));
         warnings(ui, tokens, &folder.warnings);
     }
-    if let Some(outcome) = cx.results.outcomes.iter().find(|own| own.path == path) {
+    if let Some(outcome) = cx.results.outcomes.iter().find(|outcome| outcome.path == path) {
         lead(ui, &outcome.question, &outcome.sentence);
         if let View::Comparison(cells) = &outcome.view {
             comparison(ui, tokens, cells);
@@ -165,13 +165,14 @@ fn answer(ui: &mut Ui, cx: &Cx<'_>, path: &Path) {
 
 /// The first warning, which is the most serious, and the others on request.
 fn warnings(ui: &mut Ui, tokens: &Tokens, warnings: &[String]) {
-    let show =
-        |ui: &mut Ui, own: &String| text(ui, small(tokens, &format::advice(own)).color(tokens.warning));
+    let show = |ui: &mut Ui, warning: &String| {
+        text(ui, small(tokens, &format::advice(warning)).color(tokens.warning))
+    };
     let Some((first, others)) = warnings.split_first() else { return };
     show(ui, first);
     if !others.is_empty() {
         let title = format::plural(others.len() as u64, "more warning");
-        ui.collapsing(title, |ui| others.iter().for_each(|own| show(ui, own)));
+        ui.collapsing(title, |ui| others.iter().for_each(|warning| show(ui, warning)));
     }
 }
 
@@ -185,7 +186,7 @@ fn grid(ui: &mut Ui, tokens: &Tokens, id: &str, [headings, tips]: [&[String]; 2]
     ScrollArea::horizontal().id_salt(id).auto_shrink([false, true]).show(ui, |ui| {
         Grid::new(id).striped(true).spacing([18.0, 2.0]).min_row_height(18.0).show(ui, |ui| {
             for (heading, tip) in headings.iter().zip(tips) {
-                // Broken by hand, because a grid gives every column the same greatest width.
+                // Wrapped by hand, because a grid gives every column the same maximum width.
                 let middle = heading
                     .match_indices(' ')
                     .map(|(at, _)| at)
@@ -210,11 +211,12 @@ fn grid(ui: &mut Ui, tokens: &Tokens, id: &str, [headings, tips]: [&[String]; 2]
 
 impl Results {
     fn figures(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, path: &Path) {
-        let of_experiment = cx.results.outcomes.iter().find(|own| own.path == path).map(|own| &own.figures);
-        let Some(figures) = cx.results.shown_folder().map(|own| &own.figures).or(of_experiment) else {
+        let of_experiment =
+            cx.results.outcomes.iter().find(|outcome| outcome.path == path).map(|outcome| &outcome.figures);
+        let Some(figures) = cx.results.shown_folder().map(|folder| &folder.figures).or(of_experiment) else {
             return;
         };
-        self.figure.take_if(|(of, figure)| of != path || !figures.contains(figure));
+        self.figure.take_if(|(folder, figure)| folder != path || !figures.contains(figure));
         if self.figure.is_none() {
             self.figure = figures.first().map(|figure| (path.to_owned(), figure.clone()));
         }
@@ -256,13 +258,13 @@ fn save(cx: &mut Cx<'_>, figure: &Figure) {
 /// What a result has beside its figures, and what can be done with its folder.
 fn details(ui: &mut Ui, cx: &mut Cx<'_>, path: &Path) {
     run::show(ui, cx);
-    if let Some(at) = cx.results.outcomes.iter().position(|own| own.path == path) {
+    if let Some(at) = cx.results.outcomes.iter().position(|outcome| outcome.path == path) {
         // Taken out, so that the views may use the rest of the context.
         let mut outcome = cx.results.outcomes.remove(at);
         match &mut outcome.view {
-            View::Limits(kept, chosen) => limits::show(ui, cx, (path, kept), chosen),
+            View::Limits(kept, chosen) => limits::show(ui, cx, path, kept, chosen),
             View::Sweep(opened) => {
-                sweep::show(ui, cx, opened).into_iter().for_each(|own| outcome.choose(own))
+                sweep::show(ui, cx, opened).into_iter().for_each(|metric| outcome.choose(metric))
             }
             View::Comparison(_) => {}
         }

@@ -19,7 +19,7 @@ use eframe::egui::{RichText, Ui};
 use sim_core::observe::plot::table::DataTable;
 use sim_core::simulation::snapshot::{FleetDetail, FleetView};
 
-/// What of them is shown.
+/// The selected view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum View {
     /// How long users wait, what they pay, how bridges serve them.
@@ -31,7 +31,7 @@ enum View {
     Blobs,
     /// Fees, queues and prices over time.
     Series,
-    /// One transaction or journey.
+    /// One transaction or cross-rollup operation.
     Follow,
 }
 
@@ -88,11 +88,11 @@ impl Panel for Rollups {
     }
 }
 
-/// Which fleet, where there are several.
+/// Selects the fleet, if there are several.
 fn choose_fleet(ui: &mut Ui, session: &mut Session) {
     let names: Vec<String> = session
         .plan()
-        .map_or_else(Vec::new, |plan| plan.rollups.iter().map(|f| format::name(&f.name)).collect());
+        .map_or_else(Vec::new, |model| model.rollups.iter().map(|f| format::name(&f.name)).collect());
     if names.len() < 2 {
         return;
     }

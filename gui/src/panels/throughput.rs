@@ -1,4 +1,4 @@
-//! How much the chain carries: gas and transactions of the blocks on it, over the whole run and of late.
+//! The chain's throughput: gas and transactions of canonical blocks, over the whole run and recently.
 
 use super::users::figure;
 use super::{Cx, Panel};
@@ -19,7 +19,7 @@ use std::sync::Arc;
 #[derive(Default)]
 pub struct Throughput;
 
-/// What the chain carried over its latest slots; `None` before the first is over.
+/// The throughput of the latest slots; `None` before the first is over.
 fn recent(session: &Session) -> Option<Rate> {
     Clock::of(session.snapshot(), session.plan()?)?.recent_rate()
 }
@@ -61,7 +61,7 @@ impl Panel for Throughput {
     }
 }
 
-/// What counts.
+/// Explains which blocks count.
 const MEANING: &str = "Only canonical blocks count, not stale ones. Missed slots count as elapsed time, \
                        too. The warm-up is left out of the whole run, as in the report.";
 

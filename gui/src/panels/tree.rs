@@ -24,11 +24,11 @@ pub struct Tree {
     /// How much taller than the panel it is drawn, and how far it is scrolled, as a share of its height.
     stretch: f32,
     scrolled: f32,
-    laid: Option<Laid>,
+    laid: Option<TreeLayout>,
 }
 
 /// The tree as it is laid out, until the frame or the time changes.
-struct Laid {
+struct TreeLayout {
     key: (u64, u64, usize),
     ways: Ways,
     rows: Vec<f32>,
@@ -36,7 +36,7 @@ struct Laid {
     below: Vec<u32>,
 }
 
-/// Tallest stretch.
+/// The maximum stretch.
 const STRETCH_MAX: f32 = 60.0;
 /// Space below for the axis.
 const AXIS: f32 = 18.0;
@@ -66,7 +66,7 @@ impl Panel for Tree {
         if self.laid.as_ref().is_none_or(|l| l.key != key) {
             self.laid = Ways::new(cx.session.snapshot(), key.1).map(|ways| {
                 let ((rows, count), below) = (ways.rows(), ways.below());
-                Laid { key, ways, rows, count, below }
+                TreeLayout { key, ways, rows, count, below }
             });
         }
         let Some(laid) = &self.laid else {
@@ -175,7 +175,7 @@ impl Span {
         Self { by_hops, end: end.max(1), published_ns }
     }
 
-    /// Where a node stands, 0 to 1.
+    /// A node's position, 0 to 1.
     fn share(&self, session: &Session, ways: &Ways, node: u32) -> f32 {
         let value = if self.by_hops {
             ways.depth[node as usize].into()
@@ -186,7 +186,7 @@ impl Span {
         value as f32 / self.end as f32
     }
 
-    /// Marks along the axis: where, and what they say.
+    /// The axis ticks: positions and labels.
     fn marks(&self) -> Vec<(f32, String)> {
         if self.by_hops {
             return (0..=self.end).map(|hop| (hop as f32 / self.end as f32, hop.to_string())).collect();

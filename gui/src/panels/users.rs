@@ -49,7 +49,7 @@ impl Panel for Users {
 
 /// How long some users waited.
 struct Waits {
-    /// Who; empty: all.
+    /// Their group; empty for all.
     who: &'static str,
     included: Histogram,
     finalised: Histogram,
@@ -82,7 +82,7 @@ fn curves(session: &Session) -> Vec<Waits> {
     curves
 }
 
-/// A number with what it is.
+/// A number with its label.
 pub fn figure(ui: &mut Ui, tokens: &Tokens, label: &str, value: &str) {
     ui.vertical(|ui| {
         ui.spacing_mut().item_spacing.y = 0.0;
@@ -100,7 +100,7 @@ fn waits(ui: &mut Ui, tokens: &Tokens, session: &Session) {
     let curves = curves(session);
     let Some(all) = curves.first() else {
         let has_users = |chain: &ChainModel| chain.workload.users().is_some();
-        let text = if session.plan().is_none_or(|plan| plan.chains.iter().any(has_users)) {
+        let text = if session.plan().is_none_or(|model| model.chains.iter().any(has_users)) {
             "Appears with the first block that has transactions"
         } else {
             "This chain's workload has no users who wait"

@@ -16,7 +16,7 @@ use sim_core::simulation::Iteration;
 
 /// The time in which an iteration is replayed, s.
 const REPLAY_S: f64 = 4.0;
-/// The height of a row and the least of the chart, points.
+/// The height of a row and the minimum height of the chart, points.
 const ROW: f32 = 20.0;
 const CHART: f32 = 130.0;
 /// The headings of the table, each with its share of the width.
@@ -29,7 +29,7 @@ const COLUMNS: [(&str, f32); 7] = [
     ("wait", 0.13),
     ("bridged", 0.12),
 ];
-/// The most curves and flows that are drawn.
+/// The maximum numbers of curves and flows that are drawn.
 const LISTED: usize = 6;
 
 /// The panel.
@@ -46,9 +46,9 @@ struct Row {
     name: String,
     /// Its position on the map, which gives its colour.
     position: usize,
-    /// Of the users and of the liquidity.
+    /// Its shares of the users and of the liquidity.
     shares: [Option<f64>; 2],
-    /// Transactions per second, the base fee in gwei, the wait in seconds, and the crossings that arrived.
+    /// Transactions per second, the base fee in gwei, the wait in seconds, and the bridge transfers received.
     figures: [Option<f64>; 4],
 }
 
@@ -56,15 +56,17 @@ struct Row {
 fn on_map(shown: Option<&Shown>, iteration: &Iteration, at: usize) -> (usize, bool) {
     let name = format::name(&iteration.venues[at]);
     let mut list = shown.into_iter().flat_map(|shown| &shown.list).enumerate();
-    let found = list.find(|(_, venue)| venue.name.trim_end_matches(L1_SUFFIX) == name);
-    found.map_or((at, true), |(position, venue)| (position, venue.liquidity.is_some()))
+    let matching = list.find(|(_, venue)| venue.name.trim_end_matches(L1_SUFFIX) == name);
+    matching.map_or((at, true), |(position, venue)| (position, venue.liquidity.is_some()))
 }
 
 /// The rows at the time that is shown, or in a step of the iteration before its last.
 fn rows(session: &Session, step: usize) -> Vec<Row> {
-    let earlier = session.iteration().filter(|own| step + 1 < own.steps.len() || session.venues().is_none());
+    let earlier = session
+        .iteration()
+        .filter(|iteration| step + 1 < iteration.steps.len() || session.venues().is_none());
     if let Some((iteration, shares)) =
-        earlier.and_then(|own| Some((own, own.steps.get(step).or(own.steps.last())?)))
+        earlier.and_then(|iteration| Some((iteration, iteration.steps.get(step).or(iteration.steps.last())?)))
     {
         let row = |(at, name): (usize, &String)| {
             let (position, has_pools) = on_map(session.venues(), iteration, at);
@@ -73,7 +75,7 @@ fn rows(session: &Session, step: usize) -> Vec<Row> {
         };
         return iteration.venues.iter().enumerate().map(row).collect();
     }
-    let at_ns = session.shown_ns().min(session.venues().map_or(0, |own| own.last_submitted_ns));
+    let at_ns = session.shown_ns().min(session.venues().map_or(0, |venues| venues.last_submitted_ns));
     let row = |(position, venue): (usize, &Venue)| {
         let recent = venue.recent(at_ns);
         let figures = [

@@ -11,8 +11,8 @@ use eframe::egui::{Align, Button, Label, Layout, ProgressBar, RichText, Ui};
 use sim_core::scenario::model::Model;
 use std::time::Duration;
 
-/// What was changed, newest first, and the ways back.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model) {
+/// The changes, newest first, with undo and redo.
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
     let (tokens, frame) = (cx.tokens, &cx.session.frame);
     let small = |ui: &mut Ui, text: String, colour| {
         ui.add(Label::new(RichText::new(text).size(size::SMALL).color(colour)).wrap())
@@ -38,7 +38,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model) {
     }
     for made in frame.interventions.iter().rev().take(30) {
         let colour = if made.at_ns > frame.snapshot.now_ns { tokens.faint } else { tokens.ink };
-        small(ui, format!("{}  {}", format::clock(made.at_ns), words(&made.change, plan)), colour);
+        small(ui, format!("{}  {}", format::clock(made.at_ns), words(&made.change, model)), colour);
         match cx.session.effects.of(made) {
             Some(State::Ended(Ok(effect))) => _ = small(ui, effect.text.clone(), tokens.accent),
             Some(State::Ended(Err(why))) => _ = small(ui, format!("not measured: {why}"), tokens.faint),

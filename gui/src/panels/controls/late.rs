@@ -1,4 +1,4 @@
-//! A change that came after the end of the run: nothing can follow from it there, so it is offered earlier.
+//! A change after the end of the run has no effect, so it is offered at an earlier time.
 
 use crate::change::words;
 use crate::format;
@@ -8,18 +8,18 @@ use eframe::egui::{Area, Button, Frame, Label, Margin, Order, Pos2, RichText, St
 use sim_core::scenario::model::Model;
 
 /// Draws the offer, if there is one. It floats beside the controls, whose top right `corner` is given, so that they stay in place.
-pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, plan: &Model, corner: Pos2) {
+pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, model: &Model, corner: Pos2) {
     let (Some(change), Some(opened)) = (session.too_late.clone(), &session.opened) else { return };
     let slot = |slots: u32| opened.slot_ns * u64::from(slots);
-    let first = slot(plan.run.warm_up + 1);
-    let half = slot(plan.run.warm_up + 1 + plan.run.blocks / 2);
+    let first = slot(model.run.warm_up + 1);
+    let half = slot(model.run.warm_up + 1 + model.run.blocks / 2);
     let mut at_ns = None;
     let mut dismissed = false;
     let frame = Frame::new().stroke(Stroke::new(1.0, tokens.warning)).corner_radius(size::CORNER);
     let offer = |ui: &mut Ui| {
         ui.set_width(260.0);
         let text =
-            format!("The run is over. Go back and make this change earlier: {}?", words(&change, plan));
+            format!("The run is over. Go back and make this change earlier: {}?", words(&change, model));
         ui.add(Label::new(RichText::new(text).color(tokens.ink)).wrap());
         for (ns, what) in [(first, "after the warm-up"), (half, "halfway")] {
             let name = format!("Go back to {} ({what})", format::clock(ns));

@@ -20,26 +20,32 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    /// The nodes of a plan. A selector holds positions in one plan, so another plan resets it.
-    pub(super) fn population(&mut self, plan: &Arc<Model>) -> &Population {
-        if !self.population.as_ref().is_some_and(|(own, _)| Arc::ptr_eq(own, plan)) {
+    /// The nodes of a model. A selector holds positions in one model, so another model resets it.
+    pub(super) fn population(&mut self, model: &Arc<Model>) -> &Population {
+        if !self.population.as_ref().is_some_and(|(cached, _)| Arc::ptr_eq(cached, model)) {
             *self = Self::default();
         }
-        &self.population.get_or_insert_with(|| (Arc::clone(plan), Population::of(plan))).1
+        &self.population.get_or_insert_with(|| (Arc::clone(model), Population::of(model))).1
     }
 
     /// Shows the conditions and the share, and returns the number of selected nodes with a sentence about them.
-    fn edit(&mut self, ui: &mut Ui, plan: &Arc<Model>) -> (usize, String) {
-        self.population(plan);
+    fn edit(&mut self, ui: &mut Ui, model: &Arc<Model>) -> (usize, String) {
+        self.population(model);
         let Self { selector, population: Some((_, population)), selected } = self else {
             return Default::default();
         };
-        let nodes = &plan.nodes;
-        let regions = (0..plan.network.latency.regions.len()).map(|own| (own, region_name(plan, own)));
+        let nodes = &model.nodes;
+        let regions =
+            (0..model.network.latency.regions.len()).map(|region| (region, region_name(model, region)));
         choose(ui, "Any region", &mut selector.region, regions);
         // A class is listed once per client.
         let classes = (0..nodes.hardware.len()).step_by(nodes.clients.len().max(1));
-        choose(ui, "Any hardware", &mut selector.hardware, classes.map(|own| (own, class_name(plan, own))));
+        choose(
+            ui,
+            "Any hardware",
+            &mut selector.hardware,
+            classes.map(|class| (class, class_name(model, class))),
+        );
         if !nodes.clients.is_empty() {
             let clients = nodes.clients.iter().map(|(client, _)| format::name(&client.name)).enumerate();
             choose(ui, "Any client", &mut selector.client, clients);
@@ -48,22 +54,22 @@ impl Selection {
             ui,
             "Any role",
             &mut selector.role,
-            Role::ALL.iter().map(|own| (*own, own.plural().to_owned())),
+            Role::ALL.iter().map(|role| (*role, role.plural().to_owned())),
         );
         let (mut measure, mut percent) =
-            selector.share.map_or((None, 30.0), |(own, ppm)| (Some(own), ppm as f64 / 1e4));
+            selector.share.map_or((None, 30.0), |(measure, ppm)| (Some(measure), ppm as f64 / 1e4));
         let measures = [(ShareOf::Nodes, "a share of them"), (ShareOf::Stake, "a share of their stake")];
         choose(
             ui,
             "All of them",
             &mut measure,
-            measures.into_iter().map(|(own, name)| (own, name.to_owned())),
+            measures.into_iter().map(|(measure, name)| (measure, name.to_owned())),
         );
         if measure.is_some() {
             ui.add(DragValue::new(&mut percent).range(0.0..=100.0).max_decimals(1).suffix(" %"));
         }
-        selector.share = measure.map(|own| (own, (percent * 10.0).round() as u64 * 1_000));
-        selected.take_if(|(own, _)| own != selector);
+        selector.share = measure.map(|measure| (measure, (percent * 10.0).round() as u64 * 1_000));
+        selected.take_if(|(cached, _)| cached != selector);
         let (_, selected) =
             selected.get_or_insert_with(|| (*selector, population.select((*selector).into())));
         let count = selected.iter().filter(|is_selected| **is_selected).count();
@@ -82,20 +88,20 @@ fn choose<T: PartialEq>(
     value: &mut Option<T>,
     choices: impl Iterator<Item = (T, String)> + Clone,
 ) {
-    let chosen = choices.clone().find(|(own, _)| Some(own) == value.as_ref());
+    let chosen = choices.clone().find(|(choice, _)| Some(choice) == value.as_ref());
     let text = chosen.map_or_else(|| unset.to_owned(), |(_, name)| name);
     let shown =
         ComboBox::from_id_salt(unset).selected_text(text).width(ui.available_width()).show_ui(ui, |ui| {
             ui.selectable_value(value, None, unset);
-            choices.for_each(|(own, name)| _ = ui.selectable_value(value, Some(own), name));
+            choices.for_each(|(choice, name)| _ = ui.selectable_value(value, Some(choice), name));
         });
     shown.response.widget_info(|| WidgetInfo::labeled(egui::Role::ComboBox, true, unset));
 }
 
-/// Shows a control, disabled with the reason if the plan refuses its change.
-fn if_allowed(ui: &mut Ui, plan: &Model, change: &Change, show: impl FnOnce(&mut Ui)) {
-    let refusal = change.check(plan).err().map(|error| error.to_string());
-    let refusal = refusal.or_else(|| change.without_effect(plan).map(str::to_owned));
+/// Shows a control, disabled with the reason if the model refuses its change.
+fn if_allowed(ui: &mut Ui, model: &Model, change: &Change, show: impl FnOnce(&mut Ui)) {
+    let refusal = change.check(model).err().map(|error| error.to_string());
+    let refusal = refusal.or_else(|| change.without_effect(model).map(str::to_owned));
     let response = ui.add_enabled_ui(refusal.is_none(), show).response;
     if let Some(why) = refusal {
         response.on_hover_text(why);
@@ -107,21 +113,22 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        (plan, frame): (&Arc<Model>, &Frame),
+        model: &Arc<Model>,
+        frame: &Frame,
         made: &mut Vec<Change>,
     ) {
         let header = RichText::new("A group of nodes").size(size::SMALL).color(tokens.faint).strong();
         CollapsingHeader::new(header).show_unindented(ui, |ui| {
-            let (count, text) = self.selection.edit(ui, plan);
+            let (count, text) = self.selection.edit(ui, model);
             ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.faint)).wrap());
-            let of = Scope::from(self.selection.selector);
-            let levels = Levels::within(plan, &frame.interventions, frame.snapshot.now_ns, of);
+            let scope = Scope::from(self.selection.selector);
+            let levels = Levels::within(model, &frame.interventions, frame.snapshot.now_ns, scope);
             ui.add_enabled_ui(count > 0, |ui| {
                 ui.horizontal_wrapped(|ui| {
                     let outages = [
-                        ("Kill group", tokens.error, Change::Kill { of }),
-                        ("Restore group", tokens.good, Change::Restore { of }),
-                        ("Cut group off", tokens.error, Change::Partition { of }),
+                        ("Kill group", tokens.error, Change::Kill { of: scope }),
+                        ("Restore group", tokens.good, Change::Restore { of: scope }),
+                        ("Cut group off", tokens.error, Change::Partition { of: scope }),
                         ("Heal partitions", tokens.good, Change::Heal),
                     ];
                     for (name, colour, change) in outages {
@@ -132,7 +139,7 @@ impl Controls {
                         );
                     }
                 });
-                self.turn_group(ui, tokens, (plan, &levels, of), made);
+                self.turn_group(ui, tokens, model, &levels, scope, made);
             });
         });
     }
@@ -141,7 +148,9 @@ impl Controls {
         &mut self,
         ui: &mut Ui,
         tokens: &Tokens,
-        (plan, levels, of): (&Model, &Levels, Scope),
+        model: &Model,
+        levels: &Levels,
+        scope: Scope,
         made: &mut Vec<Change>,
     ) {
         type Make = fn(f64) -> Change;
@@ -153,7 +162,7 @@ impl Controls {
             whole: false,
             reach: "",
         };
-        let cores = levels.cores.or(plan.nodes.hardware.first().map(|(class, _)| class.cores)).unwrap_or(1);
+        let cores = levels.cores.or(model.nodes.hardware.first().map(|(class, _)| class.cores)).unwrap_or(1);
         let whole = |cores: f64| format!("{cores:.0}");
         let cores = Knob {
             name: "Group's cores",
@@ -186,21 +195,21 @@ impl Controls {
             (cores, |cores| Change::Cores { cores: cores as u32 }),
         ];
         for (knob, make) in knobs {
-            let change = |value: f64| make(value).only(of);
-            if_allowed(ui, plan, &change(knob.value), |ui| self.turn(ui, tokens, &knob, made, change));
+            let change = |value: f64| make(value).only(scope);
+            if_allowed(ui, model, &change(knob.value), |ui| self.turn(ui, tokens, &knob, made, change));
         }
         let algorithms = [
             ("Group: serial", Algorithm::Serial),
             ("Group: Block-STM", Algorithm::BlockStm),
             ("Group: by access lists", Algorithm::AccessList),
         ];
-        let has_lists = plan.chains.iter().all(ChainModel::has_access_lists);
+        let has_lists = model.chains.iter().all(ChainModel::has_access_lists);
         for (name, algorithm) in
-            algorithms.into_iter().filter(|(_, own)| has_lists || *own != Algorithm::AccessList)
+            algorithms.into_iter().filter(|(_, algorithm)| has_lists || *algorithm != Algorithm::AccessList)
         {
             let (change, is_chosen) =
-                (Change::Algorithm(algorithm).only(of), levels.algorithm == Some(algorithm));
-            if_allowed(ui, plan, &change, |ui| {
+                (Change::Algorithm(algorithm).only(scope), levels.algorithm == Some(algorithm));
+            if_allowed(ui, model, &change, |ui| {
                 if ui.add(Button::selectable(is_chosen, name)).clicked() && !is_chosen {
                     made.push(change.clone());
                 }

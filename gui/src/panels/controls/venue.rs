@@ -23,8 +23,8 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
             .selected_text(format::name(&chosen.name))
             .width(ui.available_width());
         let combo = combo.show_ui(ui, |ui| {
-            for (index, own) in (0..).zip(&model.rollups) {
-                if ui.selectable_label(index == fleet, format::name(&own.name)).clicked() {
+            for (index, rollups) in (0..).zip(&model.rollups) {
+                if ui.selectable_label(index == fleet, format::name(&rollups.name)).clicked() {
                     cx.session.selection.choose_fleet(index);
                 }
             }

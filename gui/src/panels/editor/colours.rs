@@ -1,14 +1,14 @@
-//! A scenario's text in colours: comments, names of fields, choices, texts, numbers.
+//! Syntax highlighting of a scenario: comments, field names, choices, strings, numbers.
 
 use crate::theme::Tokens;
 use eframe::egui::text::{LayoutJob, TextFormat};
 use eframe::egui::{Color32, FontId};
 use sim_core::scenario::tokens::{is_blank, tokens};
 
-/// What a token is.
+/// The kind of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Blanks.
+    /// Whitespace.
     Blank,
     /// A comment.
     Comment,
@@ -16,7 +16,7 @@ pub enum Kind {
     Field,
     /// The name of a choice.
     Choice,
-    /// A text in quotes.
+    /// A quoted string.
     Text,
     /// A number, `true`, `false`.
     Number,
@@ -24,7 +24,7 @@ pub enum Kind {
     Mark,
 }
 
-/// Says what a token is.
+/// Classifies a token.
 pub fn kind(piece: &str) -> Kind {
     let first = piece.chars().next().unwrap_or(' ');
     match first {
@@ -81,7 +81,7 @@ mod tests {
         ] {
             assert!(kinds.contains(&(piece, expected)), "{piece}: {kinds:?}");
         }
-        // Whatever is typed on the way to a scenario.
+        // Incomplete input, as while typing a scenario.
         for end in (0..text.len()).filter(|i| text.is_char_boundary(*i)) {
             assert_eq!(
                 coloured(&text[..end], &FontId::monospace(12.0), &crate::theme::DARK).text,

@@ -15,8 +15,8 @@ pub fn word(text: &str, line: u32, column: u32) -> Range<usize> {
     start..start + length
 }
 
-/// The text with the word at a place replaced; a text in quotes stays one.
-pub fn mended(text: &str, line: u32, column: u32, meant: &str) -> String {
+/// The text with the word at a position replaced; a quoted string keeps its quotes.
+pub fn corrected(text: &str, line: u32, column: u32, meant: &str) -> String {
     let bytes = byte_at(text, line, column);
     let Some((at, piece)) = tokens(text).find(|(at, piece)| (*at..at + piece.len()).contains(&bytes)) else {
         return text.to_owned();
@@ -77,7 +77,7 @@ pub fn field(text: &str, at: usize) -> Option<String> {
             }
             _ => {}
         }
-        // The name the cursor stands on is the field, though its colon comes later.
+        // The name under the cursor is the field, though its colon comes later.
         let within = start + piece.len() >= cursor;
         if within && kind(piece) == Kind::Field {
             let follows = tokens(&text[start + piece.len()..]).find(|(_, p)| kind(p) != Kind::Blank);
@@ -128,8 +128,8 @@ mod tests {
     fn a_place_is_a_word_that_can_be_replaced() {
         let text = "// é\n(nodes: (cuont: \"eu\"))";
         assert_eq!(word(text, 2, 10), 14..19);
-        assert_eq!(mended(text, 2, 10, "count"), "// é\n(nodes: (count: \"eu\"))");
-        assert_eq!(mended(text, 2, 17, "us"), "// é\n(nodes: (cuont: \"us\"))");
+        assert_eq!(corrected(text, 2, 10, "count"), "// é\n(nodes: (count: \"eu\"))");
+        assert_eq!(corrected(text, 2, 17, "us"), "// é\n(nodes: (cuont: \"us\"))");
         for (line, column) in [(0, 0), (1, 99), (9, 9), (2, 99)] {
             let range = word(text, line, column);
             assert!(range.start <= text.chars().count(), "{range:?}");

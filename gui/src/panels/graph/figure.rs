@@ -21,7 +21,7 @@ impl Exportable for Graph {
     }
 
     fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (plan, placement, block) = (session.plan()?, session.placement()?, session.block()?);
+        let (model, placement, block) = (session.plan()?, session.placement()?, session.block()?);
         let snapshot = session.snapshot();
         let ways = Ways::new(snapshot, session.shown_ns());
         let mut table = DataTable::new([
@@ -42,7 +42,7 @@ impl Exportable for Graph {
             let selected = session.selection.nodes.contains(&node);
             table.push(vec![
                 Cell::Int(node.into()),
-                Cell::Text(region_name(plan, placement.regions[node as usize].into())),
+                Cell::Text(region_name(model, placement.regions[node as usize].into())),
                 Cell::Num(state.arrived_ns.saturating_sub(block.published_ns) as f64 / 1e6),
                 sender,
                 hops.map_or(Cell::Empty, |h| Cell::Int(h.into())),
@@ -53,8 +53,8 @@ impl Exportable for Graph {
     }
 
     fn drawing(&self, session: &Session) -> Option<String> {
-        let (plan, placement, block) = (session.plan()?, session.placement()?, session.block()?);
-        let directions = Directions::new(plan, placement, 0);
+        let (model, placement, block) = (session.plan()?, session.placement()?, session.block()?);
+        let directions = Directions::new(model, placement, 0);
         let snapshot = session.snapshot();
         let shown_ns = session.shown_ns();
         let horizon_ns = horizon_ns(block, shown_ns.saturating_sub(block.published_ns));
@@ -95,8 +95,10 @@ impl Exportable for Graph {
         for node in &there {
             let state = session.state(*node);
             let stage = state.map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
-            let is_late =
-                deadline.as_ref().zip(state).is_some_and(|(own, state)| own.is_missed(*node, state));
+            let is_late = deadline
+                .as_ref()
+                .zip(state)
+                .is_some_and(|(deadline, state)| deadline.is_missed(*node, state));
             let (colour, name) = if is_late {
                 (theme::LIGHT.error, "late vote")
             } else {
@@ -120,7 +122,7 @@ impl Exportable for Graph {
             canvas.svg.optional_text(
                 (at.0, at.1 + 4.0),
                 TextStyle::NOTE.at(anchor).halo(),
-                &region_name(plan, *region),
+                &region_name(model, *region),
             );
         }
         canvas.top += 300.0;

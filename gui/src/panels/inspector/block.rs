@@ -1,4 +1,4 @@
-//! A block: what is in it, how far it is, who closed it.
+//! A block: its contents, its progress, and the node that closed it.
 
 use super::{Cx, rows, section, slot, title};
 use crate::format;
@@ -145,7 +145,7 @@ fn late_voters(ui: &mut Ui, cx: &mut Cx<'_>) {
     }
 }
 
-/// How long until these shares of the nodes were that far.
+/// The time until these shares of the nodes reached a stage.
 pub fn numbers(block: &BlockSummary) -> DataTable {
     let mut table =
         DataTable::new(["share of the nodes (%)", "received (ms)", "executed (ms)", "final (ms)"]);

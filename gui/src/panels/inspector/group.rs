@@ -12,7 +12,7 @@ use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::GroupDetail;
 use std::collections::BTreeMap;
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model) {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
     let tokens = cx.tokens;
     let Some(placement) = cx.session.placement().cloned() else { return };
     let nodes = cx.session.selection.nodes.clone();
@@ -21,7 +21,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model) {
         compare(ui, tokens, &groups);
         section(ui, tokens, "Mean time of a node by resource");
         let spent = cx.session.groups();
-        let longest = spent.iter().map(|own| own.1.total_ns()).max().unwrap_or(1);
+        let longest = spent.iter().map(|group| group.1.total_ns()).max().unwrap_or(1);
         for (name, spent) in &spent {
             bar(ui, tokens, name, spent, longest);
         }
@@ -43,7 +43,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model) {
         }
         ui.end_row();
         for (region, counts) in by_region {
-            ui.label(RichText::new(region_name(plan, region)).size(12.0).color(tokens.faint));
+            ui.label(RichText::new(region_name(model, region)).size(12.0).color(tokens.faint));
             for count in counts {
                 ui.label(RichText::new(format::count(count.into())).size(12.0).color(tokens.ink));
             }
@@ -169,7 +169,7 @@ pub fn numbers(groups: &[GroupDetail; 2], spent: &[(&str, Spent)]) -> DataTable 
         }
     }
     for kind in Kind::all() {
-        let mean = |name| ms(spent.iter().find(|own| own.0 == name).map(|own| own.1.of(kind)));
+        let mean = |name| ms(spent.iter().find(|group| group.0 == name).map(|group| group.1.of(kind)));
         table.push(vec![Cell::Text(format!("{}, mean (ms)", kind.name())), mean("selected"), mean("others")]);
     }
     table

@@ -1,4 +1,4 @@
-//! A link: its two ends, what is under way on it, what waits at both.
+//! A link: its two ends, the messages in flight on it, and the queues at both ends.
 
 use super::{Cx, loads, section, title};
 use crate::change::region_name;
@@ -13,14 +13,14 @@ use sim_core::simulation::snapshot::{Leg, LinkDetail, Message};
 /// Messages listed in the panel; the table beside it has all.
 const LISTED: usize = 14;
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model, ends: Ends) {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, ends: Ends) {
     let tokens = cx.tokens;
     let [a, b] = ends;
     title(ui, tokens, &format!("Link {a} - {b}"), "");
     let region = |node: u32| {
         let placement = cx.session.placement();
         let region = placement.and_then(|p| p.regions.get(node as usize)).map_or(0, |r| usize::from(*r));
-        region_name(plan, region)
+        region_name(model, region)
     };
     let regions = ends.map(region);
     ui.horizontal_wrapped(|ui| {

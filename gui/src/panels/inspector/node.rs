@@ -10,15 +10,15 @@ use sim_core::net::message::MessageKind;
 use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{BlockSummary, NO_SENDER, NodeDetail, PartsWith};
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model, detail: &NodeDetail) {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, detail: &NodeDetail) {
     let tokens = cx.tokens;
-    let region = region_name(plan, detail.region as usize);
-    let class = class_name(plan, detail.class as usize);
+    let region = region_name(model, detail.region as usize);
+    let class = class_name(model, detail.class as usize);
     title(ui, tokens, &format!("Node {}", detail.node), &format!("{region} · {class}"));
 
     if let Some(block) = cx.session.block().cloned() {
         if let Some(deadline) =
-            Deadline::of(cx.session).filter(|own| own.is_missed(detail.node, &detail.state))
+            Deadline::of(cx.session).filter(|deadline| deadline.is_missed(detail.node, &detail.state))
         {
             let text =
                 RichText::new(deadline.sentence(detail.node, &detail.state)).size(12.0).color(tokens.warning);
@@ -88,7 +88,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model, detail: &NodeDetail) {
             ui.end_row();
         }
     });
-    neighbours(ui, cx, plan, detail);
+    neighbours(ui, cx, model, detail);
 }
 
 /// Bytes that take `ns` on a link.
@@ -163,7 +163,7 @@ fn arrival(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary, detail: &NodeDeta
     served(ui, cx, detail);
 }
 
-/// Who sent how many parts of the block here first, and who had them from here.
+/// How many chunks of the block each peer delivered here first, and who got them from here.
 fn served(ui: &mut Ui, cx: &mut Cx<'_>, detail: &NodeDetail) {
     const SHOWN: usize = 8;
     let count: [fn(&PartsWith) -> u32; 2] = [|with| with.came, |with| with.went];
@@ -190,7 +190,7 @@ fn served(ui: &mut Ui, cx: &mut Cx<'_>, detail: &NodeDetail) {
 }
 
 /// The links of a node: to whom, how far, whether the block came or went over it first, what waits for it.
-fn neighbours(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model, detail: &NodeDetail) {
+fn neighbours(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, detail: &NodeDetail) {
     let tokens = cx.tokens;
     let Some(placement) = cx.session.placement().cloned() else { return };
     let list = placement.topology.neighbours(detail.node);
@@ -211,7 +211,7 @@ fn neighbours(ui: &mut Ui, cx: &mut Cx<'_>, plan: &Model, detail: &NodeDetail) {
             if link.clicked() {
                 cx.session.selection.choose_link(detail.node, other);
             }
-            ui.label(RichText::new(region_name(plan, region)).size(12.0).color(tokens.faint));
+            ui.label(RichText::new(region_name(model, region)).size(12.0).color(tokens.faint));
             let came = detail.state.sender == other && detail.state.arrived_ns > 0;
             let went = cx.session.state(other).is_some_and(|s| s.sender == detail.node && s.arrived_ns > 0);
             let text = match (came, went) {

@@ -1,4 +1,4 @@
-//! A slot as a strip: what of a block happened when, and what was due.
+//! A slot as a strip: the times of a block's stages, and the deadlines.
 
 use crate::format;
 use crate::session::Session;
@@ -10,14 +10,17 @@ use sim_core::simulation::snapshot::BlockSummary;
 const ROW: f32 = 11.0;
 
 pub fn show(ui: &mut Ui, session: &Session, tokens: &Tokens, block: &BlockSummary) {
-    let consensus = session.plan().and_then(|plan| plan.chains.first()).map(|chain| chain.consensus.clone());
-    let Some((consensus, slot_ns)) = consensus.and_then(|own| Some((own.clone(), own.slot_ns()?))) else {
+    let consensus =
+        session.plan().and_then(|model| model.chains.first()).map(|chain| chain.consensus.clone());
+    let Some((consensus, slot_ns)) =
+        consensus.and_then(|consensus| Some((consensus.clone(), consensus.slot_ns()?)))
+    else {
         return;
     };
     let since = |ns: u64| ns.saturating_sub(block.slot_start_ns);
     let sent = since(block.published_ns);
     let mut rows = Vec::new();
-    // From when on, until 95 % of the nodes were there.
+    // From a stage's start until 95 % of the nodes had reached it.
     if let Some(voted) = block.accepted_ns[2] {
         rows.push((sent, voted, tokens.voted));
     }

@@ -1,4 +1,4 @@
-//! A chain of causes, a row a step, on one time axis. The steps have no gaps: they add up to the nanosecond.
+//! A chain of causes, one row per step, on one time axis. The steps have no gaps: they add up to the nanosecond.
 
 use crate::format;
 use crate::session::causes::Cause;
@@ -11,7 +11,7 @@ use sim_core::observe::plot::theme as paper;
 use sim_core::observe::record::Part;
 use sim_core::simulation::snapshot::{BlockSummary, Step};
 
-/// The chain of causes, a row a step, on one time axis.
+/// The chain of causes, one row per step, on one time axis.
 pub fn show(ui: &mut Ui, tokens: &Tokens, way: &[(Cause, Step)], block: &BlockSummary) {
     const ROW: f32 = 16.0;
     const LABEL: f32 = 118.0;

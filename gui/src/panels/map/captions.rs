@@ -1,4 +1,4 @@
-//! Words on the map: names of regions, which block is shown, what the colours mean.
+//! The map's captions: names of regions, the shown block, and the legend.
 
 use super::Stage;
 use crate::format;
@@ -44,7 +44,7 @@ pub fn region_names(
     }
 }
 
-/// Which block is shown, and how far it is.
+/// The shown block and its progress.
 pub fn caption(painter: &Painter, session: &Session, tokens: &Tokens, rect: Rect) {
     let at = rect.left_top() + vec2(12.0, 10.0);
     let Some(block) = session.block() else {
@@ -98,7 +98,7 @@ pub fn legend(painter: &Painter, tokens: &Tokens, rect: Rect, counts: [u32; 7], 
         stages.filter(|_| !session.has_rollups()).map(|s| (s.name(), s.colour(tokens), counts[s as usize]));
     let troubles =
         [("late vote", tokens.error, counts[6]), ("down", tokens.error.gamma_multiply(0.55), counts[5])];
-    // Where there is little room, what there is none of is left out, and then the words.
+    // With little room, empty entries are left out first, and then the labels.
     let roomy = rect.width() >= 520.0;
     for (name, colour, count) in stages.chain(troubles.into_iter().filter(|(.., count)| *count > 0)) {
         if !roomy && count == 0 {

@@ -17,7 +17,7 @@ impl Exportable for Map {
     }
 
     fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (plan, placement, block) = (session.plan()?, session.placement()?, session.block()?);
+        let (model, placement, block) = (session.plan()?, session.placement()?, session.block()?);
         let mut table = DataTable::new([
             "node",
             "region",
@@ -41,8 +41,8 @@ impl Exportable for Map {
             let selected = session.selection.nodes.contains(&node);
             table.push(vec![
                 Cell::Int(node.into()),
-                Cell::Text(region_name(plan, placement.regions[node as usize].into())),
-                Cell::Text(class_name(plan, class)),
+                Cell::Text(region_name(model, placement.regions[node as usize].into())),
+                Cell::Text(class_name(model, class)),
                 Cell::Text(stage.to_owned()),
                 sender,
                 since(state.arrived_ns),
@@ -56,7 +56,7 @@ impl Exportable for Map {
     }
 
     fn drawing(&self, session: &Session) -> Option<String> {
-        let (plan, block) = (session.plan()?, session.block()?);
+        let (model, block) = (session.plan()?, session.block()?);
         let snapshot = session.snapshot();
         let since = format::duration(session.shown_ns().saturating_sub(block.slot_start_ns));
         let executes = snapshot.regions.iter().any(|r| r.executed > 0);
@@ -71,7 +71,7 @@ impl Exportable for Map {
         colour_bar(&mut canvas, &format!("{what} by"), "0 %", "100 %");
         let most = snapshot.regions.iter().map(|r| r.nodes).max().unwrap_or(1).max(1);
         let mut places = Vec::new();
-        let regions = plan.network.latency.regions.iter().zip(&snapshot.regions);
+        let regions = model.network.latency.regions.iter().zip(&snapshot.regions);
         for (region, progress) in regions.filter(|(_, progress)| progress.nodes > 0) {
             let done = if executes { progress.executed } else { progress.arrived };
             let share = f64::from(done) / f64::from(progress.nodes);

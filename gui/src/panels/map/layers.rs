@@ -1,4 +1,4 @@
-//! What moves on the map: links, copies on their way, nodes.
+//! What moves on the map: links, copies in flight, nodes.
 
 use super::{COPIES_MAX, DRAWN_MAX, FLASH_NS, Stage};
 use crate::map::{Places, dot_radius};
@@ -10,7 +10,7 @@ use eframe::egui::{Align2, Color32, FontId, Painter, Pos2, Rect, Shape, Stroke, 
 use sim_core::simulation::Placement;
 use sim_core::simulation::snapshot::NO_SENDER;
 
-/// The links of the chosen node, and the way the block took to it.
+/// The links of the selected node, and the block's path to it.
 pub fn links(painter: &Painter, session: &Session, tokens: &Tokens, places: &Places, placement: &Placement) {
     let mut strokes = Strokes::default();
     let place = |n: u32| places.nodes.get(n as usize).copied();
@@ -42,7 +42,7 @@ pub fn links(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
 pub fn way(session: &Session, node: u32) -> Vec<Ends> {
     let mut way = Vec::new();
     let mut here = node;
-    // A way has no circles, but a frame may be half of one block and half of another.
+    // A path has no cycles, but a frame may mix the states of two blocks.
     for _ in 0..64 {
         let Some(sender) = session.state(here).map(|s| s.sender).filter(|s| *s != NO_SENDER) else { break };
         way.push([sender, here]);
@@ -51,7 +51,7 @@ pub fn way(session: &Session, node: u32) -> Vec<Ends> {
     way
 }
 
-/// A first copy on its way.
+/// A first copy in flight.
 pub struct Flying {
     /// Where it is drawn.
     pub at: Pos2,
@@ -59,7 +59,7 @@ pub struct Flying {
     pub ends: Ends,
 }
 
-/// First copies on their way, and where they came by a moment ago.
+/// First copies in flight, with their trails.
 pub fn copies(
     painter: &Painter,
     session: &Session,
@@ -74,7 +74,7 @@ pub fn copies(
     let mut dots = Dots::new(painter.ctx(), COPIES_MAX);
     let mut drawn = 0;
     let mut flying = Vec::new();
-    // Long ways first, they are the ones to see.
+    // Long paths first, since they matter most.
     for long in [true, false] {
         for (index, state) in snapshot.states.iter().enumerate() {
             let node = index as u32 * every;
@@ -139,7 +139,7 @@ pub fn nodes(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
             continue;
         }
         let (stage, since_ns) = Stage::of(state, shown_ns);
-        let is_late = deadline.as_ref().is_some_and(|own| own.is_missed(node as u32, state));
+        let is_late = deadline.as_ref().is_some_and(|deadline| deadline.is_missed(node as u32, state));
         counts[if is_late { 6 } else { stage as usize }] += 1;
         let mut colour = if is_late { tokens.error } else { stage.colour(tokens) };
         if stage == Stage::Waiting && state.parts_percent > 0 {
@@ -169,8 +169,10 @@ pub fn nodes(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
             painter.circle_stroke(*at, radius + 4.0, Stroke::new(width, colour));
         }
     };
-    for (role, shown) in
-        session.placement().into_iter().flat_map(|own| [("B", &own.builders), ("R", &own.relays)])
+    for (role, shown) in session
+        .placement()
+        .into_iter()
+        .flat_map(|placement| [("B", &placement.builders), ("R", &placement.relays)])
     {
         for at in shown.iter().filter_map(|node| places.nodes.get(*node as usize)) {
             let badge = Rect::from_center_size(*at, Vec2::splat(11.0));

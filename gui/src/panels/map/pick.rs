@@ -65,7 +65,7 @@ impl Map {
         }
     }
 
-    /// The link under a place, among those that are drawn: the chosen node's, the chosen one, and those the block
+    /// The link under a place, among those that are drawn: the selected node's, the chosen one, and those the block
     /// came over.
     fn link_under(&self, at: Pos2, session: &Session) -> Option<Ends> {
         let (drawn, placement) = (self.drawn.as_ref()?, session.placement()?);
@@ -89,14 +89,14 @@ pub fn to_segment(point: Pos2, a: Pos2, b: Pos2) -> f32 {
     point.distance(a + along * share)
 }
 
-/// What a node is and how far it has got.
+/// A node's description and its stage.
 pub fn tip(ui: &mut Ui, session: &Session, node: u32) {
-    let (Some(plan), Some(placement)) = (session.plan(), session.placement()) else { return };
+    let (Some(model), Some(placement)) = (session.plan(), session.placement()) else { return };
     let region = placement.regions.get(node as usize).map_or(0, |r| usize::from(*r));
     let class = placement.classes.get(node as usize).map_or(0, |c| usize::from(*c));
-    let hardware = class_name(plan, class);
+    let hardware = class_name(model, class);
     ui.strong(format!("Node {node}"));
-    ui.label(format!("{}, {hardware}", region_name(plan, region)));
+    ui.label(format!("{}, {hardware}", region_name(model, region)));
     let (Some(state), Some(block)) = (session.state(node), session.block()) else { return };
     let (stage, since_ns) = Stage::of(state, session.shown_ns());
     if stage == Stage::Waiting {
@@ -114,10 +114,10 @@ pub fn tip(ui: &mut Ui, session: &Session, node: u32) {
 pub fn link_tip(ui: &mut Ui, session: &Session, ends: Ends) {
     let [a, b] = ends;
     ui.strong(format!("Link {a} - {b}"));
-    let (Some(plan), Some(placement)) = (session.plan(), session.placement()) else { return };
+    let (Some(model), Some(placement)) = (session.plan(), session.placement()) else { return };
     let region = |node: u32| {
         let region = placement.regions.get(node as usize).map_or(0, |r| usize::from(*r));
-        region_name(plan, region)
+        region_name(model, region)
     };
     ui.label(format!("{} - {}", region(a), region(b)));
     let Some(detail) = session.snapshot().link.as_deref().filter(|l| l.ends == ends) else { return };

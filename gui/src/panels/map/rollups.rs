@@ -7,7 +7,7 @@ use crate::theme::{Tokens, size};
 use crate::venues::{Venue, Venues};
 use eframe::egui::{Align2, Color32, FontId, Painter, Pos2, Rect, Shape, Stroke, StrokeKind, Vec2, vec2};
 
-/// The most lines from users, flows over bridges, and names that are drawn.
+/// The maximum numbers of lines from users, flows over bridges, and names that are drawn.
 const LINES_MAX: usize = 60;
 const FLOWS_MAX: usize = 12;
 const NAMES_MAX: usize = 10;
@@ -36,18 +36,19 @@ pub fn draw(
     painter: &Painter,
     session: &Session,
     tokens: &Tokens,
-    (places, projection): (&Places, &Projection),
+    places: &Places,
+    projection: &Projection,
     venues: &Venues,
 ) {
-    let (Some(plan), Some(placement)) = (session.plan(), session.placement()) else { return };
+    let (Some(model), Some(placement)) = (session.plan(), session.placement()) else { return };
     let region = |index: usize| {
-        let own = &plan.network.latency.regions[index];
+        let site = &model.network.latency.regions[index];
         let disc = places.regions.iter().find(|disc| disc.0 == index).map(|disc| disc.1);
         disc.unwrap_or_else(|| {
-            projection.position([own.longitude_mdeg as f32 / 1e3, own.latitude_mdeg as f32 / 1e3])
+            projection.position([site.longitude_mdeg as f32 / 1e3, site.latitude_mdeg as f32 / 1e3])
         })
     };
-    let mut taken = vec![0; plan.network.latency.regions.len()];
+    let mut taken = vec![0; model.network.latency.regions.len()];
     let mut next = |index: usize, step: f32| {
         taken[index] += 1;
         around(region(index), taken[index] - 1, step)
@@ -68,7 +69,7 @@ pub fn draw(
         .list
         .iter()
         .enumerate()
-        .flat_map(|(at, own)| own.regions.iter().map(move |(region, count)| (*count, *region, at)));
+        .flat_map(|(at, venue)| venue.regions.iter().map(move |(region, count)| (*count, *region, at)));
     let mut users: Vec<(u64, usize, usize)> = users.filter(|(count, ..)| *count > 0).collect();
     users.sort_unstable_by(|a, b| b.cmp(a));
     let mut strokes = Strokes::default();
@@ -122,8 +123,8 @@ pub fn draw(
         let sides = [(Align2::LEFT_CENTER, 13.0), (Align2::RIGHT_CENTER, -13.0)];
         let sides = sides.map(|(anchor, dx)| anchor.anchor_size(*centre + vec2(dx, 0.0), name.size()));
         let is_free = |label: &Rect| {
-            !labels.iter().any(|own| own.intersects(*label))
-                && !sequencers.iter().any(|own| label.expand(4.0).contains(*own))
+            !labels.iter().any(|placed| placed.intersects(*label))
+                && !sequencers.iter().any(|sequencer| label.expand(4.0).contains(*sequencer))
         };
         if let Some(label) = sides.into_iter().find(is_free) {
             painter.rect_filled(label.expand(1.0), 2, tokens.sea.gamma_multiply(0.8));

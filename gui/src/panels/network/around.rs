@@ -1,6 +1,6 @@
 //! One node in the middle, its peers around it: those of its mesh near, the others further out, west on the left.
 
-use super::{Cx, Stand};
+use super::{Cx, Surface};
 use crate::change::region_name;
 use crate::format;
 use crate::paint::{Dots, Strokes};
@@ -19,11 +19,11 @@ use std::f32::consts::TAU;
 struct Peer {
     node: u32,
     region: usize,
-    /// The chosen node pushes to it at once.
+    /// The selected node pushes to it eagerly.
     mesh: bool,
-    /// It brought the shown block.
+    /// It delivered the shown block.
     came: bool,
-    /// It got the shown block from the chosen node.
+    /// It got the shown block from the selected node.
     went: bool,
     load: LinkLoad,
     /// One-way latency without jitter, ns.
@@ -34,14 +34,14 @@ struct Peer {
 
 /// The peers of a node, from west to east.
 fn peers(session: &Session, node: u32) -> Vec<Peer> {
-    let (Some(placement), Some(plan)) = (session.placement(), session.plan()) else { return Vec::new() };
+    let (Some(placement), Some(model)) = (session.placement(), session.plan()) else { return Vec::new() };
     let detail = session.snapshot().node.as_deref().filter(|d| d.node == node);
-    let table = &plan.network.latency;
-    let own = placement.regions.get(node as usize).map_or(0, |r| usize::from(*r));
+    let table = &model.network.latency;
+    let own_region = placement.regions.get(node as usize).map_or(0, |r| usize::from(*r));
     let levels =
-        crate::change::Levels::at(plan, &session.frame.interventions, session.snapshot().now_ns).latency_ppm;
+        crate::change::Levels::at(model, &session.frame.interventions, session.snapshot().now_ns).latency_ppm;
     let scaled = |ns: u64| {
-        let scale = u128::from(plan.network.latency_scale_ppm) * u128::from(levels) / 1_000_000;
+        let scale = u128::from(model.network.latency_scale_ppm) * u128::from(levels) / 1_000_000;
         (u128::from(ns) * scale / 1_000_000) as u64
     };
     let peer = |other: &u32| {
@@ -55,7 +55,7 @@ fn peers(session: &Session, node: u32) -> Vec<Peer> {
             came: detail.is_some_and(|d| d.state.sender == other && d.state.arrived_ns > 0),
             went: session.state(other).is_some_and(|s| s.sender == node && s.arrived_ns > 0),
             load: load.unwrap_or(LinkLoad { peer: other, ..LinkLoad::default() }),
-            latency_ns: scaled(table.one_way_ns[own][region]),
+            latency_ns: scaled(table.one_way_ns[own_region][region]),
             at: Vec2::ZERO,
         }
     };
@@ -70,8 +70,8 @@ fn peers(session: &Session, node: u32) -> Vec<Peer> {
     peers
 }
 
-pub fn show(ui: &Ui, cx: &mut Cx<'_>, stand: &Stand, node: u32) {
-    let (tokens, rect) = (cx.tokens, stand.rect);
+pub fn show(ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, node: u32) {
+    let (tokens, rect) = (cx.tokens, surface.rect);
     let painter = ui.painter_at(rect);
     let peers = peers(cx.session, node);
     let centre = rect.center() - vec2(0.0, 8.0);
@@ -133,7 +133,7 @@ pub fn show(ui: &Ui, cx: &mut Cx<'_>, stand: &Stand, node: u32) {
         let colour = if waiting.is_empty() { tokens.faint } else { tokens.warning };
         let galley = painter.layout_no_wrap(name, font.clone(), colour);
         let label = align.anchor_size(at + offset, galley.size());
-        // A name that would cover another is left out; the tip has it.
+        // A name that would cover another is left out; the tooltip has it.
         if rect.contains_rect(label) && taken.iter().all(|t| !t.intersects(label)) {
             taken.push(label);
             painter.galley(label.min, galley, colour);
@@ -152,27 +152,27 @@ pub fn show(ui: &Ui, cx: &mut Cx<'_>, stand: &Stand, node: u32) {
         let text = painter.text(at, Align2::LEFT_CENTER, text, FontId::proportional(size::SMALL), tokens.ink);
         x = text.right() + 12.0;
     }
-    point(cx, stand, node, &peers, centre, &place);
+    point(cx, surface, node, &peers, centre, &place);
 }
 
 /// Hover and click: a peer, else the link to one.
 fn point(
     cx: &mut Cx<'_>,
-    stand: &Stand,
+    surface: &Surface,
     node: u32,
     peers: &[Peer],
     centre: Pos2,
     place: &dyn Fn(&Peer) -> Pos2,
 ) {
-    let Some(pointer) = stand.response.hover_pos() else { return };
-    let clicked = stand.response.clicked();
+    let Some(pointer) = surface.response.hover_pos() else { return };
+    let clicked = surface.response.clicked();
     let nearest = |distance: &dyn Fn(&Peer) -> f32| {
         let nearest = peers.iter().min_by(|a, b| distance(a).total_cmp(&distance(b)));
         nearest.map(|p| (distance(p), p.node))
     };
     if let Some((_, peer)) = nearest(&|p| place(p).distance(pointer)).filter(|(d, _)| *d < 10.0) {
         cx.session.hover(peer);
-        stand.response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.session, peer));
+        surface.response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.session, peer));
         if clicked {
             cx.session.selection.choose_node(Some(peer));
         }
@@ -181,7 +181,7 @@ fn point(
     {
         cx.session.hover_link(node, peer);
         let ends = [node.min(peer), node.max(peer)];
-        stand.response.clone().on_hover_ui_at_pointer(|ui| link_tip(ui, cx.session, ends));
+        surface.response.clone().on_hover_ui_at_pointer(|ui| link_tip(ui, cx.session, ends));
         if clicked {
             cx.session.selection.choose_link(node, peer);
         }
@@ -189,7 +189,7 @@ fn point(
 }
 
 pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
-    let plan = session.plan()?;
+    let model = session.plan()?;
     let mut table = DataTable::new([
         "peer",
         "region",
@@ -210,7 +210,7 @@ pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
         };
         table.push(vec![
             Cell::Int(peer.node.into()),
-            Cell::Text(region_name(plan, peer.region)),
+            Cell::Text(region_name(model, peer.region)),
             Cell::Num(peer.latency_ns as f64 / 1e6),
             Cell::Text(if peer.mesh { "yes" } else { "no" }.to_owned()),
             Cell::Text(block.to_owned()),
@@ -224,7 +224,7 @@ pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
 }
 
 pub fn drawing(session: &Session, node: u32) -> Option<String> {
-    let plan = session.plan()?;
+    let model = session.plan()?;
     let mut canvas = Canvas::column(
         &format!("Node {node} and its peers"),
         "Near: peers in its mesh; blue: sent the block here; green: received it from here. A node's colour is the block's stage there.",
@@ -247,14 +247,14 @@ pub fn drawing(session: &Session, node: u32) -> Option<String> {
             _ => theme::LIGHT.waiting,
         };
         canvas.svg.line(middle, at, &theme::hex(line), if peer.came || peer.went { 2.4 } else { 1.0 }, "");
-        let region = region_name(plan, peer.region);
+        let region = region_name(model, peer.region);
         canvas.svg.circle(at, 4.0, &colour(peer.node), 1.0, &format!("node {}, {region}", peer.node));
     }
     canvas.svg.circle(middle, 8.0, &colour(node), 1.0, &format!("node {node}"));
     peers.sort_by_key(|peer| (!peer.came, !peer.went));
     for peer in peers.iter().filter(|peer| peer.came || peer.went || peer.mesh) {
         let (anchor, shift) = if peer.at.x < 0.0 { (Anchor::End, -7.0) } else { (Anchor::Start, 7.0) };
-        let (at, text) = (place(peer), format!("{} {}", peer.node, region_name(plan, peer.region)));
+        let (at, text) = (place(peer), format!("{} {}", peer.node, region_name(model, peer.region)));
         canvas.svg.optional_text((at.0 + shift, at.1 + 4.0), TextStyle::NOTE.at(anchor).halo(), &text);
     }
     canvas.top += 310.0;

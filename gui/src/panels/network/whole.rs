@@ -1,6 +1,6 @@
 //! All nodes: one by one on a circle, west on the left, while they are few; else by region, links counted.
 
-use super::{Cx, Stand};
+use super::{Cx, Surface};
 use crate::change::region_name;
 use crate::format;
 use crate::paint::{Dots, Strokes, on_arc};
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 use std::f32::consts::TAU;
 use std::sync::Arc;
 
-/// Up to so many nodes are drawn one by one.
+/// Up to this many nodes are drawn one by one.
 const SINGLE_MAX: usize = 300;
 
 /// The graph, counted once.
@@ -36,8 +36,8 @@ pub struct Whole {
 }
 
 impl Whole {
-    pub fn new(plan: &Model, placement: &Arc<Placement>) -> Self {
-        let table = &plan.network.latency.regions;
+    pub fn new(model: &Model, placement: &Arc<Placement>) -> Self {
+        let table = &model.network.latency.regions;
         let mut members: Vec<Vec<u32>> = vec![Vec::new(); table.len()];
         for (node, region) in placement.regions.iter().enumerate() {
             members[usize::from(*region)].push(node as u32);
@@ -88,19 +88,19 @@ impl Whole {
         (Vec2::angled(angle), 0.03 + 0.30 * share.sqrt() * (9.0 / (self.regions.len() as f32 + 6.0)).min(1.0))
     }
 
-    pub fn show(&self, ui: &Ui, cx: &mut Cx<'_>, stand: &Stand) {
-        let rect = stand.rect;
+    pub fn show(&self, ui: &Ui, cx: &mut Cx<'_>, surface: &Surface) {
+        let rect = surface.rect;
         let reach = (rect.width() / 2.0 - 74.0).min(rect.height() / 2.0 - 20.0).max(20.0);
         if self.single() {
-            self.one_by_one(ui, cx, stand, reach);
+            self.one_by_one(ui, cx, surface, reach);
         } else {
-            self.by_region(ui, cx, stand, reach);
+            self.by_region(ui, cx, surface, reach);
         }
     }
 
-    fn one_by_one(&self, ui: &Ui, cx: &mut Cx<'_>, stand: &Stand, reach: f32) {
-        let (tokens, centre) = (cx.tokens, stand.rect.center());
-        let painter = ui.painter_at(stand.rect);
+    fn one_by_one(&self, ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, reach: f32) {
+        let (tokens, centre) = (cx.tokens, surface.rect.center());
+        let painter = ui.painter_at(surface.rect);
         let place = |node: u32| centre + self.directions[node as usize] * reach;
         let selection = &cx.session.selection;
         let mut strokes = Strokes::default();
@@ -130,25 +130,25 @@ impl Whole {
         if let Some(node) = selection.node.filter(|n| (*n as usize) < self.directions.len()) {
             painter.circle_stroke(place(node), 7.0, Stroke::new(2.0, tokens.accent));
         }
-        let Some(pointer) = stand.response.hover_pos() else { return };
+        let Some(pointer) = surface.response.hover_pos() else { return };
         let distance = |n: &u32| place(*n).distance(pointer);
         let nearest = (0..self.directions.len() as u32).min_by(|a, b| distance(a).total_cmp(&distance(b)));
         if let Some(node) = nearest.filter(|n| distance(n) < 10.0) {
             cx.session.hover(node);
-            stand.response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.session, node));
-            if stand.response.clicked() {
+            surface.response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.session, node));
+            if surface.response.clicked() {
                 cx.session.selection.choose_node(Some(node));
             }
         }
     }
 
-    fn by_region(&self, ui: &Ui, cx: &mut Cx<'_>, stand: &Stand, reach: f32) {
-        let (tokens, centre) = (cx.tokens, stand.rect.center());
-        let Some(plan) = cx.session.plan().cloned() else { return };
-        let painter = ui.painter_at(stand.rect);
+    fn by_region(&self, ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, reach: f32) {
+        let (tokens, centre) = (cx.tokens, surface.rect.center());
+        let Some(model) = cx.session.plan().cloned() else { return };
+        let painter = ui.painter_at(surface.rect);
         let place = |at: usize| centre + self.region(at).0 * reach * 0.86;
         let radius = |at: usize| self.region(at).1 * reach;
-        let pointer = stand.response.hover_pos();
+        let pointer = surface.response.hover_pos();
         let under = pointer
             .and_then(|p| (0..self.regions.len()).find(|at| place(*at).distance(p) < radius(*at).max(7.0)));
         let chosen = cx.session.selection.hovered.or(cx.session.selection.node);
@@ -180,7 +180,7 @@ impl Whole {
             let progress = snapshot.regions.get(*region).copied().unwrap_or_default();
             disc(&painter, middle, r, tokens.waiting);
             let share = |n: u32| n as f32 / progress.nodes.max(1) as f32;
-            // Areas: those with the block, of them those that have executed it.
+            // Areas show the nodes with the block, and those among them that have executed it.
             disc(&painter, middle, r * share(progress.arrived).sqrt(), tokens.arrived);
             disc(&painter, middle, r * share(progress.executed).sqrt(), tokens.executed);
             disc(&painter, middle, r * share(progress.finalised).sqrt(), tokens.finalised);
@@ -195,18 +195,18 @@ impl Whole {
                 _ if direction.y < 0.0 => Align2::CENTER_BOTTOM,
                 _ => Align2::CENTER_TOP,
             };
-            let name = region_name(&plan, *region);
+            let name = region_name(&model, *region);
             painter.text(middle + direction * (r + 5.0), align, name, font.clone(), tokens.faint);
         }
         let note = "disc: share of nodes with the block; line: number of links between two regions";
-        let at = pos2(stand.rect.left() + 2.0, stand.rect.bottom());
+        let at = pos2(surface.rect.left() + 2.0, surface.rect.bottom());
         painter.text(at, Align2::LEFT_BOTTOM, note, FontId::proportional(size::SMALL), tokens.faint);
         let Some(at) = under else { return };
         let inside = self.links.get(&(at, at)).copied().unwrap_or(0);
         let outside: u32 =
             self.links.iter().filter(|((a, b), _)| (*a == at) != (*b == at)).map(|(_, n)| *n).sum();
-        stand.response.clone().on_hover_ui_at_pointer(|ui| {
-            ui.strong(region_name(&plan, self.regions[at].0));
+        surface.response.clone().on_hover_ui_at_pointer(|ui| {
+            ui.strong(region_name(&model, self.regions[at].0));
             ui.label(format!("{} nodes", format::count(self.regions[at].1.len() as u64)));
             ui.label(format!(
                 "{} links within the region, {} to others",
@@ -215,21 +215,21 @@ impl Whole {
             ));
             ui.weak("Click to select its nodes");
         });
-        if stand.response.clicked() {
+        if surface.response.clicked() {
             cx.session.selection.choose_nodes(self.regions[at].1.iter().copied().collect());
         }
     }
 
     pub fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let plan = session.plan()?;
+        let model = session.plan()?;
         let mut table = DataTable::new(["region", "other region", "links", "latency (ms)"]);
         for ((a, b), count) in &self.links {
             let (from, to) = (self.regions[*a].0, self.regions[*b].0);
-            let one_way = plan.network.latency.one_way_ns[from][to];
-            let scaled = u128::from(one_way) * u128::from(plan.network.latency_scale_ppm) / 1_000_000;
+            let one_way = model.network.latency.one_way_ns[from][to];
+            let scaled = u128::from(one_way) * u128::from(model.network.latency_scale_ppm) / 1_000_000;
             table.push(vec![
-                Cell::Text(region_name(plan, from)),
-                Cell::Text(region_name(plan, to)),
+                Cell::Text(region_name(model, from)),
+                Cell::Text(region_name(model, to)),
                 Cell::Int((*count).into()),
                 Cell::Num(scaled as f64 / 1e6),
             ]);
@@ -237,7 +237,7 @@ impl Whole {
         Some(table)
     }
 
-    pub fn drawing(&self, plan: &Model) -> Option<String> {
+    pub fn drawing(&self, model: &Model) -> Option<String> {
         let mut canvas = Canvas::column("Network topology", &self.title());
         let (middle, reach) = ((paper::COLUMN_WIDTH / 2.0, canvas.top + 165.0), 105.0);
         let at = |v: Vec2| (middle.0 + f64::from(v.x) * reach, middle.1 + f64::from(v.y) * reach);
@@ -252,7 +252,7 @@ impl Whole {
         let mut regions: Vec<_> = self.regions.iter().enumerate().collect();
         regions.sort_by_key(|(_, (_, nodes))| std::cmp::Reverse(nodes.len()));
         for (position, (region, nodes)) in regions {
-            let ((direction, radius), name) = (self.region(position), region_name(plan, *region));
+            let ((direction, radius), name) = (self.region(position), region_name(model, *region));
             let colour = theme::hex(theme::LIGHT.accent);
             let tip = format!("{name}: {} nodes", nodes.len());
             canvas.svg.circle(at(direction), f64::from(radius) * reach, &colour, 1.0, &tip);

@@ -6,7 +6,7 @@ use crate::session::causes::Cause;
 use sim_core::observe::plot::canvas::Canvas;
 use sim_core::observe::plot::table::{Cell, DataTable};
 
-/// Every point of every plot, a line each; `None` of nothing.
+/// Every point of every plot, one per row; `None` without any.
 pub fn numbers(curves: &[Curve], gas_unit: &'static str) -> Option<DataTable> {
     let mut table = DataTable::new(["run", "plot", "x", "y"]);
     let plots = [
@@ -29,7 +29,7 @@ pub fn numbers(curves: &[Curve], gas_unit: &'static str) -> Option<DataTable> {
     (!table.rows.is_empty()).then_some(table)
 }
 
-/// The plots one below the other, on white ground; `None` of nothing.
+/// The plots one below the other, on a white background; `None` without any.
 pub fn drawing(curves: &[Curve], gas_unit: &'static str) -> Option<String> {
     curves.iter().find(|c| c.spent.is_some() || !c.crossover.is_empty() || !c.gas.is_empty())?;
     let mut canvas = Canvas::column("Runs compared", "One colour per run; the large dots are means");

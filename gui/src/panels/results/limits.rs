@@ -1,4 +1,4 @@
-//! Beside the figures of a search: its limits, and the way to the scenario at each.
+//! Beside the figures of a search: its limits, and a button to open the scenario at each.
 
 use super::{small, text};
 use crate::format;
@@ -10,7 +10,7 @@ use sim_core::sweep::find::kept::Kept;
 use std::path::Path;
 
 /// Draws the answers that are kept in a folder.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, (folder, kept): (&Path, &Kept), chosen: &mut Option<usize>) {
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, folder: &Path, kept: &Kept, chosen: &mut Option<usize>) {
     let tokens = cx.tokens;
     if kept.places.len() > 1 {
         ScrollArea::vertical().id_salt("limits").max_height(280.0).show(ui, |ui| {

@@ -27,7 +27,7 @@ pub struct Chooser {
 impl Chooser {
     /// Draws it, if at least two runs are open.
     pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
-        if cx.results.folders.iter().map(|own| own.summary.runs.len()).sum::<usize>() < 2 {
+        if cx.results.folders.iter().map(|folder| folder.summary.runs.len()).sum::<usize>() < 2 {
             return;
         }
         CollapsingHeader::new("Compare two runs").show(ui, |ui| {
@@ -56,7 +56,7 @@ impl Chooser {
         let key =
             |(folder, run): (&Folder, usize)| (folder.path.clone(), run, folder.runs.digests[run].clone());
         let known = self.compared.as_ref().and_then(|(chosen, _)| {
-            let [a, b] = chosen.each_ref().map(|own| runs.iter().position(|run| key(*run) == *own));
+            let [a, b] = chosen.each_ref().map(|wanted| runs.iter().position(|run| key(*run) == *wanted));
             Some([a?, b?])
         });
         // At first: the base of the shown folder and its first arm, or else the run that was opened before it.
@@ -66,12 +66,12 @@ impl Chooser {
         let mut chosen =
             known.unwrap_or(if has_arm || base == 0 { [base, base + 1] } else { [base - 1, base] });
         ui.horizontal(|ui| {
-            for (own, name) in chosen.iter_mut().zip(["First run", "Second run"]) {
+            for (choice, name) in chosen.iter_mut().zip(["First run", "Second run"]) {
                 let name_of = |at: usize| runs[at].0.name_of(runs[at].1);
-                let combo = ComboBox::from_id_salt(name).selected_text(name_of(*own)).width(290.0);
-                let combo = combo.show_index(ui, own, runs.len(), name_of);
+                let combo = ComboBox::from_id_salt(name).selected_text(name_of(*choice)).width(290.0);
+                let combo = combo.show_index(ui, choice, runs.len(), name_of);
                 combo.widget_info(|| WidgetInfo {
-                    current_text_value: Some(name_of(*own)),
+                    current_text_value: Some(name_of(*choice)),
                     ..WidgetInfo::labeled(Role::ComboBox, true, name)
                 });
             }

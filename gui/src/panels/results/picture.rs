@@ -5,7 +5,7 @@ use crate::results::Figure;
 use eframe::egui::{ColorImage, FontDefinitions, FontFamily, Image, TextureHandle, TextureOptions, Ui};
 use resvg::{tiny_skia, usvg};
 
-/// Pixels per unit of the SVG, and the most pixels on a side that every graphics card takes.
+/// Pixels per unit of the SVG, and the maximum side that every graphics card supports, pixels.
 const SCALE: f32 = 2.0;
 const SIDE_MAX: f32 = 2_048.0;
 /// Points per unit of the SVG, at most.

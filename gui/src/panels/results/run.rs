@@ -9,7 +9,8 @@ use eframe::egui::{Label, RichText, Ui};
 /// Draws it, if a run is shown.
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>) {
     let tokens = cx.tokens;
-    let Some(at) = cx.results.folders.iter().position(|own| Some(&own.path) == cx.results.shown.as_ref())
+    let Some(at) =
+        cx.results.folders.iter().position(|folder| Some(&folder.path) == cx.results.shown.as_ref())
     else {
         return;
     };

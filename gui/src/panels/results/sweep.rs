@@ -1,4 +1,4 @@
-//! Beside the figures of a sweep: the choice of its metric, its points, and the way to the scenario of each.
+//! Beside the figures of a sweep: the choice of its metric, its points, and a button for each one's scenario.
 
 use super::{small, text};
 use crate::format;
@@ -9,7 +9,7 @@ use crate::theme::Tokens;
 use eframe::egui::{ComboBox, Grid, RichText, Role, ScrollArea, Ui, WidgetInfo};
 use sim_core::observe::metrics::at;
 
-/// Failed runs that are told.
+/// The number of failed runs that are listed.
 const LISTED: usize = 12;
 /// The height of a list of points, and of a row in it, points.
 const LIST: f32 = 220.0;
@@ -21,13 +21,15 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<usize> 
     let chosen = format::capital(at(metric).label);
     let combo = ComboBox::from_id_salt("sweep metric").selected_text(&chosen).width(380.0).height(400.0);
     let combo = combo.show_ui(ui, |ui| {
-        for &own in &opened.metrics {
-            ui.selectable_value(&mut metric, own, format::capital(at(own).label)).on_hover_text(at(own).name);
+        for &candidate in &opened.metrics {
+            ui.selectable_value(&mut metric, candidate, format::capital(at(candidate).label))
+                .on_hover_text(at(candidate).name);
         }
     });
     combo.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, format!("Metric: {chosen}")));
     let fields = || opened.grid.fields.iter().flatten();
-    let is_grid = fields().all(|own| own.points.len() == 1) && fields().count() == opened.sweep.points.len();
+    let is_grid =
+        fields().all(|field| field.points.len() == 1) && fields().count() == opened.sweep.points.len();
     if is_grid && opened.sweep.axes.len() == 2 {
         grid(ui, tokens, opened)
     } else {
@@ -36,7 +38,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<usize> 
     point(ui, cx, opened);
     failures(ui, tokens, opened);
     let Opened { sweep, merged, failed, .. } = &*opened;
-    let runs: usize = merged.points.iter().map(|own| own.runs.len()).sum();
+    let runs: usize = merged.points.iter().map(|point| point.runs.len()).sum();
     let engine =
         merged.maker.as_ref().map(|maker| format!(", produced by engine {maker}")).unwrap_or_default();
     let (points, missing, failed) = (sweep.points.len(), merged.missing.len(), failed.len());
@@ -44,7 +46,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<usize> 
         ui,
         small(tokens, &format!("{points} points, {runs} runs, {missing} missing, {failed} failed{engine}")),
     );
-    Some(metric).filter(|own| *own != opened.metric)
+    Some(metric).filter(|metric| *metric != opened.metric)
 }
 
 fn value(opened: &Opened, point: usize) -> String {
@@ -114,7 +116,7 @@ fn point(ui: &mut Ui, cx: &mut Cx<'_>, opened: &Opened) {
     }
     ui.collapsing("All metrics of this point", |ui| {
         for (metric, value) in
-            opened.metrics.iter().filter_map(|own| Some((at(*own), opened.value(point, *own)?)))
+            opened.metrics.iter().filter_map(|metric| Some((at(*metric), opened.value(point, *metric)?)))
         {
             ui.label(small(tokens, &format!("{}: {value}", metric.label)).color(tokens.ink))
                 .on_hover_text(metric.name);
@@ -124,8 +126,8 @@ fn point(ui: &mut Ui, cx: &mut Cx<'_>, opened: &Opened) {
 
 /// The runs that failed, and why; those of the chosen point first.
 fn failures(ui: &mut Ui, tokens: &Tokens, opened: &Opened) {
-    let (own, others): (Vec<_>, Vec<_>) = opened.failed.iter().partition(|f| Some(f.0) == opened.point);
-    for (point, replication, error) in own.into_iter().chain(others).take(LISTED) {
+    let (of_point, others): (Vec<_>, Vec<_>) = opened.failed.iter().partition(|f| Some(f.0) == opened.point);
+    for (point, replication, error) in of_point.into_iter().chain(others).take(LISTED) {
         let values = opened.sweep.points[*point].describe(&opened.sweep.axes);
         let failure = format!("Replication {replication} of point {point} ({values}) failed: {error}");
         text(ui, small(tokens, &format::advice(&failure)).color(tokens.error));

@@ -1,4 +1,4 @@
-//! Blobs of the L1's latest blocks against target and most, and the price of blob gas.
+//! Blobs of the L1's latest blocks against target and limit, and the price of blob gas.
 
 use super::chains::gwei;
 use crate::chart::ChartView;

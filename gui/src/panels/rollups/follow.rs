@@ -1,4 +1,4 @@
-//! One transaction, or one journey over bridges, from hand to hand: when it was where, on a logarithmic axis of time.
+//! One transaction or cross-rollup operation, step by step, on a logarithmic time axis.
 //! Click a step to go there.
 
 use crate::format;
@@ -19,12 +19,12 @@ use sim_core::simulation::snapshot::{FleetView, Followed};
 
 /// Height of a step.
 const ROW: f32 = 26.0;
-/// Room for what a step is.
+/// Room for a step's label.
 const LABEL: f32 = 210.0;
-/// The axis is even up to here, then logarithmic, ns.
+/// The axis is linear up to here, then logarithmic, ns.
 const KNEE_NS: f64 = 20e6;
 
-/// What is followed, and what is to be said of it.
+/// The history of the followed transaction or operation.
 #[derive(Clone, Debug)]
 pub struct Story {
     number: Followed,
@@ -35,7 +35,7 @@ pub struct Story {
 }
 
 impl Story {
-    /// That of what is followed in a fleet.
+    /// The story of the item followed in a fleet.
     pub fn of(view: &FleetView) -> Option<Self> {
         let tx = view.followed.as_ref().map(Self::of_tx);
         tx.or_else(|| view.followed_trip.as_ref().map(Self::of_trip))
@@ -57,7 +57,7 @@ impl Story {
     }
 }
 
-/// Where a journey leads.
+/// The route of a cross-rollup operation.
 fn way(trip: &TripView) -> String {
     let more = if trip.legs > 1 { format!(" and {} more", trip.legs - 1) } else { String::new() };
     format!("from rollup {} to {}{more}", trip.home, trip.target)
@@ -67,11 +67,11 @@ fn outcome_name(outcome: Outcome) -> &'static str {
     OUTCOMES.get(outcome as usize).copied().unwrap_or("unknown")
 }
 
-/// Remembers what lies ahead of a moment one has gone back to.
+/// Remembers later steps after rewinding.
 #[derive(Default)]
 pub struct Follow {
-    /// The run and its changes the steps below belong to.
-    of: (u64, usize, u32),
+    /// The run and changes that the steps below belong to.
+    key: (u64, usize, u32),
     known: Option<Story>,
 }
 
@@ -79,10 +79,10 @@ impl Follow {
     pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, view: &FleetView) {
         let tokens = cx.tokens;
         let changes = cx.session.frame.interventions.len();
-        let of = (cx.session.generation(), changes, cx.session.selection.fleet);
+        let key = (cx.session.generation(), changes, cx.session.selection.fleet);
         let followed = cx.session.selection.followed;
-        if self.of != of || self.known.as_ref().is_some_and(|story| Some(story.number) != followed) {
-            (self.of, self.known) = (of, None);
+        if self.key != key || self.known.as_ref().is_some_and(|story| Some(story.number) != followed) {
+            (self.key, self.known) = (key, None);
         }
         let story = Story::of(view).filter(|story| Some(story.number) == followed);
         if let Some(story) = story
@@ -136,7 +136,7 @@ fn list(ui: &mut Ui, cx: &mut Cx<'_>, view: &FleetView) {
     });
 }
 
-/// How far it is, in a word.
+/// Its status in a word.
 fn state(tx: &TxView) -> &'static str {
     match (tx.fate, tx.steps.last().map(|step| step.what)) {
         (Fate::Dropped(_), _) => "dropped",
@@ -175,7 +175,7 @@ fn words(step: &TxStep) -> String {
     }
 }
 
-/// What it waits for next, if it is on its way.
+/// What it waits for next, if it is in flight.
 fn next(tx: &TxView) -> Option<String> {
     if let Fate::Dropped(reason) = tx.fate {
         let reason = DROP_REASONS.get(usize::from(reason)).unwrap_or(&"unknown");
@@ -193,13 +193,13 @@ fn next(tx: &TxView) -> Option<String> {
     Some(text.to_owned())
 }
 
-/// Where a time since the start stands: even at first, then logarithmic; 0 to 1.
+/// The position of a time since the start, 0 to 1: linear at first, then logarithmic.
 fn place(ns: u64, end_ns: u64) -> f32 {
     let at = |ns: u64| (1.0 + ns as f64 / KNEE_NS).ln();
     (at(ns) / at(end_ns.max(1))) as f32
 }
 
-/// The steps, each a row that leads there.
+/// The steps, each a row that seeks to it.
 fn steps(ui: &mut Ui, cx: &mut Cx<'_>, tx: &Story) {
     let tokens = cx.tokens;
     let now_ns = cx.session.snapshot().now_ns;
@@ -276,7 +276,7 @@ fn steps(ui: &mut Ui, cx: &mut Cx<'_>, tx: &Story) {
     });
 }
 
-/// Goes to just after a step, and looks at its node.
+/// Seeks to just after a step, and selects its node.
 fn go(cx: &mut Cx<'_>, step: &TxStep) {
     cx.session.play(false);
     cx.session.seek(step.at_ns + 1);

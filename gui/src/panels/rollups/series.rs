@@ -1,4 +1,4 @@
-//! A fleet over time: base fees, how far prices are apart, what waits.
+//! A fleet over time: base fees, price gaps and queues.
 
 use crate::chart::ChartView;
 use crate::panels::nothing;

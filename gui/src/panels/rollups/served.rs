@@ -1,4 +1,4 @@
-//! What users of rollups get over the whole run: waits, costs and journeys over bridges as distributions, how journeys
+//! What rollup users get over the whole run: distributions of waits, costs and cross-rollup operations, how those
 //! end, and whether the L1 has room for their data.
 
 use crate::chart::ChartView;
@@ -15,7 +15,7 @@ use sim_core::observe::plot::canvas::Canvas;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::{Axis, Chart, Series, theme as paper};
 
-/// Least height of a plot with its legend, points.
+/// The minimum height of a plot with its legend, points.
 const HIGH: f32 = 150.0;
 
 /// What is on the horizontal axis.
@@ -55,7 +55,7 @@ fn plots(fleet: &Fleet) -> Vec<(&'static str, Unit, &[Curve])> {
     all.into_iter().filter(|(.., curves)| curves.iter().any(|curve| !curve.points.is_empty())).collect()
 }
 
-/// The fleet that is looked at, and the data layer.
+/// The selected fleet, and the data availability layer.
 fn shown(session: &Session) -> Option<(&Fleet, Option<Blobs>)> {
     let lane = session.whole()?.rollups.get(session.lane())?;
     Some((lane.fleets.get(session.selection.fleet as usize)?, lane.blobs))
@@ -123,14 +123,14 @@ fn in_words(blobs: Blobs) -> String {
     )
 }
 
-/// Curves over a logarithmic or an even axis, with their medians.
+/// Curves over a logarithmic or a linear axis, with their medians.
 fn distribution(ui: &mut Ui, tokens: &Tokens, title: &'static str, unit: Unit, curves: &[Curve]) {
     ui.label(RichText::new(title).size(size::SMALL).color(tokens.ink).strong());
     ui.spacing_mut().item_spacing.y = 1.0;
     let (shown, unreached): (Vec<_>, Vec<_>) =
-        curves.iter().enumerate().partition(|(_, own)| !own.points.is_empty());
+        curves.iter().enumerate().partition(|(_, curve)| !curve.points.is_empty());
     if !unreached.is_empty() {
-        let names: Vec<&str> = unreached.iter().map(|(_, own)| own.name.as_str()).collect();
+        let names: Vec<&str> = unreached.iter().map(|(_, curve)| curve.name.as_str()).collect();
         let text = RichText::new(format!("not reached: {}", names.join(", "))).size(10.5);
         ui.add(Label::new(text.color(tokens.faint)).truncate());
     }
@@ -184,7 +184,7 @@ fn legend(ui: &mut Ui, tokens: &Tokens, colour: Color32, text: &str, tip: &str) 
     });
 }
 
-/// Colours of outcomes: the wished one, those in flight, the others.
+/// Colours of outcomes: success, in flight, and the others.
 fn outcome(tokens: &Tokens, name: &str, at: usize) -> Color32 {
     match name {
         "done" => tokens.good,
@@ -193,28 +193,29 @@ fn outcome(tokens: &Tokens, name: &str, at: usize) -> Color32 {
     }
 }
 
-/// How journeys ended, a bar each.
+/// The outcomes of cross-rollup operations, a bar each.
 fn endings(ui: &mut Ui, tokens: &Tokens, journeys: &[Journeys]) {
     ui.label(
         RichText::new("Outcomes of cross-rollup transfers").size(size::SMALL).color(tokens.ink).strong(),
     );
-    for found in journeys {
+    for transfers in journeys {
         let failed =
-            found.failed.map_or(String::new(), |share| format!(", {} failed", format::percent(share)));
-        let text = format!("{}: {} transfers{failed}", found.name, format::count(found.started));
+            transfers.failed.map_or(String::new(), |share| format!(", {} failed", format::percent(share)));
+        let text = format!("{}: {} transfers{failed}", transfers.name, format::count(transfers.started));
         ui.add(Label::new(RichText::new(&text).size(10.5).color(tokens.faint)).wrap()).on_hover_text(&text);
         let (rect, response) = ui.allocate_exact_size(vec2(ui.available_width(), 14.0), Sense::hover());
-        response
-            .widget_info(|| WidgetInfo::labeled(Role::Image, true, format!("Outcomes of {}", found.name)));
-        let all = found.started.max(1) as f32;
+        response.widget_info(|| {
+            WidgetInfo::labeled(Role::Image, true, format!("Outcomes of {}", transfers.name))
+        });
+        let all = transfers.started.max(1) as f32;
         let mut left = rect.left();
-        for (at, (name, many)) in found.outcomes.iter().enumerate() {
+        for (at, (name, many)) in transfers.outcomes.iter().enumerate() {
             let right = left + rect.width() * *many as f32 / all;
             let piece = Rect::from_min_max(pos2(left, rect.top()), pos2(right, rect.bottom()));
             ui.painter().rect_filled(piece, 1, outcome(tokens, name, at));
             left = right;
         }
-        let names = found.outcomes.iter().map(|(name, many)| format!("{name} {}", format::count(*many)));
+        let names = transfers.outcomes.iter().map(|(name, many)| format!("{name} {}", format::count(*many)));
         let names = names.collect::<Vec<_>>().join(" · ");
         ui.add(Label::new(RichText::new(&names).size(10.5).color(tokens.ink)).wrap()).on_hover_text(&names);
     }
@@ -233,10 +234,10 @@ pub fn numbers(session: &Session) -> Option<DataTable> {
             table.push(row.into_iter().chain(counts).collect());
         }
     }
-    for found in &fleet.journeys {
-        for (name, many) in &found.outcomes {
+    for transfers in &fleet.journeys {
+        for (name, many) in &transfers.outcomes {
             let text = |text: String| Cell::Text(text);
-            let mut row = vec![text(format!("transfers: {name}")), text(found.name.clone()), Cell::Empty];
+            let mut row = vec![text(format!("transfers: {name}")), text(transfers.name.clone()), Cell::Empty];
             row.extend([Cell::Empty, Cell::Empty, Cell::Empty, Cell::Int(*many), Cell::Empty]);
             table.push(row);
         }
@@ -260,10 +261,10 @@ pub fn drawing(session: &Session) -> Option<String> {
         colour: paper::series_colour(at),
         tip: format!("{name}: {}", format::count(*many)),
     };
-    let row = |found: &Journeys| Row {
-        label: found.name.clone(),
-        pieces: found.outcomes.iter().enumerate().map(piece).collect(),
-        end: found.failed.map_or(String::new(), |share| format!("{} failed", format::percent(share))),
+    let row = |transfers: &Journeys| Row {
+        label: transfers.name.clone(),
+        pieces: transfers.outcomes.iter().enumerate().map(piece).collect(),
+        end: transfers.failed.map_or(String::new(), |share| format!("{} failed", format::percent(share))),
         group_start: false,
     };
     let rows: Vec<Row> = fleet.journeys.iter().map(row).collect();
