@@ -4,7 +4,7 @@
 //! - `outcome`: the folder of an experiment; `sweep`: the points of a sweep.
 //! - `pair`: two runs compared; `figure`: a figure of any of them.
 //!
-//! Must never be true: that the GUI waits for a file, or that it shows another table or bottleneck than the command printed.
+//! Must never be true: that the GUI waits for a file, or that it shows a different table or bottleneck from the command.
 
 mod figure;
 pub mod outcome;
@@ -40,7 +40,7 @@ use std::path::{Path, PathBuf};
 /// A result folder, as it is shown.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Folder {
-    /// Where it lies.
+    /// Its path.
     pub path: PathBuf,
     /// Its name.
     pub name: String,
@@ -59,7 +59,7 @@ pub struct Folder {
     pub figures: Vec<Figure>,
     /// By run.
     delays: Vec<Delays>,
-    /// What running it again showed, by run: the digests are equal.
+    /// By run, whether running it again gave the same digest.
     pub again: Option<Result<Vec<bool>, String>>,
 }
 
@@ -67,7 +67,7 @@ pub struct Folder {
 #[derive(Serialize, Deserialize)]
 pub struct Answering(Source);
 
-/// The plans of a folder, the base first, each with the digest that it is expected to give.
+/// The models of a folder, the base first, each with the digest that it is expected to give.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Reproducing {
     #[serde(with = "crate::wire::as_json")]
@@ -75,7 +75,7 @@ pub struct Reproducing {
     pub digests: Vec<String>,
 }
 
-/// All that are open.
+/// All open results.
 #[derive(Default)]
 pub struct Results {
     /// In the order in which they were opened.
@@ -118,7 +118,7 @@ impl Results {
         read: fn(&Path) -> Result<Read, String>,
     ) {
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        if self.reading.iter().all(|(own, _)| *own != path) {
+        if self.reading.iter().all(|(pending, _)| *pending != path) {
             self.reading.push((path.clone(), Job::start("results", wake, move || read(&path))));
         }
     }
@@ -132,20 +132,20 @@ impl Results {
 
     /// Forgets a folder. Its files stay.
     pub fn close(&mut self, path: &Path) {
-        self.folders.retain(|own| own.path != path);
-        self.outcomes.retain(|own| own.path != path);
-        self.shown.take_if(|own| own == path);
+        self.folders.retain(|folder| folder.path != path);
+        self.outcomes.retain(|outcome| outcome.path != path);
+        self.shown.take_if(|shown| shown == path);
     }
 
     /// The names and paths of all that are open.
     pub fn tabs(&self) -> Vec<(String, PathBuf)> {
-        let of_runs = self.folders.iter().map(|own| (own.name.clone(), own.path.clone()));
-        of_runs.chain(self.outcomes.iter().map(|own| (own.name(), own.path.clone()))).collect()
+        let of_runs = self.folders.iter().map(|folder| (folder.name.clone(), folder.path.clone()));
+        of_runs.chain(self.outcomes.iter().map(|outcome| (outcome.name(), outcome.path.clone()))).collect()
     }
 
     /// The run that is shown, if it is a run.
     pub fn shown_folder(&self) -> Option<&Folder> {
-        self.folders.iter().find(|own| Some(&own.path) == self.shown.as_ref())
+        self.folders.iter().find(|folder| Some(&folder.path) == self.shown.as_ref())
     }
 
     /// Runs a scenario with its arms, seeds and probes, in place of one that is still running.
@@ -158,57 +158,58 @@ impl Results {
         Some(self.making.as_ref()?.1.interim().unwrap_or_default())
     }
 
-    /// What is being done, with the share that is done if that is known.
+    /// The work in progress, with its completed share if that is known.
     pub fn busy(&self) -> Option<(String, Option<f32>)> {
-        let making = self.making.as_ref().map(|(name, own)| {
+        let making = self.making.as_ref().map(|(name, running)| {
             // The monitor follows the first seed.
-            let ([done, all], first) = (own.interim().unwrap_or_default().seeds, own.share_done());
+            let ([done, all], first) = (running.interim().unwrap_or_default().seeds, running.share_done());
             let share = first.map(|first| first * done.max(1) as f32 / all.max(1) as f32);
             (format!("Running {}", format::name(name)), share)
         });
-        let reproducing =
-            || self.reproducing.as_ref().map(|(_, own)| ("Running again".to_owned(), own.share_done()));
+        let reproducing = || {
+            self.reproducing.as_ref().map(|(_, running)| ("Running again".to_owned(), running.share_done()))
+        };
         let reading = || (!self.reading.is_empty()).then(|| ("Reading the results".to_owned(), None));
         // Probes may follow the last seed.
         let (what, share) = making.or_else(reproducing).or_else(reading)?;
         Some((what, share.filter(|share| (0.001..0.999).contains(share))))
     }
 
-    /// Runs the plans of a folder again and compares digests.
+    /// Runs the models of a folder again and compares digests.
     pub fn run_again(&mut self, folder: usize, wake: impl Fn() + Send + 'static) {
         let Some(folder) = self.folders.get(folder) else { return };
         self.reproducing = Some((folder.path.clone(), Running::start(folder.runs.clone(), wake)));
     }
 
-    /// Stops all that is being done.
+    /// Cancels all work in progress.
     pub fn cancel(&mut self) {
         (self.reading, self.making, self.reproducing) = (Vec::new(), None, None);
     }
 
-    /// Takes in what is done.
+    /// Collects finished work.
     pub fn update(&mut self, notices: &mut Notices) {
         let mut done = Vec::new();
         self.reading.retain(|(_, job)| job.poll().map(|outcome| done.push(outcome)).is_none());
-        self.making.take_if(|(name, own)| {
+        self.making.take_if(|(name, running)| {
             let with_help = |reason: String| match browser() {
                 Some(_) if !reason.contains(&instead(name)) => {
                     format!("The run stopped: {reason}. {}", instead(name))
                 }
                 _ => reason,
             };
-            let made = own.poll().map(|made| made.map(|folder| Read::Run(Box::new(folder))));
+            let made = running.poll().map(|made| made.map(|folder| Read::Run(Box::new(folder))));
             made.map(|made| done.push(made.map_err(with_help))).is_some()
         });
         for outcome in done {
             match outcome {
                 Ok(Read::Run(folder)) => {
-                    notices.mended(About::Results);
+                    notices.clear_errors(About::Results);
                     self.close(&folder.path);
                     self.shown = Some(folder.path.clone());
                     self.folders.push(*folder);
                 }
                 Ok(Read::Experiment(outcome)) => {
-                    notices.mended(About::Results);
+                    notices.clear_errors(About::Results);
                     self.add(*outcome);
                 }
                 Err(reason) => notices.error(About::Results, reason),
@@ -217,11 +218,11 @@ impl Results {
         if self.shown.is_none() && self.making.is_none() {
             self.shown = self.tabs().pop().map(|(_, path)| path);
         }
-        let Some(outcome) = self.reproducing.as_ref().and_then(|(_, own)| own.poll()) else { return };
+        let Some(outcome) = self.reproducing.as_ref().and_then(|(_, running)| running.poll()) else { return };
         let path = self.reproducing.take().map(|(path, _)| path).unwrap_or_default();
         match &outcome {
             Ok(equal) if equal.iter().all(|e| *e) => {
-                notices.mended(About::Results);
+                notices.clear_errors(About::Results);
                 notices.info("Reproduced: all digests are equal");
             }
             Ok(_) => {
@@ -260,8 +261,8 @@ impl Runs for Answering {
         }
         let (input, mut scenario) =
             if has_files { source.stored(&source.text)? } else { source.as_download()? };
-        for plan in scenario.plans() {
-            check::fits(plan, &source.reference)?;
+        for model in scenario.plans() {
+            check::fits(model, &source.reference)?;
         }
         scenario.warnings.retain(|warning| !is_note(warning));
         let (out, monitor) = (source.results.join(source.name()), watch.monitor(1 + scenario.arms.len())?);
@@ -269,7 +270,7 @@ impl Runs for Answering {
         if has_files {
             check_place(&out, Earlier::MoveAside).map_err(|error| error.to_string())?;
             (hosting.spool, hosting.streams_rollups) =
-                (out.ancestors().skip(1).find(|own| own.is_dir()).map(Path::to_owned), true);
+                (out.ancestors().skip(1).find(|ancestor| ancestor.is_dir()).map(Path::to_owned), true);
         }
         let tell = |table, done: usize| {
             let (question, cpu_s) =
@@ -302,8 +303,8 @@ impl Folder {
     fn new(path: PathBuf, meta: ReportMeta, records: &[RunRecord], analysis: &Analysis) -> Self {
         let all = figures::about(records, &analysis.table);
         let [warnings, _] = warnings::with_remarks(analysis);
-        let (plans, digests) =
-            records.iter().map(|own| (Model::clone(&own.model), own.digest.clone())).unzip();
+        let (models, digests) =
+            records.iter().map(|record| (Model::clone(&record.model), record.digest.clone())).unzip();
         Self {
             name: path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
             path,
@@ -311,7 +312,7 @@ impl Folder {
             question: meta.question,
             command: meta.command_line,
             version: meta.version,
-            runs: Reproducing { plans, digests },
+            runs: Reproducing { plans: models, digests },
             warnings: warnings.into_iter().chain(meta.warnings).collect(),
             figures: figures::chosen(records, &analysis.table, &all).into_iter().map(Figure::from).collect(),
             delays: records.iter().map(Delays::of).collect(),
@@ -347,7 +348,7 @@ impl Folder {
         format!("{}: {}", format::line(&self.name, 30), format::name(&self.summary.runs[run].name))
     }
 
-    /// The scenario it was run from, as the plans say.
+    /// The scenario it was run from, rebuilt from the models.
     pub fn scenario(&self) -> Option<Scenario> {
         let (base, arms) = self.runs.plans.split_first()?;
         Some(Scenario {

@@ -34,7 +34,8 @@ impl Figure {
             let name = entry.file_name().into_string().ok()?.strip_suffix(".svg")?.to_owned();
             let (svg, csv) = (read_to_string(&path).ok()?, read_to_string(path.with_extension("csv")).ok()?);
             let document = resvg::usvg::roxmltree::Document::parse(&svg).ok();
-            let title = document.as_ref().and_then(|own| own.root_element().first_element_child()?.text());
+            let title =
+                document.as_ref().and_then(|document| document.root_element().first_element_child()?.text());
             let title = title.map_or_else(|| name.clone(), str::to_owned);
             Some(Self { name, title, see: String::new(), svg, csv, table: None })
         };
@@ -46,13 +47,13 @@ impl Figure {
 }
 
 impl From<&figures::Figure> for Figure {
-    fn from(own: &figures::Figure) -> Self {
-        Self::new(own.name, [&own.title, &own.see], own.svg.clone(), own.table.clone())
+    fn from(figure: &figures::Figure) -> Self {
+        Self::new(figure.name, [&figure.title, &figure.see], figure.svg.clone(), figure.table.clone())
     }
 }
 
 impl From<sim_core::sweep::figures::Figure> for Figure {
-    fn from(own: sim_core::sweep::figures::Figure) -> Self {
-        Self::new(&own.name, [&own.title, &own.see], own.svg, own.table)
+    fn from(figure: sim_core::sweep::figures::Figure) -> Self {
+        Self::new(&figure.name, [&figure.title, &figure.see], figure.svg, figure.table)
     }
 }

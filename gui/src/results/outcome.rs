@@ -67,7 +67,7 @@ impl Outcome {
         };
         // One limit alone says less than the curve that leads to it.
         let is_single = kept.places.len() == 1;
-        figures.sort_by_key(|own| is_single && own.name == "limits");
+        figures.sort_by_key(|figure| is_single && figure.name == "limits");
         // The sentence has the question in words.
         let question =
             if kept.sentence.is_empty() { format!("the limit of {}", kept.question) } else { String::new() };
@@ -94,8 +94,8 @@ impl Outcome {
             )
         })?;
         let mut figures = Figure::stored_in(path);
-        figures.retain(|own| shown.figures.contains(&own.name));
-        figures.sort_by_key(|own| shown.figures.iter().position(|name| *name == own.name));
+        figures.retain(|figure| shown.figures.contains(&figure.name));
+        figures.sort_by_key(|figure| shown.figures.iter().position(|name| *name == figure.name));
         Ok(Self {
             path: path.to_owned(),
             question: String::new(),
@@ -108,9 +108,11 @@ impl Outcome {
 
     fn of_sweep(path: &Path, opened: Opened) -> Self {
         let Opened { sweep, merged, .. } = &opened;
-        let of_runs = warnings::of_sweep(sweep, merged).into_iter().filter(|own| !own.kind.is_remark());
-        let of_scenario = sweep.warnings.iter().map(|own| format!("{}: {}", own.path, own.message));
-        let warnings = of_runs.map(|own| own.message).chain(of_scenario);
+        let of_runs =
+            warnings::of_sweep(sweep, merged).into_iter().filter(|warning| !warning.kind.is_remark());
+        let of_scenario =
+            sweep.warnings.iter().map(|warning| format!("{}: {}", warning.path, warning.message));
+        let warnings = of_runs.map(|warning| warning.message).chain(of_scenario);
         Self {
             path: path.to_owned(),
             question: sweep.question().unwrap_or(&sweep.name).to_owned(),
@@ -121,7 +123,7 @@ impl Outcome {
         }
     }
 
-    /// Turns a sweep to the metric at this position.
+    /// Switches a sweep to the metric at this position.
     pub fn choose(&mut self, metric: usize) {
         if let View::Sweep(opened) = &mut self.view {
             opened.choose(metric);
@@ -143,7 +145,7 @@ fn stored_warnings(folder: &Path) -> Vec<String> {
     }
     let all: Vec<Stored> = json(&folder.join(warnings::FILE)).unwrap_or_default();
     all.into_iter()
-        .filter(|own| !RunWarningKind::named(&own.kind).is_remark())
-        .map(|own| own.message)
+        .filter(|warning| !RunWarningKind::named(&warning.kind).is_remark())
+        .map(|warning| warning.message)
         .collect()
 }

@@ -32,8 +32,8 @@ impl Delays {
                 if is_broadcast(record, 0) { "time to receive a block" } else { "time to verify a block" };
             ([what, "nodes and blocks"], times.collect())
         } else {
-            let waits = fleets.iter().map(|fleet| &fleet.labels[0]).flat_map(|own| {
-                own.values().iter().copied().map(Some).chain((0..own.missing()).map(|_| None))
+            let waits = fleets.iter().map(|fleet| &fleet.labels[0]).flat_map(|sample| {
+                sample.values().iter().copied().map(Some).chain((0..sample.missing()).map(|_| None))
             });
             (["time to soft confirmation", "rollup transactions"], waits.collect())
         };
@@ -67,8 +67,8 @@ impl Pair {
 }
 
 fn overlaid(names: &[String; 2], delays: [&Delays; 2]) -> Option<Figure> {
-    let [what, whom] = Some(&delays[0].axes).filter(|own| **own == delays[1].axes)?;
-    let unit = TimeUnit::for_max(*delays.iter().flat_map(|own| own.percentiles_ns.iter().flatten()).max()?);
+    let [what, whom] = Some(&delays[0].axes).filter(|axes| **axes == delays[1].axes)?;
+    let unit = TimeUnit::for_max(*delays.iter().flat_map(|run| run.percentiles_ns.iter().flatten()).max()?);
     let series = (0..2).map(|n| {
         let points = (0..).zip(&delays[n].percentiles_ns);
         Series::line(n, points.map(|(percent, ns)| Some([unit.of((*ns)?), f64::from(percent)])))

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 /// A sweep's folder, as it is drawn.
 pub struct Opened {
-    /// Where it lies.
+    /// Its path.
     pub path: PathBuf,
     /// What was swept.
     pub sweep: Sweep,
@@ -24,7 +24,7 @@ pub struct Opened {
     pub metric: usize,
     /// Its grid.
     pub grid: Grid,
-    /// The point that is looked at.
+    /// The selected point.
     pub point: Option<usize>,
     /// Runs that failed: point, replication, why.
     pub failed: Vec<(usize, u32, String)>,
@@ -34,7 +34,7 @@ impl Opened {
     /// Reads a sweep's folder.
     ///
     /// # Errors
-    /// It is none, it is of another version, or no run of it is there; in words.
+    /// It is not a sweep, is of another version, or has no runs.
     pub fn read(path: &Path) -> Result<Self, String> {
         let store = Store::open(path).map_err(|e| e.to_string())?;
         let manifest = store.manifest().map_err(|e| e.to_string())?;
@@ -66,7 +66,7 @@ impl Opened {
         (self.metric, self.grid) = (metric, Grid::new(&self.sweep, &self.merged, metric));
     }
 
-    /// What it says about the metric that is drawn.
+    /// The sweep's finding about the metric that is drawn.
     pub fn sentence(&self) -> String {
         sentence(&self.sweep, &self.merged, self.metric)
     }
@@ -76,21 +76,24 @@ impl Opened {
         let mut sweep = self.sweep.clone();
         sweep.drawn = vec![self.metric];
         let mut all = figures::all(&sweep, &self.merged);
-        let best = figures::best(&sweep, self.metric, &all).map(|own| own.name.clone());
-        all.sort_by_key(|own| Some(&own.name) != best.as_ref());
+        let best = figures::best(&sweep, self.metric, &all).map(|figure| figure.name.clone());
+        all.sort_by_key(|figure| Some(&figure.name) != best.as_ref());
         all.into_iter().map(Figure::from).collect()
     }
 
     /// A metric at a point, with its confidence interval; `None` without a value.
     pub fn value(&self, point: usize, metric: usize) -> Option<String> {
-        let own = self.merged.points.get(point)?.bounds(metric, &mut Intervals::new(tables::CONFIDENCE))?;
-        Some(metrics::at(metric).format_interval(own.mean, own.low().zip(own.high()).map(Into::into)))
+        let bounds =
+            self.merged.points.get(point)?.bounds(metric, &mut Intervals::new(tables::CONFIDENCE))?;
+        Some(
+            metrics::at(metric).format_interval(bounds.mean, bounds.low().zip(bounds.high()).map(Into::into)),
+        )
     }
 
-    /// The scenario of a point's first replication, to be run in the window.
+    /// The scenario of a point's first replication, to be run in the GUI.
     ///
     /// # Errors
-    /// A file that the scenario names is not there any more.
+    /// A file that the scenario names no longer exists.
     pub fn scenario(&self, point: usize) -> Result<Scenario, String> {
         let base = self.sweep.plan(point, 0).map_err(|e| e.to_string())?;
         let values = self.sweep.points[point].describe(&self.sweep.axes);
