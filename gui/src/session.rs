@@ -1,4 +1,4 @@
-//! What the window knows of the running simulation: the latest frame, what is chosen, where time is shown.
+//! The GUI's view of the running simulation: the latest frame, the selection, and the displayed time.
 
 pub mod causes;
 mod clock;
@@ -44,7 +44,7 @@ pub struct Opened {
     pub model: Arc<Model>,
     /// The metric that the scenario is about.
     pub metric: &'static Metric,
-    /// Where the nodes are; once the simulation is set up.
+    /// The placement of the nodes, once the simulation is set up.
     pub placement: Option<Arc<Placement>>,
     /// Time between blocks, ns.
     pub slot_ns: u64,
@@ -53,28 +53,28 @@ pub struct Opened {
 /// A link by its two ends, the lower first.
 pub type Ends = [u32; 2];
 
-/// What was chosen last, and is therefore in the inspector.
+/// The latest selection, which the inspector shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Focus {
     /// The block that is shown.
     #[default]
     Block,
-    /// The chosen node.
+    /// The selected node.
     Node,
-    /// The chosen link.
+    /// The selected link.
     Link,
     /// The nodes that were brushed.
     Group,
 }
 
-/// What is chosen.
+/// The selection.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Selection {
-    /// What of it the inspector shows.
+    /// The part that the inspector shows.
     pub focus: Focus,
-    /// Chosen node.
+    /// Selected node.
     pub node: Option<u32>,
-    /// Chosen link.
+    /// Selected link.
     pub link: Option<Ends>,
     /// Block that is shown; `None`: the newest.
     pub block: Option<BlockKey>,
@@ -82,9 +82,9 @@ pub struct Selection {
     pub nodes: BTreeSet<u32>,
     /// Fleet of rollups that is shown, counted from 0.
     pub fleet: u32,
-    /// Its transaction or journey that is followed.
+    /// Its transaction or cross-rollup operation that is followed.
     pub followed: Option<Followed>,
-    /// Node under the pointer, in whatever panel; set anew in every frame.
+    /// Node under the pointer, in any panel; reset in every frame.
     pub hovered: Option<u32>,
     /// Link under the pointer, likewise.
     pub hovered_link: Option<Ends>,
@@ -105,25 +105,25 @@ struct Absent {
 }
 
 impl Selection {
-    /// A node, or none.
+    /// Selects a node, or none.
     pub fn choose_node(&mut self, node: Option<u32>) {
         (self.node, self.link, self.absent.node, self.absent.link) = (node, None, None, None);
         self.refocus(Focus::Node);
     }
 
-    /// The link between two nodes.
+    /// Selects the link between two nodes.
     pub fn choose_link(&mut self, a: u32, b: u32) {
         self.link = Some([a.min(b), a.max(b)]);
         self.refocus(Focus::Link);
     }
 
-    /// A block; the one that is chosen already is let go.
+    /// Selects a block, or deselects it if it is selected.
     pub fn choose_block(&mut self, block: BlockKey) {
         self.block = Some(block).filter(|b| self.block != Some(*b));
         self.refocus(Focus::Block);
     }
 
-    /// A fleet of rollups.
+    /// Selects a fleet of rollups.
     pub fn choose_fleet(&mut self, fleet: u32) {
         self.absent.fleet = None;
         if self.fleet != fleet {
@@ -131,7 +131,7 @@ impl Selection {
         }
     }
 
-    /// Nodes.
+    /// Selects nodes.
     pub fn choose_nodes(&mut self, nodes: BTreeSet<u32>) {
         (self.nodes, self.absent.nodes) = (nodes, BTreeSet::new());
         self.refocus(Focus::Group);
@@ -156,7 +156,7 @@ impl Selection {
         (self.fleet, self.followed) = if absent.fleet.is_some() { (0, None) } else { fleet };
     }
 
-    /// What is looked at: `wanted`, if there is such a thing, else what there is.
+    /// The focus: `wanted` if it is selected, or else what is.
     fn refocus(&mut self, wanted: Focus) {
         let there = |focus: &Focus| match focus {
             Focus::Block => true,
@@ -174,21 +174,21 @@ impl Selection {
     }
 }
 
-/// The simulation as the window sees it.
+/// The simulation as the GUI sees it.
 pub struct Session {
     worker: Worker,
-    /// Of what is shown; the numbers never come again.
+    /// The number of the shown simulation; never reused.
     generation: u64,
     generations: u64,
     /// Which of the compared runs the panels show; 0: the base, or the only one.
     lane: usize,
-    /// Runs side by side, if there are.
+    /// Runs side by side, if any.
     pub comparison: Option<Comparison>,
     /// The scenario, if one is open.
     pub opened: Option<Opened>,
     /// The latest frame.
     pub frame: Arc<Frame>,
-    /// What is chosen.
+    /// The selection.
     pub selection: Selection,
     clock: DisplayClock,
     watched: Request,
@@ -199,15 +199,15 @@ pub struct Session {
     is_hurried: bool,
     /// Why the simulation stopped for good, if it did.
     pub failed: Option<String>,
-    /// What the changes have done.
+    /// The measured effects of the changes.
     pub effects: Effects,
     /// The times that the timeline shows, ns; `None`: the whole run.
     pub zoomed: Option<[u64; 2]>,
-    /// The times that are played again and again, ns.
+    /// The looped range of time, ns.
     pub looped: Option<[u64; 2]>,
-    /// A change that came after the end of the run, where nothing can follow from it.
+    /// A change that came after the end of the run, where it has no effect.
     pub too_late: Option<Change>,
-    /// The latest frame beyond the loop for which the way back has been ordered.
+    /// The latest frame beyond the loop for which a rewind has been ordered.
     returning_from: Option<Arc<Frame>>,
     whole: Arc<Whole>,
     seen: Seen,
@@ -251,19 +251,19 @@ impl Session {
         }
     }
 
-    /// Runs the base of a scenario, from its start; the number of that run.
+    /// Runs the base of a scenario from its start, and returns the number of that run.
     pub fn start(&mut self, scenario: Scenario, play: bool) -> u64 {
         self.end_hurry();
-        let plan = Arc::new(scenario.base.clone());
+        let model = Arc::new(scenario.base.clone());
         self.generation = self.next_generation();
-        let slot_ns = slot_ns(&plan);
-        // What comes before the statistics begin is run at once.
-        let first_ns = play.then(|| slot_ns * u64::from(plan.run.warm_up + 1));
-        let (plan_for_worker, generation) = (Box::new((*plan).clone()), self.generation);
+        let slot_ns = slot_ns(&model);
+        // The warm-up is run at once.
+        let first_ns = play.then(|| slot_ns * u64::from(model.run.warm_up + 1));
+        let (model_for_worker, generation) = (Box::new((*model).clone()), self.generation);
         self.worker.cancel();
-        let metric = metric_of(scenario.answer, &plan);
+        let metric = metric_of(scenario.answer, &model);
         self.worker.send(Order::Open {
-            plan: plan_for_worker,
+            plan: model_for_worker,
             metric: metric.name.to_owned(),
             generation,
             play,
@@ -272,10 +272,10 @@ impl Session {
         let is_probed = self.is_probing && Probes::are_cheap(&scenario);
         self.probes = is_probed.then(|| Probes::start(&scenario, Arc::clone(&self.wake)));
         // The fleet whose setting was just changed stays chosen.
-        let is_same = self.opened.as_ref().is_some_and(|own| own.scenario.path == scenario.path);
+        let is_same = self.opened.as_ref().is_some_and(|opened| opened.scenario.path == scenario.path);
         let fleet =
-            Some(self.selection.fleet).filter(|fleet| is_same && (*fleet as usize) < plan.rollups.len());
-        self.opened = Some(Opened { scenario, model: plan, metric, placement: None, slot_ns });
+            Some(self.selection.fleet).filter(|fleet| is_same && (*fleet as usize) < model.rollups.len());
+        self.opened = Some(Opened { scenario, model, metric, placement: None, slot_ns });
         self.selection = Selection { fleet: fleet.unwrap_or(0), ..Selection::default() };
         (self.effects, self.zoomed, self.looped) = Default::default();
         self.clock = DisplayClock::default();
@@ -287,7 +287,7 @@ impl Session {
 
     /// The measured bottleneck, if the run that is shown is still the scenario's base as it was opened.
     pub fn bottleneck(&self) -> Option<&Bottleneck> {
-        self.probes.as_ref().filter(|_| self.lane == 0 && self.frame.edits.0 == 0)?.found()
+        self.probes.as_ref().filter(|_| self.lane == 0 && self.frame.edits.0 == 0)?.bottleneck()
     }
 
     /// The number of the run that was started last.
@@ -300,16 +300,16 @@ impl Session {
         self.generations
     }
 
-    /// Runs the scenario's base and `arms` side by side, up to the present; what runs now is put aside.
+    /// Runs the scenario's base and `arms` side by side, up to the present; the current run is suspended.
     pub fn compare(&mut self, arms: Vec<Model>) {
         let Some(opened) = &self.opened else { return };
-        let plans: Vec<Model> = std::iter::once(opened.scenario.base.clone()).chain(arms).collect();
+        let models: Vec<Model> = std::iter::once(opened.scenario.base.clone()).chain(arms).collect();
         let (until_ns, before) = (self.frame.now_ns, self.generation);
         let alone = self.comparison.as_ref().map_or(before, |c| c.alone);
         self.generation = self.next_generation();
-        self.comparison = Some(Comparison::new(&plans, alone));
+        self.comparison = Some(Comparison::new(&models, alone));
         self.worker.cancel();
-        self.worker.send(Order::Compare { plans, generation: self.generation, until_ns });
+        self.worker.send(Order::Compare { plans: models, generation: self.generation, until_ns });
         self.changed();
     }
 
@@ -329,7 +329,7 @@ impl Session {
         self.fit_selection();
     }
 
-    /// Goes to the first moment at which an arm parts from the base.
+    /// Goes to the first moment at which an arm diverges from the base.
     pub fn find_divergence(&mut self, arm: usize) {
         if let Some(comparison) = &mut self.comparison {
             comparison.searching = true;
@@ -351,7 +351,7 @@ impl Session {
     /// Limits the selection to what the shown run has, so that panels may index that run by it.
     pub fn fit_selection(&mut self) {
         let nodes = self.placement().map_or(0, |placement| placement.regions.len());
-        let fleets = self.plan().map_or(0, |plan| plan.rollups.len());
+        let fleets = self.plan().map_or(0, |model| model.rollups.len());
         self.selection.fit(nodes as u32, fleets as u32);
     }
 
@@ -359,7 +359,7 @@ impl Session {
         self.comparison.as_ref()?.lanes.get(self.lane)
     }
 
-    /// Takes in what the worker has said since the last frame. `dt` is the time since then, s.
+    /// Processes the worker's reports since the last frame. `dt` is the time since then, s.
     pub fn update(&mut self, dt: f32, notices: &mut Notices) {
         let selection = &mut self.selection;
         // The worker describes the whole selection, in each run as far as that has it.
@@ -368,7 +368,7 @@ impl Session {
             std::mem::take(&mut self.hovered_next);
         let latest = self.worker.latest();
         if (latest.generation, latest.epoch) != (self.frame.generation, self.frame.epoch) {
-            notices.mended(About::Change);
+            notices.clear_errors(About::Change);
         }
         self.frame = latest;
         while let Some(report) = self.worker.report() {
@@ -389,7 +389,7 @@ impl Session {
         if let Some(opened) =
             self.opened.as_ref().filter(|_| self.is_probing && self.comparison.is_none() && self.is_ready())
         {
-            self.effects.update((&opened.model, opened.metric), &frame.interventions, &self.wake);
+            self.effects.update(&opened.model, opened.metric, &frame.interventions, &self.wake);
         }
         self.repeat();
         let request = Request {
@@ -414,7 +414,7 @@ impl Session {
         let (frame, Some([from_ns, to_ns])) = (&self.frame, self.looped) else { return };
         let has_left = frame.playing && frame.now_ns >= to_ns || frame.finished;
         // At full speed, no frame may fall inside the loop, so every new one beyond it returns.
-        let is_new = self.returning_from.as_ref().is_none_or(|own| !Arc::ptr_eq(own, frame));
+        let is_new = self.returning_from.as_ref().is_none_or(|previous| !Arc::ptr_eq(previous, frame));
         if has_left && frame.busy.is_none() && is_new {
             self.returning_from = Some(Arc::clone(frame));
             self.worker.send(Order::Seek(from_ns));
@@ -422,7 +422,7 @@ impl Session {
         }
     }
 
-    /// Plays a range of time again and again, or ends that.
+    /// Loops a range of time, or ends the loop.
     pub fn set_loop(&mut self, range: Option<[u64; 2]>) {
         self.looped = range;
         if let Some([from_ns, _]) = range {
@@ -454,16 +454,16 @@ impl Session {
             Report::Opened { generation, placements, paired } if generation == self.generation => {
                 if let Some(comparison) = &mut self.comparison {
                     comparison.set_up(placements, &paired);
-                    notices.mended(About::Comparison);
+                    notices.clear_errors(About::Comparison);
                 } else if let Some(opened) = &mut self.opened {
                     opened.placement = placements.into_iter().next();
-                    notices.mended(About::Run);
+                    notices.clear_errors(About::Run);
                 }
             }
             Report::Refused { generation, reason }
                 if generation == self.generation && self.comparison.is_some() =>
             {
-                // The worker has taken up again what ran before.
+                // The worker has resumed the previous run.
                 self.generation = self.comparison.take().map_or(generation, |c| c.alone);
                 self.changed();
                 notices.error(About::Comparison, format!("These runs cannot be compared: {reason}"));
@@ -480,7 +480,7 @@ impl Session {
             }
             Report::Failed { generation, reason } if generation == self.generation => {
                 self.failed = Some(reason.clone());
-                let name = self.opened.as_ref().and_then(|own| own.scenario.path.file_stem());
+                let name = self.opened.as_ref().and_then(|opened| opened.scenario.path.file_stem());
                 let instead =
                     name.filter(|_| browser().is_some()).map(|name| instead(&name.to_string_lossy()));
                 let lines = [format!("The run stopped: {reason}")].into_iter().chain(instead);
@@ -511,15 +511,15 @@ impl Session {
             }
             Report::Diverged { arm, found } => {
                 let Some(comparison) = &mut self.comparison else { return };
-                let Some(found) = found else {
+                let Some(diverged) = found else {
                     let name = &comparison.lanes[arm].name;
                     notices.info(format!("{name} does not diverge from the base"));
                     return;
                 };
-                self.selection.node = found.nodes.first().copied();
-                self.selection.block = found.block;
+                self.selection.node = diverged.nodes.first().copied();
+                self.selection.block = diverged.block;
                 self.selection.nodes.clear();
-                notices.info(comparison.diverged(arm, found));
+                notices.info(comparison.diverged(arm, diverged));
             }
             Report::Replayed { .. }
             | Report::Opened { .. }
@@ -533,24 +533,24 @@ impl Session {
         self.snapshot_of(self.lane)
     }
 
-    /// What limits the run that is looked at, over its last blocks since anything was changed.
+    /// What limits the shown run, over its last blocks since anything was changed.
     pub fn verdict(&self) -> Option<Verdict> {
         let snapshot = self.snapshot();
         let made = self.frame.interventions.iter().map(|i| i.at_ns).filter(|at_ns| *at_ns <= snapshot.now_ns);
         verdict_since_change(snapshot, self.imports(), made.max().unwrap_or(0))
     }
 
-    /// The whole run so far, in the report's words and numbers; `None` until it is added up.
+    /// The whole run so far, in the report's words and numbers; `None` until it is analysed.
     pub fn whole(&self) -> Option<&Whole> {
         let whole = &self.whole;
         let same = (whole.generation, whole.epoch) == (self.frame.generation, self.frame.epoch);
         Some(&**whole).filter(|_| same && self.is_ready())
     }
 
-    /// The scenario's metric in the run that is looked at, once it has a value. It says until when, unless the run is over.
+    /// The scenario's metric in the shown run, once it has a value. It says until when, unless the run is over.
     pub fn main_value(&self) -> Option<String> {
         let (whole, name) =
-            (self.whole().filter(|own| own.summary.has_answer())?, self.opened.as_ref()?.metric.name);
+            (self.whole().filter(|whole| whole.summary.has_answer())?, self.opened.as_ref()?.metric.name);
         let run = whole.summary.runs.get(self.lane).filter(|run| run.value(name).is_some())?;
         let until = if whole.finished {
             String::new()
@@ -560,12 +560,12 @@ impl Session {
         Some(format!("{}{until}", run.text(name)))
     }
 
-    /// The rollups of the run that is looked at, once it has some.
+    /// The rollups of the shown run, once it has some.
     pub fn venues(&self) -> Option<&Venues> {
-        self.whole()?.venues.get(self.lane).filter(|own| !own.list.is_empty())
+        self.whole()?.venues.get(self.lane).filter(|venues| !venues.list.is_empty())
     }
 
-    /// Its way to its equilibrium, as far as that is known.
+    /// Its iteration towards equilibrium, as far as that is known.
     pub fn iteration(&self) -> Option<&Iteration> {
         self.frame.iterations.get(self.lane).filter(|_| self.frame.generation == self.generation)?.as_deref()
     }
@@ -596,12 +596,12 @@ impl Session {
         self.whole().filter(|_| self.frame.finished).map_or(&[], |whole| &whole.digests)
     }
 
-    /// How the chain that is looked at has been doing of late; `None` without slots.
+    /// The recent health of the shown chain; `None` without slots.
     pub fn health(&self) -> Option<Health> {
         Health::now(&health::slots(self.snapshot(), self.plan()?))
     }
 
-    /// Blocks of the run that is looked at which were computed before going back, and lie ahead of the present.
+    /// Blocks of the shown run which were computed before going back, and lie ahead of the present.
     pub fn ahead(&self) -> impl Iterator<Item = &Arc<BlockSummary>> {
         self.seen.ahead(&self.frame, self.lane)
     }
@@ -611,12 +611,12 @@ impl Session {
         lane.checked_sub(1).and_then(|arm| self.frame.arms.get(arm)).unwrap_or(&self.frame.snapshot)
     }
 
-    /// Frames belong to the scenario that is open, and there is something to see.
+    /// Whether frames belong to the open scenario, and there is something to see.
     pub fn is_ready(&self) -> bool {
         self.frame.generation == self.generation && self.frame.snapshot.nodes > 0 && self.opened.is_some()
     }
 
-    /// Where the nodes are.
+    /// The placement of the nodes.
     pub fn placement(&self) -> Option<&Arc<Placement>> {
         match self.shown_lane() {
             Some(lane) => lane.placement.as_ref(),
@@ -624,7 +624,7 @@ impl Session {
         }
     }
 
-    /// The plan that runs.
+    /// The model that runs.
     pub fn plan(&self) -> Option<&Arc<Model>> {
         match self.shown_lane() {
             Some(lane) => Some(&lane.plan),
@@ -632,14 +632,14 @@ impl Session {
         }
     }
 
-    /// The words that fit what runs.
+    /// The terms that fit the running model.
     pub fn terms(&self) -> Terms {
-        Terms::of(self.plan().map(|plan| &**plan))
+        Terms::of(self.plan().map(|model| &**model))
     }
 
-    /// There are rollups in what runs.
+    /// Whether the running model has rollups.
     pub fn has_rollups(&self) -> bool {
-        self.plan().is_some_and(|plan| !plan.rollups.is_empty())
+        self.plan().is_some_and(|model| !model.rollups.is_empty())
     }
 
     /// The block that is shown.
@@ -661,12 +661,12 @@ impl Session {
     }
 
     /// Simulated time that is drawn, ns: a little behind the simulation while time passes, so that copies
-    /// can be drawn under way.
+    /// can be drawn in flight.
     pub fn shown_ns(&self) -> u64 {
         self.clock.shown_ns()
     }
 
-    /// Something on the screen moves.
+    /// Whether anything on the screen moves.
     pub fn is_moving(&self) -> bool {
         self.frame.playing || self.frame.busy.is_some() || self.clock.is_moving()
     }
@@ -686,17 +686,17 @@ impl Session {
         self.hovered_next.2 = Some(block);
     }
 
-    /// Lets time pass, or stops it.
+    /// Plays or pauses.
     pub fn play(&self, playing: bool) {
         self.worker.send(Order::Play(playing));
     }
 
-    /// How fast time should pass.
+    /// The requested speed.
     pub fn speed(&self) -> Speed {
         self.speed
     }
 
-    /// Sets how fast time passes.
+    /// Sets the speed.
     pub fn set_speed(&mut self, speed: Speed) {
         (self.speed, self.is_hurried) = (speed, false);
         self.worker.send(Order::Speed(speed));
@@ -732,12 +732,12 @@ impl Session {
         }
     }
 
-    /// Where the simulation is on its way to, ns.
+    /// The target of the current seek, ns.
     pub fn seek_target(&self) -> Option<u64> {
         self.seek_target
     }
 
-    /// Goes to the publication of the block before the one of the present.
+    /// Goes to the publication of the previous block.
     pub fn step_back(&mut self) {
         let now_ns = self.snapshot().now_ns;
         // A block that has only just been published is the present one.
@@ -752,29 +752,29 @@ impl Session {
         self.worker.send(Order::Apply(change));
     }
 
-    /// Goes back, makes a change there, and lets time pass.
+    /// Rewinds, makes a change there, and plays.
     pub fn apply_at(&mut self, change: Change, at_ns: u64) {
         self.too_late = None;
         self.worker.send(Order::ApplyAt(change, at_ns));
     }
 
-    /// Takes the last change back.
+    /// Undoes the last change.
     pub fn undo(&self) {
         self.worker.send(Order::Undo);
     }
 
-    /// Makes it again.
+    /// Redoes it.
     pub fn redo(&self) {
         self.worker.send(Order::Redo);
     }
 
-    /// Lets the simulation panic.
+    /// Makes the simulation panic.
     #[cfg(test)]
     pub fn panic(&self) {
         self.worker.send(Order::Panic);
     }
 
-    /// Stops what takes long.
+    /// Cancels the work in progress.
     pub fn cancel(&self) {
         self.worker.cancel();
     }

@@ -111,12 +111,12 @@ impl Spent {
         Self { parts, import_ns }
     }
 
-    /// The mean of some.
+    /// The mean of several.
     pub fn mean(all: &[Self]) -> Self {
         let mean = |get: &dyn Fn(&Self) -> u64| all.iter().map(get).sum::<u64>() / all.len().max(1) as u64;
         Self {
-            parts: Breakdown(Part::ALL.map(|part| mean(&|own| own.parts.get(part)))),
-            import_ns: mean(&|own| own.import_ns),
+            parts: Breakdown(Part::ALL.map(|part| mean(&|spent| spent.parts.get(part)))),
+            import_ns: mean(&|spent| spent.import_ns),
         }
     }
 
@@ -132,11 +132,14 @@ impl Spent {
 
     /// The time in the network and that in execution, ns.
     pub fn network_and_execution_ns(&self) -> [u64; 2] {
-        let of = |resource| self.of(Kind::Resource(resource));
-        [of(Resource::Uplink) + of(Resource::Downlink) + of(Resource::Latency), of(Resource::Execution)]
+        let time_ns = |resource| self.of(Kind::Resource(resource));
+        [
+            time_ns(Resource::Uplink) + time_ns(Resource::Downlink) + time_ns(Resource::Latency),
+            time_ns(Resource::Execution),
+        ]
     }
 
-    /// All of it, ns.
+    /// The total, ns.
     pub fn total_ns(&self) -> u64 {
         self.parts.total_ns() + self.import_ns
     }
@@ -154,7 +157,7 @@ pub struct Imports {
     closing: BTreeMap<BlockKey, u64>,
     /// Of the shown block at the listed nodes.
     listed: Vec<u64>,
-    /// The same on its way to the selected node, which may not be listed.
+    /// The same on the path to the selected node, which may not be listed.
     on_way: BTreeMap<u32, u64>,
     every: u32,
 }
@@ -164,7 +167,8 @@ impl Imports {
     pub fn of(run: &Simulation, snapshot: &Snapshot) -> Self {
         let every = snapshot.states_every.max(1);
         let at = |node: u32, block: &BlockSummary| run.import_ns(node, block.key.slot);
-        let closing = snapshot.blocks.iter().filter_map(|own| Some((own.key, at(own.closing_node?, own)?)));
+        let closing =
+            snapshot.blocks.iter().filter_map(|block| Some((block.key, at(block.closing_node?, block)?)));
         let shown = snapshot.focus.and_then(|focus| snapshot.blocks.get(focus));
         let listed = (0..snapshot.states.len() as u32).map_while(|index| at(index * every, shown?));
         let way = snapshot.node.iter().flat_map(|node| &node.way);
@@ -172,7 +176,7 @@ impl Imports {
         Self { closing: closing.collect(), listed: listed.collect(), on_way: on_way.collect(), every }
     }
 
-    /// That of the shown block at a node; 0 if the node is neither listed nor on the selected node's way.
+    /// That of the shown block at a node; 0 if the node is neither listed nor on the selected node's path.
     pub fn at(&self, node: u32) -> u64 {
         let index = node.is_multiple_of(self.every).then(|| node.checked_div(self.every)).flatten();
         index
@@ -189,8 +193,8 @@ impl Imports {
 
     /// The mean time of the shown block in a group of nodes.
     pub fn of_group(&self, group: &GroupDetail, has: impl Fn(u32) -> bool) -> Spent {
-        let own = (0..).zip(&self.listed).filter(|(index, _)| has(index * self.every));
-        let (count, sum) = own.fold((0, 0), |(count, sum), (_, ns)| (count + 1, sum + ns));
+        let members = (0..).zip(&self.listed).filter(|(index, _)| has(index * self.every));
+        let (count, sum) = members.fold((0, 0), |(count, sum), (_, ns)| (count + 1, sum + ns));
         Spent::new(
             Breakdown(group.spent.0.map(|ns| ns / u64::from(group.spent_nodes.max(1)))),
             sum / count.max(1),

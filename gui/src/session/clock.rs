@@ -1,13 +1,13 @@
-//! The time that is drawn. Frames come 30 times a second and pictures 60 times; between frames time goes on
-//! smoothly, a little behind the simulation, so that what will have arrived can be drawn on its way.
+//! The displayed time. The worker publishes 30 frames per second and the GUI draws 60; in between, time advances
+//! smoothly, a little behind the simulation, so that messages can be drawn in flight.
 
 use crate::worker::{Frame, Speed};
 
-/// How far the picture may be behind while time passes, s of the viewer's time.
+/// The lag of the display while playing, wall-clock s.
 const LAG_S: f64 = 0.05;
-/// And at least so much simulated time, where that is not long for the viewer, ns.
+/// The minimum lag in simulated time, unless that is long for the viewer, ns.
 const LAG_SIM_NS: f64 = 90e6;
-/// The longest lag, s of the viewer's time.
+/// The maximum lag, wall-clock s.
 const LAG_MAX_S: f64 = 0.5;
 
 /// Simulated time on the screen.
@@ -20,7 +20,7 @@ pub struct DisplayClock {
 }
 
 impl DisplayClock {
-    /// A frame is drawn `dt` seconds after the last.
+    /// Advances to a frame `dt` seconds after the last.
     pub fn update(&mut self, dt: f32, frame: &Frame) {
         let dt = f64::from(dt.clamp(0.0, 0.1));
         let now_ns = frame.now_ns as f64;
@@ -36,11 +36,11 @@ impl DisplayClock {
         } else if frame.playing {
             let lag_ns = (LAG_S * times * 1e9).max(LAG_SIM_NS).min(LAG_MAX_S * times * 1e9);
             let behind = now_ns - self.shown_ns;
-            // Faster when further behind than meant, slower when nearer: no jumps.
+            // Speeds up or slows down towards the target lag, without jumps.
             let rate = times * 1e9 * (behind / lag_ns.max(1.0)).clamp(0.0, 4.0);
             self.shown_ns = (self.shown_ns + rate * dt).max(now_ns - 4.0 * lag_ns).min(now_ns);
         } else {
-            // Stopped: what is drawn catches up.
+            // When paused, the display catches up.
             let behind = now_ns - self.shown_ns;
             let step = (behind * 8.0 * dt).max(behind.min(1e6));
             self.shown_ns = (self.shown_ns + step).min(now_ns);
@@ -53,7 +53,7 @@ impl DisplayClock {
         if self.moving { self.shown_ns as u64 } else { self.target_ns }
     }
 
-    /// It has not yet come to rest.
+    /// Whether it is still moving.
     pub fn is_moving(&self) -> bool {
         self.moving
     }

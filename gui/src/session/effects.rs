@@ -13,7 +13,7 @@ use sim_core::simulation::experiment::run_models;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 
-/// The least and the most blocks that are measured.
+/// The minimum and maximum number of measured blocks.
 const BLOCKS: (u32, u32) = (3, 12);
 
 /// The metric without and with a change.
@@ -26,7 +26,7 @@ pub struct Effect {
     pub text: String,
 }
 
-/// How far a measurement is.
+/// The progress of a measurement.
 pub enum State<'a> {
     /// This share of it is done.
     Running(f32),
@@ -39,7 +39,7 @@ struct Measurement {
     /// The interventions of the run without it.
     others: Vec<Intervention>,
     running: Option<Running<Pair>>,
-    found: Option<Result<Effect, String>>,
+    result: Option<Result<Effect, String>>,
 }
 
 /// The runs without and with a change, and the name of the metric.
@@ -58,65 +58,76 @@ pub struct Effects {
 }
 
 impl Effects {
-    /// Follows the interventions of a run of `plan`. Those of the plan itself are not measured.
+    /// Follows the interventions of a run of `model`. Those of the model itself are not measured.
     pub fn update(
         &mut self,
-        (plan, metric): (&Model, &'static Metric),
+        model: &Model,
+        metric: &'static Metric,
         list: &Arc<Vec<Intervention>>,
         wake: &Arc<dyn Fn() + Send + Sync>,
     ) {
         if !Arc::ptr_eq(&self.list, list) {
             self.list = Arc::clone(list);
             let mut known = std::mem::take(&mut self.measurements);
-            for (at, made) in list.iter().enumerate().filter(|(_, own)| !plan.interventions.contains(own)) {
-                let later = list[at + 1..].iter().filter(|own| plan.interventions.contains(own));
+            for (at, made) in list
+                .iter()
+                .enumerate()
+                .filter(|(_, intervention)| !model.interventions.contains(intervention))
+            {
+                let later =
+                    list[at + 1..].iter().filter(|intervention| model.interventions.contains(intervention));
                 let others: Vec<Intervention> = list[..at].iter().chain(later).cloned().collect();
-                let same = known.iter().position(|own| own.made == *made && own.others == others);
-                let new = || Measurement { made: made.clone(), others, running: None, found: None };
+                let same = known
+                    .iter()
+                    .position(|measurement| measurement.made == *made && measurement.others == others);
+                let new = || Measurement { made: made.clone(), others, running: None, result: None };
                 self.measurements.push(same.map_or_else(new, |at| known.swap_remove(at)));
             }
         }
-        let is_busy = self.measurements.iter().any(|own| own.running.is_some());
-        if let Some(next) = self.measurements.iter_mut().rev().find(|own| own.found.is_none() && !is_busy) {
-            next.start(plan, metric, Arc::clone(wake));
+        let is_busy = self.measurements.iter().any(|measurement| measurement.running.is_some());
+        if let Some(next) =
+            self.measurements.iter_mut().rev().find(|measurement| measurement.result.is_none() && !is_busy)
+        {
+            next.start(model, metric, Arc::clone(wake));
         }
     }
 
     /// The measurement of an intervention, if it has one.
     pub fn of(&self, made: &Intervention) -> Option<State<'_>> {
-        let own = self.measurements.iter().find(|own| own.made == *made)?;
-        let running = || State::Running(own.running.as_ref().and_then(Running::share_done).unwrap_or(0.0));
-        Some(own.found.as_ref().map_or_else(running, State::Ended))
+        let measurement = self.measurements.iter().find(|measurement| measurement.made == *made)?;
+        let running =
+            || State::Running(measurement.running.as_ref().and_then(Running::share_done).unwrap_or(0.0));
+        Some(measurement.result.as_ref().map_or_else(running, State::Ended))
     }
 
-    /// Takes in the outcome of the one that is running, if it has one.
+    /// Collects the outcome of the running one, if it has one.
     pub fn poll(&mut self) {
-        for own in &mut self.measurements {
-            if let Some(outcome) = own.running.as_ref().and_then(Running::poll) {
-                (own.running, own.found) = (None, Some(outcome));
+        for measurement in &mut self.measurements {
+            if let Some(outcome) = measurement.running.as_ref().and_then(Running::poll) {
+                (measurement.running, measurement.result) = (None, Some(outcome));
             }
         }
     }
 
     /// Stops those that are not done.
     pub fn cancel(&mut self) {
-        for own in self.measurements.iter_mut().filter(|own| own.found.is_none()) {
-            (own.running, own.found) = (None, Some(Err("cancelled".to_owned())));
+        for measurement in self.measurements.iter_mut().filter(|measurement| measurement.result.is_none()) {
+            (measurement.running, measurement.result) = (None, Some(Err("cancelled".to_owned())));
         }
     }
 }
 
 impl Measurement {
-    fn start(&mut self, plan: &Model, metric: &'static Metric, wake: Arc<dyn Fn() + Send + Sync>) {
-        let mut without = Model { interventions: self.others.clone(), ..plan.clone() };
-        let slot = u32::try_from(self.made.at_ns / crate::compare::slot_ns(plan)).unwrap_or(u32::MAX);
-        without.run.warm_up = plan.run.warm_up.max(slot);
-        without.run.blocks = (plan.run.warm_up + plan.run.blocks)
+    fn start(&mut self, model: &Model, metric: &'static Metric, wake: Arc<dyn Fn() + Send + Sync>) {
+        let mut without = Model { interventions: self.others.clone(), ..model.clone() };
+        let slot = u32::try_from(self.made.at_ns / crate::compare::slot_ns(model)).unwrap_or(u32::MAX);
+        without.run.warm_up = model.run.warm_up.max(slot);
+        without.run.blocks = (model.run.warm_up + model.run.blocks)
             .saturating_sub(without.run.warm_up)
             .clamp(BLOCKS.0, BLOCKS.1);
         let mut with = without.clone();
         with.interventions
-            .insert(self.others.partition_point(|own| own.at_ns <= self.made.at_ns), self.made.clone());
+            .insert(self.others.partition_point(|other| other.at_ns <= self.made.at_ns), self.made.clone());
         let pair = Pair { without, with, metric: metric.name.to_owned() };
         self.running = Some(Running::start(pair, move || wake()));
     }

@@ -1,34 +1,34 @@
-//! How a chain is doing: slots without a block, blocks that lost their place, votes that came late, finality that
-//! stands still. Slot by slot, and over the latest slots in words.
+//! A chain's health: missed slots, stale blocks, late votes and stalled
+//! finality. Slot by slot, and over the latest slots in words.
 
 use crate::format::{self, plural};
 use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{Snapshot, Standing};
 use std::ops::RangeInclusive;
 
-/// Slots that count as now.
+/// The number of recent slots.
 pub const RECENT: usize = 10;
 /// Finality has stalled when the newest final block is this many slots older than the protocol explains.
 const STALLED: u32 = 4;
-/// Fewer late votes than this are not told.
+/// Fewer late votes than this are not reported.
 const LATE: f64 = 0.05;
 
-/// What became of a slot.
+/// The outcome of a slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct SlotState {
     /// Its number.
     pub slot: u32,
-    /// It has a block on the chain.
+    /// Whether it has a canonical block.
     pub canonical: bool,
     /// Its block may still join the chain.
     pub open: bool,
-    /// Blocks of it that are on abandoned forks.
+    /// Its stale blocks.
     pub stale: u32,
     /// Votes that were late or missing, of those that were due; `None`: no votes are due.
     pub late: Option<f64>,
     /// Slots from the newest final block to the end of this one.
     pub behind: u32,
-    /// The most such slots in a healthy chain: three epochs, or none with single-slot finality.
+    /// The maximum lag in a healthy chain: three epochs, or none with single-slot finality.
     pub usually_behind: u32,
     /// It is the first slot of an epoch.
     pub starts_epoch: bool,
@@ -41,7 +41,7 @@ impl SlotState {
     }
 }
 
-/// When the slots of the chain that is shown started. Views and mined blocks follow no clock, so their proposals tell.
+/// The start times of the shown chain's slots. Views and mined blocks follow no clock, so their proposals are used.
 pub struct Clock<'a> {
     snapshot: &'a Snapshot,
     interval_ns: u64,
@@ -52,10 +52,10 @@ pub struct Clock<'a> {
 }
 
 impl<'a> Clock<'a> {
-    /// `None` if the plan has no such chain.
-    pub fn of(snapshot: &'a Snapshot, plan: &Model) -> Option<Self> {
-        let chain = plan.chains.get(snapshot.chain as usize).or(plan.chains.first())?;
-        let (warm_up, blocks) = plan.slots_of(chain);
+    /// `None` if the model has no such chain.
+    pub fn of(snapshot: &'a Snapshot, model: &Model) -> Option<Self> {
+        let chain = model.chains.get(snapshot.chain as usize).or(model.chains.first())?;
+        let (warm_up, blocks) = model.slots_of(chain);
         let starts_ns = (!chain.consensus.keeps_time()).then(|| {
             let latest = snapshot.blocks.iter().map(|block| block.key.slot).max().unwrap_or(0);
             let mut starts_ns = vec![u64::MAX; latest as usize + 1];
@@ -115,7 +115,7 @@ impl<'a> Clock<'a> {
         let last = Some(self.last_over()).filter(|last| *last >= first)?;
         let mut to_ns = self.start_ns(last + 1);
         if self.starts_ns.is_some() && last < *self.measured.end() {
-            // The slot under way is expected to take as long as the others; any further time is a halt.
+            // The current slot is expected to take as long as the others; any further time is a halt.
             let pace_ns = (to_ns - self.start_ns(first)) / u64::from(last + 1 - first);
             to_ns = to_ns.max(self.snapshot.now_ns.saturating_sub(pace_ns));
         }
@@ -132,10 +132,11 @@ impl<'a> Clock<'a> {
 }
 
 /// Every slot that is over, oldest first; none on a chain without slots.
-pub fn slots(snapshot: &Snapshot, plan: &Model) -> Vec<SlotState> {
-    let has_slots = plan.chains.get(snapshot.chain as usize).is_some_and(|c| c.consensus.slot_ns().is_some());
-    let Some(clock) = Clock::of(snapshot, plan).filter(|_| has_slots) else { return Vec::new() };
-    let epochs = plan.chains[snapshot.chain as usize].epochs();
+pub fn slots(snapshot: &Snapshot, model: &Model) -> Vec<SlotState> {
+    let has_slots =
+        model.chains.get(snapshot.chain as usize).is_some_and(|c| c.consensus.slot_ns().is_some());
+    let Some(clock) = Clock::of(snapshot, model).filter(|_| has_slots) else { return Vec::new() };
+    let epochs = model.chains[snapshot.chain as usize].epochs();
     // Finality by epochs comes in the slots after the measured ones.
     let latest = snapshot.blocks.last().filter(|_| epochs.is_some()).map_or(0, |block| block.key.slot);
     let over = clock.last_over_until(latest).max(clock.last_over()) as usize;
@@ -160,12 +161,13 @@ pub fn slots(snapshot: &Snapshot, plan: &Model) -> Vec<SlotState> {
     for (at, slot) in slots.iter_mut().enumerate() {
         slot.slot = at as u32 + 1;
         let end_ns = clock.start_ns(slot.slot + 1);
-        while let Some((_, of)) = known.next_if(|(ns, _)| *ns <= end_ns) {
-            newest = newest.max(of);
+        while let Some((_, finalised)) = known.next_if(|(ns, _)| *ns <= end_ns) {
+            newest = newest.max(finalised);
         }
         slot.behind = slot.slot.saturating_sub(newest);
-        slot.usually_behind = epochs.map_or(0, |own| own.finality_slots());
-        slot.starts_epoch = epochs.is_some_and(|own| own.slots > 1 && slot.slot.is_multiple_of(own.slots));
+        slot.usually_behind = epochs.map_or(0, |epochs| epochs.finality_slots());
+        slot.starts_epoch =
+            epochs.is_some_and(|epochs| epochs.slots > 1 && slot.slot.is_multiple_of(epochs.slots));
         let votes = snapshot.votes.get(at).filter(|votes| votes.due > 0);
         slot.late = votes.map(|votes| 1.0 - f64::from(votes.timely) / f64::from(votes.due));
     }
@@ -175,17 +177,17 @@ pub fn slots(snapshot: &Snapshot, plan: &Model) -> Vec<SlotState> {
 /// The latest slots together.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Health {
-    /// Slots looked at.
+    /// The number of slots.
     pub slots: u32,
-    /// Of these: without a block.
+    /// Those without a block.
     pub missed: u32,
-    /// Blocks of them that are on abandoned forks.
+    /// Their stale blocks.
     pub stale: u32,
     /// Votes that were late or missing.
     pub late: f64,
     /// Slots since the newest final block.
     pub behind: u32,
-    /// The most such slots in a healthy chain.
+    /// The maximum lag in a healthy chain.
     pub usually_behind: u32,
 }
 
@@ -205,17 +207,17 @@ impl Health {
         })
     }
 
-    /// No block has become final for a while.
+    /// Whether finality has stalled.
     pub fn is_stalled(&self) -> bool {
         self.behind > self.usually_behind + STALLED
     }
 
-    /// A large part of the slots brings the chain nothing.
+    /// Whether a large share of the slots adds no block to the chain.
     pub fn is_losing(&self) -> bool {
         (self.missed + self.stale) * 4 >= self.slots.max(1)
     }
 
-    /// What is wrong, in a few words; `None`: the chain is sound.
+    /// What is wrong, in a few words; `None` if the chain is healthy.
     pub fn headline(&self) -> Option<&'static str> {
         match (self.is_stalled(), self.is_losing()) {
             (true, true) => Some("Finality has stalled, and slots are missed or stale"),
@@ -225,22 +227,22 @@ impl Health {
         }
     }
 
-    /// Everything that is not as it should be, as clauses.
+    /// All problems, as clauses.
     pub fn facts(&self, slot_ns: u64) -> Vec<String> {
         let mut facts = Vec::new();
         if self.is_stalled() {
             let time = format::duration(slot_ns * u64::from(self.behind));
             facts.push(format!("no block finalised for {} ({time})", plural(self.behind.into(), "slot")));
         }
-        let of = format!("of the last {}", plural(self.slots.into(), "slot"));
+        let period = format!("of the last {}", plural(self.slots.into(), "slot"));
         if self.stale > 0 {
             let are = if self.stale == 1 { "is" } else { "are" };
             let blocks = plural(self.stale.into(), "block");
-            facts.push(format!("{blocks} {of} {are} stale"));
+            facts.push(format!("{blocks} {period} {are} stale"));
         }
         if self.missed > 0 {
             let have = if self.missed == 1 { "has" } else { "have" };
-            facts.push(format!("{} {of} {have} no block", format::count(self.missed.into())));
+            facts.push(format!("{} {period} {have} no block", format::count(self.missed.into())));
         }
         if self.late >= LATE {
             facts.push(format!("{} of the votes are late or missing", format::percent(self.late)));
@@ -249,7 +251,7 @@ impl Health {
     }
 }
 
-/// What the chain carried: gas and transactions per second, over slots that are over.
+/// Throughput: gas and transactions per second, over completed slots.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Rate {
     /// Gas.
@@ -268,7 +270,7 @@ mod tests {
 
     const SLOT_NS: u64 = 2_000_000_000;
 
-    fn plan() -> Model {
+    fn model() -> Model {
         let text = "(version: 1, base: \"ethereum-2026\", nodes: (count: 40), run: (blocks: 30, warm_up: 0), \
                     chain: (slot: \"2 s\", attest_by: \"1 s\"))";
         let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
@@ -300,7 +302,7 @@ mod tests {
             votes: Arc::new(vec![SlotVotes { due: 40, timely: 30 }; 8]),
             ..Snapshot::default()
         };
-        let slots = slots(&snapshot, &plan());
+        let slots = slots(&snapshot, &model());
         assert_eq!(slots.iter().map(|s| s.behind).collect::<Vec<_>>(), [0, 0, 1, 2, 3, 4, 5, 6]);
         assert_eq!(slots.iter().filter(|s| s.is_missed()).map(|s| s.slot).collect::<Vec<_>>(), [5, 7, 8]);
         let health = Health::now(&slots).expect("there are slots");
@@ -324,10 +326,10 @@ mod tests {
     fn under_epochs_finality_stalls_only_after_three_of_them() {
         let text = r#"(version: 1, base: "mainnet", run: (blocks: 30, warm_up: 0), chain: (slot: "2 s", epochs: (slots: 4)))"#;
         let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
-        let plan = read.expect("a scenario").base;
+        let model = read.expect("a scenario").base;
         let after = |over: u32| {
             let blocks = (1..=over).map(|slot| block(slot, Standing::Canonical, None)).collect();
-            slots(&Snapshot { now_ns: SLOT_NS * u64::from(over + 1), blocks, ..Snapshot::default() }, &plan)
+            slots(&Snapshot { now_ns: SLOT_NS * u64::from(over + 1), blocks, ..Snapshot::default() }, &model)
         };
         let starts: Vec<u32> =
             after(9).iter().filter(|slot| slot.starts_epoch).map(|slot| slot.slot).collect();
@@ -345,7 +347,7 @@ mod tests {
             [&blocks[..], &[block(4, Standing::Stale, None), block(9, Standing::Open, None)]].concat();
         let rate = |now_ns: u64| {
             let snapshot = Snapshot { now_ns, blocks: blocks.clone(), ..Snapshot::default() };
-            Clock::of(&snapshot, &plan()).expect("a chain").measured_rate()
+            Clock::of(&snapshot, &model()).expect("a chain").measured_rate()
         };
         assert_eq!(rate(SLOT_NS * 6), Some(Rate { gas: 3e6, transactions: 6.0 }));
         assert_eq!(rate(SLOT_NS * 6 - 1), Some(Rate { gas: 3.75e6, transactions: 7.5 }));
@@ -358,13 +360,13 @@ mod tests {
         let text = "(version: 1, base: \"hotstuff\", nodes: (count: 40), run: (blocks: 30, warm_up: 0), \
                     chain: (slot: \"100 ms\"), consensus: Bft())";
         let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
-        let plan = read.expect("a scenario").base;
-        // A view takes 2 s, and the fifth is under way.
+        let model = read.expect("a scenario").base;
+        // A view takes 2 s, and the fifth is in progress.
         let blocks = (1..=5).map(|slot| block(slot, Standing::Canonical, Some(1))).collect();
         let mut snapshot = Snapshot { now_ns: SLOT_NS * 5 + 1, blocks, ..Snapshot::default() };
-        let gas = |snapshot: &Snapshot| Some(Clock::of(snapshot, &plan)?.measured_rate()?.gas);
+        let gas = |snapshot: &Snapshot| Some(Clock::of(snapshot, &model)?.measured_rate()?.gas);
         assert_eq!(gas(&snapshot), Some(5e6));
-        let health = Health::now(&slots(&snapshot, &plan)).expect("there are views");
+        let health = Health::now(&slots(&snapshot, &model)).expect("there are views");
         assert_eq!((health.slots, health.missed, health.headline()), (4, 0, None));
         // The chain halts for 8 s.
         snapshot.now_ns = SLOT_NS * 10;

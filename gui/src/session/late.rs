@@ -23,8 +23,8 @@ pub struct Deadline<'a> {
 impl<'a> Deadline<'a> {
     /// `None` without a deadline, before it, and if all votes of the slot were in time.
     pub fn of(session: &'a Session) -> Option<Self> {
-        let (block, plan) = (session.block()?, session.plan()?);
-        let after_ns = Levels::at(plan, &session.frame.interventions, block.slot_start_ns).votes_by_ns;
+        let (block, model) = (session.block()?, session.plan()?);
+        let after_ns = Levels::at(model, &session.frame.interventions, block.slot_start_ns).votes_by_ns;
         let (votes, due_ns) = (
             session.snapshot().votes.get(block.key.slot.checked_sub(1)? as usize)?,
             block.slot_start_ns + after_ns,
@@ -41,7 +41,7 @@ impl<'a> Deadline<'a> {
         let has_stake = self
             .session
             .placement()
-            .and_then(|own| own.stakes.get(node as usize))
+            .and_then(|placement| placement.stakes.get(node as usize))
             .is_some_and(|stake| *stake > 0);
         has_stake && ![state.voted_ns, state.executed_ns].iter().any(|ns| (1..=self.due_ns).contains(ns))
     }
@@ -56,8 +56,9 @@ impl<'a> Deadline<'a> {
     /// What kept the block from a node until `done_ns`, if an intervention did.
     fn fault(&self, node: u32, done_ns: u64) -> Option<&'static str> {
         let (list, start_ns) = (&self.session.frame.interventions, self.block.slot_start_ns);
-        let population = LazyCell::new(|| self.session.plan().map(|plan| Population::of(plan)));
-        let was_down = |ns: u64| population.as_ref().is_some_and(|own| at_node(own, list, ns, node).1);
+        let population = LazyCell::new(|| self.session.plan().map(|model| Population::of(model)));
+        let was_down =
+            |ns: u64| population.as_ref().is_some_and(|population| at_node(population, list, ns, node).1);
         let mut meanwhile = list.iter().filter(|made| (start_ns..=done_ns).contains(&made.at_ns));
         if meanwhile.any(|made| {
             matches!(made.change, Change::Restore { .. }) && was_down(made.at_ns.saturating_sub(1))
@@ -90,7 +91,7 @@ impl<'a> Deadline<'a> {
         let fault = (state.down && state.executed_ns == 0).then_some("it is offline");
         fault
             .or_else(|| self.fault(node, until(state.executed_ns)))
-            .map_or((cause, Some(took_ns)), |own| (own, None))
+            .map_or((cause, Some(took_ns)), |fault| (fault, None))
     }
 
     /// The missed deadline and its main cause, as a sentence.
@@ -108,23 +109,23 @@ impl<'a> Deadline<'a> {
     pub fn groups(&self) -> Vec<(String, Vec<u32>)> {
         let mut causes: Vec<_> = self.late().map(|(node, state)| (self.cause(node, state), node)).collect();
         causes.sort_unstable();
-        let group = |own: &[((&str, Option<u64>), u32)]| {
-            let why = match (own[0].0, own[own.len() - 1].0.1) {
+        let group = |members: &[((&str, Option<u64>), u32)]| {
+            let why = match (members[0].0, members[members.len() - 1].0.1) {
                 ((cause, Some(least)), Some(most)) => {
                     let mut times = [least, most].map(duration).to_vec();
                     times.dedup();
                     let part = if cause == DELIVERY { self.slowest_link() } else { None };
                     format!("{cause} took {}.{}", times.join(" to "), part.unwrap_or_default())
                 }
-                ((fault, _), _) if own.len() > 1 => {
+                ((fault, _), _) if members.len() > 1 => {
                     format!("{}.", fault.replace("it is", "they are").replace("it was", "they were"))
                 }
                 ((fault, _), _) => format!("{fault}."),
             };
-            let count = plural(own.len() as u64, "node");
+            let count = plural(members.len() as u64, "node");
             let sentence =
                 format!("{count} missed the vote due {} into the slot, mainly because {why}", self.due());
-            (sentence, own.iter().map(|(_, node)| *node).collect::<Vec<_>>())
+            (sentence, members.iter().map(|(_, node)| *node).collect::<Vec<_>>())
         };
         let mut groups: Vec<_> = causes.chunk_by(|a, b| a.0.0 == b.0.0).map(group).collect();
         groups.sort_by_key(|(_, nodes)| std::cmp::Reverse(nodes.len()));

@@ -52,12 +52,15 @@ impl Runs for Probed {
         let mut hosting = Hosting::from(NonZeroUsize::MIN);
         hosting.spool = spool_folder();
         let runs = replicated::run_hosted(&scenario, Probing::Always, &hosting, watch.monitor(1)?);
-        let found = runs.map_err(|error| error.to_string())?.analysis.bottleneck;
-        let alone = found.effects.iter().filter(|own| own.resources.len() == 1);
-        let effects = alone.map(|own| {
-            (own.resources[0].clone(), format!("{}: {}", own.change, own.estimate.change_text(metric)))
+        let bottleneck = runs.map_err(|error| error.to_string())?.analysis.bottleneck;
+        let alone = bottleneck.effects.iter().filter(|effect| effect.resources.len() == 1);
+        let effects = alone.map(|effect| {
+            (
+                effect.resources[0].clone(),
+                format!("{}: {}", effect.change, effect.estimate.change_text(metric)),
+            )
         });
-        let (kind, verdict, evidence) = (found.kind(), found.verdict(), found.evidence());
+        let (kind, verdict, evidence) = (bottleneck.kind(), bottleneck.verdict(), bottleneck.evidence());
         Ok(Bottleneck { kind, verdict, evidence, effects: effects.collect() })
     }
 }
@@ -65,11 +68,11 @@ impl Runs for Probed {
 /// Probe runs on one thread. Dropping it cancels them.
 pub struct Probes {
     running: Option<Running<Probed>>,
-    found: Option<Bottleneck>,
+    bottleneck: Option<Bottleneck>,
 }
 
 impl Probes {
-    /// Whether `lightcone run` would make them unasked.
+    /// Whether `lightcone run` would make them by default.
     pub fn are_cheap(scenario: &Scenario) -> bool {
         replicated::is_cheap(&scenario.base, scenario.replications)
     }
@@ -78,19 +81,19 @@ impl Probes {
     pub fn start(scenario: &Scenario, wake: Arc<dyn Fn() + Send + Sync>) -> Self {
         let metric = metric_of(scenario.answer, &scenario.base).name.to_owned();
         let probed = Probed { base: scenario.base.clone(), metric, replications: scenario.replications };
-        Self { running: Some(Running::start(probed, move || wake())), found: None }
+        Self { running: Some(Running::start(probed, move || wake())), bottleneck: None }
     }
 
-    /// Takes in their outcome, if there is one.
+    /// Collects their outcome, if there is one.
     pub fn update(&mut self) {
         if let Some(outcome) = self.running.as_ref().and_then(Running::poll) {
             // The live run fails in the same way, and reports it.
-            (self.running, self.found) = (None, outcome.ok());
+            (self.running, self.bottleneck) = (None, outcome.ok());
         }
     }
 
     /// The bottleneck, once it is measured.
-    pub fn found(&self) -> Option<&Bottleneck> {
-        self.found.as_ref()
+    pub fn bottleneck(&self) -> Option<&Bottleneck> {
+        self.bottleneck.as_ref()
     }
 }

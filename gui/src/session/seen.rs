@@ -1,19 +1,19 @@
-//! What was computed before going back: it lies ahead, and happens again as it did unless something is changed.
+//! What was computed before rewinding. It lies ahead, and repeats unless something is changed.
 
 use crate::worker::Frame;
 use sim_core::simulation::snapshot::BlockSummary;
 use std::sync::Arc;
 
-/// The furthest frame of what runs.
+/// The furthest frame of the current run.
 #[derive(Default)]
 pub struct Seen {
     furthest: Arc<Frame>,
-    /// Until when it still holds, ns: from there on other interventions are made now.
+    /// It is valid until this time, ns; later interventions have changed.
     holds_ns: u64,
 }
 
 impl Seen {
-    /// Takes in a frame.
+    /// Records a frame.
     pub fn see(&mut self, frame: &Arc<Frame>) {
         let (a, b) = (&self.furthest.interventions, &frame.interventions);
         self.holds_ns = u64::MAX;
@@ -28,12 +28,12 @@ impl Seen {
         }
     }
 
-    /// Blocks that lie ahead of `frame` in one of the runs and will come as they came.
+    /// Blocks that lie ahead of `frame` in one of the runs and will repeat unchanged.
     pub fn ahead(&self, frame: &Frame, lane: usize) -> impl Iterator<Item = &Arc<BlockSummary>> {
-        let of = lane.checked_sub(1).and_then(|arm| self.furthest.arms.get(arm));
-        let snapshot = of.unwrap_or(&self.furthest.snapshot);
+        let arm_snapshot = lane.checked_sub(1).and_then(|arm| self.furthest.arms.get(arm));
+        let snapshot = arm_snapshot.unwrap_or(&self.furthest.snapshot);
         let (now_ns, holds_ns) = (frame.now_ns, self.holds_ns);
-        // What was under way when something was changed comes otherwise.
+        // Blocks that were in flight at a change turn out differently.
         let holds = move |b: &&Arc<BlockSummary>| {
             let done_ns = b.final_ns[2].or(b.executed_ns[2]).map(|ns| b.slot_start_ns + ns);
             b.slot_start_ns > now_ns && (holds_ns == u64::MAX || done_ns.is_some_and(|ns| ns < holds_ns))
@@ -86,7 +86,7 @@ mod tests {
         let past = frame(48, &[47]);
         seen.see(&past);
         assert!(ahead(&seen, &past).is_empty());
-        // Taken back: what was seen since is no more.
+        // After an undo, what was seen since is invalid.
         let undone = frame(30, &[]);
         seen.see(&undone);
         assert_eq!(ahead(&seen, &undone), [4]);

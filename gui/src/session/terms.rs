@@ -21,8 +21,8 @@ pub struct Terms {
 }
 
 impl Terms {
-    /// The terms of a plan; without one, those of a chain with slots.
-    pub fn of(plan: Option<&Model>) -> Self {
+    /// The terms of a model; without one, those of a chain with slots.
+    pub fn of(model: Option<&Model>) -> Self {
         let slots = Self {
             is_mined: false,
             has_votes: true,
@@ -31,7 +31,7 @@ impl Terms {
             since_start: "into its slot",
             act: "the vote",
         };
-        match plan.and_then(|plan| plan.chains.first()).map(|chain| &chain.consensus) {
+        match model.and_then(|model| model.chains.first()).map(|chain| &chain.consensus) {
             Some(ConsensusPlan::Nakamoto(_)) => Self {
                 is_mined: true,
                 has_votes: false,

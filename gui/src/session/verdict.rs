@@ -6,24 +6,24 @@ use crate::format;
 use sim_core::simulation::snapshot::{BlockSummary, Snapshot, Standing};
 use std::sync::Arc;
 
-/// Blocks that count as now.
+/// The number of recent blocks.
 pub const RECENT: usize = 6;
 
 /// What limits the chain.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Verdict {
-    /// Most blocks are bound by this.
+    /// The largest cause of delay for most blocks.
     pub kind: Kind,
-    /// So many of them.
+    /// The number of those blocks.
     pub bound: usize,
-    /// Of so many.
+    /// The number of all blocks.
     pub blocks: usize,
     /// Time of the nodes that complete two thirds of the stake, by part, mean, ns.
     pub spent: Spent,
 }
 
 /// The newest blocks whose time is known, newest last, of slots that began at or after a time, ns: since a change,
-/// they are of one world. Blocks on abandoned forks do not count, as in the report.
+/// they share the same settings. Stale blocks do not count, as in the report.
 fn recent_since(snapshot: &Snapshot, from_ns: u64) -> impl Iterator<Item = &Arc<BlockSummary>> {
     let counts = move |b: &&Arc<BlockSummary>| {
         b.spent.is_some() && b.slot_start_ns >= from_ns && b.standing != Standing::Stale
@@ -45,7 +45,7 @@ pub fn verdict_since_change(snapshot: &Snapshot, imports: &Imports, changed_ns: 
 
 fn verdict_since(snapshot: &Snapshot, imports: &Imports, from_ns: u64) -> Option<Verdict> {
     let all: Vec<Spent> = recent_since(snapshot, from_ns).filter_map(|block| imports.spent(block)).collect();
-    let bound = |kind: &Kind| all.iter().filter(|own| own.largest() == Some(*kind)).count();
+    let bound = |kind: &Kind| all.iter().filter(|spent| spent.largest() == Some(*kind)).count();
     let kind = Kind::all().rev().max_by_key(bound).filter(|kind| bound(kind) > 0)?;
     Some(Verdict { kind, bound: bound(&kind), blocks: all.len(), spent: Spent::mean(&all) })
 }
@@ -56,7 +56,7 @@ impl Verdict {
         format!("Largest part of the delay: {}", self.kind.name())
     }
 
-    /// How large that part is. What would help is for the probes to say.
+    /// How large that part is. Only the probes show what would help.
     pub fn explanation(&self, terms: Terms) -> String {
         let share = self.spent.of(self.kind) as f64 / self.spent.total_ns().max(1) as f64;
         let total = self.spent.total_ns();

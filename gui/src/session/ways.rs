@@ -13,7 +13,7 @@ pub struct Ways {
     pub sender: Vec<u32>,
     /// By node: hops from the proposer; 0 outside the tree.
     pub depth: Vec<u16>,
-    /// By node: those it was first to bring the block, in the order of their arrivals.
+    /// By node: those that first got the block from it, in order of arrival.
     children: Vec<Vec<u32>>,
 }
 
@@ -46,7 +46,7 @@ impl Ways {
         for (_, node) in arrived {
             let sender = snapshot.states[node as usize].sender;
             let known = sender == root || ways.sender.get(sender as usize).is_some_and(|s| *s != NO_SENDER);
-            // A frame may be half of one block and half of another.
+            // A frame may mix the states of two blocks.
             if !known {
                 continue;
             }
@@ -58,7 +58,7 @@ impl Ways {
         Some(ways)
     }
 
-    /// Those that a node was first to bring the block, in the order of their arrivals.
+    /// The nodes that first got the block from a node, in order of arrival.
     pub fn children(&self, node: u32) -> &[u32] {
         self.children.get(node as usize).map_or(&[], Vec::as_slice)
     }
@@ -68,7 +68,7 @@ impl Ways {
         self.root == Some(node) || self.sender.get(node as usize).is_some_and(|s| *s != NO_SENDER)
     }
 
-    /// A node and those the block came over to it, back to the proposer.
+    /// The block's path from a node back to the proposer.
     pub fn back(&self, node: u32) -> Vec<u32> {
         let mut way = vec![node];
         while let Some(sender) = self.sender.get(way[way.len() - 1] as usize).filter(|s| **s != NO_SENDER) {
@@ -89,7 +89,7 @@ impl Ways {
         below
     }
 
-    /// The row of every node when each leaf has a row of its own and a sender stands in the middle of its
+    /// The row of every node when each leaf has a row of its own and a sender is in the middle of its
     /// receivers, and the number of rows.
     pub fn rows(&self) -> (Vec<f32>, f32) {
         let mut rows = vec![0.0; self.sender.len()];
