@@ -1,10 +1,10 @@
 //! The thread that owns the simulation. In a browser it is a Web Worker.
 //!
-//! The window sends [`Order`]s and reads the latest [`Frame`]; it never waits. The thread runs slices of a few
-//! milliseconds, publishes a frame at most 30 times a second through one `Arc` that is swapped, keeps
+//! The GUI sends [`Order`]s and reads the latest [`Frame`]; it never waits. The thread runs slices of a few
+//! milliseconds, publishes a frame at most 30 times per second through one `Arc` that is swapped, keeps
 //! checkpoints under a byte budget, and turns errors and panics into [`Report`]s.
 //!
-//! Must never be true: that the window blocks on this thread, or that a frame changes after it was published.
+//! Must never be true: that the GUI blocks on this thread, or that a frame changes after it was published.
 
 mod cause;
 mod checkpoints;
@@ -43,25 +43,25 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Where long runs keep their past. A browser has no such place.
+/// The spool folder of long runs. A browser has none.
 pub(crate) fn spool_folder() -> Option<PathBuf> {
     cfg!(not(target_family = "wasm")).then(std::env::temp_dir)
 }
 
-/// What the window asks of the worker.
+/// What the GUI asks of the worker.
 #[derive(Serialize, Deserialize)]
 pub enum Order {
-    /// Begin anew with this plan; `generation` marks all frames and reports that belong to it.
+    /// Restart with this model; `generation` marks all frames and reports that belong to it.
     Open { plan: Box<Model>, metric: String, generation: u64, play: bool, first_ns: Option<u64> },
-    /// Put the present simulation aside and run these side by side, the base first, up to a time, ns.
+    /// Suspend the current simulation and run these side by side, the base first, up to a time, ns.
     Compare { plans: Vec<Model>, generation: u64, until_ns: u64 },
-    /// Take the simulation again that was put aside.
+    /// Resume the suspended simulation.
     EndComparison { generation: u64 },
-    /// Go to the first moment at which an arm (1 is the first) parts from the base.
+    /// Go to the first moment at which an arm (1 is the first) diverges from the base.
     FindDivergence(usize),
-    /// Let time pass, or stop it.
+    /// Play or pause.
     Play(bool),
-    /// How fast it passes.
+    /// Set the speed.
     Speed(Speed),
     /// Handle one event.
     StepEvent,
@@ -69,22 +69,22 @@ pub enum Order {
     StepBlock,
     /// Go to a time, forward or back, ns.
     Seek(u64),
-    /// What to look at closely.
+    /// What to report in detail.
     Watch(Request),
     /// An intervention, now.
     Apply(Change),
-    /// An intervention at an earlier time, ns, and on from there.
+    /// An intervention at an earlier time, ns; the run continues from there.
     ApplyAt(Change, u64),
-    /// Take the last intervention back: as if it had never been made.
+    /// Undo the last intervention, as if it had never been made.
     Undo,
-    /// Make it again, at the time at which it was made.
+    /// Redo it at its original time.
     Redo,
-    /// Panic, to see what becomes of the window.
+    /// Panic, to test how the GUI handles it.
     #[cfg(test)]
     Panic,
 }
 
-/// What the worker says beside frames, in order.
+/// The worker's messages other than frames, in order.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Report {
     /// Simulations are set up: where their nodes are, and which repeat the base's blocks.
@@ -95,29 +95,29 @@ pub enum Report {
     Failed { generation: u64, reason: String },
     /// An intervention was not possible.
     ChangeRefused { reason: String },
-    /// An intervention came after the end, where nothing can follow from it.
+    /// An intervention came after the end, where it has no effect.
     TooLate {
         #[serde(with = "crate::wire::as_json")]
         change: Change,
     },
-    /// A replay came by a known time: the digest then and now.
+    /// A replay reached a time visited before: the digest then and now.
     Replayed { at_ns: u64, equal: bool },
     /// The run is over: the digest of its record.
     Finished { generation: u64, digest: String },
-    /// The whole run could not be added up.
+    /// The whole run could not be analysed.
     NotAddedUp { reason: String },
     /// The search for a difference is over, whether it found one, was stopped or failed.
     SearchOver,
-    /// Where an arm parts from the base; `None`: nowhere, up to the end.
+    /// Where an arm diverges from the base; `None` if it never does.
     Diverged { arm: usize, found: Option<Diverged> },
 }
 
-/// Where an arm parts from the base.
+/// Where an arm diverges from the base.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diverged {
     /// First recorded second whose digests differ.
     pub second: u64,
-    /// The nanosecond: equal before.
+    /// The exact time; the runs are equal before it.
     pub at_ns: u64,
     /// Nodes that differ first, ascending; not empty.
     pub nodes: Vec<u32>,
@@ -132,13 +132,13 @@ pub struct Diverged {
 pub struct Cause {
     /// What the node did.
     pub act: Act,
-    /// It did so in the arm; else in the base.
+    /// Whether it did so in the arm rather than the base.
     pub in_arm: bool,
-    /// When the other run came to the same, ns; `None`: not within the slot, or it cannot be told.
+    /// When the other run did the same, ns; `None` if not within the slot, or unknown.
     pub other_ns: Option<u64>,
 }
 
-/// What a node can be seen to do.
+/// An observable action of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Act {
     /// It published the block of a slot.
@@ -153,12 +153,12 @@ pub enum Act {
     Other,
 }
 
-/// Something that takes long.
+/// A long operation.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Busy {
-    /// What.
+    /// Its description.
     pub what: String,
-    /// How much of it is done, 0 to 1; `None`: nobody knows.
+    /// Its progress, 0 to 1; `None` if unknown.
     pub share: Option<f32>,
 }
 
@@ -171,42 +171,42 @@ pub struct Frame {
     pub number: u64,
     /// Time that all simulations have reached, ns.
     pub now_ns: u64,
-    /// What the simulation looks like; of several, the base.
+    /// The snapshot of the simulation, or of the base if there are several.
     pub snapshot: Snapshot,
     /// The arms it is compared with.
     pub arms: Vec<Snapshot>,
     /// The import times of each of these runs.
     pub imports: Vec<Imports>,
-    /// The way of each to its equilibrium; while the base is set up, as far as it is known.
+    /// Each one's iteration towards equilibrium; partial while the base is set up.
     pub iterations: Vec<Option<Arc<Iteration>>>,
-    /// Time passes.
+    /// Whether it is playing.
     pub playing: bool,
-    /// How fast it should.
+    /// The requested speed.
     pub speed: Speed,
-    /// How fast it did of late: simulated seconds a second.
+    /// The recent speed, simulated seconds per second.
     pub achieved: f64,
-    /// Events handled a second of late.
+    /// The recent number of events per second.
     pub events_per_s: f64,
     /// Times of the checkpoints, ns.
     pub checkpoints: Arc<Vec<u64>>,
-    /// What they hold, bytes.
+    /// Their size, bytes.
     pub checkpoint_bytes: u64,
-    /// Under way.
+    /// The operation in progress.
     pub busy: Option<Busy>,
     /// All interventions, in the order of their times.
     #[serde(with = "crate::wire::as_json")]
     pub interventions: Arc<Vec<Intervention>>,
-    /// Edits of that list that can be taken back, and made again.
+    /// The numbers of edits of that list that can be undone and redone.
     pub edits: (usize, usize),
-    /// A replay was compared with what was there before: time and whether the digests are equal.
+    /// The last check of a replay: its time, and whether the digests are equal.
     pub verified: Option<(u64, bool)>,
-    /// Counts changes of the past: what was seen under another number did not happen so.
+    /// Counts changes of the past, which invalidate what was seen under another number.
     pub epoch: u64,
     /// The run is over.
     pub finished: bool,
 }
 
-/// What both sides see.
+/// The state shared by both sides.
 struct Shared {
     latest: Mutex<Arc<Frame>>,
     whole: Mutex<Arc<Whole>>,

@@ -1,4 +1,4 @@
-//! What a node did at the moment at which two runs part: an event that one of them had, and when the other comes to it.
+//! What a node did when two runs diverge: an event in one of them, and when it happens in the other.
 
 use super::run::Live;
 use super::{Act, Cause};
@@ -8,12 +8,12 @@ use sim_core::net::message::MessageKind;
 use sim_core::simulation::snapshot::{BlockKey, NodeState, Request, Snapshot};
 use sim_core::simulation::{Observer, Simulation};
 
-/// Blocks that are looked at, newest first.
+/// The number of blocks examined, newest first.
 const BLOCKS: usize = 4;
-/// Simulated time between two looks at the run that is behind, ns.
+/// The polling interval for the run that is behind, simulated ns.
 const STRIDE_NS: u64 = 20_000_000;
 
-/// What one node was like in the base and in an arm, just before they part.
+/// One node's state in the base and in an arm, just before they diverge.
 pub struct Before {
     node: u32,
     /// Positions of the two runs: the base and the arm.
@@ -23,7 +23,7 @@ pub struct Before {
 }
 
 impl Before {
-    /// Looks at the node in both runs.
+    /// Captures the node in both runs.
     pub fn new(live: &Live, arm: usize, node: u32) -> Self {
         let runs = [0, arm];
         let run = |at: usize| &live.runs.runs()[at];
@@ -35,7 +35,7 @@ impl Before {
         }
     }
 
-    /// What has happened at `at_ns` in only one of them; `None` where it cannot be told.
+    /// What has happened at `at_ns` in only one of them; `None` if that is unknown.
     pub fn cause(&self, live: &Live, at_ns: u64) -> Option<Cause> {
         let acts = [0, 1].map(|side| {
             let run = &live.runs.runs()[self.runs[side]];
@@ -71,7 +71,7 @@ fn state(snapshot: &Snapshot, node: u32) -> NodeState {
     snapshot.states.get(at as usize).copied().unwrap_or_default()
 }
 
-/// What a node has done at a time that is just over.
+/// What a node did at a time that has just passed.
 fn act(run: &Simulation, node: u32, at_ns: u64, before: &[u64; MessageKind::COUNT]) -> Act {
     let newest = look(run, node, None);
     for block in newest.blocks.iter().rev().take(BLOCKS) {
@@ -91,7 +91,7 @@ fn act(run: &Simulation, node: u32, at_ns: u64, before: &[u64; MessageKind::COUN
     more.map_or(Act::Other, |(kind, _)| Act::Message(kind))
 }
 
-/// When a run that is behind comes to the same with a block, ns, within the block's slot: what later blocks hold is
+/// When the run that is behind reaches the same stage with a block, ns, within the block's slot: later blocks are
 /// not decided yet.
 fn awaited(mut run: Simulation, node: u32, act: Act) -> Option<u64> {
     let (Act::Published(key) | Act::Received(key) | Act::Executed(key)) = act else { return None };

@@ -18,7 +18,7 @@ pub struct Checkpoints {
     budget_bytes: u64,
 }
 
-/// More than this many are not kept, whatever they hold.
+/// The maximum number kept, whatever their size.
 const COUNT_MAX: usize = 200;
 
 impl Checkpoints {
@@ -27,7 +27,7 @@ impl Checkpoints {
         Self { saved: Vec::new(), bytes: 0, budget_bytes }
     }
 
-    /// Adds a state, later than all others; then lets go of what the budget does not allow. The first and the
+    /// Adds a state, later than all others, then evicts states to meet the budget. The first and the
     /// last stay.
     pub fn add(&mut self, at_ns: u64, bytes: u64, digest: Digest, state: SavedRuns) {
         debug_assert!(self.saved.last().is_none_or(|s| s.at_ns < at_ns));
@@ -52,7 +52,7 @@ impl Checkpoints {
         self.saved.get(index).map(|s| (s.at_ns, s.digest))
     }
 
-    /// The future is another one now: forgets states later than `at_ns`.
+    /// Discards states later than `at_ns`, because the future has changed.
     pub fn forget_after(&mut self, at_ns: u64) {
         let keep = self.saved.partition_point(|s| s.at_ns <= at_ns);
         self.saved.truncate(keep);
@@ -75,7 +75,7 @@ impl Checkpoints {
     }
 }
 
-/// Which of some ascending times leaves the smallest hole relative to its age; neither the first nor the
+/// Which of some ascending times leaves the smallest gap relative to its age; neither the first nor the
 /// last.
 fn least_missed(times: &[u64]) -> usize {
     let now = times[times.len() - 1];
@@ -103,10 +103,10 @@ mod tests {
         }
         assert_eq!((times[0], times[19]), (0, 1_000));
         let gaps: Vec<u64> = times.windows(2).map(|w| w[1] - w[0]).collect();
-        // Later gaps are smaller, in the main: the last few are a hundredth of the first ones.
+        // Later gaps are mostly smaller: the last few are 1 % of the first ones.
         assert!(gaps[16..].iter().sum::<u64>() <= 20, "{times:?}");
         assert!(gaps[..4].iter().all(|g| *g >= 60), "{times:?}");
-        // No part of the past is without.
+        // Every part of the past has a checkpoint.
         assert!(*gaps.iter().max().unwrap() <= 500, "{times:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! Runs side by side: begun from the present simulation, which is put aside, and ended by taking it again.
+//! Runs side by side. The current simulation is suspended during a comparison, and resumed after it.
 
 use super::cause::Before;
 use super::run::{Live, Runner, stopped};
@@ -11,16 +11,16 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Nanoseconds a second.
+/// Nanoseconds per second.
 const SECOND: u64 = 1_000_000_000;
-/// Blocks that are looked through for the one that differs, newest first.
+/// The number of blocks searched for the one that differs, newest first.
 const BLOCKS: usize = 8;
 
 impl Runner {
-    /// Puts the present simulation aside and runs others up to `until_ns`. If they are refused, it is taken again.
+    /// Suspends the current simulation and runs others up to `until_ns`. If they are refused, it is resumed.
     pub(super) async fn compare(
         &mut self,
-        plans: Vec<Model>,
+        models: Vec<Model>,
         generation: u64,
         until_ns: u64,
     ) -> Result<(), String> {
@@ -28,7 +28,7 @@ impl Runner {
         if self.aside.is_none() {
             self.aside = self.live.take();
         }
-        if self.set_up(plans, generation) {
+        if self.set_up(models, generation) {
             self.run_to(until_ns, "Catching up to the current time").await?;
             self.playing = playing;
             self.resume();
@@ -39,7 +39,7 @@ impl Runner {
         Ok(())
     }
 
-    /// Takes the simulation again that was put aside.
+    /// Resumes the suspended simulation.
     pub(super) fn end_comparison(&mut self, generation: u64) {
         if let Some(aside) = self.aside.take() {
             self.live = Some(aside);
@@ -47,7 +47,7 @@ impl Runner {
         (self.generation, self.playing) = (generation, false);
     }
 
-    /// Goes to the first moment at which an arm parts from the base, and says where that is.
+    /// Goes to the first moment at which an arm diverges from the base, and reports it.
     pub(super) async fn find_divergence(&mut self, arm: usize) -> Result<(), String> {
         self.playing = false;
         self.settle()?;
@@ -55,7 +55,7 @@ impl Runner {
         if self.live.as_ref().is_none_or(|l| arm == 0 || arm >= l.runs.runs().len()) {
             return Ok(());
         }
-        // On, until a second differs.
+        // Run until a second differs.
         while let Some(live) = &self.live
             && known(live).is_none()
             && !live.runs.is_finished()
@@ -76,7 +76,7 @@ impl Runner {
             let _ = self.outbox.send(Report::Diverged { arm, found: None });
             return Ok(());
         };
-        // Everything was equal a second earlier: from there, in ever shorter strides.
+        // Everything was equal a second earlier, so search from there in ever shorter steps.
         let equal_ns = coarse.second.saturating_sub(1) * SECOND;
         self.seek(equal_ns, true).await?;
         let Some(live) = &mut self.live else { return Ok(()) };
@@ -101,13 +101,13 @@ impl Runner {
             _ => different_block(live, arm, node),
         };
         let (second, at_ns, nodes) = (coarse.second, parting.at_ns, parting.nodes);
-        let found = Diverged { second, at_ns, nodes, block, cause };
-        let _ = self.outbox.send(Report::Diverged { arm, found: Some(found) });
+        let diverged = Diverged { second, at_ns, nodes, block, cause };
+        let _ = self.outbox.send(Report::Diverged { arm, found: Some(diverged) });
         Ok(())
     }
 }
 
-/// The newest block that a node has another state of in an arm than in the base, or that only one of them has.
+/// The newest block whose state at a node differs between an arm and the base, or that only one of them has.
 fn different_block(live: &Live, arm: usize, node: u32) -> Option<BlockKey> {
     let at = |run: usize, block: Option<BlockKey>| {
         let mut snapshot = Snapshot::default();

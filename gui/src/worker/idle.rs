@@ -11,10 +11,10 @@ const LINGER_NS: u64 = 2_000_000_000;
 /// How much of a new block may pass unseen, ns.
 pub const STEP_NS: u64 = 20_000_000;
 
-/// Whether a plan has long times in which nothing happens: one chain without votes or rollups, and with rare blocks.
-pub fn skips_idle_time(plan: &Model) -> bool {
-    let [chain] = &plan.chains[..] else { return false };
-    plan.rollups.is_empty()
+/// Whether a model has long times in which nothing happens: one chain without votes or rollups, and with rare blocks.
+pub fn skips_idle_time(model: &Model) -> bool {
+    let [chain] = &model.chains[..] else { return false };
+    model.rollups.is_empty()
         && chain.consensus.slot_ns().is_none()
         && chain.consensus.interval_ns() >= INTERVAL_NS
 }

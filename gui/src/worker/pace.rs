@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize};
 use std::time::Duration;
 use web_time::Instant;
 
-/// Simulated seconds a second.
+/// Simulated seconds per second.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Speed {
-    /// So many.
+    /// This factor.
     Times(f64),
-    /// As many as the machine can do.
+    /// As fast as possible.
     Unlimited,
 }
 
@@ -20,9 +20,9 @@ impl Default for Speed {
 }
 
 impl Speed {
-    /// Slowest.
+    /// The minimum speed.
     pub const MIN: f64 = 1e-3;
-    /// Fastest with a number.
+    /// The maximum finite speed.
     pub const MAX: f64 = 1e3;
 
     /// Twice as fast, at most unlimited.
@@ -61,13 +61,13 @@ impl Speed {
     }
 }
 
-/// Says until when the simulation may run.
+/// Limits how far the simulation may run.
 pub struct Pace {
     anchor: Instant,
     anchor_ns: u64,
 }
 
-/// Further behind than this, time is not made up for.
+/// A larger lag than this is not caught up.
 const BEHIND_MAX: Duration = Duration::from_millis(150);
 
 impl Pace {
@@ -85,7 +85,7 @@ impl Pace {
         let due = |pace: &Self| pace.anchor_ns + ((now - pace.anchor).as_secs_f64() * times * 1e9) as u64;
         let slack_ns = (BEHIND_MAX.as_secs_f64() * times * 1e9) as u64;
         if due(self) > sim_ns + slack_ns {
-            // The machine cannot keep up: go on from here.
+            // The machine cannot keep up, so continue from here.
             *self = Self { anchor: now - BEHIND_MAX / 4, anchor_ns: sim_ns };
         }
         Some(due(self))
@@ -111,7 +111,7 @@ mod tests {
         let mut pace = Pace::new(start, 0);
         let at = |ms: u64| start + Duration::from_millis(ms);
         assert_eq!(pace.limit_ns(at(100), 0, Speed::Times(0.5)), Some(50_000_000));
-        // Stuck for ten seconds: goes on at about the old place.
+        // After a stall of 10 s, it continues at about the same time.
         let limit = pace.limit_ns(at(10_000), 50_000_000, Speed::Times(1.0)).unwrap();
         assert!((50_000_000..100_000_000).contains(&limit), "{limit}");
         assert_eq!(pace.limit_ns(at(10_000), 7, Speed::Unlimited), None);

@@ -1,4 +1,4 @@
-//! Frames: what the window sees of the worker, at most 30 times a second.
+//! Frames: what the GUI sees of the worker, at most 30 times per second.
 
 use super::run::Runner;
 use super::{Busy, Frame};
@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Time between frames.
+/// The interval between frames.
 const FRAME: Duration = Duration::from_millis(33);
 
 /// Measures speed over the last frames.
@@ -39,14 +39,14 @@ impl Meter {
 impl Runner {
     /// Publishes a frame if it is time for one.
     pub(super) fn publish_if_due(&mut self, busy: Option<Busy>) {
-        // Not more than a tenth of the time goes into frames.
+        // At most 10 % of the time goes into frames.
         let interval = FRAME.max(self.publish_cost * 10);
         if self.published.is_none_or(|at| at.elapsed() >= interval) {
             self.publish(busy);
         }
     }
 
-    /// Publishes what there is to see.
+    /// Publishes the current state.
     pub(super) fn publish(&mut self, busy: Option<Busy>) {
         let started = Instant::now();
         let reusable = self.spare.iter_mut().position(|f| Arc::get_mut(f).is_some());

@@ -1,4 +1,4 @@
-//! The thread's loop: obeys orders, lets time pass, publishes frames.
+//! The thread's loop: handles orders, advances time, publishes frames.
 //!
 //! It is asynchronous only for the sake of a Web Worker, which has to yield to get its orders.
 
@@ -31,16 +31,16 @@ use std::task::Poll;
 use std::time::Duration;
 use web_time::Instant;
 
-/// A slice of work between two looks at the orders.
+/// The slice of work between two polls for orders.
 const SLICE: Duration = Duration::from_millis(8);
-/// Events between two looks at the clock.
+/// Events between two reads of the clock.
 const EVENTS: u64 = 2_000;
-/// Least simulated time between checkpoints, ns.
+/// Minimum simulated time between checkpoints, ns.
 const SPACING_NS: u64 = 250_000_000;
-/// The most memory for the checkpoints of a long run, which would fill any budget.
+/// The memory limit for the checkpoints of a long run, which would fill any budget.
 const LONG_RUN_CHECKPOINT_BYTES: u64 = 256 << 20;
 
-/// Places that were left whose digests are remembered.
+/// The number of earlier positions whose digests are remembered.
 const MARKS_MAX: usize = 1_000;
 
 /// A simulation, or several side by side, and what belongs to them.
@@ -55,9 +55,9 @@ pub(super) struct Live {
     pace: Pace,
     pub meter: Meter,
     pub verified: Option<(u64, bool)>,
-    /// Everything before the present has happened, and nothing of it.
+    /// Whether all events before the current time are handled, and none at it.
     pub exact: bool,
-    /// Digests at places that were left, by time, ns.
+    /// Digests of earlier positions, by time, ns.
     marks: BTreeMap<u64, Digest>,
     finished: bool,
     /// Counts changes of the past.
@@ -73,7 +73,7 @@ pub struct Runner {
     pub(super) queue: VecDeque<Order>,
     pub(super) gone: bool,
     pub(super) live: Option<Live>,
-    /// Put aside while others are compared.
+    /// Suspended during a comparison.
     pub(super) aside: Option<Live>,
     pub(super) generation: u64,
     pub(super) playing: bool,
@@ -116,7 +116,7 @@ impl Runner {
         }
     }
 
-    /// Runs until the window is gone.
+    /// Runs until the GUI is gone.
     pub async fn run(mut self) {
         while !self.gone {
             self.collect().await;
@@ -141,12 +141,12 @@ impl Runner {
         }
     }
 
-    /// Takes in waiting orders.
+    /// Receives pending orders.
     async fn collect(&mut self) {
         host::listen().await;
         loop {
             match self.inbox.try_recv() {
-                // Only the last place to go to and the last thing to look at count.
+                // Only the last seek and the last watch request count.
                 Ok(order) => {
                     if matches!(order, Order::Seek(_)) {
                         self.queue.retain(|o| !matches!(o, Order::Seek(_)));
@@ -173,7 +173,7 @@ impl Runner {
             Err(panic) => format!("the simulator panicked: {}", words(panic.as_ref())),
         };
         self.playing = false;
-        // What it was is gone; what it looked like last stays visible.
+        // The simulation is gone, but its last frame stays visible.
         self.live = None;
         let generation = self.generation;
         let _ = self.outbox.send(Report::Failed { generation, reason });
@@ -186,12 +186,12 @@ impl Runner {
 
     async fn obey(&mut self, order: Order) -> Result<(), String> {
         match order {
-            Order::Open { plan, metric, generation, play, first_ns } => {
-                self.metric = Some(metric_of(Some(&metric), &plan));
-                return self.open(*plan, generation, play, first_ns).await;
+            Order::Open { plan: model, metric, generation, play, first_ns } => {
+                self.metric = Some(metric_of(Some(&metric), &model));
+                return self.open(*model, generation, play, first_ns).await;
             }
-            Order::Compare { plans, generation, until_ns } => {
-                return self.compare(plans, generation, until_ns).await;
+            Order::Compare { plans: models, generation, until_ns } => {
+                return self.compare(models, generation, until_ns).await;
             }
             Order::EndComparison { generation } => self.end_comparison(generation),
             Order::FindDivergence(arm) => {
@@ -249,7 +249,7 @@ impl Runner {
         Ok(())
     }
 
-    /// Time passes from here, at the present speed.
+    /// Restarts the pacing from here, at the current speed.
     pub(super) fn resume(&mut self) {
         if let Some(live) = &mut self.live {
             live.pace = Pace::new(Instant::now(), live.runs.now().0);
@@ -258,13 +258,13 @@ impl Runner {
 
     async fn open(
         &mut self,
-        plan: Model,
+        model: Model,
         generation: u64,
         play: bool,
         first_ns: Option<u64>,
     ) -> Result<(), String> {
         (self.live, self.aside) = (None, None);
-        if self.set_up(vec![plan], generation) {
+        if self.set_up(vec![model], generation) {
             if let Some(first_ns) = first_ns {
                 self.run_to(first_ns, "Warming up").await?;
             }
@@ -276,11 +276,11 @@ impl Runner {
     }
 
     /// Sets simulations up, in place of the present ones; false if they are refused, and nothing runs then.
-    pub(super) fn set_up(&mut self, plans: Vec<Model>, generation: u64) -> bool {
+    pub(super) fn set_up(&mut self, models: Vec<Model>, generation: u64) -> bool {
         (self.live, self.solving) = (None, None);
         (self.generation, self.playing) = (generation, false);
         self.publish(Some(Busy { what: "Setting up the run".to_owned(), share: None }));
-        match self.made(plans) {
+        match self.made(models) {
             Ok(live) => {
                 let placements = live.runs.runs().iter().map(|run| Arc::new(run.placement())).collect();
                 let paired = (0..live.runs.runs().len()).map(|run| live.runs.is_paired(run)).collect();
@@ -296,35 +296,35 @@ impl Runner {
         }
     }
 
-    fn made(&mut self, plans: Vec<Model>) -> Result<Live, String> {
+    fn made(&mut self, models: Vec<Model>) -> Result<Live, String> {
         let mut left = self.limits.available_bytes;
-        for plan in &plans {
-            let cost = estimate(plan);
-            cost.check(&plan.name, left).map_err(|e| e.to_string())?;
-            // What one of them takes the others cannot have.
+        for model in &models {
+            let cost = estimate(model);
+            cost.check(&model.name, left).map_err(|e| e.to_string())?;
+            // The runs share the available memory.
             left = left.map(|bytes| bytes.saturating_sub(cost.memory_bytes));
         }
         let execution_threads = std::thread::available_parallelism().unwrap_or(std::num::NonZeroUsize::MIN);
         let resources = Resources { execution_threads, ..Resources::default() };
-        let names: Vec<String> = plans.iter().map(|p| p.name.clone()).collect();
+        let names: Vec<String> = models.iter().map(|p| p.name.clone()).collect();
         let refused = |(at, error): (usize, SetupError)| match names.len() {
             1 => error.to_string(),
             _ => format!("arm `{}`: {error}", names[at]),
         };
-        let spool = spool_folder().filter(|_| matches!(&plans[..], [plan] if is_long(plan)));
+        let spool = spool_folder().filter(|_| matches!(&models[..], [model] if is_long(model)));
         let checkpoint_bytes = self.limits.checkpoint_bytes.min(if spool.is_some() {
             LONG_RUN_CHECKPOINT_BYTES
         } else {
             u64::MAX
         });
-        // A panic here is that of a plan, not of a run.
-        let made = catch_unwind(AssertUnwindSafe(|| match <[Model; 1]>::try_from(plans) {
-            Ok([plan]) => {
-                let run = Simulation::watched(plan, &resources, &mut |iteration| self.solves(iteration));
+        // A panic here is due to a model, not a run.
+        let made = catch_unwind(AssertUnwindSafe(|| match <[Model; 1]>::try_from(models) {
+            Ok([model]) => {
+                let run = Simulation::watched(model, &resources, &mut |iteration| self.solves(iteration));
                 let run = streamed(run.map_err(|error| refused((0, error)))?, spool.as_deref())?;
                 Ok(Lockstep::apart(vec![run]))
             }
-            Err(plans) => Lockstep::new(plans, &resources).map_err(refused),
+            Err(models) => Lockstep::new(models, &resources).map_err(refused),
         }));
         let runs = made.map_err(|panic| format!("the simulator panicked: {}", words(panic.as_ref())))??;
         let script = Script::new(change::list(&runs.runs()[0]));
@@ -347,7 +347,7 @@ impl Runner {
         })
     }
 
-    /// Shows an iteration in progress, and says whether it is to go on.
+    /// Shows an iteration in progress, and returns whether to continue.
     fn solves(&mut self, iteration: &Iteration) -> bool {
         if self.solving.as_deref() != Some(iteration) {
             self.solving = Some(Arc::new(iteration.clone()));
@@ -356,7 +356,7 @@ impl Runner {
         !self.shared.cancel.load(Ordering::Relaxed)
     }
 
-    /// Lets time pass for a moment.
+    /// Advances time by one slice.
     async fn slice(&mut self) -> Result<(), String> {
         if self.speed != Speed::Unlimited {
             self.skip_idle_time(Instant::now() + SLICE)?;
@@ -429,7 +429,7 @@ impl Runner {
     }
 
     /// Runs to a time as fast as possible, showing progress; can be cancelled, and gives way to new orders
-    /// to go elsewhere.
+    /// to seek elsewhere.
     pub(super) async fn run_to(&mut self, at_ns: u64, what: &str) -> Result<(), String> {
         let from_ns = self.live.as_ref().map_or(0, |l| l.runs.now().0);
         let at_ns = self.live.as_ref().map_or(0, |l| at_ns.min(l.runs.end().0));
@@ -556,7 +556,7 @@ impl Runner {
         Ok(())
     }
 
-    /// Saves the state if it is time to: never more than a twentieth of the time is spent on it.
+    /// Saves a checkpoint if one is due, spending at most 5 % of the time on it.
     pub(super) fn checkpoint(&mut self, first: bool) {
         let Some(live) = &mut self.live else { return };
         let now_ns = live.runs.now().0;
@@ -580,7 +580,7 @@ impl Runner {
 }
 
 impl Live {
-    /// From this time on things are different now.
+    /// Discards what is known from this time on.
     fn forget_from(&mut self, at_ns: u64) {
         self.checkpoints.forget_after(at_ns.saturating_sub(1));
         self.marks.retain(|t, _| *t < at_ns);
@@ -589,13 +589,13 @@ impl Live {
         self.epoch += 1;
     }
 
-    /// The run is at its end.
+    /// Whether the run has ended.
     pub(super) fn is_over(&self) -> bool {
         self.finished
     }
 }
 
-/// The same run, which keeps its past in `folder` if one is given. The estimate of its memory relies on that, so a failure refuses it.
+/// The same run, spooled to `folder` if one is given. The estimate of its memory relies on that, so a failure refuses it.
 fn streamed(mut run: Simulation, folder: Option<&Path>) -> Result<Simulation, String> {
     if let Some(folder) = folder {
         run.stream_watched_to(folder).map_err(|error| {
@@ -625,7 +625,7 @@ pub(super) fn stopped((_, error): (usize, impl std::fmt::Display)) -> String {
     error.to_string()
 }
 
-/// What a panic said.
+/// The message of a panic.
 pub fn words(panic: &(dyn Any + Send)) -> &str {
     panic
         .downcast_ref::<&str>()

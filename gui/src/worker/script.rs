@@ -1,4 +1,4 @@
-//! The interventions of a run, and the lists there were before: undo and redo.
+//! The interventions of a run, with their history for undo and redo.
 
 use crate::change::Intervention;
 use std::sync::Arc;
@@ -9,27 +9,27 @@ pub struct Script {
     current: usize,
 }
 
-/// Edits that can be taken back.
+/// Edits that can be undone.
 const EDITS_MAX: usize = 500;
 
 impl Script {
-    /// Starts with what a scenario brings along.
+    /// Starts with a scenario's interventions.
     pub fn new(list: Vec<Intervention>) -> Self {
         Self { lists: vec![Arc::new(list)], current: 0 }
     }
 
-    /// The list in force.
+    /// The current list.
     pub fn list(&self) -> &Arc<Vec<Intervention>> {
         &self.lists[self.current]
     }
 
-    /// Edits that can be taken back, and edits that can be made again. What a scenario brought along counts: each of
-    /// its interventions can be taken back.
+    /// The numbers of edits that can be undone and redone. Each of the scenario's initial
+    /// interventions can be undone too.
     pub fn depth(&self) -> (usize, usize) {
         (self.current + self.lists[0].len(), self.lists.len() - 1 - self.current)
     }
 
-    /// Notes an edit.
+    /// Records an edit.
     pub fn edited(&mut self, list: Vec<Intervention>) {
         self.lists.truncate(self.current + 1);
         self.lists.push(Arc::new(list));
@@ -39,10 +39,10 @@ impl Script {
         self.current = self.lists.len() - 1;
     }
 
-    /// Goes back by one edit; the time from which on things are different, ns.
+    /// Undoes one edit, and returns the time of the first difference, ns.
     pub fn undo(&mut self) -> Option<u64> {
         if self.current == 0 {
-            // What was there at first goes one by one, the latest first.
+            // The initial interventions are undone one by one, the latest first.
             let (last, rest) = self.lists[0].split_last()?;
             let (at_ns, rest) = (last.at_ns, Arc::new(rest.to_vec()));
             self.lists.insert(0, rest);
@@ -53,7 +53,7 @@ impl Script {
         first_difference(&self.lists[self.current], &self.lists[self.current + 1])
     }
 
-    /// Goes forward by one edit; the time from which on things are different, ns.
+    /// Redoes one edit, and returns the time of the first difference, ns.
     pub fn redo(&mut self) -> Option<u64> {
         let next = self.current + 1;
         if next == self.lists.len() {
@@ -90,7 +90,7 @@ mod tests {
         assert_eq!(script.undo(), Some(20));
         assert_eq!(script.redo(), Some(20));
         assert_eq!(script.depth(), (2, 1));
-        // A new edit: what was undone cannot come back.
+        // A new edit clears the redo history.
         script.edited(vec![a.clone()]);
         assert_eq!((script.redo(), script.depth()), (None, (3, 0)));
         (0..3).for_each(|_| _ = script.undo());

@@ -10,7 +10,7 @@ use std::task::{Context, Waker};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// The window's end of the worker. Dropping it stops the thread.
+/// The GUI's handle to the worker. Dropping it stops the thread.
 pub struct Worker {
     orders: Option<Sender<Order>>,
     reports: Receiver<Report>,
@@ -36,7 +36,7 @@ impl Worker {
         Self { orders: Some(orders), reports, shared, thread: thread.ok() }
     }
 
-    /// Asks for something; false when the thread is gone.
+    /// Sends an order; false if the thread is gone.
     pub fn send(&self, order: Order) -> bool {
         self.orders.as_ref().is_some_and(|orders| orders.send(order).is_ok())
     }
@@ -46,7 +46,7 @@ impl Worker {
         self.shared.latest()
     }
 
-    /// The whole run as it was added up last.
+    /// The latest analysis of the whole run.
     pub fn whole(&self) -> Arc<Whole> {
         self.shared.whole()
     }
@@ -56,7 +56,7 @@ impl Worker {
         self.reports.try_recv().ok()
     }
 
-    /// Stops what takes long as soon as possible; where it stands then is where it stays.
+    /// Cancels the long operation as soon as possible; the simulation stays where it is then.
     pub fn cancel(&self) {
         self.shared.cancel.store(true, Ordering::Relaxed);
     }

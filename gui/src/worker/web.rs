@@ -56,7 +56,7 @@ impl Worker {
         Self { limits, state: RefCell::default() }
     }
 
-    /// Asks for something; false if there is no simulation to ask.
+    /// Sends an order; false if there is no simulation.
     pub fn send(&self, order: Order) -> bool {
         let state = &mut *self.state.borrow_mut();
         let opens = matches!(order, Order::Open { .. });
@@ -90,7 +90,7 @@ impl Worker {
         Arc::clone(&state.latest)
     }
 
-    /// The whole run as it was added up last.
+    /// The latest analysis of the whole run.
     pub fn whole(&self) -> Arc<Whole> {
         let state = &mut *self.state.borrow_mut();
         if let Some(whole) = state.channel.as_ref().and_then(|channel| channel.take(WHOLE)) {
@@ -109,7 +109,7 @@ impl Worker {
         Some(report)
     }
 
-    /// Stops what takes long as soon as possible.
+    /// Cancels the long operation as soon as possible.
     pub fn cancel(&self) {
         let state = &mut *self.state.borrow_mut();
         if state.is_opening {

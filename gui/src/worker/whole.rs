@@ -2,10 +2,10 @@
 //! own, as if they ended now.
 //!
 //! **Captures** what `sim_core::observe` says of a finished run. While the run goes on, its record is read as that of a
-//! shorter plan that ends at the present: what is too young to have become final is left out, as a plan's last blocks
+//! shorter model that ends at the present: what is too young to have become final is left out, as a model's last blocks
 //! get time to do so. At the end nothing is left out, and every figure is the report's.
 //!
-//! Must never be true: that the window or the simulation waits for it.
+//! Must never be true: that the GUI or the simulation waits for it.
 
 use super::run::{Runner, words};
 use super::{Report, Shared, available_bytes};
@@ -27,15 +27,15 @@ use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 use web_time::Instant;
 
-/// Between two looks at the whole run while time passes.
+/// The interval between analyses while playing.
 const PAUSE: Duration = Duration::from_millis(700);
-/// The same while nothing moves: dragging along the timeline makes many stops.
+/// The same while paused, since dragging along the timeline makes many stops.
 const REST: Duration = Duration::from_millis(150);
 
 /// All runs so far, in the words and numbers of the report.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Whole {
-    /// Of which simulations; 0: none yet.
+    /// The generation of the simulations; 0 before the first.
     pub generation: u64,
     /// Counts changes of their past.
     pub epoch: u64,
@@ -59,10 +59,10 @@ pub struct Whole {
     pub digests: Vec<String>,
 }
 
-/// What the worker knows of the thread.
+/// The worker's handle to the analysis thread.
 pub struct Analyst {
     busy: Arc<AtomicBool>,
-    /// What the last time cost, ms: adding up on the thread, and copying here.
+    /// The cost of the last update, ms: analysing on the thread, and copying here.
     cost_ms: Arc<AtomicU64>,
     copying: Duration,
     started: Option<Instant>,
@@ -71,7 +71,7 @@ pub struct Analyst {
 }
 
 impl Analyst {
-    /// Nothing added up yet.
+    /// Nothing is analysed yet.
     pub fn new() -> Self {
         Self {
             busy: Arc::default(),
@@ -82,11 +82,11 @@ impl Analyst {
         }
     }
 
-    /// How long to wait until the next time, while time passes or not.
+    /// The delay until the next update, while playing or paused.
     fn pause(&self, playing: bool) -> Duration {
         let Some(started) = self.started else { return Duration::ZERO };
         let cost = Duration::from_millis(self.cost_ms.load(Ordering::Relaxed));
-        // Not more than a twentieth of the worker's time, and a quarter of another processor's.
+        // At most 5 % of the worker's time, and 25 % of another core's.
         let least =
             if playing { PAUSE.max(self.copying * 20).max(cost * 4) } else { REST.max(self.copying * 2) };
         least.saturating_sub(started.elapsed())
@@ -94,7 +94,7 @@ impl Analyst {
 }
 
 impl Runner {
-    /// Has the whole run added up anew if there is more of it than was known; how long to wait where it is too early.
+    /// Recomputes a stale summary of the run; returns how long to wait if it is too early.
     pub(super) fn sum_up(&mut self) -> Option<Duration> {
         let live = self.live.as_ref()?;
         let (generation, epoch, at_ns, finished) =
@@ -111,7 +111,7 @@ impl Runner {
         if !finished && !wait.is_zero() {
             return Some(wait);
         }
-        // Without room for a copy it is told at the end only.
+        // Without memory for a copy, it is reported only at the end.
         let room = available_bytes().is_none_or(|free| free / 4 > live.runs.checkpoint_bytes() as u64);
         if !room && !finished {
             return None;
@@ -160,7 +160,7 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<&'static Met
     let record = |run: Simulation| {
         let over = run.is_finished();
         let record = run.finish();
-        // Warnings would speak of the blocks that are still in flight.
+        // Warnings would be about the blocks that are still in flight.
         if over { record } else { RunRecord { warnings: Vec::new(), ..record.cut_short() } }
     };
     let records: Vec<RunRecord> = runs.into_iter().map(record).collect();
