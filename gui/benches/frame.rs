@@ -1,11 +1,11 @@
-//! What a frame costs the window's thread: laying out, drawing and tessellating all panels, without
-//! rasterisation. 8 ms leave room for 60 pictures a second.
+//! The cost of a frame on the UI thread: laying out, drawing and tessellating all panels, without
+//! rasterisation. 8 ms leave room for 60 frames per second.
 //!
 //!     cargo bench -p gui --profile dist --bench frame
 //!
-//! Four things: a frame with a block on its way, by number of nodes; the same with three runs side by side, and with 50 venues;
-//! and, said once and not sampled, the longest frame while a run of 100,000 nodes is set up and runs at full
-//! speed: the window is never to freeze, whatever the worker does.
+//! Four cases: a frame with a block in flight, by number of nodes; the same with three runs side by side, and with 50 venues;
+//! and, measured once, the longest frame while a run of 100,000 nodes is set up and runs at full
+//! speed: the GUI must never freeze, whatever the worker does.
 
 use criterion::{Criterion, criterion_group, criterion_main};
 use eframe::egui::{Context, Pos2, RawInput, Rect, vec2};
@@ -34,7 +34,7 @@ fn economy() -> PathBuf {
     path
 }
 
-/// A window without a screen.
+/// A headless window.
 struct Window {
     context: Context,
     app: App,
@@ -77,7 +77,7 @@ fn frames(criterion: &mut Criterion) {
         let mut window = Window::new();
         window.app.open(&scenario(nodes));
         window.wait();
-        // Slow, so that a block is on its way all the time.
+        // Slow, so that a block is always in flight.
         window.app.set_speed(0.02);
         group.bench_function(format!("{nodes} nodes"), |bencher| bencher.iter(|| black_box(window.draw())));
         if nodes == 10_000 {
@@ -104,7 +104,7 @@ fn frames(criterion: &mut Criterion) {
     group.finish();
 }
 
-/// The longest and the 99th percentile of frames from opening a file until 20 s later.
+/// The maximum and p99 frame time in the 20 s after opening a file.
 fn longest(_: &mut Criterion) {
     let mut window = Window::new();
     window.draw();

@@ -2,7 +2,7 @@
 //!
 //!     cargo bench -p gui --profile dist --bench soak -- --minutes 3
 //!
-//! Prints the resident memory and its peak over simulated time, and at last the peak relative to that after a tenth of the
+//! Prints the resident memory and its peak over simulated time, and finally the peak relative to that after 10 % of the
 //! time. Linux only. Without `--minutes` it runs for some seconds only. With `--fixed-state`, users only send transfers among few
 //! accounts, so that the EVM's state does not grow.
 

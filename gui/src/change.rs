@@ -1,4 +1,4 @@
-//! Interventions: how they are made, what they say in words, and what is in force at a time.
+//! Interventions: applying them, describing them, and the settings in effect at a time.
 
 pub use sim_core::Model;
 pub use sim_core::net::params::Scope;
@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A factor of one, parts per million.
 pub const ONE_PPM: u64 = 1_000_000;
 
-/// All interventions of a simulation, those to come included.
+/// All interventions of a simulation, including future ones.
 pub fn list(simulation: &Simulation) -> Vec<Intervention> {
     simulation.interventions().to_vec()
 }
@@ -23,31 +23,31 @@ pub fn list(simulation: &Simulation) -> Vec<Intervention> {
 /// Makes a change at the simulation's present time.
 ///
 /// # Errors
-/// Why the simulation cannot be changed so.
+/// The simulation refuses the change.
 pub fn apply(simulation: &mut Simulation, change: Change) -> Result<Intervention, String> {
     simulation.apply(change).map_err(|e| e.to_string())
 }
 
-/// Replaces the interventions; those in force must be among them.
+/// Replaces the interventions; those in effect must be among them.
 ///
 /// # Errors
-/// Why not.
+/// The list is refused.
 pub fn replace(simulation: &mut Simulation, list: &[Intervention]) -> Result<(), String> {
     simulation.set_interventions(list.to_vec()).map_err(|e| e.to_string())
 }
 
 /// A change in words.
-pub fn words(change: &Change, plan: &Model) -> String {
-    let of = |scope: Scope| match scope {
+pub fn words(change: &Change, model: &Model) -> String {
+    let scope_words = |scope: Scope| match scope {
         Scope::All => "everywhere".to_owned(),
-        Scope::Region(region) => format!("in {}", region_name(plan, region)),
+        Scope::Region(region) => format!("in {}", region_name(model, region)),
         Scope::Node(node) => format!("at node {node}"),
-        _ => format!("({})", conditions(scope.into(), plan)),
+        _ => format!("({})", conditions(scope.into(), model)),
     };
     let factor = |ppm: u64| format!("{}x", format::three_digits(ppm as f64 / 1e6));
     match change {
         Change::Bandwidth { of: scope, factor_ppm } => {
-            format!("bandwidth {} {}", factor(*factor_ppm), of(*scope))
+            format!("bandwidth {} {}", factor(*factor_ppm), scope_words(*scope))
         }
         Change::Latency { factor_ppm } => format!("latency {}", factor(*factor_ppm)),
         Change::ExecutionSpeed { factor_ppm } => format!("execution speed {}", factor(*factor_ppm)),
@@ -57,30 +57,32 @@ pub fn words(change: &Change, plan: &Model) -> String {
         Change::Algorithm(Algorithm::BlockStm) => "parallel execution (Block-STM)".to_owned(),
         Change::Algorithm(Algorithm::AccessList) => "execution with block-level access lists".to_owned(),
         Change::GasLimit { gas } => format!("gas limit {}gas", format::prefixed(*gas as f64)),
-        Change::Pipeline(pipeline) => format!("blocks are executed {}", when(*pipeline, plan)),
+        Change::Pipeline(pipeline) => format!("blocks are executed {}", when(*pipeline, model)),
         Change::VotesBy { ns } => format!("votes due after {}", format::duration(*ns)),
         Change::PayloadDue { ns } => format!("payloads due after {}", format::duration(*ns)),
         Change::Load { factor_ppm } => format!("load {}", factor(*factor_ppm)),
-        Change::Kill { of: scope } => format!("nodes fail {}", of(*scope)),
-        Change::Restore { of: scope } => format!("nodes recover {}", of(*scope)),
-        Change::Partition { of: scope } => format!("nodes are cut off {}", of(*scope)),
+        Change::Kill { of: scope } => format!("nodes fail {}", scope_words(*scope)),
+        Change::Restore { of: scope } => format!("nodes recover {}", scope_words(*scope)),
+        Change::Partition { of: scope } => format!("nodes are cut off {}", scope_words(*scope)),
         Change::Heal => "the partition heals".to_owned(),
         Change::Behave { of: scope, behaviour } if *behaviour == Default::default() => {
-            format!("nodes behave honestly {}", of(*scope))
+            format!("nodes behave honestly {}", scope_words(*scope))
         }
-        Change::Behave { of: scope, .. } => format!("nodes misbehave {}", of(*scope)),
-        Change::Churn { of: scope, .. } => format!("nodes fail and recover at random {}", of(*scope)),
-        Change::Only { of: scope, change } => format!("{} {}", words(change, plan), of(*scope)),
+        Change::Behave { of: scope, .. } => format!("nodes misbehave {}", scope_words(*scope)),
+        Change::Churn { of: scope, .. } => {
+            format!("nodes fail and recover at random {}", scope_words(*scope))
+        }
+        Change::Only { of: scope, change } => format!("{} {}", words(change, model), scope_words(*scope)),
     }
 }
 
 /// A selector in words.
-fn conditions(selector: Selector, plan: &Model) -> String {
-    let client = |index: usize| plan.nodes.clients.get(index).map_or("?", |(client, _)| &client.name);
+fn conditions(selector: Selector, model: &Model) -> String {
+    let client = |index: usize| model.nodes.clients.get(index).map_or("?", |(client, _)| &client.name);
     let conditions = [
         selector.role.map(|role| role.plural().to_owned()),
-        selector.region.map(|region| region_name(plan, region)),
-        selector.hardware.map(|class| format!("hardware class {}", class_name(plan, class))),
+        selector.region.map(|region| region_name(model, region)),
+        selector.hardware.map(|class| format!("hardware class {}", class_name(model, class))),
         selector.client.map(|index| format!("client {}", client(index))),
         selector.node.map(|node| format!("node {node}")),
         selector.share.map(|(measure, ppm)| {
@@ -91,25 +93,25 @@ fn conditions(selector: Selector, plan: &Model) -> String {
 }
 
 /// When blocks are executed, in words.
-pub fn when(pipeline: Pipeline, plan: &Model) -> String {
+pub fn when(pipeline: Pipeline, model: &Model) -> String {
     match pipeline {
-        Pipeline::BeforeVoting => format!("before {}", Terms::of(Some(plan)).act),
-        Pipeline::AfterVoting => format!("after {}", Terms::of(Some(plan)).act),
+        Pipeline::BeforeVoting => format!("before {}", Terms::of(Some(model)).act),
+        Pipeline::AfterVoting => format!("after {}", Terms::of(Some(model)).act),
         Pipeline::Deferred { blocks } => format!("{blocks} blocks later"),
     }
 }
 
 /// Name of a region.
-pub fn region_name(plan: &Model, region: usize) -> String {
-    plan.network.latency.regions.get(region).map_or_else(|| "?".to_owned(), |r| format::name(&r.name))
+pub fn region_name(model: &Model, region: usize) -> String {
+    model.network.latency.regions.get(region).map_or_else(|| "?".to_owned(), |r| format::name(&r.name))
 }
 
 /// Name of a hardware class.
-pub fn class_name(plan: &Model, class: usize) -> String {
-    plan.nodes.hardware.get(class).map_or_else(|| "?".to_owned(), |(class, _)| format::name(&class.name))
+pub fn class_name(model: &Model, class: usize) -> String {
+    model.nodes.hardware.get(class).map_or_else(|| "?".to_owned(), |(class, _)| format::name(&class.name))
 }
 
-/// What is in force at a time.
+/// The settings in effect at a time.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Levels {
     /// Factor on all links, ppm.
@@ -130,24 +132,24 @@ pub struct Levels {
     pub pipeline: Option<Pipeline>,
     /// When its votes are due after a slot's start, ns; 0: there are no slots.
     pub votes_by_ns: u64,
-    /// When its payloads are, where they follow their blocks, ns; 0: they do not.
+    /// When its payloads are due, if they follow their blocks, ns; otherwise 0.
     pub payload_due_ns: u64,
-    /// Factor on what users send, ppm.
+    /// Factor on user demand, ppm.
     pub load_ppm: u64,
-    /// Transactions a second that users send without a factor, thousandths; 0: no users.
+    /// Unscaled user demand, thousandths of transactions per second; 0 without users.
     pub rate_milli_tps: u64,
     /// Regions that are down.
     pub down: BTreeSet<usize>,
 }
 
 impl Levels {
-    /// What a plan starts with.
-    pub fn of(plan: &Model) -> Self {
-        let chain = plan.chains.first();
+    /// A model's initial settings.
+    pub fn of(model: &Model) -> Self {
+        let chain = model.chains.first();
         let users = chain
             .and_then(|c| c.workload.users())
             .into_iter()
-            .chain(plan.rollups.iter().map(|fleet| &fleet.demand));
+            .chain(model.rollups.iter().map(|fleet| &fleet.demand));
         let rate = users.map(|users| users.rate_milli_tps).sum();
         let slots = chain.and_then(|c| c.consensus.slots());
         let payload = slots.and_then(|slots| slots.payload.as_ref());
@@ -168,25 +170,26 @@ impl Levels {
         }
     }
 
-    /// What is in force after the interventions up to `now_ns`.
-    pub fn at(plan: &Model, list: &[Intervention], now_ns: u64) -> Self {
-        let mut levels = Self::of(plan);
+    /// The settings after the interventions up to `now_ns`.
+    pub fn at(model: &Model, list: &[Intervention], now_ns: u64) -> Self {
+        let mut levels = Self::of(model);
         list.iter().filter(|i| i.at_ns <= now_ns).for_each(|i| levels.make(&i.change));
         levels
     }
 
-    /// What is in force for the nodes of a scope, as far as changes for all nodes or for this very scope have set it.
-    pub fn within(plan: &Model, list: &[Intervention], now_ns: u64, of: Scope) -> Self {
-        let mut levels = Self::of(plan);
+    /// The settings of a scope's nodes, counting only changes for all nodes or for exactly this scope.
+    pub fn within(model: &Model, list: &[Intervention], now_ns: u64, scope: Scope) -> Self {
+        let mut levels = Self::of(model);
         let changes = list.iter().filter(|i| i.at_ns <= now_ns).map(|i| &i.change);
-        for change in changes.filter(|change| change.scope().is_none_or(|own| own == of || own == Scope::All))
+        for change in changes
+            .filter(|change| change.scope().is_none_or(|changed| changed == scope || changed == Scope::All))
         {
             levels.make(&change.clone().only(Scope::All));
         }
         levels
     }
 
-    /// A change takes effect.
+    /// Applies a change.
     pub fn make(&mut self, change: &Change) {
         match *change {
             Change::Bandwidth { of: Scope::All, factor_ppm } => {
@@ -220,16 +223,16 @@ impl Levels {
     }
 }
 
-/// What is in force at one node after the interventions up to `now_ns`: the factor on its links, ppm,
+/// The state of one node after the interventions up to `now_ns`: the factor on its links, ppm,
 /// and whether it is down.
 pub fn at_node(population: &Population, list: &[Intervention], now_ns: u64, node: u32) -> (u64, bool) {
-    let here = |of: Scope| population.contains(of, node);
+    let here = |scope: Scope| population.contains(scope, node);
     let mut now = (ONE_PPM, false);
     for made in list.iter().filter(|i| i.at_ns <= now_ns) {
         match made.change {
-            Change::Bandwidth { of, factor_ppm } if here(of) => now.0 = factor_ppm,
-            Change::Kill { of } if here(of) => now.1 = true,
-            Change::Restore { of } if here(of) => now.1 = false,
+            Change::Bandwidth { of: scope, factor_ppm } if here(scope) => now.0 = factor_ppm,
+            Change::Kill { of: scope } if here(scope) => now.1 = true,
+            Change::Restore { of: scope } if here(scope) => now.1 = false,
             _ => {}
         }
     }
@@ -244,8 +247,8 @@ mod tests {
     #[test]
     fn what_is_in_force_follows_the_list() {
         let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/quickstart.ron");
-        let mut plan = Scenario::load(file).expect("it is shipped").base;
-        plan.nodes.region_weights = vec![(2, 1), (3, 1)];
+        let mut model = Scenario::load(file).expect("it is shipped").base;
+        model.nodes.region_weights = vec![(2, 1), (3, 1)];
         let at = |at_ns: u64, change: Change| Intervention { at_ns, change };
         let list = [
             at(10, Change::Bandwidth { of: Scope::Region(3), factor_ppm: 500_000 }),
@@ -253,13 +256,13 @@ mod tests {
             at(30, Change::Bandwidth { of: Scope::All, factor_ppm: 2_000_000 }),
             at(40, Change::Restore { of: Scope::Region(2) }),
         ];
-        let levels = Levels::at(&plan, &list, 20);
+        let levels = Levels::at(&model, &list, 20);
         assert_eq!((levels.bandwidth_ppm, levels.bandwidth_of[&3]), (ONE_PPM, 500_000));
         assert_eq!(levels.down, BTreeSet::from([2]));
-        let levels = Levels::at(&plan, &list, 99);
+        let levels = Levels::at(&model, &list, 99);
         assert_eq!((levels.bandwidth_ppm, levels.bandwidth_of.len()), (2_000_000, 0));
         assert!(levels.down.is_empty());
-        let population = Population::of(&plan);
+        let population = Population::of(&model);
         let [in_2, in_3] = [2, 3].map(|region| {
             (0..).find(|node| population.contains(Scope::Region(region), *node)).expect("a node")
         });
@@ -271,15 +274,15 @@ mod tests {
         assert_eq!(state(&with_node, 30, in_2), (2_000_000, true));
         assert_eq!(state(&with_node, 99, in_3), (2_000_000, false));
         let half = [at(10, Change::Kill { of: Scope::Nodes { share_ppm: 500_000 } })];
-        let down = (0..plan.nodes.count).filter(|node| state(&half, 10, *node).1);
-        assert_eq!(down.count() as u32, plan.nodes.count.div_ceil(2));
-        assert_eq!(words(&half[0].change, &plan), "nodes fail (50 % of the nodes)");
-        assert_eq!(words(&list[0].change, &plan), "bandwidth 0.50x in sa-east-1");
+        let down = (0..model.nodes.count).filter(|node| state(&half, 10, *node).1);
+        assert_eq!(down.count() as u32, model.nodes.count.div_ceil(2));
+        assert_eq!(words(&half[0].change, &model), "nodes fail (50 % of the nodes)");
+        assert_eq!(words(&list[0].change, &model), "bandwidth 0.50x in sa-east-1");
         let mut selector = Selector::from(Scope::Region(3));
         selector.share = Some((ShareOf::Stake, 300_000));
         let slower = [at(10, Change::ExecutionSpeed { factor_ppm: 500_000 }.only(selector.into()))];
-        assert_eq!(words(&slower[0].change, &plan), "execution speed 0.50x (sa-east-1, 30 % of the stake)");
-        let speed = |of: Scope| Levels::within(&plan, &slower, 10, of).execution_ppm;
+        assert_eq!(words(&slower[0].change, &model), "execution speed 0.50x (sa-east-1, 30 % of the stake)");
+        let speed = |scope: Scope| Levels::within(&model, &slower, 10, scope).execution_ppm;
         assert_eq!([speed(selector.into()), speed(Scope::All)], [500_000, ONE_PPM]);
     }
 }

@@ -1,4 +1,4 @@
-//! Everything that can be done, once: menus, shortcuts and the command palette are made from this list.
+//! The single list of actions, from which menus, shortcuts and the command palette are built.
 
 use crate::app::App;
 use crate::experiments::study_map;
@@ -12,13 +12,13 @@ use eframe::egui::{Context, Key, KeyboardShortcut, Modifiers};
 /// An action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Command {
-    /// A scenario to start from.
+    /// Start a new scenario.
     New,
     /// Choose a file.
     Open,
-    /// The file so far back in the list of recent ones.
+    /// Open the recent file at this index.
     OpenRecent(u8),
-    /// The scenario of that place in the list of those that come with the program.
+    /// Open the shipped scenario at this index.
     OpenShipped(u8),
     /// The same, in the form.
     Ask(u8),
@@ -28,99 +28,99 @@ pub enum Command {
     Answer,
     /// Double a setting of the chosen fleet, or halve it.
     Vary(Setting, bool),
-    /// Make an arm of those changes.
+    /// Turn those changes into an arm.
     KeepAsArm,
-    /// Take them back.
+    /// Revert them.
     DropVariation,
     /// Loop the shown block slowly.
     ReplayBlock,
     /// End the loop and the zoom.
     WholeTimeline,
-    /// Run the cell of that place in the study's map.
+    /// Run the cell at this index in the study's map.
     RunMapCell(u8),
-    /// Turn to a page.
+    /// Switch to a page.
     Show(Page),
     /// Save the text, interventions included.
     Save,
     /// Save it under another name.
     SaveAs,
-    /// Copy a link that carries it.
+    /// Copy a link that contains it.
     CopyLink,
-    /// Back to what is saved.
+    /// Revert to the saved text.
     Revert,
     /// Run the text in the editor.
     RunText,
     /// Play or pause.
     PlayPause,
-    /// Play; faster if it plays.
+    /// Play, or speed up if playing.
     PlayFaster,
     /// Pause.
     Pause,
-    /// Back to the block before.
+    /// Go to the previous block.
     BlockBack,
-    /// On to the next block.
+    /// Go to the next block.
     BlockForward,
-    /// One event on.
+    /// Step one event.
     EventForward,
     /// Twice the speed.
     Faster,
     /// Half the speed.
     Slower,
-    /// One simulated second a second.
+    /// Run in real time.
     RealTime,
     /// No limit on speed.
     FullSpeed,
     /// Back to the start.
     ToStart,
-    /// Stop what takes long.
+    /// Cancel the work in progress.
     Cancel,
-    /// Finished result folders.
+    /// Open result folders.
     Results,
     /// Choose runs to see side by side.
     Compare,
     /// Back to one run.
     EndComparison,
-    /// Where an arm parts from the base.
+    /// Find where an arm diverges from the base.
     FirstDifference,
-    /// Take the last intervention back.
+    /// Undo the last intervention.
     Undo,
-    /// Make it again.
+    /// Redo it.
     Redo,
-    /// Run the scenario anew.
+    /// Restart the scenario.
     Restart,
-    /// Write a picture of the window.
+    /// Save a screenshot.
     ExportPicture,
-    /// Write what all panels show as drawings and numbers.
+    /// Export the drawings and numbers of all panels.
     ExportAll,
-    /// The numbers beside all plots.
+    /// Toggle the numbers beside all plots.
     Numbers,
     /// Find a command.
     Palette,
-    /// All keys.
+    /// List all shortcuts.
     Shortcuts,
-    /// Write in the scenario's text.
+    /// Edit the scenario's text.
     Editor,
-    /// The panel of that place in the registry: into the window or out of it.
+    /// Show or hide the panel at this index in the registry.
     TogglePanel(u8),
     /// Show the newest block.
     FollowNewest,
-    /// Nothing chosen.
+    /// Clear the selection.
     ClearSelection,
-    /// Dark or light.
+    /// Toggle the theme.
     ToggleTheme,
     /// Larger text.
     LargerText,
     /// Smaller text.
     SmallerText,
-    /// Text as it was.
+    /// Reset the text size.
     NormalText,
-    /// Panels where they were.
+    /// Reset the layout.
     ResetLayout,
     /// Close the window.
     Quit,
 }
 
-/// Where a command stands in the menus.
+/// The menu of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Menu {
     /// Files.
@@ -129,7 +129,7 @@ pub enum Menu {
     Edit,
     /// Time.
     Run,
-    /// Look.
+    /// Appearance.
     View,
 }
 
@@ -148,7 +148,7 @@ impl Menu {
     }
 }
 
-/// What is known of a command.
+/// A command's metadata.
 pub struct Info {
     /// Its name, as menus and palette show it.
     pub name: &'static str,
@@ -175,7 +175,7 @@ const fn command_shift(key: Key) -> KeyboardShortcut {
 }
 
 impl Command {
-    /// All that are always the same, in the order of the menus. [`Self::listed`] has the others, too.
+    /// All static commands, in menu order. [`Self::listed`] adds the others.
     pub const ALL: [Self; 49] = [
         Self::New,
         Self::Open,
@@ -294,7 +294,7 @@ impl Command {
         Info { name, menu, keys }
     }
 
-    /// All that can be named now, those included that depend on what there is.
+    /// All current commands, including the dynamic ones.
     pub fn listed(app: &App) -> Vec<Self> {
         let count = |n: usize| u8::try_from(n).unwrap_or(u8::MAX);
         let recent = (0..count(app.settings.recent.len())).map(Self::OpenRecent);
@@ -303,7 +303,7 @@ impl Command {
         Self::ALL.into_iter().chain(recent).chain(shipped).chain(panels).collect()
     }
 
-    /// Its name, with what it is about.
+    /// Its name, with its subject.
     pub fn title(self, app: &App) -> String {
         match self {
             Self::OpenRecent(n) => app.settings.recent.get(usize::from(n)).map_or_else(String::new, |path| {
@@ -321,7 +321,7 @@ impl Command {
         }
     }
 
-    /// Whether it can be done now.
+    /// Whether it is enabled now.
     pub fn is_enabled(self, app: &App) -> bool {
         let frame = &app.session.frame;
         let (is_live, is_form) = (app.pages.shown == Page::Live, app.pages.shown == Page::Experiments);
@@ -365,7 +365,7 @@ impl Command {
         }
     }
 
-    /// Does it.
+    /// Executes it.
     pub fn run(self, app: &mut App, context: &Context) {
         if !self.is_enabled(app) {
             return;
@@ -386,9 +386,10 @@ impl Command {
             Self::ToStart => app.session.seek(0),
             Self::Results => app.choose_results(),
             Self::Answer => app.answer(context),
-            Self::AnswerShipped(n) => {
-                shipped::all().nth(n.into()).into_iter().for_each(|own| app.request(Intent::Answer(own)))
-            }
+            Self::AnswerShipped(n) => shipped::all()
+                .nth(n.into())
+                .into_iter()
+                .for_each(|scenario| app.request(Intent::Answer(scenario))),
             Self::Vary(setting, doubles) => app.vary(setting, doubles),
             Self::KeepAsArm | Self::DropVariation => app.end_variation(self == Self::KeepAsArm),
             Self::ReplayBlock => app.session.replay_block(),
@@ -465,8 +466,8 @@ impl Command {
         }
     }
 
-    /// Commands whose keys were pressed. Plain keys count only while nobody types; while somebody does, undo and
-    /// redo are about the text. Nothing counts while a question waits for its answer.
+    /// Commands whose keys were pressed. While the user types, plain keys are ignored, and undo and
+    /// redo apply to the text. All keys are ignored while a question is open.
     pub fn pressed(context: &Context, without_plain_keys: bool) -> Vec<Self> {
         let typing = context.egui_wants_keyboard_input();
         let writing = context.text_edit_focused();
@@ -481,7 +482,7 @@ impl Command {
             all.sort_by_key(|(count, ..)| std::cmp::Reverse(*count));
             for (count, command, shortcut) in all {
                 let of_text = writing && matches!(command, Self::Undo | Self::Redo);
-                // No letter is typed with a function key.
+                // Function keys type no text.
                 let plain = count == 0 && shortcut.logical_key != Key::F1;
                 if !(plain && (typing || without_plain_keys) || of_text) && input.consume_shortcut(shortcut) {
                     pressed.push(command);
@@ -491,7 +492,7 @@ impl Command {
         pressed
     }
 
-    /// Its first keys as text, empty without.
+    /// Its first shortcut as text; empty without one.
     pub fn keys_text(self, context: &Context) -> String {
         self.info().keys.first().map(|k| context.format_shortcut(k)).unwrap_or_default()
     }

@@ -1,4 +1,4 @@
-//! Comparisons: which runs stand side by side, what can be chosen for it, and their numbers with differences.
+//! Comparisons: the runs side by side, the candidates for them, and their numbers with differences.
 //!
 //! Numbers are taken over the slots whose block is known in all runs, so that none is ahead of another.
 
@@ -14,22 +14,22 @@ use sim_core::simulation::snapshot::{BlockSummary, Histogram, Snapshot};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// Runs side by side at most, the base included: more colours cannot be told apart.
+/// The maximum number of runs, including the base: more colours cannot be told apart.
 pub const LANES_MAX: usize = 7;
 
 /// One of the runs.
 pub struct Lane {
     /// Its name: `base`, or the arm's.
     pub name: String,
-    /// What runs.
+    /// Its model.
     pub plan: Arc<Model>,
-    /// Where its nodes are; once it is set up.
+    /// The placement of its nodes, once it is set up.
     pub placement: Option<Arc<Placement>>,
-    /// It repeats the base's blocks; never the base.
+    /// Whether it repeats the base's blocks; false for the base.
     pub paired: bool,
     /// Time between its blocks, ns.
     pub slot_ns: u64,
-    /// Where it parts from the base, once that was looked for.
+    /// Where it diverges from the base, once that was searched for.
     pub diverged: Option<Diverged>,
 }
 
@@ -37,51 +37,51 @@ pub struct Lane {
 pub struct Comparison {
     /// The base first.
     pub lanes: Vec<Lane>,
-    /// Number of the simulation that was put aside.
+    /// The number of the suspended simulation.
     pub alone: u64,
-    /// A first difference is being looked for.
+    /// Whether a first difference is being searched for.
     pub searching: bool,
 }
 
 impl Comparison {
-    /// Of plans, the base first; nothing is set up yet.
-    pub fn new(plans: &[Model], alone: u64) -> Self {
-        let lane = |plan: &Model| Lane {
-            name: format::name(&plan.name),
-            plan: Arc::new(plan.clone()),
+    /// A comparison of models, the base first; nothing is set up yet.
+    pub fn new(models: &[Model], alone: u64) -> Self {
+        let lane = |model: &Model| Lane {
+            name: format::name(&model.name),
+            plan: Arc::new(model.clone()),
             placement: None,
             paired: false,
-            slot_ns: slot_ns(plan),
+            slot_ns: slot_ns(model),
             diverged: None,
         };
-        Self { lanes: plans.iter().map(lane).collect(), alone, searching: false }
+        Self { lanes: models.iter().map(lane).collect(), alone, searching: false }
     }
 
-    /// The runs are set up.
+    /// Records that the runs are set up.
     pub fn set_up(&mut self, placements: Vec<Arc<Placement>>, paired: &[bool]) {
         for ((lane, placement), paired) in self.lanes.iter_mut().zip(placements).zip(paired) {
             (lane.placement, lane.paired) = (Some(placement), *paired);
         }
     }
 
-    /// Notes where an arm parts from the base; in words.
-    pub fn diverged(&mut self, arm: usize, found: Diverged) -> String {
-        self.lanes[arm].diverged = Some(found);
+    /// Records where an arm diverges from the base, and describes it.
+    pub fn diverged(&mut self, arm: usize, diverged: Diverged) -> String {
+        self.lanes[arm].diverged = Some(diverged);
         self.difference(arm).unwrap_or_default()
     }
 
-    /// Where an arm parts from the base: when, by which event, and which settings differ; `None` before it was looked
-    /// for.
+    /// Where an arm diverges from the base: when, by which event, and which settings differ; `None` before the
+    /// search.
     pub fn difference(&self, arm: usize) -> Option<String> {
         let lane = self.lanes.get(arm)?;
-        let found = lane.diverged.as_ref()?;
-        let node = found.nodes.first().copied().unwrap_or(0);
-        let at = format::clock_ns(found.at_ns);
-        let event = match &found.cause {
-            Some(cause) => happened(cause, node, &lane.name, found.at_ns),
+        let diverged = lane.diverged.as_ref()?;
+        let node = diverged.nodes.first().copied().unwrap_or(0);
+        let at = format::clock_ns(diverged.at_ns);
+        let event = match &diverged.cause {
+            Some(cause) => happened(cause, node, &lane.name, diverged.at_ns),
             None => format!("Node {node} diverges from then on"),
         };
-        let others = match found.nodes.len() {
+        let others = match diverged.nodes.len() {
             0 | 1 => String::new(),
             n => format!(" ({} differ at that moment)", format::plural(n as u64, "node")),
         };
@@ -112,25 +112,25 @@ fn happened(cause: &Cause, node: u32, arm: &str, at_ns: u64) -> String {
     format!("Node {node} {act} in {one}{later}")
 }
 
-/// Time between a plan's blocks, ns.
-pub fn slot_ns(plan: &Model) -> u64 {
-    plan.chains.first().map_or(1_000_000_000, |c| c.consensus.interval_ns())
+/// Time between a model's blocks, ns.
+pub fn slot_ns(model: &Model) -> u64 {
+    model.chains.first().map_or(1_000_000_000, |c| c.consensus.interval_ns())
 }
 
-/// A run that could stand beside the base.
+/// A run that could be compared with the base.
 #[derive(Clone)]
 pub struct Candidate {
     /// The run.
     pub plan: Model,
-    /// What is different in it.
+    /// Its differences from the base.
     pub differences: Vec<String>,
 }
 
 impl Candidate {
-    /// A plan, with its differences from the base.
-    pub fn new(base: &Model, plan: Model) -> Self {
-        let unnamed = Model { name: base.name.clone(), ..plan.clone() };
-        Self { differences: differences(base, &unnamed), plan }
+    /// A model, with its differences from the base.
+    pub fn new(base: &Model, model: Model) -> Self {
+        let unnamed = Model { name: base.name.clone(), ..model.clone() };
+        Self { differences: differences(base, &unnamed), plan: model }
     }
 }
 
@@ -141,21 +141,21 @@ const CURRENT: &str = "current settings";
 pub fn candidates(session: &Session) -> Vec<Candidate> {
     let Some(opened) = &session.opened else { return Vec::new() };
     let base = &opened.scenario.base;
-    let mut plans = opened.scenario.arms.clone();
+    let mut models = opened.scenario.arms.clone();
     let made = &session.frame.interventions;
     if session.comparison.is_none() && **made != base.interventions {
         let name = CURRENT.to_owned();
-        plans.push(Model { name, interventions: made.to_vec(), ..base.clone() });
+        models.push(Model { name, interventions: made.to_vec(), ..base.clone() });
     }
-    plans.into_iter().map(|plan| Candidate::new(base, plan)).collect()
+    models.into_iter().map(|model| Candidate::new(base, model)).collect()
 }
 
-/// A line of numbers, one a run.
+/// A row of numbers, one per run.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
-    /// What it is.
+    /// Its label.
     pub name: String,
-    /// Unit of the numbers as they leave the window, empty of words.
+    /// The unit of the exported numbers; empty for words.
     pub unit: String,
     /// By run.
     pub cells: Vec<Cell>,
@@ -164,7 +164,7 @@ pub struct Row {
 /// A number of a run.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Cell {
-    /// As one reads it.
+    /// The formatted value.
     pub text: String,
     /// In the row's unit.
     pub value: Option<f64>,
@@ -172,12 +172,12 @@ pub struct Cell {
     pub change: Option<f64>,
 }
 
-/// What the numbers of a row are.
+/// The kind of a row's numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Measure {
     /// Times, ns.
     Time,
-    /// So many of a unit, of which there are thousands and millions.
+    /// A count of a unit, in the thousands or millions.
     Rate(&'static str),
 }
 
@@ -190,7 +190,7 @@ impl Measure {
         }
     }
 
-    /// The unit of a number that leaves the window, and how many of the row's make one.
+    /// The unit of an exported number, and its size in the row's unit.
     fn unit(self) -> (&'static str, f64) {
         match self {
             Self::Time => ("ms", 1e6),
@@ -220,7 +220,7 @@ pub fn words(name: &str, texts: impl Iterator<Item = String>) -> Row {
     Row { name: name.to_owned(), unit: String::new(), cells }
 }
 
-/// The rows under the names of the runs, as they leave the window.
+/// The rows under the names of the runs, for export.
 pub fn data(names: &[String], rows: &[Row]) -> DataTable {
     let changes = names.iter().skip(1).map(|name| format!("{name}: change (%)"));
     let heads = ["quantity".to_owned(), "unit".to_owned()];
@@ -239,18 +239,18 @@ pub fn data(names: &[String], rows: &[Row]) -> DataTable {
     table
 }
 
-/// The numbers of runs at one time, with their plans.
-pub fn rows(snapshots: &[&Snapshot], plans: &[&Model]) -> Vec<Row> {
+/// The numbers of runs at one time, with their models.
+pub fn rows(snapshots: &[&Snapshot], models: &[&Model]) -> Vec<Row> {
     let blocks = common(snapshots);
     let median = |f: &dyn Fn(&BlockSummary) -> Option<u64>| -> Vec<Option<f64>> {
         blocks.iter().map(|of_run| middle(of_run.iter().filter_map(|b| f(b)))).collect()
     };
-    // As the report has it: the chain's blocks over all slots after the warm-up that are over.
+    // As in the report: the chain's blocks over all completed slots after the warm-up.
     let rate = |f: &dyn Fn(&Rate) -> f64| -> Vec<Option<f64>> {
-        let carried = |(snapshot, plan): (&&Snapshot, &&Model)| {
-            Clock::of(snapshot, plan)?.measured_rate().as_ref().map(f)
+        let carried = |(snapshot, model): (&&Snapshot, &&Model)| {
+            Clock::of(snapshot, model)?.measured_rate().as_ref().map(f)
         };
-        snapshots.iter().zip(plans).map(carried).collect()
+        snapshots.iter().zip(models).map(carried).collect()
     };
     let waits = |pick: &dyn Fn(&Snapshot) -> Vec<Histogram>, permille: u32| -> Vec<Option<f64>> {
         let wait = |s: &&Snapshot| {
@@ -322,10 +322,10 @@ mod tests {
         let (base, arm) =
             (snapshot(&[(1, 100), (2, 300), (3, 9_000)]), snapshot(&[(1, 50), (2, 150), (9, 1)]));
         let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/quickstart.ron");
-        let mut plan = Scenario::load(file).expect("it is shipped").base;
-        (plan.run.warm_up, plan.run.blocks) = (0, 10);
-        let seconds = 10.0 * slot_ns(&plan) as f64 / 1e9;
-        let rows = rows(&[&base, &arm], &[&plan; 2]);
+        let mut model = Scenario::load(file).expect("it is shipped").base;
+        (model.run.warm_up, model.run.blocks) = (0, 10);
+        let seconds = 10.0 * slot_ns(&model) as f64 / 1e9;
+        let rows = rows(&[&base, &arm], &[&model; 2]);
         let by_name = |name: &str| rows.iter().find(|r| r.name.starts_with(name)).expect("a row");
         assert_eq!(
             by_name("network").cells[1],

@@ -1,9 +1,9 @@
-//! What leaves the window: the numbers of a panel as CSV, its drawing as SVG, its picture as PNG.
+//! Export of a panel: its numbers as CSV, its drawing as SVG, its screenshot as PNG.
 //!
 //! A panel implements [`Exportable`] and has all three, and the table beside it. Numbers, table and drawing are
 //! made from the same [`DataTable`] or from what it was made of.
 //!
-//! Must never be true: that a panel writes files itself, that a file that is there is overwritten.
+//! Must never be true: that a panel writes files itself, or that an existing file is overwritten.
 
 mod picture;
 
@@ -18,22 +18,22 @@ use std::path::{Path, PathBuf};
 /// The name of the folder that exports go to.
 pub const FOLDER: &str = if cfg!(target_family = "wasm") { "Downloads" } else { "exports" };
 
-/// What can be taken out of the window.
+/// Something that can be exported.
 pub trait Exportable {
-    /// Names its files, without an ending.
+    /// The name of its files, without an extension.
     fn stem(&self) -> &str;
 
     /// The numbers it shows; `None` where there are none (yet).
     fn numbers(&self, session: &Session) -> Option<DataTable>;
 
-    /// Its drawing on white ground: a whole SVG document; `None` where there is nothing to draw (yet).
+    /// Its drawing on a white background, as an SVG document; `None` if there is nothing to draw (yet).
     fn drawing(&self, session: &Session) -> Option<String>;
 }
 
-/// A form in which a panel can leave the window.
+/// An export format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
-    /// The picture on the screen.
+    /// A screenshot.
     Png,
     /// The drawing.
     Svg,
@@ -45,7 +45,7 @@ impl Form {
     /// All.
     pub const ALL: [Self; 3] = [Self::Png, Self::Svg, Self::Csv];
 
-    /// As a menu says it.
+    /// Its menu label.
     pub fn name(self) -> &'static str {
         match self {
             Self::Png => "Image (PNG)",
@@ -56,16 +56,16 @@ impl Form {
 }
 
 /// The drawing or the numbers of a panel: the name of the file and its contents; `None` where there is nothing.
-pub fn document(of: &dyn Exportable, session: &Session, form: Form) -> Option<(String, Vec<u8>)> {
+pub fn document(panel: &dyn Exportable, session: &Session, form: Form) -> Option<(String, Vec<u8>)> {
     let (ending, text) = match form {
-        Form::Svg => ("svg", of.drawing(session)?),
-        Form::Csv => ("csv", of.numbers(session)?.csv()),
+        Form::Svg => ("svg", panel.drawing(session)?),
+        Form::Csv => ("csv", panel.numbers(session)?.csv()),
         Form::Png => return None,
     };
-    Some((format!("{}.{ending}", of.stem()), text.into_bytes()))
+    Some((format!("{}.{ending}", panel.stem()), text.into_bytes()))
 }
 
-/// Writes a file under its name, or with a number after it where that is taken. A browser downloads it.
+/// Writes a file, adding a number to its name if that is taken. A browser downloads it.
 ///
 /// # Errors
 /// The folder or the file cannot be made or written; the message names it.

@@ -1,4 +1,4 @@
-//! Numbers as people read them, beside those of `sim_core::observe::format`.
+//! Human-readable numbers, in addition to those of `sim_core::observe::format`.
 
 pub use sim_core::observe::format::{count, duration, percent, prefixed, three_digits};
 
@@ -39,7 +39,7 @@ pub fn plural(number: u64, what: &str) -> String {
     format!("{} {what}{}", count(number), if number == 1 { "" } else { "s" })
 }
 
-/// A time that may not be there.
+/// An optional time.
 pub fn maybe(ns: Option<u64>) -> String {
     ns.map_or_else(|| "-".to_owned(), duration)
 }
@@ -49,7 +49,7 @@ pub fn bytes(bytes: u64) -> String {
     format!("{}B", prefixed(bytes as f64))
 }
 
-/// A rate of bits: `25.0 Mbit/s`.
+/// A bit rate: `25.0 Mbit/s`.
 pub fn bits_per_s(bps: u64) -> String {
     format!("{}bit/s", prefixed(bps as f64))
 }
@@ -99,13 +99,13 @@ pub fn cost(cpu_s: f64) -> String {
 /// Longest name that is shown in full, characters.
 pub const NAME_MAX: usize = 60;
 
-/// Characters that cannot be seen, or that turn the text around them.
+/// Invisible characters, and those that change the text direction.
 fn is_invisible(c: char) -> bool {
     let marks = matches!(c, '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}');
     c.is_control() || marks || matches!(c, '\u{2028}'..='\u{2029}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
-/// Somebody's text on one line of at most `most` characters: without what cannot be seen, cut where it is longer.
+/// Untrusted text on one line of at most `most` characters, truncated and without invisible characters.
 pub fn line(text: &str, most: usize) -> String {
     let spaced = text.chars().map(|c| if c.is_whitespace() { ' ' } else { c });
     let mut shown = spaced.filter(|c| !is_invisible(*c)).skip_while(|c| *c == ' ');
@@ -118,12 +118,12 @@ pub fn line(text: &str, most: usize) -> String {
     line
 }
 
-/// A name of somebody's choosing: in a legend, a table, a title.
+/// A user-defined name, for a legend, a table or a title.
 pub fn name(text: &str) -> String {
     line(text, NAME_MAX)
 }
 
-/// A message as it was written, over several lines; without what cannot be seen, and cut where lines are very long or
+/// A multi-line message without invisible characters, truncated if its lines are very long or
 /// very many.
 pub fn message(text: &str) -> String {
     const LINE_MAX: usize = 400;

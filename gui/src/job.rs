@@ -18,7 +18,7 @@ pub use thread::Running;
 #[cfg(target_family = "wasm")]
 pub use web::Running;
 
-/// Does `work` on a new thread, or at once in a browser. False if there is no thread to be had.
+/// Does `work` on a new thread, or at once in a browser. False if no thread can be spawned.
 pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> bool {
     if crate::browser::browser().is_some() {
         work();

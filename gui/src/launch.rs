@@ -1,6 +1,6 @@
 //! Opens the window. With a scenario it runs that one; without, it shows the start page.
 //!
-//! Exit codes: 0 fine, 1 no window could be opened, 2 bad arguments.
+//! Exit codes: 0 success, 1 no window could be opened, 2 bad arguments.
 
 use crate::app::App;
 use crate::pages::Page;
@@ -34,7 +34,7 @@ pub fn main() -> ExitCode {
     let file = match parse(std::env::args_os().skip(1)) {
         Ok(Task::Open(file)) => file,
         Ok(Task::Print(text)) => {
-            // A reader that has gone is no error.
+            // A closed pipe is not an error.
             let _ = std::io::stdout().write_all(text.as_bytes());
             return ExitCode::SUCCESS;
         }
@@ -47,7 +47,7 @@ pub fn main() -> ExitCode {
 }
 
 fn fail(message: &str, code: u8) -> ExitCode {
-    // If even that cannot be written, the exit code still tells.
+    // If even that cannot be written, the exit code still reports it.
     let _ = writeln!(std::io::stderr(), "error: {message}");
     ExitCode::from(code)
 }

@@ -1,4 +1,4 @@
-//! Where the panels stand: tiles that can be dragged, stacked and resized, remembered between starts.
+//! The layout of panels: tiles that can be dragged, stacked and resized, saved between sessions.
 
 use crate::export::{self, Form};
 use crate::numbers::Numbers;
@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// Key under which the layout is stored. The number changes when the default does.
 pub const KEY: &str = "layout-3";
-/// Key under which it is stored which panels show their numbers.
+/// The storage key of the panels that show their numbers.
 pub const NUMBERS_KEY: &str = "numbers";
 
 /// What the panels are arranged for.
@@ -41,7 +41,7 @@ impl Mode {
     }
 }
 
-/// Panels by name; what they remember lies in the panels.
+/// Panels by name; each holds its own state.
 pub struct Layout {
     tree: Tree<String>,
     mode: Mode,
@@ -72,12 +72,12 @@ impl Layout {
         }
     }
 
-    /// Panels with their numbers beside them: what is stored.
+    /// The panels that show their numbers, for storage.
     pub fn with_numbers(&self) -> &BTreeSet<String> {
         &self.with_numbers
     }
 
-    /// Numbers beside all plots, or none where there are some.
+    /// Shows the numbers beside all plots, or hides them if any are shown.
     pub fn toggle_all_numbers(&mut self) {
         if std::mem::take(&mut self.with_numbers).is_empty() {
             self.with_numbers = REGISTRY.iter().filter(|r| r.is_plot).map(|r| r.id.to_owned()).collect();
@@ -91,19 +91,19 @@ impl Layout {
         panels.filter_map(|panel| export::document(&**panel, session, form)).collect()
     }
 
-    /// What is stored.
+    /// The state to store.
     pub fn tree(&self) -> &Tree<String> {
         self.others.get(&Mode::Chain).unwrap_or(&self.tree)
     }
 
-    /// As it was at first.
+    /// Restores the default.
     pub fn reset(&mut self) {
         self.tree = self.mode.default_tree();
     }
 
-    /// Turns to the layout for what runs, and hides the panels that would stay empty.
+    /// Switches to the layout for the current run, and hides the panels that would stay empty.
     pub fn follow(&mut self, session: &Session) {
-        let mode = match session.opened.as_ref().map(|own| own.metric.scope) {
+        let mode = match session.opened.as_ref().map(|opened| opened.metric.scope) {
             _ if session.comparison.is_some() => Mode::Comparison,
             Some(Scope::Fleet) => Mode::Rollups,
             _ => Mode::Chain,
@@ -115,7 +115,7 @@ impl Layout {
         }
         let is_filled = |id: &String| {
             self.asked.contains(id)
-                || registered(id).zip(session.plan()).is_none_or(|(own, plan)| own.subject.is_in(plan))
+                || registered(id).zip(session.plan()).is_none_or(|(panel, model)| panel.subject.is_in(model))
         };
         if let Some(root) = self.tree.root() {
             hide_empty(&mut self.tree.tiles, root, &is_filled);
@@ -130,7 +130,7 @@ impl Layout {
         REGISTRY.iter().map(|r| (r.id, r.title, shown(r.id))).collect()
     }
 
-    /// Puts a panel into the window, or takes it out.
+    /// Shows or hides a panel.
     pub fn toggle(&mut self, id: &str) {
         self.asked.insert(id.to_owned());
         match self.tree.tiles.find_pane(&id.to_owned()) {
@@ -188,8 +188,9 @@ impl Layout {
 fn hide_empty(tiles: &mut Tiles<String>, tile: TileId, is_filled: &dyn Fn(&String) -> bool) -> bool {
     let is_shown = match tiles.get(tile) {
         Some(Tile::Pane(id)) => is_filled(id),
-        Some(Tile::Container(own)) => {
-            own.children_vec().into_iter().filter(|child| hide_empty(tiles, *child, is_filled)).count() > 0
+        Some(Tile::Container(container)) => {
+            container.children_vec().into_iter().filter(|child| hide_empty(tiles, *child, is_filled)).count()
+                > 0
         }
         None => false,
     };
@@ -264,7 +265,7 @@ fn split(tiles: &mut Tiles<String>, dir: LinearDir, parts: &[(TileId, f32)]) -> 
     tiles.insert_container(Container::Linear(linear))
 }
 
-/// Where the numbers of a plot stand.
+/// The position of a plot's numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Place {
     Below,
@@ -275,7 +276,7 @@ enum Place {
 const TAB_PADDING: f32 = 6.0;
 const TAB_BUTTONS: f32 = 72.0;
 
-/// Least room in which a plot can be read, and a table, points.
+/// The minimum readable size of a plot, and of a table, points.
 const PLOT_MIN: Vec2 = vec2(260.0, 150.0);
 const TABLE_MIN: Vec2 = vec2(190.0, 110.0);
 
@@ -324,7 +325,7 @@ fn state_of(session: &Session) -> u64 {
 }
 
 impl Tiled<'_, '_> {
-    /// The ways out of a panel.
+    /// A panel's export actions.
     fn export_menu(&mut self, ui: &mut Ui, id: &'static str, title: &str, rect: Option<Rect>) {
         let text = RichText::new("Save").size(10.0).color(self.cx.tokens.faint);
         let (response, _) =
@@ -421,7 +422,7 @@ impl Behavior<String> for Tiled<'_, '_> {
             "Network or execution?" if is_crowded => "Crossover",
             title => title,
         };
-        let subject = tiles.get_pane(&tile).and_then(|pane| registered(pane)).map(|own| own.subject);
+        let subject = tiles.get_pane(&tile).and_then(|pane| registered(pane)).map(|panel| panel.subject);
         let is_of_l1 =
             matches!(subject, Some(Subject::Blocks | Subject::Execution)) && self.cx.session.has_rollups();
         RichText::new(format!("{}{shown}", if is_of_l1 { "L1: " } else { "" })).size(12.5).into()
@@ -435,7 +436,7 @@ impl Behavior<String> for Tiled<'_, '_> {
         registered(pane).is_some()
     }
 
-    // Panels go and come back through the View menu; four tabs side by side have no room for crosses.
+    // The View menu hides and shows panels; four tabs side by side have no room for close buttons.
     fn is_tab_closable(&self, _: &Tiles<String>, _: TileId) -> bool {
         false
     }

@@ -15,20 +15,20 @@ pub type LonLat = [f32; 2];
 const NORTH: f32 = 73.0;
 const SOUTH: f32 = -52.0;
 
-/// Miller's cylindrical projection onto a rectangle, with zoom and shift.
+/// Miller's cylindrical projection onto a rectangle, with zoom and pan.
 ///
 /// Source: O. M. Miller (1942): y = 5/4 ln tan(pi/4 + 2/5 latitude). Europe, where many nodes are, is larger
 /// than in an equal-area map; the poles stay on the page.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Projection {
     centre: Pos2,
-    /// Points a radian of longitude.
+    /// Points per radian of longitude.
     scale: f32,
-    /// In radians: what is in the centre.
+    /// The centre, radians.
     at: Vec2,
 }
 
-/// What is looked at.
+/// The viewport.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct View {
     /// 1: the whole world.

@@ -1,5 +1,5 @@
-//! Notifications: what happened. They have places of their own and cover nothing: errors stand in full above the bar of
-//! time, and stay until they are mended or closed; the rest is a line at the bottom of the window, for a while.
+//! Notifications. They cover nothing: errors appear in full above the transport bar, and stay until they are
+//! resolved or closed; the others appear for a while on a line at the bottom of the window.
 
 use crate::format;
 use crate::theme::{Tokens, size};
@@ -20,7 +20,7 @@ pub enum Grade {
     Error,
 }
 
-/// What a notice is about: when that works again, errors about it go.
+/// The subject of a notice; its errors are cleared when it works again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum About {
     /// Something that is not tried again.
@@ -44,26 +44,26 @@ pub enum About {
 /// A notice.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Notice {
-    /// How important.
+    /// Its severity.
     pub grade: Grade,
-    /// What about.
+    /// Its subject.
     pub about: About,
     /// What happened.
     pub text: String,
     added: Instant,
 }
 
-/// All notices that have not gone, oldest first.
+/// All current notices, oldest first.
 #[derive(Debug, Default)]
 pub struct Notices {
     list: Vec<Notice>,
 }
 
-/// How long what is no error stays.
+/// How long notices other than errors stay.
 const STAYS: Duration = Duration::from_secs(8);
 /// More than this many are not kept.
 const KEPT_MAX: usize = 20;
-/// Greatest height of errors, points.
+/// The maximum height of the errors, points.
 const HEIGHT_MAX: f32 = 96.0;
 /// Longest text in the line at the bottom, characters.
 const LINE_MAX: usize = 300;
@@ -84,23 +84,23 @@ impl Notices {
         self.add(Grade::Error, about, &text.into());
     }
 
-    /// This works now: errors about it are gone.
-    pub fn mended(&mut self, about: About) {
+    /// Clears the errors about a subject that works again.
+    pub fn clear_errors(&mut self, about: About) {
         self.list.retain(|n| n.grade != Grade::Error || n.about != about);
     }
 
-    /// A file was written, or could not be.
+    /// Reports the outcome of writing a file.
     pub fn written(&mut self, written: Result<String, String>) {
         match written {
             Ok(what) => {
-                self.mended(About::Writing);
+                self.clear_errors(About::Writing);
                 self.info(format!("Saved {what}"));
             }
             Err(why) => self.error(About::Writing, format!("Not saved: {why}")),
         }
     }
 
-    /// Errors about what has been replaced since are gone.
+    /// Clears the errors about what has been replaced since.
     pub fn forget_errors(&mut self) {
         self.list.retain(|n| n.grade != Grade::Error);
     }
@@ -119,7 +119,7 @@ impl Notices {
         &self.list
     }
 
-    /// Time passes: what is no error goes after a while.
+    /// Expires notices other than errors.
     pub fn update(&mut self, ui: &Ui) {
         self.list.retain(|n| n.grade == Grade::Error || n.added.elapsed() < STAYS);
         if let Some(oldest) = self.list.iter().find(|n| n.grade != Grade::Error) {
@@ -127,7 +127,7 @@ impl Notices {
         }
     }
 
-    /// Draws the errors, in a place of their own above what is at the bottom.
+    /// Draws the errors in their own area above the bottom bars.
     pub fn errors(&mut self, ui: &mut Ui, tokens: &Tokens) {
         if !self.list.iter().any(|n| n.grade == Grade::Error) {
             return;
@@ -180,7 +180,7 @@ fn one(ui: &mut Ui, tokens: &Tokens, notice: &Notice) {
     ui.horizontal_top(|ui| {
         mark(ui, tokens, notice.grade);
         let text = RichText::new(&notice.text).color(tokens.ink);
-        // Excerpts of files point with columns.
+        // File excerpts mark positions by column.
         let lines = notice.text.contains('\n');
         ui.add(Label::new(if lines { text.monospace().size(11.0) } else { text.size(12.5) }).wrap());
     });
@@ -198,7 +198,7 @@ mod tests {
         notices.written(Ok("a.svg".to_owned()));
         let left: Vec<&str> = notices.list().iter().map(|n| n.text.as_str()).collect();
         assert_eq!(left, ["a slip", "Saved a.svg"]);
-        notices.mended(About::Scenario);
+        notices.clear_errors(About::Scenario);
         assert_eq!(notices.list().len(), 1);
     }
 }

@@ -9,7 +9,7 @@ use std::cmp::Ordering;
 use std::time::Duration;
 use web_time::Instant;
 
-/// Between two looks at the numbers while time passes: faster nobody reads.
+/// The refresh interval while playing; nobody reads faster.
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// A table's state.
@@ -95,7 +95,7 @@ impl Numbers {
             });
         });
         if let Some(column) = pressed {
-            // Largest first, then smallest first, then as it was.
+            // Descending, then ascending, then unsorted.
             self.sorted = match self.sorted {
                 Some((by, true)) if by == column => Some((column, false)),
                 Some((by, false)) if by == column => None,
@@ -120,7 +120,7 @@ impl Numbers {
     }
 }
 
-/// Nothing first, then numbers, then names.
+/// Empty cells first, then numbers, then names.
 fn compare(a: &Cell, b: &Cell) -> Ordering {
     let number = |cell: &Cell| match cell {
         Cell::Int(value) => Some(*value as f64),

@@ -10,7 +10,7 @@ pub struct Dots {
     mesh: Mesh,
 }
 
-/// Edge of the dot's picture, pixels.
+/// The size of the dot's texture, pixels.
 const PICTURE: usize = 32;
 
 impl Dots {
@@ -24,7 +24,7 @@ impl Dots {
 
     /// Adds a dot.
     pub fn add(&mut self, at: Pos2, radius: f32, colour: Color32) {
-        // The picture's disc ends a pixel and a half from its edge.
+        // The texture's disc ends 1.5 pixels from its edge.
         let reach = radius * PICTURE as f32 / (PICTURE as f32 - 3.0);
         let rect = Rect::from_center_size(at, Vec2::splat(2.0 * reach));
         self.mesh.add_rect_with_uv(rect, Rect::from_min_max(Pos2::ZERO, pos2(1.0, 1.0)), colour);
@@ -66,7 +66,7 @@ pub struct Strokes {
 }
 
 impl Strokes {
-    /// Adds a stroke that changes colour along its way.
+    /// Adds a stroke with a colour gradient.
     pub fn add(&mut self, from: Pos2, to: Pos2, width: f32, colours: [Color32; 2]) {
         let along = to - from;
         let length = along.length();
@@ -91,7 +91,7 @@ impl Strokes {
     }
 }
 
-/// A point on the arc from `a` to `b` that bends to the left by `bend` of its length, at `share` of the way.
+/// The point at `share` of the arc from `a` to `b` that bends to the left by `bend` of its length.
 pub fn on_arc(a: Pos2, b: Pos2, bend: f32, share: f32) -> Pos2 {
     let along = b - a;
     let control = a + along * 0.5 + vec2(along.y, -along.x) * bend;

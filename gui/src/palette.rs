@@ -21,7 +21,7 @@ pub struct Entry {
     pub command: Command,
     /// Its name.
     pub title: String,
-    /// Whether it can be done now.
+    /// Whether it is enabled.
     pub enabled: bool,
 }
 
@@ -31,12 +31,12 @@ impl Palette {
         *self = Self { open: !self.open, fresh: true, ..Self::default() };
     }
 
-    /// Keys without modifiers are its own as long as it is open.
+    /// While it is open, it captures keys without modifiers.
     pub fn is_open(&self) -> bool {
         self.open
     }
 
-    /// Draws it; a command that was chosen.
+    /// Draws it, and returns the chosen command.
     pub fn show(&mut self, context: &Context, tokens: &Tokens, entries: &[Entry]) -> Option<Command> {
         if !self.open {
             return None;
@@ -45,11 +45,11 @@ impl Palette {
             let mut pressed = |key| i.consume_key(Default::default(), key);
             (pressed(Key::ArrowUp), pressed(Key::ArrowDown), pressed(Key::Enter), pressed(Key::Escape))
         });
-        let mut found = matches(&self.query, entries);
-        found.sort_by_key(|e| !e.enabled);
+        let mut matching = matches(&self.query, entries);
+        matching.sort_by_key(|e| !e.enabled);
         self.chosen = (self.chosen + usize::from(down)).saturating_sub(usize::from(up));
-        self.chosen = self.chosen.min(found.len().saturating_sub(1));
-        let mut run = enter.then(|| found.get(self.chosen).copied()).flatten();
+        self.chosen = self.chosen.min(matching.len().saturating_sub(1));
+        let mut run = enter.then(|| matching.get(self.chosen).copied()).flatten();
         let area = Area::new(Id::unique("palette")).order(Order::Foreground);
         let shown = area.anchor(Align2::CENTER_TOP, vec2(0.0, 90.0)).show(context, |ui| {
             let frame = Frame::new()
@@ -72,7 +72,7 @@ impl Palette {
                 }
                 ui.add_space(6.0);
                 ScrollArea::vertical().max_height(340.0).show(ui, |ui| {
-                    for (index, entry) in found.iter().enumerate() {
+                    for (index, entry) in matching.iter().enumerate() {
                         let info = entry.command.info();
                         let keys = entry.command.keys_text(ui.ctx());
                         ui.add_enabled_ui(entry.enabled, |ui| {
@@ -99,7 +99,7 @@ impl Palette {
                             });
                         });
                     }
-                    if found.is_empty() {
+                    if matching.is_empty() {
                         ui.label(RichText::new("No command matches.").color(tokens.faint));
                     }
                 });
@@ -119,13 +119,13 @@ impl Palette {
 /// Commands whose names have the letters of `query` in order, best first.
 fn matches<'e>(query: &str, entries: &'e [Entry]) -> Vec<&'e Entry> {
     let query = query.to_lowercase();
-    let mut found: Vec<(usize, &Entry)> = entries
+    let mut scored: Vec<(usize, &Entry)> = entries
         .iter()
         .filter(|e| e.command != Command::Palette)
         .filter_map(|e| Some((score(&query, &e.title)?, e)))
         .collect();
-    found.sort_by_key(|(score, _)| *score);
-    found.into_iter().map(|(_, e)| e).collect()
+    scored.sort_by_key(|(score, _)| *score);
+    scored.into_iter().map(|(_, e)| e).collect()
 }
 
 /// Letters skipped between the matched ones; `None` if one is missing.
@@ -154,11 +154,11 @@ mod tests {
         let entry =
             |command: Command| Entry { command, title: command.info().name.to_owned(), enabled: true };
         let all: Vec<Entry> = Command::ALL.into_iter().map(entry).collect();
-        let found = |query: &str| matches(query, &all).iter().map(|e| e.command).collect::<Vec<_>>();
-        assert_eq!(found("next bl")[0], Command::BlockForward);
-        assert_eq!(found("undo")[0], Command::Undo);
-        assert!(found("drk").contains(&Command::ToggleTheme));
-        assert!(found("zzzz").is_empty());
-        assert_eq!(found("").len(), Command::ALL.len() - 1);
+        let search = |query: &str| matches(query, &all).iter().map(|e| e.command).collect::<Vec<_>>();
+        assert_eq!(search("next bl")[0], Command::BlockForward);
+        assert_eq!(search("undo")[0], Command::Undo);
+        assert!(search("drk").contains(&Command::ToggleTheme));
+        assert!(search("zzzz").is_empty());
+        assert_eq!(search("").len(), Command::ALL.len() - 1);
     }
 }

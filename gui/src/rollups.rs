@@ -1,7 +1,7 @@
 //! What users of rollups get over a run, as distributions: how long they wait, what they pay, how bridges serve them.
 //! Reduced from a record to what is drawn.
 //!
-//! What was awaited and did not happen counts: a curve that ends at 80 % leaves out a fifth of the users.
+//! Cases that never completed count too: a curve that ends at 80 % leaves out 20 % of the users.
 
 use crate::format::name;
 use serde::{Deserialize, Serialize};
@@ -10,21 +10,21 @@ use sim_core::observe::record::{OUTCOMES, RunRecord, TripRecord};
 use sim_core::observe::rollups::{LABELS, data, fleets};
 use sim_core::observe::stats::Sample;
 
-/// Points of a curve at most.
+/// The maximum number of points of a curve.
 const POINTS_MAX: usize = 300;
 
-/// A distribution: how many of those who await something have it within `x`.
+/// A cumulative distribution: the share of cases that complete within `x`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Curve {
-    /// Of what.
+    /// Its name.
     pub name: String,
     /// A value, and the share of all with at most that, %.
     pub points: Vec<[f64; 2]>,
-    /// Cases that were awaited.
+    /// The number of cases.
     pub of: u64,
-    /// Cases that did not happen.
+    /// Cases that never completed.
     pub missing: u64,
-    /// Median, 95th and 99th percentile; `None` where it falls on what did not happen.
+    /// The median, p95 and p99; `None` where it falls on cases that never completed.
     pub percentiles: [Option<f64>; 3],
 }
 
@@ -37,16 +37,16 @@ fn steps(points: Vec<[f64; 2]>) -> Vec<[f64; 2]> {
 }
 
 impl Curve {
-    /// Of a sample whose values are multiplied by `unit`.
+    /// The curve of a sample whose values are multiplied by `unit`.
     fn of(name: impl Into<String>, sample: &Sample, unit: f64) -> Self {
-        let (values, of) = (sample.values(), sample.len());
+        let (values, total) = (sample.values(), sample.len());
         let step = values.len().div_ceil(POINTS_MAX).max(1);
         let places = (0..values.len()).step_by(step).chain(values.len().checked_sub(1));
-        let point = |at: usize| [values[at] as f64 * unit, (at + 1) as f64 / of.max(1) as f64 * 100.0];
+        let point = |at: usize| [values[at] as f64 * unit, (at + 1) as f64 / total.max(1) as f64 * 100.0];
         Self {
             name: name.into(),
             points: steps(places.map(point).collect()),
-            of,
+            of: total,
             missing: sample.missing(),
             percentiles: [500, 950, 990].map(|p| sample.percentile(p).map(|value| value as f64 * unit)),
         }
@@ -55,19 +55,19 @@ impl Curve {
     /// A sample of shares and prices, which may be below zero.
     fn of_numbers(name: impl Into<String>, mut values: Vec<f64>, missing: u64) -> Self {
         values.sort_unstable_by(f64::total_cmp);
-        let of = values.len() as u64 + missing;
+        let total = values.len() as u64 + missing;
         let step = values.len().div_ceil(POINTS_MAX).max(1);
         let places = (0..values.len()).step_by(step).chain(values.len().checked_sub(1));
         let at = |permille: u32| {
-            values.get(sim_core::kernel::math::nearest_rank(of, permille) as usize - 1).copied()
+            values.get(sim_core::kernel::math::nearest_rank(total, permille) as usize - 1).copied()
         };
         Self {
             name: name.into(),
             percentiles: [500, 950, 990].map(at),
             points: steps(
-                places.map(|at| [values[at], (at + 1) as f64 / of.max(1) as f64 * 100.0]).collect(),
+                places.map(|at| [values[at], (at + 1) as f64 / total.max(1) as f64 * 100.0]).collect(),
             ),
-            of,
+            of: total,
             missing,
         }
     }
@@ -77,16 +77,16 @@ impl Curve {
     }
 }
 
-/// People who cross bridges, or trade where they are.
+/// Users who cross bridges, or trade locally.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Journeys {
     /// Their name, and that of their bridge.
     pub name: String,
-    /// Journeys that began.
+    /// Cross-rollup operations that began.
     pub started: u64,
-    /// Of these: by how they ended, and in flight; those that there were.
+    /// Their counts by outcome or in flight, for those that occurred.
     pub outcomes: Vec<(String, u64)>,
-    /// Ended as wished, of those that ended; `None`: none has ended.
+    /// The share of the ended ones that failed; `None` if none has ended.
     pub failed: Option<f64>,
 }
 
@@ -95,15 +95,15 @@ pub struct Journeys {
 pub struct Fleet {
     /// Its name.
     pub name: String,
-    /// Times from handing a transaction in to each of the labels it gets, s.
+    /// Times from submitting a transaction to each of the labels it gets, s.
     pub waits: Vec<Curve>,
     /// What transactions cost, gwei.
     pub fees: Vec<Curve>,
-    /// What trades and journeys lose of their value, %.
+    /// What trades and cross-rollup operations lose of their value, %.
     pub losses: Vec<Curve>,
-    /// Times of journeys and of crossings, s.
+    /// Times of cross-rollup operations and bridge transfers, s.
     pub crossings: Vec<Curve>,
-    /// How journeys ended.
+    /// The outcomes of cross-rollup operations.
     pub journeys: Vec<Journeys>,
     /// Transactions that were dropped, and all that were sent.
     pub dropped: [u64; 2],
@@ -112,30 +112,30 @@ pub struct Fleet {
 /// The data that an L1 takes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Blobs {
-    /// Blocks on the winning chain.
+    /// Canonical blocks.
     pub blocks: u64,
-    /// Of these: with as many blobs as there may be.
+    /// Those with the maximum number of blobs.
     pub full: u64,
     /// Mean number of blobs.
     pub mean: f64,
-    /// Most there may be.
+    /// The maximum number of blobs.
     pub max: u32,
-    /// Price of blob gas at last and at most, wei.
+    /// The last and the maximum price of blob gas, wei.
     pub fee_wei: [u128; 2],
 }
 
 /// The rollups of a run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Lane {
-    /// In the plan's order.
+    /// In the model's order.
     pub fleets: Vec<Fleet>,
-    /// The data layer, where one was measured.
+    /// The data availability layer, where one was measured.
     pub blobs: Option<Blobs>,
 }
 
-/// Seconds of a nanosecond.
+/// Seconds per nanosecond.
 const S: f64 = 1e-9;
-/// Per cent of a billionth.
+/// Per cent per part per billion.
 const PERCENT: f64 = 1e-7;
 
 impl Lane {
@@ -164,7 +164,7 @@ impl Lane {
             let txs = || run.fleet_transactions(chain).filter(|tx| tx.measured && tx.of_people());
             let gas = txs().filter_map(|tx| tx.paid).map(|paid| paid.fee_wei() as f64 / 1e9);
             fleet.fees.push(Curve::of_numbers("gas on the rollup", gas.collect(), 0));
-            // A batch's transactions share its price alike.
+            // A batch's transactions share its price equally.
             let posted = run.rollups.batches.iter().filter(|b| b.chain == chain && b.slot.is_some());
             let data = posted.filter(|b| b.transactions > 0).flat_map(|b| {
                 let each =
@@ -173,35 +173,35 @@ impl Lane {
             });
             fleet.fees.push(Curve::of_numbers("data on the L1", data.collect(), 0));
             fleet.losses.push(Curve::of("swaps", &summary.trade_costs, PERCENT));
-            // Every venue shows the bridges and the travellers of its economy, which stand under the L1.
+            // Every venue shows the bridges and the cross-rollup users of its economy, which are recorded under the L1.
             let is_venue = run.rollups.venues.iter().any(|venue| venue.chain == chain);
             let (chain, owner) =
                 if is_venue { (0, &run.model.chains[0].name) } else { (chain, &summary.fleet.name) };
-            let own = people.iter().filter(|found| found.fleet == *owner);
-            for (number, found) in (0..).zip(own) {
-                let of =
+            let fleet_groups = people.iter().filter(|group| group.fleet == *owner);
+            for (number, group) in (0..).zip(fleet_groups) {
+                let is_of_group =
                     |trip: &&TripRecord| trip.chain == chain && trip.travellers == number && trip.measured;
-                let trips = || run.rollups.trips.iter().filter(of);
+                let trips = || run.rollups.trips.iter().filter(is_of_group);
                 let lost: Vec<f64> = trips().filter_map(|trip| trip.loss).map(|loss| loss * 100.0).collect();
                 let unwell = trips().filter(|trip| trip.outcome.is_some() && trip.loss.is_none()).count();
-                let title = match &found.bridge {
-                    Some(bridge) => format!("{} ({})", name(&found.name), name(bridge)),
-                    None => name(&found.name),
+                let title = match &group.bridge {
+                    Some(bridge) => format!("{} ({})", name(&group.name), name(bridge)),
+                    None => name(&group.name),
                 };
                 fleet.losses.push(Curve::of_numbers(&title, lost, unwell as u64));
-                fleet.crossings.push(Curve::of(&title, &found.completion, S));
-                let ended = OUTCOMES.iter().copied().zip(found.outcomes);
-                let outcomes = ended.chain([("in flight", found.under_way)]).filter(|(_, many)| *many > 0);
+                fleet.crossings.push(Curve::of(&title, &group.completion, S));
+                let ended = OUTCOMES.iter().copied().zip(group.outcomes);
+                let outcomes = ended.chain([("in flight", group.under_way)]).filter(|(_, many)| *many > 0);
                 fleet.journeys.push(Journeys {
                     name: title,
-                    started: found.started,
+                    started: group.started,
                     outcomes: outcomes.map(|(name, many)| (name.to_owned(), many)).collect(),
-                    failed: found.failure_rate(),
+                    failed: group.failure_rate(),
                 });
             }
-            for found in spans.iter().filter(|found| found.bridge.chain == chain) {
-                let title = format!("bridge {}, one transfer", name(&found.bridge.name));
-                fleet.crossings.push(Curve::of(title, &found.times, S));
+            for span in spans.iter().filter(|span| span.bridge.chain == chain) {
+                let title = format!("bridge {}, one transfer", name(&span.bridge.name));
+                fleet.crossings.push(Curve::of(title, &span.times, S));
             }
             for curves in [&mut fleet.waits, &mut fleet.fees, &mut fleet.losses, &mut fleet.crossings] {
                 curves.retain(|curve| !curve.is_empty());
@@ -223,14 +223,14 @@ fn label_in_words(label: &str) -> &str {
 }
 
 fn blobs(run: &RunRecord) -> Option<Blobs> {
-    let found = data(run)?;
+    let usage = data(run)?;
     let warm_up = run.model.run.warm_up;
     let blocks = || run.rollups.blob_blocks.iter().filter(|b| b.canonical && b.slot > warm_up);
     Some(Blobs {
-        blocks: found.blocks,
+        blocks: usage.blocks,
         full: blocks().filter(|b| b.max > 0 && b.blobs >= b.max).count() as u64,
-        mean: found.blobs as f64 / found.blocks.max(1) as f64,
+        mean: usage.blobs as f64 / usage.blocks.max(1) as f64,
         max: blocks().map(|b| b.max).max().unwrap_or(0),
-        fee_wei: [found.fee_wei[2], found.fee_wei[1]],
+        fee_wei: [usage.fee_wei[2], usage.fee_wei[1]],
     })
 }

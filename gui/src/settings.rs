@@ -1,4 +1,4 @@
-//! What is remembered between starts: theme, text size, recent files. The layout is remembered beside it.
+//! Settings that persist between sessions: theme, text size, recent files. The layout is stored separately.
 
 use eframe::egui::{Context, Theme, ThemePreference};
 use serde::{Deserialize, Serialize};
@@ -9,20 +9,20 @@ pub const KEY: &str = "settings";
 
 /// Recent files that are kept.
 const RECENT_MAX: usize = 10;
-/// Least and greatest text size, relative.
+/// Minimum and maximum text size, relative.
 const TEXT_RANGE: (f32, f32) = (0.6, 2.5);
 
 /// Settings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Settings {
-    /// Dark or light; `None`: as the system has it.
+    /// Dark or light; `None` follows the system.
     pub dark: Option<bool>,
     /// Text size, relative.
     pub text: f32,
     /// Scenario files, newest first.
     pub recent: Vec<PathBuf>,
-    /// Files are chosen in the desktop's own dialogs, where it has any; else in the window's.
+    /// Whether to use native file dialogs where available, instead of the built-in one.
     pub system_dialogs: bool,
     /// The crossover chart shows both times over the slots.
     pub over_time: bool,
@@ -35,7 +35,7 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Makes them hold.
+    /// Applies them.
     pub fn apply(&self, context: &Context) {
         context.set_theme(match self.dark {
             Some(true) => ThemePreference::Dark,
@@ -45,19 +45,19 @@ impl Settings {
         context.set_zoom_factor(self.text.clamp(TEXT_RANGE.0, TEXT_RANGE.1));
     }
 
-    /// The other theme.
+    /// Toggles the theme.
     pub fn toggle_theme(&mut self, context: &Context) {
         self.dark = Some(context.theme() == Theme::Light);
         self.apply(context);
     }
 
-    /// Text `factor` times as large.
+    /// Scales the text by `factor`.
     pub fn scale_text(&mut self, context: &Context, factor: f32) {
         self.text = (self.text * factor).clamp(TEXT_RANGE.0, TEXT_RANGE.1);
         self.apply(context);
     }
 
-    /// Text as it was.
+    /// Resets the text size.
     pub fn normal_text(&mut self, context: &Context) {
         self.text = 1.0;
         self.apply(context);

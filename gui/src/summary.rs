@@ -135,9 +135,9 @@ impl Run {
             let (text, value) = (metric.text(arm), metric.read(arm).number());
             (metric.name.to_owned(), Reading { label, unit, text, value })
         };
-        let saturated = saturation::of(arm).map(|(found, evidence)| Saturated {
-            resource: found.resource(),
-            name: found.name().to_owned(),
+        let saturated = saturation::of(arm).map(|(limit, evidence)| Saturated {
+            resource: limit.resource(),
+            name: limit.name().to_owned(),
             evidence,
         });
         Self {
@@ -158,7 +158,7 @@ impl Run {
 
     /// A metric with its unit, or why it has no value.
     pub fn text(&self, metric: &str) -> &str {
-        self.readings.get(metric).map_or(Missing::NotApplicable.word(), |own| &own.text)
+        self.readings.get(metric).map_or(Missing::NotApplicable.word(), |reading| &reading.text)
     }
 
     /// The value of a metric.

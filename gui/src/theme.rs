@@ -1,8 +1,8 @@
-//! Colours, sizes and spacing: the only place where they are written down.
+//! Colours, sizes and spacing, which are defined only here.
 //!
 //! Stages of a node and parts of a block's time were chosen to stay apart for every kind of colour vision; quantities
 //! are on viridis; resources have the hues of the report's figures. Text keeps a contrast of at least 4.5 to 1
-//! against what it stands on. Both are tested.
+//! against its background. Both are tested.
 
 mod scales;
 mod style;
@@ -18,7 +18,7 @@ use sim_core::observe::record::{Part, Resource};
 /// The colours of one theme.
 #[derive(Clone, Copy, Debug)]
 pub struct Tokens {
-    /// Behind everything.
+    /// The background.
     pub window: Color32,
     /// Panels.
     pub panel: Color32,
@@ -30,21 +30,21 @@ pub struct Tokens {
     pub ink: Color32,
     /// Secondary text.
     pub faint: Color32,
-    /// What can be clicked, what is chosen.
+    /// Clickable and selected items.
     pub accent: Color32,
     /// Text on the accent.
     pub on_accent: Color32,
-    /// Things that are right.
+    /// Success.
     pub good: Color32,
-    /// Things to check.
+    /// Warnings.
     pub warning: Color32,
-    /// Things that are wrong.
+    /// Errors.
     pub error: Color32,
     /// The sea.
     pub sea: Color32,
     /// The land.
     pub land: Color32,
-    /// Its edge.
+    /// The coastline.
     pub coast: Color32,
     /// The block has not arrived.
     pub waiting: Color32,
@@ -56,7 +56,7 @@ pub struct Tokens {
     pub voted: Color32,
     /// It is final there.
     pub finalised: Color32,
-    /// A message under way.
+    /// A message in flight.
     pub message: Color32,
     /// The import of a block.
     pub import: Color32,
@@ -144,7 +144,7 @@ impl Tokens {
         })
     }
 
-    /// Colour of a part: a hue for its resource, a lightness of its own. Found by search for the largest least
+    /// Colour of a part: its resource's hue, with its own lightness. Found by maximising the minimum
     /// distance between any two under normal and deficient colour vision.
     pub fn part(&self, part: Part) -> Color32 {
         let (dark, light) = match part {
@@ -180,7 +180,7 @@ impl Tokens {
         }
     }
 
-    /// Text in a resource's colour: moved towards the ink as far as it takes to be read on a panel.
+    /// Text in a resource's colour, blended with the ink until it is readable on a panel.
     pub fn resource_text(&self, resource: Resource) -> Color32 {
         let base = self.resource(resource);
         let mixed = |share: u8| base.lerp_to_gamma(self.ink, f32::from(share) / 10.0);
@@ -188,7 +188,7 @@ impl Tokens {
     }
 }
 
-/// A colour as figures outside the window write it: `#1b8bea`.
+/// A colour as exported figures write it: `#1b8bea`.
 pub fn hex(colour: Color32) -> String {
     format!("#{:02x}{:02x}{:02x}", colour.r(), colour.g(), colour.b())
 }

@@ -10,7 +10,7 @@ use sim_core::rollup::shares::Shares;
 use sim_core::simulation::FleetMachines;
 use std::collections::BTreeMap;
 
-/// The most rollups that are shown: those with the most transactions.
+/// The maximum number of rollups shown; those with the most transactions are chosen.
 pub const SHOWN_MAX: usize = 64;
 /// Rates are taken over this time, ns.
 const RECENT_NS: u64 = 10_000_000_000;
@@ -24,7 +24,7 @@ pub struct Block {
     pub transactions: u32,
     /// Its base fee, wei.
     pub base_fee_wei: u64,
-    /// How long they had waited for it in all, ns.
+    /// Their total wait for it, ns.
     pub waited_ns: u64,
 }
 
@@ -46,7 +46,7 @@ pub struct Venue {
     pub blocks: Vec<Block>,
     /// For each batch: when it was closed, in an L1 block, and final there, ns.
     pub batches: Vec<(u64, [Option<u64>; 2])>,
-    /// The crossings over bridges that have come to it.
+    /// The bridge transfers that it has received.
     pub arrivals: u64,
 }
 
@@ -66,7 +66,7 @@ impl Venue {
         &self.blocks[..self.blocks.partition_point(|block| block.at_ns <= at_ns)]
     }
 
-    /// How it was doing before a time.
+    /// Its activity just before a time.
     pub fn recent(&self, at_ns: u64) -> Recent {
         let blocks = self.blocks_until(at_ns);
         // The blocks of an L1 can be further apart than `RECENT_NS`, so its rates cover the interval between two of them.
@@ -86,11 +86,11 @@ impl Venue {
 /// The rollups of a run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Venues {
-    /// In the plan's order.
+    /// In the model's order.
     pub list: Vec<Venue>,
     /// The number of rollups in all.
     pub count: u64,
-    /// Crossings by the positions of their source and their destination.
+    /// Bridge transfers by the positions of their source and their destination.
     pub flows: BTreeMap<[usize; 2], u64>,
     /// For each bridge with relayers: its name, and over time the share of their inventory that is available.
     pub relayers: Vec<(String, Vec<(u64, f64)>)>,
@@ -143,11 +143,11 @@ impl Venues {
         for ((venue, blocks), (chain, rollup)) in list.iter_mut().zip(blocks).zip(positions.keys()) {
             venue.blocks = blocks.into_values().collect();
             venue.users = venue.regions.values().sum::<u64>() as f64 / all.max(1) as f64;
-            if let Some(own) =
-                VenueView::all(run).find(|own| (own.record.chain, own.record.rollup) == (*chain, *rollup))
+            if let Some(view) =
+                VenueView::all(run).find(|view| (view.record.chain, view.record.rollup) == (*chain, *rollup))
             {
                 (venue.users, venue.liquidity) =
-                    (own.record.funds_share, has_pools.then_some(own.record.liquidity_share));
+                    (view.record.funds_share, has_pools.then_some(view.record.liquidity_share));
             }
         }
         let l1 = run.blocks.iter().filter(|block| block.chain == 0 && !block.is_stale());
@@ -163,8 +163,8 @@ impl Venues {
                 .for_each(|at| list[*at].batches.push((batch.closed_ns, stages)));
         }
         let mut flows = BTreeMap::new();
-        for crossing in run.rollups.crossings.iter().filter(|own| own.arrived_ns.is_some()) {
-            // An economy's transfers stand under the L1, and count its venues.
+        for crossing in run.rollups.crossings.iter().filter(|crossing| crossing.arrived_ns.is_some()) {
+            // An economy's transfers are recorded under the L1, and count its venues.
             let key =
                 |number: u32| match run.rollups.venues.get(number as usize).filter(|_| crossing.chain == 0) {
                     Some(venue) => (venue.chain, venue.rollup),
@@ -210,7 +210,7 @@ fn shown(run: &RunRecord) -> BTreeMap<(u32, u32), usize> {
 /// What follows the name of an L1 that is a venue.
 pub const L1_SUFFIX: &str = " (L1)";
 
-/// A rollup as its plan has it.
+/// A rollup as its model describes it.
 fn venue(run: &RunRecord, machines: &[FleetMachines], (chain, rollup): (u32, u32)) -> Venue {
     let Some(fleet) = chain.checked_sub(run.model.chains.len() as u32) else {
         return Venue {
@@ -218,20 +218,20 @@ fn venue(run: &RunRecord, machines: &[FleetMachines], (chain, rollup): (u32, u32
             ..Venue::default()
         };
     };
-    let (plan, machines) = (&run.model.rollups[fleet as usize], &machines[fleet as usize]);
+    let (rollups, machines) = (&run.model.rollups[fleet as usize], &machines[fleet as usize]);
     // The shares of very many rollups take too long to lay out.
-    let liquidity = plan
+    let liquidity = rollups
         .liquidity
         .as_ref()
-        .filter(|_| plan.count <= 10_000)
-        .and_then(|own| Shares::new(own, plan.count).ok());
+        .filter(|_| rollups.count <= 10_000)
+        .and_then(|liquidity| Shares::new(liquidity, rollups.count).ok());
     Venue {
-        name: format::name(&if plan.count == 1 {
-            plan.name.clone()
+        name: format::name(&if rollups.count == 1 {
+            rollups.name.clone()
         } else {
-            format!("{}/{rollup}", plan.name)
+            format!("{}/{rollup}", rollups.name)
         }),
-        sequencer: (!plan.is_based()).then(|| machines.sequencer(rollup)),
+        sequencer: (!rollups.is_based()).then(|| machines.sequencer(rollup)),
         followers: machines.follower_regions(rollup).collect(),
         liquidity: liquidity.map(|shares| shares.of(rollup)),
         ..Venue::default()
@@ -242,11 +242,14 @@ fn relayers(run: &RunRecord) -> Vec<(String, Vec<(u64, f64)>)> {
     let bridges =
         run.rollups.bridges.chunk_by(|a, b| a.chain == b.chain).flat_map(|of_fleet| (0..).zip(of_fleet));
     let inventory = |(position, bridge): (u32, &sim_core::observe::record::BridgeRecord)| {
-        let changes =
-            run.rollups.inventories.iter().filter(|own| (own.chain, own.bridge) == (bridge.chain, position));
+        let changes = run
+            .rollups
+            .inventories
+            .iter()
+            .filter(|inventory| (inventory.chain, inventory.bridge) == (bridge.chain, position));
         let available = changes
-            .filter(|own| own.idle + own.owed > 0.0)
-            .map(|own| (own.at_ns, own.idle / (own.idle + own.owed)));
+            .filter(|inventory| inventory.idle + inventory.owed > 0.0)
+            .map(|inventory| (inventory.at_ns, inventory.idle / (inventory.idle + inventory.owed)));
         (format::name(&bridge.name), available.collect::<Vec<_>>())
     };
     bridges.map(inventory).filter(|(_, changes)| !changes.is_empty()).collect()

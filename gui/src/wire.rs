@@ -1,6 +1,6 @@
 //! The encoding of messages between a page and its Web Workers. Both ends are the same build, so decoding cannot fail.
 //!
-//! Requests are JSON, in which plans are also stored. Replies are postcard, which is fast and keeps numbers that are not finite.
+//! Requests are JSON, in which models are also stored. Replies are postcard, which is fast and keeps numbers that are not finite.
 
 #[cfg(any(test, target_family = "wasm"))]
 pub use messages::*;
@@ -33,7 +33,7 @@ mod messages {
     }
 }
 
-/// For plans and their parts within a reply. They omit default fields, which postcard cannot express.
+/// For models and their parts within a reply. They omit default fields, which postcard cannot express.
 pub mod as_json {
     use serde::de::{DeserializeOwned, Error as _};
     use serde::ser::Error as _;

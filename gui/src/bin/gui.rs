@@ -1,4 +1,4 @@
-//! The GUI under its first name.
+//! The GUI under its original name.
 
 fn main() -> std::process::ExitCode {
     gui::main()

@@ -135,9 +135,11 @@ impl Hosted {
     /// The notices and the result as text, because a screen reader cannot read the canvas.
     fn status(&self) -> String {
         let app = &self.app;
-        let mut lines: Vec<String> = app.notices.list().iter().map(|own| own.text.clone()).collect();
+        let mut lines: Vec<String> = app.notices.list().iter().map(|notice| notice.text.clone()).collect();
         match (app.pages.shown, app.results.shown_folder()) {
-            (Page::Live, _) => lines.extend(app.session.digests().iter().map(|own| format!("digest {own}"))),
+            (Page::Live, _) => {
+                lines.extend(app.session.digests().iter().map(|digest| format!("digest {digest}")))
+            }
             (Page::Results, Some(folder)) => {
                 let answer = &folder.summary.answer;
                 lines.push(answer.sentence.clone());

@@ -33,7 +33,7 @@ pub fn post(kind: &str, message: &impl Serialize, replaces: bool) {
 
 /// Lets messages in, and returns after the first or after `timeout`.
 pub async fn pause(timeout: Option<Duration>) {
-    pause_ms(timeout.map(|own| own.as_secs_f64() * 1e3)).await;
+    pause_ms(timeout.map(|timeout| timeout.as_secs_f64() * 1e3)).await;
 }
 
 /// A panic aborts the instance without a message, so the host is given one first.
@@ -57,7 +57,7 @@ pub fn receive(kind: &str, json: &str) {
     }
 }
 
-/// Runs a scenario with overrides as those of `--set`, and returns the digests of its base and arms. The plans are encoded as
+/// Runs a scenario with overrides as those of `--set`, and returns the digests of its base and arms. The models are encoded as
 /// the page encodes them, so that `.ci/web-digests.mjs` also tests that.
 ///
 /// # Errors
@@ -66,7 +66,7 @@ pub fn receive(kind: &str, json: &str) {
 pub fn digests(text: &str, set: Vec<String>) -> Result<Vec<String>, JsError> {
     let changes = Changes { set, ..Changes::default() };
     let scenario = Scenario::parse(text, Path::new("scenario"), &Library::default(), &changes)?;
-    let plans: Vec<Model> = wire::read_request(&wire::request(&scenario.plans().collect::<Vec<_>>()));
-    let records = run_models(&plans, NonZeroUsize::MIN, &Monitor::new(plans.len()))?;
+    let models: Vec<Model> = wire::read_request(&wire::request(&scenario.plans().collect::<Vec<_>>()));
+    let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(models.len()))?;
     Ok(records.into_iter().map(|record| record.digest).collect())
 }

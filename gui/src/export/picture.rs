@@ -1,4 +1,4 @@
-//! Pictures of the window or of a part of it: asked for in one frame, delivered in the next.
+//! Screenshots of the window or a part of it: requested in one frame, delivered in the next.
 
 use eframe::egui::{ColorImage, Context, Rect};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -6,16 +6,16 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 /// A file, or why there is none.
 type Taken = Result<(String, Vec<u8>), String>;
 
-/// A picture that was asked for.
+/// A requested screenshot.
 struct Wanted {
     name: String,
     /// Part of the window, points; `None`: all of it.
     part: Option<Rect>,
-    /// Frames until it is taken: menus and tips go away first.
+    /// Frames until it is taken, so that menus and tooltips can close.
     frames: u8,
 }
 
-/// Pictures that were asked for.
+/// Pending screenshots.
 pub struct Pictures {
     wanted: Vec<Wanted>,
     outbox: Sender<Taken>,
@@ -30,12 +30,12 @@ impl Default for Pictures {
 }
 
 impl Pictures {
-    /// Asks for one.
+    /// Requests one.
     pub fn take(&mut self, name: impl Into<String>, part: Option<Rect>) {
         self.wanted.push(Wanted { name: name.into(), part, frames: 3 });
     }
 
-    /// Call once a frame: passes on what is asked for, and gives what has come.
+    /// Call once per frame: forwards requests, and returns finished screenshots.
     pub fn update(&mut self, context: &Context) -> Vec<Taken> {
         if !self.wanted.is_empty() {
             context.request_repaint();
@@ -48,7 +48,7 @@ impl Pictures {
             let (outbox, wake, scale) = (self.outbox.clone(), context.clone(), context.pixels_per_point());
             context.request_screenshot(move |image| {
                 let file = png(&cut(&image, part, scale)).map(|bytes| (name, bytes));
-                // The window may have gone.
+                // The window may have closed.
                 let _ = outbox.send(file.map_err(|e| e.to_string()));
                 wake.request_repaint();
             });
@@ -57,7 +57,7 @@ impl Pictures {
     }
 }
 
-/// A part of a picture, as far as it lies inside.
+/// Crops a picture, clamped to its bounds.
 fn cut(image: &ColorImage, part: Option<Rect>, pixels_per_point: f32) -> ColorImage {
     let Some(part) = part else { return image.clone() };
     let [width, height] = image.size;

@@ -47,7 +47,7 @@ impl Land {
         Arc::new(mesh)
     }
 
-    /// The coastlines, cut where the map is: a list of lines.
+    /// The coastlines as a list of lines, cut at the map's edge.
     pub fn outlines(&self, projection: &Projection) -> Vec<Vec<Pos2>> {
         let mut lines = Vec::new();
         let mut start = 0;

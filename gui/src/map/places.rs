@@ -25,15 +25,15 @@ const GOLDEN: f32 = 2.399_963_2;
 
 impl Places {
     /// Places every node; dots are `scale` times as large as usual.
-    pub fn new(plan: &Model, placement: &Placement, projection: &Projection, scale: f32) -> Self {
-        let regions = &plan.network.latency.regions;
+    pub fn new(model: &Model, placement: &Placement, projection: &Projection, scale: f32) -> Self {
+        let regions = &model.network.latency.regions;
         let mut members: Vec<Vec<u32>> = vec![Vec::new(); regions.len()];
         for (node, region) in placement.regions.iter().enumerate() {
             members[usize::from(*region)].push(node as u32);
         }
         let strength = |node: &u32| {
             let class = usize::from(placement.classes[*node as usize]);
-            plan.nodes.hardware.get(class).map_or(0, |(c, _)| c.up_bps)
+            model.nodes.hardware.get(class).map_or(0, |(c, _)| c.up_bps)
         };
         let dot = dot_radius(placement.regions.len()) * scale;
         let step = dot * 1.22;
@@ -67,7 +67,7 @@ impl Places {
 /// Moves discs apart, a little at a time, while they are drawn back to their places.
 fn separate(discs: &mut [(usize, Pos2, f32)]) {
     let homes: Vec<Pos2> = discs.iter().map(|d| d.1).collect();
-    // Places in one line would never leave it.
+    // Collinear places would stay collinear.
     for (index, disc) in discs.iter_mut().enumerate() {
         disc.1 += 2.0 * Vec2::angled(index as f32 * GOLDEN);
     }

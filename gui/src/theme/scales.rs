@@ -2,7 +2,7 @@
 
 use eframe::egui::Color32;
 
-/// Viridis at nine places.
+/// Viridis at nine stops.
 const VIRIDIS: [[u8; 3]; 9] = [
     [68, 1, 84],
     [71, 45, 123],

@@ -7,15 +7,15 @@ use eframe::egui::{
     vec2,
 };
 
-/// Type sizes and measures, points.
+/// Font sizes and dimensions, points.
 pub mod size {
     /// The verdict.
     pub const HEADLINE: f32 = 19.0;
-    /// Running text.
+    /// Body text.
     pub const BODY: f32 = 13.5;
     /// Labels of axes, second lines.
     pub const SMALL: f32 = 11.5;
-    /// Corners.
+    /// Corner radius.
     pub const CORNER: u8 = 6;
     /// Space inside a panel.
     pub const INSET: i8 = 10;

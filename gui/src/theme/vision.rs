@@ -65,9 +65,9 @@ fn apart(what: &str, tokens: &Tokens, colours: &[(String, Color32)], least: f64)
     for (vision, matrix) in &VISIONS {
         for (i, (a, first)) in colours.iter().enumerate() {
             for (b, second) in &colours[i + 1..] {
-                let found = distance(*first, *second, matrix);
+                let apart = distance(*first, *second, matrix);
                 let theme = if tokens.is_dark() { "dark" } else { "light" };
-                assert!(found >= least, "{theme} {what}, {vision}: {a} and {b} are {found:.1} apart");
+                assert!(apart >= least, "{theme} {what}, {vision}: {a} and {b} are {apart:.1} apart");
             }
         }
     }
@@ -84,10 +84,10 @@ fn stages_and_parts_can_be_told_apart_with_every_colour_vision() {
             ("final", tokens.finalised),
         ];
         let stages = stages.map(|(name, colour)| (name.to_owned(), colour));
-        // Dots are small and mixed with each other: some nine times the smallest difference that is noticed.
+        // Dots are small and intermixed: about nine times the just-noticeable difference.
         apart("stages", tokens, &stages, 20.0);
         let parts = Part::ALL.map(|part| (part.name().to_owned(), tokens.part(part)));
-        // Bars are larger, in a fixed order and named under the pointer: some six times.
+        // Bars are larger, in a fixed order and named on hover: about six times.
         apart("parts", tokens, &parts, 15.0);
     }
 }
