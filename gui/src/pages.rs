@@ -132,11 +132,11 @@ impl Pages {
             for (index, shown) in self.experiments.iter_mut().enumerate().rev() {
                 let tokens = cx.tokens;
                 match ui.push_id(index, |ui| card(ui, tokens, |ui| experiment::show(ui, cx, shown))).inner {
-                    Some(experiment::Wish::Close) => closed = Some(index),
-                    Some(experiment::Wish::Again) => {
+                    Some(experiment::Action::Close) => closed = Some(index),
+                    Some(experiment::Action::Again) => {
                         self.setup = Some((shown.setup.clone(), cx.files.document.number()));
                     }
-                    Some(experiment::Wish::Show(folder)) => {
+                    Some(experiment::Action::Show(folder)) => {
                         if cx.results.outcomes.iter().all(|outcome| outcome.path != folder) {
                             cx.results.open_experiment(&folder, || ());
                         }

@@ -526,7 +526,7 @@ impl App {
             self.files.question = Some(Question::Unsaved(Intent::Open(path.to_path_buf())));
             return;
         }
-        self.notices.mended(About::Reading);
+        self.notices.clear_errors(About::Reading);
         self.settings.remember(path);
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         self.files.document.replace(Some(path.to_path_buf()), &name, text.clone(), text.clone());
@@ -544,7 +544,7 @@ impl App {
         let scenario = checked.scenario.take();
         let refusal = checked.refusal.take();
         if scenario.is_some() {
-            self.notices.mended(About::Scenario);
+            self.notices.clear_errors(About::Scenario);
         }
         if let Some(revision) = revision {
             self.files.checked = Some((revision, checked));

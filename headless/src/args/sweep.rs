@@ -9,7 +9,7 @@ use std::path::PathBuf;
 #[derive(Debug, Subcommand)]
 pub enum SweepCommand {
     /// Print the points and their estimated cost and run time; runs nothing
-    Model {
+    Plan {
         #[command(flatten)]
         target: TargetArgs,
     },
@@ -140,7 +140,7 @@ impl SweepCommand {
     /// What is to be done.
     pub fn meant(self) -> Task {
         Task::Sweep(match self {
-            Self::Model { target } => SweepTask::Plan(target.meant()),
+            Self::Plan { target } => SweepTask::Plan(target.meant()),
             Self::Run { target, jobs, shard, retry_failed, reports, quiet } => {
                 let (target, shard) = (target.meant(), shard.unwrap_or(Shard::ALL));
                 SweepTask::Run(SweepRunTask { target, jobs, shard, retry_failed, reports, quiet })

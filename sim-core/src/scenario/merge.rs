@@ -148,6 +148,15 @@ pub fn disinherit(top: &mut Node, base: &Node, key: &str) {
                     None => entries.push(Entry { value: Node::new(Value::Null, top.span), ..field.clone() }),
                 }
             }
+            // Without these, a fixed window and its loss would stand in for the transport that is turned off.
+            if entries.iter().any(|entry| entry.key == "transport" && entry.value.value == Value::Null) {
+                for key in ["window", "loss"] {
+                    if entries.iter().all(|entry| entry.key != key) {
+                        let value = Node::new(Value::Null, top.span);
+                        entries.push(Entry { key: key.to_owned(), span: top.span, value });
+                    }
+                }
+            }
         }
         _ => {}
     }

@@ -12,7 +12,9 @@ use sim_core::simulation::{Resources, Simulation};
 #[track_caller]
 pub fn assert_partition_invariant(mut model: Model) -> RunRecord {
     if model.network.links.shares_both_ends() {
-        model.network.links = LinkDiscipline::FairShare;
+        let network = &mut model.network;
+        (network.links, network.transport) = (LinkDiscipline::FairShare, None);
+        (network.counts_redundant, network.sharing_tolerance_ppm) = (false, 0);
     }
     // Shared, so that equal blocks are executed once.
     let resources = Resources::default();
