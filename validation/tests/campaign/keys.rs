@@ -255,6 +255,10 @@ fn sample(folder: &Path) -> (BTreeMap<u64, Vec<Key>>, BTreeSet<String>) {
         let mut keys = keys_of(&case, folder);
         keys.retain(|key| !OUTSIDE_THE_RUN.iter().any(|outer| is_within(&key.path, outer)));
         keys.retain(|key| !key.path.ends_with(SILENCES));
+        // The model has the preset's host classes after the case's single one, but the scenario has no path to them.
+        let is_inherited =
+            |path: &str| path.starts_with("host.classes.") && !is_within(path, "host.classes.0");
+        keys.retain(|key| !(case.has("hosts") && is_inherited(&key.path)));
         keys.retain(|key| wanted.as_ref().is_none_or(|wanted| key.name.starts_with(wanted)));
         for key in keys.iter().filter(|_| numbers.contains(&number)) {
             first_with.entry(key.name.clone()).or_insert_with(|| (number, key.clone()));
