@@ -30,7 +30,7 @@ RUNS = {
         "nodes.count=100",
         "run.blocks=2",
         "run.warm_up=0",
-        'workload=Users(rate: "2 tx/s", mix: None)',
+        'workload=Users(rate: "2 tx/s", mix: None, compute_iterations: None)',
         FEW_ACCOUNTS,
     ],
     "columns": ["nodes.count=100", "run.blocks=1", "workload=Empty"],
