@@ -1,4 +1,4 @@
-//! `Coded`: an item is cut into erasure-coded parts, and each propagates over its own tree.
+//! `Coded`: an item is cut into erasure-coded chunks, and each propagates over its own tree.
 //!
 //! **Captures.** The publisher makes more parts than are needed and sends each to a different node, its relay, which forwards it to all
 //! the others at once, or to the first layer of a tree with a given fan-out. A node with enough parts of every set decodes the item. So

@@ -8,6 +8,7 @@ use crate::observe::metrics::{self as registry, Unit};
 use crate::observe::precision::{Bounds, Observation, is_of_blocks};
 use crate::observe::warnings::RunWarningKind;
 use crate::scenario::model::Model;
+use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::warnings;
 
 /// The default factor by which a search may lengthen its runs.
@@ -125,8 +126,7 @@ pub(super) fn may_fail(condition: &Condition, runs: &Runset) -> bool {
     let metric = registry::at(condition.metric);
     let seeds = Observation::of_runs(metric, runs)
         .filter(|all| all.iter().any(|observation| observation.value != all[0].value));
-    let ends =
-        seeds.and_then(|seeds| Bounds::of(metric, &seeds, &mut Intervals::new(super::CONFIDENCE))?.ends);
+    let ends = seeds.and_then(|seeds| Bounds::of(metric, &seeds, &mut Intervals::new(CONFIDENCE))?.ends);
     ends.is_some_and(|ends| !ends.iter().all(|end| condition.holds(Some(*end))))
 }
 
