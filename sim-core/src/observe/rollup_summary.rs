@@ -186,6 +186,22 @@ impl Counts {
     }
 }
 
+/// The included transactions of a fleet, each with the part of it that was executed in a span of time.
+pub(super) fn executed_parts<'a>(
+    run: &'a RunRecord,
+    fleet: &FleetRecord,
+    span_ns: [u64; 2],
+) -> impl Iterator<Item = (Cow<'a, RollupTxRecord>, f64)> + use<'a> {
+    let (chain, was_full) = (fleet.chain, fleet.full_blocks + fleet.throttled_blocks > 0);
+    let included = move || run.fleet_transactions(chain).filter(|tx| tx.fate == Fate::Included);
+    let mut counts = Counts::default();
+    included().for_each(|tx| counts.add(&tx, span_ns));
+    included().map(move |tx| {
+        let part = counts.executed_between(&tx, span_ns, was_full);
+        (tx, part)
+    })
+}
+
 impl RollupSummary {
     /// The summary of these fleets of one run together; `None` without fleets.
     pub(super) fn of(fleets: &[Fleet<'_>]) -> Option<Self> {

@@ -8,7 +8,7 @@
 //! [`Welfare::off_eth`]. The users' utility from their trades is unknown; their surplus is mostly the cost of trading.
 
 use super::format::{count, percent, three_digits};
-use super::record::{Fate, FleetRecord, Party, RunRecord};
+use super::record::{Fate, FleetRecord, Party, RollupTxRecord, RunRecord};
 use super::stats::ratio;
 use super::{markets, provision, rollups};
 use crate::workload::economy::RESERVE;
@@ -110,6 +110,18 @@ impl Welfare {
     }
 }
 
+/// Whether an included transaction swapped nothing and moved no liquidity.
+pub(super) fn is_idle(tx: &RollupTxRecord) -> bool {
+    tx.moved.is_none() && tx.swaps().all(|trade| trade.cost_ppb.is_none())
+}
+
+/// What an included transaction bought minus what it sold, in units of a pool's reserve.
+pub(super) fn surplus_units(tx: &RollupTxRecord) -> i128 {
+    let swapped: i128 =
+        tx.swaps().filter(|trade| trade.cost_ppb.is_some()).map(|trade| trade.surplus_units).sum();
+    swapped + tx.moved.map_or(0, |moved| moved.surplus_units)
+}
+
 /// The parties of a fleet; `None` if there is no reference price, or the model does not specify what liquidity is worth.
 pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Welfare> {
     let market = markets::fleet_with_market(run, fleet)?.market.as_ref()?;
@@ -125,11 +137,10 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Welfare> {
         party.included += 1;
         party.gas += paid.gas;
         party.reverted += u64::from(!paid.success);
-        party.idle += u64::from(tx.moved.is_none() && tx.swaps().all(|trade| trade.cost_ppb.is_none()));
-        units[which] += tx.moved.map_or(0, |moved| moved.surplus_units);
+        party.idle += u64::from(is_idle(&tx));
+        units[which] += surplus_units(&tx);
         fees[which] += paid.fee_wei();
         for trade in tx.swaps().filter(|trade| trade.cost_ppb.is_some()) {
-            units[which] += trade.surplus_units;
             party.sold += trade.sold_units as f64 / RESERVE as f64;
         }
     }

@@ -225,3 +225,58 @@ fn a_defined_rate_of_state_growth_covers_the_time_of_that_growth() {
     let expected = fleet.growth.unwrap().new_slots as f64 * 1e9 / fleet.growth_ns as f64;
     assert_near(number(&summarise(&record), "slots_per_s"), expected, 1e-9);
 }
+
+/// Users send at five times their rate during the first slot, which belongs to the warm-up.
+const BUSY_WARM_UP: &str = r#"interventions=[(at: "0 s", change: Load(5)), (at: "12 s", change: Load(1))]"#;
+
+#[test]
+fn defined_rates_over_the_totals_of_rollups_leave_out_the_warm_up() {
+    let summary = summary_of(ROLLUP, &[BUSY_WARM_UP]);
+    // Three standard deviations of the 1,800 transactions in the measured time. With the warm-up, 90 are sent per second.
+    assert_near(number(&summary, "sent"), 50.0, 0.07);
+    assert_near(number(&summary, "sent"), number(&summary, "rollup_transactions_measured") / 36.0, 1e-9);
+    assert_near(number(&summary, "gas"), number(&summary, "rollup_tx_per_second") * 21_000.0, 1e-9);
+}
+
+#[test]
+fn defined_rates_over_welfare_leave_out_the_warm_up_and_still_balance() {
+    let text = r#"(version: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 24, hardware: "datacenter"), workload: Empty,
+        rollups: [Fleet(proof: Off, liquidity: Equal, market: (arbitrageurs: 1, worth_eth: 60), batch: (max_delay: "2 s"),
+            demand: (rate: "6 tx/s", mix: { "swap": 1 }, instances: 2, trade: (median: 0.0001)))],
+        metrics: [
+            (name: "sent", table: "welfare", statistic: Rate, value: "sent", filter: "party == 'people'"),
+            (name: "executed", table: "welfare", statistic: Rate, value: "included", filter: "party == 'people'"),
+            (name: "turnover", table: "welfare", statistic: Rate, value: "abs(net_eth)"),
+            (name: "balance", table: "welfare", statistic: Rate, value: "net_eth"),
+            (name: "l1_income", table: "welfare", statistic: Rate, value: "net_eth * 1e9", filter: "party == 'L1'"),
+            (name: "posting", table: "batches", statistic: Rate, value: "cost_gwei / shared_by"),
+        ])"#;
+    let summary = summary_of(text, &[BUSY_WARM_UP]);
+    assert_near(number(&summary, "sent"), number(&summary, "rollup_transactions_measured") / 36.0, 1e-9);
+    assert_near(number(&summary, "executed"), number(&summary, "rollup_tx_per_second"), 1e-9);
+    assert_near(number(&summary, "l1_income"), number(&summary, "posting"), 1e-9);
+    assert!(number(&summary, "balance").abs() < 1e-9 * number(&summary, "turnover"));
+}
+
+#[test]
+fn a_defined_rate_of_a_total_that_cannot_be_divided_by_time_is_undefined() {
+    let metrics = r#"metrics=[(name: "built", table: "rollups", statistic: Rate, value: "blocks"),
+        (name: "built_in_all", table: "rollups", statistic: Rate, value: "blocks", whole_run: true)]"#;
+    let record = run_text(ROLLUP, &[metrics, "run.blocks=2"]);
+    let summary = summarise(&record);
+    assert_eq!(summary.metrics.missing_metrics.get("built"), Some(&Missing::Undefined));
+    let expected = record.rollups.fleets[0].blocks as f64 * 1e9 / record.end_ns as f64;
+    assert_near(number(&summary, "built_in_all"), expected, 1e-9);
+}
+
+#[test]
+fn a_defined_rate_of_votes_and_traffic_is_the_sum_of_both_rates() {
+    let metrics = r#"metrics=[(name: "votes", table: "nodes", statistic: Rate, value: "votes_due"),
+        (name: "copies", table: "nodes", statistic: Rate, value: "first_arrivals"),
+        (name: "both", table: "nodes", statistic: Rate, value: "votes_due + first_arrivals")]"#;
+    // With users, the traffic covers one slot less than the votes.
+    let users = r#"workload=Users(rate: "1 tx/s", accounts: 100, mix: { "transfer": 1 })"#;
+    let summary = summary_of(FULL_BLOCKS, &[metrics, users, "run.blocks=3"]);
+    assert_near(number(&summary, "votes"), 20.0 / 12.0, 1e-9);
+    assert_near(number(&summary, "both"), number(&summary, "votes") + number(&summary, "copies"), 1e-9);
+}

@@ -181,7 +181,7 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
     let per_row =
         if definition.table == "transactions" { transactions_per_row(record, model) } else { Vec::new() };
     let mut formula = definition.formula().map_err(|(key, problem)| (key, problem.text))?;
-    let context = Context::new(definition, &mut formula, record, model);
+    let context = Context::new(definition, &mut formula, record, model)?;
     let columns = &formula.columns.used;
     let is_moment =
         |column: &Column| MOMENTS.split(' ').any(|name| column.name.strip_suffix("_ns") == Some(name));
@@ -199,6 +199,9 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
     let mut filtered =
         Rows { is_of_times: formula.value.reads(&|at| columns[at].unit == "ns"), ..Rows::default() };
     scan(formula.columns.table, &columns_to_read(definition, columns, record), record, |cells| {
+        let adjusted = context.covered.adjusted(rows as usize, cells);
+        let adjusted: Option<Vec<&Cell>> = adjusted.as_ref().map(|cells| cells.iter().collect());
+        let cells = adjusted.as_deref().unwrap_or(cells);
         rows += 1;
         if !definition.whole_run && !context.is_measured(cells) {
             return Ok(());
@@ -243,7 +246,11 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
                 turns.insert(turn);
             }
             let weight = weight * per_row.get(context.chain(cells)).map_or(1.0, |count| *count as f64);
-            let seconds = if statistic == Statistic::Rate { context.seconds(cells) } else { 1.0 };
+            let seconds = if statistic == Statistic::Rate {
+                context.covered.seconds(context.chain(cells))
+            } else {
+                1.0
+            };
             if seconds > 0.0 {
                 accumulator.add(Term {
                     value: value / seconds,
@@ -365,9 +372,7 @@ struct Context<'a> {
     /// Whether the rows are of rollups, for which a run does not wait.
     is_of_rollups: bool,
     needs_finality: bool,
-    /// Set for a `Rate` only.
-    fleet: Option<usize>,
-    covered: Covered<'a>,
+    covered: Covered,
 }
 
 impl<'a> Context<'a> {
@@ -377,7 +382,7 @@ impl<'a> Context<'a> {
         formula: &mut Formula,
         record: &'a RunRecord,
         model: &'a Model,
-    ) -> Self {
+    ) -> Result<Self, Fault> {
         let (table, needs_finality) = (definition.table.as_str(), formula.needs_finality());
         let needs_slot_start = formula.columns.used.iter().any(counts_from_slot_start);
         let mut index =
@@ -385,7 +390,7 @@ impl<'a> Context<'a> {
         let measured = index("measured", true);
         let moment = index("opened_ns", true).or(index("at_ns", true));
         let slot = index("slot", measured.or(moment).is_none());
-        Self {
+        Ok(Self {
             record,
             model,
             measured,
@@ -399,9 +404,8 @@ impl<'a> Context<'a> {
             block: index("block", table == "transactions"),
             is_of_rollups: definition.describes_rollups(),
             needs_finality,
-            fleet: index("fleet", definition.statistic == Statistic::Rate),
-            covered: Covered::new(definition, formula, record, measured.or(moment).or(slot).is_some()),
-        }
+            covered: Covered::new(definition, formula, record, measured.or(moment).or(slot).is_some())?,
+        })
     }
 
     /// Rollups settle on the first chain.
@@ -413,13 +417,6 @@ impl<'a> Context<'a> {
     fn turn(&self, cells: &[&Cell]) -> Option<(usize, u64)> {
         let (chain, slot) = (self.chain(cells), integer(cells, self.turn_slot)?);
         Some((chain, slot.saturating_sub(1) / u64::from(self.model.chains.get(chain)?.slots_per_turn())))
-    }
-
-    fn seconds(&self, cells: &[&Cell]) -> f64 {
-        let fleet = self
-            .fleet
-            .and_then(|at| if let Cell::Text(name) = cells[at] { Some(name.as_str()) } else { None });
-        self.covered.seconds(self.chain(cells), fleet)
     }
 
     /// Tables of totals have no warm-up.
