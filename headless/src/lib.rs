@@ -6,7 +6,7 @@
 //! Exit codes: 0 fine, 1 a run or writing its results failed, 2 bad input, 3 a sweep finished but some of its runs
 //! failed, 130 a run was interrupted.
 //!
-//! The program is called `lightcone`, and `headless` by its old name: two binaries that do nothing but call [`main`].
+//! The binary `lightcone` does nothing but call [`main`].
 //!
 //! `import` fetches blocks and state from a real node:
 //!
@@ -61,11 +61,7 @@ pub fn main(name: &str) -> ExitCode {
     }
 }
 
-/// The program's path for job files, with its current name if it was called by the old one.
+/// The program's path for job files.
 fn program() -> PathBuf {
-    let default_name = PathBuf::from("lightcone");
-    let Ok(called) = std::env::current_exe() else { return default_name };
-    let beside = called.with_file_name("lightcone").with_extension(std::env::consts::EXE_EXTENSION);
-    let has_old_name = called.file_stem().is_some_and(|name| name == "headless");
-    if has_old_name && beside.is_file() { beside } else { called }
+    std::env::current_exe().unwrap_or_else(|_| PathBuf::from("lightcone"))
 }

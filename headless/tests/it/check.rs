@@ -4,7 +4,7 @@ use std::process::Command;
 
 /// (exit code, output, errors) of the program.
 fn program(args: &[&str]) -> (i32, String, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_headless"))
+    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
         .args(args)
         .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
         .output()

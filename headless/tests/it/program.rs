@@ -479,21 +479,6 @@ fn schema_and_completions_are_printed() {
 }
 
 #[test]
-fn the_old_name_is_the_same_program() {
-    let old = |args: &[&str]| {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_headless"));
-        told(program.args(args).current_dir(root()).env_remove("LIGHTCONE_DATA").output().unwrap())
-    };
-    for args in [&["--help"][..], &["--version"], &["list"], &["check", "absent.ron"], &["run"]] {
-        let new = told(lightcone(args));
-        assert_eq!(old(args), new, "{args:?}");
-        assert!(!new.1.contains("headless") && !new.2.contains("headless"), "{new:?}");
-    }
-    // Existing completions for the old name are kept.
-    assert!(old(&["completions", "bash"]).1.contains("-F _headless"));
-}
-
-#[test]
 fn a_link_carries_a_scenario_back_into_a_file_and_a_bad_one_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let text = "// Mine.\n(version: 1, nodes: (count: 40))\n";

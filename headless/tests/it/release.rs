@@ -56,7 +56,7 @@ fn fine(arguments: &str, paths: &[&Path]) -> String {
         "{}" => paths.next().expect("a path for each").as_os_str().to_owned(),
         word => OsString::from(word),
     };
-    let output = Command::new(env!("CARGO_BIN_EXE_headless"))
+    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
         .args(arguments.split(' ').map(argument).collect::<Vec<_>>())
         .output()
         .unwrap();
@@ -178,7 +178,7 @@ fn sweep_folders_are_looked_at_merged_and_reported_with_the_engine_named() {
         copy(&written, &sweep);
         // By its file, as it was run, and by the folder alone.
         let by_file = |verb: &str| {
-            let output = Command::new(env!("CARGO_BIN_EXE_headless"))
+            let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
                 .args(["sweep", verb])
                 .arg(&file)
                 .arg("--out")

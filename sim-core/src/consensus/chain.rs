@@ -444,19 +444,18 @@ impl Chain {
         }
     }
 
-    /// One of the chain's timers fires at a node. `timer` is its code, one of [`timers`](super::timers).
+    /// One of the chain's timers fires at a node. `event` is the timer's, of the class `TIMER`.
     ///
     /// # Errors
     /// [`RunError`]: a block cannot be executed.
     pub fn on_timer<D: Dissemination>(
         &mut self,
         host: &mut Host<'_, D>,
-        now: Moment,
-        node: NodeId,
-        timer: u8,
-        number: u32,
+        event: &Event,
     ) -> Result<(), RunError> {
-        self.fire(host, now, node, Timer::decode(timer), number)
+        let timer = Timer::decode(event.aux());
+        let (_, number) = host.tasks.on_fired(timer, event.payload);
+        self.fire(host, event.moment(), event.destination(), timer, number)
     }
 
     pub(crate) fn fire<D: Dissemination>(
@@ -811,7 +810,7 @@ impl Chain {
         self.slots.on_failure(node);
     }
 
-    /// Abandons a task of a node that went down. `timer` is its code, one of [`timers`](super::timers).
+    /// Abandons a task of a node that went down. `event` is the timer's, of the class `TIMER`.
     pub fn abandon(&mut self, node: NodeId, timer: u8, number: u32) {
         // Nothing else needs recording: a block that was being built is lost with its slot.
         if timer == Timer::Chain(ChainTimer::Verified).code() {

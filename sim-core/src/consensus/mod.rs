@@ -19,7 +19,7 @@
 //! | `slots/log.rs` | a log of the fork choice, which `validation/specification` replays in Ethereum's specification |
 //! | `beacon.rs` | the parameters of mainnet's mechanisms, such as `slots/epochs.rs`, `slots/attestations.rs` and `slots/clients.rs` |
 //! | `protocols/bft/replica.rs` | a node of `Bft` and `Voting`, which decides by the data of `voting_rules.rs` without a network or a clock |
-//! | `protocols/bft.rs` | gives replicas their network and clock; `protocols/bft/rules.rs` remains only as released API |
+//! | `protocols/bft.rs` | gives replicas their network and clock |
 //! | `protocols/backups.rs` | `Voting` with the heaviest chain in place of views |
 //! | `protocols/nakamoto.rs` | `Nakamoto`: mining and the longest chain |
 //! | `broadcast.rs` | `Broadcast`, for networks without a chain |
@@ -95,7 +95,7 @@ pub use behaviour::Behaviour;
 pub use measurement::{Ending, LimitedBlocks, Measurement, OversizedBlocks};
 pub use slot_record::{Sighting, SlotRecord};
 
-pub use crate::execution::host::{Host, PassOn, RunError, Task, Tasks, timers};
+pub use crate::execution::host::{Host, PassOn, RunError, Task, Tasks};
 
 use crate::chain::tree::BlockIx;
 use crate::gossip::Dissemination;

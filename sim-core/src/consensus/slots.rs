@@ -374,12 +374,11 @@ impl Slots {
         let is_full = is_full && self.payloads.is_some() && self.ledger.id(block).slot < slot;
         let index = self.votes.len();
         let number = self.core.voting.dropped() + index as u32;
-        self.note_vote(Vote { voter: node, slot, block, cast_ns: now.time.0, message: None });
+        self.note_vote(Vote { voter: node, slot, block, is_full, cast_ns: now.time.0, message: None });
         let cx = cx!(self, host, now, node);
         if let Some(epochs) = &mut self.slots.epochs {
             return epochs.attest(cx, (block, is_full), slot);
         }
-        self.slots.aggregation.for_payloads.extend(is_full.then_some((slot, node)));
         let committee = cx.schedule.committee(node, slot);
         let mut drawn = (0..AGGREGATORS).map(|rank| cx.schedule.nth_aggregator(slot, committee, rank));
         let aggregator =

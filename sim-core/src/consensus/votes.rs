@@ -14,6 +14,8 @@ pub struct Vote {
     pub slot: u32,
     /// The block that it is for.
     pub block: BlockIx,
+    /// Whether it is also for the payload of that block, which is of an earlier slot.
+    pub is_full: bool,
     /// When it was cast, ns.
     pub cast_ns: u64,
     /// Record of the message to the aggregator; `None` when the voter aggregates itself.

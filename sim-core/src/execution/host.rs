@@ -2,7 +2,6 @@
 
 mod timer;
 
-pub use timer::timers;
 pub(crate) use timer::{ChainTimer, FleetTimer, MiningTimer, Resumption, SlotTimer, Timer, ViewTimer};
 
 use super::pipeline::CpuState;
@@ -92,14 +91,9 @@ impl<D: Dissemination> Host<'_, D> {
         self.tasks.set_timer(self.fabric, now, delay, node, timer.into(), task);
     }
 
-    /// Sets a timer of a task at a node, by its code: one of [`timers`] or of the [network's](crate::net::message::timer).
+    /// Sets a timer of a task at a node, by one of the [network's codes](crate::net::message::timer).
     pub fn task_timer(&mut self, now: Moment, delay_ns: u64, node: NodeId, timer: u8, task: Task) {
         let payload = self.tasks.insert(task);
-        self.timer(now, delay_ns, node, timer, payload);
-    }
-
-    /// Sets a timer at a node, by its code and with a raw payload.
-    pub fn timer(&mut self, now: Moment, delay_ns: u64, node: NodeId, timer: u8, payload: u32) {
         self.fabric.self_event(now, SimDuration(delay_ns), Kind::new(class::TIMER, timer), node, payload);
     }
 

@@ -25,7 +25,8 @@ fn unpack(plan: &mut Value) {
     items(plan.get_mut("chains")).for_each(unpack_chain);
     for fleet in items(plan.get_mut("rollups")) {
         if let Some([fees, options]) = parts(fleet, "/rules/fees/WithOptions", ["/pricing", "/options"]) {
-            (fleet["rules"]["fees"], fleet["options"]) = (fees, options);
+            fleet["rules"]["fees"] = fees;
+            add(fleet, options);
         }
     }
     plan.get_mut("origin").into_iter().for_each(unpack);

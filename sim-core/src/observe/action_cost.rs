@@ -159,7 +159,7 @@ impl ActionCost {
             bridge: mean(|all| all.bridge_wei, |fleet, totals| tokens_wei(fleet, totals.bridge_fees)),
             waiting: mean(
                 |all| all.waiting_wei,
-                |fleet, totals| Ok(totals.waited_s * fleet.model.options.waiting_wei_per_s as f64),
+                |fleet, totals| Ok(totals.waited_s * fleet.model.waiting_wei_per_s as f64),
             ),
             actions: succeeded + failed + censored,
             unserved_share: over(failed, succeeded + failed + censored),

@@ -467,7 +467,7 @@ impl Bottleneck {
         let cap = Lever::saturated(model, &[values_of(base)]).into_iter().find(|cap| *cap == Lever::GasLimit);
         let is_timed = model.chains.first().is_some_and(|chain| chain.building.build_time_ns.is_some())
             && base.gas_utilisation >= GAS_SATURATED;
-        let is_sustained = model.rollups.iter().any(|fleet| fleet.options.sustain_ppm.is_some());
+        let is_sustained = model.rollups.iter().any(|fleet| fleet.sustain_ppm.is_some());
         let busy = |name: &str| metrics::find(name).and_then(|metric| metric.read(base).number());
         let saturated = saturation::of(base).map(|(bottleneck, _)| bottleneck);
         let is_led_by_protocol =

@@ -42,7 +42,6 @@ pub mod fleet;
 pub mod liquidity;
 pub mod look;
 pub(crate) mod model;
-pub mod options;
 pub mod params;
 pub mod presets;
 pub mod record;

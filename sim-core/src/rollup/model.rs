@@ -2,7 +2,6 @@
 
 use super::bridge::params::{BridgeKind, BridgePlan, TravellersPlan};
 use super::economy::params::VenueModel;
-use super::options::{FOLLOWER_MACHINES_MAX, FleetOptions};
 use super::params::{
     BatcherPlan, DataPlan, FeesPlan, MarketPlan, OrderPlan, ProofPlan, RulesPlan, SequencingPlan, SharesPlan,
 };
@@ -20,7 +19,8 @@ use crate::chain::fork::Fork;
 use crate::execution::params::ExecutionPlan;
 use crate::execution::state_model::StateModel;
 use crate::kernel::sorted::SortedSet;
-use crate::workload::application::{Site, Stack};
+use crate::net::params::MachinesPlan;
+use crate::workload::application::{ApplicationPlan, Site, Stack};
 use crate::workload::params::UsersPlan;
 use parallel_evm::contracts::amm::Fee;
 use serde::{Deserialize, Serialize};
@@ -68,9 +68,34 @@ pub struct FleetModel {
     pub proof: Option<ProofPlan>,
     /// How blocks are executed.
     pub execution: ExecutionPlan,
-    /// Its machines, its contracts and its users' costs.
+    /// What a second of waiting costs a user, wei.
     #[serde(default)]
-    pub options: FleetOptions,
+    pub waiting_wei_per_s: u64,
+    /// What the reserve of one token in a pool with all liquidity is worth, thousandths of an ether, if no market sets it.
+    #[serde(default)]
+    pub worth_milli_eth: Option<u64>,
+    /// The maximum number of a rollup's batches that are sent and not yet included; `None`: [`IN_FLIGHT`].
+    #[serde(default)]
+    pub in_flight: Option<u32>,
+    /// The machines of sequencers.
+    #[serde(default)]
+    pub sequencer: MachinesPlan,
+    /// The nodes of sequencers keep their stake.
+    #[serde(default)]
+    pub sequencers_have_stake: bool,
+    /// The machines of followers.
+    #[serde(default)]
+    pub follower: MachinesPlan,
+    /// The gas limit is lowered until a full block takes the slowest required machine this share of the block time, parts
+    /// per million.
+    #[serde(default)]
+    pub sustain_ppm: Option<u64>,
+    /// How users choose their rollup; `None`: they are drawn by the fleet's shares.
+    #[serde(default)]
+    pub choice: Option<ChoicePlan>,
+    /// The scenario's own contracts, which every rollup of the fleet has.
+    #[serde(default)]
+    pub application: Option<ApplicationPlan>,
     /// The fork by whose rules gas is charged and counted.
     #[serde(default)]
     pub fork: Fork,
@@ -117,6 +142,20 @@ pub struct FleetModel {
     #[serde(default)]
     pub metering: Option<Metering>,
 }
+
+/// Users who choose their rollup by expected cost, with logit probabilities.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChoicePlan {
+    /// The share of the users who choose, parts per million.
+    pub share_ppm: u64,
+    /// The extra cost that makes a rollup e times less likely, wei.
+    pub scale_wei: u64,
+}
+
+/// Batches of a rollup that may be pending on the L1, unless its fleet says otherwise (Nitro's `MaxMempoolTransactions`).
+pub const IN_FLIGHT: u32 = 18;
+/// The maximum number of follower machines of a fleet.
+pub const FOLLOWER_MACHINES_MAX: u32 = 10_000;
 
 /// The default median tip of a rollup without a minimum base fee, wei per gas. Users need different tips to be ordered by.
 const TIP_MIN_WEI: u64 = 50;
@@ -193,13 +232,13 @@ impl FleetModel {
 
     /// The value of one token's reserve in a pool that holds all liquidity, thousandths of an ether, if it is set.
     pub fn worth_milli_eth(&self) -> Option<u64> {
-        self.options.worth_milli_eth.or_else(|| self.market.as_ref()?.worth_milli_eth)
+        self.worth_milli_eth.or_else(|| self.market.as_ref()?.worth_milli_eth)
     }
 
     /// Whether some of its contracts are WASM programs.
     pub(crate) fn has_programs(&self) -> bool {
         !self.demand.wasm.is_empty()
-            || self.options.application.as_ref().is_some_and(|application| application.has_programs())
+            || self.application.as_ref().is_some_and(|application| application.has_programs())
     }
 
     /// Whether the L1's proposers sequence it.
@@ -214,7 +253,7 @@ impl FleetModel {
 
     /// Whether its blocks come with those of the L1, and users, bridges or markets react to them.
     pub(crate) fn is_carried(&self) -> bool {
-        let has_choice = self.venue.is_some() || self.options.choice.is_some();
+        let has_choice = self.venue.is_some() || self.choice.is_some();
         self.is_l1()
             || self.is_based() && (has_choice || self.demand.trade.is_some() || !self.travellers.is_empty())
     }

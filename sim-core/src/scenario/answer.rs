@@ -156,7 +156,7 @@ fn lacking_in_rollups(name: &str, models: &[Model]) -> Option<&'static str> {
             (&|fleet| fleet.followers > 0, "followers; see `rollups.followers`")
         }
         _ if name.starts_with("rollup_call_") => (
-            &|fleet| fleet.options.application.is_some(),
+            &|fleet| fleet.application.is_some(),
             "contracts of its own on rollups; see `rollups.demand.application`",
         ),
         "sequencer_contention_share" => (

@@ -13,7 +13,7 @@ pub fn described(model: &Model) -> Vec<String> {
     let fleets = model
         .rollups
         .iter()
-        .map(|fleet| (&fleet.name, fleet.options.application.as_ref(), Some(&fleet.demand), fleet.site()));
+        .map(|fleet| (&fleet.name, fleet.application.as_ref(), Some(&fleet.demand), fleet.site()));
     let deployed = chains.chain(fleets).filter_map(|(name, application, users, site)| {
         Some((name, Deployed::of(application?, users?, site).ok()?))
     });

@@ -489,11 +489,7 @@ impl Model {
         let services =
             self.chains.iter().filter_map(|chain| chain.beacon.as_ref()).flat_map(BeaconPlan::services);
         let of_fleets = self.rollups.iter().flat_map(|fleet| {
-            let options = &fleet.options;
-            [
-                (fleet.sequencers, options.sequencer.clone()),
-                (fleet.follower_machines(), options.follower.clone()),
-            ]
+            [(fleet.sequencers, fleet.sequencer.clone()), (fleet.follower_machines(), fleet.follower.clone())]
         });
         let is_there = |index: &u16| usize::from(*index) == region;
         self.nodes.region_weights.iter().any(|(index, weight)| *index == region && *weight > 0)

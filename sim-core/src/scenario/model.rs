@@ -79,7 +79,7 @@ impl Model {
     /// The applications of all chains and fleets.
     pub fn applications(&self) -> impl Iterator<Item = &ApplicationPlan> {
         let of_chains = self.chains.iter().filter_map(|chain| chain.application.as_ref());
-        of_chains.chain(self.rollups.iter().filter_map(|fleet| fleet.options.application.as_ref()))
+        of_chains.chain(self.rollups.iter().filter_map(|fleet| fleet.application.as_ref()))
     }
 
     /// Whether the demand of some chain or fleet has a burst.
@@ -137,7 +137,7 @@ impl Model {
     /// Whether a fleet's sequencer nodes give up their stake. They keep it if the scenario specifies this, or if all sequencers
     /// together are more than 75 % of the nodes.
     pub(crate) fn unstakes(&self, fleet: &FleetModel) -> bool {
-        let is_wanted = |fleet: &FleetModel| !fleet.is_based() && !fleet.options.sequencers_have_stake;
+        let is_wanted = |fleet: &FleetModel| !fleet.is_based() && !fleet.sequencers_have_stake;
         let all: u64 = self
             .rollups
             .iter()

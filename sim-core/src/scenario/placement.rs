@@ -68,14 +68,14 @@ impl Machines {
             let nodes = machines.sequencer_nodes(model, population, fleet, chain);
             for (turn, node) in nodes.iter().enumerate() {
                 let place = &mut machines.placement[node.index()];
-                *place = placed(model, &fleet.options.sequencer, turn, *place)?;
+                *place = placed(model, &fleet.sequencer, turn, *place)?;
             }
             machines.sequencers.push(nodes);
             let first = machines.placement.len() as u32;
             for turn in 0..fleet.follower_machines() {
                 let random = draw(model.seed, Purpose::PLACEMENT, FOLLOWERS | chain << 8, turn.into());
                 let like = population[uniform_below(random, population.len() as u64) as usize];
-                machines.placement.push(placed(model, &fleet.options.follower, turn as usize, like)?);
+                machines.placement.push(placed(model, &fleet.follower, turn as usize, like)?);
             }
             machines.followers.push(first..machines.placement.len() as u32);
         }
@@ -139,7 +139,7 @@ impl Machines {
         fleet: &FleetModel,
         chain: u64,
     ) -> Vec<NodeId> {
-        let sequencer = &fleet.options.sequencer;
+        let sequencer = &fleet.sequencer;
         let taken: SortedSet<NodeId> = self.sequencers.iter().flatten().copied().collect();
         let rpc_nodes: SortedSet<NodeId> = match *sequencer == MachinesPlan::default() {
             true => SortedSet::new(),

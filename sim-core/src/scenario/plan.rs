@@ -25,13 +25,14 @@ pub use crate::gossip::params::{
 pub use crate::kernel::random::Empirical;
 pub use crate::net::connections::ConnectionsPlan;
 pub use crate::net::message::Topic;
+pub use crate::net::params::MachinesPlan;
 pub use crate::net::params::{
     CLASS_LOSSES_MAX, ClassLoss, ClientMix, HardwareClass, JitterPlan, LatencyTable, LinkDiscipline, Region,
     Role, Scope, Selector, ShareOf, TopologyPlan, TransportPlan,
 };
 pub use crate::net::transport::Stack;
 pub use crate::rollup::bridge::params::{BridgeKind, BridgePlan, L1Stage, PolicyPlan, TravellersPlan};
-pub use crate::rollup::options::{ChoicePlan, FleetOptions, MachinesPlan};
+pub use crate::rollup::model::ChoicePlan;
 pub use crate::rollup::params::{
     Atomic, BatcherPlan, DataPlan, FeesPlan, MarketPlan, OrderPlan, ProofPlan, ProvidersPlan, RulesPlan,
     SearchersPlan, SequencingPlan, SharesPlan, ThrottlePlan,

@@ -15,16 +15,12 @@ pub struct Preset {
 /// The preset used when a scenario names none.
 pub const DEFAULT: &str = "ethereum-2026";
 
-/// The presets of the second release. Later ones are not added, because the length is part of the type: use [`all`].
-pub const ALL: [Preset; 5] = [
+const ALL: &[Preset] = &[
     Preset { name: "broadcast", text: include_str!("../../data/presets/broadcast.ron") },
     Preset { name: "ethereum-2026", text: include_str!("../../data/presets/ethereum-2026.ron") },
     Preset { name: "glamsterdam", text: include_str!("../../data/presets/glamsterdam.ron") },
     Preset { name: "hotstuff", text: include_str!("../../data/presets/hotstuff.ron") },
     Preset { name: "monad", text: include_str!("../../data/presets/monad.ron") },
-];
-
-const LATER: [Preset; 6] = [
     Preset { name: "aptos", text: include_str!("../../data/presets/aptos.ron") },
     Preset { name: "bsc", text: include_str!("../../data/presets/bsc.ron") },
     Preset { name: "mainnet", text: include_str!("../../data/presets/mainnet.ron") },
@@ -35,7 +31,7 @@ const LATER: [Preset; 6] = [
 
 /// All presets.
 pub fn all() -> impl Iterator<Item = Preset> {
-    ALL.into_iter().chain(LATER)
+    ALL.iter().copied()
 }
 
 /// A commented scenario to start from, for `new`.

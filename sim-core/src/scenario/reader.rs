@@ -75,8 +75,8 @@ fn whole(reader: &mut Reader<'_>) -> Read<Node> {
 /// The comment lines at the head of a text, without their slashes. Lines that explain the format, as `new` writes them,
 /// are not the author's and left out.
 pub fn head_comment(text: &str) -> Vec<String> {
-    let explained: Vec<String> = comment_lines(STARTER).chain(FORMER_STARTER).map(named_alike).collect();
-    let is_by_author = |line: &&str| line.is_empty() || !explained.contains(&named_alike(line));
+    let explained: Vec<&str> = comment_lines(STARTER).collect();
+    let is_by_author = |line: &&str| line.is_empty() || !explained.contains(line);
     let mut lines: Vec<String> = comment_lines(text).filter(is_by_author).map(str::to_owned).collect();
     let written = |line: &String| !line.is_empty();
     lines.truncate(lines.iter().rposition(written).map_or(0, |last| last + 1));
@@ -92,23 +92,6 @@ fn comment_lines(text: &str) -> impl Iterator<Item = &str> {
         .map_while(|line| line.strip_prefix("//"))
         .map(str::trim)
 }
-
-/// Normalises the program's two names.
-fn named_alike(line: &str) -> String {
-    line.replace("headless", "lightcone")
-}
-
-/// Head of the files that `new` wrote in the first release.
-const FORMER_STARTER: [&str; 8] = [
-    "Question: (what do you want to know?)",
-    "Prediction, written before the first run: (what do you expect, and why?)",
-    "Run time: (how long did it take?)",
-    "Everything left out comes from the preset named by `base`.",
-    "headless check FILE            what was understood, and what it will cost",
-    "headless check --resolved FILE every value, defaults included",
-    "headless explain KEY           what a field means: `headless explain network.gossip`",
-    "headless list                  presets, latency tables, region mixes, hardware classes, cost profiles",
-];
 
 struct Reader<'t> {
     rest: &'t str,

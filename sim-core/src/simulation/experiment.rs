@@ -180,8 +180,7 @@ fn same_demand(a: &ChainModel, b: &ChainModel) -> bool {
 /// Whether both models have the same sequencer nodes, and hence the same stakers and proposers.
 fn has_same_sequencers(a: &Model, b: &Model) -> bool {
     let roles = |model: &Model| {
-        let role =
-            |fleet: &FleetModel| (fleet.sequencers, model.unstakes(fleet), fleet.options.sequencer.clone());
+        let role = |fleet: &FleetModel| (fleet.sequencers, model.unstakes(fleet), fleet.sequencer.clone());
         let uplinks: Vec<u64> = model.nodes.drawn_classes().map(|class| class.up_bps).collect();
         let is_changed = model.rollups.iter().any(|fleet| model.unstakes(fleet));
         is_changed.then(|| (model.rollups.iter().map(role).collect::<Vec<_>>(), uplinks))

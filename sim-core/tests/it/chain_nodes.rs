@@ -10,7 +10,7 @@ use sim_core::consensus::chain::payload::Payloads;
 use sim_core::consensus::ledger::Ledger;
 use sim_core::consensus::params::{BftPlan, ConsensusPlan, NakamotoPlan, PayloadPlan, SlotsPlan};
 use sim_core::consensus::protocols::Protocol;
-use sim_core::consensus::{Behaviour, Host, PassOn, Tasks, timers};
+use sim_core::consensus::{Behaviour, Host, PassOn, Tasks};
 use sim_core::execution::params::Pipeline;
 use sim_core::execution::pipeline::CpuState;
 use sim_core::gossip::Dissemination;
@@ -77,11 +77,7 @@ fn run(chain: &mut Chain, copies: usize) -> u32 {
         let (now, node) = (event.moment(), event.destination());
         match event.class() {
             class::ARRIVE => host.fabric.arrive(event),
-            class::TIMER => {
-                let has_task = !matches!(event.aux(), timers::SLOT | timers::ATTEST);
-                let number = if has_task { host.tasks.take(event.payload).1 } else { 0 };
-                chain.on_timer(host, now, node, event.aux(), number).unwrap();
-            }
+            class::TIMER => chain.on_timer(host, &event).unwrap(),
             _ => match host.fabric.deliver(event) {
                 Delivery::Direct(index) => {
                     let message = *host.fabric.direct(index);

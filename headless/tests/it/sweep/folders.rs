@@ -236,7 +236,7 @@ fn a_folder_alone_tells_what_was_swept() {
     for (verb, says) in
         [("status", "16 there, 0 missing"), ("merge", "16 runs of 8 points"), ("report", "report ")]
     {
-        let output = Command::new(env!("CARGO_BIN_EXE_headless"))
+        let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
             .args(["sweep", verb])
             .arg(bench.path("out"))
             .output()
@@ -249,7 +249,7 @@ fn a_folder_alone_tells_what_was_swept() {
         );
     }
     fs::create_dir(bench.path("empty")).unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_headless"))
+    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
         .args(["sweep", "status"])
         .arg(bench.path("empty"))
         .output()

@@ -186,7 +186,7 @@ impl Backups {
                 at.chain.ledger.tree.ancestors(head).take(self.rules.every as usize).collect::<Vec<_>>()
             {
                 let (slot, cast_ns) = (at.chain.ledger.id(block).slot, at.now.time.0 + late_ns);
-                at.chain.note_vote(Vote { voter: node, slot, block, cast_ns, message: None });
+                at.chain.note_vote(Vote { voter: node, slot, block, is_full: false, cast_ns, message: None });
             }
             let source = at.chain.ledger.id(state.justified).slot.min(slot - self.rules.every);
             at.timer(late_ns, ViewTimer::Late, self.envelopes.len() as u32);

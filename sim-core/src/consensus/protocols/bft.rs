@@ -14,7 +14,6 @@
 //! `replica/tests.rs`, `tests/it/bft.rs` and `tests/it/voting.rs`.
 
 mod replica;
-pub mod rules;
 
 use crate::chain::tree::BlockIx;
 use crate::consensus::chain::{Chain, Outlook};
@@ -242,6 +241,7 @@ impl Bft {
                 voter: at.node,
                 slot,
                 block,
+                is_full: false,
                 cast_ns: now_ns + late_ns,
                 message: None,
             });

@@ -202,6 +202,7 @@ impl External {
                         voter: node,
                         slot: block.view(),
                         block: block.ix,
+                        is_full: false,
                         cast_ns: now.time.0,
                         message: None,
                     });

@@ -8,7 +8,7 @@ use crate::consensus::signers::{AggregatePool, Ballot, Signers};
 use crate::consensus::votes::{Aggregate, Trigger, Vote};
 use crate::execution::host::SlotTimer;
 use crate::kernel::ids::NodeId;
-use crate::kernel::sorted::{SortedMap, SortedSet};
+use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::SimDuration;
 use crate::net::message::MessageKind;
 
@@ -41,8 +41,6 @@ pub(super) struct Draft {
 pub struct Aggregation {
     /// By aggregator and the number of its timer: the slot, and the votes.
     collections: SortedMap<(NodeId, u32), (u32, SortedMap<Ballot, Collected>)>,
-    /// By slot and voter: the votes that are also for the payload of an earlier block, for which [`Vote`] has no field.
-    pub(super) for_payloads: SortedSet<(u32, NodeId)>,
     /// By slot: the stake of every committee.
     committee_stake: SortedMap<u32, Vec<u64>>,
     pub(super) pool: AggregatePool,
@@ -53,7 +51,7 @@ pub struct Aggregation {
 impl Aggregation {
     /// A vote reached its aggregator. Returns the aggregate if the vote completes two thirds of the committee.
     pub(super) fn collect(&mut self, cx: &mut Context<'_>, number: u32, vote: Vote) -> Option<Draft> {
-        let (Vote { voter, slot, block, .. }, schedule) = (vote, cx.schedule);
+        let (Vote { voter, slot, block, is_full, .. }, schedule) = (vote, cx.schedule);
         let deadline = cx.slot_start(slot) + SimDuration(cx.plan.aggregate_by_ns);
         if cx.now.time > deadline {
             return None;
@@ -64,7 +62,7 @@ impl Aggregation {
             cx.timer_at(cx.node, deadline, SlotTimer::Aggregate, timer);
             (slot, SortedMap::new())
         });
-        let ballot = Ballot { slot, block, is_full: self.for_payloads.contains(&(slot, voter)), cohort: 0 };
+        let ballot = Ballot { slot, block, is_full, cohort: 0 };
         let Collected { all, unpublished } = collection.entry(ballot).or_default();
         let before = all.weight();
         if all.insert(voter.0, schedule.stake(voter)) {
@@ -89,7 +87,6 @@ impl Aggregation {
     pub(super) fn close(&mut self, node: NodeId, number: u32) -> Vec<Draft> {
         let Some((slot, collection)) = self.collections.remove(&(node, number)) else { return Vec::new() };
         self.committee_stake.retain(|other, _| *other >= slot);
-        self.for_payloads = self.for_payloads.split_off(&(slot.saturating_sub(1), NodeId(0)));
         let draft = |(ballot, votes): (Ballot, Collected)| Draft {
             ballot,
             signers: votes.unpublished,

@@ -9,10 +9,10 @@ use crate::net::message::class;
 /// The lowest code.
 const FIRST_CODE: u8 = 16;
 
-/// Defines the enums, their codes and the released constants from one table. A code that is used twice is an unreachable pattern.
+/// Defines the enums and their codes from one table. A code that is used twice is an unreachable pattern.
 macro_rules! define_timers {
     ($($(#[$about:meta])* $owner:ident($kind:ident) {
-        $($(#[$doc:meta])* $name:ident = $code:literal $(as $constant:ident)?,)*
+        $($(#[$doc:meta])* $name:ident = $code:literal,)*
     })*) => {
         /// A timer of any owner.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,23 +52,6 @@ macro_rules! define_timers {
                 }
             }
         )*
-
-        /// The codes of timers, for the methods that take a timer as a `u8`. The engine itself uses an enum for each owner, and
-        /// an [extension](crate::extension) has its own type of timer.
-        ///
-        /// The payload of `SLOT`, `ATTEST` and `BUNDLE` is a chain's number; that of the others is the handle of a task.
-        pub mod timers {
-            $($(constant! { $(#[$doc])* $code $($constant)? })*)*
-        }
-    };
-}
-
-/// A timer that was not released as a number needs no constant.
-macro_rules! constant {
-    ($(#[$doc:meta])* $code:literal) => {};
-    ($(#[$doc:meta])* $code:literal $name:ident) => {
-        $(#[$doc])*
-        pub const $name: u8 = $code;
     };
 }
 
@@ -76,33 +59,33 @@ define_timers! {
     /// What all protocols of a chain share: blocks, payloads, blobs, proofs and users.
     Chain(ChainTimer) {
         /// A block is built and goes out.
-        Propose = 17 as PROPOSE,
+        Propose = 17,
         /// A block is executed at a node.
-        Verified = 20 as VERIFIED,
+        Verified = 20,
         /// RPC nodes close their bundles.
-        Bundle = 21 as BUNDLE,
+        Bundle = 21,
         /// A node has fetched a block's blobs from its own pool.
-        Pool = 30 as POOL,
+        Pool = 30,
         /// A builder reveals a payload.
-        Reveal = 33 as REVEAL,
+        Reveal = 33,
         /// A proposer signs its block.
-        Sign = 47 as SIGN,
+        Sign = 47,
         /// A builder submits a block to its relay, if it is ready.
-        Submit = 48 as SUBMIT,
+        Submit = 48,
         /// A relay publishes a block, if it has the parent.
-        Relay = 49 as RELAY,
+        Relay = 49,
         /// A blob transaction is submitted.
-        BlobTransaction = 54 as BLOB_TRANSACTION,
+        BlobTransaction = 54,
         /// A request for a blob transaction times out.
-        BlobRetry = 55 as BLOB_RETRY,
+        BlobRetry = 55,
         /// A node has fetched a block's cells from its own blobpool.
-        Cells = 56 as CELLS,
+        Cells = 56,
         /// A sender has made a sidecar, such as a proof.
-        Prove = 57 as PROVE,
+        Prove = 57,
         /// A node has verified a sidecar.
-        Proof = 58 as PROOF,
+        Proof = 58,
         /// A consensus client has imported a block.
-        Import = 59 as IMPORT,
+        Import = 59,
         /// A node has verified or reconstructed the columns that it needs.
         Columns = 63,
         /// A proposer has built a slice of its block.
@@ -117,23 +100,23 @@ define_timers! {
     /// The protocol of slots.
     Slot(SlotTimer) {
         /// A slot begins at its proposer.
-        Start = 16 as SLOT,
+        Start = 16,
         /// The attestation deadline at a node.
-        Attest = 18 as ATTEST,
+        Attest = 18,
         /// An aggregator's deadline.
-        Aggregate = 19 as AGGREGATE,
+        Aggregate = 19,
         /// Members of a committee vote on whether a payload is present.
-        Payload = 34 as PAYLOAD,
+        Payload = 34,
         /// Members of a committee publish their inclusion lists.
-        Inclusion = 35 as INCLUSION,
+        Inclusion = 35,
         /// A node has processed the transition to a new epoch.
-        Epoch = 50 as EPOCH,
+        Epoch = 50,
         /// An aggregator begins to aggregate the attestations that it has verified.
-        Collect = 51 as COLLECT,
+        Collect = 51,
         /// An aggregator's aggregate is ready.
-        Aggregated = 52 as AGGREGATED,
+        Aggregated = 52,
         /// A node has verified an aggregate after the end of its slot.
-        Count = 53 as COUNT,
+        Count = 53,
         /// A slot begins at a node, which runs the fast confirmation rule.
         Confirm = 62,
         /// A node's attestations are signed.
@@ -144,9 +127,9 @@ define_timers! {
     /// Protocols that move from view to view.
     View(ViewTimer) {
         /// A node abandons a view, if that is still current.
-        Timeout = 31 as VIEW,
+        Timeout = 31,
         /// A leader whose turn it is may propose.
-        Turn = 32 as TURN,
+        Turn = 32,
         /// A node has verified a vote or a certificate.
         Verified = 70,
         /// A node may send its paced vote.
@@ -157,40 +140,40 @@ define_timers! {
     /// Nakamoto consensus.
     Mining(MiningTimer) {
         /// A miner finds a block.
-        Mined = 36 as MINED,
+        Mined = 36,
     }
     /// A fleet of rollups.
     Fleet(FleetTimer) {
         /// An RPC node of a fleet of rollups polls for arrivals.
-        Arrival = 22 as ARRIVAL,
+        Arrival = 22,
         /// Time for a rollup's next block.
-        Sequence = 23 as SEQUENCE,
+        Sequence = 23,
         /// A rollup's block is executed.
-        Sealed = 24 as SEALED,
+        Sealed = 24,
         /// A rollup's channel is old enough to post.
-        Channel = 25 as CHANNEL,
+        Channel = 25,
         /// A batcher polls its L1.
-        Batcher = 26 as BATCHER,
+        Batcher = 26,
         /// A batch's proof is ready.
-        Proved = 27 as PROVED,
+        Proved = 27,
         /// An arbitrageur looks at the reference price.
-        Agent = 28 as AGENT,
+        Agent = 28,
         /// A searcher sends its next probe.
-        Searcher = 29 as SEARCHER,
+        Searcher = 29,
         /// A user starts a cross-rollup operation.
-        Trip = 40 as TRIP,
+        Trip = 40,
         /// A bridge's delay ends.
-        Crossing = 41 as CROSSING,
+        Crossing = 41,
         /// A proposer of the L1 builds the batches of based rollups.
-        Based = 42 as BASED,
+        Based = 42,
         /// A batch of a based rollup is executed at its proposer.
-        Built = 43 as BUILT,
+        Built = 43,
         /// An RPC node of based rollups checks whether anything must be resent.
-        Resend = 44 as RESEND,
+        Resend = 44,
         /// A node that derives a rollup has waited long enough for blobs it asked for.
-        Fetch = 45 as FETCH,
+        Fetch = 45,
         /// A node that derives a rollup has executed the blocks that a batch completes.
-        Derived = 46 as DERIVED,
+        Derived = 46,
         /// A venue of the economy sends its quote.
         Quote = 60,
         /// Users send the backlogs with which an economy starts.

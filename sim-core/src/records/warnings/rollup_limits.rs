@@ -104,7 +104,7 @@ pub(super) fn off_pace(record: &RunRecord) -> Option<String> {
 /// One message for each fleet whose machines do not sustain the fixed cost of its blocks or flashblocks.
 pub(super) fn fixed_costs(record: &RunRecord, model: &Model) -> impl Iterator<Item = String> {
     record.rollups.fleets.iter().zip(&model.rollups).filter_map(|(fleet, fleet_model)| {
-        let allowed_ns = fleet.sustained_interval_ns.unwrap_or(fleet_model.rules.soft_ns) * fleet_model.options.sustain_ppm? / 1_000_000;
+        let allowed_ns = fleet.sustained_interval_ns.unwrap_or(fleet_model.rules.soft_ns) * fleet_model.sustain_ppm? / 1_000_000;
         let hosted = u64::from(fleet_model.count.div_ceil(fleet_model.sequencers.max(1)));
         let fixed_ns = fleet.sequencer_stages.map(|stages| stages.fixed_ns * hosted).max(fleet.follower_stages.map(|stages| stages.fixed_ns));
         if let Some(fixed_ns) = fixed_ns.filter(|ns| *ns >= allowed_ns) {
@@ -125,7 +125,7 @@ pub(super) fn fixed_costs(record: &RunRecord, model: &Model) -> impl Iterator<It
 /// A message if `sustain` has estimated gas limits from blocks that were less than a twentieth as large.
 pub(super) fn idle_estimates(record: &RunRecord, model: &Model) -> Option<String> {
     let idle = record.rollups.fleets.iter().zip(&model.rollups).filter_map(|(fleet, fleet_model)| {
-        fleet_model.options.sustain_ppm.filter(|_| follows_trie(&fleet_model.execution.profile))?;
+        fleet_model.sustain_ppm.filter(|_| follows_trie(&fleet_model.execution.profile))?;
         let limit = fleet.gas_limit.filter(|gas| *gas < fleet_model.rules.gas_limit)?;
         let parts =
             fleet_model.rules.block_ns / fleet.sustained_interval_ns.unwrap_or(fleet_model.rules.soft_ns);

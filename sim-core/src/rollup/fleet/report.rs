@@ -189,8 +189,7 @@ impl Fleet {
     /// What the application's calls used, if there is an application.
     pub(crate) fn application(&self) -> Option<ApplicationRecord> {
         let (config, usage) = (&self.site.rollups.core.config, &self.site.rollups.core.usage);
-        let class_ppm =
-            config.plan.options.sequencer.hardware.as_ref().map_or(1_000_000, |class| class.speed_ppm);
+        let class_ppm = config.plan.sequencer.hardware.as_ref().map_or(1_000_000, |class| class.speed_ppm);
         let mut record = usage
             .record(config.economy.application()?, config.plan.execution.speed_ppm * class_ppm / 1_000_000);
         Wallets::count_into(self.site.rollups.core.wallets.values(), &mut record);

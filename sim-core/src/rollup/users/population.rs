@@ -135,15 +135,12 @@ impl Population {
         let (plan, exactly) =
             (&venues.config(0).plan, |median_wei| LogNormalWei { median_wei, p90_ppm: WHOLE_PPM });
         let class = ClassModel {
-            policy: plan
-                .options
-                .choice
-                .map_or(Policy::Home, |choice| Policy::Choice { scale_wei: choice.scale_wei }),
+            policy: plan.choice.map_or(Policy::Home, |choice| Policy::Choice { scale_wei: choice.scale_wei }),
             ..ClassModel::plain(
                 plan.demand.rate_milli_tps,
                 plan.demand.mix.clone(),
                 exactly(u64::MAX),
-                exactly(plan.options.waiting_wei_per_s),
+                exactly(plan.waiting_wei_per_s),
             )
         };
         let (config, mut classes) = (venues.config(0), vec![class]);
@@ -167,11 +164,11 @@ impl Population {
             classes.push(ClassModel { rate_milli_tps, policy: Policy::Travel(number), ..classes[0].clone() });
         }
         let menu = Arc::new(Menu::new(venues, classes));
-        let rpc_nodes = plan.options.choice.map_or(0, |_| venues.site(0).rollups.labels.rpc_nodes());
+        let rpc_nodes = plan.choice.map_or(0, |_| venues.site(0).rollups.labels.rpc_nodes());
         let (quotes, actions) =
             (Quotes::new(venues, rpc_nodes, None), Actions::new(Arc::clone(&menu), [0; 2], [0; 2]));
         Self {
-            choosing_ppm: Some(plan.options.choice.map_or(0, |choice| choice.share_ppm)),
+            choosing_ppm: Some(plan.choice.map_or(0, |choice| choice.share_ppm)),
             trips: Trips::new(venues, &plan.travellers, config.liquidity.as_ref().unwrap_or(&config.shares)),
             ..Self::new(menu, streams, quotes, actions)
         }

@@ -737,9 +737,7 @@ impl Batcher {
     /// Notes what the batches of a post paid per transaction in an L1 block, if users choose by it.
     pub fn note_data_fee(&self, core: &mut Core, l1: &impl L1View, number: u32, block: BlockIx) {
         let post = self.post(number);
-        let Some(market) =
-            l1.market().filter(|_| !post.is_proof && core.config.plan.options.choice.is_some())
-        else {
+        let Some(market) = l1.market().filter(|_| !post.is_proof && core.config.plan.choice.is_some()) else {
             return;
         };
         let (contents, base_fee_wei) =

@@ -7,7 +7,7 @@
 use super::sizes::Sizes;
 use super::unbatched::Unbatched;
 use crate::rollup::model::FleetModel;
-use crate::rollup::options::IN_FLIGHT;
+use crate::rollup::model::IN_FLIGHT;
 use crate::rollup::params::BatcherPlan;
 
 /// The initial estimate of compressed size over raw size, parts per million.
@@ -65,7 +65,7 @@ impl Channel {
 
     /// Whether a batch may be closed now.
     pub fn is_ready(&self, plan: &FleetModel) -> bool {
-        let most = plan.options.in_flight.unwrap_or(IN_FLIGHT);
+        let most = plan.in_flight.unwrap_or(IN_FLIGHT);
         self.due_ns > 0 && self.in_flight < most && !self.queued && !self.txs.is_empty()
     }
 

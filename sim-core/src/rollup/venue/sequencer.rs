@@ -416,7 +416,7 @@ impl Sequencers {
                 (rollup.base_fee_wei, rollup.local_fees_wei) = (next.base_fee_wei, next.by_key);
                 sequencer.gauges = next.gauges;
             }
-            let share = config.plan.options.sustain_ppm;
+            let share = config.plan.sustain_ppm;
             if let Some(gas) = share.and_then(|share| sequencer.pace.gas_in(rules.block_ns, share)) {
                 // A transaction that fits no block would wait for ever.
                 let needed =
@@ -563,7 +563,7 @@ impl Sequencers {
             rollup.totals.transactions += 1;
         }
         let number = cx.core.active[place].number;
-        if let Some(share_ppm) = cx.config().plan.options.sustain_ppm {
+        if let Some(share_ppm) = cx.config().plan.sustain_ppm {
             sequencer.pace.note(cx, number, share_ppm, used.metered_gas(), &block);
         }
         cx.witness(cx.core.sequencer(place), number, gas_used);

@@ -4,7 +4,7 @@ use super::{ChainModel, FleetModel, Metering, Model, VenueModel};
 use crate::chain::fee_market::local::LocalPrice;
 use crate::rollup::economy::terms::Venue;
 use crate::scenario::plan::{
-    ConsensusPlan, FeeMarketPlan, FeesPlan, FleetOptions, OrderPlan, RulesPlan, SequencingPlan, SharesPlan,
+    ConsensusPlan, FeeMarketPlan, FeesPlan, MachinesPlan, OrderPlan, RulesPlan, SequencingPlan, SharesPlan,
     TravellersPlan, UsersPlan,
 };
 
@@ -74,7 +74,15 @@ impl Model {
                 base_fee_min_wei: part.floor_wei,
             },
             proof: None,
-            options: FleetOptions::default(),
+            waiting_wei_per_s: 0,
+            worth_milli_eth: None,
+            in_flight: None,
+            sequencer: MachinesPlan::default(),
+            sequencers_have_stake: false,
+            follower: MachinesPlan::default(),
+            sustain_ppm: None,
+            choice: None,
+            application: None,
             fork: chain.limits.fork,
             da_footprint: Some(0),
             block_size_bytes: Some(chain.block_limits().room().bytes),
@@ -93,7 +101,7 @@ impl Model {
             metering,
             ..common.clone()
         };
-        venue.options.application.clone_from(&chain.application);
+        venue.application.clone_from(&chain.application);
         Some(venue)
     }
 

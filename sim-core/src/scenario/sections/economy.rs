@@ -376,7 +376,7 @@ fn join(
             (fleet.demand, fleet.market, fleet.pool_fee_bp) = (demand, market.clone(), pool_fee_bp);
             fleet.arbitrageur_regions =
                 keys.arbitrageur_regions(&as_fleet, &fleet.demand, &model.network.latency)?;
-            fleet.options.application = application((fleet.rules.gas_limit, fleet.site()))?;
+            fleet.application = application((fleet.rules.gas_limit, fleet.site()))?;
             continue;
         }
         let (chain, tip) = (&mut model.chains[0], spec.l1.and_then(|l1| l1.tip));
@@ -722,7 +722,7 @@ pub(in crate::scenario) fn written(model: &Model) -> Option<Node> {
     };
     let located = economy.located.iter().map(|(kind, fleet)| (kind_name(*kind).to_owned(), name(fleet)));
     let group = Group::default()
-        .with("demand", workload::written_users(&demand, first.options.application.as_ref()).node())
+        .with("demand", workload::written_users(&demand, first.application.as_ref()).node())
         .with("value", written_amount(economy.value))
         .with("waiting", written_amount(economy.waiting))
         .with("swap_value", quantity(Share(economy.swap_value_ppm)))

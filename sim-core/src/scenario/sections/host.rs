@@ -253,7 +253,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
         }
     }
     let is_busy = model.host.any(|rule| rule.per_message_ns > 0);
-    if is_busy && model.rollups.iter().any(|fleet| fleet.options.sustain_ppm.is_some()) {
+    if is_busy && model.rollups.iter().any(|fleet| fleet.sustain_ppm.is_some()) {
         context.warn(
             "host",
             "a rollup's `sustain` leaves out the CPU time of messages, so its machines may not keep up with its limits",

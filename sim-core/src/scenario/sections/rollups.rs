@@ -31,7 +31,7 @@ use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, FleetModel, Model, NodesModel};
 use crate::scenario::plan::{
-    Atomic, DataPlan, FleetOptions, Fork, LatencyTable, OrderPlan, PolicyPlan, PoolsPlan, ProofPlan,
+    Atomic, DataPlan, Fork, LatencyTable, MachinesPlan, OrderPlan, PolicyPlan, PoolsPlan, ProofPlan,
     RulesPlan, SequencingPlan, SharesPlan, ThrottlePlan,
 };
 use crate::scenario::resolve::{Context, thousands};
@@ -333,7 +333,7 @@ pub(in crate::scenario) fn resolve(
             let problem = format!("two chains or fleets are called `{}`", fleet.name);
             return Err(context.error(&format!("{section}.name"), problem).help("add `name: \"...\"`"));
         }
-        fleet.options = keys.options(spec, &fleet, nodes, latency)?;
+        keys.complete(spec, &mut fleet, nodes, latency)?;
         fleet.arbitrageur_regions = keys.arbitrageur_regions(spec, &fleet.demand, latency)?;
         fleets.push(fleet);
     }
@@ -437,7 +437,15 @@ impl Section<'_> {
         let pool_fee_bp = self.pool_fee(spec.pool_fee, &self.path("pool_fee"), &mut demand)?;
         let is_followed = count == 1 || spec.follower != MachinesSpec::default();
         let mut fleet = FleetModel {
-            options: FleetOptions::default(),
+            waiting_wei_per_s: 0,
+            worth_milli_eth: None,
+            in_flight: None,
+            sequencer: MachinesPlan::default(),
+            sequencers_have_stake: false,
+            follower: MachinesPlan::default(),
+            sustain_ppm: None,
+            choice: None,
+            application: None,
             fork: spec.fork.unwrap_or_default(),
             da_footprint: None,
             block_size_bytes: None,
@@ -791,8 +799,7 @@ pub(in crate::scenario) fn written(fleet: &FleetModel, scenario: &Model) -> Node
         .with("shares", written_shares(&fleet.shares))
         .maybe(
             "demand",
-            has_users
-                .then(|| workload::written_users(&fleet.demand, fleet.options.application.as_ref()).node()),
+            has_users.then(|| workload::written_users(&fleet.demand, fleet.application.as_ref()).node()),
         )
         .maybe("venue", fleet.venue.map(economy::written_venue))
         .with("sequencers", whole(fleet.sequencers))
@@ -879,7 +886,7 @@ fn written_rules(group: Group, rules: &RulesPlan, fees: Node, based: bool) -> Gr
 }
 
 fn written_batch(fleet: &FleetModel) -> Node {
-    let (batcher, in_flight, based) = (&fleet.batcher, fleet.options.in_flight, fleet.is_based());
+    let (batcher, in_flight, based) = (&fleet.batcher, fleet.in_flight, fleet.is_based());
     let data = match batcher.data {
         DataPlan::Blobs => choice("Blobs"),
         DataPlan::Calldata { max_bytes } => with("Calldata", quantity(Size(max_bytes.into()))),

@@ -38,7 +38,7 @@ impl Builder<'_> {
         } else {
             fleet_model.site()
         };
-        let whole = economy_plan(&users, site, fleet_model.options.application.as_ref())?;
+        let whole = economy_plan(&users, site, fleet_model.application.as_ref())?;
         let (economy, genesis) =
             self.resources.economies.get_for(&EconomyPlan { fee: fleet_model.pool_fee(), ..whole })?;
         // Blocks of rollups are not executed twice, so none is kept.

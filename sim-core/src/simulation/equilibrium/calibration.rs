@@ -27,7 +27,7 @@ fn rate_milli_tps(model: &Model) -> u64 {
 pub(super) fn is_needed(model: &Model) -> bool {
     let venues = model.venues();
     let is_flooded = rate_milli_tps(model) > FLOODED * RATE_MILLI_TPS * venues.len() as u64;
-    model.has_appeal() && (is_flooded || venues.iter().any(|venue| venue.plan.options.sustain_ppm.is_some()))
+    model.has_appeal() && (is_flooded || venues.iter().any(|venue| venue.plan.sustain_ppm.is_some()))
 }
 
 /// The model of the run, in which users are spread evenly and act at home whatever it costs.

@@ -59,7 +59,7 @@ pub fn meta() -> ReportMeta {
     ReportMeta {
         scenario_name: "quickstart".to_owned(),
         question: "Question: what limits a 1,000-validator chain, wires or EVM?\nPrediction: uplinks first; at about 3x bandwidth, execution.".to_owned(),
-        command_line: "headless run scenarios/quickstart.ron --out results/quickstart".to_owned(),
+        command_line: "lightcone run scenarios/quickstart.ron --out results/quickstart".to_owned(),
         version: "0.1.0".to_owned(),
         host: vec![("cores".to_owned(), "2".to_owned()), ("os".to_owned(), "linux".to_owned())],
         wall_seconds: vec![1.25, 1.5, 1.75, 2.0],

@@ -56,7 +56,6 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
             );
         }
         let lowered = run.record.model.rollups[index]
-            .options
             .sustain_ppm
             .zip(fleet.gas_limit)
             .filter(|(_, gas)| *gas < fleet_model.rules.gas_limit);
@@ -114,7 +113,6 @@ pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
     let model = &run.record.model;
     for (index, fleet, fleet_model) in fleets(run) {
         let class = model.rollups[index]
-            .options
             .follower
             .hardware
             .as_ref()

@@ -60,7 +60,6 @@ pub(in crate::scenario) fn described(fleet: &FleetModel) -> String {
         (da_footprint > 0).then(|| format!(", DA footprint of {da_footprint} gas per byte")),
         (size_bytes > 0).then(|| format!(", at most {}", Size(size_bytes))),
         fleet
-            .options
             .sustain_ppm
             .map(|ppm| format!(", or what its machines sustain in {} of their time", Share(ppm))),
     ];

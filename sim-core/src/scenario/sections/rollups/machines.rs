@@ -176,8 +176,8 @@ impl Section<'_> {
 
 /// The shortest interval between confirmations that `sustain` allows, ns. A role without a class is taken to draw the fastest one.
 pub(in crate::scenario) fn shortest_interval_ns(nodes: &NodesModel, fleet: &FleetModel) -> u64 {
-    let FleetModel { rules, options, execution, .. } = fleet;
-    let Some(share_ppm) = options.sustain_ppm else { return rules.soft_ns };
+    let FleetModel { rules, execution, .. } = fleet;
+    let Some(share_ppm) = fleet.sustain_ppm else { return rules.soft_ns };
     let block_ps = execution.profile.unit_ps.get(CLIENT_BLOCK).copied().unwrap_or(0);
     let fixed_ns = |role: &MachinesPlan, rollups: u64, machines: u32| {
         let speed_ppm = |class| Machine::of(execution, class).speed_ppm;
@@ -187,9 +187,9 @@ pub(in crate::scenario) fn shortest_interval_ns(nodes: &NodesModel, fleet: &Flee
         each_ns.saturating_mul(rollups.div_ceil(machines.max(1).into()))
     };
     let count = u64::from(fleet.count);
-    let of_sequencers = fixed_ns(&options.sequencer, count, fleet.sequencers);
+    let of_sequencers = fixed_ns(&fleet.sequencer, count, fleet.sequencers);
     let of_followers =
-        fixed_ns(&options.follower, count * u64::from(fleet.followers), fleet.follower_machines());
+        fixed_ns(&fleet.follower, count * u64::from(fleet.followers), fleet.follower_machines());
     sustain::merged_ns(rules, sustain::least_ns(rules, of_sequencers.max(of_followers), share_ppm))
 }
 

@@ -1,10 +1,10 @@
-//! The keys of a fleet that become its [`FleetOptions`]: costs, users' choice, the sustained gas limit, batches in flight.
+//! The keys of a fleet that depend on its other settings: costs, users' choice, the sustained gas limit, batches in flight.
 
 use super::{FleetSpec, Section, machines};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::limits;
 use crate::scenario::model::{FleetModel, NodesModel};
-use crate::scenario::plan::{ChoicePlan, FleetOptions, LatencyTable, TxKind};
+use crate::scenario::plan::{ChoicePlan, LatencyTable, TxKind};
 use crate::scenario::sections::application;
 use crate::scenario::units::{Price, Real};
 use crate::scenario::warnings::if_written;
@@ -39,14 +39,14 @@ pub struct ChoiceSpec {
 }
 
 impl Section<'_> {
-    /// The options of an otherwise resolved fleet.
-    pub(super) fn options(
+    /// Completes an otherwise resolved fleet.
+    pub(super) fn complete(
         &self,
         spec: &FleetSpec,
-        fleet: &FleetModel,
+        fleet: &mut FleetModel,
         nodes: &mut NodesModel,
         latency: &LatencyTable,
-    ) -> Result<FleetOptions, ScenarioError> {
+    ) -> Result<(), ScenarioError> {
         let context = self.context;
         let path = self.path("costs.worth_eth");
         if spec.costs.worth_eth.is_some() && fleet.worth_milli_eth().is_some() {
@@ -75,17 +75,16 @@ impl Section<'_> {
             let why = "users choose among the rollups of their own fleet, and it has one; raise `count`, or see `economy`";
             if_written(context, &self.path("choice"), why);
         }
-        Ok(FleetOptions {
-            application: application.transpose()?,
-            waiting_wei_per_s: context.between(&self.path("costs.waiting"), waiting, prices, Price)?,
-            worth_milli_eth,
-            in_flight: spec.batch.in_flight.map(in_flight).transpose()?,
-            sequencer: self.machines((&fleet.name, "sequencer"), &spec.sequencer, nodes, latency)?,
-            sequencers_have_stake: spec.staked.unwrap_or(false),
-            follower: self.machines((&fleet.name, "follower"), &spec.follower, nodes, latency)?,
-            sustain_ppm: spec.sustain.map(sustain).transpose()?,
-            choice,
-        })
+        fleet.application = application.transpose()?;
+        fleet.waiting_wei_per_s = context.between(&self.path("costs.waiting"), waiting, prices, Price)?;
+        fleet.worth_milli_eth = worth_milli_eth;
+        fleet.in_flight = spec.batch.in_flight.map(in_flight).transpose()?;
+        fleet.sequencer = self.machines((&fleet.name, "sequencer"), &spec.sequencer, nodes, latency)?;
+        fleet.sequencers_have_stake = spec.staked.unwrap_or(false);
+        fleet.follower = self.machines((&fleet.name, "follower"), &spec.follower, nodes, latency)?;
+        fleet.sustain_ppm = spec.sustain.map(sustain).transpose()?;
+        fleet.choice = choice;
+        Ok(())
     }
 
     fn choice(
@@ -124,11 +123,10 @@ impl Section<'_> {
 
 /// Adds the keys that differ from their defaults, apart from `batch.in_flight`.
 pub(super) fn written(group: Group, fleet: &FleetModel, latency: &LatencyTable) -> Group {
-    let options = &fleet.options;
     let costs = Group::default()
-        .with("waiting", quantity(Price(options.waiting_wei_per_s)))
-        .maybe("worth_eth", options.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))));
-    let has_costs = options.waiting_wei_per_s > 0 || options.worth_milli_eth.is_some();
+        .with("waiting", quantity(Price(fleet.waiting_wei_per_s)))
+        .maybe("worth_eth", fleet.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))));
+    let has_costs = fleet.waiting_wei_per_s > 0 || fleet.worth_milli_eth.is_some();
     let choice = |choice: ChoicePlan| {
         Group::default()
             .with("scale", quantity(Price(choice.scale_wei)))
@@ -136,10 +134,10 @@ pub(super) fn written(group: Group, fleet: &FleetModel, latency: &LatencyTable) 
             .node()
     };
     group
-        .maybe("sequencer", machines::written(&options.sequencer, (&fleet.name, "sequencer"), latency))
-        .maybe("staked", (!fleet.is_based()).then(|| flag(options.sequencers_have_stake)))
-        .maybe("follower", machines::written(&options.follower, (&fleet.name, "follower"), latency))
-        .maybe("sustain", options.sustain_ppm.map(real))
-        .maybe("choice", options.choice.map(choice))
+        .maybe("sequencer", machines::written(&fleet.sequencer, (&fleet.name, "sequencer"), latency))
+        .maybe("staked", (!fleet.is_based()).then(|| flag(fleet.sequencers_have_stake)))
+        .maybe("follower", machines::written(&fleet.follower, (&fleet.name, "follower"), latency))
+        .maybe("sustain", fleet.sustain_ppm.map(real))
+        .maybe("choice", fleet.choice.map(choice))
         .maybe("costs", has_costs.then(|| costs.node()))
 }

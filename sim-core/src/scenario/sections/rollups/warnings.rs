@@ -1,7 +1,7 @@
 //! The keys of `rollups` that have no effect, and what the rollups of a model cannot do.
 
 use super::{machines, posting};
-use crate::rollup::options::FOLLOWER_MACHINES_MAX;
+use crate::rollup::model::FOLLOWER_MACHINES_MAX;
 use crate::rollup::params::Controller;
 use crate::rollup::presets::{self, WITH_WASM};
 use crate::scenario::model::{FleetModel, Metering, Model};
@@ -90,8 +90,8 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
         idle_keys(context, index, fleet);
         posting::warnings(context, model, index);
         for (role, role_machines, count) in [
-            ("sequencer", &fleet.options.sequencer, fleet.sequencers),
-            ("follower", &fleet.options.follower, fleet.follower_machines()),
+            ("sequencer", &fleet.sequencer, fleet.sequencers),
+            ("follower", &fleet.follower, fleet.follower_machines()),
         ] {
             machines::unused_regions(context, &format!("rollups.{index}.{role}"), role_machines, count);
         }
@@ -115,7 +115,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
                 format!("a batch is due after {delay}, which is longer than the run: few or none are posted");
             context.warn(&path, message);
         }
-        if !fleet.is_based() && !fleet.options.sequencers_have_stake && !model.unstakes(fleet) {
+        if !fleet.is_based() && !fleet.sequencers_have_stake && !model.unstakes(fleet) {
             let message = "sequencers are more than three quarters of the nodes, so they keep their stake; raise `nodes.count`";
             context.warn(&format!("rollups.{index}.sequencers"), message);
         }

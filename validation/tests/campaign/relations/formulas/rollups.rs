@@ -225,8 +225,7 @@ fn costs(tables: &Tables, values: &mut Values) {
         Some(milli_eth) => Some(pools * milli_eth as f64 * 1e6),
         None => (pools == 0.0).then_some(0.0),
     };
-    let waiting =
-        |row: &Row, ns: f64| Some(ns * fleet_of(tables, row).options.waiting_wei_per_s as f64 / 1e18);
+    let waiting = |row: &Row, ns: f64| Some(ns * fleet_of(tables, row).waiting_wei_per_s as f64 / 1e18);
     let data = |tx: &&Row| {
         let posted = tables
             .all("batches")

@@ -1,5 +1,0 @@
-//! The GUI under its original name.
-
-fn main() -> std::process::ExitCode {
-    gui::main()
-}

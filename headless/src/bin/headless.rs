@@ -1,5 +1,0 @@
-//! The same command under its old name.
-
-fn main() -> std::process::ExitCode {
-    headless::main("headless")
-}
