@@ -810,7 +810,7 @@ impl Chain {
         self.slots.on_failure(node);
     }
 
-    /// Abandons a task of a node that went down. `event` is the timer's, of the class `TIMER`.
+    /// Abandons a task of a node that went down. `timer` is the code of the task's timer.
     pub fn abandon(&mut self, node: NodeId, timer: u8, number: u32) {
         // Nothing else needs recording: a block that was being built is lost with its slot.
         if timer == Timer::Chain(ChainTimer::Verified).code() {

@@ -110,7 +110,7 @@ pub trait Consensus: Clone + Send + 'static {
     /// Before the first event: sets the protocol's first timers.
     fn start<D: Dissemination>(&mut self, chain: &mut Chain, host: &mut Host<'_, D>);
 
-    /// A timer of the protocol fires: its code ([`timers`]), and the number that it was set with.
+    /// A timer of the protocol fires: its code, and the number that it was set with.
     ///
     /// # Errors
     /// [`RunError`]: a block cannot be built.

@@ -268,7 +268,7 @@ impl Fleet {
         }
     }
 
-    /// A timer of the fleet fired at a node. `timer` is its code, one of [`timers`](crate::execution::host::timers).
+    /// A timer of the fleet fired at a node. `timer` is its code.
     ///
     /// # Errors
     /// When a block cannot be executed at all, or something is not accounted for.
