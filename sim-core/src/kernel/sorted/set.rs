@@ -73,11 +73,6 @@ impl<T: Ord> SortedSet<T> {
     pub fn range(&self, range: impl RangeBounds<T>) -> impl DoubleEndedIterator<Item = &T> {
         self.0.range(range).map(|(item, ())| item)
     }
-
-    /// Removes and returns the items from `item` on.
-    pub fn split_off(&mut self, item: &T) -> Self {
-        Self(self.0.split_off(item))
-    }
 }
 
 impl<'a, T> IntoIterator for &'a SortedSet<T> {
