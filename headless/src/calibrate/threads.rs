@@ -61,7 +61,7 @@ pub fn all_took(blocks: &[&LoadedBlock], threads: NonZeroUsize) -> Result<Vec<To
 /// The time of a block's transactions alone on virtual cores, ps.
 pub fn predicted_ps(trace: &BlockTrace, algorithm: Algorithm, cores: u32, rates: &Rates) -> u64 {
     replay(&trace.work(rates), algorithm, cores, &rates.costs).total_ps
-        + rates.serial_overhead_ps(trace, algorithm, cores)
+        + trace.serial_overhead_ps(rates, algorithm, cores)
 }
 
 /// Speed of each of several threads that execute the same blocks concurrently, relative to a single thread.

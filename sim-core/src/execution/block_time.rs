@@ -178,7 +178,7 @@ fn replay(trace: &BlockTrace, work: &BlockWork, algorithm: Algorithm, cores: u32
     } else {
         virtual_cores::replay(work, algorithm, cores, &rates.costs)
     };
-    let serial_ps = rates.serial_overhead_ps(trace, algorithm, cores);
+    let serial_ps = trace.serial_overhead_ps(rates, algorithm, cores);
     schedule.total_ps += serial_ps;
     schedule.busy_ps += serial_ps;
     schedule

@@ -17,9 +17,8 @@ pub(crate) use trie::{LISTED_READS, Overlap};
 
 use super::serial_costs::SerialCosts;
 use super::state_model::ConflictRule;
-use super::trace::BlockTrace;
 use super::virtual_cores::{Costs, stretch};
-use crate::execution::params::{Algorithm, CostProfile};
+use crate::execution::params::CostProfile;
 use crate::kernel::encode;
 use parallel_evm::{Precompile, WorkClass, WorkVector};
 use std::collections::BTreeMap;
@@ -248,7 +247,7 @@ pub struct Rates {
     pub state_root_key_ps: u64,
     /// What scheduling costs.
     pub costs: Costs,
-    serial: SerialCosts,
+    pub(super) serial: SerialCosts,
     /// The classes that pay for reading state. There are none if reads are counted per block.
     reads: &'static [WorkClass],
     pub(super) conflicts: ConflictRule,
@@ -383,12 +382,6 @@ impl Rates {
     pub fn with_wasm(mut self, wasm_ppm: u64) -> Self {
         self.wasm_ps = self.wasm_ps.map(|price| stretch(price, wasm_ppm));
         self
-    }
-
-    /// The time that a block takes beyond its [replay](super::virtual_cores::replay) on virtual cores, ps: the
-    /// [serial costs](SERIAL_COSTS) of a parallel algorithm.
-    pub fn serial_overhead_ps(&self, trace: &BlockTrace, algorithm: Algorithm, cores: u32) -> u64 {
-        if algorithm == Algorithm::Serial { 0 } else { self.serial.total_ps(trace, cores) }
     }
 
     /// Time of some work on the reference core, ps: the sum of units times costs. Saturates.

@@ -8,7 +8,6 @@
 //! speed-ups (`validation`, check `parallel-gains`).
 
 use super::params::CostProfile;
-use super::trace::{BlockTrace, TxTrace};
 
 /// The entries of `unit_ps` with the serial costs of parallel execution: per block, per transaction that runs code, and per
 /// plain transfer. They sort after all classes of work.
@@ -29,11 +28,11 @@ impl SerialCosts {
         Self { block_ps, call_ps, transfer_ps }
     }
 
-    /// What a block pays on this many cores, ps.
-    pub fn total_ps(self, trace: &BlockTrace, cores: u32) -> u64 {
-        let workers = u64::from(cores).min(trace.transactions.len() as u64).max(1);
-        let transaction_ps = |tx: &TxTrace| if tx.runs_code() { self.call_ps } else { self.transfer_ps };
-        let all_ps = trace.transactions.iter().map(transaction_ps).fold(self.block_ps, u64::saturating_add);
+    /// What a block pays on this many cores, ps. `runs_code` says of each of its transactions whether it is more than a transfer.
+    pub fn total_ps(self, runs_code: impl ExactSizeIterator<Item = bool>, cores: u32) -> u64 {
+        let workers = u64::from(cores).min(runs_code.len() as u64).max(1);
+        let transaction_ps = |runs_code| if runs_code { self.call_ps } else { self.transfer_ps };
+        let all_ps = runs_code.map(transaction_ps).fold(self.block_ps, u64::saturating_add);
         all_ps - all_ps.div_ceil(workers)
     }
 }

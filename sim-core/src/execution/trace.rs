@@ -10,6 +10,7 @@
 use super::commuting::Commuting;
 use super::growth::StateGrowth;
 use super::keys::{Keys, fingerprint};
+use super::params::Algorithm;
 use super::profile::Rates;
 use super::state_model::ConflictRule;
 use super::virtual_cores::{BlockWork, TxWork};
@@ -67,6 +68,13 @@ pub struct Accesses {
 }
 
 impl BlockTrace {
+    /// The time that the block takes beyond its [replay](super::virtual_cores::replay) on virtual cores, ps: the serial costs of a
+    /// parallel algorithm.
+    pub fn serial_overhead_ps(&self, rates: &Rates, algorithm: Algorithm, cores: u32) -> u64 {
+        let runs_code = self.transactions.iter().map(TxTrace::runs_code);
+        if algorithm == Algorithm::Serial { 0 } else { rates.serial.total_ps(runs_code, cores) }
+    }
+
     /// Digests an executor's reports. `senders` are the transactions' senders, in block order.
     pub fn new(reports: &[TxReport], senders: &[Address], touched_keys: u64) -> Self {
         Self::from_reports(reports, senders, touched_keys, None)
