@@ -47,33 +47,31 @@ pub(super) fn worth((more, more_value): (U256, u128), (less, less_value): (U256,
     units(more, more_value).saturating_sub(units(less, less_value))
 }
 
-impl Books {
-    /// A block's effect on the pools and the sequencer.
-    pub(super) fn of_block(cx: &Context<'_>, path: &mut Path, block: &NewBlock) -> Self {
-        let (economy, parent) = (&cx.config().economy, &block.parent);
-        let (before, Some(after)) = (&parent.state, &block.executed.state) else { return Self::default() };
-        let mut pools_units = 0;
-        for (pool, address) in economy.pools().iter().enumerate() {
-            let [value0, value1] = path.values(cx.now_ns, pool as u32);
-            let holds = |state: &WorldState| -> Reserves {
-                match economy.pools_plan() {
-                    PoolsPlan::Constant => reserves(state, *address),
-                    // Earned fees also belong to the pool.
-                    PoolsPlan::Concentrated { .. } => {
-                        let held = |token| state.slot(token, erc20::balance_slot(*address));
-                        let [token0, token1] = economy.pair(pool);
-                        Reserves { token0: held(token0), token1: held(token1) }
-                    }
+/// A block's effect on the pools and the sequencer.
+pub(super) fn of_block(cx: &Context<'_>, path: &mut Path, block: &NewBlock) -> Books {
+    let (economy, parent) = (&cx.config().economy, &block.parent);
+    let (before, Some(after)) = (&parent.state, &block.executed.state) else { return Books::default() };
+    let mut pools_units = 0;
+    for (pool, address) in economy.pools().iter().enumerate() {
+        let [value0, value1] = path.values(cx.now_ns, pool as u32);
+        let holds = |state: &WorldState| -> Reserves {
+            match economy.pools_plan() {
+                PoolsPlan::Constant => reserves(state, *address),
+                // Earned fees also belong to the pool.
+                PoolsPlan::Concentrated { .. } => {
+                    let held = |token| state.slot(token, erc20::balance_slot(*address));
+                    let [token0, token1] = economy.pair(pool);
+                    Reserves { token0: held(token0), token1: held(token1) }
                 }
-            };
-            let (then, held) = (holds(before), holds(after));
-            pools_units += worth((held.token0, value0), (then.token0, value0))
-                + worth((held.token1, value1), (then.token1, value1));
-        }
-        let base_wei = block.receipts().map(|(_, receipt)| u128::from(receipt.gas_used)).sum::<u128>()
-            * u128::from(parent.base_fee_wei);
-        let beneficiary = parent.beneficiary;
-        let tips_wei = (after.balance(beneficiary) - before.balance(beneficiary)).saturating_to();
-        Self { pools_units, base_wei, tips_wei }
+            }
+        };
+        let (then, held) = (holds(before), holds(after));
+        pools_units += worth((held.token0, value0), (then.token0, value0))
+            + worth((held.token1, value1), (then.token1, value1));
     }
+    let base_wei = block.receipts().map(|(_, receipt)| u128::from(receipt.gas_used)).sum::<u128>()
+        * u128::from(parent.base_fee_wei);
+    let beneficiary = parent.beneficiary;
+    let tips_wei = (after.balance(beneficiary) - before.balance(beneficiary)).saturating_to();
+    Books { pools_units, base_wei, tips_wei }
 }

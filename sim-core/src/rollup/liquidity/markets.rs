@@ -153,7 +153,7 @@ impl Markets {
     pub fn on_executed(&mut self, cx: &Context<'_>, block: &NewBlock) {
         let followed = cx.config().plan.demand.trade.is_some();
         let traded = if followed { self.trades.note(cx, self.path.as_mut(), block) } else { Vec::new() };
-        let change = self.path.as_mut().map(|path| Books::of_block(cx, path, block));
+        let change = self.path.as_mut().map(|path| super::books::of_block(cx, path, block));
         self.executing.insert(block.place, (traded, change.unwrap_or_default()));
     }
 

@@ -229,7 +229,9 @@ impl Core {
         let paid = txs.iter().zip(bodies).zip(&executed.output.receipts).map(|((tx, mut body), receipt)| {
             // Whoever orders the block keeps the surcharge, so it counts as part of the tip.
             body.max_priority_fee_per_gas += head.surcharge_wei(&metering::keys(self, *tx, &body));
-            Paid::of(&body, parent.base_fee_wei, receipt)
+            let base_fee_wei = parent.base_fee_wei;
+            let tip_wei = body.effective_tip(base_fee_wei).unwrap_or(0);
+            Paid { gas: receipt.gas_used, base_fee_wei, tip_wei, success: receipt.success }
         });
         paid.collect()
     }

@@ -1,7 +1,5 @@
 //! The fee of an executed transaction.
 
-use crate::chain::transaction::Transaction;
-use parallel_evm::Receipt;
 use serde::{Deserialize, Serialize};
 
 /// What a transaction paid for its gas.
@@ -18,12 +16,6 @@ pub struct Paid {
 }
 
 impl Paid {
-    /// What a transaction paid in a block with this base fee.
-    pub(in crate::rollup) fn of(body: &Transaction, base_fee_wei: u64, receipt: &Receipt) -> Self {
-        let tip_wei = body.effective_tip(base_fee_wei).unwrap_or(0);
-        Self { gas: receipt.gas_used, base_fee_wei, tip_wei, success: receipt.success }
-    }
-
     /// Fee, wei.
     pub fn fee_wei(&self) -> u128 {
         u128::from(self.gas) * (u128::from(self.base_fee_wei) + u128::from(self.tip_wei))
