@@ -35,7 +35,7 @@ pub fn describe(model: &Model) -> Vec<(String, String)> {
     lines.extend(economy::described(model).map(|text| ("economy".to_owned(), text)));
     for intervention in &model.interventions {
         let at = format!("at {}", Duration(intervention.at_ns));
-        lines.push((at, intervention.change.to_ron(model)));
+        lines.push((at, super::save::change(&intervention.change, model)));
     }
     lines.extend(
         model

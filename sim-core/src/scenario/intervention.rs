@@ -13,7 +13,6 @@ use crate::execution::profile::has_fixed_cost;
 use crate::net::params::{Scope, Selector};
 use crate::scenario::model::Model;
 use serde::{Deserialize, Serialize};
-use std::fmt;
 use thiserror::Error;
 
 /// A change and when it takes effect.
@@ -445,11 +444,6 @@ impl Change {
             _ => None,
         }
     }
-
-    /// The change in scenario syntax.
-    pub fn to_ron(&self, model: &Model) -> String {
-        super::sections::interventions::written_change(self, model).to_ron()
-    }
 }
 
 fn check_scope(scope: Scope, model: &Model) -> Result<(), ChangeError> {
@@ -507,22 +501,4 @@ impl Model {
         }
         Population::of(self).with_nodes(nodes).warnings(self)
     }
-}
-
-impl Intervention {
-    /// The intervention in scenario syntax.
-    pub fn to_ron(&self, model: &Model) -> String {
-        format!("(at: \"{}\", change: {})", Duration(self.at_ns), self.change.to_ron(model))
-    }
-}
-
-/// A model's interventions as the value of `interventions` in a scenario file, which then reproduces the run.
-pub fn to_ron(model: &Model) -> String {
-    struct Entries<'a>(&'a Model);
-    impl fmt::Display for Entries<'_> {
-        fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            self.0.interventions.iter().try_for_each(|i| write!(f, "\n    {},", i.to_ron(self.0)))
-        }
-    }
-    if model.interventions.is_empty() { "[]".to_owned() } else { format!("[{}\n  ]", Entries(model)) }
 }

@@ -1,7 +1,9 @@
 //! Writing the interventions of a live run into a scenario's text, and leaving everything else in it alone.
 
-use super::intervention;
+use super::intervention::{Change, Intervention};
+use super::sections::interventions::written_change;
 use super::tokens::{is_blank, token};
+use super::units::Duration;
 use crate::scenario::model::Model;
 use std::ops::Range;
 
@@ -17,7 +19,7 @@ pub fn with_interventions(text: &str, model: &Model) -> Option<String> {
         }
         None => {
             let comma = if layout.needs_comma { "," } else { "" };
-            let list = intervention::to_ron(model);
+            let list = interventions(model);
             // Insert before any comment between the last field and the end.
             (layout.fields_end..layout.fields_end, format!("{comma}\n  interventions: {list},"))
         }
@@ -35,11 +37,11 @@ pub fn interventions_at(text: &str) -> Option<Range<usize>> {
 fn list_like(written: &str, model: &Model) -> String {
     let (mut old, rest) = entries(written);
     if old.is_empty() || model.interventions.is_empty() {
-        return intervention::to_ron(model);
+        return interventions(model);
     }
     let mut list = "[".to_owned();
     for made in &model.interventions {
-        let new = made.to_ron(model);
+        let new = entry(made, model);
         let essence = essence(&new);
         let kept = old.iter().position(|e| e.essence == essence).map(|at| old.remove(at));
         let (text, remark) = kept.map_or((new, String::new()), |e| (e.text, e.remark));
@@ -164,4 +166,19 @@ impl Layout {
         }
         None
     }
+}
+
+/// A change in scenario syntax.
+pub fn change(change: &Change, model: &Model) -> String {
+    written_change(change, model).to_ron()
+}
+
+fn entry(made: &Intervention, model: &Model) -> String {
+    format!("(at: \"{}\", change: {})", Duration(made.at_ns), change(&made.change, model))
+}
+
+/// A model's interventions as the value of `interventions` in a scenario file, which then reproduces the run.
+pub fn interventions(model: &Model) -> String {
+    let entries: Vec<_> = model.interventions.iter().map(|made| entry(made, model)).collect();
+    if entries.is_empty() { "[]".to_owned() } else { format!("[\n    {},\n  ]", entries.join(",\n    ")) }
 }

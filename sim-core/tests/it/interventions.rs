@@ -9,7 +9,7 @@ use sim_core::kernel::time::SimTime;
 use sim_core::net::message::MessageKind;
 use sim_core::observe::record::{Part, RunRecord};
 use sim_core::scenario::plan::*;
-use sim_core::scenario::{Changes, Library, Scenario, intervention, save};
+use sim_core::scenario::{Changes, Library, Scenario, save};
 use sim_core::simulation::{ApplyError, Simulation};
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -144,7 +144,7 @@ fn a_list_is_saved_into_a_scenario_file_and_read_back() {
             .unwrap_or_else(|e| panic!("{e}"))
     };
     let simulation = live(&load(text, Vec::new()).base);
-    let list = intervention::to_ron(simulation.model());
+    let list = sim_core::scenario::save::interventions(simulation.model());
     let made = simulation.model().clone();
     let digest = finish(simulation).digest;
     let by_option = load(text, vec![format!("interventions={list}")]);

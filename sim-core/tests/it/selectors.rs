@@ -33,7 +33,10 @@ fn missed(record: &RunRecord, block: usize) -> BTreeSet<usize> {
 fn killed(seed: u64, selector: &str) -> (BTreeSet<usize>, RunRecord) {
     let record = run(&scenario(seed, &format!("Kill({selector})"), &format!("Restore({selector})")));
     assert!(missed(&record, record.blocks.len() - 1).is_empty(), "{selector}");
-    assert_eq!(record.model.interventions[0].change.to_ron(&record.model), format!("Kill({selector})"));
+    assert_eq!(
+        sim_core::scenario::save::change(&record.model.interventions[0].change, &record.model),
+        format!("Kill({selector})")
+    );
     (missed(&record, 0), record)
 }
 
@@ -161,7 +164,10 @@ fn a_share_of_the_stake_spares_services_unless_it_names_them() {
     let with_services = r#"Where(stake_share: "80 %", services: true)"#;
     let released = model(with_services);
     assert_eq!(released.interventions[0].change.scope(), Some(Scope::Stake { share_ppm: 800_000 }));
-    assert_eq!(released.interventions[0].change.to_ron(&released), format!("Kill({with_services})"));
+    assert_eq!(
+        sim_core::scenario::save::change(&released.interventions[0].change, &released),
+        format!("Kill({with_services})")
+    );
     assert_eq!(selected(&released), nodes("Nodes(share: 0.8)"));
 }
 
