@@ -1,145 +1,86 @@
-//! Text files as people save them: the one place where bytes become text.
-//!
-//! Takes off a byte-order mark and understands every kind of line end. What is not UTF-8 is refused with the way
-//! out instead of being guessed: the same bytes mean other letters, and other numbers, in other code pages.
+//! The one place where the bytes of users' files become text.
 
+use flate2::read::MultiGzDecoder;
+use std::io::{self, Read};
+use std::path::Path;
 use thiserror::Error;
 
-/// Why a file is not a text.
+/// The content is not UTF-8, or UTF-16 with a byte-order mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
-#[non_exhaustive]
-pub enum NotText {
-    /// Two or four bytes a character.
-    #[error("the file is saved as {0}; save it as UTF-8")]
-    Wide(&'static str),
-    /// One byte a character, of a code page that the file does not name.
-    #[error(
-        "the file is not saved as UTF-8: line {line} has the byte {byte:#04x} of an older encoding; save it as UTF-8"
-    )]
-    CodePage {
-        /// First line with such a byte, from 1.
-        line: usize,
-        /// The byte.
-        byte: u8,
-    },
-    /// A workbook of a spreadsheet, or an archive.
-    #[error("the file is a workbook or an archive, not a text; save the sheet as \"CSV UTF-8\"")]
-    Workbook,
-    /// Packed with gzip.
-    #[error("the file is packed (gzip); unpack it first")]
-    Packed,
-    /// Something else.
-    #[error("the file is not a text")]
-    Binary,
+#[error(
+    "line {line} is not UTF-8 text; save it as UTF-8 (a spreadsheet as \"CSV UTF-8\"); a gzipped data file needs the extension `.gz`"
+)]
+pub struct NotText {
+    /// The first line that does not decode, from 1.
+    pub line: usize,
 }
 
-/// The first bytes of a file packed with gzip.
-pub(crate) const GZIP: &[u8] = &[0x1f, 0x8b];
-
-/// The text of a file's content, without its byte-order mark. Line ends are as they were.
+/// Decodes a file's content. A line that ends in a carriage return alone gets a line feed instead.
 ///
 /// # Errors
-/// [`NotText`] says what it is instead and what to do.
-pub fn decode(content: &[u8]) -> Result<&str, NotText> {
-    let starts = |mark: &[u8]| content.starts_with(mark);
-    if starts(&[0xff, 0xfe, 0, 0]) || starts(&[0, 0, 0xfe, 0xff]) {
-        return Err(NotText::Wide("UTF-32"));
+/// The content does not decode, or holds a zero character, as no text does.
+pub fn decode(content: &[u8]) -> Result<String, NotText> {
+    let (mut text, _, is_malformed) = encoding_rs::UTF_8.decode(content);
+    if text.split('\r').skip(1).any(|rest| !rest.starts_with('\n')) {
+        text = text.replace("\r\n", "\n").replace('\r', "\n").into();
     }
-    if starts(&[0xff, 0xfe]) || starts(&[0xfe, 0xff]) || is_unmarked_utf16(content) {
-        return Err(NotText::Wide("UTF-16"));
+    if is_malformed || text.contains('\0') {
+        let valid_lines = text.lines().take_while(|line| !line.contains(['\0', char::REPLACEMENT_CHARACTER]));
+        return Err(NotText { line: valid_lines.count() + 1 });
     }
-    if starts(b"PK\x03\x04") || starts(&[0xd0, 0xcf, 0x11, 0xe0]) {
-        return Err(NotText::Workbook);
-    }
-    if starts(GZIP) {
-        return Err(NotText::Packed);
-    }
-    if content.contains(&0) {
-        return Err(NotText::Binary);
-    }
-    let text = std::str::from_utf8(content).map_err(|error| {
-        let (before, rest) = content.split_at(error.valid_up_to());
-        // Letters of other code pages stand between ordinary ones; other files are full of control characters.
-        let control = |byte: &&u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
-        match content.iter().filter(control).count() * 20 > content.len() {
-            true => NotText::Binary,
-            false => NotText::CodePage { line: line_ends(before) + 1, byte: rest[0] },
-        }
-    })?;
-    Ok(text.strip_prefix('\u{feff}').unwrap_or(text))
+    Ok(text.into_owned())
 }
 
-/// As [`decode`], for a whole file: line ends of old Macs, a carriage return alone, become ordinary ones.
+/// Reads the `content` of the file at `path`, and decompresses it if the name ends in `.gz`.
 ///
 /// # Errors
-/// As [`decode`].
-pub fn from_bytes(content: Vec<u8>) -> Result<String, NotText> {
-    let text = decode(&content)?;
-    let bytes = text.as_bytes();
-    let alone = |at: usize| bytes[at] == b'\r' && bytes.get(at + 1) != Some(&b'\n');
-    if (0..bytes.len()).any(alone) {
-        let characters = text.char_indices();
-        return Ok(characters.map(|(at, c)| if c == '\r' && alone(at) { '\n' } else { c }).collect());
+/// It cannot be read or decompressed, or has over `max_bytes` afterwards.
+pub fn read_bytes(path: &Path, content: impl Read, max_bytes: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("gz")) {
+        MultiGzDecoder::new(content).take(max_bytes + 1).read_to_end(&mut bytes).map_err(|error| {
+            let problem = format!(
+                "its gzip data are damaged or truncated ({error}); if it is not compressed, remove `.gz` from its name"
+            );
+            io::Error::new(error.kind(), problem)
+        })?;
+    } else {
+        content.take(max_bytes + 1).read_to_end(&mut bytes)?;
     }
-    if text.len() < content.len() {
-        return Ok(text.to_owned());
+    if bytes.len() as u64 > max_bytes {
+        let problem = format!("its content is too long: over {} MiB", max_bytes >> 20);
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, problem));
     }
-    String::from_utf8(content).map_err(|_| NotText::Binary)
-}
-
-/// Whether every other byte of the beginning is zero, as when Latin letters take two bytes.
-fn is_unmarked_utf16(content: &[u8]) -> bool {
-    let beginning = &content[..content.len().min(256) / 2 * 2];
-    let zeros = |offset: usize| beginning.iter().skip(offset).step_by(2).filter(|byte| **byte == 0).count();
-    let (first, second) = (zeros(0), zeros(1));
-    let most = beginning.len() / 2;
-    most > 0 && first.min(second) == 0 && first.max(second) * 10 >= most * 9
-}
-
-fn line_ends(content: &[u8]) -> usize {
-    let ends = |(at, byte): (usize, &u8)| match byte {
-        b'\n' => true,
-        b'\r' => content.get(at + 1) != Some(&b'\n'),
-        _ => false,
-    };
-    content.iter().enumerate().filter(|pair| ends(*pair)).count()
+    Ok(bytes)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn utf16(text: &str, marked: bool, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
-        let mark = marked.then_some(0xfeff);
-        mark.into_iter().chain(text.encode_utf16()).flat_map(bytes).collect()
+    fn utf16(text: &str, to_bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
+        text.encode_utf16().flat_map(to_bytes).collect()
     }
 
     #[test]
     fn a_text_is_the_same_with_any_mark_and_line_end() {
-        for saved in ["a,b\n1,2\n", "\u{feff}a,b\n1,2\n", "a,b\r1,2\r", "\u{feff}a,b\r1,2\r"] {
-            assert_eq!(from_bytes(saved.into()).as_deref(), Ok("a,b\n1,2\n"), "{saved:?}");
+        let marked = "\u{feff}Z\u{fc}rich\r1\r";
+        let (little, big) = (utf16(marked, u16::to_le_bytes), utf16(marked, u16::to_be_bytes));
+        for saved in ["Z\u{fc}rich\n1\n".as_bytes(), marked.as_bytes(), &little, &big] {
+            assert_eq!(decode(saved).as_deref(), Ok("Z\u{fc}rich\n1\n"), "{saved:?}");
         }
-        // What every reader of lines understands stays.
-        assert_eq!(from_bytes("a\r\nb\r\n".into()).as_deref(), Ok("a\r\nb\r\n"));
-        assert_eq!(from_bytes(Vec::new()).as_deref(), Ok(""));
-        assert_eq!(from_bytes("Z\u{fc}rich".into()).as_deref(), Ok("Z\u{fc}rich"));
+        // Every reader of lines understands these line ends, so they stay.
+        assert_eq!(decode(b"a\r\nb\r\n").as_deref(), Ok("a\r\nb\r\n"));
+        assert_eq!(decode(b"").as_deref(), Ok(""));
     }
 
     #[test]
-    fn other_encodings_and_files_are_named() {
-        for marked in [true, false] {
-            for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
-                assert_eq!(decode(&utf16("0,1\n1,2\n", marked, bytes)), Err(NotText::Wide("UTF-16")));
-            }
+    fn other_encodings_and_binary_files_are_refused_with_their_first_faulty_line() {
+        assert_eq!(decode(b"name,ms\r\nParis,1\r\nZ\xfcrich,2\r\n"), Err(NotText { line: 3 }));
+        let unmarked = utf16("0,1\n1,2\n", u16::to_le_bytes);
+        let (utf32, workbook, gzip) = (b"\xff\xfe\0\0a\0\0\0", b"PK\x03\x04\x14\0", b"\x1f\x8b\x08");
+        for content in [unmarked.as_slice(), utf32, workbook, gzip] {
+            assert_eq!(decode(content), Err(NotText { line: 1 }), "{content:?}");
         }
-        assert_eq!(decode(b"\xff\xfe\0\0a\0\0\0"), Err(NotText::Wide("UTF-32")));
-        let latin = b"name,ms\r\nParis,1\r\nZ\xfcrich,2\r\n";
-        assert_eq!(decode(latin), Err(NotText::CodePage { line: 3, byte: 0xfc }));
-        let message = decode(latin).expect_err("Windows-1252").to_string();
-        assert!(message.contains("line 3") && message.ends_with("save it as UTF-8"), "{message}");
-        assert_eq!(decode(b"PK\x03\x04\x14\0"), Err(NotText::Workbook));
-        assert_eq!(decode(&[0x1f, 0x8b, 8, 0]), Err(NotText::Packed));
-        assert_eq!(decode(&[0x89, b'P', b'N', b'G', 13, 10, 26, 10, 0, 0, 0, 13]), Err(NotText::Binary));
-        assert_eq!(decode(&[0x80, 1, 2, 3, 4, 5, 6, 7]), Err(NotText::Binary));
     }
 }

@@ -2,8 +2,9 @@
 
 use sim_core::kernel::{Durability, write_atomically};
 use sim_core::scenario::reader::MAX_BYTES;
-use std::fs::{self, File};
-use std::io::{self, Read};
+use sim_core::scenario::text_file;
+use std::fs;
+use std::io;
 use std::path::Path;
 
 /// Reads a text that may be a scenario.
@@ -11,38 +12,7 @@ use std::path::Path;
 /// # Errors
 /// Why it cannot be one, naming the file.
 pub fn read(path: &Path) -> Result<String, String> {
-    let refuse = |why: &str| Err(format!("{}: {why}", path.display()));
-    // Checked before opening, because opening a pipe would wait for a writer.
-    let about = match fs::metadata(path) {
-        Ok(about) => about,
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return refuse("there is no such file"),
-        Err(error) => return refuse(&format!("cannot be read: {error}")),
-    };
-    if about.is_dir() {
-        return refuse("is a folder, not a scenario file");
-    }
-    if !about.is_file() {
-        return refuse("is not a file");
-    }
-    let too_long = |bytes: u64| {
-        let (size_kib, most) = (bytes >> 10, MAX_BYTES >> 10);
-        refuse(&format!("is too long for a scenario: {size_kib} KiB, at most {most} KiB"))
-    };
-    if about.len() > MAX_BYTES as u64 {
-        return too_long(about.len());
-    }
-    let mut bytes = Vec::new();
-    let limit = MAX_BYTES as u64 + 1;
-    if let Err(error) = File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes)) {
-        return refuse(&format!("cannot be read: {error}"));
-    }
-    if bytes.len() > MAX_BYTES {
-        return too_long(bytes.len() as u64);
-    }
-    match String::from_utf8(bytes) {
-        Ok(text) if !text.contains('\0') => Ok(text),
-        _ => refuse("is not a text file, so not a scenario"),
-    }
+    text_file::read(path, MAX_BYTES as u64).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 /// Why a file was not written.
@@ -81,7 +51,7 @@ pub fn write(path: &Path, text: &str, replace: &Replace) -> Result<(), Unwritten
     match replace {
         Replace::Nothing if exists => return Err(Unwritten::Exists("A file with this name already exists.")),
         Replace::This(known) if exists => {
-            let same = fs::read(&target).is_ok_and(|contents| contents == known.as_bytes());
+            let same = read(&target).is_ok_and(|text| text == *known);
             if !same {
                 return Err(Unwritten::Exists("Another program has changed this file since it was opened."));
             }
@@ -99,13 +69,13 @@ mod tests {
     fn what_is_no_text_is_refused_with_the_reason() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let at = |name: &str| folder.path().join(name);
-        fs::write(at("binary"), [0xff, 0xfe, 0, 1]).expect("written");
+        fs::write(at("binary"), [0xff, 0, 1]).expect("written");
         fs::write(at("zeros"), [0; 100]).expect("written");
-        File::create(at("huge")).and_then(|f| f.set_len(50 << 30)).expect("a sparse file");
+        fs::File::create(at("huge")).and_then(|f| f.set_len(50 << 30)).expect("a sparse file");
         for (path, why) in [
-            (at("binary"), "not a text"),
-            (at("zeros"), "not a text"),
-            (at("huge"), "52428800 KiB, at most 4096 KiB"),
+            (at("binary"), "not UTF-8 text"),
+            (at("zeros"), "not UTF-8 text"),
+            (at("huge"), "over 4 MiB"),
             (at("none"), "no such file"),
             (folder.path().to_path_buf(), "is a folder"),
         ] {
@@ -130,6 +100,8 @@ mod tests {
         assert_eq!(text(), "two");
         assert_eq!(write(&path, "three", &Replace::Anything), Ok(()));
         assert_eq!(text(), "three");
+        fs::write(&path, "\u{feff}four").expect("written");
+        assert_eq!(write(&path, "five", &Replace::This(read(&path).expect("a text"))), Ok(()));
         let nowhere = folder.path().join("none").join("a.ron");
         assert!(matches!(write(&nowhere, "x", &Replace::Anything), Err(Unwritten::Failed(_))));
         assert!(matches!(write(folder.path(), "x", &Replace::Anything), Err(Unwritten::Failed(_))));

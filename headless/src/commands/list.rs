@@ -5,7 +5,7 @@ use sim_core::execution::profile;
 use sim_core::net::data;
 use sim_core::rollup::presets as rollup_presets;
 use sim_core::scenario::shipped::{Kind, Shipped, Topic};
-use sim_core::scenario::{presets, question_of, reader};
+use sim_core::scenario::{presets, question_of, reader, template};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -75,7 +75,7 @@ fn scenarios(folder: &Path, files: &[PathBuf], out: &mut dyn Write) -> io::Resul
     }
     for file in files {
         let name = file.file_name().unwrap_or_default().to_string_lossy();
-        let comment = std::fs::read_to_string(file).map(|text| reader::head_comment(&text));
+        let comment = template::read_text(file).map(|text| reader::head_comment(&text));
         let question = match &comment {
             Ok(lines) => question_of(lines).unwrap_or("(no question given)"),
             Err(_) => "(cannot be read)",

@@ -4,9 +4,10 @@ use super::client::MAX_ANSWER_BYTES;
 use super::secrets::Secrets;
 use super::witness::Witness;
 use alloy_primitives::U64;
+use parallel_evm::text;
 use serde::Deserialize;
 use serde_json::{Map, Value};
-use std::io::{BufRead, BufReader, Read};
+use std::fs::File;
 use std::path::Path;
 
 pub struct WitnessFile {
@@ -23,15 +24,16 @@ impl WitnessFile {
     /// # Errors
     /// A message that names the file and what is wrong with it.
     pub fn read(path: &Path) -> Result<Self, String> {
-        let content = content(path).map_err(|error| format!("cannot read: {error}"));
+        let content = File::open(path).and_then(|file| text::read_bytes(path, file, MAX_ANSWER_BYTES));
         content
+            .map_err(|error| format!("cannot read: {error}"))
             .and_then(|content| Self::parse(&content))
             .map_err(|what| format!("{}: {}", path.display(), Secrets::default().legible(&what)))
     }
 
     fn parse(content: &[u8]) -> Result<Self, String> {
-        let text = parallel_evm::text::decode(content).map_err(|error| error.to_string())?;
-        let json = serde_json::from_str(text).map_err(|error| format!("not JSON: {error}"))?;
+        let text = text::decode(content).map_err(|error| error.to_string())?;
+        let json = serde_json::from_str(&text).map_err(|error| format!("not JSON: {error}"))?;
         let mut parts = parts(json)?;
         let mut take = |names: &[&str]| {
             let part = names.iter().find_map(|name| parts.remove(*name));
@@ -58,18 +60,6 @@ impl WitnessFile {
         let access_list = take(&["blockAccessList", "block_access_list"])?;
         Ok(Self { witness, block, number, chain_id, access_list })
     }
-}
-
-fn content(path: &Path) -> std::io::Result<Vec<u8>> {
-    let mut file = BufReader::new(std::fs::File::open(path)?);
-    let is_gzip = file.fill_buf()?.starts_with(&[0x1f, 0x8b]);
-    let reader: Box<dyn Read> =
-        if is_gzip { Box::new(flate2::read::GzDecoder::new(file)) } else { Box::new(file) };
-    let mut content = Vec::new();
-    if reader.take(MAX_ANSWER_BYTES + 1).read_to_end(&mut content)? as u64 > MAX_ANSWER_BYTES {
-        return Err(std::io::Error::other(format!("it is longer than {MAX_ANSWER_BYTES} bytes")));
-    }
-    Ok(content)
 }
 
 /// The parts of a file by name. The responses to a batch have no names, and are recognised by their content.

@@ -206,7 +206,7 @@ fn given<T>(number: Option<Number<T>>) -> Option<T> {
 /// Parses and checks a file's content.
 pub(super) fn parse(path: &Path, content: &[u8]) -> Result<LoadedBlock, BlockFileError> {
     let text =
-        text::decode(content).map_err(|error| BlockFileError::NotText { path: path.to_owned(), error })?;
+        &text::decode(content).map_err(|error| BlockFileError::NotText { path: path.to_owned(), error })?;
     let malformed = |error| BlockFileError::Malformed { path: path.to_owned(), error };
     // Check the schema first, since a newer one may differ in every other field.
     let schema = serde_json::from_str::<SchemaOnly>(text).map(|file| file.schema);

@@ -10,13 +10,12 @@ mod number;
 mod other;
 mod root;
 
-use crate::text::{GZIP, NotText};
+use crate::text::{self, NotText};
 use crate::{Block, BlockAccessList, BlockOutput, MemoryState};
 use alloy_primitives::Bloom;
 use revm::primitives::B256;
 use std::{
     fs,
-    io::{BufRead, BufReader, Read},
     path::{Path, PathBuf},
 };
 use thiserror::Error;
@@ -89,7 +88,7 @@ pub struct Expected {
 #[derive(Debug, Error)]
 #[non_exhaustive]
 pub enum BlockFileError {
-    /// The file cannot be read, or its compression is broken or cut short.
+    /// The file cannot be read or is too long, or its compression is broken or cut short.
     #[error("{}: cannot read: {error}", path.display())]
     Unreadable {
         /// The file.
@@ -121,12 +120,12 @@ pub enum BlockFileError {
         /// What is wrong.
         what: String,
     },
-    /// The content is not UTF-8 text.
+    /// The content is not text.
     #[error("{}: {error}", path.display())]
     NotText {
         /// The file.
         path: PathBuf,
-        /// What it is instead.
+        /// Where it does not decode.
         error: NotText,
     },
     /// The content is in another format that nodes and tools write.
@@ -172,7 +171,7 @@ pub enum Mismatch {
     },
 }
 
-/// Reads a block from a JSON file, which may be packed with gzip.
+/// Reads a block from a JSON file, which is decompressed if its name ends in `.gz`.
 ///
 /// # Errors
 /// [`BlockFileError`] names the file and what is wrong with it.
@@ -182,19 +181,8 @@ pub fn read(path: impl AsRef<Path>) -> Result<LoadedBlock, BlockFileError> {
     if path.is_dir() {
         return Err(unreadable(std::io::Error::other("it is a folder")));
     }
-    let mut file = BufReader::new(fs::File::open(path).map_err(unreadable)?);
-    let mut text = Vec::new();
-    // The name is unreliable: browsers unpack files without renaming them.
-    let packed = file.fill_buf().map_err(unreadable)?.starts_with(GZIP);
-    let mut content: Box<dyn Read> =
-        if packed { Box::new(flate2::read::GzDecoder::new(file)) } else { Box::new(file) };
-    // A few kilobytes can unpack to more than the available memory.
-    content.by_ref().take(MAX_FILE_BYTES + 1).read_to_end(&mut text).map_err(unreadable)?;
-    if text.len() as u64 > MAX_FILE_BYTES {
-        let what = format!("longer than {MAX_FILE_BYTES} bytes, unpacked");
-        return Err(BlockFileError::Inconsistent { path: path.to_owned(), what });
-    }
-    file::parse(path, &text)
+    let file = fs::File::open(path).map_err(unreadable)?;
+    file::parse(path, &text::read_bytes(path, file, MAX_FILE_BYTES).map_err(unreadable)?)
 }
 
 /// Reads a block from the content of a file; `path` names it in errors.

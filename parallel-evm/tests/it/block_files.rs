@@ -85,8 +85,11 @@ fn unreadable_and_truncated_files_are_told_apart_from_malformed_ones() {
     let compressed = gzip(BLOCK);
     let truncated = error("truncated.json.gz", &compressed[..compressed.len() / 2]);
     assert!(matches!(truncated, BlockFileError::Unreadable { .. }), "{truncated}");
-    // Browsers unpack files without renaming them.
-    evm_block::read(&Scratch::new("unpacked.json.gz", BLOCK.as_bytes()).0).unwrap();
+    // Only the name says whether a file is compressed.
+    let unpacked = error("unpacked.json.gz", BLOCK.as_bytes());
+    assert!(matches!(unpacked, BlockFileError::Unreadable { .. }), "{unpacked}");
+    let packed = error("packed.json", &compressed);
+    assert!(matches!(packed, BlockFileError::NotText { .. }), "{packed}");
     let cut = error("cut.json", &BLOCK.as_bytes()[..300]);
     assert!(matches!(cut, BlockFileError::Malformed { .. }), "{cut}");
     let not_json = error("text.json", b"a block, honestly");

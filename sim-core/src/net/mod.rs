@@ -8,7 +8,6 @@
 //! | `data.rs` | published tables, region mixes and hardware classes, compiled in, each with its source |
 //! | `geography.rs`, `latency.rs` | distances, checks of latency tables and placement of nodes; one-way latencies with jitter |
 //! | `topology.rs`, `subnets.rs` | the graph of connections; the subnets that carry some items |
-//! | `separated.rs` | reads tables as spreadsheets and users write them |
 //! | `selection.rs` | the selector by which interventions choose nodes |
 //! | `links.rs`, `downlink.rs`, `connections.rs` | the arithmetic of access links, of the receiving end, and of a connection's overheads |
 //! | `transport.rs` | congestion control, which `fabric/windows.rs` applies to streams |
@@ -54,7 +53,6 @@ pub mod message;
 pub mod params;
 pub mod scheduler;
 pub(crate) mod selection;
-pub mod separated;
 pub mod subnets;
 pub mod transport;
 

@@ -14,7 +14,6 @@
 //! **Checked against.** Exact degrees and simplicity (property tests), binomial degrees, petgraph's
 //! components and distances (`tests/it/net_topology.rs`).
 
-pub mod edge_list;
 mod random;
 pub mod stats;
 
@@ -85,12 +84,12 @@ pub enum TopologyError {
         /// What would help.
         hint: String,
     },
-    /// A line of an edge list or an entry of a list of edges is wrong.
+    /// An entry of a list of edges is wrong.
     #[error("{file}:{line}: {message}")]
     EdgeList {
         /// Name of the file.
         file: String,
-        /// Line, counted from 1 (for edges that are no longer lines: their number).
+        /// The number of the edge, counted from 1.
         line: usize,
         /// What is wrong, with what was found.
         message: String,

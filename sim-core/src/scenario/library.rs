@@ -9,6 +9,7 @@ mod broadcast;
 mod cloudping;
 mod columns;
 mod distribution;
+mod edge_list;
 mod edges;
 pub(super) mod frontier;
 mod graph;
@@ -25,6 +26,7 @@ pub(super) mod series;
 mod sheet;
 mod slots;
 mod state_dump;
+mod table;
 mod weights;
 
 pub(super) use artifacts::{Artifact, Qualified};
@@ -42,12 +44,12 @@ use super::text_file;
 use super::units::Duration;
 use crate::execution::profile;
 use crate::net::data;
-use crate::net::separated::ParseError;
 use crate::scenario::model::Model;
 use crate::scenario::plan::{CostProfile, HardwareClass, JitterPlan, LatencyTable, TopologyPlan};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::{Path, PathBuf};
+use table::ParseError;
 
 /// Variable naming the folder with recorded blocks.
 pub const DATA_VARIABLE: &str = "LIGHTCONE_DATA";
@@ -244,7 +246,7 @@ impl Library {
     }
 
     fn text_up_to(&self, name: &str, most_bytes: u64) -> Result<String, Missing> {
-        self.read(name, most_bytes, |bytes| text_file::decompressed(bytes, most_bytes))
+        self.read(name, most_bytes, |bytes| text_file::decode(name, bytes, most_bytes))
     }
 
     /// Reads a file and decodes it. All files but recorded blocks are read here.

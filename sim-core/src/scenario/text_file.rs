@@ -1,6 +1,5 @@
 //! Reading users' text files: scenarios, sweeps and every table they name.
 
-use flate2::read::MultiGzDecoder;
 use parallel_evm::text::{self, NotText};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read};
@@ -37,37 +36,22 @@ impl From<io::Error> for TextFileError {
     }
 }
 
-/// The text of a file of at most `most_bytes`, without its byte-order mark.
+/// The text of a scenario or sweep of at most `most_bytes`. These are never compressed.
 ///
 /// # Errors
 /// See [`TextFileError`].
 pub fn read(path: &Path, most_bytes: u64) -> Result<String, TextFileError> {
-    Ok(text::from_bytes(bytes(path, most_bytes)?)?)
+    Ok(text::decode(&bytes(path, most_bytes)?)?)
 }
 
-/// The first bytes of a gzip file.
-const GZIP: [u8; 2] = [0x1f, 0x8b];
 /// The most that any gzip file may expand to.
 const DECOMPRESSED_MAX_BYTES: u64 = 1 << 30;
 
-/// The text of a file's contents, which may be gzip data that expand to at most `most_bytes`.
-pub(super) fn decompressed(content: Vec<u8>, most_bytes: u64) -> Result<String, TextFileError> {
-    if !content.starts_with(&GZIP) {
-        return Ok(text::from_bytes(content)?);
-    }
-    let most_bytes = most_bytes.min(DECOMPRESSED_MAX_BYTES);
-    let decoder = || MultiGzDecoder::new(content.as_slice()).take(most_bytes + 1);
-    // Measured first, so that a file that expands beyond the limit takes no memory.
-    let length = io::copy(&mut decoder(), &mut io::sink()).map_err(|error| {
-        TextFileError::Unreadable(format!("its gzip data are damaged or truncated ({error})"))
-    })?;
-    if length > most_bytes {
-        return Err(TextFileError::Unreadable(format!("it decompresses to over {} MiB", most_bytes >> 20)));
-    }
-    let mut decompressed = Vec::new();
-    decompressed.try_reserve_exact(length as usize).map_err(io::Error::from)?;
-    decoder().read_to_end(&mut decompressed)?;
-    Ok(text::from_bytes(decompressed)?)
+/// The text of a data file, from its contents, which its `name` may mark as compressed.
+pub(super) fn decode(name: &str, contents: Vec<u8>, most_bytes: u64) -> Result<String, TextFileError> {
+    let most_bytes = most_bytes.min(DECOMPRESSED_MAX_BYTES.max(contents.len() as u64));
+    let contents = text::read_bytes(Path::new(name), io::Cursor::new(contents), most_bytes)?;
+    Ok(text::decode(&contents)?)
 }
 
 /// The contents of a file of at most `most_bytes`.

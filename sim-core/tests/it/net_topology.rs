@@ -1,10 +1,9 @@
-//! Graphs: exact degrees, simplicity, connectivity, statistics, edge lists, speed.
+//! Graphs: exact degrees, simplicity, connectivity, statistics, given edges, speed.
 
 use crate::common;
 
 use common::draw;
 use proptest::prelude::*;
-use sim_core::net::topology::edge_list::read_edge_list;
 use sim_core::net::topology::stats::{clustering, diameter, stats};
 use sim_core::net::topology::{Topology, TopologyError};
 use sim_core::scenario::plan::TopologyPlan;
@@ -52,13 +51,6 @@ proptest! {
         match erdos_renyi(nodes, share * u64::from(nodes - 1), seed) {
             Ok(graph) => assert_simple(&graph),
             Err(error) => prop_assert!(matches!(error, TopologyError::Disconnected { .. }), "{}", error),
-        }
-    }
-
-    #[test]
-    fn any_text_is_an_edge_list_or_an_error_with_its_line(text in "[0-9a-z,; #\n-]{0,80}") {
-        if let Err(error) = read_edge_list("list.csv", &text, 10) {
-            prop_assert!(error.to_string().starts_with("list.csv:"), "{}", error);
         }
     }
 }
@@ -222,33 +214,7 @@ fn components_and_distances_agree_with_petgraph() {
 }
 
 #[test]
-fn edge_lists_are_read_with_comments_headers_and_any_separator() {
-    let text = "# a comment\nfrom,to\n0,1\n1; 2 # and another\n\n2\t3\n";
-    assert_eq!(read_edge_list("good.csv", text, 4), Ok(vec![(0, 1), (1, 2), (2, 3)]));
-}
-
-#[test]
-fn edge_list_errors_name_file_line_and_fault() {
-    let cases = [
-        ("0 1\n1 x\n", "g.txt:2: `x` is not a node number; nodes are numbered from 0"),
-        (
-            "0 1\n\n1 2 3\n",
-            "g.txt:3: 3 values in this line, 2 in those above; an edge list has two nodes per line",
-        ),
-        (
-            "0 1\n5\n",
-            "g.txt:2: one value in this line, 2 in those above; an edge list has two nodes per line",
-        ),
-        ("0 1\n1 4\n", "g.txt:2: node 4 is out of range: 4 nodes, 0 to 3"),
-        ("0 1\n2 -1\n", "g.txt:2: `-1` is not a node number; nodes are numbered from 0"),
-        ("0 1\n2 2\n", "g.txt:2: node 2 is connected to itself"),
-        ("0 1\n1 2\n2 3\n2 1\n", "g.txt:4: edge 1 2 was given in line 2 already (edges have no direction)"),
-        ("# nothing\n", "g.txt:1: no edges: one edge per line, two node numbers each"),
-    ];
-    for (text, message) in cases {
-        let error = read_edge_list("g.txt", text, 4).expect_err(message);
-        assert_eq!(error.to_string(), message);
-    }
+fn given_edges_must_form_a_simple_graph() {
     let given = |edges: &[(u32, u32)]| {
         let topology = TopologyPlan::Given { name: "g".to_owned(), edges: edges.to_vec() };
         Topology::build(&topology, 4, draw(1)).expect_err("bad edges").to_string()

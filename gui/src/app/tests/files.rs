@@ -258,7 +258,7 @@ fn what_is_no_scenario_is_a_message_and_nothing_is_lost() {
     let huge = folder.path().join("huge.ron");
     std::fs::File::create(&huge).and_then(|f| f.set_len(9 << 30)).expect("a sparse file");
     for (path, why) in
-        [(&binary, "not a text"), (&huge, "too long"), (&folder.path().to_path_buf(), "has no results")]
+        [(&binary, "not UTF-8 text"), (&huge, "too long"), (&folder.path().to_path_buf(), "has no results")]
     {
         drop_on(&mut window, path);
         window.run_steps(2);

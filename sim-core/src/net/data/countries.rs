@@ -1,7 +1,6 @@
 //! Countries by English name or ISO 3166-1 code.
 
 use super::{Once, once, parse};
-use crate::net::separated::heading::words;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
@@ -36,8 +35,10 @@ pub(crate) fn country(name: &str) -> Option<&'static Country> {
 }
 
 fn key(name: &str) -> String {
-    let words = words(&name.to_lowercase());
-    let letters = words.iter().flat_map(|word| match word.as_str() {
+    let name = name.to_lowercase();
+    let words: Vec<&str> =
+        name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    let letters = words.iter().flat_map(|word| match *word {
         "the" | "and" if words.len() > 1 => "".chars(),
         "st" if words.len() > 1 => "saint".chars(),
         word => word.chars(),

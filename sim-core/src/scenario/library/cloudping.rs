@@ -6,8 +6,8 @@
 
 use super::columns::has;
 use super::sheet::Sheet;
+use super::table::{Cell, ParseError, error_at};
 use crate::kernel::cold_sort::ColdSort;
-use crate::net::separated::{Cell, ParseError, error_at};
 use crate::scenario::reader;
 use crate::scenario::tree::{Entry, Node, Span, Value};
 

@@ -1,9 +1,9 @@
 //! Which column of a table holds what, judged by the headings, and the record of that choice for the user.
 
 use super::sheet::Sheet;
-use crate::net::separated::ParseError;
-use crate::net::separated::heading::words;
-use crate::net::separated::number::excerpt;
+use super::table::ParseError;
+use super::table::heading::words;
+use super::table::number::excerpt;
 
 /// A quantity that a column can hold. Lists of words are separated by spaces.
 pub(super) struct Role {

@@ -5,10 +5,10 @@ pub(super) mod unit;
 
 use super::columns::{has, terms};
 use super::sheet::Sheet;
+use super::table::ParseError;
 use super::{Library, Missing, duration, is_file_name};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::random::Empirical;
-use crate::net::separated::ParseError;
 use crate::scenario::model::ChainModel;
 use crate::scenario::plan::PublicationTime;
 use crate::scenario::units::Real;

@@ -1,12 +1,12 @@
 //! The connections of a network, from an edge list, GraphML or GML, matched with the nodes of the scenario.
 
-use super::graph::{Graph, named_edges};
+use super::edge_list::EdgeList;
+use super::graph::Graph;
 use super::node_ids::{IdColumn, NodeIds};
+use super::table::number::excerpt;
+use super::table::{ParseError, error_at};
 use super::{Library, Missing};
 use crate::kernel::cold_sort::ColdSort;
-use crate::net::separated::number::excerpt;
-use crate::net::separated::{ParseError, error_at};
-use crate::net::topology::edge_list::{Edge, each_edge_with_headings};
 use crate::scenario::limits;
 use std::collections::BTreeMap;
 
@@ -70,11 +70,11 @@ impl Library {
         if first != 0 || (by_number.is_ok() && !has_own_ids) {
             return by_number;
         }
-        let graph = match named_edges::read(&text) {
+        let graph = match Graph::of_edge_list(&text) {
             Ok(graph) => graph,
             Err(error) => {
                 // The reader that got further has understood the file.
-                let other = each_edge_with_headings(&text, |_| Ok(())).err();
+                let other = each_numbered_edge(&text, |_, _| Ok(())).err();
                 return if other.is_some_and(|other| other.line < error.line) {
                     Err(in_file(error))
                 } else {
@@ -109,17 +109,29 @@ impl Library {
             return Ok(same.summary);
         }
         // The scenario gave `first_node`, which the model does not keep.
-        let headings = each_edge_with_headings(&self.text_up_to(name, EDGES_MAX_BYTES)?, |_| Ok(()));
-        let headings = headings.map_err(|error| Missing::in_file(name, &error))?;
-        Ok(format!("{}; nodes are counted from `first_node`", named_edges::columns(headings.as_ref())))
+        let text = self.text_up_to(name, EDGES_MAX_BYTES)?;
+        let list = EdgeList::of_numbers(&text).map_err(|error| Missing::in_file(name, &error))?;
+        Ok(format!("{}; nodes are counted from `first_node`", list.summary()))
     }
+}
+
+/// Hands each edge of a list with node numbers to `take`, with its byte offset, and returns the summary of the columns.
+fn each_numbered_edge(
+    text: &str,
+    mut take: impl FnMut((u32, u32), usize) -> Result<(), ParseError>,
+) -> Result<String, ParseError> {
+    let mut list = EdgeList::of_numbers(text)?;
+    while let Some([a, b]) = list.next_edge()? {
+        take((list.node_number(&a)?, list.node_number(&b)?), a.at)?;
+    }
+    Ok(list.summary())
 }
 
 /// An edge list with node numbers.
 fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connections, Missing> {
     let mut edges: Vec<(u32, u32)> = Vec::new();
     let (mut beyond, mut least, mut most) = (None, u64::MAX, 0);
-    let take = |Edge { a, b, at }| {
+    let take = |(a, b): (u32, u32), at| {
         if a == b {
             return Err(error_at(text, at, format!("node {a} is connected with itself")));
         }
@@ -135,7 +147,7 @@ fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connection
         edges.push((a.min(b), a.max(b)));
         Ok(())
     };
-    let headings = each_edge_with_headings(text, take).map_err(|error| Missing::in_file(name, &error))?;
+    let columns = each_numbered_edge(text, take).map_err(|error| Missing::in_file(name, &error))?;
     if edges.is_empty() {
         return Err(Missing::new(format!("`{name}` holds no connection")));
     }
@@ -157,10 +169,7 @@ fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connection
     for (a, b) in &mut edges {
         (*a, *b) = (*a - first, *b - first);
     }
-    Ok(Connections::new(
-        edges,
-        format!("{}; nodes are counted from {first}", named_edges::columns(headings.as_ref())),
-    ))
+    Ok(Connections::new(edges, format!("{columns}; nodes are counted from {first}")))
 }
 
 /// The connections of a graph whose nodes have ids.

@@ -2,9 +2,9 @@
 
 use super::columns::terms;
 use super::sheet::Sheet;
+use super::table::ParseError;
+use super::table::number::excerpt;
 use super::{Library, Missing};
-use crate::net::separated::ParseError;
-use crate::net::separated::number::excerpt;
 use crate::scenario::limits::{BLOBS_MAX, GAS_LIMIT, SCALE_PPM};
 use crate::scenario::model::frontier::{Curve, Point, described};
 use crate::scenario::units::{Dimension, Factor, GasAmount, Real};

@@ -2,11 +2,13 @@
 
 mod gml;
 mod graphml;
-pub(super) mod named_edges;
 
+use super::edge_list::EdgeList;
+use super::node_ids::canonical;
 use super::sheet::Sheet;
-use crate::net::separated::number::excerpt;
-use crate::net::separated::{Cell, ParseError, error_at};
+use super::table::number::excerpt;
+use super::table::{Cell, ParseError, error_at};
+use crate::scenario::limits;
 use std::collections::BTreeMap;
 
 /// The longest GraphML or GML file: it is parsed in memory, which takes several times its size.
@@ -47,6 +49,30 @@ impl<'t> Graph<'t> {
             return Err(error_at(text, 0, problem));
         }
         if is_xml { graphml::read(text) } else { gml::read(text) }.map(Some)
+    }
+
+    /// Reads an edge list that names its nodes, which are in the order in which they first appear.
+    pub fn of_edge_list(text: &'t str) -> Result<Self, ParseError> {
+        let mut list = EdgeList::of_names(text)?;
+        let nodes = Sheet::of(text, vec!["id".to_owned()], Vec::new());
+        let mut graph = Self { nodes, edges: Vec::new(), self_loop: None, summary: list.summary() };
+        let mut row_of = BTreeMap::<String, u32>::new();
+        while let Some(ends) = list.next_edge()? {
+            if graph.edges.len() as u64 >= limits::EDGES_MAX || row_of.len() as u64 > limits::NODES_MAX {
+                let problem =
+                    format!("more than {} connections or {} nodes", limits::EDGES_MAX, limits::NODES_MAX);
+                return Err(error_at(text, ends[0].at, problem));
+            }
+            let [source, target] = ends.each_ref().map(|cell| {
+                let (id, next) = (canonical(&cell.text), row_of.len() as u32);
+                *row_of.entry(id.to_owned()).or_insert_with(|| {
+                    graph.nodes.rows.push(vec![Cell { text: id.to_owned().into(), at: cell.at }]);
+                    next
+                })
+            });
+            graph.connect(source, target, &ends[0]);
+        }
+        Ok(graph)
     }
 
     /// A graph of declared nodes, whose ids the edges refer to.
@@ -117,7 +143,7 @@ fn check_size(text: &str, nodes: usize, attributes: usize) -> Result<(), ParseEr
 }
 
 /// What the edges were read from, with the edge attributes or columns that were ignored.
-fn summary<'a>(source: &str, ignored: impl IntoIterator<Item = &'a str>) -> String {
+pub(super) fn summary<'a>(source: &str, ignored: impl IntoIterator<Item = &'a str>) -> String {
     let ignored: Vec<String> = ignored.into_iter().map(|name| format!("`{}`", excerpt(name))).collect();
     let ignored = if ignored.is_empty() { "none".to_owned() } else { ignored.join(", ") };
     format!("{source} as connections; ignored: {ignored}")

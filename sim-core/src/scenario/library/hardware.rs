@@ -2,9 +2,9 @@
 
 use super::columns::{RATE_UNITS, Role, has, terms};
 use super::sheet::Sheet;
+use super::table::{Cell, ParseError};
 use super::{Library, Missing, is_ron};
 use crate::net::data::{self, DataError};
-use crate::net::separated::{Cell, ParseError};
 use crate::scenario::limits;
 use crate::scenario::plan::HardwareClass;
 use crate::scenario::units::{BitRate, Factor};

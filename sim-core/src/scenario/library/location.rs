@@ -3,11 +3,11 @@
 use super::Latencies;
 use super::columns::{Role, has};
 use super::sheet::Sheet;
+use super::table::heading::plain;
+use super::table::number::excerpt;
+use super::table::{Cell, ParseError};
 use crate::kernel::cold_sort::ColdSort;
 use crate::net::data::{self, AREAS, Country, Mix, MixEntry, nearest_area};
-use crate::net::separated::heading::plain;
-use crate::net::separated::number::excerpt;
-use crate::net::separated::{Cell, ParseError};
 use crate::scenario::error::closest;
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -3,9 +3,9 @@
 use super::cloudping;
 use super::columns::Role;
 use super::location::{LATITUDE, LONGITUDE};
-use super::sheet::{Sheet, width};
+use super::sheet::Sheet;
+use super::table::{Cell, ParseError, error_at, heading, width};
 use crate::net::geography::ONE_WAY_MAX_NS;
-use crate::net::separated::{Cell, ParseError, error_at, heading};
 use crate::scenario::error::closest;
 use std::collections::BTreeMap;
 

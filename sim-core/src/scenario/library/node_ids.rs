@@ -2,9 +2,9 @@
 
 use super::columns::{has, terms};
 use super::sheet::Sheet;
+use super::table::ParseError;
+use super::table::number::excerpt;
 use crate::kernel::cold_sort::ColdSort;
-use crate::net::separated::ParseError;
-use crate::net::separated::number::excerpt;
 use std::collections::BTreeSet;
 
 /// A heading that consists of these words identifies nodes.

@@ -6,10 +6,10 @@ use super::hardware::{MachineColumns, rate, whole};
 use super::location::{By, Location, locate};
 use super::node_ids::NodeIds;
 use super::sheet::Sheet;
+use super::table::heading::plain;
+use super::table::{ParseError, error_at};
 use super::{Latencies, Library, Missing, TABLE_MAX_BYTES, is_ron};
 use crate::kernel::cold_sort::ColdSort;
-use crate::net::separated::heading::plain;
-use crate::net::separated::{ParseError, error_at};
 use std::collections::BTreeMap;
 
 const STAKE: Role = Role {

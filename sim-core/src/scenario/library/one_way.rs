@@ -2,11 +2,11 @@
 //! refuses impossible values, and warns of unusual ones.
 
 use super::measured::{Measured, Value};
+use super::table::error_at;
 use super::{Latencies, Missing};
 use crate::kernel::cold_sort::ColdSort;
 use crate::net::data::{self, nearest_area};
 use crate::net::geography::{ONE_WAY_MAX_NS, ONE_WAY_MIN_NS, fibre_time_ns, great_circle_m};
-use crate::net::separated::error_at;
 use crate::scenario::plan::{LatencyTable, Region};
 use crate::scenario::units::Duration;
 

@@ -3,9 +3,9 @@
 use super::columns::Role;
 use super::location::{By, LATITUDE, LONGITUDE, locate};
 use super::sheet::Sheet;
+use super::table::{Cell, ParseError};
 use super::{Latencies, Library, Missing, is_file_name, is_ron, known};
 use crate::net::data::{self, DataError, Mix, MixEntry, WEIGHT_UNIT};
-use crate::net::separated::{Cell, ParseError};
 
 const SHARE: Role = Role {
     what: "share",

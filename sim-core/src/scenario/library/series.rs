@@ -2,9 +2,9 @@
 
 use super::columns::{has, terms};
 use super::sheet::Sheet;
+use super::table::number::{excerpt, thousands_mark, without_thousands};
+use super::table::{Cell, ParseError};
 use super::{Library, Missing, is_file_name};
-use crate::net::separated::number::{excerpt, thousands_mark, without_thousands};
-use crate::net::separated::{Cell, ParseError};
 
 /// Words of a heading that make its column the time, with their units, s.
 const UNITS: [(&str, f64); 5] = [

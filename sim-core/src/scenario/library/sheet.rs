@@ -1,9 +1,9 @@
 //! A table with headings, in memory: nodes, latencies, region mixes, machines.
 
 use super::columns::has;
+use super::table::number::{Numbers, excerpt, is_grouped, is_word};
+use super::table::{Cell, ParseError, Rows, error_at, has_only_words, width};
 use super::weights::integer_weights;
-use crate::net::separated::number::{Numbers, excerpt, is_grouped, is_word};
-use crate::net::separated::{Cell, ParseError, Rows, Separator, error_at};
 use std::collections::BTreeMap;
 
 /// What exports write for a missing value.
@@ -22,21 +22,16 @@ pub(super) struct Sheet<'t> {
     pub warnings: Vec<String>,
     /// The byte at which the headings begin.
     headings_at: usize,
-    separator: Separator,
+    separator: char,
     /// Semicolons suggest a locale that writes a thousand as `1.000`, and no cell shows that a point is decimal.
     points_may_group: bool,
     numbers: Numbers,
 }
 
-/// Cells up to the last that holds anything.
-pub(super) fn width(row: &[Cell<'_>]) -> usize {
-    row.iter().rposition(|cell| !cell.is_empty()).map_or(0, |last| last + 1)
-}
-
 impl<'t> Sheet<'t> {
     /// A table made from another format.
     pub fn of(text: &'t str, headings: Vec<String>, rows: Vec<Vec<Cell<'t>>>) -> Self {
-        let separator = Separator::Comma;
+        let separator = ',';
         let numbers = Numbers::new(separator);
         Self {
             text,
@@ -64,20 +59,20 @@ impl<'t> Sheet<'t> {
             return Err(error_at(text, 0, "expected a table: one row a line, cells separated by commas"));
         }
         let mut reader = Rows::new(text);
-        let separator = reader.separator();
+        let separator = reader.separator;
         let numbers = Numbers::new(separator);
         let (mut rows, mut row): (Vec<Vec<Cell<'t>>>, _) = (Vec::new(), Vec::new());
         while reader.next_row(&mut row)? {
             rows.push(row.clone());
         }
-        let words = |row: &Vec<Cell<'_>>| row.iter().all(|cell| cell.is_empty() || is_word(&cell.text));
         // A title is above the headings and has fewer cells.
-        let is_title =
-            |pair: &&[Vec<Cell<'_>>]| words(&pair[0]) && words(&pair[1]) && width(&pair[0]) < width(&pair[1]);
+        let is_title = |pair: &&[Vec<Cell<'_>>]| {
+            has_only_words(&pair[0]) && has_only_words(&pair[1]) && width(&pair[0]) < width(&pair[1])
+        };
         let titles = rows.windows(2).take_while(is_title).count();
         rows.drain(..titles);
         let mut headings = Vec::new();
-        if rows.first().is_some_and(words) {
+        if rows.first().is_some_and(|row| has_only_words(row)) {
             headings = rows.remove(0);
             headings.truncate(width(&headings));
         }
@@ -85,8 +80,7 @@ impl<'t> Sheet<'t> {
         let headings = headings.into_iter().map(|cell| cell.text.into_owned()).collect();
         let is_decimal =
             |text: &str| text.contains('.') && text.parse::<f64>().is_ok() && !is_grouped(text, '.');
-        let points_may_group =
-            separator == Separator::Semicolon && !rows.iter().flatten().any(|cell| is_decimal(&cell.text));
+        let points_may_group = separator == ';' && !rows.iter().flatten().any(|cell| is_decimal(&cell.text));
         Ok(Self { headings_at, separator, points_may_group, numbers, ..Self::of(text, headings, rows) })
     }
 
@@ -115,9 +109,7 @@ impl<'t> Sheet<'t> {
     pub fn check_widths(&self) -> Result<(), ParseError> {
         let columns = self.headings.len();
         // Blanks cannot show which cell is empty.
-        if let Some(row) =
-            self.rows.iter().find(|row| self.separator == Separator::Blanks && row.len() < columns)
-        {
+        if let Some(row) = self.rows.iter().find(|row| self.separator == ' ' && row.len() < columns) {
             let problem = format!(
                 "this row has fewer cells than the {columns} headings; separate the cells by commas, or quote headings with blanks"
             );

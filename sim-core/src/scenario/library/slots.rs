@@ -3,12 +3,12 @@
 use super::columns::{Role, has, terms};
 use super::distribution::{MAINNET, Quantity, distribution, percentiles_of, unit, with_quoted_heading};
 use super::sheet::Sheet;
+use super::table::ParseError;
+use super::table::number::excerpt;
 use super::{Library, Missing, is_file_name};
 use crate::chain::schedule::ReplayedSlot;
 use crate::consensus::measured_slots::{DrawnSlots, RouteTimes};
 use crate::kernel::cold_sort::ColdSort;
-use crate::net::separated::ParseError;
-use crate::net::separated::number::excerpt;
 use crate::scenario::resolve::thousands;
 use std::sync::LazyLock;
 

@@ -1,7 +1,7 @@
 //! gzip, cloudping's JSON, and notations that are not read.
 
 use super::Desk;
-use super::network::{assert_refused, assert_says, try_network};
+use super::network::{assert_refused, assert_says};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use sim_core::scenario::Scenario;
@@ -36,12 +36,15 @@ fn every_table_can_be_gzipped() {
 
 #[test]
 fn truncated_and_oversized_gzip_is_refused() {
+    let refusal = |content: &[u8]| {
+        Desk::new().put("t.csv.gz", content).load("nodes: (regions: \"t.csv.gz\")", &[]).expect_err("refused")
+    };
     let whole = gzip("stake\n1\n2\n3\n");
     for length in 2..whole.len() {
-        assert_says(&try_network(&whole[..length], "").expect_err("truncated"), "damaged or truncated");
+        assert_says(&refusal(&whole[..length]), "damaged or truncated");
     }
-    let huge = gzip(&"\n".repeat(1 << 20)).repeat(65);
-    assert_says(&Desk::new().round_trips(huge).expect_err("too long"), "decompresses to over 64 MiB");
+    assert_says(&refusal(b"stake\n1\n2\n3\n"), "remove `.gz`");
+    assert_says(&refusal(&gzip(&"\n".repeat(1 << 20)).repeat(65)), "over 64 MiB");
 }
 
 #[test]

@@ -70,12 +70,15 @@ fn an_edge_list_is_the_same_however_it_was_saved() {
         "0,1\n1,2\n2,3\n",
         "0 1\n1\t2\n2;3",
         "# nodes\n\n0, 1  # one\n,,\n1 ,2,\n2,3,,\n",
+        "# a comment\nfrom,to\n0,1\n1; 2 # and another\n\n2\t3\n",
         "from,to\r\n0,1\r\n1,2\r\n2,3\r\n",
         "peer,neighbour\n0,1\n1,2\n2,3\n",
         // A spreadsheet: byte-order mark, quotes, semicolons, the line for Excel, a title, old Mac line ends.
         "\u{feff}from,to\r\n\"0\",\"1\"\r\n\"1\",\"2\"\r\n\"2\",\"3\"\r\n",
         "sep=;\nQuelle;Source;Target;km\nx;0;1;1,5\nx;1;2;2,5\nx;2;3;0,5\n",
         "My network\nfrom,to\n0,1\n1,2\n2,3\n",
+        "label,from,to\n\"two\nlines, \"\"quoted\"\"\", \"0\" ,1\n5\" disk,1,2\n,2,3",
+        "0 1\t1.5 \n1  2 2.0 # a \"remark\n 2 3 1\n",
         "from,to\r0,1\r1,2\r2,3\r",
         // networkx, with the data that it writes; pandas, with its index; numpy; KONECT.
         "0 1 {}\n1 2 {'weight': 3}\n2 3 {'a': 1, 'b': 'x y'}\n",
@@ -107,18 +110,24 @@ fn what_is_no_edge_is_an_error_with_its_line_and_column() {
             "alice,bob\nbob,carol\n",
             "edges:1:1: the file has 3 nodes, beginning with `alice`, but the scenario has 4",
         ),
-        ("0,1\n1\n", "edges:2:1: one value in this line, 2 in those above"),
-        ("5\n", "edges:1:1: expected two node numbers, found one value"),
+        ("0,1\n1\n", "edges:2:1: the lines above have 2 values, and this one has 1"),
+        ("5\n", "edges:1:1: column 2 names no node"),
         // A list of neighbours: node 0 is connected with 1 and 2.
-        ("0 1 2\n1 2\n2\n", "edges:2:1: 2 values in this line, 3 in those above"),
-        ("0,1,2,3\n", "edges:1:5: expected two node numbers and perhaps a weight"),
+        ("0 1 2\n1 2\n2\n", "edges:2:1: the lines above have 3 values, and this one has 2"),
+        ("0,1,2,3\n", "edges:1:5: expected two nodes and perhaps a weight"),
         ("id,peer,other,km\n0,0,1,5\n", "edges:1:1: which columns hold the nodes?"),
-        ("Source,Target,Weight\n0,,1\n", "edges:2:1: column 2 holds no node number"),
+        ("Source,Target,Weight\n0,,1\n", "edges:2:1: column 2 names no node"),
         ("0,1\n1,1\n", "edges:2:1: node 1 is connected with itself"),
         ("0;1.000\n", "thousands separator"),
+        ("0,1\n#N/A,2\n", "edges:2:1: `#N/A` is not a node number"),
+        ("0 1 {}\n {}\n", "edges:2:2: the lines above have 2 values, and this one has 1"),
+        ("hub spoke {}\n0 1 {}\n1 2 {}\n", "edges:1:1: `hub` is not a node number"),
         ("0,-1\n", "`-1` is not a node number"),
         ("0,1\n1,9\n", "edges:2:1: node 9 does not exist: there are 4, from 0"),
         ("\"0,1\n", "edges:1:1: this quote is never closed"),
+        ("0,1\n1,\"2\"3\n", "edges:2:3: this quote is never closed"),
+        ("from,to,label\n0,1,\"a\n1,2,\"b\"\n", "edges:2:5: this quote is never closed"),
+        ("from,to,km\nx,0,1,5\n", "edges:2:1: the lines above have 3 values, and this one has 4"),
         ("from,to\n", "holds no connection"),
         ("", "holds no connection"),
         ("<graphml>", "this is XML"),
@@ -160,13 +169,10 @@ fn what_is_no_text_says_how_to_save_it() {
     let desk = Desk::new();
     let wide: Vec<u8> = "0,1\n1,2\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
     let marked: Vec<u8> = [0xff, 0xfe].into_iter().chain(wide.clone()).collect();
-    for (content, says) in [
-        (wide, "saved as UTF-16; save it as UTF-8"),
-        (marked, "saved as UTF-16; save it as UTF-8"),
-        (b"0,1 # \xfcber\n".to_vec(), "line 1 has the byte 0xfc of an older encoding; save it as UTF-8"),
-        (b"PK\x03\x04 and so on".to_vec(), "workbook"),
-        (vec![0; 64], "not a text"),
-    ] {
+    assert_eq!(desk.edges(marked, 3), Ok(vec![(0, 1), (1, 2)]));
+    let (workbook, misnamed) = (b"PK\x03\x04\x14\0".to_vec(), formats::gzip("0,1\n1,2\n"));
+    for content in [wide, b"0,1 # \xfcber\n".to_vec(), workbook, misnamed, vec![0; 64]] {
+        let says = "line 1 is not UTF-8 text; save it as UTF-8";
         let error = desk.edges(&content, 3).expect_err(says);
         assert!(error.contains("network.topology") && error.contains(says), "{error}");
         std::fs::write(desk.0.path().join("other.ron"), &content).expect("written");

@@ -48,7 +48,7 @@ fn a_damaged_file_gives_a_valid_network_or_an_error_that_names_it() {
     desk.put("table", TABLE);
     for (lines, original) in [
         (nodes, TABLE.as_bytes()),
-        (nodes, &gzip(TABLE)),
+        (&nodes.replace(".csv", ".csv.gz"), &gzip(TABLE)),
         (graph, NAMED[0].as_bytes()),
         (graph, NAMED[1].as_bytes()),
         ("nodes: (from: \"table\"), network: (topology: File(\"mutant.csv\"))", EDGES.as_bytes()),
@@ -57,9 +57,10 @@ fn a_damaged_file_gives_a_valid_network_or_an_error_that_names_it() {
         ("nodes: (regions: \"mutant.csv\")", b"country,share\nUS,0.5\nJapan,2\n"),
         ("nodes: (hardware: \"mutant.csv\")", b"class,mbps,cores,share\nhome,25,4,1\nrack,1 Gbit/s,8,2\n"),
     ] {
+        let name = if lines.contains(".gz") { "mutant.csv.gz" } else { "mutant.csv" };
         let (mut read, mut refused) = (0, 0);
         for seed in 0..crate::common::sample(150, 500) {
-            match desk.put("mutant.csv", mutate(original, seed)).network(lines) {
+            match desk.put(name, mutate(original, seed)).network(lines) {
                 Ok(network) => {
                     let count = network.regions.len().max(3) as u32;
                     assert!(network.edges.iter().all(|(a, b)| a < b && *b < count), "{lines}, seed {seed}");

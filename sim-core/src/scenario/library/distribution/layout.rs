@@ -1,11 +1,11 @@
 //! Which column of a distribution's table holds the values, and which their probabilities.
 
 use super::super::columns::{has, terms};
-use super::super::sheet::{Sheet, width};
+use super::super::sheet::Sheet;
 use super::Quantity;
 use super::unit::names_a_time;
 use crate::kernel::cold_sort::ColdSort;
-use crate::net::separated::ParseError;
+use crate::scenario::library::table::{ParseError, width};
 use std::collections::BTreeSet;
 
 pub(super) const PERCENTILE: &str = "percentile percentiles pctl";

@@ -2,8 +2,8 @@
 
 use super::super::columns::has;
 use super::super::sheet::Sheet;
-use crate::net::separated::ParseError;
-use crate::net::separated::heading::words;
+use crate::scenario::library::table::ParseError;
+use crate::scenario::library::table::heading::words;
 
 /// A unit of time: its symbol, and its length in ns.
 pub(in super::super) type Unit = (&'static str, f64);

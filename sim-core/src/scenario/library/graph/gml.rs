@@ -3,8 +3,8 @@
 //! The crates for GML have had no release for years, and the grammar has four kinds of token.
 
 use super::{Graph, Node, summary};
-use crate::net::separated::number::excerpt;
-use crate::net::separated::{Cell, ParseError, error_at};
+use crate::scenario::library::table::number::excerpt;
+use crate::scenario::library::table::{Cell, ParseError, error_at};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 

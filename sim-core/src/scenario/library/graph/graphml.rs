@@ -1,8 +1,8 @@
 //! GraphML, as networkx, igraph and Gephi write it. Nested graphs and hyperedges are refused.
 
 use super::{Graph, Node, check_size, summary};
-use crate::net::separated::number::excerpt;
-use crate::net::separated::{Cell, ParseError, error_at};
+use crate::scenario::library::table::number::excerpt;
+use crate::scenario::library::table::{Cell, ParseError, error_at};
 use roxmltree::{Document, Node as Element};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,11 +1,9 @@
 //! Numbers in the cells of a table. An ambiguous number is refused with both readings.
 
-use super::Separator;
-
 /// Reads the numbers of one table: the meaning of a comma depends on the whole file.
 #[derive(Clone, Debug)]
 pub struct Numbers {
-    separator: Separator,
+    separator: char,
     /// A number with a decimal comma that was read.
     comma: Option<String>,
     /// A number with a point and three decimals that was read: with decimal commas it would be a thousand times more.
@@ -14,7 +12,7 @@ pub struct Numbers {
 
 impl Numbers {
     /// Creates a reader for a table with this separator.
-    pub fn new(separator: Separator) -> Self {
+    pub fn new(separator: char) -> Self {
         Self { separator, comma: None, point: None }
     }
 
@@ -37,7 +35,7 @@ impl Numbers {
             return Err(thousands(text));
         }
         if commas == 1 {
-            if self.separator != Separator::Semicolon && is_grouped(digits, ',') {
+            if self.separator != ';' && is_grouped(digits, ',') {
                 let (thousand, decimal) = (text.replace(',', ""), text.replace(',', "."));
                 return Err(format!("`{text}` may mean {thousand} or {decimal}; write one of these"));
             }
@@ -79,20 +77,20 @@ impl Numbers {
 }
 
 /// Whether `mark` could separate thousands: three digits follow up to three, the first of which is not 0.
-pub(crate) fn is_grouped(digits: &str, mark: char) -> bool {
+pub fn is_grouped(digits: &str, mark: char) -> bool {
     digits.split_once(mark).is_some_and(|(whole, rest)| {
         (1..=3).contains(&whole.len()) && !whole.starts_with('0') && rest.len() == 3
     })
 }
 
 /// The mark that separates thousands in a number, if that is unambiguous, as in `1,200.5`, `1.200,5` and `1,200,000`.
-pub(crate) fn thousands_mark(text: &str) -> Option<char> {
+pub fn thousands_mark(text: &str) -> Option<char> {
     let mark = text.chars().find(|c| matches!(c, ',' | '.'))?;
     (text.matches([',', '.']).count() > 1 && without_thousands(text, mark).is_some()).then_some(mark)
 }
 
 /// A number in which `mark` separates thousands, and the other of point and comma is the decimal mark.
-pub(crate) fn without_thousands(text: &str, mark: char) -> Option<f64> {
+pub fn without_thousands(text: &str, mark: char) -> Option<f64> {
     let (whole, fraction) = text.split_once(if mark == ',' { '.' } else { ',' }).unwrap_or((text, "0"));
     let are_groups = whole.split(mark).skip(1).all(|group| group.len() == 3);
     let digits = format!("{}.{fraction}", whole.replace(mark, ""));

@@ -1,0 +1,186 @@
+//! Edge lists as graph libraries, spreadsheets and users write them, with an edge in each row.
+//!
+//! The nodes are in the columns that the headings name (`Source,Target,...`). Without headings they are in the first two,
+//! and a weight or attributes may follow, which are left out.
+
+use super::columns::has;
+use super::graph::summary;
+use super::table::heading::{self, plain};
+use super::table::number::{Numbers, as_digits, excerpt, is_word};
+use super::table::{Cell, ParseError, Rows, error_at, has_only_words, width};
+
+/// Reads an edge list edge by edge, because it may be too long to hold as a table.
+pub(super) struct EdgeList<'t> {
+    rows: Rows<'t>,
+    cells: Vec<Cell<'t>>,
+    numbers: Numbers,
+    /// Empty if the file has none that name the ends.
+    headings: Vec<String>,
+    /// The columns of the two ends.
+    ends: (usize, usize),
+    /// The number of cells in the headings, or else in the first row.
+    width: Option<usize>,
+}
+
+impl<'t> EdgeList<'t> {
+    fn open(text: &'t str) -> Result<Self, ParseError> {
+        if let Some(other) = other_format(text) {
+            let problem = format!("this is {other}; export an edge list: one edge per line, two nodes each");
+            return Err(error_at(text, text.len() - text.trim_start().len(), problem));
+        }
+        let mut rows = Rows::new(text);
+        // networkx writes attributes in braces, with commas and blanks of their own.
+        rows.remark_marks = &['#', '{'];
+        let numbers = Numbers::new(rows.separator);
+        Ok(Self { rows, cells: Vec::new(), numbers, headings: Vec::new(), ends: (0, 1), width: None })
+    }
+
+    /// Opens a list of node numbers. Rows of words above them are titles or headings.
+    pub fn of_numbers(text: &'t str) -> Result<Self, ParseError> {
+        let mut list = Self::open(text)?;
+        let (mut edges_at, mut title) = (list.rows.at, None);
+        while list.rows.next_row(&mut list.cells)? && has_only_words(&list.cells) {
+            // Only an edge has attributes.
+            if text[list.cells[0].at..list.rows.at].contains('{') {
+                break;
+            }
+            let headings = texts(&list.cells);
+            if let Some(ends) = heading::ends(&headings) {
+                list.use_headings(headings, ends);
+                return Ok(list);
+            }
+            title = title.or_else(|| list.cells.iter().find(|cell| !cell.is_empty()).cloned());
+            edges_at = list.rows.at;
+        }
+        list.rows.at = edges_at;
+        match (title, width(&list.cells)) {
+            (Some(title), 0) => Err(error_at(text, title.at, not_a_node(&title.text))),
+            (Some(title), 3..) => {
+                Err(error_at(text, title.at, "which columns hold the nodes? Call them `Source` and `Target`"))
+            }
+            _ => Ok(list),
+        }
+    }
+
+    /// Opens a list that names its nodes, for example by peer id. Only a row with a single cell can be a title.
+    pub fn of_names(text: &'t str) -> Result<Self, ParseError> {
+        let mut list = Self::open(text)?;
+        while list.rows.next_row(&mut list.cells)? && width(&list.cells) == 1 {}
+        let headings = texts(&list.cells);
+        let column = |names| headings.iter().position(|heading| has(names, &plain(heading)));
+        let crawled =
+            column("peer peerid node nodeid id").zip(column("neighbor neighbour neighborid neighbourid"));
+        let Some((a, b)) = heading::ends(&headings).or(crawled).filter(|(a, _)| is_word(&headings[*a]))
+        else {
+            return Self::open(text);
+        };
+        list.use_headings(headings, (a, b));
+        // `node1,node2` may be headings or an edge. In a connected graph, one end of an edge has another edge.
+        let edges_at = list.rows.at;
+        while list.rows.next_row(&mut list.cells)? {
+            let mut ends = [a, b].into_iter().filter_map(|end| list.cells.get(end));
+            if ends.any(|end| end.text == list.headings[a] || end.text == list.headings[b]) {
+                return Self::open(text);
+            }
+        }
+        list.rows.at = edges_at;
+        Ok(list)
+    }
+
+    fn use_headings(&mut self, headings: Vec<String>, ends: (usize, usize)) {
+        if headings.len() > 2 {
+            // Labels in the other columns may hold a `#`.
+            self.rows.remark_marks = &['{'];
+        }
+        (self.width, self.headings, self.ends) = (Some(headings.len()), headings, ends);
+    }
+
+    /// The cells with the ends of the next edge.
+    pub fn next_edge(&mut self) -> Result<Option<[Cell<'t>; 2]>, ParseError> {
+        if !self.next_plain_pair() && !self.rows.next_row(&mut self.cells)? {
+            return Ok(None);
+        }
+        let (text, cells) = (self.rows.text, &self.cells[..width(&self.cells)]);
+        let refuse = |problem: String| error_at(text, cells[0].at, problem);
+        // If rows differ in width, a node may be missing, or they are lists of neighbours.
+        let (count, expected) = (cells.len(), *self.width.get_or_insert(cells.len()));
+        let has_spare_cell = cells.get(expected).is_some_and(|cell| !cell.text.starts_with('#'));
+        if has_spare_cell || count != expected && self.headings.is_empty() {
+            return Err(refuse(format!("the lines above have {expected} values, and this one has {count}")));
+        }
+        let is_weight =
+            |cell: &Cell<'_>| cell.text.chars().all(|c| c.is_ascii_digit() || ".,-+eE".contains(c));
+        if self.headings.is_empty() && count > 2 && (count > 3 || !is_weight(&cells[2])) {
+            let problem = "expected two nodes and perhaps a weight; a table with more columns needs a heading \
+                           with `Source` and `Target`";
+            return Err(error_at(text, cells[2].at, problem));
+        }
+        let end = |column: usize| {
+            let cell = cells.get(column).filter(|cell| !cell.is_empty()).cloned();
+            cell.ok_or_else(|| refuse(format!("column {} names no node", column + 1)))
+        };
+        Ok(Some([end(self.ends.0)?, end(self.ends.1)?]))
+    }
+
+    /// Reads a line of two numbers and nothing else, as most are. Their separator may differ from line to line.
+    fn next_plain_pair(&mut self) -> bool {
+        let Some(line) = self.rows.peek_line().filter(|_| self.headings.len() <= 2) else { return false };
+        let data = line.split('#').next().unwrap_or_default().trim_end();
+        let mut fields = data.split([',', ';', ' ', '\t']).filter(|field| !field.is_empty());
+        let mut number = || fields.next().filter(|field| field.bytes().all(|byte| byte.is_ascii_digit()));
+        let (Some(a), Some(b), None) = (number(), number(), fields.next()) else { return false };
+        self.cells.clear();
+        self.cells.extend([a, b].map(|text| Cell { text: text.into(), at: self.rows.at }));
+        self.rows.at += line.len();
+        true
+    }
+
+    /// The node number in a cell.
+    pub fn node_number(&mut self, Cell { text, at }: &Cell<'_>) -> Result<u32, ParseError> {
+        let refuse = |problem: String| error_at(self.rows.text, *at, problem);
+        let is_numeric = |c: char| !c.is_alphabetic() || matches!(c, 'e' | 'E');
+        if !text.starts_with(|c: char| c.is_ascii_digit() || c == '+') || !text.chars().all(is_numeric) {
+            return Err(refuse(not_a_node(text)));
+        }
+        let number = self.numbers.read_whole(text).map_err(refuse)?;
+        u32::try_from(number).map_err(|_| refuse(format!("there is no node {number}")))
+    }
+
+    /// Which columns are read, and which are ignored.
+    pub fn summary(&self) -> String {
+        let (headings, (a, b)) = (&self.headings, self.ends);
+        if headings.is_empty() {
+            return "the first two columns as connections; ignored: any weights or attributes".to_owned();
+        }
+        let others = (0..headings.len()).filter(|column| ![a, b].contains(column));
+        let ignored = others.map(|column| headings[column].as_str()).filter(|heading| !heading.is_empty());
+        summary(&format!("`{}` and `{}`", headings[a], headings[b]), ignored)
+    }
+}
+
+fn texts(row: &[Cell<'_>]) -> Vec<String> {
+    row[..width(row)].iter().map(|cell| cell.text.to_string()).collect()
+}
+
+fn not_a_node(text: &str) -> String {
+    let meant = as_digits(text).parse::<u32>();
+    let meant =
+        meant.map_or_else(|_| "; nodes are numbered from 0".to_owned(), |n| format!("; did you mean {n}?"));
+    format!("`{}` is not a node number{meant}", excerpt(text))
+}
+
+/// Other ways to write a graph, by how they begin.
+fn other_format(text: &str) -> Option<&'static str> {
+    let start: String = text.trim_start().chars().take(200).flat_map(char::to_lowercase).collect();
+    let braces = start.contains(['[', '{']);
+    Some(match start.as_str() {
+        xml if xml.starts_with('<') => "XML, perhaps GraphML or GEXF",
+        json if json.starts_with(['{', '[']) => "JSON",
+        dot if braces && ["graph", "digraph", "strict"].iter().any(|word| dot.starts_with(word)) => {
+            "a graph in GML or DOT"
+        }
+        pajek if pajek.starts_with("*vertices") => "a graph of Pajek",
+        matrix if matrix.starts_with("%%matrixmarket") => "a matrix of Matrix Market",
+        _ => return None,
+    })
+}
