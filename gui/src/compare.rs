@@ -4,13 +4,12 @@
 
 use crate::format;
 use crate::session::Session;
-use crate::session::health::{Clock, Rate};
 use crate::worker::{Act, Cause, Diverged};
 use sim_core::observe::plot::table::{self as plot, DataTable};
 use sim_core::scenario::describe::differences;
 use sim_core::scenario::model::Model;
 use sim_core::simulation::Placement;
-use sim_core::simulation::snapshot::{BlockSummary, Histogram, Snapshot};
+use sim_core::simulation::snapshot::{BlockSummary, Histogram, SlotClock, Snapshot, Throughput};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -246,9 +245,9 @@ pub fn rows(snapshots: &[&Snapshot], models: &[&Model]) -> Vec<Row> {
         blocks.iter().map(|of_run| middle(of_run.iter().filter_map(|b| f(b)))).collect()
     };
     // As in the report: the chain's blocks over all completed slots after the warm-up.
-    let rate = |f: &dyn Fn(&Rate) -> f64| -> Vec<Option<f64>> {
+    let rate = |f: &dyn Fn(&Throughput) -> f64| -> Vec<Option<f64>> {
         let carried = |(snapshot, model): (&&Snapshot, &&Model)| {
-            Clock::of(snapshot, model)?.measured_rate().as_ref().map(f)
+            SlotClock::of(snapshot, model)?.measured_rate().as_ref().map(f)
         };
         snapshots.iter().zip(models).map(carried).collect()
     };

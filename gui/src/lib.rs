@@ -4,7 +4,7 @@
 //! | module | contents |
 //! |---|---|
 //! | `worker` | the thread that owns the simulation: it receives orders and publishes immutable frames through one `Arc`; pacing, checkpoints, undo |
-//! | `session` | the GUI's view of the simulation: the latest frame, the selection, the displayed time, the verdict as text, causes of delay, late voters, and paired runs that measure a change |
+//! | `session` | the GUI's view of the simulation: the latest frame, the selection, the displayed time, health and delay in words, late voters, and paired runs that measure a change |
 //! | `change` | descriptions of interventions, and the settings in effect at a given time |
 //! | `compare` | runs side by side: the available runs, their metrics and differences |
 //! | `results` | the folders of runs, sweeps, searches and comparisons, as one page shows them; two runs compared |

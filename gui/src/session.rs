@@ -1,14 +1,12 @@
 //! The GUI's view of the running simulation: the latest frame, the selection, and the displayed time.
 
-pub mod causes;
 mod clock;
 pub mod effects;
-pub mod health;
 pub mod late;
 pub mod probes;
 mod seen;
+pub mod status;
 pub mod terms;
-pub mod verdict;
 pub mod ways;
 
 use crate::browser::{browser, instead};
@@ -17,10 +15,8 @@ use crate::compare::{Comparison, Lane, slot_ns};
 use crate::notice::{About, Notices};
 use crate::venues::{Venue, Venues};
 use crate::worker::{Frame, Limits, Order, Report, Speed, Whole, Worker};
-use causes::{Imports, Spent};
 use clock::DisplayClock;
 use effects::Effects;
-use health::Health;
 use probes::{Bottleneck, Probes};
 use seen::Seen;
 use sim_core::observe::metrics::Metric;
@@ -28,13 +24,13 @@ use sim_core::observe::outcome::metric_of;
 use sim_core::scenario::Scenario;
 use sim_core::scenario::model::Model;
 use sim_core::simulation::snapshot::{
-    BlockKey, BlockSummary, FleetRequest, Followed, NodeState, Request, Snapshot,
+    BlockKey, BlockSummary, FleetRequest, Followed, NodeState, RecentDelay, RecentHealth, Request, Snapshot,
+    Spent, slot_states,
 };
 use sim_core::simulation::{Iteration, Placement};
 use std::collections::BTreeSet;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 use terms::Terms;
-use verdict::{Verdict, verdict_since_change};
 
 /// A scenario that is open.
 pub struct Opened {
@@ -533,11 +529,11 @@ impl Session {
         self.snapshot_of(self.lane)
     }
 
-    /// What limits the shown run, over its last blocks since anything was changed.
-    pub fn verdict(&self) -> Option<Verdict> {
+    /// The delay of the latest blocks since anything was changed, or before that while there is none since.
+    pub fn delay(&self) -> Option<RecentDelay> {
         let snapshot = self.snapshot();
         let made = self.frame.interventions.iter().map(|i| i.at_ns).filter(|at_ns| *at_ns <= snapshot.now_ns);
-        verdict_since_change(snapshot, self.imports(), made.max().unwrap_or(0))
+        snapshot.recent_delay(made.max().unwrap_or(0)).or_else(|| snapshot.recent_delay(0))
     }
 
     /// The whole run so far, in the report's words and numbers; `None` until it is analysed.
@@ -570,23 +566,17 @@ impl Session {
         self.frame.iterations.get(self.lane).filter(|_| self.frame.generation == self.generation)?.as_deref()
     }
 
-    /// Its import times.
-    pub fn imports(&self) -> &Imports {
-        self.imports_of(self.lane)
-    }
-
-    /// Those of one of the compared runs.
-    pub fn imports_of(&self, lane: usize) -> &Imports {
-        static NONE: LazyLock<Imports> = LazyLock::new(Imports::default);
-        self.frame.imports.get(lane).unwrap_or(&NONE)
-    }
-
     /// The mean times of the shown block at the selected nodes and at the others, where they are known.
     pub fn groups(&self) -> Vec<(&'static str, Spent)> {
         let groups = self.snapshot().groups.as_deref().into_iter().flatten();
         let named = [("selected", true), ("others", false)].into_iter().zip(groups);
         let spent = named.map(|((name, inside), group)| {
-            (name, self.imports().of_group(group, |node| self.selection.nodes.contains(&node) == inside))
+            (
+                name,
+                self.snapshot()
+                    .imports
+                    .of_group(group, |node| self.selection.nodes.contains(&node) == inside),
+            )
         });
         spent.filter(|(_, spent)| spent.total_ns() > 0).collect()
     }
@@ -597,8 +587,8 @@ impl Session {
     }
 
     /// The recent health of the shown chain; `None` without slots.
-    pub fn health(&self) -> Option<Health> {
-        Health::now(&health::slots(self.snapshot(), self.plan()?))
+    pub fn health(&self) -> Option<RecentHealth> {
+        RecentHealth::now(&slot_states(self.snapshot(), self.plan()?))
     }
 
     /// Blocks of the shown run which were computed before going back, and lie ahead of the present.

@@ -14,6 +14,7 @@ pub use style::{apply, size};
 
 use eframe::egui::{Color32, Ui};
 use sim_core::observe::record::{Part, Resource};
+use sim_core::simulation::snapshot::{Cause, CauseKind};
 
 /// The colours of one theme.
 #[derive(Clone, Copy, Debug)]
@@ -68,7 +69,16 @@ const fn rgb(hex: u32) -> Color32 {
 }
 
 /// The import of a block in an exported figure.
-pub const IMPORT_ON_PAPER: &str = "#c2387f";
+const IMPORT_ON_PAPER: &str = "#c2387f";
+
+/// The colour of a cause of delay in an exported figure.
+pub fn cause_on_paper(cause: Cause) -> &'static str {
+    if let Cause::Part(part) = cause {
+        sim_core::observe::plot::theme::part_colour(part)
+    } else {
+        IMPORT_ON_PAPER
+    }
+}
 
 /// The dark theme.
 pub const DARK: Tokens = Tokens {
@@ -131,6 +141,16 @@ impl Tokens {
     /// The dark ones.
     pub fn is_dark(&self) -> bool {
         self.dark
+    }
+
+    /// Colour of a cause of delay.
+    pub fn cause(&self, cause: Cause) -> Color32 {
+        if let Cause::Part(part) = cause { self.part(part) } else { self.import }
+    }
+
+    /// Colour of a kind of cause.
+    pub fn cause_kind(&self, kind: CauseKind) -> Color32 {
+        if let CauseKind::Resource(resource) = kind { self.resource(resource) } else { self.import }
     }
 
     /// Colour of a resource: that of its main part.

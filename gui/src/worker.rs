@@ -33,7 +33,6 @@ pub use sim_core::scenario::estimate::available_bytes;
 pub use whole::Whole;
 
 use crate::change::{Change, Intervention};
-use crate::session::causes::Imports;
 use serde::{Deserialize, Serialize};
 use sim_core::net::message::MessageKind;
 use sim_core::scenario::model::Model;
@@ -175,8 +174,6 @@ pub struct Frame {
     pub snapshot: Snapshot,
     /// The arms it is compared with.
     pub arms: Vec<Snapshot>,
-    /// The import times of each of these runs.
-    pub imports: Vec<Imports>,
     /// Each one's iteration towards equilibrium; partial while the base is set up.
     pub iterations: Vec<Option<Arc<Iteration>>>,
     /// Whether it is playing.

@@ -242,7 +242,6 @@ trait Run: Send {
     fn observe(&self, observer: &mut Observer, request: &Request, into: &mut Snapshot);
     fn placement(&self) -> Placement;
     fn fleet_machines(&self) -> Vec<FleetMachines>;
-    fn import_ns(&self, node: u32, slot: u32) -> Option<u64>;
     fn first_chain(&self) -> Option<&Chain>;
     fn log_fork_choice(&mut self, node: NodeId);
     fn keep_journals(&mut self);
@@ -562,12 +561,6 @@ impl Simulation {
     /// How the run's equilibrium was found, if it starts in one.
     pub fn iteration(&self) -> Option<&Arc<Iteration>> {
         self.iteration.as_ref()
-    }
-
-    /// The time that a node's consensus client needs to import the first chain's block of a slot, ns; `None` if importing is not
-    /// modelled. In breakdowns it is a part of [`Part::CpuWait`](crate::observe::record::Part::CpuWait).
-    pub fn import_ns(&self, node: u32, slot: u32) -> Option<u64> {
-        self.world.import_ns(node, slot)
     }
 
     /// Logs the inputs and the decisions of a node's fork choice on the first chain, if that has epochs. Call it before the first

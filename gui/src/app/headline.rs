@@ -3,12 +3,12 @@
 
 use super::App;
 use crate::format::{self, capital};
-use crate::session::health::{Health, RECENT};
+use crate::session::status::{delay_explanation, delay_headline, health_facts, health_headline};
 use crate::summary::Run;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Color32, FontId, Frame, Label, Margin, Panel, RichText, Sense, Ui, vec2};
 use sim_core::observe::metrics::{self, Scope};
-use sim_core::simulation::snapshot::Standing;
+use sim_core::simulation::snapshot::{RECENT_SLOTS, Standing};
 
 /// The height of the bar, and of its sentence, points.
 const HEIGHT: f32 = 48.0;
@@ -63,7 +63,7 @@ impl App {
         let (session, terms) = (&self.session, self.session.terms());
         let words = |colour: Color32, headline: &str, text: String| Finding {
             colour,
-            when: format!("last {RECENT} {}s", terms.step),
+            when: format!("last {RECENT_SLOTS} {}s", terms.step),
             headline: headline.to_owned(),
             text,
         };
@@ -82,18 +82,19 @@ impl App {
         }
         let health = session.health().filter(|_| ready);
         let slot_ns = session.opened.as_ref().map_or(0, |opened| opened.slot_ns);
-        let mut facts = health.as_ref().map(|health| health.facts(slot_ns)).unwrap_or_default();
-        let wrong = health.as_ref().and_then(Health::headline);
-        match (session.verdict().filter(|_| ready), wrong) {
-            (verdict, Some(wrong)) => {
-                let limit = verdict.map(|v| format!("{}: {}", v.headline(), v.explanation(terms)));
+        let mut facts = health.as_ref().map(|health| health_facts(health, slot_ns)).unwrap_or_default();
+        let wrong = health.as_ref().and_then(health_headline);
+        match (session.delay().filter(|_| ready), wrong) {
+            (delay, Some(wrong)) => {
+                let limit = delay
+                    .map(|delay| format!("{}: {}", delay_headline(&delay), delay_explanation(&delay, terms)));
                 let text = format!("{}. {}", capital(&facts.join("; ")), limit.unwrap_or_default());
                 words(tokens.error, wrong, text)
             }
-            (Some(verdict), None) => {
+            (Some(delay), None) => {
                 facts.iter_mut().for_each(|fact| *fact = format!("{}. ", capital(fact)));
-                let text = format!("{}{}", facts.concat(), verdict.explanation(terms));
-                words(verdict.kind.colour(tokens), &verdict.headline(), text)
+                let text = format!("{}{}", facts.concat(), delay_explanation(&delay, terms));
+                words(tokens.cause_kind(delay.kind), &delay_headline(&delay), text)
             }
             (None, None) => {
                 let what = session.frame.busy.as_ref().map_or("No block has been executed yet", |b| &b.what);
@@ -110,12 +111,12 @@ impl App {
             blocks.iter().filter(|block| block.measured && block.standing == standing).count() as u64
         };
         let (stale, canonical) = (count(Standing::Stale), count(Standing::Canonical));
-        let delay = self.session.verdict().filter(|_| stale + canonical > 0)?;
+        let delay = self.session.delay().filter(|_| stale + canonical > 0)?;
         Some(Finding {
             colour: if stale > 0 { tokens.warning } else { tokens.good },
             when: "since the warm-up".to_owned(),
             headline: format!("Stale blocks: {stale} of {}", format::count(stale + canonical)),
-            text: format!("{}, {}", delay.headline(), delay.explanation(self.session.terms())),
+            text: format!("{}, {}", delay_headline(&delay), delay_explanation(&delay, self.session.terms())),
         })
     }
 
@@ -152,8 +153,7 @@ impl App {
             None => (tokens.faint, "No rollup resource is saturated".to_owned(), None),
         };
         let figures = shown.into_iter().chain(figures(run, ["soft_p95_ms", "rollup_served_share"]));
-        let l1 =
-            self.session.health().as_ref().and_then(Health::headline).map(|wrong| format!("L1: {wrong}"));
+        let l1 = self.session.health().as_ref().and_then(health_headline).map(|wrong| format!("L1: {wrong}"));
         Finding { colour, when, headline, text: figures.chain(l1).collect::<Vec<_>>().join(" · ") }
     }
 

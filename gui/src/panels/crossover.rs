@@ -6,7 +6,6 @@ mod figure;
 use super::{Cx, Panel, nothing};
 use crate::chart::{ChartView, bounds};
 use crate::format;
-use crate::session::causes::{Imports, Spent};
 use crate::session::{Selection, Session};
 use crate::theme::{Tokens, sequential, size};
 use eframe::egui::{Align2, Color32, RichText, Stroke, Ui};
@@ -14,7 +13,7 @@ use egui_plot::{Line, LineStyle, Plot, PlotPoint, PlotPoints, PlotUi, Points, Po
 use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Rule, Series};
 use sim_core::observe::record::Resource;
-use sim_core::simulation::snapshot::{BlockKey, Snapshot};
+use sim_core::simulation::snapshot::{BlockKey, Snapshot, Spent};
 
 /// The chart.
 #[derive(Default)]
@@ -37,7 +36,7 @@ pub struct Dot {
 impl Panel for Crossover {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
-        let dots = dots(cx.session.snapshot(), cx.session.imports());
+        let dots = dots(cx.session.snapshot());
         // In a narrow panel the choice is below.
         ui.horizontal_wrapped(|ui| {
             ui.label(RichText::new(headline(cx.session)).color(tokens.ink));
@@ -79,7 +78,7 @@ fn times_ms(spent: &Spent) -> Option<[f64; 2]> {
 
 /// The mean of the recent blocks.
 fn headline(session: &Session) -> String {
-    match session.verdict().and_then(|verdict| times_ms(&verdict.spent)) {
+    match session.delay().and_then(|delay| times_ms(&delay.spent)) {
         Some([network, execution]) if network >= execution => {
             format!("The network takes {}x as long", format::three_digits(network / execution))
         }
@@ -100,9 +99,12 @@ fn groups(session: &Session) -> Vec<(&'static str, [f64; 2])> {
 }
 
 /// The blocks whose times are known, oldest first.
-pub fn dots(snapshot: &Snapshot, imports: &Imports) -> Vec<Dot> {
-    let known =
-        snapshot.blocks.iter().rev().filter_map(|block| Some((block.key, times_ms(&imports.spent(block)?)?)));
+pub fn dots(snapshot: &Snapshot) -> Vec<Dot> {
+    let known = snapshot
+        .blocks
+        .iter()
+        .rev()
+        .filter_map(|block| Some((block.key, times_ms(&snapshot.imports.spent(block)?)?)));
     let shown: Vec<(BlockKey, [f64; 2])> = known.take(BLOCKS_MAX).collect();
     let last = shown.len().saturating_sub(1).max(1) as f32;
     let dot = |(index, (key, [network_ms, execution_ms])): (usize, (BlockKey, [f64; 2]))| Dot {

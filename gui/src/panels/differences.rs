@@ -3,7 +3,6 @@
 use super::{Cx, Panel, nothing};
 use crate::compare::{Row, data, rows, words};
 use crate::session::Session;
-use crate::session::verdict::verdict;
 use crate::summary::metric_row;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Color32, Grid, Label, RichText, ScrollArea, Ui};
@@ -40,11 +39,8 @@ pub fn compared(session: &Session) -> Option<(Vec<String>, Vec<Row>)> {
     let models: Vec<_> = comparison.lanes.iter().map(|l| &*l.plan).collect();
     let names = comparison.lanes.iter().map(|l| l.name.clone()).collect();
     let mut rows = rows(&snapshots, &models);
-    let largest = |lane| {
-        verdict(snapshots[lane], session.imports_of(lane))
-            .map_or("-", |verdict| verdict.kind.name())
-            .to_owned()
-    };
+    let largest =
+        |lane: usize| snapshots[lane].recent_delay(0).map_or("-", |delay| delay.kind.name()).to_owned();
     rows.insert(rows.len() - 2, words("largest part of the delay", (0..snapshots.len()).map(largest)));
     if session.has_rollups() {
         rows.iter_mut()

@@ -4,7 +4,7 @@ use super::{Cx, Panel, nothing};
 use crate::export::Exportable;
 use crate::format;
 use crate::session::Session;
-use crate::session::health::{self, SlotState};
+use crate::session::status::health_facts;
 use crate::theme::{Tokens, size};
 use eframe::egui::{
     Align2, Color32, FontId, Label, Pos2, Rect, Response, RichText, Role, Sense, Shape, Stroke, Ui,
@@ -15,7 +15,7 @@ use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::{line, theme as paper};
 use sim_core::observe::record::Resource;
-use sim_core::simulation::snapshot::EpochState;
+use sim_core::simulation::snapshot::{EpochState, SlotState, slot_states};
 
 /// The three strips, on one axis of slots.
 #[derive(Default)]
@@ -27,7 +27,7 @@ const LEFT: f32 = 34.0;
 const TITLE: f32 = 14.0;
 
 fn slots(session: &Session) -> Vec<SlotState> {
-    session.plan().map_or_else(Vec::new, |model| health::slots(session.snapshot(), model))
+    session.plan().map_or_else(Vec::new, |model| slot_states(session.snapshot(), model))
 }
 
 /// The outcome of a slot: a canonical block, a stale one, or none.
@@ -77,7 +77,7 @@ impl Panel for Health {
             return;
         };
         if let (Some(health), Some(opened)) = (cx.session.health(), &cx.session.opened) {
-            let facts = health.facts(opened.slot_ns);
+            let facts = health_facts(&health, opened.slot_ns);
             let text = match (facts.is_empty(), cx.session.snapshot().epoch) {
                 (true, None) => "Every slot has a canonical block, and the chain is finalising.".to_owned(),
                 (true, Some(epoch)) => checkpoints(epoch),

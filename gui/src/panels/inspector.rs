@@ -138,7 +138,7 @@ impl Exportable for Inspector {
         match (selection.focus, &snapshot.link, node_of(session), &snapshot.groups) {
             (Focus::Link, Some(detail), ..) => Some(link::numbers(detail, snapshot.now_ns)),
             (Focus::Node, _, Some(detail), _) => {
-                Some(waterfall::numbers(&session.imports().steps(&detail.way), block.slot_start_ns))
+                Some(waterfall::numbers(&session.snapshot().imports.steps(&detail.way), block.slot_start_ns))
             }
             (Focus::Group, _, _, Some(groups)) => Some(group::numbers(groups, &session.groups())),
             _ => Some(block::numbers(block)),
@@ -147,6 +147,6 @@ impl Exportable for Inspector {
 
     fn drawing(&self, session: &Session) -> Option<String> {
         let detail = node_of(session).filter(|_| session.selection.focus == Focus::Node)?;
-        waterfall::drawing(&session.imports().steps(&detail.way), session.block()?, detail.node)
+        waterfall::drawing(&session.snapshot().imports.steps(&detail.way), session.block()?, detail.node)
     }
 }

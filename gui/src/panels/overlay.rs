@@ -7,8 +7,6 @@ use super::parts::{self, Colouring, marks, nice_step, short, stack};
 use super::{Cx, Panel, nothing};
 use crate::chart::ChartView;
 use crate::session::Session;
-use crate::session::causes::Spent;
-use crate::session::verdict::verdict;
 use crate::theme::{Tokens, size};
 use eframe::egui::{
     Align2, FontId, Rect, RichText, Role, Sense, Stroke, Ui, UiBuilder, WidgetInfo, pos2, vec2,
@@ -16,7 +14,7 @@ use eframe::egui::{
 use egui_plot::Corner;
 use sim_core::observe::metrics::Scope;
 use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
-use sim_core::simulation::snapshot::{BlockSummary, Histogram, Snapshot, Standing};
+use sim_core::simulation::snapshot::{BlockSummary, Histogram, Snapshot, Spent, Standing};
 
 /// The plots.
 #[derive(Default)]
@@ -137,7 +135,7 @@ fn curves(session: &Session) -> Vec<Curve> {
     };
     let curve = |(lane, l): (usize, &crate::compare::Lane)| {
         let snapshot = session.snapshot_of(lane);
-        let all = dots(snapshot, session.imports_of(lane));
+        let all = dots(snapshot);
         let newest = &all[all.len().saturating_sub(BLOCKS_MAX)..];
         Curve {
             name: l.name.clone(),
@@ -145,7 +143,7 @@ fn curves(session: &Session) -> Vec<Curve> {
             crossover: newest.iter().map(place).collect(),
             waits: cumulative(snapshot),
             gas: mean_gas(snapshot.blocks.iter().map(|b| &**b), l.slot_ns),
-            spent: verdict(snapshot, session.imports_of(lane)).map(|v| v.spent),
+            spent: snapshot.recent_delay(0).map(|delay| delay.spent),
         }
     };
     comparison.lanes.iter().enumerate().map(curve).collect()

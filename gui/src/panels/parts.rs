@@ -5,7 +5,6 @@ use super::{Cx, Panel, nothing};
 use crate::export::Exportable;
 use crate::format;
 use crate::session::Session;
-use crate::session::causes::{Cause, Spent};
 use crate::theme::{Tokens, size};
 use eframe::egui::{
     Align2, Color32, FontId, Painter, Pos2, Rect, Role, Sense, Stroke, StrokeKind, Ui, WidgetInfo, pos2, vec2,
@@ -13,7 +12,7 @@ use eframe::egui::{
 use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
 use sim_core::observe::plot::canvas::{Canvas, LegendItem, Swatch};
 use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::simulation::snapshot::BlockSummary;
+use sim_core::simulation::snapshot::{BlockSummary, Cause, Spent};
 use std::sync::Arc;
 
 /// The bars.
@@ -32,8 +31,8 @@ pub enum Colouring {
 impl Colouring {
     fn of(self, tokens: &Tokens, part: Cause) -> (&'static str, Color32) {
         match self {
-            Self::Parts => (part.name(), part.colour(tokens)),
-            Self::Resources => (part.kind().name(), part.kind().colour(tokens)),
+            Self::Parts => (part.name(), tokens.cause(part)),
+            Self::Resources => (part.kind().name(), tokens.cause_kind(part.kind())),
         }
     }
 }
@@ -55,14 +54,14 @@ fn spent(session: &Session) -> Vec<(&Arc<BlockSummary>, Spent)> {
         .snapshot()
         .blocks
         .iter()
-        .filter_map(|block| Some((block, session.imports().spent(block)?)))
+        .filter_map(|block| Some((block, session.snapshot().imports.spent(block)?)))
         .collect()
 }
 
 impl Panel for Parts {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
-        let Some(verdict) = cx.session.verdict() else {
+        let Some(delay) = cx.session.delay() else {
             let weight = cx.session.terms().weight;
             nothing(
                 ui,
@@ -76,7 +75,7 @@ impl Panel for Parts {
         let newest = spent(cx.session).into_iter().rev().take(ROWS_MAX).map(|(_, spent)| spent);
         let drawn: Vec<Spent> =
             newest.chain(cx.session.groups().into_iter().map(|(_, spent)| spent)).collect();
-        legend(ui, tokens, colouring, &drawn, Some(&verdict.spent));
+        legend(ui, tokens, colouring, &drawn, Some(&delay.spent));
         ui.add_space(2.0);
         let blocks = spent(cx.session);
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click());
@@ -91,7 +90,7 @@ impl Panel for Parts {
         let rows = &blocks[blocks.len().saturating_sub(rows)..];
         let totals = rows.iter().map(|(_, spent)| spent.total_ns());
         let totals = totals.chain(groups.iter().map(|(_, spent)| spent.total_ns()));
-        let longest = totals.chain([verdict.spent.total_ns()]).max().unwrap_or(1);
+        let longest = totals.chain([delay.spent.total_ns()]).max().unwrap_or(1);
         let step = nice_step(longest);
         let end = longest.div_ceil(step) * step;
         let x = |ns: u64| rect.left() + LABELS + ns as f32 / end as f32 * (rect.width() - LABELS - 12.0);
@@ -116,7 +115,7 @@ impl Panel for Parts {
             let hit = stack(&painter, (tokens, colouring), spent, top, height, &x, pointer);
             tip = tip.or(hit);
         };
-        row(rect.top() + 2.0, bar, "mean", &verdict.spent, true);
+        row(rect.top() + 2.0, bar, "mean", &delay.spent, true);
         for (at, (name, spent)) in groups.iter().enumerate() {
             row(rect.top() + 2.0 + (at + 1) as f32 * (bar + gap), bar, name, spent, true);
         }
@@ -220,7 +219,7 @@ impl Exportable for Parts {
     }
 
     fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let mean = session.verdict()?.spent;
+        let mean = session.delay()?.spent;
         let names = Cause::ORDER.iter().map(|part| format!("{} (ms)", part.name()));
         let mut table =
             DataTable::new(["block".to_owned()].into_iter().chain(names).chain(["total (ms)".to_owned()]));
@@ -238,7 +237,7 @@ impl Exportable for Parts {
     }
 
     fn drawing(&self, session: &Session) -> Option<String> {
-        let mean = session.verdict()?.spent;
+        let mean = session.delay()?.spent;
         let blocks = spent(session);
         let newest = blocks.iter().rev().take(ROWS_MAX).map(|(b, spent)| (format!("#{}", b.height), *spent));
         let mut rows = vec![("mean of recent blocks".to_owned(), mean)];
@@ -258,7 +257,7 @@ impl Exportable for Parts {
 pub fn draw_bars(canvas: &mut Canvas, rows: &[(String, Spent)], apart: Option<usize>, axis: &str) {
     let used = |part: &Cause| rows.iter().any(|(_, spent)| spent.get(*part) > 0);
     let parts: Vec<Cause> = Cause::ORDER.into_iter().filter(used).collect();
-    let legend = |p: &Cause| LegendItem::new(p.name(), p.paper_colour(), Swatch::Square);
+    let legend = |p: &Cause| LegendItem::new(p.name(), crate::theme::cause_on_paper(*p), Swatch::Square);
     canvas.legend(&parts.iter().map(legend).collect::<Vec<_>>());
     let bar = |(at, (name, spent)): (usize, &(String, Spent))| Row {
         label: name.clone(),
@@ -266,7 +265,7 @@ pub fn draw_bars(canvas: &mut Canvas, rows: &[(String, Spent)], apart: Option<us
             .iter()
             .map(|part| Piece {
                 value: spent.get(*part) as f64 / 1e6,
-                colour: part.paper_colour(),
+                colour: crate::theme::cause_on_paper(*part),
                 tip: format!("{}: {}", part.name(), format::duration(spent.get(*part))),
             })
             .collect(),

@@ -6,13 +6,12 @@ use crate::chart::ChartView;
 use crate::export::Exportable;
 use crate::format;
 use crate::session::Session;
-use crate::session::health::{Clock, RECENT, Rate};
 use crate::theme::{Tokens, size};
 use eframe::egui::{Label, RichText, Ui};
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
 use sim_core::observe::record::Resource;
-use sim_core::simulation::snapshot::{BlockKey, BlockSummary, Standing};
+use sim_core::simulation::snapshot::{self, BlockKey, BlockSummary, RECENT_SLOTS, SlotClock, Standing};
 use std::sync::Arc;
 
 /// The figures and bars.
@@ -20,8 +19,8 @@ use std::sync::Arc;
 pub struct Throughput;
 
 /// The throughput of the latest slots; `None` before the first is over.
-fn recent(session: &Session) -> Option<Rate> {
-    Clock::of(session.snapshot(), session.plan()?)?.recent_rate()
+fn recent(session: &Session) -> Option<snapshot::Throughput> {
+    SlotClock::of(session.snapshot(), session.plan()?)?.recent_rate()
 }
 
 impl Panel for Throughput {
@@ -44,7 +43,7 @@ impl Panel for Throughput {
         ui.columns(2, |columns| {
             for (column, (name, whole, recent)) in columns.iter_mut().zip(figures) {
                 figure(column, tokens, name, &or(whole));
-                let text = format!("last {RECENT} {step}s:\n{}", or(recent));
+                let text = format!("last {RECENT_SLOTS} {step}s:\n{}", or(recent));
                 let text = RichText::new(text).size(size::SMALL).color(tokens.faint);
                 column.vertical(|ui| ui.label(text).on_hover_text(MEANING));
             }

@@ -1,13 +1,12 @@
 //! The nodes that were too late to vote for the shown block, and why.
 
 use super::Session;
-use super::causes::Kind;
 use crate::change::{Change, Levels, at_node};
 use crate::format::{duration, plural};
 use sim_core::observe::record::Resource;
 use sim_core::scenario::plan::Intervention;
 use sim_core::scenario::population::Population;
-use sim_core::simulation::snapshot::{BlockSummary, NodeState};
+use sim_core::simulation::snapshot::{BlockSummary, CauseKind, NodeState};
 use std::cell::LazyCell;
 
 /// The time from publication to arrival. In the parts of the delay, "propagation" is only the flight time in it.
@@ -80,7 +79,7 @@ impl<'a> Deadline<'a> {
         let until = |ns: u64| if ns == 0 { now_ns } else { ns };
         let (published_ns, arrived_ns) = (until(self.block.published_ns), until(state.arrived_ns));
         let here_ns = until(state.executed_ns).saturating_sub(arrived_ns);
-        let import_ns = self.session.imports().at(node).min(here_ns);
+        let import_ns = self.session.snapshot().imports.at(node).min(here_ns);
         let causes = [
             ("publishing the block", published_ns.saturating_sub(start_ns)),
             (DELIVERY, arrived_ns.saturating_sub(published_ns)),
@@ -134,8 +133,9 @@ impl<'a> Deadline<'a> {
 
     /// Which part of the network delayed the block most, as a sentence; `None` until two thirds of the stake have executed it.
     fn slowest_link(&self) -> Option<String> {
-        let spent = self.session.imports().spent(self.block)?;
-        let parts = [Resource::Uplink, Resource::Downlink, Resource::Latency].into_iter().map(Kind::Resource);
+        let spent = self.session.snapshot().imports.spent(self.block)?;
+        let parts =
+            [Resource::Uplink, Resource::Downlink, Resource::Latency].into_iter().map(CauseKind::Resource);
         let largest = parts.max_by_key(|kind| spent.of(*kind))?;
         Some(format!(
             " Until two thirds of the stake had it, the largest part of that was {}.",

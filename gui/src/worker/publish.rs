@@ -2,7 +2,6 @@
 
 use super::run::Runner;
 use super::{Busy, Frame};
-use crate::session::causes::Imports;
 use std::sync::Arc;
 use std::time::Duration;
 use web_time::Instant;
@@ -64,9 +63,6 @@ impl Runner {
                 for ((run, observer), into) in runs.iter().zip(&mut live.observers).zip(into) {
                     run.snapshot(observer, &self.request, into);
                 }
-                let snapshots = std::iter::once(&frame.snapshot).chain(&frame.arms);
-                frame.imports =
-                    runs.iter().zip(snapshots).map(|(run, snapshot)| Imports::of(run, snapshot)).collect();
                 frame.iterations = runs.iter().map(|run| run.iteration().cloned()).collect();
                 frame.now_ns = live.runs.now().0;
                 live.meter.read(started, live.runs.events(), frame.now_ns);

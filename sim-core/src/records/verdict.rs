@@ -19,6 +19,9 @@ pub const DEFINITION: &str = "For every measured canonical block, take the node 
      observed stake. Its time since the start of the slot is split exactly by cause; the resource with the largest sum is the \
      largest part of the delay of that block.";
 
+/// Finality has stalled when the newest final block is over this many slots older than the protocol explains.
+pub(crate) const STALLED_SLOTS: u32 = 4;
+
 /// The bottlenecks of the measured canonical blocks of a run.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Verdict {
@@ -38,19 +41,10 @@ impl Verdict {
     /// The bottleneck of most blocks and its share of blocks; `None` without blocks. In a tie, it is the one that takes
     /// the most time.
     pub fn leader(&self) -> Option<(Resource, f64)> {
-        let mut best: Option<(Resource, (u64, f64))> = None;
-        for (resource, rank) in
-            Resource::ALL.into_iter().zip(self.bound_blocks.into_iter().zip(self.time_share))
-        {
-            if rank.0 > 0 && best.is_none_or(|(_, most)| rank > most) {
-                best = Some((resource, rank));
-            }
-        }
-        best.map(|(resource, (bound, _))| (resource, bound as f64 / self.blocks as f64))
+        let position = leading_position(self.bound_blocks.into_iter().zip(self.time_share))?;
+        Some((Resource::ALL[position], self.bound_blocks[position] as f64 / self.blocks as f64))
     }
-}
 
-impl Verdict {
     /// Whether the bottleneck of most blocks is that of the fast ones, while other resources take most of the time.
     pub(crate) fn is_led_by_fast_blocks(&self) -> bool {
         /// One of five resources takes at least this share of the time.
@@ -88,9 +82,20 @@ pub fn bottleneck(breakdown: &Breakdown) -> Option<Resource> {
 }
 
 fn largest(sums: [u64; 5]) -> Option<Resource> {
-    let most = *sums.iter().max()?;
-    let first = sums.iter().position(|&ns| ns == most)?;
-    (most > 0).then(|| Resource::ALL[first])
+    largest_position(&sums).map(|position| Resource::ALL[position])
+}
+
+/// The position of the first of the longest times; `None` if no time passed.
+pub(crate) fn largest_position(times_ns: &[u64]) -> Option<usize> {
+    let longest_ns = times_ns.iter().max().filter(|ns| **ns > 0)?;
+    times_ns.iter().position(|ns| ns == longest_ns)
+}
+
+/// The position of the cause that is the largest in most blocks, given each one's number of such blocks and its time. Ties go to
+/// the longer time, and then to the first.
+pub(crate) fn leading_position(causes: impl IntoIterator<Item = (u64, f64)>) -> Option<usize> {
+    let candidates = causes.into_iter().enumerate().filter(|(_, (blocks, _))| *blocks > 0);
+    candidates.reduce(|best, next| if next.1 > best.1 { next } else { best }).map(|(position, _)| position)
 }
 
 /// The node-block that closes 2/3 of the observed stake, among the node-blocks of one block.

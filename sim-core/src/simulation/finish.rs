@@ -166,11 +166,6 @@ impl<D: Dissemination> Run for World<D> {
         self.chains.iter().filter_map(machines).collect()
     }
 
-    fn import_ns(&self, node: u32, slot: u32) -> Option<u64> {
-        let chain = self.first_chain()?;
-        Some(chain.epochs()?.attestations.import(&chain.schedule, &self.fabric, NodeId(node), slot).0)
-    }
-
     fn first_chain(&self) -> Option<&Chain> {
         if let ChainState::Blocks(chain) = self.chains.first()? { Some(chain) } else { None }
     }

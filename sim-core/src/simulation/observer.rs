@@ -7,8 +7,8 @@
 use super::archive;
 use super::past::{Past, votes_from, votes_in};
 use super::snapshot::{
-    BlockKey, BlockSummary, Confirmation, NO_SENDER, NodeState, Progress, Request, SlotVotes, Snapshot,
-    Standing,
+    BlockKey, BlockSummary, Confirmation, Imports, NO_SENDER, NodeState, Progress, Request, SlotVotes,
+    Snapshot, Standing,
 };
 use super::voted_stake::VotedStake;
 use super::world::{ChainState, World};
@@ -21,6 +21,7 @@ use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::SortedMap;
 use crate::net::fabric::Fabric;
 use crate::records::record::{BlockRecord, NodeBlockRecord};
+use crate::records::verdict::closing_position;
 use crate::workload::Source;
 use std::sync::Arc;
 
@@ -114,6 +115,7 @@ impl Observer {
         if let Some(group) = request.group.as_ref().filter(|g| !g.is_empty()) {
             into.groups = super::detail::groups(world, request, into, group).map(Box::new);
         }
+        into.imports = Imports::of(into, |node, slot| import_ns(world, request.chain, node, slot));
     }
 
     fn slots<D: Dissemination>(
@@ -443,6 +445,12 @@ impl Observer {
     }
 }
 
+/// The time that a node's consensus client needs to import the block of a slot, ns; `None` if importing is not modelled.
+fn import_ns<D: Dissemination>(world: &World<D>, chain: u32, node: u32, slot: u32) -> Option<u64> {
+    let ChainState::Blocks(chain) = world.chains.get(chain as usize)? else { return None };
+    Some(chain.epochs()?.attestations.import(&chain.schedule, &world.fabric, NodeId(node), slot).0)
+}
+
 /// The approximate unshared size of a clone of a world, bytes: what clones share (states, closed blocks'
 /// nodes, topology) is not counted.
 pub(super) fn checkpoint_bytes<D: Dissemination>(world: &World<D>) -> usize {
@@ -562,22 +570,15 @@ fn from_rows(summary: &mut BlockSummary, rows: &[NodeBlockRecord], fabric: &Fabr
     }
 }
 
-/// The node that completes two thirds of the stake, by the rule of `observe::verdict`.
+/// The node that completes two thirds of the stake, among the rows of a block in the order of their nodes.
 fn closing(records: &[NodeBlockRecord], stakes: &[u64]) -> Option<Closing> {
-    let stake = |r: &NodeBlockRecord| u128::from(stakes.get(r.node as usize).copied().unwrap_or(0));
-    let total: u128 = records.iter().map(stake).sum();
-    let weight = |r: &NodeBlockRecord| if total == 0 { 1 } else { stake(r) };
-    let total = if total == 0 { records.len() as u128 } else { total };
-    let time = |r: &&NodeBlockRecord| r.verified_ns.or(r.arrived_ns).map(|ns| (ns, r.node));
-    let executes = records.iter().any(|r| r.verified_ns.is_some());
-    let mut reached: Vec<&NodeBlockRecord> =
-        records.iter().filter(|r| if executes { r.verified_ns } else { r.arrived_ns }.is_some()).collect();
-    reached.sort_unstable_by_key(time);
-    let mut sum = 0;
-    reached.into_iter().find_map(|r| {
-        sum += weight(r);
-        (sum * 3 >= total * 2).then_some(Closing { node: r.node, spent: r.to_verified })
-    })
+    let executes = records.iter().any(|record| record.verified_ns.is_some());
+    let time_and_stake = |record: &NodeBlockRecord| {
+        let at_ns = if executes { record.verified_ns } else { record.arrived_ns };
+        (at_ns, stakes.get(record.node as usize).copied().unwrap_or(0))
+    };
+    let record = &records[closing_position(records.iter().map(time_and_stake))?];
+    Some(Closing { node: record.node, spent: record.to_verified })
 }
 
 /// Counts the listed nodes by region.

@@ -4,6 +4,20 @@
 //!
 //! **Leaves out** individual transactions, chains other than the requested one, and messages in flight outside the requested
 //! node and link (it has only their count and the first copies that have arrived). All times are simulated nanoseconds.
+//!
+//! | file | job |
+//! |---|---|
+//! | `snapshot/causes.rs` | a block's time by cause |
+//! | `snapshot/delay.rs` | the largest cause of the latest blocks' delay |
+//! | `snapshot/health.rs` | the outcome of each slot, stalled finality and the throughput so far |
+
+mod causes;
+mod delay;
+mod health;
+
+pub use causes::{Cause, CauseKind, Imports, Spent};
+pub use delay::RecentDelay;
+pub use health::{RECENT_SLOTS, RecentHealth, SlotClock, SlotState, Throughput, slot_states};
 
 use crate::kernel::digest::Digest;
 pub use crate::net::fabric::Leg;
@@ -90,6 +104,8 @@ pub struct Snapshot {
     pub regions: Vec<Progress>,
     /// All blocks so far, in the order of building, without the genesis.
     pub blocks: Vec<Arc<BlockSummary>>,
+    /// The times that consensus clients need to import these blocks.
+    pub imports: Imports,
     /// Votes by slot, from slot 1 to the last whose deadline has passed; empty without votes.
     pub votes: Arc<Vec<SlotVotes>>,
     /// Where the canonical chain stands, if it has epochs.

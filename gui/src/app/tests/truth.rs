@@ -1,12 +1,11 @@
 //! Checks what the GUI reports against the run itself, especially where a chain breaks.
 
 use super::*;
-use crate::session::health::Clock;
 use crate::worker::Act;
 use egui_kittest::kittest::NodeT;
 use sim_core::observe::analyse;
 use sim_core::scenario::Scenario;
-use sim_core::simulation::snapshot::Standing;
+use sim_core::simulation::snapshot::{SlotClock, Standing};
 
 /// Blocks take longer to arrive than a slot lasts: forks, late votes, no finality.
 const BROKEN: &str = r#"// Question: what does a chain do whose slots are too short?
@@ -51,7 +50,8 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
     assert_eq!(whole.summary.runs[0].gas_per_second, report.gas_per_second);
     // The same from what is drawn, block by block.
     let (snapshot, model) = (session.snapshot(), session.plan().expect("it is open"));
-    let rate = Clock::of(snapshot, model).and_then(|clock| clock.measured_rate()).expect("slots are over");
+    let rate =
+        SlotClock::of(snapshot, model).and_then(|clock| clock.measured_rate()).expect("slots are over");
     assert_eq!((rate.gas, rate.transactions), (report.gas_per_second, report.transactions_per_second));
     for block in record.blocks.iter() {
         let key = (block.slot, block.proposer);
@@ -63,7 +63,12 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
     for label in [crate::format::prose(&analysis.sentence("")).as_str(), "gas, whole run"] {
         assert!(has(&window, label), "{label}");
     }
-    window.get_by_label(session.health().and_then(|health| health.headline()).expect("something is wrong"));
+    window.get_by_label(
+        session
+            .health()
+            .and_then(|health| crate::session::status::health_headline(&health))
+            .expect("something is wrong"),
+    );
     window.state_mut().reveal("health");
     window.run_steps(5);
     window.get_by_label("Slots, votes and finality over time");
@@ -389,6 +394,6 @@ fn missed_payloads_are_marked_and_left_out_of_the_throughput() {
     let share = report.value("empty_share").expect("blocks were measured");
     assert!(marked > 0 && marked as f64 == share * 8.0, "{marked}, {share}");
     let rate =
-        Clock::of(snapshot, session.plan().expect("it is open")).and_then(|clock| clock.measured_rate());
+        SlotClock::of(snapshot, session.plan().expect("it is open")).and_then(|clock| clock.measured_rate());
     assert_eq!(rate.expect("slots are over").gas, report.gas_per_second);
 }

@@ -3,9 +3,9 @@
 use super::answers::screenshot;
 use super::sweep::until_shown;
 use super::*;
-use crate::session::causes::{Cause, Kind};
 use crate::session::effects::State;
 use crate::session::late::Deadline;
+use sim_core::simulation::snapshot::{Cause, CauseKind};
 
 fn at(window: &mut Harness<'_, App>, at_ns: u64) {
     window.state_mut().session.seek(at_ns);
@@ -60,11 +60,14 @@ fn faster_execution_does_not_shorten_the_import_of_a_block() {
         paused(&mut window);
         at(&mut window, 23_000_000_000);
         let session = &window.state().session;
-        session.imports().spent(session.block().expect("a block")).expect("it was executed")
+        session.snapshot().imports.spent(session.block().expect("a block")).expect("it was executed")
     };
     let fast = spent(1_000);
     let execution_ns = fast.network_and_execution_ns()[1];
-    assert!(fast.get(Cause::Import) > 20_000_000 && execution_ns < fast.of(Kind::Import) / 10, "{fast:?}");
+    assert!(
+        fast.get(Cause::Import) > 20_000_000 && execution_ns < fast.of(CauseKind::Import) / 10,
+        "{fast:?}"
+    );
 }
 
 #[test]

@@ -25,7 +25,7 @@ impl Exportable for Crossover {
             "size (kB)",
             "gas (Mgas)",
         ]);
-        for dot in dots(session.snapshot(), session.imports()).iter().rev() {
+        for dot in dots(session.snapshot()).iter().rev() {
             let Some(block) = blocks.iter().find(|b| b.key == dot.key) else { continue };
             table.push(vec![
                 Cell::Int(block.height.into()),
@@ -41,7 +41,7 @@ impl Exportable for Crossover {
     }
 
     fn drawing(&self, session: &Session) -> Option<String> {
-        let dots = dots(session.snapshot(), session.imports());
+        let dots = dots(session.snapshot());
         dots.first()?;
         let mut canvas =
             Canvas::column("Network or execution?", &format!("Each dot is a block. {}", headline(session)));

@@ -4,12 +4,11 @@ use super::{Cx, rows, section, title};
 use crate::change::region_name;
 use crate::format;
 use crate::panels::map::Stage;
-use crate::session::causes::{Kind, Spent};
 use crate::theme::{Tokens, size};
 use eframe::egui::{Grid, Rect, RichText, Role, Sense, Ui, WidgetInfo, vec2};
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::scenario::model::Model;
-use sim_core::simulation::snapshot::GroupDetail;
+use sim_core::simulation::snapshot::{CauseKind, GroupDetail, Spent};
 use std::collections::BTreeMap;
 
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
@@ -103,14 +102,14 @@ fn bar(ui: &mut Ui, tokens: &Tokens, name: &str, spent: &Spent, longest_ns: u64)
         let share = |kind| spent.of(kind) as f64 / total.max(1) as f64;
         let full = width * total as f32 / longest_ns as f32;
         let mut left = rect.left();
-        for kind in Kind::all() {
+        for kind in CauseKind::ALL {
             let piece = full * share(kind) as f32;
             let at = Rect::from_min_size(eframe::egui::pos2(left, rect.top()), vec2(piece, rect.height()));
-            ui.painter().rect_filled(at, 0, kind.colour(tokens));
+            ui.painter().rect_filled(at, 0, tokens.cause_kind(kind));
             left += piece;
         }
         response.on_hover_ui(|ui| {
-            for kind in Kind::all() {
+            for kind in CauseKind::ALL {
                 ui.label(format!("{} {}", kind.name(), format::percent(share(kind))));
             }
         });
@@ -168,7 +167,7 @@ pub fn numbers(groups: &[GroupDetail; 2], spent: &[(&str, Spent)]) -> DataTable 
             table.push(vec![Cell::Text(format!("{what} at {share} (ms)")), ms(times[0]), ms(times[1])]);
         }
     }
-    for kind in Kind::all() {
+    for kind in CauseKind::ALL {
         let mean = |name| ms(spent.iter().find(|group| group.0 == name).map(|group| group.1.of(kind)));
         table.push(vec![Cell::Text(format!("{}, mean (ms)", kind.name())), mean("selected"), mean("others")]);
     }

@@ -28,7 +28,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, detail: &NodeDetail) {
         arrival(ui, cx, &block, detail);
         if !detail.way.is_empty() {
             section(ui, tokens, "How it arrived: chain of causes");
-            waterfall::show(ui, tokens, &cx.session.imports().steps(&detail.way), &block);
+            waterfall::show(ui, tokens, &cx.session.snapshot().imports.steps(&detail.way), &block);
         }
     }
     section(ui, tokens, "Queues now");

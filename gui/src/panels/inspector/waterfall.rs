@@ -1,7 +1,6 @@
 //! A chain of causes, one row per step, on one time axis. The steps have no gaps: they add up to the nanosecond.
 
 use crate::format;
-use crate::session::causes::Cause;
 use crate::theme::Tokens;
 use eframe::egui::{Align2, FontId, Rect, RichText, Role, Sense, Stroke, Ui, WidgetInfo, pos2, vec2};
 use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
@@ -9,7 +8,7 @@ use sim_core::observe::plot::canvas::Canvas;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::theme as paper;
 use sim_core::observe::record::Part;
-use sim_core::simulation::snapshot::{BlockSummary, Step};
+use sim_core::simulation::snapshot::{BlockSummary, Cause, Step};
 
 /// The chain of causes, one row per step, on one time axis.
 pub fn show(ui: &mut Ui, tokens: &Tokens, way: &[(Cause, Step)], block: &BlockSummary) {
@@ -50,7 +49,7 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, way: &[(Cause, Step)], block: &BlockSu
         );
         let (from, to) = (x(step.start_ns), x(step.end_ns));
         let bar = Rect::from_min_max(pos2(from, top + 3.0), pos2(to.max(from + 1.5), top + ROW - 3.0));
-        painter.rect_filled(bar, 2, cause.colour(tokens));
+        painter.rect_filled(bar, 2, tokens.cause(*cause));
         let text = format::duration(step.end_ns - step.start_ns);
         painter.text(pos2(to + 4.0, y), Align2::LEFT_CENTER, text, FontId::proportional(10.5), tokens.faint);
     }
@@ -122,7 +121,7 @@ pub fn drawing(way: &[(Cause, Step)], block: &BlockSummary, node: u32) -> Option
             label: format!("{} · {}", step.node, short_name(*cause)),
             pieces: vec![
                 piece(ms(step.start_ns - first.start_ns), paper::BACKGROUND),
-                piece(ms(step.end_ns - step.start_ns), cause.paper_colour()),
+                piece(ms(step.end_ns - step.start_ns), crate::theme::cause_on_paper(*cause)),
             ],
             end: took,
             group_start: false,

@@ -1,15 +1,12 @@
 //! Problems of a chain itself: blocks that never become final, forks, slots without a block.
-//!
-//! The inputs are plain numbers, so a record and a running simulation get the same wording.
 
 use super::facts::{capital, list};
 use crate::observe::format::{count, percent};
 use crate::observe::latency::stops_early;
 use crate::observe::measure::counts;
 use crate::observe::record::{Ending, RunRecord};
+use crate::observe::verdict::STALLED_SLOTS;
 
-/// A chain has stalled if its last final block is more than this many slots old.
-const BEHIND_SLOTS: u64 = 4;
 /// Fewer stale blocks or empty slots than this share are nothing unusual.
 const USUAL: f64 = 0.1;
 
@@ -81,7 +78,7 @@ impl Health {
         let mut troubles = Vec::new();
         if self.canonical > 0 && self.finalised == 0 {
             troubles.push("no block became final at half of all nodes".to_owned());
-        } else if self.slots_since_final > BEHIND_SLOTS {
+        } else if self.slots_since_final > u64::from(STALLED_SLOTS) {
             troubles.push(format!("no block of the last {} slots is final", count(self.slots_since_final)));
         }
         let stale = self.stale as f64 / (self.canonical + self.stale).max(1) as f64;

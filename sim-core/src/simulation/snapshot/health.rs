@@ -1,17 +1,12 @@
-//! A chain's health: missed slots, stale blocks, late votes and stalled
-//! finality. Slot by slot, and over the latest slots in words.
+//! A running chain's health and throughput: missed slots, stale blocks, late votes and stalled finality.
 
-use crate::format::{self, plural};
-use sim_core::scenario::model::Model;
-use sim_core::simulation::snapshot::{Snapshot, Standing};
+use super::{Snapshot, Standing};
+use crate::records::verdict::STALLED_SLOTS;
+use crate::scenario::model::Model;
 use std::ops::RangeInclusive;
 
 /// The number of recent slots.
-pub const RECENT: usize = 10;
-/// Finality has stalled when the newest final block is this many slots older than the protocol explains.
-const STALLED: u32 = 4;
-/// Fewer late votes than this are not reported.
-const LATE: f64 = 0.05;
+pub const RECENT_SLOTS: usize = 10;
 
 /// The outcome of a slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -42,7 +37,7 @@ impl SlotState {
 }
 
 /// The start times of the shown chain's slots. Views and mined blocks follow no clock, so their proposals are used.
-pub struct Clock<'a> {
+pub struct SlotClock<'a> {
     snapshot: &'a Snapshot,
     interval_ns: u64,
     /// From slot 0 on, ns; `None` on a clock.
@@ -51,7 +46,7 @@ pub struct Clock<'a> {
     measured: RangeInclusive<u32>,
 }
 
-impl<'a> Clock<'a> {
+impl<'a> SlotClock<'a> {
     /// `None` if the model has no such chain.
     pub fn of(snapshot: &'a Snapshot, model: &Model) -> Option<Self> {
         let chain = model.chains.get(snapshot.chain as usize).or(model.chains.first())?;
@@ -101,17 +96,17 @@ impl<'a> Clock<'a> {
     }
 
     /// The throughput of the measured slots that are over, as the report has it.
-    pub fn measured_rate(&self) -> Option<Rate> {
+    pub fn measured_rate(&self) -> Option<Throughput> {
         self.rate_from(*self.measured.start())
     }
 
-    /// The throughput of the latest [`RECENT`] slots that are over.
-    pub fn recent_rate(&self) -> Option<Rate> {
-        self.rate_from((self.last_over() + 1).saturating_sub(RECENT as u32).max(1))
+    /// The throughput of the latest [`RECENT_SLOTS`] slots that are over.
+    pub fn recent_rate(&self) -> Option<Throughput> {
+        self.rate_from((self.last_over() + 1).saturating_sub(RECENT_SLOTS as u32).max(1))
     }
 
     /// Slots without a canonical block count as time, and so does a halt.
-    fn rate_from(&self, first: u32) -> Option<Rate> {
+    fn rate_from(&self, first: u32) -> Option<Throughput> {
         let last = Some(self.last_over()).filter(|last| *last >= first)?;
         let mut to_ns = self.start_ns(last + 1);
         if self.starts_ns.is_some() && last < *self.measured.end() {
@@ -124,7 +119,7 @@ impl<'a> Clock<'a> {
             let inside = self.snapshot.blocks.iter().filter(|b| (first..=last).contains(&b.key.slot));
             inside.filter(|b| b.standing == Standing::Canonical && !b.missed_payload)
         };
-        (seconds > 0.0).then(|| Rate {
+        (seconds > 0.0).then(|| Throughput {
             gas: carried().map(|b| b.gas_used).sum::<u64>() as f64 / seconds,
             transactions: carried().map(|b| u64::from(b.transactions)).sum::<u64>() as f64 / seconds,
         })
@@ -132,10 +127,10 @@ impl<'a> Clock<'a> {
 }
 
 /// Every slot that is over, oldest first; none on a chain without slots.
-pub fn slots(snapshot: &Snapshot, model: &Model) -> Vec<SlotState> {
+pub fn slot_states(snapshot: &Snapshot, model: &Model) -> Vec<SlotState> {
     let has_slots =
         model.chains.get(snapshot.chain as usize).is_some_and(|c| c.consensus.slot_ns().is_some());
-    let Some(clock) = Clock::of(snapshot, model).filter(|_| has_slots) else { return Vec::new() };
+    let Some(clock) = SlotClock::of(snapshot, model).filter(|_| has_slots) else { return Vec::new() };
     let epochs = model.chains[snapshot.chain as usize].epochs();
     // Finality by epochs comes in the slots after the measured ones.
     let latest = snapshot.blocks.last().filter(|_| epochs.is_some()).map_or(0, |block| block.key.slot);
@@ -176,7 +171,7 @@ pub fn slots(snapshot: &Snapshot, model: &Model) -> Vec<SlotState> {
 
 /// The latest slots together.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Health {
+pub struct RecentHealth {
     /// The number of slots.
     pub slots: u32,
     /// Those without a block.
@@ -191,10 +186,10 @@ pub struct Health {
     pub usually_behind: u32,
 }
 
-impl Health {
+impl RecentHealth {
     /// Over the latest of some slots; `None` without any.
     pub fn now(slots: &[SlotState]) -> Option<Self> {
-        let recent = &slots[slots.len().saturating_sub(RECENT)..];
+        let recent = &slots[slots.len().saturating_sub(RECENT_SLOTS)..];
         let last = recent.last()?;
         let late: Vec<f64> = recent.iter().filter_map(|slot| slot.late).collect();
         Some(Self {
@@ -209,51 +204,18 @@ impl Health {
 
     /// Whether finality has stalled.
     pub fn is_stalled(&self) -> bool {
-        self.behind > self.usually_behind + STALLED
+        self.behind > self.usually_behind + STALLED_SLOTS
     }
 
     /// Whether a large share of the slots adds no block to the chain.
     pub fn is_losing(&self) -> bool {
         (self.missed + self.stale) * 4 >= self.slots.max(1)
     }
-
-    /// What is wrong, in a few words; `None` if the chain is healthy.
-    pub fn headline(&self) -> Option<&'static str> {
-        match (self.is_stalled(), self.is_losing()) {
-            (true, true) => Some("Finality has stalled, and slots are missed or stale"),
-            (true, false) => Some("Finality has stalled"),
-            (false, true) => Some("Many slots are missed or have stale blocks"),
-            (false, false) => None,
-        }
-    }
-
-    /// All problems, as clauses.
-    pub fn facts(&self, slot_ns: u64) -> Vec<String> {
-        let mut facts = Vec::new();
-        if self.is_stalled() {
-            let time = format::duration(slot_ns * u64::from(self.behind));
-            facts.push(format!("no block finalised for {} ({time})", plural(self.behind.into(), "slot")));
-        }
-        let period = format!("of the last {}", plural(self.slots.into(), "slot"));
-        if self.stale > 0 {
-            let are = if self.stale == 1 { "is" } else { "are" };
-            let blocks = plural(self.stale.into(), "block");
-            facts.push(format!("{blocks} {period} {are} stale"));
-        }
-        if self.missed > 0 {
-            let have = if self.missed == 1 { "has" } else { "have" };
-            facts.push(format!("{} {period} {have} no block", format::count(self.missed.into())));
-        }
-        if self.late >= LATE {
-            facts.push(format!("{} of the votes are late or missing", format::percent(self.late)));
-        }
-        facts
-    }
 }
 
-/// Throughput: gas and transactions per second, over completed slots.
+/// Gas and transactions per second, over completed slots.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Rate {
+pub struct Throughput {
     /// Gas.
     pub gas: f64,
     /// Transactions.
@@ -263,8 +225,8 @@ pub struct Rate {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::scenario::{Changes, Library, Scenario};
-    use sim_core::simulation::snapshot::{BlockKey, BlockSummary, SlotVotes};
+    use crate::scenario::{Changes, Library, Scenario};
+    use crate::simulation::snapshot::{BlockKey, BlockSummary, SlotVotes};
     use std::path::Path;
     use std::sync::Arc;
 
@@ -292,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn forks_missed_slots_late_votes_and_stalled_finality_are_told() {
+    fn forks_missed_slots_late_votes_and_stalled_finality_are_counted() {
         use Standing::{Canonical, Stale};
         let mut blocks = vec![block(1, Canonical, Some(900_000_000)), block(2, Canonical, Some(900_000_000))];
         blocks.extend([block(3, Stale, None), block(4, Canonical, None), block(6, Canonical, None)]);
@@ -302,24 +264,15 @@ mod tests {
             votes: Arc::new(vec![SlotVotes { due: 40, timely: 30 }; 8]),
             ..Snapshot::default()
         };
-        let slots = slots(&snapshot, &model());
+        let slots = slot_states(&snapshot, &model());
         assert_eq!(slots.iter().map(|s| s.behind).collect::<Vec<_>>(), [0, 0, 1, 2, 3, 4, 5, 6]);
         assert_eq!(slots.iter().filter(|s| s.is_missed()).map(|s| s.slot).collect::<Vec<_>>(), [5, 7, 8]);
-        let health = Health::now(&slots).expect("there are slots");
+        let health = RecentHealth::now(&slots).expect("there are slots");
         assert_eq!(
             health,
-            Health { slots: 8, missed: 3, stale: 1, late: 0.25, behind: 6, usually_behind: 0 }
+            RecentHealth { slots: 8, missed: 3, stale: 1, late: 0.25, behind: 6, usually_behind: 0 }
         );
-        assert_eq!(health.headline(), Some("Finality has stalled, and slots are missed or stale"));
-        assert_eq!(
-            health.facts(SLOT_NS),
-            [
-                "no block finalised for 6 slots (12.0 s)",
-                "1 block of the last 8 slots is stale",
-                "3 of the last 8 slots have no block",
-                "25 % of the votes are late or missing",
-            ]
-        );
+        assert!(health.is_stalled() && health.is_losing());
     }
 
     #[test]
@@ -329,13 +282,16 @@ mod tests {
         let model = read.expect("a scenario").base;
         let after = |over: u32| {
             let blocks = (1..=over).map(|slot| block(slot, Standing::Canonical, None)).collect();
-            slots(&Snapshot { now_ns: SLOT_NS * u64::from(over + 1), blocks, ..Snapshot::default() }, &model)
+            slot_states(
+                &Snapshot { now_ns: SLOT_NS * u64::from(over + 1), blocks, ..Snapshot::default() },
+                &model,
+            )
         };
         let starts: Vec<u32> =
             after(9).iter().filter(|slot| slot.starts_epoch).map(|slot| slot.slot).collect();
         assert_eq!(starts, [4, 8]);
         assert_eq!(
-            [12, 20].map(|over| Health::now(&after(over)).expect("slots").is_stalled()),
+            [12, 20].map(|over| RecentHealth::now(&after(over)).expect("slots").is_stalled()),
             [false, true]
         );
     }
@@ -347,12 +303,12 @@ mod tests {
             [&blocks[..], &[block(4, Standing::Stale, None), block(9, Standing::Open, None)]].concat();
         let rate = |now_ns: u64| {
             let snapshot = Snapshot { now_ns, blocks: blocks.clone(), ..Snapshot::default() };
-            Clock::of(&snapshot, &model()).expect("a chain").measured_rate()
+            SlotClock::of(&snapshot, &model()).expect("a chain").measured_rate()
         };
-        assert_eq!(rate(SLOT_NS * 6), Some(Rate { gas: 3e6, transactions: 6.0 }));
-        assert_eq!(rate(SLOT_NS * 6 - 1), Some(Rate { gas: 3.75e6, transactions: 7.5 }));
+        assert_eq!(rate(SLOT_NS * 6), Some(Throughput { gas: 3e6, transactions: 6.0 }));
+        assert_eq!(rate(SLOT_NS * 6 - 1), Some(Throughput { gas: 3.75e6, transactions: 7.5 }));
         assert_eq!(rate(SLOT_NS), None);
-        assert_eq!(rate(SLOT_NS * 100), Some(Rate { gas: 0.5e6, transactions: 1.0 }));
+        assert_eq!(rate(SLOT_NS * 100), Some(Throughput { gas: 0.5e6, transactions: 1.0 }));
     }
 
     #[test]
@@ -364,10 +320,13 @@ mod tests {
         // A view takes 2 s, and the fifth is in progress.
         let blocks = (1..=5).map(|slot| block(slot, Standing::Canonical, Some(1))).collect();
         let mut snapshot = Snapshot { now_ns: SLOT_NS * 5 + 1, blocks, ..Snapshot::default() };
-        let gas = |snapshot: &Snapshot| Some(Clock::of(snapshot, &model)?.measured_rate()?.gas);
+        let gas = |snapshot: &Snapshot| Some(SlotClock::of(snapshot, &model)?.measured_rate()?.gas);
         assert_eq!(gas(&snapshot), Some(5e6));
-        let health = Health::now(&slots(&snapshot, &model)).expect("there are views");
-        assert_eq!((health.slots, health.missed, health.headline()), (4, 0, None));
+        let health = RecentHealth::now(&slot_states(&snapshot, &model)).expect("there are views");
+        assert_eq!(
+            (health.slots, health.missed, health.is_stalled(), health.is_losing()),
+            (4, 0, false, false)
+        );
         // The chain halts for 8 s.
         snapshot.now_ns = SLOT_NS * 10;
         assert_eq!(gas(&snapshot), Some(2.5e6));

@@ -1,19 +1,16 @@
-//! Where a block's time went. The simulator counts the import of a block as waiting for the CPU; here it is a cause of its own,
+//! Where a block's time went. A record counts the import of a block as waiting for the CPU; here it is a cause of its own,
 //! because faster execution does not shorten it.
 
-use crate::theme::Tokens;
-use eframe::egui::Color32;
+use super::{BlockKey, BlockSummary, GroupDetail, Snapshot, Step};
+use crate::records::record::{Breakdown, Part, Resource};
+use crate::records::verdict::largest_position;
 use serde::{Deserialize, Serialize};
-use sim_core::observe::plot::theme as paper;
-use sim_core::observe::record::{Breakdown, Part, Resource};
-use sim_core::simulation::Simulation;
-use sim_core::simulation::snapshot::{BlockKey, BlockSummary, GroupDetail, Snapshot, Step};
 use std::collections::BTreeMap;
 
 /// A cause of delay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// One of the simulator's.
+    /// A part of a record's breakdown.
     Part(Part),
     /// The consensus client imports the block.
     Import,
@@ -21,7 +18,7 @@ pub enum Cause {
 
 /// Causes that the same improvement shortens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub enum CauseKind {
     /// Those of a resource.
     Resource(Resource),
     /// The import.
@@ -64,35 +61,25 @@ impl Cause {
     }
 
     /// Its kind.
-    pub fn kind(self) -> Kind {
-        self.part().map_or(Kind::Import, |part| Kind::Resource(part.resource()))
-    }
-
-    /// Its colour on the screen.
-    pub fn colour(self, tokens: &Tokens) -> Color32 {
-        self.part().map_or(tokens.import, |part| tokens.part(part))
-    }
-
-    /// Its colour in an exported figure.
-    pub fn paper_colour(self) -> &'static str {
-        self.part().map_or(crate::theme::IMPORT_ON_PAPER, paper::part_colour)
+    pub fn kind(self) -> CauseKind {
+        self.part().map_or(CauseKind::Import, |part| CauseKind::Resource(part.resource()))
     }
 }
 
-impl Kind {
-    /// All.
-    pub fn all() -> impl DoubleEndedIterator<Item = Self> {
-        Resource::ALL.into_iter().map(Self::Resource).chain([Self::Import])
-    }
+impl CauseKind {
+    /// All kinds, in the order that breaks ties.
+    pub const ALL: [Self; 6] = [
+        Self::Resource(Resource::Uplink),
+        Self::Resource(Resource::Downlink),
+        Self::Resource(Resource::Latency),
+        Self::Resource(Resource::Execution),
+        Self::Resource(Resource::Protocol),
+        Self::Import,
+    ];
 
     /// Its name.
     pub fn name(self) -> &'static str {
         if let Self::Resource(resource) = self { resource.name() } else { IMPORT }
-    }
-
-    /// Its colour.
-    pub fn colour(self, tokens: &Tokens) -> Color32 {
-        if let Self::Resource(resource) = self { tokens.resource(resource) } else { tokens.import }
     }
 }
 
@@ -126,13 +113,13 @@ impl Spent {
     }
 
     /// The time of a kind, ns.
-    pub fn of(&self, kind: Kind) -> u64 {
+    pub fn of(&self, kind: CauseKind) -> u64 {
         Cause::ORDER.into_iter().filter(|cause| cause.kind() == kind).map(|cause| self.get(cause)).sum()
     }
 
     /// The time in the network and that in execution, ns.
     pub fn network_and_execution_ns(&self) -> [u64; 2] {
-        let time_ns = |resource| self.of(Kind::Resource(resource));
+        let time_ns = |resource| self.of(CauseKind::Resource(resource));
         [
             time_ns(Resource::Uplink) + time_ns(Resource::Downlink) + time_ns(Resource::Latency),
             time_ns(Resource::Execution),
@@ -145,13 +132,13 @@ impl Spent {
     }
 
     /// The kind that takes the longest; `None` without any time.
-    pub fn largest(&self) -> Option<Kind> {
-        Kind::all().rev().max_by_key(|kind| self.of(*kind)).filter(|_| self.total_ns() > 0)
+    pub fn largest(&self) -> Option<CauseKind> {
+        largest_position(&CauseKind::ALL.map(|kind| self.of(kind))).map(|position| CauseKind::ALL[position])
     }
 }
 
 /// The import times that belong to a snapshot, ns. They are empty if importing is not modelled.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Imports {
     /// Of each block at the node that completes two thirds of the stake.
     closing: BTreeMap<BlockKey, u64>,
@@ -163,10 +150,13 @@ pub struct Imports {
 }
 
 impl Imports {
-    /// Those of a snapshot of this run.
-    pub fn of(run: &Simulation, snapshot: &Snapshot) -> Self {
+    /// Collects those of a snapshot. `import_ns` gives the time of a node for the block of a slot.
+    pub(in crate::simulation) fn of(
+        snapshot: &Snapshot,
+        import_ns: impl Fn(u32, u32) -> Option<u64>,
+    ) -> Self {
         let every = snapshot.states_every.max(1);
-        let at = |node: u32, block: &BlockSummary| run.import_ns(node, block.key.slot);
+        let at = |node: u32, block: &BlockSummary| import_ns(node, block.key.slot);
         let closing =
             snapshot.blocks.iter().filter_map(|block| Some((block.key, at(block.closing_node?, block)?)));
         let shown = snapshot.focus.and_then(|focus| snapshot.blocks.get(focus));

@@ -1,0 +1,80 @@
+//! The health and the delay of the latest blocks, in words.
+
+use super::terms::Terms;
+use crate::format::{self, plural};
+use sim_core::simulation::snapshot::{RecentDelay, RecentHealth};
+
+/// A smaller share of late votes is not reported.
+const LATE: f64 = 0.05;
+
+/// What is wrong, in a few words; `None` if the chain is healthy.
+pub fn health_headline(health: &RecentHealth) -> Option<&'static str> {
+    match (health.is_stalled(), health.is_losing()) {
+        (true, true) => Some("Finality has stalled, and slots are missed or stale"),
+        (true, false) => Some("Finality has stalled"),
+        (false, true) => Some("Many slots are missed or have stale blocks"),
+        (false, false) => None,
+    }
+}
+
+/// All problems, as clauses.
+pub fn health_facts(health: &RecentHealth, slot_ns: u64) -> Vec<String> {
+    let mut facts = Vec::new();
+    if health.is_stalled() {
+        let time = format::duration(slot_ns * u64::from(health.behind));
+        facts.push(format!("no block finalised for {} ({time})", plural(health.behind.into(), "slot")));
+    }
+    let period = format!("of the last {}", plural(health.slots.into(), "slot"));
+    if health.stale > 0 {
+        let are = if health.stale == 1 { "is" } else { "are" };
+        let blocks = plural(health.stale.into(), "block");
+        facts.push(format!("{blocks} {period} {are} stale"));
+    }
+    if health.missed > 0 {
+        let have = if health.missed == 1 { "has" } else { "have" };
+        facts.push(format!("{} {period} {have} no block", format::count(health.missed.into())));
+    }
+    if health.late >= LATE {
+        facts.push(format!("{} of the votes are late or missing", format::percent(health.late)));
+    }
+    facts
+}
+
+/// The largest part of the delay, as a headline.
+pub fn delay_headline(delay: &RecentDelay) -> String {
+    format!("Largest part of the delay: {}", delay.kind.name())
+}
+
+/// How large that part is. Only the probes show what would help.
+pub fn delay_explanation(delay: &RecentDelay, terms: Terms) -> String {
+    let total_ns = delay.spent.total_ns();
+    format!(
+        "{} of the {} until two thirds of the {} have executed a block ({} of the last {}).",
+        format::percent(delay.spent.of(delay.kind) as f64 / total_ns.max(1) as f64),
+        format::duration(total_ns),
+        terms.weight,
+        delay.bound,
+        plural(delay.blocks as u64, "block"),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_problem_of_a_chain_is_named() {
+        let health = RecentHealth { slots: 8, missed: 3, stale: 1, late: 0.25, behind: 6, usually_behind: 0 };
+        assert_eq!(health_headline(&health), Some("Finality has stalled, and slots are missed or stale"));
+        assert_eq!(
+            health_facts(&health, 2_000_000_000),
+            [
+                "no block finalised for 6 slots (12.0 s)",
+                "1 block of the last 8 slots is stale",
+                "3 of the last 8 slots have no block",
+                "25 % of the votes are late or missing",
+            ]
+        );
+        assert_eq!(health_headline(&RecentHealth { slots: 4, ..RecentHealth::default() }), None);
+    }
+}
