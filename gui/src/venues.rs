@@ -108,7 +108,8 @@ impl Venues {
         let has_pools =
             run.model().rollups.iter().any(|fleet| fleet.venue.is_some() && fleet.market.is_some());
         let positions = shown(run);
-        let mut list: Vec<Venue> = positions.keys().map(|key| venue(run, machines, *key)).collect();
+        let mut list: Vec<Venue> =
+            positions.keys().map(|&(chain, rollup)| venue(run, machines, chain, rollup)).collect();
         let (mut blocks, mut waits, mut all) =
             (vec![BTreeMap::<u64, Block>::new(); list.len()], Vec::new(), 0);
         let mut last_submitted_ns = 0;
@@ -211,7 +212,7 @@ fn shown(run: &RunRecord) -> BTreeMap<(u32, u32), usize> {
 pub const L1_SUFFIX: &str = " (L1)";
 
 /// A rollup as its model describes it.
-fn venue(run: &RunRecord, machines: &[FleetMachines], (chain, rollup): (u32, u32)) -> Venue {
+fn venue(run: &RunRecord, machines: &[FleetMachines], chain: u32, rollup: u32) -> Venue {
     let Some(fleet) = chain.checked_sub(run.model.chains.len() as u32) else {
         return Venue {
             name: format!("{}{L1_SUFFIX}", format::name(&run.model.chains[0].name)),

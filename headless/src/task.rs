@@ -182,6 +182,15 @@ pub struct SensitivityTask {
     pub runs: QuestionRuns,
 }
 
+/// The job file that `--emit` prints.
+#[derive(Clone, Copy, Debug)]
+pub struct JobArray {
+    /// The cluster's scheduler.
+    pub engine: Engine,
+    /// The number of jobs.
+    pub shards: NonZeroUsize,
+}
+
 /// How the runs of `find` or `sensitivity` are made, and where the answer goes.
 #[derive(Debug)]
 pub struct QuestionRuns {
@@ -192,7 +201,7 @@ pub struct QuestionRuns {
     /// Further folders whose runs are copied.
     pub from: Vec<PathBuf>,
     /// Print a job file for this engine and this many parts, instead of running.
-    pub emit: Option<(Engine, NonZeroUsize)>,
+    pub emit: Option<JobArray>,
     /// Runs at a time, if specified.
     pub jobs: Option<NonZeroUsize>,
     /// The folder of runs and answers.

@@ -68,11 +68,12 @@ impl Timeline {
         let is_seen = |block: &&Arc<BlockSummary>| {
             block.slot_start_ns <= to_ns && block.slot_start_ns + slot_ns >= from_ns
         };
+        let slot = SlotLayout { slot_ns, deadlines: &deadlines };
         for block in session.ahead().filter(is_seen) {
-            draw_block(&painter, tokens, block, track, &x, (slot_ns, &deadlines), AHEAD);
+            draw_block(&painter, tokens, block, track, &x, slot, AHEAD);
         }
         for block in snapshot.blocks.iter().filter(is_seen) {
-            draw_block(&painter, tokens, block, track, &x, (slot_ns, &deadlines), 0.85);
+            draw_block(&painter, tokens, block, track, &x, slot, 0.85);
             let selection = &session.selection;
             if [selection.hovered_block, selection.block].contains(&Some(block.key)) {
                 let ends = x(block.slot_start_ns)..=x(block.slot_start_ns + slot_ns);
@@ -235,6 +236,13 @@ fn zoom(ui: &Ui, response: &Response, session: &mut Session, track: Rect, [from_
     session.zoomed = (span_ns < end_ns).then_some([start_ns as u64, (start_ns + span_ns) as u64]);
 }
 
+/// The length of a slot, and where its deadlines are drawn.
+#[derive(Clone, Copy)]
+struct SlotLayout<'a> {
+    slot_ns: u64,
+    deadlines: &'a [f32],
+}
+
 /// A block from its slot's start to finality, its stages one after the other.
 fn draw_block(
     painter: &eframe::egui::Painter,
@@ -242,7 +250,7 @@ fn draw_block(
     block: &BlockSummary,
     track: Rect,
     x: &impl Fn(u64) -> f32,
-    (slot_ns, deadlines): (u64, &[f32]),
+    SlotLayout { slot_ns, deadlines }: SlotLayout<'_>,
     strength: f32,
 ) {
     let left = x(block.slot_start_ns) + 0.5;

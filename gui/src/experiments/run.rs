@@ -111,8 +111,15 @@ impl Call<'_> {
         let (store, Progress { limits, runs, .. }) = (find::page::open(out)?, self.progress);
         let answers = find::answer_until_cancelled(&question, &store, &self.options, limits, &runs.cancel)?;
         let Some(mut answers) = answers else { return Ok(None) };
-        let again = (&store, &self.options, limits);
-        match network_models::add_ranges(&question, &mut answers, Scope::Tails, again, Some(&runs.cancel)) {
+        match network_models::add_ranges(
+            &question,
+            &mut answers,
+            Scope::Tails,
+            &store,
+            &self.options,
+            limits,
+            Some(&runs.cancel),
+        ) {
             Err(_) if self.progress.is_cancelled() => return Ok(None),
             ranges => ranges?,
         }
@@ -172,8 +179,9 @@ impl Call<'_> {
             let replicated = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
             done.store(count as usize, Ordering::Relaxed);
             if count == pairs {
-                let about = (&replicated, metric_of(answer, sides[0].plan()));
-                let mut placed = compare::page::write_about(out, sides, about, &self.command, false)?;
+                let metric = metric_of(answer, sides[0].plan());
+                let mut placed =
+                    compare::page::write_about(out, sides, &replicated, metric, &self.command, false)?;
                 placed.moved.extend(moved);
                 return Ok(Some(report_of(placed, warnings)));
             }

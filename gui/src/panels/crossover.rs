@@ -158,11 +158,21 @@ fn against(
         let inset = (high - low) * 0.03;
         let text = |resource| tokens.resource_text(resource);
         let right = [high - inset, low + inset];
-        let network = ("network is slower", "than execution", text(Resource::Uplink));
-        corner(plot, right, network, Align2::RIGHT_BOTTOM);
+        corner(
+            plot,
+            right,
+            "network is slower\nthan execution",
+            text(Resource::Uplink),
+            Align2::RIGHT_BOTTOM,
+        );
         let left = [low + inset, high - inset];
-        let evm = ("execution is slower", "than the network", text(Resource::Execution));
-        corner(plot, left, evm, Align2::LEFT_TOP);
+        corner(
+            plot,
+            left,
+            "execution is slower\nthan the network",
+            text(Resource::Execution),
+            Align2::LEFT_TOP,
+        );
         for d in dots {
             let new = d.age >= 1.0 || dots.len() == 1;
             let colour = if tokens.is_dark() {
@@ -201,13 +211,8 @@ pub fn place(dot: &Dot) -> [f64; 2] {
 }
 
 /// Labels a side of the diagonal with its consequence.
-fn corner(
-    plot: &mut PlotUi<'_>,
-    at: [f64; 2],
-    (what, follows, colour): (&str, &str, Color32),
-    anchor: Align2,
-) {
-    let text = RichText::new(format!("{what}\n{follows}")).size(12.5).color(colour);
+fn corner(plot: &mut PlotUi<'_>, at: [f64; 2], label: &str, colour: Color32, anchor: Align2) {
+    let text = RichText::new(label).size(12.5).color(colour);
     plot.text(Text::new("", PlotPoint::new(at[0], at[1]), text).anchor(anchor).allow_hover(false));
 }
 

@@ -216,10 +216,10 @@ fn bars(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve]) {
         if let Some(spent) = run.spent {
             hit = hit.or(stack(
                 &painter,
-                (tokens, Colouring::Resources),
+                tokens,
+                Colouring::Resources,
                 &spent,
-                top + 13.0,
-                bar,
+                mark.y_range(),
                 &x,
                 response.hover_pos(),
             ));

@@ -7,7 +7,8 @@ use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{
-    Align2, Color32, FontId, Painter, Pos2, Rect, Role, Sense, Stroke, StrokeKind, Ui, WidgetInfo, pos2, vec2,
+    Align2, Color32, FontId, Painter, Pos2, Rangef, Rect, Role, Sense, Stroke, StrokeKind, Ui, WidgetInfo,
+    pos2, vec2,
 };
 use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
 use sim_core::observe::plot::canvas::{Canvas, LegendItem, Swatch};
@@ -112,7 +113,7 @@ impl Panel for Parts {
             let font = FontId::proportional(if strong { size::BODY } else { size::SMALL });
             let at = pos2(rect.left() + LABELS - 8.0, top + height / 2.0);
             painter.text(at, Align2::RIGHT_CENTER, label, font, colour);
-            let hit = stack(&painter, (tokens, colouring), spent, top, height, &x, pointer);
+            let hit = stack(&painter, tokens, colouring, spent, Rangef::new(top, top + height), &x, pointer);
             tip = tip.or(hit);
         };
         row(rect.top() + 2.0, bar, "mean", &delay.spent, true);
@@ -154,10 +155,10 @@ impl Panel for Parts {
 /// Draws one stacked bar, and returns the part under the pointer.
 pub fn stack(
     painter: &Painter,
-    (tokens, colouring): (&Tokens, Colouring),
+    tokens: &Tokens,
+    colouring: Colouring,
     spent: &Spent,
-    top: f32,
-    height: f32,
+    vertical: Rangef,
     x: &impl Fn(u64) -> f32,
     pointer: Option<Pos2>,
 ) -> Option<(Cause, u64, u64)> {
@@ -168,7 +169,7 @@ pub fn stack(
         if ns == 0 {
             continue;
         }
-        let piece = Rect::from_min_max(pos2(x(clock), top), pos2(x(clock + ns), top + height));
+        let piece = Rect::from_min_max(pos2(x(clock), vertical.min), pos2(x(clock + ns), vertical.max));
         painter.rect_filled(piece, 0.0, colouring.of(tokens, part).1);
         if piece.width() > 2.0 {
             painter.rect_stroke(piece, 0.0, Stroke::new(0.8, tokens.panel), StrokeKind::Inside);

@@ -2,7 +2,7 @@
 
 use super::sweep::EngineArg;
 use super::{ScenarioArgs, command_line};
-use crate::task::{FindTask, QuestionRuns, Task};
+use crate::task::{FindTask, JobArray, QuestionRuns, Task};
 use clap::Args;
 use sim_core::scenario::units::Factor;
 use sim_core::sweep::Shard;
@@ -121,7 +121,7 @@ impl RunsArgs {
             shard: shard.unwrap_or(Shard::ALL),
             retry_failed,
             from,
-            emit: emit.map(|engine| (engine.meant(), shards)),
+            emit: emit.map(|engine| JobArray { engine: engine.meant(), shards }),
             jobs,
             out: out
                 .unwrap_or_else(|| Path::new("results/find").join(scenario.file_stem().unwrap_or_default())),

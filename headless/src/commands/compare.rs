@@ -44,7 +44,7 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
     table(&comparison, out)?;
     super::warn(&comparison.warnings(&store, [&a, &b]), out)?;
     let placed =
-        page::write_about(&task.out, [&a, &b], (&comparison, metric), &task.command_line, task.plain_plots)
+        page::write_about(&task.out, [&a, &b], &comparison, metric, &task.command_line, task.plain_plots)
             .map_err(|e| of_folder(&e))?;
     super::note_moved(&task.out, &placed.moved, out)?;
     Ok(writeln!(out, "report {}", placed.path.join("report.html").display())?)

@@ -139,7 +139,7 @@ pub fn write_plots(
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, StoreError> {
-    write_about(dir, sides, (comparison, metric_of(None, sides[0].plan())), command, plain)
+    write_about(dir, sides, comparison, metric_of(None, sides[0].plan()), command, plain)
         .map(|placed| placed.path.join("report.html"))
 }
 
@@ -151,7 +151,8 @@ pub fn write_plots(
 pub fn write_about(
     dir: &Path,
     sides: [&Side; 2],
-    (comparison, metric): (&Replicated, &Metric),
+    comparison: &Replicated,
+    metric: &Metric,
     command: &str,
     plain: bool,
 ) -> Result<Placed, StoreError> {

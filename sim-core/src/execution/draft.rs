@@ -128,6 +128,19 @@ pub struct Terms<'a> {
     pub prices: &'a MarketState,
 }
 
+/// The state that a block is built on.
+pub(crate) struct Parent<'a> {
+    pub state: &'a WorldState,
+    /// The senders' next nonces in it, which spare looking them up.
+    pub nonces: Option<&'a Nonces>,
+}
+
+/// The transactions of a block, in order, with the log that holds them.
+pub(crate) struct TransactionList<'a> {
+    pub log: &'a TransactionLog,
+    pub transactions: Vec<TxIx>,
+}
+
 impl BlockExecutor {
     /// Builds a block: takes the pool's choice for the gas limit, executes it, asks the pool again for the gas
     /// that was reserved but not used, at most [`BUILD_ROUNDS`] times. The prices' base fee must be that of `env`.
@@ -145,23 +158,29 @@ impl BlockExecutor {
         source: PoolView<'_>,
         terms: Terms<'_>,
     ) -> Result<BuiltBlock, ExecuteError> {
-        self.build_with_nonces(rules, env, (parent, None), source, terms, Room::UNLIMITED)
+        self.build_with_nonces(
+            rules,
+            env,
+            Parent { state: parent, nonces: None },
+            source,
+            terms,
+            Room::UNLIMITED,
+        )
     }
 
-    /// As [`BlockExecutor::build`], within `room`. The senders' next nonces in the parent state may come with it,
-    /// which spares looking them up.
+    /// As [`BlockExecutor::build`], within `room`.
     pub(crate) fn build_with_nonces(
         &self,
         rules: Rules,
         env: &BlockEnv,
-        (parent, nonces): (&WorldState, Option<&Nonces>),
+        parent: Parent<'_>,
         source: PoolView<'_>,
         terms: Terms<'_>,
         room: Room,
     ) -> Result<BuiltBlock, ExecuteError> {
-        let mut draft = Draft::new(rules, env, parent, source.log, terms);
+        let mut draft = Draft::new(rules, env, parent.state, source.log, terms);
         draft.room = room;
-        draft.nonces = nonces.cloned();
+        draft.nonces = parent.nonces.cloned();
         // A market that prices by keys may quote any base fee.
         let min_fee_wei = if draft.keyed_by.is_none() { terms.prices.base_fee_wei } else { 0 };
         let senders = source.pool.senders(min_fee_wei, source.visible);
@@ -173,11 +192,11 @@ impl BlockExecutor {
                 break;
             }
             rounds += 1;
-            draft.take(self, parent, offered)?;
+            draft.take(self, parent.state, offered)?;
             // Metering may leave more room than the gas suggests, and only then.
             draft.metered |= terms.market.metered(&draft.used) < draft.used.gas;
         }
-        draft.finish(self, parent, rounds)
+        draft.finish(self, parent.state, rounds)
     }
 
     /// Executes a given list as a block, or returns the cached execution. `None` if its prices are known only after execution, if it is invalid, or
@@ -191,7 +210,7 @@ impl BlockExecutor {
         transactions: Vec<TxIx>,
         terms: Terms<'_>,
     ) -> Option<BuiltBlock> {
-        self.repeat_within(rules, env, parent, (log, transactions), terms, Room::UNLIMITED)
+        self.repeat_within(rules, env, parent, TransactionList { log, transactions }, terms, Room::UNLIMITED)
     }
 
     /// As [`BlockExecutor::repeat`], and `None` also if the list does not fit into `room`.
@@ -200,7 +219,7 @@ impl BlockExecutor {
         rules: Rules,
         env: &BlockEnv,
         parent: &WorldState,
-        (log, transactions): (&TransactionLog, Vec<TxIx>),
+        TransactionList { log, transactions }: TransactionList<'_>,
         terms: Terms<'_>,
         mut room: Room,
     ) -> Option<BuiltBlock> {

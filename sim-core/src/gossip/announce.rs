@@ -140,7 +140,7 @@ impl Announce {
     }
 
     /// A neighbour that delivered a block first replaces the node's oldest choice.
-    fn choose(&mut self, fabric: &mut Fabric, now: Moment, (node, peer): (NodeId, NodeId), slot: Slot) {
+    fn choose(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId, slot: Slot) {
         let choices = &mut self.choices[node.index()];
         if choices.is_empty() || self.topology.edge(node.0, peer.0).is_none() {
             return;
@@ -153,7 +153,7 @@ impl Announce {
         }
     }
 
-    fn ask(&mut self, fabric: &mut Fabric, now: Moment, (node, peer): (NodeId, NodeId), slot: Slot) {
+    fn ask(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId, slot: Slot) {
         let propagation = self.propagation(fabric, slot);
         (propagation.asked[node.index()], propagation.asked_ns[node.index()]) = (peer.0, now.time.0);
         fabric.send_item_control(now, node, peer, REQUEST, slot);
@@ -224,7 +224,7 @@ impl Dissemination for Announce {
         if fabric.item(slot).part_of.is_none() {
             self.announce(fabric, now, node, slot, from);
             if self.plan.compact.is_some() && fabric.item(slot).topic == Topic::Block {
-                self.choose(fabric, now, (node, from), slot);
+                self.choose(fabric, now, node, from, slot);
             }
         }
     }
@@ -235,7 +235,8 @@ impl Dissemination for Announce {
         now: Moment,
         node: NodeId,
         part: Slot,
-        (from, _): (NodeId, bool),
+        from: NodeId,
+        _: bool,
     ) -> bool {
         let (Some((whole, number)), Some(compact)) = (fabric.item(part).part_of, &self.plan.compact) else {
             return true;
@@ -246,7 +247,7 @@ impl Dissemination for Announce {
             return true;
         }
         let Some(missing) = fabric.parts_of(whole).get(1).copied() else { return true };
-        self.ask(fabric, now, (node, from), missing);
+        self.ask(fabric, now, node, from, missing);
         false
     }
 
@@ -271,7 +272,7 @@ impl Dissemination for Announce {
         let propagation = self.propagation(fabric, slot);
         edge.iter().for_each(|edge| propagation.note(*edge as usize));
         if wants && propagation.asked[node.index()] == NOBODY.0 {
-            self.ask(fabric, now, (node, peer), slot);
+            self.ask(fabric, now, node, peer, slot);
         }
     }
 
@@ -297,7 +298,7 @@ impl Dissemination for Announce {
         let holders = (last..edges.end).chain(edges.start..last).filter(|edge| propagation.knows(*edge));
         let next = holders.map(|edge| NodeId(self.topology.neighbours[edge])).find(|peer| !owes(*peer));
         match next {
-            Some(peer) => self.ask(fabric, now, (node, peer), slot),
+            Some(peer) => self.ask(fabric, now, node, peer, slot),
             None => fabric.look_after(now, SimDuration(self.plan.timeout_ns), node, slot),
         }
     }

@@ -148,13 +148,13 @@ impl Dissemination for Coded {
         // The relays of each set are spread over all nodes.
         let place = |number: u32| number % (count / sets) * sets + number / (count / sets);
         let mut relays: Vec<NodeId> =
-            (0..count).map(|number| self.relays.at(node, turn, (place(number), count))).collect();
+            (0..count).map(|number| self.relays.at(node, turn, place(number), count)).collect();
         if self.plan.by_stake && self.plan.set == 0 {
             self.relays.round_up(node, &mut relays, PARTS as usize);
             cut.count = relays.len() as u32;
         }
         for (part, relay) in fabric.cut(now, node, slot, cut).into_iter().zip(relays) {
-            let tree = Tree::new(fabric, &self.relays, (node, relay), part, self.fan_out(fabric));
+            let tree = Tree::new(fabric, &self.relays, node, relay, part, self.fan_out(fabric));
             if self.trees.len() <= part.index() {
                 self.trees.resize(part.index() + 1, None);
                 self.sent.resize(part.index() + 1, Sent::default());
@@ -193,7 +193,7 @@ impl Dissemination for Coded {
             return;
         }
         let random = draw(fabric.seed(), Purpose::GOSSIP, u64::from(node.0), item.id.to_bits() ^ now.time.0);
-        let peer = self.relays.at(node, random, (0, 1));
+        let peer = self.relays.at(node, random, 0, 1);
         let parts = fabric.parts_of(slot).to_vec();
         for (set, lacks) in lacking {
             let is_wanted = |part: &&Slot| {

@@ -210,7 +210,8 @@ impl Dissemination for External {
         now: Moment,
         node: NodeId,
         part: Slot,
-        (from, is_enough): (NodeId, bool),
+        from: NodeId,
+        is_enough: bool,
     ) -> bool {
         let Some((slot, number)) = fabric.item(part).part_of.filter(|_| fabric.item(part).subnet.is_none())
         else {

@@ -48,7 +48,7 @@ use crate::kernel::time::SimDuration;
 use crate::kernel::wheel::sort_keys;
 use crate::net::Topology;
 use crate::net::connections::PACKET_BYTES;
-use crate::net::fabric::{Fabric, Queueing, Redundancy};
+use crate::net::fabric::{Fabric, Queueing, Redundancy, Sending};
 use crate::net::items::{Item, Slot};
 use crate::net::message::{MessageKind, Topic, class, timer, wire};
 use clients::Client;
@@ -346,7 +346,7 @@ impl Gossipsub {
             {
                 let blocked: Vec<u32> = self.targets.extract_if(.., |to| is_blocked(fabric, *to)).collect();
                 let queueing = Queueing::Until(now.time.0 + ns[usize::from(is_own)]);
-                fabric.queue_body(now, node, &blocked, slot, NOBODY, (false, queueing));
+                fabric.queue_body(now, node, &blocked, slot, NOBODY, Sending { pulled: false, queueing });
             }
         }
         // A single packet is sent before a peer could cancel it.

@@ -98,7 +98,8 @@ pub trait Dissemination: Clone + Send + 'static {
         now: Moment,
         node: NodeId,
         part: Slot,
-        (from, is_enough): (NodeId, bool),
+        from: NodeId,
+        is_enough: bool,
     ) -> bool {
         let _ = (fabric, now, node, part, from);
         is_enough

@@ -223,9 +223,10 @@ impl Dissemination for ByTopic {
         now: Moment,
         node: NodeId,
         part: Slot,
-        arrival: (NodeId, bool),
+        from: NodeId,
+        is_enough: bool,
     ) -> bool {
-        dispatch!(self.at_mut(fabric, part), inner => inner.part(fabric, now, node, part, arrival))
+        dispatch!(self.at_mut(fabric, part), inner => inner.part(fabric, now, node, part, from, is_enough))
     }
 
     fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {

@@ -51,6 +51,8 @@ pub(crate) use redundant::Redundancy;
 pub use under_way::{Leg, UnderWay};
 pub(crate) use windows::Stacks;
 
+pub(crate) use send::{DirectMessage, Sending};
+
 use self::changes::GrossRates;
 use super::books::Books;
 pub use super::books::Traffic;
@@ -309,15 +311,25 @@ impl Fabric {
     pub(crate) fn with_hosts(mut self, model: &HostModel, hardware: &[&HardwareClass]) -> Self {
         if !model.is_ideal() {
             let classes = self.nodes.iter().map(|node| usize::from(node.class));
-            let hosts = Hosts::new(self.seed, model, (hardware, classes), |scope| self.select(scope));
+            let hosts = Hosts::new(self.seed, model, hardware, classes, |scope| self.select(scope));
             self.inboxes = Some(Box::new(inboxes::Inboxes::new(hosts, self.nodes.len())));
         }
         self
     }
 
     /// See [`Hosts::execution_ns`].
-    pub(crate) fn execution_ns(&mut self, at: (NodeId, u64), key: (u32, u64), ns: u64, threads: u32) -> u64 {
-        self.inboxes.as_mut().map_or(ns, |inboxes| inboxes.hosts.execution_ns(at, key, ns, threads))
+    pub(crate) fn execution_ns(
+        &mut self,
+        node: NodeId,
+        now_ns: u64,
+        chain: u32,
+        number: u64,
+        ns: u64,
+        threads: u32,
+    ) -> u64 {
+        self.inboxes
+            .as_mut()
+            .map_or(ns, |inboxes| inboxes.hosts.execution_ns(node, now_ns, chain, number, ns, threads))
     }
 
     /// The mean time that a node's host takes for an execution of `ns` on an ideal machine, without its work on messages.

@@ -192,7 +192,8 @@ impl Hosts {
     pub fn new(
         seed: u64,
         model: &HostModel,
-        (hardware, machines): (&[&HardwareClass], impl Iterator<Item = usize>),
+        hardware: &[&HardwareClass],
+        machines: impl Iterator<Item = usize>,
         select: impl Fn(Scope) -> Vec<bool>,
     ) -> Self {
         let classes: Vec<_> = model.classes.iter().map(|(scope, class)| (select(*scope), *class)).collect();
@@ -294,8 +295,10 @@ impl Hosts {
     /// the same for the same chain and `number`.
     pub fn execution_ns(
         &mut self,
-        (node, now_ns): (NodeId, u64),
-        (chain, number): (u32, u64),
+        node: NodeId,
+        now_ns: u64,
+        chain: u32,
+        number: u64,
         ns: u64,
         threads: u32,
     ) -> u64 {

@@ -104,7 +104,7 @@ fn add_hop(
     breakdown.add(Part::Congestion, congestion_ns);
     breakdown.add(Part::Propagation, arrival.arrive_ns - sent_ns - congestion_ns);
     breakdown.add(Part::QueueDown, legs.down_start_ns - arrival.arrive_ns);
-    let host_ns = fabric.host_wait_ns((slot, node), arrival);
+    let host_ns = fabric.host_wait_ns(slot, node, arrival);
     breakdown.add(Part::SerialisationDown, arrival.delivered_ns - legs.down_start_ns - host_ns);
     breakdown.add(Part::Host, host_ns);
 }

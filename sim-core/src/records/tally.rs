@@ -99,7 +99,8 @@ impl Tallier {
     pub fn tally(
         &self,
         block: &BlockRecord,
-        (nodes, row): (usize, impl Fn(usize) -> NodeBlockRecord),
+        nodes: usize,
+        row: impl Fn(usize) -> NodeBlockRecord,
         was_down: impl Fn(u32, [u64; 2]) -> bool,
     ) -> BlockTally {
         let (network, start_ns) = (&self.0, block.slot_start_ns);

@@ -121,7 +121,10 @@ impl Demand {
         }
         std::mem::take(&mut self.bridges.news).into_iter().for_each(|news| self.notify_user(venues, news));
         if let Population { trips: Some(trips), actions, .. } = &mut self.population {
-            trips.ended.drain(..).for_each(|ended| actions.on_trip_ended(venues.now_ns, ended));
+            trips
+                .ended
+                .drain(..)
+                .for_each(|(trip, is_served)| actions.on_trip_ended(venues.now_ns, trip, is_served));
         }
         Ok(())
     }
@@ -140,16 +143,17 @@ impl Demand {
         match owner {
             Owner::Leg(leg) => {
                 let travellers = trips.as_mut().expect("only travellers have legs");
-                let (part, swap) = travellers.leg(leg);
+                let ((trip, share), swap) = travellers.leg(leg);
                 match news {
                     News::Confirmed(Step::Swap(_)) => {
-                        swap.into_iter().for_each(|tx| actions.on_leg_swapped((venues, quotes), part, tx));
+                        swap.into_iter()
+                            .for_each(|tx| actions.on_leg_swapped((venues, quotes), trip, share, tx));
                         travellers.on_swapped(venues, transfers, leg)
                     }
                     News::Confirmed(_) => {}
                     News::Refused(tx, _) => travellers.on_refused(venues, transfers, tx),
                     News::Arrived(_) => {
-                        actions.on_leg_arrived((venues, quotes), part, &transfers[number]);
+                        actions.on_leg_arrived((venues, quotes), trip, share, &transfers[number]);
                         travellers.on_transfer_arrived(venues, transfers, number, leg)
                     }
                     News::Failed(_) => travellers.on_transfer_failed(venues, &transfers[number], leg),

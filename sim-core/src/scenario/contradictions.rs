@@ -152,7 +152,8 @@ fn uplinks(context: &Context<'_>, model: &Model, payload_bytes: u64, interval_ns
 /// Warns of blocks that should be full and cannot be.
 fn full(context: &Context<'_>, chain: &ChainModel, with: FillPlan) {
     let layout = Layout::new(
-        (with, chain.limits.fork),
+        with,
+        chain.limits.fork,
         chain.gas_limit,
         chain.block_limits().room(),
         chain.initial_base_fee_wei,

@@ -157,22 +157,23 @@ impl Archive {
         (first as usize..nodes).step_by(self.observed_every as usize)
     }
 
-    /// Stores a block with the rows of its `observed` nodes. `all` is the number of nodes, and gives the row of each.
+    /// Stores a block with the rows of its `observed` nodes. `row` gives the row of each of all `nodes`.
     fn store(
         &mut self,
         block: BlockRecord,
         observed: Vec<NodeBlockRecord>,
-        all: (usize, impl Fn(usize) -> NodeBlockRecord),
+        nodes: usize,
+        row: impl Fn(usize) -> NodeBlockRecord,
         fabric: &Fabric,
     ) {
         let key = (block.chain, block.slot, block.proposer);
         if let Some(tallier) = &self.tallier {
-            let listed = (0..all.0).step_by(self.observed_every as usize);
-            self.listed.insert(key, listed.map(|node| state(&all.1(node))).collect());
+            let listed = (0..nodes).step_by(self.observed_every as usize);
+            self.listed.insert(key, listed.map(|node| state(&row(node))).collect());
             let was_down = |node: u32, [from_ns, until_ns]: [u64; 2]| {
                 fabric.down_ns(NodeId(node), from_ns, until_ns + 1) > 0
             };
-            self.tallies.insert(key, Arc::new(tallier.tally(&block, all, was_down)));
+            self.tallies.insert(key, Arc::new(tallier.tally(&block, nodes, row, was_down)));
         }
         self.blocks.insert(key, block);
         self.node_blocks.insert(key, Arc::new(observed));
@@ -271,7 +272,7 @@ impl Archive {
                 to_final: finals.final_breakdown(ix, NodeId(node as u32)),
                 ..row(node)
             });
-            self.store(record, observed.collect(), (nodes, row), fabric);
+            self.store(record, observed.collect(), nodes, row, fabric);
         }
         let views = std::mem::take(&mut slots.ledger.get_mut(ix).views);
         slots.settle(ix);
@@ -398,7 +399,7 @@ impl Archive {
             final_quantiles_ns: [None; 4],
         };
         let observed = self.observed(slot, arrivals.len()).map(row).collect();
-        self.store(record, observed, (arrivals.len(), row), fabric);
+        self.store(record, observed, arrivals.len(), row, fabric);
         fabric.spare_arrivals(arrivals);
     }
 }

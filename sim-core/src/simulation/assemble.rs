@@ -8,7 +8,7 @@ mod path;
 
 use super::archive::Archive;
 use super::timeline::Timeline;
-use super::world::{ChainState, Horizon, Levers, World};
+use super::world::{ChainState, Horizon, Levers, World, WorldParts};
 use super::{Resources, SetupError};
 use crate::chain::account::{AccountKind, address};
 use crate::chain::block::{Block, BlockHeader, BlockId, Body};
@@ -140,17 +140,20 @@ pub fn assemble<D: Dissemination>(
     for intervention in &model.interventions {
         intervention.change.check(model)?;
     }
-    let changing = (Levers::new(model), Timeline::new(model.interventions.clone()));
-    Ok(World::new(
+    Ok(World::new(WorldParts {
         fabric,
         gossip,
-        (chains, l1_venue, economy),
-        check_ns,
-        (Horizon::new(model, SimTime(end)), super::meter::Meter::new(model)),
+        chains,
+        l1_venue,
+        economy,
+        forward_check_ns: check_ns,
+        horizon: Horizon::new(model, SimTime(end)),
+        meter: super::meter::Meter::new(model),
         archive,
         stakes,
-        changing,
-    ))
+        levers: Levers::new(model),
+        timeline: Timeline::new(model.interventions.clone()),
+    }))
 }
 
 fn gross_rates(class: &HardwareClass, network: &NetworkModel) -> LinkRates {

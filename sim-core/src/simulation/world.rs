@@ -96,19 +96,40 @@ pub struct World<D> {
     parked: Vec<Event>,
 }
 
+/// The fields of a [`World`] that are assembled from a model.
+pub(super) struct WorldParts<D> {
+    pub fabric: Fabric,
+    pub gossip: D,
+    pub chains: Vec<ChainState>,
+    pub l1_venue: Option<Box<Fleet>>,
+    pub economy: Option<Box<RunningEconomy>>,
+    pub forward_check_ns: u64,
+    pub horizon: Horizon,
+    pub meter: Meter,
+    pub archive: super::archive::Archive,
+    pub stakes: std::sync::Arc<[u64]>,
+    pub levers: Levers,
+    pub timeline: Timeline,
+}
+
 impl<D: Dissemination> World<D> {
     /// A world at time 0 with the first timers set.
     #[allow(clippy::too_many_arguments, reason = "the parts of a world, assembled in one place")]
-    pub(super) fn new(
-        fabric: Fabric,
-        gossip: D,
-        (chains, l1_venue, economy): (Vec<ChainState>, Option<Box<Fleet>>, Option<Box<RunningEconomy>>),
-        forward_check_ns: u64,
-        (horizon, meter): (Horizon, Meter),
-        archive: super::archive::Archive,
-        stakes: std::sync::Arc<[u64]>,
-        (levers, timeline): (Levers, Timeline),
-    ) -> Self {
+    pub(super) fn new(parts: WorldParts<D>) -> Self {
+        let WorldParts {
+            fabric,
+            gossip,
+            chains,
+            l1_venue,
+            economy,
+            forward_check_ns,
+            horizon,
+            meter,
+            archive,
+            stakes,
+            levers,
+            timeline,
+        } = parts;
         let nodes = fabric.node_count();
         let mut world = Self {
             cpus: vec![CpuState::default(); nodes as usize],
@@ -346,7 +367,7 @@ impl<D: Dissemination> World<D> {
         if forwards {
             self.gossip.forward(&mut self.fabric, now, node, part, from);
         }
-        if self.gossip.part(&mut self.fabric, now, node, part, (from, is_enough))
+        if self.gossip.part(&mut self.fabric, now, node, part, from, is_enough)
             && let Some((slot, _)) = self.fabric.item(part).part_of
             && !self.fabric.has(node, slot)
         {

@@ -204,9 +204,11 @@ pub fn of_runs(
 pub fn of_limits(
     question: &Question,
     baseline: &[Answer],
-    runs: (&Store, &RunOptions<'_>, &Progress),
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
 ) -> Result<Vec<Vec<Found>>, FindError> {
-    of_chosen(question, baseline, runs, None, |_| true)
+    of_chosen(question, baseline, store, options, progress, None, |_| true)
 }
 
 /// Which limits get a range over network models.
@@ -227,12 +229,14 @@ pub fn add_ranges(
     question: &Question,
     answers: &mut [Answer],
     scope: Scope,
-    runs: (&Store, &RunOptions<'_>, &Progress),
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
     cancel: Option<&AtomicBool>,
 ) -> Result<(), FindError> {
     let rests_on_tail = |limit: &Limit| is_tail(metrics::at(question.until[limit.condition].metric));
     let is_chosen = |answer: &Answer| scope == Scope::All || answer.limit.as_ref().is_ok_and(rests_on_tail);
-    let ranges = of_chosen(question, answers, runs, cancel, is_chosen)?;
+    let ranges = of_chosen(question, answers, store, options, progress, cancel, is_chosen)?;
     let is_about_size = |note: &String| {
         RunWarning::from_tagged(note).is_some_and(|warning| warning.kind == RunWarningKind::LargeMessages)
     };
@@ -271,7 +275,9 @@ fn is_tail(metric: &Metric) -> bool {
 fn of_chosen(
     question: &Question,
     baseline: &[Answer],
-    runs: (&Store, &RunOptions<'_>, &Progress),
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
     cancel: Option<&AtomicBool>,
     is_chosen: impl Fn(&Answer) -> bool,
 ) -> Result<Vec<Vec<Found>>, FindError> {
@@ -296,7 +302,10 @@ fn of_chosen(
         ends.filter_map(|value| question.plan(&answer.cell, value, None, 0).ok())
     });
     for assumption in assumptions(&ends.collect::<Vec<_>>()) {
-        add(assumption.name, &answer_again(&question.assuming(assumption), &chosen, runs, cancel)?);
+        add(
+            assumption.name,
+            &answer_again(&question.assuming(assumption), &chosen, store, options, progress, cancel)?,
+        );
     }
     Ok(by_cell)
 }

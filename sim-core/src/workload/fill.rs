@@ -142,7 +142,8 @@ impl Fill {
     pub(crate) fn extrapolate(&self, gas_limit: u64, room: Room) -> Result<(u64, Vec<Stages>), ExecuteError> {
         let sample = self.make(gas_limit.min(SAMPLE_GAS), 0)?;
         let layout = Layout::new(
-            (self.plan, self.executor.fork()),
+            self.plan,
+            self.executor.fork(),
             gas_limit.min(EXTRAPOLATED_GAS_MAX),
             room,
             self.base_fee_wei,
@@ -166,11 +167,11 @@ impl Fill {
             let seed = draw(self.seed, Purpose::CONTENT, 1 << 43, variant);
             return calls::make(self.plan, seed, env, self.limiter.room, &self.executor, &self.shared.series);
         }
-        let kind = (self.plan, fork_of(self.plan, self.executor.fork()));
-        let layout = Layout::new(kind, gas_limit, self.limiter.room, self.base_fee_wei);
-        let transactions = transactions(kind, &layout, self.base_fee_wei);
-        let state = pre_state(kind, &transactions);
-        let block = Block { spec: kind.1.spec(), chain_id: economy::RULES.chain_id, env, transactions };
+        let (plan, fork) = (self.plan, fork_of(self.plan, self.executor.fork()));
+        let layout = Layout::new(plan, fork, gas_limit, self.limiter.room, self.base_fee_wei);
+        let transactions = transactions(plan, fork, &layout, self.base_fee_wei);
+        let state = pre_state(plan, fork, &transactions);
+        let block = Block { spec: fork.spec(), chain_id: economy::RULES.chain_id, env, transactions };
         let mut entry = Entry::made(self.plan.name(), &block, &state, &self.executor)?;
         entry.reached = layout.reached;
         if let FillPlan::CalldataAt { .. } = self.plan {
@@ -205,7 +206,7 @@ pub fn most_gas(plan: FillPlan, gas_limit: u64) -> u64 {
 }
 
 fn ethereum_layout(plan: FillPlan, gas_limit: u64) -> Layout {
-    Layout::new((plan, Fork::Osaka), gas_limit, plan.limits(BlockLimits::ETHEREUM).room(), 0)
+    Layout::new(plan, Fork::Osaka, gas_limit, plan.limits(BlockLimits::ETHEREUM).room(), 0)
 }
 
 /// The fork under which a plan is executed. `CalldataAt` has a price of its own, which can be below Amsterdam's floor.
@@ -224,7 +225,7 @@ fn first_slot(number: u64) -> U256 {
 }
 
 /// The accounts, contract and storage that a block needs.
-fn pre_state((plan, fork): (FillPlan, Fork), transactions: &[TxEnv]) -> MemoryState {
+fn pre_state(plan: FillPlan, fork: Fork, transactions: &[TxEnv]) -> MemoryState {
     let mut state = MemoryState::new();
     if let Some(code) = codes::code(plan, fork) {
         state.insert_contract(called(plan), Bytecode::new_raw(code.into()));
@@ -245,23 +246,24 @@ fn pre_state((plan, fork): (FillPlan, Fork), transactions: &[TxEnv]) -> MemorySt
 }
 
 /// The transactions of a layout.
-fn transactions(kind: (FillPlan, Fork), layout: &Layout, base_fee_wei: u64) -> Vec<TxEnv> {
+fn transactions(plan: FillPlan, fork: Fork, layout: &Layout, base_fee_wei: u64) -> Vec<TxEnv> {
     let mut transactions = Vec::with_capacity(layout.transactions() as usize);
     for series in layout.series.iter().flat_map(|series| std::iter::repeat_n(series, series.count as usize)) {
         let number = transactions.len() as u64;
-        let mut data = match codes::takes_slot(kind.0) {
+        let mut data = match codes::takes_slot(plan) {
             true => first_slot(number).to_be_bytes::<32>().to_vec(),
-            false => codes::input(kind.0).to_vec(),
+            false => codes::input(plan).to_vec(),
         };
         data.extend(noise(number, series.noise_bytes, series.zero_bytes));
-        transactions.push(transaction(kind, number, series.gas, data, base_fee_wei));
+        transactions.push(transaction(plan, fork, number, series.gas, data, base_fee_wei));
     }
     transactions
 }
 
 /// The transaction at position `number` of a block.
 fn transaction(
-    (plan, fork): (FillPlan, Fork),
+    plan: FillPlan,
+    fork: Fork,
     number: u64,
     gas_limit: u64,
     data: Vec<u8>,
@@ -416,8 +418,8 @@ mod tests {
 
     #[test]
     fn the_size_limit_ends_the_calldata_and_not_the_work() {
-        let kind = (FillPlan::CalldataWith(FillWork::Storage), Fork::Amsterdam);
-        let layout = Layout::new(kind, 1_000_000_000, BlockLimits::ETHEREUM.room(), 7);
+        let (plan, fork) = (FillPlan::CalldataWith(FillWork::Storage), Fork::Amsterdam);
+        let layout = Layout::new(plan, fork, 1_000_000_000, BlockLimits::ETHEREUM.room(), 7);
         assert!(layout.gas() > 999_000_000 && layout.reached.is_none(), "{layout:?}");
         assert!((8_200_000..8 << 20).contains(&layout.bytes()), "{layout:?}");
     }

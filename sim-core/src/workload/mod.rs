@@ -146,12 +146,13 @@ impl Pricing {
         clients: &[(ClientPlan, u64)],
         client_of: &[u16],
     ) -> Result<Self, ProfileError> {
-        Self::with_state((execution, &StateModel::default()), hardware, clients, client_of)
+        Self::with_state(execution, &StateModel::default(), hardware, clients, client_of)
     }
 
     /// Like [`Self::new`], with the state of a chain or fleet.
     pub(crate) fn with_state<'h>(
-        (execution, state): (&ExecutionPlan, &StateModel),
+        execution: &ExecutionPlan,
+        state: &StateModel,
         hardware: impl Iterator<Item = &'h HardwareClass>,
         clients: &[(ClientPlan, u64)],
         client_of: &[u16],

@@ -183,7 +183,8 @@ impl Opaque {
     pub fn is_awaited(
         &self,
         tree: &BlockTree,
-        (before_ns, transactions): (u64, u64),
+        before_ns: u64,
+        transactions: u64,
         settled: impl Fn(NodeId) -> Option<BlockIx>,
     ) -> bool {
         let is_missing = |batch: &Pending| {

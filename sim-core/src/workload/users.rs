@@ -50,6 +50,7 @@ use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::random::Empirical;
 use crate::kernel::time::SimDuration;
+use crate::net::fabric::DirectMessage;
 use crate::net::message::{Channel, MessageKind};
 use arrivals::{Hot, Rpc, Samplers, Waiting};
 use precedent::BundleSizes;
@@ -496,8 +497,9 @@ impl Users {
             if to == from {
                 self.deliveries.arrived(number);
             } else {
-                let (message, round) = ((MessageKind::Transactions, bytes), first ^ u64::from(slot) << 20);
-                host.fabric.send_to(now, [from, to], message, [chain, number], round, Channel::Users);
+                let (kind, round) = (MessageKind::Transactions, first ^ u64::from(slot) << 20);
+                let message = DirectMessage { from, to, kind, bytes, chain, content: number, round };
+                host.fabric.send_to(now, message, Channel::Users);
             }
         }
     }

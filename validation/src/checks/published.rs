@@ -89,8 +89,10 @@ impl Figures {
     /// Adds a figure of one profile. It is a prediction if `fitted` is empty.
     fn add(
         &mut self,
-        (name, case): (&str, &str),
-        (published, unit): (f64, &'static str),
+        name: &str,
+        case: &str,
+        published: f64,
+        unit: &'static str,
         fitted: &'static [&'static str],
         simulated: impl Fn(&CostProfile) -> f64 + 'static,
     ) {
@@ -108,14 +110,15 @@ impl Figures {
     /// The same for a part of the mean time of some blocks, ms.
     fn time(
         &mut self,
-        name: (&str, &str),
+        name: &str,
+        case: &str,
         ms: f64,
         fitted: &'static [&'static str],
         blocks: &Blocks,
         part: Part,
     ) {
         let blocks = blocks.clone();
-        self.add(name, (ms, "ms"), fitted, move |profile| blocks.mean_ms(profile, part));
+        self.add(name, case, ms, "ms", fitted, move |profile| blocks.mean_ms(profile, part));
     }
 
     /// Galxe's 6,000 token transfers on 16 virtual cores, with reth 1.4.8 and with Gravity's parallel execution and root.
@@ -133,9 +136,10 @@ impl Figures {
                 if accounts == 100 { [CHILD, &["trie_serial_ppm"]] } else { [&[], &[]] };
             let (one, all) =
                 (blocks.on(Algorithm::Serial, 16).rooted(Root::Serial), blocks.on(Algorithm::BlockStm, 16));
-            self.time((DEFAULT, &format!("serial root, {accounts}k accounts")), reth_ms, child, &one, root);
+            self.time(DEFAULT, &format!("serial root, {accounts}k accounts"), reth_ms, child, &one, root);
             self.time(
-                (DEFAULT, &format!("parallel root, {accounts}k accounts")),
+                DEFAULT,
+                &format!("parallel root, {accounts}k accounts"),
                 gravity_ms,
                 share,
                 &all,
@@ -153,8 +157,10 @@ impl Figures {
             let (slowed, blocks) = (slowed.clone(), serial[&accounts].clone());
             let case = format!("execution, root and writing, {accounts}k accounts");
             self.add(
-                (DEFAULT, &case),
-                (rate, "tx/s"),
+                DEFAULT,
+                &case,
+                rate,
+                "tx/s",
                 if accounts == 100 { WRITE } else { &[] },
                 move |profile| {
                     6e6 / slowed(&blocks, profile)
@@ -163,7 +169,7 @@ impl Figures {
             );
         }
         let blocks = parallel[&100].clone();
-        self.add((DEFAULT, "parallel execution, 100k accounts"), (52.0, "ms"), &[], move |profile| {
+        self.add(DEFAULT, "parallel execution, 100k accounts", 52.0, "ms", &[], move |profile| {
             slowed(&blocks, profile)
                 .mean_ms(profile, |stages| stages.recovery_ns + stages.reads_ns + stages.evm_ns)
         });
@@ -190,7 +196,7 @@ impl Figures {
                 };
                 // The published figures are slopes.
                 let blocks = blocks.clone();
-                self.add((client, case), (time_us, "us"), fitted, move |profile| {
+                self.add(client, case, time_us, "us", fitted, move |profile| {
                     1e3 * blocks.mean_ms(profile, |stages| whole(stages) - stages.fixed_ns)
                         / f64::from(blocks::OPERATIONS)
                 });
@@ -204,12 +210,13 @@ impl Figures {
         let usual = Blocks::new(stream.blocks(30.0))?;
         for (client, median_ms) in MEDIANS_MS {
             let fitted = if client == "erigon" { FIXED } else { ACCESS };
-            self.time((client, "30 Mgas"), median_ms, fitted, &usual, whole);
+            self.time(client, "30 Mgas", median_ms, fitted, &usual, whole);
         }
         let large = Blocks::new(vec![stream.block(0, 300.0)])?.on(Algorithm::Serial, 16);
         // Its median over its gain of 1.8.
         self.time(
-            ("reth", "30 Mgas with access lists"),
+            "reth",
+            "30 Mgas with access lists",
             22.2,
             FIXED,
             &usual.on(Algorithm::AccessList, CORES),
@@ -221,34 +228,32 @@ impl Figures {
         ] {
             let [without, with] =
                 [Algorithm::Serial, Algorithm::AccessList].map(|algorithm| blocks.on(algorithm, cores));
-            self.add((client, case), (gain, "x"), &[], move |profile| {
+            self.add(client, case, gain, "x", &[], move |profile| {
                 without.mean_ms(profile, whole) / with.mean_ms(profile, whole)
             });
         }
         let listed = large.on(Algorithm::AccessList, 16);
-        self.time(("reth", "300 Mgas, second hand"), 300.0 / 1.285, &[], &large, whole);
-        self.time(("reth", "300 Mgas with access lists"), 106.0, &[], &listed, whole);
-        self.time(("reth", "writing 300 Mgas"), 270.0, WRITE, &listed, written);
+        self.time("reth", "300 Mgas, second hand", 300.0 / 1.285, &[], &large, whole);
+        self.time("reth", "300 Mgas with access lists", 106.0, &[], &listed, whole);
+        self.time("reth", "writing 300 Mgas", 270.0, WRITE, &listed, written);
         let [geth, besu, monad] = [41.8, 59.0, 14.2].map(|mgas| Blocks::new(stream.blocks(mgas)));
         let (geth, besu, monad) = (geth?, besu?, monad?.on(Algorithm::BlockStm, 16));
-        self.time(("geth", "block 24038081, root"), 10.9, CHILD, &geth.in_memory(), root);
-        self.time(("geth", "block 24038081"), 97.6, &[], &geth, whole);
-        self.time(("geth", "block 24038081, EVM"), 73.2, &[], &geth, evm);
-        self.time(("geth", "block 24038081, reads"), 6.0, &[], &geth, |stages| stages.reads_ns);
-        self.time(("besu", "block 24545545, root"), 43.4, CHILD, &besu.in_memory(), root);
-        self.time(("besu", "block 24545545"), 633.0, &[], &besu, whole);
-        self.time(("besu", "block 24545545, reads"), 200.0, &[], &besu, |stages| stages.reads_ns);
-        self.time(("erigon", "EVM"), 42.0, ACCESS, &usual, evm);
-        self.time(("erigon", "root"), 117.0, &[], &usual, root);
-        self.time(("erigon", "writing"), 409.0, WRITE, &usual, written);
-        self.time((DEFAULT, "Monad's block 19000099"), 62.9, &[], &monad, whole);
-        self.time((DEFAULT, "Monad's block 19000099, senders"), 2.3, &[], &monad, |stages| {
-            stages.recovery_ns
-        });
-        self.time((DEFAULT, "Monad's block 19000099, execution"), 42.8, &[], &monad, |stages| {
+        self.time("geth", "block 24038081, root", 10.9, CHILD, &geth.in_memory(), root);
+        self.time("geth", "block 24038081", 97.6, &[], &geth, whole);
+        self.time("geth", "block 24038081, EVM", 73.2, &[], &geth, evm);
+        self.time("geth", "block 24038081, reads", 6.0, &[], &geth, |stages| stages.reads_ns);
+        self.time("besu", "block 24545545, root", 43.4, CHILD, &besu.in_memory(), root);
+        self.time("besu", "block 24545545", 633.0, &[], &besu, whole);
+        self.time("besu", "block 24545545, reads", 200.0, &[], &besu, |stages| stages.reads_ns);
+        self.time("erigon", "EVM", 42.0, ACCESS, &usual, evm);
+        self.time("erigon", "root", 117.0, &[], &usual, root);
+        self.time("erigon", "writing", 409.0, WRITE, &usual, written);
+        self.time(DEFAULT, "Monad's block 19000099", 62.9, &[], &monad, whole);
+        self.time(DEFAULT, "Monad's block 19000099, senders", 2.3, &[], &monad, |stages| stages.recovery_ns);
+        self.time(DEFAULT, "Monad's block 19000099, execution", 42.8, &[], &monad, |stages| {
             stages.reads_ns + stages.evm_ns
         });
-        self.time((DEFAULT, "Monad's block 19000099, root"), 13.25, &[], &monad, root);
+        self.time(DEFAULT, "Monad's block 19000099, root", 13.25, &[], &monad, root);
         for (mgas, published) in [(21.0, 93.0), (30.0, 123.0), (57.0, 188.0)] {
             let blocks = Blocks::new(stream.blocks(mgas))?;
             let mean = move |all: &Profiles| {
@@ -279,7 +284,8 @@ impl Figures {
             ("erigon", "21454, root", 30.0, 67.6, root),
         ] {
             self.time(
-                (client, &format!("later: {mgas} Mgas in {source}")),
+                client,
+                &format!("later: {mgas} Mgas in {source}"),
                 ms,
                 &[],
                 &Blocks::new(stream.blocks(mgas))?,
@@ -295,7 +301,7 @@ impl Figures {
             ("reth", "1 Ggas with lists in 26248", Algorithm::AccessList, 16, 4_230.0),
         ] {
             let blocks = large.on(algorithm, cores);
-            self.add((client, &format!("later: {case}")), (rate, "Mgas/s"), &[], move |profile| {
+            self.add(client, &format!("later: {case}"), rate, "Mgas/s", &[], move |profile| {
                 3e5 / blocks.mean_ms(profile, whole)
             });
         }
@@ -311,7 +317,7 @@ impl Figures {
         ] {
             let algorithm = if kind == Worst::Overwrites { Algorithm::Serial } else { Algorithm::AccessList };
             let blocks = Blocks::worst(kind)?.on(algorithm, CORES);
-            self.add((client, &format!("later: {case}")), (time_us, "us"), &[], move |profile| {
+            self.add(client, &format!("later: {case}"), time_us, "us", &[], move |profile| {
                 1e3 * blocks.mean_ms(profile, whole) / f64::from(blocks::OPERATIONS)
             });
         }

@@ -66,10 +66,10 @@ impl Limits {
         let store = page::open(&lab.runs.join(&self.scenario))?;
         let answers = find::answer(&question, &store, lab.jobs, &Progress::default(), &|| 0.0)?;
         if self.network_models {
-            let runner = (&store, &RunOptions::new(lab.jobs, &|| 0.0), &Progress::default());
+            let options = RunOptions::new(lab.jobs, &|| 0.0);
             return Ok(network_models::sentence(
                 "the limit",
-                &network_models::of_limits(&question, &answers, runner)?[0],
+                &network_models::of_limits(&question, &answers, &store, &options, &Progress::default())?[0],
             ));
         }
         files.extend(self.plot.iter().map(|file| (file.clone(), figures::figure(&question, &answers).svg)));

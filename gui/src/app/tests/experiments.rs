@@ -123,7 +123,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     let progress = Progress::default();
     let options = RunOptions::new(NonZeroUsize::MIN, &|| 0.0);
     let mut answers = find::answer_with(&question, &store, &options, &progress).expect("it runs");
-    add_ranges(&question, &mut answers, Scope::Tails, (&store, &options, &progress), None).expect("it runs");
+    add_ranges(&question, &mut answers, Scope::Tails, &store, &options, &progress, None).expect("it runs");
     assert_eq!(progress.made.load(Ordering::Relaxed), 0);
     let needed = answers[0].limit.as_ref().expect("a limit").ends().0;
     assert!(needed > 1.0 && has(&window, &format!("4 s is {needed}")), "{needed}");

@@ -34,7 +34,7 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
         let mut answers = answer_with(&question, store, options, progress)?;
         if !task.extras.skips_ranges {
             let scope = if task.network_models { Scope::All } else { Scope::Tails };
-            network_models::add_ranges(&question, &mut answers, scope, (store, options, progress), None)?;
+            network_models::add_ranges(&question, &mut answers, scope, store, options, progress, None)?;
         }
         Ok(answers)
     })?;

@@ -4,7 +4,7 @@ use crate::commands::sweep::emit::{JobFile, absolute, command, repeated};
 use crate::commands::sweep::progress::{jobs_or_cores, time_left, with_progress};
 use crate::commands::sweep::{duration, of_merge};
 use crate::failure::Failure;
-use crate::task::{Engine, QuestionRuns};
+use crate::task::{JobArray, QuestionRuns};
 use sim_core::scenario::{Changes, shipped};
 use sim_core::sweep::find::{FindError, Progress, page};
 use sim_core::sweep::store::StoreError;
@@ -104,7 +104,7 @@ impl QuestionRuns {
     /// Prints the job file of a question. `question` is its subcommand with the arguments that only it has.
     pub fn emit(
         &self,
-        (engine, shards): (Engine, NonZeroUsize),
+        JobArray { engine, shards }: JobArray,
         mut question: Vec<String>,
         file: &Path,
         changes: &Changes,

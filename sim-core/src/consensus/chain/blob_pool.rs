@@ -128,8 +128,10 @@ impl BlobPool {
     /// Empty pools.
     pub fn new(
         plan: BlobPoolPlan,
-        (blobs, others): (BlobPlan, OtherBlobs),
-        [senders, builders]: [Vec<NodeId>; 2],
+        blobs: BlobPlan,
+        others: OtherBlobs,
+        senders: Vec<NodeId>,
+        builders: Vec<NodeId>,
     ) -> Self {
         Self {
             plan,

@@ -23,7 +23,7 @@ use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::SortedMap;
 use crate::kernel::time::{SimDuration, SimTime};
-use crate::net::fabric::Fabric;
+use crate::net::fabric::{DirectMessage, Fabric};
 use crate::net::items::Slot;
 use crate::net::message::{Channel, MessageKind};
 use crate::workload::Pricing;
@@ -32,7 +32,9 @@ use crate::workload::Pricing;
 macro_rules! cx {
     ($chain:expr, $host:expr, $now:expr, $node:expr) => {
         &mut $crate::consensus::chain::Context::new(
-            ($chain.chain, &$chain.plan, &$chain.schedule),
+            $chain.chain,
+            &$chain.plan,
+            &$chain.schedule,
             &mut $chain.ledger,
             &mut $chain.core,
             $host,
@@ -61,10 +63,17 @@ pub(in crate::consensus) struct Core {
     pub records: Option<SortedMap<u32, SlotRecord>>,
 }
 
+/// A node with its class of validation.
+#[derive(Clone, Copy, Debug)]
+pub struct Validator {
+    pub node: NodeId,
+    pub validation: Validation,
+}
+
 impl Core {
-    /// A node with its class of validation.
-    pub fn validator(&self, node: NodeId) -> (NodeId, Validation) {
-        (node, self.validators.of(node))
+    /// Looks up a node's class of validation.
+    pub fn validator(&self, node: NodeId) -> Validator {
+        Validator { node, validation: self.validators.of(node) }
     }
 
     /// Notes the costs of a block that its ledger entry lacks.
@@ -123,8 +132,14 @@ pub(in crate::consensus) struct Context<'a> {
 }
 
 impl<'a> Context<'a> {
+    #[allow(
+        clippy::too_many_arguments,
+        reason = "only `cx!` calls it, with fields that it borrows separately"
+    )]
     pub fn new<D: Dissemination>(
-        (chain, plan, schedule): (u32, &'a SlotsPlan, &'a Schedule),
+        chain: u32,
+        plan: &'a SlotsPlan,
+        schedule: &'a Schedule,
         ledger: &'a mut Ledger,
         core: &'a mut Core,
         host: &'a mut Host<'_, D>,
@@ -210,12 +225,10 @@ impl<'a> Context<'a> {
 
     /// Sends a block, or a message about one, to another node's API.
     pub(super) fn call(&mut self, to: NodeId, channel: Channel, bytes: u64, content: u32, round: u64) {
+        let (from, chain, kind) = (self.node, self.chain, MessageKind::Block);
         self.fabric.send_to(
             self.now,
-            [self.node, to],
-            (MessageKind::Block, bytes),
-            [self.chain, content],
-            round,
+            DirectMessage { from, to, kind, bytes, chain, content, round },
             channel,
         );
     }

@@ -126,7 +126,7 @@ impl Execution {
     /// The time that a node's host takes for `ns` of a block's execution.
     pub fn on_host_ns(&self, fabric: &mut Fabric, node: NodeId, now: SimTime, id: BlockId, ns: u64) -> u64 {
         let threads = self.threads.get(fabric.cost_class(node)).copied().unwrap_or(1);
-        fabric.execution_ns((node, now.0), (id.chain, id.slot.into()), ns, threads)
+        fabric.execution_ns(node, now.0, id.chain, id.slot.into(), ns, threads)
     }
 
     /// An execution that has not begun gets another duration, which may be that of its cost class.

@@ -183,10 +183,10 @@ impl Outlook<'_> {
                     .filter(|ix| *ix != GENESIS);
                 let transactions =
                     recent.map(|ix| self.0.ledger.get(ix).transactions.into()).min().unwrap_or(0);
-                opaque.is_awaited(&self.0.ledger.tree, (before_ns, transactions), settled)
+                opaque.is_awaited(&self.0.ledger.tree, before_ns, transactions, settled)
             }
             (None, Source::Users(users)) => {
-                users.is_awaited((before_ns, last), self.0.plan.inclusion_lists.is_some(), settled)
+                users.is_awaited(before_ns, last, self.0.plan.inclusion_lists.is_some(), settled)
             }
             (None, _) => false,
         }

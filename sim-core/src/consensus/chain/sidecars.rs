@@ -11,13 +11,14 @@
 //! **Source.** EIP-8025 (proofs) and EIP-8146 (access lists). **Checked against** times worked out by hand in `tests/it/sidecars.rs`
 //! and `tests/it/proofs.rs`.
 
+use super::context::Validator;
 use super::payload::ACCESS_LIST;
 use super::progress::OPEN_SLOTS_MAX;
 use super::{Context, Next};
 use crate::chain::tree::BlockIx;
 use crate::consensus::formula::Formula;
 use crate::consensus::ledger::{Ledger, LedgerBlock};
-use crate::consensus::path::{AwaitedBy, SidecarContents, SidecarRule, SidecarSender, Trigger, Validation};
+use crate::consensus::path::{AwaitedBy, SidecarContents, SidecarRule, SidecarSender, Trigger};
 use crate::consensus::slot_record::percentiles;
 use crate::consensus::{PassOn, RunError, SlotRecord};
 use crate::execution::host::ChainTimer;
@@ -260,10 +261,10 @@ impl Sidecars {
     pub fn complete_since(
         &self,
         ix: BlockIx,
-        (node, by): (NodeId, Validation),
+        Validator { node, validation }: Validator,
         step: AwaitedBy,
     ) -> Option<SimTime> {
-        let mut awaited = self.of(ix).filter(|instance| instance.rule.gate(by) == step);
+        let mut awaited = self.of(ix).filter(|instance| instance.rule.gate(validation) == step);
         awaited.try_fold(SimTime::ZERO, |latest, instance| Some(latest.max(instance.complete[node.index()]?)))
     }
 
@@ -283,9 +284,13 @@ impl Sidecars {
     }
 
     /// A node has executed a block. Returns whether it must still wait.
-    pub fn hold(&mut self, ix: BlockIx, (node, by): (NodeId, Validation)) -> bool {
-        let lacks = self.complete_since(ix, (node, by), AwaitedBy::Verification).is_none();
-        self.open.get_mut(&ix).filter(|_| lacks).map(|open| open.holds[node.index()] = Hold::Held).is_some()
+    pub fn hold(&mut self, ix: BlockIx, validator: Validator) -> bool {
+        let lacks = self.complete_since(ix, validator, AwaitedBy::Verification).is_none();
+        self.open
+            .get_mut(&ix)
+            .filter(|_| lacks)
+            .map(|open| open.holds[validator.node.index()] = Hold::Held)
+            .is_some()
     }
 
     /// Whether a node has executed a block and waits for its sidecars.
@@ -294,22 +299,22 @@ impl Sidecars {
     }
 
     /// Ends that wait if the node has them now.
-    pub fn release(&mut self, ix: BlockIx, (node, by): (NodeId, Validation)) -> bool {
-        let is_over =
-            self.holds(ix, node) && self.complete_since(ix, (node, by), AwaitedBy::Verification).is_some();
+    pub fn release(&mut self, ix: BlockIx, validator: Validator) -> bool {
+        let is_over = self.holds(ix, validator.node)
+            && self.complete_since(ix, validator, AwaitedBy::Verification).is_some();
         self.open
             .get_mut(&ix)
             .filter(|_| is_over)
-            .map(|open| open.holds[node.index()] = Hold::Released)
+            .map(|open| open.holds[validator.node.index()] = Hold::Released)
             .is_some()
     }
 
     /// Until when a node's execution or verification of a block had to wait.
-    pub fn awaited_until(&self, ix: BlockIx, (node, by): (NodeId, Validation)) -> Option<SimTime> {
-        let was_held = self.open.get(&ix)?.holds[node.index()] == Hold::Released;
+    pub fn awaited_until(&self, ix: BlockIx, validator: Validator) -> Option<SimTime> {
+        let was_held = self.open.get(&ix)?.holds[validator.node.index()] == Hold::Released;
         self.complete_since(
             ix,
-            (node, by),
+            validator,
             if was_held { AwaitedBy::Verification } else { AwaitedBy::Execution },
         )
     }

@@ -109,8 +109,11 @@ pub(crate) struct Attestations {
 impl Attestations {
     /// Nobody has attested yet. `candidates`: by subnet, the members with stake that may aggregate; none is empty.
     pub fn new(
-        (clock, epochs, schedule): (&SlotsPlan, &EpochsPlan, &Schedule),
-        (first_subnet, candidates): (u32, Vec<Vec<NodeId>>),
+        clock: &SlotsPlan,
+        epochs: &EpochsPlan,
+        schedule: &Schedule,
+        first_subnet: u32,
+        candidates: Vec<Vec<NodeId>>,
         verifiers: Verifiers,
     ) -> Self {
         Self {

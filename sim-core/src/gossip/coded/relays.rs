@@ -49,7 +49,7 @@ impl Relays {
     }
 
     /// The node at step `place` of `count` equal steps around all nodes but `except`, from `turn` on.
-    pub fn at(&self, except: NodeId, turn: u64, (place, count): (u32, u32)) -> NodeId {
+    pub fn at(&self, except: NodeId, turn: u64, place: u32, count: u32) -> NodeId {
         let nodes = self.prefix_sums.len() as u32 - 1;
         let excluded_weight = self.weight(except.0);
         let all = u128::from(self.prefix_sums[nodes as usize] - excluded_weight);
@@ -87,7 +87,8 @@ impl Tree {
     pub fn new(
         fabric: &Fabric,
         relays: &Relays,
-        (producer, relay): (NodeId, NodeId),
+        producer: NodeId,
+        relay: NodeId,
         part: Slot,
         fan_out: Option<u32>,
     ) -> Self {

@@ -6,7 +6,7 @@ use crate::gossip::params::Pushing;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::time::SimDuration;
-use crate::net::fabric::{Fabric, Queueing};
+use crate::net::fabric::{Fabric, Queueing, Sending};
 use crate::net::items::Slot;
 
 /// Most items in an announcement (go-libp2p-pubsub, `GossipSubMaxIHaveLength`).
@@ -58,7 +58,7 @@ impl Gossipsub {
                 if fabric.shares_uplinks() {
                     let is_meshed = self.mesh.peers(node.0).contains(&peer.0);
                     let queueing = if is_meshed { Queueing::InOrder } else { Queueing::Seldom };
-                    fabric.queue_body(now, node, &[peer.0], slot, NOBODY, (true, queueing));
+                    fabric.queue_body(now, node, &[peer.0], slot, NOBODY, Sending { pulled: true, queueing });
                     continue;
                 }
                 let (to, since_ns) = (peer.0, now.time.0);

@@ -158,11 +158,11 @@ impl Inboxes {
     }
 
     /// Keeps for the decomposition of time how long a copy or a part of a tracked item has waited.
-    pub fn note_wait(&mut self, (slot, node): (Slot, NodeId), arrive_ns: u64, host_ns: u64) {
+    pub fn note_wait(&mut self, slot: Slot, node: NodeId, arrive_ns: u64, host_ns: u64) {
         self.waits_ns.entry(slot.0).or_default().insert((node.0, arrive_ns), host_ns);
     }
 
-    pub fn wait_ns(&self, (slot, node): (Slot, NodeId), arrive_ns: u64) -> u64 {
+    pub fn wait_ns(&self, slot: Slot, node: NodeId, arrive_ns: u64) -> u64 {
         self.waits_ns.get(&slot.0).and_then(|all| all.get(&(node.0, arrive_ns))).copied().unwrap_or(0)
     }
 

@@ -245,7 +245,8 @@ impl MaxMin {
     /// Takes the first such message out of a connection's send queue that has at least `kept_bytes` ahead of it.
     pub fn withdraw(
         &mut self,
-        (node, to): (usize, u32),
+        node: usize,
+        to: u32,
         kept_bytes: u64,
         is_match: impl Fn(&Outgoing) -> bool,
     ) -> Option<Outgoing> {
@@ -801,7 +802,7 @@ mod tests {
         }
         net.settle(0);
         assert_eq!([0, 1].map(|node| net.free_ns(node, 0)), [630 * MS, 0]);
-        assert!(net.withdraw((0, 2), 0, |queued| queued.line_ns == 160 * MS).is_some());
+        assert!(net.withdraw(0, 2, 0, |queued| queued.line_ns == 160 * MS).is_some());
         assert_eq!(net.free_ns(0, 0), 470 * MS);
         // The first message shares the uplink and ends after 20 ms, when the one behind it has expired.
         net.streams[0].due_ns = 20 * MS;

@@ -421,7 +421,7 @@ impl Fabric {
         }
         let mut arrival = self.arrival_of(&landed);
         arrival.forwarded_ns = landed.event.time.0;
-        self.note_host_wait((slot, node), landed.arrive_ns, self.host_ns);
+        self.note_host_wait(slot, node, landed.arrive_ns, self.host_ns);
         if let Some(ways) = self.parts.whole_mut(slot).and_then(|whole| whole.ways.as_mut()) {
             ways.by_part[number as usize].push((node.0, arrival));
         }
@@ -452,7 +452,7 @@ impl Fabric {
         if let Some(landed) = self.parts.landed {
             let mut arrival = self.arrival_of(&landed);
             arrival.delivered_ns = 0;
-            self.note_host_wait((slot, node), landed.arrive_ns, self.host_ns);
+            self.note_host_wait(slot, node, landed.arrive_ns, self.host_ns);
             if self.ways(slot).is_some() {
                 // Nodes may complete each other's items, so the producer counts as the sender; `ways` has the details.
                 arrival = arrival.sent_by(NodeId(self.item(slot).id.producer));

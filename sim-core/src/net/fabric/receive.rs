@@ -170,17 +170,17 @@ impl Fabric {
 
     /// Notes for the decomposition of time that a copy or a part of a tracked item waited for the host.
     #[inline]
-    pub(super) fn note_host_wait(&mut self, place: (Slot, NodeId), arrive_ns: u64, host_ns: u64) {
+    pub(super) fn note_host_wait(&mut self, slot: Slot, node: NodeId, arrive_ns: u64, host_ns: u64) {
         if let Some(inboxes) = self.inboxes.as_mut().filter(|_| host_ns > 0) {
-            inboxes.note_wait(place, arrive_ns, host_ns);
+            inboxes.note_wait(slot, node, arrive_ns, host_ns);
         }
     }
 
     /// For how long the first copy of a tracked item, or a part of it, waited for a node's host, ns.
-    pub(crate) fn host_wait_ns(&self, place: (Slot, NodeId), arrival: &Arrival) -> u64 {
+    pub(crate) fn host_wait_ns(&self, slot: Slot, node: NodeId, arrival: &Arrival) -> u64 {
         // Two parts can arrive at the same time.
         let most_ns = arrival.delivered_ns - arrival.down_start_ns;
-        self.inboxes.as_ref().map_or(0, |inboxes| inboxes.wait_ns(place, arrival.arrive_ns).min(most_ns))
+        self.inboxes.as_ref().map_or(0, |inboxes| inboxes.wait_ns(slot, node, arrival.arrive_ns).min(most_ns))
     }
 
     #[inline(always)]
@@ -408,7 +408,7 @@ impl Fabric {
         let arrive_ns = self.items.arrivals(slot)[index].arrive_ns;
         let down_start_ns = self.down_start_ns(event, arrive_ns, at_ns - self.host_ns);
         self.items.note_delivered(slot, index, at_ns, down_start_ns);
-        self.note_host_wait((slot, event.destination()), arrive_ns, self.host_ns);
+        self.note_host_wait(slot, event.destination(), arrive_ns, self.host_ns);
     }
 
     #[inline(never)]
@@ -452,6 +452,6 @@ impl Fabric {
         arrival.shared_ns = message.shared_ns;
         arrival.latency_ns = u32::try_from(message.arrive_ns - message.up_finish_ns).unwrap_or(u32::MAX);
         self.items.note_arrival(slot, node.index(), arrival);
-        self.note_host_wait((slot, node), message.arrive_ns, message.host_ns);
+        self.note_host_wait(slot, node, message.arrive_ns, message.host_ns);
     }
 }

@@ -19,6 +19,26 @@ use crate::net::message::Channel;
 /// How many direct messages ahead a record is prefetched.
 const DIRECT_AHEAD: usize = 4;
 
+/// How the copies of an item are sent.
+#[derive(Clone, Copy)]
+pub(crate) struct Sending {
+    /// The receivers asked for them.
+    pub pulled: bool,
+    pub queueing: Queueing,
+}
+
+/// A message from one node to another. [`Fabric::send_direct`] explains the fields.
+#[derive(Clone, Copy)]
+pub(crate) struct DirectMessage {
+    pub from: NodeId,
+    pub to: NodeId,
+    pub kind: MessageKind,
+    pub bytes: u64,
+    pub chain: u32,
+    pub content: u32,
+    pub round: u64,
+}
+
 impl Fabric {
     /// Sends an item's body to each of `targets` in order.
     #[inline]
@@ -31,7 +51,7 @@ impl Fabric {
         except: NodeId,
         pulled: bool,
     ) {
-        self.queue_body(now, from, targets, slot, except, (pulled, Queueing::InOrder));
+        self.queue_body(now, from, targets, slot, except, Sending { pulled, queueing: Queueing::InOrder });
     }
 
     /// The same with a rule for the copies that have to wait in a send queue.
@@ -43,7 +63,7 @@ impl Fabric {
         targets: &[u32],
         slot: Slot,
         except: NodeId,
-        (pulled, queueing): (bool, Queueing),
+        Sending { pulled, queueing }: Sending,
     ) {
         self.note_forwarded(from, slot, now);
         let hot = &mut self.nodes[from.index()];
@@ -139,7 +159,7 @@ impl Fabric {
     pub(crate) fn withdraw(&mut self, [from, to]: [NodeId; 2], slot: Slot, buffer_bytes: u64) -> bool {
         let Some(Sharing::Ends(links)) = &mut self.sharing else { return false };
         let is_copy = |message: &Outgoing| message.aux < wire::DIRECT && message.payload == slot.0;
-        let copy = links.withdraw((from.index(), to.0), buffer_bytes, is_copy);
+        let copy = links.withdraw(from.index(), to.0, buffer_bytes, is_copy);
         copy.inspect(|copy| self.unsend(copy)).is_some()
     }
 
@@ -519,19 +539,12 @@ impl Fabric {
         content: u32,
         round: u64,
     ) -> u32 {
-        self.send_to(now, [from, to], (kind, bytes), [chain, content], round, Channel::PeerToPeer)
+        self.send_to(now, DirectMessage { from, to, kind, bytes, chain, content, round }, Channel::PeerToPeer)
     }
 
     /// The same on any of the connections between the two.
-    pub(crate) fn send_to(
-        &mut self,
-        now: Moment,
-        [from, to]: [NodeId; 2],
-        (kind, bytes): (MessageKind, u64),
-        [chain, content]: [u32; 2],
-        round: u64,
-        channel: Channel,
-    ) -> u32 {
+    pub(crate) fn send_to(&mut self, now: Moment, message: DirectMessage, channel: Channel) -> u32 {
+        let DirectMessage { from, to, kind, bytes, chain, content, round } = message;
         let key = round ^ u64::from(chain) << 40 ^ (kind as u64) << 48 ^ u64::from(wire::DIRECT) << 56;
         let record = Direct {
             from,

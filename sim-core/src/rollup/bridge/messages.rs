@@ -123,7 +123,9 @@ impl Messages {
                 (report, false),
             ),
         };
-        local.is_some_and(|message| self.receive(venues, transfers, message))
+        local.is_some_and(|(report, is_acknowledgement)| {
+            self.receive(venues, transfers, report, is_acknowledgement)
+        })
     }
 
     /// The report that has arrived with this content, if it is new to its receiver.
@@ -133,15 +135,16 @@ impl Messages {
         transfers: &mut Transfers,
         content: u32,
     ) -> Option<Report> {
-        let message = self.in_flight.take(content);
-        self.receive(venues, transfers, message).then_some(message.0)
+        let (report, is_acknowledgement) = self.in_flight.take(content);
+        self.receive(venues, transfers, report, is_acknowledgement).then_some(report)
     }
 
     fn receive(
         &mut self,
         venues: &mut Venues<'_>,
         transfers: &mut Transfers,
-        (report, is_acknowledgement): (Report, bool),
+        report: Report,
+        is_acknowledgement: bool,
     ) -> bool {
         let key = (report.number, report.message);
         if is_acknowledgement {

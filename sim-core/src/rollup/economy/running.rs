@@ -118,7 +118,8 @@ impl RunningEconomy {
         sites: &mut dyn SitesMut,
         machines: &mut dyn Machines,
         now: Moment,
-        (fleet, events): (usize, Vec<Event>),
+        fleet: usize,
+        events: Vec<Event>,
     ) -> Result<(), RunError> {
         let (first, venues) =
             (self.directory.first_of(fleet), &mut Venues::new(sites, &self.directory, machines, now));

@@ -102,11 +102,7 @@ impl State {
 
     /// This state, with the funds and the liquidity that can move where they are in a state of another economy. Venues are matched by
     /// name, and one that the other lacks keeps its shares.
-    pub fn continuing(
-        &self,
-        (terms, plan): (&Terms, EquilibriumModel),
-        (other, of_other): (&Self, &Terms),
-    ) -> Self {
+    pub fn continuing(&self, terms: &Terms, plan: EquilibriumModel, other: &Self, of_other: &Terms) -> Self {
         let position = |venue: &Venue| terms.fleet_in(venue, of_other).get(venue.rollup as usize).copied();
         let (mut state, matches) = (self.clone(), terms.venues.iter().map(position).collect::<Vec<_>>());
         let moved = |shares: &[f64], there: &dyn Fn(usize) -> f64| -> Vec<f64> {

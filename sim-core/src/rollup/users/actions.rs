@@ -185,24 +185,19 @@ impl Actions {
     }
 
     /// A leg with this share of an operation has crossed a bridge.
-    pub(super) fn on_leg_arrived(
-        &mut self,
-        prices: Prices<'_, '_>,
-        (trip, share): (u32, f64),
-        by: &Transfer,
-    ) {
+    pub(super) fn on_leg_arrived(&mut self, prices: Prices<'_, '_>, trip: u32, share: f64, by: &Transfer) {
         let Some(mut pending) = self.travelling.remove(&trip) else { return };
         self.charge_transfer(prices, &mut pending, by, share);
         self.travelling.insert(trip, pending);
     }
 
-    pub(super) fn on_leg_swapped(&mut self, prices: Prices<'_, '_>, (trip, share): (u32, f64), tx: TxRef) {
+    pub(super) fn on_leg_swapped(&mut self, prices: Prices<'_, '_>, trip: u32, share: f64, tx: TxRef) {
         let Some(mut pending) = self.travelling.remove(&trip) else { return };
         self.charge_call(prices, &mut pending, tx, share);
         self.travelling.insert(trip, pending);
     }
 
-    pub(super) fn on_trip_ended(&mut self, now_ns: u64, (trip, is_served): (u32, bool)) {
+    pub(super) fn on_trip_ended(&mut self, now_ns: u64, trip: u32, is_served: bool) {
         self.travelling.remove(&trip).into_iter().for_each(|pending| self.end(now_ns, pending, is_served));
     }
 

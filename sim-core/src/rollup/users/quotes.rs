@@ -175,21 +175,21 @@ impl Quotes {
         let cx = &mut venues.context(venue);
         for rpc_node in 0..self.known.len() {
             let to = cx.core.rpc_nodes[rpc_node].node;
-            if let Some(local) =
+            if let Some((rpc_node, published)) =
                 self.messages.send(cx, from, to, bytes, round, (rpc_node, Arc::clone(&published)))
             {
-                self.receive(now_ns, local);
+                self.receive(now_ns, rpc_node, published);
             }
         }
         published.interval_ns
     }
 
     pub fn on_message(&mut self, now_ns: u64, content: u32) {
-        let message = self.messages.take(content);
-        self.receive(now_ns, message);
+        let (rpc_node, published) = self.messages.take(content);
+        self.receive(now_ns, rpc_node, published);
     }
 
-    fn receive(&mut self, now_ns: u64, (rpc_node, published): (usize, Arc<Published>)) {
+    fn receive(&mut self, now_ns: u64, rpc_node: usize, published: Arc<Published>) {
         let (known, delay_ns) =
             (&mut self.known[rpc_node][published.venue as usize], now_ns - published.sent_ns);
         known.count += 1;

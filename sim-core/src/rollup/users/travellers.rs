@@ -283,8 +283,13 @@ impl Trips {
         let (first, origins) = (site.accounts.first_traveller(number), site.accounts.of_travellers);
         // Accounts are used round-robin, each at a single RPC node, which tracks its nonces.
         let turn = draws % (plan.accounts / origins).max(1) * origins + origin;
-        let route =
-            route(bridges, plan.policy, (pools, config.plan.pool_fee()), home, target, zero_for_one, amount);
+        let route = route(
+            bridges,
+            plan.policy,
+            pools,
+            config.plan.pool_fee(),
+            WantedSwap { home, target, zero_for_one, amount },
+        );
         let target = route.iter().max_by_key(|(_, part, _)| *part).map_or(target, |(rollup, _, _)| *rollup);
         let gain = math::exp(if zero_for_one { log } else { -log });
         let is_shared = |venue: u32| {
@@ -552,15 +557,21 @@ impl Trips {
     }
 }
 
-/// Where an operation leads: rollups, parts, and what each is quoted to yield there. `pools` holds the pair's pool on every rollup.
-fn route(
-    bridges: &[BridgePlan],
-    policy: PolicyPlan,
-    (pools, pool_fee): (&[Reserves], amm::Fee),
+/// A swap that a user of the rollup `home` wants to make on `target`.
+struct WantedSwap {
     home: u32,
     target: u32,
     zero_for_one: bool,
     amount: U256,
+}
+
+/// Where an operation leads: rollups, parts, and what each is quoted to yield there. `pools` holds the pair's pool on every rollup.
+fn route(
+    bridges: &[BridgePlan],
+    policy: PolicyPlan,
+    pools: &[Reserves],
+    pool_fee: amm::Fee,
+    WantedSwap { home, target, zero_for_one, amount }: WantedSwap,
 ) -> Vec<(u32, U256, U256)> {
     let fee_ppb = policy.bridge().map_or(0, |b| bridges[b as usize].kind.fee_ppb());
     let parts = match policy {

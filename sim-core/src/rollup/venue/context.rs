@@ -11,7 +11,7 @@ use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::kernel::ids::NodeId;
 use crate::kernel::time::SimDuration;
-use crate::net::fabric::Fabric;
+use crate::net::fabric::{DirectMessage, Fabric};
 use crate::net::message::{Channel, MessageKind};
 
 /// A [`Host`] without its type parameter.
@@ -91,7 +91,8 @@ impl<'a> Context<'a> {
     ) {
         let chain = self.core.config.chain;
         let channel = if kind == MessageKind::Transactions { Channel::Users } else { Channel::PeerToPeer };
-        self.machines.fabric().send_to(self.now, [from, to], (kind, bytes), [chain, content], round, channel);
+        let message = DirectMessage { from, to, kind, bytes, chain, content, round };
+        self.machines.fabric().send_to(self.now, message, channel);
     }
 
     /// Queues a block on the CPU of a sequencer or a follower. `stages` holds its time by cost class.
@@ -108,8 +109,15 @@ impl<'a> Context<'a> {
 
     /// The time that a node's host takes for an execution of `ns`, whose factor is drawn by `number`.
     fn on_host_ns(&mut self, node: NodeId, number: u64, ns: u64) -> u64 {
-        let (class, key) = (self.class(node), (self.core.config.chain, number));
-        self.machines.fabric().execution_ns((node, self.now_ns), key, ns, self.core.pricing.threads(class))
+        let (class, chain) = (self.class(node), self.core.config.chain);
+        self.machines.fabric().execution_ns(
+            node,
+            self.now_ns,
+            chain,
+            number,
+            ns,
+            self.core.pricing.threads(class),
+        )
     }
 
     /// A node's entry in the stages of a block.

@@ -440,12 +440,9 @@ impl Core {
             let bodies = block.txs.iter().zip(&block.bodies);
             let transactions =
                 bodies.map(|(tx, body)| Included { call: self.calls.get(tx).map(|call| call.number), body });
-            let usage = Usage::of(
-                application,
-                transactions,
-                (&block.executed, parent.beneficiary),
-                self.pricing.machine(class),
-            );
+            let (timer, cores) = self.pricing.machine(class);
+            let usage =
+                Usage::of(application, transactions, &block.executed, parent.beneficiary, timer, cores);
             self.usage.add(&usage);
         }
     }

@@ -17,7 +17,7 @@ pub(crate) fn hand_over(core: &Core, l1: &mut Chain, txs: Vec<u32>) {
         let (tx, rpc_node) = (&core.txs[handle as usize], core.rpc_node_of(handle));
         let call = core.calls.get(&handle).map(|call| call.number);
         let (kind, submitted_ns, body) = (tx.kind.into(), tx.submitted_ns, core.transaction(handle));
-        users.take_guest((rpc_node.node, rpc_node.region), Guest { handle, kind, call, submitted_ns, body });
+        users.take_guest(rpc_node.node, rpc_node.region, Guest { handle, kind, call, submitted_ns, body });
     }
 }
 

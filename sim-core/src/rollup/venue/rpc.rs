@@ -404,7 +404,7 @@ impl Core {
     fn make_wallet_call(&mut self, tx: &Tx) -> Result<(), Skipped> {
         let (config, rpc_node) = (&self.config, &self.rpc_nodes[usize::from(tx.rpc_node)]);
         let Some(application) = config.economy.application() else { return Ok(()) };
-        let (user, random) = ((self.sender(tx), tx.nonce.into()), rpc_node.random(field::CALL, tx.draws));
+        let (sender, random) = (self.sender(tx), rpc_node.random(field::CALL, tx.draws));
         let (head, height, base_fee_wei) = match self.active.get(self.place(tx.rollup)) {
             Some(rollup) => (rollup.state.clone(), rollup.height, rollup.base_fee_wei),
             None => (config.genesis_of(tx.rollup), 0, config.first_prices(tx.rollup).base_fee_wei),
@@ -423,7 +423,7 @@ impl Core {
         let outlook = Outlook { head: &head, settled: &head, next, block_gas_limit: rules.gas_limit };
         let wallets =
             self.wallets.entry(tx.rollup).or_insert_with(|| Wallets::on_rollup(application.clone()));
-        let (number, call) = wallets.next(user, random, outlook)?;
+        let (number, call) = wallets.next(sender, tx.nonce.into(), random, outlook)?;
         let is_generated = application.plan().has_generators();
         self.calls.insert(
             self.txs.len() as u32,

@@ -77,7 +77,7 @@ pub(super) fn block_after(model: &Model, chain: &ChainModel, span_ns: f64) -> Vo
             if sent.transactions < full.transactions { sent } else { full }
         }
         WorkloadPlan::Fill(kind) => {
-            let layout = Layout::new((*kind, chain.limits.fork), gas_limit, room, chain.initial_base_fee_wei);
+            let layout = Layout::new(*kind, chain.limits.fork, gas_limit, room, chain.initial_base_fee_wei);
             let (transactions, gas) = (layout.transactions() as f64, layout.gas() as f64);
             let slots = match kind.work() {
                 FillPlan::Storage | FillPlan::Worst => gas / 2_200.0,

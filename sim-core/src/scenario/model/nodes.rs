@@ -43,7 +43,7 @@ impl NodesModel {
         state: &StateModel,
     ) -> Result<Pricing, ProfileError> {
         let hardware = self.hardware.iter().map(|(class, _)| class);
-        Pricing::with_state((execution, state), hardware, &self.clients, &self.client_of)
+        Pricing::with_state(execution, state, hardware, &self.clients, &self.client_of)
     }
 
     /// The client of a hardware class's nodes; `None` if all nodes run the same one.

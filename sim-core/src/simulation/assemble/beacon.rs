@@ -110,7 +110,7 @@ impl Builder<'_> {
             .blob_pool
             .clone()
             .zip(chain.blobs.clone().zip(others))
-            .map(|(pool, blobs)| BlobPool::new(pool, blobs, [senders, all_builders]));
+            .map(|(pool, (blobs, others))| BlobPool::new(pool, blobs, others, senders, all_builders));
         let verifiers =
             || Verifiers::new(model.nodes.hardware.iter().map(|(class, _)| class), model.nodes.count);
         if let Some(market) = &mut state.offers {
@@ -121,9 +121,16 @@ impl Builder<'_> {
         }
         let epochs =
             beacon.epochs.as_ref().zip(self.committees[index].as_ref()).map(|(epochs, committees)| {
-                let subnets = (self.first_subnets[index][1], committees.candidates.clone());
-                let attestations =
-                    Attestations::new((&state.plan, epochs, &state.schedule), subnets, verifiers());
+                let (first_subnet, candidates) =
+                    (self.first_subnets[index][1], committees.candidates.clone());
+                let attestations = Attestations::new(
+                    &state.plan,
+                    epochs,
+                    &state.schedule,
+                    first_subnet,
+                    candidates,
+                    verifiers(),
+                );
                 // Rollups post their last batches after the measured slots.
                 let posting =
                     if model.rollups.iter().any(|fleet| fleet.l1 == state.chain) { epochs.slots } else { 0 };

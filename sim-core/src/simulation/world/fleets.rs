@@ -102,7 +102,7 @@ impl<D: Dissemination> World<D> {
         let events = std::mem::take(&mut fleet.events);
         let mut sites = FleetsOf::new(&mut self.chains[..], self.l1_venue.as_deref_mut());
         let position = chain - sites.first;
-        economy.handle(&mut sites, host, now, (position, events))?;
+        economy.handle(&mut sites, host, now, position, events)?;
         if let Some((venue, l1)) = with_l1(&mut self.chains, &mut self.l1_venue, last) {
             venue.hand_over(l1);
         }

@@ -130,7 +130,7 @@ impl Levers {
             }
             let ((execution, state), hardware) =
                 (&self.original[chain], nodes.hardware.iter().map(|(class, _)| class));
-            Pricing::with_state((&settings.applied_to(execution), state), hardware, clients, &nodes.client_of)
+            Pricing::with_state(&settings.applied_to(execution), state, hardware, clients, &nodes.client_of)
                 .expect("the profiles were in use before")
         };
         let mut pricing = priced(self.common);

@@ -286,7 +286,9 @@ pub fn answer_until_cancelled(
 pub(super) fn answer_again(
     question: &Question,
     earlier: &[&Answer],
-    (store, options, progress): (&Store, &RunOptions<'_>, &Progress),
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
     cancel: Option<&AtomicBool>,
 ) -> Result<Vec<Answer>, FindError> {
     progress.wanted.fetch_add(earlier.len(), Ordering::Relaxed);

@@ -187,15 +187,13 @@ impl Deployed {
         let (mut reasons, mut note) = (Vec::new(), None);
         // In the next block, because some contracts do more in a block's first call.
         let second_ns = 1_000_000_000;
-        let on = (
-            &self.setup.state,
-            NextBlock {
-                height: 1,
-                time_ns: second_ns,
-                slot_ns: second_ns,
-                base_fee_wei: trials.site.base_fee_wei,
-            },
-        );
+        let state = &self.setup.state;
+        let block = NextBlock {
+            height: 1,
+            time_ns: second_ns,
+            slot_ns: second_ns,
+            base_fee_wei: trials.site.base_fee_wei,
+        };
         for trial in 0..TRIALS {
             let index =
                 uniform_below(draw(trial, Purpose::CONTENT, 9 << 32, 0), self.accounts().into()) as u32;
@@ -206,7 +204,7 @@ impl Deployed {
                 .call(&mut self.caller(index, DrawRng::new(trial, Purpose::CONTENT, 10 << 32)));
             self.setup.check_callee(path, &planned.to, call.to, &call.input)?;
             if planned.is_generator {
-                let generated = trials.generate(on, sender, &call, name, &Memory::new(), trial);
+                let generated = trials.generate(state, block, sender, &call, name, &Memory::new(), trial);
                 let generated = generated
                     .and_then(|returned| returned.map(|generated| generated.in_run(name)).transpose());
                 let Some(generated) = generated.map_err(|problem| ApplicationError::new(path, problem))?
@@ -223,7 +221,7 @@ impl Deployed {
                         Some(format!("`{name}` returns a call with data to {}, which has no code", call.to));
                 }
             }
-            let balance = on.0.balance(sender);
+            let balance = state.balance(sender);
             if balance < call.value {
                 let problem = format!("its sender has {balance} wei, which is less than the value");
                 let key = if planned.is_generator { "call" } else { "value" };
@@ -233,14 +231,14 @@ impl Deployed {
             call.gas_limit = given.unwrap_or(trials.site.gas_max());
             let estimate = match given {
                 Some(_) => trials
-                    .run(on, transaction(sender, &call), Rules::Chain)
+                    .run(state, block, transaction(sender, &call), Rules::Chain)
                     .map(|tried| Estimate { gas_limit: given, tried }),
-                None => trials.estimate(on, sender, &call, None, true),
+                None => trials.estimate(state, block, sender, &call, None, true),
             };
             let Estimate { gas_limit, tried } = estimate.map_err(|error| {
                 ApplicationError::new(path, format!("it cannot be executed: {}", cause(&error)))
             })?;
-            let hashing = trials.run(on, transaction(sender, &call), Rules::Hashing);
+            let hashing = trials.run(state, block, transaction(sender, &call), Rules::Hashing);
             preimages.extend(hashing.into_iter().flat_map(|tried| tried.hashed).map(hashed));
             if !tried.receipt.success {
                 reasons.push(reason(&tried.receipt, call.gas_limit, &trials.errors));

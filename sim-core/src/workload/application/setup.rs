@@ -225,7 +225,8 @@ impl Sandbox<'_> {
             (_, true) => (self.trials.site.gas_max(), Rules::Setup(seed)),
             _ => (self.trials.site.gas_max(), Rules::Chain),
         };
-        let run = |rules| self.trials.run(self.on(), TxEnv { gas_limit, ..tx.clone() }, rules);
+        let (state, block) = self.on();
+        let run = |rules| self.trials.run(state, block, TxEnv { gas_limit, ..tx.clone() }, rules);
         let invalid =
             |error| ApplicationError::new(path, format!("{what} cannot be executed: {}", cause(&error)));
         let mut tried = run(rules).map_err(invalid)?;
@@ -464,8 +465,10 @@ impl Sandbox<'_> {
             }
             self.done.check_callee(&path, &step.to, call.to, &call.input)?;
             if step.is_generator {
+                let (state, block) = self.on();
                 let generated = self.trials.generate(
-                    self.on(),
+                    state,
+                    block,
                     sender,
                     &call,
                     &function.name,

@@ -98,7 +98,8 @@ impl Trials {
     /// set-up the median tip too.
     pub fn run(
         &self,
-        (state, block): (&WorldState, NextBlock),
+        state: &WorldState,
+        block: NextBlock,
         transaction: TxEnv,
         rules: Rules<'_>,
     ) -> Result<Tried, ExecuteError> {
@@ -150,7 +151,8 @@ impl Trials {
     /// execution, so a known limit is checked for it only if `is_thorough`.
     pub fn estimate(
         &self,
-        on: (&WorldState, NextBlock),
+        state: &WorldState,
+        block: NextBlock,
         sender: Address,
         call: &Call,
         known: Option<u64>,
@@ -161,7 +163,9 @@ impl Trials {
         // Refunded gas and the gas that callers withhold are needed without being used.
         let needed =
             |tried: &Tried| raised(tried.receipt.block_gas.execution + tried.receipt.block_gas.state);
-        let run = |gas_limit| self.run(on, TxEnv { gas_limit, ..transaction(sender, call) }, Rules::Chain);
+        let run = |gas_limit| {
+            self.run(state, block, TxEnv { gas_limit, ..transaction(sender, call) }, Rules::Chain)
+        };
         let enough = |gas_limit, failed_calls| {
             run(gas_limit).ok().filter(|tried| tried.receipt.success && tried.failed_calls <= failed_calls)
         };
@@ -184,7 +188,8 @@ impl Trials {
     /// the user.
     pub fn generate(
         &self,
-        on: (&WorldState, NextBlock),
+        state: &WorldState,
+        block: NextBlock,
         sender: Address,
         call: &Call,
         name: &str,
@@ -193,7 +198,7 @@ impl Trials {
     ) -> Result<Option<Generated>, String> {
         let failed = |what: String| format!("the generator `{name}` {what}");
         let asking = TxEnv { gas_limit: GENERATOR_GAS, ..transaction(sender, call) };
-        let tried = self.run(on, asking, Rules::Generator(memory, seed));
+        let tried = self.run(state, block, asking, Rules::Generator(memory, seed));
         let Tried { receipt, mut changes, delegations, .. } =
             tried.map_err(|error| failed(format!("cannot run: {}", cause(&error))))?;
         if !receipt.success {

@@ -202,8 +202,10 @@ impl Usage {
     pub fn of<'a>(
         application: &Deployed,
         transactions: impl Iterator<Item = Included<'a>>,
-        (executed, beneficiary): (&ExecutedBlock, Address),
-        (timer, cores): (&BlockTimer, u32),
+        executed: &ExecutedBlock,
+        beneficiary: Address,
+        timer: &BlockTimer,
+        cores: u32,
     ) -> Self {
         let work = executed.trace.work(timer.rates());
         let shared = |number: u32| match executed.trace.location(number) {

@@ -123,7 +123,8 @@ impl Wallets {
     /// A user's transaction with this nonce, and the position in the plan of its call. After a failure, it is a mere sample.
     pub fn next(
         &mut self,
-        (index, nonce): (u32, u64),
+        index: u32,
+        nonce: u64,
         random: u64,
         outlook: Outlook<'_>,
     ) -> Result<(u16, Call), Skipped> {
@@ -153,8 +154,7 @@ impl Wallets {
         let application = Arc::clone(&self.application);
         let (sender, trials) = (application.user(index), &application.trials);
         let state = self.view(index, sender, nonce, outlook)?;
-        let on = (&state, outlook.next);
-        let Some((number, mut call)) = self.choose(index, random, on, outlook.head)? else {
+        let Some((number, mut call)) = self.choose(index, random, &state, outlook.next, outlook.head)? else {
             self.idle_turns += 1;
             return Ok(None);
         };
@@ -169,15 +169,21 @@ impl Wallets {
         let tried = match Some(call.gas_limit).filter(|gas| *gas > 0).or(planned.gas_limit) {
             Some(given) => {
                 call.gas_limit = given;
-                trials.run(on, transaction(sender, &call), Rules::Chain)
+                trials.run(&state, outlook.next, transaction(sender, &call), Rules::Chain)
             }
             None => {
                 let trial_gas = if planned.is_generator { 0 } else { application.offered[number].gas_limit };
                 let kept =
                     self.gas_limits.entry((number, call.input.first_chunk().copied())).or_insert(trial_gas);
                 let known = Some(*kept).filter(|gas| *gas > 0);
-                let estimate =
-                    trials.estimate(on, sender, &call, known, self.turns.is_multiple_of(THOROUGH_EVERY));
+                let estimate = trials.estimate(
+                    &state,
+                    outlook.next,
+                    sender,
+                    &call,
+                    known,
+                    self.turns.is_multiple_of(THOROUGH_EVERY),
+                );
                 let needed = estimate.as_ref().ok().and_then(|estimate| estimate.gas_limit);
                 *kept =
                     needed.filter(|gas| *gas <= outlook.block_gas_limit / KEPT_PER_BLOCK).unwrap_or(*kept);
@@ -241,7 +247,7 @@ impl Wallets {
         }
         let mut state = head.clone();
         for (_, call) in pending.take_while(|(earlier, _)| *earlier < nonce) {
-            let tried = application.trials.run((&state, next), transaction(sender, call), Rules::Chain);
+            let tried = application.trials.run(&state, next, transaction(sender, call), Rules::Chain);
             state = state.apply(&changes(tried.map(|tried| tried.changes))?, B256::ZERO);
         }
         wallet.view = None;
@@ -253,7 +259,8 @@ impl Wallets {
         &mut self,
         index: u32,
         first: u64,
-        (view, next): (&WorldState, NextBlock),
+        view: &WorldState,
+        next: NextBlock,
         head: &WorldState,
     ) -> Result<Option<(usize, Call)>, String> {
         let application = &self.application;
@@ -267,10 +274,11 @@ impl Wallets {
             } else if !application.plan().calls[number].is_generator {
                 return Ok(Some((number, call)));
             }
-            let on = (if application.plan().calls[number].ignores_pending { head } else { view }, next);
+            let state = if application.plan().calls[number].ignores_pending { head } else { view };
             let name = application.offered[number].function.name.as_str();
             let generated = application.trials.generate(
-                on,
+                state,
+                next,
                 application.user(index),
                 &call,
                 name,

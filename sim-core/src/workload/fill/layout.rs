@@ -45,7 +45,7 @@ pub(crate) struct Layout {
 
 impl Layout {
     /// `Worst` is laid out as the largest block.
-    pub fn new((plan, fork): (FillPlan, Fork), mut gas_left: u64, mut room: Room, base_fee_wei: u64) -> Self {
+    pub fn new(plan: FillPlan, fork: Fork, mut gas_left: u64, mut room: Room, base_fee_wei: u64) -> Self {
         let plan = if plan == FillPlan::Worst { FillPlan::CalldataWith(FillWork::Storage) } else { plan };
         let fork = super::fork_of(plan, fork);
         let mut series = Vec::new();
@@ -54,7 +54,7 @@ impl Layout {
             let data = vec![0xff; (codes::input_len(plan) + group.noise_bytes) as usize];
             let len_bytes = match plan.is_mix() {
                 true => calls::mean_bytes(plan),
-                false => signed_len(&transaction((plan, fork), 0, group.gas, data, base_fee_wei)),
+                false => signed_len(&transaction(plan, fork, 0, group.gas, data, base_fee_wei)),
             };
             if let Some(kind) = room.obstacle(len_bytes) {
                 return Self { series, reached: Some(kind) };

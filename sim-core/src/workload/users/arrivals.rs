@@ -103,6 +103,13 @@ impl Samplers {
     }
 }
 
+/// What identifies a user's transaction, whatever it calls.
+struct Identity {
+    id: TxId,
+    sender: u32,
+    nonce: u64,
+}
+
 /// Poisson arrivals, with draws and senders of their own.
 #[derive(Clone)]
 pub(super) struct Stream {
@@ -122,7 +129,7 @@ pub(super) struct Stream {
 }
 
 impl Stream {
-    fn new(fields: u64, mean_gap_ns: u64, (from_ns, until_ns): (u64, u64), accounts: Range<u32>) -> Self {
+    fn new(fields: u64, mean_gap_ns: u64, from_ns: u64, until_ns: u64, accounts: Range<u32>) -> Self {
         let load = Load::default();
         Self {
             fields,
@@ -228,13 +235,17 @@ pub(super) fn rpcs(
         let gap = 1_000_000_000_000_u128 * u128::from(total);
         let rate = u128::from(plan.rate_milli_tps) * u128::from(weight);
         let mean_gap_ns = gap.checked_div(rate).map_or(u64::MAX, |g| g as u64);
-        let always = (0, u64::MAX);
-        let users = Stream::new(0, mean_gap_ns, always, part(plan.accounts, share, total));
+        let users = Stream::new(0, mean_gap_ns, 0, u64::MAX, part(plan.accounts, share, total));
         let burst = plan.burst.as_ref().map(|burst| {
             let range = part(burst.accounts, share, total);
             let accounts = plan.accounts + range.start..plan.accounts + range.end;
-            let times = (burst.from_ns, burst.until_ns);
-            Stream::new(BURST_FIELDS, burst_gap_ns(plan, burst, samplers, mean_gap_ns), times, accounts)
+            Stream::new(
+                BURST_FIELDS,
+                burst_gap_ns(plan, burst, samplers, mean_gap_ns),
+                burst.from_ns,
+                burst.until_ns,
+                accounts,
+            )
         });
         let (transactions, pending) = (Vec::new(), Vec::new());
         let share_ppm = weight * 1_000_000 / total;
@@ -368,7 +379,7 @@ impl Users {
         let sender = application.and_then(|deployed| deployed.sender(|| random(5))).unwrap_or(sender);
         let nonce = self.sent[sender as usize];
         let Ok(numbered_call) =
-            self.application_call(kind, (sender, nonce), random(5), at, submitted_ns).transpose()
+            self.application_call(kind, sender, nonce, random(5), at, submitted_ns).transpose()
         else {
             return;
         };
@@ -377,7 +388,8 @@ impl Users {
             Some(ix) => (ix, None),
             None => {
                 let instance = instance.unwrap_or_else(|| self.samplers.instances.sample(random(3)));
-                let (transaction, group) = self.drawn((id, sender, nonce), kind, instance, call, random);
+                let (transaction, group) =
+                    self.drawn(Identity { id, sender, nonce }, kind, instance, call, random);
                 (self.log.push(transaction), group)
             }
         };
@@ -399,7 +411,8 @@ impl Users {
     fn application_call(
         &mut self,
         kind: usize,
-        user: (u32, u64),
+        sender: u32,
+        nonce: u64,
         random: u64,
         at: Standpoint,
         now_ns: u64,
@@ -417,7 +430,8 @@ impl Users {
             base_fee_wei: at.base_fee_wei,
         };
         Some(wallets.next(
-            user,
+            sender,
+            nonce,
             random,
             Outlook { head: &head.world, settled: &root.world, next, block_gas_limit: self.gas_limit },
         ))
@@ -426,7 +440,7 @@ impl Users {
     /// A call of an application with its counterparty, amounts and fees, which `random` draws field by field.
     fn drawn(
         &self,
-        (id, sender, nonce): (TxId, u32, u64),
+        Identity { id, sender, nonce }: Identity,
         kind: usize,
         instance: usize,
         application_call: Option<Call>,
@@ -495,7 +509,7 @@ impl Users {
     }
 
     /// A sender on a node in a region submits a transaction.
-    pub(crate) fn take_guest(&mut self, (node, region): (NodeId, u32), guest: Guest) {
+    pub(crate) fn take_guest(&mut self, node: NodeId, region: u32, guest: Guest) {
         let nearby = || self.rpcs.iter().position(|rpc| rpc.region == region).unwrap_or(0);
         let rpc = self.rpc_of_node.get(&node).copied().unwrap_or_else(nearby);
         self.guests.as_mut().expect("the chain hosts guests").inboxes[rpc].push(guest);

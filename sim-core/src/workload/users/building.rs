@@ -12,7 +12,7 @@ use crate::chain::transaction::TxId;
 use crate::chain::tree::BlockIx;
 use crate::chain::wire;
 use crate::execution::builder::{ExecutionCache, Rules};
-use crate::execution::draft::{BuiltBlock, Paid, PoolView, Terms};
+use crate::execution::draft::{BuiltBlock, Paid, Parent, PoolView, Terms, TransactionList};
 use crate::execution::host::RunError;
 use crate::execution::journal::Entry;
 use crate::execution::state::WorldState;
@@ -122,8 +122,8 @@ impl Users {
             slot: request.slot,
             reason: reason.to_string(),
         };
-        if let Some(built) = self.repeat(request, &header, (&state, &nonces), terms) {
-            return self.draft(request, header, built, (&state, nonces), terms).map_err(failed);
+        if let Some(built) = self.repeat(request, &header, &state, &nonces, terms) {
+            return self.draft(request, header, built, &state, nonces, terms).map_err(failed);
         }
         let (rules, env) = (self.rules(), self.env(&header));
         let pinned_pool = self.pinned_pool(request.slot, &nonces);
@@ -156,7 +156,7 @@ impl Users {
         let built = self.executor.build_with_nonces(
             rules,
             &env,
-            (&state, Some(&nonces)),
+            Parent { state: &state, nonces: Some(&nonces) },
             view,
             terms,
             self.limiter.room,
@@ -168,7 +168,7 @@ impl Users {
             let unpaid = built.dropped.iter().filter(|dropped| dropped.reason.is_lack_of_funds());
             wallets.out_of_ether.extend(unpaid.map(|dropped| self.log.get(dropped.transaction).sender));
         }
-        self.draft(request, header, built, (&state, nonces), terms).map_err(failed)
+        self.draft(request, header, built, &state, nonces, terms).map_err(failed)
     }
 
     /// The pinned contents of a slot as they are, if all of them are valid on this parent and nothing pinned
@@ -177,7 +177,8 @@ impl Users {
         &self,
         request: &BuildRequest,
         header: &BlockHeader,
-        (state, nonces): (&WorldState, &Nonces),
+        state: &WorldState,
+        nonces: &Nonces,
         terms: Terms<'_>,
     ) -> Option<BuiltBlock> {
         let pinned = self.pinned_for(request.slot)?;
@@ -194,7 +195,7 @@ impl Users {
         if transactions.iter().map(|ix| self.log.get(*ix).sender).any(self.is_hidden()) {
             return None;
         }
-        let (rules, list) = (self.rules(), (&self.log, transactions));
+        let (rules, list) = (self.rules(), TransactionList { log: &self.log, transactions });
         self.executor.repeat_within(rules, &self.env(header), state, list, terms, self.limiter.room)
     }
 
@@ -237,7 +238,8 @@ impl Users {
         request: &BuildRequest,
         mut header: BlockHeader,
         built: BuiltBlock,
-        (parent, mut nonces): (&WorldState, Nonces),
+        parent: &WorldState,
+        mut nonces: Nonces,
         terms: Terms<'_>,
     ) -> Result<Draft, ExecuteError> {
         for transaction in built.transactions.iter().map(|ix| self.log.get(*ix)) {
@@ -273,11 +275,14 @@ impl Users {
         }
         let included = |ix: &TxIx| Included { call: self.fates[ix.index()].call, body: self.log.get(*ix) };
         self.drafted_usage = self.economy.application().map(|application| {
+            let (timer, cores) = self.pricing.machine(0);
             Usage::of(
                 application,
                 built.transactions.iter().map(included),
-                (&built.executed, header.beneficiary),
-                self.pricing.machine(0),
+                &built.executed,
+                header.beneficiary,
+                timer,
+                cores,
             )
         });
         let fees = self.fees(&built, terms);
@@ -412,7 +417,8 @@ impl Users {
     /// `settled` for its RPC node. Censored ones count only if they are public and the chain `has_lists`.
     pub(crate) fn is_awaited(
         &self,
-        (before_ns, last): (u64, BlockIx),
+        before_ns: u64,
+        last: BlockIx,
         has_lists: bool,
         settled: impl Fn(NodeId) -> Option<BlockIx>,
     ) -> bool {

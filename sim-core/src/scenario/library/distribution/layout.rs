@@ -115,7 +115,7 @@ fn agreed(sheet: &Sheet<'_>, columns: &[usize], what: &str) -> Result<Option<usi
 }
 
 /// Whether a column with the heading of a weight numbers the rows instead.
-fn numbers_rows(sheet: &Sheet<'_>, (column, kind): (usize, Kind), value: usize) -> Result<bool, ParseError> {
+fn numbers_rows(sheet: &Sheet<'_>, column: usize, kind: Kind, value: usize) -> Result<bool, ParseError> {
     let column_numbers = numbers(sheet, column);
     let is_rising = column_numbers.len() > 1 && column_numbers.windows(2).all(|pair| pair[0] < pair[1]);
     // A histogram lists each value once.
@@ -174,7 +174,7 @@ impl Layout {
         for column in beside(&[Kind::Weight, Kind::Number]) {
             let is_explicit = terms(&headings[column]) == ["weight"];
             if cumulative.is_none()
-                && (is_explicit || !is_series && !numbers_rows(sheet, (column, kinds[column]), value)?)
+                && (is_explicit || !is_series && !numbers_rows(sheet, column, kinds[column], value)?)
             {
                 weights.push(column);
             }

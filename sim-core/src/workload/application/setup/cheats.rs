@@ -105,7 +105,7 @@ impl Sandbox<'_> {
         let asking = TxEnv { gas_limit: self.trials.site.gas_max(), ..transaction(deployer(), &call) };
         let (state, block) = self.on();
         let ask = |delta: &StateDelta| {
-            self.trials.run((&state.apply(delta, B256::ZERO), block), asking.clone(), Rules::Hashing)
+            self.trials.run(&state.apply(delta, B256::ZERO), block, asking.clone(), Rules::Hashing)
         };
         let hashes = ask(&StateDelta::default()).map_err(|error| cause(&error))?.hashed;
         let balance = |slot: U256, value: U256| {
