@@ -32,7 +32,6 @@
 //! | `build/sources.rs` | the sources and dependencies whose hash names the engine of stored runs; reports and the GUI's dependencies are not among them |
 
 pub mod kernel;
-mod migrate;
 pub mod net;
 pub mod gossip;
 pub mod chain;
@@ -44,6 +43,7 @@ pub mod scenario;
 mod records;
 pub mod simulation;
 pub mod observe;
+mod migrate;
 pub mod sweep;
 pub mod compare;
 pub mod extension;

@@ -1,15 +1,86 @@
 //! Brings what earlier releases stored into today's formats, so that the rest of the code knows only those.
 //!
-//! Each file of `migrate` is one step between two versions of a format. A step rewrites a tree of values in memory, and keeps no
-//! earlier type or behaviour. May import `kernel`. Invariant: a migration never writes to its source.
+//! Each file of `migrate` is one step from a version of a format. A step rewrites a tree of values or a table in memory, and keeps no
+//! earlier type. Invariant: a migration never writes to its source.
+//!
+//! | file | reads |
+//! |---|---|
+//! | `result_1.rs` | the result folders of the releases up to 0.5.0; `result_1/` has their plans, tables and records |
 
 mod result_1;
 
+use crate::observe::record::RunRecord;
+use crate::observe::tables::reader::Group;
 use serde_json::Value;
 
+/// The format in which a result folder was stored, which says what its tables and records need.
+#[derive(Clone, Copy)]
+pub(crate) struct StoredResult {
+    is_first_format: bool,
+}
+
 /// Brings the manifest of a result folder up to date. One in a format that is not known stays as it is.
-pub(crate) fn manifest(manifest: &mut Value) {
-    if manifest["format"] == "lightcone-result/1" {
-        result_1::upgrade(manifest);
+pub(crate) fn manifest(manifest: &mut Value) -> StoredResult {
+    let is_first_format = manifest["format"] == result_1::FORMAT;
+    if is_first_format {
+        result_1::manifest(manifest);
     }
+    StoredResult { is_first_format }
+}
+
+/// Brings the `summary.json` of a result folder up to date.
+pub(crate) fn summary(summary: &mut Value) {
+    if summary["format"] == result_1::FORMAT {
+        result_1::summary(summary);
+    }
+}
+
+impl StoredResult {
+    /// Whether nothing has to be rewritten.
+    pub fn is_current(self) -> bool {
+        !self.is_first_format
+    }
+
+    /// Brings some rows of a table up to date.
+    pub fn upgrade_table(self, table: &str, rows: &mut Group) {
+        if self.is_first_format {
+            result_1::tables::upgrade(table, rows);
+        }
+    }
+
+    /// Fills in what can only be derived from a run's manifest and tables together.
+    pub fn upgrade_record(self, record: &mut RunRecord) {
+        if self.is_first_format {
+            result_1::records::upgrade(record);
+        }
+    }
+}
+
+/// Whether `found` is a later version of the format `current`. Both have the form `lightcone-result/2`.
+pub(crate) fn is_later(found: &str, current: &str) -> bool {
+    fn parts(format: &str) -> Option<(&str, u64)> {
+        let (name, version) = format.split_once('/')?;
+        Some((name, version.parse().ok()?))
+    }
+    parts(found)
+        .zip(parts(current))
+        .is_some_and(|(found, current)| found.0 == current.0 && found.1 > current.1)
+}
+
+/// Why a file in the format `found` is not read by a program that writes `current`.
+pub(crate) fn refusal(found: &str, current: &str) -> String {
+    if is_later(found, current) {
+        format!(
+            "a later version of Lightcone wrote it as `{found}`, and this one reads up to `{current}`; update Lightcone to open it"
+        )
+    } else if found.is_empty() {
+        format!("it does not say that its format is `{current}`")
+    } else {
+        format!("its format is `{found}`, and not `{current}`")
+    }
+}
+
+/// The items of a list; none if the value is absent or something else.
+fn items(list: Option<&mut Value>) -> impl Iterator<Item = &mut Value> {
+    list.and_then(Value::as_array_mut).into_iter().flatten()
 }

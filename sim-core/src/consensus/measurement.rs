@@ -41,6 +41,12 @@ pub struct Measurement {
     /// The transactions of the whole run that RPC nodes refused because no block could hold them.
     #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
     pub refused_transactions: u64,
+    /// Whether nodes have finalised conflicting blocks.
+    #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
+    pub has_split: bool,
+    /// Whether the latencies cover only canonical blocks. The engine measures stale ones too.
+    #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
+    pub omits_stale_blocks: bool,
 }
 
 /// The measured blocks of a chain that need a larger message than gossipsub allows.
@@ -81,6 +87,8 @@ impl Measurement {
             transaction_limited: None,
             oversized: None,
             refused_transactions: 0,
+            has_split: false,
+            omits_stale_blocks: false,
         }
     }
 

@@ -2,11 +2,10 @@
 
 use super::growth::StateGrowth;
 use super::stages::Stages;
-use serde::{Deserialize, Serialize};
 
 /// Execution of one block in simulated time, on a node of speed 1 with the plan's cores (or the first
 /// hardware class's).
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct ExecutionRecord {
     /// All transactions one after the other, with commit and state root, ns.
     pub serial_ns: u64,
@@ -27,9 +26,7 @@ pub struct ExecutionRecord {
     /// Work units by class, in the order of the cost profile's class names.
     pub work: Vec<u64>,
     /// What the block adds to the state; `None` if its transactions did not run on one state, as under `Fused`.
-    #[serde(default)]
     pub growth: Option<StateGrowth>,
-    /// `scheduled_ns` by stage, and the mean time that nodes waited for their writes; `None` in the results of earlier releases.
-    #[serde(default)]
+    /// `scheduled_ns` by stage, and the mean time that nodes waited for their writes; `None` if they were not recorded.
     pub stages: Option<Stages>,
 }

@@ -133,7 +133,7 @@ impl ActionCost {
             count(|totals| totals.censored),
         );
         let allowed = (succeeded + failed + censored) * UNFINISHED_MAX;
-        // Earlier releases did not store which transactions belong to journeys.
+        // Actions cannot be told from journeys if no transaction is marked as a step of one.
         let is_unknown =
             |fleet: &Fleet<'_>| fleet.journeys().count() > 0 && !fleet.measured().any(|tx| tx.of_journey);
         let mean = |of_economy: fn(ActionTotals) -> f64,

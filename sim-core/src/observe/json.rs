@@ -7,6 +7,7 @@ use super::folder::ReportMeta;
 use super::record::{Measurement, MeshRecord, MessageKind, RunRecord, TopologyStats};
 use super::report::warnings;
 use super::verdict;
+use super::warnings::RunWarning;
 use crate::kernel::encode;
 use crate::scenario::model::Model;
 use serde::Serialize;
@@ -77,7 +78,8 @@ struct ManifestArm<'a> {
     lost_bytes: [u64; MessageKind::COUNT],
     observed_every: u32,
     /// The run's own warnings; those about its numbers are in `summary.json`.
-    warnings: &'a [String],
+    #[serde(flatten, serialize_with = "RunWarning::serialize_lists")]
+    warnings: &'a [RunWarning],
     #[serde(skip_serializing_if = "Option::is_none")]
     wall_seconds: Option<f64>,
     model: &'a Model,

@@ -34,7 +34,7 @@ pub struct ArmSummary {
     pub seed: u64,
     /// Nodes.
     pub nodes: u64,
-    /// Nodes that the latencies cover: all, except in large results of earlier releases.
+    /// Nodes that the latencies cover: all, unless the record has only a sample of them and no tallies.
     pub observed_nodes: u64,
     /// Simulated end, ns.
     pub end_ns: u64,
@@ -121,15 +121,11 @@ pub struct ArmSummary {
     #[serde(flatten)]
     pub metrics: MetricValues,
     /// Warnings to check before trusting the results.
-    pub warnings: Vec<String>,
+    #[serde(flatten, serialize_with = "RunWarning::serialize_lists")]
+    pub warnings: Vec<RunWarning>,
 }
 
 impl ArmSummary {
-    /// The run's `warnings` with their kinds.
-    pub fn typed_warnings(&self) -> Vec<RunWarning> {
-        RunWarning::zip(&self.warnings, &self.metrics.warning_kinds)
-    }
-
     /// Whether some node was down during the run, so that the metrics over online nodes can differ from those over all.
     pub fn has_outages(&self) -> bool {
         self.metrics.online.is_some()
@@ -160,21 +156,8 @@ pub fn measured_node_blocks(record: &RunRecord) -> impl Iterator<Item = (&NodeBl
     })
 }
 
-/// The duration of a chain's measured period, including halts, ns. Results of earlier releases keep their values: on chains
-/// without a slot clock, they assumed the mean interval for each measured block.
+/// The duration of a chain's measured period, including halts, ns.
 pub fn measured_time_ns(record: &RunRecord, chain: usize) -> u64 {
-    if record.measurements.is_empty()
-        && record.model.chains.get(chain).is_some_and(|c| !c.consensus.keeps_time())
-    {
-        let chain_blocks =
-            record.blocks.iter().filter(|b| b.measured && b.canonical && b.chain as usize == chain);
-        let starts: Vec<u64> = chain_blocks.map(|b| b.slot_start_ns).collect();
-        if let (Some(first), Some(last), gaps @ 1..) =
-            (starts.iter().min(), starts.iter().max(), starts.len().saturating_sub(1) as u64)
-        {
-            return (last - first) / gaps * (gaps + 1);
-        }
-    }
     record.measurement(chain).duration_ns()
 }
 
@@ -309,9 +292,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     let of_defined;
     (summary.metrics.defined, of_defined) = rows::measure(record);
     summary.metrics = MetricValues::of(&summary);
-    let all = warnings::all(record, &summary).into_iter().chain(of_defined);
-    (summary.metrics.warning_kinds, summary.warnings) =
-        all.map(|warning| (warning.kind, warning.message)).unzip();
+    summary.warnings = warnings::all(record, &summary).into_iter().chain(of_defined).collect();
     summary
 }
 

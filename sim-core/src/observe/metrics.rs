@@ -25,7 +25,6 @@ use super::record::{ApplicationRecord, Ending, Group, GrowthRates, Part, Resourc
 use super::rollup_summary::RollupSummary;
 use super::slots::SlotSummary;
 use super::stats::Distribution;
-use super::warnings::RunWarningKind;
 use crate::execution::stages::Stage;
 use crate::kernel::math::nearest_rank;
 use crate::scenario::metric_table::metric_table;
@@ -341,9 +340,6 @@ pub struct MetricValues {
     pub metrics: BTreeMap<String, Option<f64>>,
     /// Why the others have none.
     pub missing_metrics: BTreeMap<String, Missing>,
-    /// The kinds of the warnings that qualify them, in the order of [`ArmSummary::warnings`].
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub warning_kinds: Vec<RunWarningKind>,
     /// The source of the metrics over online nodes, if the run has outages.
     #[serde(skip)]
     pub(super) online: Option<OnlineLatencies>,

@@ -1,8 +1,8 @@
 //! Reads a finished result folder back into records.
 //!
 //! The records equal those given to [`super::write_results`], so [`super::analyse`] and [`super::figures`] give the same output
-//! for a folder as for a run. An incomplete or damaged folder gives an error that names the file. Folders of all releases can
-//! be read.
+//! for a folder as for a run. An incomplete or damaged folder gives an error that names the file. This is the only file of
+//! `observe` that stands above `migrate`.
 //!
 //! **Leaves out** what a folder does not hold: [`ExecutionRecord::work`](super::record::ExecutionRecord), the payments of
 //! a [`FeeRecord`](super::record::FeeRecord), which are stored per transaction, and the rollups'
@@ -13,9 +13,11 @@ use super::outcome::Outcome;
 use super::record::{MeshRecord, MessageKind, RollupsRecord, RunRecord, TopologyStats};
 use super::tables::reader::{TableError, read_into};
 use super::tables::scan::Table;
-use crate::migrate;
+use super::warnings::{RunWarning, RunWarningKind};
+use crate::migrate::{self, StoredResult};
 use crate::scenario::model::Model;
 use serde::Deserialize;
+use serde::de::Error as _;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
@@ -38,7 +40,7 @@ pub enum ReadError {
         path: PathBuf,
     },
     /// The format is not supported.
-    #[error("{}: found format {found}; this program reads \"{FORMAT}\" and earlier formats", path.display())]
+    #[error("{}: {}", path.display(), migrate::refusal(found, FORMAT))]
     Format {
         /// The manifest.
         path: PathBuf,
@@ -88,7 +90,7 @@ pub struct Manifest {
     pub version: String,
     /// Command that reproduces it.
     pub command: String,
-    /// The scenario's warnings. Earlier releases did not store them.
+    /// The scenario's warnings.
     #[serde(default)]
     pub warnings: Vec<String>,
     /// By run, the base first.
@@ -108,8 +110,7 @@ pub struct ManifestArm {
     pub events: u64,
     /// Simulated end, ns.
     pub end_ns: u64,
-    /// The measured period of each chain. Earlier releases did not store it.
-    #[serde(default)]
+    /// The measured period of each chain.
     pub measurements: Vec<super::record::Measurement>,
     /// The calls of the scenario's own contracts.
     #[serde(default)]
@@ -125,6 +126,9 @@ pub struct ManifestArm {
     pub observed_every: u32,
     /// The run's own warnings.
     pub warnings: Vec<String>,
+    /// Their kinds, in the same order.
+    #[serde(default)]
+    pub warning_kinds: Vec<RunWarningKind>,
     /// Wall time, s.
     #[serde(default)]
     pub wall_seconds: Option<f64>,
@@ -148,6 +152,10 @@ pub struct ResultFolder {
 /// # Errors
 /// [`ReadError`] if the folder is unfinished, damaged or in another format.
 pub fn read_manifest(dir: &Path) -> Result<Manifest, ReadError> {
+    open(dir).map(|(manifest, _)| manifest)
+}
+
+fn open(dir: &Path) -> Result<(Manifest, StoredResult), ReadError> {
     let path = dir.join("manifest.json");
     let text = fs::read_to_string(&path).map_err(|source| match source.kind() {
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => {
@@ -156,39 +164,52 @@ pub fn read_manifest(dir: &Path) -> Result<Manifest, ReadError> {
         _ => ReadError::Io { path: path.clone(), source },
     })?;
     let broken = |source| ReadError::Manifest { path: path.clone(), source };
-    let mut manifest: serde_json::Value = serde_json::from_str(&text).map_err(broken)?;
-    if manifest["format"] == FORMAT {
-        // Parse the text, so that an error has a line number.
-        return serde_json::from_str(&text).map_err(broken);
+    let mut tree: serde_json::Value = serde_json::from_str(&text).map_err(broken)?;
+    let stored = migrate::manifest(&mut tree);
+    if tree["format"] != FORMAT {
+        return Err(ReadError::Format {
+            path,
+            found: tree["format"].as_str().unwrap_or_default().to_owned(),
+        });
     }
-    migrate::manifest(&mut manifest);
-    if manifest["format"] != FORMAT {
-        return Err(ReadError::Format { path, found: manifest["format"].to_string() });
+    // The text is parsed if possible, so that an error has a line number.
+    let parsed = if stored.is_current() { serde_json::from_str(&text) } else { serde_json::from_value(tree) };
+    let manifest: Manifest = parsed.map_err(broken)?;
+    let is_whole = |arm: &&ManifestArm| {
+        arm.warning_kinds.len() == arm.warnings.len()
+            && (arm.measurements.len() == arm.model.chains.len()
+                || arm.measurements.is_empty() && !stored.is_current())
+    };
+    if let Some(arm) = manifest.arms.iter().find(|arm| !is_whole(arm)) {
+        let problem =
+            format!("the arm `{}` needs a measurement for each chain and a kind for each warning", arm.name);
+        return Err(broken(serde_json::Error::custom(problem)));
     }
-    serde_json::from_value(manifest).map_err(broken)
+    Ok((manifest, stored))
 }
 
 /// Reads the bottleneck's verdict and evidence from a folder's summary. They cannot be derived from the records, because the
-/// tables omit the probes. Returns `None` if they are absent, as in folders of earlier releases.
+/// tables omit the probes. Returns `None` if they are absent.
 pub fn read_bottleneck(dir: &Path) -> Option<[String; 2]> {
     let summary = read_summary(dir)?;
     let text = |field: &str| summary["answer"][field].as_str().map(str::to_owned);
     Some([text("bottleneck")?, text("evidence")?])
 }
 
-/// The answer's table as it was printed, with the scenario's metric and all seeds. `None` if the folder has none, as those of the
-/// first release.
+/// The answer's table as it was printed, with the scenario's metric and all seeds. `None` if the folder has none.
 pub fn read_table(dir: &Path, base: &Model) -> Option<Outcome> {
     Outcome::stored(read_summary(dir)?.get_mut("table")?.take(), base)
 }
 
-/// The sentence with which a folder's report begins; `None` in the folders of release 0.4.0 and earlier.
+/// The sentence with which a folder's report begins, if the folder has one.
 pub fn read_sentence(dir: &Path) -> Option<String> {
     read_summary(dir)?["shown"]["sentence"].as_str().map(str::to_owned)
 }
 
 fn read_summary(dir: &Path) -> Option<serde_json::Value> {
-    serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()
+    let mut summary = serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()?;
+    migrate::summary(&mut summary);
+    Some(summary)
 }
 
 /// Reads a result folder.
@@ -196,7 +217,7 @@ fn read_summary(dir: &Path) -> Option<serde_json::Value> {
 /// # Errors
 /// [`ReadError`]; partial results are never returned.
 pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
-    let manifest = read_manifest(dir)?;
+    let (manifest, stored) = open(dir)?;
     let empty = |arm: &ManifestArm| RunRecord {
         model: arm.model.clone(),
         digest: arm.digest.clone(),
@@ -215,14 +236,19 @@ pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
         rollups: RollupsRecord::default(),
         lost_bytes: arm.lost_bytes,
         observed_every: arm.observed_every,
-        warnings: arm.warnings.clone(),
+        warnings: arm
+            .warning_kinds
+            .iter()
+            .zip(&arm.warnings)
+            .map(|(kind, text)| RunWarning::new(*kind, text))
+            .collect(),
     };
     let mut records: Vec<RunRecord> = manifest.arms.iter().map(empty).collect();
     let read = |name: &str, records: &mut [RunRecord]| {
         let (path, table) = (dir.join(format!("{name}.parquet")), Table::named(name).expect("a table"));
-        read_into(&path, table, records).map_err(|source| ReadError::Table { path, source })
+        read_into(&path, table, records, &|rows| stored.upgrade_table(name, rows))
+            .map_err(|source| ReadError::Table { path, source })
     };
-    // Earlier releases wrote no slots.
     let has_slots = records.iter().flat_map(|run| &run.model.chains).any(|chain| chain.beacon.is_some());
     let has_economy = records.iter().any(|run| run.model.economy.is_some());
     let has_observers =
@@ -238,11 +264,12 @@ pub fn read_results(dir: &Path) -> Result<ResultFolder, ReadError> {
             read(name, &mut records)?;
         }
     }
-    // They wrote no tallies either, and observed the same nodes in every block.
+    // Nodes that change from block to block are only a sample, so the tallies must be there.
     let rotates =
         |run: &RunRecord| run.node_blocks.iter().any(|row| row.node % run.observed_every.max(1) > 0);
     if dir.join("block_totals.parquet").exists() || records.iter().any(rotates) {
         TALLIES.into_iter().try_for_each(|name| read(name, &mut records))?;
     }
+    records.iter_mut().for_each(|record| stored.upgrade_record(record));
     Ok(ResultFolder { path: dir.to_owned(), manifest, records })
 }

@@ -10,7 +10,6 @@ use super::stats::Sample;
 use super::tally::{AtNodes, at_nodes};
 use crate::records::rows::two_thirds_accepted_ns;
 use crate::records::usage;
-use crate::records::warnings::CONFLICTING_FINALITY;
 use crate::scenario::plan::{BeaconPlan, Change, SlotsPlan};
 
 /// Blocks are classed by their median arrival at these shares of the deadline: 2.0 and 2.8 s of 4 s.
@@ -88,7 +87,7 @@ fn last_repair_ns(run: &RunRecord) -> Option<u64> {
 /// From the last `Restore` or `Heal` until the first canonical block of a later slot has reached a milestone.
 pub(super) fn recovery_ms(run: &RunRecord, after_start_ns: impl Fn(&BlockRecord) -> Option<u64>) -> Value {
     let Some(since_ns) = last_repair_ns(run) else { return Value::Missing(Missing::NotApplicable) };
-    if run.warnings.iter().any(|warning| warning == CONFLICTING_FINALITY) {
+    if run.measurements.iter().any(|measurement| measurement.has_split) {
         return Value::Missing(Missing::Failed);
     }
     let later = run
@@ -218,7 +217,7 @@ impl SlotSummary {
         let has = |has: fn(&BeaconPlan) -> bool| beacon.as_ref().is_some_and(has);
         let is_built =
             |block: &&BlockRecord| period.slot(block.slot).is_some_and(|slot| slot.builder.is_some());
-        // The blobs of a late payload count, although its block has none. Earlier releases did not distinguish them.
+        // The blobs of a late payload count, although its block has none.
         let with_blobs = period.blobs().filter_map(|(slot, blobs)| {
             period.slot(slot).filter(|record| record.published_blobs.unwrap_or(blobs.into()) > 0)
         });

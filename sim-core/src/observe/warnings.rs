@@ -1,33 +1,19 @@
 //! What to check before trusting the numbers of a run.
 //!
-//! A warning is a function of the record, so a stored result has the same kinds as a fresh one. Code that reacts to a warning
-//! uses its [kind](RunWarningKind), never its text.
+//! Code that reacts to a warning uses its [kind](RunWarningKind), never its text.
 
 use super::chain_summary::{ChainSummary, overrun_ns};
 use super::format::{count, duration};
 use super::measure::{ArmSummary, timed_node_blocks, to_verified_ns};
 use super::record::{Ending, RunRecord};
 pub(super) use crate::records::warnings::block_limits;
-use crate::records::warnings::{
-    CONFLICTING_FINALITY, LOST_DEMAND, OTHER_BLOCKS, OVERLOADED_HOSTS, UNWRITTEN, of_record,
-};
 pub use crate::records::warnings::{RunWarning, RunWarningKind};
 use crate::scenario::plan::{Change, GossipPlan, Intervention, WorkloadPlan};
 use RunWarningKind as Kind;
 
 /// All warnings of a run: those in its record, then those about its summary.
 pub(super) fn all(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
-    let mut known = of_record(record);
-    known.push(RunWarning::new(Kind::LostDemand, LOST_DEMAND));
-    known.push(RunWarning::new(Kind::Inconsistent, CONFLICTING_FINALITY));
-    known.push(RunWarning::new(Kind::Drift, UNWRITTEN));
-    known.push(RunWarning::new(Kind::Drift, OVERLOADED_HOSTS));
-    known.push(RunWarning::new(Kind::Unpaired, OTHER_BLOCKS));
-    let recorded = record.warnings.iter().map(|message| {
-        let same = known.iter().find(|warning| warning.message == *message);
-        RunWarning::new(same.map_or(Kind::Other, |warning| warning.kind), message)
-    });
-    recorded.chain(of_summary(record, summary)).collect()
+    [record.warnings.clone(), of_summary(record, summary)].concat()
 }
 
 /// Warnings in addition to the run's own: empty runs, inconsistent sums, unverified blocks.
@@ -46,15 +32,7 @@ fn of_summary(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
     warnings.extend(of_chains(record, &summary.chains));
     warnings.extend(super::drift::warnings(record));
     warnings.extend(of_large_messages(record));
-    let never_verified = summary.to_verified.missing - summary.to_verified.censored;
-    if never_verified > 0 {
-        warnings.push(RunWarning::new(Kind::Undelivered, format!(
-            "{} of {} measured node-blocks were never verified, or too late to be recorded, as after an outage; \
-             percentiles count them as later than all others.",
-            count(never_verified),
-            count(summary.to_verified.samples)
-        )));
-    }
+    warnings.extend(never_verified(summary));
     let broken = timed_node_blocks(record)
         .filter(|(nb, b)| {
             to_verified_ns(record, nb, b).is_some_and(|total| total != nb.to_verified.total_ns())
@@ -84,16 +62,31 @@ fn of_summary(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
     }
     // The figures of an economy rest on its actions, not on the L1's blocks.
     if (1..20).contains(&summary.blocks_canonical) && record.rollups.venues.is_empty() {
-        let blocks = match summary.blocks_canonical {
-            1 => "1 canonical block was".to_owned(),
-            n => format!("{n} canonical blocks were"),
-        };
-        warnings.push(RunWarning::new(
-            Kind::SmallSample,
-            format!("Only {blocks} measured: tail percentiles are rough."),
-        ));
+        warnings.push(few_blocks(summary));
     }
     warnings
+}
+
+/// The warning that says what undelivered blocks do to the metrics, if there are any.
+pub(super) fn never_verified(summary: &ArmSummary) -> Option<RunWarning> {
+    let never_verified =
+        Some(summary.to_verified.missing - summary.to_verified.censored).filter(|count| *count > 0)?;
+    let message = format!(
+        "{} of {} measured node-blocks were never verified, or too late to be recorded, as after an outage; \
+         percentiles count them as later than all others.",
+        count(never_verified),
+        count(summary.to_verified.samples)
+    );
+    Some(RunWarning::new(Kind::Undelivered, message))
+}
+
+/// The warning of a run that has too few blocks for tail percentiles.
+pub(super) fn few_blocks(summary: &ArmSummary) -> RunWarning {
+    let blocks = match summary.blocks_canonical {
+        1 => "1 canonical block was".to_owned(),
+        n => format!("{n} canonical blocks were"),
+    };
+    RunWarning::new(Kind::SmallSample, format!("Only {blocks} measured: tail percentiles are rough."))
 }
 
 /// The mean size of the largest blocks whose propagation on mainnet the model was compared with, rounded up.

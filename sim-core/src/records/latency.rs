@@ -49,10 +49,9 @@ impl Milestone {
     }
 }
 
-/// Whether a block enters the latencies: all measured ones do, stale ones included. The results of earlier releases keep their
-/// values, which left stale blocks out.
+/// Whether a block enters the latencies: the measured ones do, stale ones included.
 pub(crate) fn is_timed(record: &RunRecord, block: &BlockRecord) -> bool {
-    block.measured && (block.canonical || !record.measurements.is_empty())
+    block.measured && (block.canonical || !record.measurement(block.chain as usize).omits_stale_blocks)
 }
 
 /// The rows of the blocks behind the latency percentiles, with their blocks. If [`RunRecord::observed_every`] is above 1, they

@@ -5,6 +5,7 @@
 
 use super::spool::Spool;
 pub use super::usage::Usage;
+use super::warnings::RunWarning;
 pub use crate::chain::fee_market::FeeRecord;
 pub use crate::consensus::{Ending, LimitedBlocks, Measurement, OversizedBlocks, Sighting, SlotRecord};
 pub use crate::execution::draft::Paid;
@@ -39,7 +40,7 @@ pub struct RunRecord {
     pub digest: String,
     /// Simulated end, ns.
     pub end_ns: u64,
-    /// The measured period of each chain. Empty in the results of earlier releases.
+    /// The measured period of each chain.
     pub measurements: Vec<Measurement>,
     /// Events processed.
     pub events: u64,
@@ -69,7 +70,7 @@ pub struct RunRecord {
     /// Nodes observed in `node_blocks`: every k-th, from a first one that changes with the slot; 1 means all.
     pub observed_every: u32,
     /// Warnings to check before trusting the result.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<RunWarning>,
 }
 
 impl RunRecord {
@@ -100,19 +101,9 @@ impl RunRecord {
         self.streamed.rollups.records(chain).map(Cow::Owned).chain(held.map(Cow::Borrowed))
     }
 
-    /// The measured period of a chain. Earlier releases did not record it, and measured by the clock.
+    /// The measured period of a chain.
     pub fn measurement(&self, chain: usize) -> Measurement {
-        self.measurements.get(chain).copied().unwrap_or_else(|| {
-            let (run, slot_ns) =
-                (&self.model.run, self.model.chains.get(chain).map_or(0, |c| c.consensus.interval_ns()));
-            Measurement::on_clock(
-                run.warm_up + 1,
-                run.warm_up + run.blocks,
-                slot_ns,
-                u64::MAX,
-                Ending::Complete,
-            )
-        })
+        self.measurements[chain]
     }
 
     /// The interval in which submitted transactions are measured on a chain, ns. Users stop in the last measured slot.
@@ -158,7 +149,7 @@ pub struct NodeRecord {
     pub votes_due: u64,
     /// Votes for the slot's own block cast in time.
     pub votes_timely: u64,
-    /// Its traffic and work in the measured time; `None` in the results of release 0.5.0 and earlier.
+    /// Its traffic and work in the measured time; `None` if only the totals of the whole run are known.
     pub measured: Option<Usage>,
 }
 

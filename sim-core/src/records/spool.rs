@@ -25,7 +25,7 @@ pub struct Spool {
     segments: Vec<Segment>,
     /// By chain and by the number with which a block was appended: its index in the record.
     positions: Vec<Vec<u32>>,
-    /// By block of the record; empty if `node_blocks` has all nodes, and in the results of earlier releases.
+    /// By block of the record; empty if `node_blocks` has all nodes, or the same ones for every block.
     pub(crate) tallies: Vec<BlockTally>,
     pub(crate) rollups: RollupSpool,
 }

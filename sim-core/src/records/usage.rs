@@ -43,8 +43,7 @@ impl Usage {
     }
 }
 
-/// Whether a run has its nodes' usage in the measured time. Results of release 0.5.0 and earlier do not, and keep their rates
-/// per second of the whole run.
+/// Whether a run has its nodes' usage in the measured time. Otherwise its rates are per second of the whole run.
 pub(crate) fn is_recorded(record: &RunRecord) -> bool {
     record.nodes.iter().any(|node| node.measured.is_some())
 }

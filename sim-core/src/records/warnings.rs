@@ -34,7 +34,7 @@ pub(crate) const HIDDEN_SLOTS: &str = "These worst-case blocks are assumed to de
 pub(crate) const OTHER_BLOCKS: &str =
     "its blocks are not those of the base: the workload or its timing differs";
 
-/// The warnings that follow from a record alone. The engine stores their texts in it.
+/// The warnings that follow from a record alone. The engine stores them in it.
 pub(crate) fn of_record(record: &RunRecord) -> Vec<RunWarning> {
     let mut warnings = Vec::new();
     let measured = || record.blocks.iter().filter(|b| b.measured);

@@ -10,7 +10,7 @@ use parallel_evm::B256;
 use serde::{Deserialize, Serialize};
 
 /// One fleet.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct FleetRecord {
     /// Name.
     pub name: String,
@@ -49,13 +49,10 @@ pub struct FleetRecord {
     /// Blocks (or parts of blocks that were confirmed) of all rollups.
     pub blocks: u64,
     /// Of these: left out a paying transaction at the gas limit, by gas used or by DA footprint.
-    #[serde(default)]
     pub full_blocks: u64,
     /// Of these: left out a paying transaction, because posting is behind and blocks are throttled.
-    #[serde(default)]
     pub throttled_blocks: u64,
     /// Transactions that wait at the end and offer less than their rollup's base fee.
-    #[serde(default)]
     pub priced_out: u64,
     /// Execution of all blocks on the sequencers' nodes until the end of the run, ns.
     pub execution_ns: u64,
@@ -74,68 +71,48 @@ pub struct FleetRecord {
     /// Bytes the simulator holds for all rollups together, states not counted.
     pub heap_bytes: u64,
     /// Share of the measured time for which the busiest sequencer's node executed blocks, parts per million. `None` for
-    /// based rollups, and in the results of earlier releases.
-    #[serde(default)]
+    /// based rollups, or if it was not recorded.
     pub sequencer_busy_ppm: Option<u64>,
     /// The same for followers; `None` without any.
-    #[serde(default)]
     pub follower_busy_ppm: Option<u64>,
     /// The p95 of the time from a block's confirmation until a follower has executed it, ns; `None` without followers, or
     /// if too many blocks never reached them.
-    #[serde(default)]
     pub follower_lag_p95_ns: Option<u64>,
     /// Share of the measured time that blocks for followers occupy on the busiest link, parts per million; `None` if none
     /// were sent.
-    #[serde(default)]
     pub follower_link_ppm: Option<u64>,
     /// Share of the sequencers' execution time that the longest chains of dependent transactions take, parts per million;
     /// `None` under serial execution.
-    #[serde(default)]
     pub contention_ppm: Option<u64>,
-    /// The gas limit of the last block, mean over the active rollups; `None` in the results of earlier releases.
-    #[serde(default)]
+    /// The gas limit of the last block, mean over the active rollups; `None` if it was not recorded.
     pub gas_limit: Option<u64>,
     /// Of the full blocks: those whose DA footprint reached the gas limit before their gas did.
-    #[serde(default)]
     pub footprint_limited_blocks: u64,
     /// Blocks that left out a paying transaction at their size limit.
-    #[serde(default)]
     pub size_limited_blocks: u64,
     /// Of the transactions dropped as invalid: those that no block could hold.
-    #[serde(default)]
     pub too_large_for_block: u64,
     /// Likewise those that no batch could hold.
-    #[serde(default)]
     pub too_large_for_batch: u64,
-    /// What the blocks of the measured L1 slots have added to the states of all rollups. Earlier releases did not record it.
-    #[serde(default)]
+    /// What the blocks of the measured L1 slots have added to the states of all rollups.
     pub growth: Option<crate::execution::growth::StateGrowth>,
     /// The duration of those slots, ns.
-    #[serde(default)]
     pub growth_ns: u64,
-    /// The mean block that a sequencer executed in those slots, by stage. Earlier releases did not record it.
-    #[serde(default)]
+    /// The mean block that a sequencer executed in those slots, by stage.
     pub sequencer_stages: Option<Stages>,
     /// The same for a follower.
-    #[serde(default)]
     pub follower_stages: Option<Stages>,
     /// The share of the measured time for which the busiest machine wrote state, parts per million.
-    #[serde(default)]
     pub writer_busy_ppm: Option<u64>,
     /// Of the transactions dropped as invalid: those that offered less than the base fee.
-    #[serde(default)]
     pub underpriced: u64,
     /// Likewise those that a sequencer censored.
-    #[serde(default)]
     pub censored: u64,
-    /// Until when its users sent transactions, ns; `None` in the results of earlier releases.
-    #[serde(default)]
+    /// Until when its users sent transactions, ns; `None` if it was not recorded.
     pub demand_until_ns: Option<u64>,
     /// The longest time between the confirmations of a rollup at the end, ns; `None` unless `sustain` has lengthened it.
-    #[serde(default)]
     pub sustained_interval_ns: Option<u64>,
     /// What the holders of express lanes gained after gas, gwei; `None` without a holder, or without a price for gains.
-    #[serde(default)]
     pub lane_gain_gwei: Option<u64>,
 }
 
@@ -210,7 +187,7 @@ pub struct RollupTxRecord {
     pub legs: Vec<Trade>,
     /// Liquidity it added or removed.
     pub moved: Option<Moved>,
-    /// A traveller sent it as a step of an operation. The results of earlier releases do not record this.
+    /// A traveller sent it as a step of an operation.
     pub of_journey: bool,
     /// Whether it is one of the additional calls of a burst.
     pub of_burst: bool,

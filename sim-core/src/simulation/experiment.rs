@@ -8,6 +8,7 @@ use super::{Resources, RunError, SetupError, Simulation, is_long};
 use crate::kernel::threads::in_parallel;
 use crate::kernel::time::SimTime;
 use crate::records::record::RunRecord;
+use crate::records::warnings::{OTHER_BLOCKS, RunWarning, RunWarningKind};
 use crate::scenario::model::{ChainModel, FleetModel, Model, NodesModel};
 use crate::scenario::plan::{Change, ConsensusPlan, Intervention, Scope, StakePlan};
 use crate::scenario::population::Population;
@@ -357,7 +358,7 @@ impl Base {
         advance(&mut simulation, progress, cancel, &mut |_| ())?;
         let mut record = simulation.finish();
         if has_other_blocks {
-            record.warnings.push(crate::records::warnings::OTHER_BLOCKS.to_owned());
+            record.warnings.push(RunWarning::new(RunWarningKind::Unpaired, OTHER_BLOCKS));
         }
         Ok(record)
     }

@@ -19,7 +19,7 @@ use crate::kernel::time::SimTime;
 use crate::net::topology::stats::stats;
 use crate::records::record::{ApplicationRecord, BlockRecord, NodeRecord, RunRecord, TransactionRecord};
 use crate::records::spool::Spool;
-use crate::records::warnings;
+use crate::records::warnings::{self, RunWarning, RunWarningKind};
 use crate::rollup::economy::observed::Observed;
 use crate::rollup::record::RollupsRecord;
 use crate::rollup::venue::labels;
@@ -265,23 +265,12 @@ impl<D: Dissemination> Run for World<D> {
         votes(&self, &mut record);
         votes_of_halted_views(&self, &mut record);
         super::block_limits::count(&self.chains, &mut record);
-        let mut further = Vec::from_iter(lost_demand(&self));
-        let is_split = |chain: &ChainState| matches!(chain, ChainState::Blocks(blocks) if blocks.has_conflicting_finality());
-        further.extend(self.chains.iter().any(is_split).then(|| warnings::CONFLICTING_FINALITY.to_owned()));
-        further.extend(self.chains.iter().filter_map(|chain| worst_block(chain, &record.model)));
-        let hides_slots = self.chains.iter().any(|chain| defeats_prefetching(chain, &record));
-        further.extend(hides_slots.then(|| warnings::HIDDEN_SLOTS.to_owned()));
-        further.extend(falls_behind(&self, &record).then(|| warnings::UNWRITTEN.to_owned()));
-        let interval_ns = record
-            .model
-            .chains
-            .iter()
-            .map(|chain| chain.consensus.interval_ns())
-            .fold(1_000_000_000, u64::max);
-        further.extend(
-            (self.fabric.longest_wait_for_cores_ns() > interval_ns)
-                .then(|| warnings::OVERLOADED_HOSTS.to_owned()),
-        );
+        for chain in &self.chains {
+            if let ChainState::Blocks(blocks) = chain {
+                record.measurements[blocks.chain as usize].has_split = blocks.has_conflicting_finality();
+            }
+        }
+        let of_world = warnings_of_world(&self, &record);
         let (archive, late) = (std::mem::take(&mut self.archive), executed_late(&self));
         // The rows take the memory that the world leaves.
         drop(self);
@@ -289,10 +278,28 @@ impl<D: Dissemination> Run for World<D> {
         if is_early {
             record.settle_endings();
         }
-        record.warnings = warnings::of_record(&record).into_iter().map(|warning| warning.message).collect();
-        record.warnings.extend(further);
+        record.warnings = warnings::of_record(&record);
+        record.warnings.extend(of_world);
         record
     }
+}
+
+/// The warnings that do not follow from the record alone.
+fn warnings_of_world<D: Dissemination>(world: &World<D>, record: &RunRecord) -> Vec<RunWarning> {
+    let warn_if = |applies: bool, kind, message: &str| applies.then(|| RunWarning::new(kind, message));
+    let has_split = record.measurements.iter().any(|measurement| measurement.has_split);
+    let worst_blocks = world.chains.iter().filter_map(|chain| worst_block(chain, &record.model));
+    let hides_slots = world.chains.iter().any(|chain| defeats_prefetching(chain, record));
+    let intervals_ns = record.model.chains.iter().map(|chain| chain.consensus.interval_ns());
+    let is_overloaded = world.fabric.longest_wait_for_cores_ns() > intervals_ns.fold(1_000_000_000, u64::max);
+    let mut found = Vec::new();
+    found.extend(warn_if(has_lost_demand(world), RunWarningKind::LostDemand, warnings::LOST_DEMAND));
+    found.extend(warn_if(has_split, RunWarningKind::Inconsistent, warnings::CONFLICTING_FINALITY));
+    found.extend(worst_blocks.map(|message| RunWarning::new(RunWarningKind::Other, message)));
+    found.extend(warn_if(hides_slots, RunWarningKind::Other, warnings::HIDDEN_SLOTS));
+    found.extend(warn_if(falls_behind(world, record), RunWarningKind::Drift, warnings::UNWRITTEN));
+    found.extend(warn_if(is_overloaded, RunWarningKind::Drift, warnings::OVERLOADED_HOSTS));
+    found
 }
 
 type Key = (u32, u32, u32);
@@ -337,13 +344,13 @@ fn falls_behind<D: Dissemination>(world: &World<D>, record: &RunRecord) -> bool 
 }
 
 /// A warning if users could not send transactions because their RPC node was down.
-fn lost_demand<D: Dissemination>(world: &World<D>) -> Option<String> {
+fn has_lost_demand<D: Dissemination>(world: &World<D>) -> bool {
     let has_lost = |chain: &ChainState| match chain {
         ChainState::Blocks(chain) => matches!(&chain.source,
             crate::workload::Source::Users(users) if users.rpc_nodes().any(|node| world.fabric.was_down(node))),
         ChainState::Broadcast(_) | ChainState::Fleet(_) => false,
     };
-    world.chains.iter().any(has_lost).then(|| warnings::LOST_DEMAND.to_owned())
+    world.chains.iter().any(has_lost)
 }
 
 fn nodes<D: Dissemination>(world: &mut World<D>) -> Vec<NodeRecord> {

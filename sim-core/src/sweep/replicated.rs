@@ -236,7 +236,7 @@ fn run_watched(
         };
         let (arm_values, warnings): (Vec<Values>, Vec<_>) = arm_runs.into_iter().unzip();
         for ((arm, model), warnings) in analysis.arms.iter_mut().zip(&models).zip(warnings) {
-            let known = arm.metrics.warning_kinds.clone();
+            let known = arm.warnings.iter().map(|warning| warning.kind).collect::<Vec<_>>();
             for RunWarning { kind, message } in warnings {
                 if kind.is_serious() && !known.contains(&kind) {
                     warn(arm, kind, format!("With seed {}: {message}", model.seed));
@@ -307,12 +307,11 @@ type Measured = (Values, Vec<RunWarning>);
 
 fn measured(record: &RunRecord) -> Measured {
     let summary = summarise(record);
-    (values_of(&summary), summary.typed_warnings())
+    (values_of(&summary), summary.warnings)
 }
 
 fn warn(arm: &mut ArmSummary, kind: RunWarningKind, message: String) {
-    arm.metrics.warning_kinds.push(kind);
-    arm.warnings.push(message);
+    arm.warnings.push(RunWarning::new(kind, message));
 }
 
 /// How much of a run that was cut short is measured, in words; `None` if nothing is.

@@ -228,7 +228,7 @@ impl Runner<'_> {
         }
         let summary = summarise(&record);
         let metrics = metrics::of(&summary);
-        let warnings = summary.typed_warnings().iter().map(RunWarning::tagged).collect();
+        let warnings = summary.warnings.iter().map(RunWarning::tagged).collect();
         let outcome = Outcome::Done { digest: record.digest, metrics, warnings };
         Ok((outcome, summary.metrics.missing_metrics, verified_ms.unwrap_or_default()))
     }

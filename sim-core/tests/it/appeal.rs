@@ -34,7 +34,7 @@ fn runs(set: &[&str]) -> Vec<RunRecord> {
 }
 
 fn warns(record: &RunRecord, text: &str) -> bool {
-    record.warnings.iter().any(|warning| warning.contains(text))
+    record.warnings.iter().any(|warning| warning.message.contains(text))
 }
 
 #[track_caller]

@@ -241,7 +241,7 @@ fn calls_that_begin_to_revert_during_the_run_are_warned_about() {
     simulation.run().unwrap();
     let warnings = simulation.finish().warnings;
     assert!(
-        warnings.iter().any(|warning| warning.contains("reverted, among them `token.transfer`")),
+        warnings.iter().any(|warning| warning.message.contains("reverted, among them `token.transfer`")),
         "{warnings:?}"
     );
 }

@@ -36,7 +36,11 @@ fn bottlenecks(record: &RunRecord) -> Vec<String> {
 
 #[track_caller]
 fn assert_names(record: &RunRecord, key: &str) {
-    assert!(record.warnings.iter().any(|warning| warning.contains(key)), "{key}: {:?}", record.warnings);
+    assert!(
+        record.warnings.iter().any(|warning| warning.message.contains(key)),
+        "{key}: {:?}",
+        record.warnings
+    );
     assert_eq!(bottlenecks(record), [key]);
 }
 
@@ -271,7 +275,7 @@ fn a_transaction_larger_than_a_block_is_refused_and_delays_nobody() {
         // Those of the last slot come too late.
         assert!(included.count() as u64 > (sent - refused) * 6 / 10);
         assert!(
-            record.warnings.iter().any(|w| w.contains(&format!("refused {refused} transactions"))),
+            record.warnings.iter().any(|w| w.message.contains(&format!("refused {refused} transactions"))),
             "{:?}",
             record.warnings
         );
@@ -289,7 +293,7 @@ fn a_payload_that_exceeds_a_gossip_message_with_its_access_list_is_dropped() {
         ];
         let record = run("glamsterdam", &[&set, more].concat());
         let oversized = record.measurement(0).oversized;
-        assert_eq!(record.warnings.iter().any(|w| w.contains("10 MiB")), oversized.is_some());
+        assert_eq!(record.warnings.iter().any(|w| w.message.contains("10 MiB")), oversized.is_some());
         assert_eq!(record.blocks[0].verified_quantiles_ns[0].is_none(), oversized.is_some());
         oversized.map(|excess| (excess.blocks, excess.bytes_max))
     };

@@ -101,7 +101,7 @@ fn columns_that_observers_compute_first_are_told_apart() {
     let times: Vec<_> = measured(&record).into_iter().flat_map(|(_, slot)| &slot.sightings).collect();
     assert!(times.iter().any(|sighting| sighting.computed_ns.is_some()));
     assert!(times.iter().all(|sighting| sighting.seen_ns.is_some() != sighting.computed_ns.is_some()));
-    assert!(record.warnings.iter().any(|text| text.starts_with("No observer received")));
+    assert!(record.warnings.iter().any(|text| text.message.starts_with("No observer received")));
 }
 
 #[test]

@@ -150,7 +150,7 @@ fn an_incumbent_and_a_better_newcomer_are_two_equilibria() {
     assert!(newcomer.liquidity_share < 0.01 && newcomer.other_shares.unwrap()[1] > 0.99, "{newcomer:?}");
     assert_eq!(record.rollups.equilibria[0].second_start, SecondStart::EvenDiffers);
     assert_near(metric(&record, "other_effective_venues"), 1.0, 0.1);
-    assert!(summarise(&record).metrics.warning_kinds.contains(&RunWarningKind::Equilibria));
+    assert!(summarise(&record).warnings.iter().any(|warning| warning.kind == RunWarningKind::Equilibria));
 }
 
 #[test]

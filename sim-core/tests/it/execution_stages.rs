@@ -205,7 +205,7 @@ fn metric(record: &RunRecord, name: &str) -> f64 {
 }
 
 fn falls_behind(record: &RunRecord) -> bool {
-    record.warnings.iter().any(|warning| warning.contains("cannot keep up with the blocks"))
+    record.warnings.iter().any(|warning| warning.message.contains("cannot keep up with the blocks"))
 }
 
 const CHAIN: &str = r#"chain: (slot: "1 s", attest_by: "900 ms", gas_limit: "2 Mgas"), workload: Fill(Transfers),
@@ -240,7 +240,11 @@ fn running_ahead_finds_the_accounts_of_a_worst_case_block_but_not_its_slots() {
     let per_key_ns = |set: &[&str]| {
         let record = run(CHAIN, &[set, &["run.blocks=1"]].concat());
         let is_hidden = set == [slots] || set == speculative;
-        assert_eq!(record.warnings.concat().contains("defeat prefetching"), is_hidden, "{set:?}");
+        assert_eq!(
+            record.warnings.iter().any(|warning| warning.message.contains("defeat prefetching")),
+            is_hidden,
+            "{set:?}"
+        );
         let stages = record.blocks[0].execution.stages.unwrap();
         stages.reads_ns / stages.state.unwrap().read_keys
     };

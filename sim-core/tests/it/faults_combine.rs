@@ -89,7 +89,9 @@ fn answers_use_the_quorum_of_the_chain() {
     let warnings = |share: &str| {
         summary_of(ALPENGLOW, &[&from_the_start([format!(r#"Kill(Stake(share: "{share}"))"#)])])
             .warnings
-            .join("\n")
+            .iter()
+            .map(|warning| format!("{warning}\n"))
+            .collect::<String>()
     };
     let [live, halted] = ["40 %", "45 %"].map(warnings);
     assert!(!live.contains("quorum"), "{live}");
@@ -168,7 +170,9 @@ fn a_partition_during_the_warm_up_hides_no_backlog() {
     let text = r#"(version: 1, base: "aptos", run: (blocks: 60, warm_up: 10), nodes: (count: 10), chain: (transaction_limit: 100),
         workload: Opaque(rate: "20000 tx/s"),
         interventions: [(at: "100 ms", change: Partition(Stake(share: "10 %"))), (at: "110 ms", change: Heal)])"#;
-    assert!(summary_of(text, &[]).warnings.concat().contains("so a backlog grows"));
+    assert!(
+        summary_of(text, &[]).warnings.iter().any(|warning| warning.message.contains("so a backlog grows"))
+    );
 }
 
 #[test]

@@ -69,7 +69,8 @@ fn a_partition_that_outlasts_the_leak_splits_the_chain_for_good() {
     let record =
         with_epochs(&["run.blocks=220", &partition(0.5, [4, 200]), "chain.epochs.inactivity_quotient=30"]);
     assert!(
-        record.warnings.iter().any(|warning| warning.contains("split for good")),
+        record.measurement(0).has_split
+            && record.warnings.iter().any(|warning| warning.message.contains("split for good")),
         "{:?}",
         record.warnings
     );

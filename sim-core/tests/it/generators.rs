@@ -80,7 +80,7 @@ fn signed_calls_with_nonces_succeed_while_earlier_ones_are_pending() {
     ));
     assert!(mixed.applications[0].revert_share() < Some(0.5));
     assert!(
-        mixed.warnings.iter().any(|warning| warning.contains("among them `handler.byState`")),
+        mixed.warnings.iter().any(|warning| warning.message.contains("among them `handler.byState`")),
         "{:?}",
         mixed.warnings
     );
@@ -122,7 +122,7 @@ fn an_application_lives_on_one_venue() {
 #[test]
 fn gas_limits_follow_calls_that_grow_and_a_fixed_one_draws_a_warning() {
     let is_warned = |record: &RunRecord| {
-        record.warnings.iter().any(|warning| warning.contains("an inner call ran out of gas"))
+        record.warnings.iter().any(|warning| warning.message.contains("an inner call ran out of gas"))
     };
     for place in PLACES {
         let record = run(&calling(place, r#"(to: "orders", call: "grow")"#));

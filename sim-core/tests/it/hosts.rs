@@ -226,7 +226,7 @@ fn overloaded_hosts_draw_a_warning_and_are_the_bottleneck() {
         run(&[&machines, "run.blocks=12", host])
             .warnings
             .iter()
-            .any(|text| text.contains("waited for a core"))
+            .any(|text| text.message.contains("waited for a core"))
     };
     assert!(is_warned("host.per_mb=2 s") && !is_warned("host.per_mb=900 ms"));
     let set = [&machines, "host.per_mb=100 ms"];

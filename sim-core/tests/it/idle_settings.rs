@@ -198,7 +198,7 @@ fn a_region_with_a_machine_of_any_role_is_not_called_empty() {
         assert_eq!(idle(SMALL, &[&role, kill]), [""; 0], "{role}");
         let [up, down] = [&[role.as_str()][..], &[&role, kill]].map(|set| run(&parse(SMALL, set).base));
         assert!(up.digest != down.digest || up.lost_bytes != down.lost_bytes, "{role}");
-        assert!(!down.warnings.iter().any(|warning| warning.contains("selects no node")), "{role}");
+        assert!(!down.warnings.iter().any(|warning| warning.message.contains("selects no node")), "{role}");
     }
     let unused = r#"chain.relays=(count: 1, relay: (regions: ["eu-central-1", "us-east-1"]))"#;
     assert_eq!(idle(SMALL, &[unused, kill]), ["interventions.0.change"]);

@@ -122,7 +122,7 @@ fn blocks_need_a_majority_of_the_validators_and_return_after_a_partition() {
             24,
             "{seed}"
         );
-        assert!(!record.warnings.concat().contains("conflicting"), "{seed}");
+        assert!(!record.warnings.iter().any(|warning| warning.message.contains("conflicting")), "{seed}");
     }
 }
 

@@ -6,6 +6,7 @@ use observe_support::{Shape, arms, meta, run};
 use sim_core::observe::plot::plain::plain;
 use sim_core::observe::record::RunRecord;
 use sim_core::observe::report::{Report, key_figures, page};
+use sim_core::observe::warnings::{RunWarning, RunWarningKind};
 use sim_core::observe::{ReportMeta, WriteOptions, analyse, figures, write_report};
 use sim_core::scenario::{Changes, presets, reader};
 use std::fs;
@@ -31,9 +32,9 @@ fn every_arm_has_a_column_and_no_table_scrolls() {
 fn a_warning_of_all_arms_stands_once_in_the_page() {
     let mut records = arms();
     for record in &mut records {
-        record.warnings = vec!["execution is extrapolated".to_owned()];
+        record.warnings = vec![RunWarning::new(RunWarningKind::Other, "execution is extrapolated")];
     }
-    records[1].warnings.push("12 bytes were lost".to_owned());
+    records[1].warnings.push(RunWarning::new(RunWarningKind::Other, "12 bytes were lost"));
     let page = whole(&records, &meta().into());
     assert_eq!(page.matches("execution is extrapolated").count(), 1);
     assert!(page.contains("<li>all arms: execution is extrapolated</li>"));

@@ -43,7 +43,7 @@ fn made_up_parts_add_up_to_the_nanosecond() {
             assert_eq!(total, nb.to_verified.total_ns());
             assert_eq!(nb.final_ns.unwrap() - block.slot_start_ns, nb.to_final.unwrap().total_ns());
         }
-        assert!(!measure::summarise(&record).warnings.iter().any(|w| w.contains("add up")));
+        assert!(!measure::summarise(&record).warnings.iter().any(|w| w.message.contains("add up")));
     }
 }
 
@@ -53,7 +53,7 @@ fn parts_that_do_not_add_up_are_a_warning() {
     let last = record.node_blocks.last_mut().unwrap();
     last.to_verified.add(Part::Protocol, 1);
     let warnings = measure::summarise(&record).warnings;
-    assert!(warnings.iter().any(|w| w == "The parts of 1 node-blocks do not add up to their total."));
+    assert!(warnings.iter().any(|w| w.message == "The parts of 1 node-blocks do not add up to their total."));
 }
 
 #[test]
@@ -163,7 +163,7 @@ fn an_answer_without_arms_blocks_or_time_says_so() {
         analysis.answer.headline,
         format!("{} No canonical block was measured. base: no measured blocks.", analysis.answer.bottleneck)
     );
-    assert!(analysis.arms[0].warnings.iter().any(|w| w == "The run produced no block."));
+    assert!(analysis.arms[0].warnings.iter().any(|w| w.message == "The run produced no block."));
 
     let mut zero = run(&Shape { nodes: 2, blocks: 1, warm_up: 0, ..Shape::default() });
     for nb in &mut zero.node_blocks {

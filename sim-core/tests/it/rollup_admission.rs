@@ -140,7 +140,9 @@ fn a_sequencer_censors_its_share_of_the_accounts() {
     let record = misbehaving("op-like", r#"censors: "50 %""#);
     assert_near(record.rollups.fleets[0].censored as f64, 50.0 * 8.0 / 2.0, 0.2);
     assert!(record.rollup_transactions().all(|tx| tx.submitted_ns < 9_000_000_000 || tx.soft_ns.is_some()));
-    assert!(summarise(&record).warnings.concat().contains("sequencers censored"));
+    assert!(
+        summarise(&record).warnings.iter().any(|warning| warning.message.contains("sequencers censored"))
+    );
 }
 
 #[test]

@@ -32,7 +32,9 @@ fn a_batch_reaches_the_first_leader_that_can_fetch_it() {
     assert_posted_once_and_in_order(&record);
     let waits_ns = waits_ns(&record);
     assert!(waits_ns.iter().all(|ns| (375_000_000..=875_000_000).contains(ns)), "{waits_ns:?}");
-    assert!(!summarise(&record).warnings.concat().contains("were measured until"));
+    assert!(
+        !summarise(&record).warnings.iter().any(|warning| warning.message.contains("were measured until"))
+    );
 }
 
 /// At 1 Mbit/s, a blob takes longer than two turns of a leader.
@@ -70,7 +72,11 @@ fn users_keep_their_rate_beside_an_l1_that_is_slower_than_planned() {
     assert!(record.rollups.fleets[0].demand_until_ns.unwrap() - last_ns < 50_000_000);
     let summary = summarise(&record);
     assert!((170.0..230.0).contains(&number(&summary, "rollup_tx_per_second")));
-    assert!(summary.warnings.concat().contains("were measured until 3.20 s"), "{:?}", summary.warnings);
+    assert!(
+        summary.warnings.iter().any(|warning| warning.message.contains("were measured until 3.20 s")),
+        "{:?}",
+        summary.warnings
+    );
 }
 
 #[test]
@@ -105,7 +111,10 @@ fn a_based_rollup_has_a_batch_in_every_block_of_a_leader_that_predicts_its_turn(
     // With a longer lead, the parent arrives after the batch was built, so every other one is void.
     let early = run(&[fleet, "chain.slot=400 ms", "rollups.0.sequencing.lead=350 ms"]);
     assert_eq!(
-        [&record, &early].map(|run| summarise(run).warnings.concat().contains("had no effect")),
+        [&record, &early].map(|run| summarise(run)
+            .warnings
+            .iter()
+            .any(|warning| warning.message.contains("had no effect"))),
         [false, true]
     );
     // The median wait for a block is ln 2 intervals, or 1.39 s. The two messages and the lead add 0.23 s.

@@ -60,7 +60,7 @@ fn most_in_a_block(record: &RunRecord) -> usize {
 }
 
 fn warns(record: &RunRecord, text: &str) -> bool {
-    record.warnings.iter().any(|warning| warning.contains(text))
+    record.warnings.iter().any(|warning| warning.message.contains(text))
 }
 
 #[test]

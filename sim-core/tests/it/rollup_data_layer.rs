@@ -79,7 +79,7 @@ fn an_external_layer_takes_its_upload_and_its_latency_and_charges_by_the_byte() 
     let bits = 8.0 * slow.rollups.batches.iter().map(|batch| batch.compressed_bytes).sum::<u64>() as f64;
     assert!((metric(&slow, "data_layer_load") / (bits / 40.0 / 320e3) - 1.0).abs() < 0.04);
     let is_behind =
-        |record: &RunRecord| record.warnings.iter().any(|warning| warning.contains("falls behind"));
+        |record: &RunRecord| record.warnings.iter().any(|warning| warning.message.contains("falls behind"));
     assert!(is_behind(&layer(r#"throughput: "100 kbit/s""#)) && !is_behind(&slow));
 }
 

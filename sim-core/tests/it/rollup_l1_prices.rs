@@ -42,7 +42,13 @@ fn batches(workload: &str, set: &[&str]) -> (Vec<(u32, u128)>, bool) {
     let record = crate::fleet_support::run(scenario.base);
     let posted = record.rollups.batches.iter().filter_map(|batch| Some((batch.slot?, batch.cost_wei)));
     let posted = posted.collect();
-    (posted, analyse(&[record]).arms[0].warnings.concat().contains("base fee went from"))
+    (
+        posted,
+        analyse(&[record]).arms[0]
+            .warnings
+            .iter()
+            .any(|warning| warning.message.contains("base fee went from")),
+    )
 }
 
 #[test]

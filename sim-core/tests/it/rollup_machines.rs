@@ -159,7 +159,10 @@ fn the_confirmation_interval_follows_the_fixed_cost() {
     for (speed, interval_ms) in [(0.1, Some(500)), (1.0, Some(40)), (10.0, None)] {
         let (record, summary) = with_fixed_cost(speed, r#"flashblock: "10 ms""#, 20);
         assert_eq!(record.rollups.fleets[0].sustained_interval_ns, interval_ms.map(|ms| ms * 1_000_000));
-        assert_eq!(summary.warnings.concat().contains("although its `flashblock` is"), interval_ms.is_some());
+        assert_eq!(
+            summary.warnings.iter().any(|warning| warning.message.contains("although its `flashblock` is")),
+            interval_ms.is_some()
+        );
         let waits_ns: Vec<u64> =
             record.rollup_transactions().filter_map(|tx| Some(tx.executed_ns? - tx.received_ns?)).collect();
         let mean_ms = waits_ns.iter().sum::<u64>() as f64 / waits_ns.len() as f64 / 1e6;
@@ -205,7 +208,11 @@ fn full_merged_flashblocks_give_half_of_the_allowed_time_to_transactions() {
 fn a_fixed_cost_that_exceeds_the_allowed_time_is_named() {
     for (speed, is_named) in [(0.015, true), (0.025, false)] {
         assert_eq!(
-            with_fixed_cost(speed, "", 5).1.warnings.concat().contains("fixed cost of a block alone"),
+            with_fixed_cost(speed, "", 5)
+                .1
+                .warnings
+                .iter()
+                .any(|warning| warning.message.contains("fixed cost of a block alone")),
             is_named
         );
     }
@@ -313,6 +320,10 @@ fn a_limit_from_nearly_empty_blocks_is_named() {
     let fleet = r#"sustain: 0.5, gas_limit: "100 Ggas", followers: 0, execution: (profile: "reth-trie-2026", speed: 0.05)"#;
     for (rate, is_named) in [(1, true), (100, false)] {
         let (_, summary) = run(fleet, &[&format!(r#"rollups.0.demand.rate="{rate} tx/s""#), "run.blocks=3"]);
-        assert_eq!(summary.warnings.concat().contains("from nearly empty blocks"), is_named, "{rate}");
+        assert_eq!(
+            summary.warnings.iter().any(|warning| warning.message.contains("from nearly empty blocks")),
+            is_named,
+            "{rate}"
+        );
     }
 }

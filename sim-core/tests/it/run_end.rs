@@ -103,7 +103,7 @@ fn views_that_are_slower_than_the_slot_all_finish() {
     assert_near(&summary, "block_interval_ms", 1_500.0, 0.01);
     assert_near(&summary, "final_p95_ms", 3_750.0, 0.01);
     assert!(
-        summary.warnings.iter().any(|warning| warning.contains("a block every 1.50 s")),
+        summary.warnings.iter().any(|warning| warning.message.contains("a block every 1.50 s")),
         "{:?}",
         summary.warnings
     );
@@ -392,7 +392,7 @@ fn users_resume_after_the_planned_end_and_their_silence_is_reported() {
     // About 15 views of 1 s remain.
     let later = record.transactions.iter().filter(|tx| tx.submitted_ns > 60_000_000_000).count();
     assert!((100..250).contains(&later), "{later}");
-    assert!(record.warnings.iter().any(|warning| warning.contains("An RPC node was down")));
+    assert!(record.warnings.iter().any(|warning| warning.message.contains("An RPC node was down")));
 }
 
 #[test]

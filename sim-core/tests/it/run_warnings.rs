@@ -54,14 +54,14 @@ fn a_stored_result_has_the_kinds_of_the_fresh_one() {
     let analysis = analyse(&records);
     write_results(&out, &records, &analysis, &ReportMeta::default(), &WriteOptions::default())
         .expect("written");
-    let fresh = analysis.arms[0].typed_warnings();
+    let fresh = analysis.arms[0].warnings.clone();
     let kinds: Vec<_> = fresh.iter().map(|warning| warning.kind).collect();
     assert!(
         kinds.contains(&RunWarningKind::Reverts) && kinds.contains(&RunWarningKind::SmallSample),
         "{fresh:?}"
     );
     assert!(!kinds.contains(&RunWarningKind::Other), "{fresh:?}");
-    assert_eq!(analyse(&read_results(&out).expect("read").records).arms[0].typed_warnings(), fresh);
+    assert_eq!(analyse(&read_results(&out).expect("read").records).arms[0].warnings.clone(), fresh);
     assert!(fresh.iter().all(|warning| RunWarning::from_stored(&warning.tagged()) == *warning));
 }
 

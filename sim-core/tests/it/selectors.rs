@@ -127,7 +127,11 @@ fn selectors_that_cannot_be_met_are_refused_or_reported() {
     }
     let warnings = |selector: &str| {
         let text = scenario(1, &format!("Kill({selector})"), "Restore(All)");
-        run(&text.replace("count: 200, stake: Zipf(0.5)", "count: 25, stake: Equal")).warnings.join("\n")
+        run(&text.replace("count: 200, stake: Zipf(0.5)", "count: 25, stake: Equal"))
+            .warnings
+            .iter()
+            .map(|warning| format!("{warning}\n"))
+            .collect::<String>()
     };
     assert!(warnings("Stake(share: 0.1)").contains("selects 12.0 % of the stake"));
     assert!(warnings("Nodes(share: 0.001)").contains("selects no node"));
@@ -183,10 +187,18 @@ fn a_run_takes_down_the_nodes_known_before_it_and_names_their_roles() {
     let silent =
         (0..).zip(&record.nodes).filter(|(_, node)| node.received_bytes.iter().all(|bytes| *bytes == 0));
     assert_eq!(silent.map(|(number, _)| number).collect::<BTreeSet<u32>>(), selected(&record.model));
-    let spared = run_for(2, "Stake(share: 1)").warnings.join("\n");
+    let spared = run_for(2, "Stake(share: 1)")
+        .warnings
+        .iter()
+        .map(|warning| format!("{warning}\n"))
+        .collect::<String>();
     assert!(spared.contains("because it spares services") && !spared.contains("builders"), "{spared}");
     let relay = Simulation::of(record.model).unwrap().placement().relays[0];
-    let hit = run_for(2, &format!("Node({relay})")).warnings.join("\n");
+    let hit = run_for(2, &format!("Node({relay})"))
+        .warnings
+        .iter()
+        .map(|warning| format!("{warning}\n"))
+        .collect::<String>();
     assert!(hit.contains(&format!("the outage of Node({relay}) includes 1 of 4 relays")), "{hit}");
 }
 

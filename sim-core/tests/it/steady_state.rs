@@ -13,7 +13,7 @@ const LINE: &str = r#"(version: 1, base: "broadcast", run: (blocks: 8, warm_up: 
     network: (topology: FullMesh), consensus: Broadcast(payload: "900 kB", interval: "1 s"))"#;
 
 fn drifts(text: &str, set: &[&str]) -> bool {
-    summary_of(text, set).typed_warnings().iter().any(|warning| warning.kind == RunWarningKind::Drift)
+    summary_of(text, set).warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift)
 }
 
 #[test]
@@ -47,8 +47,12 @@ fn a_backlog_on_a_rollup_is_a_drift() {
     let text = r#"(version: 1, base: "ethereum-2026", seed: 2, run: (blocks: 12, warm_up: 2), nodes: (count: 24), workload: Empty,
         rollups: [Fleet(preset: "op-like", gas_limit: "840 kgas", fees: Eip1559(denominator: 1000000), batch: (max_delay: "12 s"),
             demand: (rate: "15 tx/s", accounts: 2000, mix: { "transfer": 1 }), proof: Off)])"#;
-    let grows =
-        |set: &[&str]| summary_of(text, set).warnings.concat().contains("pending transactions on rollups");
+    let grows = |set: &[&str]| {
+        summary_of(text, set)
+            .warnings
+            .iter()
+            .any(|warning| warning.message.contains("pending transactions on rollups"))
+    };
     assert_eq!([grows(&["rollups.0.demand.rate=7 tx/s"]), grows(&[])], [false, true]);
 }
 
@@ -58,7 +62,9 @@ fn a_backlog_of_batches_is_a_drift() {
     let text = r#"(version: 1, base: "ethereum-2026", host: None, run: (blocks: 14, warm_up: 1), nodes: (count: 12, hardware: "datacenter"),
         network: (topology: FullMesh), workload: Empty, rollups: [Fleet(preset: "op-like", proof: Off, followers: 0,
             demand: (rate: "170 tx/s", mix: { "transfer": 1 }), batch: (max_delay: "12 s", max_blobs: 1, target_blobs: 1, in_flight: 1))])"#;
-    let grows = |set: &[&str]| summary_of(text, set).warnings.concat().contains("until posting");
+    let grows = |set: &[&str]| {
+        summary_of(text, set).warnings.iter().any(|warning| warning.message.contains("until posting"))
+    };
     let rare = ["rollups.0.demand.rate=5 tx/s", "rollups.0.batch.max_delay=100 s"];
     assert_eq!([grows(&["rollups.0.demand.rate=40 tx/s"]), grows(&rare), grows(&[])], [false, false, true]);
 }
@@ -69,7 +75,8 @@ fn a_backlog_behind_offers_below_the_base_fee_names_them() {
     let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 12, warm_up: 1), nodes: (count: 24), workload: Empty,
         rollups: [Fleet(preset: "op-like", base_fee: "1 gwei", fees: Eip1559(denominator: 1000000), proof: Off,
             demand: (rate: "5 tx/s", accounts: 50, mix: { "transfer": 1 }, max_fee: "3 gwei"))])"#;
-    let warnings = summary_of(text, &[]).warnings.concat();
+    let warnings =
+        summary_of(text, &[]).warnings.iter().map(|warning| format!("{warning}\n")).collect::<String>();
     assert!(
         warnings.contains("holds back its sender's later ones; raise `rollups.0.demand.max_fee`"),
         "{warnings}"

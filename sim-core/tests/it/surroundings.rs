@@ -75,7 +75,7 @@ fn sound(record: &RunRecord) -> &ApplicationRecord {
 }
 
 fn is_warned(record: &RunRecord, words: &str) -> bool {
-    record.warnings.iter().any(|warning| warning.contains(words))
+    record.warnings.iter().any(|warning| warning.message.contains(words))
 }
 
 #[test]

@@ -85,7 +85,11 @@ fn a_filter_says_how_many_rows_it_drops_for_a_null_time() {
     let summary = summary_of(&text, &[&from_the_start([r#"Behave(censors: "20 %")"#])]);
     for name in ["wait", "by_block"] {
         let expected = format!("The filter of `{name}` drops {} of ", number(&summary, "lost"));
-        assert!(summary.warnings.concat().contains(&expected), "{expected}: {:?}", summary.warnings);
+        assert!(
+            summary.warnings.iter().any(|warning| warning.message.contains(&expected)),
+            "{expected}: {:?}",
+            summary.warnings
+        );
     }
 }
 
@@ -126,7 +130,11 @@ fn a_printed_cost_includes_data_and_a_fee_that_drifts_draws_a_warning() {
         "{said}"
     );
     let steady = summary_of(&text, &[&set[..], &["chain.fee_market=Eip1559(denominator: 1000000)"]].concat());
-    assert!(!steady.warnings.concat().contains("base fee went"), "{:?}", steady.warnings);
+    assert!(
+        !steady.warnings.iter().any(|warning| warning.message.contains("base fee went")),
+        "{:?}",
+        steady.warnings
+    );
 }
 
 #[test]

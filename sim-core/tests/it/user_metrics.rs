@@ -165,7 +165,7 @@ fn what_only_a_run_shows_is_a_warning_with_its_place_and_no_number() {
         ("mean_ms", &mean),
     ];
     let summary = summarise(&record("workload: Empty", &defined, 2));
-    let warnings = summary.typed_warnings();
+    let warnings = summary.warnings.clone();
     for ((name, _), expected) in defined.iter().zip([
         "metrics.0.value: `ratio` is undefined: in row 2 of `blocks`, the expression divides by zero",
         "metrics.1.filter: `null` is undefined: in row 2 of `series`, `waiting_transactions` is null",
@@ -185,7 +185,7 @@ fn what_only_a_run_shows_is_a_warning_with_its_place_and_no_number() {
         summary
             .warnings
             .iter()
-            .any(|warning| warning.starts_with("`mean_ms` is estimated from one node in 2"))
+            .any(|warning| warning.message.starts_with("`mean_ms` is estimated from one node in 2"))
     );
 }
 

@@ -345,7 +345,10 @@ fn an_equilibrium_with_failing_journeys_has_a_warning() {
             &format!(r#"target: "b", deadline: "{deadline}""#),
             &set,
         );
-        assert_eq!(record.warnings.iter().any(|warning| warning.contains("as if all succeed")), warns);
+        assert_eq!(
+            record.warnings.iter().any(|warning| warning.message.contains("as if all succeed")),
+            warns
+        );
     }
 }
 
@@ -736,7 +739,13 @@ fn a_backlog_that_the_solver_does_not_expect_is_a_result_with_a_warning() {
     for (speed, has_backlog) in [("1", false), ("0.002", true)] {
         let record = run(&[BASED, SOLVE, &format!("rollups.1.execution.speed={speed}")]);
         assert_eq!(record.rollups.equilibria[0].backlog_s > Some(2.0), has_backlog);
-        assert_eq!(summarise(&record).warnings.concat().contains("this is no steady state"), has_backlog);
+        assert_eq!(
+            summarise(&record)
+                .warnings
+                .iter()
+                .any(|warning| warning.message.contains("this is no steady state")),
+            has_backlog
+        );
         let simulation = sim_core::Simulation::of(record.model).expect("it has run");
         assert_eq!(simulation.iteration().map(|iteration| iteration.has_backlog), Some(has_backlog));
     }

@@ -76,7 +76,7 @@ impl Stored {
             .map(|(_, runs)| runs.iter().map(|run| run.iter().map(stored).collect()).collect());
         let bottleneck = &replicated.analysis.bottleneck;
         let warned: Vec<_> =
-            replicated.analysis.arms.iter().map(|arm| (arm.name.clone(), arm.typed_warnings())).collect();
+            replicated.analysis.arms.iter().map(|arm| (arm.name.clone(), arm.warnings.clone())).collect();
         Ok(Self {
             warnings: serious(&sim_core::observe::report::warnings::of_runs(&warned)),
             seeds: replicated.analysis.table.seeds.clone(),

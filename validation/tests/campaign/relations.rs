@@ -183,7 +183,7 @@ impl<'a> Trial<'a> {
 
     /// Whether the run warns that nodes have finalised conflicting blocks.
     fn has_split(&self) -> bool {
-        self.summary.typed_warnings().iter().any(|warning| warning.kind == RunWarningKind::Inconsistent)
+        self.summary.warnings.iter().any(|warning| warning.kind == RunWarningKind::Inconsistent)
     }
 
     /// A relation that needs further runs is checked in one of `n` cases, and by default only in cheap ones.

@@ -38,7 +38,7 @@ fn sentence(record: &RunRecord, application: &ApplicationRecord) -> Option<Strin
         |worst| {
             let rest_ns = application.execution_ns.saturating_sub(worst.saving_ns).max(1);
             let gain = match (application.execution_ns, worst.saving_ns) {
-                // The results of earlier releases lack these times.
+                // The gain is unknown without an execution time.
                 (0, _) => String::new(),
                 (_, 0) => ", but blocks would be no faster without it".to_owned(),
                 (all_ns, _) => format!(

@@ -5,7 +5,7 @@ use crate::observe::analysis::Analysis;
 use crate::observe::format::prose;
 use crate::observe::measure::ArmSummary;
 use crate::observe::precision::is_tail;
-use crate::observe::warnings::{RunWarning, RunWarningKind};
+use crate::observe::warnings::{RunWarning, RunWarningKind, few_blocks, never_verified};
 use maud::{Markup, html};
 use std::fmt::Write;
 
@@ -17,22 +17,21 @@ pub type Warned = (String, Vec<RunWarning>);
 
 /// The warnings of all arms, the most serious kinds first. Those that differ only in their numbers are merged, with the range of each.
 pub fn told(analysis: &Analysis) -> Vec<String> {
-    together(&analysis.arms.iter().map(|arm| (arm.name.clone(), arm.typed_warnings())).collect::<Vec<_>>())
+    together(&analysis.arms.iter().map(|arm| (arm.name.clone(), arm.warnings.clone())).collect::<Vec<_>>())
 }
 
 /// [`told`] in two parts: the warnings, and the remarks that no reader has to check. An arm has one warning about undelivered blocks,
 /// one about few blocks only if the answer is a tail percentile, and one about extrapolation only if the base has none.
 pub fn with_remarks(analysis: &Analysis) -> [Vec<String>; 2] {
     let is_of_tail = analysis.table.main_metric().is_none_or(is_tail);
-    let of_base = analysis.arms.first().map(ArmSummary::typed_warnings).unwrap_or_default();
+    let of_base = analysis.arms.first().map_or(&[][..], |base| &base.warnings);
     let split = |arm: &ArmSummary| {
-        let all = arm.typed_warnings();
-        // The one that says what undelivered blocks do to the metrics, or else the first.
-        let of_kind = all.iter().filter(|warning| warning.kind == RunWarningKind::Undelivered);
-        let undelivered = of_kind.min_by_key(|warning| !warning.message.contains("never verified")).cloned();
+        let all = arm.warnings.clone();
+        let first_undelivered = all.iter().find(|warning| warning.kind == RunWarningKind::Undelivered);
+        let undelivered = never_verified(arm).or_else(|| first_undelivered.cloned());
         let (warnings, remarks) = all.into_iter().partition(|warning| match warning.kind {
             RunWarningKind::Undelivered => Some(warning) == undelivered.as_ref(),
-            RunWarningKind::SmallSample => is_of_tail || !warning.message.contains("tail percentiles"),
+            RunWarningKind::SmallSample => is_of_tail || *warning != few_blocks(arm),
             RunWarningKind::Extrapolated => !of_base.contains(warning),
             kind => !kind.is_remark(),
         });

@@ -56,9 +56,9 @@ columns! {
         let published_ns = Some(r.record.published_ns).filter(|ns| *ns > 0),
             "ns", "published by the proposer; null: the run ended before";
         field size_bytes, "byte", "size on the wire";
-        field access_list_bytes, "byte", "the part of it that is the block's access list (EIP-7928)", or 0;
-        field empty, "-", "the chain went on without its payload: nothing in it happened", or false;
-        field uncle, "-", "stale, and referenced by a block of the canonical chain", or false;
+        field access_list_bytes, "byte", "the part of it that is the block's access list (EIP-7928)";
+        field empty, "-", "the chain went on without its payload: nothing in it happened";
+        field uncle, "-", "stale, and referenced by a block of the canonical chain";
         field transactions, "-", "transactions in the block";
         field gas_used, "gas", "gas used";
         field gas_limit, "gas", "gas limit";
@@ -93,17 +93,17 @@ columns! {
         field final_quantiles_ns[n in quantiles("final")],
             "ns", "slot start until the block is final at that share of all nodes; null: never";
         field certified_quantiles_ns[n in quantiles("certified")],
-            "ns", "slot start until that share of all nodes has a later block that proves two thirds voted for this one (Bft); null: never", or None;
+            "ns", "slot start until that share of all nodes has a later block that proves two thirds voted for this one (Bft); null: never";
         derived chain_name = r.run.model.chains.get(r.record.chain as usize).map(|chain| chain.name.clone()),
             "-", "name of the chain";
         field undecided,
-            "-", "neither canonical nor stale: the run ended, or the chain stalled, before that was decided", or false;
+            "-", "neither canonical nor stale: the run ended, or the chain stalled, before that was decided";
         let growth[n in growth_columns()] = Some(r.record.execution.growth?.counts()[n]),
-            "-", "what the block adds to the state, in accounts, slots, bytes of code or state gas (EIP-8037); null: it ran on no single state", or None;
+            "-", "what the block adds to the state, in accounts, slots, bytes of code or state gas (EIP-8037); null: it ran on no single state";
         let stages[n in stage_columns("")] = Some(r.record.execution.stages?.times_ns()[n]),
-            "ns", "a stage of `scheduled_ns`, but averaged over the clients by their shares; `writing_ns` comes on top, as the mean time that nodes waited for earlier writes; null: not executed", or None;
+            "ns", "a stage of `scheduled_ns`, but averaged over the clients by their shares; `writing_ns` comes on top, as the mean time that nodes waited for earlier writes; null: not executed";
         let state[n in work_columns("")] = Some(r.record.execution.stages?.counts()?[n]),
-            "-", "distinct keys or trie nodes, and those that miss the cache; in ns, the writing beside later blocks, the work of all cores, and the delay by reads from the disk; null: the profile does not follow the trie", or None;
+            "-", "distinct keys or trie nodes, and those that miss the cache; in ns, the writing beside later blocks, the work of all cores, and the delay by reads from the disk; null: the profile does not follow the trie";
     }
 
     fn read_block(run) {
@@ -155,20 +155,14 @@ const TO_VERIFIED: &str =
     "time from slot start to verified spent on this; all such columns add up to it; null: never arrived";
 const TO_FINAL: &str = "time from slot start to final spent on this; all such columns add up to it";
 
-/// The number of parts in the first release. Later ones have columns of their own.
-const FIRST_PARTS: usize = Part::Sharing as usize;
-
-/// The names of the first `N` parts of the time to a milestone.
-pub(super) fn parts<const N: usize>(milestone: &str) -> [String; N] {
-    std::array::from_fn(|part| format!("{milestone}_{}_ns", snake(Part::ALL[part].name())))
+/// The columns of the parts of the time to a milestone.
+pub(super) fn parts(milestone: &str) -> [String; Part::COUNT] {
+    Part::ALL.map(|part| format!("{milestone}_{}_ns", snake(part.name())))
 }
 
-fn breakdown(
-    first: [Option<u64>; FIRST_PARTS],
-    later: [Option<u64>; Part::COUNT - FIRST_PARTS],
-) -> Option<Breakdown> {
+fn breakdown(parts_ns: [Option<u64>; Part::COUNT]) -> Option<Breakdown> {
     let mut sum = Breakdown::default();
-    for (part, ns) in Part::ALL.into_iter().zip(first.into_iter().chain(later)) {
+    for (part, ns) in Part::ALL.into_iter().zip(parts_ns) {
         sum.add(part, ns?);
     }
     Some(sum)
@@ -191,29 +185,16 @@ columns! {
         let blobs_ns = r.if_verified(r.record.blobs_ns),
             "ns", "waiting for the block's blobs or access list after its arrival, a part of the time to verified; null: never verified";
         field accepted_ns,
-            "ns", "moment the node could vote for the block; null: never, or no votes", or verified_ns;
+            "ns", "moment the node could vote for the block; null: never, or no votes";
         field late_ns,
-            "ns", "moment the block was executed, where that was too late for `verified_ns`; null: it was not, or never", or None;
-        let to_verified[n in parts::<FIRST_PARTS>("verified")] = r.if_arrived(r.record.to_verified.0[n]),
+            "ns", "moment the block was executed, where that was too late for `verified_ns`; null: it was not, or never";
+        let to_verified[n in parts("verified")] = r.if_arrived(r.record.to_verified.0[n]),
             "ns", TO_VERIFIED;
-        let verified_uplink_sharing_ns = r.if_arrived(r.record.to_verified.get(Part::Sharing)),
-            "ns", TO_VERIFIED, or Some(0);
-        let to_final[n in parts::<FIRST_PARTS>("final")] = Some(r.record.to_final?.0[n]), "ns", TO_FINAL;
-        let final_uplink_sharing_ns = Some(r.record.to_final?.get(Part::Sharing)), "ns", TO_FINAL, or Some(0);
+        let to_final[n in parts("final")] = Some(r.record.to_final?.0[n]), "ns", TO_FINAL;
         field censored,
-            "-", "the run ended while the node was still waiting: a null in this row means not yet, instead of never", or false;
-        let verified_congestion_control_ns = r.if_arrived(r.record.to_verified.get(Part::Congestion)),
-            "ns", TO_VERIFIED, or Some(0);
-        let final_congestion_control_ns = Some(r.record.to_final?.get(Part::Congestion)),
-            "ns", TO_FINAL, or Some(0);
+            "-", "the run ended while the node was still waiting: a null in this row means not yet, instead of never";
         derived next_down_ns = r.next_down_ns,
             "ns", "first moment from the slot's start on at which the node was down; null: it stayed up";
-        let verified_missing_parent_ns = r.if_arrived(r.record.to_verified.get(Part::MissingParent)),
-            "ns", TO_VERIFIED, or Some(0);
-        let final_missing_parent_ns = Some(r.record.to_final?.get(Part::MissingParent)),
-            "ns", TO_FINAL, or Some(0);
-        let verified_host_ns = r.if_arrived(r.record.to_verified.get(Part::Host)), "ns", TO_VERIFIED, or Some(0);
-        let final_host_ns = Some(r.record.to_final?.get(Part::Host)), "ns", TO_FINAL, or Some(0);
     }
 
     fn read_node_block(run) {
@@ -222,10 +203,10 @@ columns! {
             executing_ns: executing_ns.unwrap_or(0),
             offline_ns: down_ns.unwrap_or(0),
             blobs_ns: blobs_ns.unwrap_or(0),
-            to_verified: breakdown(to_verified, [verified_uplink_sharing_ns, verified_congestion_control_ns, verified_missing_parent_ns, verified_host_ns])
+            to_verified: breakdown(to_verified)
                 .or(arrived_ns.is_none().then(Breakdown::default))
                 .ok_or("a part of the time to verified has no value")?,
-            to_final: breakdown(to_final, [final_uplink_sharing_ns, final_congestion_control_ns, final_missing_parent_ns, final_host_ns]),
+            to_final: breakdown(to_final),
         };
         if block as usize >= run.blocks.len() || node as usize >= run.nodes.len() {
             return Err(format!("there is no block {block}, or no node {node}").as_str().into());

@@ -45,35 +45,27 @@ impl Cells<'_> {
         self.column += 1;
     }
 
-    fn take<T: Value>(&mut self, absent: Option<T>) -> Result<T, Fault> {
+    fn take<T: Value>(&mut self) -> Result<T, Fault> {
         self.skip();
-        match (self.cell)(self.column) {
-            Some(cell) => T::load(cell),
-            None => absent.ok_or(Fault::Missing),
-        }
+        T::load((self.cell)(self.column).ok_or(Fault::Missing)?)
     }
 
-    pub fn value<R, T: Value>(&mut self, _: impl Fn(&R) -> T, absent: Option<T>) -> Result<T, Fault> {
-        self.take(absent)
+    pub fn value<R, T: Value>(&mut self, _: impl Fn(&R) -> T) -> Result<T, Fault> {
+        self.take()
     }
 
-    pub fn scaled<R, T: Integer, const PER: u128>(
-        &mut self,
-        _: impl Fn(&R) -> T,
-        absent: Option<T>,
-    ) -> Result<T, Fault> {
-        Ok(self.take(absent.map(Scaled::<T, PER>))?.0)
+    pub fn scaled<R, T: Integer, const PER: u128>(&mut self, _: impl Fn(&R) -> T) -> Result<T, Fault> {
+        Ok(self.take::<Scaled<T, PER>>()?.0)
     }
 
     pub fn array<R, T: Value + Copy + Default, const N: usize>(
         &mut self,
         _: impl Fn(&R, usize) -> T,
         _: impl Fn() -> [String; N],
-        absent: Option<T>,
     ) -> Result<[T; N], Fault> {
         let mut values = [T::default(); N];
         for value in &mut values {
-            *value = self.take(absent)?;
+            *value = self.take()?;
         }
         Ok(values)
     }

@@ -12,9 +12,8 @@
 /// | `let cores = r.record.execution.cores` | the expression | the variable `cores` of the reader |
 /// | `derived block = r.index as u64` | the expression | nothing |
 ///
-/// With `[n in NAMES]` after its name, an entry is an array with a column for each name. Two options may follow the meaning:
-/// `per 1e6` stores an integer as a floating point number, divided by 1e6, and `or 0` is the value in the folders of
-/// releases that lack the column. New columns go last, so that released ones keep their positions.
+/// With `[n in NAMES]` after its name, an entry is an array with a column for each name. After the meaning,
+/// `per 1e6` stores an integer as a floating point number, divided by 1e6.
 ///
 /// If the reader starts with `let record = Record { .. };`, the `field` entries are added to that literal.
 macro_rules! columns {
@@ -23,7 +22,7 @@ macro_rules! columns {
         $vis:vis fn $columns:ident for |$r:ident: &$row:ty| {$(
             $(field $field:ident)? $(let $local:ident)? $(derived $derived:ident)?
             $(as $name:literal)? $([$n:ident in $names:expr])? $(= $value:expr)?,
-            $unit:literal, $meaning:expr $(, per $per:expr)? $(, or $absent:expr)?;
+            $unit:literal, $meaning:expr $(, per $per:expr)?;
         )*}
         $(fn $read:ident($run:ident) $body:tt)?
     ) => {
@@ -42,7 +41,7 @@ macro_rules! columns {
 
         columns!(@reader $($read $run $body)?; [$($($field)?)*] $((
             [$($field)? $($local)?] columns!(@get $r, $row, $(field $field)? $([$n])? $(= $value)?),
-            $([$names])? $(per $per,)? $(or $absent)?
+            $([$names])? $(per $per)?
         ))*);
     };
 
@@ -78,14 +77,14 @@ macro_rules! columns {
     };
 
     (@read $cells:ident, ([] $($ignored:tt)*)) => { $cells.skip() };
-    (@read $cells:ident, ([$variable:ident] $get:expr, [$names:expr] $(or $absent:expr)?)) => {
-        let $variable = $cells.array($get, || $names, None$(.or(Some($absent)))?)?;
+    (@read $cells:ident, ([$variable:ident] $get:expr, [$names:expr])) => {
+        let $variable = $cells.array($get, || $names)?;
     };
-    (@read $cells:ident, ([$variable:ident] $get:expr, per $per:expr, $(or $absent:expr)?)) => {
-        let $variable = $cells.scaled::<_, _, { $per as u128 }>($get, None$(.or(Some($absent)))?)?;
+    (@read $cells:ident, ([$variable:ident] $get:expr, per $per:expr)) => {
+        let $variable = $cells.scaled::<_, _, { $per as u128 }>($get)?;
     };
-    (@read $cells:ident, ([$variable:ident] $get:expr, $(or $absent:expr)?)) => {
-        let $variable = $cells.value($get, None$(.or(Some($absent)))?)?;
+    (@read $cells:ident, ([$variable:ident] $get:expr,)) => {
+        let $variable = $cells.value($get)?;
     };
 
     (@body [$($field:ident)*] { let $record:ident = $type:ident { $($others:tt)* }; $($rest:tt)* }) => {

@@ -5,7 +5,6 @@ use super::columns::columns;
 use super::rollups::{FLEET, Row, fleet_chain, fleet_name};
 use crate::observe::economy::{self, VenueView};
 use crate::observe::record::{ActionTotals, DemandRecord, EquilibriumRecord, SecondStart, VenueRecord};
-use crate::rollup::economy::params::PLAIN_CLASS;
 
 const VENUE: &str = "name of the venue: that of its fleet, followed by `/` and the rollup if the fleet has several; `main` is the L1";
 
@@ -34,10 +33,10 @@ columns! {
         derived bottleneck = view(r).bottleneck().name().to_owned(), "-", "what raises its base fee or makes its queue; `none` if neither happens";
         let other_share = r.record.other_shares.map(|shares| shares[0]), "-", "its share of the actions in a second equilibrium; null: none was found";
         let other_liquidity_share = r.record.other_shares.map(|shares| shares[1]), "-", "its share of the liquidity there; null: as above";
-        field surcharge_wei, "wei", "what gas costs for its dearest account beyond the base fee, mean over the measured time", or 0.0;
-        field appeal, "-", "its appeal; fitted if the scenario has `economy.fit_appeal`", or 1.0;
-        field expected_share, "-", "share of all considered actions that the solver expects users to begin on it; null: no equilibrium", or None;
-        field is_link_slowest as "link_slowest", "-", "whether `sustain` found a link to its followers slower than every CPU", or false;
+        field surcharge_wei, "wei", "what gas costs for its dearest account beyond the base fee, mean over the measured time";
+        field appeal, "-", "its appeal; fitted if the scenario has `economy.fit_appeal`";
+        field expected_share, "-", "share of all considered actions that the solver expects users to begin on it; null: no equilibrium";
+        field is_link_slowest as "link_slowest", "-", "whether `sustain` found a link to its followers slower than every CPU";
     }
     fn read_venue(run) {
         let venue = VenueRecord {
@@ -71,7 +70,7 @@ columns! {
         let value_wei = r.record.actions.value_wei, "wei", "what the actions were worth beyond the pools' fees";
         derived cost_wei = r.record.actions.cost_wei(), "wei", "all costs apart from the pools' fees";
         let class = economy::class_names(r.run).swap_remove(r.record.class as usize), "-",
-            "name of the users' class; `users` for those of `economy.demand`", or PLAIN_CLASS.to_owned();
+            "name of the users' class; `users` for those of `economy.demand`";
     }
     fn read_demand(run) {
         let demand = DemandRecord {
@@ -93,8 +92,8 @@ columns! {
         field blob_fee_wei, "wei", "price of blob gas";
         field blob_floor_wei, "wei", "reserve price of blob gas";
         field second_start, "-", "not tried, same, even start differs, concentrated start differs, or not converged";
-        field jump, "-", "distance from the branch of the base's equilibrium; above 0.1 it is another equilibrium; null: no base", or None;
-        field backlog_s, "s", "backlog on the L1 or a based rollup in the solver's last run that their limits do not explain; null: none", or None;
+        field jump, "-", "distance from the branch of the base's equilibrium; above 0.1 it is another equilibrium; null: no base";
+        field backlog_s, "s", "backlog on the L1 or a based rollup in the solver's last run that their limits do not explain; null: none";
     }
     fn read_equilibrium(run) {
         let equilibrium = EquilibriumRecord {};

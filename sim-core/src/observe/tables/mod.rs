@@ -175,12 +175,6 @@ pub fn all() -> impl Iterator<Item = TableFile> {
     FILES.into_iter()
 }
 
-/// The tables of the second release. Later ones are not added, because the length is part of the type: use [`all`].
-pub const ALL: [TableFile; 15] = {
-    let [released @ .., _, _, _, _, _, _, _] = FILES;
-    released
-};
-
 pub(crate) fn describe<R>(columns: &[Column<R>]) -> Vec<[String; 4]> {
     columns
         .iter()

@@ -57,18 +57,18 @@ columns! {
         field received_bytes[n in by_kind("received")],
             "byte", "bytes received of this kind over the whole run";
         let client = r.run.model.nodes.client(r.record.class as usize).map(str::to_owned),
-            "-", "name of its execution client; null: all run the same", or None;
+            "-", "name of its execution client; null: all run the same";
         let measured_ns = Some(r.record.measured?.duration_ns),
-            "ns", "the measured time that the following columns cover; divide them by it for rates and utilisations", or None;
-        let measured_duplicates = Some(r.record.measured?.duplicates), "-", "copies received beyond the first in that time", or None;
-        let measured_first_arrivals = Some(r.record.measured?.first_arrivals), "-", "items received for the first time in that time", or None;
-        let measured_uplink_busy_ns = Some(r.record.measured?.uplink_busy_ns), "ns", "part of that time for which the uplink was busy", or None;
+            "ns", "the measured time that the following columns cover; divide them by it for rates and utilisations";
+        let measured_duplicates = Some(r.record.measured?.duplicates), "-", "copies received beyond the first in that time";
+        let measured_first_arrivals = Some(r.record.measured?.first_arrivals), "-", "items received for the first time in that time";
+        let measured_uplink_busy_ns = Some(r.record.measured?.uplink_busy_ns), "ns", "part of that time for which the uplink was busy";
         let measured_execution_busy_ns = Some(r.record.measured?.execution_busy_ns),
-            "ns", "part of that time for which the cores were executing", or None;
+            "ns", "part of that time for which the cores were executing";
         let measured_sent[n in by_kind("measured_sent")] = Some(r.record.measured?.sent_bytes[n]),
-            "byte", "bytes sent of this kind in that time", or None;
+            "byte", "bytes sent of this kind in that time";
         let measured_received[n in by_kind("measured_received")] = Some(r.record.measured?.received_bytes[n]),
-            "byte", "bytes received of this kind in that time", or None;
+            "byte", "bytes received of this kind in that time";
     }
 
     fn read(run) {

@@ -130,15 +130,15 @@ fn values_out<D: DataType, W: Write + Send>(
 /// Reads a file one row group at a time. The crate `parquet` may panic on a damaged file, which is an error here.
 pub(super) fn read_groups(
     file: File,
-    take: &mut dyn FnMut(&Group) -> Result<(), TableError>,
+    take: &mut dyn FnMut(&mut Group) -> Result<(), TableError>,
 ) -> Result<(), TableError> {
     let guarded = catch_unwind(AssertUnwindSafe(|| {
         let reader = SerializedFileReader::new(file)?;
         let mut first = 0;
         for index in 0..reader.num_row_groups() {
-            let group = group(&*reader.get_row_group(index)?, first)?;
+            let mut group = group(&*reader.get_row_group(index)?, first)?;
             first += group.rows;
-            take(&group)?;
+            take(&mut group)?;
         }
         Ok(())
     }));

@@ -41,7 +41,7 @@ pub enum TableError {
 
 /// Values of a column, null where there is none.
 #[cfg_attr(not(feature = "parquet"), allow(dead_code))]
-pub(super) enum Values {
+pub(crate) enum Values {
     U64(Vec<Option<u64>>),
     F64(Vec<Option<f64>>),
     Bool(Vec<Option<bool>>),
@@ -114,9 +114,14 @@ impl Group {
         }
     }
 
-    /// Whether there is such a column: later versions have more than earlier ones.
+    /// Whether there is such a column.
     pub fn has(&self, name: &str) -> bool {
         self.columns.contains_key(name)
+    }
+
+    /// Adds a column, unless there is one of this name.
+    pub(crate) fn add(&mut self, name: &str, values: Values) {
+        self.columns.entry(name.to_owned()).or_insert(values);
     }
 
     /// A column of booleans without null.
@@ -167,19 +172,22 @@ impl Group {
 /// # Errors
 /// [`TableError`], or the error of `take`.
 pub fn read(path: &Path, mut take: impl FnMut(&Group) -> Result<(), TableError>) -> Result<(), TableError> {
-    read_groups(File::open(path)?, &mut take)
+    read_groups(File::open(path)?, &mut |group| take(group))
 }
 
 /// Adds the rows of a table's file to the runs that they belong to. A table that follows from the others is not read.
+/// `upgrade` may rewrite the rows first.
 pub(in crate::observe) fn read_into(
     path: &Path,
     table: Table,
     runs: &mut [RunRecord],
+    upgrade: &dyn Fn(&mut Group),
 ) -> Result<(), TableError> {
     let Some(read_row) = table.read else { return Ok(()) };
     let columns = table.columns();
     let arms: BTreeMap<String, usize> = runs.iter().map(|run| run.model.name.clone()).zip(0..).collect();
-    read(path, |group| {
+    read_groups(File::open(path)?, &mut |group| {
+        upgrade(group);
         let values: Vec<_> = columns.iter().map(|column| group.columns.get(&column.name)).collect();
         if let Some(at) = values.iter().position(|values| matches!(values, Some(Values::Other))) {
             return Err(Group::wrong(&columns[at].name));

@@ -98,51 +98,51 @@ columns! {
             "gwei", "what the L1 was paid for batches on its canonical chain; one with several batches counts by equal parts";
         field dropped[n in DROP_REASONS.map(|reason| format!("dropped_{}", snake(reason)))],
             "-", "transactions dropped for this reason";
-        field full_blocks, "-", "blocks that left out a transaction that could pay at the gas limit, by gas used or by DA footprint", or 0;
-        field throttled_blocks, "-", "blocks that had no bytes left for one, because posting is behind", or 0;
-        field priced_out, "-", "transactions that wait at the end and offer less than the base fee", or 0;
+        field full_blocks, "-", "blocks that left out a transaction that could pay at the gas limit, by gas used or by DA footprint";
+        field throttled_blocks, "-", "blocks that had no bytes left for one, because posting is behind";
+        field priced_out, "-", "transactions that wait at the end and offer less than the base fee";
         field liquidity_parts_milli as "liquidity_parts",
-            "-", "effective number of pools: the inverse Herfindahl index of the liquidity; null: it is not distributed", per 1e3, or None;
+            "-", "effective number of pools: the inverse Herfindahl index of the liquidity; null: it is not distributed", per 1e3;
         let pools_gain = Some(r.record.books?.pools_units),
-            "pool", "what pools gained at reference prices, as a share of total pool liquidity; null: no reference prices", per RESERVE, or None;
+            "pool", "what pools gained at reference prices, as a share of total pool liquidity; null: no reference prices", per RESERVE;
         let base_fees_eth = Some(r.record.books?.base_wei as f64 / 1e18),
-            "ether", "base fees of all blocks; null: as above", or None;
+            "ether", "base fees of all blocks; null: as above";
         let tips_eth = Some(r.record.books?.tips_wei as f64 / 1e18),
-            "ether", "tips of all blocks; null: as above", or None;
+            "ether", "tips of all blocks; null: as above";
         field sequencer_busy_ppm as "sequencer_utilisation",
-            "-", "share of the measured time for which the busiest sequencer executed; null: there is none", per 1e6, or None;
+            "-", "share of the measured time for which the busiest sequencer executed; null: there is none", per 1e6;
         field follower_busy_ppm as "follower_utilisation",
-            "-", "the same for the busiest follower; null: there is none", per 1e6, or None;
+            "-", "the same for the busiest follower; null: there is none", per 1e6;
         field follower_lag_p95_ns,
-            "ns", "p95 from a block's confirmation until a follower has executed it; null: no followers, or too few blocks arrived", or None;
+            "ns", "p95 from a block's confirmation until a follower has executed it; null: no followers, or too few blocks arrived";
         field follower_link_ppm as "follower_link_utilisation",
-            "-", "share of the measured time that blocks for followers occupy on the busiest link; null: none were sent", per 1e6, or None;
+            "-", "share of the measured time that blocks for followers occupy on the busiest link; null: none were sent", per 1e6;
         field contention_ppm as "contention_share",
-            "-", "share of the sequencers' execution time in the longest chains of dependent transactions; null: serial execution", per 1e6, or None;
-        field gas_limit, "gas", "of the last block, mean over the active rollups", or None;
-        field footprint_limited_blocks, "-", "of the full blocks, those whose DA footprint reached the gas limit first", or 0;
-        field size_limited_blocks, "-", "blocks that left out a transaction that could pay at their size limit", or 0;
-        field too_large_for_block, "-", "of the transactions dropped as invalid, those that no block could hold", or 0;
-        field too_large_for_batch, "-", "likewise those that no batch could hold", or 0;
+            "-", "share of the sequencers' execution time in the longest chains of dependent transactions; null: serial execution", per 1e6;
+        field gas_limit, "gas", "of the last block, mean over the active rollups";
+        field footprint_limited_blocks, "-", "of the full blocks, those whose DA footprint reached the gas limit first";
+        field size_limited_blocks, "-", "blocks that left out a transaction that could pay at their size limit";
+        field too_large_for_block, "-", "of the transactions dropped as invalid, those that no block could hold";
+        field too_large_for_batch, "-", "likewise those that no batch could hold";
         let growth[n in super::blocks::growth_columns()] = Some(r.record.growth?.counts()[n]),
-            "-", "what the blocks of all rollups add to their states during `growth_ns`, as in the table `blocks`", or None;
-        field growth_ns, "ns", "the whole L1 slots in which measured transactions are submitted", or 0;
+            "-", "what the blocks of all rollups add to their states during `growth_ns`, as in the table `blocks`";
+        field growth_ns, "ns", "the whole L1 slots in which measured transactions are submitted";
         let sequencer_stages[n in stage_columns("sequencer_")] = Some(r.record.sequencer_stages?.times_ns()[n]),
-            "ns", "a stage of the mean block on a sequencer during `growth_ns`; null: no block", or None;
+            "ns", "a stage of the mean block on a sequencer during `growth_ns`; null: no block";
         let sequencer_state[n in work_columns("sequencer_")] = Some(r.record.sequencer_stages?.counts()?[n]),
-            "-", "that block's work on the state, as in the table `blocks`", or None;
+            "-", "that block's work on the state, as in the table `blocks`";
         let follower_stages[n in stage_columns("follower_")] = Some(r.record.follower_stages?.times_ns()[n]),
-            "ns", "a stage of the mean block on a follower during `growth_ns`; null: no block, or no followers", or None;
+            "ns", "a stage of the mean block on a follower during `growth_ns`; null: no block, or no followers";
         let follower_state[n in work_columns("follower_")] = Some(r.record.follower_stages?.counts()?[n]),
-            "-", "that block's work on the state, as in the table `blocks`", or None;
+            "-", "that block's work on the state, as in the table `blocks`";
         field writer_busy_ppm as "writer_utilisation",
-            "-", "share of the measured time for which the busiest machine wrote state; null: the profile does not follow the trie", per 1e6, or None;
-        field underpriced, "-", "of the transactions dropped as invalid, those that offered less than the base fee", or 0;
-        field censored as "refused_by_censors", "-", "likewise those that a sequencer censored", or 0;
+            "-", "share of the measured time for which the busiest machine wrote state; null: the profile does not follow the trie", per 1e6;
+        field underpriced, "-", "of the transactions dropped as invalid, those that offered less than the base fee";
+        field censored as "refused_by_censors", "-", "likewise those that a sequencer censored";
         field lane_gain_gwei as "express_lane_gain_gwei",
-            "gwei", "what the winners of Timeboost's auction gained after gas, which is the most that they would bid; null: no bidder, or no `worth_eth`", or None;
-        field demand_until_ns, "ns", "until when its users sent transactions; null: a result of an earlier release", or None;
-        field sustained_interval_ns, "ns", "longest time between the confirmations of a rollup at the end; null: `sustain` has not lengthened it", or None;
+            "gwei", "what the winners of Timeboost's auction gained after gas, which is the most that they would bid; null: no bidder, or no `worth_eth`";
+        field demand_until_ns, "ns", "until when its users sent transactions; null: not recorded";
+        field sustained_interval_ns, "ns", "longest time between the confirmations of a rollup at the end; null: `sustain` has not lengthened it";
     }
 
     fn read_fleet(run) {
@@ -206,9 +206,9 @@ columns! {
         field posted_ns, "ns", "the RPC node has executed the L1 block with the batch; null: never";
         field final_ns, "ns", "that block is final at the RPC node; null: never";
         field proven_ns, "ns", "the proof is final at the RPC node and its window over (by rule); null: never";
-        let derived_first_ns = r.record.derived_ns.first().copied(),
+        derived derived_first_ns = r.record.derived_ns.first().copied(),
             "ns", "derived from the L1 at the first node that does; null: at none";
-        let derived_last_ns = r.record.derived_ns.last().copied(),
+        derived derived_last_ns = r.record.derived_ns.last().copied(),
             "ns", "derived at the last of those that had it when the run ended; null: at none";
         derived derived_at = r.record.derived_ns.len() as u64,
             "-", "nodes that had derived it when the run ended";
@@ -241,21 +241,21 @@ columns! {
         let surplus = surplus_share(&r.record),
             "-", "what its swaps bought less what they sold at reference prices, as a share of total liquidity; null: none";
         let trade_sold = Some(r.record.trade?.sold_atto),
-            "-", "what was sold at the reference price, as a share of total liquidity; null: no followed swap", per 1e18, or None;
+            "-", "what was sold at the reference price, as a share of total liquidity; null: no followed swap", per 1e18;
         let trade_value = Some(r.record.trade?.sold_units),
-            "-", "what was sold at reference prices, as a share of total liquidity; null: as above", per RESERVE, or None;
+            "-", "what was sold at reference prices, as a share of total liquidity; null: as above", per RESERVE;
         let liquidity_pool = Some(r.record.moved?.pool),
-            "-", "a provider's: the pool it added to or removed from; null: neither", or None;
+            "-", "a provider's: the pool it added to or removed from; null: neither";
         let liquidity_part = Some(r.record.moved?.part_ppb),
-            "-", "shares added or removed, over those of a pool that holds all liquidity; null: as above", per 1e9, or None;
+            "-", "shares added or removed, over those of a pool that holds all liquidity; null: as above", per 1e9;
         let liquidity_surplus = Some(r.record.moved?.surplus_units),
-            "-", "what was taken out less what was put in, at reference prices, as a share of total liquidity; null: as above", per RESERVE, or None;
+            "-", "what was taken out less what was put in, at reference prices, as a share of total liquidity; null: as above", per RESERVE;
         let round = serde_json::to_string(Some(&r.record.legs).filter(|legs| !legs.is_empty())?).ok(),
-            "-", "swaps of a searcher's probe that traded, one by one, as JSON; null: none", or None;
+            "-", "swaps of a searcher's probe that traded, one by one, as JSON; null: none";
         let derived_ns = spaced(&r.record.derived_ns),
-            "ns", "derived at each node that had it when the run ended, in order, separated by spaces; null: at none", or None;
-        field of_journey, "-", "a cross-rollup user sent it as a step of a journey", or false;
-        field of_burst, "-", "one of the additional calls of a burst", or false;
+            "ns", "derived at each node that had it when the run ended, in order, separated by spaces; null: at none";
+        field of_journey, "-", "a cross-rollup user sent it as a step of a journey";
+        field of_burst, "-", "one of the additional calls of a burst";
     }
 
     fn read_transaction(run) {
@@ -264,8 +264,7 @@ columns! {
             derived_ns: match derived_ns {
                 Some(times) => times.split(' ').map(str::parse).collect::<Result<_, _>>()
                     .map_err(|_| "its derived_ns is not a list of times")?,
-                // The first release kept the first and the last.
-                None => derived_first_ns.into_iter().chain(derived_last_ns).collect(),
+                None => Vec::new(),
             },
             paid: gas.and_then(|gas| {
                 Some(Paid { gas, base_fee_wei: base_fee_wei?, tip_wei: tip_wei?, success: success? })

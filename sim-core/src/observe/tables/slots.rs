@@ -47,12 +47,12 @@ columns! {
             "ns", "half of the nodes had verified the proofs that they need, or all if they need none, after the slot's start";
         let proofs_p95_ns = r.record.proofs_ns[1], "ns", "the same for 95 % of the nodes";
         field published_blobs,
-            "-", "blobs published with the block, in time or not; null: no block, or no blob market", or None;
+            "-", "blobs published with the block, in time or not; null: no block, or no blob market";
         field effective_balance_gwei,
-            "gwei", "effective balance of all validators on the canonical chain, which the inactivity leak lowers; null: no epochs", or None;
+            "gwei", "effective balance of all validators on the canonical chain, which the inactivity leak lowers; null: no epochs";
         let confirmed_p50_ns = r.record.confirmed_ns[0],
-            "ns", "the block was confirmed by the fast confirmation rule, or final, at half of the nodes, after the slot's start", or None;
-        let confirmed_p95_ns = r.record.confirmed_ns[1], "ns", "the same for 95 % of the nodes", or None;
+            "ns", "the block was confirmed by the fast confirmation rule, or final, at half of the nodes, after the slot's start";
+        let confirmed_p95_ns = r.record.confirmed_ns[1], "ns", "the same for 95 % of the nodes";
         derived first_column_ns = r.record.seen_ns(1),
             "ns", "any of `chain.data_columns.observers` had received a column by gossip, after the slot's start; see `sightings`";
         derived half_columns_ns = r.record.seen_ns(500), "ns", "the same for half of the columns";

@@ -5,7 +5,7 @@ use super::cells::named;
 use super::columns::columns;
 use crate::observe::latency::Milestone;
 use crate::observe::physics::Bound;
-use crate::observe::record::{Breakdown, Part, Resource, RunRecord};
+use crate::observe::record::{Breakdown, Resource, RunRecord};
 use crate::observe::tally::{Bin, BlockTally};
 
 /// A tally, or one of its bins, with its run and the number of its block.
@@ -50,10 +50,6 @@ fn by_resource(prefix: &str) -> [String; Resource::ALL.len()] {
     Resource::ALL.map(|resource| format!("{prefix}_{}_ns", resource.name()))
 }
 
-fn joined(first: &[u64], later: [u64; 2]) -> Breakdown {
-    Breakdown(std::array::from_fn(|n| first.get(n).copied().unwrap_or_else(|| later[n - first.len()])))
-}
-
 fn complete([a, b, c, d, e]: [Option<u64>; 5]) -> Option<[u64; 5]> {
     Some([a?, b?, c?, d?, e?])
 }
@@ -61,7 +57,7 @@ fn complete([a, b, c, d, e]: [Option<u64>; 5]) -> Option<[u64; 5]> {
 columns! {
     pub(super) fn total_columns for |r: &Row<'a, BlockTally>| {
         derived block = r.block, "-", "number of the block in its arm";
-        let verified[n in parts::<{ Part::MissingParent as usize }>("verified")] = r.record.verified_parts.0[n],
+        let verified[n in parts("verified")] = r.record.verified_parts.0[n],
             "ns", "this part of the time to verified, summed over the nodes that got there";
         let closing[n in by_resource("closing")] = Some(r.record.closing_ns?[n]),
             "ns", "time to verified spent on this, at the node that completes two thirds of the stake; null: there is none";
@@ -72,16 +68,12 @@ columns! {
         field two_thirds_accepted_ns,
             "ns", "moment two thirds of the stake could vote for the block; null: never";
         field is_awaited as "censored", "-", "the run ended while a node was still waiting";
-        let verified_missing_parent_ns = r.record.verified_parts.get(Part::MissingParent),
-            "ns", "this part of the time to verified, summed over the nodes that got there", or 0;
-        let verified_host_ns = r.record.verified_parts.get(Part::Host),
-            "ns", "this part of the time to verified, summed over the nodes that got there", or 0;
     }
 
     fn read_total(run) {
         let record = BlockTally {
             bins: Vec::new(),
-            verified_parts: joined(&verified, [verified_missing_parent_ns, verified_host_ns]),
+            verified_parts: Breakdown(verified),
             closing_ns: complete(closing),
             bound: complete(least).map(|verified_ns| Bound { verified_ns, final_ns: least_final_ns }),
         };

@@ -31,7 +31,7 @@ pub fn write<R, I: Iterator<Item = R>>(
 
 pub(super) fn read_groups(
     _: File,
-    _: &mut dyn FnMut(&Group) -> Result<(), TableError>,
+    _: &mut dyn FnMut(&mut Group) -> Result<(), TableError>,
 ) -> Result<(), TableError> {
     Err(refusal().into())
 }

@@ -20,16 +20,6 @@ impl Reached {
     pub fn message(&self) -> String {
         format!("{} (`{}`, {})", self.shows, self.key, self.value)
     }
-
-    /// Reads the warning of release 0.3.0, which stored no counts.
-    fn from_released(warning: &str) -> Option<Self> {
-        let (shows, setting) =
-            warning.split_once(" (`").filter(|(shows, _)| shows.contains("before the gas limit"))?;
-        let (key, value) = setting.strip_suffix(')')?.split_once("`, ")?;
-        let mut counts = shows.split(' ').filter_map(|word| word.parse::<u64>().ok());
-        let is_usual = 2 * counts.next()? >= counts.next()?;
-        Some(Self { key: key.to_owned(), value: value.to_owned(), shows: shows.to_owned(), is_usual })
-    }
 }
 
 /// One entry for each chain and limit that measured blocks reached.
@@ -54,9 +44,6 @@ pub(crate) fn reached(record: &RunRecord) -> Vec<Reached> {
             let is_usual = 2 * limited.blocks >= measured;
             reached.push(Reached { key: Model::chain_key(chain, name), value, shows, is_usual });
         }
-    }
-    if reached.is_empty() {
-        reached.extend(record.warnings.iter().filter_map(|warning| Reached::from_released(warning)));
     }
     reached
 }

@@ -1,12 +1,13 @@
 //! The kinds of warnings about runs.
 
-use serde::{Serialize, Serializer};
+use serde::ser::SerializeMap;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 
 macro_rules! kinds {
     ($($(#[$doc:meta])* $variant:ident = $name:literal,)*) => {
         /// What a warning about a run is about. Kinds that put a result in more doubt sort first.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         #[non_exhaustive]
         pub enum RunWarningKind {
             $($(#[$doc])* $variant,)*
@@ -20,7 +21,7 @@ macro_rules! kinds {
                 }
             }
 
-            /// The kind of this name. A name that a later release has added is [`RunWarningKind::Other`].
+            /// The kind of this name. An unknown name is [`RunWarningKind::Other`].
             pub fn named(name: &str) -> Self {
                 match name {
                     $($name => Self::$variant,)*
@@ -48,6 +49,10 @@ kinds! {
     LostDemand = "lost_demand",
     /// The run ended before some samples were known.
     Censored = "censored",
+    /// Delays, waits or fees still rose or fell over the measured time, or unwritten blocks piled up.
+    Drift = "drift",
+    /// Rollups posted to an L1 whose base fee had left the value that the scenario states.
+    FeeDrift = "fee_drift",
     /// Blocks reached their size or transaction limit before their gas limit, or a block or transaction was too large.
     BlockLimit = "block_limit",
     /// A chain did not achieve its block interval.
@@ -58,7 +63,7 @@ kinds! {
     Equilibria = "equilibria",
     /// The scenario has a warning of its own, such as a setting without effect.
     Scenario = "scenario",
-    /// The warning has no kind, because a program added it or an earlier release stored it.
+    /// None of the other kinds fits.
     Other = "other",
     /// Blocks are larger than those on which the network model was validated.
     LargeMessages = "large_messages",
@@ -74,27 +79,6 @@ kinds! {
     Scope = "scope",
     /// Too few blocks were measured for tail percentiles.
     SmallSample = "small_sample",
-    /// Delays, waits or fees still rose or fell over the measured time, or unwritten blocks piled up.
-    Drift = "drift",
-    /// Rollups posted to an L1 whose base fee had left the value that the scenario states.
-    FeeDrift = "fee_drift",
-}
-
-impl Ord for RunWarningKind {
-    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
-        // Later kinds are declared last, so that the numbers of the others stay.
-        let rank = |kind: &Self| match kind {
-            Self::Drift | Self::FeeDrift => (Self::Censored as u8, *kind as u8),
-            _ => (*kind as u8, 0),
-        };
-        rank(self).cmp(&rank(other))
-    }
-}
-
-impl PartialOrd for RunWarningKind {
-    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
-        Some(self.cmp(other))
-    }
 }
 
 impl RunWarningKind {
@@ -115,13 +99,19 @@ impl Serialize for RunWarningKind {
     }
 }
 
+impl<'de> Deserialize<'de> for RunWarningKind {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer).map(|name| Self::named(&name))
+    }
+}
+
 /// Something to check before trusting the numbers of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct RunWarning {
     /// What it is about.
     pub kind: RunWarningKind,
-    /// Its text, which may change between releases.
+    /// Its text, whose wording may change.
     pub message: String,
 }
 
@@ -153,10 +143,19 @@ impl RunWarning {
         Self::new(RunWarningKind::Scenario, format!("{}: {}", warning.path, warning.message))
     }
 
-    /// Pairs stored texts with their kinds by position. Texts beyond the last kind are [`RunWarningKind::Other`].
-    pub(crate) fn zip(messages: &[String], kinds: &[RunWarningKind]) -> Vec<Self> {
-        let kinds = kinds.iter().copied().chain(std::iter::repeat(RunWarningKind::Other));
-        kinds.zip(messages).map(|(kind, message)| Self::new(kind, message)).collect()
+    /// Writes the fields `warnings` and, if there are any, `warning_kinds`, which list the texts and their kinds in the same order.
+    pub(crate) fn serialize_lists<S: Serializer>(
+        warnings: &[Self],
+        serializer: S,
+    ) -> Result<S::Ok, S::Error> {
+        let (messages, kinds): (Vec<&str>, Vec<RunWarningKind>) =
+            warnings.iter().map(|warning| (warning.message.as_str(), warning.kind)).unzip();
+        let mut fields = serializer.serialize_map(None)?;
+        if !kinds.is_empty() {
+            fields.serialize_entry("warning_kinds", &kinds)?;
+        }
+        fields.serialize_entry("warnings", &messages)?;
+        fields.end()
     }
 }
 

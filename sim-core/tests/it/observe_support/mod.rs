@@ -2,8 +2,8 @@
 
 use sim_core::observe::ReportMeta;
 use sim_core::observe::record::{
-    BlockRecord, Breakdown, ExecutionRecord, MeshRecord, MessageKind, NodeBlockRecord, NodeRecord, Part,
-    RunRecord, TopologyStats, TransactionRecord,
+    BlockRecord, Breakdown, Ending, ExecutionRecord, Measurement, MeshRecord, MessageKind, NodeBlockRecord,
+    NodeRecord, Part, RunRecord, TopologyStats, TransactionRecord,
 };
 use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
 use sim_core::scenario::plan::*;
@@ -107,7 +107,13 @@ pub fn run(shape: &Shape) -> RunRecord {
     RunRecord {
         applications: Vec::new(),
         slots: Vec::new(),
-        measurements: Vec::new(),
+        measurements: vec![Measurement::on_clock(
+            shape.warm_up + 1,
+            total_slots,
+            SLOT_NS,
+            u64::MAX,
+            Ending::Complete,
+        )],
         model: plan(shape),
         digest: format!("{:016x}", draw(shape.uplink, shape.execution, shape.latency)),
         end_ns: u64::from(total_slots) * SLOT_NS + SLOT_NS,

@@ -79,7 +79,7 @@ fn run(model: &Model) -> Result<FullRun> {
             .map(|share| format!("{:.1}", 100.0 * share))
             .unwrap_or_default(),
         blobs_per_block: text(read("blobs_per_block")),
-        warnings: summary.typed_warnings().iter().map(RunWarning::tagged).collect(),
+        warnings: summary.warnings.iter().map(RunWarning::tagged).collect(),
     })
 }
 

@@ -112,8 +112,7 @@ impl<'a> Trace<'a> {
         if simulation.is_finished() {
             let record = simulation.finish();
             let mut metrics = summarise(&record).metrics;
-            // Neither a warning nor the number of timers is a result.
-            metrics.warning_kinds.clear();
+            // The number of timers is no result.
             metrics.metrics.remove("events");
             return Mark::Finished(record.digest.clone(), Box::new(metrics));
         }

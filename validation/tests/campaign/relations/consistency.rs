@@ -62,7 +62,7 @@ fn numbers_are_in_range(trial: &Trial<'_>) -> Checked {
     }
     ensure!(record.end_ns <= record.model.latest_end_ns(), "the run went beyond its bound");
     ensure!(
-        !summary.warnings.iter().any(|warning| warning.contains("do not add up")),
+        !summary.warnings.iter().any(|warning| warning.message.contains("do not add up")),
         "{:?}",
         summary.warnings
     );

@@ -235,7 +235,11 @@ fn half_of_the_stake_finalises_nothing(trial: &Trial<'_>) -> Checked {
     ensure!(wrong.is_none(), "{wrong:?}");
     let says_why = |warning: &String| warning.contains("below the quorum");
     let has_own_quorum = matches!(trial.consensus(), ConsensusPlan::External(_));
-    ensure!(has_own_quorum || summary.warnings.iter().any(says_why), "{:?}", summary.warnings);
+    ensure!(
+        has_own_quorum || summary.warnings.iter().map(|warning| &warning.message).any(says_why),
+        "{:?}",
+        summary.warnings
+    );
     // Blocks go on without finality, which a run that does not wait for it cannot miss.
     if !trial.awaits_finality() {
         return Ok(true);

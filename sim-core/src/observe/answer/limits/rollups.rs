@@ -89,7 +89,7 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
                 execution.cores.map_or("all cores".to_owned(), |n| format!("{n} cores"))
             }
         };
-        // Stored results of earlier releases count work that was still queued at the end.
+        // A share above 1 includes work that was still queued at the end.
         let verb = if share > 1.0 { "were offered work" } else { "executed" };
         let hosted = fleet.active.div_ceil(nodes.max(1));
         let shared = format!(", each for up to {hosted} rollups (see `sequencers`)");

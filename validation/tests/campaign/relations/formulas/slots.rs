@@ -64,7 +64,7 @@ pub fn set(tables: &Tables, values: &mut Values) {
     let ends =
         made.filter(|intervention| matches!(intervention.change, Change::Restore { .. } | Change::Heal));
     // A chain that has split for good does not recover.
-    let is_split = tables.run.warnings.iter().any(|warning| warning.contains("finalised conflicting blocks"));
+    let is_split = tables.run.measurements.iter().any(|period| period.has_split);
     let since_ns = ends.map(|intervention| intervention.at_ns as f64).reduce(f64::max).filter(|_| !is_split);
     let recovery_ms = |after_ns: &dyn Fn(&Row) -> Option<f64>| {
         let (since_ns, all) = (since_ns?, tables.all("blocks").iter());
