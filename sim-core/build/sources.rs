@@ -6,12 +6,23 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Folders and files, from the package's folder.
-pub const SOURCES: [&str; 4] = ["src", "data", "../parallel-evm/src", "../parallel-evm/contracts"];
+pub const SOURCES: [&str; 5] =
+    ["src", "data", "derive/src", "../parallel-evm/src", "../parallel-evm/contracts"];
 /// The file with the versions of all dependencies.
 pub const LOCK: &str = "../Cargo.lock";
 /// Dependencies of our two libraries that only tests, reports, tables or calibration use.
-const NOT_IN_RUNS: [&str; 9] =
-    ["arbitrary", "criterion", "maud", "nalgebra", "parquet", "proptest", "shuttle", "wasm-smith", "wat"];
+const NOT_IN_RUNS: [&str; 10] = [
+    "arbitrary",
+    "criterion",
+    "maud",
+    "nalgebra",
+    "parquet",
+    "proptest",
+    "shuttle",
+    "sim-derive",
+    "wasm-smith",
+    "wat",
+];
 /// Left out: what chooses plans (a run's plan is in its name), schedules runs, or only reads finished runs.
 pub const LEFT_OUT: &[&str] = &[
     "src/compare",

@@ -32,6 +32,7 @@
 //! | `build/sources.rs` | the sources and dependencies whose hash names the engine of stored runs; reports and the GUI's dependencies are not among them |
 
 pub mod kernel;
+pub mod keys;
 pub mod net;
 pub mod gossip;
 pub mod chain;

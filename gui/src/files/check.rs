@@ -6,6 +6,8 @@ use sim_core::scenario::error::Place;
 use sim_core::scenario::estimate::{MEMORY_VARIABLE, TooLarge, cpu_s, estimate};
 use sim_core::scenario::link::needed_file;
 use sim_core::scenario::model::Model;
+use sim_core::scenario::tree::Node;
+use sim_core::scenario::written::written;
 use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
 use sim_core::sweep::replicated::estimated_cpu_s;
 use std::path::Path;
@@ -32,6 +34,8 @@ pub struct Problem {
 pub struct Checked {
     /// The scenario, if it can be run here.
     pub scenario: Option<Box<Scenario>>,
+    /// Every value of its base, with the defaults filled in.
+    pub in_effect: Option<Node>,
     /// Estimates of the CPU time of one run of its base, and of all its runs, s.
     pub cpu_s: Option<[f64; 2]>,
     /// The worst first.
@@ -82,7 +86,7 @@ pub fn fits(model: &Model, path: &Path) -> Result<(), String> {
 fn refused(text: String, path: &Path, mut problems: Vec<Problem>) -> Checked {
     let refusal = Some(format!("{}: {text}", path.display()));
     problems.insert(0, Problem { fatal: true, line: 0, column: 0, path: String::new(), text, meant: None });
-    Checked { scenario: None, cpu_s: None, problems, refusal }
+    Checked { scenario: None, in_effect: None, cpu_s: None, problems, refusal }
 }
 
 /// Reads a text as the file at `path`.
@@ -108,6 +112,7 @@ pub fn check(text: &str, path: &Path) -> Checked {
             let problem = Problem { fatal: true, line, column, path, text, meant };
             return Checked {
                 scenario: None,
+                in_effect: None,
                 cpu_s: None,
                 problems: vec![problem],
                 refusal: Some(error.to_string()),
@@ -131,7 +136,8 @@ pub fn check(text: &str, path: &Path) -> Checked {
         problems.push(Problem { fatal: false, line: 0, column: 0, path: String::new(), text, meant: None });
     }
     let cpu_s = Some([cpu_s(&scenario.base, false), estimated_cpu_s(&scenario)]);
-    Checked { scenario: Some(Box::new(scenario)), cpu_s, problems, refusal: None }
+    let in_effect = Some(written(&scenario.base));
+    Checked { scenario: Some(Box::new(scenario)), in_effect, cpu_s, problems, refusal: None }
 }
 
 #[cfg(test)]

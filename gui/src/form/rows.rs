@@ -185,6 +185,17 @@ impl Row {
         }
     }
 
+    /// What stands in for a missing value: the one that `in_effect`, the resolved scenario, has.
+    pub fn placeholder(&self, in_effect: Option<&Node>) -> String {
+        let node = in_effect.filter(|_| self.within.is_empty()).and_then(|values| values.find(&self.path));
+        match node.map(|node| (node, &node.value)) {
+            Some((_, Value::Variant(name, _))) if matches!(self.shape, Shape::Choice(_)) => name.clone(),
+            Some((node, _)) => value::shown(self.shape, node),
+            None if self.is_required => "required".to_owned(),
+            None => "default".to_owned(),
+        }
+    }
+
     /// Its value as a field shows it; empty without one.
     pub fn shown(&self) -> String {
         self.value.as_ref().map(|node| value::shown(self.shape, node)).unwrap_or_default()
@@ -221,6 +232,20 @@ mod tests {
     /// A value without the places where it was written.
     fn content(ron: &str) -> String {
         reader::read(ron, 0).expect(ron).to_ron()
+    }
+
+    #[test]
+    fn a_key_that_is_left_out_shows_the_value_in_effect() {
+        let text =
+            r#"(version: 1, chain: (slot: "2 s"), consensus: Voting(quorum: "60 %"), workload: Empty)"#;
+        let in_effect = crate::files::check::check(text, std::path::Path::new("test.ron")).in_effect;
+        let rows = of(text).expect("it can be read");
+        let shown = |path: &str| find(&rows, path).expect(path).placeholder(in_effect.as_ref());
+        // Four slots, the quorum, and a declared choice.
+        assert_eq!(
+            ["consensus.timeout", "consensus.skip", "consensus.votes_to"].map(shown),
+            ["8 s", "60 %", "All"]
+        );
     }
 
     #[test]

@@ -15,7 +15,7 @@ use eframe::egui::{
     Role, ScrollArea, TextEdit, Ui, WidgetInfo, vec2,
 };
 use sim_core::scenario::notes::Notes;
-use sim_core::scenario::tree::Sources;
+use sim_core::scenario::tree::{Node, Sources};
 use sim_core::scenario::{overrides, presets, reader};
 use std::collections::BTreeSet;
 
@@ -48,6 +48,8 @@ struct Drawing<'a> {
     form: &'a mut Form,
     tokens: &'a Tokens,
     rows: &'a [Row],
+    /// The values of the resolved scenario, if it has no error.
+    in_effect: Option<&'a Node>,
     /// Errors and warnings with the ids of their rows.
     problems: Vec<(String, Color32, String)>,
     focused: Option<String>,
@@ -114,6 +116,7 @@ impl Fields {
             form,
             tokens,
             rows: &rows,
+            in_effect: cx.files.checked().and_then(|checked| checked.in_effect.as_ref()),
             problems,
             focused: None,
             edit: None,
@@ -154,7 +157,7 @@ impl Fields {
         Panel::bottom("help").exact_size(HELP).resizable(false).frame(frame).show(ui, |ui| {
             ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
                 let Some((id, help)) = &self.explained else {
-                    note(ui, tokens.faint, "Point at a field to see its bounds and its default. Grey values come from the preset.");
+                    note(ui, tokens.faint, "Point at a field to see its bounds and its default. Grey values are presets or defaults.");
                     return;
                 };
                 ui.label(RichText::new(id).monospace().color(tokens.accent));
@@ -348,7 +351,9 @@ impl Drawing<'_> {
             _ => return self.typed(ui, row, colour),
         };
         let chosen = row.variant().map_or_else(|| row.shown(), |variant| variant.name.clone());
-        let shown = RichText::new(if chosen.is_empty() { "default" } else { &chosen }).color(colour);
+        let shown =
+            RichText::new(if chosen.is_empty() { row.placeholder(self.in_effect) } else { chosen.clone() })
+                .color(colour);
         let combo = ComboBox::from_id_salt("choice").selected_text(shown).width(FIELD).truncate();
         let combo = ui.allocate_ui(vec2(FIELD, 22.0), |ui| {
             combo.show_ui(ui, |ui| {
@@ -366,10 +371,10 @@ impl Drawing<'_> {
 
     fn typed(&mut self, ui: &mut Ui, row: &Row, colour: Color32) {
         let mut text = self.form.shown(row);
-        let hint = if row.is_required { "required" } else { "default" };
+        let hint = row.placeholder(self.in_effect);
         let response = ui.scope(|ui| {
             ui.visuals_mut().override_text_color = Some(colour);
-            line(ui, &mut text, &row.id(), hint, FIELD)
+            line(ui, &mut text, &row.id(), &hint, FIELD)
         });
         let mut response = response.inner;
         if text.len() > 20 {

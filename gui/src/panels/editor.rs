@@ -158,7 +158,7 @@ impl Editor {
                 ui.label(RichText::new(&entry.meaning).size(12.0).color(tokens.ink));
                 ui.label(RichText::new(format!("Form: {}.", entry.form)).size(12.0).color(tokens.faint));
                 if let Some(default) = &entry.default {
-                    let text = format!("Preset value: {default}.");
+                    let text = format!("In the default preset: {default}.");
                     ui.label(RichText::new(text).size(12.0).color(tokens.faint));
                 }
             });

@@ -23,6 +23,14 @@ fn depth(key: &str) -> usize {
     key.matches('.').count()
 }
 
+/// The value in effect. The parameters of a choice have rows of their own.
+fn value(key: &str) -> String {
+    let explanation = explain::explain(key).expect("a key");
+    let Some(value) = explanation.default else { return String::new() };
+    let has_rows = !explanation.choices.is_empty() && value.contains(": ");
+    format!("`{}`", if has_rows { value.split('(').next().expect("a name") } else { &value })
+}
+
 impl Reference {
     fn new() -> Self {
         let described = |key: String| {
@@ -137,9 +145,9 @@ impl Reference {
 fn the_key_reference_is_what_explain_prints() {
     let reference = Reference::new();
     let mut text = format!(
-        "# Scenario keys\n\nThis page is generated from the source. `lightcone explain KEY` also prints a key's form and default, and \
+        "# Scenario keys\n\nThis page is generated from the source. `lightcone explain KEY` also prints a key's form, and \
          `lightcone explain TERM`\nsearches the descriptions, as in `lightcone explain FOCIL`. [Scenario files](scenarios.md) describes \
-         the format.\n\n## The keys that most scenarios need\nA scenario only sets what differs from its preset, so \
+         the format.\nThe column \"value\" has what is in effect in a scenario that sets nothing. `lightcone check --resolved FILE` prints the\nvalues of any other.\n\n## The keys that most scenarios need\nA scenario only sets what differs from its preset, so \
          it needs few keys. Each of these is set by at least {COMMON_FROM} of the\n[shipped scenarios](shipped.md). The sections below \
          have all keys.\n\n| key | meaning |\n|---|---|\n"
     );
@@ -160,11 +168,14 @@ fn the_key_reference_is_what_explain_prints() {
             }
             None => String::new(),
         };
-        *tables.entry(reference.heading(key)).or_default() += &format!("| `{key}` | {meaning}{more} |\n");
+        *tables.entry(reference.heading(key)).or_default() +=
+            &format!("| `{key}` | {meaning}{more} | {} |\n", value(key));
     }
     for (heading, rows) in tables {
-        text +=
-            &format!("\n{} {heading}\n| key | meaning |\n|---|---|\n{rows}", "#".repeat(2 + depth(&heading)));
+        text += &format!(
+            "\n{} {heading}\n| key | meaning | value |\n|---|---|---|\n{rows}",
+            "#".repeat(2 + depth(&heading))
+        );
     }
     assert_current("keys.md", &text);
 }

@@ -6,6 +6,7 @@
 //! **Parameters** [`BlobPlan`]. **Source** EIP-4844, EIP-7594. **Checked against** sizes computed by hand below.
 
 use super::fee_market::blob::{BLOB_BYTES, BlobMarket, BlobParent, GAS_PER_BLOB};
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 /// Payload that fits into a blob, bytes: 31 whole bytes and 6 bits of each of 4,096 field elements, less a
@@ -23,21 +24,28 @@ pub const COLUMNS: u64 = 128;
 const SAMPLED: u32 = 8;
 
 /// The blob rules of a chain.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(BlobKeys)]
 pub struct BlobPlan {
     /// Name of the schedule, or `given`.
     pub schedule: String,
     /// Numbers of blobs and their price.
+    #[key(flatten)]
     pub market: BlobMarket,
-    /// Excess blob gas of the genesis block.
+    /// Excess blob gas at the start, which sets the first price. Allowed: 0 to 60 times the update fraction. Default: that of
+    /// the reserve price of EIP-7918, a sixteenth of `chain.base_fee`; 0 before "osaka".
+    #[key(excess: u64)]
     pub initial_excess: u64,
     /// How blobs propagate.
     pub sampling: Sampling,
-    /// Blobs per block from parties that are not simulated.
+    /// Blobs added to every block by parties that are not simulated, regardless of the fee; with `chain.blob_pool`, in place of its
+    /// distribution. Allowed: 0 to `max`.
+    #[key(default = 0, range = "0..=4096")]
     #[serde(default, skip_serializing_if = "is_zero")]
     pub others: u32,
     /// The custody of columns.
     #[serde(default)]
+    #[key(flatten)]
     pub custody: Custody,
 }
 
@@ -50,14 +58,21 @@ fn is_zero(others: &u32) -> bool {
 /// The defaults are mainnet's: 24.8 % of 3,334 nodes announced in June 2026 that they keep all columns, 60 % the four or
 /// eight that a node has to keep, the rest something between (aubury.org, "PeerDAS has a custody count trap"). A node's
 /// client needs about 7 ms to hand over a blob from its pool (ethpandaops, investigation of January 2026).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[serde(default)]
+#[settings(CustodyKeys)]
 pub struct Custody {
-    /// Subnets that are simulated: each carries as many of the 128 columns in one message.
+    /// Number of subnets simulated for the 128 columns, a power of two: with 16, eight columns form one message. 128 is
+    /// exact but slower, and matters for private blobs on slow links. Default: 16, or what `columns` needs.
+    #[key(range = "1..=128")]
     pub subnets: u32,
-    /// Nodes that keep all columns, parts per million: those with most stake.
+    /// Share of nodes that custody all columns, selected by highest stake, then by fastest uplink.
+    /// Default: 0.25, or 0 where `columns` is given.
+    #[key(supernodes: Real, range = "0..=1")]
     pub supernodes_ppm: u64,
-    /// Blocks whose blobs every node has in its own transaction pool, parts per million.
+    /// Share of blocks whose blobs are already in every node's mempool, so that all nodes help to publish them.
+    /// Default: 1; blocks of builders with private transactions make it 0.75 on mainnet.
+    #[key(pooled: Real, range = "0..=1")]
     pub pooled_ppm: u64,
     /// The time to fetch a blob from that pool, ns.
     pub fetch_ns: u64,
@@ -70,9 +85,10 @@ impl Default for Custody {
 }
 
 /// The part of the blobs that a node downloads and forwards.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Sampling {
     /// All of them.
+    #[default]
     Full,
     /// This many of the 128 columns.
     Columns(u32),

@@ -27,6 +27,7 @@ pub mod resources;
 pub mod windows;
 
 use super::transaction::{Transaction, effective_tip};
+use crate::keys::Settings;
 use parallel_evm::{Address, Location, TxReport};
 use resources::RESOURCES;
 use serde::{Deserialize, Serialize};
@@ -68,20 +69,21 @@ pub trait FeeMarket {
     fn update(&self, state: &MarketState, used: &BlockUse) -> MarketState;
 }
 
-/// The fee market of a chain.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The fee market, which decides which transactions are included and what they pay.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(FeeMarketSpec)]
 pub enum FeeMarketPlan {
-    /// One base fee.
+    /// One base fee, adjusted by the gas used in the parent block.
     Eip1559(Eip1559),
-    /// One base fee from several targets over several times.
+    /// One base fee derived from several gas targets, each with its own time window (Arbitrum).
     Windows(windows::Windows),
-    /// A cap on the gas of every key in a block.
+    /// One base fee, and a cap on the gas that may touch any one account in a block (Solana).
     Cap(cap::AccountCap),
-    /// A price for every key.
+    /// A global base fee, plus a local fee for each congested account.
     Local(local::LocalPrice),
-    /// Both.
+    /// Combines `Cap` and `Local`.
     CapAndLocal(cap_and_local::CapAndLocal),
-    /// A block is as full as its scarcest resource.
+    /// One base fee that follows the scarcest of four resources; the gas limit applies to each separately (EIP-8011).
     Resources(resources::Resources),
 }
 
@@ -105,17 +107,18 @@ impl FeeMarketPlan {
     }
 }
 
-/// How a market knows what a transaction touches.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// How the fee market determines which accounts a transaction touches.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Settings)]
 pub enum KeyedBy {
-    /// Its callee. Free, known before execution, and blind to what the callee calls.
+    /// The transaction's recipient.
+    // It costs nothing and is known before execution, but is blind to what the recipient calls.
     To,
-    /// Its callee and the addresses of its access list. Known before execution; declaring costs 2,400 gas and 22
-    /// bytes an address, and nothing makes anybody declare what it only reads or writes in passing.
+    /// The recipient and the declared access list. Wallets list the contracts they call, which costs bytes and gas.
+    // An address costs 2,400 gas and 22 bytes, and nobody has to declare what is only touched in passing.
     AccessList,
-    /// The accounts whose storage it wrote or whose balance it raised, as the executor reports them. Exact, and
-    /// known only after execution: a builder that finds out that a transaction cannot pay for what it touched, or
-    /// touched an account that is full, leaves it out after a wasted execution.
+    /// The actual write set. Proposers discard executed transactions that cannot pay the resulting fee or exceed an
+    /// account's cap.
+    // These are the accounts whose storage it wrote or whose balance it raised, which only execution shows.
     WriteSet,
 }
 

@@ -4,12 +4,12 @@
 //! Amsterdam: EIP-2780, EIP-7778, EIP-7976, EIP-7981, EIP-8037 and EIP-8038 as of August 2026, which are not final.
 //! **Checked against** executed blocks (`workload/fill.rs`).
 
+use crate::keys::Settings;
 use parallel_evm::SpecId;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A hard fork of Ethereum's execution layer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum Fork {
     /// Mainnet since December 2025.

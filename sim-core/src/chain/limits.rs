@@ -10,8 +10,8 @@ use super::fork::Fork;
 use super::transaction::string_len;
 use crate::kernel::encode::is_default;
 use crate::kernel::sorted::SortedMap;
+use crate::keys::Settings;
 use parallel_evm::BlockGas;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Upper bound on the RLP length of a block without its transactions, bytes.
@@ -21,7 +21,7 @@ pub(crate) const ENVELOPE_BYTES: u64 = 700;
 pub(crate) const MESSAGE_BYTES_MAX: u64 = 10 << 20;
 
 /// The gas of a transaction that counts towards the block's limit, moves the base fee and is paid for.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum GasCounted {
     /// The gas that it uses, as on Ethereum.
@@ -51,17 +51,28 @@ impl GasCounted {
 }
 
 /// The limits of a valid block, apart from its gas limit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
+#[settings(LimitsKeys)]
 pub struct BlockLimits {
-    /// Maximum RLP length before compression, bytes.
+    /// Maximum size of a block: its RLP length before compression, without blobs and block-level access list. It holds for
+    /// every workload. Allowed: 1 kB to 1 GB; `None` lifts it to 1 GB. Default: "8 MiB" (EIP-7934); "1.5 MB" in the preset
+    /// `monad`.
+    // Every preset has a size limit, so a missing one was lifted with `None`.
+    #[key(size_limit: Size, default = "1 GB", range = "1 kB..=1 GB")]
     pub size_bytes: u64,
-    /// Maximum number of transactions; `None`: any number.
+    /// Maximum number of transactions in a block. It holds for every workload. Allowed: 1 to 10,000,000; `None` lifts it.
+    /// Default: none; 3750 in the preset `monad`.
+    #[key(transaction_limit: u64, range = "1..=10_000_000", write_none)]
     pub transactions: Option<u32>,
-    /// The fork by whose rules gas is charged and counted.
+    /// The hard fork whose gas schedule and block gas accounting apply. Recorded blocks keep their own. Rollups have
+    /// their own `fork`, but their batches follow this one. Default: Osaka; Amsterdam in the preset `glamsterdam`.
+    #[key(default = Osaka)]
     #[serde(default, skip_serializing_if = "Fork::is_default")]
     pub fork: Fork,
-    /// The gas of a transaction that counts.
+    /// The gas of a transaction that counts towards `chain.gas_limit`, moves the base fee and is paid for. Recorded blocks and
+    /// rollups count gas used. Default: Used; Limit in the preset `monad`.
+    #[key(default = Used)]
     #[serde(default, skip_serializing_if = "is_default")]
     pub gas_counted: GasCounted,
 }

@@ -3,19 +3,42 @@
 /// What a node does when it is to propose, reveal, vote or forward. The default is honest.
 ///
 /// Give it to a node with [`Chain::set_behaviour`](super::chain::Chain::set_behaviour).
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize, crate::keys::Settings,
+)]
 #[serde(default)]
+#[settings(BehaviourKeys)]
 #[non_exhaustive]
 pub struct Behaviour {
+    /// In `Behave`: whether they propose blocks.
+    #[key(proposes: bool, negated, default = true)]
     pub(crate) skips_proposals: bool,
+    /// In `Behave`: the share of their payloads that they withhold as builders under ePBS, or of the L1's slots in which
+    /// they post nothing as sequencers. Default: `consensus.payload.withheld`.
+    #[key(withholds: Share, or_zero, range = "0..=100 %")]
     pub(crate) withheld_ppm: u64,
+    /// In `Behave`: whether they vote for blocks and sign batches. They still vote to skip a view.
+    #[key(votes: bool, negated, default = true)]
     pub(crate) skips_votes: bool,
+    /// In `Behave`: whether they forward what they receive. They still answer requests.
+    #[key(forwards: bool, negated, default = true)]
     pub(crate) skips_forwarding: bool,
+    /// In `Behave`: they publish their blocks this much later. Allowed: 0 to 1 h; less than `chain.slot` under `Slots`.
+    #[key(publishes_late: Duration, default = 0, omit_default, range = "0..=1 h")]
     pub(crate) publication_delay_ns: u64,
+    /// In `Behave`: they send their votes this much later. Allowed: 0 to 1 h; less than `chain.slot` under `Slots`.
+    #[key(votes_late: Duration, default = 0, omit_default, range = "0..=1 h")]
     pub(crate) vote_delay_ns: u64,
-    /// Only the intervention `Behave` applies this to the network.
+    /// In `Behave`: the share of the messages from them that never arrive, except those within rollups.
+    // Only the intervention applies this to the network.
+    #[key(drops: Share, default = 0, omit_default, range = "0..=100 %")]
     pub(crate) dropped_ppm: u64,
+    /// In `Behave`: the share of the users' accounts whose transactions they leave out of their blocks and inclusion lists. All
+    /// censors agree on the accounts.
+    #[key(censors: Share, default = 0, omit_default, range = "0..=100 %")]
     pub(crate) censored_ppm: u64,
+    /// In `Behave`: whether the blocks that they build obey inclusion lists. Attesters reject those that do not.
+    #[key(obeys_lists: bool, negated, default = true)]
     #[serde(skip_serializing_if = "crate::kernel::encode::is_default")]
     pub(crate) ignores_lists: bool,
 }

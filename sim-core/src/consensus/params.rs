@@ -1,6 +1,7 @@
 //! Parameters of consensus: plain data, as a model carries them.
 
 use crate::kernel::ExtensionPlan;
+use crate::keys::Settings;
 use crate::net::message::Topic;
 use serde::{Deserialize, Serialize};
 
@@ -226,22 +227,31 @@ impl BroadcastPlan {
 }
 
 /// Parameters of the `Slots` protocol.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(SlotsKeys)]
 pub struct SlotsPlan {
     /// Time between slots, ns.
     pub slot_ns: u64,
     /// Attestation deadline after the slot's start, ns.
     pub attest_by_ns: u64,
-    /// Time after the slot's start at which aggregators publish their aggregates, ns.
+    /// When aggregators publish their aggregates, measured from the start of the slot. Allowed: after `chain.attest_by`,
+    /// before the slot ends. Default: half-way between the deadline and the slot's end.
+    #[key(aggregate_by: Duration)]
     pub aggregate_by_ns: u64,
-    /// Number of vote committees (and aggregators) per slot.
+    /// Number of vote committees per slot, each with an aggregator. Allowed: 1 to 4096, at most `nodes.count`. Default: 4. With
+    /// `chain.epochs`, the default is 64, and there may be more than nodes.
+    #[key(range = "1..=4096")]
     pub committees: u32,
-    /// Size of one vote on the wire, bytes.
+    /// Size of one vote on the wire.
+    #[key(vote: Size, default = "240 B", range = "1 B..=1 MB")]
     pub vote_bytes: u64,
-    /// Fixed size of an aggregate, bytes, excluding one bit per committee member.
+    /// Size of an aggregate without its bitfield (one bit per committee member is added). Default: "320 B"; "500 B" with `chain.epochs`.
+    #[key(aggregate: Size, default = "320 B", range = "1 B..=1 MB")]
     pub aggregate_bytes: u64,
-    /// Proposer boost: the weight of a timely block until its slot ends, in parts per million of all stake. If it is not zero,
-    /// proposers also reorg a late block with few votes.
+    /// Proposer boost: the fork-choice weight of a timely block until its slot ends, as a share of the stake. Above 0,
+    /// proposers also reorg a late block that has less than 20 % of the votes. Ethereum uses 0.4.
+    /// Default: 0; 0.4 of a slot's attestations with `chain.epochs`.
+    #[key(boost: Real, default = 0, range = "0..=1")]
     #[serde(default, skip_serializing_if = "is_zero")]
     pub boost_ppm: u64,
     /// The execution payload, if it follows the block separately (ePBS).
@@ -256,13 +266,19 @@ pub struct SlotsPlan {
 }
 
 /// Inclusion lists (FOCIL): transactions that the next block should include.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(InclusionKeys)]
 pub struct InclusionPlan {
-    /// Number of lists per slot, one per committee seat.
+    /// Number of inclusion lists per slot (FOCIL), each from a node sampled by stake and naming transactions that the next
+    /// block should include. They cost bandwidth, and bind the builders that `Behave` lets censor. EIP-7805 uses 16.
+    #[key(inclusion_lists: u64, default = 0, range = "0..=4096")]
     pub committee: u32,
-    /// Size of a list, bytes.
+    /// Size of one inclusion list.
+    #[key(inclusion_list: Size, default = "8 KiB", range = "1 B..=1 MB")]
     pub list_bytes: u64,
-    /// Publication time after the slot's start, ns.
+    /// When inclusion lists are published, measured from the start of the slot. Allowed: before the slot ends. Default: two
+    /// thirds of the slot.
+    #[key(inclusion_by: Duration)]
     pub due_ns: u64,
 }
 
@@ -287,61 +303,87 @@ fn is_zero(ppm: &u64) -> bool {
 }
 
 /// The execution payload that follows a consensus block (ePBS).
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(PayloadKeys)]
 pub struct PayloadPlan {
-    /// Time after the slot's start at which builders reveal it, ns.
+    /// When builders reveal the payload, measured from the start of the slot. Allowed: less than `due`. Default:
+    /// `chain.attest_by`.
+    #[key(reveal: Duration)]
     pub reveal_ns: u64,
-    /// Its deadline after the slot's start, ns.
+    /// Deadline by which the payload must reach a node to count as timely. Allowed: after `chain.attest_by`. Default: half
+    /// of the slot.
+    #[key(due: Duration)]
     pub due_ns: u64,
-    /// Time after the slot's start at which the committee votes on its timeliness, ns.
+    /// When the payload timeliness committee votes. Allowed: `due` or later, before the slot ends. Default: three quarters
+    /// of the slot.
+    #[key(votes: Duration)]
     pub votes_ns: u64,
-    /// Seats in the committee.
+    /// Seats on the payload timeliness committee, sampled by stake; a node may hold several.
+    #[key(default = 512, range = "1..=65_536")]
     pub committee: u32,
-    /// Size of a consensus block without its payload, bytes.
+    /// Size of the consensus block alone.
+    #[key(block: Size, default = "32 KiB", range = "1 B..=1 GB")]
     pub block_bytes: u64,
-    /// Number of builders; with 0, proposers build their own payloads.
+    /// Number of builders: the nodes with the fastest uplinks, in rotation. With 0, proposers build their own payloads.
+    /// Allowed: 0 to `nodes.count`.
+    #[key(default = 0)]
     pub builders: u32,
-    /// Whether it contains a block-level access list (EIP-7928).
+    /// Whether the payload includes a block-level access list (EIP-7928): all state that its transactions access, and the
+    /// values they write.
+    #[key(default = true)]
     pub access_lists: bool,
-    /// Whether the access list propagates separately.
+    /// Whether the block-level access list is sent just before the payload, as by `chain.sidecars: [(holds: AccessList)]`.
+    #[key(default = false)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub access_list_apart: bool,
-    /// Share of the payloads that are withheld, parts per million.
+    /// Share of payloads that builders withhold.
+    #[key(withheld: Real, default = 0, range = "0..=1")]
     pub withheld_ppm: u64,
 }
 
-/// Parameters of the `Broadcast` protocol.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// Parameters of `Broadcast`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(BroadcastSpec)]
 pub struct BroadcastPlan {
-    /// Mean time between payloads, ns.
+    /// Mean time between payloads. Default: `chain.slot`.
+    #[key(interval: Duration, range = "1 ms..=24 h")]
     pub interval_ns: u64,
-    /// Exponential gaps instead of equal ones.
+    /// Use exponentially distributed intervals instead of fixed ones.
+    #[key(default = false)]
     pub poisson: bool,
-    /// Size of a payload, bytes.
+    /// Size of a payload.
+    #[key(payload: Size, default = "128 KiB", range = "1 B..=1 GB")]
     pub payload_bytes: u64,
 }
 
 /// Parameters of the `Bft` protocol.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(BftKeys)]
 pub struct BftPlan {
     /// Minimum time between blocks, ns.
     pub pace_ns: u64,
-    /// Timeout of a view without progress, ns.
+    /// View timeout: after this long without progress, nodes move on to the next leader. Allowed: more than `chain.slot`,
+    /// up to 1 h. Default: four times `chain.slot`, at least "1 s".
+    #[key(timeout: Duration)]
     pub timeout_ns: u64,
     /// Whether a block is reproposed if its votes were lost with a failed leader.
     pub recovers: bool,
-    /// Size of one vote on the wire, bytes.
+    /// Size of one vote or certificate on the wire.
+    #[key(vote: Size, default = "240 B", range = "1 B..=1 MB")]
     pub vote_bytes: u64,
 }
 
-/// Parameters of the `Nakamoto` protocol.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// Parameters of `Nakamoto`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(NakamotoSpec)]
 pub struct NakamotoPlan {
     /// Mean time between blocks, ns.
     pub interval_ns: u64,
-    /// Number of blocks on top of a block that make it final.
+    /// Number of blocks that must be built on a block before it counts as final.
+    #[key(default = 6, range = "1..=1000")]
     pub confirmations: u32,
-    /// Maximum number of uncles (stale blocks) that a block may reference.
+    /// Maximum number of stale blocks that a block may reference as uncles (2 in Ethereum before the Merge).
+    #[key(default = 0, range = "0..=10")]
     #[serde(default)]
     pub uncles: u32,
 }

@@ -1,7 +1,7 @@
 //! The sidecars of a block, and how nodes validate it: plain data, as a model carries it.
 
+use crate::keys::Settings;
 use crate::net::params::Scope;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The sidecars of a chain, its classes of validation, and the times that depend on a block. Texts are expressions over the block.
@@ -25,25 +25,50 @@ impl PathModel {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// A message that each block causes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(SidecarKeys)]
 pub(crate) struct SidecarModel {
+    /// The name by which `after` refers to it. Default: its position in the list.
+    #[key]
     pub name: String,
+    #[key(flatten)]
     pub rule: SidecarRule,
+    /// The size of each sender's message, or an expression over the block. Allowed: up to 1 GB. Default: "access_list_bytes" for an
+    /// access list.
+    #[key(formula = Size)]
     pub size: String,
+    /// The time from when a sender has what `after` names until it sends, or an expression over the block. Allowed: 0 to 24 h.
+    #[key(formula = Duration, default = "0 s")]
     pub delay: String,
+    /// The time to verify a message before it counts and is forwarded, or an expression over the block. Allowed: 0 to 24 h.
+    #[key(formula = Duration, default = "0 s")]
     pub verify: String,
+    /// Under ePBS, the payload timeliness committee (PTC) denies a payload whose sidecar comes later than this after the slot's start.
+    /// It may be an expression over the block. Allowed: 0 to 24 h. Default: none; the payload's deadline for an access list.
+    #[key(formula = Duration)]
     pub due: Option<String>,
 }
 
 /// The properties of a sidecar that do not depend on the block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(RuleKeys)]
 pub(crate) struct SidecarRule {
+    /// What it holds, which decides the classes of `chain.validation` that need it.
+    #[key(default = Data)]
     pub holds: SidecarContents,
+    /// Who sends it.
+    #[key(default = Publisher)]
     pub from: SidecarSender,
     pub after: Trigger,
+    /// The entry of `network.protocols` that carries it. Default: AccessList for an access list, and else Proof.
+    #[key(default = { SidecarRule::of(holds).topic })]
     pub topic: SidecarTopic,
-    /// A node has the sidecar with the messages of this many senders.
+    /// The messages of a committee with which a node has the sidecar. Allowed: 1 to the number of senders. Default: all.
+    #[key(default = { from.count() })]
     pub needed: u32,
+    /// What waits for it at the nodes whose class does not need it anyway.
+    #[key(default = Nothing)]
     pub awaited_by: AwaitedBy,
 }
 
@@ -74,9 +99,10 @@ impl SidecarRule {
 }
 
 /// The event that starts a sender's delay.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Trigger {
     Block,
+    #[default]
     Payload,
     Execution,
     /// By its position.
@@ -84,7 +110,7 @@ pub(crate) enum Trigger {
 }
 
 /// What a sidecar holds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum SidecarContents {
     /// Bytes for which only `awaited_by` waits.
@@ -99,15 +125,17 @@ pub enum SidecarContents {
 }
 
 /// Who sends a sidecar.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
+#[settings(SenderSpec)]
 pub enum SidecarSender {
     /// The node that publishes the transactions: the proposer, its relay, or the builder of a payload.
     #[default]
     Publisher,
     /// The block's proposer.
     Proposer,
-    /// One message from each of so many seats, drawn by stake for each slot. Allowed: 1 to 512.
+    /// One message from each of so many seats, drawn by stake for each slot.
+    #[key(range = "1..=512")]
     Committee(u32),
 }
 
@@ -118,7 +146,7 @@ impl SidecarSender {
 }
 
 /// The entry of `network.protocols` that carries a sidecar.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum SidecarTopic {
     /// That of access lists.
@@ -137,7 +165,7 @@ impl SidecarTopic {
 }
 
 /// What waits for a sidecar at a node.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum AwaitedBy {
     /// It only takes bandwidth.
@@ -150,7 +178,7 @@ pub enum AwaitedBy {
 }
 
 /// How a node validates a block.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum Validation {
     /// It executes the block on its own state.

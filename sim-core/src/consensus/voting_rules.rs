@@ -2,6 +2,7 @@
 
 use super::chain::two_thirds;
 use crate::kernel::encode::is_default;
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 /// The share that stands for exactly two thirds, parts per million.
@@ -9,7 +10,7 @@ pub(crate) const TWO_THIRDS_PPM: u64 = 666_667;
 const WHOLE_PPM: u64 = 1_000_000;
 
 /// Who receives the votes for a block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum VotesTo {
     /// Every node receives them, and forms certificates itself.
@@ -23,7 +24,7 @@ pub enum VotesTo {
 }
 
 /// When a leader may propose on a block that has no certificate yet.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum Optimistic {
     /// It always waits for the certificate.
@@ -35,45 +36,67 @@ pub enum Optimistic {
 }
 
 /// The voting rules of a chain whose consensus is `Bft`. The default is pipelined HotStuff with two rounds.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
+#[settings(VotingKeys)]
 pub struct VotingRules {
-    /// Rounds of votes until a block is final, 1 to 3.
+    /// Rounds of votes until a block is final.
+    #[key(default = 2, range = "1..=3")]
     pub rounds: u32,
-    /// Whether the votes for the following blocks serve as the later rounds.
+    /// Whether the votes for the following blocks serve as the later rounds, as in chained HotStuff.
+    #[key(pipelined: bool, default = false)]
     pub is_pipelined: bool,
-    /// The stake that certifies a block, parts per million.
+    /// The stake whose votes certify a block, so that the next one can build on it. Default: two thirds.
+    #[key(quorum: Share, default = { TWO_THIRDS_PPM }, range = "1 %..=100 %")]
     pub quorum_ppm: u64,
-    /// The stake that skips a view, parts per million.
+    /// The stake whose skip votes end a view. Default: `quorum`.
+    #[key(skip: Share, default = { quorum_ppm }, range = "1 %..=100 %")]
     pub skip_ppm: u64,
-    /// The stake in the last round that makes a block final, parts per million.
+    /// The stake whose votes in the last round make a block final. Allowed: `quorum` to 100 %. Default: `quorum`.
+    #[key(finality: Share, default = { quorum_ppm }, range = "1 %..=100 %")]
     pub finality_ppm: u64,
-    /// The stake in the first round that makes it final at once, parts per million.
+    /// The fast path: the stake whose votes in the first round make a block final at once. Allowed: more than `finality`, up to
+    /// 100 %. Default: none.
+    #[key(fast: Share, range = "1 %..=100 %")]
     pub fast_ppm: Option<u64>,
-    /// Who receives the votes.
+    /// Who receives the votes. Skip votes always go to all nodes.
+    #[key(default = All)]
     pub votes_to: VotesTo,
     /// Whether every node broadcasts each certificate that is new to it.
+    #[key(certificates: bool, default = false)]
     pub broadcasts_certificates: bool,
-    /// Blocks per view, of which the last gets votes.
+    /// Only every n-th block gets votes, which count for those before it too.
+    #[key(default = 1, range = "1..=16")]
     pub every: u32,
-    /// Consecutive blocks per leader, a multiple of `every`.
+    /// Consecutive blocks per leader. A timeout skips the rest of them. Allowed: a multiple of `every`, up to 64. Default: `every`.
+    #[key(default = { every }, range = "1..=64")]
     pub window: u32,
-    /// Whether the nodes with stake lead in turn instead of being drawn by stake.
+    /// Whether the nodes with stake lead in turn. Otherwise leaders are drawn by stake.
+    #[key(rotation: bool, default = false)]
     pub rotates: bool,
-    /// When a leader may run ahead of the certificates.
+    /// When a leader may propose on a block that has no certificate yet.
+    #[key(default = Never)]
     pub optimistic: Optimistic,
-    /// Whether votes keep the block interval instead of proposals.
+    /// Whether leaders propose at once, and each node instead keeps `chain.slot` between its votes, as in Monad.
+    #[key(paced_votes: bool, default = false)]
     pub paces_votes: bool,
-    /// The factor on the timeout for each view that was skipped since the last final block, parts per million.
+    /// The factor on the timeout for each leader that was skipped since the last final block, up to eight times in all.
+    #[key(growth: Factor, default = 1, range = "1..=8")]
     pub growth_ppm: u64,
-    /// The time for verifying one vote or certificate, ns.
+    /// Time for verifying one vote or certificate, on cores that execute no blocks.
+    #[key(verify: Duration, default = 0, range = "0..=1 s")]
     pub verify_ns: u64,
-    /// The cores that do so.
+    /// Cores that verify votes.
+    #[key(default = 1, range = "1..=1024")]
     pub verify_cores: u32,
-    /// Whether a leader takes transactions and sends slices for its whole slot.
+    /// Whether a leader takes transactions and sends slices for all of `chain.slot`, from when its parent is ready, as in Solana.
+    /// `optimistic: Always` is then a fast handover.
+    #[key(default = false, omit_default)]
     #[serde(default, skip_serializing_if = "is_default")]
     pub streams: bool,
-    /// If others stand in for a leader instead of skipping it: the first one's delay, ns.
+    /// Other validators propose a block that is this late, and blocks do not wait for votes, as in BSC. `quorum` is then the share of the
+    /// validators that keeps blocks coming, and `timeout` says when a vote is late. Default: none.
+    #[key(backups: Duration, range = "1 ms..=1 h")]
     #[serde(default, skip_serializing_if = "is_default")]
     pub backups_ns: Option<u64>,
 }

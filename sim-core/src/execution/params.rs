@@ -1,33 +1,50 @@
 //! Parameters of execution: plain data, as a resolved plan carries them.
 
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 /// How blocks are executed, in simulated time.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(ExecutionKeys)]
 pub struct ExecutionPlan {
     /// Scheduling algorithm replayed on the virtual cores.
+    #[key]
     pub algorithm: Algorithm,
-    /// Cores used on every node; `None` uses those of its hardware class.
+    /// Cores used on every node; `Serial` executes on one of them, and a client profile recovers senders and reads trie
+    /// nodes on the others. Default: as many as the node's hardware class has.
+    #[key(range = "1..=1024")]
     pub cores: Option<u32>,
-    /// Factor on every node's speed, parts per million.
+    /// Multiplier for every node's execution speed.
+    #[key(speed: Factor, range = "0.001..=1000")]
     pub speed_ppm: u64,
     /// When execution happens relative to consensus.
+    #[key]
     pub pipeline: Pipeline,
     /// The cost per unit of each class of work.
     pub profile: CostProfile,
-    /// Cache hit rate of the state that blocks access, parts per million. It applies if the profile has costs for cached state.
+    /// Cache hit rate: the share of the keys accessed by blocks that is in memory; the upper trie still follows `state.cache`.
+    /// Default: it follows from `state`. Under a client profile that charges per key, such as "geth-2026": 0.95 (fitted), or 0 for `Fill` of
+    /// transfers, storage accesses or `Worst`; under other profiles with costs for cached state, 0.75.
+    #[key(cached: Real, default = { CACHED_PPM }, range = "0..=1")]
     #[serde(default = "usual_cached_ppm", skip_serializing_if = "is_usual_cached_ppm")]
     pub cached_ppm: u64,
-    /// Factor on the EVM's speed, parts per million. It does not affect state reads or the state root.
+    /// Multiplier for the speed of the EVM only, excluding disk reads and the state root computation.
+    #[key(evm: Factor, default = 1, range = "0.001..=1000")]
     #[serde(default = "one", skip_serializing_if = "is_one")]
     pub evm_ppm: u64,
-    /// Factor on the speed of WASM programs, parts per million.
+    /// Multiplier for the speed of WASM programs, where 1 is native speed.
+    #[key(wasm: Factor, default = 1, range = "0.001..=1000")]
     #[serde(default = "one", skip_serializing_if = "is_one")]
     pub wasm_ppm: u64,
-    /// Number of concurrent prefetch reads of state; with `None`, state is read on demand.
+    /// Number of concurrent prefetch reads, issued ahead of the transactions that need them. Applies to reads that wait for a
+    /// disk. Default: none; state is read on demand, or as a profile that follows the trie says.
+    #[key(range = "1..=1024")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefetch: Option<u32>,
-    /// Number of touched keys whose trie paths are read concurrently for the state root; with `None`, each core reads serially.
+    /// Number of touched keys whose trie paths are read concurrently during the state root computation. Applies to uncached
+    /// state with client profiles and those that follow the trie. Default: the number of a profile that
+    /// follows the trie, which a smaller one lowers; otherwise each core of the root reads one at a time.
+    #[key(range = "1..=1024")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub root_batch: Option<u32>,
 }
@@ -70,13 +87,14 @@ pub struct ClientPlan {
 }
 
 /// Scheduling algorithm of a block's transactions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 pub enum Algorithm {
-    /// Serial execution.
+    /// Transactions are executed sequentially.
     Serial,
-    /// Optimistic, with multi-version memory, validation and re-execution.
+    /// Block-STM: optimistic parallel execution with multi-version memory, validation and re-execution.
     BlockStm,
-    /// Parallel with a block-level access list, so that no transaction waits for another.
+    /// Parallel execution with a block-level access list (BAL, EIP-7928), which records all state accessed and all values
+    /// written, so no transaction waits for another.
     AccessList,
 }
 
@@ -88,21 +106,23 @@ impl Algorithm {
 }
 
 /// When execution happens relative to consensus.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(PipelineSpec)]
 pub enum Pipeline {
     /// The proposer executes before proposing, everyone else before voting (Ethereum).
     BeforeVoting,
-    /// The proposer executes before proposing, everyone else after voting: before the next block at the latest.
+    /// The proposer executes before proposing; other nodes execute after voting, and must finish before the next block.
     AfterVoting,
-    /// No node executes before voting: a block holds the state root of an earlier block (Monad).
+    /// Deferred execution: nodes vote without executing, and a block contains the state root of an earlier block (Monad).
     Deferred {
-        /// The lag in blocks, at least 1.
+        /// Number of blocks by which the state root lags. The run needs more blocks than this.
+        #[key(default = 3, range = "1..=16")]
         blocks: u32,
     },
 }
 
 /// The cost per unit of work on the reference core, in picoseconds unless stated otherwise.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct CostProfile {
     /// Name of the profile.
     pub name: String,

@@ -1,33 +1,15 @@
 //! The state of a chain or rollup, and the disk that holds it: plain data, with the defaults and their sources.
 
-use schemars::JsonSchema;
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
-/// Mainnet had 380 million accounts and 1,553 million slots at block 24,870,000, in April 2026 (weiihann/xatu-analysis).
-const KEYS: u64 = 1_900_000_000;
-const ACCOUNT_PPM: u64 = 200_000;
-/// Fitted: in the witnesses of four mainnet blocks of 2026, a changed slot lies in a trie of about 100,000 (geometric mean).
-const CONTRACTS: u64 = 15_000;
-/// With so few, each is as large as mainnet's largest, which had 128 million slots in January 2026 (go-ethereum, pull request 33721).
+/// With so few storage tries, each is as large as mainnet's largest, which had 128 million slots in January 2026 (go-ethereum, pull request 33721).
 const LARGEST_CONTRACTS: u64 = 12;
-/// The default of geth and of reth.
-const CACHE_BYTES: u64 = 4 << 30;
-/// Fitted to the share of mainnet's writes whose key was written in the last day or month (weiihann/xatu-analysis).
-const LOCALITY_PPM: u64 = 1_000_000;
-/// Data sheets of NVMe drives give 45 to 59 us with one read at a time.
-const LATENCY_NS: u64 = 60_000;
-/// Measured of a consumer NVMe drive (rob.tech/blog/introducing-nomt). EIP-7870 asks for 50,000.
-const IOPS: u64 = 600_000;
-/// The 500 MB/s of EIP-7870.
-const WRITE_BPS: u64 = 4_000_000_000;
-/// The backpressure threshold of reth.
-const BACKLOG: u64 = 16;
-
 /// A key with its share of the trie: geth's state took 390 GiB in January 2026 (EIP-8037).
 pub(crate) const KEY_BYTES: u64 = 220;
 
 /// How a state root is computed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum Root {
     /// One core reads and hashes the trie's nodes.
@@ -40,7 +22,7 @@ pub enum Root {
 }
 
 /// Which changes of a balance are conflicts under Block-STM.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum ConflictRule {
     /// Payments commute, as in Monad and in Lightcone's own executor. A transaction waits only if it reads the exact balance, or
@@ -51,34 +33,61 @@ pub enum ConflictRule {
     Pevm,
 }
 
-/// The settings of a state, its disk and its conflicts. `None` is the default, which `lightcone explain execution` gives.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// The settings of a state, its disk and its conflicts. A field that is `None` is inherited, or has its default.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[serde(default, deny_unknown_fields)]
+#[settings(
+    StateKeys,
+    /// The size of the state and of its cache, for a profile that follows the trie, as those of all presets do.
+    state: StateSpec,
+    /// The disk that holds the state, for such a profile. `execution.speed` scales it with the rest of the machine.
+    disk: DiskSpec,
+)]
 #[non_exhaustive]
 pub struct StateModel {
-    /// Accounts and storage slots.
+    /// Number of accounts and storage slots, at 220 bytes each with the trie. It does not grow during the run. The default is
+    /// mainnet's in April 2026.
+    // It had 380 million accounts and 1,553 million slots at block 24,870,000 (weiihann/xatu-analysis).
+    #[key(state.keys: u64, default = 1_900_000_000, range = "1_000..=1_000_000_000_000")]
     pub keys: Option<u64>,
-    /// The share of them that are accounts, parts per million.
+    /// Share of the keys that are accounts.
+    #[key(state.accounts: Share, default = 0.2, range = "0..=1")]
     pub account_ppm: Option<u64>,
-    /// The storage tries of equal size that hold the slots.
+    /// Number of storage tries of equal size that hold the slots. The default is fitted to the depth of the tries that mainnet's blocks
+    /// change. `Fill` of storage accesses or `Worst` has 12 instead, as deep as mainnet's largest.
+    // In the witnesses of four mainnet blocks of 2026, a changed slot lies in a trie of about 100,000 (geometric mean).
+    #[key(state.contracts: u64, default = 15_000, range = "1..=1_000_000_000")]
     pub contracts: Option<u64>,
-    /// Memory for cached keys and trie nodes, bytes.
+    /// Memory for cached keys and trie nodes, with the operating system's. The default is that of geth and of reth.
+    #[key(state.cache: Size, default = "4 GiB", range = "0..=1_000_000 GiB")]
     pub cache_bytes: Option<u64>,
-    /// The Zipf exponent of the keys' popularity, parts per million.
+    /// Zipf exponent of the keys' popularity, from which the cache's hit rate follows; with 0, all keys are equally likely. The default
+    /// is fitted. `Fill` of transfers, storage accesses or `Worst` has 0 instead.
+    // Fitted to the share of mainnet's writes whose key was written in the last day or month (weiihann/xatu-analysis).
+    #[key(state.locality: Real, default = 1, range = "0..=2")]
     pub locality_ppm: Option<u64>,
     /// The hit rate, if it is given and does not follow from the cache, parts per million.
     pub cached_ppm: Option<u64>,
-    /// The latency of a read from the disk, ns.
+    /// Latency of one read. The default is an NVMe drive's.
+    // Data sheets give 45 to 59 us with one read at a time.
+    #[key(disk.latency: Duration, default = "60 us", range = "0..=100 ms")]
     pub latency_ns: Option<u64>,
-    /// The most reads from the disk per second.
+    /// The most reads per second, however many are in flight.
+    // Measured on a consumer NVMe drive (rob.tech/blog/introducing-nomt). EIP-7870 asks for 50,000.
+    #[key(disk.iops: u64, default = 600_000, range = "100..=1_000_000_000")]
     pub iops: Option<u64>,
-    /// The disk's write bandwidth, bit/s.
+    /// Write bandwidth. The default is that of EIP-7870.
+    #[key(disk.write: BitRate, default = "500 MB/s", range = "100 kbit/s..=1000 Gbit/s")]
     pub write_bps: Option<u64>,
-    /// The number of unwritten blocks at which execution waits.
+    /// Number of executed but unwritten blocks at which the next one waits; with 1, executing and writing take turns. The default is
+    /// reth's backpressure threshold.
+    #[key(disk.backlog: u64, default = 16, range = "1..=1024")]
     pub backlog: Option<u64>,
-    /// How the state root is computed; overrides the profile.
+    /// How the state root is computed, for a profile that follows the trie. Default: as the profile says; `Parallel` in "trie-2026".
+    #[key]
     pub root: Option<Root>,
-    /// Which changes of a balance are conflicts.
+    /// Which changes of a balance are conflicts under `BlockStm`. Default: Commuting.
+    #[key]
     pub conflicts: Option<ConflictRule>,
     /// Whether the slots of a call depend on the call before it. That follows from the workload, so plans do not store it.
     #[serde(skip)]
@@ -102,15 +111,15 @@ pub(crate) struct Store {
 impl StateModel {
     pub(crate) fn store(&self) -> Store {
         Store {
-            keys: self.keys.unwrap_or(KEYS).max(1),
-            account_ppm: self.account_ppm.unwrap_or(ACCOUNT_PPM).min(1_000_000),
-            contracts: self.contracts.unwrap_or(CONTRACTS).max(1),
-            cache_bytes: self.cache_bytes.unwrap_or(CACHE_BYTES),
-            locality_ppm: self.locality_ppm.unwrap_or(LOCALITY_PPM).min(2_000_000),
-            latency_ns: self.latency_ns.unwrap_or(LATENCY_NS),
-            iops: self.iops.unwrap_or(IOPS).max(1),
-            write_bps: self.write_bps.unwrap_or(WRITE_BPS).max(1),
-            backlog: self.backlog.unwrap_or(BACKLOG),
+            keys: self.keys().max(1),
+            account_ppm: self.account_ppm().min(1_000_000),
+            contracts: self.contracts().max(1),
+            cache_bytes: self.cache_bytes(),
+            locality_ppm: self.locality_ppm().min(2_000_000),
+            latency_ns: self.latency_ns(),
+            iops: self.iops().max(1),
+            write_bps: self.write_bps().max(1),
+            backlog: self.backlog(),
         }
     }
 
@@ -127,21 +136,12 @@ impl StateModel {
     }
 
     /// These settings, and those of `other` where it has none.
-    pub(crate) fn or(self, other: &Self) -> Self {
+    pub(crate) fn or(mut self, other: &Self) -> Self {
+        self.inherit(other);
         Self {
-            keys: self.keys.or(other.keys),
-            account_ppm: self.account_ppm.or(other.account_ppm),
-            contracts: self.contracts.or(other.contracts),
-            cache_bytes: self.cache_bytes.or(other.cache_bytes),
-            locality_ppm: self.locality_ppm.or(other.locality_ppm),
             cached_ppm: self.cached_ppm.or(other.cached_ppm),
-            latency_ns: self.latency_ns.or(other.latency_ns),
-            iops: self.iops.or(other.iops),
-            write_bps: self.write_bps.or(other.write_bps),
-            backlog: self.backlog.or(other.backlog),
-            root: self.root.or(other.root),
-            conflicts: self.conflicts.or(other.conflicts),
             hides_slots: self.hides_slots || other.hides_slots,
+            ..self
         }
     }
 }

@@ -1,12 +1,14 @@
 //! Parameters of dissemination, as a model carries them, and its statistics in the record: plain data.
 
+use crate::keys::Settings;
 use crate::net::message::Topic;
 use serde::{Deserialize, Serialize};
 
 /// How items propagate over the topology.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub enum GossipPlan {
     /// Push to every neighbour but the one it came from.
+    #[default]
     Flood,
     /// libp2p gossipsub v1.1/v1.2.
     Gossipsub(GossipsubPlan),
@@ -80,13 +82,17 @@ impl GossipPlan {
 }
 
 /// Parameters of announcements.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(AnnounceKeys)]
 pub struct AnnouncePlan {
     /// The neighbours to which an item is pushed unannounced.
     pub push: Unasked,
-    /// After this long without an answer, another neighbour is asked, ns.
+    /// A node asks another neighbour if the answer is not complete after this time. The first request stays open, so a
+    /// timeout shorter than a transfer costs up to one duplicate per neighbour.
+    #[key(timeout: Duration, default = "1 min", range = "10 ms..=1 h")]
     pub timeout_ns: u64,
     /// Blocks go without the transactions that the receiver has.
+    #[key(flatten)]
     pub compact: Option<CompactPlan>,
 }
 
@@ -99,98 +105,146 @@ pub enum Unasked {
     Chosen(u32),
 }
 
+impl Default for Unasked {
+    fn default() -> Self {
+        Self::Chosen(0)
+    }
+}
+
 /// Blocks without the transactions that most nodes have.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(CompactKeys)]
 pub struct CompactPlan {
-    /// What is sent first, as a share of the block, parts per million.
+    /// Size of the initial compact block message, as a share of the full block. The default is 18 of 535 kB.
+    #[key(sketch: Real, default = 0.034, range = "0.0001..=1")]
     pub sketch_ppm: u64,
-    /// How often a receiver lacks transactions, parts per million.
+    /// Probability that the receiver of a compact block has to request missing transactions.
+    #[key(lacking: Real, default = 0.13, range = "0..=1")]
     pub lacking_ppm: u64,
-    /// What it then asks for, as a share of the block, parts per million.
+    /// Size of the requested transactions, as a share of the block.
+    #[key(missing: Real, default = 0.05, range = "0.0001..=1")]
     pub missing_ppm: u64,
 }
 
 /// Parameters of chunks.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(ChunksKeys)]
 pub struct ChunksPlan {
-    /// Number of chunks.
+    /// Number of chunks. Small messages have fewer, so that a chunk is no smaller than a packet.
+    #[key(default = 64, range = "2..=4096")]
     pub chunks: u32,
-    /// Chunks that are enough for the whole.
+    /// Number of chunks needed to reconstruct the message, with erasure coding. Default: all.
+    #[key(default = { chunks }, range = "2..=chunks")]
     pub needed: u32,
     /// How they propagate.
     pub over: Box<GossipPlan>,
 }
 
 /// How few peers a chunk is pushed to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(PushingKeys)]
 pub struct Pushing {
-    /// The number of mesh peers, less those that are known to have the chunk.
+    /// Push each chunk to only this many mesh peers, less those known to have it. The others get an announcement and request
+    /// it from one peer at a time. It needs Gossipsub. Default: push to the whole mesh.
+    #[key(push: u64, range = "0..=255")]
     pub peers: u32,
-    /// After this long without an answer, a node requests the chunk from another peer, ns.
+    /// With `push`, a node requests a chunk from another peer after this time.
+    #[key(timeout: Duration, default = "200 ms", range = "10 ms..=1 min")]
     pub timeout_ns: u64,
 }
 
 /// Parameters of columns.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(ColumnsKeys)]
 pub struct ColumnsPlan {
-    /// Number of columns, of which half hold everything.
+    /// Number of columns, which is even; any half of them can reconstruct the message.
+    #[key(default = 128, range = "2..=1024")]
     pub columns: u32,
-    /// Columns that a node keeps.
+    /// Number of columns in each node's custody. A node with half of them has the whole message; with fewer, it only knows
+    /// that the data is available. Default: 8.
+    #[key(default = { columns.min(8) }, range = "1..=columns")]
     pub custody: u32,
     /// How they propagate within their subnets.
     pub over: Box<GossipPlan>,
 }
 
 /// Parameters of erasure-coded chunks.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(CodedSpec)]
 pub struct CodedPlan {
-    /// All chunks together, as a multiple of the item, parts per million.
+    /// Total size of the erasure-coded chunks, as a multiple of the message size.
+    #[key(redundancy: Real, default = 2.5, range = "1..=10")]
     pub redundancy_ppm: u64,
-    /// Whether nodes forward chunks in proportion to their stake instead of equally.
+    /// Whether nodes relay chunks in proportion to their stake instead of equally. Without `set`, each node's share of a
+    /// small message is rounded up to whole chunks, which adds redundancy.
+    #[key(default = false)]
     pub by_stake: bool,
-    /// This many data chunks, with their redundancy, form a set that is decoded separately; 0: the whole item is one.
+    /// Number of data chunks per erasure set. Each set has its own parity chunks and is decoded independently. Default: the whole
+    /// message is one set.
+    #[key(or_zero, range = "1..=1000")]
     pub set: u32,
-    /// Size of a chunk where that does not make too many, bytes.
+    /// Chunk size. It is reduced so that chunks are equal and a small message has enough relays. A message that is one set
+    /// has no more chunks than there are nodes, or 256; beyond that, chunks grow.
+    #[key(part: Size, default = "1400 B", range = "100 B..=10 MB")]
     pub part_bytes: u64,
-    /// To how many nodes a node sends a chunk; 0: to all.
+    /// Number of nodes to which a node forwards each chunk, less than `nodes.count`. Default: to all.
+    #[key(or_zero, range = "1..=10_000")]
     pub fan_out: u32,
-    /// After this long a node requests the chunks it lacks, ns; 0: never.
+    /// Delay after which a node requests missing chunks from other nodes. Default: never.
+    #[key(repair: Duration, or_zero, range = "10 ms..=1 min")]
     pub repair_ns: u64,
-    /// Time to decode a megabyte, ns.
+    /// Decoding time per megabyte. A node decodes one message at a time. The default follows the published benchmarks of the `raptorq` crate.
+    // Its README (`027dd4f`) has 2.1 to 2.3 Gbit/s for 100 to 2,000 symbols, on a Core i5-6600K.
+    #[key(decode: Duration, default = "4 ms", range = "0..=10 s")]
     pub decode_ns_a_mb: u64,
 }
 
-/// Parameters of gossipsub.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+/// Parameters of gossipsub. Source of the defaults: the Ethereum consensus p2p specification.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(GossipsubSpec)]
 pub struct GossipsubPlan {
     /// Desired mesh degree, D.
+    #[key(default = 8, range = "1..=255")]
     pub mesh: u32,
-    /// Lower bound, D_low.
+    /// Lower bound of the mesh degree, D_low. Default: 3/4 of mesh (6 of 8).
+    #[key(default = { (mesh * 3 / 4).max(1) }, range = "1..=mesh")]
     pub mesh_low: u32,
-    /// Upper bound, D_high.
+    /// Upper bound of the mesh degree, D_high. Default: 3/2 of mesh (12 of 8).
+    #[key(default = { (mesh * 3).div_ceil(2).min(255) }, range = "mesh..=255")]
     pub mesh_high: u32,
-    /// Peers to which recent items are announced at each heartbeat, D_lazy.
+    /// Minimum number of non-mesh peers to which recent messages are announced at each heartbeat, D_lazy. A quarter of
+    /// these peers get them if that is more, and 0 turns announcements off.
+    #[key(default = 6, range = "0..=255")]
     pub lazy: u32,
-    /// Heartbeat interval, ns.
+    /// Time between heartbeats.
+    #[key(heartbeat: Duration, default = "700 ms", range = "10 ms..=1 min")]
     pub heartbeat_ns: u64,
-    /// Heartbeats for which an item is announced (mcache_gossip).
+    /// Number of heartbeats for which a message is announced (mcache_gossip). Default: 3.
+    #[key(default = { history_length.min(3) }, range = "1..=history_length")]
     pub history_gossip: u32,
-    /// Heartbeats for which an item can be asked for (mcache_len).
+    /// Number of heartbeats for which a message can be requested (mcache_len).
+    #[key(default = 6, range = "1..=255")]
     pub history_length: u32,
-    /// Tell the mesh not to send an item just received (v1.2).
+    /// Send IDONTWANT to mesh peers on receiving a message, to suppress duplicates (v1.2).
+    #[key(default = true)]
     pub idontwant: bool,
-    /// Minimum size of an item for IDONTWANT to be sent, bytes.
+    /// Minimum message size for sending IDONTWANT.
+    #[key(idontwant_threshold: Size, default = "1 KiB", range = "0..=1 GB")]
     pub idontwant_threshold_bytes: u64,
-    /// The publisher pushes its own items to all neighbours, not only to its mesh.
+    /// The publisher pushes its own messages to all neighbours, not only to its mesh. For large messages this is slower,
+    /// because the copies share one uplink.
+    #[key(default = false)]
     pub flood_publish: bool,
 }
 
-/// What happens between the arrival of a block and forwarding it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// How a node validates a block before forwarding it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(ForwardSpec)]
 pub enum ForwardRule {
-    /// After a check of the header and the proposer's signature that takes this long.
+    /// After checking the header and the proposer's signature.
     AfterHeaderCheck {
-        /// Duration of the check, ns.
+        /// How long the check takes.
+        #[key(check: Duration, default = "1 ms", range = "0..=10 s")]
         check_ns: u64,
     },
     /// Only after the block was executed.

@@ -19,6 +19,7 @@ use crate::kernel::math;
 use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
 use crate::kernel::random::unit_f64;
 use crate::kernel::sorted::SortedMap;
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 /// Payload of a packet, bytes: an Ethernet frame's 1,500 less the headers of IP and TCP with time stamps.
@@ -27,18 +28,31 @@ pub const PACKET_BYTES: u64 = 1_448;
 const FIRST_WINDOW: u64 = 10;
 
 /// Connection effects; none by default.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[serde(default)]
+#[settings(ConnectionsKeys)]
 pub struct ConnectionsPlan {
-    /// Maximum bytes in flight on a connection; 0: no limit.
+    /// A fixed window, as a simpler alternative to `transport`: the maximum number of bytes that a connection carries per round
+    /// trip, regardless of bandwidth. Real stacks have no such limit. Setting it turns a preset's `transport` off.
+    /// Default: no limit; "256 kB" if a preset's `transport` is turned off.
+    #[key(window: Size, or_zero, range = "1 kB..=1 GB")]
     pub window_bytes: u64,
-    /// Slow start recurs after this long without a large message, ns; 0: never.
+    /// Idle time after which slow start applies: a connection that has sent nothing large for this long restarts with a
+    /// window of ten packets, which doubles every round trip. It belongs to the fixed window's model, so setting it turns a
+    /// preset's `transport` off. Default: never.
+    #[key(slow_start: Duration, or_zero, range = "1 ms..=1 h")]
     pub slow_start_ns: u64,
-    /// Packets lost, parts per million.
+    /// Packet loss rate of every connection. A lost packet is retransmitted one round trip later, but a lost erasure-coded chunk
+    /// is not. A preset's `class_loss` applies as far as it exceeds half of this. Default: 0; 0.001 if a preset's `transport` is
+    /// turned off.
+    #[key(loss: Real, or_zero, range = "0..=0.2")]
     pub loss_ppm: u64,
-    /// Headers, parts per million of the messages' bytes.
+    /// Header overhead, as a share of message bytes.
+    #[key(headers: Real, default = 0, omit_default, range = "0..=1")]
     pub headers_ppm: u64,
-    /// Traffic on every link, in both directions, that is not simulated, bit/s; at most half of a link.
+    /// Background traffic on every link, in both directions, that is not simulated as messages, such as "1.4 Mbit/s".
+    /// It takes at most half of a link's bandwidth. Allowed: less than the bandwidth of the slowest link. Default: none.
+    #[key(background: BitRate, or_zero)]
     pub background_bps: u64,
 }
 

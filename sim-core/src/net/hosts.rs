@@ -16,6 +16,7 @@ use crate::kernel::math;
 use crate::kernel::prefetch::prefetch_wide;
 use crate::kernel::random::{Purpose, draw, draw_pair, log_normal, uniform_below};
 use crate::kernel::sorted::SortedMap;
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 const SECOND_NS: u64 = 1_000_000_000;
@@ -27,54 +28,85 @@ const FACTOR_MAX: f64 = 100.0;
 /// The share of the cores that messages always leave to execution.
 const CORES_LEFT_MIN: f64 = 0.1;
 
-/// How a host departs from an ideal machine. In a class, `None` keeps the value that the node has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// How some hosts depart from an ideal machine. `None` keeps the value that a node has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(HostKeys)]
 #[non_exhaustive]
-pub struct HostRule<T = u64> {
-    /// The median duration of a pause, ns.
-    pub pause_ns: T,
-    /// The ratio of its p90 to its median, parts per million.
-    pub pause_p90_ppm: T,
-    /// The period in which one pause begins, ns.
-    pub pause_every_ns: T,
-    /// The p90 of the factor on an execution's time, whose median is 1, parts per million.
-    pub execution_p90_ppm: T,
-    /// The CPU time of a message on the reference core, ns.
-    pub per_message_ns: T,
-    /// The further CPU time of each of its megabytes, ns.
-    pub per_mb_ns: T,
+pub struct HostChanges {
+    /// Median duration of a pause, in which a node takes no messages. Durations are log-normal. Allowed: 0 to `pause_every`.
+    /// Default: the preset's, or else "0 s".
+    #[key(pause: Duration, default = 0, range = "0..=1 h")]
+    pub pause_ns: Option<u64>,
+    /// Ratio of the p90 of `pause` to its median.
+    #[key(pause_p90: Factor, default = 6, range = "1..=100")]
+    pub pause_p90_ppm: Option<u64>,
+    /// A node pauses once in each such period, at a random time.
+    #[key(pause_every: Duration, default = "200 ms", range = "1 ms..=1 h")]
+    pub pause_every_ns: Option<u64>,
+    /// The p90 of a log-normal factor with median 1 on the time of execution. It is drawn for each node and block, and anew for each
+    /// second of the block's work. Building a block of an L1 does not vary. Default: the preset's, or else 1.
+    #[key(execution_p90: Factor, default = 1, range = "1..=10")]
+    pub execution_p90_ppm: Option<u64>,
+    /// CPU time of a received message on the reference core, before the node uses or forwards it. Duplicates and control messages of
+    /// gossip are free.
+    #[key(per_message: Duration, default = "0 s", range = "0..=1 s")]
+    pub per_message_ns: Option<u64>,
+    /// Further CPU time per MB of the message, for decoding, hashing and storing. Default: the preset's, unless
+    /// `network.connections.validation` is set; or else "0 s".
+    #[key(per_mb: Duration, default = 0, range = "0..=1 min")]
+    pub per_mb_ns: Option<u64>,
 }
 
-impl<T> HostRule<T> {
-    /// In the order of the fields.
-    pub(crate) fn values(self) -> [T; 6] {
-        [
-            self.pause_ns,
-            self.pause_p90_ppm,
-            self.pause_every_ns,
-            self.execution_p90_ppm,
-            self.per_message_ns,
-            self.per_mb_ns,
-        ]
-    }
+/// A host's values of [`HostChanges`], with the defaults filled in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "`HostChanges` describes the fields")]
+pub struct HostRule {
+    pub pause_ns: u64,
+    pub pause_p90_ppm: u64,
+    pub pause_every_ns: u64,
+    pub execution_p90_ppm: u64,
+    pub per_message_ns: u64,
+    pub per_mb_ns: u64,
+}
 
-    pub(crate) fn of(values: [T; 6]) -> Self {
-        let [pause_ns, pause_p90_ppm, pause_every_ns, execution_p90_ppm, per_message_ns, per_mb_ns] = values;
-        Self { pause_ns, pause_p90_ppm, pause_every_ns, execution_p90_ppm, per_message_ns, per_mb_ns }
+impl From<HostChanges> for HostRule {
+    fn from(changes: HostChanges) -> Self {
+        Self {
+            pause_ns: changes.pause_ns(),
+            pause_p90_ppm: changes.pause_p90_ppm(),
+            pause_every_ns: changes.pause_every_ns(),
+            execution_p90_ppm: changes.execution_p90_ppm(),
+            per_message_ns: changes.per_message_ns(),
+            per_mb_ns: changes.per_mb_ns(),
+        }
+    }
+}
+
+impl From<HostRule> for HostChanges {
+    fn from(rule: HostRule) -> Self {
+        Self {
+            pause_ns: Some(rule.pause_ns),
+            pause_p90_ppm: Some(rule.pause_p90_ppm),
+            pause_every_ns: Some(rule.pause_every_ns),
+            execution_p90_ppm: Some(rule.execution_p90_ppm),
+            per_message_ns: Some(rule.per_message_ns),
+            per_mb_ns: Some(rule.per_mb_ns),
+        }
     }
 }
 
 impl Default for HostRule {
     /// An ideal machine.
     fn default() -> Self {
-        Self::of([0, 6_000_000, 200_000_000, 1_000_000, 0, 0])
+        HostChanges::default().into()
     }
 }
 
 impl HostRule {
-    pub(crate) fn with(self, class: HostRule<Option<u64>>) -> Self {
-        let (current, changed) = (self.values(), class.values());
-        Self::of(std::array::from_fn(|at| changed[at].unwrap_or(current[at])))
+    pub(crate) fn with(self, mut class: HostChanges) -> Self {
+        class.inherit(&self.into());
+        class.into()
     }
 
     pub(crate) fn pauses(&self) -> bool {
@@ -98,7 +130,7 @@ pub struct HostModel {
     /// What every node begins with.
     pub all: HostRule,
     /// Changes for some nodes, which apply in this order.
-    pub classes: Vec<(Scope, HostRule<Option<u64>>)>,
+    pub classes: Vec<(Scope, HostChanges)>,
 }
 
 impl HostModel {
@@ -120,18 +152,13 @@ impl HostModel {
     /// Divides pauses, CPU times and the spread of execution by a factor.
     pub(crate) fn improve(&mut self, factor: u64) {
         let narrower = |ppm: u64| (1e6 * math::pow(ppm as f64 / 1e6, 1.0 / factor as f64)).round() as u64;
-        let improve = |[pause, _, _, spread, message, mb]: [Option<&mut u64>; 6]| {
-            [pause, message, mb].into_iter().flatten().for_each(|ns| *ns /= factor);
-            spread.into_iter().for_each(|ppm| *ppm = narrower(*ppm));
-        };
-        let mut all = self.all.values();
-        improve(all.each_mut().map(Some));
-        self.all = HostRule::of(all);
-        for (_, class) in &mut self.classes {
-            let mut values = class.values();
-            improve(values.each_mut().map(Option::as_mut));
-            *class = HostRule::of(values);
+        let mut all = HostChanges::from(self.all);
+        for class in self.classes.iter_mut().map(|(_, class)| class).chain([&mut all]) {
+            let times = [&mut class.pause_ns, &mut class.per_message_ns, &mut class.per_mb_ns];
+            times.into_iter().flatten().for_each(|ns| *ns /= factor);
+            class.execution_p90_ppm = class.execution_p90_ppm.map(narrower);
         }
+        self.all = all.into();
     }
 }
 
@@ -201,7 +228,7 @@ impl Hosts {
         let hosts = machines.enumerate().map(|(node, class)| {
             let matching = classes.iter().filter(|(selected, _)| selected[node]);
             let rule = matching.fold(model.all, |rule, (_, class)| rule.with(*class));
-            let kind = *known.entry((rule.values(), class)).or_insert_with(|| {
+            let kind = *known.entry((rule, class)).or_insert_with(|| {
                 kinds.push(Kind {
                     rule,
                     pause_sigma: sigma(rule.pause_p90_ppm),

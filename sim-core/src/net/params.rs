@@ -2,6 +2,7 @@
 
 pub use super::selection::{Role, Selector, ShareOf};
 use super::transport::Stack;
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 /// Which nodes something is about: a [`Selector`], or the short form of one.
@@ -47,7 +48,7 @@ impl Scope {
 }
 
 /// One-way base latencies between regions.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LatencyTable {
     /// Name of the table.
     pub name: String,
@@ -71,7 +72,7 @@ pub struct Region {
 }
 
 /// Multiplicative jitter on the base latency: log-normal with median 1, given by two percentiles' spread.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct JitterPlan {
     /// 90th percentile of the factor, parts per million (1_000_000 = no jitter).
     pub p90_ppm: u64,
@@ -81,14 +82,15 @@ pub struct JitterPlan {
     pub cap_ppm: u64,
 }
 
-/// Queueing discipline of the shared access links.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// How messages share the access links. A message occupies the sender's and the receiver's link at the same time, so with
+/// equal bandwidths its transmission time counts once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 pub enum LinkDiscipline {
-    /// One message after another, each at the full rate of its sender's link.
+    /// One message after another, each at the full rate of its sender's uplink.
     Fifo,
-    /// All connections on which a node is sending share its uplink equally.
+    /// A node's active connections share its uplink equally, as when a client writes to all peers concurrently.
     FairShare,
-    /// Streams share the links at both ends, as equal connections do.
+    /// Max-min fair sharing of the links at both ends. The most accurate model, and the slowest to simulate.
     MaxMin,
 }
 
@@ -100,14 +102,20 @@ impl LinkDiscipline {
 }
 
 /// The networking stack of all nodes: congestion control, and the clients that run on top of it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(TransportKeys)]
 #[non_exhaustive]
 pub struct TransportPlan {
-    /// Whose rules the windows follow.
+    /// Congestion control: every connection has a congestion window that follows this stack's rules. It needs
+    /// `network.links: MaxMin`; other link models turn a preset's transport off. Default: none.
+    #[key(transport: Stack)]
     pub stack: Stack,
-    /// The time for which a link's buffer holds packets, ns.
+    /// The time for which an access link's buffer holds packets before it drops them. It needs `transport`.
+    #[key(buffer: Duration, default = "100 ms", range = "1 ms..=10 s")]
     pub buffer_ns: u64,
-    /// A connection starts as if it had carried messages of at least this size, bytes.
+    /// Connections start as if they had carried messages of this size before, which has opened their windows. It needs
+    /// `transport`. Default: the size of their first large message.
+    #[key(warm: Size, or_zero, range = "0 B..=1 GB")]
     #[serde(default)]
     pub warm_bytes: u64,
     /// Packet loss on the access links of some hardware classes.
@@ -116,13 +124,19 @@ pub struct TransportPlan {
     /// The gossipsub implementations.
     #[serde(default)]
     pub clients: ClientMix,
-    /// The time for validating a megabyte of a block before forwarding it, ns.
+    /// Superseded by `host.per_mb`.
+    /// Time per megabyte for which a node validates a block before forwarding it, in addition to the check of `network.forward`.
+    /// It replaces a preset's `host.per_mb`, which applies to all messages. It needs `transport`.
+    #[key(validation: Duration, default = "0 ms", omit_default, range = "0..=10 s")]
     #[serde(default)]
     pub validation_ns_per_mb: u64,
-    /// The share of the connections that use TCP instead of `stack`, parts per million.
+    /// The share of the connections that use TCP instead of `transport`'s QUIC. Their windows shrink between blocks.
+    #[key(tcp: Share, default = 0, omit_default, range = "0..=1")]
     #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
     pub tcp_ppm: u64,
-    /// Whether all connections start with their initial window instead of warm.
+    /// Whether connections start with their initial window, as in a short emulation, instead of warm. It replaces `warm`, and needs
+    /// `transport`.
+    #[key(cold: bool, default = false)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_cold: bool,
 }
@@ -168,7 +182,7 @@ pub struct ClientMix {
 }
 
 /// Who is connected to whom.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub enum TopologyPlan {
     /// Every node has exactly `degree` neighbours.
     RandomRegular {
@@ -181,6 +195,7 @@ pub enum TopologyPlan {
         mean_degree_milli: u64,
     },
     /// Everyone with everyone.
+    #[default]
     FullMesh,
     /// An undirected edge list (already read and checked against the node count).
     Given {
@@ -192,17 +207,22 @@ pub enum TopologyPlan {
 }
 
 /// A kind of machine.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(HardwareKeys)]
 pub struct HardwareClass {
     /// Name shown in reports.
     pub name: String,
-    /// Uplink rate of the access link, bit/s.
+    /// Upload bandwidth of the access link, shared by all connections.
+    #[key(up: BitRate, required, range = "1 kbit/s..=1000 Gbit/s")]
     pub up_bps: u64,
-    /// Downlink rate of the access link, bit/s.
+    /// Download bandwidth of the access link, shared by all connections.
+    #[key(down: BitRate, required, range = "1 kbit/s..=1000 Gbit/s")]
     pub down_bps: u64,
-    /// Cores usable for execution when `execution.cores` is not given.
+    /// Cores for the messages that `host` charges, and for execution when `execution.cores` is not given.
+    #[key(required, range = "1..=1024")]
     pub cores: u32,
-    /// Speed of one core relative to the cost profile's reference core, parts per million.
+    /// Speed of one core relative to the reference core of the cost profile.
+    #[key(speed: Factor, default = 1, range = "0.001..=1000")]
     pub speed_ppm: u64,
     /// Where the numbers come from.
     pub source: String,

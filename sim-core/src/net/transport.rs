@@ -16,6 +16,7 @@
 
 use super::connections::PACKET_BYTES;
 use crate::kernel::math;
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 const PACKET: f64 = PACKET_BYTES as f64;
@@ -38,12 +39,12 @@ const STEP: f64 = 0.45;
 const ROUNDS_MAX: f64 = 32.0;
 
 /// A transport stack.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum Stack {
-    /// quinn as rust-libp2p configures it: Cubic, and a stream window of 10 MB.
+    /// QUIC as in rust-libp2p (quinn): Cubic, and a stream window of 10 MB. This one is validated against the real stack.
     Quic,
-    /// quic-go as go-libp2p configures it: Reno, 32 initial packets, and a stream window that grows from 512 KiB to 10 MiB.
+    /// QUIC as in go-libp2p (quic-go): Reno, 32 initial packets, and a stream window that grows from 512 KiB to 10 MiB.
     QuicGo,
     /// yamux over Linux TCP: Cubic, a restart after idle time, and a stream window that grows from 256 KiB to 16 MiB.
     Tcp,

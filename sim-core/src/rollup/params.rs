@@ -6,6 +6,7 @@ use super::liquidity::price::PricePlan;
 use crate::chain::fee_market::Eip1559;
 use crate::chain::fee_market::local::LocalPrice;
 use crate::chain::fee_market::windows::Target;
+use crate::keys::Settings;
 use crate::workload::economy::RESERVE;
 use parallel_evm::U256;
 use serde::{Deserialize, Serialize};
@@ -85,29 +86,39 @@ pub enum SharesPlan {
 }
 
 /// A rollup's block production and fee rules.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(RulesKeys)]
 pub struct RulesPlan {
-    /// Time between blocks, ns.
+    /// Time between blocks. Default: the preset's.
+    #[key(block: Duration, range = "10 ms..=1 h")]
     pub block_ns: u64,
-    /// Time between soft confirmations, ns: a part of the block time (flashblocks), or all of it.
+    /// Time between soft confirmations (flashblocks); a part of the block time. Default: the preset's, or `block` where that is given.
+    #[key(flashblock: Duration, range = "1 ms..=block")]
     pub soft_ns: u64,
-    /// Whether a block begins as soon as a transaction is waiting, at least `block_ns` after the previous one. Otherwise blocks
-    /// follow a clock.
+    /// Start a block when a transaction is waiting, instead of at fixed intervals. Default: the preset's.
+    // It still begins at least `block_ns` after the previous one.
+    #[key]
     pub on_demand: bool,
-    /// Gas limit of a block.
+    /// Gas limit of a block. Default: the preset's.
+    #[key(gas_limit: GasAmount, range = "21000 gas..=1000 Ggas")]
     pub gas_limit: u64,
-    /// The transaction ordering policy.
+    /// The transaction ordering policy. Default: the preset's.
+    #[key]
     pub order: OrderPlan,
-    /// The sequencing model.
+    /// Who sequences transactions: a dedicated sequencer, a shared sequencer, or the L1 proposers. Default: the preset's.
+    #[key]
     #[serde(default)]
     pub sequencing: SequencingPlan,
-    /// Capacity of a sequencer's queue, in transactions; 0 means unlimited.
+    /// Capacity of a sequencer's transaction queue; 0 means unlimited. Default: the preset's.
+    #[key(queue: u64)]
     pub queue_max: u32,
-    /// Time after which a queued transaction is dropped, ns; 0 means never.
+    /// Time after which a queued transaction is dropped; 0 means never. Default: the preset's.
+    #[key(timeout: Duration, range = "0..=24 h")]
     pub timeout_ns: u64,
     /// The base fee mechanism.
     pub fees: FeesPlan,
-    /// Minimum and initial base fee, wei per gas.
+    /// Minimum and initial base fee. Allowed: 0 to 1 eth; above 0 with `fees: Windows`. Default: the preset's.
+    #[key(base_fee: Price, range = "0..=1 eth")]
     pub base_fee_min_wei: u64,
 }
 
@@ -122,87 +133,120 @@ pub enum FeesPlan {
     Local(LocalPrice),
 }
 
+impl Default for FeesPlan {
+    fn default() -> Self {
+        Self::Eip1559(Eip1559::MAINNET)
+    }
+}
+
 /// The transaction ordering policy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(OrderSpec)]
 pub enum OrderPlan {
-    /// In order of arrival at the sequencer.
+    /// First come, first served.
     FirstCome,
-    /// By tip per gas.
+    /// Highest priority fee first.
     PriorityFee,
-    /// In order of arrival, with transactions outside the express lane delayed by `delay_ns`.
+    /// First come, first served, with a delay for transactions outside the express lane.
     Timeboost {
-        /// Delay outside the express lane, ns.
+        /// Delay for transactions outside the express lane.
+        #[key(delay: Duration, default = "200 ms", range = "0..=10 s")]
         delay_ns: u64,
-        /// Share of the transactions that are in the express lane, apart from those of its bidders, parts per million.
+        /// Share of the users' transactions in the express lane. One arbitrageur or searcher has it for all of its own.
+        #[key(express: Real, default = 0.05, range = "0..=1")]
         express_ppm: u64,
     },
 }
 
-/// The sequencing model of a rollup.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// Who sequences transactions: a dedicated sequencer, a shared sequencer, or the L1 proposers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(SequencingSpec)]
 pub enum SequencingPlan {
-    /// A sequencer node, either dedicated or also serving other rollups of the fleet.
+    /// A dedicated sequencer node.
+    // It may also serve other rollups of the fleet.
     #[default]
     Own,
-    /// The proposer of the L1's next block.
+    /// Based sequencing: the next L1 proposer orders, executes and posts one batch per slot, and the L1 block is the users'
+    /// first confirmation.
     Based {
-        /// How long before its slot a proposer builds, ns.
+        /// How long before its slot a proposer builds. Allowed: 10 ms to less than a slot. Default: "1 s", but less than half a slot, or
+        /// than a quarter on an L1 without `Slots`.
+        #[key(lead: Duration)]
         lead_ns: u64,
     },
-    /// One node for all rollups of the fleet, on one clock.
+    /// One sequencer node for the whole fleet. All rollups produce blocks on the same clock, and a cross-rollup bundle is
+    /// included entirely or not at all (travellers with the policy `Together`).
     Shared {
-        /// Its atomicity guarantee for cross-rollup bundles.
+        /// The shared sequencer's atomicity guarantee for cross-rollup bundles.
+        #[key(default = Inclusion)]
         atomic: Atomic,
     },
 }
 
 /// A shared sequencer's atomicity guarantee for bundles of transactions on several rollups.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 pub enum Atomic {
-    /// Either all transactions are included in blocks of the same tick, or none is.
+    /// Atomic inclusion: all transactions are included in blocks of the same tick, or none is. Each may still revert.
     Inclusion,
-    /// As `Inclusion`, and none is included if one would revert.
+    /// Atomic execution: in addition, none is included if one would revert. The sequencer executes them, then re-executes
+    /// without them.
     Execution,
 }
 
 /// How a rollup posts its batches.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(BatcherKeys)]
 pub struct BatcherPlan {
-    /// A channel is due this long after its first transaction, ns.
+    /// A batch is due this long after its first transaction.
+    #[key(max_delay: Duration, range = "1 s..=30 days")]
     pub max_delay_ns: u64,
-    /// A channel is due earlier once it is expected to fill this many blobs.
+    /// A batch is due earlier once it is expected to fill this many blobs.
+    #[key(range = "1..=max_blobs")]
     pub target_blobs: u32,
-    /// Maximum number of blobs per batch.
+    /// Maximum number of blobs per batch. Allowed: 1 to the maximum per transaction.
+    #[key]
     pub max_blobs: u32,
-    /// Brotli quality, 0 to 11.
+    /// Brotli quality.
+    #[key(compression: u64, range = "0..=11")]
     pub brotli_quality: u8,
-    /// The data availability mode.
+    /// Where batches go: Blobs, Calldata, or Cheaper of the two.
+    #[key]
     pub data: DataPlan,
-    /// A rollup's maximum fee per blob gas: median over rollups (log-normal), wei.
+    /// Maximum fee that a rollup pays per blob gas: the median over rollups (log-normal).
+    #[key(max_blob_fee: Price, range = "1 wei..=1 eth")]
     pub max_blob_fee_median_wei: u64,
-    /// Ratio of that fee's p90 to its median, parts per million.
+    /// Ratio of the p90 of `max_blob_fee` to its median.
+    #[key(max_blob_fee_p90: Factor, range = "1..=1000")]
     pub max_blob_fee_p90_ppm: u64,
-    /// Initial tip per gas: median over rollups (log-normal, with p90 twice the median), wei.
+    /// Tip per gas at first: median over rollups.
+    // It is log-normal, with a p90 of twice the median.
+    #[key(tip: Price, range = "1 wei..=1 eth")]
     pub tip_wei: u64,
-    /// Interval at which the tip doubles until the batch is posted, ns.
+    /// Interval at which the tip doubles until the batch is included.
+    #[key(tip_doubles: Duration, range = "1 s..=30 days")]
     pub tip_doubles_ns: u64,
     /// Limits the size of the sequencers' blocks when posting falls behind.
     pub throttle: Option<ThrottlePlan>,
-    /// Batches of several rollups of one sequencer node share blobs.
+    /// Batches of several rollups of a sequencer node share blobs.
+    #[key]
     pub sharing: bool,
 }
 
 /// The data availability mode of batches.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(DataSpec)]
 pub enum DataPlan {
     /// Batches are posted in blobs.
     Blobs,
-    /// Batches are posted as calldata.
+    /// Batches are posted as calldata, up to this size each.
+    // Nodes do not forward a larger transaction (geth: 128 KiB per slot, 4 slots).
+    #[key(size: Size, range = "1 kB..=500 kB")]
     Calldata {
         /// Maximum bytes per batch.
         max_bytes: u32,
     },
-    /// Batches are posted in blobs, or as calldata if that is cheaper at the prices that the batcher sees.
+    /// Batches are posted in blobs, or as calldata (up to this size each) if that is cheaper at the observed fees.
+    #[key(size: Size, range = "1 kB..=500 kB")]
     Cheaper {
         /// Maximum bytes of calldata per batch.
         max_bytes: u32,
@@ -219,15 +263,19 @@ pub struct ThrottlePlan {
 }
 
 /// How a batch is proven.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(ProofKeys)]
 pub struct ProofPlan {
-    /// Time from the prover's execution of the batch's L1 block until the proof or assertion is ready, ns.
+    /// Time until the proof is ready. Default: the preset's.
+    // It counts from when the prover has executed the batch's L1 block.
+    #[key(latency: Duration, range = "0..=30 days")]
     pub latency_ns: u64,
-    /// Gas of the transaction that posts the proof or assertion.
+    /// Gas of its transaction. Default: the preset's.
+    #[key(gas: GasAmount, range = "21000 gas..=16 Mgas")]
     pub gas: u64,
     /// Size of that transaction, bytes.
     pub bytes: u64,
-    /// Time from that transaction's finality until it takes effect (dispute window, execution delay), ns. It is added as a
-    /// constant, not simulated.
+    /// From its finality until it takes effect (dispute window, execution delay); added by rule. Default: the preset's.
+    #[key(window: Duration, range = "0..=60 days")]
     pub window_ns: u64,
 }

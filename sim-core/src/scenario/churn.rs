@@ -2,6 +2,7 @@
 
 use crate::kernel::math;
 use crate::kernel::random::{Purpose, draw, exponential, log_normal, unit_f64};
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 /// The p90 of the standard normal distribution.
@@ -10,27 +11,32 @@ const Z90: f64 = 1.281_551_565_544_600_4;
 const SHORTEST_NS: u64 = 1_000_000;
 
 /// A distribution of durations.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
+#[settings(TimesSpec)]
 pub enum Times {
-    /// Always the same.
+    /// Always this long.
+    #[key(time: Duration, range = "10 ms..=365 days")]
     Fixed {
         /// The duration, ns.
         ns: u64,
     },
-    /// Exponential.
+    /// Exponential with this mean.
+    #[key(mean: Duration, range = "10 ms..=365 days")]
     Exponential {
         /// The mean, ns.
         mean_ns: u64,
     },
     /// Log-normal.
     LogNormal {
-        /// The median, ns.
+        /// The median.
+        #[key(median: Duration, required, range = "10 ms..=365 days")]
         median_ns: u64,
-        /// The p90, ns.
+        /// The p90. Allowed: the median to 1000 times that.
+        #[key(p90: Duration, required)]
         p90_ns: u64,
     },
-    /// Infinite. Nodes that are online forever have no churn.
+    /// Without end, for nodes without churn.
     Forever,
 }
 

@@ -3,7 +3,7 @@
 use super::error::ScenarioError;
 use super::library::duration;
 use super::plan::{
-    BftPlan, BroadcastPlan, ConsensusPlan, ExternalPlan, InclusionPlan, NakamotoPlan, PayloadPlan, SlotsPlan,
+    BftPlan, ConsensusPlan, ExternalPlan, InclusionPlan, NakamotoPlan, PayloadPlan, SlotsPlan,
 };
 use super::resolve::Context;
 use super::sections::beacon::in_slot;
@@ -12,14 +12,14 @@ use super::spec::ChainRulesSpec;
 use super::tree::Node;
 use super::units::{Duration, Real, Size};
 use super::warnings::if_written;
-use super::written::group::{Group, choice, flag, quantity, real, text, whole};
-use super::{extensions, limits, registry};
+use super::written::group::{Group, choice, flag, quantity, text, whole};
+use super::{extensions, registry};
+use crate::consensus::params::{BftKeys, BroadcastSpec, InclusionKeys, NakamotoSpec, PayloadKeys, SlotsKeys};
+use crate::keys::{Keys, Settings};
 use crate::scenario::model::{ChainModel, NodesModel, PathModel};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 /// The consensus protocol: how blocks are proposed and finalised.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 #[allow(clippy::large_enum_variant, reason = "a scenario has one or a few, and programs match on it")]
 pub enum ConsensusSpec {
     /// Slot-based consensus: one stake-weighted proposer per slot, a vote deadline, aggregation, and single-slot finality
@@ -39,40 +39,19 @@ pub enum ConsensusSpec {
 }
 
 /// Parameters of `Slots`. Its slot time and deadline are `chain.slot` and `chain.attest_by`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct SlotsSpec {
-    /// When aggregators publish their aggregates, measured from the start of the slot. Allowed: after `chain.attest_by`,
-    /// before the slot ends. Default: half-way between the deadline and the slot's end.
-    pub aggregate_by: Option<Duration>,
-    /// Number of vote committees per slot, each with an aggregator. Allowed: 1 to 4096, at most `nodes.count`. Default: 4. With
-    /// `chain.epochs`, the default is 64, and there may be more than nodes.
-    pub committees: Option<u64>,
-    /// Size of one vote on the wire. Allowed: 1 B to 1 MB. Default: "240 B".
-    pub vote: Option<Size>,
-    /// Size of an aggregate without its bitfield (one bit per committee member is added). Allowed: 1 B to 1 MB. Default:
-    /// "320 B"; "500 B" with `chain.epochs`.
-    pub aggregate: Option<Size>,
-    /// Proposer boost: the fork-choice weight of a timely block until its slot ends, as a share of the stake. Above 0,
-    /// proposers also reorg a late block that has less than 20 % of the votes. Ethereum uses 0.4. Allowed: 0 to 1.
-    /// Default: 0; 0.4 of a slot's attestations with `chain.epochs`.
-    pub boost: Option<Real>,
+    #[key(flatten)]
+    keys: SlotsKeys,
     /// Whether the execution payload is part of the block or follows separately (ePBS, EIP-7732). A payload timeliness committee
     /// (PTC) then votes on whether it came in time. Default: Whole.
     pub payload: Option<PayloadSpec>,
-    /// Number of inclusion lists per slot (FOCIL), each from a node sampled by stake and naming transactions that the next
-    /// block should include. They cost bandwidth, and bind the builders that `Behave` lets censor. EIP-7805 uses 16.
-    /// Allowed: 0 to 4096. Default: 0.
-    pub inclusion_lists: Option<u64>,
-    /// Size of one inclusion list. Allowed: 1 B to 1 MB. Default: "8 KiB".
-    pub inclusion_list: Option<Size>,
-    /// When inclusion lists are published, measured from the start of the slot. Allowed: before the slot ends. Default: two
-    /// thirds of the slot.
-    pub inclusion_by: Option<Duration>,
+    #[key(flatten)]
+    inclusion: InclusionKeys,
 }
 
 /// Whether the execution payload is part of the block or follows separately (ePBS).
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum PayloadSpec {
     /// The payload is part of the block.
     Whole,
@@ -82,78 +61,27 @@ pub enum PayloadSpec {
 }
 
 /// A payload that follows its consensus block.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct LaterSpec {
-    /// When builders reveal the payload, measured from the start of the slot. Allowed: less than `due`. Default:
-    /// `chain.attest_by`.
-    pub reveal: Option<Duration>,
-    /// Deadline by which the payload must reach a node to count as timely. Allowed: after `chain.attest_by`. Default: half
-    /// of the slot.
-    pub due: Option<Duration>,
-    /// When the payload timeliness committee votes. Allowed: `due` or later, before the slot ends. Default: three quarters
-    /// of the slot.
-    pub votes: Option<Duration>,
-    /// Seats on the payload timeliness committee, sampled by stake; a node may hold several. Allowed: 1 to 65,536.
-    /// Default: 512.
-    pub committee: Option<u64>,
-    /// Size of the consensus block alone. Allowed: 1 B to 1 GB. Default: "32 KiB".
-    pub block: Option<Size>,
-    /// Number of builders: the nodes with the fastest uplinks, in rotation. With 0, proposers build their own payloads.
-    /// Allowed: 0 to `nodes.count`. Default: 0.
-    pub builders: Option<u64>,
-    /// Whether the payload includes a block-level access list (EIP-7928): all state that its transactions access, and the
-    /// values they write. Default: true.
-    pub access_lists: Option<bool>,
-    /// Whether the block-level access list is sent just before the payload, as by `chain.sidecars: [(holds: AccessList)]`.
-    /// Default: false.
-    pub access_list_apart: Option<bool>,
-    /// Share of payloads that builders withhold. Allowed: 0 to 1. Default: 0.
-    pub withheld: Option<Real>,
+    #[key(flatten)]
+    keys: PayloadKeys,
     /// Replaces `reveal` by an expression over the block, such as "5 s - 1 s * size_bytes / 1 MB". Allowed: 0 to 24 h. Default: none.
-    #[schemars(with = "Option<Duration>")]
+    #[key(formula = Duration)]
     pub reveal_at: Option<String>,
     /// Replaces `due` by an expression over the block: a variable PTC deadline, such as "4 s + 1 s * size_bytes / 1 MB". Allowed: 0 to
     /// 24 h. Default: none.
-    #[schemars(with = "Option<Duration>")]
+    #[key(formula = Duration)]
     pub due_at: Option<String>,
 }
 
-/// Parameters of `Broadcast`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct BroadcastSpec {
-    /// Mean time between payloads. Allowed: 1 ms to 24 h. Default: `chain.slot`.
-    pub interval: Option<Duration>,
-    /// Use exponentially distributed intervals instead of fixed ones. Default: false.
-    pub poisson: Option<bool>,
-    /// Size of a payload. Allowed: 1 B to 1 GB. Default: "128 KiB".
-    pub payload: Option<Size>,
-}
-
 /// Parameters of `Bft`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct BftSpec {
-    /// View timeout: after this long without progress, nodes move on to the next leader. Allowed: more than `chain.slot`,
-    /// up to 1 h. Default: four times `chain.slot`, at least "1 s".
-    pub timeout: Option<Duration>,
-    /// Whether a block is reproposed when the leader collecting its votes fails, as in MonadBFT. Otherwise it becomes
-    /// stale. Default: true.
-    pub recovers: Option<bool>,
-    /// Size of one vote on the wire. Allowed: 1 B to 1 MB. Default: "240 B".
-    pub vote: Option<Size>,
-}
-
-/// Parameters of `Nakamoto`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct NakamotoSpec {
-    /// Number of blocks that must be built on a block before it counts as final. Allowed: 1 to 1000. Default: 6.
-    pub confirmations: Option<u64>,
-    /// Maximum number of stale blocks that a block may reference as uncles (2 in Ethereum before the Merge). Allowed: 0
-    /// to 10. Default: 0.
-    pub uncles: Option<u64>,
+    #[key(flatten)]
+    views: BftKeys,
+    /// Whether a block is reproposed when the leader collecting its votes fails, as in MonadBFT. Otherwise it becomes stale.
+    #[key(default = true)]
+    recovers: bool,
 }
 
 /// Resolves the protocol.
@@ -172,25 +100,17 @@ pub(super) fn resolve(
     }
     Ok(match context.given("consensus", spec)? {
         ConsensusSpec::Slots(spec) => ConsensusPlan::Slots(slots(context, rules, spec, nodes)?),
-        ConsensusSpec::Broadcast(spec) => ConsensusPlan::Broadcast(broadcast(context, rules, spec)?),
-        ConsensusSpec::Bft(spec) => ConsensusPlan::Bft(bft(context, rules, spec)?),
-        ConsensusSpec::Voting(voting) => {
-            let common = BftSpec {
-                timeout: voting.timeout,
-                recovers: voting.recovers.or(Some(false)),
-                vote: voting.vote,
-            };
-            ConsensusPlan::Bft(bft(context, rules, &common)?)
+        ConsensusSpec::Broadcast(spec) => {
+            let spec = BroadcastSpec { interval: spec.interval.or(rules.slot), ..spec.clone() };
+            ConsensusPlan::Broadcast(context.settings("consensus", &spec)?)
         }
-        ConsensusSpec::Nakamoto(nakamoto) => ConsensusPlan::Nakamoto(NakamotoPlan {
+        ConsensusSpec::Bft(BftSpec { views, recovers })
+        | ConsensusSpec::Voting(VotingSpec { views, recovers, .. }) => {
+            ConsensusPlan::Bft(BftPlan { recovers: *recovers, ..bft(context, rules, views.clone())? })
+        }
+        ConsensusSpec::Nakamoto(spec) => ConsensusPlan::Nakamoto(NakamotoPlan {
             interval_ns: slot_ns(context, rules)?,
-            confirmations: context.count_u32(
-                "consensus.confirmations",
-                Some(nakamoto.confirmations.unwrap_or(6)),
-                1,
-                1_000,
-            )?,
-            uncles: context.count_u32("consensus.uncles", Some(nakamoto.uncles.unwrap_or(0)), 0, 10)?,
+            ..context.settings("consensus", spec)?
         }),
     })
 }
@@ -215,60 +135,28 @@ pub(super) fn written(chain: &ChainModel) -> Node {
         return voting::written(rules, bft);
     }
     match &chain.consensus {
-        ConsensusPlan::Slots(slots) => Group::default()
-            .with("aggregate_by", quantity(Duration(slots.aggregate_by_ns)))
-            .with("committees", whole(slots.committees))
-            .with("vote", quantity(Size(slots.vote_bytes)))
-            .with("aggregate", quantity(Size(slots.aggregate_bytes)))
-            .with("boost", real(slots.boost_ppm))
-            .with(
-                "payload",
-                slots
-                    .payload
-                    .as_ref()
-                    .map_or(choice("Whole"), |payload| written_payload(payload, &chain.path)),
-            )
-            .with("inclusion_lists", whole(slots.inclusion_lists.as_ref().map_or(0, |lists| lists.committee)))
-            .maybe(
-                "inclusion_list",
-                slots.inclusion_lists.as_ref().map(|lists| quantity(Size(lists.list_bytes))),
-            )
-            .maybe(
-                "inclusion_by",
-                slots.inclusion_lists.as_ref().map(|lists| quantity(Duration(lists.due_ns))),
-            )
-            .choice("Slots"),
-        ConsensusPlan::Broadcast(broadcast) => Group::default()
-            .with("interval", quantity(Duration(broadcast.interval_ns)))
-            .with("poisson", flag(broadcast.poisson))
-            .with("payload", quantity(Size(broadcast.payload_bytes)))
-            .choice("Broadcast"),
-        ConsensusPlan::Bft(bft) => Group::default()
-            .with("timeout", quantity(Duration(bft.timeout_ns)))
-            .with("recovers", flag(bft.recovers))
-            .with("vote", quantity(Size(bft.vote_bytes)))
-            .choice("Bft"),
-        ConsensusPlan::Nakamoto(nakamoto) => Group::default()
-            .with("confirmations", whole(nakamoto.confirmations))
-            .with("uncles", whole(nakamoto.uncles))
-            .choice("Nakamoto"),
+        ConsensusPlan::Slots(slots) => {
+            let payload = slots.payload.as_ref().map(|payload| written_payload(payload, &chain.path));
+            let lists = slots.inclusion_lists.as_ref().map(Settings::written);
+            Group::of(slots)
+                .with("payload", payload.unwrap_or(choice("Whole")))
+                .maybe("inclusion_lists", lists.is_none().then(|| whole(0u64)))
+                .and(lists)
+                .choice("Slots")
+        }
+        ConsensusPlan::Broadcast(broadcast) => Group::of(broadcast).choice("Broadcast"),
+        ConsensusPlan::Bft(bft) => Group::of(bft).with("recovers", flag(bft.recovers)).choice("Bft"),
+        ConsensusPlan::Nakamoto(nakamoto) => Group::of(nakamoto).choice("Nakamoto"),
         ConsensusPlan::External(external) => extensions::written(&external.extension),
     }
 }
 
 fn written_payload(payload: &PayloadPlan, path: &PathModel) -> Node {
-    Group::default()
-        .maybe("reveal", path.reveal_at.is_none().then(|| quantity(Duration(payload.reveal_ns))))
+    Group::of(payload)
+        .only_if("reveal", path.reveal_at.is_none())
         .maybe("reveal_at", path.reveal_at.as_deref().map(text))
-        .maybe("due", path.due_at.is_none().then(|| quantity(Duration(payload.due_ns))))
+        .only_if("due", path.due_at.is_none())
         .maybe("due_at", path.due_at.as_deref().map(text))
-        .with("votes", quantity(Duration(payload.votes_ns)))
-        .with("committee", whole(payload.committee))
-        .with("block", quantity(Size(payload.block_bytes)))
-        .with("builders", whole(payload.builders))
-        .with("access_lists", flag(payload.access_lists))
-        .with("access_list_apart", flag(payload.access_list_apart))
-        .with("withheld", real(payload.withheld_ppm))
         .choice("Later")
 }
 
@@ -311,18 +199,7 @@ pub(super) fn described(consensus: &ConsensusPlan) -> String {
 }
 
 fn slot_ns(context: &Context<'_>, rules: &ChainRulesSpec) -> Result<u64, ScenarioError> {
-    let slot = context.given("chain.slot", rules.slot)?;
-    context.between("chain.slot", slot.0, limits::SLOT_NS, duration)
-}
-
-fn vote_bytes(
-    context: &Context<'_>,
-    path: &str,
-    value: Option<Size>,
-    default: u64,
-) -> Result<u64, ScenarioError> {
-    let value = value.map_or(default, |size| size.0);
-    context.between(path, value, (1, limits::VOTE_MAX_BYTES), Size)
+    Ok(context.given("chain.slot", rules.slot)?.0)
 }
 
 /// A view's timeout, which must leave time for a block. `path` is where it is set.
@@ -344,19 +221,15 @@ fn view_timeout_ns(
     context.between(path, timeout_ns, (1, 3_600_000_000_000), duration)
 }
 
-fn bft(context: &Context<'_>, rules: &ChainRulesSpec, spec: &BftSpec) -> Result<BftPlan, ScenarioError> {
+fn bft(context: &Context<'_>, rules: &ChainRulesSpec, mut keys: BftKeys) -> Result<BftPlan, ScenarioError> {
     let pace_ns = slot_ns(context, rules)?;
-    let mut timeout_ns = spec.timeout.map_or((4 * pace_ns).max(1_000_000_000), |timeout| timeout.0);
+    let mut timeout_ns = keys.timeout.map_or((4 * pace_ns).max(1_000_000_000), |timeout| timeout.0);
     if !context.written("consensus.timeout") {
         // A preset's timeout follows a longer slot with Monad's margin of four message delays.
         timeout_ns = timeout_ns.max(pace_ns + 400_000_000);
     }
-    Ok(BftPlan {
-        pace_ns,
-        timeout_ns: view_timeout_ns(context, "consensus.timeout", pace_ns, timeout_ns)?,
-        recovers: spec.recovers.unwrap_or(true),
-        vote_bytes: vote_bytes(context, "consensus.vote", spec.vote, 240)?,
-    })
+    keys.timeout = Some(Duration(view_timeout_ns(context, "consensus.timeout", pace_ns, timeout_ns)?));
+    Ok(BftPlan { pace_ns, ..context.settings("consensus", &keys)? })
 }
 
 fn slots(
@@ -379,7 +252,7 @@ fn slots(
         return Err(context.error("chain.attest_by", problem).help(help));
     }
     let half_way = attest_by_ns + (slot_ns - attest_by_ns) / 2;
-    let aggregate_by_ns = time("consensus.aggregate_by", spec.aggregate_by).unwrap_or(half_way);
+    let aggregate_by_ns = time("consensus.aggregate_by", spec.keys.aggregate_by).unwrap_or(half_way);
     if aggregate_by_ns <= attest_by_ns || aggregate_by_ns >= slot_ns {
         let problem = format!(
             "aggregating at {} is not between the attestation deadline of {} and the slot's end at {}",
@@ -389,54 +262,40 @@ fn slots(
         );
         return Err(context.error("consensus.aggregate_by", problem));
     }
-    let (most, committees, aggregate_bytes, boost_ppm) = match rules.epochs {
-        Some(_) => (limits::COMMITTEES_MAX, 64, 500, 400_000),
-        None => (limits::COMMITTEES_MAX.min(u64::from(nodes.count)), 4, 320, 0),
+    let mut keys = SlotsKeys { aggregate_by: Some(Duration(aggregate_by_ns)), ..spec.keys.clone() };
+    if rules.epochs.is_some() {
+        keys.committees.get_or_insert(64);
+        keys.aggregate.get_or_insert(Size(500));
+        keys.boost.get_or_insert(Real(400_000));
+    } else {
+        let committees = *keys.committees.get_or_insert(nodes.count.min(4).into());
+        context.count_within("consensus.committees", committees as u32, 1..=nodes.count)?;
+    }
+    let payload = match &spec.payload {
+        Some(PayloadSpec::Later(later)) => {
+            let mut later = later.clone();
+            later.keys.due = time("consensus.payload.due", later.keys.due).map(Duration);
+            later.keys.votes = time("consensus.payload.votes", later.keys.votes).map(Duration);
+            Some(payload(context, slot_ns, attest_by_ns, &later, nodes)?)
+        }
+        Some(PayloadSpec::Whole) | None => None,
     };
-    let committees = spec.committees.unwrap_or(committees.min(most));
     Ok(SlotsPlan {
         slot_ns,
         attest_by_ns,
-        aggregate_by_ns,
-        committees: context.count_u32("consensus.committees", Some(committees), 1, most)?,
-        vote_bytes: vote_bytes(context, "consensus.vote", spec.vote, 240)?,
-        aggregate_bytes: vote_bytes(context, "consensus.aggregate", spec.aggregate, aggregate_bytes)?,
-        boost_ppm: context.between(
-            "consensus.boost",
-            spec.boost.map_or(boost_ppm, |share| share.0),
-            (0, 1_000_000),
-            Real,
-        )?,
-        payload: match &spec.payload {
-            Some(PayloadSpec::Later(later)) => {
-                let due = time("consensus.payload.due", later.due).map(Duration);
-                let votes = time("consensus.payload.votes", later.votes).map(Duration);
-                Some(payload(
-                    context,
-                    slot_ns,
-                    attest_by_ns,
-                    &LaterSpec { due, votes, ..later.clone() },
-                    nodes,
-                )?)
-            }
-            Some(PayloadSpec::Whole) | None => None,
-        },
-        inclusion_lists: inclusion_lists(context, slot_ns, spec)?,
-        build_ahead_ns: context.between(
-            "chain.build_ahead",
-            time("chain.build_ahead", rules.build_ahead).unwrap_or(0),
-            (0, 24 * 3_600_000_000_000),
-            duration,
-        )?,
+        payload,
+        inclusion_lists: inclusion_lists(context, slot_ns, spec.inclusion.clone())?,
+        build_ahead_ns: time("chain.build_ahead", rules.build_ahead).unwrap_or(0),
+        ..context.settings("consensus", &keys)?
     })
 }
 
 fn inclusion_lists(
     context: &Context<'_>,
     slot_ns: u64,
-    spec: &SlotsSpec,
+    mut keys: InclusionKeys,
 ) -> Result<Option<InclusionPlan>, ScenarioError> {
-    let due_ns = spec.inclusion_by.map_or(slot_ns / 3 * 2, |due| due.0);
+    let due_ns = keys.inclusion_by.get_or_insert(Duration(slot_ns / 3 * 2)).0;
     if due_ns >= slot_ns {
         let problem = format!(
             "inclusion lists published at {} fall outside the slot of {}, too late for the next block",
@@ -446,10 +305,8 @@ fn inclusion_lists(
         let help = "it must be less than `chain.slot`";
         return Err(context.error("consensus.inclusion_by", problem).help(help));
     }
-    let wanted = Some(spec.inclusion_lists.unwrap_or(0));
-    let committee = context.count_u32("consensus.inclusion_lists", wanted, 0, limits::COMMITTEES_MAX)?;
-    let list_bytes = vote_bytes(context, "consensus.inclusion_list", spec.inclusion_list, 8 << 10)?;
-    if committee == 0 {
+    let lists: InclusionPlan = context.settings("consensus", &keys)?;
+    if lists.committee == 0 {
         for key in ["consensus.inclusion_list", "consensus.inclusion_by"] {
             if_written(
                 context,
@@ -458,7 +315,7 @@ fn inclusion_lists(
             );
         }
     }
-    Ok((committee > 0).then_some(InclusionPlan { committee, list_bytes, due_ns }))
+    Ok((lists.committee > 0).then_some(lists))
 }
 
 fn payload(
@@ -469,11 +326,11 @@ fn payload(
     nodes: &NodesModel,
 ) -> Result<PayloadPlan, ScenarioError> {
     let after = |given: Option<Duration>, default_ns: u64| given.map_or(default_ns, |duration| duration.0);
-    let due_ns = after(spec.due.filter(|_| spec.due_at.is_none()), (slot_ns / 2).max(attest_by_ns + 1));
-    let votes_ns = after(spec.votes, (slot_ns / 4 * 3).max(due_ns));
+    let due_ns = after(spec.keys.due.filter(|_| spec.due_at.is_none()), (slot_ns / 2).max(attest_by_ns + 1));
+    let votes_ns = after(spec.keys.votes, (slot_ns / 4 * 3).max(due_ns));
     // An expression replaces the time, of which only the widest bound remains.
     let due_ns = if spec.due_at.is_some() { votes_ns } else { due_ns };
-    let reveal_ns = if spec.reveal_at.is_some() { 0 } else { after(spec.reveal, attest_by_ns) };
+    let reveal_ns = if spec.reveal_at.is_some() { 0 } else { after(spec.keys.reveal, attest_by_ns) };
     for (key, _) in [("reveal", &spec.reveal_at), ("due", &spec.due_at)]
         .into_iter()
         .filter(|expression| expression.1.is_some())
@@ -526,50 +383,19 @@ fn payload(
             return Err(context.error(here, problem).help("all of them count from the slot's start"));
         }
     }
-    if spec.access_lists == Some(false) {
+    let [reveal, due, votes] = [reveal_ns, due_ns, votes_ns].map(|ns| Some(Duration(ns)));
+    let keys = PayloadKeys { reveal, due, votes, ..spec.keys.clone() };
+    let mut payload: PayloadPlan = context.settings("consensus.payload", &keys)?;
+    if !payload.access_lists {
         if_written(context, "consensus.payload.access_list_apart", "`access_lists` is off");
+        payload.access_list_apart = false;
     }
-    let block = spec.block.map_or(32 << 10, |size| size.0);
-    let withheld = spec.withheld.map_or(0, |share| share.0);
-    let seats = Some(spec.committee.unwrap_or(512));
     // A small network has fewer nodes than the preset has builders.
-    let most = if context.written("consensus.payload.builders") { u64::MAX } else { nodes.count.into() };
-    let builders = Some(spec.builders.unwrap_or(0).min(most));
-    Ok(PayloadPlan {
-        reveal_ns,
-        due_ns,
-        votes_ns,
-        committee: context.count_u32("consensus.payload.committee", seats, 1, 1 << 16)?,
-        block_bytes: context.between(
-            "consensus.payload.block",
-            block,
-            (1, limits::PAYLOAD_MAX_BYTES),
-            Size,
-        )?,
-        builders: context.count_u32("consensus.payload.builders", builders, 0, nodes.count.into())?,
-        access_lists: spec.access_lists.unwrap_or(true),
-        access_list_apart: spec.access_list_apart.unwrap_or(false) && spec.access_lists.unwrap_or(true),
-        withheld_ppm: context.between("consensus.payload.withheld", withheld, (0, 1_000_000), Real)?,
-    })
-}
-
-fn broadcast(
-    context: &Context<'_>,
-    rules: &ChainRulesSpec,
-    spec: &BroadcastSpec,
-) -> Result<BroadcastPlan, ScenarioError> {
-    let interval = match spec.interval {
-        Some(interval) => interval,
-        None => context.given("chain.slot", rules.slot)?,
-    };
-    let path = if spec.interval.is_some() { "consensus.interval" } else { "chain.slot" };
-    let payload = spec.payload.map_or(128 << 10, |s| s.0);
-    let longest = 24 * 3_600_000_000_000;
-    Ok(BroadcastPlan {
-        interval_ns: context.between(path, interval.0, (limits::SLOT_NS.0, longest), duration)?,
-        poisson: spec.poisson.unwrap_or(false),
-        payload_bytes: context.between("consensus.payload", payload, (1, limits::PAYLOAD_MAX_BYTES), Size)?,
-    })
+    if !context.written("consensus.payload.builders") {
+        payload.builders = payload.builders.min(nodes.count);
+    }
+    context.count_within("consensus.payload.builders", payload.builders, 0..=nodes.count)?;
+    Ok(payload)
 }
 
 /// Warns about keys that the protocol ignores, and about values that defeat it.

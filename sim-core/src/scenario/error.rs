@@ -1,6 +1,7 @@
 //! Scenario errors and warnings, with their location, the problem, the allowed values and advice.
 
 use super::tree::{Sources, Span};
+pub use crate::keys::closest;
 use std::fmt;
 
 /// Why a scenario was rejected.
@@ -148,18 +149,6 @@ fn write_excerpt(f: &mut fmt::Formatter<'_>, place: &Place) -> fmt::Result {
     let shown: String =
         place.excerpt.chars().skip(skip).take(WIDTH).map(|c| if c.is_control() { ' ' } else { c }).collect();
     write!(f, "\n  {:>4} | {}\n       | {}^", place.line, shown.trim_end(), " ".repeat(column - skip))
-}
-
-/// The allowed name closest to `found`, if `found` could be a typo of it.
-pub fn closest(written: &str, allowed: &[String]) -> Option<String> {
-    let wanted = written.to_lowercase();
-    let likeness = |name: &String| strsim::jaro_winkler(&wanted, &name.to_lowercase());
-    allowed
-        .iter()
-        .map(|name| (likeness(name), name))
-        .filter(|(score, _)| *score > 0.8)
-        .max_by(|a, b| a.0.total_cmp(&b.0))
-        .map(|(_, name)| name.clone())
 }
 
 /// A warning to check before trusting a result, such as a parameter without effect or an arm that changes nothing.

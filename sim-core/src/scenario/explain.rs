@@ -1,13 +1,16 @@
 //! What a field of the format means: read from the JSON Schema, which is made from the doc comments of
-//! [`super::spec`]. Defaults are those of the preset used when a scenario names none.
+//! [`super::spec`]. Values are those in effect in a scenario that sets nothing.
 
-use super::presets;
-use super::reader;
-use super::tree::{Node, Span, Value as Written};
+use super::tree::Node;
 use super::units::Dimension;
+use super::written::written;
+use super::{Changes, Library, Scenario, presets};
 use crate::kernel::cold_sort::ColdSort;
+pub use crate::keys::NumberKind;
 use serde_json::Value;
 use std::fmt;
+use std::path::Path;
+use std::sync::LazyLock;
 
 /// The JSON Schema of scenario files, for editors.
 pub fn schema() -> Value {
@@ -27,7 +30,7 @@ pub struct Explanation {
     pub meaning: String,
     /// What may be written: a kind of value and its units.
     pub form: String,
-    /// Value in the default preset, in RON; `None` if it is not in the preset.
+    /// Its value in a scenario that sets nothing, in RON; `None` if it is a group of fields or does not apply there.
     pub default: Option<String>,
     /// For a choice: its names and what they mean.
     pub choices: Vec<(String, String)>,
@@ -91,72 +94,6 @@ pub fn explain(key: &str) -> Result<Explanation, UnknownKey> {
         named
     };
     Err(UnknownKey { key: super::tree::shorten(key), nearest })
-}
-
-/// The kind of number that a field takes.
-#[derive(Clone, Copy, Debug)]
-pub enum NumberKind {
-    /// A quantity with a unit.
-    Quantity(&'static Dimension),
-    /// A whole number.
-    Whole,
-}
-
-impl PartialEq for NumberKind {
-    fn eq(&self, other: &Self) -> bool {
-        match (self, other) {
-            (Self::Quantity(a), Self::Quantity(b)) => std::ptr::eq(*a, *b),
-            (Self::Whole, Self::Whole) => true,
-            _ => false,
-        }
-    }
-}
-
-impl NumberKind {
-    /// Reads a written value into smallest units (ns, bit/s, bytes, ppm), exactly.
-    ///
-    /// # Errors
-    /// A description of the problem.
-    pub fn parse(self, node: &Node) -> Result<u64, String> {
-        match (self, &node.value) {
-            (Self::Quantity(dimension), Written::Text(text) | Written::Number(text)) => {
-                dimension.parse(text).map_err(|e| e.to_string())
-            }
-            (Self::Whole, Written::Number(text) | Written::Text(text)) => {
-                text.parse().map_err(|_| format!("found {}, expected a whole number", node.describe()))
-            }
-            _ => Err(format!("found {}, expected a number", node.describe())),
-        }
-    }
-
-    /// Writes a value in smallest units so that reading it back gives the same.
-    pub fn format(self, value: u64) -> String {
-        match self {
-            Self::Quantity(dimension) => dimension.format(value),
-            Self::Whole => value.to_string(),
-        }
-    }
-
-    /// A value in smallest units as if it had been written at `span`.
-    pub fn node(self, value: u64, span: Span) -> Node {
-        match self {
-            Self::Quantity(_) => Node::new(Written::Text(self.format(value)), span),
-            Self::Whole => Node::new(Written::Number(value.to_string()), span),
-        }
-    }
-
-    /// The largest unit of which `least` is at least 1, or the smallest unit; without a name for plain numbers.
-    pub fn unit_for(self, least: f64) -> String {
-        let Self::Quantity(dimension) = self else { return String::new() };
-        let fits = dimension.units.iter().rev().find(|(_, scale)| least >= *scale as f64);
-        fits.or(dimension.units.first()).map_or_else(String::new, |(name, _)| (*name).to_owned())
-    }
-
-    /// Smallest units in one of `unit`.
-    pub fn scale(self, unit: &str) -> u64 {
-        let Self::Quantity(dimension) = self else { return 1 };
-        dimension.units.iter().find(|(name, _)| *name == unit).map_or(1, |(_, scale)| *scale)
-    }
 }
 
 /// The kind of number that the field at a dotted path takes; `None` if it is not a field or not a single number.
@@ -249,7 +186,9 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
     // Several choices may have the same field.
     fields.dedup();
     let form = form(target, &choices, &fields);
-    Some(Explanation { path: path.to_owned(), meaning, form, default: default(path), choices, fields })
+    let is_group = target.get("properties").is_some();
+    let default = IN_EFFECT.find(path).filter(|_| !is_group).map(Node::to_ron);
+    Some(Explanation { path: path.to_owned(), meaning, form, default, choices, fields })
 }
 
 /// The choices that have a field, as a remark after its description; empty in a group.
@@ -402,11 +341,12 @@ fn first_sentence(text: &str) -> String {
     text[..end].trim_end_matches('.').to_owned()
 }
 
-fn default(path: &str) -> Option<String> {
-    let preset = presets::named(presets::DEFAULT)?;
-    let tree: Node = reader::read(preset.text, 0).ok()?;
-    tree.find(path).map(Node::to_ron)
-}
+/// Every value of a scenario that sets nothing.
+static IN_EFFECT: LazyLock<Node> = LazyLock::new(|| {
+    let scenario =
+        Scenario::parse("(version: 1)", Path::new(""), &Library::without_files(), &Changes::default());
+    written(&scenario.expect("the default preset is complete").base)
+});
 
 impl fmt::Display for Explanation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

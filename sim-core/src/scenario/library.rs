@@ -131,11 +131,6 @@ impl Library {
         Self { folder: NO_FOLDER.into(), ..Self::default() }
     }
 
-    /// A latency table as `network.latency` names it: built in, or from a file.
-    pub fn latency_table(&self, name: &str) -> Result<LatencyTable, Missing> {
-        self.latencies(name).map(|latencies| latencies.table)
-    }
-
     /// A region mix, built in or from a file, as weights of the table's regions.
     pub fn region_mix(&self, name: &str, table: &LatencyTable) -> Result<Vec<(usize, u64)>, Missing> {
         let latencies = Latencies::of(table.clone()).map_err(|e| Missing::new(e.to_string()))?;

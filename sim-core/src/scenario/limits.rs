@@ -8,54 +8,28 @@ pub const NODES_MAX: u64 = 10_000_000;
 pub const FULL_MESH_NODES_MAX: u64 = 5_000;
 /// Maximum connections of a graph: 1 GB of neighbour lists.
 pub const EDGES_MAX: u64 = 120_000_000;
-/// Maximum number of the first node in an edge list: files count from 0 or 1, some from a round number.
-pub const FIRST_NODE_MAX: u64 = 1_000_000;
 /// Maximum mean degree: beyond it, use a full mesh.
 pub const DEGREE_MAX: u64 = 1_000;
-/// Maximum blocks of a run: over four months of Ethereum.
-pub const BLOCKS_MAX: u64 = 1_000_000;
 /// Maximum seeds of one run: the confidence interval is then 2 % of the standard deviation.
 pub const REPLICATIONS_MAX: u64 = 10_000;
-/// Maximum partitions. They run on one thread, and exist for testing.
-pub const PARTITIONS_MAX: u64 = 64;
 /// Slowest access link, bit/s: a modem of 1960.
 pub const RATE_MIN_BPS: u64 = 1_000;
 /// Fastest access link, bit/s.
 pub const RATE_MAX_BPS: u64 = 1_000_000_000_000;
 /// Minimum and maximum factor on latencies, rates and speeds, ppm: 0.001 and 1,000.
 pub const SCALE_PPM: (u64, u64) = (1_000, 1_000_000_000);
-/// The largest `network.sharing_tolerance`, whose error `docs/large-runs.md` gives.
-pub(crate) const SHARING_TOLERANCE_MAX_PPM: u64 = 200_000;
 /// Minimum and maximum number of cores.
 pub const CORES: (u64, u64) = (1, 1_024);
-/// Minimum and maximum slot time, ns: 1 ms to 1 h.
-pub const SLOT_NS: (u64, u64) = (1_000_000, 3_600_000_000_000);
 /// Minimum and maximum gas limit: one transfer; 1000 Ggas, 16,000 times Ethereum's.
 pub const GAS_LIMIT: (u64, u64) = (21_000, 1_000_000_000_000);
-/// Minimum and maximum size limit of a block, bytes: a header with one transaction; the largest payload.
-pub const BLOCK_BYTES: (u64, u64) = (1_000, PAYLOAD_MAX_BYTES);
-/// Maximum transaction limit of a block: more than fit into the largest one.
-pub const BLOCK_TRANSACTIONS_MAX: u64 = 10_000_000;
 /// Maximum number of erasure-coded chunks of one message: each is simulated on its way to every node.
 pub const CODED_PARTS_MAX: u64 = 10_000_000;
 /// Maximum price of gas, wei: 1 eth.
 pub const PRICE_MAX_WEI: u64 = 1_000_000_000_000_000_000;
-/// Maximum vote or aggregate, bytes.
-pub const VOTE_MAX_BYTES: u64 = 1_000_000;
-/// Maximum payload, bytes.
-pub const PAYLOAD_MAX_BYTES: u64 = 1_000_000_000;
-/// Maximum vote committees per slot (Ethereum has 64).
-pub const COMMITTEES_MAX: u64 = 4_096;
-/// Maximum gossipsub degree or history.
-pub const MESH_MAX: u64 = 255;
 /// Maximum transaction rate, thousandths of tx/s.
 pub const TX_RATE_MAX_MILLI: u64 = 10_000_000_000;
 /// Maximum accounts: about 20 GB of state.
 pub const ACCOUNTS_MAX: u64 = 100_000_000;
-/// Maximum contract instances of a kind.
-pub const INSTANCES_MAX: u64 = 100_000;
-/// Maximum iterations of a compute call: beyond the gas of any block.
-pub const ITERATIONS_MAX: u64 = 1_000_000;
 /// Maximum exponent of a Zipf law, ppm: at 10 the first takes 99.9 %.
 pub const ZIPF_MAX_PPM: u64 = 10_000_000;
 /// Maximum relative share: sums stay far from overflow.

@@ -79,10 +79,10 @@ pub mod tokens;
 pub mod template;
 pub mod text_file;
 pub mod tree;
-pub mod units;
 pub mod warnings;
 pub mod written;
 
+pub use crate::keys::units;
 pub use error::{ScenarioError, Warning};
 pub use library::Library;
 pub use template::Template;

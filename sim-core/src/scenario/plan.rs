@@ -23,6 +23,7 @@ pub use crate::gossip::params::{
     Pushing, Unasked,
 };
 pub use crate::kernel::random::Empirical;
+use crate::keys::Settings;
 pub use crate::net::connections::ConnectionsPlan;
 pub use crate::net::message::Topic;
 pub use crate::net::params::MachinesPlan;
@@ -45,13 +46,18 @@ pub use crate::workload::params::{
 use serde::{Deserialize, Serialize};
 
 /// The length of a run.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(RunKeys)]
 pub struct RunPlan {
     /// Blocks (slots) measured after the warm-up.
+    #[key(range = "1..=1_000_000")]
     pub blocks: u32,
-    /// Blocks (slots) before that, left out of the statistics.
+    /// Blocks (slots) simulated before measurement starts and excluded from the statistics, so that links, mempools and the
+    /// base fee can reach a steady state.
+    #[key(range = "0..=1_000_000")]
     pub warm_up: u32,
-    /// Number of partitions the event loop is split into (on one thread). Never changes a result.
+    /// Number of event loop partitions, all on one thread. Intended for testing that partitioning does not change results.
+    #[key(range = "1..=64")]
     pub partitions: u32,
 }
 

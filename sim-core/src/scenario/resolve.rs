@@ -17,11 +17,14 @@ use super::sections::{
 use super::spec::Spec;
 use super::tree::{Node, Sources, Value};
 use super::warnings::Subject;
+pub use crate::keys::thousands;
+use crate::keys::{Refusal, Settings};
 use crate::scenario::model::{ChainModel, Model};
 use serde::de::DeserializeOwned;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::fmt::Display;
+use std::ops::RangeInclusive;
 
 /// Resolves a merged tree (preset, file and overrides, without `compare`) into the model called `name`.
 pub(super) fn model(
@@ -45,12 +48,7 @@ pub(super) fn audited(
     let warnings = RefCell::new(Vec::new());
     let context =
         Context { tree, sources, library, prefix: String::new(), warnings: &warnings, audits_preset };
-    let run = RunPlan {
-        blocks: context.count_u32("run.blocks", spec.run.blocks, 1, limits::BLOCKS_MAX)?,
-        warm_up: context.count_u32("run.warm_up", spec.run.warm_up, 0, limits::BLOCKS_MAX)?,
-        partitions: context.count_u32("run.partitions", spec.run.partitions, 1, limits::PARTITIONS_MAX)?,
-    };
-    context.count_u32("run.replications", spec.run.replications.or(Some(1)), 1, limits::REPLICATIONS_MAX)?;
+    let run: RunPlan = context.settings("run", &spec.run.keys)?;
     let seed = context.given("seed", spec.seed)?;
     let latency = network::latency(&context, &spec.network)?;
     let mut nodes = nodes::resolve(&context, &spec.nodes, &latency, spec.execution.profile.as_deref())?;
@@ -285,6 +283,21 @@ impl Context<'_> {
         de::from_node(self.sources.in_preset(path)?, self.sources, path).ok()
     }
 
+    /// The part of the model that the keys at `path` declare.
+    pub fn settings<T: Settings>(&self, path: &str, spec: &T::Spec) -> Result<T, ScenarioError> {
+        T::resolve(spec, path, None).map_err(|Refusal { path, problem }| self.error(&path, problem))
+    }
+
+    /// The same, with the values of `base` for everything that is left out.
+    pub fn settings_over<T: Settings>(
+        &self,
+        path: &str,
+        spec: &T::Spec,
+        base: &T,
+    ) -> Result<T, ScenarioError> {
+        T::resolve(spec, path, Some(base)).map_err(|Refusal { path, problem }| self.error(&path, problem))
+    }
+
     /// A required value, which the preset provides.
     pub fn given<T>(&self, path: &str, value: Option<T>) -> Result<T, ScenarioError> {
         value.ok_or_else(|| self.error(path, "a value is needed here"))
@@ -319,23 +332,21 @@ impl Context<'_> {
         Ok(u32::try_from(value).unwrap_or(u32::MAX))
     }
 
+    /// Checks a count whose bounds depend on other keys.
+    pub fn count_within(
+        &self,
+        path: &str,
+        count: u32,
+        allowed: RangeInclusive<u32>,
+    ) -> Result<(), ScenarioError> {
+        let bounds = (u64::from(*allowed.start()), u64::from(*allowed.end()));
+        self.between(path, count.into(), bounds, thousands).map(drop)
+    }
+
     pub fn at_most(&self, path: &str, length: usize, most: usize, what: &str) -> Result<(), ScenarioError> {
         if length <= most {
             return Ok(());
         }
         Err(self.error(path, format!("{length} {what} are too many; at most {most}")))
     }
-}
-
-/// Writes 1234567 as 1,234,567.
-pub fn thousands(value: u64) -> String {
-    let digits = value.to_string();
-    let mut out = String::new();
-    for (index, digit) in digits.chars().enumerate() {
-        if index > 0 && (digits.len() - index).is_multiple_of(3) {
-            out.push(',');
-        }
-        out.push(digit);
-    }
-    out
 }

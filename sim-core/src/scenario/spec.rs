@@ -3,26 +3,20 @@
 //! The doc comments of these types are what `explain` prints and what editors show from the JSON Schema: they are the
 //! only description of the format. `Default:` is given where the value is not in the preset.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use super::plan::RunPlan;
+use crate::keys::{Keys, SpecOf};
 use std::collections::BTreeMap;
 
 pub use super::consensus::*;
 pub use super::sections::{
-    application::*, beacon::*, blobs::*, bridges::*, building::*, chain::*, connections::*, economy::*,
-    execution::*, fees::*, gossip::*, host::*, interventions::*, markets::*, metrics::*, network::*,
-    nodes::*, rollups::*, sidecars::*, state::*, validation::*, voting::*, workload::*,
+    application::*, beacon::*, blobs::*, bridges::*, chain::*, connections::*, economy::*, execution::*,
+    fees::*, gossip::*, host::*, interventions::*, markets::*, metrics::*, network::*, nodes::*, rollups::*,
+    sidecars::*, validation::*, voting::*, workload::*,
 };
 pub use crate::consensus::path::{AwaitedBy, SidecarContents, SidecarSender, SidecarTopic, Validation};
 
-/// The keys of fee markets and of bursts in demand.
-pub mod fees {
-    pub use crate::scenario::sections::{fees::*, workload::BurstSpec};
-}
-
 /// A Lightcone scenario: one base run and the arms it is compared with.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct Spec {
     /// Version of the scenario format. Allowed: 1.
     pub version: Option<u64>,
@@ -70,18 +64,12 @@ pub struct Spec {
 }
 
 /// Length of the run and of its warm-up.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct RunSpec {
-    /// Blocks (slots) measured after the warm-up. Allowed: 1 to 1,000,000.
-    pub blocks: Option<u64>,
-    /// Blocks (slots) simulated before measurement starts and excluded from the statistics, so that links, mempools and the
-    /// base fee can reach a steady state. Allowed: 0 to 1,000,000.
-    pub warm_up: Option<u64>,
-    /// Number of event loop partitions, all on one thread. Intended for testing that partitioning does not change results.
-    /// Allowed: 1 to 64.
-    pub partitions: Option<u64>,
+    #[key(flatten)]
+    pub(super) keys: SpecOf<RunPlan>,
     /// Seeds with which `lightcone run` repeats every arm, for confidence intervals. The first is `seed`. Sweeps, `find`,
-    /// `sensitivity` and `compare` have their own `--replications`. Allowed: 1 to 10,000. Default: 1.
+    /// `sensitivity` and `compare` have their own `--replications`.
+    #[key(default = 1, range = "1..=10_000")]
     pub replications: Option<u64>,
 }

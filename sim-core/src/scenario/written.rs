@@ -7,14 +7,15 @@
 //! Tables that a file only names (latencies, costs of execution, connections) are named here too.
 
 mod file;
-pub(in crate::scenario) mod group;
 
+pub(in crate::scenario) use crate::keys::group;
 pub use file::file;
 pub(crate) use file::file_without;
 
 use super::plan::{FillPlan, WorkloadPlan};
 use super::sections::{chain, economy, host, interventions, metrics, network, nodes, rollups, workload};
 use super::tree::Node;
+use crate::keys::Settings;
 use crate::scenario::model::{FleetModel, Model};
 use group::{Group, text, whole};
 
@@ -25,14 +26,10 @@ pub(crate) fn fill(kind: FillPlan) -> String {
 
 /// Every value of a model by its key, in the order of [`super::spec`]. The name of an arm is not among them.
 pub fn written(model: &Model) -> Node {
-    let run = Group::default()
-        .with("blocks", whole(model.run.blocks))
-        .with("warm_up", whole(model.run.warm_up))
-        .with("partitions", whole(model.run.partitions));
     let latency = &model.network.latency;
     let mut root = Group::default()
         .with("seed", whole(model.seed))
-        .with("run", run.node())
+        .with("run", model.run.written())
         .with("nodes", nodes::written(&model.nodes, latency))
         .with("network", network::written(&model.network, &model.nodes))
         .with("host", host::written(model));

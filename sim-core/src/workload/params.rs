@@ -2,6 +2,8 @@
 
 use crate::chain::limits::BlockLimits;
 use crate::kernel::math;
+use crate::keys::tree::Node;
+use crate::keys::{Refusal, Settings, group};
 use parallel_evm::Precompile;
 use serde::{Deserialize, Serialize};
 
@@ -25,14 +27,18 @@ pub enum WorkloadPlan {
 }
 
 /// Parameters of the `Opaque` workload.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
+#[settings(OpaqueSpec)]
 pub struct OpaquePlan {
-    /// Transactions per second over all validators, in thousandths.
+    /// Opaque transactions per second, summed over all validators.
+    #[key(rate: TxRate, default = "10 ktx/s", range = "0.001 tx/s..=10_000_000 tx/s")]
     pub rate_milli_tps: u64,
-    /// The size of a transaction, bytes.
+    /// Size of an opaque transaction.
+    #[key(size: Size, default = "300 B", range = "1 B..=1 MB")]
     pub size_bytes: u64,
-    /// The time between the batches of a validator, ns.
+    /// Time between a validator's batches.
+    #[key(bundle: Duration, default = "100 ms", range = "1 ms..=1 min")]
     pub bundle_ns: u64,
 }
 
@@ -57,50 +63,58 @@ impl WorkloadPlan {
 }
 
 /// The kind of transaction that fills the blocks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(FillSpec)]
 pub enum FillPlan {
-    /// As many transfers as the fork allows: under Osaka as `Payments`, under Amsterdam to the senders themselves.
+    /// As many ether transfers as the fork allows; under Amsterdam, senders pay themselves. Stresses signature recovery and
+    /// account access.
     Transfers,
-    /// Incompressible calldata at the minimum gas cost.
+    /// Incompressible calldata without zero bytes, at the floor price; stresses the network.
     Calldata,
-    /// Reads of scattered, previously unread storage slots.
+    /// Reads of scattered storage slots; stresses state access and enlarges the block-level access list.
     Storage,
-    /// Hashes of single words.
+    /// Hashes of single words; stresses the CPU.
     Hashes,
-    /// `Calldata` with a different gas cost and size limit.
+    /// Like `Calldata`, with a custom gas cost and block size, whatever the fork: `Fill(CalldataAt(gas: 64, block: "10 MiB"))`.
     CalldataAt {
-        /// Minimum gas per non-zero byte.
+        /// Minimum gas per non-zero byte of calldata. The default is that of EIP-7976.
+        #[key(gas: u64, default = 64, range = "40..=1000")]
         byte_gas: u64,
-        /// Maximum block size, bytes.
+        /// Maximum size of a block, in place of `chain.size_limit`. Default: `chain.size_limit`.
+        #[key(block: Size, range = "1 kB..=1 GB")]
         block_bytes: u64,
     },
-    /// Writes to previously unwritten storage slots.
+    /// Writes to storage slots that have never been written; stresses state access.
     Writes,
-    /// Signatures recovered by the precompile `ecrecover`.
+    /// Calls of the precompile `ecrecover`.
     Signatures,
-    /// Exponentiations of 32-byte numbers by the precompile `modexp`.
+    /// Calls of the precompile `modexp` with numbers of 32 bytes.
     Modexp,
-    /// Pairings of single points by the precompile of BN254.
+    /// Calls of the BN254 pairing precompile.
     Pairings,
-    /// The default mix of user transactions.
+    /// The default mix of `Users`: transfers, token transfers, swaps and mints, on partly shared contracts.
     Calls,
-    /// Calls of one precompile.
+    /// Calls of one precompile: `Fill(Precompile(bls12_g1add))`. Allowed: sha256, ripemd160, identity, blake2f, bn254_add,
+    /// bn254_mul, bn254_pairing, point_evaluation, bls12_g1add, bls12_g1msm, bls12_g2add, bls12_g2msm, bls12_pairing,
+    /// bls12_map_fp_to_g1, bls12_map_fp2_to_g2, p256verify.
     Precompile(Precompile),
-    /// Transactions like mainnet's.
+    /// Transactions with the gas, sizes, work and conflicts of mainnet's.
     Mainnet,
-    /// Ether transfers with a value, each between a distinct pair of existing accounts.
+    /// Ether transfers with a value between distinct existing accounts; stresses the state root.
     Payments,
-    /// Overwrites of scattered storage slots.
+    /// Overwrites of scattered storage slots; stresses the state root.
     Overwrites,
-    /// Incompressible calldata, in transactions that spend the gas of the calldata floor on this work.
+    /// Incompressible calldata whose floor price also pays for work: Storage, Overwrites, Hashes, Signatures, Modexp or
+    /// Precompile(..). With access lists, `Fill(CalldataWith(Storage))` is the largest valid block.
     CalldataWith(FillWork),
-    /// Whichever of the others is slowest on the model's network and machines.
+    /// Searches these kinds and combinations for the block that nodes verify last on the scenario's network.
     Worst,
 }
 
 /// Work that a transaction repeats until its gas is used up.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
+#[settings(FillWorkSpec)]
 pub enum FillWork {
     /// Reads of scattered storage slots, whose keys enlarge the block-level access list.
     Storage,
@@ -113,7 +127,24 @@ pub enum FillWork {
     /// Calls of the precompile `modexp`.
     Modexp,
     /// Calls of one precompile, named as in `Fill(Precompile(..))`.
-    Precompile(#[schemars(with = "String")] Precompile),
+    Precompile(Precompile),
+}
+
+/// A precompile as a scenario names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
+#[serde(transparent)]
+pub struct PrecompileName(#[schemars(with = "String")] Precompile);
+
+impl Settings for Precompile {
+    type Spec = PrecompileName;
+
+    fn resolve(name: &PrecompileName, _: &str, _: Option<&Self>) -> Result<Self, Refusal> {
+        Ok(name.0)
+    }
+
+    fn written(&self) -> Node {
+        group::choice(self.name())
+    }
 }
 
 impl FillWork {
@@ -203,34 +234,48 @@ impl FillPlan {
 }
 
 /// Parameters of the `Users` workload.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(UsersKeys)]
 pub struct UsersPlan {
-    /// Transactions per second over all regions, in thousandths.
+    /// Transactions sent per second, summed over all regions (Poisson arrivals).
+    #[key(rate: TxRate, default = "20 tx/s", range = "0.001 tx/s..=10_000_000 tx/s")]
     pub rate_milli_tps: u64,
     /// Number of accounts.
+    // The largest number takes about 20 GB.
+    #[key(default = 20000, range = "2..=100_000_000")]
     pub accounts: u32,
     /// Zipf exponent for choosing a contract instance, counterparty or pool, parts per million; 0 is uniform.
     pub zipf_ppm: u64,
-    /// Number of instances of each contract kind (tokens, pools, collections, compute contracts).
+    /// Instances of each contract kind (tokens, pools, collections, compute contracts).
+    #[key(default = 8, range = "1..=100_000")]
     pub instances: u32,
     /// Relative weights of the kinds.
     pub mix: Vec<(TxKind, u64)>,
-    /// Loop iterations of a `Compute` call.
+    /// Loop iterations of one `compute` call.
+    #[key(default = 1000, range = "1..=1_000_000")]
     pub compute_iterations: u64,
-    /// Median of what a sender is willing to pay per gas, wei (log-normal).
+    /// Median of what a sender is willing to pay per gas (log-normal).
+    #[key(max_fee: Price, default = "20 gwei", range = "1 wei..=1 eth")]
     pub max_fee_median_wei: u64,
-    /// Ratio of that fee's p90 to its median, parts per million.
+    /// Ratio of the p90 of the willingness to pay to its median.
+    #[key(max_fee_p90: Factor, default = 3, range = "1..=1000")]
     pub max_fee_p90_ppm: u64,
-    /// How transactions get from RPC nodes to proposers.
+    /// How transactions get from RPC nodes to proposers. Default: Leaders(2).
+    #[key(default = { Delivery::Leaders { ahead: 2 } })]
     pub delivery: Delivery,
-    /// RPC nodes collect transactions for this long before they send them as one bundle, ns.
+    /// RPC nodes collect transactions for this long before they send them as one bundle; shorter is closer to
+    /// reality and, with Gossip, costs proportionally more events. Default: "100 ms" with Leaders, "1 s" with Gossip.
+    #[key(bundle: Duration, default = "100 ms", range = "1 ms..=1 min")]
     pub bundle_ns: u64,
-    /// RPC nodes per region; users submit to one in their own region.
+    /// Number of RPC nodes per region; users connect to one in their own region.
+    #[key(default = 1, range = "1..=1000")]
     pub rpc_nodes_per_region: u32,
     /// A temporary demand burst for one application.
     #[serde(default)]
     pub burst: Option<BurstPlan>,
-    /// Swap sizes; with `None`, each is about a millionth of a pool.
+    /// Swap sizes (log-normal); set at least one field. The rollup tables and the report then show the cost of each swap.
+    /// Default: about one millionth of a pool per swap.
+    #[key]
     #[serde(default)]
     pub trade: Option<TradePlan>,
     /// Kinds whose contracts are WASM programs.
@@ -239,11 +284,14 @@ pub struct UsersPlan {
 }
 
 /// Swap sizes (log-normal), relative to the reserve of a pool that holds all liquidity.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(TradeSpec)]
 pub struct TradePlan {
-    /// Median, parts per million.
+    /// Median swap size, as a share of the reserve of a pool that holds all liquidity.
+    #[key(median: Real, default = 0.0001, range = "0.000001..=1")]
     pub median_ppm: u64,
-    /// Ratio of p90 to the median, parts per million.
+    /// Ratio of the p90 to the median.
+    #[key(p90: Factor, default = 10, range = "1..=1000")]
     pub p90_ppm: u64,
     /// Number of arbitrageurs, each with an inventory of every token, in addition to the users' accounts.
     pub arbitrageurs: u32,
@@ -303,39 +351,48 @@ impl PoolsPlan {
 }
 
 /// A temporary multiplication of one application's demand. The additional users have separate accounts.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
+#[settings(BurstKeys)]
 pub struct BurstPlan {
     /// Kind of the application's contract: one of the mix.
     pub kind: TxKind,
     /// Index of the contract instance.
     pub instance: u32,
-    /// Start time, ns.
+    /// When it begins, from the start of the run.
+    #[key(from: Duration, required)]
     pub from_ns: u64,
-    /// End time, ns.
+    /// When it ends. Allowed: after `from`.
+    #[key(until: Duration, required)]
     pub until_ns: u64,
-    /// Demand relative to its usual level, parts per million, above 1,000,000.
+    /// Demand during the burst, as a multiple of normal demand. Allowed: more than 1, at most 1000.
+    #[key(factor: Factor, required, range = "1.000001..=1000")]
     pub factor_ppm: u64,
-    /// Number of accounts of the additional users.
+    /// Number of accounts that send the burst's transactions; they send nothing else. Default: as many as `accounts`.
+    #[key(range = "1..=100_000_000")]
     pub accounts: u32,
 }
 
 /// How transactions get from RPC nodes to proposers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(DeliverySpec)]
 pub enum Delivery {
-    /// Every bundle is gossiped to every node.
+    /// Every bundle is gossiped to every node, as in Ethereum's mempool. At thousands of transactions per second, this
+    /// alone saturates residential uplinks.
     Gossip,
-    /// Every bundle goes directly to the proposers of the next slots. Transactions that they do not include are resent to later
-    /// proposers.
+    /// Every bundle is sent directly to the proposers of this many upcoming slots; transactions that they do not include
+    /// are resent.
+    #[key(range = "1..=64")]
     Leaders {
-        /// Number of slots ahead, at least 1.
+        /// Number of slots ahead.
         ahead: u32,
     },
 }
 
 /// A kind of user transaction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum TxKind {
     /// Plain value transfer.
+    #[default]
     Transfer,
     /// ERC-20 transfer.
     Erc20,

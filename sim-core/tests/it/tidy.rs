@@ -8,8 +8,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Modules of `sim-core`, lowest first. A module may import itself and those before it.
-const ORDER: [&str; 16] = [
+const ORDER: [&str; 17] = [
     "kernel",
+    "keys",
     "net",
     "gossip",
     "chain",
@@ -28,8 +29,9 @@ const ORDER: [&str; 16] = [
 ];
 
 /// Crates of the workspace and which of the others each may depend on.
-const CRATES: [(&str, &[&str]); 6] = [
+const CRATES: [(&str, &[&str]); 7] = [
     ("parallel-evm", &[]),
+    ("sim-core/derive", &[]),
     ("sim-core", &["parallel-evm"]),
     ("headless", &["sim-core", "parallel-evm"]),
     ("headless/example", &["sim-core", "headless"]),

@@ -8,6 +8,7 @@
 //! and a second implementation of the EIPs' formulas in wide integers.
 
 use super::{Ask, BlockUse, FeeMarket, MarketState, Quote};
+use crate::keys::Settings;
 use alloy_eips::eip7840::BlobParams;
 use parallel_evm::Address;
 use serde::{Deserialize, Serialize};
@@ -33,15 +34,20 @@ pub const SCHEDULES: [(&str, BlobMarket); 5] = [
 ];
 
 /// Rules of a chain for blob space and its price.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(BlobMarketKeys)]
 pub struct BlobMarket {
-    /// Blobs per block at which the price is constant.
+    /// Target number of blobs per block, at which the blob base fee is stable.
+    #[key(target: u64, range = "1..=max")]
     pub target_blobs: u64,
-    /// Maximum number of blobs in a block.
+    /// Maximum number of blobs per block.
+    #[key(max: u64, range = "1..=4096")]
     pub max_blobs: u64,
-    /// Maximum number of blobs in a transaction.
+    /// Maximum number of blobs per transaction.
+    #[key(max_per_transaction: u64, range = "1..=max")]
     pub max_blobs_per_tx: u64,
     /// Excess blob gas that multiplies the price by e.
+    #[key(range = "1..=1_000_000_000_000")]
     pub update_fraction: u64,
     /// Lowest price, wei per blob gas.
     pub min_fee_wei: u64,

@@ -9,16 +9,21 @@
 //! Rounding: the cap is rounded down to a gas.
 
 use super::{Ask, BlockUse, Eip1559, FeeMarket, KeyedBy, MarketState, share};
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
-/// Parameters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// Parameters of `Cap`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(CapSpec)]
 pub struct AccountCap {
-    /// How keys are determined.
+    /// How the fee market determines which accounts a transaction touches.
+    #[key(key: KeyedBy, default = To)]
     pub keyed_by: KeyedBy,
-    /// Maximum gas that may touch a key, as a share of the block's gas limit, parts per million.
+    /// Maximum gas per block that may touch one account, as a share of the gas limit. The default is Solana's, 12 of 60 million compute units.
+    #[key(cap: Real, default = 0.2, range = "0.000001..=1")]
     pub cap_ppm: u64,
     /// The base fee.
+    #[key(default = ())]
     pub base: Eip1559,
 }
 

@@ -8,15 +8,19 @@
 use super::cap::AccountCap;
 use super::local::LocalPrice;
 use super::{Ask, BlockUse, FeeMarket, KeyedBy, MarketState, Quote, share};
+use crate::keys::Settings;
 use parallel_evm::Address;
 use serde::{Deserialize, Serialize};
 
-/// Parameters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// Parameters of `CapAndLocal`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(CapAndLocalSpec)]
 pub struct CapAndLocal {
-    /// Maximum gas that may touch a key, as a share of the block's gas limit, parts per million.
+    /// Maximum gas per block that may touch one account, as a share of the gas limit. Allowed: more than `target`, at most 1.
+    #[key(cap: Real, default = 0.2, range = "0.000001..=1")]
     pub cap_ppm: u64,
     /// The prices, and how keys are determined.
+    #[key(flatten)]
     pub local: LocalPrice,
 }
 

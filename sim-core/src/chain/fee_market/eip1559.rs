@@ -8,14 +8,18 @@
 //! of the target (arXiv 2212.07175).
 
 use super::{BlockUse, FeeMarket, MarketState};
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
-/// EIP-1559.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// Parameters of EIP-1559. The defaults are Ethereum's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(Eip1559Spec)]
 pub struct Eip1559 {
-    /// Gas limit over gas target. At least 1.
+    /// Ratio of the gas limit to the gas target.
+    #[key(default = 2, range = "1..=1000")]
     pub elasticity: u64,
-    /// A block that exceeds the target by `x` times the target raises the fee by `x` divided by this. At least 1.
+    /// Base fee change denominator: a block at twice its target raises the base fee by 1/denominator.
+    #[key(denominator: u64, default = 8, range = "1..=1_000_000")]
     pub change_denominator: u64,
 }
 

@@ -12,20 +12,27 @@
 //! twice the target counts as twice: a price rises by at most one part in `change_denominator` per block.
 
 use super::{BlockUse, Eip1559, FeeMarket, KeyedBy, MarketState, Quote, share};
+use crate::keys::Settings;
 use parallel_evm::Address;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// Parameters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// Parameters of `Local`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(LocalSpec)]
 pub struct LocalPrice {
-    /// How keys are determined.
+    /// How the fee market determines which accounts a transaction touches.
+    #[key(key: KeyedBy, default = To)]
     pub keyed_by: KeyedBy,
-    /// A key's gas per block at which its price is constant, as a share of the gas limit, parts per million.
+    /// Per-account gas target per block, at which the account's fee is stable, as a share of the gas limit. It must be less than a `cap`.
+    /// Default: 0.1, or half of a `cap`.
+    #[key(target: Real, default = 0.1, range = "0.000001..=1")]
     pub target_ppm: u64,
-    /// The price of a key used at twice its target or more rises by one part in this many. At least 1.
+    /// The fee of an account used at twice its target or more rises by 1/denominator per block.
+    #[key(denominator: u64, default = 8, range = "1..=1_000_000")]
     pub change_denominator: u64,
-    /// The common base fee.
+    /// The base fee.
+    #[key(default = ())]
     pub base: Eip1559,
 }
 

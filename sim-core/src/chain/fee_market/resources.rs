@@ -8,6 +8,7 @@
 //! the parts sum to the gas used, to the unit.
 
 use super::{BlockUse, Eip1559, FeeMarket, MarketState};
+use crate::keys::Settings;
 use parallel_evm::{WorkClass, WorkVector};
 use serde::{Deserialize, Serialize};
 
@@ -16,10 +17,12 @@ pub const RESOURCES: usize = 4;
 /// Their names in order: computation; first touches of accounts and slots; call data and logs; writes.
 pub const RESOURCE_NAMES: [&str; RESOURCES] = ["compute", "access", "data", "state"];
 
-/// Parameters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// Parameters of `Resources`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(ResourcesSpec)]
 pub struct Resources {
     /// The base fee, which follows the fullest resource.
+    #[key(default = ())]
     pub base: Eip1559,
 }
 

@@ -12,23 +12,42 @@
 //! each step of the polynomial. Nitro rounds to ten-thousandths.
 
 use super::{BlockUse, FeeMarket, MarketState};
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
-/// Parameters.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// Targets of Arbitrum One since ArbOS 51: gas per second, seconds. Source: its chain parameters.
+const ARBITRUM_ONE: [(u64, u64); 6] = [
+    (60_000_000, 9),
+    (41_000_000, 52),
+    (29_000_000, 329),
+    (20_000_000, 2_105),
+    (14_000_000, 13_485),
+    (10_000_000, 86_400),
+];
+
+/// Parameters of `Windows`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(WindowsSpec)]
 pub struct Windows {
-    /// Lowest base fee, wei per gas.
+    /// Lowest base fee. Default: `chain.base_fee`.
+    #[key(floor: Price, range = "1 wei..=1 eth")]
     pub floor_wei: u64,
-    /// The targets; the state's gauges are their backlogs, gas.
+    /// The gas targets. Default: those of Arbitrum One since ArbOS 51: 60 Mgas per second over 9 s, 41 over 52 s, 29 over
+    /// 329 s, 20 over 2105 s, 14 over 13485 s, 10 over 86400 s.
+    // The state's gauges are their backlogs of gas.
+    #[key(default = { ARBITRUM_ONE.map(|(gas_per_s, window_s)| Target { gas_per_s, window_s }) })]
     pub targets: Vec<Target>,
 }
 
 /// A rate of use, and how long a backlog of it takes to multiply the base fee by about e.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(TargetSpec)]
 pub struct Target {
-    /// Gas per second, at least 1.
+    /// Target gas per second.
+    #[key(per_second: GasAmount, required, range = "1 gas..=1000 Ggas")]
     pub gas_per_s: u64,
-    /// Adjustment window, s, at least 1.
+    /// Time in which usage at twice the target multiplies the base fee by e. Allowed: 1 s to 30 days, whole seconds.
+    #[key(window: Duration, required, range = "1 s..=30 days", step = 1_000_000_000)]
     pub window_s: u64,
 }
 

@@ -5,6 +5,7 @@
 //! the layer's own network, other customers, a price that follows demand, and that uploads share the uplink with other traffic.
 //! **Parameters** [`DataLayerModel`]. **Checked against** closed forms in `tests/it/rollup_data_layer.rs`.
 
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 /// The L1 transaction with a certificate: gas and size, bytes (our estimates).
@@ -12,16 +13,21 @@ pub(crate) const CERTIFICATE_GAS: u64 = 60_000;
 pub(crate) const CERTIFICATE_BYTES: u64 = 1_000;
 
 /// An external data availability layer as one fleet uses it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
+#[settings(ExternalSpec)]
 pub struct DataLayerModel {
-    /// The rate at which it takes the fleet's compressed batches, bit/s.
+    /// The rate at which it takes the fleet's compressed batches.
+    #[key(throughput: BitRate, required, range = "1 kbit/s..=1000 Gbit/s")]
     pub throughput_bps: u64,
-    /// The time from the end of an upload until its certificate, ns.
+    /// Time from the end of an upload until its certificate.
+    #[key(latency: Duration, default = "10 s", range = "0..=24 h")]
     pub latency_ns: u64,
-    /// Its price per megabyte, wei.
+    /// Its price per megabyte.
+    #[key(price: Price, default = 0, range = "0..=1 eth")]
     pub wei_per_mb: u64,
     /// A batch is due once it has this many compressed bytes.
+    #[key(size: Size, default = "16 MB", range = "10 kB..=1 GB")]
     pub batch_bytes: u64,
 }
 

@@ -47,17 +47,15 @@ impl Latencies {
 
 impl Library {
     /// The latencies that `network.latency` names; see [`LatencySpec`].
-    pub fn latencies(&self, written: &str) -> Result<Latencies, Missing> {
-        let (name, round_trips) = match LatencySpec::read(written) {
+    pub fn latencies(&self, written: &LatencySpec) -> Result<Latencies, Missing> {
+        let (name, round_trips) = match written.clone() {
             LatencySpec::Table(name) if is_ron(&name) => return self.latencies_as_ours(&name),
             LatencySpec::Table(name) if is_file_name(&name) => {
                 self.text(&name)?;
                 let problem =
                     format!("are the numbers in {name} round trips, as ping shows them, or one-way delays?");
-                let (round, one) = (LatencySpec::RoundTrip(name.clone()), LatencySpec::OneWay(name));
-                return Err(
-                    Missing::new(problem).help(format!("write `latency: {round}` or `latency: {one}`"))
-                );
+                let help = format!("write `latency: RoundTrip({name:?})` or `latency: OneWay({name:?})`");
+                return Err(Missing::new(problem).help(help));
             }
             LatencySpec::Table(name) => {
                 let table =

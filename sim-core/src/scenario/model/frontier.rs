@@ -8,10 +8,10 @@
 use super::{ChainModel, Model};
 use crate::chain::fee_market::blob::BlobMarket;
 use crate::kernel::math;
+use crate::keys::Settings;
 use crate::scenario::limits;
 use crate::scenario::plan::BlobPlan;
 use crate::scenario::units::{Factor, GasAmount};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The keys along which a frontier is searched.
@@ -20,7 +20,7 @@ pub(in crate::scenario) const AXES: [&str; 2] = ["execution.speed", "network.ban
 pub(in crate::scenario) type Position = [u64; 2];
 
 /// Which limits move to the frontier.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[non_exhaustive]
 pub enum FrontierRule {
     /// The gas limit and the blobs keep their ratio.
@@ -33,10 +33,17 @@ pub enum FrontierRule {
 }
 
 /// The frontier from which a chain's limits were taken.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(FrontierSpec)]
 pub struct FrontierModel {
+    /// "mainnet", the `limits.csv` of `lightcone find chain.gas_limit`, or a table with the columns speed, bandwidth, blobs and gas_limit.
+    #[key]
     pub(crate) table: String,
+    /// Which limits move to the frontier.
+    #[key(default = Proportional)]
     pub(in crate::scenario) rule: FrontierRule,
+    /// The share of the frontier that these limits use; the rest is a safety margin.
+    #[key(share: Share, default = "100 %", range = "0.1 %..=100 %")]
     pub(in crate::scenario) share_ppm: u64,
     pub(in crate::scenario) curves: Vec<Curve>,
     /// The limits that the scenario specifies, which the rule scales.
@@ -58,7 +65,7 @@ pub(in crate::scenario) struct Point {
 }
 
 /// The settings of a chain that a frontier replaces.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::scenario) struct Capacity {
     pub gas_limit: u64,
     /// The schedule's name, its market and its first excess.

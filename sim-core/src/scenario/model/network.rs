@@ -1,5 +1,7 @@
 //! The network as the simulation reads it.
 
+use crate::keys::units::Share;
+use crate::keys::{Declared, Settings};
 use crate::net::hosts::{HostModel, HostRule};
 use crate::scenario::plan::{
     ColumnsPlan, ConnectionsPlan, ConsensusPlan, ForwardRule, GossipPlan, JitterPlan, LatencyTable,
@@ -8,18 +10,22 @@ use crate::scenario::plan::{
 use serde::{Deserialize, Serialize};
 
 /// The links, the peer graph and the dissemination protocols.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
 #[serde(deny_unknown_fields)]
+#[settings(NetworkKeys)]
 pub struct NetworkModel {
     /// One-way base latencies between regions.
     pub latency: LatencyTable,
-    /// Factor on every base latency, parts per million.
+    /// Multiplier for every base latency in the table.
+    #[key(latency_scale: Factor, range = "0.001..=1000")]
     pub latency_scale_ppm: u64,
     /// Random part of the latency.
     pub jitter: JitterPlan,
-    /// Factor on every access-link rate, parts per million.
+    /// Multiplier for the upload and download bandwidth of every hardware class.
+    #[key(bandwidth: Factor, range = "0.001..=1000")]
     pub bandwidth_scale_ppm: u64,
-    /// How messages share the access links: `Fifo`, `FairShare` or `MaxMin`.
+    /// How messages share the access links.
+    #[key]
     pub links: LinkDiscipline,
     /// Connection overheads on top of bandwidth and latency.
     #[serde(default)]
@@ -31,7 +37,8 @@ pub struct NetworkModel {
     /// Topics with a different dissemination protocol.
     #[serde(default)]
     pub protocols: Vec<(Topic, GossipPlan)>,
-    /// The processing that precedes forwarding an item.
+    /// How a node validates a block before forwarding it.
+    #[key]
     pub forward: ForwardRule,
     /// Congestion control, and the clients that run on top of it. It needs the link model `MaxMin`.
     #[serde(default)]
@@ -39,7 +46,9 @@ pub struct NetworkModel {
     /// Whether messages that their receivers do not need are counted instead of delivered. This needs `MaxMin` too.
     #[serde(default)]
     pub counts_redundant: bool,
-    /// Under `MaxMin`: how far a link's load may be from its rate before it is shared again, parts per million.
+    /// An approximation that saves CPU time where many streams saturate links: their rates stay as they are while their sum is this
+    /// close to the link's bandwidth, above or below. It needs `links: MaxMin`.
+    #[key(sharing_tolerance: Share, default = 0, omit_default, range = "0..=0.2")]
     #[serde(default)]
     pub sharing_tolerance_ppm: u64,
 }
@@ -49,9 +58,10 @@ impl NetworkModel {
         if (self.transport.is_some() || self.counts_redundant) && !self.links.shares_both_ends() {
             return Err("`transport` and `counts_redundant` need the link model `MaxMin`".to_owned());
         }
-        if self.sharing_tolerance_ppm > crate::scenario::limits::SHARING_TOLERANCE_MAX_PPM {
-            return Err("`sharing_tolerance_ppm` is above 20 %".to_owned());
-        }
+        let tolerance = NetworkKeys::table().key("sharing_tolerance");
+        tolerance
+            .check(Share(self.sharing_tolerance_ppm))
+            .map_err(|problem| format!("`sharing_tolerance_ppm`: {problem}"))?;
         Ok(())
     }
 

@@ -10,26 +10,24 @@ pub(in crate::scenario) use writing::{described, written};
 
 use super::chain::{ChainRulesSpec, Surroundings};
 use super::rollups::{MachinesSpec, Section};
-use crate::consensus::beacon::{adversary_ppm, blob_ages_ns, inactivity_quotient};
+pub use crate::consensus::beacon::EpochsSpec;
+use crate::consensus::beacon::blob_ages_ns;
 use crate::kernel::random::Empirical;
+use crate::keys::{Keys, SpecOf, below};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::{MAINNET, Quantity, distribution, duration, mainnet_slots};
-use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{
     AttestationsPlan, BeaconPlan, BlobPlan, BlobPoolPlan, EpochsPlan, MachinesPlan, ProofsPlan,
     PublicationPlan, PublicationTime, RelaysPlan, ReplayedSlots, Sampling, SlotsPlan, WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
-use crate::scenario::units::{Duration, Factor, Real, Share, Size};
+use crate::scenario::units::{Duration, Share};
 use crate::scenario::warnings::{has_written, if_written};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// When proposers publish their blocks. Give at most one of `measured`, `slots`, `at` and `margin`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct PublicationSpec {
     /// The distribution of publication times after the slot's start, if they are not to follow the blobs as with `slots`:
     /// "mainnet", which scales with `chain.attest_by`, or a table of
@@ -41,127 +39,50 @@ pub struct PublicationSpec {
     /// with their unit, and may have `slot`, `blobs`, `relay` and `missed`. Default: "mainnet" under `Slots`, unless another key
     /// gives the times.
     pub slots: Option<String>,
-    /// The delay for each blob of a block. With `slots`, only the difference from the measured slot's blobs counts. Allowed: 0 to
-    /// 1 s. Default: "14 ms" with `slots: "mainnet"`, as measured within one operator; otherwise "0 s".
-    pub per_blob: Option<Duration>,
     /// A fixed time after the slot's start at which proposers sign. Allowed: less than `chain.slot`. Default: none.
     pub at: Option<Duration>,
     /// Proposers publish as late as is safe: at the deadline, less this margin, `per_mb` for the block's size, and the latency,
     /// import and execution time of two thirds of the stake. Allowed: less than `chain.slot`. Default: none.
     pub margin: Option<Duration>,
-    /// With `margin`, the propagation time that proposers expect per MB. Allowed: 0 to 1 h. Default: "2.5 s", mainnet's p95.
-    pub per_mb: Option<Duration>,
-    /// Share of the slots whose proposer follows this rule; the others publish at once. Allowed: 0 to 1. Default: 1.
-    pub share: Option<Real>,
-    /// Share of the slots whose proposer publishes nothing. Allowed: 0 to 1. Default: 0; 0.0026 in the preset `mainnet`, unless
-    /// a table of `slots` is replayed.
-    pub missed: Option<Real>,
+    /// With `margin`, the propagation time that proposers expect per MB. The default is mainnet's p95.
+    #[key(default = "2.5 s", range = "0..=1 h")]
+    pub per_mb: Duration,
+    #[key(flatten)]
+    keys: SpecOf<PublicationPlan>,
     /// The only region of the latency table whose nodes propose. Default: all.
     pub region: Option<String>,
 }
 
 /// Builders that build blocks for proposers, and relays that publish them (MEV-Boost). Both take over nodes. If no node has an
 /// uplink of 500 Mbit/s, their default hardware is "datacenter".
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct RelaysSpec {
-    /// Share of the blocks that builders supply; proposers build the rest. Allowed: 0 to 1. Default: 0.925.
-    pub share: Option<Real>,
-    /// Number of relays, each equally likely. Allowed: 1 to `nodes.count`. Default: one per entry of `relay.regions`, or else 4.
-    pub count: Option<u64>,
-    /// Number of builders, each equally likely. Allowed: 1 to `nodes.count`. Default: one per entry of `builder.regions`, or else 4.
-    pub builders: Option<u64>,
+    #[key(flatten)]
+    keys: SpecOf<RelaysPlan>,
     /// The relays' links, hardware and regions.
     pub relay: Option<MachinesSpec>,
     /// The builders' links, hardware and regions.
     pub builder: Option<MachinesSpec>,
-    /// Share of the accounts of `Users` that send to builders only (private order flow), so that local blocks lack their transactions.
-    /// Allowed: 0 to 1. Default: 0.63, fitted; with a `share` of 0 it has no effect.
-    pub private: Option<Real>,
-    /// Relays refuse a proposer's signature that arrives later than this after the slot's start, and the slot is missed. It moves
-    /// with a deadline that an intervention changes. Allowed: 0 to `chain.slot`. Default: `chain.attest_by`.
-    pub cutoff: Option<Duration>,
-}
-
-/// Epochs: each validator attests once per epoch, and finality takes two justified epochs (Casper FFG).
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct EpochsSpec {
-    /// Slots per epoch. With 1, all validators attest in every slot. Allowed: 1 to 256. Default: 32.
-    pub slots: Option<u64>,
-    /// The work at an epoch's start on the reference core. A node takes no block of the epoch before it is done. Allowed: 0 to 1 h.
-    /// Default: "500 ms".
-    pub transition: Option<Duration>,
-    /// Whether the run continues until its measured blocks are final, which takes up to three more epochs. Default: true if
-    /// `run.blocks` is at least two epochs or `answer` is a metric of finality.
-    pub until_final: Option<bool>,
-    /// In the n-th epoch of an inactivity leak, an absent validator loses n of this many parts of its effective balance. A hundredth of it
-    /// makes the leak ten times as short. Allowed: 1 to 10^12. Default: 16,777,216.
-    pub inactivity_quotient: Option<u64>,
-    /// The share of the stake that the fast confirmation rule takes to be adversarial. Allowed: 0 to 0.25. Default: 0.25.
-    pub adversary: Option<Real>,
-    /// Median time that importing the block of an epoch's first slot takes in addition, on the reference core. It varies like
-    /// `chain.attestations.import`. Allowed: 0 to 1 min. Default: three times that key, fitted; 0 if an epoch has one slot.
-    pub first_block: Option<Duration>,
 }
 
 /// Attestations and their aggregation. See also `consensus.committees`, `consensus.vote` and `consensus.aggregate`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct AttestationsSpec {
-    /// Number of validators, divided among the nodes by stake. Allowed: one per committee and slot of an epoch, to 10,000,000.
-    /// Default: 914,000.
-    pub validators: Option<u64>,
-    /// Aggregators per committee. Allowed: 1 to 64. Default: 16.
-    pub aggregators: Option<u64>,
-    /// The class of `nodes.hardware` that aggregators are drawn from. Default: all, by stake.
-    pub aggregator_hardware: Option<String>,
-    /// Subnets that a node subscribes to, of one per committee. Allowed: 1 to `consensus.committees`. Default: 2.
-    pub subnets_per_node: Option<u64>,
-    /// Time to verify an attestation on the reference core. Allowed: 0 to 1 min. Default: "1 ms".
-    pub verify: Option<Duration>,
-    /// Time to verify an aggregate on the reference core. Allowed: 0 to 1 min. Default: "3 ms".
-    pub verify_aggregate: Option<Duration>,
-    /// Time to add one attestation to an aggregate on the reference core. Allowed: 0 to 1 min. Default: "2 us".
-    pub aggregation: Option<Duration>,
-    /// Median time that a consensus client needs to import a block on the reference core, apart from execution. It is drawn for each node
-    /// and block (log-normal). Allowed: 0 to 1 min. Default: "70 ms", fitted.
-    pub import: Option<Duration>,
-    /// Ratio of the p90 of `import` to its median. Allowed: 1 to 100. Default: 3, fitted.
-    pub import_p90: Option<Factor>,
+    #[key(flatten)]
+    keys: SpecOf<AttestationsPlan>,
     /// Consensus clients and their weights among the nodes: "lighthouse", "prysm", "teku", "nimbus" or "grandine". Each has a measured
     /// factor on `import` and on `chain.epochs.first_block`, which is about 1 over mainnet's mix. `None` makes all nodes alike. Default: that mix.
     pub clients: Option<BTreeMap<String, u64>>,
-    /// Median time from a node's choice of its head until its attestations are published. It is log-normal, with a p90 of three
-    /// times the median. Allowed: 0 to 1 min. Default: "330 ms", fitted; at most a sixth of the time from `chain.attest_by` to
-    /// `consensus.aggregate_by`.
-    pub signing: Option<Duration>,
-    /// Share of the nodes that attest at the deadline even if they have the block earlier. Allowed: 0 to 1. Default: 0.27.
-    pub waiting: Option<Real>,
-    /// Attestations and other consensus data in each block; under ePBS, see `consensus.payload.block`. Allowed: 0 to 100 MB.
-    /// Default: "8 kB".
-    pub in_block: Option<Size>,
-    /// Small attestations and aggregates are simulated in bundles up to this size; "0 B" simulates each message, which is much
-    /// slower. Allowed: 0 to 1 MB. Default: "20 kB".
-    pub bundle: Option<Size>,
 }
 
 /// Blob transactions of parties that are not simulated, which propagate through the blobpools before their block.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct BlobPoolSpec {
     /// The distribution of blobs per block: "mainnet", or a table of percentiles, counts or samples. Default: the fixed number
     /// `chain.blobs.others` if that is set, or else "mainnet".
     pub blobs: Option<String>,
-    /// The most blobs in a transaction. Allowed: 1 to `chain.blobs.max_per_transaction`. Default: 3.
-    pub per_transaction: Option<u64>,
-    /// Share of the transactions that only the block's builder gets. Allowed: 0 to 1. Default: 0.002.
-    pub private: Option<Real>,
-    /// The probability that a node fetches a transaction's whole blobs and not only its own columns. The sparse blobpool (EIP-8070)
-    /// uses 0.15. Supernodes always do. Allowed: 0 to 1. Default: 1.
-    pub providers: Option<Real>,
-    /// Whether nodes exchange only the cells that their blobpools lack, in place of whole columns (EIP-8136). Default: false.
-    pub cells: Option<bool>,
+    #[key(flatten)]
+    keys: SpecOf<BlobPoolPlan>,
     /// The least age of a transaction when its block is due. Allowed: 0 to `max_age`. Default: "500 ms", assumed.
     pub min_age: Option<Duration>,
     /// The greatest such age; ages are uniform between the two. Allowed: 0 to `chain.slot`. Default: "12 s", or a shorter slot; assumed.
@@ -169,32 +90,18 @@ pub struct BlobPoolSpec {
 }
 
 /// Messages that each block causes, such as zkEVM proofs (EIP-8025). `network.protocols.Proof` sets their protocol.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ProofsSpec {
-    /// Number of provers. Each takes over a node and publishes one proof per block. Allowed: 1 to 256, at most `nodes.count`.
-    /// Default: 4.
-    pub provers: Option<u64>,
+    #[key(flatten)]
+    keys: SpecOf<ProofsPlan>,
     /// The provers' links, hardware and regions.
     pub prover: Option<MachinesSpec>,
-    /// Proofs that a node needs before the block counts as executed, so that votes wait for them. If a class of
-    /// `chain.validation` verifies proofs, only its nodes need them, and at least one. Allowed: 0 to `provers`. Default: 0.
-    pub needed: Option<u64>,
-    /// Proving time of an empty block, from when the prover has the transactions. Allowed: 0 to 1 h. Default: "0 s".
-    pub delay: Option<Duration>,
-    /// Further proving time per Mgas. Allowed: 0 to 1 min. Default: "0 s".
-    pub per_mgas: Option<Duration>,
-    /// Size of a proof. Allowed: 1 B to 1 GB. Default: "400 KiB".
-    pub size: Option<Size>,
-    /// Time to verify a proof before it counts and is forwarded. Allowed: 0 to 1 min. Default: "7 ms".
-    pub verify: Option<Duration>,
 }
 
 /// The slot and the attestation deadline of mainnet's measurements, ns.
 const MAINNET_SLOT_NS: u64 = 12_000_000_000;
 const MAINNET_DEADLINE_NS: u64 = 4_000_000_000;
 const MINUTE_NS: u64 = 60_000_000_000;
-const HOUR_NS: u64 = 60 * MINUTE_NS;
 /// What an epoch's first block adds to an import, in imports.
 const FIRST_BLOCK_IMPORTS: u64 = 3;
 /// Builders and relays take over nodes with at least this uplink, or else get machines of their own, bit/s.
@@ -221,77 +128,24 @@ fn scaled(ns: u64, times: u64, over: u64) -> u64 {
     u64::try_from(u128::from(ns) * u128::from(times) / u128::from(over)).unwrap_or(u64::MAX)
 }
 
-/// The keys of one group, such as `chain.relays`.
-struct Keys<'a>(Section<'a>);
+fn read_distribution(
+    context: &Context<'_>,
+    path: &str,
+    name: &str,
+    quantity: Quantity,
+) -> Result<Empirical, ScenarioError> {
+    let read = distribution(context.library, name, quantity)
+        .map_err(|missing| context.missing(path, name, missing))?;
+    read.warnings.iter().for_each(|warning| context.warn(path, format!("{name}: {warning}")));
+    Ok(read.distribution)
+}
 
-impl<'a> Keys<'a> {
-    fn of(context: &'a Context<'a>, section: &'a str) -> Self {
-        Self(Section { context, section })
-    }
-
-    fn error(&self, field: &str, problem: String) -> ScenarioError {
-        self.0.context.error(&self.0.path(field), problem)
-    }
-
-    fn count(
-        &self,
-        field: &str,
-        value: Option<u64>,
-        default: u64,
-        (low, high): (u64, u64),
-    ) -> Result<u32, ScenarioError> {
-        self.0.count(field, value.unwrap_or(default.min(high)), low, high)
-    }
-
-    fn share(&self, field: &str, value: Option<Real>, default_ppm: u64) -> Result<u64, ScenarioError> {
-        self.0.context.between(
-            &self.0.path(field),
-            value.map_or(default_ppm, |share| share.0),
-            (0, 1_000_000),
-            Real,
-        )
-    }
-
-    fn time(
-        &self,
-        field: &str,
-        value: Option<Duration>,
-        default_ns: u64,
-        most_ns: u64,
-    ) -> Result<u64, ScenarioError> {
-        self.0.context.between(
-            &self.0.path(field),
-            value.map_or(default_ns, |duration| duration.0),
-            (0, most_ns),
-            duration,
-        )
-    }
-
-    fn size(
-        &self,
-        field: &str,
-        value: Option<Size>,
-        default: u64,
-        bounds: (u64, u64),
-    ) -> Result<u64, ScenarioError> {
-        self.0.context.between(&self.0.path(field), value.map_or(default, |size| size.0), bounds, Size)
-    }
-
-    fn distribution(&self, field: &str, name: &str, quantity: Quantity) -> Result<Empirical, ScenarioError> {
-        let (context, path) = (self.0.context, self.0.path(field));
-        let read = distribution(context.library, name, quantity)
-            .map_err(|missing| context.missing(&path, name, missing))?;
-        read.warnings.iter().for_each(|warning| context.warn(&path, format!("{name}: {warning}")));
-        Ok(read.distribution)
-    }
-
-    fn slots(&self, field: &str, name: &str) -> Result<ReplayedSlots, ScenarioError> {
-        let (context, path) = (self.0.context, self.0.path(field));
-        let read = crate::scenario::library::slots(context.library, name)
-            .map_err(|missing| context.missing(&path, name, missing))?;
-        read.warnings.iter().for_each(|warning| context.warn(&path, format!("{name}: {warning}")));
-        Ok(ReplayedSlots { name: name.to_owned(), rows: read.rows, sets_blobs: false })
-    }
+fn read_slots(context: &Context<'_>, name: &str) -> Result<ReplayedSlots, ScenarioError> {
+    let path = "chain.publication.slots";
+    let read = crate::scenario::library::slots(context.library, name)
+        .map_err(|missing| context.missing(path, name, missing))?;
+    read.warnings.iter().for_each(|warning| context.warn(path, format!("{name}: {warning}")));
+    Ok(ReplayedSlots { name: name.to_owned(), rows: read.rows, sets_blobs: false })
 }
 
 /// The mechanisms that apply to a chain. Inherited ones yield to another protocol, and their relays to other builders.
@@ -460,7 +314,9 @@ fn publication(
     slots: &SlotsPlan,
     around: &Surroundings<'_>,
 ) -> Result<PublicationPlan, ScenarioError> {
-    let keys = Keys::of(context, "chain.publication");
+    let error = |key: &str, problem: String| context.error(&below("chain.publication", key), problem);
+    let measured =
+        |name: &str, quantity| read_distribution(context, "chain.publication.measured", name, quantity);
     let rules = [
         ("measured", spec.measured.is_some()),
         ("at", spec.at.is_some()),
@@ -469,20 +325,18 @@ fn publication(
     ];
     let given: Vec<&str> = rules.into_iter().filter_map(|(key, is_given)| is_given.then_some(key)).collect();
     if let [first, second, ..] = given[..] {
-        return Err(keys
-            .error(second, format!("`{first}` and `{second}` both say when blocks are published"))
+        return Err(error(second, format!("`{first}` and `{second}` both say when blocks are published"))
             .help("keep one of them"));
     }
     let inside = |field: &str, ns: u64| match ns < slots.slot_ns {
         true => Ok(ns),
-        false if slots.committees == 0 => Err(keys.error(
+        false if slots.committees == 0 => Err(error(
             field,
             format!("{} is too late: the chain moves on after {}", duration(ns), duration(slots.slot_ns)),
         )),
         false => {
             let problem = format!("{} is not inside the slot of {}", duration(ns), duration(slots.slot_ns));
-            Err(keys
-                .error(field, problem)
+            Err(error(field, problem)
                 .help("publication times count from the slot's start and must be less than `chain.slot`"))
         }
     };
@@ -490,10 +344,9 @@ fn publication(
     let time =
         match (spec.at, spec.margin, spec.slots.as_deref().or(spec.measured.as_deref()).unwrap_or(MAINNET)) {
             (Some(at), ..) => PublicationTime::At { ns: inside("at", at.0)? },
-            (_, Some(margin), _) => PublicationTime::Latest {
-                margin_ns: inside("margin", margin.0)?,
-                per_mb_ns: keys.time("per_mb", spec.per_mb, 2_500_000_000, HOUR_NS)?,
-            },
+            (_, Some(margin), _) => {
+                PublicationTime::Latest { margin_ns: inside("margin", margin.0)?, per_mb_ns: spec.per_mb.0 }
+            }
             (.., MAINNET) if slots.committees == 0 => {
                 if_written(context, "chain.publication.share", "no proposer waits; give `at` or a table");
                 PublicationTime::At { ns: 0 }
@@ -503,19 +356,17 @@ fn publication(
                 distribution.scale(moved);
                 PublicationTime::Drawn(Box::new(distribution))
             }
-            (.., name) if spec.slots.is_some() => PublicationTime::Replayed(keys.slots("slots", name)?),
+            (.., name) if spec.slots.is_some() => PublicationTime::Replayed(read_slots(context, name)?),
             (.., MAINNET) => {
-                let times = |quantity| {
-                    keys.distribution("measured", MAINNET, quantity)
-                        .map(|distribution| distribution.map(moved))
-                };
+                let times =
+                    |quantity| measured(MAINNET, quantity).map(|distribution| distribution.map(moved));
                 PublicationTime::Measured {
                     relayed: times(Quantity::Relayed)?,
                     local: times(Quantity::Local)?,
                 }
             }
             (.., name) => {
-                let times = keys.distribution("measured", name, Quantity::Relayed)?;
+                let times = measured(name, Quantity::Relayed)?;
                 inside("measured", times.max())?;
                 PublicationTime::Measured { relayed: times.clone(), local: times }
             }
@@ -533,35 +384,33 @@ fn publication(
     let region = |name: &String| {
         let names = || around.latency.regions.iter().map(|region| region.name.as_str());
         names().position(|known| known == name).map(|at| at as u16).ok_or_else(|| {
-            keys.error(
-                "region",
-                format!("the latency table `{}` has no region `{name}`", around.latency.name),
-            )
-            .allowed(name, names())
+            error("region", format!("the latency table `{}` has no region `{name}`", around.latency.name))
+                .allowed(name, names())
         })
     };
-    let has_own_misses =
-        matches!(time, PublicationTime::Replayed(_)) && !context.written("chain.publication.missed");
-    if has_own_misses {
+    let mut keys = spec.keys.clone();
+    if matches!(time, PublicationTime::Replayed(_)) && !context.written("chain.publication.missed") {
         if_written(
             context,
             "chain.publication.missed",
             "`chain.publication.slots` says which slots are missed",
         );
+        keys.missed = None;
     }
-    let per_blob_ns = if let PublicationTime::Drawn(drawn) = &time { drawn.per_blob_ns } else { 0 };
-    Ok(PublicationPlan {
-        time,
-        per_blob_ns: keys.time("per_blob", spec.per_blob, per_blob_ns, 1_000_000_000)?,
-        share_ppm: keys.share("share", spec.share, 1_000_000)?,
-        missed_ppm: keys.share("missed", spec.missed.filter(|_| !has_own_misses), 0)?,
-        region: spec.region.as_ref().map(region).transpose()?,
-    })
+    keys.per_blob.get_or_insert(Duration(measured_per_blob_ns(&time)));
+    let region = spec.region.as_ref().map(region).transpose()?;
+    Ok(PublicationPlan { time, region, ..context.settings("chain.publication", &keys)? })
+}
+
+/// The default of `per_blob`.
+fn measured_per_blob_ns(time: &PublicationTime) -> u64 {
+    if let PublicationTime::Drawn(drawn) = time { drawn.per_blob_ns } else { 0 }
 }
 
 /// The number of machines with a role, if the scenario leaves it out.
-fn usual_count(machines: Option<&MachinesSpec>) -> u64 {
-    machines.and_then(|machines| machines.regions.as_ref()).map_or(4, |regions| regions.len().max(1) as u64)
+fn usual_count(machines: Option<&MachinesSpec>, most: u32) -> u64 {
+    let regions = machines.and_then(|machines| machines.regions.as_ref());
+    regions.map_or(4, |regions| regions.len().max(1) as u64).min(most.into())
 }
 
 fn relays(
@@ -571,7 +420,7 @@ fn relays(
     slots: &SlotsPlan,
     around: &mut Surroundings<'_>,
 ) -> Result<RelaysPlan, ScenarioError> {
-    let (keys, counts) = (Keys::of(context, "chain.relays"), (1, u64::from(around.nodes.count)));
+    let (section, nodes) = (Section { context, section: "chain.relays" }, around.nodes.count);
     if let Some(payload) = &slots.payload {
         for key in ["chain.relays.count", "chain.relays.relay", "chain.relays.cutoff"] {
             if_written(context, key, "under ePBS, builders publish their payloads themselves");
@@ -593,26 +442,21 @@ fn relays(
         {
             role_spec.hardware = Some("datacenter".to_owned());
         }
-        keys.0.machines((chain, role), &role_spec, around.nodes, around.latency)
+        section.machines((chain, role), &role_spec, around.nodes, around.latency)
     };
+    let mut keys = spec.keys.clone();
+    keys.count = has_relays.then(|| keys.count.unwrap_or(usual_count(spec.relay.as_ref(), nodes)));
+    keys.builders.get_or_insert(usual_count(spec.builder.as_ref(), nodes));
+    let relays: RelaysPlan = context.settings("chain.relays", &keys)?;
+    context.count_within("chain.relays.count", relays.count, u32::from(has_relays)..=nodes)?;
+    context.count_within("chain.relays.builders", relays.builders, 1..=nodes)?;
+    let cutoff_ns = relays.cutoff_ns.unwrap_or(slots.attest_by_ns.min(slots.slot_ns));
+    context.between("chain.relays.cutoff", cutoff_ns, (0, slots.slot_ns), duration)?;
     Ok(RelaysPlan {
-        share_ppm: keys.share("share", spec.share, 925_000)?,
-        count: if has_relays {
-            keys.count("count", spec.count, usual_count(spec.relay.as_ref()), counts)?
-        } else {
-            0
-        },
-        builders: keys.count("builders", spec.builders, usual_count(spec.builder.as_ref()), counts)?,
         relay: if has_relays { machines("relay", &spec.relay)? } else { MachinesPlan::default() },
         builder: machines("builder", &spec.builder)?,
-        private_ppm: keys.share("private", spec.private, 630_000)?,
-        cutoff_ns: Some(keys.time(
-            "cutoff",
-            spec.cutoff,
-            slots.attest_by_ns.min(slots.slot_ns),
-            slots.slot_ns,
-        )?)
-        .filter(|ns| has_relays && *ns < slots.slot_ns),
+        cutoff_ns: (has_relays && cutoff_ns < slots.slot_ns).then_some(cutoff_ns),
+        ..relays
     })
 }
 
@@ -623,31 +467,16 @@ fn epochs(
     clock: &SlotsPlan,
     around: &Surroundings<'_>,
 ) -> Result<EpochsPlan, ScenarioError> {
-    let keys = Keys::of(context, "chain.epochs");
-    let slots = keys.count("slots", spec.slots, 32, (1, 256))?;
-    let attestations =
-        attestations(context, &rules.attestations.clone().unwrap_or_default(), slots, clock, around)?;
-    let first_block_ns =
-        if slots > 1 { (FIRST_BLOCK_IMPORTS * attestations.import_ns).min(MINUTE_NS) } else { 0 };
-    Ok(EpochsPlan {
-        slots,
-        transition_ns: keys.time("transition", spec.transition, 500_000_000, HOUR_NS)?,
-        until_final: spec.until_final.unwrap_or(around.asks_for_finality || around.blocks >= 2 * slots),
-        inactivity_quotient: context.between(
-            "chain.epochs.inactivity_quotient",
-            spec.inactivity_quotient.unwrap_or(inactivity_quotient()),
-            (1, 1_000_000_000_000),
-            thousands,
-        )?,
-        adversary_ppm: context.between(
-            "chain.epochs.adversary",
-            spec.adversary.map_or(adversary_ppm(), |share| share.0),
-            (0, adversary_ppm()),
-            Real,
-        )?,
-        first_block_ns: keys.time("first_block", spec.first_block, first_block_ns, MINUTE_NS)?,
-        attestations,
-    })
+    let mut epochs: EpochsPlan = context.settings("chain.epochs", spec)?;
+    let of_attestations = rules.attestations.clone().unwrap_or_default();
+    epochs.attestations = attestations(context, &of_attestations, epochs.slots, clock, around)?;
+    if spec.first_block.is_none() && epochs.slots > 1 {
+        epochs.first_block_ns = (FIRST_BLOCK_IMPORTS * epochs.attestations.import_ns).min(MINUTE_NS);
+    }
+    if spec.until_final.is_none() {
+        epochs.until_final = around.asks_for_finality || around.blocks >= 2 * epochs.slots;
+    }
+    Ok(epochs)
 }
 
 fn attestations(
@@ -657,24 +486,30 @@ fn attestations(
     clock: &SlotsPlan,
     around: &Surroundings<'_>,
 ) -> Result<AttestationsPlan, ScenarioError> {
-    let (keys, committees) = (Keys::of(context, "chain.attestations"), clock.committees);
-    let validators = keys.count("validators", spec.validators, 914_000, (1, 10_000_000))?;
+    let mut attestations: AttestationsPlan = context.settings("chain.attestations", &spec.keys)?;
+    let (validators, committees) = (attestations.validators, clock.committees);
     if validators < committees * slots {
         let (validators, least) = (thousands(validators.into()), thousands((committees * slots).into()));
         let problem = format!(
             "{validators} validators cannot fill {committees} committees in each of {slots} slots, which need {least}"
         );
-        return Err(keys
-            .error("validators", problem)
+        return Err(context
+            .error("chain.attestations.validators", problem)
             .help("raise it, or lower `consensus.committees` or `chain.epochs.slots`"));
     }
     let classes = || around.nodes.drawn_classes().map(|class| class.name.as_str());
-    if let Some(name) =
-        spec.aggregator_hardware.as_deref().filter(|name| classes().all(|class_name| class_name != *name))
+    if let Some(name) = spec
+        .keys
+        .aggregator_hardware
+        .as_deref()
+        .filter(|name| classes().all(|class_name| class_name != *name))
     {
         let names: std::collections::BTreeSet<&str> = classes().collect();
-        return Err(keys
-            .error("aggregator_hardware", format!("`nodes.hardware` has no class `{name}`"))
+        return Err(context
+            .error(
+                "chain.attestations.aggregator_hardware",
+                format!("`nodes.hardware` has no class `{name}`"),
+            )
             .allowed(name, names));
     }
     if clock.payload.is_some() {
@@ -684,32 +519,19 @@ fn attestations(
             "under ePBS, the size of a block is `consensus.payload.block`",
         );
     }
-    Ok(AttestationsPlan {
-        validators,
-        aggregators: keys.count("aggregators", spec.aggregators, 16, (1, 64))?,
-        aggregator_hardware: spec.aggregator_hardware.clone(),
-        subnets_per_node: keys.count("subnets_per_node", spec.subnets_per_node, 2, (1, committees.into()))?,
-        verify_ns: keys.time("verify", spec.verify, 1_000_000, MINUTE_NS)?,
-        verify_aggregate_ns: keys.time("verify_aggregate", spec.verify_aggregate, 3_000_000, MINUTE_NS)?,
-        aggregation_ns: keys.time("aggregation", spec.aggregation, 2_000, MINUTE_NS)?,
-        import_ns: keys.time("import", spec.import, 70_000_000, MINUTE_NS)?,
-        import_p90_ppm: context.between(
-            "chain.attestations.import_p90",
-            spec.import_p90.map_or(3_000_000, |factor| factor.0),
-            (1_000_000, 100_000_000),
-            Factor,
-        )?,
-        waiting_ppm: keys.share("waiting", spec.waiting, 270_000)?,
-        block_bytes: keys.size("in_block", spec.in_block, 8_000, (0, 100_000_000))?,
-        bundle_bytes: keys.size("bundle", spec.bundle, 20_000, (0, 1_000_000))?,
-        clients: clients::resolve(context, spec)?,
-        signing_ns: keys.time(
-            "signing",
-            spec.signing,
-            (clock.aggregate_by_ns.saturating_sub(clock.attest_by_ns) / 6).min(330_000_000),
-            MINUTE_NS,
-        )?,
-    })
+    if spec.keys.subnets_per_node.is_none() {
+        attestations.subnets_per_node = attestations.subnets_per_node.min(committees);
+    }
+    context.count_within(
+        "chain.attestations.subnets_per_node",
+        attestations.subnets_per_node,
+        1..=committees,
+    )?;
+    if spec.keys.signing.is_none() {
+        let until_aggregation_ns = clock.aggregate_by_ns.saturating_sub(clock.attest_by_ns);
+        attestations.signing_ns = attestations.signing_ns.min(until_aggregation_ns / 6);
+    }
+    Ok(AttestationsPlan { clients: clients::resolve(context, spec)?, ..attestations })
 }
 
 fn blob_pool(
@@ -718,7 +540,7 @@ fn blob_pool(
     rules: Option<&BlobPlan>,
     slot_ns: u64,
 ) -> Result<Option<BlobPoolPlan>, ScenarioError> {
-    let keys = Keys::of(context, "chain.blob_pool");
+    let path = |key: &str| below("chain.blob_pool", key);
     let Some(rules) = rules else {
         if_written(context, "chain.blob_pool", "the chain takes no blobs; add `chain.blobs: \"bpo2\"`");
         return Ok(None);
@@ -727,10 +549,11 @@ fn blob_pool(
     if is_fixed && spec.blobs.is_some() {
         let problem =
             "`chain.blobs.others` and `chain.blob_pool.blobs` both say how many blobs a block has".to_owned();
-        return Err(keys.error("blobs", problem).help("keep one of them"));
+        return Err(context.error(&path("blobs"), problem).help("keep one of them"));
     }
     let name = spec.blobs.as_deref().or((!is_fixed).then_some(MAINNET));
-    let blobs = name.map(|name| keys.distribution("blobs", name, Quantity::Blobs)).transpose()?;
+    let blobs =
+        name.map(|name| read_distribution(context, &path("blobs"), name, Quantity::Blobs)).transpose()?;
     if let Some(most) = blobs
         .as_ref()
         .map(|distribution| distribution.max() / 1_000_000)
@@ -743,30 +566,28 @@ fn blob_pool(
         context.warn(if spec.blobs.is_some() { "chain.blob_pool.blobs" } else { "chain.blobs" }, message);
     }
     // A preset's sampling needs columns, which the scenario may have turned off.
-    let applies = |key: &str| rules.sampling != Sampling::Full || context.written(&keys.0.path(key));
-    let [youngest, oldest] = blob_ages_ns();
-    let oldest = spec.max_age.map_or(Ok(oldest), |_| keys.time("max_age", spec.max_age, 0, slot_ns))?;
-    let youngest = spec
-        .min_age
-        .map_or(Ok(youngest.min(oldest)), |_| keys.time("min_age", spec.min_age, 0, oldest.min(slot_ns)))?;
-    let pool = BlobPoolPlan {
-        ages_ns: [youngest, oldest],
-        blobs,
-        per_transaction: keys.count(
-            "per_transaction",
-            spec.per_transaction,
-            3,
-            (1, rules.market.max_blobs_per_tx),
-        )?,
-        private_ppm: keys.share("private", spec.private, 2_000)?,
-        providers_ppm: keys.share("providers", spec.providers.filter(|_| applies("providers")), 1_000_000)?,
-        cells: spec.cells == Some(true) && applies("cells"),
+    let applies = |key: &str| rules.sampling != Sampling::Full || context.written(&path(key));
+    let mut keys = spec.keys.clone();
+    keys.providers.take_if(|_| !applies("providers"));
+    keys.cells.take_if(|_| !applies("cells"));
+    let age = |key: &str, given: Option<Duration>, most_ns: u64| {
+        given.map(|age| context.between(&path(key), age.0, (0, most_ns), duration)).transpose()
     };
+    let [youngest, oldest] = blob_ages_ns();
+    let oldest = age("max_age", spec.max_age, slot_ns)?.unwrap_or(oldest);
+    let youngest = age("min_age", spec.min_age, oldest.min(slot_ns))?.unwrap_or(youngest.min(oldest));
+    let mut pool =
+        BlobPoolPlan { ages_ns: [youngest, oldest], blobs, ..context.settings("chain.blob_pool", &keys)? };
+    let most = rules.market.max_blobs_per_tx as u32;
+    if keys.per_transaction.is_none() {
+        pool.per_transaction = pool.per_transaction.min(most);
+    }
+    context.count_within(&path("per_transaction"), pool.per_transaction, 1..=most)?;
     if rules.sampling == Sampling::Full && (pool.cells || pool.providers_ppm < 1_000_000) {
         let problem =
             "sampling and cell messages need blobs in columns, and this chain sends them whole".to_owned();
-        return Err(keys
-            .error(if pool.cells { "cells" } else { "providers" }, problem)
+        return Err(context
+            .error(&path(if pool.cells { "cells" } else { "providers" }), problem)
             .help("see `chain.blobs.columns`"));
     }
     if rules.custody.pooled_ppm < 1_000_000 {
@@ -782,35 +603,23 @@ fn proofs(
     chain: &str,
     around: &mut Surroundings<'_>,
 ) -> Result<ProofsPlan, ScenarioError> {
-    let keys = Keys::of(context, "chain.proofs");
-    let provers = keys.count(
-        "provers",
-        spec.provers,
-        usual_count(spec.prover.as_ref()),
-        (1, around.nodes.count.min(256).into()),
-    )?;
+    let (mut keys, nodes) = (spec.keys.clone(), around.nodes.count);
+    keys.provers.get_or_insert(usual_count(spec.prover.as_ref(), nodes.min(256)));
+    let proofs: ProofsPlan = context.settings("chain.proofs", &keys)?;
+    context.count_within("chain.proofs.provers", proofs.provers, 1..=nodes)?;
+    let (section, prover) =
+        (Section { context, section: "chain.proofs" }, spec.prover.clone().unwrap_or_default());
     Ok(ProofsPlan {
-        provers,
-        prover: keys.0.machines(
-            (chain, "prover"),
-            &spec.prover.clone().unwrap_or_default(),
-            around.nodes,
-            around.latency,
-        )?,
-        needed: keys.count("needed", spec.needed, 0, (0, provers.into()))?,
-        delay_ns: keys.time("delay", spec.delay, 0, HOUR_NS)?,
-        per_mgas_ns: keys.time("per_mgas", spec.per_mgas, 0, MINUTE_NS)?,
-        bytes: keys.size("size", spec.size, 400 << 10, (1, limits::PAYLOAD_MAX_BYTES))?,
-        verify_ns: keys.time("verify", spec.verify, 7_000_000, MINUTE_NS)?,
+        prover: section.machines((chain, "prover"), &prover, around.nodes, around.latency)?,
+        ..proofs
     })
 }
 
 fn demand(context: &Context<'_>, name: &str, chain: &ChainModel) -> Result<Option<Empirical>, ScenarioError> {
-    let keys = Keys::of(context, "chain");
-    let demand = keys.distribution("demand", name, Quantity::Demand)?;
+    let demand = read_distribution(context, "chain.demand", name, Quantity::Demand)?;
     if demand.max() == 0 || demand.max() as f64 > demand.mean() * PEAK_MAX {
-        return Err(keys.error(
-            "demand",
+        return Err(context.error(
+            "chain.demand",
             format!("the mean must be above zero, and at least 1/{PEAK_MAX} of the largest value"),
         ));
     }

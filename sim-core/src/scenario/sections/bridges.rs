@@ -2,7 +2,7 @@
 
 use super::markets::PPB;
 use super::rollups::FleetSpec;
-use super::workload;
+use crate::keys::Settings;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
@@ -12,12 +12,13 @@ use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Real, TxRate};
 use crate::scenario::written::group::{Group, choice, flag, numbers, quantity, real, text, whole};
+use crate::workload::params::TradePlan;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use std::collections::BTreeSet;
 
 /// A bridge between the rollups of a fleet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum BridgeSpec {
     /// Through the L1: tokens wait for the rollup's proof to take effect there, are claimed, and derived by the
@@ -103,7 +104,7 @@ pub enum BridgeSpec {
 }
 
 /// Cross-rollup users (travellers), who act on their home rollup or across a bridge.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TravellersSpec {
     /// Name shown in reports; unique. Default: the policy in words, with its bridge.
@@ -137,7 +138,7 @@ pub struct TravellersSpec {
 }
 
 /// The strategy of these cross-rollup users.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum PolicySpec {
     /// Trade on the home rollup.
@@ -339,7 +340,7 @@ fn trade(context: &Context<'_>, section: &str, fleet: &mut FleetModel) -> Result
         let problem = "a market needs two tokens, and there is one instance of each contract";
         return Err(context.error(&format!("{section}.demand.instances"), problem));
     }
-    demand.trade = Some(demand.trade.unwrap_or(workload::TRADE));
+    demand.trade = Some(demand.trade.unwrap_or_else(TradePlan::usual));
     Ok(())
 }
 

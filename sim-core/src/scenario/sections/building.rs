@@ -1,6 +1,7 @@
 //! The keys of `chain` on how blocks are built: slices, the build time, bids and batches.
 
 use super::chain::ChainRulesSpec;
+use crate::keys::Settings;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{
@@ -9,21 +10,7 @@ use crate::scenario::plan::{
 use crate::scenario::resolve::Context;
 use crate::scenario::units::Duration;
 use crate::scenario::warnings::{if_minor, if_written};
-use crate::scenario::written::group::{Group, choice, flag, quantity, whole};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
-/// Builders that send their blocks directly to the proposer.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
-pub struct BidsSpec {
-    /// Number of builders, which are nodes with the fastest uplinks. Allowed: 1 to `nodes.count`. Default: 2.
-    pub builders: Option<u64>,
-    /// Whether the proposer executes a builder's block before it signs it. Otherwise it does so after publishing, and cannot
-    /// append the latest transactions to a bid. Default: true.
-    pub executed: Option<bool>,
-}
+use crate::scenario::written::group::Group;
 
 pub(super) fn resolve(
     context: &Context<'_>,
@@ -32,21 +19,11 @@ pub(super) fn resolve(
     nodes: u32,
 ) -> Result<(), ScenarioError> {
     super::beacon::refuse_empty(context, "bids", "builders: 2")?;
-    let bids = |spec: &BidsSpec| {
-        let builders =
-            context.count_u32("chain.bids.builders", spec.builders.or(Some(2)), 1, nodes.into())?;
-        Ok(BidsPlan { builders, is_executed: spec.executed != Some(false) })
-    };
-    let time = |duration: Duration| {
-        context.between("chain.build_time", duration.0, (1_000_000, 3_600_000_000_000), Duration)
-    };
-    chain.building = BuildingPlan {
-        slices: Some(context.count_u32("chain.slices", rules.slices.or(Some(1)), 1, 64)?)
-            .filter(|count| *count > 1),
-        build_time_ns: rules.build_time.map(time).transpose()?,
-        bids: rules.bids.as_ref().map(bids).transpose()?,
-        batches: rules.batches,
-    };
+    chain.building = context.settings("chain", &rules.building)?;
+    chain.building.slices.take_if(|count| *count == 1);
+    if let Some(bids) = chain.building.bids {
+        context.count_within("chain.bids.builders", bids.builders, 1..=nodes)?;
+    }
     // A preset's settings yield to a workload or a protocol that has no use for them.
     let (building, is_empty) =
         (&mut chain.building, matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)));
@@ -197,21 +174,8 @@ pub(in crate::scenario) fn check(context: &Context<'_>, model: &Model) -> Result
 
 /// Every key is written, because a further chain would inherit the first one's.
 pub(super) fn written(group: Group, model: &Model, building: &BuildingPlan) -> Group {
-    if model.chains.iter().all(|chain| chain.building == BuildingPlan::default()) {
-        return group;
-    }
-    let none = || choice("None");
-    let bids = |bids: BidsPlan| {
-        Group::default()
-            .with("builders", whole(bids.builders))
-            .with("executed", flag(bids.is_executed))
-            .node()
-    };
-    group
-        .with("slices", building.slices.map_or_else(none, whole))
-        .with("build_time", building.build_time_ns.map_or_else(none, |ns| quantity(Duration(ns))))
-        .with("bids", building.bids.map_or_else(none, bids))
-        .with("batches", building.batches.map_or_else(none, |order| choice(&format!("{order:?}"))))
+    let is_used = model.chains.iter().any(|chain| chain.building != BuildingPlan::default());
+    group.and(is_used.then(|| building.written()))
 }
 
 pub(super) fn described(building: &BuildingPlan) -> String {

@@ -4,61 +4,51 @@ use super::beacon::{
     AttestationsSpec, BlobPoolSpec, DataColumnsSpec, EpochsSpec, ProofsSpec, PublicationSpec, RelaysSpec,
 };
 use super::blobs::BlobsSpec;
-use super::building::BidsSpec;
 use super::execution::{ExecutionSpec, Executor};
 use super::fees::FeeMarketSpec;
-use super::frontier::FrontierSpec;
 use super::sidecars::{self, SidecarSpec};
 use super::validation::{self, ValidationSpec};
 use super::workload::WorkloadSpec;
 use super::{beacon, blobs, building, execution, fees, frontier, voting, workload};
 use crate::chain::fee_market::Eip1559;
 use crate::execution::profile::follows_trie;
+use crate::keys::{Keys, Settings, SpecOf};
 use crate::scenario::consensus::ConsensusSpec;
 use crate::scenario::error::ScenarioError;
+use crate::scenario::model::frontier::FrontierSpec;
 use crate::scenario::model::{ChainModel, FleetModel, Model, NodesModel};
 use crate::scenario::plan::{
-    Algorithm, BatchOrder, BlockLimits, BuildingPlan, Change, ConsensusPlan, FeeMarketPlan, FillPlan, Fork,
-    GasCounted, LatencyTable, Pipeline, WorkloadPlan,
+    Algorithm, BlockLimits, BuildingPlan, Change, ConsensusPlan, FeeMarketPlan, FillPlan, Fork, GasCounted,
+    LatencyTable, Pipeline, WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, GasAmount, Price, Size};
 use crate::scenario::warnings::{Subject, broadcasts, if_minor, if_unreached, if_written};
-use crate::scenario::written::group::{Group, choice, quantity, whole};
-use crate::scenario::{consensus, limits, merge};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use crate::scenario::written::group::{Group, choice, quantity};
+use crate::scenario::{consensus, merge};
 
 /// Timing and limits of a chain.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ChainRulesSpec {
-    /// Time between blocks. Allowed: 1 ms to 1 h.
+    /// Time between blocks.
+    #[key(range = "1 ms..=1 h")]
     pub slot: Option<Duration>,
     /// Attestation deadline after the slot's start: a block executed later gets no vote. Allowed: more than
     /// 0, less than `chain.slot`. Default: a third of the slot.
     pub attest_by: Option<Duration>,
-    /// How long before their slot proposers begin to build, if they have executed the parent by then. `Slots` only. Allowed:
-    /// 0 to 24 h. Default: 0; 4 s in the preset `ethereum-2026`.
+    /// How long before their slot proposers begin to build, if they have executed the parent by then. `Slots` only.
+    /// Default: 0; 4 s in the preset `ethereum-2026`.
+    #[key(range = "0..=24 h")]
     pub build_ahead: Option<Duration>,
-    /// Block gas limit. Allowed: 21000 gas to 1000 Ggas.
+    /// Block gas limit.
+    #[key(range = "21000 gas..=1000 Ggas")]
     pub gas_limit: Option<GasAmount>,
-    /// The gas of a transaction that counts towards `chain.gas_limit`, moves the base fee and is paid for. Recorded blocks and
-    /// rollups count gas used. Default: Used; Limit in the preset `monad`.
-    pub gas_counted: Option<GasCounted>,
-    /// The hard fork whose gas schedule and block gas accounting apply. Recorded blocks keep their own. Rollups have
-    /// their own `fork`, but their batches follow this one. Default: Osaka; Amsterdam in the preset `glamsterdam`.
-    pub fork: Option<Fork>,
-    /// Maximum size of a block: its RLP length before compression, without blobs and block-level access list. It holds for
-    /// every workload. Allowed: 1 kB to 1 GB; `None` lifts it to 1 GB. Default: "8 MiB" (EIP-7934); "1.5 MB" in the preset
-    /// `monad`.
-    pub size_limit: Option<Size>,
-    /// Maximum number of transactions in a block. It holds for every workload. Allowed: 1 to 10,000,000; `None` lifts it.
-    /// Default: none; 3750 in the preset `monad`.
-    pub transaction_limit: Option<u64>,
+    #[key(flatten)]
+    pub(in crate::scenario) limits: SpecOf<BlockLimits>,
     /// Base fee of the first block; the fee market moves it from there. In the preset `mainnet` with rollups it is "0.05 gwei", as
-    /// measured. Allowed: 0 to 1 eth.
+    /// measured.
+    #[key(range = "0..=1 eth")]
     pub base_fee: Option<Price>,
     /// Blob parameters (EIP-4844): the name of a fork, such as a BPO fork (EIP-7892), or values given inline.
     /// Default: "bpo2" where there are rollups, else none.
@@ -87,17 +77,8 @@ pub struct ChainRulesSpec {
     /// How the rate of `Users` varies from slot to slot around its mean: "mainnet", or a table of percentiles, counts or samples in any
     /// unit. `Slots` only. Default: constant; "mainnet" in the preset `mainnet`.
     pub demand: Option<String>,
-    /// Blocks or payloads (EIP-8101) are sent in this many slices, so that building, sending and replay overlap. A block has at most one slice per
-    /// transaction. Allowed: 1 to 64. Default: 1.
-    pub slices: Option<u64>,
-    /// A block holds only as much gas as its builder expects to execute in this time, and at most `chain.gas_limit`. Allowed: 1 ms to
-    /// 1 h. Default: none.
-    pub build_time: Option<Duration>,
-    /// Builders make every block and send it directly to the proposer, as on BNB Smart Chain. Default: none.
-    pub bids: Option<BidsSpec>,
-    /// Every validator disseminates its users' transactions in batches, and blocks order references to them, as in Aptos's
-    /// Quorum Store. Default: none.
-    pub batches: Option<BatchOrder>,
+    #[key(flatten)]
+    pub(in crate::scenario) building: SpecOf<BuildingPlan>,
     /// Scales `gas_limit` and `blobs` to what validators sustain at this `execution.speed` and `network.bandwidth`, as in
     /// `(table: "limits.csv")`. Default: none.
     pub frontier: Option<FrontierSpec>,
@@ -123,8 +104,7 @@ pub(in crate::scenario) struct Surroundings<'a> {
 }
 
 /// An additional chain on the same nodes. Omitted fields are inherited from the chain `main`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ChainSpec {
     /// Name shown in reports; unique.
     pub name: Option<String>,
@@ -145,18 +125,16 @@ pub(in crate::scenario) fn resolve(
     around: &mut Surroundings<'_>,
 ) -> Result<ChainModel, ScenarioError> {
     let (rules, nodes) = (&spec.chain, &*around.nodes);
-    let gas_limit = context.given("chain.gas_limit", rules.gas_limit)?;
-    let mut gas_limit = context.between("chain.gas_limit", gas_limit.0, limits::GAS_LIMIT, GasAmount)?;
-    let base_fee = context.given("chain.base_fee", rules.base_fee)?;
+    let mut gas_limit = context.given("chain.gas_limit", rules.gas_limit)?.0;
+    let base_fee_wei = context.given("chain.base_fee", rules.base_fee)?.0;
     let consensus = consensus::resolve(context, rules, spec.consensus.as_ref(), nodes)?;
-    let base_fee_wei = context.between("chain.base_fee", base_fee.0, (0, limits::PRICE_MAX_WEI), Price)?;
     let fee_market = fees::market(context, rules.fee_market.as_ref(), base_fee_wei)?;
     let frontier = rules.frontier.as_ref().filter(|_| consensus.executes());
     let mut blobs = blobs::resolve(context, rules.blobs.as_ref(), base_fee_wei, frontier.is_some())?;
-    let position = [context.given("execution.speed", spec.execution.speed)?.0, around.bandwidth_ppm];
+    let position = [context.given("execution.speed", spec.execution.keys.speed)?.0, around.bandwidth_ppm];
     let moved = |spec| frontier::resolve(context, spec, position, &mut gas_limit, blobs.as_mut());
     let frontier = frontier.map(moved).transpose()?;
-    let block_limits = block_limits(context, rules)?;
+    let block_limits = context.settings("chain", &rules.limits)?;
     let (workload, application) =
         workload::resolve(context, spec.workload.as_ref(), gas_limit, block_limits, base_fee_wei)?;
     if blobs.is_some() && !matches!(fee_market, FeeMarketPlan::Eip1559(Eip1559 { elasticity: 2, .. })) {
@@ -185,18 +163,11 @@ pub(in crate::scenario) fn resolve(
         application,
         blobs,
         execution: execution::resolve(context, execution_spec, &workload, nodes)?,
-        state: super::state::resolve(
-            context,
-            "",
-            &execution_spec.state,
-            &execution_spec.disk,
-            execution_spec.root,
-            execution_spec.conflicts,
-        )?,
+        state: context.settings("execution", &execution_spec.state)?,
         workload,
     };
     if nodes.runs(&chain.execution.profile, follows_trie) {
-        chain.state.cached_ppm = execution_spec.cached.map(|_| chain.execution.cached_ppm);
+        chain.state.cached_ppm = execution_spec.keys.cached.map(|_| chain.execution.cached_ppm);
     }
     // A preset executes with the access lists of its payloads, which the scenario may have turned off.
     let has_lists = chain
@@ -215,17 +186,6 @@ pub(in crate::scenario) fn resolve(
     Ok(chain)
 }
 
-/// Every preset has a size limit, so a missing one was lifted with `None`.
-fn block_limits(context: &Context<'_>, rules: &ChainRulesSpec) -> Result<BlockLimits, ScenarioError> {
-    let bytes = rules.size_limit.map_or(limits::BLOCK_BYTES.1, |size| size.0);
-    let bytes = context.between("chain.size_limit", bytes, limits::BLOCK_BYTES, Size)?;
-    let count =
-        |most| context.count_u32("chain.transaction_limit", Some(most), 1, limits::BLOCK_TRANSACTIONS_MAX);
-    let transactions = rules.transaction_limit.map(count).transpose()?;
-    let (fork, gas_counted) = (rules.fork.unwrap_or_default(), rules.gas_counted.unwrap_or_default());
-    Ok(BlockLimits { size_bytes: bytes, transactions, fork, gas_counted })
-}
-
 /// Adds a chain's sections.
 pub(in crate::scenario) fn written(group: Group, chain: &ChainModel, whole: &Model) -> Group {
     let mut execution = execution::written(&chain.execution, &chain.state);
@@ -242,7 +202,7 @@ pub(in crate::scenario) fn written(group: Group, chain: &ChainModel, whole: &Mod
     let given = chain.before_frontier(whole.network.bandwidth_scale_ppm);
     // A further chain would inherit the first one's.
     let unset = (!is_l1 && whole.chains[0].frontier.is_some()).then(|| choice("None"));
-    let frontier = given.as_ref().and(chain.frontier.as_ref()).map(frontier::written).or(unset);
+    let frontier = given.as_ref().and(chain.frontier.as_ref()).map(Settings::written).or(unset);
     let rules = written_rules(given.as_ref().unwrap_or(chain)).maybe("frontier", frontier);
     let paths = [&chain.path, &whole.chains[0].path].into_iter().filter(|_| chain.consensus.executes());
     let rules = rules
@@ -271,7 +231,6 @@ pub(in crate::scenario) fn written(group: Group, chain: &ChainModel, whole: &Mod
 }
 
 fn written_rules(chain: &ChainModel) -> Group {
-    let limits = chain.limits;
     // A blobpool takes its blobs from a distribution unless their number is written, even if that is 0.
     let is_fixed = chain
         .beacon
@@ -280,11 +239,7 @@ fn written_rules(chain: &ChainModel) -> Group {
         .is_some_and(|pool| pool.blobs.is_none());
     consensus::written_rules(&chain.consensus)
         .with("gas_limit", quantity(GasAmount(chain.gas_limit)))
-        .with("gas_counted", choice(limits.gas_counted.name()))
-        .with("fork", choice(limits.fork.name()))
-        .with("size_limit", quantity(Size(limits.size_bytes)))
-        // Written even if there is none: a further chain would inherit the first one's.
-        .with("transaction_limit", limits.transactions.map_or_else(|| choice("None"), whole))
+        .and(Some(chain.limits.written()))
         .with("base_fee", quantity(Price(chain.initial_base_fee_wei)))
         .maybe(
             "blobs",
@@ -293,7 +248,7 @@ fn written_rules(chain: &ChainModel) -> Group {
                 .as_ref()
                 .map(|blob_rules| blobs::written(blob_rules, chain.initial_base_fee_wei, is_fixed)),
         )
-        .with("fee_market", fees::written(&chain.fee_market))
+        .with("fee_market", chain.fee_market.written())
 }
 
 pub(in crate::scenario) fn described(chain: &ChainModel) -> String {
@@ -328,7 +283,7 @@ pub(in crate::scenario) fn warnings(context: &Context<'_>, subject: Subject<'_>)
         );
         idle(&["chain.gas_limit", "chain.gas_counted", "chain.size_limit", "chain.transaction_limit"], why);
         idle(&["execution.pipeline", "chain.frontier"], why);
-        idle(&execution::COST_KEYS, why);
+        execution::cost_keys().for_each(|key| if_written(context, &key, why));
         if chain.blobs.is_some() {
             if_unreached(context, "chain.blobs", "with Broadcast no blobs or columns are sent");
         }

@@ -2,55 +2,29 @@
 //!
 //! A connection has congestion control or a fixed window. A scenario that turns its preset's congestion control off gets the window.
 
-use super::network::{ForwardSpec, LinksSpec, NetworkSpec};
+use crate::keys::{Declared, Keys, Settings, below};
+use crate::net::connections::ConnectionsKeys;
 use crate::net::data::hardware_class_names;
+use crate::net::params::TransportKeys;
 use crate::scenario::error::ScenarioError;
-use crate::scenario::library::duration;
 use crate::scenario::model::{Model, NetworkModel, NodesModel};
 use crate::scenario::plan::{
-    CLASS_LOSSES_MAX, ClassLoss, ClientMix, ConnectionsPlan, HardwareClass, LinkDiscipline, Stack,
-    TransportPlan,
+    CLASS_LOSSES_MAX, ClassLoss, ClientMix, ConnectionsPlan, ForwardRule, HardwareClass, Stack, TransportPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
-use crate::scenario::units::{BitRate, Duration, Factor, Real, Share, Size};
+use crate::scenario::units::{BitRate, Duration, Real, Share, Size};
 use crate::scenario::warnings::{has_written, if_written};
-use crate::scenario::written::group::{Group, choice, flag, names, quantity, real, whole};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use crate::scenario::written::group::{Group, choice, names, real, whole};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Transport effects on top of bandwidth and latency.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ConnectionsSpec {
-    /// A fixed window, as a simpler alternative to `transport`: the maximum number of bytes that a connection carries per round
-    /// trip, regardless of bandwidth. Real stacks have no such limit. Setting it turns a preset's `transport` off.
-    /// Allowed: 1 kB to 1 GB. Default: no limit; "256 kB" if a preset's `transport` is turned off.
-    pub window: Option<Size>,
-    /// Idle time after which slow start applies: a connection that has sent nothing large for this long restarts with a
-    /// window of ten packets, which doubles every round trip. It belongs to the fixed window's model, so setting it turns a
-    /// preset's `transport` off. Allowed: 1 ms to 1 h. Default: never.
-    pub slow_start: Option<Duration>,
-    /// Packet loss rate of every connection. A lost packet is retransmitted one round trip later, but a lost erasure-coded chunk
-    /// is not. A preset's `class_loss` applies as far as it exceeds half of this. Allowed: 0 to 0.2. Default: 0; 0.001 if a preset's `transport` is
-    /// turned off.
-    pub loss: Option<Real>,
-    /// Header overhead, as a share of message bytes. Allowed: 0 to 1. Default: 0.
-    pub headers: Option<Real>,
-    /// Background traffic on every link, in both directions, that is not simulated as messages, such as "1.4 Mbit/s".
-    /// It takes at most half of a link's bandwidth.
-    /// Allowed: less than the bandwidth of the slowest link. Default: none.
-    pub background: Option<BitRate>,
-    /// Congestion control: every connection has a congestion window that follows this stack's rules. It needs
-    /// `network.links: MaxMin`; other link models turn a preset's transport off. Default: none.
-    pub transport: Option<TransportSpec>,
-    /// The time for which an access link's buffer holds packets before it drops them. It needs `transport`. Allowed: 1 ms to
-    /// 10 s. Default: "100 ms".
-    pub buffer: Option<Duration>,
-    /// Connections start as if they had carried messages of this size before, which has opened their windows. It needs
-    /// `transport`. Allowed: 0 B to 1 GB. Default: the size of their first large message.
-    pub warm: Option<Size>,
+    #[key(flatten)]
+    keys: ConnectionsKeys,
+    #[key(flatten)]
+    congestion: TransportKeys,
     /// Packet loss on the access links of up to 8 hardware classes, as in `{ "home-staker": 0.001 }`. A connection has the sum of
     /// `loss` and the rates at its two ends. It needs `transport`. Allowed: 0 to 0.2 each. Default: none.
     pub class_loss: Option<BTreeMap<String, Real>>,
@@ -58,142 +32,86 @@ pub struct ConnectionsSpec {
     /// their libraries' rules for requests and send queues. `lighthouse` is `rust-libp2p` with five eighths of
     /// `network.gossip.mesh`. It needs `transport`. Default: the specification, with unbounded queues.
     pub clients: Option<BTreeMap<String, u64>>,
-    /// Superseded by `host.per_mb`.
-    /// Time per megabyte for which a node validates a block before forwarding it, in addition to the check of `network.forward`.
-    /// It replaces a preset's `host.per_mb`, which applies to all messages. It needs `transport`. Allowed: 0 to 10 s. Default: "0 ms".
-    pub validation: Option<Duration>,
-    /// The share of the connections that use TCP instead of `transport`'s QUIC. Their windows shrink between blocks. Allowed: 0 to 1.
-    /// Default: 0.
-    pub tcp: Option<Share>,
-    /// Whether connections start with their initial window, as in a short emulation, instead of warm. It replaces `warm`, and needs
-    /// `transport`. Default: false.
-    pub cold: Option<bool>,
-}
-
-/// A transport stack.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum TransportSpec {
-    /// QUIC as in rust-libp2p (quinn): Cubic. This one is validated against the real stack.
-    Quic,
-    /// QUIC as in go-libp2p (quic-go): Reno, a larger initial window, and flow control that grows from 512 KiB.
-    QuicGo,
-    /// yamux over Linux TCP: Cubic, slow start after idle time, and flow control that grows from 256 KiB.
-    Tcp,
 }
 
 /// The largest loss in the study `transport`.
 const VALIDATED_LOSS_PPM: u64 = 5_000;
-/// The buffer unless a scenario sets it, and its bounds, ns.
-const BUFFER_NS: u64 = 100_000_000;
-const BUFFER_RANGE_NS: (u64, u64) = (1_000_000, 10_000_000_000);
 
 const LOSS_MAX_PPM: u64 = 200_000;
-/// The keys that have no meaning without a transport.
-const NEED_TRANSPORT: [&str; 7] = ["buffer", "warm", "class_loss", "clients", "validation", "tcp", "cold"];
 /// The names of the shares of a [`ClientMix`].
 const CLIENTS: [&str; 3] = ["go-libp2p", "rust-libp2p", "lighthouse"];
 /// What stands in for a preset's congestion control and `class_loss` if a scenario turns its transport off.
 const FIXED_WINDOW: Size = Size(256_000);
 const FIXED_WINDOW_LOSS: Real = Real(1_000);
 
+const PATH: &str = "network.connections";
+
 fn path(field: &str) -> String {
-    format!("network.connections.{field}")
+    below(PATH, field)
 }
 
+/// Sets a network's `connections` and `transport`.
 pub(super) fn resolve(
     context: &Context<'_>,
-    network: &NetworkSpec,
+    mut spec: ConnectionsSpec,
     nodes: &NodesModel,
-) -> Result<(LinkDiscipline, Option<TransportPlan>, ConnectionsPlan), ScenarioError> {
-    let mut spec = network.connections.clone().unwrap_or_default();
-    let links = context.given("network.links", network.links)?;
+    network: &mut NetworkModel,
+) -> Result<(), ScenarioError> {
     let is_set = |field: &str| context.mentioned(&path(field));
     let fixed = ["window", "slow_start"].into_iter().find(|field| context.written(&path(field)));
+    let stack = &mut spec.congestion.transport;
     let is_turned_off = if is_set("transport") {
-        spec.transport.is_none() && context.in_preset::<TransportSpec>(&path("transport")).is_some()
+        stack.is_none() && context.in_preset::<Stack>(&path("transport")).is_some()
     } else {
-        spec.transport.take_if(|_| links != LinksSpec::MaxMin || fixed.is_some()).is_some()
+        stack.take_if(|_| !network.links.shares_both_ends() || fixed.is_some()).is_some()
     };
     if is_turned_off {
-        spec.window = spec.window.or((!is_set("window")).then_some(FIXED_WINDOW));
-        spec.loss = spec.loss.or((!is_set("loss")).then_some(FIXED_WINDOW_LOSS));
+        spec.keys.window = spec.keys.window.or((!is_set("window")).then_some(FIXED_WINDOW));
+        spec.keys.loss = spec.keys.loss.or((!is_set("loss")).then_some(FIXED_WINDOW_LOSS));
         if let Some(field) = fixed.filter(|_| !is_set("transport")) {
             let message =
                 "this selects the fixed window, and turns off the preset's congestion control and clients";
             context.warn(&path(field), message);
         }
     }
-    let (links, transport) = match (spec.transport, links) {
-        (None, _)
-            if let Some(field) = NEED_TRANSPORT.iter().find(|field| has_written(context, &path(field))) =>
+    network.connections = context.settings(PATH, &spec.keys)?;
+    if spec.congestion.transport.is_none() {
+        let keys = TransportKeys::table().names.iter().chain(&["class_loss", "clients"]);
+        if let Some(field) =
+            keys.filter(|field| **field != "transport").find(|field| has_written(context, &path(field)))
         {
             let error =
                 context.error(&path(field), format!("`{field}` has no effect without congestion control"));
             return Err(error.help(format!("add `transport: Quic`, or remove `{field}`")));
         }
-        (None, LinksSpec::Fifo) => (LinkDiscipline::Fifo, None),
-        (None, LinksSpec::FairShare) => (LinkDiscipline::FairShare, None),
-        (None, LinksSpec::MaxMin) => (LinkDiscipline::MaxMin, None),
-        (Some(_), LinksSpec::Fifo | LinksSpec::FairShare) => {
-            let problem = format!("congestion control does not work with `network.links: {links:?}`");
-            return Err(context.error(&path("transport"), problem).help("set `network.links` to `MaxMin`"));
-        }
-        (Some(_), _) if spec.slow_start.is_some() => {
-            let error = context.error(&path("slow_start"), "`transport` has its own slow start");
-            return Err(error.help("remove `slow_start`; `transport: Tcp` restarts after idle time"));
-        }
-        (Some(stack), _) => (LinkDiscipline::MaxMin, Some(transport(context, network, stack, &spec, nodes)?)),
-    };
-    let share = |field: &str, value: Option<Real>, most: u64| match value {
-        None => Ok(0),
-        Some(value) => context.between(&path(field), value.0, (0, most), Real),
-    };
-    let window = |window: Size| context.between(&path("window"), window.0, (1_000, 1_000_000_000), Size);
-    let idle = |idle: Duration| {
-        context.between(&path("slow_start"), idle.0, (1_000_000, 3_600_000_000_000), duration)
-    };
-    let connections = ConnectionsPlan {
-        window_bytes: spec.window.map(window).transpose()?.unwrap_or(0),
-        slow_start_ns: spec.slow_start.map(idle).transpose()?.unwrap_or(0),
-        loss_ppm: share("loss", spec.loss, LOSS_MAX_PPM)?,
-        headers_ppm: share("headers", spec.headers, 1_000_000)?,
-        background_bps: background(context, spec.background, network.bandwidth, nodes)?,
-    };
-    Ok((links, transport, connections))
+    } else if !network.links.shares_both_ends() {
+        let problem = format!("congestion control does not work with `network.links: {:?}`", network.links);
+        return Err(context.error(&path("transport"), problem).help("set `network.links` to `MaxMin`"));
+    } else if spec.keys.slow_start.is_some() {
+        let error = context.error(&path("slow_start"), "`transport` has its own slow start");
+        return Err(error.help("remove `slow_start`; `transport: Tcp` restarts after idle time"));
+    } else {
+        network.transport = Some(transport(context, network, &spec, nodes)?);
+    }
+    check_background(context, network, nodes)
 }
 
 fn transport(
     context: &Context<'_>,
-    network: &NetworkSpec,
-    stack: TransportSpec,
+    network: &NetworkModel,
     spec: &ConnectionsSpec,
     nodes: &NodesModel,
 ) -> Result<TransportPlan, ScenarioError> {
-    let stack = match stack {
-        TransportSpec::Quic => Stack::Quic,
-        TransportSpec::QuicGo => Stack::QuicGo,
-        TransportSpec::Tcp => Stack::Tcp,
-    };
-    let buffer_ns = spec.buffer.map_or(BUFFER_NS, |buffer| buffer.0);
-    let mut transport =
-        TransportPlan::new(stack, context.between(&path("buffer"), buffer_ns, BUFFER_RANGE_NS, duration)?);
-    transport.warm_bytes =
-        context.between(&path("warm"), spec.warm.map_or(0, |size| size.0), (0, 1_000_000_000), Size)?;
-    transport.is_cold = spec.cold == Some(true);
+    let mut transport: TransportPlan = context.settings(PATH, &spec.congestion)?;
     if transport.is_cold {
         if_written(context, &path("warm"), "connections start cold");
         transport.warm_bytes = 0;
     }
-    let validation_ns = spec.validation.map_or(0, |time| time.0);
-    transport.validation_ns_per_mb =
-        context.between(&path("validation"), validation_ns, (0, 10_000_000_000), duration)?;
-    if network.forward == Some(ForwardSpec::AfterExecution) {
+    if network.forward == ForwardRule::AfterExecution {
         if_written(context, &path("validation"), "blocks are forwarded after their execution");
         transport.validation_ns_per_mb = 0;
     }
-    transport.tcp_ppm =
-        context.between(&path("tcp"), spec.tcp.map_or(0, |share| share.0), (0, 1_000_000), Share)?;
-    if stack == Stack::Tcp {
+    if transport.stack == Stack::Tcp {
         if_written(context, &path("tcp"), "`transport` is TCP already");
         transport.tcp_ppm = 0;
     }
@@ -201,7 +119,7 @@ fn transport(
     for (name, loss) in spec.class_loss.iter().flatten() {
         let here = path(&format!("class_loss.{name}"));
         // `loss` is that of whole connections, so it includes the preset's loss at their two ends as far as it can.
-        let included_ppm = if context.written(&here) { 0 } else { spec.loss.map_or(0, |loss| loss.0 / 2) };
+        let included_ppm = if context.written(&here) { 0 } else { network.connections.loss_ppm / 2 };
         let loss_ppm =
             context.between(&here, loss.0, (0, LOSS_MAX_PPM), Real)?.saturating_sub(included_ppm) as u32;
         let Some(class) = nodes.hardware.iter().position(|(class, _)| class.name == *name) else {
@@ -246,21 +164,20 @@ fn clients(context: &Context<'_>, shares: &BTreeMap<String, u64>) -> Result<Clie
     Ok(ClientMix { go, rust, lighthouse })
 }
 
-/// The background traffic on every link, which must be below the slowest link's rate.
-fn background(
+/// Background traffic must be below the slowest link's rate.
+fn check_background(
     context: &Context<'_>,
-    value: Option<BitRate>,
-    factor: Option<Factor>,
+    network: &NetworkModel,
     nodes: &NodesModel,
-) -> Result<u64, ScenarioError> {
-    let Some(BitRate(background_bps)) = value else { return Ok(0) };
+) -> Result<(), ScenarioError> {
     // A preset's traffic takes at most half of a link, so files with slower links keep working.
     if !context.written("network.connections.background") {
-        return Ok(background_bps);
+        return Ok(());
     }
-    let factor = u128::from(factor.map_or(1_000_000, |factor| factor.0));
+    let (background_bps, factor) =
+        (network.connections.background_bps, u128::from(network.bandwidth_scale_ppm));
     let links = nodes.hardware.iter().map(|(class, _)| (class.up_bps.min(class.down_bps), &class.name));
-    let Some((slowest, name)) = links.min() else { return Ok(background_bps) };
+    let Some((slowest, name)) = links.min() else { return Ok(()) };
     let slowest = u64::try_from(u128::from(slowest) * factor / 1_000_000).unwrap_or(u64::MAX);
     let [all, link_rate] = [background_bps, slowest].map(BitRate);
     if background_bps >= slowest {
@@ -273,7 +190,7 @@ fn background(
         );
         context.warn("network.connections.background", message);
     }
-    Ok(background_bps)
+    Ok(())
 }
 
 /// The largest loss between two nodes, parts per million.
@@ -293,16 +210,7 @@ fn shares(mix: ClientMix) -> impl Iterator<Item = (&'static str, u32)> {
 }
 
 pub(super) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
-    let (connections, given) = (&network.connections, |value: u64, node: Node| (value > 0).then_some(node));
-    let group = Group::default()
-        .maybe("window", given(connections.window_bytes, quantity(Size(connections.window_bytes))))
-        .maybe("slow_start", given(connections.slow_start_ns, quantity(Duration(connections.slow_start_ns))))
-        .maybe("loss", given(connections.loss_ppm, real(connections.loss_ppm)))
-        .maybe("headers", given(connections.headers_ppm, real(connections.headers_ppm)))
-        .maybe(
-            "background",
-            given(connections.background_bps, quantity(BitRate(connections.background_bps))),
-        );
+    let (connections, group) = (&network.connections, Group::of(&network.connections));
     let Some(transport) = network.transport else {
         // Otherwise these would be the stand-ins for the default preset's transport.
         let is_ideal = *connections == ConnectionsPlan::default();
@@ -328,26 +236,10 @@ pub(super) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
     let clients: Vec<_> =
         shares(transport.clients).map(|(name, share)| (name.to_owned(), whole(share))).collect();
     group
-        .with("transport", choice(stack_name(transport.stack)))
-        .with("buffer", quantity(Duration(transport.buffer_ns)))
-        .maybe("warm", given(transport.warm_bytes, quantity(Size(transport.warm_bytes))))
+        .and(Some(transport.written()))
         .maybe("class_loss", (!losses.is_empty()).then(|| names(losses.into_iter())))
         .maybe("clients", (!clients.is_empty()).then(|| names(clients.into_iter())))
-        .maybe(
-            "validation",
-            given(transport.validation_ns_per_mb, quantity(Duration(transport.validation_ns_per_mb))),
-        )
-        .maybe("tcp", given(transport.tcp_ppm, quantity(Share(transport.tcp_ppm))))
-        .with("cold", flag(transport.is_cold))
         .node()
-}
-
-fn stack_name(stack: Stack) -> &'static str {
-    match stack {
-        Stack::Quic => "Quic",
-        Stack::QuicGo => "QuicGo",
-        Stack::Tcp => "Tcp",
-    }
 }
 
 pub(super) fn described(network: &NetworkModel) -> String {
@@ -359,8 +251,8 @@ pub(super) fn described(network: &NetworkModel) -> String {
 
 fn described_transport(transport: &TransportPlan) -> String {
     let mut text = format!(
-        "; congestion control of {}, buffers of {}",
-        stack_name(transport.stack),
+        "; congestion control of {:?}, buffers of {}",
+        transport.stack,
         Duration(transport.buffer_ns)
     );
     if transport.is_cold {

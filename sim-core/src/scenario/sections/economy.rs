@@ -30,7 +30,7 @@ use crate::scenario::units::{Duration, Factor, Price, Real, Share, TxRate};
 use crate::scenario::warnings::{has_written, if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, flag, list, names, quantity, real, text, whole};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use std::collections::BTreeMap;
 
 /// The maximum number of venues: every RPC node gets the quotes of each.
@@ -42,7 +42,7 @@ const GWEI: u64 = 1_000_000_000;
 const SECOND_NS: u64 = 1_000_000_000;
 
 /// Users, liquidity and bridges that several rollups share. Every rollup of a fleet without a `demand` is a venue of it.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct EconomySpec {
     /// The actions that users consider, with the fields of `Users`; those that are worth their cost become transactions. Default: 100
@@ -86,7 +86,7 @@ pub struct EconomySpec {
 }
 
 /// A log-normal amount of ether.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AmountSpec {
     /// The median. Allowed: 0 to 1 eth; above 0 for `value`.
@@ -96,7 +96,7 @@ pub struct AmountSpec {
 }
 
 /// The L1's place in the economy.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct L1VenueSpec {
     /// The share of all users whose funds are on it at first. If the fleets' shares add up to 100 %, they divide the rest.
@@ -111,7 +111,7 @@ pub struct L1VenueSpec {
 }
 
 /// The market that all venues share.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct EconomyMarketSpec {
     /// Value in ether of one token's reserve in a pool that holds all liquidity. Allowed: 0.001 to 100,000,000. Default: 100000.
@@ -135,7 +135,7 @@ pub struct EconomyMarketSpec {
 }
 
 /// Whether the slow variables are solved for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum EquilibriumSpec {
     /// They are not.
@@ -165,7 +165,7 @@ pub enum EquilibriumSpec {
 }
 
 /// A fleet's place in the economy. The fleet's `shares` divide users and liquidity among its rollups.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct VenueSpec {
     /// The share of all users whose funds are on the fleet at first. Default: what the others leave, equally for each rollup.
@@ -286,8 +286,8 @@ pub(in crate::scenario) fn prepare_l1(
     }
     if let Some(WorkloadSpec::Users(preset)) = main.workload.replace(WorkloadSpec::Users(Box::default())) {
         let demand = spec.demand.get_or_insert_default();
-        (demand.delivery, demand.bundle) =
-            (demand.delivery.take().or(preset.delivery), demand.bundle.or(preset.bundle));
+        (demand.keys.delivery, demand.keys.bundle) =
+            (demand.keys.delivery.take().or(preset.keys.delivery), demand.keys.bundle.or(preset.keys.bundle));
     }
     Ok(())
 }
@@ -515,7 +515,7 @@ fn demand(
     let [value, waiting] = amounts(keys, [spec.value, spec.waiting], defaults)?;
     let mix = classes::partial_mix(&Section { context, section: "economy.demand" }, all.mix.as_ref(), &all)?;
     let plain = ClassModel::plain(
-        all.rate.map_or(if further.is_empty() { 100_000 } else { 0 }, |rate| rate.0),
+        all.keys.rate.map_or(if further.is_empty() { 100_000 } else { 0 }, |rate| rate.0),
         mix,
         value,
         waiting,
@@ -528,16 +528,16 @@ fn demand(
             Some(classes::blend(further.iter().chain((plain.rate_milli_tps > 0).then_some(&plain)), rate));
     }
     if all.mix.as_ref().and_then(|mix| mix.get("swap")).is_some_and(|weight| *weight > 0) {
-        let TradeSpec { median, p90 } = all.trade.unwrap_or_default();
-        all.trade =
+        let TradeSpec { median, p90 } = all.keys.trade.clone().unwrap_or_default();
+        all.keys.trade =
             Some(TradeSpec { median: median.or(Some(Real(1))), p90: p90.or(Some(Factor(5_000_000))) });
     }
-    all.rate = Some(TxRate(rate));
-    all.accounts.get_or_insert(2_000);
-    all.instances.get_or_insert(4);
+    all.keys.rate = Some(TxRate(rate));
+    all.keys.accounts.get_or_insert(2_000);
+    all.keys.instances.get_or_insert(4);
     // Users have decided by the quote, so their maximum fee should not limit them.
-    all.max_fee.get_or_insert(Price(10_000 * GWEI));
-    all.max_fee_p90.get_or_insert(Factor(WHOLE_PPM));
+    all.keys.max_fee.get_or_insert(Price(10_000 * GWEI));
+    all.keys.max_fee_p90.get_or_insert(Factor(WHOLE_PPM));
     let demand = workload::users(context, "economy.demand", &all)?;
     if demand.trade.is_some() && demand.instances == 1 {
         return Err(context.error(

@@ -1,95 +1,35 @@
 //! `execution`: the keys, and how they are resolved, written back, described and warned about.
 
-use super::state::{self, DiskSpec, StateSpec};
-use crate::execution::params::{CACHED_PPM, CLIENT_CACHED_PPM};
+use super::state;
+use crate::execution::params::{CLIENT_CACHED_PPM, ExecutionKeys};
 use crate::execution::profile::{
     always_waits, follows_trie, has_fixed_cost, is_client, latest, latest_per_key,
 };
-use crate::execution::state_model::KEY_BYTES;
+use crate::execution::state_model::{KEY_BYTES, StateKeys};
+use crate::keys::{Declared, Keys, Settings, below};
 use crate::net::hosts::HostRule;
 use crate::scenario::error::ScenarioError;
-use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, FleetModel, Model, NodesModel};
 use crate::scenario::plan::{
-    Algorithm, Change, ClientPlan, ConflictRule, CostProfile, ExecutionPlan, Pipeline, Root, RunPlan,
-    SlotsPlan, StateModel, WorkloadPlan,
+    Algorithm, Change, ClientPlan, CostProfile, ExecutionPlan, Pipeline, RunPlan, SlotsPlan, StateModel,
+    WorkloadPlan,
 };
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
-use crate::scenario::units::{Factor, Real};
+use crate::scenario::units::Factor;
 use crate::scenario::warnings::{Subject, if_minor, if_written};
-use crate::scenario::written::group::{Group, choice, quantity, real, text, whole};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use crate::scenario::written::group::{Group, text};
 
 /// How blocks are executed, in simulated time.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ExecutionSpec {
-    /// Scheduling algorithm replayed on the virtual cores.
-    pub algorithm: Option<AlgorithmSpec>,
-    /// Cores used on every node; `Serial` executes on one of them, and a client profile recovers senders and reads trie
-    /// nodes on the others. Allowed: 1 to 1024. Default: as many as the node's hardware
-    /// class has.
-    pub cores: Option<u64>,
-    /// Multiplier for every node's execution speed. Allowed: 0.001 to 1000.
-    pub speed: Option<Factor>,
-    /// When execution happens relative to consensus.
-    pub pipeline: Option<PipelineSpec>,
+    #[key(flatten)]
+    pub(in crate::scenario) keys: ExecutionKeys,
     /// The cost model, which gives the CPU time per unit of each class of work: the name of a cost profile (see `list`), or
     /// a file such as "my-profile.ron" next to the scenario.
     pub profile: Option<String>,
-    /// Cache hit rate: the share of the keys accessed by blocks that is in memory; the upper trie still follows `state.cache`. Allowed: 0 to 1. Default: it follows from
-    /// `state`. Under a client profile that charges per key, such as "geth-2026": 0.95 (fitted), or 0 for `Fill` of transfers, storage
-    /// accesses or `Worst`; under other profiles with costs for cached state, 0.75.
-    pub cached: Option<Real>,
-    /// Multiplier for the speed of the EVM only, excluding disk reads and the state root computation. Allowed: 0.001
-    /// to 1000. Default: 1.
-    pub evm: Option<Factor>,
-    /// Multiplier for the speed of WASM programs. Allowed: 0.001 to 1000. Default: 1, native speed.
-    pub wasm: Option<Factor>,
-    /// Number of concurrent prefetch reads, issued ahead of the transactions that need them. Applies to reads that wait for a
-    /// disk. Allowed: 1 to 1024. Default: none; state is read on demand, or as a profile that follows the trie says.
-    pub prefetch: Option<u64>,
-    /// Number of touched keys whose trie paths are read concurrently during the state root computation. Applies to uncached
-    /// state with client profiles and those that follow the trie. Allowed: 1 to 1024. Default: the number of a profile that
-    /// follows the trie, which a smaller one lowers; otherwise each core of the root reads one at a time.
-    pub root_batch: Option<u64>,
-    /// The size of the state and of its cache, for a profile that follows the trie, as those of all presets do.
-    pub state: StateSpec,
-    /// The disk that holds the state, for such a profile.
-    pub disk: DiskSpec,
-    /// How the state root is computed, for such a profile. Default: as the profile says; `Parallel` in "trie-2026".
-    pub root: Option<Root>,
-    /// Which changes of a balance are conflicts under `BlockStm`. Default: Commuting.
-    pub conflicts: Option<ConflictRule>,
-}
-
-/// Scheduling algorithm of a block's transactions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum AlgorithmSpec {
-    /// Transactions are executed sequentially.
-    Serial,
-    /// Block-STM: optimistic parallel execution with multi-version memory, validation and re-execution.
-    BlockStm,
-    /// Parallel execution with a block-level access list (BAL, EIP-7928), which records all state accessed and all values
-    /// written, so no transaction waits for another.
-    AccessList,
-}
-
-/// When execution happens relative to consensus.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum PipelineSpec {
-    /// The proposer executes before proposing, everyone else before voting (Ethereum).
-    BeforeVoting,
-    /// The proposer executes before proposing; other nodes execute after voting, and must finish before the next block.
-    AfterVoting,
-    /// Deferred execution: nodes vote without executing, and a block contains the state root of an earlier block (Monad).
-    Deferred {
-        /// Number of blocks by which the state root lags. Allowed: 1 to 16, and fewer than the run has. Default: 3.
-        #[serde(default)]
-        blocks: Option<u64>,
-    },
+    #[key(flatten)]
+    pub(in crate::scenario) state: StateKeys,
 }
 
 pub(super) fn resolve(
@@ -101,53 +41,14 @@ pub(super) fn resolve(
     let name = context.given("execution.profile", spec.profile.as_ref())?;
     let profile =
         context.library.cost_profile(name).map_err(|m| context.missing("execution.profile", name, m))?;
-    let usual_ppm = match workload {
-        WorkloadPlan::Fill(kind) if kind.is_cold() => 0,
-        _ if nodes.run_clients(&profile) => CLIENT_CACHED_PPM,
-        _ => CACHED_PPM,
-    };
-    let cached_ppm = spec.cached.map_or(usual_ppm, |share| share.0);
-    let speed = context.given("execution.speed", spec.speed)?;
-    let cores = match spec.cores {
-        Some(n) => Some(context.count_u32("execution.cores", Some(n), limits::CORES.0, limits::CORES.1)?),
-        None => None,
-    };
-    Ok(ExecutionPlan {
-        algorithm: match context.given("execution.algorithm", spec.algorithm)? {
-            AlgorithmSpec::Serial => Algorithm::Serial,
-            AlgorithmSpec::BlockStm => Algorithm::BlockStm,
-            AlgorithmSpec::AccessList => Algorithm::AccessList,
-        },
-        cores,
-        speed_ppm: context.between("execution.speed", speed.0, limits::SCALE_PPM, Factor)?,
-        pipeline: pipeline(
-            context,
-            "execution.pipeline.blocks",
-            context.given("execution.pipeline", spec.pipeline)?,
-        )?,
-        profile,
-        cached_ppm: context.between("execution.cached", cached_ppm, (0, 1_000_000), Real)?,
-        evm_ppm: context.between(
-            "execution.evm",
-            spec.evm.map_or(1_000_000, |factor| factor.0),
-            limits::SCALE_PPM,
-            Factor,
-        )?,
-        wasm_ppm: context.between(
-            "execution.wasm",
-            spec.wasm.map_or(1_000_000, |factor| factor.0),
-            limits::SCALE_PPM,
-            Factor,
-        )?,
-        prefetch: match spec.prefetch {
-            Some(reads) => Some(context.count_u32("execution.prefetch", Some(reads), 1, 1_024)?),
-            None => None,
-        },
-        root_batch: match spec.root_batch {
-            Some(keys) => Some(context.count_u32("execution.root_batch", Some(keys), 1, 1_024)?),
-            None => None,
-        },
-    })
+    let mut execution: ExecutionPlan = context.settings("execution", &spec.keys)?;
+    match workload {
+        _ if spec.keys.cached.is_some() => {}
+        WorkloadPlan::Fill(kind) if kind.is_cold() => execution.cached_ppm = 0,
+        _ if nodes.run_clients(&profile) => execution.cached_ppm = CLIENT_CACHED_PPM,
+        _ => {}
+    }
+    Ok(ExecutionPlan { profile, ..execution })
 }
 
 /// Whether blocks can be executed when the scenario wants them to be.
@@ -206,50 +107,8 @@ pub(in crate::scenario) fn check(
     Ok(())
 }
 
-/// When blocks are executed; `path` is that of the number of blocks.
-pub(in crate::scenario) fn pipeline(
-    context: &Context<'_>,
-    path: &str,
-    spec: PipelineSpec,
-) -> Result<Pipeline, ScenarioError> {
-    Ok(match spec {
-        PipelineSpec::BeforeVoting => Pipeline::BeforeVoting,
-        PipelineSpec::AfterVoting => Pipeline::AfterVoting,
-        PipelineSpec::Deferred { blocks } => {
-            Pipeline::Deferred { blocks: context.count_u32(path, Some(blocks.unwrap_or(3)), 1, 16)? }
-        }
-    })
-}
-
-pub(super) fn written_pipeline(pipeline: Pipeline) -> Node {
-    match pipeline {
-        Pipeline::BeforeVoting => choice("BeforeVoting"),
-        Pipeline::AfterVoting => choice("AfterVoting"),
-        Pipeline::Deferred { blocks } => Group::default().with("blocks", whole(blocks)).choice("Deferred"),
-    }
-}
-
 pub(in crate::scenario) fn written(execution: &ExecutionPlan, state: &StateModel) -> Node {
-    let group = Group::default()
-        .with("algorithm", algorithm_choice(execution.algorithm))
-        .maybe("cores", execution.cores.map(whole))
-        .with("speed", quantity(Factor(execution.speed_ppm)))
-        .with("pipeline", written_pipeline(execution.pipeline))
-        .with("profile", text(&execution.profile.name))
-        .with("cached", real(execution.cached_ppm))
-        .with("evm", quantity(Factor(execution.evm_ppm)))
-        .with("wasm", quantity(Factor(execution.wasm_ppm)))
-        .maybe("prefetch", execution.prefetch.map(whole))
-        .maybe("root_batch", execution.root_batch.map(whole));
-    state::written(group, state, &StateModel::default()).node()
-}
-
-pub(super) fn algorithm_choice(algorithm: Algorithm) -> Node {
-    choice(match algorithm {
-        Algorithm::Serial => "Serial",
-        Algorithm::BlockStm => "BlockStm",
-        Algorithm::AccessList => "AccessList",
-    })
+    Group::of(execution).with("profile", text(&execution.profile.name)).and(Some(state.written())).node()
 }
 
 pub(in crate::scenario) fn described(model: &Model, chain: &ChainModel) -> String {
@@ -284,21 +143,10 @@ pub(in crate::scenario) fn described(model: &Model, chain: &ChainModel) -> Strin
 }
 
 /// The keys that decide how long transactions take.
-pub(super) const COST_KEYS: [&str; 13] = [
-    "execution.algorithm",
-    "execution.cores",
-    "execution.speed",
-    "execution.profile",
-    "execution.cached",
-    "execution.evm",
-    "execution.wasm",
-    "execution.prefetch",
-    "execution.root_batch",
-    "execution.state",
-    "execution.disk",
-    "execution.root",
-    "execution.conflicts",
-];
+pub(super) fn cost_keys() -> impl Iterator<Item = String> {
+    let names = ExecutionSpec::table().names.iter();
+    names.filter(|name| **name != "pipeline").map(|name| below("execution", name))
+}
 
 /// Warns about the keys of a chain whose blocks have no transaction to execute. Clients still have a fixed cost for every block.
 pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, why: &str) {
@@ -311,7 +159,8 @@ pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, 
         "execution.profile" => is_costly && executor.clients.is_empty(),
         _ => false,
     };
-    for key in COST_KEYS.into_iter().filter(|key| !is_needed(key)) {
+    for key in cost_keys().filter(|key| !is_needed(key)) {
+        let key = key.as_str();
         if key == "execution.profile" && context.written(key) {
             if_minor(
                 context,

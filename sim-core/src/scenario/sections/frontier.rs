@@ -2,31 +2,15 @@
 
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::frontier::read;
-use crate::scenario::model::frontier::{self, AXES, Capacity, Position};
+use crate::scenario::model::frontier::{self, AXES, Capacity, FrontierSpec, Position};
 use crate::scenario::model::{ChainModel, FrontierModel, FrontierRule};
 use crate::scenario::plan::{BlobPlan, WorkloadPlan};
 use crate::scenario::resolve::Context;
-use crate::scenario::tree::Node;
 use crate::scenario::units::{Factor, GasAmount, Share};
 use crate::scenario::warnings::if_minor;
-use crate::scenario::written::group::{Group, choice, quantity, text};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 const TABLE: &str = "chain.frontier.table";
 const RULE: &str = "chain.frontier.rule";
-
-/// The gas limits and blobs that validators sustain.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct FrontierSpec {
-    /// "mainnet", the `limits.csv` of `lightcone find chain.gas_limit`, or a table with the columns speed, bandwidth, blobs and gas_limit.
-    pub table: Option<String>,
-    /// Which limits move to the frontier. Default: Proportional.
-    pub rule: Option<FrontierRule>,
-    /// The share of the frontier that these limits use; the rest is a safety margin. Allowed: 0.1 % to 100 %. Default: "100 %".
-    pub share: Option<Share>,
-}
 
 /// Reads a frontier, and moves the limits to it.
 pub(super) fn resolve(
@@ -36,16 +20,11 @@ pub(super) fn resolve(
     gas_limit: &mut u64,
     blobs: Option<&mut BlobPlan>,
 ) -> Result<FrontierModel, ScenarioError> {
-    let name = context.given(TABLE, spec.table.as_ref())?;
+    let model: FrontierModel = context.settings("chain.frontier", spec)?;
+    let name = &model.table;
     let table = read(context.library, name).map_err(|missing| context.missing(TABLE, name, missing))?;
-    let share_ppm = spec.share.map_or(1_000_000, |share| share.0);
-    let model = FrontierModel {
-        table: name.clone(),
-        rule: spec.rule.unwrap_or_default(),
-        share_ppm: context.between("chain.frontier.share", share_ppm, (1_000, 1_000_000), Share)?,
-        curves: table.curves,
-        given: Capacity::new(*gas_limit, blobs.as_deref()),
-    };
+    let given = Capacity::new(*gas_limit, blobs.as_deref());
+    let model = FrontierModel { curves: table.curves, given, ..model };
     if blobs.is_none() && model.rule == FrontierRule::Blobs {
         return Err(context.error(RULE, "the chain has no blobs").help("set `chain.blobs`"));
     }
@@ -134,14 +113,6 @@ pub(super) fn warnings(context: &Context<'_>, chain: &ChainModel) {
 pub(super) fn shown_gas_limit(chain: &ChainModel) -> String {
     if chain.frontier_sets_gas() { frontier::rounded(chain.gas_limit) } else { GasAmount(chain.gas_limit) }
         .to_string()
-}
-
-pub(super) fn written(model: &FrontierModel) -> Node {
-    Group::default()
-        .with("table", text(&model.table))
-        .with("rule", choice(&format!("{:?}", model.rule)))
-        .with("share", quantity(Share(model.share_ppm)))
-        .node()
 }
 
 pub(super) fn described(chain: &ChainModel) -> Option<String> {

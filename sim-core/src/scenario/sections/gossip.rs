@@ -1,27 +1,30 @@
 //! `network.gossip` and `network.protocols`: the keys, and how they are resolved, written back, described and warned about.
 
+use crate::gossip::params::{
+    AnnounceKeys, ChunksKeys, CodedSpec, ColumnsKeys, CompactKeys, GossipsubSpec, PushingKeys,
+};
 use crate::kernel::math;
+use crate::keys::{Declared, Keys, Settings, below};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::estimate::contents::largest_block;
 use crate::scenario::estimate::parts::parted;
-use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::StakePlan;
 use crate::scenario::plan::{
-    AnnouncePlan, BuildingPlan, ChunksPlan, CodedPlan, ColumnsPlan, CompactPlan, ConsensusPlan, Delivery,
-    GossipPlan, GossipsubPlan, Pushing, Sampling, Topic, TopologyPlan, Unasked, WorkloadPlan,
+    AnnouncePlan, BuildingPlan, ChunksPlan, CodedPlan, ColumnsPlan, ConsensusPlan, Delivery, GossipPlan,
+    Sampling, Topic, TopologyPlan, Unasked, WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
-use crate::scenario::units::{Duration, Real, Size};
+use crate::scenario::units::{Real, Size};
 use crate::scenario::warnings::{has_written, if_minor, if_written, outages};
-use crate::scenario::written::group::{Group, choice, flag, names, quantity, real, whole, with};
+use crate::scenario::written::group::{Group, choice, flag, names, whole, with};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// Propagation protocols for individual topics. These and `network.gossip` share at most one set of `Gossipsub` parameters.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields, rename_all = "PascalCase")]
 pub struct ProtocolsSpec {
     /// Blocks, excluding payloads that are sent separately.
@@ -60,7 +63,7 @@ impl ProtocolsSpec {
 }
 
 /// The protocol that propagates messages between peers.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum GossipSpec {
     /// Push to every neighbour except the sender.
     Flood,
@@ -81,29 +84,19 @@ pub enum GossipSpec {
 }
 
 /// Parameters of `Announce`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct AnnounceSpec {
     /// Which neighbours are sent the full message without an announcement. Default: nobody.
     pub push: Option<PushSpec>,
-    /// A node asks another neighbour if the answer is not complete after this time. The first request stays open, so a
-    /// timeout shorter than a transfer costs up to one duplicate per neighbour. Allowed: 10 ms to 1 h. Default: "1 min".
-    pub timeout: Option<Duration>,
     /// Compact blocks: omit the transactions that receivers already have. Default: true if `sketch`, `lacking` or `missing`
     /// is set.
     pub compact: Option<bool>,
-    /// Size of the initial compact block message, as a share of the full block. Allowed: 0.0001 to 1. Default: 0.034 (18 of
-    /// 535 kB).
-    pub sketch: Option<Real>,
-    /// Probability that the receiver of a compact block has to request missing transactions. Allowed: 0 to 1. Default:
-    /// 0.13.
-    pub lacking: Option<Real>,
-    /// Size of the requested transactions, as a share of the block. Allowed: 0.0001 to 1. Default: 0.05.
-    pub missing: Option<Real>,
+    #[key(flatten)]
+    keys: AnnounceKeys,
 }
 
 /// Which neighbours are sent the full message without an announcement.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Keys)]
 pub enum PushSpec {
     /// No neighbours.
     Nobody,
@@ -114,25 +107,18 @@ pub enum PushSpec {
 }
 
 /// Parameters of `Chunks`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ChunksSpec {
-    /// Number of chunks. Small messages have fewer, so that a chunk is no smaller than a packet. Allowed: 2 to 4096.
-    /// Default: 64.
-    pub chunks: Option<u64>,
-    /// Number of chunks needed to reconstruct the message, with erasure coding. Allowed: 2 to chunks. Default: all.
-    pub needed: Option<u64>,
+    #[key(flatten)]
+    keys: ChunksKeys,
     /// The protocol that propagates chunks. Default: that of `network.gossip`, or Gossipsub.
     pub over: Option<OverSpec>,
-    /// Push each chunk to only this many mesh peers, less those known to have it. The others get an announcement and request
-    /// it from one peer at a time. It needs Gossipsub. Allowed: 0 to 255. Default: push to the whole mesh.
-    pub push: Option<u64>,
-    /// With `push`, a node requests a chunk from another peer after this time. Allowed: 10 ms to 1 min. Default: "200 ms".
-    pub timeout: Option<Duration>,
+    #[key(flatten)]
+    pushing: PushingKeys,
 }
 
 /// The protocol that propagates chunks or columns.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Keys)]
 pub enum OverSpec {
     /// The mesh of gossipsub, with the parameters that `network.gossip` gives it.
     Gossipsub,
@@ -141,74 +127,13 @@ pub enum OverSpec {
 }
 
 /// Parameters of `Columns`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ColumnsSpec {
-    /// Number of columns; any half of them can reconstruct the message. Allowed: 2 to 1024, even. Default: 128.
-    pub columns: Option<u64>,
-    /// Number of columns in each node's custody. A node with half of them has the whole message; with fewer, it only knows
-    /// that the data is available. Allowed: 1 to columns. Default: 8.
-    pub custody: Option<u64>,
+    #[key(flatten)]
+    keys: ColumnsKeys,
     /// The protocol that propagates columns among their custodians. Default: that of `network.gossip`, or Gossipsub.
     pub over: Option<OverSpec>,
 }
-
-/// Parameters of `Coded`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct CodedSpec {
-    /// Total size of the erasure-coded chunks, as a multiple of the message size. Allowed: 1 to 10. Default: 2.5.
-    pub redundancy: Option<Real>,
-    /// Whether nodes relay chunks in proportion to their stake instead of equally. Without `set`, each node's share of a
-    /// small message is rounded up to whole chunks, which adds redundancy. Default: false.
-    pub by_stake: Option<bool>,
-    /// Number of data chunks per erasure set. Each set has its own parity chunks and is decoded independently. Allowed: 1
-    /// to 1000. Default: the whole message is one set.
-    pub set: Option<u64>,
-    /// Chunk size. It is reduced so that chunks are equal and a small message has enough relays. A message that is one set
-    /// has no more chunks than there are nodes, or 256; beyond that, chunks grow. Allowed: 100 B to 10 MB. Default:
-    /// "1400 B".
-    pub part: Option<Size>,
-    /// Number of nodes to which a node forwards each chunk. Allowed: 1 to 10,000, less than `nodes.count`. Default: to all.
-    pub fan_out: Option<u64>,
-    /// Delay after which a node requests missing chunks from other nodes. Allowed: 10 ms to 1 min. Default: never.
-    pub repair: Option<Duration>,
-    /// Decoding time per megabyte. A node decodes one message at a time. Allowed: 0 to 10 s. Default: "4 ms", as in
-    /// the published benchmarks of the `raptorq` crate.
-    pub decode: Option<Duration>,
-}
-
-/// Parameters of gossipsub. Source of the defaults: the Ethereum consensus p2p specification.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct GossipsubSpec {
-    /// Desired mesh degree, D. Allowed: 1 to 255. Default: 8.
-    pub mesh: Option<u64>,
-    /// Lower bound of the mesh degree, D_low. Allowed: 1 to mesh. Default: 3/4 of mesh (6 of 8).
-    pub mesh_low: Option<u64>,
-    /// Upper bound of the mesh degree, D_high. Allowed: mesh to 255. Default: 3/2 of mesh (12 of 8).
-    pub mesh_high: Option<u64>,
-    /// Minimum number of non-mesh peers to which recent messages are announced at each heartbeat, D_lazy. A quarter of
-    /// these peers get them if that is more, and 0 turns announcements off. Allowed: 0 to 255. Default: 6.
-    pub lazy: Option<u64>,
-    /// Time between heartbeats. Allowed: 10 ms to 1 min. Default: "700 ms".
-    pub heartbeat: Option<Duration>,
-    /// Number of heartbeats for which a message is announced (mcache_gossip). Allowed: 1 to history_length. Default: 3.
-    pub history_gossip: Option<u64>,
-    /// Number of heartbeats for which a message can be requested (mcache_len). Allowed: 1 to 255. Default: 6.
-    pub history_length: Option<u64>,
-    /// Send IDONTWANT to mesh peers on receiving a message, to suppress duplicates (v1.2). Default: true.
-    pub idontwant: Option<bool>,
-    /// Minimum message size for sending IDONTWANT. Default: "1 KiB".
-    pub idontwant_threshold: Option<Size>,
-    /// The publisher pushes its own messages to all neighbours, not only to its mesh. For large messages this is slower,
-    /// because the copies share one uplink. Default: false.
-    pub flood_publish: Option<bool>,
-}
-
-const ONE: u64 = 1_000_000;
-/// Decoding a megabyte, ns. raptorq's README (`027dd4f`) has 2.1 to 2.3 Gbit/s for 100 to 2,000 symbols, on a Core i5-6600K.
-const DECODE_NS: u64 = 4_000_000;
 
 /// The protocol for all topics that have none of their own.
 pub(in crate::scenario) fn main(
@@ -321,66 +246,36 @@ impl ProtocolResolver<'_> {
             GossipSpec::Flood => Ok(GossipPlan::Flood),
             GossipSpec::Direct => Ok(GossipPlan::Direct),
             GossipSpec::Coded(coded) => self.coded(path, coded).map(GossipPlan::Coded),
-            GossipSpec::Gossipsub(gossipsub) => self.gossipsub(path, gossipsub).map(GossipPlan::Gossipsub),
-            GossipSpec::Announce(announce) => self.announce(path, announce).map(GossipPlan::Announce),
-            GossipSpec::Chunks(chunks_spec) => {
-                let chunks = self.count(path, "chunks", chunks_spec.chunks.unwrap_or(64), (2, 4_096))?;
-                let needed = chunks_spec.needed.unwrap_or(chunks.into());
-                let needed = self.count(path, "needed", needed, (2, chunks.into()))?;
-                let over = self.carrier(path, chunks_spec.over)?;
-                self.pushed(path, chunks_spec, ChunksPlan { chunks, needed, over })
+            GossipSpec::Gossipsub(gossipsub) => {
+                self.context.settings(path, gossipsub).map(GossipPlan::Gossipsub)
             }
-            GossipSpec::Columns(columns_spec) => {
-                let columns = self.count(path, "columns", columns_spec.columns.unwrap_or(128), (2, 1_024))?;
-                if columns % 2 == 1 {
-                    let problem = format!("{columns} columns cannot be halved; use an even number");
+            GossipSpec::Announce(announce) => self.announce(path, announce).map(GossipPlan::Announce),
+            GossipSpec::Chunks(chunks) => self.chunks(path, chunks),
+            GossipSpec::Columns(columns) => {
+                let layout: ColumnsPlan = self.context.settings(path, &columns.keys)?;
+                if layout.columns % 2 == 1 {
+                    let problem = format!("{} columns cannot be halved; use an even number", layout.columns);
                     return Err(self.context.error(&format!("{path}.columns"), problem));
                 }
-                let custody = columns_spec.custody.unwrap_or(8.min(columns.into()));
-                let custody = self.count(path, "custody", custody, (1, columns.into()))?;
-                let over = self.carrier(path, columns_spec.over)?;
-                Ok(GossipPlan::Columns(ColumnsPlan { columns, custody, over }))
+                Ok(GossipPlan::Columns(ColumnsPlan { over: self.carrier(path, columns.over)?, ..layout }))
             }
         }
     }
 
     /// Chunks that are pushed to all peers, or to few.
-    fn pushed(&self, path: &str, spec: &ChunksSpec, chunks: ChunksPlan) -> Result<GossipPlan, ScenarioError> {
-        let here = format!("{path}.timeout");
-        let Some(peers) = spec.push else {
-            if_written(self.context, &here, "without `push`, no chunk is requested from one peer at a time");
+    fn chunks(&self, path: &str, spec: &ChunksSpec) -> Result<GossipPlan, ScenarioError> {
+        let chunks =
+            ChunksPlan { over: self.carrier(path, spec.over)?, ..self.context.settings(path, &spec.keys)? };
+        if spec.pushing.push.is_none() {
+            let why = "without `push`, no chunk is requested from one peer at a time";
+            if_written(self.context, &format!("{path}.timeout"), why);
             return Ok(GossipPlan::Chunks(chunks));
-        };
+        }
         if chunks.over.mesh().is_none() {
             let error = self.context.error(&format!("{path}.push"), "`push` needs the mesh of gossipsub");
             return Err(error.help("set `over: Gossipsub`"));
         }
-        let timeout_ns = spec.timeout.map_or(200_000_000, |time| time.0);
-        let timeout_ns = self.context.between(&here, timeout_ns, (10_000_000, 60_000_000_000), duration)?;
-        let peers = self.count(path, "push", peers, (0, limits::MESH_MAX))?;
-        Ok(GossipPlan::Segments(chunks, Pushing { peers, timeout_ns }))
-    }
-
-    fn count(
-        &self,
-        path: &str,
-        field: &str,
-        value: u64,
-        (low, high): (u64, u64),
-    ) -> Result<u32, ScenarioError> {
-        self.context.count_u32(&format!("{path}.{field}"), Some(value), low, high)
-    }
-
-    fn share(
-        &self,
-        path: &str,
-        field: &str,
-        value: Option<Real>,
-        default_ppm: u64,
-        low: u64,
-    ) -> Result<u64, ScenarioError> {
-        let value = value.map_or(default_ppm, |value| value.0);
-        self.context.between(&format!("{path}.{field}"), value, (low, ONE), Real)
+        Ok(GossipPlan::Segments(chunks, self.context.settings(path, &spec.pushing)?))
     }
 
     /// The protocol that carries the parts of an item.
@@ -389,117 +284,40 @@ impl ProtocolResolver<'_> {
         let carrier = match (spec, main) {
             (Some(OverSpec::Flood), _) | (None, Some(GossipPlan::Flood)) => GossipPlan::Flood,
             (_, Some(main @ GossipPlan::Gossipsub(_))) => main.clone(),
-            _ => GossipPlan::Gossipsub(self.gossipsub(path, &GossipsubSpec::default())?),
+            _ => GossipPlan::Gossipsub(self.context.settings(path, &GossipsubSpec::default())?),
         };
         Ok(Box::new(carrier))
     }
 
     fn announce(&self, path: &str, spec: &AnnounceSpec) -> Result<AnnouncePlan, ScenarioError> {
-        let push = match spec.push.unwrap_or(PushSpec::Nobody) {
+        let mut announce: AnnouncePlan = self.context.settings(path, &spec.keys)?;
+        announce.push = match spec.push.unwrap_or(PushSpec::Nobody) {
             PushSpec::Nobody => Unasked::Chosen(0),
             PushSpec::SquareRoot => Unasked::SquareRoot,
-            PushSpec::Chosen(many) => {
-                Unasked::Chosen(self.count(path, "push", many, (0, limits::DEGREE_MAX))?)
-            }
+            PushSpec::Chosen(many) => Unasked::Chosen(self.context.count_u32(
+                &below(path, "push"),
+                Some(many),
+                0,
+                limits::DEGREE_MAX,
+            )?),
         };
-        let timeout_ns = spec.timeout.map_or(60_000_000_000, |time| time.0);
-        let bounds = (10_000_000, 3_600_000_000_000);
-        let timeout_ns = self.context.between(&format!("{path}.timeout"), timeout_ns, bounds, duration)?;
-        let detail = [spec.sketch, spec.lacking, spec.missing];
-        if spec.compact == Some(false) {
-            for field in ["sketch", "lacking", "missing"] {
-                if_written(
-                    self.context,
-                    &format!("{path}.{field}"),
-                    "blocks are not compact; set `compact: true`",
-                );
+        if !spec.compact.unwrap_or(spec.keys.compact != CompactKeys::default()) {
+            announce.compact = None;
+            for key in &CompactKeys::table().names {
+                if_written(self.context, &below(path, key), "blocks are not compact; set `compact: true`");
             }
         }
-        let compact = if spec.compact.unwrap_or(detail.iter().any(Option::is_some)) {
-            Some(CompactPlan {
-                sketch_ppm: self.share(path, "sketch", spec.sketch, 34_000, 100)?,
-                lacking_ppm: self.share(path, "lacking", spec.lacking, 130_000, 0)?,
-                missing_ppm: self.share(path, "missing", spec.missing, 50_000, 100)?,
-            })
-        } else {
-            None
-        };
-        Ok(AnnouncePlan { push, timeout_ns, compact })
+        Ok(announce)
     }
 
     fn coded(&self, path: &str, spec: &CodedSpec) -> Result<CodedPlan, ScenarioError> {
-        let time = |field: &str, value: Option<Duration>, low: u64, high: u64| match value {
-            None => Ok(0),
-            Some(value) => self.context.between(&format!("{path}.{field}"), value.0, (low, high), duration),
-        };
-        let redundancy = spec.redundancy.map_or(2_500_000, |r| r.0);
-        if redundancy < ONE {
-            let problem = format!(
-                "{} times the size is less than is needed to reconstruct a message",
-                Real(redundancy)
-            );
-            return Err(self.context.error(&format!("{path}.redundancy"), problem).help("1 to 10"));
+        if let Some(wide) = spec.fan_out.filter(|wide| *wide >= self.nodes) {
+            let (wide, nodes) = (thousands(wide), thousands(self.nodes));
+            let problem = format!("a node cannot send to {wide} others in a network of {nodes}");
+            let help = "use a smaller fan-out, as in Turbine, or omit it so that each relay sends to all nodes, as in Rotor";
+            return Err(self.context.error(&below(path, "fan_out"), problem).help(help));
         }
-        let here = format!("{path}.redundancy");
-        let redundancy_ppm = self.context.between(&here, redundancy, (ONE, 10 * ONE), Real)?;
-        let fan_out = match spec.fan_out {
-            Some(wide) if wide >= self.nodes => {
-                let problem = format!(
-                    "a node cannot send to {} others in a network of {}",
-                    thousands(wide),
-                    thousands(self.nodes)
-                );
-                let help = "use a smaller fan-out, as in Turbine, or omit it so that each relay sends to all nodes, as in Rotor";
-                return Err(self.context.error(&format!("{path}.fan_out"), problem).help(help));
-            }
-            wide => wide.map_or(Ok(0), |wide| self.count(path, "fan_out", wide, (1, 10_000)))?,
-        };
-        let part = spec.part.map_or(1_400, |size| size.0);
-        let set = spec.set.map_or(Ok(0), |set| self.count(path, "set", set, (1, 1_000)))?;
-        Ok(CodedPlan {
-            redundancy_ppm,
-            by_stake: spec.by_stake.unwrap_or(false),
-            set,
-            part_bytes: self.context.between(&format!("{path}.part"), part, (100, 10_000_000), Size)?,
-            fan_out,
-            repair_ns: time("repair", spec.repair, 10_000_000, 60_000_000_000)?,
-            decode_ns_a_mb: time("decode", spec.decode.or(Some(Duration(DECODE_NS))), 0, 10_000_000_000)?,
-        })
-    }
-
-    fn gossipsub(&self, path: &str, spec: &GossipsubSpec) -> Result<GossipsubPlan, ScenarioError> {
-        let context = self.context;
-        let field = |name: &str| format!("{path}.{name}");
-        let count = |name: &str, value: Option<u64>, default: u64, low: u64, high: u64| {
-            context.count_u32(&field(name), Some(value.unwrap_or(default)), low, high)
-        };
-        let max = limits::MESH_MAX;
-        let mesh = u64::from(count("mesh", spec.mesh, 8, 1, max)?);
-        let history = u64::from(count("history_length", spec.history_length, 6, 1, max)?);
-        let heartbeat = spec.heartbeat.map_or(700_000_000, |d| d.0);
-        let threshold = spec.idontwant_threshold.map_or(1 << 10, |s| s.0);
-        Ok(GossipsubPlan {
-            mesh: u32::try_from(mesh).unwrap_or(u32::MAX),
-            mesh_low: count("mesh_low", spec.mesh_low, (mesh * 3 / 4).max(1), 1, mesh)?,
-            mesh_high: count("mesh_high", spec.mesh_high, (mesh * 3).div_ceil(2).min(max), mesh, max)?,
-            lazy: count("lazy", spec.lazy, 6, 0, max)?,
-            heartbeat_ns: context.between(
-                &field("heartbeat"),
-                heartbeat,
-                (10_000_000, 60_000_000_000),
-                duration,
-            )?,
-            history_gossip: count("history_gossip", spec.history_gossip, 3.min(history), 1, history)?,
-            history_length: u32::try_from(history).unwrap_or(u32::MAX),
-            idontwant: spec.idontwant.unwrap_or(true),
-            idontwant_threshold_bytes: context.between(
-                &field("idontwant_threshold"),
-                threshold,
-                (0, limits::PAYLOAD_MAX_BYTES),
-                Size,
-            )?,
-            flood_publish: spec.flood_publish.unwrap_or(false),
-        })
+        self.context.settings(path, spec)
     }
 }
 
@@ -513,29 +331,12 @@ fn written_over(carrier: &GossipPlan) -> Node {
     choice(if *carrier == GossipPlan::Flood { "Flood" } else { "Gossipsub" })
 }
 
-fn written_chunks(chunks: &ChunksPlan) -> Group {
-    Group::default()
-        .with("chunks", whole(chunks.chunks))
-        .with("needed", whole(chunks.needed))
-        .with("over", written_over(&chunks.over))
-}
-
 pub(in crate::scenario) fn written(protocol: &GossipPlan) -> Node {
+    let of_chunks = |chunks: &ChunksPlan| Group::of(chunks).with("over", written_over(&chunks.over));
     match protocol {
         GossipPlan::Flood => choice("Flood"),
         GossipPlan::Direct => choice("Direct"),
-        GossipPlan::Coded(coded) => {
-            let given = |value: u64, node: Node| (value > 0).then_some(node);
-            Group::default()
-                .with("redundancy", real(coded.redundancy_ppm))
-                .with("by_stake", flag(coded.by_stake))
-                .maybe("set", given(coded.set.into(), whole(coded.set)))
-                .with("part", quantity(Size(coded.part_bytes)))
-                .maybe("fan_out", given(coded.fan_out.into(), whole(coded.fan_out)))
-                .maybe("repair", given(coded.repair_ns, quantity(Duration(coded.repair_ns))))
-                .with("decode", quantity(Duration(coded.decode_ns_a_mb)))
-                .choice("Coded")
-        }
+        GossipPlan::Coded(coded) => Group::of(coded).choice("Coded"),
         GossipPlan::External(extension) => crate::scenario::extensions::written(extension),
         GossipPlan::Announce(announce) => {
             let push = match announce.push {
@@ -543,40 +344,19 @@ pub(in crate::scenario) fn written(protocol: &GossipPlan) -> Node {
                 Unasked::Chosen(0) => choice("Nobody"),
                 Unasked::Chosen(many) => with("Chosen", whole(many)),
             };
-            let group =
-                Group::default().with("push", push).with("timeout", quantity(Duration(announce.timeout_ns)));
-            match &announce.compact {
-                None => group.with("compact", flag(false)),
-                Some(compact) => group
-                    .with("compact", flag(true))
-                    .with("sketch", real(compact.sketch_ppm))
-                    .with("lacking", real(compact.lacking_ppm))
-                    .with("missing", real(compact.missing_ppm)),
-            }
-            .choice("Announce")
+            Group::of(announce)
+                .with("push", push)
+                .with("compact", flag(announce.compact.is_some()))
+                .choice("Announce")
         }
-        GossipPlan::Chunks(chunks) => written_chunks(chunks).choice("Chunks"),
-        GossipPlan::Segments(chunks, pushing) => written_chunks(chunks)
-            .with("push", whole(pushing.peers))
-            .with("timeout", quantity(Duration(pushing.timeout_ns)))
-            .choice("Chunks"),
-        GossipPlan::Columns(layout) => Group::default()
-            .with("columns", whole(layout.columns))
-            .with("custody", whole(layout.custody))
-            .with("over", written_over(&layout.over))
-            .choice("Columns"),
-        GossipPlan::Gossipsub(gossipsub) => Group::default()
-            .with("mesh", whole(gossipsub.mesh))
-            .with("mesh_low", whole(gossipsub.mesh_low))
-            .with("mesh_high", whole(gossipsub.mesh_high))
-            .with("lazy", whole(gossipsub.lazy))
-            .with("heartbeat", quantity(Duration(gossipsub.heartbeat_ns)))
-            .with("history_gossip", whole(gossipsub.history_gossip))
-            .with("history_length", whole(gossipsub.history_length))
-            .with("idontwant", flag(gossipsub.idontwant))
-            .with("idontwant_threshold", quantity(Size(gossipsub.idontwant_threshold_bytes)))
-            .with("flood_publish", flag(gossipsub.flood_publish))
-            .choice("Gossipsub"),
+        GossipPlan::Chunks(chunks) => of_chunks(chunks).choice("Chunks"),
+        GossipPlan::Segments(chunks, pushing) => {
+            of_chunks(chunks).and(Some(pushing.written())).choice("Chunks")
+        }
+        GossipPlan::Columns(layout) => {
+            Group::of(layout).with("over", written_over(&layout.over)).choice("Columns")
+        }
+        GossipPlan::Gossipsub(gossipsub) => Group::of(gossipsub).choice("Gossipsub"),
     }
 }
 

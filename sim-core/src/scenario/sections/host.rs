@@ -2,82 +2,38 @@
 
 use super::interventions::{ScopeSpec, selector, written_scope};
 use crate::execution::profile::has_fixed_cost;
-use crate::net::hosts::{HostModel, HostRule};
+use crate::keys::{Declared, Keys, Settings};
+use crate::net::hosts::{HostChanges, HostKeys, HostModel, HostRule};
 use crate::net::params::Scope;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::WorkloadPlan;
 use crate::scenario::population::Population;
 use crate::scenario::resolve::Context;
-use crate::scenario::tree::{Node, Span, Value};
+use crate::scenario::tree::{Entry, Node, Span, Value};
 use crate::scenario::units::{Duration, Factor};
 use crate::scenario::warnings::{broadcasts, has_written, if_minor, if_written};
-use crate::scenario::written::group::{Group, quantity};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use crate::scenario::written::group::Group;
 use std::cell::LazyCell;
 
 /// How the nodes' machines depart from ideal ones: they pause, spend CPU time on messages, and execute at a speed that varies.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct HostSpec {
-    /// Median duration of a pause, in which a node takes no messages. Durations are log-normal. Allowed: 0 to `pause_every`.
-    /// Default: the preset's, or else "0 s".
-    pub pause: Option<Duration>,
-    /// Ratio of the p90 of `pause` to its median. Allowed: 1 to 100. Default: 6.
-    pub pause_p90: Option<Factor>,
-    /// A node pauses once in each such period, at a random time. Allowed: 1 ms to 1 h. Default: "200 ms".
-    pub pause_every: Option<Duration>,
-    /// The p90 of a log-normal factor with median 1 on the time of execution. It is drawn for each node and block, and anew for each
-    /// second of the block's work. Building a block of an L1 does not vary. Allowed: 1 to 10. Default: the preset's, or else 1.
-    pub execution_p90: Option<Factor>,
-    /// CPU time of a received message on the reference core, before the node uses or forwards it. Duplicates and control messages of
-    /// gossip are free. Allowed: 0 to 1 s. Default: "0 s".
-    pub per_message: Option<Duration>,
-    /// Further CPU time per MB of the message, for decoding, hashing and storing. Allowed: 0 to 1 min. Default: the preset's, unless
-    /// `network.connections.validation` is set; or else "0 s".
-    pub per_mb: Option<Duration>,
+    #[key(flatten)]
+    keys: HostKeys,
     /// Other values for some nodes, as in `[(of: Client("besu"), execution_p90: 3)]`. Entries apply in order, and override those of
-    /// the preset. `[]`, or another `execution_p90` for all nodes, removes the preset's. Default: none.
+    /// the preset. A key that an entry leaves out keeps its value. `[]`, or another `execution_p90` for all nodes, removes the preset's. Default: none.
     pub classes: Option<Vec<HostClassSpec>>,
 }
 
 /// Other values of `host` for some nodes. A key that is left out keeps its value.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct HostClassSpec {
     /// The nodes, selected as by `interventions.change.of`. Default: All.
     pub of: Option<ScopeSpec>,
-    /// As `host.pause`. Default: unchanged.
-    pub pause: Option<Duration>,
-    /// As `host.pause_p90`. Default: unchanged.
-    pub pause_p90: Option<Factor>,
-    /// As `host.pause_every`. Default: unchanged.
-    pub pause_every: Option<Duration>,
-    /// As `host.execution_p90`. Default: unchanged.
-    pub execution_p90: Option<Factor>,
-    /// As `host.per_message`. Default: unchanged.
-    pub per_message: Option<Duration>,
-    /// As `host.per_mb`. Default: unchanged.
-    pub per_mb: Option<Duration>,
+    #[key(flatten)]
+    keys: HostKeys,
 }
-
-const SECOND_NS: u64 = 1_000_000_000;
-
-/// A key's name and bounds, and how a value is written.
-type Key = (&'static str, (u64, u64), fn(u64) -> String);
-
-/// In the order of [`HostRule::values`].
-const KEYS: [Key; 6] = [
-    ("pause", (0, 3_600 * SECOND_NS), time),
-    ("pause_p90", (1_000_000, 100_000_000), factor),
-    ("pause_every", (1_000_000, 3_600 * SECOND_NS), time),
-    ("execution_p90", (1_000_000, 10_000_000), factor),
-    ("per_message", (0, SECOND_NS), time),
-    ("per_mb", (0, 60 * SECOND_NS), time),
-];
 
 fn time(ns: u64) -> String {
     Duration(ns).to_string()
@@ -87,31 +43,15 @@ fn factor(ppm: u64) -> String {
     Factor(ppm).to_string()
 }
 
-/// The numbers of a [`HostSpec`] or a [`HostClassSpec`].
-macro_rules! numbers {
-    ($spec:expr) => {
-        [
-            $spec.pause.map(|duration| duration.0),
-            $spec.pause_p90.map(|factor| factor.0),
-            $spec.pause_every.map(|duration| duration.0),
-            $spec.execution_p90.map(|factor| factor.0),
-            $spec.per_message.map(|duration| duration.0),
-            $spec.per_mb.map(|duration| duration.0),
-        ]
-    };
-}
-
-/// Checks the numbers at `path`, which change the rule `before`.
+/// Checks the keys at `path`, which change the rule `before`.
 fn checked(
     context: &Context<'_>,
     path: &str,
-    numbers: [Option<u64>; 6],
+    keys: &HostKeys,
     before: HostRule,
-) -> Result<HostRule<Option<u64>>, ScenarioError> {
-    for ((key, bounds, show), number) in KEYS.into_iter().zip(numbers) {
-        number.map(|number| context.between(&format!("{path}.{key}"), number, bounds, show)).transpose()?;
-    }
-    let (overrides, rule) = (HostRule::of(numbers), before.with(HostRule::of(numbers)));
+) -> Result<HostChanges, ScenarioError> {
+    let overrides: HostChanges = context.settings(path, keys)?;
+    let rule = before.with(overrides);
     if rule.pause_ns > rule.pause_every_ns {
         let key = if overrides.pause_ns.is_some() { "pause" } else { "pause_every" };
         let (pause, every) = (time(rule.pause_ns), time(rule.pause_every_ns));
@@ -129,7 +69,8 @@ fn checked(
 fn applicable(context: &Context<'_>, spec: &HostSpec, model: &Model) -> HostSpec {
     let mut spec = spec.clone();
     // Both are the cost of a block's bytes.
-    spec.per_mb
+    spec.keys
+        .per_mb
         .take_if(|_| context.written("network.connections.validation") && !context.written("host.per_mb"));
     let Some(classes) = spec.classes.as_mut().filter(|classes| !classes.is_empty()) else { return spec };
     let (mut inherited, written) = if context.written("host.classes") {
@@ -142,22 +83,21 @@ fn applicable(context: &Context<'_>, spec: &HostSpec, model: &Model) -> HostSpec
     };
     // The presets' classes set only this key.
     let varies_otherwise = context.mentioned("host.execution_p90")
-        && spec.execution_p90 != context.in_preset("host.execution_p90");
+        && spec.keys.execution_p90 != context.in_preset("host.execution_p90");
     let population = LazyCell::new(|| Population::of(model));
     inherited.retain(|class: &HostClassSpec| {
         let scope = class.of.as_ref().unwrap_or(&ScopeSpec::All);
         !varies_otherwise
-            && !written.iter().any(|later| later.of == class.of && later.execution_p90.is_some())
+            && !written.iter().any(|later| later.of == class.of && later.keys.execution_p90.is_some())
             && selector::resolve(context, "host.classes", scope, model, &population).is_ok()
     });
     // The scenario's value wins at nodes that both select, so it is given again after the preset's.
-    let varying = written.iter().filter(|class| class.execution_p90.is_some());
+    let varying = written.iter().filter(|class| class.keys.execution_p90.is_some());
     let overlaps =
         !inherited.is_empty() && varying.clone().any(|class| !matches!(class.of, Some(ScopeSpec::Client(_))));
     let again = varying.filter(|_| overlaps).map(|class| HostClassSpec {
         of: class.of.clone(),
-        execution_p90: class.execution_p90,
-        ..HostClassSpec::default()
+        keys: HostKeys { execution_p90: class.keys.execution_p90, ..HostKeys::default() },
     });
     *classes = written.iter().cloned().chain(inherited).chain(again).collect();
     spec
@@ -170,7 +110,7 @@ pub(in crate::scenario) fn resolve(
     model: &Model,
 ) -> Result<HostModel, ScenarioError> {
     let spec = &applicable(context, spec, model);
-    let all = HostRule::default().with(checked(context, "host", numbers!(spec), HostRule::default())?);
+    let all = HostRule::default().with(checked(context, "host", &spec.keys, HostRule::default())?);
     let specs = spec.classes.as_deref().unwrap_or_default();
     context.at_most("host.classes", specs.len(), 64, "classes")?;
     let population = LazyCell::new(|| Population::of(model));
@@ -178,15 +118,15 @@ pub(in crate::scenario) fn resolve(
         let path = format!("host.classes.{at}");
         let (of_path, scope) = (format!("{path}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
         let selected = selector::resolve(context, &of_path, scope, model, &population)?;
-        let rule = checked(context, &path, numbers!(spec), all)?;
-        if rule.values().iter().all(Option::is_none) {
+        let rule = checked(context, &path, &spec.keys, all)?;
+        if rule == HostChanges::default() {
             if_written(context, &path, "it changes no value");
         } else if !has_written(context, &path) {
             // A small network may have no node with one of the preset's clients.
         } else if !population.select(selected).contains(&true) {
             // `--set` writes a single key into a class of the preset.
-            let mut places =
-                std::iter::once(path.clone()).chain(KEYS.map(|(key, ..)| format!("{path}.{key}")));
+            let mut places = std::iter::once(path.clone())
+                .chain(HostKeys::table().names.iter().map(|key| format!("{path}.{key}")));
             let place = places.find(|candidate| context.written(candidate)).unwrap_or(of_path);
             context.warn(&place, format!("{} selects no node", written_scope(selected, model).to_ron()));
         } else if let Some(message) = population.inexact(selected, model) {
@@ -215,7 +155,7 @@ fn report_unshared(context: &Context<'_>, host: &HostModel) {
 
 pub(in crate::scenario) fn warnings(context: &Context<'_>, model: &Model) {
     let classes = model.host.classes.iter().enumerate().map(|(at, (_, rule))| {
-        let only_varies = rule.execution_p90_ppm.is_some() && rule.values().iter().flatten().count() == 1;
+        let only_varies = rule.execution_p90_ppm.is_some() && rule.written().entries().len() == 1;
         (format!("host.classes.{at}"), only_varies)
     });
     let takes_no_time = |chain: &ChainModel| {
@@ -282,7 +222,7 @@ fn report_overridden(context: &Context<'_>, host: &HostModel) {
         for (at, (_, rule)) in
             later.filter(|(_, (later_scope, _))| [Scope::All, earlier_scope].contains(later_scope))
         {
-            for ((key, ..), _) in KEYS.into_iter().zip(rule.values()).filter(|(_, value)| value.is_some()) {
+            for Entry { key, .. } in rule.written().entries() {
                 if_written(context, &format!("{path}.{key}"), &format!("`host.classes.{at}` overrides it"));
             }
         }
@@ -294,20 +234,14 @@ pub(in crate::scenario) fn written(model: &Model) -> Node {
     if model.host == HostModel::default() {
         return Node::new(Value::Null, Span::default());
     }
-    let with = |group: Group, numbers: [Option<u64>; 6]| {
-        let keys = KEYS.into_iter().zip(numbers);
-        keys.fold(group, |group, ((key, _, show), number)| {
-            group.maybe(key, number.map(|number| quantity(show(number))))
-        })
-    };
-    let classes = model.host.classes.iter();
-    let classes = classes.map(|(scope, rule)| {
-        with(Group::default().with("of", written_scope(*scope, model)), rule.values()).node()
+    let classes = model.host.classes.iter().map(|(scope, rule)| {
+        Group::default().with("of", written_scope(*scope, model)).and(Some(rule.written())).node()
     });
-    let (all, ideal) = (model.host.all.values(), HostRule::default().values());
-    let is_needed =
-        |at: usize| all[at] != ideal[at] || ["pause", "execution_p90", "per_mb"].contains(&KEYS[at].0);
-    let all = with(Group::default(), std::array::from_fn(|at| is_needed(at).then_some(all[at])));
+    let (all, ideal) = (model.host.all, HostRule::default());
+    let all = Group::of(&HostChanges::from(all))
+        .only_if("pause_p90", all.pause_p90_ppm != ideal.pause_p90_ppm)
+        .only_if("pause_every", all.pause_every_ns != ideal.pause_every_ns)
+        .only_if("per_message", all.per_message_ns != ideal.per_message_ns);
     all.listed("classes", classes.collect()).node()
 }
 

@@ -3,15 +3,17 @@
 mod faults;
 pub(super) mod selector;
 
+pub use faults::BehaviourSpec;
 pub(in crate::scenario) use faults::contradiction;
-pub use faults::{BehaviourSpec, TimesSpec};
 pub(in crate::scenario) use selector::written_scope;
 pub use selector::{ScopeSpec, SelectorSpec};
 
-use super::execution;
-use super::execution::{AlgorithmSpec, PipelineSpec, algorithm_choice, is_parallel};
+use super::execution::is_parallel;
+use crate::execution::params::PipelineSpec;
 use crate::kernel::cold_sort::ColdSort;
+use crate::keys::Settings;
 use crate::net::selection::Role;
+use crate::scenario::churn::TimesSpec;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::intervention::with_deadlines;
 use crate::scenario::library::series::{self, Series};
@@ -25,12 +27,12 @@ use crate::scenario::units::{Duration, Factor, GasAmount};
 use crate::scenario::warnings::{WarningKind, if_written, outages};
 use crate::scenario::written::group::{Group, choice, quantity, whole, with};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 /// A timed change during the run.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InterventionSpec {
     /// Time from the start of the run. The change precedes all other events at that instant, and has no effect after the
@@ -41,7 +43,7 @@ pub struct InterventionSpec {
 }
 
 /// What an intervention changes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum ChangeSpec {
     /// Changes upload and download bandwidth. Transfers in progress continue at the new rate, and queued messages keep
@@ -62,7 +64,7 @@ pub enum ChangeSpec {
     /// Cores used on every node, for blocks whose execution begins from then on. Allowed: 1 to 1024.
     Cores(u64),
     /// Scheduling algorithm, Serial or BlockStm, for blocks whose execution begins from then on.
-    Algorithm(AlgorithmSpec),
+    Algorithm(Algorithm),
     /// Gas limit of blocks built after the change. Allowed: 21000 gas to 1000 Ggas.
     GasLimit(GasAmount),
     /// A factor on the users' rate, for arrivals from then on. Allowed: 0.001 to 1000.
@@ -109,10 +111,10 @@ pub enum ChangeSpec {
         of: Option<ScopeSpec>,
         /// How long a node stays online, as in `Exponential("10 min")`. Default: Forever.
         #[serde(default)]
-        online: TimesSpec,
+        online: Option<TimesSpec>,
         /// How long a node stays offline. Default: Forever, which needs the default of `online`.
         #[serde(default)]
-        offline: TimesSpec,
+        offline: Option<TimesSpec>,
     },
 }
 
@@ -129,7 +131,7 @@ enum NodeChangeSpec {
     /// The cores that they use. Allowed: 1 to 1024.
     Cores(u64),
     /// Their scheduling algorithm.
-    Algorithm(AlgorithmSpec),
+    Algorithm(Algorithm),
     /// A factor on the rate of the users whose RPC nodes they are. Allowed: 0.001 to 1000.
     Load(Factor),
     /// The gas limit of the blocks of the L1 that they propose. Allowed: 21000 gas to 1000 Ggas.
@@ -262,18 +264,16 @@ fn change(
         ChangeSpec::Cores(cores) => {
             Change::Cores { cores: context.count_u32(path, Some(*cores), limits::CORES.0, limits::CORES.1)? }
         }
-        ChangeSpec::Algorithm(AlgorithmSpec::Serial) => Change::Algorithm(Algorithm::Serial),
-        ChangeSpec::Algorithm(AlgorithmSpec::BlockStm) => Change::Algorithm(Algorithm::BlockStm),
-        ChangeSpec::Algorithm(AlgorithmSpec::AccessList) => {
+        ChangeSpec::Algorithm(algorithm) => {
             // The parts of a block are fixed at the start.
-            if model.chains.iter().any(|chain| !chain.has_access_lists()) {
+            if *algorithm == Algorithm::AccessList && !model.chains.iter().all(ChainModel::has_access_lists) {
                 let why = "blocks carry no access lists; set `execution.algorithm: AccessList`, and change to others from there";
                 return Err(context.error(path, why));
             }
-            Change::Algorithm(Algorithm::AccessList)
+            Change::Algorithm(*algorithm)
         }
         ChangeSpec::GasLimit(gas) => Change::GasLimit { gas: gas.0 },
-        ChangeSpec::Pipeline(pipeline) => Change::Pipeline(execution::pipeline(context, path, *pipeline)?),
+        ChangeSpec::Pipeline(pipeline) => Change::Pipeline(context.settings(path, pipeline)?),
         ChangeSpec::VotesBy(after) => Change::VotesBy { ns: after.0 },
         ChangeSpec::PayloadDue(after) => Change::PayloadDue { ns: after.0 },
         ChangeSpec::Load(factor) => Change::Load { factor_ppm: factor.0 },
@@ -291,7 +291,7 @@ fn change(
         }
         ChangeSpec::Churn { of: scope, online, offline } => Change::Churn {
             of: scope.as_ref().map_or(Ok(Scope::All), |scope| scope_in(scope, ".of"))?,
-            churn: faults::churn(context, path, [*online, *offline])?,
+            churn: faults::churn(context, path, online.as_ref(), offline.as_ref())?,
         },
         ChangeSpec::Only { of: scope, change: inner } => {
             let (affected, inner) = (
@@ -323,9 +323,9 @@ pub(in crate::scenario) fn written_change(change: &Change, model: &Model) -> Nod
         Change::Latency { factor_ppm } => factor("Latency", factor_ppm),
         Change::ExecutionSpeed { factor_ppm } => factor("ExecutionSpeed", factor_ppm),
         Change::Cores { cores } => with("Cores", whole(cores)),
-        Change::Algorithm(algorithm) => with("Algorithm", algorithm_choice(algorithm)),
+        Change::Algorithm(algorithm) => with("Algorithm", algorithm.written()),
         Change::GasLimit { gas } => with("GasLimit", quantity(GasAmount(gas))),
-        Change::Pipeline(pipeline) => with("Pipeline", execution::written_pipeline(pipeline)),
+        Change::Pipeline(pipeline) => with("Pipeline", pipeline.written()),
         Change::VotesBy { ns } => with("VotesBy", quantity(Duration(ns))),
         Change::PayloadDue { ns } => with("PayloadDue", quantity(Duration(ns))),
         Change::Load { factor_ppm } => factor("Load", factor_ppm),
@@ -334,9 +334,13 @@ pub(in crate::scenario) fn written_change(change: &Change, model: &Model) -> Nod
         Change::Partition { of: scope } => with("Partition", written_scope(scope)),
         Change::Heal => choice("Heal"),
         Change::Behave { of: scope, ref behaviour } => {
-            faults::written_behaviour(written_scope(scope), behaviour)
+            Group::default().with("of", written_scope(scope)).and(Some(behaviour.written())).choice("Behave")
         }
-        Change::Churn { of: scope, ref churn } => faults::written_churn(written_scope(scope), churn),
+        Change::Churn { of: scope, ref churn } => Group::default()
+            .with("of", written_scope(scope))
+            .with("online", churn.online.written())
+            .with("offline", churn.offline.written())
+            .choice("Churn"),
         Change::Only { of: scope, ref change } => Group::default()
             .with("of", written_scope(scope))
             .with("change", written_change(change, model))

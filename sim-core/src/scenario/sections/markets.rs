@@ -1,8 +1,8 @@
 //! `pools` and `market` of a fleet of rollups: the keys, and how they are resolved, written back, described and warned about.
 
 use super::rollups::{FleetSpec, Section};
-use super::workload;
 use crate::kernel::math;
+use crate::keys::Settings;
 use crate::rollup::liquidity::price::PricePlan;
 use crate::rollup::presets;
 use crate::scenario::error::ScenarioError;
@@ -17,10 +17,10 @@ use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Price, Real, Share};
 use crate::scenario::written::group::{Group, choice, quantity, real, text, whole};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// The type of automated market maker used by the fleet's pools.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum PoolsSpec {
     /// Constant product: liquidity at all prices.
@@ -36,7 +36,7 @@ pub enum PoolsSpec {
 }
 
 /// Reference prices and arbitrageurs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MarketSpec {
     /// Daily standard deviation of a token's log price. That of a pair is 1.41 times as large, because both tokens move.
@@ -66,7 +66,7 @@ pub struct MarketSpec {
 }
 
 /// Providers of liquidity.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ProvidersSpec {
     /// Number of providers, who own the liquidity in equal shares. Multiplied by the fleet's `count`, it must not exceed
@@ -81,7 +81,7 @@ pub struct ProvidersSpec {
 }
 
 /// Searchers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SearchersSpec {
     /// Number of searchers, each with its own node and a contract on every rollup. Multiplied by the fleet's `count`, it
@@ -111,7 +111,7 @@ impl Section<'_> {
             let problem = "nobody swaps: the mix has no `swap`";
             return Err(self.context.error(path, problem));
         }
-        let trade = demand.trade.unwrap_or(workload::TRADE);
+        let trade = demand.trade.unwrap_or_else(TradePlan::usual);
         demand.trade = Some(TradePlan { pools: PoolsPlan::concentrated(ppm as f64 / 1e6), ..trade });
         Ok(())
     }
@@ -134,7 +134,7 @@ impl Section<'_> {
             return fee
                 .map_or(Ok(None), |_| Err(self.context.error(path, "nobody swaps: the mix has no `swap`")));
         }
-        demand.trade = demand.trade.or(fee.map(|_| workload::TRADE));
+        demand.trade = demand.trade.or(fee.map(|_| TradePlan::usual()));
         Ok(points)
     }
 
@@ -203,7 +203,7 @@ impl Section<'_> {
         let (searchers, searching) = self.searchers(spec, market, demand, (count, nodes))?;
         let worth_milli_eth = self.worth(market)?;
         let (providers, providing) = self.providers(market, (count, nodes))?;
-        let trade = demand.trade.unwrap_or(workload::TRADE);
+        let trade = demand.trade.unwrap_or_else(TradePlan::usual);
         demand.trade = Some(TradePlan { arbitrageurs, searchers, providers, ..trade });
         Ok(Some(MarketPlan {
             price: PricePlan {
@@ -296,7 +296,7 @@ impl Section<'_> {
             );
             return Err(self.context.error(&self.path("demand.instances"), problem));
         }
-        let least = fleet.base_fee.map_or_else(
+        let least = fleet.rules.base_fee.map_or_else(
             || {
                 presets::named(fleet.preset.as_deref().unwrap_or("op-like"))
                     .map_or(0, |p| p.rules.base_fee_min_wei)

@@ -3,47 +3,34 @@
 use super::connections::{self, ConnectionsSpec};
 use super::gossip;
 use super::gossip::{GossipSpec, ProtocolsSpec};
+use crate::keys::{Keys, SpecOf};
 use crate::net::data;
 use crate::scenario::error::ScenarioError;
-use crate::scenario::library::{Latencies, duration};
+use crate::scenario::library::Latencies;
 use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
-use crate::scenario::plan::{
-    Change, ForwardRule, GossipPlan, JitterPlan, LatencyTable, LinkDiscipline, Topic, TopologyPlan,
-};
+use crate::scenario::plan::{Change, ForwardRule, GossipPlan, JitterPlan, LatencyTable, Topic, TopologyPlan};
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, Real, Share};
 use crate::scenario::warnings::{broadcasts, if_minor, if_written};
 use crate::scenario::written::group::{Group, choice, quantity, real, text, whole, with};
 use schemars::JsonSchema;
-use serde::de::{MapAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize, de};
-use std::fmt;
+use serde::de;
 
 /// The network model: latency, bandwidth, topology and gossip.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct NetworkSpec {
     /// Base latencies: a built-in table (see `list`), a file in the same format such as "mine.ron", measurements exported
     /// from a spreadsheet as RoundTrip("pings.csv") or OneWay("delays.csv"), or a factor such as "0.5x", which keeps the
     /// table and sets `network.latency_scale`.
-    #[serde(deserialize_with = "latency_text")]
-    #[schemars(with = "Option<LatencySpec>")]
-    pub latency: Option<String>,
-    /// Multiplier for every base latency in the table. Allowed: 0.001 to 1000.
-    pub latency_scale: Option<Factor>,
+    pub latency: Option<LatencySpec>,
     /// Random variation in latency.
     pub jitter: Option<JitterSpec>,
-    /// Multiplier for the upload and download bandwidth of every hardware class. Allowed: 0.001 to 1000.
-    pub bandwidth: Option<Factor>,
-    /// How messages share the access links.
-    pub links: Option<LinksSpec>,
+    #[key(flatten)]
+    keys: SpecOf<NetworkModel>,
     /// Whether messages of gossipsub and the blobpool that their receiver does not need are delivered. Default: `Simulated`.
     pub redundant: Option<RedundantSpec>,
-    /// An approximation that saves CPU time where many streams saturate links: their rates stay as they are while their sum is this
-    /// close to the link's bandwidth, above or below. It needs `links: MaxMin`. Allowed: 0 to 0.2. Default: 0.
-    pub sharing_tolerance: Option<Share>,
     /// Transport effects on top of bandwidth and latency: congestion control or a fixed window, packet loss, header
     /// overhead and the clients' networking libraries. Default: none.
     pub connections: Option<ConnectionsSpec>,
@@ -53,8 +40,6 @@ pub struct NetworkSpec {
     pub gossip: Option<GossipSpec>,
     /// Per-topic overrides of `gossip`. Default: none.
     pub protocols: Option<ProtocolsSpec>,
-    /// How a node validates a block before forwarding it.
-    pub forward: Option<ForwardSpec>,
 }
 
 /// Where base latencies come from.
@@ -70,65 +55,21 @@ pub enum LatencySpec {
     Table(String),
 }
 
-impl LatencySpec {
-    /// Parses the text of [`NetworkSpec::latency`].
-    pub fn read(text: &str) -> Self {
-        let within = |name: &str| {
-            let written = text.strip_prefix(name)?.strip_prefix('(')?.strip_suffix(')')?;
-            serde_json::from_str(written).ok()
-        };
-        let round_trip = within("RoundTrip").map(Self::RoundTrip);
-        round_trip
-            .or_else(|| within("OneWay").map(Self::OneWay))
-            .unwrap_or_else(|| Self::Table(text.to_owned()))
+text_or! { LatencySpec, "the name of a latency table in quotes, RoundTrip(\"pings.csv\") or OneWay(\"delays.csv\")",
+    fn visit_str<E: de::Error>(self, name: &str) -> Result<LatencySpec, E> {
+        Ok(LatencySpec::Table(name.to_owned()))
     }
-}
-
-/// As it is written in a scenario.
-impl fmt::Display for LatencySpec {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let quoted = |file: &String| serde_json::Value::from(file.as_str());
-        match self {
-            Self::RoundTrip(file) => write!(f, "RoundTrip({})", quoted(file)),
-            Self::OneWay(file) => write!(f, "OneWay({})", quoted(file)),
-            Self::Table(name) => f.write_str(name),
+    fn visit_map<A: de::MapAccess<'de>>(self, mut map: A) -> Result<LatencySpec, A::Error> {
+        match map.next_key::<String>()?.as_deref() {
+            Some("RoundTrip") => map.next_value().map(LatencySpec::RoundTrip),
+            Some("OneWay") => map.next_value().map(LatencySpec::OneWay),
+            other => Err(de::Error::unknown_variant(other.unwrap_or(""), &["RoundTrip", "OneWay"])),
         }
     }
-}
-
-/// Reads a [`LatencySpec`] and keeps it as the text that [`LatencySpec::read`] parses.
-fn latency_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
-    struct Written;
-    impl<'de> Visitor<'de> for Written {
-        type Value = Option<String>;
-        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str(
-                "the name of a latency table in quotes, RoundTrip(\"pings.csv\") or OneWay(\"delays.csv\")",
-            )
-        }
-        fn visit_unit<E: de::Error>(self) -> Result<Self::Value, E> {
-            Ok(None)
-        }
-        fn visit_str<E: de::Error>(self, name: &str) -> Result<Self::Value, E> {
-            Ok(Some(name.to_owned()))
-        }
-        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-            let measured = match map.next_key::<String>()?.as_deref() {
-                Some("RoundTrip") => LatencySpec::RoundTrip(map.next_value()?),
-                Some("OneWay") => LatencySpec::OneWay(map.next_value()?),
-                other => {
-                    return Err(de::Error::unknown_variant(other.unwrap_or(""), &["RoundTrip", "OneWay"]));
-                }
-            };
-            Ok(Some(measured.to_string()))
-        }
-    }
-    deserializer.deserialize_any(Written)
 }
 
 /// Random variation in latency: each pair of nodes has a slowly drifting multiplier on its base latency.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum JitterSpec {
     /// No jitter: every pair of nodes has the base latency.
     Off,
@@ -137,31 +78,19 @@ pub enum JitterSpec {
     /// Log-normal with median 1.
     LogNormal {
         /// 90th percentile of the factor: 1.1 means that one pair in ten takes over 10 % longer than the
-        /// base latency. Allowed: 1 to 100.
+        /// base latency.
+        #[key(required, range = "1..=100")]
         p90: Factor,
-        /// Lower bound of the factor. Allowed: 0.1 to 1. Default: 0.9.
-        #[serde(default)]
-        floor: Option<Factor>,
+        /// Lower bound of the factor.
+        #[key(default = 0.9, range = "0.1..=1")]
+        floor: Factor,
         /// Upper bound of the factor. Allowed: p90 to 1000. Default: 10, or p90 if that is larger.
-        #[serde(default)]
         cap: Option<Factor>,
     },
 }
 
-/// How messages share the access links. A message occupies the sender's and the receiver's link at the same time, so with
-/// equal bandwidths its transmission time counts once.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum LinksSpec {
-    /// One message after another, each at the full rate of its sender's uplink.
-    Fifo,
-    /// A node's active connections share its uplink equally, as when a client writes to all peers concurrently.
-    FairShare,
-    /// Max-min fair sharing of the links at both ends. The most accurate model, and the slowest to simulate.
-    MaxMin,
-}
-
 /// What happens to duplicates and control messages of gossipsub that cannot change their receiver.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Keys)]
 pub enum RedundantSpec {
     /// They are delivered like all others.
     Simulated,
@@ -174,19 +103,20 @@ pub enum RedundantSpec {
 const PRESET_DEGREE_MIN: u64 = 20;
 
 /// The peer-to-peer topology.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum TopologySpec {
     /// Every node has exactly the same number of neighbours.
     RandomRegular {
         /// Neighbours of each node. Allowed: 2 to 1000, less than `nodes.count`; degree times count is even. A preset's
         /// degree is lowered, to no less than 20, where it exceeds half of the nodes or the limit on connections.
+        #[key(required)]
         degree: u64,
     },
     /// Every pair is connected with the same probability.
     ErdosRenyi {
         /// Expected number of neighbours. Allowed: 1 to 1000, less than `nodes.count`. Below about
         /// ln(count) + 4 the graph is likely to fall apart.
+        #[key(required)]
         mean_degree: Real,
     },
     /// Every node is connected to every other. At most 5,000 nodes.
@@ -197,25 +127,12 @@ pub enum TopologySpec {
     /// Like `File`, for a file whose node numbers do not start at 0.
     EdgeList {
         /// Path of the file, relative to the scenario.
+        #[key(required)]
         file: String,
-        /// Number of the first node. Allowed: 0 to 1,000,000. Default: 0.
-        #[serde(default)]
-        first_node: Option<u64>,
+        /// Number of the first node.
+        #[key(default = 0, range = "0..=1_000_000")]
+        first_node: u64,
     },
-}
-
-/// How a node validates a block before forwarding it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub enum ForwardSpec {
-    /// After checking the header and the proposer's signature.
-    AfterHeaderCheck {
-        /// How long the check takes. Allowed: 0 to 10 s. Default: "1 ms".
-        #[serde(default)]
-        check: Option<Duration>,
-    },
-    /// Only after the block was executed.
-    AfterExecution,
 }
 
 /// The latencies, to whose regions those of the nodes refer.
@@ -224,8 +141,9 @@ pub(in crate::scenario) fn latency(
     spec: &NetworkSpec,
 ) -> Result<Latencies, ScenarioError> {
     let path = "network.latency";
-    let name = context.given(path, spec.latency.as_ref())?;
-    let latencies = context.library.latencies(name).map_err(|m| context.missing(path, name, m))?;
+    let latency = context.given(path, spec.latency.as_ref())?;
+    let (LatencySpec::Table(name) | LatencySpec::RoundTrip(name) | LatencySpec::OneWay(name)) = latency;
+    let latencies = context.library.latencies(latency).map_err(|m| context.missing(path, name, m))?;
     for note in &latencies.notes {
         context.warn(path, note);
     }
@@ -238,46 +156,32 @@ pub(in crate::scenario) fn resolve(
     latency: Latencies,
     nodes: &NodesModel,
 ) -> Result<NetworkModel, ScenarioError> {
-    let scale = |path: &str, value: Option<Factor>| {
-        let value = context.given(path, value)?;
-        context.between(path, value.0, limits::SCALE_PPM, Factor)
-    };
+    let mut network: NetworkModel = context.settings("network", &spec.keys)?;
     let count = u64::from(nodes.count);
-    let main = gossip::main(context, spec.gossip.as_ref(), count)?;
-    let (links, transport, connections) = connections::resolve(context, spec, nodes)?;
-    let is_asked = spec.redundant == Some(RedundantSpec::Counted);
-    if is_asked && !links.shares_both_ends() {
-        if_written(context, "network.redundant", "it needs `network.links: MaxMin`");
+    network.gossip = gossip::main(context, spec.gossip.as_ref(), count)?;
+    connections::resolve(context, spec.connections.clone().unwrap_or_default(), nodes, &mut network)?;
+    network.counts_redundant = spec.redundant == Some(RedundantSpec::Counted);
+    if !network.links.shares_both_ends() {
+        let why = "it needs `network.links: MaxMin`";
+        if std::mem::take(&mut network.counts_redundant) {
+            if_written(context, "network.redundant", why);
+        }
+        if std::mem::take(&mut network.sharing_tolerance_ppm) > 0 {
+            if_written(context, "network.sharing_tolerance", why);
+        }
     }
-    let (path, tolerance_ppm) =
-        ("network.sharing_tolerance", spec.sharing_tolerance.map_or(0, |share| share.0));
-    let tolerance_ppm =
-        context.between(path, tolerance_ppm, (0, limits::SHARING_TOLERANCE_MAX_PPM), Share)?;
-    if tolerance_ppm > 0 && !links.shares_both_ends() {
-        if_written(context, path, "it needs `network.links: MaxMin`");
-    }
+    check_bandwidth(context, network.bandwidth_scale_ppm, nodes)?;
     Ok(NetworkModel {
         latency: latency.table,
-        latency_scale_ppm: scale("network.latency_scale", spec.latency_scale)?,
         jitter: jitter(context, spec.jitter.as_ref())?,
-        bandwidth_scale_ppm: bandwidth(context, spec.bandwidth, nodes)?,
-        links,
-        transport,
-        counts_redundant: is_asked && links.shares_both_ends(),
-        sharing_tolerance_ppm: if links.shares_both_ends() { tolerance_ppm } else { 0 },
-        connections,
-        topology: topology(context, spec.topology.as_ref(), nodes, &main)?,
-        protocols: gossip::protocols(context, &main, spec.protocols.as_ref(), count)?,
-        gossip: main,
-        forward: forward(context, spec.forward.as_ref())?,
+        topology: topology(context, spec.topology.as_ref(), nodes, &network.gossip)?,
+        protocols: gossip::protocols(context, &network.gossip, spec.protocols.as_ref(), count)?,
+        ..network
     })
 }
 
-/// The factor, checked against the slowest and fastest resulting link.
-fn bandwidth(context: &Context<'_>, value: Option<Factor>, nodes: &NodesModel) -> Result<u64, ScenarioError> {
-    let path = "network.bandwidth";
-    let value = context.given(path, value)?;
-    let factor = context.between(path, value.0, limits::SCALE_PPM, Factor)?;
+/// Refuses a factor that leaves a link too slow.
+fn check_bandwidth(context: &Context<'_>, factor: u64, nodes: &NodesModel) -> Result<(), ScenarioError> {
     for (class, _) in &nodes.hardware {
         for rate in [class.up_bps, class.down_bps] {
             let scaled = u128::from(rate) * u128::from(factor) / 1_000_000;
@@ -288,11 +192,11 @@ fn bandwidth(context: &Context<'_>, value: Option<Factor>, nodes: &NodesModel) -
                     class.name,
                     thousands(limits::RATE_MIN_BPS)
                 );
-                return Err(context.error(path, problem));
+                return Err(context.error("network.bandwidth", problem));
             }
         }
     }
-    Ok(factor)
+    Ok(())
 }
 
 fn jitter(context: &Context<'_>, spec: Option<&JitterSpec>) -> Result<JitterPlan, ScenarioError> {
@@ -302,13 +206,9 @@ fn jitter(context: &Context<'_>, spec: Option<&JitterSpec>) -> Result<JitterPlan
         JitterSpec::Off => Ok(JitterPlan { p90_ppm: ONE, floor_ppm: ONE, cap_ppm: ONE }),
         JitterSpec::Measured => Ok(context.library.measured_jitter()),
         JitterSpec::LogNormal { p90, floor, cap } => {
-            let factor = |field: &str, value: u64, bounds: (u64, u64)| {
-                context.between(&format!("{path}.{field}"), value, bounds, Factor)
-            };
-            let p90_ppm = factor("p90", p90.0, (ONE, 100 * ONE))?;
-            let floor_ppm = factor("floor", floor.map_or(900_000, |f| f.0), (ONE / 10, ONE))?;
-            let cap = cap.map_or(p90_ppm.max(10 * ONE), |f| f.0);
-            Ok(JitterPlan { p90_ppm, floor_ppm, cap_ppm: factor("cap", cap, (p90_ppm, 1_000 * ONE))? })
+            let cap = cap.map_or(p90.0.max(10 * ONE), |cap| cap.0);
+            let cap_ppm = context.between("network.jitter.cap", cap, (p90.0, 1_000 * ONE), Factor)?;
+            Ok(JitterPlan { p90_ppm: p90.0, floor_ppm: floor.0, cap_ppm })
         }
     }
 }
@@ -382,12 +282,7 @@ fn topology(
             Ok(TopologyPlan::FullMesh)
         }
         TopologySpec::File(name) => edge_list(context, name, nodes_model, 0),
-        TopologySpec::EdgeList { file, first_node } => {
-            let here = "network.topology.first_node";
-            let first =
-                context.between(here, first_node.unwrap_or(0), (0, limits::FIRST_NODE_MAX), thousands)?;
-            edge_list(context, file, nodes_model, first)
-        }
+        TopologySpec::EdgeList { file, first_node } => edge_list(context, file, nodes_model, *first_node),
     }
 }
 
@@ -403,18 +298,6 @@ fn edge_list(
     Ok(TopologyPlan::Given { name: file.to_owned(), edges })
 }
 
-fn forward(context: &Context<'_>, spec: Option<&ForwardSpec>) -> Result<ForwardRule, ScenarioError> {
-    match context.given("network.forward", spec)? {
-        ForwardSpec::AfterExecution => Ok(ForwardRule::AfterExecution),
-        ForwardSpec::AfterHeaderCheck { check } => {
-            let check_ns = check.map_or(1_000_000, |d| d.0);
-            let here = "network.forward.check";
-            let check_ns = context.between(here, check_ns, (0, 10_000_000_000), duration)?;
-            Ok(ForwardRule::AfterHeaderCheck { check_ns })
-        }
-    }
-}
-
 /// A table of measurements is named together with what its numbers are.
 fn written_latency(table: &LatencyTable) -> Node {
     match crate::scenario::library::measured_round_trips(table) {
@@ -425,11 +308,6 @@ fn written_latency(table: &LatencyTable) -> Node {
 }
 
 pub(in crate::scenario) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
-    let links = match network.links {
-        LinkDiscipline::Fifo => "Fifo",
-        LinkDiscipline::FairShare => "FairShare",
-        LinkDiscipline::MaxMin => "MaxMin",
-    };
     let topology = match &network.topology {
         TopologyPlan::RandomRegular { degree } => {
             Group::default().with("degree", whole(*degree)).choice("RandomRegular")
@@ -440,23 +318,10 @@ pub(in crate::scenario) fn written(network: &NetworkModel, nodes: &NodesModel) -
         TopologyPlan::FullMesh => choice("FullMesh"),
         TopologyPlan::Given { name, .. } => with("File", text(name)),
     };
-    let forward = match network.forward {
-        ForwardRule::AfterHeaderCheck { check_ns } => {
-            Group::default().with("check", quantity(Duration(check_ns))).choice("AfterHeaderCheck")
-        }
-        ForwardRule::AfterExecution => choice("AfterExecution"),
-    };
-    Group::default()
+    Group::of(network)
         .with("latency", written_latency(&network.latency))
-        .with("latency_scale", quantity(Factor(network.latency_scale_ppm)))
         .with("jitter", written_jitter(&network.jitter))
-        .with("bandwidth", quantity(Factor(network.bandwidth_scale_ppm)))
-        .with("links", choice(links))
         .with("redundant", choice(if network.counts_redundant { "Counted" } else { "Simulated" }))
-        .maybe(
-            "sharing_tolerance",
-            (network.sharing_tolerance_ppm > 0).then(|| quantity(Share(network.sharing_tolerance_ppm))),
-        )
         .with("connections", connections::written(network, nodes))
         .with("topology", topology)
         .with("gossip", gossip::written(&network.gossip))
@@ -464,7 +329,6 @@ pub(in crate::scenario) fn written(network: &NetworkModel, nodes: &NodesModel) -
             "protocols",
             (!network.protocols.is_empty()).then(|| gossip::written_protocols(&network.protocols)),
         )
-        .with("forward", forward)
         .node()
 }
 

@@ -3,8 +3,10 @@
 use crate::execution::profile::{follows_trie, latest_per_key};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::random::{Purpose, draw};
+use crate::keys::{Declared, Keys, Settings};
 use crate::net::data;
 use crate::net::geography::assign;
+use crate::net::params::HardwareKeys;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::{Latencies, Machine, NodeTable, integer_weights, is_file_name};
 use crate::scenario::limits;
@@ -14,15 +16,14 @@ use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
 use crate::scenario::units::{BitRate, Factor, Real};
 use crate::scenario::warnings::{broadcasts, if_minor, if_written};
-use crate::scenario::written::group::{Group, choice, names, numbers, quantity, real, text, whole, with};
+use crate::scenario::written::group::{Group, choice, names, numbers, real, text, whole, with};
 use schemars::JsonSchema;
 use serde::de::MapAccess;
-use serde::{Deserialize, Serialize, de};
+use serde::{Deserialize, de};
 use std::collections::BTreeMap;
 
 /// The nodes: their number, regions, hardware and stake.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct NodesSpec {
     /// Number of nodes. Allowed: 2 to 10,000,000.
     pub count: Option<u64>,
@@ -51,7 +52,7 @@ pub struct NodesSpec {
 }
 
 /// Where the nodes are.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, JsonSchema)]
 #[serde(untagged)]
 pub enum RegionsSpec {
     /// A region mix, by its name or its file.
@@ -61,7 +62,7 @@ pub enum RegionsSpec {
 }
 
 /// Shares by hardware class.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, JsonSchema)]
 #[serde(untagged)]
 pub enum HardwareMixSpec {
     /// All nodes of one named class, or the classes of a file.
@@ -71,7 +72,7 @@ pub enum HardwareMixSpec {
 }
 
 /// A share of the nodes: of a named class, or of one described in place.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, JsonSchema)]
 #[serde(untagged)]
 pub enum HardwareSpec {
     /// Relative share of the class named by the key.
@@ -83,34 +84,17 @@ pub enum HardwareSpec {
 }
 
 /// A hardware class defined inline.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct InlineHardware {
-    /// Relative share of the nodes. Default: 1.
-    #[serde(default = "one")]
+    /// Relative share of the nodes.
+    #[key(default = 1)]
     pub share: u64,
-    /// Upload bandwidth of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
-    pub up: BitRate,
-    /// Download bandwidth of the access link, shared by all connections. Allowed: 1 kbit/s to 1000 Gbit/s.
-    pub down: BitRate,
-    /// Cores for the messages that `host` charges, and for execution when `execution.cores` is not given. Allowed: 1 to 1024.
-    pub cores: u64,
-    /// Speed of one core relative to the reference core of the cost profile. Allowed: 0.001 to 1000.
-    /// Default: 1.
-    #[serde(default = "unit_factor")]
-    pub speed: Factor,
-}
-
-fn one() -> u64 {
-    1
-}
-
-fn unit_factor() -> Factor {
-    Factor(1_000_000)
+    #[key(flatten)]
+    machine: HardwareKeys,
 }
 
 /// The distribution of stake over the nodes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum StakeSpec {
     /// Every node has the same stake.
     Equal,
@@ -141,9 +125,6 @@ text_or! { HardwareMixSpec, "the name of a hardware class, or { \"class\": share
     }
 }
 
-/// Fields of [`InlineHardware`].
-const FIELDS: [&str; 5] = ["share", "up", "down", "cores", "speed"];
-
 /// A map whose first key has already been read.
 struct PeekedMap<A> {
     first: Option<String>,
@@ -172,7 +153,7 @@ text_or! { HardwareSpec, "a share (a whole number, 0 or more), or a class (share
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<HardwareSpec, A::Error> {
         let first = map.next_key::<String>()?;
         // A misspelt field also counts as a field.
-        let is_field = |key: &String| FIELDS.iter().any(|field| strsim::damerau_levenshtein(field, key) < 2);
+        let is_field = |key: &String| InlineHardware::table().names.iter().any(|field| strsim::damerau_levenshtein(field, key) < 2);
         let inline = first.as_ref().is_none_or(is_field);
         let map = de::value::MapAccessDeserializer::new(PeekedMap { first, rest: map });
         if inline {
@@ -547,7 +528,9 @@ fn mix(
         let here = format!("{path}.{name}");
         let (class, share) = match entry {
             HardwareSpec::Share(share) => (named(context, name, &here)?, *share),
-            HardwareSpec::Inline(inline) => (inline_class(context, &here, name, inline)?, inline.share),
+            HardwareSpec::Inline(inline) => {
+                (inline_class(context, &here, name, &inline.machine)?, inline.share)
+            }
             HardwareSpec::Region(_) => return Err(context.error(&here, "a region within a region")),
         };
         let share = context.between(&here, share, (0, limits::SHARE_MAX), thousands)?;
@@ -565,24 +548,10 @@ pub(in crate::scenario) fn inline_class(
     context: &Context<'_>,
     here: &str,
     name: &str,
-    spec: &InlineHardware,
+    keys: &HardwareKeys,
 ) -> Result<HardwareClass, ScenarioError> {
-    let rates = (limits::RATE_MIN_BPS, limits::RATE_MAX_BPS);
-    let rate =
-        |field: &str, rate: BitRate| context.between(&format!("{here}.{field}"), rate.0, rates, BitRate);
-    Ok(HardwareClass {
-        name: name.to_owned(),
-        up_bps: rate("up", spec.up)?,
-        down_bps: rate("down", spec.down)?,
-        cores: context.count_u32(
-            &format!("{here}.cores"),
-            Some(spec.cores),
-            limits::CORES.0,
-            limits::CORES.1,
-        )?,
-        speed_ppm: context.between(&format!("{here}.speed"), spec.speed.0, limits::SCALE_PPM, Factor)?,
-        source: "described in the scenario".to_owned(),
-    })
+    let source = "described in the scenario".to_owned();
+    Ok(HardwareClass { name: name.to_owned(), source, ..context.settings(here, keys)? })
 }
 
 fn stake(
@@ -675,13 +644,7 @@ fn written_hardware(class: &HardwareClass, share: u64) -> Node {
     if is_known(class) {
         return whole(share);
     }
-    Group::default()
-        .with("share", whole(share))
-        .with("up", quantity(BitRate(class.up_bps)))
-        .with("down", quantity(BitRate(class.down_bps)))
-        .with("cores", whole(class.cores))
-        .with("speed", quantity(Factor(class.speed_ppm)))
-        .node()
+    Group::default().with("share", whole(share)).and(Some(class.written())).node()
 }
 
 /// Whether the class is one that `list` shows, unchanged.

@@ -12,8 +12,8 @@ pub(in crate::scenario) use machines::shortest_interval_ns;
 pub(crate) use machines::written_execution;
 pub use machines::{FleetExecutionSpec, MachinesSpec};
 pub use options::{ChoiceSpec, CostsSpec};
+pub use posting::ReplicationSpec;
 pub(in crate::scenario) use posting::measured_fees;
-pub use posting::{ExternalSpec, ReplicationSpec};
 pub(in crate::scenario) use warnings::warnings;
 
 use super::bridges::{BridgeSpec, TravellersSpec};
@@ -23,39 +23,41 @@ use super::markets::{MarketSpec, PoolsSpec};
 use super::workload::UsersSpec;
 use super::{bridges, fees, markets, workload};
 use crate::execution::profile::follows_trie;
-use crate::rollup::params::Controller;
+use crate::keys::{Keys, Settings};
+use crate::rollup::params::{
+    BatcherKeys, BatcherPlan, Controller, OrderSpec, ProofKeys, RulesKeys, SequencingSpec,
+};
 use crate::rollup::presets;
 use crate::rollup::presets::Preset;
+use crate::rollup::venue::data_layer::ExternalSpec;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, FleetModel, Model, NodesModel};
 use crate::scenario::plan::{
-    Atomic, DataPlan, Fork, LatencyTable, MachinesPlan, OrderPlan, PolicyPlan, PoolsPlan, ProofPlan,
-    RulesPlan, SequencingPlan, SharesPlan, ThrottlePlan,
+    Fork, LatencyTable, MachinesPlan, PolicyPlan, PoolsPlan, ProofPlan, RulesPlan, SequencingPlan,
+    SharesPlan, ThrottlePlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
-use crate::scenario::units::{Duration, Factor, GasAmount, Price, Real, Share, Size, TxRate};
+use crate::scenario::units::{Duration, Price, Real, Share, Size, TxRate};
 use crate::scenario::written::group::{Group, choice, flag, numbers, quantity, real, text, whole, with};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// Rollups on the chain `main`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum RollupsSpec {
     /// One rollup or many of a kind: each with its own state, sequencer and batches; idle ones cost nothing.
     Fleet(FleetSpec),
 }
 
 /// Rollups of one kind.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct FleetSpec {
     /// Name shown in reports; unique. Default: the preset's name.
     pub name: Option<String>,
-    /// Number of rollups. Allowed: 1 to 1,000,000. Default: 1.
+    /// Number of rollups.
+    #[key(default = 1, range = "1..=1_000_000")]
     pub count: Option<u64>,
     /// Rollup preset that supplies the omitted fields (see `list`). Default: "op-like".
     pub preset: Option<String>,
@@ -95,18 +97,13 @@ pub struct FleetSpec {
     /// Nodes that derive each rollup from the L1 alone: they fetch what is posted and execute it. Allowed: 0 to 100, less than
     /// `nodes.count`. Default: 0.
     pub derivers: Option<u64>,
-    /// Time between blocks. Allowed: 10 ms to 1 h. Default: the preset's.
-    pub block: Option<Duration>,
-    /// Time between soft confirmations (flashblocks); a part of the block time. Default: the preset's, or
-    /// `block` where that is given.
-    pub flashblock: Option<Duration>,
-    /// Start a block when a transaction is waiting, instead of at fixed intervals. Default: the preset's.
-    pub on_demand: Option<bool>,
-    /// Gas limit of a block. Allowed: 21000 gas to 1000 Ggas. Default: the preset's.
-    pub gas_limit: Option<GasAmount>,
+    #[key(flatten)]
+    pub(super) rules: RulesKeys,
     /// The OP Stack's DA footprint limit: a block's estimated compressed bytes, times this much gas, may not exceed its gas
     /// limit, and the base fee follows the larger of that and the gas used. Allowed: 0 (no such limit) to 65,535. Default: 400
     /// for "op-like", 148 for "base-like", else 0.
+    // The OP Stack stores the scalar in 16 bits.
+    #[key(range = "0..=65_535")]
     pub da_footprint: Option<u64>,
     /// The most bytes of signed transactions in a block. Allowed: 0 (no such limit), or 1 kB to 1 GB. Default: "95 kB" for
     /// "arbitrum-like", else 0.
@@ -114,22 +111,14 @@ pub struct FleetSpec {
     /// The fork by whose rules gas is charged and counted: Osaka or Amsterdam. Default: Osaka, whatever the L1's.
     pub fork: Option<Fork>,
     /// The users' median tip per gas (log-normal) under `order: PriorityFee`. Under other orders a tip buys nothing, and
-    /// nobody offers one. Allowed: 0 to 1 eth. Default: `base_fee`.
+    /// nobody offers one. Default: `base_fee`.
+    #[key(range = "0..=1 eth")]
     pub tip: Option<Price>,
     /// Lowers the gas limit until a full block takes the slowest of the sequencer, the followers and their links this share
     /// of the block time. `gas_limit` stays the maximum. Flashblocks are merged if their fixed costs would take more than half of
-    /// that time. Allowed: 0.01 to 1. Default: a fixed gas limit.
+    /// that time. Default: a fixed gas limit.
+    #[key(range = "0.01..=1")]
     pub sustain: Option<Real>,
-    /// The transaction ordering policy. Default: the preset's.
-    pub order: Option<OrderSpec>,
-    /// Who sequences transactions: a dedicated sequencer, a shared sequencer, or the L1 proposers. Default: the preset's.
-    pub sequencing: Option<SequencingSpec>,
-    /// Capacity of a sequencer's transaction queue; 0 means unlimited. Default: the preset's.
-    pub queue: Option<u64>,
-    /// Time after which a queued transaction is dropped; 0 means never. Default: the preset's.
-    pub timeout: Option<Duration>,
-    /// Minimum and initial base fee. Allowed: 0 to 1 eth; above 0 with `fees: Windows`. Default: the preset's.
-    pub base_fee: Option<Price>,
     /// The fee market: any of a chain's. Its floor is `base_fee`.
     /// Default: the preset's, also of what is left out of `Eip1559` and of `base`.
     pub fees: Option<FeeMarketSpec>,
@@ -145,8 +134,9 @@ pub struct FleetSpec {
     pub venue: VenueSpec,
     /// What followers get of each block: `Blocks`, which they execute, or `StateDiffs`, which they apply. Default: Blocks.
     pub replication: Option<ReplicationSpec>,
-    /// The sequencer sends each block to this many followers, and each of them forwards it to as many. Allowed: 1 to 100. Default:
+    /// The sequencer sends each block to this many followers, and each of them forwards it to as many. Default:
     /// the sequencer sends it to all.
+    #[key(range = "1..=100")]
     pub fanout: Option<u64>,
     /// The share of a swap that its pools keep. Allowed: 0.0001 to 0.1, in steps of 0.0001. Default: 0.003.
     pub pool_fee: Option<Share>,
@@ -155,7 +145,7 @@ pub struct FleetSpec {
 }
 
 /// The distribution of demand or liquidity over rollups.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum SharesSpec {
     /// Uniform distribution.
     Equal,
@@ -165,83 +155,14 @@ pub enum SharesSpec {
     Given(Vec<u64>),
 }
 
-/// The transaction ordering policy.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub enum OrderSpec {
-    /// First come, first served.
-    FirstCome,
-    /// Highest priority fee first.
-    PriorityFee,
-    /// First come, first served, with a delay for transactions outside the express lane.
-    Timeboost {
-        /// Delay for transactions outside the express lane. Allowed: 0 to 10 s. Default: "200 ms".
-        #[serde(default)]
-        delay: Option<Duration>,
-        /// Share of the users' transactions in the express lane. One arbitrageur or searcher has it for all of its own. Allowed: 0 to 1. Default: 0.05.
-        #[serde(default)]
-        express: Option<Real>,
-    },
-}
-
-/// Who sequences transactions: a dedicated sequencer, a shared sequencer, or the L1 proposers.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub enum SequencingSpec {
-    /// A dedicated sequencer node.
-    Own,
-    /// Based sequencing: the next L1 proposer orders, executes and posts one batch per slot, and the L1 block is the users'
-    /// first confirmation.
-    Based {
-        /// How long before its slot a proposer builds. Allowed: 10 ms to less than a slot. Default: "1 s", but less than half a slot, or
-        /// than a quarter on an L1 without `Slots`.
-        #[serde(default)]
-        lead: Option<Duration>,
-    },
-    /// One sequencer node for the whole fleet. All rollups produce blocks on the same clock, and a cross-rollup bundle is
-    /// included entirely or not at all (travellers with the policy `Together`).
-    Shared {
-        /// The shared sequencer's atomicity guarantee for cross-rollup bundles. Default: Inclusion.
-        #[serde(default)]
-        atomic: Option<AtomicSpec>,
-    },
-}
-
-/// The shared sequencer's atomicity guarantee for cross-rollup bundles.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub enum AtomicSpec {
-    /// Atomic inclusion: all transactions are included in blocks of the same tick, or none is. Each may still revert.
-    Inclusion,
-    /// Atomic execution: in addition, none is included if one would revert. The sequencer executes them, then re-executes
-    /// without them.
-    Execution,
-}
-
 /// Posting to the L1.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct BatchSpec {
-    /// A batch is due this long after its first transaction. Allowed: 1 s to 30 days.
-    pub max_delay: Option<Duration>,
-    /// A batch is due earlier once it is expected to fill this many blobs. Allowed: 1 to `max_blobs`.
-    pub target_blobs: Option<u64>,
-    /// Maximum number of blobs per batch. Allowed: 1 to the maximum per transaction.
-    pub max_blobs: Option<u64>,
-    /// Brotli quality. Allowed: 0 to 11.
-    pub compression: Option<u64>,
+    #[key(flatten)]
+    pub(super) keys: BatcherKeys,
     /// Compresses every batch. Otherwise a sample is compressed, and the sizes of the others are estimated from it, which
     /// is far faster. Default: false.
     pub exact: Option<bool>,
-    /// Where batches go: Blobs, Calldata, or Cheaper of the two.
-    pub data: Option<DataSpec>,
-    /// Maximum fee that a rollup pays per blob gas: the median over rollups (log-normal). Allowed: 1 wei to 1 eth.
-    pub max_blob_fee: Option<Price>,
-    /// Ratio of the p90 of `max_blob_fee` to its median. Allowed: 1 to 1000.
-    pub max_blob_fee_p90: Option<Factor>,
-    /// Tip per gas at first: median over rollups. Allowed: 1 wei to 1 eth.
-    pub tip: Option<Price>,
-    /// Interval at which the tip doubles until the batch is included. Allowed: 1 s to 30 days.
-    pub tip_doubles: Option<Duration>,
     /// Backlog of executed but unposted bytes above which blocks are throttled; 0 means never. Default: "10 MB" before compression
     /// under `Step`, and "3.2 MB" after it under `Quadratic`; never in presets without a throttle.
     pub throttle_at: Option<Size>,
@@ -250,9 +171,8 @@ pub struct BatchSpec {
     pub throttle_block: Option<Size>,
     /// How a throttled block's size follows the backlog. Default: Step if `throttle_at` or `throttle_block` is given, else Quadratic.
     pub controller: Option<Controller>,
-    /// Batches of several rollups of a sequencer node share blobs.
-    pub sharing: Option<bool>,
-    /// Most batches of a rollup that are sent and not yet included in an L1 block. Allowed: 1 to 1000. Default: 18.
+    /// Most batches of a rollup that are sent and not yet included in an L1 block. Default: 18.
+    #[key(range = "1..=1000")]
     pub in_flight: Option<u64>,
     /// Batchers start at a random point of their cycle, and complete their last batch as if the users went on. Default: true for the
     /// venues of an `economy` and on an L1 with `chain.epochs`, else false.
@@ -269,39 +189,14 @@ impl BatchSpec {
     }
 }
 
-/// Where batches go.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub enum DataSpec {
-    /// Into blobs.
-    Blobs,
-    /// Into calldata, up to this size per batch.
-    Calldata(Size),
-    /// Into blobs, or into calldata (up to this size per batch) when that is cheaper at the observed fees.
-    Cheaper(Size),
-}
-
 /// How batches are proven.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum ProofSpec {
     /// Batches are never proven.
     Off,
     /// A proof, or an assertion, some time after the batch is on the L1.
-    On {
-        /// Time until the proof is ready. Allowed: 0 to 30 days. Default: the preset's.
-        #[serde(default)]
-        latency: Option<Duration>,
-        /// From its finality until it takes effect (dispute window, execution delay); added by rule. Allowed: 0
-        /// to 60 days. Default: the preset's.
-        #[serde(default)]
-        window: Option<Duration>,
-        /// Gas of its transaction. Allowed: 21000 gas to 16 Mgas. Default: the preset's.
-        #[serde(default)]
-        gas: Option<GasAmount>,
-    },
+    On(ProofKeys),
 }
-
-const DAY_NS: u64 = 86_400_000_000_000;
 
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
@@ -379,10 +274,6 @@ impl Section<'_> {
         self.context.between(&self.path(field), wei, bounds, Price)
     }
 
-    fn gas(&self, field: &str, gas: u64, bounds: (u64, u64)) -> Result<u64, ScenarioError> {
-        self.context.between(&self.path(field), gas, bounds, GasAmount)
-    }
-
     fn fleet(
         &self,
         spec: &FleetSpec,
@@ -396,7 +287,7 @@ impl Section<'_> {
             let problem = format!("there is no design of rollups `{name}`");
             return Err(self.context.error(&self.path("preset"), problem).allowed(name, presets::names()));
         };
-        let count = self.count("count", spec.count.unwrap_or(1), 1, limits::ROLLUPS_MAX)?;
+        let count = spec.count.unwrap_or(1) as u32;
         let most = limits::SEQUENCERS_MAX.min(u64::from(count)).min(u64::from(nodes.count));
         let rules = self.rules(spec, &preset, l1)?;
         let (paths, defaults) =
@@ -418,18 +309,16 @@ impl Section<'_> {
         let based = matches!(rules.sequencing, SequencingPlan::Based { .. });
         let sequencers = self.count("sequencers", spec.sequencers.unwrap_or(default), 1, most)?;
         let others = u64::from(nodes.count) - 1;
-        let least = spec.base_fee.map_or(preset.rules.base_fee_min_wei, |p| p.0);
+        let least = rules.base_fee_min_wei;
         // Wallets leave room above the minimum base fee and the tip, so hardly any user is priced out of an idle rollup.
         let max_fee = Price(
             least.max(spec.tip.map_or(0, |tip| tip.0)).saturating_mul(20).clamp(1_000, limits::PRICE_MAX_WEI),
         );
-        let demand = UsersSpec {
-            rate: Some(spec.demand.as_ref().and_then(|d| d.rate).unwrap_or(TxRate(10_000))),
-            accounts: Some(spec.demand.as_ref().and_then(|d| d.accounts).unwrap_or(2_000)),
-            instances: Some(spec.demand.as_ref().and_then(|d| d.instances).unwrap_or(4)),
-            max_fee: Some(spec.demand.as_ref().and_then(|d| d.max_fee).unwrap_or(max_fee)),
-            ..spec.demand.clone().unwrap_or_default()
-        };
+        let mut demand = spec.demand.clone().unwrap_or_default();
+        demand.keys.rate.get_or_insert(TxRate(10_000));
+        demand.keys.accounts.get_or_insert(2_000);
+        demand.keys.instances.get_or_insert(4);
+        demand.keys.max_fee.get_or_insert(max_fee);
         let liquidity = self.liquidity(spec, &demand, count)?;
         let mut demand = workload::users(self.context, &self.path("demand"), &demand)?;
         self.pools(spec, &self.path("pools"), &mut demand)?;
@@ -544,11 +433,11 @@ impl Section<'_> {
                 .help("give it a share of at least 1"));
         }
         let trades = liquidity.is_some()
-            || demand.trade.is_some()
+            || demand.keys.trade.is_some()
             || spec.market.is_some()
             || spec.pools.is_some()
             || spec.pool_fee.is_some();
-        if trades && demand.instances == Some(1) {
+        if trades && demand.keys.instances == Some(1) {
             let problem = "a market needs two tokens, and there is one instance of each contract";
             return Err(self.context.error(&self.path("demand.instances"), problem));
         }
@@ -562,30 +451,29 @@ impl Section<'_> {
         l1: &ChainModel,
     ) -> Result<SequencingPlan, ScenarioError> {
         let second_ns = 1_000_000_000;
-        let lead = match (&spec.sequencing, preset_sequencing) {
-            (Some(SequencingSpec::Own), _) | (None, SequencingPlan::Own) => return Ok(SequencingPlan::Own),
-            (Some(SequencingSpec::Shared { atomic }), _) => {
-                let inclusion = atomic.is_none_or(|atomic| atomic == AtomicSpec::Inclusion);
-                let atomic = if inclusion { Atomic::Inclusion } else { Atomic::Execution };
-                return Ok(SequencingPlan::Shared { atomic });
-            }
-            (None, SequencingPlan::Shared { .. }) => return Ok(preset_sequencing),
-            (Some(SequencingSpec::Based { lead }), _) => lead.map(|lead| lead.0),
+        let lead = match (&spec.rules.sequencing, preset_sequencing) {
+            (Some(SequencingSpec::Based(based)), _) => based.lead.map(|lead| lead.0),
             (None, SequencingPlan::Based { lead_ns }) => l1.consensus.keeps_time().then_some(lead_ns),
+            (Some(other), _) => return self.context.settings(&self.path("sequencing"), other),
+            (None, _) => return Ok(preset_sequencing),
         };
         let longest = l1.consensus.interval_ns().saturating_sub(10_000_000).max(10_000_000);
         // Short slots leave less time after the parent has arrived.
         let part = if l1.consensus.keeps_time() { 2 } else { 4 };
         let lead_ns = lead.unwrap_or((longest / part).clamp(10_000_000, second_ns));
         let lead_ns = self.duration("sequencing.lead", lead_ns, (10_000_000, longest))?;
-        let express = matches!(spec.order, Some(OrderSpec::Timeboost { .. }));
+        let express = matches!(spec.rules.order, Some(OrderSpec::Timeboost(_)));
         let said = [
-            ("block", spec.block.is_some(), "it has one block per L1 slot"),
-            ("flashblock", spec.flashblock.is_some(), "nobody confirms before the L1 does"),
-            ("on_demand", spec.on_demand.is_some(), "its blocks are on the L1's clock"),
+            ("block", spec.rules.block.is_some(), "it has one block per L1 slot"),
+            ("flashblock", spec.rules.flashblock.is_some(), "nobody confirms before the L1 does"),
+            ("on_demand", spec.rules.on_demand.is_some(), "its blocks are on the L1's clock"),
             ("order", express, "there is no sequencer that could run an express lane"),
-            ("queue", spec.queue.is_some_and(|queue| queue > 0), "there is no sequencer with a queue"),
-            ("timeout", spec.timeout.is_some_and(|t| t.0 > 0), "there is no sequencer that could give up"),
+            ("queue", spec.rules.queue.is_some_and(|queue| queue > 0), "there is no sequencer with a queue"),
+            (
+                "timeout",
+                spec.rules.timeout.is_some_and(|t| t.0 > 0),
+                "there is no sequencer that could give up",
+            ),
             ("followers", spec.followers.is_some_and(|f| f > 0), "there is no sequencer to follow"),
             ("follower", spec.follower != MachinesSpec::default(), "there is no sequencer to follow"),
             ("sequencer", spec.sequencer != MachinesSpec::default(), "the L1's proposers sequence it"),
@@ -593,7 +481,7 @@ impl Section<'_> {
             ("sustain", spec.sustain.is_some(), "there is no sequencer that could set the gas limit"),
             ("batch.steady", spec.batch.steady == Some(true), "it posts in every slot"),
             ("batch.external", spec.batch.external.is_some(), "its proposer cannot wait for a certificate"),
-            ("batch.sharing", spec.batch.sharing == Some(true), "each batch is its proposer's own"),
+            ("batch.sharing", spec.batch.keys.sharing == Some(true), "each batch is its proposer's own"),
             ("batch.in_flight", spec.batch.in_flight.is_some(), "each batch is its proposer's own"),
         ];
         match said.into_iter().find(|(_, said, _)| *said) {
@@ -606,19 +494,18 @@ impl Section<'_> {
     }
 
     fn rules(&self, spec: &FleetSpec, preset: &Preset, l1: &ChainModel) -> Result<RulesPlan, ScenarioError> {
-        let preset_rules = &preset.rules;
-        let sequencing = self.sequencing(spec, preset_rules.sequencing, l1)?;
-        let own_block_ns = match sequencing {
-            SequencingPlan::Based { .. } => l1.consensus.interval_ns(),
-            _ => preset_rules.block_ns,
-        };
-        let block_ns = spec.block.map_or(own_block_ns, |d| d.0);
-        let whole = spec.block.is_some() || matches!(sequencing, SequencingPlan::Based { .. });
-        let soft = if whole { block_ns } else { preset_rules.soft_ns };
-        let soft_ns = spec.flashblock.map_or(soft, |d| d.0);
-        let longest = 3_600_000_000_000;
-        let block_ns = self.duration("block", block_ns, (10_000_000, longest))?;
-        let soft_ns = self.duration("flashblock", soft_ns, (1_000_000, block_ns))?;
+        let sequencing = self.sequencing(spec, preset.rules.sequencing, l1)?;
+        let mut keys = RulesKeys { sequencing: None, ..spec.rules.clone() };
+        if matches!(sequencing, SequencingPlan::Based { .. }) {
+            keys.block = Some(Duration(l1.consensus.interval_ns()));
+        }
+        keys.flashblock = keys.flashblock.or(keys.block);
+        let rules = self.context.settings_over(
+            self.section,
+            &keys,
+            &RulesPlan { sequencing, ..preset.rules.clone() },
+        )?;
+        let RulesPlan { block_ns, soft_ns, on_demand, .. } = rules;
         if !block_ns.is_multiple_of(soft_ns) {
             let problem = format!(
                 "a block of {} is not a whole number of flashblocks of {}",
@@ -627,7 +514,6 @@ impl Section<'_> {
             );
             return Err(self.context.error(&self.path("flashblock"), problem));
         }
-        let on_demand = spec.on_demand.unwrap_or(preset_rules.on_demand);
         if on_demand && matches!(sequencing, SequencingPlan::Shared { .. }) {
             let problem = "a shared sequencer has one clock for all rollups: there are no blocks on demand";
             let help = format!("set `{}: false`", self.path("on_demand"));
@@ -637,51 +523,7 @@ impl Section<'_> {
             let problem = "flashblocks need a clock: they do not go with blocks on demand";
             return Err(self.context.error(&self.path("flashblock"), problem));
         }
-        let order = match &spec.order {
-            None => preset_rules.order,
-            Some(OrderSpec::FirstCome) => OrderPlan::FirstCome,
-            Some(OrderSpec::PriorityFee) => OrderPlan::PriorityFee,
-            Some(OrderSpec::Timeboost { delay, express }) => OrderPlan::Timeboost {
-                delay_ns: self.duration("order", delay.map_or(200_000_000, |d| d.0), (0, 10_000_000_000))?,
-                express_ppm: self.context.between(
-                    &self.path("order"),
-                    express.map_or(50_000, |share| share.0),
-                    (0, 1_000_000),
-                    Real,
-                )?,
-            },
-        };
-        let base_fee_min_wei = self.context.between(
-            &self.path("base_fee"),
-            spec.base_fee.map_or(preset_rules.base_fee_min_wei, |p| p.0),
-            (0, limits::PRICE_MAX_WEI),
-            Price,
-        )?;
-        Ok(RulesPlan {
-            block_ns,
-            soft_ns,
-            on_demand,
-            gas_limit: self.gas(
-                "gas_limit",
-                spec.gas_limit.map_or(preset_rules.gas_limit, |g| g.0),
-                limits::GAS_LIMIT,
-            )?,
-            order,
-            sequencing,
-            queue_max: self.count(
-                "queue",
-                spec.queue.unwrap_or(preset_rules.queue_max.into()),
-                0,
-                u64::from(u32::MAX),
-            )?,
-            timeout_ns: self.duration(
-                "timeout",
-                spec.timeout.map_or(preset_rules.timeout_ns, |d| d.0),
-                (0, DAY_NS),
-            )?,
-            fees: preset_rules.fees.clone(),
-            base_fee_min_wei,
-        })
+        Ok(rules)
     }
 
     fn batcher(
@@ -689,94 +531,36 @@ impl Section<'_> {
         spec: &FleetSpec,
         preset: &Preset,
         l1: &ChainModel,
-    ) -> Result<crate::scenario::plan::BatcherPlan, ScenarioError> {
-        let (preset_batcher, spec) = (&preset.batcher, &spec.batch);
-        let most = l1.blobs.as_ref().map_or(1, |blobs| blobs.market.max_blobs_per_tx as u32);
-        let mut max_blobs = spec.max_blobs.unwrap_or(preset_batcher.max_blobs.into());
-        if spec.max_blobs.is_none() || !self.context.written(&self.path("batch.max_blobs")) {
-            max_blobs = max_blobs.max(spec.target_blobs.unwrap_or(0)).min(most.into());
+    ) -> Result<BatcherPlan, ScenarioError> {
+        let (spec, mut keys) = (&spec.batch, spec.batch.keys.clone());
+        let most = l1.blobs.as_ref().map_or(1, |blobs| blobs.market.max_blobs_per_tx);
+        let mut max_blobs = keys.max_blobs.unwrap_or(preset.batcher.max_blobs.into());
+        if keys.max_blobs.is_none() || !self.context.written(&self.path("batch.max_blobs")) {
+            max_blobs = max_blobs.max(keys.target_blobs.unwrap_or(0)).min(most);
         }
-        let max_blobs = self.count("batch.max_blobs", max_blobs, 1, most.into())?;
-        let target = spec.target_blobs.unwrap_or(preset_batcher.target_blobs.min(max_blobs).into());
-        let bytes = |field: &str, size: &Size, bounds: (u64, u64)| {
-            let value = self.context.between(&self.path(field), size.0, bounds, Size)?;
-            Ok(u32::try_from(value).unwrap_or(u32::MAX))
-        };
-        // Nodes do not forward a larger transaction (geth: 128 KiB per slot, 4 slots).
-        let calldata = (1_000, 500_000);
-        let data = match &spec.data {
-            None => preset_batcher.data,
-            Some(DataSpec::Blobs) => DataPlan::Blobs,
-            Some(DataSpec::Calldata(size)) => {
-                DataPlan::Calldata { max_bytes: bytes("batch.data", size, calldata)? }
-            }
-            Some(DataSpec::Cheaper(size)) => {
-                DataPlan::Cheaper { max_bytes: bytes("batch.data", size, calldata)? }
-            }
-        };
-        let sharing = spec.sharing.unwrap_or(preset_batcher.sharing);
-        let throttles = spec
-            .throttle_at
-            .map_or(preset_batcher.throttle.is_some() || spec.controller.is_some(), |size| size.0 > 0);
+        keys.max_blobs = Some(self.count("batch.max_blobs", max_blobs, 1, most)?.into());
+        keys.target_blobs.get_or_insert(max_blobs.min(preset.batcher.target_blobs.into()));
+        let has_throttle = preset.batcher.throttle.is_some() || spec.controller.is_some();
         let defaults = spec.controller().defaults();
-        let throttle = throttles.then(|| ThrottlePlan {
+        let throttle = spec.throttle_at.map_or(has_throttle, |size| size.0 > 0).then(|| ThrottlePlan {
             backlog_bytes: spec.throttle_at.map_or(defaults.backlog_bytes, |size| size.0),
             block_bytes: spec.throttle_block.map_or(defaults.block_bytes, |size| size.0.max(1)),
         });
-        let p90 = spec.max_blob_fee_p90.map_or(preset_batcher.max_blob_fee_p90_ppm, |f| f.0);
-        let times = (1_000_000_000, 30 * DAY_NS);
-        Ok(crate::scenario::plan::BatcherPlan {
-            max_delay_ns: self.duration(
-                "batch.max_delay",
-                spec.max_delay.map_or(preset_batcher.max_delay_ns, |d| d.0),
-                times,
-            )?,
-            target_blobs: self.count("batch.target_blobs", target, 1, max_blobs.into())?,
-            max_blobs,
-            brotli_quality: self.count(
-                "batch.compression",
-                spec.compression.unwrap_or(preset_batcher.brotli_quality.into()),
-                0,
-                11,
-            )? as u8,
-            data,
-            max_blob_fee_median_wei: self.price(
-                "batch.max_blob_fee",
-                spec.max_blob_fee.map_or(preset_batcher.max_blob_fee_median_wei, |p| p.0),
-            )?,
-            max_blob_fee_p90_ppm: self.context.between(
-                &self.path("batch.max_blob_fee_p90"),
-                p90,
-                (1_000_000, limits::SCALE_PPM.1),
-                Factor,
-            )?,
-            tip_wei: self.price("batch.tip", spec.tip.map_or(preset_batcher.tip_wei, |p| p.0))?,
-            tip_doubles_ns: self.duration(
-                "batch.tip_doubles",
-                spec.tip_doubles.map_or(preset_batcher.tip_doubles_ns, |d| d.0),
-                times,
-            )?,
+        Ok(BatcherPlan {
             throttle,
-            sharing,
+            ..self.context.settings_over(&self.path("batch"), &keys, &preset.batcher)?
         })
     }
 
     fn proof(&self, spec: &FleetSpec, preset: &Preset) -> Result<Option<ProofPlan>, ScenarioError> {
-        let nothing = ProofPlan { latency_ns: 0, gas: 300_000, bytes: 1_000, window_ns: 0 };
+        let immediate = ProofPlan { latency_ns: 0, gas: 300_000, bytes: 1_000, window_ns: 0 };
         match &spec.proof {
             None => Ok(preset.proof),
             Some(ProofSpec::Off) => Ok(None),
-            Some(ProofSpec::On { latency, window, gas }) => {
-                let preset_proof = preset.proof.unwrap_or(nothing);
-                let latency = latency.unwrap_or(Duration(preset_proof.latency_ns)).0;
-                let window = window.unwrap_or(Duration(preset_proof.window_ns)).0;
-                Ok(Some(ProofPlan {
-                    latency_ns: self.duration("proof", latency, (0, 30 * DAY_NS))?,
-                    window_ns: self.duration("proof", window, (0, 60 * DAY_NS))?,
-                    gas: self.gas("proof", gas.map_or(preset_proof.gas, |g| g.0), (21_000, 16_000_000))?,
-                    bytes: preset_proof.bytes,
-                }))
-            }
+            Some(ProofSpec::On(keys)) => self
+                .context
+                .settings_over(&self.path("proof"), keys, &preset.proof.unwrap_or(immediate))
+                .map(Some),
         }
     }
 }
@@ -834,7 +618,7 @@ pub(in crate::scenario) fn written(fleet: &FleetModel, scenario: &Model) -> Node
         fleet,
     )
     .with("batch", written_batch(fleet))
-    .with("proof", fleet.proof.as_ref().map_or_else(|| choice("Off"), written_proof))
+    .with("proof", fleet.proof.as_ref().map_or_else(|| choice("Off"), |proof| Group::of(proof).choice("On")))
     .maybe("execution", written_execution(fleet, l1));
     options::written(group, fleet, &scenario.network.latency).choice("Fleet")
 }
@@ -848,75 +632,23 @@ fn written_shares(shares: &SharesPlan) -> Node {
 }
 
 fn written_rules(group: Group, rules: &RulesPlan, fees: Node, based: bool) -> Group {
-    let unless_based = |value: Node| (!based).then_some(value);
-    let order = match rules.order {
-        OrderPlan::FirstCome => choice("FirstCome"),
-        OrderPlan::PriorityFee => choice("PriorityFee"),
-        OrderPlan::Timeboost { delay_ns, express_ppm } => Group::default()
-            .with("delay", quantity(Duration(delay_ns)))
-            .with("express", real(express_ppm))
-            .choice("Timeboost"),
-    };
-    let sequencing = match rules.sequencing {
-        SequencingPlan::Own => choice("Own"),
-        SequencingPlan::Based { lead_ns } => {
-            Group::default().with("lead", quantity(Duration(lead_ns))).choice("Based")
-        }
-        SequencingPlan::Shared { atomic } => Group::default()
-            .with(
-                "atomic",
-                choice(match atomic {
-                    Atomic::Inclusion => "Inclusion",
-                    Atomic::Execution => "Execution",
-                }),
-            )
-            .choice("Shared"),
-    };
-    group
-        .maybe("block", unless_based(quantity(Duration(rules.block_ns))))
-        .maybe("flashblock", unless_based(quantity(Duration(rules.soft_ns))))
-        .maybe("on_demand", unless_based(flag(rules.on_demand)))
-        .with("gas_limit", quantity(GasAmount(rules.gas_limit)))
-        .maybe("order", unless_based(order))
-        .with("sequencing", sequencing)
-        .maybe("queue", unless_based(whole(rules.queue_max)))
-        .maybe("timeout", unless_based(quantity(Duration(rules.timeout_ns))))
-        .with("base_fee", quantity(Price(rules.base_fee_min_wei)))
+    let of_sequencer = ["block", "flashblock", "on_demand", "order", "queue", "timeout"];
+    of_sequencer
+        .into_iter()
+        .fold(group.and(Some(rules.written())), |group, key| group.only_if(key, !based))
         .with("fees", fees)
 }
 
 fn written_batch(fleet: &FleetModel) -> Node {
     let (batcher, in_flight, based) = (&fleet.batcher, fleet.in_flight, fleet.is_based());
-    let data = match batcher.data {
-        DataPlan::Blobs => choice("Blobs"),
-        DataPlan::Calldata { max_bytes } => with("Calldata", quantity(Size(max_bytes.into()))),
-        DataPlan::Cheaper { max_bytes } => with("Cheaper", quantity(Size(max_bytes.into()))),
-    };
-    Group::default()
-        .with("max_delay", quantity(Duration(batcher.max_delay_ns)))
-        .with("target_blobs", whole(batcher.target_blobs))
-        .with("max_blobs", whole(batcher.max_blobs))
-        .with("compression", whole(batcher.brotli_quality))
+    Group::of(batcher)
         .with("exact", flag(fleet.compresses_all))
-        .with("data", data)
-        .with("max_blob_fee", quantity(Price(batcher.max_blob_fee_median_wei)))
-        .with("max_blob_fee_p90", quantity(Factor(batcher.max_blob_fee_p90_ppm)))
-        .with("tip", quantity(Price(batcher.tip_wei)))
-        .with("tip_doubles", quantity(Duration(batcher.tip_doubles_ns)))
         .with("throttle_at", quantity(Size(batcher.throttle.map_or(0, |throttle| throttle.backlog_bytes))))
         .maybe("throttle_block", batcher.throttle.map(|throttle| quantity(Size(throttle.block_bytes))))
         .maybe("controller", (fleet.controller() == Controller::Quadratic).then(|| choice("Quadratic")))
-        .maybe("sharing", (!based).then(|| flag(batcher.sharing)))
+        .only_if("sharing", !based)
         .maybe("in_flight", in_flight.map(whole))
         .maybe("steady", (!based).then(|| flag(fleet.is_steady)))
-        .maybe("external", fleet.data_layer.map(posting::written_external))
+        .maybe("external", fleet.data_layer.as_ref().map(Settings::written))
         .node()
-}
-
-fn written_proof(proof: &ProofPlan) -> Node {
-    Group::default()
-        .with("latency", quantity(Duration(proof.latency_ns)))
-        .with("window", quantity(Duration(proof.window_ns)))
-        .with("gas", quantity(GasAmount(proof.gas)))
-        .choice("On")
 }

@@ -7,6 +7,7 @@ use crate::consensus::path::{
     AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, SidecarTopic, Trigger, Validation,
 };
 use crate::execution::profile::follows_trie;
+use crate::keys::{Keys, SpecOf};
 use crate::scenario::WarningKind;
 use crate::scenario::consensus::{ConsensusSpec, PayloadSpec, SlotsSpec};
 use crate::scenario::error::ScenarioError;
@@ -16,51 +17,25 @@ use crate::scenario::model::{ChainModel, Model, PathModel};
 use crate::scenario::plan::Pipeline;
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
-use crate::scenario::units::{Duration, Size};
+use crate::scenario::units::Duration;
 use crate::scenario::warnings::if_written;
-use crate::scenario::written::group::{Group, choice, list, text, whole, with};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use crate::scenario::written::group::{Group, list, text};
 
 const KEY: &str = "chain.sidecars";
+const LIST_SIZE: &str = "access_list_bytes";
 const SIDECARS_MAX: usize = 16;
 const STEPS: [(&str, Trigger); 3] =
     [("block", Trigger::Block), ("payload", Trigger::Payload), ("execution", Trigger::Execution)];
 
 /// A message that each block causes. Its size and times may be expressions over the block, such as "1 s + 20 ms * gas_used / 1 Mgas".
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct SidecarSpec {
-    /// The name by which `after` refers to it. Default: its position in the list.
-    pub name: Option<String>,
-    /// What it holds, which decides the classes of `chain.validation` that need it. Default: Data.
-    pub holds: Option<SidecarContents>,
-    /// The size of each sender's message, or an expression over the block. Allowed: up to 1 GB. Default: "access_list_bytes" for an
-    /// access list.
-    #[schemars(with = "Option<Size>")]
-    pub size: Option<String>,
-    /// Who sends it. Default: Publisher.
-    pub from: Option<SidecarSender>,
+    #[key(flatten)]
+    keys: SpecOf<SidecarModel>,
     /// What a sender needs first: "payload" (the transactions), "block" (under ePBS, the consensus block), "execution", or the name of
-    /// another sidecar. Default: "payload".
-    pub after: Option<String>,
-    /// The time from then until it is sent, or an expression over the block. Allowed: 0 to 24 h. Default: 0.
-    #[schemars(with = "Option<Duration>")]
-    pub delay: Option<String>,
-    /// The entry of `network.protocols` that carries it. Default: AccessList for an access list, and else Proof.
-    pub topic: Option<SidecarTopic>,
-    /// The time to verify a message before it counts and is forwarded, or an expression over the block. Allowed: 0 to 24 h. Default: 0.
-    #[schemars(with = "Option<Duration>")]
-    pub verify: Option<String>,
-    /// The messages of a committee with which a node has the sidecar. Allowed: 1 to the number of senders. Default: all.
-    pub needed: Option<u64>,
-    /// What waits for it at the nodes whose class does not need it anyway. Default: Nothing.
-    pub awaited_by: Option<AwaitedBy>,
-    /// Under ePBS, the payload timeliness committee (PTC) denies a payload whose sidecar comes later than this after the slot's start.
-    /// It may be an expression over the block. Allowed: 0 to 24 h. Default: none; the payload's deadline for an access list.
-    #[schemars(with = "Option<Duration>")]
-    pub due: Option<String>,
+    /// another sidecar.
+    #[key(default = "payload")]
+    after: String,
 }
 
 /// Checks the expressions of one chain.
@@ -93,10 +68,6 @@ impl Formulas<'_> {
             let place = if formula.columns.is_empty() { String::new() } else { format!(" for {kind} block") };
             Ok(formula.value(facts).map_err(|problem| error(problem + &place))?.max(most))
         })
-    }
-
-    fn checked(&self, path: &str, measure: Measure, text: &str) -> Result<String, ScenarioError> {
-        self.largest(path, measure, text).map(|_| text.to_owned())
     }
 
     /// A time after the slot's start that matters to the payload timeliness committee.
@@ -151,7 +122,7 @@ impl Formulas<'_> {
         if triggers().filter(|trigger| trigger.0 == name).count() > 1 {
             return Err(context.error(&path("name"), format!("the name `{name}` is taken")));
         }
-        let wanted = spec.after.as_deref().unwrap_or("payload");
+        let wanted = spec.after.as_str();
         let after = match triggers().find(|trigger| trigger.0 == wanted) {
             Some((_, Trigger::Block)) if self.chain.consensus.clock().payload.is_none() => Trigger::Payload,
             Some((_, trigger)) => trigger,
@@ -160,36 +131,25 @@ impl Formulas<'_> {
                 return Err(error.allowed(wanted, triggers().map(|trigger| trigger.0)));
             }
         };
-        let (usual, from) = (SidecarRule::of(spec.holds.unwrap_or_default()), spec.from.unwrap_or_default());
-        let senders = context.count_u32(&path("from"), Some(from.count().into()), 1, 512)?.into();
-        let of_list = (usual.holds == SidecarContents::AccessList).then_some("access_list_bytes");
-        of_list.map(|size| self.largest(&path("holds"), Measure::Size, size)).transpose()?;
-        let size = spec
-            .size
-            .as_deref()
-            .or(of_list)
-            .ok_or_else(|| context.error(&path("size"), "a sidecar needs a size"))?;
-        let time = |key: &str, expression: &Option<String>| {
-            self.checked(&path(key), Measure::Time, expression.as_deref().unwrap_or("0 s"))
-        };
-        if self.largest(&path("size"), Measure::Size, size)? > MESSAGE_BYTES_MAX {
+        let mut keys = spec.keys.clone();
+        keys.name = Some(name.clone());
+        if keys.rule.holds == Some(SidecarContents::AccessList) {
+            self.largest(&path("holds"), Measure::Size, LIST_SIZE)?;
+            keys.size.get_or_insert_with(|| LIST_SIZE.to_owned());
+        }
+        if keys.size.is_none() {
+            return Err(context.error(&path("size"), "a sidecar needs a size"));
+        }
+        let mut sidecar: SidecarModel = context.settings(&format!("{KEY}.{position}"), &keys)?;
+        sidecar.rule.after = after;
+        context.count_within(&path("needed"), sidecar.rule.needed, 1..=sidecar.rule.from.count())?;
+        if self.largest(&path("size"), Measure::Size, &sidecar.size)? > MESSAGE_BYTES_MAX {
             context.warn(&path("size"), "this can exceed the 10 MiB of a message in Ethereum's gossipsub, and is delivered all the same");
         }
-        Ok(SidecarModel {
-            name: name.clone(),
-            rule: SidecarRule {
-                from,
-                after,
-                topic: spec.topic.unwrap_or(usual.topic),
-                needed: context.count_u32(&path("needed"), spec.needed.or(Some(senders)), 1, senders)?,
-                awaited_by: spec.awaited_by.unwrap_or_default(),
-                ..usual
-            },
-            size: size.to_owned(),
-            delay: time("delay", &spec.delay)?,
-            verify: time("verify", &spec.verify)?,
-            due: self.in_slot(&path("due"), spec.due.as_ref())?,
-        })
+        self.largest(&path("delay"), Measure::Time, &sidecar.delay)?;
+        self.largest(&path("verify"), Measure::Time, &sidecar.verify)?;
+        sidecar.due = self.in_slot(&path("due"), sidecar.due.as_ref())?;
+        Ok(sidecar)
     }
 }
 
@@ -226,7 +186,7 @@ pub(in crate::scenario) fn resolve(
     let names: Vec<String> = specs
         .iter()
         .enumerate()
-        .map(|(at, sidecar)| sidecar.name.clone().unwrap_or_else(|| at.to_string()))
+        .map(|(at, sidecar)| sidecar.keys.name.clone().unwrap_or_else(|| at.to_string()))
         .collect();
     let sidecars = specs
         .iter()
@@ -358,31 +318,13 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, model: &Model, chain: &Ch
 
 pub(super) fn written(path: &PathModel) -> Node {
     let sidecar = |sidecar: &SidecarModel| {
-        let SidecarRule { holds, from, after, topic, needed, awaited_by } = sidecar.rule;
-        let after = match after {
+        let after = match sidecar.rule.after {
             Trigger::Sidecar(other) => &path.sidecars[other].name,
             step => {
                 STEPS.iter().find(|named_step| named_step.1 == step).map_or("", |named_step| named_step.0)
             }
         };
-        let sender = if let SidecarSender::Committee(seats) = from {
-            with("Committee", whole(seats))
-        } else {
-            choice(&format!("{from:?}"))
-        };
-        Group::default()
-            .with("name", text(&sidecar.name))
-            .with("holds", choice(&format!("{holds:?}")))
-            .with("size", text(&sidecar.size))
-            .with("from", sender)
-            .with("after", text(after))
-            .with("delay", text(&sidecar.delay))
-            .with("topic", choice(&format!("{topic:?}")))
-            .with("verify", text(&sidecar.verify))
-            .with("needed", whole(needed))
-            .with("awaited_by", choice(&format!("{awaited_by:?}")))
-            .maybe("due", sidecar.due.as_deref().map(text))
-            .node()
+        Group::of(sidecar).with("after", text(after)).node()
     };
     list(path.sidecars.iter().map(sidecar).collect())
 }

@@ -3,6 +3,7 @@
 use super::interventions::{ScopeSpec, selector, written_scope};
 use super::sidecars::warn_of_idle_keys;
 use crate::consensus::path::{SidecarContents, Validation};
+use crate::keys::{Keys, Settings};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{GossipPlan, Role, Scope, Selector, ShareOf};
@@ -10,22 +11,19 @@ use crate::scenario::population::{Population, validation_classes};
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
 use crate::scenario::warnings::{WarningKind, if_written};
-use crate::scenario::written::group::{Group, choice, list};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use crate::scenario::written::group::{Group, list};
 use std::cell::LazyCell;
 
 const KEY: &str = "chain.validation";
 
 /// How some nodes validate blocks.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ValidationSpec {
     /// The nodes, selected as by `interventions.change.of`. Builders, relays and provers always execute. Default: All.
     pub of: Option<ScopeSpec>,
-    /// How they validate a block. Default: Execution.
-    pub by: Option<Validation>,
+    /// How they validate a block.
+    #[key(default = Execution)]
+    pub by: Validation,
 }
 
 /// Gives the classes to the chain at `index`, which has its sidecars.
@@ -46,7 +44,7 @@ pub(in crate::scenario) fn resolve(
             let (path, scope_spec) = (format!("{KEY}.{at}.of"), spec.of.as_ref().unwrap_or(&ScopeSpec::All));
             let scope = selector::resolve(context, &path, scope_spec, model, &population)?;
             population.inexact(scope, model).into_iter().for_each(|message| context.warn(&path, message));
-            Ok((scope, spec.by.unwrap_or_default()))
+            Ok((scope, spec.by))
         };
         specs.iter().enumerate().map(class).collect::<Result<_, ScenarioError>>()?
     };
@@ -114,10 +112,7 @@ fn check(context: &Context<'_>, model: &Model, chain: &ChainModel) -> Result<(),
 
 pub(super) fn written(classes: &[(Scope, Validation)], model: &Model) -> Node {
     let class = |(scope, by): &(Scope, Validation)| {
-        Group::default()
-            .with("of", written_scope(*scope, model))
-            .with("by", choice(&format!("{by:?}")))
-            .node()
+        Group::default().with("of", written_scope(*scope, model)).with("by", by.written()).node()
     };
     list(classes.iter().map(class).collect())
 }

@@ -1,68 +1,25 @@
 //! `consensus: Voting(..)`: the keys, and how they are resolved, written back, described and warned about.
 
 use crate::consensus::voting_rules::TWO_THIRDS_PPM;
+use crate::keys::{Keys, Settings, SpecOf};
 use crate::scenario::error::ScenarioError;
 use crate::scenario::plan::{BftPlan, Optimistic, VotesTo, VotingRules};
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
-use crate::scenario::units::{Duration, Factor, Share, Size};
+use crate::scenario::units::{Duration, Share};
 use crate::scenario::warnings::if_written;
-use crate::scenario::written::group::{Group, choice, flag, quantity, whole};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use crate::scenario::written::group::{Group, flag};
 
 /// Parameters of `Voting`. Its defaults are Simplex.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct VotingSpec {
-    /// Rounds of votes until a block is final. Allowed: 1 to 3. Default: 2.
-    pub rounds: Option<u64>,
-    /// Whether the votes for the following blocks serve as the later rounds, as in chained HotStuff. Default: false.
-    pub pipelined: Option<bool>,
-    /// The stake whose votes certify a block, so that the next one can build on it. Allowed: 1 to 100 %. Default: two thirds.
-    pub quorum: Option<Share>,
-    /// The stake whose skip votes end a view. Allowed: 1 to 100 %. Default: `quorum`.
-    pub skip: Option<Share>,
-    /// The stake whose votes in the last round make a block final. Allowed: `quorum` to 100 %. Default: `quorum`.
-    pub finality: Option<Share>,
-    /// The fast path: the stake whose votes in the first round make a block final at once. Allowed: more than `finality`, up to
-    /// 100 %. Default: none.
-    pub fast: Option<Share>,
-    /// Who receives the votes. Skip votes always go to all nodes. Default: All.
-    pub votes_to: Option<VotesTo>,
-    /// Whether every node broadcasts each certificate that is new to it. Default: false.
-    pub certificates: Option<bool>,
-    /// Only every n-th block gets votes, which count for those before it too. Allowed: 1 to 16. Default: 1.
-    pub every: Option<u64>,
-    /// Consecutive blocks per leader. A timeout skips the rest of them. Allowed: a multiple of `every`, up to 64. Default: `every`.
-    pub window: Option<u64>,
-    /// Whether the nodes with stake lead in turn. Otherwise leaders are drawn by stake. Default: false.
-    pub rotation: Option<bool>,
-    /// When a leader may propose on a block that has no certificate yet. Default: Never.
-    pub optimistic: Option<Optimistic>,
-    /// Whether leaders propose at once, and each node instead keeps `chain.slot` between its votes, as in Monad. Default: false.
-    pub paced_votes: Option<bool>,
-    /// View timeout: after this long without progress, nodes move on to the next leader. Allowed: more than `chain.slot`,
-    /// up to 1 h. Default: four times `chain.slot`, at least "1 s".
-    pub timeout: Option<Duration>,
-    /// The factor on the timeout for each leader that was skipped since the last final block, up to eight times in all. Allowed: 1
-    /// to 8. Default: 1.
-    pub growth: Option<Factor>,
-    /// Whether a pipelined block that may have been certified is proposed again after a timeout, as in MonadBFT. Default: false.
-    pub recovers: Option<bool>,
-    /// Size of one vote or certificate on the wire. Allowed: 1 B to 1 MB. Default: "240 B".
-    pub vote: Option<Size>,
-    /// Time for verifying one vote or certificate, on cores that execute no blocks. Allowed: 0 to 1 s. Default: 0.
-    pub verify: Option<Duration>,
-    /// Cores that verify votes. Allowed: 1 to 1024. Default: 1.
-    pub verify_cores: Option<u64>,
-    /// Whether a leader takes transactions and sends slices for all of `chain.slot`, from when its parent is ready, as in Solana.
-    /// `optimistic: Always` is then a fast handover. Default: false.
-    pub streams: Option<bool>,
-    /// Other validators propose a block that is this late, and blocks do not wait for votes, as in BSC. `quorum` is then the share of the
-    /// validators that keeps blocks coming, and `timeout` says when a vote is late. Allowed: 1 ms to 1 h. Default: none.
-    pub backups: Option<Duration>,
+    #[key(flatten)]
+    rules: SpecOf<VotingRules>,
+    #[key(flatten)]
+    pub(in crate::scenario) views: SpecOf<BftPlan>,
+    /// Whether a pipelined block that may have been certified is proposed again after a timeout, as in MonadBFT.
+    #[key(default = false)]
+    pub recovers: bool,
 }
 
 pub(in crate::scenario) fn resolve(
@@ -71,54 +28,14 @@ pub(in crate::scenario) fn resolve(
     bft: &BftPlan,
 ) -> Result<VotingRules, ScenarioError> {
     let path = |key: &str| format!("consensus.{key}");
-    let share = |key: &str, given: Option<Share>, default: u64| {
-        let ppm = context.between(
-            &path(key),
-            given.map_or(default, |share| share.0),
-            (10_000, 1_000_000),
-            Share,
-        )?;
-        // "66.67 %" and 0.6667 mean two thirds too.
-        Ok::<_, ScenarioError>(if ppm.abs_diff(TWO_THIRDS_PPM) < 70 { TWO_THIRDS_PPM } else { ppm })
-    };
-    let count = |key: &str, given: Option<u64>, default: u32, most: u64| {
-        context.count_u32(&path(key), given.or(Some(default.into())), 1, most)
-    };
-    let (quorum_ppm, every) =
-        (share("quorum", spec.quorum, TWO_THIRDS_PPM)?, count("every", spec.every, 1, 16)?);
-    let mut rules = VotingRules {
-        rounds: count("rounds", spec.rounds, 2, 3)?,
-        is_pipelined: spec.pipelined == Some(true),
-        quorum_ppm,
-        skip_ppm: share("skip", spec.skip, quorum_ppm)?,
-        finality_ppm: share("finality", spec.finality, quorum_ppm)?,
-        fast_ppm: spec.fast.map(|threshold| share("fast", Some(threshold), 0)).transpose()?,
-        votes_to: spec.votes_to.unwrap_or(VotesTo::All),
-        broadcasts_certificates: spec.certificates == Some(true),
-        every,
-        window: count("window", spec.window, every, 64)?,
-        rotates: spec.rotation == Some(true),
-        optimistic: spec.optimistic.unwrap_or(Optimistic::Never),
-        paces_votes: spec.paced_votes == Some(true),
-        growth_ppm: context.between(
-            &path("growth"),
-            spec.growth.map_or(1_000_000, |factor| factor.0),
-            (1_000_000, 8_000_000),
-            Factor,
-        )?,
-        verify_ns: context.between(
-            &path("verify"),
-            spec.verify.map_or(0, |duration| duration.0),
-            (0, 1_000_000_000),
-            Duration,
-        )?,
-        verify_cores: count("verify_cores", spec.verify_cores, 1, 1_024)?,
-        streams: spec.streams == Some(true),
-        backups_ns: spec
-            .backups
-            .map(|delay| context.between(&path("backups"), delay.0, (1_000_000, 3_600_000_000_000), Duration))
-            .transpose()?,
-    };
+    let mut rules: VotingRules = context.settings("consensus", &spec.rules)?;
+    let thresholds = [&mut rules.quorum_ppm, &mut rules.skip_ppm, &mut rules.finality_ppm];
+    // "66.67 %" and 0.6667 mean two thirds too.
+    for ppm in
+        thresholds.into_iter().chain(&mut rules.fast_ppm).filter(|ppm| ppm.abs_diff(TWO_THIRDS_PPM) < 70)
+    {
+        *ppm = TWO_THIRDS_PPM;
+    }
     // A preset's backups yield to rules that only views have.
     if !suits_backups(&rules, bft) && !context.written(&path("backups")) && rules.backups_ns.take().is_some()
     {
@@ -235,29 +152,10 @@ pub(in crate::scenario) fn contradiction(
 }
 
 pub(in crate::scenario) fn written(rules: &VotingRules, bft: &BftPlan) -> Node {
-    let share = |ppm: u64| quantity(Share(ppm));
-    Group::default()
-        .with("rounds", whole(rules.rounds))
-        .with("pipelined", flag(rules.is_pipelined))
-        .with("quorum", share(rules.quorum_ppm))
-        .with("skip", share(rules.skip_ppm))
-        .with("finality", share(rules.finality_ppm))
-        .maybe("fast", rules.fast_ppm.map(share))
-        .with("votes_to", choice(&format!("{:?}", rules.votes_to)))
-        .with("certificates", flag(rules.broadcasts_certificates))
-        .with("every", whole(rules.every))
-        .with("window", whole(rules.window))
-        .with("rotation", flag(rules.rotates))
-        .with("optimistic", choice(&format!("{:?}", rules.optimistic)))
-        .with("paced_votes", flag(rules.paces_votes))
-        .with("timeout", quantity(Duration(bft.timeout_ns)))
-        .with("growth", quantity(Factor(rules.growth_ppm)))
+    Group::of(rules)
+        .only_if("verify_cores", rules.verify_ns > 0)
+        .and(Some(bft.written()))
         .with("recovers", flag(bft.recovers))
-        .with("vote", quantity(Size(bft.vote_bytes)))
-        .with("verify", quantity(Duration(rules.verify_ns)))
-        .maybe("verify_cores", (rules.verify_ns > 0).then(|| whole(rules.verify_cores)))
-        .maybe("streams", rules.streams.then(|| flag(true)))
-        .maybe("backups", rules.backups_ns.map(|ns| quantity(Duration(ns))))
         .choice("Voting")
 }
 

@@ -3,29 +3,30 @@
 use super::application::{self, ApplicationSpec};
 use crate::chain::fork::Fork;
 use crate::kernel::cold_sort::ColdSort;
+use crate::keys::{Keys, Settings, SpecOf};
 use crate::scenario::describe::kind_name;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::duration;
 use crate::scenario::limits;
 use crate::scenario::model::ChainModel;
 use crate::scenario::plan::{
-    ApplicationPlan, BlockLimits, BlocksPlan, BurstPlan, Delivery, FeeMarketPlan, FillPlan, FillWork,
-    OpaquePlan, PoolsPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan,
+    ApplicationPlan, BlockLimits, BlocksPlan, BurstPlan, Delivery, FeeMarketPlan, TxKind, UsersPlan,
+    WorkloadPlan,
 };
 use crate::scenario::resolve::{Context, thousands};
 use crate::scenario::tree::Node;
-use crate::scenario::units::{Duration, Factor, Price, Real, Size, TxRate};
+use crate::scenario::units::{Duration, Price, Real, Size, TxRate};
 use crate::scenario::warnings::{Subject, if_minor, if_written};
-use crate::scenario::written::group::{Group, choice, list, names, quantity, real, text, whole, with};
+use crate::scenario::written::group::{Group, choice, list, names, real, text, whole, with};
 use crate::workload::application::Site;
-use parallel_evm::Precompile;
+pub use crate::workload::params::{FillSpec, OpaqueSpec, TradeSpec};
 use schemars::JsonSchema;
 use serde::de::SeqAccess;
-use serde::{Deserialize, Serialize, de};
+use serde::{Deserialize, de};
 use std::collections::BTreeMap;
 
 /// The workload: the transactions that fill the blocks.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum WorkloadSpec {
     /// Simulated users send transactions, which are executed on the built-in contracts.
     Users(Box<UsersSpec>),
@@ -45,70 +46,8 @@ pub enum WorkloadSpec {
     Opaque(OpaqueSpec),
 }
 
-/// Parameters of `Opaque`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
-pub struct OpaqueSpec {
-    /// Opaque transactions per second, summed over all validators. Allowed: 0.001 to 10,000,000 tx/s. Default: "10 ktx/s".
-    pub rate: Option<TxRate>,
-    /// Size of an opaque transaction. Allowed: 1 B to 1 MB. Default: "300 B".
-    pub size: Option<Size>,
-    /// Time between a validator's batches. Allowed: 1 ms to 1 min. Default: "100 ms".
-    pub bundle: Option<Duration>,
-}
-
-/// The kind of transaction that fills the blocks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub enum FillSpec {
-    /// As many ether transfers as the fork allows; under Amsterdam, senders pay themselves. Stresses signature recovery and
-    /// account access.
-    Transfers,
-    /// Incompressible calldata without zero bytes, at the floor price; stresses the network.
-    Calldata,
-    /// Reads of scattered storage slots; stresses state access and enlarges the block-level access list.
-    Storage,
-    /// Hashes of single words; stresses the CPU.
-    Hashes,
-    /// Like `Calldata`, with a custom gas cost and block size, whatever the fork: `Fill(CalldataAt(gas: 64, block: "10 MiB"))`.
-    CalldataAt {
-        /// Minimum gas per non-zero byte of calldata. Allowed: 40 to 1000. Default: 64 (EIP-7976).
-        #[serde(default)]
-        gas: Option<u64>,
-        /// Maximum size of a block, in place of `chain.size_limit`. Allowed: 1 kB to 1 GB. Default: `chain.size_limit`.
-        #[serde(default)]
-        block: Option<Size>,
-    },
-    /// Writes to storage slots that have never been written; stresses state access.
-    Writes,
-    /// Calls of the precompile `ecrecover`.
-    Signatures,
-    /// Calls of the precompile `modexp` with numbers of 32 bytes.
-    Modexp,
-    /// Calls of the BN254 pairing precompile.
-    Pairings,
-    /// The default mix of `Users`: transfers, token transfers, swaps and mints, on partly shared contracts.
-    Calls,
-    /// Calls of one precompile: `Fill(Precompile(bls12_g1add))`. Allowed: sha256, ripemd160, identity, blake2f, bn254_add,
-    /// bn254_mul, bn254_pairing, point_evaluation, bls12_g1add, bls12_g1msm, bls12_g2add, bls12_g2msm, bls12_pairing,
-    /// bls12_map_fp_to_g1, bls12_map_fp2_to_g2, p256verify.
-    Precompile(#[schemars(with = "String")] Precompile),
-    /// Transactions with the gas, sizes, work and conflicts of mainnet's.
-    Mainnet,
-    /// Ether transfers with a value between distinct existing accounts; stresses the state root.
-    Payments,
-    /// Overwrites of scattered storage slots; stresses the state root.
-    Overwrites,
-    /// Incompressible calldata whose floor price also pays for work: Storage, Overwrites, Hashes, Signatures, Modexp or
-    /// Precompile(..). With access lists, `Fill(CalldataWith(Storage))` is the largest valid block.
-    CalldataWith(FillWork),
-    /// Searches these kinds and combinations for the block that nodes verify last on the scenario's network.
-    Worst,
-}
-
 /// One path or several.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, JsonSchema)]
 #[serde(untagged)]
 pub enum PathsSpec {
     /// One file, folder or pattern.
@@ -118,74 +57,27 @@ pub enum PathsSpec {
 }
 
 /// Parameters of `Users`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct UsersSpec {
-    /// Transactions sent per second, summed over all regions (Poisson arrivals). Allowed: 0.001 to 10,000,000 tx/s.
-    /// Default: "20 tx/s".
-    pub rate: Option<TxRate>,
+    #[key(flatten)]
+    pub(in crate::scenario) keys: SpecOf<UsersPlan>,
     /// The popularity distribution of contracts, counterparties and pools. Default: Zipf(0.8).
     pub hot_spot: Option<HotSpotSpec>,
     /// Relative shares of the kinds of transaction: transfer, erc20, swap, mint, compute; mainnet and rollup,
     /// which are mixes like those of mainnet and of the large rollups; and application. Default: { "transfer": 40, "erc20": 40, "swap": 18, "mint": 2 }, or only application
     /// if `application` is set.
     pub mix: Option<BTreeMap<String, u64>>,
-    /// Number of accounts. Allowed: 2 to 100,000,000. Default: 20000.
-    pub accounts: Option<u64>,
-    /// Instances of each contract kind (tokens, pools, collections, compute contracts). Allowed: 1 to
-    /// 100,000. Default: 8.
-    pub instances: Option<u64>,
-    /// Loop iterations of one `compute` call. Allowed: 1 to 1,000,000. Default: 1000.
-    pub compute_iterations: Option<u64>,
-    /// Median of what a sender is willing to pay per gas (log-normal). Allowed: 1 wei to 1 eth. Default:
-    /// "20 gwei".
-    pub max_fee: Option<Price>,
-    /// Ratio of the p90 of the willingness to pay to its median. Allowed: 1 to 1000. Default: 3.
-    pub max_fee_p90: Option<Factor>,
-    /// How transactions get from RPC nodes to proposers. Default: Leaders(2).
-    pub delivery: Option<DeliverySpec>,
-    /// RPC nodes collect transactions for this long before they send them as one bundle; shorter is closer to
-    /// reality and, with Gossip, costs proportionally more events. Allowed: 1 ms to 1 min. Default: "100 ms"
-    /// with Leaders, "1 s" with Gossip.
-    pub bundle: Option<Duration>,
-    /// Number of RPC nodes per region; users connect to one in their own region. Allowed: 1 to 1000. Default: 1.
-    pub rpc_nodes_per_region: Option<u64>,
     /// A temporary demand spike for one application. For a chain's workload, `summary.json` and the report show its effect on other users.
     /// Default: none.
     pub burst: Option<BurstSpec>,
-    /// Swap sizes (log-normal); set at least one field. The rollup tables and the report then show the cost of each swap.
-    /// Default: about one millionth of a pool per swap.
-    pub trade: Option<TradeSpec>,
     /// Transaction kinds whose contracts are WASM programs, as in Arbitrum Stylus: erc20, swap, compute. Default: none.
     pub wasm: Option<Vec<String>>,
     /// Your own contracts, and the calls that users make to them. Default: none.
     pub application: Option<ApplicationSpec>,
 }
 
-/// Sizes of swaps.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct TradeSpec {
-    /// Median swap size, as a share of the reserve of a pool that holds all liquidity. Allowed: more than 0, at most 1. If
-    /// left out: 0.0001.
-    pub median: Option<Real>,
-    /// Ratio of the p90 to the median. Allowed: 1 to 1000. If left out: 10.
-    pub p90: Option<Factor>,
-}
-
-/// How transactions get from RPC nodes to proposers.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub enum DeliverySpec {
-    /// Every bundle is gossiped to every node, as in Ethereum's mempool. At thousands of transactions per second, this
-    /// alone saturates residential uplinks.
-    Gossip,
-    /// Every bundle is sent directly to the proposers of this many upcoming slots; transactions that they do not include
-    /// are resent. Allowed: 1 to 64.
-    Leaders(u64),
-}
-
 /// The popularity distribution of contracts, counterparties and pools.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum HotSpotSpec {
     /// Uniform distribution.
     Uniform,
@@ -203,21 +95,13 @@ text_or! { PathsSpec, "a path in quotes, or a list of paths",
 }
 
 /// A temporary demand spike for one application.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct BurstSpec {
     /// The application: erc20, swap, mint or compute and the number of an instance, such as "erc20/0".
+    #[key(required)]
     pub app: String,
-    /// When it begins, from the start of the run.
-    pub from: Duration,
-    /// When it ends. Allowed: after `from`.
-    pub until: Duration,
-    /// Demand during the burst, as a multiple of normal demand. Allowed: more than 1, at most 1000.
-    pub factor: Factor,
-    /// Number of accounts that send the burst's transactions; they send nothing else. Allowed: 1 to 100,000,000. Default:
-    /// as many as `accounts`.
-    #[serde(default)]
-    pub accounts: Option<u64>,
+    #[key(flatten)]
+    keys: SpecOf<BurstPlan>,
 }
 
 /// The kinds of transaction, with their names in a scenario.
@@ -232,16 +116,6 @@ pub(in crate::scenario) const KINDS: [(&str, TxKind); 8] = [
     ("rollup", TxKind::Rollup),
 ];
 
-/// The default sizes of swaps.
-pub(super) const TRADE: TradePlan = TradePlan {
-    median_ppm: 100,
-    p90_ppm: 10_000_000,
-    arbitrageurs: 0,
-    searchers: 0,
-    providers: 0,
-    pools: PoolsPlan::Constant,
-};
-
 pub(in crate::scenario) fn resolve(
     context: &Context<'_>,
     spec: Option<&WorkloadSpec>,
@@ -255,26 +129,7 @@ pub(in crate::scenario) fn resolve(
     let mut application = None;
     let workload = match context.given("workload", spec)? {
         WorkloadSpec::Empty => Ok(WorkloadPlan::Empty),
-        WorkloadSpec::Opaque(OpaqueSpec { rate, size, bundle }) => Ok(WorkloadPlan::Opaque(OpaquePlan {
-            rate_milli_tps: context.between(
-                "workload.rate",
-                rate.map_or(10_000_000, |rate| rate.0),
-                (1, limits::TX_RATE_MAX_MILLI),
-                TxRate,
-            )?,
-            size_bytes: context.between(
-                "workload.size",
-                size.map_or(300, |size| size.0),
-                (1, 1_000_000),
-                Size,
-            )?,
-            bundle_ns: context.between(
-                "workload.bundle",
-                bundle.map_or(100_000_000, |interval| interval.0),
-                (1_000_000, 60_000_000_000),
-                duration,
-            )?,
-        })),
+        WorkloadSpec::Opaque(spec) => context.settings("workload", spec).map(WorkloadPlan::Opaque),
         WorkloadSpec::Users(spec) => {
             let users = users(context, "workload", spec)?;
             if let Some(application_spec) = &spec.application {
@@ -286,29 +141,13 @@ pub(in crate::scenario) fn resolve(
         }
         WorkloadSpec::Blocks(paths) => blocks(context, "Blocks", paths).map(WorkloadPlan::Blocks),
         WorkloadSpec::Fused(paths) => blocks(context, "Fused", paths).map(WorkloadPlan::Fused),
-        WorkloadSpec::Fill(with) => Ok(WorkloadPlan::Fill(match with {
-            FillSpec::Transfers => FillPlan::Transfers,
-            FillSpec::Calldata => FillPlan::Calldata,
-            FillSpec::Storage => FillPlan::Storage,
-            FillSpec::Hashes => FillPlan::Hashes,
-            FillSpec::Writes => FillPlan::Writes,
-            FillSpec::Signatures => FillPlan::Signatures,
-            FillSpec::Modexp => FillPlan::Modexp,
-            FillSpec::Pairings => FillPlan::Pairings,
-            FillSpec::Calls => FillPlan::Calls,
-            FillSpec::Mainnet => FillPlan::Mainnet,
-            FillSpec::Payments => FillPlan::Payments,
-            FillSpec::Overwrites => FillPlan::Overwrites,
-            FillSpec::CalldataWith(work) => FillPlan::CalldataWith(*work),
-            FillSpec::Worst => FillPlan::Worst,
-            FillSpec::Precompile(precompile) => FillPlan::Precompile(*precompile),
-            FillSpec::CalldataAt { gas, block } => {
-                let bytes = block.map_or(block_limits.size_bytes, |size| size.0);
-                let byte_gas = context.count_u32("workload.gas", Some(gas.unwrap_or(64)), 40, 1_000)?;
-                let block_bytes = context.between("workload.block", bytes, limits::BLOCK_BYTES, Size)?;
-                FillPlan::CalldataAt { byte_gas: byte_gas.into(), block_bytes }
+        WorkloadSpec::Fill(spec) => {
+            let mut spec = spec.clone();
+            if let FillSpec::CalldataAt(calldata) = &mut spec {
+                calldata.block.get_or_insert(Size(block_limits.size_bytes));
             }
-        })),
+            context.settings("workload", &spec).map(WorkloadPlan::Fill)
+        }
     };
     Ok((workload?, application))
 }
@@ -337,93 +176,25 @@ pub(in crate::scenario) fn users(
     spec: &UsersSpec,
 ) -> Result<UsersPlan, ScenarioError> {
     let field = |name: &str| format!("{section}.{name}");
-    let count = |name: &str, value: Option<u64>, default: u64, low: u64, high: u64| {
-        context.count_u32(&field(name), Some(value.unwrap_or(default)), low, high)
-    };
-    let rate = spec.rate.unwrap_or(TxRate(20_000));
-    let max_fee = spec.max_fee.unwrap_or(Price(20_000_000_000));
-    let max_fee_p90 = spec.max_fee_p90.unwrap_or(Factor(3_000_000));
-    let delivery = match spec.delivery {
-        None => Delivery::Leaders { ahead: 2 },
-        Some(DeliverySpec::Gossip) => Delivery::Gossip,
-        Some(DeliverySpec::Leaders(ahead)) => {
-            Delivery::Leaders { ahead: count("delivery", Some(ahead), 2, 1, 64)? }
-        }
-    };
+    let mut users: UsersPlan = context.settings(section, &spec.keys)?;
     // Batches always go to all nodes, so it makes no difference whether the scenario sets that.
     let has_batches = section == "workload"
         && context.tree.find("chain.batches").is_some_and(|order| order.as_text().is_some());
-    let default_bundle =
-        if delivery == Delivery::Gossip && !has_batches { 1_000_000_000 } else { 100_000_000 };
-    let bundle = spec.bundle.map_or(default_bundle, |d| d.0);
-    let zipf_ppm = match &spec.hot_spot {
+    if spec.keys.bundle.is_none() && users.delivery == Delivery::Gossip && !has_batches {
+        users.bundle_ns = 1_000_000_000;
+    }
+    users.zipf_ppm = match &spec.hot_spot {
         None => 800_000,
         Some(HotSpotSpec::Uniform) => 0,
         Some(HotSpotSpec::Zipf(exponent)) => context.exponent(&field("hot_spot"), *exponent)?,
     };
-    let accounts = count("accounts", spec.accounts, 20_000, 2, limits::ACCOUNTS_MAX)?;
-    let instances = count("instances", spec.instances, 8, 1, limits::INSTANCES_MAX)?;
-    let mix = mix(context, section, spec)?;
-    let burst = spec
-        .burst
-        .as_ref()
-        .map(|spec| burst(context, section, spec, &mix, accounts, instances))
-        .transpose()?;
-    let trade = match &spec.trade {
-        None => None,
-        Some(trade) => {
-            let (median, p90) =
-                (trade.median.unwrap_or(Real(TRADE.median_ppm)), trade.p90.unwrap_or(Factor(TRADE.p90_ppm)));
-            if !mix.iter().any(|(kind, share)| *kind == TxKind::Swap && *share > 0) {
-                let problem = "nobody swaps: the mix has no `swap`";
-                return Err(context.error(&field("trade"), problem));
-            }
-            Some(TradePlan {
-                median_ppm: context.between(&field("trade.median"), median.0, (1, 1_000_000), Real)?,
-                p90_ppm: context.between(
-                    &field("trade.p90"),
-                    p90.0,
-                    (1_000_000, limits::SCALE_PPM.1),
-                    Factor,
-                )?,
-                arbitrageurs: 0,
-                searchers: 0,
-                providers: 0,
-                pools: PoolsPlan::Constant,
-            })
-        }
-    };
-    Ok(UsersPlan {
-        rate_milli_tps: context.between(&field("rate"), rate.0, (1, limits::TX_RATE_MAX_MILLI), TxRate)?,
-        accounts,
-        zipf_ppm,
-        instances,
-        mix,
-        compute_iterations: context.between(
-            &field("compute_iterations"),
-            spec.compute_iterations.unwrap_or(1_000),
-            (1, limits::ITERATIONS_MAX),
-            thousands,
-        )?,
-        max_fee_median_wei: context.between(
-            &field("max_fee"),
-            max_fee.0,
-            (1, limits::PRICE_MAX_WEI),
-            Price,
-        )?,
-        max_fee_p90_ppm: context.between(
-            &field("max_fee_p90"),
-            max_fee_p90.0,
-            (1_000_000, limits::SCALE_PPM.1),
-            Factor,
-        )?,
-        delivery,
-        bundle_ns: context.between(&field("bundle"), bundle, (1_000_000, 60_000_000_000), duration)?,
-        rpc_nodes_per_region: count("rpc_nodes_per_region", spec.rpc_nodes_per_region, 1, 1, 1_000)?,
-        burst,
-        trade,
-        wasm: programs(context, section, spec)?,
-    })
+    users.mix = mix(context, section, spec)?;
+    users.burst = spec.burst.as_ref().map(|spec| burst(context, section, spec, &users)).transpose()?;
+    if users.trade.is_some() && users.mix.iter().all(|(kind, _)| *kind != TxKind::Swap) {
+        return Err(context.error(&field("trade"), "nobody swaps: the mix has no `swap`"));
+    }
+    users.wasm = programs(context, section, spec)?;
+    Ok(users)
 }
 
 /// The kinds whose contracts are WASM programs.
@@ -492,15 +263,14 @@ impl Context<'_> {
     }
 }
 
-/// The application in demand, given the mix and the number of instances.
+/// A burst of the demand for one of the users' applications.
 fn burst(
     context: &Context<'_>,
     section: &str,
     spec: &BurstSpec,
-    mix: &[(TxKind, u64)],
-    accounts: u32,
-    instances: u32,
+    users: &UsersPlan,
 ) -> Result<BurstPlan, ScenarioError> {
+    let UsersPlan { ref mix, accounts, instances, .. } = *users;
     let field = |name: &str| format!("{section}.burst.{name}");
     let unknown = |problem: String| {
         let help = "write a kind of transaction and the number of an instance, such as \"erc20/0\"";
@@ -524,62 +294,31 @@ fn burst(
         let problem = format!("there is no instance `{number}`: there are {instances}, from 0");
         return Err(unknown(problem));
     };
-    if spec.until.0 <= spec.from.0 {
-        let problem =
-            format!("it ends at {}, before it begins at {}", duration(spec.until.0), duration(spec.from.0));
+    let mut keys = spec.keys.clone();
+    keys.accounts.get_or_insert(accounts.into());
+    let burst = BurstPlan { kind: *kind, instance, ..context.settings(&format!("{section}.burst"), &keys)? };
+    if burst.until_ns <= burst.from_ns {
+        let problem = format!(
+            "it ends at {}, before it begins at {}",
+            duration(burst.until_ns),
+            duration(burst.from_ns)
+        );
         return Err(context.error(&field("until"), problem));
     }
-    let factor_ppm =
-        context.between(&field("factor"), spec.factor.0, (1_000_000 + 1, limits::SCALE_PPM.1), Factor)?;
-    let burst_accounts = spec.accounts.unwrap_or(u64::from(accounts));
-    let most = limits::ACCOUNTS_MAX - u64::from(accounts);
-    Ok(BurstPlan {
-        kind: *kind,
-        instance,
-        from_ns: spec.from.0,
-        until_ns: spec.until.0,
-        factor_ppm,
-        accounts: context.count_u32(&field("accounts"), Some(burst_accounts), 1, most.max(1))?,
-    })
+    let most = limits::ACCOUNTS_MAX as u32 - accounts;
+    context.count_within(&field("accounts"), burst.accounts, 1..=most.max(1))?;
+    Ok(burst)
 }
 
 pub(in crate::scenario) fn written(workload: &WorkloadPlan, application: Option<&ApplicationPlan>) -> Node {
     match workload {
         WorkloadPlan::Empty => choice("Empty"),
-        WorkloadPlan::Opaque(opaque) => Group::default()
-            .with("rate", quantity(TxRate(opaque.rate_milli_tps)))
-            .with("size", quantity(Size(opaque.size_bytes)))
-            .with("bundle", quantity(Duration(opaque.bundle_ns)))
-            .choice("Opaque"),
-        WorkloadPlan::Fill(kind) => with("Fill", written_fill(*kind)),
+        WorkloadPlan::Opaque(opaque) => Group::of(opaque).choice("Opaque"),
+        WorkloadPlan::Fill(kind) => with("Fill", kind.written()),
         WorkloadPlan::Users(users) => written_users(users, application).choice("Users"),
         WorkloadPlan::Blocks(blocks) => with("Blocks", written_files(blocks)),
         WorkloadPlan::External(extension) => crate::scenario::extensions::written(extension),
         WorkloadPlan::Fused(blocks) => with("Fused", written_files(blocks)),
-    }
-}
-
-fn written_fill(kind: FillPlan) -> Node {
-    match kind {
-        FillPlan::Transfers => choice("Transfers"),
-        FillPlan::Calldata => choice("Calldata"),
-        FillPlan::Storage => choice("Storage"),
-        FillPlan::Hashes => choice("Hashes"),
-        FillPlan::Writes => choice("Writes"),
-        FillPlan::Signatures => choice("Signatures"),
-        FillPlan::Modexp => choice("Modexp"),
-        FillPlan::Pairings => choice("Pairings"),
-        FillPlan::Calls => choice("Calls"),
-        FillPlan::Precompile(precompile) => with("Precompile", choice(precompile.name())),
-        FillPlan::CalldataAt { byte_gas, block_bytes } => Group::default()
-            .with("gas", whole(byte_gas))
-            .with("block", quantity(Size(block_bytes)))
-            .choice("CalldataAt"),
-        FillPlan::Mainnet => choice("Mainnet"),
-        FillPlan::Payments => choice("Payments"),
-        FillPlan::Overwrites => choice("Overwrites"),
-        FillPlan::CalldataWith(work) => with("CalldataWith", written_fill(work.alone())),
-        FillPlan::Worst => choice("Worst"),
     }
 }
 
@@ -592,34 +331,14 @@ fn written_files(blocks: &BlocksPlan) -> Node {
 
 /// The keys of the users who send transactions.
 pub(super) fn written_users(users: &UsersPlan, application: Option<&ApplicationPlan>) -> Group {
-    let delivery = match users.delivery {
-        Delivery::Gossip => choice("Gossip"),
-        Delivery::Leaders { ahead } => with("Leaders", whole(ahead)),
-    };
     let hot_spot = if users.zipf_ppm == 0 { choice("Uniform") } else { with("Zipf", real(users.zipf_ppm)) };
-    let trade = users.trade.map(|trade| {
-        Group::default()
-            .with("median", real(trade.median_ppm))
-            .with("p90", quantity(Factor(trade.p90_ppm)))
-            .node()
-    });
-    Group::default()
-        .with("rate", quantity(TxRate(users.rate_milli_tps)))
+    Group::of(users)
         .with("hot_spot", hot_spot)
         .with(
             "mix",
             names(users.mix.iter().map(|(kind, share)| (kind_name(*kind).to_owned(), whole(*share)))),
         )
-        .with("accounts", whole(users.accounts))
-        .with("instances", whole(users.instances))
-        .with("compute_iterations", whole(users.compute_iterations))
-        .with("max_fee", quantity(Price(users.max_fee_median_wei)))
-        .with("max_fee_p90", quantity(Factor(users.max_fee_p90_ppm)))
-        .with("delivery", delivery)
-        .with("bundle", quantity(Duration(users.bundle_ns)))
-        .with("rpc_nodes_per_region", whole(users.rpc_nodes_per_region))
         .maybe("burst", users.burst.as_ref().map(written_burst))
-        .maybe("trade", trade)
         .with("wasm", list(users.wasm.iter().map(|kind| text(kind_name(*kind))).collect()))
         .maybe("application", application.map(application::written))
 }
@@ -627,10 +346,7 @@ pub(super) fn written_users(users: &UsersPlan, application: Option<&ApplicationP
 fn written_burst(burst: &BurstPlan) -> Node {
     Group::default()
         .with("app", text(&format!("{}/{}", kind_name(burst.kind), burst.instance)))
-        .with("from", quantity(Duration(burst.from_ns)))
-        .with("until", quantity(Duration(burst.until_ns)))
-        .with("factor", quantity(Factor(burst.factor_ppm)))
-        .with("accounts", whole(burst.accounts))
+        .and(Some(burst.written()))
         .node()
 }
 

@@ -12,10 +12,10 @@ use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Price, Share};
 use crate::scenario::written::group::{Group, list, quantity};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// A bridge between venues.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct VenueBridgeSpec {
     /// The fleets that it connects, by name; "main" is the L1. Default: all venues, but only the rollups under `Interop`.

@@ -14,13 +14,13 @@ use crate::scenario::tree::Node;
 use crate::scenario::units::{Price, TxRate};
 use crate::scenario::written::group::{Group, choice, names, quantity, text, whole};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use std::collections::BTreeMap;
 
 const CLASSES_MAX: usize = 8;
 
 /// Users who are alike.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClassSpec {
     /// Name shown in reports; unique, and not "users". Default: "class 1" and so on.
@@ -43,7 +43,7 @@ pub struct ClassSpec {
 }
 
 /// Where users act.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub enum ClassPolicySpec {
     /// Where their funds are.

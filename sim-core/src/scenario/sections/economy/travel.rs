@@ -13,10 +13,10 @@ use crate::scenario::units::{Duration, Factor, Real};
 use crate::scenario::warnings::{if_minor, if_written};
 use crate::scenario::written::group::{Group, quantity, real, text};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// What a class of travellers does.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct TravelSpec {
     /// Where they trade, and over which bridge. Default: `Bridge()`.

@@ -2,70 +2,25 @@
 
 use super::ScopeSpec;
 use crate::consensus::Behaviour;
-use crate::scenario::churn::{Churn, Times};
+use crate::keys::{Keys, SpecOf};
+use crate::scenario::churn::{Churn, Times, TimesSpec};
 use crate::scenario::downtime::expected_outages;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::{ChainModel, Model};
 use crate::scenario::plan::{ConsensusPlan, Intervention, Scope};
 use crate::scenario::resolve::Context;
-use crate::scenario::tree::Node;
-use crate::scenario::units::{Duration, Share};
-use crate::scenario::written::group::{Group, choice, flag, quantity, with};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use crate::scenario::units::Duration;
 
-const HOUR_NS: u64 = 3_600_000_000_000;
 /// The maximum number of outages that churn may be expected to cause.
 const OUTAGES_MAX: f64 = 100_000.0;
 
 /// How some nodes depart from the protocol while they are online.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct BehaviourSpec {
     /// The nodes affected, selected as for `Kill`. Only `Where(role: Sequencer)` changes how they sequence. Default: All.
     pub of: Option<ScopeSpec>,
-    /// In `Behave`: whether they propose blocks. Default: true.
-    pub proposes: Option<bool>,
-    /// In `Behave`: whether they vote for blocks and sign batches. They still vote to skip a view. Default: true.
-    pub votes: Option<bool>,
-    /// In `Behave`: whether they forward what they receive. They still answer requests. Default: true.
-    pub forwards: Option<bool>,
-    /// In `Behave`: they publish their blocks this much later. Allowed: 0 to 1 h; less than `chain.slot` under `Slots`. Default: 0.
-    pub publishes_late: Option<Duration>,
-    /// In `Behave`: they send their votes this much later. Allowed: 0 to 1 h; less than `chain.slot` under `Slots`. Default: 0.
-    pub votes_late: Option<Duration>,
-    /// In `Behave`: the share of their payloads that they withhold as builders under ePBS, or of the L1's slots in which
-    /// they post nothing as sequencers. Allowed: 0 to 100 %. Default: `consensus.payload.withheld`.
-    pub withholds: Option<Share>,
-    /// In `Behave`: the share of the messages from them that never arrive, except those within rollups. Allowed: 0 to 100 %. Default: 0.
-    pub drops: Option<Share>,
-    /// In `Behave`: the share of the users' accounts whose transactions they leave out of their blocks and inclusion lists. All
-    /// censors agree on the accounts. Allowed: 0 to 100 %. Default: 0.
-    pub censors: Option<Share>,
-    /// In `Behave`: whether the blocks that they build obey inclusion lists. Attesters reject those that do not. Default: true.
-    pub obeys_lists: Option<bool>,
-}
-
-/// A distribution of durations.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub enum TimesSpec {
-    /// Always this long. Allowed: 10 ms to 1 year.
-    Fixed(Duration),
-    /// Exponential with this mean. Allowed: 10 ms to 1 year.
-    Exponential(Duration),
-    /// Log-normal.
-    LogNormal {
-        /// The median. Allowed: 10 ms to 1 year.
-        median: Duration,
-        /// The p90. Allowed: the median to 1000 times that.
-        p90: Duration,
-    },
-    /// Without end, for nodes without churn.
-    #[default]
-    Forever,
+    #[key(flatten)]
+    keys: SpecOf<Behaviour>,
 }
 
 fn has_lists(chain: &ChainModel) -> bool {
@@ -79,28 +34,7 @@ pub(super) fn behaviour(
     scope: Scope,
     model: &Model,
 ) -> Result<Behaviour, ScenarioError> {
-    let time = |key: &str, given: Option<Duration>| {
-        context.between(
-            &format!("{path}.{key}"),
-            given.map_or(0, |duration| duration.0),
-            (0, HOUR_NS),
-            Duration,
-        )
-    };
-    let share = |key: &str, given: Option<Share>| {
-        context.between(&format!("{path}.{key}"), given.map_or(0, |share| share.0), (0, 1_000_000), Share)
-    };
-    let behaviour = Behaviour {
-        skips_proposals: spec.proposes == Some(false),
-        skips_votes: spec.votes == Some(false),
-        skips_forwarding: spec.forwards == Some(false),
-        publication_delay_ns: time("publishes_late", spec.publishes_late)?,
-        vote_delay_ns: time("votes_late", spec.votes_late)?,
-        withheld_ppm: share("withholds", spec.withholds)?,
-        dropped_ppm: share("drops", spec.drops)?,
-        censored_ppm: share("censors", spec.censors)?,
-        ignores_lists: spec.obeys_lists == Some(false),
-    };
+    let behaviour: Behaviour = context.settings(path, &spec.keys)?;
     if behaviour.skips_proposals && behaviour.publication_delay_ns > 0 {
         context.warn(&format!("{path}.publishes_late"), "these nodes propose no block that could be late");
     }
@@ -173,35 +107,30 @@ pub(in crate::scenario) fn contradiction(
 pub(super) fn churn(
     context: &Context<'_>,
     path: &str,
-    [online, offline]: [TimesSpec; 2],
+    online: Option<&TimesSpec>,
+    offline: Option<&TimesSpec>,
 ) -> Result<Churn, ScenarioError> {
-    let times = |key: &str, spec: TimesSpec| {
+    let times = |key: &str, spec: Option<&TimesSpec>| {
         let path = format!("{path}.{key}");
-        let time = |duration: Duration| {
-            context.between(&path, duration.0, (10_000_000, 365 * 24 * HOUR_NS), Duration)
-        };
-        Ok::<_, ScenarioError>(match spec {
-            TimesSpec::Forever => Times::Forever,
-            TimesSpec::Fixed(duration) => Times::Fixed { ns: time(duration)? },
-            TimesSpec::Exponential(mean) => Times::Exponential { mean_ns: time(mean)? },
-            TimesSpec::LogNormal { median, p90 } => Times::LogNormal {
-                median_ns: time(median)?,
-                p90_ns: context.between(
-                    &format!("{path}.p90"),
-                    p90.0,
-                    (median.0, median.0.saturating_mul(1_000)),
-                    Duration,
-                )?,
-            },
-        })
+        let times = spec.map_or(Ok(Times::Forever), |spec| context.settings(&path, spec))?;
+        if let Times::LogNormal { median_ns, p90_ns } = times {
+            context.between(
+                &format!("{path}.p90"),
+                p90_ns,
+                (median_ns, median_ns.saturating_mul(1_000)),
+                Duration,
+            )?;
+        }
+        Ok::<_, ScenarioError>(times)
     };
-    if (online == TimesSpec::Forever) != (offline == TimesSpec::Forever) {
+    let (online, offline) = (times("online", online)?, times("offline", offline)?);
+    if (online == Times::Forever) != (offline == Times::Forever) {
         let problem = "churn needs times for both `online` and `offline`";
         return Err(context
             .error(path, problem)
             .help("`Churn()` stops churn, and `Kill` takes nodes offline for good"));
     }
-    Ok(Churn::new(times("online", online)?, times("offline", offline)?))
+    Ok(Churn::new(online, offline))
 }
 
 /// Refuses `changes` whose churn would take too long to simulate.
@@ -216,38 +145,4 @@ pub(super) fn check_outages(
         return Err(context.error("interventions", problem).help("lengthen the times, or shorten the run"));
     }
     Ok(())
-}
-
-pub(super) fn written_behaviour(scope: Node, behaviour: &Behaviour) -> Node {
-    let time = |ns: u64| (ns > 0).then(|| quantity(Duration(ns)));
-    let share = |ppm: u64| (ppm > 0).then(|| quantity(Share(ppm)));
-    Group::default()
-        .with("of", scope)
-        .maybe("proposes", behaviour.skips_proposals.then(|| flag(false)))
-        .maybe("votes", behaviour.skips_votes.then(|| flag(false)))
-        .maybe("forwards", behaviour.skips_forwarding.then(|| flag(false)))
-        .maybe("publishes_late", time(behaviour.publication_delay_ns))
-        .maybe("votes_late", time(behaviour.vote_delay_ns))
-        .maybe("withholds", share(behaviour.withheld_ppm))
-        .maybe("drops", share(behaviour.dropped_ppm))
-        .maybe("censors", share(behaviour.censored_ppm))
-        .maybe("obeys_lists", behaviour.ignores_lists.then(|| flag(false)))
-        .choice("Behave")
-}
-
-pub(super) fn written_churn(scope: Node, churn: &Churn) -> Node {
-    let time = |ns: u64| quantity(Duration(ns));
-    let times = |times: Times| match times {
-        Times::Forever => choice("Forever"),
-        Times::Fixed { ns } => with("Fixed", time(ns)),
-        Times::Exponential { mean_ns } => with("Exponential", time(mean_ns)),
-        Times::LogNormal { median_ns, p90_ns } => {
-            Group::default().with("median", time(median_ns)).with("p90", time(p90_ns)).choice("LogNormal")
-        }
-    };
-    Group::default()
-        .with("of", scope)
-        .with("online", times(churn.online))
-        .with("offline", times(churn.offline))
-        .choice("Churn")
 }

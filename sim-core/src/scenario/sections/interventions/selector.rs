@@ -1,5 +1,6 @@
 //! The selectors of interventions: their keys, and how they are resolved and written back.
 
+use crate::keys::Keys;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::model::Model;
 use crate::scenario::plan::{Role, Scope, Selector, ShareOf};
@@ -10,12 +11,10 @@ use crate::scenario::tree::Node;
 use crate::scenario::units::Share;
 use crate::scenario::warnings::WarningKind;
 use crate::scenario::written::group::{Group, choice, flag, quantity, text, whole, with};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use std::cell::LazyCell;
 
 /// Which nodes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum ScopeSpec {
     /// Every node.
     All,
@@ -26,14 +25,16 @@ pub enum ScopeSpec {
     /// A share of the nodes, drawn from the seed.
     Nodes {
         /// Share of the nodes (`Nodes`) or of the stake (`Stake`), met as nearly as whole nodes allow. A larger share
-        /// contains a smaller one. Allowed: 0 to 100 %.
+        /// contains a smaller one.
+        #[key(required, range = "0..=100 %")]
         share: Share,
     },
     /// Nodes that hold a share of the stake together, drawn from the seed. Builders, relays, provers and sequencers are spared,
     /// and nodes with another role are taken last.
     Stake {
         /// Share of the nodes (`Nodes`) or of the stake (`Stake`), met as nearly as whole nodes allow. A larger share
-        /// contains a smaller one. Allowed: 0 to 100 %.
+        /// contains a smaller one.
+        #[key(required, range = "0..=100 %")]
         share: Share,
     },
     /// The nodes that run a client of `nodes.clients`.
@@ -45,9 +46,7 @@ pub enum ScopeSpec {
 }
 
 /// The conditions of `Where`.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-#[non_exhaustive]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct SelectorSpec {
     /// In `Where`: a region of the latency table. Default: any.
     pub region: Option<String>,
@@ -59,10 +58,12 @@ pub struct SelectorSpec {
     pub role: Option<Role>,
     /// In `Where`: the number of a node, from 0. Default: any.
     pub node: Option<u64>,
-    /// In `Where`: takes this share of the nodes that meet the conditions. Allowed: 0 to 100 %. Default: all of them.
+    /// In `Where`: takes this share of the nodes that meet the conditions. Default: all of them.
+    #[key(range = "0..=100 %")]
     pub node_share: Option<Share>,
     /// In `Where`: takes nodes with this share of the stake of those that meet the conditions. Without `role`, it spares
-    /// services as `Stake` does. Allowed: 0 to 100 %. Default: all of them.
+    /// services as `Stake` does. Default: all of them.
+    #[key(range = "0..=100 %")]
     pub stake_share: Option<Share>,
     /// In `Where`: whether `stake_share` takes builders, relays, provers and sequencers like any other node. Default: false.
     pub services: Option<bool>,

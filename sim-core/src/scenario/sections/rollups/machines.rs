@@ -4,27 +4,24 @@ use super::Section;
 use crate::execution::block_time::Machine;
 use crate::execution::params::{CACHED_PPM, CLIENT_CACHED_PPM};
 use crate::execution::profile::{CLIENT_BLOCK, is_client};
+use crate::execution::state_model::{DiskSpec, StateKeys, StateSpec};
 use crate::execution::virtual_cores::stretch;
+use crate::keys::{Keys, Settings};
+use crate::net::params::HardwareKeys;
 use crate::rollup::venue::sustain;
 use crate::scenario::error::ScenarioError;
-use crate::scenario::limits;
 use crate::scenario::model::{ChainModel, FleetModel, NodesModel};
 use crate::scenario::plan::{
     Algorithm, ConflictRule, ExecutionPlan, HardwareClass, LatencyTable, MachinesPlan, Root, StateModel,
 };
 use crate::scenario::resolve::Context;
-use crate::scenario::sections::execution::{AlgorithmSpec, algorithm_choice};
-use crate::scenario::sections::nodes::{self, InlineHardware};
-use crate::scenario::sections::state::{self, DiskSpec, StateSpec};
+use crate::scenario::sections::nodes;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{BitRate, Factor};
 use crate::scenario::written::group::{Group, list, quantity, text, whole};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 /// The machines of one role.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct MachinesSpec {
     /// A class of `nodes.hardware` or of `list`. Default: the nodes with the fastest uplink; for followers,
     /// the mix of `nodes.hardware`. With `up`, `down`, `cores` or `speed`, it is "datacenter"; for followers, "attester".
@@ -42,16 +39,16 @@ pub struct MachinesSpec {
 }
 
 /// How the machines of a fleet execute blocks.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct FleetExecutionSpec {
     /// The scheduling algorithm. A sequencer has no access list for its block, so `AccessList` is refused. Default: `execution.algorithm`,
     /// with `BlockStm` in place of `AccessList`.
-    pub algorithm: Option<AlgorithmSpec>,
-    /// Cores used on each machine. Allowed: 1 to 1024. Default: `execution.cores`.
+    pub algorithm: Option<Algorithm>,
+    /// Cores used on each machine. Default: `execution.cores`.
+    #[key(range = "1..=1024")]
     pub cores: Option<u64>,
-    /// Factor on each machine's execution speed, in place of the scenario's. Allowed: 0.001 to 1000. Default:
-    /// `execution.speed`.
+    /// Factor on each machine's execution speed, in place of the scenario's. Default: `execution.speed`.
+    #[key(range = "0.001..=1000")]
     pub speed: Option<Factor>,
     /// The cost profile of its client. Default: `execution.profile`.
     pub profile: Option<String>,
@@ -112,12 +109,11 @@ impl Section<'_> {
         if !is_changed && class.name == name {
             return Ok(Some(class));
         }
-        let inline = InlineHardware {
-            share: 0,
-            up: spec.up.unwrap_or(BitRate(class.up_bps)),
-            down: spec.down.unwrap_or(BitRate(class.down_bps)),
-            cores: spec.cores.unwrap_or(class.cores.into()),
-            speed: spec.speed.unwrap_or(Factor(class.speed_ppm)),
+        let inline = HardwareKeys {
+            up: spec.up.or(Some(BitRate(class.up_bps))),
+            down: spec.down.or(Some(BitRate(class.down_bps))),
+            cores: spec.cores.or(Some(class.cores.into())),
+            speed: spec.speed.or(Some(Factor(class.speed_ppm))),
         };
         let name = format!("{fleet} {role}");
         if nodes.class_named(&name).is_some() {
@@ -133,8 +129,9 @@ impl Section<'_> {
         spec: &FleetExecutionSpec,
         l1: &StateModel,
     ) -> Result<StateModel, ScenarioError> {
-        Ok(state::resolve(self.context, &self.path(""), &spec.state, &spec.disk, spec.root, spec.conflicts)?
-            .or(l1))
+        let FleetExecutionSpec { state, disk, root, conflicts, .. } = spec.clone();
+        let keys = StateKeys { state, disk, root, conflicts };
+        Ok(self.context.settings::<StateModel>(&self.path("execution"), &keys)?.or(l1))
     }
 
     pub(super) fn execution(
@@ -143,25 +140,14 @@ impl Section<'_> {
         l1: &ExecutionPlan,
     ) -> Result<ExecutionPlan, ScenarioError> {
         let mut execution = l1.clone();
-        match spec.algorithm {
-            None => execution.algorithm = l1.algorithm.on_rollups(),
-            Some(AlgorithmSpec::Serial) => execution.algorithm = Algorithm::Serial,
-            Some(AlgorithmSpec::BlockStm) => execution.algorithm = Algorithm::BlockStm,
-            Some(AlgorithmSpec::AccessList) => {
-                let problem = "a sequencer has no access list for the block that it builds";
-                return Err(self
-                    .context
-                    .error(&self.path("execution.algorithm"), problem)
-                    .help("use Serial or BlockStm"));
-            }
+        if spec.algorithm == Some(Algorithm::AccessList) {
+            let problem = "a sequencer has no access list for the block that it builds";
+            let error = self.context.error(&self.path("execution.algorithm"), problem);
+            return Err(error.help("use Serial or BlockStm"));
         }
-        if let Some(cores) = spec.cores {
-            execution.cores = Some(self.count("execution.cores", cores, limits::CORES.0, limits::CORES.1)?);
-        }
-        if let Some(speed) = spec.speed {
-            execution.speed_ppm =
-                self.context.between(&self.path("execution.speed"), speed.0, limits::SCALE_PPM, Factor)?;
-        }
+        execution.algorithm = spec.algorithm.unwrap_or(l1.algorithm.on_rollups());
+        execution.cores = spec.cores.map(|cores| cores as u32).or(l1.cores);
+        execution.speed_ppm = spec.speed.map_or(l1.speed_ppm, |speed| speed.0);
         if let Some(name) = &spec.profile {
             let missing = |missing| self.context.missing(&self.path("execution.profile"), name, missing);
             execution.profile = self.context.library.cost_profile(name).map_err(missing)?;
@@ -220,11 +206,7 @@ pub(in crate::scenario::sections) fn written(
     latency: &LatencyTable,
 ) -> Option<Node> {
     let group = match &machines.hardware {
-        Some(class) if class.name == format!("{fleet} {role}") => Group::default()
-            .with("up", quantity(BitRate(class.up_bps)))
-            .with("down", quantity(BitRate(class.down_bps)))
-            .with("cores", whole(class.cores))
-            .with("speed", quantity(Factor(class.speed_ppm))),
+        Some(class) if class.name == format!("{fleet} {role}") => Group::of(class),
         class => Group::default().maybe("hardware", class.as_ref().map(|class| text(&class.name))),
     };
     let regions =
@@ -245,10 +227,7 @@ pub(crate) fn written_execution(fleet: &FleetModel, l1: Option<&ChainModel>) -> 
         l1.as_ref().is_none_or(|l1| !is_same(execution, l1))
     };
     let group = Group::default()
-        .maybe(
-            "algorithm",
-            differs(|a, b| a.algorithm == b.algorithm).then(|| algorithm_choice(execution.algorithm)),
-        )
+        .maybe("algorithm", differs(|a, b| a.algorithm == b.algorithm).then(|| execution.algorithm.written()))
         .maybe("cores", execution.cores.filter(|_| differs(|a, b| a.cores == b.cores)).map(whole))
         .maybe(
             "speed",
@@ -256,5 +235,5 @@ pub(crate) fn written_execution(fleet: &FleetModel, l1: Option<&ChainModel>) -> 
         )
         .maybe("profile", differs(|a, b| a.profile == b.profile).then(|| text(&execution.profile.name)));
     (differs(|a, b| a == b) || fleet.state != inherited)
-        .then(|| state::written(group, &fleet.state, &inherited).node())
+        .then(|| group.and(Some(Group::of(&fleet.state).differing_from(&inherited.written()).node())).node())
 }

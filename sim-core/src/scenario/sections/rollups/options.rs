@@ -10,13 +10,13 @@ use crate::scenario::units::{Price, Real};
 use crate::scenario::warnings::if_written;
 use crate::scenario::written::group::{Group, flag, quantity, real};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 
 /// The maximum number of rollups that users choose among: every RPC node receives a quote for every block of each.
 const CHOICES_MAX: u32 = 256;
 
 /// What slippage and waiting are worth to users.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CostsSpec {
     /// What one second of waiting for a confirmation costs a user. Allowed: 0 to 1 eth. Default: 0.
@@ -27,7 +27,7 @@ pub struct CostsSpec {
 }
 
 /// Users who choose their rollup by expected cost: gas, L1 data, slippage and waiting.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChoiceSpec {
     /// The extra cost that makes a rollup e times less likely (logit choice). The smaller it is, the more strictly users
@@ -57,9 +57,6 @@ impl Section<'_> {
         let worth = |eth: Real| context.between(&path, eth.0, (1_000, 1_000_000_000_000_000), Real);
         let worth_milli_eth = spec.costs.worth_eth.map(worth).transpose()?.map(|ppm| ppm / 1_000);
         let (waiting, prices) = (spec.costs.waiting.map_or(0, |price| price.0), (0, limits::PRICE_MAX_WEI));
-        let in_flight = |count| self.count("batch.in_flight", count, 1, 1_000);
-        let sustain =
-            |share: Real| context.between(&self.path("sustain"), share.0, (10_000, 1_000_000), Real);
         let has_worth = worth_milli_eth.or(fleet.worth_milli_eth()).is_some();
         if fleet.followers == 0 {
             if_written(context, &self.path("follower"), "the fleet has no followers");
@@ -78,11 +75,11 @@ impl Section<'_> {
         fleet.application = application.transpose()?;
         fleet.waiting_wei_per_s = context.between(&self.path("costs.waiting"), waiting, prices, Price)?;
         fleet.worth_milli_eth = worth_milli_eth;
-        fleet.in_flight = spec.batch.in_flight.map(in_flight).transpose()?;
+        fleet.in_flight = spec.batch.in_flight.map(|count| count as u32);
         fleet.sequencer = self.machines((&fleet.name, "sequencer"), &spec.sequencer, nodes, latency)?;
         fleet.sequencers_have_stake = spec.staked.unwrap_or(false);
         fleet.follower = self.machines((&fleet.name, "follower"), &spec.follower, nodes, latency)?;
-        fleet.sustain_ppm = spec.sustain.map(sustain).transpose()?;
+        fleet.sustain_ppm = spec.sustain.map(|share| share.0);
         fleet.choice = choice;
         Ok(())
     }

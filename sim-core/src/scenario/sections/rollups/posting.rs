@@ -1,20 +1,16 @@
 //! The keys of a fleet that set how its data leaves the sequencer: steady batchers, an external layer, and the followers' feed.
 
-use super::{DAY_NS, FleetSpec, Section};
+use super::{FleetSpec, Section};
+use crate::keys::Keys;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::library::MAINNET;
-use crate::scenario::limits;
-use crate::scenario::model::{ChainModel, DataLayerModel, FleetModel, Model};
+use crate::scenario::model::{ChainModel, FleetModel, Model};
 use crate::scenario::plan::{BridgeKind, DataPlan};
 use crate::scenario::resolve::Context;
 use crate::scenario::sections::chain::ChainRulesSpec;
 use crate::scenario::sections::fees::{Eip1559Spec, FeeMarketSpec};
-use crate::scenario::tree::Node;
-use crate::scenario::units::{BitRate, Duration, GasAmount, Price, Size};
+use crate::scenario::units::{GasAmount, Price};
 use crate::scenario::warnings::if_written;
-use crate::scenario::written::group::{Group, quantity};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 /// The L1's base fee in March 2026 (aubury.org/blog/fee-burn-inversion), wei.
 const MEASURED_BASE_FEE_WEI: u64 = 50_000_000;
@@ -23,25 +19,8 @@ const STEADY_DENOMINATOR: u64 = 1_000_000;
 /// A venue passes the blob fee on to its users, so it pays up to this much, wei.
 const VENUE_BLOB_FEE_WEI: u64 = 1_000_000_000_000_000;
 
-/// An external data availability layer. Only a certificate for each batch goes to the L1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ExternalSpec {
-    /// The rate at which it takes the fleet's compressed batches. Allowed: 1 kbit/s to 1000 Gbit/s.
-    pub throughput: BitRate,
-    /// Time from the end of an upload until its certificate. Allowed: 0 to 24 h. Default: "10 s".
-    #[serde(default)]
-    pub latency: Option<Duration>,
-    /// Its price per megabyte. Allowed: 0 to 1 eth. Default: 0.
-    #[serde(default)]
-    pub price: Option<Price>,
-    /// A batch is due once it has this many compressed bytes. Allowed: 10 kB to 1 GB. Default: "16 MB".
-    #[serde(default)]
-    pub size: Option<Size>,
-}
-
 /// What followers get of each block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Keys)]
 pub enum ReplicationSpec {
     /// Its transactions, which they execute.
     Blocks,
@@ -75,11 +54,11 @@ pub(super) fn resolve(
     let (context, batch) = (section.context, &spec.batch);
     let refuse = |field: &str, problem: &str| Err(context.error(&section.path(field), problem));
     fleet.is_steady = !fleet.is_based() && batch.steady.unwrap_or(is_venue || l1.epochs().is_some());
-    if is_venue && batch.max_blob_fee.is_none() {
+    if is_venue && batch.keys.max_blob_fee.is_none() {
         fleet.batcher.max_blob_fee_median_wei = VENUE_BLOB_FEE_WEI;
     }
     fleet.applies_diffs = spec.replication == Some(ReplicationSpec::StateDiffs);
-    fleet.fanout = spec.fanout.map(|count| section.count("fanout", count, 1, 100)).transpose()?;
+    fleet.fanout = spec.fanout.map(|count| count as u32);
     if fleet.bridges.iter().any(|bridge| bridge.kind == BridgeKind::VerifiedInterop) {
         let problem = "rollups that verify each other get whole blocks from each other's sequencers";
         match (fleet.applies_diffs, fleet.fanout) {
@@ -88,40 +67,17 @@ pub(super) fn resolve(
             _ => {}
         }
     }
-    let Some(layer) = batch.external else { return Ok(()) };
+    let Some(layer) = &batch.external else { return Ok(()) };
     if fleet.derivers > 0 {
         return refuse("derivers", "derivers fetch batches from the L1, and these go to an external layer");
     }
     if fleet.batcher.sharing {
         return refuse("batch.sharing", "batches on an external layer use no blobs");
     }
-    let path = |field: &str| section.path(&format!("batch.external.{field}"));
-    let (price, size) =
-        (layer.price.map_or(0, |price| price.0), layer.size.map_or(16_000_000, |size| size.0));
-    let latency_ns = layer.latency.map_or(10_000_000_000, |latency| latency.0);
-    fleet.data_layer = Some(DataLayerModel {
-        throughput_bps: context.between(
-            &path("throughput"),
-            layer.throughput.0,
-            (1_000, 1_000_000_000_000),
-            BitRate,
-        )?,
-        latency_ns: section.duration("batch.external.latency", latency_ns, (0, DAY_NS))?,
-        wei_per_mb: context.between(&path("price"), price, (0, limits::PRICE_MAX_WEI), Price)?,
-        batch_bytes: context.between(&path("size"), size, (10_000, 1_000_000_000), Size)?,
-    });
+    fleet.data_layer = Some(context.settings(&section.path("batch.external"), layer)?);
     // The presets' thresholds are made for the size of blobs.
     fleet.batcher.throttle.take_if(|_| batch.throttle_at.is_none() && batch.controller.is_none());
     Ok(())
-}
-
-pub(super) fn written_external(layer: DataLayerModel) -> Node {
-    Group::default()
-        .with("throughput", quantity(BitRate(layer.throughput_bps)))
-        .with("latency", quantity(Duration(layer.latency_ns)))
-        .with("price", quantity(Price(layer.wei_per_mb)))
-        .with("size", quantity(Size(layer.batch_bytes)))
-        .node()
 }
 
 impl FleetModel {

@@ -149,7 +149,7 @@ impl Dimension {
         Err(UnitError::WrongUnit {
             unit: super::tree::shorten(unit),
             what: self.what,
-            suggestion: super::error::closest(unit, &allowed),
+            suggestion: super::closest(unit, &allowed),
             allowed: if names.is_empty() { format!("none, as in {}", self.example) } else { names },
         })
     }
@@ -218,8 +218,20 @@ fn decimal(number: &str) -> Option<(Option<u128>, i64)> {
 macro_rules! quantity {
     ($(#[$doc:meta])* $name:ident, $dimension:ident, $kind:tt, $note:literal) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
         pub struct $name(pub u64);
+
+        impl super::Number for $name {
+            const KIND: super::NumberKind = super::NumberKind::Quantity(&$dimension);
+
+            fn new(value: u64) -> Self {
+                Self(value)
+            }
+
+            fn get(self) -> u64 {
+                self.0
+            }
+        }
 
         impl $name {
             /// The units of this quantity.
