@@ -358,7 +358,7 @@ impl Folder {
             base: base.clone(),
             arms: arms.to_vec(),
             warnings: Vec::new(),
-            answer: self.summary.table.metrics.first().map(|name| metric_of(Some(name), base).name),
+            answer: self.summary.table.metrics.first().map(|name| metric_of(Some(name), base).to_string()),
             replications: 1,
         })
     }

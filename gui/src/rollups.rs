@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::observe::bridges::{bridges, travellers};
 use sim_core::observe::record::{OUTCOMES, RunRecord, TripRecord};
 use sim_core::observe::rollups::{LABELS, data, fleets};
-use sim_core::observe::stats::Sample;
+use sim_core::observe::stats::{Sample, percentile};
 
 /// The maximum number of points of a curve.
 const POINTS_MAX: usize = 300;
@@ -58,9 +58,7 @@ impl Curve {
         let total = values.len() as u64 + missing;
         let step = values.len().div_ceil(POINTS_MAX).max(1);
         let places = (0..values.len()).step_by(step).chain(values.len().checked_sub(1));
-        let at = |permille: u32| {
-            values.get(sim_core::kernel::math::nearest_rank(total, permille) as usize - 1).copied()
-        };
+        let at = |permille: u32| percentile(&values, missing, permille);
         Self {
             name: name.into(),
             percentiles: [500, 950, 990].map(at),

@@ -39,7 +39,7 @@ pub struct Opened {
     /// The model that runs.
     pub model: Arc<Model>,
     /// The metric that the scenario is about.
-    pub metric: &'static Metric,
+    pub metric: Metric,
     /// The placement of the nodes, once the simulation is set up.
     pub placement: Option<Arc<Placement>>,
     /// Time between blocks, ns.
@@ -257,10 +257,10 @@ impl Session {
         let first_ns = play.then(|| slot_ns * u64::from(model.run.warm_up + 1));
         let (model_for_worker, generation) = (Box::new((*model).clone()), self.generation);
         self.worker.cancel();
-        let metric = metric_of(scenario.answer, &model);
+        let metric = metric_of(scenario.answer.as_deref(), &model);
         self.worker.send(Order::Open {
             plan: model_for_worker,
-            metric: metric.name.to_owned(),
+            metric: metric.to_string(),
             generation,
             play,
             first_ns,
@@ -385,7 +385,7 @@ impl Session {
         if let Some(opened) =
             self.opened.as_ref().filter(|_| self.is_probing && self.comparison.is_none() && self.is_ready())
         {
-            self.effects.update(&opened.model, opened.metric, &frame.interventions, &self.wake);
+            self.effects.update(&opened.model, &opened.metric, &frame.interventions, &self.wake);
         }
         self.repeat();
         let request = Request {
@@ -546,7 +546,7 @@ impl Session {
     /// The scenario's metric in the shown run, once it has a value. It says until when, unless the run is over.
     pub fn main_value(&self) -> Option<String> {
         let (whole, name) =
-            (self.whole().filter(|whole| whole.summary.has_answer())?, self.opened.as_ref()?.metric.name);
+            (self.whole().filter(|whole| whole.summary.has_answer())?, self.opened.as_ref()?.metric.name());
         let run = whole.summary.runs.get(self.lane).filter(|run| run.value(name).is_some())?;
         let until = if whole.finished {
             String::new()

@@ -133,7 +133,7 @@ impl Run {
         let reading = |metric: &metrics::Metric| {
             let (label, unit) = (metric.label_among(among), metric.unit.symbol().to_owned());
             let (text, value) = (metric.text(arm), metric.read(arm).number());
-            (metric.name.to_owned(), Reading { label, unit, text, value })
+            (metric.to_string(), Reading { label, unit, text, value })
         };
         let saturated = saturation::of(arm).map(|(limit, evidence)| Saturated {
             resource: limit.resource(),
@@ -151,8 +151,8 @@ impl Run {
             has_rollups: arm.rollups.is_some(),
             leader: arm.verdict.leader().map(|(resource, _)| resource),
             saturated,
-            key_figures: metrics::key_figures(among).map(|metric| metric.name.to_owned()).collect(),
-            readings: metrics::of_model(&record.model).into_iter().map(reading).collect(),
+            key_figures: metrics::key_figures(among).map(|metric| metric.to_string()).collect(),
+            readings: metrics::of_model(&record.model).iter().map(reading).collect(),
         }
     }
 

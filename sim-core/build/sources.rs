@@ -78,7 +78,6 @@ pub const LEFT_OUT: &[&str] = &[
     "src/sweep/sensitivity",
     "src/sweep/sentence.rs",
     "src/sweep/spec.rs",
-    "src/sweep/stats.rs",
     "src/sweep/tables.rs",
     "src/sweep/warnings.rs",
     "src/sweep/workers.rs",

@@ -8,6 +8,7 @@
 //! | `wheel.rs` | the event queue |
 //! | `random.rs` | draws from a counter-based generator (Philox), tested against golden vectors |
 //! | `math.rs` | transcendental functions from `libm`, which give the same bits on every platform |
+//! | `stats.rs` | means, quantiles and the rule for percentiles |
 //! | `digest.rs` | digests, and their trail per node group and simulated second, which locates where two runs diverge |
 //! | `expression.rs` | evaluates all expressions, both of user-defined metrics and over blocks |
 //! | `atomic_write.rs` | writes a file completely or not at all |
@@ -34,6 +35,7 @@ pub mod math;
 pub mod prefetch;
 pub mod random;
 pub(crate) mod sorted;
+pub mod stats;
 pub(crate) mod threads;
 pub mod time;
 pub mod wheel;

@@ -45,6 +45,7 @@ mod records;
 pub mod simulation;
 pub mod observe;
 mod migrate;
+mod load;
 pub mod sweep;
 pub mod compare;
 pub mod extension;

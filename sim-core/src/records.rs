@@ -26,7 +26,6 @@ pub mod record;
 pub(crate) mod rows;
 pub mod spool;
 pub(crate) mod stages;
-pub mod stats;
 pub(crate) mod tally;
 pub(crate) mod usage;
 pub mod verdict;

@@ -7,7 +7,7 @@ use crate::session::status::{delay_explanation, delay_headline, health_facts, he
 use crate::summary::Run;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Color32, FontId, Frame, Label, Margin, Panel, RichText, Sense, Ui, vec2};
-use sim_core::observe::metrics::{self, Scope};
+use sim_core::observe::metrics::{self, Metric, Scope};
 use sim_core::simulation::snapshot::{RECENT_SLOTS, Standing};
 
 /// The height of the bar, and of its sentence, points.
@@ -152,7 +152,8 @@ impl App {
             ),
             None => (tokens.faint, "No rollup resource is saturated".to_owned(), None),
         };
-        let figures = shown.into_iter().chain(figures(run, ["soft_p95_ms", "rollup_served_share"]));
+        let figures =
+            shown.into_iter().chain(figures(run, [metrics::SOFT_P95_MS, metrics::ROLLUP_SERVED_SHARE]));
         let l1 = self.session.health().as_ref().and_then(health_headline).map(|wrong| format!("L1: {wrong}"));
         Finding { colour, when, headline, text: figures.chain(l1).collect::<Vec<_>>().join(" · ") }
     }
@@ -161,12 +162,12 @@ impl App {
     fn sentence(&self) -> Option<[String; 2]> {
         let session = &self.session;
         let whole = session.whole().filter(|whole| whole.summary.has_answer() && session.failed.is_none())?;
-        let (answer, metric) = (&whole.summary.answer, session.opened.as_ref()?.metric);
+        let (answer, metric) = (&whole.summary.answer, &session.opened.as_ref()?.metric);
         let former =
             self.files.variation().filter(|_| self.files.document.has_run() && session.comparison.is_none());
         let sentence = match former.and_then(|variation| variation.former.as_ref()).zip(session.main_value())
         {
-            Some((former, value)) => format!("The {} goes from {former} to {value}.", metric.label),
+            Some((former, value)) => format!("The {} goes from {former} to {value}.", metric.label()),
             None if whole.finished => answer.sentence.clone(),
             None => {
                 let rest = answer.sentence.strip_prefix("The ").map(|rest| format!("the {rest}"));
@@ -208,11 +209,8 @@ impl App {
 }
 
 /// Metrics of a run with their labels.
-fn figures<const N: usize>(run: &Run, names: [&str; N]) -> impl Iterator<Item = String> {
-    names
-        .into_iter()
-        .filter_map(metrics::find)
-        .map(move |metric| format!("{}: {}", metric.label, run.text(metric.name)))
+fn figures<const N: usize>(run: &Run, metrics: [&Metric; N]) -> impl Iterator<Item = String> {
+    metrics.into_iter().map(move |metric| format!("{}: {}", metric.label(), run.text(metric.name())))
 }
 
 impl Finding {

@@ -158,7 +158,7 @@ impl Call<'_> {
             warnings.extend(
                 scenario.warnings.iter().map(|warning| format!("{}: {}", warning.path, warning.message)),
             );
-            answer = answer.or(scenario.answer);
+            answer = answer.take().or(scenario.answer.take());
             let base = first.get_or_insert_with(|| scenario.model());
             scenario.base.continue_from(base);
             let side = Side::of(&format!("{key} = {name}"), vec![(scenario.base, None)], None)?;
@@ -179,7 +179,7 @@ impl Call<'_> {
             let replicated = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
             done.store(count as usize, Ordering::Relaxed);
             if count == pairs {
-                let metric = metric_of(answer, sides[0].plan());
+                let metric = &metric_of(answer.as_deref(), sides[0].plan());
                 let mut placed =
                     compare::page::write_about(out, sides, &replicated, metric, &self.command, false)?;
                 placed.moved.extend(moved);

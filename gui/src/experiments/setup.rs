@@ -3,11 +3,11 @@
 use crate::form::rows::{self, Row};
 use crate::form::schema::Shape;
 use crate::form::value;
+use sim_core::metrics::Metric;
 use sim_core::scenario::explain::NumberKind;
 use sim_core::scenario::metrics::MetricDefinition;
 use sim_core::scenario::reader;
 use sim_core::sweep::find::condition::Condition;
-use sim_core::sweep::metrics;
 
 /// The kinds of experiment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,8 +57,8 @@ impl Kind {
 /// A condition of a search, as it is edited.
 #[derive(Clone, Debug)]
 pub struct Bound {
-    /// Position of the metric.
-    pub metric: usize,
+    /// The metric.
+    pub metric: Metric,
     /// Whether the value is a maximum.
     pub is_most: bool,
     /// The value with its unit.
@@ -74,7 +74,7 @@ impl Bound {
     /// As `--until` takes it.
     pub fn text(&self) -> String {
         let sign = if self.is_most { "<=" } else { ">=" };
-        format!("{} {sign} {}", metrics::metric(self.metric).name, self.value.trim())
+        format!("{} {sign} {}", self.metric, self.value.trim())
     }
 }
 

@@ -154,7 +154,7 @@ impl Task {
                      axes: [\n{}  ],\n  replications: Fixed({replications}),\n  metrics: [{:?}],\n)\n",
                     crate::format::name(&source.name()),
                     axes.collect::<Result<String, String>>()?,
-                    metric_of(scenario.answer, &scenario.base).name,
+                    metric_of(scenario.answer.as_deref(), &scenario.base).name(),
                 );
                 // An edited table changes the model and not the text, and a folder holds one version of a sweep.
                 let name = source.tagged(&format!("{text}{}", run_key(&scenario.base, None)));

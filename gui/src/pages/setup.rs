@@ -6,9 +6,8 @@ use crate::form::rows::{self, Row};
 use crate::format;
 use crate::theme::Tokens;
 use eframe::egui::{ComboBox, DragValue, Role, Ui, WidgetInfo};
-use sim_core::observe::metrics::at;
+use sim_core::metrics;
 use sim_core::scenario::metrics::MetricDefinition;
-use sim_core::sweep::metrics;
 
 /// Further fields of a search; two are drawn as a map.
 const ALONG_MAX: usize = 2;
@@ -155,24 +154,23 @@ fn search(ui: &mut Ui, tokens: &Tokens, setup: &mut Setup, rows: &[Row]) {
 }
 
 fn condition(ui: &mut Ui, bound: &mut Bound, number: usize, defined: &[MetricDefinition]) {
-    let chosen = metrics::metric(bound.metric);
     let combo = ComboBox::from_id_salt(("metric", number))
-        .selected_text(at(bound.metric).label)
+        .selected_text(bound.metric.label())
         .width(300.0)
         .height(320.0);
-    let combo = combo.show_ui(ui, |ui| {
-        let mut all: Vec<_> =
-            metrics::positions(defined).into_iter().map(|position| (position, at(position))).collect();
-        all.sort_by_key(|(position, metric)| (*position < metrics::count(), metric.label));
-        for (position, metric) in all {
-            ui.selectable_value(&mut bound.metric, position, metric.label)
-                .on_hover_text(format!("{}: {}", metric.name, metric.meaning));
-        }
-    });
+    let combo =
+        combo.show_ui(ui, |ui| {
+            let mut all = metrics::with_defined(defined);
+            all.sort_by_cached_key(|metric| (metric.definition().is_none(), metric.label()));
+            for metric in all {
+                ui.selectable_value(&mut bound.metric, metric.clone(), metric.label())
+                    .on_hover_text(format!("{}: {}", metric.name(), metric.meaning()));
+            }
+        });
     let name = format!("Metric of condition {number}");
     combo
         .response
-        .on_hover_text(&chosen.meaning)
+        .on_hover_text(bound.metric.meaning())
         .widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, &name));
     if ui
         .button(if bound.is_most { "at most" } else { "at least" })

@@ -35,7 +35,7 @@ pub struct Controls {
     /// The changes that were made, newest first, each with its effect in few words and in full.
     effects: Vec<(Change, [String; 2])>,
     /// The scenario's metric in words.
-    metric: &'static str,
+    metric: String,
 }
 
 /// A slider on a logarithmic scale.
@@ -61,7 +61,8 @@ impl Panel for Controls {
             nothing(ui, tokens, "");
             return;
         };
-        let (frame, base, metric) = (Arc::clone(&cx.session.frame), Arc::clone(&opened.model), opened.metric);
+        let (frame, base, metric) =
+            (Arc::clone(&cx.session.frame), Arc::clone(&opened.model), opened.metric.clone());
         let levels = Levels::at(&model, &frame.interventions, frame.snapshot.now_ns);
         self.probed = cx
             .session
@@ -70,7 +71,7 @@ impl Panel for Controls {
             .flat_map(|bottleneck| bottleneck.effects.iter().cloned())
             .collect();
         self.effects = effects(cx.session);
-        self.metric = metric.label;
+        self.metric = metric.label();
         let (mut made, corner) = (Vec::new(), ui.max_rect().right_top());
         late::show(ui, cx.session, tokens, &model, corner);
         // Otherwise the scroll bar covers the values.
@@ -447,7 +448,7 @@ impl Exportable for Controls {
 
     fn numbers(&self, session: &Session) -> Option<DataTable> {
         let (model, frame) = (session.plan()?, &session.frame);
-        let metric = session.opened.as_ref()?.metric.name;
+        let metric = session.opened.as_ref()?.metric.name();
         let columns = [
             "time (s)".to_owned(),
             "change".to_owned(),

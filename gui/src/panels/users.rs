@@ -9,6 +9,7 @@ use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{FontId, RichText, Ui};
 use egui_plot::Corner;
+use sim_core::metrics::{self, Metric};
 use sim_core::observe::plot::scale::Scale;
 use sim_core::observe::plot::table::{Cell, DataTable};
 use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
@@ -17,11 +18,11 @@ use sim_core::scenario::model::ChainModel;
 use sim_core::simulation::snapshot::Histogram;
 use std::collections::BTreeSet;
 
-/// Labels and names of the whole run's metrics. Unlike the curves, they count transactions that are still pending.
-const FIGURES: [(&str, &str); 3] = [
-    ("share included", "user_included_share"),
-    ("included, median", "user_included_p50_ms"),
-    ("final, p95", "user_final_p95_ms"),
+/// Labels of the whole run's metrics. Unlike the curves, they count transactions that are still pending.
+const FIGURES: [(&str, &Metric); 3] = [
+    ("share included", metrics::USER_INCLUDED_SHARE),
+    ("included, median", metrics::USER_INCLUDED_P50_MS),
+    ("final, p95", metrics::USER_FINAL_P95_MS),
 ];
 
 /// The figures and the plot.
@@ -38,8 +39,8 @@ impl Panel for Users {
         let run = cx.session.whole().and_then(|whole| whole.summary.runs.get(cx.session.lane()));
         let run = run.filter(|run| run.blocks_measured > 0);
         ui.columns(FIGURES.len(), |columns| {
-            for (column, (label, name)) in columns.iter_mut().zip(FIGURES) {
-                figure(column, tokens, label, run.map_or("-", |run| run.text(name)));
+            for (column, (label, metric)) in columns.iter_mut().zip(FIGURES) {
+                figure(column, tokens, label, run.map_or("-", |run| run.text(metric.name())));
             }
         });
         ui.add_space(4.0);

@@ -124,7 +124,7 @@ impl Outcome {
     }
 
     /// Switches a sweep to the metric at this position.
-    pub fn choose(&mut self, metric: usize) {
+    pub fn choose(&mut self, metric: sim_core::metrics::Metric) {
         if let View::Sweep(opened) = &mut self.view {
             opened.choose(metric);
             (self.sentence, self.figures) = (opened.sentence(), opened.figures());

@@ -3,10 +3,10 @@
 //! Must never be true: that a number is shown that the sweep's own report would not show.
 
 use super::Figure;
-use sim_core::observe::metrics;
+use sim_core::metrics::{self, Metric};
+use sim_core::observe::inference::Intervals;
 use sim_core::scenario::Scenario;
 use sim_core::sweep::grid::Grid;
-use sim_core::sweep::stats::Intervals;
 use sim_core::sweep::{Merged, Store, Sweep, Whose, figures, main_metric, merge_of, sentence, tables};
 use std::path::{Path, PathBuf};
 
@@ -19,9 +19,9 @@ pub struct Opened {
     /// Its runs.
     pub merged: Merged,
     /// Metrics that some run has: those the sweep asks for, then the others.
-    pub metrics: Vec<usize>,
+    pub metrics: Vec<Metric>,
     /// The position of the metric that is drawn.
-    pub metric: usize,
+    pub metric: Metric,
     /// Its grid.
     pub grid: Grid,
     /// The selected point.
@@ -41,10 +41,10 @@ impl Opened {
         let sweep = Sweep::of_manifest(&manifest, path).map_err(|e| e.to_string())?;
         let merged =
             merge_of(&sweep, std::slice::from_ref(&store), &Whose::default()).map_err(|e| e.to_string())?;
-        let has = |metric: &usize| merged.points.iter().any(|p| !p.values(*metric).is_empty());
-        let drawn = || sweep.drawn.iter().copied().filter(has);
-        let others = sweep.metrics().iter().copied().filter(|m| !sweep.drawn.contains(m)).filter(has);
-        let metrics: Vec<usize> = drawn().chain(others).collect();
+        let has = |metric: &&Metric| merged.points.iter().any(|p| !p.values(metric).is_empty());
+        let drawn = || sweep.drawn.iter().filter(has);
+        let others = sweep.metrics().iter().filter(|m| !sweep.drawn.contains(m)).filter(has);
+        let metrics: Vec<Metric> = drawn().chain(others).cloned().collect();
         if merged.points.iter().all(|p| p.runs.is_empty()) {
             let kept: Vec<String> = store.other_engines().into_iter().map(|(engine, _)| engine).collect();
             let apart = match kept.as_slice() {
@@ -54,40 +54,40 @@ impl Opened {
             return Err(format!("{}: no runs from this engine version{apart}", path.display()));
         }
         // Where every run failed there is no metric, and no field of the grid has a value.
-        let metric = main_metric(&sweep, &merged).filter(has).or(metrics.first().copied()).unwrap_or(0);
-        let grid = Grid::new(&sweep, &merged, metric);
+        let metric =
+            main_metric(&sweep, &merged).filter(has).or(metrics.first()).unwrap_or(metrics::HEADLINE).clone();
+        let grid = Grid::new(&sweep, &merged, &metric);
         let failed =
             merged.failed().into_iter().map(|(point, run, error)| (point, run, error.to_owned())).collect();
         Ok(Self { path: path.to_owned(), sweep, merged, metrics, metric, grid, point: None, failed })
     }
 
     /// Draws another metric.
-    pub fn choose(&mut self, metric: usize) {
-        (self.metric, self.grid) = (metric, Grid::new(&self.sweep, &self.merged, metric));
+    pub fn choose(&mut self, metric: Metric) {
+        self.grid = Grid::new(&self.sweep, &self.merged, &metric);
+        self.metric = metric;
     }
 
     /// The sweep's finding about the metric that is drawn.
     pub fn sentence(&self) -> String {
-        sentence(&self.sweep, &self.merged, self.metric)
+        sentence(&self.sweep, &self.merged, &self.metric)
     }
 
     /// The report's figures of that metric, the most informative one first.
     pub fn figures(&self) -> Vec<Figure> {
         let mut sweep = self.sweep.clone();
-        sweep.drawn = vec![self.metric];
+        sweep.drawn = vec![self.metric.clone()];
         let mut all = figures::all(&sweep, &self.merged);
-        let best = figures::best(&sweep, self.metric, &all).map(|figure| figure.name.clone());
+        let best = figures::best(&sweep, &self.metric, &all).map(|figure| figure.name.clone());
         all.sort_by_key(|figure| Some(&figure.name) != best.as_ref());
         all.into_iter().map(Figure::from).collect()
     }
 
     /// A metric at a point, with its confidence interval; `None` without a value.
-    pub fn value(&self, point: usize, metric: usize) -> Option<String> {
+    pub fn value(&self, point: usize, metric: &Metric) -> Option<String> {
         let bounds =
             self.merged.points.get(point)?.bounds(metric, &mut Intervals::new(tables::CONFIDENCE))?;
-        Some(
-            metrics::at(metric).format_interval(bounds.mean, bounds.low().zip(bounds.high()).map(Into::into)),
-        )
+        Some(metric.format_interval(bounds.mean, bounds.low().zip(bounds.high()).map(Into::into)))
     }
 
     /// The scenario of a point's first replication, to be run in the GUI.

@@ -62,7 +62,7 @@ impl Effects {
     pub fn update(
         &mut self,
         model: &Model,
-        metric: &'static Metric,
+        metric: &Metric,
         list: &Arc<Vec<Intervention>>,
         wake: &Arc<dyn Fn() + Send + Sync>,
     ) {
@@ -118,7 +118,7 @@ impl Effects {
 }
 
 impl Measurement {
-    fn start(&mut self, model: &Model, metric: &'static Metric, wake: Arc<dyn Fn() + Send + Sync>) {
+    fn start(&mut self, model: &Model, metric: &Metric, wake: Arc<dyn Fn() + Send + Sync>) {
         let mut without = Model { interventions: self.others.clone(), ..model.clone() };
         let slot = u32::try_from(self.made.at_ns / crate::compare::slot_ns(model)).unwrap_or(u32::MAX);
         without.run.warm_up = model.run.warm_up.max(slot);
@@ -128,7 +128,7 @@ impl Measurement {
         let mut with = without.clone();
         with.interventions
             .insert(self.others.partition_point(|other| other.at_ns <= self.made.at_ns), self.made.clone());
-        let pair = Pair { without, with, metric: metric.name.to_owned() };
+        let pair = Pair { without, with, metric: metric.to_string() };
         self.running = Some(Running::start(pair, move || wake()));
     }
 }
@@ -139,7 +139,7 @@ impl Runs for Pair {
 
     fn run(self, watch: &Watch) -> Result<Effect, String> {
         let Self { without, with, metric } = self;
-        let metric = metric_of(Some(&metric), &without);
+        let metric = &metric_of(Some(&metric), &without);
         let blocks = without.run.blocks;
         let records = run_models(&[without, with], NonZeroUsize::MIN, watch.monitor(2)?)
             .map_err(|error| error.to_string())?;
@@ -151,7 +151,7 @@ impl Runs for Pair {
             .map(|text| format!(" (change: {text})"));
         let text = format!(
             "the {} is {} instead of {}{}, in paired runs over the next {}",
-            metric.label,
+            metric.label(),
             after.text(metric),
             before.text(metric),
             change.unwrap_or_default(),

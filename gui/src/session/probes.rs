@@ -38,7 +38,7 @@ impl Runs for Probed {
     type Outcome = Bottleneck;
 
     fn run(self, watch: &Watch) -> Result<Bottleneck, String> {
-        let metric = metric_of(Some(&self.metric), &self.base);
+        let metric = &metric_of(Some(&self.metric), &self.base);
         let scenario = Scenario {
             path: Default::default(),
             comment: Vec::new(),
@@ -46,7 +46,7 @@ impl Runs for Probed {
             base: self.base,
             arms: Vec::new(),
             warnings: Vec::new(),
-            answer: Some(metric.name),
+            answer: Some(metric.to_string()),
             replications: self.replications,
         };
         let mut hosting = Hosting::from(NonZeroUsize::MIN);
@@ -79,7 +79,7 @@ impl Probes {
 
     /// Starts the probes of a scenario's base. `wake` is called when they are done.
     pub fn start(scenario: &Scenario, wake: Arc<dyn Fn() + Send + Sync>) -> Self {
-        let metric = metric_of(scenario.answer, &scenario.base).name.to_owned();
+        let metric = metric_of(scenario.answer.as_deref(), &scenario.base).to_string();
         let probed = Probed { base: scenario.base.clone(), metric, replications: scenario.replications };
         Self { running: Some(Running::start(probed, move || wake())), bottleneck: None }
     }

@@ -85,7 +85,7 @@ pub struct Runner {
     pub(super) publish_cost: Duration,
     pub(super) analyst: Analyst,
     /// The metric of the scenario that was opened last.
-    pub(super) metric: Option<&'static Metric>,
+    pub(super) metric: Option<Metric>,
     /// The iteration of the run that is being set up.
     pub(super) solving: Option<Arc<Iteration>>,
 }

@@ -122,7 +122,7 @@ impl Runner {
         self.analyst.started = Some(started);
         self.analyst.done = (generation, epoch, at_ns, finished);
         let whole = Whole { generation, epoch, at_ns, finished, ..Whole::default() };
-        let metric = self.metric;
+        let metric = self.metric.clone();
         let (shared, outbox) = (Arc::clone(&self.shared), self.outbox.clone());
         let (busy, cost_ms) = (Arc::clone(&self.analyst.busy), Arc::clone(&self.analyst.cost_ms));
         busy.store(true, Ordering::Relaxed);
@@ -155,7 +155,7 @@ impl Shared {
 }
 
 /// Finishes copies of the runs and analyses their records as the report does.
-fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<&'static Metric>) -> Whole {
+fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<Metric>) -> Whole {
     let machines: Vec<_> = runs.iter().map(Simulation::fleet_machines).collect();
     let record = |run: Simulation| {
         let over = run.is_finished();
@@ -168,7 +168,7 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<&'static Met
         whole.digests = records.iter().map(|record| record.digest.clone()).collect();
     }
     let mut analysis = analyse(&records);
-    if let Some(metric) = metric {
+    if let Some(metric) = &metric {
         let (base, arms) =
             (&records[0].model, analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])));
         let table = Outcome::about(metric, &[base.seed], &arms.collect::<Vec<_>>());

@@ -4,6 +4,7 @@ use super::Sample;
 use parallel_evm::{Precompile, WorkClass};
 use sim_core::execution::fit::{self, Row};
 use sim_core::execution::params::CostProfile;
+use sim_core::kernel::stats::mean;
 
 /// Weight of the prior, the base's costs, where a measurement has weight 1. It matters only for unmeasured classes.
 const BASE_WEIGHT: f64 = 0.001;
@@ -45,8 +46,8 @@ pub fn costs<'s>(loops: &[Sample], blocks: impl Iterator<Item = &'s Sample>, bas
     for class in [WorkClass::HashPrecompileWord, WorkClass::PrecompileGas] {
         let known = Precompile::ALL.iter().zip(&precompiles_ps).filter(|(one, _)| one.class() == class);
         let known: Vec<f64> = known.filter_map(|(_, ps)| *ps).collect();
-        if !known.is_empty() {
-            prices[class as usize] = known.iter().sum::<f64>() / known.len() as f64;
+        if let Some(mean_ps) = mean(&known) {
+            prices[class as usize] = mean_ps;
             // The rows leave out this class because its precompiles were measured directly.
             undetermined.retain(|group| *group != [class]);
         }

@@ -12,6 +12,7 @@ use parallel_evm::{BlockOutput, ExecuteError, Executor, Precompile, WorkClass};
 use sim_core::execution::params::{Algorithm, CostProfile};
 use sim_core::execution::profile::{self, Rates};
 use sim_core::execution::trace::BlockTrace;
+use sim_core::kernel::stats::upper_median;
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -122,9 +123,8 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
         loops.len(),
         blocks.len(),
     );
-    let mut spreads: Vec<f64> = loops.iter().chain(&blocks).map(|sample| sample.spread).collect();
-    spreads.sort_by(f64::total_cmp);
-    let usual = spreads[spreads.len() / 2];
+    let usual =
+        upper_median(loops.iter().chain(&blocks).map(|sample| sample.spread).collect()).unwrap_or_default();
     if usual > BUSY {
         let more = (usual - 1.0) * 100.0;
         let warning = format!(

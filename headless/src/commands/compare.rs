@@ -10,8 +10,8 @@ use sim_core::compare::replications::{Row, gain_of_pairing, replicate_in};
 use sim_core::compare::{Replicated, page};
 use sim_core::observe::format::visible;
 use sim_core::simulation::experiment::ExperimentError;
+use sim_core::sweep::RunOptions;
 use sim_core::sweep::store::StoreError;
-use sim_core::sweep::{RunOptions, metrics};
 use std::io::Write;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -40,11 +40,11 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
         ExperimentError::Setup { .. } => Failure::BadInput(error.to_string()),
         _ => Failure::Failed(error.to_string()),
     })?;
-    writeln!(out, "{}\n", comparison.sentence(metric))?;
+    writeln!(out, "{}\n", comparison.sentence(&metric))?;
     table(&comparison, out)?;
     super::warn(&comparison.warnings(&store, [&a, &b]), out)?;
     let placed =
-        page::write_about(&task.out, [&a, &b], &comparison, metric, &task.command_line, task.plain_plots)
+        page::write_about(&task.out, [&a, &b], &comparison, &metric, &task.command_line, task.plain_plots)
             .map_err(|e| of_folder(&e))?;
     super::note_moved(&task.out, &placed.moved, out)?;
     Ok(writeln!(out, "report {}", placed.path.join("report.html").display())?)
@@ -73,7 +73,7 @@ fn table(comparison: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
         .rows
         .iter()
         .partition(|r| r.difference.interval.mean == 0.0 && r.difference.effect.is_none());
-    let widest = rest.iter().map(|r| metrics::metric(r.metric).name.len()).max().unwrap_or(0);
+    let widest = rest.iter().map(|r| r.metric.name().len()).max().unwrap_or(0);
     let last =
         if comparison.pairs.len() > 1 { "95 % confidence interval of b - a; * significant" } else { "" };
     writeln!(
@@ -82,8 +82,8 @@ fn table(comparison: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
         format!("  {:widest$}  {:>14}  {:>14}  {:>14}  {last}", "", "a", "b", "b - a").trim_end()
     )?;
     for row in rest {
-        let metric = metrics::metric(row.metric);
-        let told = |value: f64| number(value, metric.unit);
+        let metric = &row.metric;
+        let told = |value: f64| number(value, metric.unit.symbol());
         let i = row.difference_bounds();
         let relative = row.relative().and_then(|r| r[0]);
         let interval = match (i.low(), i.high()) {
@@ -100,7 +100,7 @@ fn table(comparison: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
         writeln!(
             out,
             "  {:widest$}  {first:>14}  {second:>14}  {:>14}  {interval}",
-            metric.name,
+            metric.name(),
             told(i.mean)
         )?;
     }

@@ -9,7 +9,7 @@ use sim_core::compare::{difference, inputs::Changed};
 use sim_core::observe::format::{prefixed, three_digits, visible};
 use sim_core::observe::metrics::of_runs;
 use sim_core::scenario::settings::different_settings;
-use sim_core::sweep::metrics;
+
 use std::io::Write;
 
 /// Changed inputs listed one by one; the rest is counted.
@@ -89,25 +89,23 @@ fn parting(diff: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
 
 fn print_outputs(diff: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
     let [a, b] = &diff.outcomes;
-    let numbers = |at: usize| [a, b].map(|side| side.metrics.get(at).copied().flatten()).into();
-    let all = of_runs([&a.metrics[..], &b.metrics[..]])
-        .into_iter()
-        .map(|metric| (metric.position(), numbers(metric.position())));
-    let pairs = all.filter(|(_, (x, y)): &(usize, (Option<f64>, Option<f64>))| x.is_some() || y.is_some());
+    let all = of_runs([&a.metrics, &b.metrics]);
+    let numbers = all.iter().map(|metric| (metric, (a.metrics.number(metric), b.metrics.number(metric))));
+    let pairs = numbers.filter(|(_, (x, y))| x.is_some() || y.is_some());
     let (different, equal): (Vec<_>, Vec<_>) = pairs.partition(|(_, (x, y))| x != y);
     writeln!(out, "outcomes: {} differ, {} are equal", different.len(), equal.len())?;
     if different.is_empty() {
         return Ok(());
     }
-    let widest = different.iter().map(|(n, _)| metrics::metric(*n).name.len()).max().unwrap_or(0);
-    for (n, (x, y)) in different {
-        let metric = metrics::metric(n);
-        let told = |value: Option<f64>| value.map_or_else(|| "-".to_owned(), |v| number(v, metric.unit));
+    let widest = different.iter().map(|(metric, _)| metric.name().len()).max().unwrap_or(0);
+    for (metric, (x, y)) in different {
+        let told =
+            |value: Option<f64>| value.map_or_else(|| "-".to_owned(), |v| number(v, metric.unit.symbol()));
         let change = match (x, y) {
             (Some(x), Some(y)) if x != 0.0 => format!("{:+.1} %", (y - x) / x.abs() * 100.0),
             _ => String::new(),
         };
-        writeln!(out, "  {:widest$}  {:>14}  {:>14}  {change}", metric.name, told(x), told(y))?;
+        writeln!(out, "  {:widest$}  {:>14}  {:>14}  {change}", metric.name(), told(x), told(y))?;
     }
     Ok(())
 }

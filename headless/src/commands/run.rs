@@ -183,8 +183,8 @@ fn answer(
         let seed = if table.seeds.len() > 1 { ", with the first seed" } else { "" };
         writeln!(out, "In the base{seed}:")?;
         let limits = of_base.iter().map(|limit| limit.sentence(limit.arms.len()));
-        let shows_finality = !slots.is_empty()
-            || table.metrics.first().is_some_and(|name| name.contains("final") || name.contains("proven"));
+        let shows_finality =
+            !slots.is_empty() || table.main_metric().is_some_and(|metric| metric.needs_finality);
         let finality = (shows_finality && !answer.finality.is_empty()).then(|| answer.finality.clone());
         for sentence in answer.base.iter().cloned().chain(limits).chain(finality) {
             writeln!(out, "  {sentence}")?;
@@ -302,7 +302,7 @@ impl Watched<'_> {
             }
             result => result?,
         };
-        let metric = runs.analysis.table.metrics[0];
+        let metric = &runs.analysis.table.metrics[0];
         let ranges = runs.arms.iter().zip(&alternatives);
         let ranges = ranges
             .flat_map(|((arm, _), answers)| {

@@ -19,7 +19,7 @@ pub fn load(task: &SideTask, out: &mut dyn Write) -> Result<Side, Failure> {
 }
 
 /// Reads one side, and the metric that its scenario is about.
-pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &'static Metric), Failure> {
+pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, Metric), Failure> {
     let answer;
     let mut input_files = InputFiles::default();
     let source = task.path.display().to_string();
@@ -34,7 +34,7 @@ pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &
             writeln!(out, "note: --set does not apply to finished results: {source} is used unchanged")?;
         }
         let table = manifest.arms.first().and_then(|base| read_table(&task.path, &base.model));
-        answer = table.and_then(|table| table.metrics.first().copied());
+        answer = table.and_then(|table| Some(table.main_metric()?.to_string()));
         manifest.arms.into_iter().map(|arm| (arm.model, Some(arm.digest))).collect()
     } else {
         let changes = Changes { set: task.set.clone(), ..Changes::default() };
@@ -47,7 +47,7 @@ pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, &
         std::iter::once(scenario.base).chain(scenario.arms).map(|model| (model, None)).collect()
     };
     let side = Side::of(&source, runs, task.arm.as_deref()).map_err(|e| Failure::BadInput(e.to_string()))?;
-    let metric = metric_of(answer, side.plan());
+    let metric = metric_of(answer.as_deref(), side.plan());
     Ok((Side { input_files, ..side }, metric))
 }
 

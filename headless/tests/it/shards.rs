@@ -142,7 +142,10 @@ fn parts_in_folders_of_their_own_are_brought_together() {
         assert_eq!(made(&bench.fine("out", &["--from", "a", "--from", "b"])), 0);
         assert_eq!(bench.answer("out"), bench.answer("alone"));
 
-        bench.overwrite("a", Outcome::Done { digest: "other".to_owned(), metrics: vec![], warnings: vec![] });
+        bench.overwrite(
+            "a",
+            Outcome::Done { digest: "other".to_owned(), metrics: Default::default(), warnings: vec![] },
+        );
         assert!(ended(bench.start("out", &["--from", "a"]), 2).contains("with different results"));
     }
 }

@@ -4,10 +4,10 @@ use super::inputs::{self, Changed};
 use super::side::{Side, SideError};
 use crate::kernel::time::SimTime;
 use crate::observe::measure::summarise;
+use crate::observe::metrics::{Values, values_of};
 use crate::scenario::population::Population;
 use crate::simulation::lockstep::{Lockstep, Parting};
 use crate::simulation::{Resources, Simulation};
-use crate::sweep::metrics;
 
 /// Simulated time between comparisons of digests, before the divergence is narrowed down, ns.
 const STRIDE_NS: u64 = 1_000_000_000;
@@ -21,8 +21,8 @@ pub struct Outcome {
     pub digest: String,
     /// Its digest when it was run before.
     pub recorded: Option<String>,
-    /// Its metrics, by position; [`crate::observe::metrics::of_runs`] lists them.
-    pub metrics: Vec<Option<f64>>,
+    /// The values of its metrics.
+    pub metrics: Values,
 }
 
 /// A node at which two runs diverge.
@@ -110,7 +110,7 @@ fn outcome(side: &Side, mut run: Simulation) -> Result<Outcome, SideError> {
     let record = run.finish();
     Ok(Outcome {
         label: side.label.clone(),
-        metrics: metrics::of(&summarise(&record)),
+        metrics: values_of(&summarise(&record)),
         digest: record.digest,
         recorded: side.recorded.clone(),
     })

@@ -6,7 +6,7 @@ use super::side::Side;
 use crate::kernel::encode;
 use crate::observe::Placed;
 use crate::observe::format::three_digits;
-use crate::observe::metrics::Metric;
+use crate::observe::metrics::{self, Metric};
 use crate::observe::outcome::metric_of;
 use crate::observe::place::move_aside;
 use crate::observe::plot::bars::Rows;
@@ -19,7 +19,7 @@ use crate::observe::warnings::RunWarning;
 use crate::scenario::settings::different_settings;
 use crate::sweep::figures::{Figure, named, write_files};
 use crate::sweep::store::{ENGINE, Store, StoreError, io_error, write_whole};
-use crate::sweep::{inputs, metrics, outputs};
+use crate::sweep::{inputs, outputs};
 use maud::{Markup, html};
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -34,26 +34,26 @@ const REPORT: &str = "report";
 /// The maximum number of changed inputs that are listed.
 const LISTED: usize = 200;
 /// Metrics of which the relative difference is drawn.
-const DRAWN: [&str; 19] = [
-    "soft_p95_ms",
-    "posted_p95_ms",
-    "rollup_tx_per_second",
-    "rollup_served_share",
-    "action_cost_gwei",
-    "verified_p50_ms",
-    "verified_p95_ms",
-    "arrived_p95_ms",
-    "final_p95_ms",
-    "user_included_p50_ms",
-    "user_final_p95_ms",
-    "gas_per_second",
-    "tx_per_second",
-    "stale_share",
-    "missed_votes_share",
-    "received_bps",
-    "duplicates_per_item",
-    "uplink_utilisation",
-    "execution_utilisation",
+const DRAWN: [&Metric; 19] = [
+    metrics::SOFT_P95_MS,
+    metrics::POSTED_P95_MS,
+    metrics::ROLLUP_TX_PER_SECOND,
+    metrics::ROLLUP_SERVED_SHARE,
+    metrics::ACTION_COST_GWEI,
+    metrics::VERIFIED_P50_MS,
+    metrics::VERIFIED_P95_MS,
+    metrics::ARRIVED_P95_MS,
+    metrics::FINAL_P95_MS,
+    metrics::USER_INCLUDED_P50_MS,
+    metrics::USER_FINAL_P95_MS,
+    metrics::GAS_PER_SECOND,
+    metrics::TX_PER_SECOND,
+    metrics::STALE_SHARE,
+    metrics::MISSED_VOTES_SHARE,
+    metrics::RECEIVED_BPS,
+    metrics::DUPLICATES_PER_ITEM,
+    metrics::UPLINK_UTILISATION,
+    metrics::EXECUTION_UTILISATION,
 ];
 
 #[derive(Serialize)]
@@ -139,7 +139,7 @@ pub fn write_plots(
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, StoreError> {
-    write_about(dir, sides, comparison, metric_of(None, sides[0].plan()), command, plain)
+    write_about(dir, sides, comparison, &metric_of(None, sides[0].plan()), command, plain)
         .map(|placed| placed.path.join("report.html"))
 }
 
@@ -178,7 +178,7 @@ pub fn write_about(
         serde_json::json!({ "sentence": sentence, "figures": names, "table": comparison.cells(metric) });
     let summary = format!("{:#}\n", serde_json::json!({ "shown": shown }));
     let pairs = manifest.digests.iter().map(|[a, b]| format!("{ENGINE}/{a}/{b}"));
-    let basis = pairs.chain([outputs::plot_style(plain), metric.name.to_owned()]).collect();
+    let basis = pairs.chain([outputs::plot_style(plain), metric.to_string()]).collect();
     let moved = outputs::update(dir, REPORT, basis, |dir| {
         inputs::copy(&sides[0].input_files, dir, "a")?;
         inputs::copy(&sides[1].input_files, dir, "b")?;
@@ -221,10 +221,10 @@ pub fn table(rows: &[Row]) -> DataTable {
         "effect",
     ]);
     for row in rows {
-        let (metric, i) = (metrics::metric(row.metric), row.difference_bounds());
+        let (metric, i) = (&row.metric, row.difference_bounds());
         table.push(vec![
-            Cell::Text(metric.name.clone()),
-            Cell::Text(metric.unit.to_owned()),
+            Cell::Text(metric.to_string()),
+            Cell::Text(metric.unit.symbol().to_owned()),
             Cell::Int(i.n as u64),
             Cell::Num(row.means[0].mean),
             Cell::Num(row.means[1].mean),
@@ -242,8 +242,8 @@ pub fn table(rows: &[Row]) -> DataTable {
 fn relative(comparison: &Replicated) -> Option<Figure> {
     let rows: Vec<(&Row, [Option<f64>; 3])> = DRAWN
         .iter()
-        .filter_map(|name| comparison.rows.iter().find(|row| metrics::metric(row.metric).name == **name))
-        .chain(comparison.rows.iter().filter(|row| row.metric >= metrics::count()))
+        .filter_map(|metric| comparison.rows.iter().find(|row| row.metric == **metric))
+        .chain(comparison.rows.iter().filter(|row| row.metric.definition().is_some()))
         .filter_map(|row| Some((row, comparison.relative(row)?)))
         .collect();
     let percent = |share: f64| share * 100.0;
@@ -254,8 +254,7 @@ fn relative(comparison: &Replicated) -> Option<Figure> {
     let title = "What changes, relative to A".to_owned();
     let mut canvas =
         Canvas::column(&title, &format!("Mean paired difference over A's mean, %{}", intervals(comparison)));
-    let labels: Vec<String> =
-        rows.iter().map(|(row, _)| crate::observe::metrics::at(row.metric).label.to_owned()).collect();
+    let labels: Vec<String> = rows.iter().map(|(row, _)| row.metric.label()).collect();
     let plot = Rows::around_zero(&mut canvas, &labels, all, 0.5, "difference (% of A)");
     let mut table = DataTable::new(["metric", "difference_percent", "low_percent", "high_percent"]);
     for (n, (row, relative)) in rows.iter().enumerate() {
@@ -267,7 +266,7 @@ fn relative(comparison: &Replicated) -> Option<Figure> {
             let interval = (row.difference.interval.n > 1).then_some(interval);
             plot.estimate(&mut canvas.svg, plot.middle(n), middle, interval, colour);
         }
-        let name = metrics::metric(row.metric).name.clone();
+        let name = row.metric.to_string();
         table.push(vec![Cell::Text(name), Cell::maybe(middle), Cell::maybe(low), Cell::maybe(high)]);
     }
     Some(Figure {
@@ -331,7 +330,7 @@ fn parts(comparison: &Replicated) -> Option<Figure> {
     let rows: Vec<&Row> = comparison
         .rows
         .iter()
-        .filter(|row| row.metric < metrics::count() && metrics::metric(row.metric).name.starts_with("mean_"))
+        .filter(|row| row.metric.cause().is_some())
         .filter(|row| row.means.iter().any(|i| i.mean > 0.0))
         .collect();
     let highest = rows.iter().flat_map(|r| &r.means).map(|i| i.high().unwrap_or(i.mean)).fold(0.0, f64::max);
@@ -348,7 +347,7 @@ fn parts(comparison: &Replicated) -> Option<Figure> {
     });
     canvas.legend(&legend);
     let names: Vec<String> =
-        rows.iter().map(|row| named(row.metric).trim_start_matches("mean ").to_owned()).collect();
+        rows.iter().map(|row| named(&row.metric).trim_start_matches("mean ").to_owned()).collect();
     let plot = Rows::new(&mut canvas, &names, 34.0, Scale::from_zero(highest), "ms");
     let panel = &plot.panel;
     let mut table = DataTable::new(["part", "run", "mean_ms", "low_ms", "high_ms"]);

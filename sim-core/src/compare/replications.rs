@@ -4,8 +4,10 @@
 use super::side::Side;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math::sqrt;
+use crate::kernel::stats::mean;
 use crate::observe::format::visible;
-use crate::observe::metrics as registry;
+use crate::observe::inference::{Difference, Interval, Intervals};
+use crate::observe::metrics::{self, Metric, Prominence, Values};
 use crate::observe::outcome::Estimate;
 use crate::observe::precision::{Bounds, Observation, Pairs, has_t_interval, least_relative, range};
 use crate::observe::report::warnings::of_runs;
@@ -15,7 +17,6 @@ use crate::simulation::SetupError;
 use crate::simulation::experiment::{ExperimentError, Monitor, run_models, same_contents};
 use crate::sweep::load::replication_seed;
 use crate::sweep::runner::{Call, Request};
-use crate::sweep::stats::{Difference, Interval, Intervals, mean};
 use crate::sweep::store::{Outcome, StoreError, io_error};
 use crate::sweep::workers::lock;
 use crate::sweep::{RunOptions, Store, warnings};
@@ -32,8 +33,8 @@ pub const STEPS: usize = 100;
 pub struct Kept {
     /// Digest of the run.
     pub digest: String,
-    /// Its numbers, by [position](registry::Metric::position).
-    pub metrics: Vec<Option<f64>>,
+    /// The values of its metrics.
+    pub metrics: Values,
     /// Quantiles of the time until verified at 0, 1/[`STEPS`], ... 1, ms; empty if no block was.
     pub verified_ms: Vec<f64>,
 }
@@ -50,8 +51,8 @@ pub struct Pair {
 /// A metric over all pairs.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Row {
-    /// Position of the metric.
-    pub metric: usize,
+    /// The metric.
+    pub metric: Metric,
     /// Mean of the first and of the second, over pairs in which both have it.
     pub means: [Interval; 2],
     /// Second minus first, by pair.
@@ -68,7 +69,7 @@ impl Row {
             let (end, [least, most]) = end.zip(bases)?;
             Some(pick(end / least, end / most))
         };
-        let least = least_relative(registry::at(self.metric), difference.mean / base);
+        let least = least_relative(&self.metric, difference.mean / base);
         let ends =
             [end(difference.low(), f64::min).map(|low| low.max(least)), end(difference.high(), f64::max)];
         let [low, high] = ends.map(|end| end.filter(|end| end.is_finite()));
@@ -77,12 +78,12 @@ impl Row {
 
     /// The means with their intervals, cut to the range of the metric.
     pub fn bounds(&self) -> [Bounds; 2] {
-        self.means.map(|mean| Bounds::from(mean).within(range(registry::at(self.metric))))
+        self.means.map(|mean| Bounds::from(mean).within(range(&self.metric)))
     }
 
     /// The difference with its interval, cut to what is possible.
     pub fn difference_bounds(&self) -> Bounds {
-        Bounds::of_difference(registry::at(self.metric), &self.difference.interval)
+        Bounds::of_difference(&self.metric, &self.difference.interval)
     }
 
     /// Whether the confidence interval of the difference excludes zero.
@@ -110,7 +111,7 @@ pub struct Replicated {
 impl Replicated {
     /// As [`Row::relative`], with Fieller's interval from the pairs.
     pub fn relative(&self, row: &Row) -> Option<[Option<f64>; 3]> {
-        let (metric, mut relative) = (registry::at(row.metric), row.relative()?);
+        let (metric, mut relative) = (&row.metric, row.relative()?);
         let (before, after) = observations(&self.pairs, metric);
         let mut intervals = Intervals::new(crate::sweep::tables::CONFIDENCE);
         if let Some(ends) = (Pairs { metric, before: &before, after: &after }).relative_ends(&mut intervals) {
@@ -120,20 +121,18 @@ impl Replicated {
     }
 
     /// The estimates of a metric on both sides, over the pairs in which both have it. The second has the difference.
-    fn estimates(&self, metric: &registry::Metric) -> [Estimate; 2] {
+    fn estimates(&self, metric: &Metric) -> [Estimate; 2] {
         let (before, after) = observations(&self.pairs, metric);
         let estimate = |observed, base| Estimate::of_observations(metric, Some(observed), base);
         [estimate(&before, None), estimate(&after, Some(&before))]
     }
 
     /// What the comparison says about a metric, in one sentence.
-    pub fn sentence(&self, metric: &registry::Metric) -> String {
-        let ([a, b], label) = (self.labels.each_ref().map(|label| visible(label)), metric.label);
-        let Some(row) = self.rows.iter().find(|row| row.metric == metric.position()) else {
+    pub fn sentence(&self, metric: &Metric) -> String {
+        let ([a, b], label) = (self.labels.each_ref().map(|label| visible(label)), metric.label());
+        let Some(row) = self.rows.iter().find(|row| row.metric == *metric) else {
             let has = |side: usize| {
-                self.pairs
-                    .iter()
-                    .any(|pair| Observation::of(metric, |at| *pair.runs[side].metrics.get(at)?).is_some())
+                self.pairs.iter().any(|pair| Observation::of(metric, &pair.runs[side].metrics).is_some())
             };
             return match [0, 1].map(has) {
                 [true, false] => format!("The {label} has a value with \"{a}\", but none with \"{b}\"."),
@@ -163,17 +162,17 @@ impl Replicated {
     }
 
     /// A table in words, headings first: the `main` metric, then the key figures and the other metrics that differ.
-    pub(super) fn cells(&self, main: &registry::Metric) -> Vec<[String; 4]> {
+    pub(super) fn cells(&self, main: &Metric) -> Vec<[String; 4]> {
         let differs = |row: &Row| row.difference.interval.mean != 0.0 || row.difference.effect.is_some();
         let mut rows: Vec<&Row> =
-            self.rows.iter().filter(|row| row.metric == main.position() || differs(row)).collect();
-        let is_detail = |row: &Row| registry::at(row.metric).prominence != registry::Prominence::Key;
-        rows.cold_sort_by_key(|row| (row.metric != main.position(), is_detail(row)));
+            self.rows.iter().filter(|row| row.metric == *main || differs(row)).collect();
+        let is_detail = |row: &Row| row.metric.prominence != Prominence::Key;
+        rows.cold_sort_by_key(|row| (row.metric != *main, is_detail(row)));
         let cells = rows.into_iter().map(|row| {
-            let metric = registry::at(row.metric);
+            let metric = &row.metric;
             let [before, after] = self.estimates(metric);
             let change = after.change_text(metric) + &self.among(row);
-            [metric.label.to_owned(), before.text(metric), after.text(metric), change]
+            [metric.label(), before.text(metric), after.text(metric), change]
         });
         let [a, b] = self.labels.clone();
         [["metric".to_owned(), a, b, "change".to_owned()]].into_iter().chain(cells).collect()
@@ -198,13 +197,13 @@ impl Replicated {
 
     /// A warning about the metrics that this side lacks in pairs in which the other has them.
     fn missing_values(&self, side: usize) -> Option<RunWarning> {
-        let lacks = |pair: &Pair, at: usize| {
-            let number = |side: usize| pair.runs[side].metrics.get(at).copied().flatten();
+        let lacks = |pair: &Pair, metric: &Metric| {
+            let number = |side: usize| pair.runs[side].metrics.number(metric);
             number(side).is_none() && number(1 - side).is_some()
         };
         let mut lacking = metrics_of(&self.pairs);
-        lacking.retain(|metric| self.pairs.iter().any(|pair| lacks(pair, metric.position())));
-        let names: Vec<&str> = lacking.iter().map(|metric| metric.name).collect();
+        lacking.retain(|metric| self.pairs.iter().any(|pair| lacks(pair, metric)));
+        let names: Vec<&str> = lacking.iter().map(|metric| metric.name()).collect();
         let both = "A metric of a scenario is compared only if both define it in the same way.";
         let rule = lacking
             .iter()
@@ -307,13 +306,13 @@ pub fn replicate_in(
     Ok(pairs.map(|pairs| Replicated { labels, seed: root, pinned, rows: rows(&pairs), pairs }))
 }
 
-fn metrics_of(pairs: &[Pair]) -> Vec<&'static registry::Metric> {
-    registry::of_runs(pairs.iter().flat_map(|pair| &pair.runs).map(|run| &run.metrics[..]))
+fn metrics_of(pairs: &[Pair]) -> Vec<Metric> {
+    metrics::of_runs(pairs.iter().flat_map(|pair| &pair.runs).map(|run| &run.metrics))
 }
 
 /// A metric on both sides of the pairs that have it on both.
-fn observations(pairs: &[Pair], metric: &registry::Metric) -> (Vec<Observation>, Vec<Observation>) {
-    let read = |run: &Kept| Observation::of(metric, |at| *run.metrics.get(at)?);
+fn observations(pairs: &[Pair], metric: &Metric) -> (Vec<Observation>, Vec<Observation>) {
+    let read = |run: &Kept| Observation::of(metric, &run.metrics);
     pairs.iter().filter_map(|pair| read(&pair.runs[0]).zip(read(&pair.runs[1]))).unzip()
 }
 
@@ -321,12 +320,12 @@ fn observations(pairs: &[Pair], metric: &registry::Metric) -> (Vec<Observation>,
 fn rows(pairs: &[Pair]) -> Vec<Row> {
     let mut intervals = Intervals::new(crate::sweep::tables::CONFIDENCE);
     let mut rows = Vec::new();
-    for metric in metrics_of(pairs) {
+    for metric in &metrics_of(pairs) {
         let (before, after) = observations(pairs, metric);
         let means = [&before, &after].map(|runs| Bounds::of(metric, runs, &mut intervals));
         let difference = Pairs { metric, before: &before, after: &after }.difference(&mut intervals);
         if let ([Some(first), Some(second)], Some(difference)) = (means, difference) {
-            rows.push(Row { metric: metric.position(), means: [first.into(), second.into()], difference });
+            rows.push(Row { metric: metric.clone(), means: [first.into(), second.into()], difference });
         }
     }
     rows
@@ -344,7 +343,7 @@ pub fn mean_distribution(pairs: &[Pair], side: usize) -> Vec<f64> {
 /// of a difference of independent runs over that of the paired ones. `None` where either is unknown or zero, as for counts and tails.
 pub fn gain_of_pairing(row: &Row) -> Option<f64> {
     // The intervals of other metrics are wider than their variance makes them.
-    let [a, b] = row.means.map(|i| i.half.filter(|_| has_t_interval(registry::at(row.metric))));
+    let [a, b] = row.means.map(|i| i.half.filter(|_| has_t_interval(&row.metric)));
     let (a, b, paired) = (a?, b?, row.difference.interval.half?);
     (paired > 0.0).then(|| {
         let apart = sqrt(a * a + b * b) / paired;

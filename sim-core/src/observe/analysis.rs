@@ -5,7 +5,7 @@ use super::bottleneck::Bottleneck;
 use super::measure::{ArmSummary, counts, is_broadcast, summarise, to_verified_ns};
 use super::outcome::{Arm, Outcome, metric_of, values_of};
 use super::record::RunRecord;
-use super::stats::{Sample, median_signed, quantile_signed, relative_change};
+use super::stats::{Sample, percentile, relative_change};
 use super::tally::{AtNodes, at_nodes};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -95,7 +95,7 @@ pub fn analyse(records: &[RunRecord]) -> Analysis {
     let (table, bottleneck) = Default::default();
     let mut analysis = Analysis { answer, table, bottleneck, arms, comparisons, found };
     if let Some(RunRecord { model, .. }) = records.first() {
-        let metric = metric_of(None, model);
+        let metric = &metric_of(None, model);
         let arms: Vec<Arm> =
             analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
         let estimated = Bottleneck::estimated(metric, model, &analysis.arms[0]);
@@ -127,11 +127,12 @@ fn paired(base: &BTreeMap<(u32, u32), u64>, arm: &BTreeMap<(u32, u32), u64>) -> 
         .iter()
         .filter_map(|(key, &ns)| Some(ns.cast_signed().wrapping_sub(base.get(key)?.cast_signed())))
         .collect();
+    differences.sort_unstable();
     Some(Paired {
         blocks: differences.len() as u64,
-        p25_ns: quantile_signed(&mut differences, 250)?,
-        median_ns: median_signed(&mut differences)?,
-        p75_ns: quantile_signed(&mut differences, 750)?,
+        p25_ns: percentile(&differences, 0, 250)?,
+        median_ns: percentile(&differences, 0, 500)?,
+        p75_ns: percentile(&differences, 0, 750)?,
     })
 }
 

@@ -11,8 +11,9 @@ pub(crate) mod screening;
 
 use super::answer::limits::stalls::verification_overload;
 use super::inference::Intervals;
+use super::latency::Milestone;
 use super::measure::ArmSummary;
-use super::metrics::{self, Better, Metric, Scope, Unit, rows};
+use super::metrics::{self, Better, Metric, Needs, Scope, Unit, rows};
 use super::outcome::{CONFIDENCE, Estimate, SHARE_RESOLUTION, Values, mean_of, rollup_bottleneck, values_of};
 use super::precision::{ADVISED_MAX, Observation, Pairs};
 use super::record::Resource;
@@ -22,7 +23,7 @@ use crate::kernel::cold_sort::ColdSort;
 use crate::net::hosts::HostRule;
 use crate::records::record::Part;
 use crate::records::stages;
-use crate::scenario::metrics::MetricDefinition;
+
 use crate::scenario::model::Model;
 use crate::scenario::plan::Change;
 use probe::{GAS_SATURATED, Lever};
@@ -72,8 +73,8 @@ fn depends_on_capacity(metric: &Metric) -> bool {
         let is_delay = metric.unit == Unit::Milliseconds && definition.table != "transactions";
         return metric.scope == Scope::Fleet || !(is_delay || rows::is_grouped_by_block(definition));
     }
-    let is_of_users = ["user_", "burst_"].iter().any(|prefix| metric.name.starts_with(prefix));
-    let is_of_votes = ["head_votes_share", "participation_share"].contains(&metric.name);
+    let is_of_users = matches!(metric.needs, Needs::Users | Needs::Burst);
+    let is_of_votes = [metrics::HEAD_VOTES_SHARE, metrics::PARTICIPATION_SHARE].contains(&metric);
     metric.scope == Scope::Fleet || metric.better != Better::Less && !is_of_votes || is_of_users
 }
 
@@ -264,8 +265,8 @@ fn effects(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<Effect> {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Bottleneck {
-    /// The name of the metric that it limits.
-    pub metric: &'static str,
+    /// The metric that it limits.
+    pub metric: Metric,
     /// `bandwidth`, `latency`, `execution`, a scenario key, [`NONE`] or [`UNRESOLVED`].
     pub resource: String,
     /// The other resource of a pair.
@@ -278,9 +279,7 @@ pub struct Bottleneck {
     pub effects: Vec<Effect>,
     /// If it is unresolved, the position among `effects` of the one that further seeds would have to settle.
     pub open_effect: Option<usize>,
-    /// The metric's definition, if it comes from the scenario.
-    #[serde(skip)]
-    definition: Option<&'static MetricDefinition>,
+
     /// The stages of the base's mean block on the machines that the metric is about, and its wait for the disk, ns.
     #[serde(skip)]
     stages_ns: Option<([f64; Stage::COUNT], f64)>,
@@ -294,10 +293,7 @@ pub const UNRESOLVED: &str = "unresolved";
 /// The bottleneck of most blocks, unless those are the fast ones: then the resource that takes the most time. A median does not
 /// follow the slow blocks, so it gets the resource of the block nearest to it.
 fn largest_part(metric: &Metric, base: &ArmSummary) -> Option<Resource> {
-    let is_measured = |part: &&Part| metric.name == format!("mean_{}_ms", part.name().replace(' ', "_"));
-    if let Some(part) =
-        Part::ALL.iter().find(is_measured).filter(|part| part.resource() != Resource::Protocol)
-    {
+    if let Some(part) = metric.cause().filter(|part| part.resource() != Resource::Protocol) {
         return Some(part.resource());
     }
     let verdict = &base.verdict;
@@ -315,7 +311,7 @@ fn largest_part(metric: &Metric, base: &ArmSummary) -> Option<Resource> {
     if !verdict.is_led_by_fast_blocks() {
         return verdict.leader().map(|(leader, _)| leader);
     }
-    if let Some(resource) = base.metrics.at_median.filter(|_| metric.name.contains("_p50")) {
+    if let Some(resource) = base.metrics.at_median.filter(|_| metric.percent == Some(50)) {
         return Some(resource);
     }
     Resource::ALL
@@ -333,8 +329,7 @@ pub(super) fn is_led_by_hosts(base: &ArmSummary) -> bool {
 
 /// The same, unless a metric is one of these parts itself.
 fn waits_for_hosts(metric: &Metric, base: &ArmSummary) -> bool {
-    let is_measured = |part: &Part| metric.name == format!("mean_{}_ms", part.name().replace(' ', "_"));
-    match Part::ALL.into_iter().find(is_measured) {
+    match metric.cause() {
         Some(part) => part == Part::Host && mean_ns(base, &[part]) > 0.0,
         None => is_led_by_hosts(base),
     }
@@ -342,7 +337,7 @@ fn waits_for_hosts(metric: &Metric, base: &ArmSummary) -> bool {
 
 /// Whether pauses set a tail that latency seems to lead. They fall on few nodes, so half of the mean latency is enough.
 fn has_tail_of_pauses(metric: &Metric, model: &Model, base: &ArmSummary) -> bool {
-    metric.name.contains("_p9")
+    metric.percent >= Some(90)
         && model.host.any(HostRule::pauses)
         && 2.0 * mean_ns(base, &[Part::Host]) > mean_ns(base, &[Part::Propagation, Part::Congestion])
 }
@@ -350,7 +345,7 @@ fn has_tail_of_pauses(metric: &Metric, model: &Model, base: &ArmSummary) -> bool
 /// Whether blocks spend more time in the consensus client than in execution. Both count as the resource "execution", and a wait
 /// for cores that are mostly idle is the client's, unless blocks wait longer than that for earlier ones to be written.
 fn waits_for_import(model: &Model, base: &ArmSummary) -> bool {
-    let writing_ms = metrics::find("stage_writing_ms").and_then(|metric| metric.read(base).number());
+    let writing_ms = metrics::STAGE_WRITING_MS.read(base).number();
     let mut epochs = model.chains.iter().filter_map(|chain| chain.epochs());
     epochs.any(|epochs| writing_ms <= Some(epochs.attestations.import_ns as f64 / 1e6))
         && base.execution_utilisation.is_none_or(|share| share < 0.25)
@@ -383,15 +378,16 @@ fn mean_ns(base: &ArmSummary, parts: &[Part]) -> f64 {
 }
 
 fn stages_ns(metric: &Metric, runs: &[Values]) -> Option<([f64; Stage::COUNT], f64)> {
-    let prefix = if metric.scope == Scope::Fleet { "rollup_" } else { "" };
-    let means_ms = Stage::ALL.map(|stage| mean_of(&format!("{prefix}stage_{}_ms", stage.key()), runs));
-    let disk_ms = mean_of(&format!("{prefix}disk_wait_ms"), runs).unwrap_or(0.0);
+    let means_ms = Stage::ALL.map(|stage| mean_of(metrics::stage(stage, metric.scope), runs));
+    let disk_wait =
+        if metric.describes_rollups() { metrics::ROLLUP_DISK_WAIT_MS } else { metrics::DISK_WAIT_MS };
+    let disk_ms = mean_of(disk_wait, runs).unwrap_or(0.0);
     (!means_ms.contains(&None)).then(|| (means_ms.map(|ms| ms.unwrap_or(0.0) * 1e6), disk_ms * 1e6))
 }
 
 impl Default for Bottleneck {
     fn default() -> Self {
-        let (metric, resource) = (metrics::HEADLINE, NONE.to_owned());
+        let (metric, resource) = (metrics::HEADLINE.clone(), NONE.to_owned());
         Self {
             metric,
             resource,
@@ -400,7 +396,7 @@ impl Default for Bottleneck {
             measured: false,
             effects: Vec::new(),
             open_effect: None,
-            definition: None,
+
             stages_ns: None,
         }
     }
@@ -444,14 +440,14 @@ impl Bottleneck {
         let mut names = best.iter().flat_map(|effect| effect.resources.iter().cloned());
         let (resource, second_resource) = (names.next().unwrap_or_else(|| nothing.to_owned()), names.next());
         Self {
-            metric: metric.name,
+            metric: metric.clone(),
             resource,
             second_resource,
             needs_both,
             measured: true,
             effects,
             open_effect,
-            definition: metric.definition(),
+
             stages_ns: stages_ns(metric, base),
         }
     }
@@ -468,19 +464,19 @@ impl Bottleneck {
         let is_timed = model.chains.first().is_some_and(|chain| chain.building.build_time_ns.is_some())
             && base.gas_utilisation >= GAS_SATURATED;
         let is_sustained = model.rollups.iter().any(|fleet| fleet.sustain_ppm.is_some());
-        let busy = |name: &str| metrics::find(name).and_then(|metric| metric.read(base).number());
+        let busy = |metric: &Metric| metric.read(base).number();
         let saturated = saturation::of(base).map(|(bottleneck, _)| bottleneck);
         let is_led_by_protocol =
             base.verdict.leader().is_some_and(|(resource, _)| resource == Resource::Protocol);
-        let is_of_arrival =
-            ["arrived_p", "accepted_p", "verified_p"].iter().any(|stage| metric.name.contains(stage));
+        let is_of_arrival = metric.milestone().is_some_and(|milestone| milestone != Milestone::Final);
         let lever = match (metric.scope, saturated) {
             // A sustained gas limit follows the busiest machine, which it keeps just short of saturation.
             (Scope::Fleet, Some(RollupBottleneck::GasLimit))
-                if is_sustained && is_lowered(model, busy("rollup_gas_limit_per_second")) =>
+                if is_sustained && is_lowered(model, busy(metrics::ROLLUP_GAS_LIMIT_PER_SECOND)) =>
             {
-                let links = busy("follower_link_utilisation");
-                let is_links = links > busy("sequencer_utilisation") && links > busy("follower_utilisation");
+                let links = busy(metrics::FOLLOWER_LINK_UTILISATION);
+                let is_links = links > busy(metrics::SEQUENCER_UTILISATION)
+                    && links > busy(metrics::FOLLOWER_UTILISATION);
                 Some(if is_links { Lever::Bandwidth } else { Lever::Execution })
             }
             (Scope::Fleet, Some(RollupBottleneck::GasLimit)) if model.rollups.len() == 1 => {
@@ -497,9 +493,7 @@ impl Bottleneck {
             }
             (Scope::Chain, _) if depends_on_capacity(metric) => cap.or(is_timed.then_some(Lever::Execution)),
             // The waits of nodes that were down count as the protocol's, and are no part of this metric.
-            (Scope::Chain, _)
-                if metric.name.starts_with("online_") && base.has_outages() && is_led_by_protocol =>
-            {
+            (Scope::Chain, _) if metric.is_of_online_nodes() && base.has_outages() && is_led_by_protocol => {
                 let shares = Resource::ALL.into_iter().zip(base.verdict.time_share);
                 let others =
                     shares.filter(|(resource, share)| *resource != Resource::Protocol && *share > 0.0);
@@ -521,11 +515,10 @@ impl Bottleneck {
         };
         // No resource makes up for nodes that are down.
         // Where most blocks never reach two thirds of the stake, the others say nothing about a time at all nodes.
-        let is_halted = is_of_arrival
-            && !metric.name.starts_with("online_")
-            && base.verdict.unresolved > base.verdict.blocks;
+        let is_halted =
+            is_of_arrival && !metric.is_of_online_nodes() && base.verdict.unresolved > base.verdict.blocks;
         // If the nodes that are up do not verify blocks either, they are overloaded.
-        let is_overloaded = is_of_arrival && busy("online_verified_p50_ms").is_none();
+        let is_overloaded = is_of_arrival && busy(metrics::ONLINE_VERIFIED_P50_MS).is_none();
         let is_of_outage = base.has_outages()
             && !is_overloaded
             && (is_halted || metric.read(base).missing() == Some(metrics::Missing::Failed));
@@ -533,7 +526,7 @@ impl Bottleneck {
         let is_of_stale_blocks = is_of_arrival
             && !base.has_outages()
             && base.verdict.unresolved == 0
-            && busy("stale_share") > Some(0.25)
+            && busy(metrics::STALE_SHARE) > Some(0.25)
             && 4 * base.to_verified.missing > base.to_verified.samples;
         // The delay of blobs, columns and other parts is not split by cause.
         let is_of_parts = is_of_delay
@@ -551,7 +544,7 @@ impl Bottleneck {
         };
         let slot_ms = model.chains.first().map(|chain| chain.consensus.interval_ns() as f64 / 1e6);
         let is_paced =
-            metric.name == "block_interval_ms" && value.is_some() && value <= slot_ms.map(|ms| PACED * ms);
+            metric == metrics::BLOCK_INTERVAL_MS && value.is_some() && value <= slot_ms.map(|ms| PACED * ms);
         let resource = match (lever, saturated) {
             _ if is_of_outage || is_of_censors => "interventions".to_owned(),
             _ if is_at_best => NONE.to_owned(),
@@ -573,7 +566,7 @@ impl Bottleneck {
             (None, _) => NONE.to_owned(),
         };
         let stages_ns = stages_ns(metric, &[values_of(base)]);
-        Self { metric: metric.name, resource, definition: metric.definition(), stages_ns, ..Self::default() }
+        Self { metric: metric.clone(), resource, stages_ns, ..Self::default() }
     }
 
     /// The kind of resource that it is; `None` if there is no bottleneck or it is unresolved.
@@ -660,12 +653,15 @@ impl Bottleneck {
     }
 
     fn probed(&self) -> String {
-        let metric = self.definition.map(metrics::defined).or_else(|| metrics::find(self.metric));
-        let Some(metric) = metric.filter(|_| self.measured) else {
+        let metric = &self.metric;
+        if !self.measured {
             return "It was not measured; `--probes` does that with further runs.".to_owned();
-        };
+        }
         if self.effects.is_empty() {
-            return format!("The base has nothing to improve in {}; other arms are not probed.", metric.name);
+            return format!(
+                "The base has nothing to improve in {}; other arms are not probed.",
+                metric.name()
+            );
         }
         let decisive =
             self.effects.iter().filter(|effect| effect.helps() && effect.resources.contains(&self.resource));
@@ -689,6 +685,6 @@ impl Bottleneck {
         effects.cold_sort_by_key(|effect| !effect.resources.contains(&self.resource));
         let named =
             effects.into_iter().filter(|effect| (effect.resources.len(), effect.factor) == stage).take(NAMED);
-        format!("Effect on {}: {}.", metric.name, named.map(text).collect::<Vec<_>>().join("; "))
+        format!("Effect on {}: {}.", metric.name(), named.map(text).collect::<Vec<_>>().join("; "))
     }
 }

@@ -8,9 +8,10 @@
 //! fewer than [`BINS_MIN`] turns of leaders.
 
 use super::format::{count, duration, three_digits};
-use super::inference::{mean, quantile, t_cdf};
+use super::inference::t_cdf;
 use super::measure::counts;
 use super::record::{BlockRecord, RunRecord};
+use super::stats::{mean, quantile};
 use super::warnings::{RunWarning, RunWarningKind};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;

@@ -2,42 +2,7 @@
 //! functions through `kernel::math`, so the same numbers on every machine.
 
 use crate::kernel::math;
-
-/// Mean of values; `None` if there are none.
-pub fn mean(values: &[f64]) -> Option<f64> {
-    (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
-}
-
-/// Standard deviation of a sample (n - 1); `None` below two values.
-pub fn deviation(values: &[f64]) -> Option<f64> {
-    let mean = mean(values).filter(|_| values.len() > 1)?;
-    let squares: f64 = values.iter().map(|v| (v - mean) * (v - mean)).sum();
-    Some(math::sqrt(squares / (values.len() - 1) as f64))
-}
-
-/// Quantile by linear interpolation between order statistics (type 7 of Hyndman and Fan 1996).
-pub fn quantile(values: &[f64], share: f64) -> Option<f64> {
-    let mut sorted = values.to_vec();
-    sorted.sort_by(f64::total_cmp);
-    let at = share.clamp(0.0, 1.0) * (sorted.len().checked_sub(1)? as f64);
-    let low = at.floor() as usize;
-    let high = (low + 1).min(sorted.len() - 1);
-    Some(sorted[low] + (sorted[high] - sorted[low]) * (at - low as f64))
-}
-
-/// As [`quantile`], with `beyond` further values that are greater than any number: `None` where it depends on one of them.
-pub fn quantile_of(values: &[f64], beyond: usize, share: f64) -> Option<f64> {
-    if beyond == 0 {
-        return quantile(values, share);
-    }
-    let at = share.clamp(0.0, 1.0) * ((values.len() + beyond).checked_sub(1)? as f64);
-    let last = values.len().checked_sub(1)?;
-    // Interpolation asks for the next value, too, unless it is met exactly.
-    if at.ceil() > last as f64 {
-        return None;
-    }
-    quantile(values, if last == 0 { 0.0 } else { at / last as f64 })
-}
+use crate::kernel::stats::{deviation, mean};
 
 /// Distribution function of Student's t with `freedom` degrees of freedom.
 pub fn t_cdf(t: f64, freedom: f64) -> f64 {
@@ -282,17 +247,5 @@ mod tests {
         let half = Intervals::new(0.95).independent(&a, &b).unwrap().interval.half.unwrap();
         let freedom = (1.0_f64 + 4.0) * 5.0 / 9.0 / ((1.0 / 9.0 + 16.0 / 9.0) / 2.0);
         assert!((half - t_quantile(0.975, freedom) * math::sqrt(5.0 / 3.0)).abs() < 1e-9);
-    }
-
-    #[test]
-    fn quantiles_interpolate() {
-        let values = [4.0, 1.0, 3.0, 2.0];
-        assert_eq!(quantile(&values, 0.5), Some(2.5));
-        assert_eq!((quantile(&values, 0.0), quantile(&values, 1.0)), (Some(1.0), Some(4.0)));
-        assert_eq!(quantile(&[], 0.5), None);
-        // One of five was never reached.
-        assert_eq!(quantile_of(&values, 1, 0.5), Some(3.0));
-        assert_eq!((quantile_of(&values, 1, 0.0), quantile_of(&values, 1, 0.9)), (Some(1.0), None));
-        assert_eq!((quantile_of(&values, 0, 0.5), quantile_of(&[], 3, 0.0)), (Some(2.5), None));
     }
 }

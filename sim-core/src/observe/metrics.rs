@@ -1,41 +1,55 @@
-//! The registry of all metrics that are shown, stored, compared or searched over.
+//! The metrics that are shown, stored, compared or searched over.
 //!
-//! The built-in entries are in `scenario/metric_table.rs`. A scenario can add its own; see [`defined`] and [`of_model`].
+//! Each built-in metric is a constant here. A scenario can define further ones; see [`of_model`].
 //!
 //! ```
-//! use sim_core::observe::metrics::{self, Better};
+//! use sim_core::metrics::{self, Better, FINAL_P95_MS};
 //!
-//! let metric = metrics::find("final_p95_ms").expect("a metric");
-//! assert_eq!((metric.better, metric.format(1_500.0).as_str()), (Better::Less, "1.50 s"));
+//! assert_eq!(metrics::find("final_p95_ms"), Some(FINAL_P95_MS));
+//! assert_eq!((FINAL_P95_MS.better, FINAL_P95_MS.format(1_500.0).as_str()), (Better::Less, "1.50 s"));
 //! ```
+//!
+//! | file | job |
+//! |---|---|
+//! | `built_in.rs` | declares every built-in metric, with the functions of `declaration.rs` |
+//! | `reading.rs`, `values.rs` | read a metric from a run's summary; keep the values of a run without it |
+//! | `names.rs`, `needs.rs` | find a metric by its name; check that a scenario can give it a value |
+//! | `rows.rs` | computes a defined metric, with `evaluation.rs`, `rates.rs` and `statistic.rs` |
 
-mod defined;
+mod built_in;
+mod declaration;
 mod evaluation;
+mod names;
+mod needs;
 mod rates;
+mod reading;
 pub(super) mod rows;
 mod statistic;
+mod values;
 
-use super::burst::GroupFaring;
 use super::economy::EconomySummary;
 use super::format::{Scaled, duration, percent, three_digits};
 use super::latency::{Milestone, OnlineLatencies};
 use super::measure::ArmSummary;
-use super::physics::Physics;
-use super::record::{ApplicationRecord, Ending, Group, GrowthRates, Part, Resource, Stages};
+use super::record::{Part, Resource, Stages};
 use super::rollup_summary::RollupSummary;
 use super::slots::SlotSummary;
 use super::stats::Distribution;
 use crate::execution::stages::Stage;
-use crate::kernel::math::nearest_rank;
-use crate::scenario::metric_table::metric_table;
-use crate::scenario::metrics::MetricDefinition;
+use crate::scenario::metrics::{MetricDefinition, Statistic};
 use crate::scenario::model::Model;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
 
 pub use crate::scenario::metrics::{Better, Unit};
-pub(crate) use defined::{Measured, get};
-pub use defined::{at, defined, of_runs};
+pub use built_in::*;
+pub(crate) use names::meant_by;
+pub use names::{find, named};
+pub(crate) use needs::Needs;
+pub(crate) use values::{Measured, NamedValues};
+pub use values::{Values, of_runs, values_of};
 
 /// Why a metric has no value in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -115,12 +129,31 @@ pub enum Prominence {
     Detail,
 }
 
-/// An entry of the registry.
-#[derive(Clone, Copy, Debug)]
+/// The kind of quantity that a metric is. It decides the metric's range and its confidence interval.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+pub enum Kind {
+    /// A mean or a median of times.
+    Time,
+    /// A percentile from the p90 on, or a maximum.
+    Tail,
+    /// A part of a whole, of events or of amounts.
+    Share,
+    /// The part of a capacity that is used.
+    Utilisation,
+    /// An amount per second.
+    Rate,
+    /// A net change over time, which can be negative.
+    Growth,
+    /// Any other quantity, such as a count, a ratio or a cost.
+    Level,
+}
+
+/// A metric: one of the constants of this module, or one that a scenario defines. It is displayed and serialised as its name.
+#[derive(Clone)]
 pub struct Metric {
-    /// Its name in files and on the command line. It ends in the unit where there is one.
-    pub name: &'static str,
+    /// What kind of quantity it is.
+    pub kind: Kind,
     /// Its unit.
     pub unit: Unit,
     /// Which direction is better.
@@ -129,66 +162,197 @@ pub struct Metric {
     pub scope: Scope,
     /// Where it is shown.
     pub prominence: Prominence,
-    /// Its name in words, for headings, axes and sentences.
-    pub label: &'static str,
-    /// Its definition.
-    pub meaning: &'static str,
-    reader: Reader,
+    /// Which percentile it is, if it is one.
+    pub(crate) percent: Option<u32>,
+    pub(crate) needs: Needs,
+    /// Whether it has a value only once blocks are final.
+    pub needs_finality: bool,
+    /// Set for a built-in share of events.
+    pub(super) trials: Option<Trials>,
+    /// The name of the figure that shows it.
+    pub(super) figure: Option<&'static str>,
+    source: Source,
+    /// The name of a built-in metric, and its index in [`REGISTRY`].
+    name: &'static str,
+    position: usize,
+    /// Its texts, or the parts of them that its family leaves open.
+    label: &'static str,
+    meaning: &'static str,
+    definition: Option<Arc<MetricDefinition>>,
 }
 
-/// Where a metric's value comes from.
-#[derive(Clone, Copy, Debug)]
-enum Reader {
-    BuiltIn(fn(&ArmSummary) -> Value),
-    Defined {
-        definition: &'static MetricDefinition,
-        position: usize,
-    },
-    /// The sample size of the defined metric before it.
-    SampleSize {
-        position: usize,
-    },
+/// The trials among which a share counts events.
+#[derive(Clone, Copy)]
+pub(super) struct Trials {
+    /// The metric that gives their number.
+    pub size: &'static Metric,
+    /// Whether a block affects many of them together.
+    pub are_grouped: bool,
+}
+
+/// Where a metric's value comes from: a function of a part of the run's summary, or a family of metrics.
+#[derive(Clone, Copy)]
+enum Source {
+    Run(fn(&ArmSummary) -> Value),
+    Rollups(fn(&RollupSummary) -> Value),
+    Economy(fn(&EconomySummary) -> Value),
+    Slots(fn(&SlotSummary) -> Value),
+    /// A percentile of these times.
+    Times(fn(&ArmSummary) -> Option<&Distribution>),
+    /// A percentile of the times at which blocks reach a milestone.
+    Blocks(Milestone),
+    /// The same as this metric, over the nodes that were up.
+    Online(&'static Metric),
+    Cause(Part),
+    BoundBy(Resource),
+    Stage(Stage),
+    /// The scenario defines it.
+    Scenario,
+}
+
+impl PartialEq for Metric {
+    fn eq(&self, other: &Self) -> bool {
+        (self.position, &self.definition) == (other.position, &other.definition)
+    }
+}
+
+impl Eq for Metric {}
+
+impl fmt::Display for Metric {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.name())
+    }
+}
+
+impl fmt::Debug for Metric {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(self.name())
+    }
+}
+
+impl Serialize for Metric {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
 }
 
 impl Metric {
-    /// Its value in a run. A defined metric is not applicable to a run that does not define it in the same way.
-    pub fn read(&self, summary: &ArmSummary) -> Value {
-        let measured = |position| summary.metrics.defined.iter().find(|defined| defined.position == position);
-        match self.reader {
-            Reader::BuiltIn(read) => read(summary),
-            Reader::Defined { position, .. } => {
-                measured(position).map_or(Value::Missing(Missing::NotApplicable), |defined| defined.value)
-            }
-            Reader::SampleSize { position } => {
-                measured(position - 1).map(|defined| defined.sample_size).into()
-            }
+    /// The metric that a scenario defines.
+    pub fn defined(definition: &MetricDefinition) -> Self {
+        let percent = match definition.statistic {
+            Statistic::Percentile(share) => Some((share.0 / 10_000) as u32),
+            _ => None,
+        };
+        let kind = match (definition.statistic, definition.unit) {
+            (Statistic::Share, _) => Kind::Share,
+            (Statistic::Rate, _) => Kind::Rate,
+            (statistic, _) if statistic == Statistic::Max || percent >= Some(90) => Kind::Tail,
+            (_, Unit::Milliseconds) => Kind::Time,
+            _ => Kind::Level,
+        };
+        let needs = Needs::of(definition);
+        Self {
+            better: definition.better,
+            scope: if definition.describes_rollups() { Scope::Fleet } else { Scope::Chain },
+            prominence: Prominence::Key,
+            percent,
+            needs,
+            needs_finality: definition.formula().is_ok_and(|formula| formula.needs_finality()),
+            figure: (needs == Needs::Economy).then_some("venue-shares"),
+            definition: Some(Arc::new(definition.clone())),
+            ..declaration::metric(kind, definition.unit, "")
         }
     }
 
-    /// Its index among the values of a run; see [`at`]. That of a defined metric is valid only in this process.
-    pub fn position(&self) -> usize {
-        match self.reader {
-            Reader::BuiltIn(_) => {
-                REGISTRY.iter().position(|metric| metric.name == self.name).expect("it is in the registry")
+    /// Its name in files and on the command line. It ends in the unit where there is one.
+    pub fn name(&self) -> &str {
+        self.definition().map_or(self.name, |definition| &definition.name)
+    }
+
+    /// Its name in words, for headings, axes and sentences.
+    pub fn label(&self) -> String {
+        let (label, name) = (self.label, self.name());
+        match (self.source, self.percent) {
+            (Source::Times(_) | Source::Blocks(_), Some(50)) => format!("median {label}"),
+            (Source::Times(_) | Source::Blocks(_), Some(percent)) => format!("p{percent} {label}"),
+            (Source::Online(of_all_nodes), _) => format!("{} at online nodes", of_all_nodes.label()),
+            (Source::BoundBy(resource), _) => format!("share of blocks delayed most by {}", resource.name()),
+            (Source::Stage(_), _) if self.scope == Scope::Fleet => {
+                format!("time of {label} in a rollup block")
             }
-            Reader::Defined { position, .. } | Reader::SampleSize { position } => position,
+            (Source::Stage(_), _) => format!("time of {label} in a block"),
+            (Source::Scenario, _) => {
+                let without_unit = ["_ms", "_gwei", "_bps"].iter().find_map(|unit| name.strip_suffix(unit));
+                without_unit.unwrap_or(name).replace('_', " ")
+            }
+            _ => label.to_owned(),
+        }
+    }
+
+    /// Its definition in words.
+    pub fn meaning(&self) -> String {
+        let meaning = self.meaning;
+        match (self.source, self.percent) {
+            (Source::Times(_) | Source::Blocks(_), Some(50)) => format!("median {meaning}"),
+            (Source::Times(_) | Source::Blocks(_), Some(percent)) => format!("p{percent} of the {meaning}"),
+            (Source::Online(of_all_nodes), _) => format!(
+                "`{of_all_nodes}` over the nodes that were up from slot start until then; equal to it without outages"
+            ),
+            (Source::Cause(part), _) => {
+                let cause = if meaning.is_empty() { part.name() } else { meaning };
+                format!("mean part of the time until verified: {cause}")
+            }
+            (Source::BoundBy(resource), _) => {
+                format!("share of the blocks in which {} is the largest part of the delay", resource.name())
+            }
+            (Source::Stage(_), _) if self.scope == Scope::Fleet => {
+                format!("part of `{ROLLUP_BLOCK_EXECUTION_MS}`: {meaning}")
+            }
+            (Source::Stage(_), _) => format!("part of `{BLOCK_EXECUTION_MS}`: {meaning}"),
+            _ => self.definition().map_or_else(|| meaning.to_owned(), MetricDefinition::meaning),
         }
     }
 
     /// Its definition, if it comes from a scenario.
-    pub fn definition(&self) -> Option<&'static MetricDefinition> {
-        if let Reader::Defined { definition, .. } = self.reader { Some(definition) } else { None }
+    pub fn definition(&self) -> Option<&MetricDefinition> {
+        self.definition.as_deref()
     }
 
-    /// Its name, if it is built in. Only then does the name say what kind of metric it is.
-    pub(crate) fn built_in_name(&self) -> Option<&'static str> {
-        self.definition().is_none().then_some(self.name)
+    /// Whether it describes rollups and not the chain.
+    pub(crate) fn describes_rollups(&self) -> bool {
+        self.scope == Scope::Fleet
+    }
+
+    /// The milestone of blocks whose time it is a percentile of.
+    pub(super) fn milestone(&self) -> Option<Milestone> {
+        match self.source {
+            Source::Blocks(milestone) => Some(milestone),
+            Source::Online(of_all_nodes) => of_all_nodes.milestone(),
+            _ => None,
+        }
+    }
+
+    /// Whether it leaves out the nodes that were down.
+    pub(super) fn is_of_online_nodes(&self) -> bool {
+        matches!(self.source, Source::Online(_))
+    }
+
+    /// The same metric over the nodes that were up, if there is one.
+    pub(super) fn at_online_nodes(&self) -> Option<&'static Self> {
+        REGISTRY
+            .iter()
+            .find(|other| matches!(other.source, Source::Online(of_all_nodes) if of_all_nodes == self))
+    }
+
+    /// The cause of delay whose mean it is.
+    pub(crate) fn cause(&self) -> Option<Part> {
+        if let Source::Cause(part) = self.source { Some(part) } else { None }
     }
 
     /// Its heading among the key figures of these runs. With rollups, chain metrics are labelled as the L1's.
     pub fn label_among(&self, runs: &[ArmSummary]) -> String {
         let is_of_chain = self.scope == Scope::Chain && self.definition().is_none();
-        if is_of_chain { of_l1(self.label, runs) } else { self.label.to_owned() }
+        if is_of_chain { of_l1(&self.label(), runs) } else { self.label() }
     }
 
     /// Formats a value of this metric with its unit.
@@ -260,76 +424,66 @@ impl Metric {
     }
 }
 
-macro_rules! entry {
-    ($name:literal, $unit:ident, $better:ident, $scope:ident, $prominence:ident, $label:literal, $meaning:literal, $reader:expr) => {
-        Metric {
-            name: $name,
-            unit: Unit::$unit,
-            better: Better::$better,
-            scope: Scope::$scope,
-            prominence: Prominence::$prominence,
-            label: $label,
-            meaning: $meaning,
-            reader: Reader::BuiltIn($reader),
-        }
-    };
-}
-
-/// All built-in metrics, in the order of the columns of tables.
-pub static REGISTRY: &[Metric] = &metric_table!(entry);
-
 /// The default main metric of a scenario.
-pub const HEADLINE: &str = "verified_p95_ms";
+pub const HEADLINE: &Metric = VERIFIED_P95_MS;
 
 /// The default main metric of a scenario with rollups.
-pub const ROLLUP_HEADLINE: &str = "soft_p95_ms";
+pub const ROLLUP_HEADLINE: &Metric = SOFT_P95_MS;
+
+/// The share of the blocks that a resource delays most.
+pub(crate) fn bound_by(resource: Resource) -> &'static Metric {
+    let is_of_resource =
+        |metric: &&Metric| matches!(metric.source, Source::BoundBy(other) if other == resource);
+    REGISTRY.iter().find(is_of_resource).expect("every resource has a metric")
+}
+
+/// The time of a stage in the mean block of the chain or of rollups.
+pub(super) fn stage(stage: Stage, scope: Scope) -> &'static Metric {
+    let is_of_stage = |metric: &&Metric| {
+        metric.scope == scope && matches!(metric.source, Source::Stage(other) if other == stage)
+    };
+    REGISTRY.iter().find(is_of_stage).expect("every stage has a metric")
+}
 
 /// The heading of a figure of the chain, marked as the L1's if some of the runs have rollups.
 pub fn of_l1(label: &str, runs: &[ArmSummary]) -> String {
     if runs.iter().any(|run| run.rollups.is_some()) { format!("L1: {label}") } else { label.to_owned() }
 }
 
-/// Looks up a built-in metric by its exact name.
-pub fn find(name: &str) -> Option<&'static Metric> {
-    REGISTRY.iter().find(|metric| metric.name == name)
-}
-
 /// The built-in metrics, and then those that a model defines.
-pub fn of_model(model: &Model) -> Vec<&'static Metric> {
-    REGISTRY.iter().chain(model.metrics.iter().map(defined)).collect()
+pub fn of_model(model: &Model) -> Vec<Metric> {
+    with_defined(&model.metrics)
 }
 
-/// The values of all metrics of a run, by position.
-pub(crate) fn by_position(summary: &ArmSummary) -> Vec<Value> {
-    let mut values = REGISTRY.iter().map(|metric| metric.read(summary)).collect();
-    summary.metrics.defined.iter().for_each(|measured| measured.insert_into(&mut values));
-    values
+/// The built-in metrics, and then the `defined` ones.
+pub fn with_defined(defined: &[MetricDefinition]) -> Vec<Metric> {
+    REGISTRY.iter().cloned().chain(defined.iter().map(Metric::defined)).collect()
 }
 
 /// The key figures relevant to these runs: those of rollups, if there are any, then those of the chain. Each group begins with
 /// its headline. The others are omitted if they are zero or not applicable in every run, and those over online nodes if no
 /// run has outages. The metrics that the runs define come last.
-pub fn key_figures(runs: &[ArmSummary]) -> impl Iterator<Item = &'static Metric> {
+pub fn key_figures(runs: &[ArmSummary]) -> impl Iterator<Item = &Metric> {
     let is_trivial =
         |value: Value| [Value::Number(0.0), Value::Missing(Missing::NotApplicable)].contains(&value);
     let has_rollups = runs.iter().any(|run| run.rollups.is_some());
     let has_outages = runs.iter().any(ArmSummary::has_outages);
     let groups =
         has_rollups.then_some((Scope::Fleet, ROLLUP_HEADLINE)).into_iter().chain([(Scope::Chain, HEADLINE)]);
-    let mut positions: Vec<usize> = Vec::new();
+    let mut defined: Vec<&Metric> = Vec::new();
     for measured in runs.iter().flat_map(|run| &run.metrics.defined) {
-        positions.extend(Some(measured.position).filter(|position| !positions.contains(position)));
+        defined.extend(Some(&measured.metric).filter(|metric| !defined.contains(metric)));
     }
     let built_in = groups.flat_map(move |(scope, headline)| {
         let others = REGISTRY.iter().filter(move |metric| {
             (metric.scope, metric.prominence) == (scope, Prominence::Key)
-                && metric.name != headline
-                && (has_outages || !metric.name.starts_with("online_"))
+                && *metric != headline
+                && (has_outages || !metric.is_of_online_nodes())
                 && !runs.iter().all(|run| is_trivial(metric.read(run)))
         });
-        find(headline).into_iter().chain(others)
+        [headline].into_iter().chain(others)
     });
-    built_in.chain(positions.into_iter().map(at))
+    built_in.chain(defined)
 }
 
 /// All metrics of a run by name, as `summary.json` and run files store them.
@@ -361,168 +515,19 @@ impl MetricValues {
     /// Reads all metrics of a run.
     pub fn of(summary: &ArmSummary) -> Self {
         let Self { online, defined, at_median, waits_for_parts, stages, .. } = summary.metrics.clone();
-        let all = REGISTRY.iter().chain(defined.iter().map(|measured| at(measured.position)));
+        let all = REGISTRY.iter().chain(defined.iter().map(|measured| &measured.metric));
         let values = Self::among(summary, all);
         Self { online, defined, at_median, waits_for_parts, stages, ..values }
     }
 
     pub(super) fn among<'a>(summary: &ArmSummary, metrics: impl Iterator<Item = &'a Metric> + Clone) -> Self {
-        let values = || metrics.clone().map(|metric| (metric.name.to_owned(), metric.read(summary)));
+        let values = || metrics.clone().map(|metric| (metric.to_string(), metric.read(summary)));
         Self {
             metrics: values().map(|(name, value)| (name, value.number())).collect(),
             missing_metrics: values().filter_map(|(name, value)| Some((name, value.missing()?))).collect(),
             ..Self::default()
         }
     }
-}
-
-/// The percentile at `permille`, whose value is `ns`. Censored samples rank after observed ones and before failed ones.
-fn percentile(distribution: &Distribution, permille: u32, ns: Option<u64>) -> Value {
-    let Distribution { samples, missing, censored, .. } = *distribution;
-    match ns {
-        Some(ns) => Value::Number(ns as f64 / 1e6),
-        None if samples == 0 => Value::Missing(Missing::NotApplicable),
-        None if nearest_rank(samples, permille) <= samples - missing + censored => {
-            Value::Missing(Missing::Censored)
-        }
-        None => Value::Missing(Missing::Failed),
-    }
-}
-
-/// Like `percentile`, for block latencies, which are missing if the chain produced no block.
-fn block_percentile(
-    summary: &ArmSummary,
-    distribution: &Distribution,
-    permille: u32,
-    ns: Option<u64>,
-) -> Value {
-    if summary.to_arrived.samples == 0 {
-        without_blocks(summary)
-    } else {
-        percentile(distribution, permille, ns)
-    }
-}
-
-/// The median or the p95 of a block latency over the online nodes, which without outages are all nodes.
-fn online_percentile(summary: &ArmSummary, milestone: Milestone, permille: u32) -> Value {
-    let online = summary.metrics.online.as_ref();
-    let times = match milestone {
-        Milestone::Arrived => online.map_or(&summary.to_arrived, |online| &online.arrived),
-        Milestone::Final => online.map_or(&summary.to_final, |online| &online.finalised),
-        _ => online.map_or(&summary.to_verified, |online| &online.verified),
-    };
-    block_percentile(summary, times, permille, if permille == 500 { times.p50_ns } else { times.p95_ns })
-}
-
-/// Why a run lacks the blocks that a metric needs.
-fn without_blocks(summary: &ArmSummary) -> Value {
-    let is_cut_off = summary.chains.iter().any(|chain| chain.measurement.ending == Ending::CutOff);
-    Value::Missing(if is_cut_off { Missing::Censored } else { Missing::Failed })
-}
-
-fn of_blocks(summary: &ArmSummary, blocks: u64, number: f64) -> Value {
-    if blocks > 0 { number.into() } else { without_blocks(summary) }
-}
-
-/// A rate or utilisation of nodes. It has no value if the run ended too early, or if its one measured slot had no users.
-fn of_usage(summary: &ArmSummary, number: Option<f64>) -> Value {
-    let is_cut_off = summary
-        .chains
-        .iter()
-        .any(|chain| chain.measurement.ending == Ending::CutOff || chain.measurement.slots() == 0);
-    number.map_or(
-        Value::Missing(if is_cut_off { Missing::Censored } else { Missing::NotApplicable }),
-        Value::from,
-    )
-}
-
-fn block_interval(summary: &ArmSummary) -> Value {
-    let interval_ns = summary.chains.first().and_then(|chain| chain.block_interval_ns);
-    interval_ns.map_or_else(|| without_blocks(summary), |ns| (ns / 1e6).into())
-}
-
-fn bound_by(summary: &ArmSummary, resource: Resource) -> Value {
-    let verdict = &summary.verdict;
-    (verdict.blocks > 0)
-        .then(|| verdict.bound_blocks[resource as usize] as f64 / verdict.blocks as f64)
-        .into()
-}
-
-fn mean_part(summary: &ArmSummary, part: Part) -> Value {
-    summary.mean_breakdown_ns.get(part.name()).map_or_else(|| without_blocks(summary), |ns| (ns / 1e6).into())
-}
-
-/// A stage of the mean block on the chains or on rollups, or all stages.
-fn of_stage(summary: &ArmSummary, scope: Scope, stage: Option<Stage>) -> Value {
-    let stages = summary.metrics.stages[usize::from(scope == Scope::Fleet)];
-    stages
-        .map(|stages| {
-            stage.map_or_else(|| stages.total_ns(), |stage| stages.times_ns()[stage as usize]) as f64 / 1e6
-        })
-        .into()
-}
-
-fn of_disk(summary: &ArmSummary, scope: Scope) -> Value {
-    let stages = summary.metrics.stages[usize::from(scope == Scope::Fleet)];
-    stages.and_then(|stages| stages.state).map(|state| state.disk_ns as f64 / 1e6).into()
-}
-
-/// A figure of the first application on a chain, or on rollups. It has none if no call was included.
-fn of_application(
-    summary: &ArmSummary,
-    is_fleet: bool,
-    read: fn(&ApplicationRecord) -> Option<f64>,
-) -> Value {
-    // Calls that only later blocks took would be in a longer run.
-    let come_later = !is_fleet && summary.user_included.samples > summary.user_included.missing;
-    let missing = || if come_later { Value::Missing(Missing::Censored) } else { without_blocks(summary) };
-    match summary.applications.iter().find(|application| application.is_fleet == is_fleet) {
-        Some(application) => read(application).map_or_else(missing, Value::from),
-        None => Value::Missing(Missing::NotApplicable),
-    }
-}
-
-fn calls(application: &ApplicationRecord) -> Option<f64> {
-    Some(application.calls.iter().map(|call| call.count).sum::<u64>() as f64)
-}
-
-/// A rate of state growth, summed over the chains that have one.
-fn of_growth(summary: &ArmSummary, read: fn(&GrowthRates) -> f64) -> Value {
-    summary
-        .chains
-        .iter()
-        .filter_map(|chain| chain.state_growth.as_ref())
-        .map(read)
-        .reduce(|sum, rate| sum + rate)
-        .into()
-}
-
-fn of_economy(summary: &ArmSummary, read: fn(&EconomySummary) -> Value) -> Value {
-    let economy = summary.rollups.as_ref().and_then(|rollups| rollups.economy.as_ref());
-    economy.map_or(Value::Missing(Missing::NotApplicable), read)
-}
-
-fn of_rollups(summary: &ArmSummary, read: fn(&RollupSummary) -> Value) -> Value {
-    summary.rollups.as_ref().map_or(Value::Missing(Missing::NotApplicable), read)
-}
-
-fn of_slots(summary: &ArmSummary, read: fn(&SlotSummary) -> Value) -> Value {
-    summary.slots.as_ref().map_or(Value::Missing(Missing::NotApplicable), read)
-}
-
-fn published(summary: &ArmSummary, permille: u32) -> Value {
-    let Some(slots) = &summary.slots else { return Value::Missing(Missing::NotApplicable) };
-    let time_ns = (!slots.published.is_empty()).then(|| slots.published.percentile(permille)).flatten();
-    time_ns.map_or_else(|| without_blocks(summary), |ns| (ns as f64 / 1e6).into())
-}
-
-fn burst(summary: &ArmSummary, group: Group) -> Option<&GroupFaring> {
-    summary.burst.as_ref()?.of(group)
-}
-
-fn included_share(summary: &ArmSummary) -> Value {
-    let Distribution { samples, missing, .. } = summary.user_included;
-    (samples > 0).then(|| (samples - missing) as f64 / samples as f64).into()
 }
 
 #[cfg(test)]

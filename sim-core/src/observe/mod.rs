@@ -14,7 +14,7 @@
 //! | `bottleneck.rs` | chooses and evaluates probes, which are runs with one resource improved; `sweep` runs them |
 //! | `checksums.rs` | distinguishes the files that a command wrote from those that the user added or edited |
 //! | `precision.rs` | confidence intervals by kind of metric, using the statistics of `inference.rs` |
-//! | `metrics.rs` | the registry of metrics; `metrics/` evaluates user-defined ones over the rows of `tables/scan.rs` |
+//! | `metrics.rs` | the built-in metrics as constants, and those that scenarios define over the rows of `tables/scan.rs` |
 //! | `slots.rs`, `rollup_summary.rs` | the values of the metrics of mainnet's mechanisms, and of rollups |
 //! | `warnings.rs` | the warnings of a run, in addition to those of `records/warnings.rs` |
 //! | `figures/choice.rs` | chooses a report's figures |
@@ -62,7 +62,8 @@ pub mod trades;
 pub mod warnings;
 pub mod welfare;
 
-pub use crate::records::{causes, format, histogram, physics, record, spool, stats, verdict};
+pub use crate::kernel::stats;
+pub use crate::records::{causes, format, histogram, physics, record, spool, verdict};
 use crate::records::{latency, outages, tally};
 pub use analysis::{Analysis, analyse};
 pub use error::OutputError;

@@ -1,48 +1,52 @@
 //! The table of an answer: for every arm, the scenario's metric and a few others, with confidence intervals over the seeds.
 
 use super::format::{change, points, visible};
-use super::inference::{Interval, Intervals, mean};
-use super::measure::ArmSummary;
-use super::metrics::{self, HEADLINE, Metric, Missing, ROLLUP_HEADLINE, Unit, Value};
+use super::inference::{Interval, Intervals};
+
+use super::metrics::{self, HEADLINE, Metric, Missing, ROLLUP_HEADLINE, Unit};
 use super::precision::{Bounds, Observation, Pairs};
 use super::saturation::{self, RollupBottleneck};
+use super::stats::mean;
 use crate::kernel::cold_sort::ColdSort;
-use crate::scenario::metrics::MetricDefinition;
+
 use crate::scenario::model::Model;
 use serde::{Deserialize, Serialize};
+
+pub use super::metrics::{Values, values_of};
 
 /// The level of all confidence intervals of an answer.
 pub(super) const CONFIDENCE: f64 = 0.95;
 /// The metrics that may accompany the scenario's own, the most informative first.
-const COMPANIONS: [&str; 25] = [
-    "effective_venues",
-    "economy_cost_gwei",
-    "demand_served_share",
-    "data_layer_load",
-    "action_unserved_share",
-    "empty_share",
-    "missed_votes_share",
-    "stale_share",
-    "participation_share",
-    "burst_unrelated_price_ratio",
-    "burst_unrelated_included_share",
-    "spam_share",
-    "journey_p50_ms",
-    "journey_failure_share",
-    "swap_cost_share",
-    "rollup_served_share",
-    "soft_p95_ms",
-    "rollup_tx_per_second",
-    "posted_p50_ms",
-    "blob_utilisation",
-    "mean_execution_ms",
-    "user_included_share",
-    "gas_per_second",
-    "verified_p95_ms",
-    "final_p95_ms",
+const COMPANIONS: [&Metric; 25] = [
+    metrics::EFFECTIVE_VENUES,
+    metrics::ECONOMY_COST_GWEI,
+    metrics::DEMAND_SERVED_SHARE,
+    metrics::DATA_LAYER_LOAD,
+    metrics::ACTION_UNSERVED_SHARE,
+    metrics::EMPTY_SHARE,
+    metrics::MISSED_VOTES_SHARE,
+    metrics::STALE_SHARE,
+    metrics::PARTICIPATION_SHARE,
+    metrics::BURST_UNRELATED_PRICE_RATIO,
+    metrics::BURST_UNRELATED_INCLUDED_SHARE,
+    metrics::SPAM_SHARE,
+    metrics::JOURNEY_P50_MS,
+    metrics::JOURNEY_FAILURE_SHARE,
+    metrics::SWAP_COST_SHARE,
+    metrics::ROLLUP_SERVED_SHARE,
+    metrics::SOFT_P95_MS,
+    metrics::ROLLUP_TX_PER_SECOND,
+    metrics::POSTED_P50_MS,
+    metrics::BLOB_UTILISATION,
+    metrics::MEAN_EXECUTION_MS,
+    metrics::USER_INCLUDED_SHARE,
+    metrics::GAS_PER_SECOND,
+    metrics::VERIFIED_P95_MS,
+    metrics::FINAL_P95_MS,
 ];
 /// Shares of failures, one of which is always shown if an arm has more than [`TROUBLE`], even if all arms have it.
-pub(super) const TROUBLES: [&str; 3] = ["empty_share", "missed_votes_share", "stale_share"];
+pub(super) const TROUBLES: [&Metric; 3] =
+    [metrics::EMPTY_SHARE, metrics::MISSED_VOTES_SHARE, metrics::STALE_SHARE];
 pub(super) const TROUBLE: f64 = 0.25;
 /// The most companions in a table.
 const COMPANIONS_MAX: usize = 3;
@@ -51,24 +55,16 @@ const VARIES: f64 = 0.1;
 /// Smaller differences between shares are not of interest.
 pub(super) const SHARE_RESOLUTION: f64 = 0.005;
 
-/// The values of all metrics in one run, by [position](Metric::position): first those of [`metrics::REGISTRY`].
-pub type Values = Vec<Value>;
-
-/// The values of all metrics of a run.
-pub fn values_of(summary: &ArmSummary) -> Values {
-    metrics::by_position(summary)
-}
-
 /// The metric that a scenario is about: the one it names, or else the usual one for its base.
-pub fn metric_of(answer: Option<&str>, base: &Model) -> &'static Metric {
+pub fn metric_of(answer: Option<&str>, base: &Model) -> Metric {
     let usual = match base.chains.first() {
-        _ if base.economy.is_some() => "economy_cost_gwei",
+        _ if base.economy.is_some() => metrics::ECONOMY_COST_GWEI,
         _ if !base.rollups.is_empty() => ROLLUP_HEADLINE,
-        Some(chain) if !chain.consensus.executes() => "arrived_p95_ms",
+        Some(chain) if !chain.consensus.executes() => metrics::ARRIVED_P95_MS,
         _ => HEADLINE,
     };
-    let named = metrics::of_model(base).into_iter().find(|metric| Some(metric.name) == answer);
-    named.or_else(|| metrics::find(usual)).expect("the usual metrics exist")
+    let named = metrics::of_model(base).into_iter().find(|metric| Some(metric.name()) == answer);
+    named.unwrap_or_else(|| usual.clone())
 }
 
 /// A metric of one arm over the seeds.
@@ -111,7 +107,7 @@ impl Estimate {
     pub fn of(metric: &Metric, runs: &[Values], base: Option<&[Values]>) -> Self {
         let (after, before) =
             (Observation::of_runs(metric, runs), base.and_then(|base| Observation::of_runs(metric, base)));
-        let missing = runs.iter().filter_map(|run| value_in(run, metric).missing()).max();
+        let missing = runs.iter().filter_map(|run| run.get(metric).missing()).max();
         Self { missing, ..Self::of_observations(metric, after.as_deref(), before.as_deref()) }
     }
 
@@ -232,23 +228,19 @@ fn spread_text(relative: f64, ends: Option<[Option<f64>; 2]>) -> String {
     }
 }
 
-fn value_in(run: &Values, metric: &Metric) -> Value {
-    run.get(metric.position()).copied().unwrap_or(Value::Missing(Missing::NotApplicable))
-}
-
 /// A metric seed by seed; `None` if one has no value.
 fn numbers(metric: &Metric, runs: &[Values]) -> Option<Vec<f64>> {
-    runs.iter().map(|run| value_in(run, metric).number()).collect()
+    runs.iter().map(|run| run.number(metric)).collect()
 }
 
-/// The mean of the built-in metric of this name.
-pub(super) fn mean_of(name: &str, runs: &[Values]) -> Option<f64> {
-    mean(&numbers(metrics::find(name)?, runs)?)
+/// The mean of a metric; `None` if a run has no value.
+pub(crate) fn mean_of(metric: &Metric, runs: &[Values]) -> Option<f64> {
+    mean(&numbers(metric, runs)?)
 }
 
 /// The first saturated resource of the rollups, by the means over several runs of one model.
 pub fn rollup_bottleneck(runs: &[Values]) -> RollupBottleneck {
-    let saturated = saturation::saturated(&|name| mean_of(name, runs));
+    let saturated = saturation::saturated(&|metric| mean_of(metric, runs));
     saturated.first().map_or(RollupBottleneck::Nothing, |first| first.0)
 }
 
@@ -266,15 +258,12 @@ pub struct Row {
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Outcome {
-    /// The names of its metrics, the scenario's own first.
-    pub metrics: Vec<&'static str>,
+    /// Its metrics, the scenario's own first.
+    pub metrics: Vec<Metric>,
     /// The seeds of the base.
     pub seeds: Vec<u64>,
     /// The base first.
     pub arms: Vec<Row>,
-    /// Those of its metrics that the scenario defines.
-    #[serde(skip)]
-    defined: Vec<&'static MetricDefinition>,
 }
 
 /// An arm's name and its runs, seed by seed.
@@ -283,9 +272,9 @@ pub type Arm = (String, Vec<Values>);
 impl Outcome {
     /// The table of a metric, of those that the scenario defines, and of the companions that distinguish the arms. The
     /// first arm is the base.
-    pub fn about(metric: &'static Metric, seeds: &[u64], arms: &[Arm]) -> Self {
+    pub fn about(metric: &Metric, seeds: &[u64], arms: &[Arm]) -> Self {
         let means = |candidate: &Metric| -> Vec<Option<f64>> {
-            arms.iter().map(|(_, runs)| mean(&numbers(candidate, runs)?)).collect()
+            arms.iter().map(|(_, runs)| mean_of(candidate, runs)).collect()
         };
         let is_of_interest = |candidate: &&Metric| {
             let floor = if candidate.unit == Unit::Share { SHARE_RESOLUTION } else { 0.0 };
@@ -293,8 +282,8 @@ impl Outcome {
             let is_idle_l1 = metric.scope != candidate.scope
                 && candidate.scope == metrics::Scope::Chain
                 && candidate.unit != Unit::Share;
-            let explains_no_cost = candidate.name == "action_unserved_share" && metric.unit != Unit::Gwei;
-            candidate.name != metric.name
+            let explains_no_cost = *candidate == metrics::ACTION_UNSERVED_SHARE && metric.unit != Unit::Gwei;
+            *candidate != metric
                 && !explains_no_cost
                 && !is_idle_l1
                 && means(candidate).into_iter().flatten().any(|mean| mean > floor)
@@ -305,29 +294,27 @@ impl Outcome {
                 means.iter().flatten().fold((f64::MAX, 0.0_f64), |(l, h), m| (l.min(*m), h.max(*m)));
             high - low < VARIES * high && means.iter().all(Option::is_some)
         };
-        let mut companions: Vec<&Metric> =
-            COMPANIONS.into_iter().filter_map(metrics::find).filter(is_of_interest).collect();
+        let mut companions: Vec<&Metric> = COMPANIONS.into_iter().filter(is_of_interest).collect();
         // With an outage, the question is usually about the nodes that stayed online.
-        let online = metric.built_in_name().and_then(|name| metrics::find(&format!("online_{name}")));
-        let online = online.filter(|online| means(online) != means(metric));
+        let online = metric.at_online_nodes().filter(|online| means(online) != means(metric));
         // The execution time only explains differences between arms.
-        companions.retain(|candidate| candidate.name != "mean_execution_ms" || !is_constant(candidate));
+        companions.retain(|candidate| *candidate != metrics::MEAN_EXECUTION_MS || !is_constant(candidate));
         let is_trouble = |candidate: &&Metric| {
-            TROUBLES.contains(&candidate.name)
-                && means(candidate).into_iter().flatten().any(|mean| mean > TROUBLE)
+            TROUBLES.contains(candidate) && means(candidate).into_iter().flatten().any(|mean| mean > TROUBLE)
         };
         companions.cold_sort_by_key(|candidate| (!is_trouble(candidate), is_constant(candidate)));
         let troubles = companions.iter().filter(|candidate| is_trouble(candidate)).count().min(1);
-        let first = arms.iter().flat_map(|(_, runs)| runs).next();
-        let first: Vec<Option<f64>> = first.into_iter().flatten().map(|value| value.number()).collect();
-        let mut defined = metrics::of_runs([&first[..]]);
-        defined.retain(|candidate| candidate.definition().is_some() && candidate.name != metric.name);
+        let of_first = metrics::of_runs(arms.iter().flat_map(|(_, runs)| runs).take(1));
+        let defined: Vec<&Metric> = of_first
+            .iter()
+            .filter(|candidate| candidate.definition().is_some() && *candidate != metric)
+            .collect();
         companions.truncate(COMPANIONS_MAX.saturating_sub(defined.len()).max(troubles));
         Self::of(&[&[metric], &defined[..], &companions[..], online.as_slice()].concat(), seeds, arms)
     }
 
     /// The table of these metrics. The first arm is the base.
-    pub fn of(metrics: &[&'static Metric], seeds: &[u64], arms: &[Arm]) -> Self {
+    pub fn of(metrics: &[&Metric], seeds: &[u64], arms: &[Arm]) -> Self {
         let row = |(n, (name, runs)): (usize, &Arm)| {
             let base = (n > 0).then(|| arms[0].1.as_slice());
             Row {
@@ -336,10 +323,9 @@ impl Outcome {
             }
         };
         Self {
-            metrics: metrics.iter().map(|metric| metric.name).collect(),
+            metrics: metrics.iter().copied().cloned().collect(),
             seeds: seeds.to_vec(),
             arms: arms.iter().enumerate().map(row).collect(),
-            defined: metrics.iter().filter_map(|metric| metric.definition()).collect(),
         }
     }
 
@@ -353,7 +339,7 @@ impl Outcome {
         }
         let (Stored { metrics, seeds, mut arms }, known) =
             (serde_json::from_value(table).ok()?, metrics::of_model(base));
-        let named = |name: &String| known.iter().copied().find(|metric| metric.name == name);
+        let named = |name: &String| known.iter().find(|metric| metric.name() == name);
         let metrics: Vec<&Metric> = metrics.iter().map(named).collect::<Option<_>>()?;
         // Earlier releases stored only symmetric intervals.
         for estimate in
@@ -367,24 +353,15 @@ impl Outcome {
             .then(|| Self { arms, ..Self::of(&metrics, &seeds, &[]) })
     }
 
-    /// The entry of one of its `metrics`, built-in or defined.
-    pub fn metric(&self, name: &str) -> Option<&'static Metric> {
-        self.defined
-            .iter()
-            .find(|definition| definition.name == name)
-            .map(|definition| metrics::defined(definition))
-            .or_else(|| metrics::find(name))
-    }
-
     /// The scenario's own metric.
-    pub(crate) fn main_metric(&self) -> Option<&'static Metric> {
-        self.metric(self.metrics.first()?)
+    pub fn main_metric(&self) -> Option<&Metric> {
+        self.metrics.first()
     }
 
     /// What the first metric is, as a sentence.
     pub fn subject(&self) -> Option<String> {
         let metric = self.main_metric()?;
-        Some(format!("Metric: {}, the {}.", metric.name, metric.meaning.trim_start_matches("the ")))
+        Some(format!("Metric: {}, the {}.", metric.name(), metric.meaning().trim_start_matches("the ")))
     }
 
     /// How far the numbers can be trusted, as a sentence.
@@ -401,20 +378,20 @@ impl Outcome {
 
     /// The first row of [`Outcome::cells`] in words, without identifiers.
     pub fn headings(&self) -> Vec<String> {
-        let words = |(column, name): (usize, String)| match self.metric(&name).filter(|_| column > 0) {
-            Some(metric) => metric.label.to_owned(),
-            None => name,
-        };
-        self.cells().swap_remove(0).into_iter().enumerate().map(words).collect()
+        self.rows(Metric::label).swap_remove(0)
     }
 
     /// The table as text, row by row, the headings first.
     pub fn cells(&self) -> Vec<Vec<String>> {
+        self.rows(Metric::to_string)
+    }
+
+    fn rows(&self, heading: fn(&Metric) -> String) -> Vec<Vec<String>> {
         let has_change = |column: usize| column == 0 && self.arms.len() > 1;
         let mut rows = vec![vec!["arm".to_owned()]];
         rows.extend(self.arms.iter().map(|row| vec![visible(&row.arm).into_owned()]));
-        for (column, metric) in self.metrics.iter().filter_map(|name| self.metric(name)).enumerate() {
-            rows[0].push(metric.name.to_owned());
+        for (column, metric) in self.metrics.iter().enumerate() {
+            rows[0].push(heading(metric));
             rows[0].extend(has_change(column).then(|| "change from base".to_owned()));
             for (cells, row) in rows[1..].iter_mut().zip(&self.arms) {
                 let estimate = &row.estimates[column];
@@ -459,13 +436,11 @@ impl std::fmt::Display for Outcome {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::observe::metrics::Value;
 
     fn runs(metric: &Metric, numbers: &[f64]) -> Vec<Values> {
         let run = |number: &f64| {
-            let mut values = vec![Value::Missing(Missing::NotApplicable); metrics::REGISTRY.len()];
-            values[metric.position()] = Value::Number(*number);
-            values[metrics::find("blocks_measured").unwrap().position()] = Value::Number(10.0);
-            values
+            Values::default().with(metric, (*number).into()).with(metrics::BLOCKS_MEASURED, 10.0.into())
         };
         numbers.iter().map(run).collect()
     }
@@ -514,7 +489,7 @@ mod tests {
         let metric = metrics::find("empty_share").unwrap();
         let (base, mut arm) = (runs(metric, &[0.3, 0.3]), runs(metric, &[0.1, 0.1]));
         assert_eq!(Estimate::of(metric, &arm, Some(&base)).change_text(metric), "-20.0 points");
-        arm[1][metric.position()] = Value::Missing(Missing::Censored);
+        arm[1] = arm[1].clone().with(metric, Value::Missing(Missing::Censored));
         let estimate = Estimate::of(metric, &arm, Some(&base));
         assert_eq!(
             (estimate.text(metric), estimate.change_text(metric)),

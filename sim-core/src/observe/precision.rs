@@ -7,8 +7,9 @@
 //! Bonett and Price (2012) for differences of paired counts; Fieller (1954) for ratios of paired means. **Leaves out** a tail whose cause occurs in none of the measured
 //! blocks. **Checked against** the coverage of known values (`tests/it/intervals.rs`).
 
-use super::inference::{Difference, Interval, Intervals, binomial_bounds, deviation, mean};
-use super::metrics::{self, Metric, REGISTRY, Scope, Unit, rows};
+use super::inference::{Difference, Interval, Intervals, binomial_bounds};
+use super::metrics::{self, Kind, Metric, Scope, Unit, Values, rows};
+use super::stats::{deviation, mean};
 use crate::kernel::math;
 use crate::scenario::metrics::{MetricDefinition, Statistic};
 
@@ -41,57 +42,40 @@ enum Sampling {
     Smooth,
 }
 
-/// A metric's sampling, and the metric that is its sample size. A defined metric has a sample size of its own.
-fn sampling(metric: &Metric) -> (Sampling, &'static str) {
+fn sampling(metric: &Metric) -> Sampling {
     use Sampling::{Counted, PerBlock, Rare, Smooth, Tail};
     if let Some(definition) = metric.definition() {
         let is_indicator = definition.statistic == Statistic::Mean
             && definition.value.contains("if")
             && rows::amount(definition) == Some(1.0);
-        let sampling = match if is_indicator { Statistic::Share } else { definition.statistic } {
+        return match if is_indicator { Statistic::Share } else { definition.statistic } {
             Statistic::Share if rows::shares_blocks(definition) => PerBlock,
             Statistic::Sum | Statistic::Rate if counts_events(definition) => Rare,
             Statistic::Share => Counted,
-            Statistic::Max => Tail,
-            Statistic::Percentile(share) if share.0 >= 900_000 => Tail,
+            _ if metric.kind == Kind::Tail => Tail,
             _ => Smooth,
         };
-        return (sampling, "");
     }
-    match metric.name {
-        "stale_share" | "uncle_share" => (Counted, "blocks_measured"),
-        "empty_share" => (Counted, "blocks_canonical"),
-        name if name.starts_with("bound_by_") => (Counted, "blocks_decomposed"),
-        "missed_slots_share" | "relayed_share" => (Counted, "slots_measured"),
-        "user_included_share" => (PerBlock, "transactions_measured"),
-        "call_revert_share" => (PerBlock, "calls_measured"),
-        "rollup_call_revert_share" => (PerBlock, "rollup_calls_measured"),
-        "rollup_served_share" => (PerBlock, "rollup_transactions_measured"),
-        "largest_rollup_share" => (Counted, "rollup_transactions_measured"),
-        "action_unserved_share" => (PerBlock, "actions_measured"),
-        "rollup_full_blocks_share" | "rollup_throttled_share" | "rollup_size_limited_share" => {
-            (Counted, "rollup_blocks_built")
-        }
-        "demand_served_share" => (Counted, "actions_considered"),
-        "bridged_share" => (Counted, "actions_measured"),
-        "journey_failure_share" => (PerBlock, "journeys_ended"),
-        "missed_votes_share" | "participation_share" | "head_votes_share" | "pool_miss_share" => {
-            (PerBlock, "slots_measured")
-        }
-        "burst_unrelated_included_share" => (PerBlock, "blocks_measured"),
-        name if ["_p90_", "_p95_", "_p99_", "_peak_"].iter().any(|tail| name.contains(tail)) => {
-            (Tail, "blocks_measured")
-        }
-        _ => (Smooth, "blocks_measured"),
+    match metric.trials {
+        Some(trials) if trials.are_grouped => PerBlock,
+        Some(_) => Counted,
+        None if metric.kind == Kind::Tail => Tail,
+        None => Smooth,
     }
+}
+
+/// The metric that is the sample size of a built-in one. A defined metric has a sample size of its own.
+fn sample_size(metric: &Metric) -> &'static Metric {
+    metric.trials.map_or(metrics::BLOCKS_MEASURED, |trials| trials.size)
 }
 
 /// The sampling of some runs. Those stored by release 0.4.0 or earlier keep their intervals, in which transactions were trials.
 fn sampling_in(metric: &Metric, runs: &[Observation]) -> Sampling {
-    let (current, size) = sampling(metric);
-    let is_of_blocks = metric
-        .definition()
-        .map_or(["slots_measured", "blocks_measured"].contains(&size), rows::is_grouped_by_block);
+    let (current, size) = (sampling(metric), sample_size(metric));
+    let is_of_blocks = metric.definition().map_or(
+        [metrics::SLOTS_MEASURED, metrics::BLOCKS_MEASURED].contains(&size),
+        rows::is_grouped_by_block,
+    );
     match current {
         _ if !runs.iter().all(|run| run.is_former) => current,
         _ if metric.definition().is_some_and(|definition| definition.statistic == Statistic::Mean) => {
@@ -111,17 +95,17 @@ fn counts_events(definition: &MetricDefinition) -> bool {
 
 /// Whether a metric is a share in which one block of a chain has the weight of all others.
 pub(crate) fn is_of_blocks(metric: &Metric) -> bool {
-    matches!(sampling(metric).0, Sampling::Counted | Sampling::PerBlock) && metric.scope == Scope::Chain
+    matches!(sampling(metric), Sampling::Counted | Sampling::PerBlock) && metric.scope == Scope::Chain
 }
 
 /// Whether a metric is a p90, p95, p99 or maximum.
 pub(crate) fn is_tail(metric: &Metric) -> bool {
-    sampling(metric).0 == Sampling::Tail
+    sampling(metric) == Sampling::Tail
 }
 
 /// Whether a metric's interval follows from the variance between seeds alone.
 pub(crate) fn has_t_interval(metric: &Metric) -> bool {
-    sampling(metric).0 == Sampling::Smooth
+    sampling(metric) == Sampling::Smooth
 }
 
 /// The values that a metric can take.
@@ -131,7 +115,7 @@ pub fn range(metric: &Metric) -> [f64; 2] {
             [f64::NEG_INFINITY, f64::INFINITY]
         }
         Unit::Share => [0.0, 1.0],
-        _ if metric.name.contains("_growth") => [f64::NEG_INFINITY, f64::INFINITY],
+        _ if metric.kind == Kind::Growth => [f64::NEG_INFINITY, f64::INFINITY],
         _ => [0.0, f64::INFINITY],
     }
 }
@@ -160,20 +144,17 @@ struct Rare {
 }
 
 impl Rare {
-    /// `rows` add to the `value`. `named` gives the run's built-in metrics.
-    fn of(
-        definition: &MetricDefinition,
-        value: f64,
-        rows: f64,
-        named: impl Fn(&str) -> Option<f64>,
-    ) -> Option<Self> {
-        let (slots, turns) = (named("slots_measured")?, named("turns_measured")?);
+    /// `rows` add to the `value`.
+    fn of(definition: &MetricDefinition, value: f64, rows: f64, run: &Values) -> Option<Self> {
+        let (slots, turns) = (run.number(metrics::SLOTS_MEASURED)?, run.number(metrics::TURNS_MEASURED)?);
         let is_of_blocks = ["blocks", "slots", "blob_blocks"].contains(&definition.table.as_str());
         // The blocks of a turn are one event.
         let (rows_each, trials) =
             if is_of_blocks { ((slots / turns).max(1.0), turns) } else { (1.0, POISSON_TRIALS) };
         let seconds = match definition.statistic {
-            Statistic::Rate => named("blocks_canonical")? * named("block_interval_ms")? / 1e3,
+            Statistic::Rate => {
+                run.number(metrics::BLOCKS_CANONICAL)? * run.number(metrics::BLOCK_INTERVAL_MS)? / 1e3
+            }
             _ => 1.0,
         };
         let each =
@@ -201,19 +182,18 @@ impl Observation {
         Self { value, size: Some(size), rare: None, is_former: false }
     }
 
-    /// Reads a run, given its numbers by [position](Metric::position); `None` if the metric has no value.
-    pub fn of(metric: &Metric, number: impl Fn(usize) -> Option<f64>) -> Option<Self> {
-        let named = |name: &str| number(REGISTRY.iter().position(|metric| metric.name == name)?);
-        let (value, (sampling, size_name)) = (number(metric.position())?, sampling(metric));
-        let is_former = named("turns_measured").is_none();
+    /// Reads a run; `None` if the metric has no value.
+    pub fn of(metric: &Metric, run: &Values) -> Option<Self> {
+        let (value, sampling) = (run.number(metric)?, sampling(metric));
+        let is_former = run.number(metrics::TURNS_MEASURED).is_none();
         let Some(definition) = metric.definition() else {
             // A leader's turn, or a rollup's block, affects many trials together.
             let most = match (metric.scope, sampling) {
-                (Scope::Chain, Sampling::Counted | Sampling::PerBlock) => named("turns_measured"),
-                (_, Sampling::PerBlock) if !is_former => named("rollup_blocks_built"),
+                (Scope::Chain, Sampling::Counted | Sampling::PerBlock) => run.number(metrics::TURNS_MEASURED),
+                (_, Sampling::PerBlock) if !is_former => run.number(metrics::ROLLUP_BLOCKS_BUILT),
                 _ => None,
             };
-            let size = named("blocks_measured").and_then(|_| named(size_name));
+            let size = run.number(metrics::BLOCKS_MEASURED).and_then(|_| run.number(sample_size(metric)));
             return Some(Self {
                 value,
                 size: size.map(|size| most.map_or(size, |most| size.min(most))),
@@ -221,16 +201,16 @@ impl Observation {
                 is_former,
             });
         };
-        let size = number(metric.position() + 1);
+        let size = run.sample_size(metric);
         let rare = size
             .filter(|_| sampling == Sampling::Rare)
-            .and_then(|rows| Rare::of(definition, value, rows, named));
+            .and_then(|rows| Rare::of(definition, value, rows, run));
         Some(Self { value, size, rare, is_former })
     }
 
     /// Reads runs; `None` if the metric has no value in one of them.
-    pub fn of_runs(metric: &Metric, runs: &[Vec<metrics::Value>]) -> Option<Vec<Self>> {
-        runs.iter().map(|run| Self::of(metric, |at| run.get(at)?.number())).collect()
+    pub fn of_runs(metric: &Metric, runs: &[Values]) -> Option<Vec<Self>> {
+        runs.iter().map(|run| Self::of(metric, run)).collect()
     }
 
     /// The mean of runs that share their random numbers, which therefore count as one sample.
@@ -536,17 +516,16 @@ mod tests {
     #[test]
     fn every_share_of_events_has_a_sample_size() {
         const SHARES_OF_AMOUNTS: [&str; 3] = ["swap_cost_share", "spam_share", "sequencer_contention_share"];
-        for metric in REGISTRY {
-            let (sampling, size) = sampling(metric);
-            assert!(metrics::find(size).is_some(), "{size}");
+        for metric in metrics::REGISTRY {
+            let sampling = sampling(metric);
             let is_of_amounts =
-                SHARES_OF_AMOUNTS.contains(&metric.name) || metric.name.ends_with("_congestion_share");
-            let is_of_events = metric.name.ends_with("_share") && !is_of_amounts;
+                SHARES_OF_AMOUNTS.contains(&metric.name()) || metric.name().ends_with("_congestion_share");
+            let is_of_events = metric.name().ends_with("_share") && !is_of_amounts;
             assert_eq!(
                 is_of_events,
                 matches!(sampling, Sampling::Counted | Sampling::PerBlock),
                 "{}",
-                metric.name
+                metric.name()
             );
         }
     }

@@ -1,7 +1,7 @@
 //! The bottleneck of rollups, judged by which of their resources are saturated. `find`, the answer and the GUI share this rule.
 
 use super::measure::ArmSummary;
-use super::metrics;
+use super::metrics::{self, Metric};
 use super::record::Resource;
 use crate::kernel::cold_sort::ColdSort;
 use crate::rollup::economy::forecast::Forecast;
@@ -77,25 +77,25 @@ impl RollupBottleneck {
 
 /// Each bottleneck that a metric shows, with the value from which the metric counts as saturated. Hardware comes first: an
 /// overloaded sequencer also fills its blocks, but a higher gas limit does not help it.
-const THRESHOLDS: [(RollupBottleneck, &str, f64); 7] = [
-    (RollupBottleneck::Sequencer, "sequencer_utilisation", 0.85),
-    (RollupBottleneck::FollowerExecution, "follower_utilisation", 0.85),
-    (RollupBottleneck::FollowerLinks, "follower_link_utilisation", 0.85),
-    (RollupBottleneck::GasLimit, "rollup_full_blocks_share", 0.5),
-    (RollupBottleneck::SizeLimit, "rollup_size_limited_share", 0.5),
+const THRESHOLDS: [(RollupBottleneck, &Metric, f64); 7] = [
+    (RollupBottleneck::Sequencer, metrics::SEQUENCER_UTILISATION, 0.85),
+    (RollupBottleneck::FollowerExecution, metrics::FOLLOWER_UTILISATION, 0.85),
+    (RollupBottleneck::FollowerLinks, metrics::FOLLOWER_LINK_UTILISATION, 0.85),
+    (RollupBottleneck::GasLimit, metrics::ROLLUP_FULL_BLOCKS_SHARE, 0.5),
+    (RollupBottleneck::SizeLimit, metrics::ROLLUP_SIZE_LIMITED_SHARE, 0.5),
     // Blob prices rise without bound above the target, which is two thirds of the maximum.
-    (RollupBottleneck::Blobs, "blob_utilisation", 0.65),
-    (RollupBottleneck::Posting, "rollup_throttled_share", 0.25),
+    (RollupBottleneck::Blobs, metrics::BLOB_UTILISATION, 0.65),
+    (RollupBottleneck::Posting, metrics::ROLLUP_THROTTLED_SHARE, 0.25),
 ];
 
 /// In an economy, prices keep demand below capacity, so a bottleneck shows in what it costs the users.
-const CONGESTION: [(RollupBottleneck, &str); 6] = [
-    (RollupBottleneck::Sequencer, "sequencer_congestion_share"),
-    (RollupBottleneck::FollowerExecution, "follower_congestion_share"),
-    (RollupBottleneck::FollowerLinks, "link_congestion_share"),
-    (RollupBottleneck::GasLimit, "block_congestion_share"),
-    (RollupBottleneck::Blobs, "blob_congestion_share"),
-    (RollupBottleneck::L1Blocks, "l1_congestion_share"),
+const CONGESTION: [(RollupBottleneck, &Metric); 6] = [
+    (RollupBottleneck::Sequencer, metrics::SEQUENCER_CONGESTION_SHARE),
+    (RollupBottleneck::FollowerExecution, metrics::FOLLOWER_CONGESTION_SHARE),
+    (RollupBottleneck::FollowerLinks, metrics::LINK_CONGESTION_SHARE),
+    (RollupBottleneck::GasLimit, metrics::BLOCK_CONGESTION_SHARE),
+    (RollupBottleneck::Blobs, metrics::BLOB_CONGESTION_SHARE),
+    (RollupBottleneck::L1Blocks, metrics::L1_CONGESTION_SHARE),
 ];
 /// The share of the users' costs from which congestion counts.
 pub(super) const CONGESTED: f64 = 0.05;
@@ -103,28 +103,29 @@ pub(super) const CONGESTED: f64 = 0.05;
 /// The share of the execution time on the critical path from which further cores gain less than a factor of two.
 const CONTENDED: f64 = 0.5;
 
-/// What it means that the sequencers' execution is the bottleneck, given the values of metrics by name.
-pub(crate) fn of_sequencers(read: &impl Fn(&str) -> Option<f64>) -> RollupBottleneck {
-    let is_contended = read("sequencer_contention_share").is_some_and(|share| share >= CONTENDED);
+/// What it means that the sequencers' execution is the bottleneck, given the values of metrics .
+pub(crate) fn of_sequencers(read: &impl Fn(&Metric) -> Option<f64>) -> RollupBottleneck {
+    let is_contended = read(metrics::SEQUENCER_CONTENTION_SHARE).is_some_and(|share| share >= CONTENDED);
     if is_contended { RollupBottleneck::Contention } else { RollupBottleneck::Sequencer }
 }
 
-/// Everything that is saturated, each with the metric that shows it, given the values of metrics by name. The congestion that costs an
+/// Everything that is saturated, each with the metric that shows it, given the values of metrics . The congestion that costs an
 /// economy's users most comes first.
-pub(crate) fn saturated(read: &impl Fn(&str) -> Option<f64>) -> Vec<(RollupBottleneck, &'static str)> {
+pub(crate) fn saturated(read: &impl Fn(&Metric) -> Option<f64>) -> Vec<(RollupBottleneck, &'static Metric)> {
     let share =
-        |(bottleneck, name)| Some((bottleneck, name, read(name).filter(|share| *share >= CONGESTED)?));
+        |(bottleneck, metric)| Some((bottleneck, metric, read(metric).filter(|share| *share >= CONGESTED)?));
     let mut reached: Vec<_> = CONGESTION.into_iter().filter_map(share).collect();
     reached.cold_sort_by(|a, b| b.2.total_cmp(&a.2));
-    for (bottleneck, name, least) in THRESHOLDS {
-        if read(name).is_some_and(|value| value >= least) && reached.iter().all(|other| other.0 != bottleneck)
+    for (bottleneck, metric, least) in THRESHOLDS {
+        if read(metric).is_some_and(|value| value >= least)
+            && reached.iter().all(|other| other.0 != bottleneck)
         {
-            reached.push((bottleneck, name, least));
+            reached.push((bottleneck, metric, least));
         }
     }
     let named =
         |bottleneck| if bottleneck == RollupBottleneck::Sequencer { of_sequencers(read) } else { bottleneck };
-    reached.into_iter().map(|(bottleneck, name, _)| (named(bottleneck), name)).collect()
+    reached.into_iter().map(|(bottleneck, metric, _)| (named(bottleneck), metric)).collect()
 }
 
 impl Forecast {
@@ -136,17 +137,17 @@ impl Forecast {
 
 /// The same as [`Forecast::bottlenecks`], of a run.
 pub fn congestion_of(run: &ArmSummary) -> Vec<RollupBottleneck> {
-    congested(|at| metrics::find(CONGESTION[at].1)?.read(run).number())
+    congested(|at| CONGESTION[at].1.read(run).number())
 }
 
 fn congested(share: impl Fn(usize) -> Option<f64>) -> Vec<RollupBottleneck> {
-    let read = |name: &str| share(CONGESTION.iter().position(|known| known.1 == name)?);
+    let read = |metric: &Metric| share(CONGESTION.iter().position(|known| known.1 == metric)?);
     saturated(&read).into_iter().map(|(bottleneck, _)| bottleneck).collect()
 }
 
 /// The first saturated resource of a run's rollups and the metric that shows it, as in `busiest sequencer executing: 98 %`.
 pub fn of(run: &ArmSummary) -> Option<(RollupBottleneck, String)> {
-    let (first, name) = *saturated(&|name| metrics::find(name)?.read(run).number()).first()?;
-    let metric = metrics::find(name)?;
-    Some((first, format!("{}: {}", metric.label, metric.text(run))))
+    let (first, metric) = *saturated(&|metric| metric.read(run).number()).first()?;
+
+    Some((first, format!("{}: {}", metric.label(), metric.text(run))))
 }

@@ -58,29 +58,29 @@ fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<S
         (false, true) => String::new(),
     };
     let but = other_failure(table, &asked).unwrap_or_default();
-    Some(capital(&format!("{opening}the {} {result}{but}.", metric.label)))
+    Some(capital(&format!("{opening}the {} {result}{but}.", metric.label())))
 }
 
 /// A clause on another kind of failure that is frequent where the one that was asked about is rare, because "0 %" alone reads as a
 /// healthy chain. It is about the base, or else the worst of the `asked` arms, or else the worst of all.
 fn other_failure(table: &Outcome, asked: &[&Row]) -> Option<String> {
-    let mut failures = table.metrics.iter().enumerate().filter(|(_, name)| TROUBLES.contains(name));
+    let mut failures = table.metrics.iter().enumerate().filter(|(_, metric)| TROUBLES.contains(metric));
     failures.next().filter(|(column, _)| *column == 0)?;
     let rows: Vec<&Row> = table.arms.iter().collect();
     let worst = |rows: &[&Row]| {
         let cells = failures.clone().flat_map(|column| rows.iter().map(move |row| (column, *row)));
-        let frequent = cells.filter_map(|((column, name), row)| {
+        let frequent = cells.filter_map(|((column, metric), row)| {
             let (main_mean, other) = (row.estimates[0].mean?, row.estimates[column].mean?);
-            (main_mean <= TROUBLE && other > TROUBLE).then_some((other, column, name, row))
+            (main_mean <= TROUBLE && other > TROUBLE).then_some((other, column, metric, row))
         });
-        let (_, column, name, row) = frequent.max_by(|a, b| a.0.total_cmp(&b.0))?;
+        let (_, column, metric, row) = frequent.max_by(|a, b| a.0.total_cmp(&b.0))?;
         let place = match table.arms.len() {
             1 => String::new(),
             _ if row.arm == table.arms[0].arm => " in the base".to_owned(),
             _ => format!(" with {}", quoted(row)),
         };
-        let metric = table.metric(name)?;
-        Some(format!("; however, the {} is {}{place}", metric.label, row.estimates[column].text(metric)))
+
+        Some(format!("; however, the {} is {}{place}", metric.label(), row.estimates[column].text(metric)))
     };
     [&rows[..1], asked, &rows[1..]].into_iter().find_map(worst)
 }
@@ -209,16 +209,15 @@ fn without_base(metric: &Metric, arms: &[Row], asked: &[&Row]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::metrics::{self, Missing, Value};
+    use crate::observe::metrics::{self, Missing, Value, Values};
 
     /// The sentence of arms with these values by seed. A negative one is censored.
     fn of(name: &str, question: &str, arms: &[(&str, &[f64])]) -> String {
         let metric = metrics::find(name).unwrap();
         let run = |number: &f64| {
-            let mut values = vec![Value::Missing(Missing::NotApplicable); metrics::REGISTRY.len()];
-            values[metric.position()] =
+            let value =
                 if *number < 0.0 { Value::Missing(Missing::Censored) } else { Value::Number(*number) };
-            values
+            Values::default().with(metric, value)
         };
         let arms: Vec<_> = arms
             .iter()
@@ -308,11 +307,10 @@ mod tests {
         let said = |names: [&str; 2], question: &str, arms: &[(&str, [f64; 2])]| {
             let columns = names.map(|name| metrics::find(name).unwrap());
             let run = |numbers: &[f64; 2]| {
-                let mut values = vec![Value::Missing(Missing::NotApplicable); metrics::REGISTRY.len()];
-                for (metric, number) in columns.iter().zip(numbers) {
-                    values[metric.position()] = Value::Number(*number);
-                }
-                vec![values]
+                let pairs = columns.iter().zip(numbers);
+                vec![pairs.fold(Values::default(), |values, (metric, number)| {
+                    values.with(metric, Value::Number(*number))
+                })]
             };
             let arms: Vec<_> =
                 arms.iter().map(|(name, numbers)| ((*name).to_owned(), run(numbers))).collect();

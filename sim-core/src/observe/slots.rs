@@ -6,7 +6,7 @@ use super::measure::{ArmSummary, counts};
 use super::metrics::{Missing, Value};
 use super::outages::Outages;
 use super::record::{BlockRecord, Ending, RunRecord, SlotRecord};
-use super::stats::Sample;
+use super::stats::{Sample, mean};
 use super::tally::{AtNodes, at_nodes};
 use crate::records::rows::two_thirds_accepted_ns;
 use crate::records::usage;
@@ -65,7 +65,7 @@ fn size(bytes: f64) -> String {
 /// The share of the stake that accepted these blocks before their deadlines.
 fn head_votes<'a>(blocks: impl Iterator<Item = &'a BlockRecord>) -> Option<f64> {
     let shares: Vec<f64> = blocks.filter_map(|block| share(block.timely_stake, block.total_stake)).collect();
-    (!shares.is_empty()).then(|| shares.iter().sum::<f64>() / shares.len() as f64)
+    mean(&shares)
 }
 
 /// The time of the last `Restore` or `Heal` that had something to end, ns; `None` if a partition lasts until the end.

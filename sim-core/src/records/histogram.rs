@@ -2,8 +2,8 @@
 //!
 //! Each power of two is cut into 128 equal bins, and a time is replaced by the middle of its bin.
 
-use super::stats::Distribution;
 use crate::kernel::math::nearest_rank;
+use crate::kernel::stats::Distribution;
 use std::collections::BTreeMap;
 
 const MANTISSA_BITS: u32 = 7;
@@ -36,7 +36,7 @@ pub(crate) struct Histogram {
 }
 
 impl Histogram {
-    /// Its percentiles, by the rule of [`super::stats`].
+    /// Its percentiles, by the rule of [`crate::kernel::stats`].
     pub fn distribution(&self) -> Distribution {
         let reached: u64 = self.reached.values().sum();
         let percentile = |permille: u32| {

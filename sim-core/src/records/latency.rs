@@ -6,9 +6,9 @@ use super::histogram::Histogram;
 use super::outages::Outages;
 use super::record::{BlockRecord, Ending, NodeBlockRecord, RunRecord, TransactionRecord};
 use super::rows::is_broadcast;
-use super::stats::{Distribution, Sample};
 use super::tally::BlockTally;
 use super::verdict::groups;
+use crate::kernel::stats::{Distribution, Sample};
 use crate::scenario::model::ChainModel;
 use crate::scenario::model::Model;
 

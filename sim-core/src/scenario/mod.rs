@@ -12,7 +12,7 @@
 //! * [`merge`]: presets, overrides and arms. [`intervention`]: changes during a run.
 //! * [`resolve`], [`library`], [`limits`]: defaults, names, files, bounds.
 //! * [`shipped`]: built-in files, and the lookup of paths and names. [`link`]: a scenario in a URL.
-//! * [`answer`]: the main metric. [`metrics`]: those that a scenario defines. [`notes`]: a file's question and notes.
+//! * `answer`: the main metric. [`metrics`]: those that a scenario defines. [`notes`]: a file's question and notes.
 //! * [`save`]: writes interventions back into a file. [`tokens`]: the tokeniser.
 //! * [`describe`]: a model as prose. [`written`]: a model in scenario syntax.
 //! * [`settings`], [`inputs`]: differences between two models, by scenario key and by model field.
@@ -29,7 +29,7 @@
 //! | `population.rs` | evaluates selectors before a run |
 //! | `downtime.rs` | which nodes are down, for the engine, the results and the warnings alike |
 //! | `formula.rs` | reads expressions over a block |
-//! | `metric_table.rs` | the built-in metrics; `metrics.rs` checks the expressions of user-defined ones against the tables' columns |
+//! | `metrics.rs` | checks the expressions of user-defined metrics against the tables' columns |
 //! | `library/artifacts.rs`, `library/state_dump.rs`, `library/broadcast.rs` | read compiled contracts, initial states and Foundry's broadcast files |
 //! | `estimate/run.rs` | the only model of a run's cost; `estimate/trials.rs` guesses what protocols do, and `simulation/cost/piece.rs` measures it |
 //! | `registry.rs`, `extensions.rs` | the registered extensions; the reading of their parameters |
@@ -38,7 +38,7 @@
 //! May import all lower modules. Invariants: parsing reads no file or environment variable. Resolving does, and copies the data
 //! into the model, so a model is self-contained; it is stored with the results. No input causes a panic.
 
-pub mod answer;
+pub(crate) mod answer;
 pub(crate) mod churn;
 pub mod consensus;
 pub(crate) mod formula;
@@ -57,7 +57,7 @@ pub mod library;
 pub mod limits;
 pub mod link;
 pub mod merge;
-pub(crate) mod metric_table;
+
 pub mod model;
 pub mod metrics;
 pub mod notes;
@@ -90,7 +90,7 @@ pub use warnings::WarningKind;
 
 use model::Model;
 use std::path::{Path, PathBuf};
-use tree::Sources;
+
 use warnings::arms::Run;
 
 /// A resolved scenario: the base run and the arms it is compared with.
@@ -112,7 +112,7 @@ pub struct Scenario {
     /// Warnings to check before trusting a result.
     pub warnings: Vec<Warning>,
     /// Name of its main metric, if it sets one.
-    pub answer: Option<&'static str>,
+    pub answer: Option<String>,
     /// The number of seeds with which `lightcone run` repeats every arm.
     pub replications: u32,
 }
@@ -129,41 +129,19 @@ pub struct Changes {
 }
 
 impl Scenario {
-    /// Reads and resolves a RON or JSON scenario file, or a built-in scenario by name (see [`shipped`]).
-    ///
-    /// # Errors
-    /// A [`ScenarioError`] with the location of any problem in the file or in a file that it names.
-    pub fn load(path: impl AsRef<Path>) -> Result<Self, ScenarioError> {
-        Self::load_with(path, &Changes::default())
-    }
-
-    /// Reads and resolves a scenario file with overrides.
-    ///
-    /// # Errors
-    /// As [`Scenario::load`]; the error may be located in an override.
-    pub fn load_with(path: impl AsRef<Path>, changes: &Changes) -> Result<Self, ScenarioError> {
-        let file = shipped::find(shipped::Kind::Scenario, path.as_ref())?;
-        Self::parse(&file.text, &file.path, &Library::of(&file.path), changes)
-    }
-
-    /// Resolves a scenario's text; `path` is shown in messages, `library` is what relative paths and
-    /// `${LIGHTCONE_DATA}` refer to.
-    ///
-    /// # Errors
-    /// As [`Scenario::load`].
-    pub fn parse(
-        text: &str,
+    /// Resolves the base and the arms. `check_answer` refuses a main metric that none of their models can give.
+    pub(crate) fn resolve(
+        mut template: Template,
         path: &Path,
-        library: &Library,
         changes: &Changes,
+        check_answer: impl Fn(&str, &[&Model]) -> Result<(), String>,
     ) -> Result<Self, ScenarioError> {
-        let mut template = Template::parse(text, path, library, Sources::default())?;
         let arms = template.change_from_outside(changes)?;
-        let Template { tree, sources, preset, comment, .. } = template;
+        let answer = template.answer()?;
+        let Template { tree, sources, preset, comment, library, catalogue, .. } = template;
 
-        let answer = answer::of(&tree, &sources)?;
         let run = |name: &str, tree: tree::Node| {
-            resolve::model(name, &tree, &sources, library).map(|(model, warnings)| Run {
+            resolve::model(name, &tree, &sources, &library, catalogue).map(|(model, warnings)| Run {
                 model,
                 tree,
                 warnings,
@@ -185,9 +163,8 @@ impl Scenario {
         let Run { model: base, tree, .. } = base;
         let mut models: Vec<Model> = runs.into_iter().map(|run| run.model).collect();
         models.iter_mut().for_each(|model| model.set_origin(&base));
-        if let Some(Err(problem)) =
-            answer.map(|name| answer::check_applies(name, models.iter().chain([&base])))
-        {
+        let all: Vec<&Model> = models.iter().chain([&base]).collect();
+        if let Some(Err(problem)) = answer.as_ref().map(|name| check_answer(name, &all)) {
             return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));
         }
         // Resolving the base has checked its range.

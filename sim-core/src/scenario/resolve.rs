@@ -2,7 +2,7 @@
 //!
 //! Resolving may read files (latency tables, edge lists, block folders); reading a scenario never does.
 
-use super::answer;
+use super::answer::{self, Catalogue};
 use super::de;
 use super::error::{ScenarioError, Warning};
 use super::extensions;
@@ -32,8 +32,9 @@ pub(super) fn model(
     tree: &Node,
     sources: &Sources,
     library: &Library,
+    catalogue: Catalogue,
 ) -> Result<(Model, Vec<Warning>), ScenarioError> {
-    audited(name, tree, sources, library, false)
+    audited(name, tree, sources, library, catalogue, false)
 }
 
 /// Like [`model`]. If it `audits_preset`, the keys that a preset has set also draw the warning that they have no effect.
@@ -42,20 +43,28 @@ pub(super) fn audited(
     tree: &Node,
     sources: &Sources,
     library: &Library,
+    catalogue: Catalogue,
     audits_preset: bool,
 ) -> Result<(Model, Vec<Warning>), ScenarioError> {
     let spec: Spec = extensions::spec(tree, sources, "")?;
     let warnings = RefCell::new(Vec::new());
-    let context =
-        Context { tree, sources, library, prefix: String::new(), warnings: &warnings, audits_preset };
+    let context = Context {
+        tree,
+        sources,
+        library,
+        catalogue,
+        prefix: String::new(),
+        warnings: &warnings,
+        audits_preset,
+    };
     let run: RunPlan = context.settings("run", &spec.run.keys)?;
     let seed = context.given("seed", spec.seed)?;
     let latency = network::latency(&context, &spec.network)?;
     let mut nodes = nodes::resolve(&context, &spec.nodes, &latency, spec.execution.profile.as_deref())?;
     let network = network::resolve(&context, &spec.network, latency, &nodes)?;
-    let metrics = metrics::resolve(tree, sources)?;
+    let metrics = metrics::resolve(tree, sources, context.catalogue)?;
     let asks_for_finality =
-        answer::of(tree, sources)?.is_some_and(|name| answer::needs_finality(name, &metrics));
+        answer::of(tree, sources, context.catalogue)?.is_some_and(|answer| answer.needs_finality);
     let mut around = chain::Surroundings {
         scenario: tree,
         nodes: &mut nodes,
@@ -225,6 +234,7 @@ pub(super) struct Context<'a> {
     pub tree: &'a Node,
     pub sources: &'a Sources,
     pub library: &'a Library,
+    pub catalogue: Catalogue,
     /// Path of `tree` in the scenario: empty, or `chains.N`.
     pub prefix: String,
     pub warnings: &'a RefCell<Vec<Warning>>,

@@ -1,12 +1,13 @@
 //! A scenario merged over its preset and not yet resolved, to which overrides by path are applied.
 
+use super::answer::Catalogue;
 use super::error::{Place, ScenarioError, Warning};
 use super::library::Library;
 use super::metrics::MetricDefinition;
 use super::overrides::{self, Arm, Override};
 use super::text_file::{self, TextFileError};
 use super::tree::{Node, SourceKind, Sources, Value, shorten};
-use super::{Changes, answer, merge, presets, reader, resolve, sections, shipped};
+use super::{Changes, answer, merge, presets, reader, resolve, sections};
 use crate::scenario::model::Model;
 use std::path::Path;
 
@@ -22,27 +23,17 @@ pub struct Template {
     /// The comment at the head of the file, line by line.
     pub comment: Vec<String>,
     pub(crate) library: Library,
+    pub(super) catalogue: Catalogue,
 }
 
 impl Template {
-    /// Reads a scenario file; `sources` may already hold the texts that later changes come from.
-    ///
-    /// # Errors
-    /// The file is malformed; see [`ScenarioError`] for the location.
-    pub fn load(path: &Path, sources: Sources) -> Result<Self, ScenarioError> {
-        let file = shipped::find(shipped::Kind::Scenario, path)?;
-        Self::parse(&file.text, &file.path, &Library::of(&file.path), sources)
-    }
-
-    /// As [`Template::load`], from a text.
-    ///
-    /// # Errors
-    /// As [`Template::load`].
-    pub fn parse(
+    /// Reads a scenario's text; `sources` may already hold the texts that later changes come from.
+    pub(crate) fn read(
         text: &str,
         path: &Path,
         library: &Library,
         mut sources: Sources,
+        catalogue: Catalogue,
     ) -> Result<Self, ScenarioError> {
         let source = sources.add(SourceKind::File, path.display().to_string(), text);
         let mut file = read_tree(&sources, source)?;
@@ -58,7 +49,7 @@ impl Template {
         let tree = merge::over(&defaults, &file);
         sources.preset = Some(defaults);
         let comment = reader::head_comment(text);
-        Ok(Self { tree, sources, compare, preset, comment, library: library.clone() })
+        Ok(Self { tree, sources, compare, preset, comment, library: library.clone(), catalogue })
     }
 
     /// Applies a change written as `path=value`; `option` is what messages call it.
@@ -108,8 +99,8 @@ impl Template {
     ///
     /// # Errors
     /// The name is not a metric.
-    pub fn answer(&self) -> Result<Option<&'static str>, ScenarioError> {
-        answer::of(&self.tree, &self.sources)
+    pub fn answer(&self) -> Result<Option<String>, ScenarioError> {
+        Ok(answer::of(&self.tree, &self.sources, self.catalogue)?.map(|answer| answer.name))
     }
 
     /// The metrics that the scenario defines. No arm or axis can change them.
@@ -117,7 +108,7 @@ impl Template {
     /// # Errors
     /// A definition is invalid.
     pub fn metrics(&self) -> Result<Vec<MetricDefinition>, ScenarioError> {
-        sections::metrics::resolve(&self.tree, &self.sources)
+        sections::metrics::resolve(&self.tree, &self.sources, self.catalogue)
     }
 
     /// The value at a dotted path after some changes, if there is one.
@@ -142,11 +133,13 @@ impl Template {
             sections::metrics::check_unchanged(change, &self.sources)?;
             change.apply(&mut tree, &self.sources)?;
         }
-        let (mut model, warnings) = resolve::model(name, &tree, &self.sources, &self.library)?;
+        let (mut model, warnings) =
+            resolve::model(name, &tree, &self.sources, &self.library, self.catalogue)?;
         // The GUI's form also resolves changes that repair a scenario.
         if !changes.is_empty()
             && model.has_appeal()
-            && let Ok((base, _)) = resolve::model("base", &self.tree, &self.sources, &self.library)
+            && let Ok((base, _)) =
+                resolve::model("base", &self.tree, &self.sources, &self.library, self.catalogue)
         {
             model.continue_from(&base);
         }
@@ -165,13 +158,15 @@ impl Template {
                 &template.tree,
                 &template.sources,
                 &template.library,
+                template.catalogue,
                 audits_preset,
             )?;
             all.retain(|warning| warning.kind() == super::WarningKind::NoEffect);
             Ok::<_, ScenarioError>(all)
         };
         let text = format!(r#"(version: 1, base: "{}")"#, self.preset);
-        let preset = Self::parse(&text, Path::new(&self.preset), &self.library, Sources::default())?;
+        let preset =
+            Self::read(&text, Path::new(&self.preset), &self.library, Sources::default(), self.catalogue)?;
         let (of_preset, warned) = (denials(&preset, true)?, denials(self, false)?);
         let mut dormant = denials(self, true)?;
         dormant.retain(|warning| warned.iter().all(|other| other.path != warning.path));

@@ -5,10 +5,10 @@
 use super::axis::Axis;
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
-use super::stats::{Interval, Intervals};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::sorted::{SortedMap, SortedSet};
-use crate::observe::metrics as registry;
+use crate::observe::inference::{Interval, Intervals};
+use crate::observe::metrics::Metric;
 use crate::observe::precision::{Bounds, Observation};
 use std::fmt;
 
@@ -149,7 +149,7 @@ pub fn alike(
     sweep: &Sweep,
     groups: &[Vec<&PointRuns>],
     varied: &[usize],
-    metric: usize,
+    metric: &Metric,
     intervals: &mut Intervals,
 ) -> Alike {
     let Alike { intervals, points, over } = alike_bounds(sweep, groups, varied, metric, intervals);
@@ -166,14 +166,12 @@ pub fn alike_bounds(
     sweep: &Sweep,
     groups: &[Vec<&PointRuns>],
     varied: &[usize],
-    metric: usize,
+    metric: &Metric,
     intervals: &mut Intervals,
 ) -> Alike<Bounds> {
     let Alike { intervals: seeds, points, over } = alike_seeds(sweep, groups, varied, metric);
-    let intervals = seeds
-        .into_iter()
-        .map(|observations| Bounds::of(registry::get(metric)?, &observations?, intervals))
-        .collect();
+    let intervals =
+        seeds.into_iter().map(|observations| Bounds::of(metric, &observations?, intervals)).collect();
     Alike { intervals, points, over }
 }
 
@@ -182,7 +180,7 @@ pub(super) fn alike_seeds(
     sweep: &Sweep,
     groups: &[Vec<&PointRuns>],
     varied: &[usize],
-    metric: usize,
+    metric: &Metric,
 ) -> Alike<Vec<Observation>> {
     let others: Vec<usize> = (0..sweep.axes.len()).filter(|axis| !varied.contains(axis)).collect();
     let keyed: Vec<Vec<Keyed<'_>>> = groups

@@ -4,9 +4,10 @@ use super::alike::{Levels, alike_bounds, grouped};
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
 use super::spec::RandomNumbers;
-use super::stats::{Difference, Interval, Intervals, mean, quantile};
 use crate::kernel::random::{Purpose, draw, uniform_below};
-use crate::observe::metrics as registry;
+use crate::kernel::stats::{mean, quantile};
+use crate::observe::inference::{Difference, Interval, Intervals};
+use crate::observe::metrics::Metric;
 use crate::observe::precision::{Bounds, Observation, Pairs, unpaired_difference};
 
 /// Values of an axis shown one by one; with more, they are put into ranges.
@@ -29,7 +30,12 @@ pub struct Effect<I = Interval> {
 }
 
 /// [`bounded_effects`] with plain t intervals.
-pub fn main_effects(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Intervals) -> Vec<Effect> {
+pub fn main_effects(
+    sweep: &Sweep,
+    merged: &Merged,
+    metric: &Metric,
+    intervals: &mut Intervals,
+) -> Vec<Effect> {
     let symmetric = |Effect { axis, level, points, interval }: Effect<Bounds>| Effect {
         axis,
         level,
@@ -44,7 +50,7 @@ pub fn main_effects(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &m
 pub fn bounded_effects(
     sweep: &Sweep,
     merged: &Merged,
-    metric: usize,
+    metric: &Metric,
     intervals: &mut Intervals,
 ) -> Vec<Effect<Bounds>> {
     let mut effects = Vec::new();
@@ -68,14 +74,13 @@ pub fn difference(
     sweep: &Sweep,
     first: &PointRuns,
     point: &PointRuns,
-    metric: usize,
+    metric: &Metric,
     intervals: &mut Intervals,
 ) -> Option<Difference> {
     if !first.has(metric) || !point.has(metric) {
         return None;
     }
-    let (runs, metric) =
-        ([first, point].map(|point_runs| point_runs.observations(metric).into_iter()), registry::at(metric));
+    let runs = [first, point].map(|point_runs| point_runs.observations(metric).into_iter());
     if sweep.random_numbers == RandomNumbers::Common {
         let [before, after] = runs;
         let (before, after): (Vec<_>, Vec<_>) = before.zip(after).filter_map(|(a, b)| a.zip(b)).unzip();
@@ -101,7 +106,7 @@ pub struct Index {
 }
 
 /// Sobol indices of a metric; empty for other designs, and where a point has no value.
-pub fn sobol_indices(sweep: &Sweep, merged: &Merged, metric: usize) -> Vec<Index> {
+pub fn sobol_indices(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Vec<Index> {
     let Design::SobolIndices(base) = sweep.design else { return Vec::new() };
     let of_row = |point: &usize| {
         let runs = &merged.points[*point];

@@ -13,14 +13,14 @@ use super::effects::{Effect, bounded_effects};
 use super::grid::NAMES_MAX;
 use super::load::Sweep;
 use super::merge::Merged;
-use super::metrics;
 use super::sentence::varies;
-use super::stats::{Intervals, mean};
 use super::store::{StoreError, io_error, write_whole};
 use super::tables::CONFIDENCE;
 use crate::kernel::cold_sort::ColdSort;
+use crate::kernel::stats::mean;
 use crate::observe::format::{Scaled, render};
-use crate::observe::metrics as registry;
+use crate::observe::inference::Intervals;
+use crate::observe::metrics::Metric;
 use crate::observe::plot::bars::Rows;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
@@ -78,7 +78,7 @@ const LINES_MAX: usize = 2_000;
 pub fn all(sweep: &Sweep, merged: &Merged) -> Vec<Figure> {
     let mut intervals = Intervals::new(CONFIDENCE);
     let mut figures = Vec::new();
-    for &metric in &sweep.drawn {
+    for metric in &sweep.drawn {
         let effects = bounded_effects(sweep, merged, metric, &mut intervals);
         if effects.is_empty() {
             continue;
@@ -96,28 +96,25 @@ pub fn all(sweep: &Sweep, merged: &Merged) -> Vec<Figure> {
 
 /// The figures that a report shows: the most informative one of each metric that varies, and at most eight.
 pub(super) fn chosen<'a>(sweep: &Sweep, merged: &Merged, figures: &'a [Figure]) -> Vec<&'a Figure> {
-    let of_metric = |metric: usize| best(sweep, metric, figures).filter(|_| varies(merged, metric));
+    let of_metric = |metric: &Metric| best(sweep, metric, figures).filter(|_| varies(merged, metric));
     sweep.ranked().filter_map(of_metric).take(FIGURES_MAX).collect()
 }
 
 /// The most informative figure of a metric.
-pub fn best<'a>(sweep: &Sweep, metric: usize, figures: &'a [Figure]) -> Option<&'a Figure> {
+pub fn best<'a>(sweep: &Sweep, metric: &Metric, figures: &'a [Figure]) -> Option<&'a Figure> {
     let kinds = match sweep.axes.len() {
         ..=2 => ["indices", "heat", "lines", "differences"],
         _ => ["indices", "effects", "tornado", "differences"],
     };
-    let name = &metrics::metric(metric).name;
+    let name = metric.name();
     kinds.into_iter().find_map(|kind| figures.iter().find(|figure| figure.name == format!("{kind}-{name}")))
 }
 
 /// A metric's name in words.
-fn label(metric: usize) -> &'static str {
-    registry::at(metric).label
-}
 
 /// The unit that suits these values of a metric.
-fn unit_of(metric: usize, values: impl IntoIterator<Item = f64>) -> Scaled {
-    registry::at(metric).scaled(values.into_iter().map(f64::abs).fold(0.0, f64::max))
+fn unit_of(metric: &Metric, values: impl IntoIterator<Item = f64>) -> Scaled {
+    metric.scaled(values.into_iter().map(f64::abs).fold(0.0, f64::max))
 }
 
 /// A caption with a note on the intervals, or on their absence.
@@ -126,10 +123,12 @@ fn with_intervals(caption: &str, intervals: &str, replicated: bool) -> String {
 }
 
 /// Name of a metric with its unit.
-pub fn named(metric: usize) -> String {
-    let metric = metrics::metric(metric);
-    let name = metric.name.trim_end_matches("_ms").trim_end_matches("_bps").replace('_', " ");
-    if metric.unit == "-" { name } else { format!("{name} ({})", metric.unit) }
+pub fn named(metric: &Metric) -> String {
+    let name = metric.name().trim_end_matches("_ms").trim_end_matches("_bps").replace('_', " ");
+    match metric.unit.symbol() {
+        "-" => name,
+        unit => format!("{name} ({unit})"),
+    }
 }
 
 fn axis_name(axis: &Axis) -> String {
@@ -137,7 +136,7 @@ fn axis_name(axis: &Axis) -> String {
 }
 
 /// A metric along the last axis with numbers, one line for each value of the axis before it.
-fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Intervals) -> Option<Figure> {
+fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Intervals) -> Option<Figure> {
     let numeric = |axis: &usize| {
         sweep.points.iter().all(|p| p.values[*axis].as_ref().is_none_or(|v| v.number.is_some()))
     };
@@ -196,7 +195,7 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
     } else {
         Scale::Linear { low: least, high: most }
     };
-    let title = format!("The {} along {}", label(metric), sweep.axes[x_axis].name);
+    let title = format!("The {} along {}", metric.label(), sweep.axes[x_axis].name);
     let unit = unit_of(metric, [lowest, highest]);
     let replicated = merged.is_replicated();
     let averaged = alike.over.told(replicated);
@@ -213,7 +212,7 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
     canvas.legend(&legend);
     let panel =
         Panel::below(&mut canvas, 220.0, x, Scale::including_zero(lowest / unit.size, highest / unit.size));
-    panel.draw_y(&mut canvas.svg, &unit.axis(label(metric)));
+    panel.draw_y(&mut canvas.svg, &unit.axis(&metric.label()));
     panel.draw_x(&mut canvas.svg, &axis_name(&sweep.axes[x_axis]));
     for (n, line) in drawn.iter().enumerate() {
         let colour = theme::series_colour(n);
@@ -232,7 +231,7 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Interval
         }
     }
     Some(Figure {
-        name: format!("lines-{}", metrics::metric(metric).name),
+        name: format!("lines-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
         see: if replicated {
@@ -257,8 +256,8 @@ pub(super) fn estimate(svg: &mut Svg, panel: &Panel, x: f64, bounds: &Bounds, un
 }
 
 /// Main effects of all axes, one panel each.
-fn multiples(sweep: &Sweep, merged: &Merged, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
-    let title = format!("Main effects on the {}", label(metric));
+fn multiples(sweep: &Sweep, merged: &Merged, metric: &Metric, effects: &[Effect<Bounds>]) -> Figure {
+    let title = format!("Main effects on the {}", metric.label());
     let by = "Mean by value of one axis, over all values of the others";
     let mut canvas = Canvas::column(&title, &with_intervals(by, "; 95 % intervals", merged.is_replicated()));
     let highest = effects.iter().map(|e| e.interval.high().unwrap_or(e.interval.mean)).fold(0.0, f64::max);
@@ -310,7 +309,7 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: usize, effects: &[Effect<Bo
         ]);
     }
     Figure {
-        name: format!("effects-{}", metrics::metric(metric).name),
+        name: format!("effects-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
         see: "If a panel is flat, that parameter has no effect on average. The heat map and the line charts show interactions."
@@ -320,8 +319,8 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: usize, effects: &[Effect<Bo
 }
 
 /// How far the mean moves along each axis, the widest first.
-fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
-    let title = format!("Sensitivity of the {}", label(metric));
+fn tornado(sweep: &Sweep, metric: &Metric, effects: &[Effect<Bounds>]) -> Figure {
+    let title = format!("Sensitivity of the {}", metric.label());
     let range = |axis: usize| {
         let means = || effects.iter().filter(|e| e.axis == axis).map(|e| e.interval.mean);
         (means().fold(f64::MAX, f64::min), means().fold(f64::MIN, f64::max))
@@ -338,7 +337,7 @@ fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
     let room = if high > low { ((high - low) * 0.05).max(high.abs() * 1e-3) } else { unit.size };
     let scale = Scale::Linear { low: (low - room) / unit.size, high: (high + room) / unit.size };
     let labels: Vec<String> = rows.iter().map(|(axis, ..)| sweep.axes[*axis].name.clone()).collect();
-    let plot = Rows::new(&mut canvas, &labels, 30.0, scale, &unit.axis(label(metric)));
+    let plot = Rows::new(&mut canvas, &labels, 30.0, scale, &unit.axis(&metric.label()));
     let mut table = DataTable::new(["axis", "lowest mean", "highest mean", "range"]);
     for (n, (axis, from, to)) in rows.iter().enumerate() {
         let (a, b) = (plot.panel.px(from / unit.size), plot.panel.px(to / unit.size));
@@ -352,7 +351,7 @@ fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
         ]);
     }
     Figure {
-        name: format!("tornado-{}", metrics::metric(metric).name),
+        name: format!("tornado-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
         see: "A wider bar means a larger effect. The widths depend on the ranges that were swept.".into(),
@@ -361,13 +360,13 @@ fn tornado(sweep: &Sweep, metric: usize, effects: &[Effect<Bounds>]) -> Figure {
 }
 
 /// One line per point over all axes and the metric; for three axes and more.
-fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
+fn parallel(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
     let lines: Vec<(usize, f64)> =
         merged.points.iter().filter_map(|p| Some((p.point, mean(&p.values(metric))?))).collect();
     if sweep.axes.len() < 3 || lines.len() > LINES_MAX || lines.is_empty() {
         return None;
     }
-    let title = format!("All points: the {}", label(metric));
+    let title = format!("All points: the {}", metric.label());
     let mut canvas =
         Canvas::column(&title, "One line per point; the last axis and the colour show the metric");
     let all: Vec<Levels> = (0..sweep.axes.len()).map(|axis| Levels::new(sweep, axis, usize::MAX)).collect();
@@ -396,7 +395,8 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
     let ends = |levels: &Levels| {
         [levels.names.first(), levels.names.last()].map(|name| name.cloned().unwrap_or_default())
     };
-    let of_metric = (label(metric), [low, high].map(|value| metrics::written(metric, value)));
+    let label = metric.label();
+    let of_metric = (label.as_str(), [low, high].map(|value| metric.format(value)));
     let axes = sweep.axes.iter().map(|axis| axis.name.as_str()).zip(all.iter().map(ends)).chain([of_metric]);
     for (axis, (name, ends)) in axes.enumerate() {
         canvas.svg.line((px(axis), top), (px(axis), top + height), theme::AXIS, 1.0, "");
@@ -406,7 +406,7 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         canvas.svg.paragraph((px(axis), top + height + 34.0), style.colour(theme::INK), name, each - 4.0);
     }
     Some(Figure {
-        name: format!("parallel-{}", metrics::metric(metric).name),
+        name: format!("parallel-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
         see: "Follow the light lines back from the last axis. If they converge on a parameter value, that value is associated \

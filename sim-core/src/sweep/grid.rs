@@ -3,8 +3,9 @@
 use super::alike::{Levels, Over, alike_bounds, grouped};
 use super::load::Sweep;
 use super::merge::Merged;
-use super::stats::{Interval, Intervals};
 use super::tables::CONFIDENCE;
+use crate::observe::inference::{Interval, Intervals};
+use crate::observe::metrics::Metric;
 use crate::observe::precision::Bounds;
 
 /// The maximum number of rows or columns; more numbers are binned.
@@ -42,12 +43,16 @@ pub struct Grid {
 
 impl Grid {
     /// The grid of a metric.
-    pub fn new(sweep: &Sweep, merged: &Merged, metric: usize) -> Self {
+    pub fn new(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Self {
         Self::with_bounds(sweep, merged, metric).0
     }
 
     /// The grid, whose intervals are plain t intervals, and the bounds of its fields, row by row.
-    pub(super) fn with_bounds(sweep: &Sweep, merged: &Merged, metric: usize) -> (Self, Vec<Option<Bounds>>) {
+    pub(super) fn with_bounds(
+        sweep: &Sweep,
+        merged: &Merged,
+        metric: &Metric,
+    ) -> (Self, Vec<Option<Bounds>>) {
         let two = sweep.axes.len() > 1;
         let rows = two.then(|| Levels::new(sweep, 0, NAMES_MAX));
         let columns = Levels::new(sweep, usize::from(two), NAMES_MAX);

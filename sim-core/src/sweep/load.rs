@@ -10,7 +10,7 @@ use super::{asked, inputs};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::digest::DigestFold;
 use crate::kernel::random::{Purpose, draw};
-use crate::scenario::answer::check_applies;
+use crate::observe::metrics::{self, Metric};
 use crate::scenario::error::{Place, ScenarioError};
 use crate::scenario::estimate::{Estimate, estimate};
 use crate::scenario::library::InputFiles;
@@ -32,9 +32,11 @@ pub(crate) const REPLICATIONS_MAX: u32 = crate::scenario::limits::REPLICATIONS_M
 /// Seeds are drawn for this purpose, outside any run.
 const SEEDS: Purpose = Purpose::STATISTICS;
 /// The metrics that the report plots by default.
-const DRAWN: [&str; 3] = ["verified_p95_ms", "gas_per_second", "bound_by_execution_share"];
+const DRAWN: [&Metric; 3] =
+    [metrics::VERIFIED_P95_MS, metrics::GAS_PER_SECOND, metrics::BOUND_BY_EXECUTION_SHARE];
 /// The default plotted metrics for a scenario with rollups.
-const DRAWN_OF_ROLLUPS: [&str; 3] = ["soft_p95_ms", "rollup_tx_per_second", "rollup_served_share"];
+const DRAWN_OF_ROLLUPS: [&Metric; 3] =
+    [metrics::SOFT_P95_MS, metrics::ROLLUP_TX_PER_SECOND, metrics::ROLLUP_SERVED_SHARE];
 
 /// Which combinations are run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,8 +102,8 @@ pub enum Replications {
     Fixed(u32),
     /// Stops when the confidence interval's half-width is at most `relative` times the mean.
     UntilWidth {
-        /// Position of the metric.
-        metric: usize,
+        /// The metric.
+        metric: Metric,
         /// Target ratio of half-width to mean.
         relative: f64,
         /// Confidence level, below 1.
@@ -158,15 +160,15 @@ pub struct Sweep {
     pub pin_contents: bool,
     /// Wall-time budget of one call, ns.
     pub time_ns: Option<u64>,
-    /// Indices of the plotted metrics.
-    pub drawn: Vec<usize>,
+    /// The plotted metrics.
+    pub drawn: Vec<Metric>,
     /// Warnings to check before trusting a result.
     pub warnings: Vec<Warning>,
     /// The estimated cost of one run of each point.
     pub estimates: Vec<Estimate>,
-    metrics: Vec<usize>,
+    metrics: Vec<Metric>,
     /// The scenario's `answer`, unless the file names its metrics.
-    answer: Option<usize>,
+    answer: Option<Metric>,
     scenario_text: String,
     template: Template,
     /// Whether the file or folder specifies `random_numbers`.
@@ -320,11 +322,14 @@ impl Sweep {
         let has_rollups =
             fleets.is_some_and(|node| matches!(&node.value, Value::List(all) if !all.is_empty()));
         let (drawn, answer) = reading.drawn(has_rollups)?;
-        let named =
-            spec.metrics.iter().flat_map(|_| &drawn).map(|metric| (*metric, reading.at("metrics", "")));
+        let named = spec
+            .metrics
+            .iter()
+            .flat_map(|_| &drawn)
+            .map(|metric| (metric.clone(), reading.at("metrics", "")));
         let mut required: Vec<_> = named.collect();
-        if let Replications::UntilWidth { metric, .. } = replications {
-            required.push((metric, reading.at("replications", "")));
+        if let Replications::UntilWidth { metric, .. } = &replications {
+            required.push((metric.clone(), reading.at("replications", "")));
         }
         let mut sweep = Self {
             path: path.to_owned(),
@@ -378,7 +383,7 @@ impl Sweep {
     fn resolve_points(
         &mut self,
         seed: Option<u64>,
-        required: Vec<(usize, ScenarioError)>,
+        required: Vec<(Metric, ScenarioError)>,
     ) -> Result<(), ScenarioError> {
         // Each value by itself: the message then names the value and not a combination.
         for value in self.axes.iter().flat_map(|axis| &axis.values) {
@@ -391,7 +396,7 @@ impl Sweep {
             let (model, point_warnings) = self.template.resolve("base", &point.changes())?;
             self.estimates.push(estimate(&model));
             lacking.retain_mut(|(metric, _, why)| {
-                let applies = check_applies(&super::metrics::metric(*metric).name, [&model]);
+                let applies = metric.check_applies([&model]);
                 applies.map_err(|reason| *why = reason).is_err()
             });
             // A setting that has an effect at any point needs no warning.
@@ -419,20 +424,20 @@ impl Sweep {
         self.template.library.input_files()
     }
 
-    /// The positions of all its metrics: the built-in ones, and then those that its scenario defines.
-    pub fn metrics(&self) -> &[usize] {
+    /// All its metrics: the built-in ones, and then those that its scenario defines.
+    pub fn metrics(&self) -> &[Metric] {
         &self.metrics
     }
 
-    /// The plotted metrics, the most important first. `drawn` keeps the order of the released columns.
-    pub(super) fn ranked(&self) -> impl Iterator<Item = usize> {
-        let answer = self.answer.filter(|metric| self.drawn.contains(metric));
-        answer.into_iter().chain(self.drawn.iter().copied().filter(move |metric| Some(*metric) != answer))
+    /// The plotted metrics, the most important first.  `drawn` has the order of the columns.
+    pub(super) fn ranked(&self) -> impl Iterator<Item = &Metric> {
+        let answer = self.answer().filter(|metric| self.drawn.contains(metric));
+        answer.into_iter().chain(self.drawn.iter().filter(move |metric| Some(*metric) != answer))
     }
 
     /// The metric that its scenario asks for, unless the file names its own.
-    pub(super) fn answer(&self) -> Option<usize> {
-        self.answer
+    pub(super) fn answer(&self) -> Option<&Metric> {
+        self.answer.as_ref()
     }
 
     /// The text of its scenario at load time.

@@ -8,9 +8,9 @@ use super::engines::{Maker, Others, Whose};
 use super::load::{Replications, Sweep};
 use super::outputs::back_up;
 use super::run::run_key;
-use super::stats::{Interval, Intervals};
 use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError};
-use crate::observe::metrics as registry;
+use crate::observe::inference::{Interval, Intervals};
+use crate::observe::metrics::{self, Metric};
 use crate::observe::precision::{Bounds, Observation};
 use crate::scenario::ScenarioError;
 use std::borrow::Cow;
@@ -28,44 +28,44 @@ pub struct PointRuns {
 
 impl PointRuns {
     /// A metric over the replications that have it.
-    pub fn values(&self, metric: usize) -> Vec<f64> {
+    pub fn values(&self, metric: &Metric) -> Vec<f64> {
         self.paired(metric).into_iter().flatten().collect()
     }
 
     /// A metric by replication; `None` if the run has no value.
-    pub fn paired(&self, metric: usize) -> Vec<Option<f64>> {
+    pub fn paired(&self, metric: &Metric) -> Vec<Option<f64>> {
         self.observations(metric).into_iter().map(|observation| Some(observation?.value)).collect()
     }
 
     /// A metric with its sample size by replication; `None` if the run has no value.
-    pub fn observations(&self, metric: usize) -> Vec<Option<Observation>> {
+    pub fn observations(&self, metric: &Metric) -> Vec<Option<Observation>> {
         self.runs.iter().map(|run| Number::of(run, metric).value()).collect()
     }
 
     /// The number of successful runs without a value, such as an unreached percentile or the mean of no samples.
-    pub fn without(&self, metric: usize) -> usize {
+    pub fn without(&self, metric: &Metric) -> usize {
         self.runs.iter().filter(|run| Number::of(run, metric) == Number::Absent).count()
     }
 
     /// Whether there is a successful run and all such runs have the metric. Otherwise no mean is reported, because omitting
     /// unreached values would bias it favourably.
-    pub fn has(&self, metric: usize) -> bool {
+    pub fn has(&self, metric: &Metric) -> bool {
         self.without(metric) == 0 && self.runs.iter().any(|run| Number::of(run, metric).value().is_some())
     }
 
     /// The mean of a metric with its confidence interval; `None` if the point lacks the metric.
-    pub fn bounds(&self, metric: usize, intervals: &mut Intervals) -> Option<Bounds> {
+    pub fn bounds(&self, metric: &Metric, intervals: &mut Intervals) -> Option<Bounds> {
         let runs: Vec<Observation> = self.observations(metric).into_iter().flatten().collect();
-        self.has(metric).then(|| Bounds::of(registry::at(metric), &runs, intervals)).flatten()
+        self.has(metric).then(|| Bounds::of(metric, &runs, intervals)).flatten()
     }
 
     /// Whether the runs have the sample sizes that the intervals of shares and tails need. Earlier releases stored none.
     pub(super) fn has_sample_sizes(&self) -> bool {
-        super::metrics::position("blocks_measured").is_some_and(|metric| self.without(metric) == 0)
+        self.without(metrics::BLOCKS_MEASURED) == 0
     }
 
     /// The mean of a metric with its plain t interval. Prefer [`PointRuns::bounds`], which also holds for rare events and tails.
-    pub fn interval(&self, metric: usize, intervals: &mut Intervals) -> Option<Interval> {
+    pub fn interval(&self, metric: &Metric, intervals: &mut Intervals) -> Option<Interval> {
         self.bounds(metric, intervals).map(|bounds| bounds.student())
     }
 }
@@ -81,12 +81,9 @@ pub(super) enum Number {
 }
 
 impl Number {
-    fn of(run: &RunFile, metric: usize) -> Self {
+    fn of(run: &RunFile, metric: &Metric) -> Self {
         match &run.outcome {
-            Outcome::Done { metrics, .. } => {
-                let read = |metric| Observation::of(metric, |at| *metrics.get(at)?);
-                registry::get(metric).and_then(read).map_or(Self::Absent, Self::Is)
-            }
+            Outcome::Done { metrics, .. } => Observation::of(metric, metrics).map_or(Self::Absent, Self::Is),
             Outcome::Failed { .. } => Self::Failed,
         }
     }
@@ -355,7 +352,7 @@ impl Store {
 pub(super) fn numbers_of<'r>(rule: &Replications, runs: impl Iterator<Item = &'r RunFile>) -> Vec<Number> {
     match rule {
         Replications::Fixed(_) => runs.map(|_| Number::Absent).collect(),
-        Replications::UntilWidth { metric, .. } => runs.map(|run| Number::of(run, *metric)).collect(),
+        Replications::UntilWidth { metric, .. } => runs.map(|run| Number::of(run, metric)).collect(),
     }
 }
 
@@ -371,12 +368,12 @@ pub(super) fn enough(rule: &Replications, so_far: &[Number]) -> bool {
 /// Whether further replications are useless: the confidence interval is narrow enough, or every run failed. If a run lacks the
 /// metric, its value is unbounded, so no interval is narrow enough.
 pub(super) fn is_settled(rule: &Replications, so_far: &[Number]) -> bool {
-    let Replications::UntilWidth { metric, relative, confidence, .. } = *rule else { return true };
+    let Replications::UntilWidth { ref metric, relative, confidence, .. } = *rule else { return true };
     if so_far.contains(&Number::Absent) {
         return false;
     }
     let runs: Vec<Observation> = so_far.iter().filter_map(|number| number.value()).collect();
-    Bounds::of(registry::at(metric), &runs, &mut Intervals::new(confidence)).is_none_or(|bounds| {
+    Bounds::of(metric, &runs, &mut Intervals::new(confidence)).is_none_or(|bounds| {
         bounds.ends.is_some_and(|[low, high]| (high - low) / 2.0 <= relative * bounds.mean.abs())
     })
 }
@@ -391,14 +388,20 @@ mod tests {
 
     #[test]
     fn no_event_is_not_a_narrow_interval() {
-        let metric = crate::sweep::metrics::position("stale_share").unwrap();
+        let metric = metrics::STALE_SHARE.clone();
         let rule = Replications::UntilWidth { metric, relative: 0.1, confidence: 0.95, min: 3, max: 5 };
         assert!(!enough(&rule, &[is(0.0); 3]));
     }
 
     #[test]
     fn the_stop_rule_looks_at_the_width_from_the_least_number_on() {
-        let rule = Replications::UntilWidth { metric: 0, relative: 0.1, confidence: 0.95, min: 3, max: 5 };
+        let rule = Replications::UntilWidth {
+            metric: metrics::VERIFIED_P50_MS.clone(),
+            relative: 0.1,
+            confidence: 0.95,
+            min: 3,
+            max: 5,
+        };
         let values = |list: &[f64]| list.iter().map(|v| is(*v)).collect::<Vec<_>>();
         assert!(!enough(&rule, &values(&[1.0, 1.0])));
         assert!(enough(&rule, &values(&[1.0, 1.0, 1.0])));
@@ -409,7 +412,13 @@ mod tests {
 
     #[test]
     fn what_was_never_reached_asks_for_more_replications_and_what_failed_does_not() {
-        let rule = Replications::UntilWidth { metric: 0, relative: 0.1, confidence: 0.95, min: 2, max: 5 };
+        let rule = Replications::UntilWidth {
+            metric: metrics::VERIFIED_P50_MS.clone(),
+            relative: 0.1,
+            confidence: 0.95,
+            min: 2,
+            max: 5,
+        };
         let (is, absent, failed) = (is(1.0), Number::Absent, Number::Failed);
         assert!(!enough(&rule, &[absent; 4]) && enough(&rule, &[absent; 5]));
         assert!(!enough(&rule, &[is, is, absent]), "two equal values and one beyond all");

@@ -6,7 +6,7 @@
 //!
 //! * [`spec`]: the file format. [`load`]: parsing, validation and expansion into points.
 //! * [`axis`], [`design`]: the varied parameters and their combinations. [`changed`]: whether two files specify the same runs.
-//! * [`metrics`]: the values stored per run. [`store`]: the folder. [`run`]: selects a sweep's runs.
+//! * [`store`]: the folder. [`run`]: selects a sweep's runs.
 //! * `runner`: turns models into stored runs. `workers`: its threads. `claims`: assigns runs to calls.
 //! * [`replicated`]: a scenario over several seeds, with its bottleneck probes.
 //! * [`engines`], `asked`: runs of other engine versions. `pairing`: common random numbers.
@@ -50,7 +50,7 @@ pub mod grid;
 pub(crate) mod inputs;
 pub mod load;
 pub mod merge;
-pub mod metrics;
+
 pub(crate) mod outputs;
 mod pairing;
 pub mod network_models;
@@ -62,7 +62,6 @@ pub(crate) mod runner;
 pub mod sensitivity;
 mod sentence;
 pub mod spec;
-pub mod stats;
 pub mod store;
 pub mod tables;
 pub mod warnings;

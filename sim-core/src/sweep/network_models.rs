@@ -179,7 +179,7 @@ pub fn of_runs(
     hosting: &Hosting,
     monitor: &Monitor,
 ) -> Result<Vec<Vec<Found>>, ExperimentError> {
-    let metric = metric_of(scenario.answer, &scenario.base);
+    let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
     let mut by_arm = vec![Vec::new(); baseline.arms.len()];
     let mut add = |model: &'static str, runs: &Replicated| {
         for (answers, (_, runs)) in by_arm.iter_mut().zip(&runs.arms) {
@@ -234,7 +234,7 @@ pub fn add_ranges(
     progress: &Progress,
     cancel: Option<&AtomicBool>,
 ) -> Result<(), FindError> {
-    let rests_on_tail = |limit: &Limit| is_tail(metrics::at(question.until[limit.condition].metric));
+    let rests_on_tail = |limit: &Limit| is_tail(&question.until[limit.condition].metric);
     let is_chosen = |answer: &Answer| scope == Scope::All || answer.limit.as_ref().is_ok_and(rests_on_tail);
     let ranges = of_chosen(question, answers, store, options, progress, cancel, is_chosen)?;
     let is_about_size = |note: &String| {
@@ -256,20 +256,17 @@ pub fn add_ranges(
 }
 
 fn is_tail(metric: &Metric) -> bool {
-    const OF_DEADLINES: [&str; 7] = [
-        "empty_share",
-        "missed_votes_share",
-        "head_votes_share",
-        "participation_share",
-        "missed_slots_share",
-        "stale_share",
-        "uncle_share",
+    const OF_DEADLINES: [&Metric; 7] = [
+        metrics::EMPTY_SHARE,
+        metrics::MISSED_VOTES_SHARE,
+        metrics::HEAD_VOTES_SHARE,
+        metrics::PARTICIPATION_SHARE,
+        metrics::MISSED_SLOTS_SHARE,
+        metrics::STALE_SHARE,
+        metrics::UNCLE_SHARE,
     ];
-    match metric.definition().map(|definition| definition.statistic) {
-        Some(Statistic::Percentile(share)) => share.0 >= 900_000,
-        Some(statistic) => statistic == Statistic::Max,
-        None => metric.name.contains("_p9") || OF_DEADLINES.contains(&metric.name),
-    }
+    let is_maximum = metric.definition().is_some_and(|definition| definition.statistic == Statistic::Max);
+    metric.percent >= Some(90) || is_maximum || OF_DEADLINES.contains(&metric)
 }
 
 fn of_chosen(

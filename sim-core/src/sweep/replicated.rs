@@ -137,7 +137,7 @@ fn run_watched(
     so_far: Option<&dyn Fn(&Outcome)>,
     preview: Option<Preview<'_>>,
 ) -> Result<Replicated, ExperimentError> {
-    let metric = metric_of(scenario.answer, &scenario.base);
+    let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
     let table = |arms: &[Arm]| {
         let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| seed_of(&scenario.base, n)).collect();
         Outcome::about(metric, &seeds, arms)

@@ -5,12 +5,12 @@ use super::engines::Maker;
 use super::figures::{self, Figure};
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
-use super::metrics;
 use super::outputs;
 use super::sentence::{main_metric, sentence};
 use super::store::{Outcome, Store, StoreError, write_whole};
 use crate::observe::Placed;
 use crate::observe::format::prose;
+use crate::observe::metrics::Metric;
 use crate::observe::report::{document, section, warnings};
 use crate::scenario::notes::Notes;
 use maud::{Markup, html};
@@ -72,8 +72,8 @@ fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: 
             @for text in paragraphs.into_iter().chain(remarks.into_iter().map(|remark| remark.message)) { p.note { (text) } }
         }
         @if matches!(sweep.design, Design::SobolIndices(_)) {
-            @for &metric in sweep.drawn.iter().filter(|metric| sobol_indices(sweep, merged, **metric).is_empty()) {
-                p { "No Sobol indices of " (metrics::metric(metric).name) ": a point has no value of it." }
+            @for metric in sweep.drawn.iter().filter(|metric| sobol_indices(sweep, merged, metric).is_empty()) {
+                p { "No Sobol indices of " (metric.name()) ": a point has no value of it." }
             }
         }
         @if !failed.is_empty() {
@@ -113,7 +113,7 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
                 .to_owned(),
         );
     }
-    for &metric in &sweep.drawn {
+    for metric in &sweep.drawn {
         let lacking: Vec<(&PointRuns, usize)> = merged
             .points
             .iter()
@@ -121,7 +121,7 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
             .filter(|(_, without)| *without > 0)
             .collect();
         let Some((first, without)) = lacking.first() else { continue };
-        let name = &metrics::metric(metric).name;
+        let name = metric.name();
         let values = sweep.points[first.point].describe(&sweep.axes);
         let runs = first.runs.len();
         let more = match lacking.len() {
@@ -139,8 +139,8 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
 fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Markup {
     let runs =
         merged.points.iter().flat_map(|p| p.runs.iter().enumerate().map(move |(r, run)| (p.point, r, run)));
-    let value = |outcome: &Outcome, metric: usize| match outcome {
-        Outcome::Done { metrics, .. } => metrics.get(metric).copied().flatten(),
+    let value = |outcome: &Outcome, metric: &Metric| match outcome {
+        Outcome::Done { metrics, .. } => metrics.number(metric),
         Outcome::Failed { .. } => None,
     };
     html! {
@@ -158,14 +158,14 @@ fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Markup {
             table.numbers {
                 thead { tr {
                     th { "point" } th { "values" } th { "replication" }
-                    @for &metric in &sweep.drawn { th { (metrics::metric(metric).name) } }
+                    @for metric in &sweep.drawn { th { (metric.name()) } }
                     th { "run" }
                 } }
                 tbody { @for (point, replication, run) in runs.take(LISTED) {
                     @let report = format!("reports/{}/report.html", run.key);
                     tr {
                         td { (point) } td { (sweep.points[point].describe(&sweep.axes)) } td { (replication) }
-                        @for &metric in &sweep.drawn { td { (value(&run.outcome, metric).map_or_else(String::new, |value| metrics::written(metric, value))) } }
+                        @for metric in &sweep.drawn { td { (value(&run.outcome, metric).map_or_else(String::new, |value| metric.format(value))) } }
                         td { @if store.dir.join(&report).is_file() { a href=(report) { "report" } } @else { code { "--seed " (run.seed) } } }
                     }
                 } }

@@ -3,10 +3,9 @@
 //! `lightcone-run/2` stores metrics by name. `lightcone-run/1` stored them by position and is only read. A program that
 //! knows only the first format rejects the first line of the second, so it cannot misread it.
 
-use super::metrics;
 use super::store::{Outcome, RunFile, sealed, unsealed};
 use crate::kernel::encode;
-use crate::observe::metrics::{self as registry, Measured, Missing, Value};
+use crate::observe::metrics::{Missing, NamedValues};
 use crate::scenario::metrics::MetricDefinition;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -47,27 +46,9 @@ pub(crate) struct StoredRun {
     /// The name by which another engine finds the run; see [`Sweep::asked`](super::Sweep::asked). The first release
     /// did not store it.
     pub(super) asked: Option<String>,
-    /// Why metrics have no value. Earlier releases did not store it.
-    pub(super) missing: BTreeMap<String, Missing>,
+
     /// Evenly spaced quantiles of the time until verified, ms, if they were asked for.
     pub(crate) verified_ms: Vec<f64>,
-}
-
-impl StoredRun {
-    /// The values of all metrics by position, or why the run failed.
-    pub(super) fn values(&self) -> Result<Vec<Value>, &str> {
-        let numbers = match &self.run.outcome {
-            Outcome::Done { metrics, .. } => metrics,
-            Outcome::Failed { error } => return Err(error),
-        };
-        let mut values: Vec<Value> = numbers.iter().map(|number| (*number).into()).collect();
-        for metric in registry::of_runs([&numbers[..]]) {
-            if let Some(reason) = self.missing.get(metric.name) {
-                values[metric.position()] = Value::Missing(*reason);
-            }
-        }
-        Ok(values)
-    }
 }
 
 /// What follows the first line. The formats differ in `M`, the metrics.
@@ -98,22 +79,14 @@ enum StoredOutcome<M> {
 
 /// The bytes of a run's file.
 pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
-    let StoredRun { run, asked, missing, verified_ms } = stored;
+    let StoredRun { run, asked, verified_ms } = stored;
     let RunFile { key, engine, seed, pinned, outcome, wall_seconds } = run.clone();
-    let mut defined = Vec::new();
-    let outcome = match outcome {
-        Outcome::Done { digest, metrics: values, warnings } => {
-            let mut metrics = NamedMetrics::new();
-            for metric in registry::of_runs([&values[..]]) {
-                let at = metric.position();
-                metrics.extend(values.get(at).map(|value| (metric.name.to_owned(), *value)));
-                defined.extend(
-                    metric.definition().and_then(|definition| Some((definition.clone(), values[at + 1]?))),
-                );
-            }
-            StoredOutcome::Done { digest, metrics, warnings }
+    let (outcome, missing, defined) = match outcome {
+        Outcome::Done { digest, metrics, warnings } => {
+            let NamedValues { numbers, missing, defined } = metrics.into();
+            (StoredOutcome::Done { digest, metrics: numbers, warnings }, missing, defined)
         }
-        Outcome::Failed { error } => StoredOutcome::Failed { error },
+        Outcome::Failed { error } => (StoredOutcome::Failed { error }, BTreeMap::new(), Vec::new()),
     };
     let body = Body {
         key,
@@ -123,7 +96,7 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
         outcome,
         wall_seconds,
         asked: asked.clone(),
-        missing: missing.clone(),
+        missing,
         verified_ms: verified_ms.clone(),
         defined,
     };
@@ -143,24 +116,12 @@ fn decode_body<M: DeserializeOwned>(body: &[u8], name: fn(M) -> Option<NamedMetr
         ron::de::from_bytes(body).ok()?;
     let outcome = match outcome {
         StoredOutcome::Done { digest, metrics: stored, warnings } => {
-            let named = name(stored)?;
-            let value = |name: &String| Value::from(named.get(name).copied().flatten());
-            let mut values = metrics::all().map(|metric| value(&metric.name)).collect();
-            for (definition, sample_size) in defined {
-                let position = registry::defined(&definition).position();
-                Measured { position, value: value(&definition.name), sample_size }.insert_into(&mut values);
-            }
-            let metrics = values.into_iter().map(Value::number).collect();
+            let metrics = NamedValues { numbers: name(stored)?, missing, defined }.into();
             Outcome::Done { digest, metrics, warnings }
         }
         StoredOutcome::Failed { error } => Outcome::Failed { error },
     };
-    Some(StoredRun {
-        run: RunFile { key, engine, seed, pinned, outcome, wall_seconds },
-        asked,
-        missing,
-        verified_ms,
-    })
+    Some(StoredRun { run: RunFile { key, engine, seed, pinned, outcome, wall_seconds }, asked, verified_ms })
 }
 
 /// `None` if no release wrote this many values, because their names could only be guessed.
@@ -172,6 +133,7 @@ fn name_by_position(values: Vec<Option<f64>>) -> Option<NamedMetrics> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::observe::metrics::{self, Value};
 
     fn file(format: &str, metrics: &str) -> Vec<u8> {
         let outcome = format!(r#"Done(digest:"d",metrics:{metrics},warnings:[])"#);
@@ -187,7 +149,7 @@ mod tests {
     fn values(file: &[u8]) -> [Option<f64>; 4] {
         let Outcome::Done { metrics, .. } = decode(file).unwrap().run.outcome else { panic!("a failed run") };
         ["stale_share", "empty_share", "events", "uncle_share"]
-            .map(|name| metrics[metrics::position(name).unwrap()])
+            .map(|name| metrics.number(metrics::find(name).unwrap()))
     }
 
     #[test]
@@ -199,11 +161,9 @@ mod tests {
 
     #[test]
     fn every_released_metric_still_exists() {
-        for name in POSITIONAL_ORDERS[0].split(' ') {
-            assert!(metrics::position(name).is_some(), "{name}");
+        for name in POSITIONAL_ORDERS.iter().flat_map(|order| order.split(' ')) {
+            assert!(metrics::find(name).is_some(), "{name}");
         }
-        // Programs may rely on the positions of the latest release.
-        assert_eq!(crate::scenario::answer::METRICS.join(" "), POSITIONAL_ORDERS[1]);
     }
 
     #[test]
@@ -215,19 +175,16 @@ mod tests {
 
     #[test]
     fn a_new_file_is_read_back_and_is_rejected_by_earlier_releases() {
-        let done = decode(&positional(50)).unwrap().run;
+        let mut done = decode(&positional(50)).unwrap().run;
+        let Outcome::Done { metrics: values, .. } = &mut done.outcome else { panic!("a failed run") };
+        *values = values.clone().with(metrics::FINAL_P95_MS, Value::Missing(Missing::Censored));
         let failed = RunFile { outcome: Outcome::Failed { error: "no graph".to_owned() }, ..done.clone() };
         for run in [done, failed] {
-            let missing = BTreeMap::from([("final_p95_ms".to_owned(), Missing::Censored)]);
-            let bytes = encode(&StoredRun {
-                run: run.clone(),
-                asked: Some("a".to_owned()),
-                missing: missing.clone(),
-                verified_ms: Vec::new(),
-            })
-            .unwrap();
+            let bytes =
+                encode(&StoredRun { run: run.clone(), asked: Some("a".to_owned()), verified_ms: Vec::new() })
+                    .unwrap();
             let read = decode(&bytes).unwrap();
-            assert_eq!((read.run, read.asked.as_deref(), read.missing), (run, Some("a"), missing));
+            assert_eq!((read.run, read.asked.as_deref()), (run, Some("a")));
             assert!(unsealed(POSITIONAL_FORMAT, &bytes).is_none());
         }
     }

@@ -8,7 +8,8 @@
 
 use super::claims::Claims;
 use super::contents::{Contents, is_made};
-use super::metrics;
+use crate::observe::metrics::values_of;
+
 use super::outputs::back_up;
 use super::run::RunOptions;
 use super::run_file::StoredRun;
@@ -17,7 +18,6 @@ use super::workers::{self, lock};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::encode;
 use crate::observe::measure::{measured_node_blocks, summarise, to_verified_ns};
-use crate::observe::metrics::Missing;
 use crate::observe::record::RunRecord;
 use crate::observe::warnings::RunWarning;
 use crate::observe::{ReportMeta, WriteOptions, analyse, write_results};
@@ -190,10 +190,10 @@ impl Runner<'_> {
         let clock_s = self.call.options.clock_s;
         let started_s = clock_s();
         let contents = source.as_ref().map(|source| self.contents.get(source)).transpose()?.transpose();
-        let (outcome, missing, verified_ms) = contents
+        let (outcome, verified_ms) = contents
             .map_err(|error| format!("the run whose blocks it repeats: {error}"))
             .and_then(|pinned| self.measure(model, &Resources { pinned, ..self.resources.clone() }, key))
-            .unwrap_or_else(|error| (Outcome::Failed { error }, BTreeMap::new(), Vec::new()));
+            .unwrap_or_else(|error| (Outcome::Failed { error }, Vec::new()));
         let run = RunFile {
             key: key.to_owned(),
             engine: ENGINE.to_owned(),
@@ -202,10 +202,16 @@ impl Runner<'_> {
             outcome,
             wall_seconds: clock_s() - started_s,
         };
-        Ok(StoredRun { run, asked: asked.clone(), missing, verified_ms })
+        Ok(StoredRun { run, asked: asked.clone(), verified_ms })
     }
 
-    fn measure(&self, model: &Model, resources: &Resources, key: &str) -> Result<Measured, String> {
+    /// The outcome of a model, and its [`StoredRun::verified_ms`].
+    fn measure(
+        &self,
+        model: &Model,
+        resources: &Resources,
+        key: &str,
+    ) -> Result<(Outcome, Vec<f64>), String> {
         let record = simulate(model, resources, Some(&self.call.store.dir), |simulation| {
             if self.call.pair_steps.is_some() && resources.pinned.is_none() {
                 self.contents.offer(key, simulation.contents());
@@ -227,15 +233,12 @@ impl Runner<'_> {
                 write_results(&self.call.store.report_path(key), records, &analyse(records), &meta, &options);
         }
         let summary = summarise(&record);
-        let metrics = metrics::of(&summary);
+        let metrics = values_of(&summary);
         let warnings = summary.warnings.iter().map(RunWarning::tagged).collect();
         let outcome = Outcome::Done { digest: record.digest, metrics, warnings };
-        Ok((outcome, summary.metrics.missing_metrics, verified_ms.unwrap_or_default()))
+        Ok((outcome, verified_ms.unwrap_or_default()))
     }
 }
-
-/// The outcome of a model, why some of its metrics have no value, and [`StoredRun::verified_ms`].
-type Measured = (Outcome, BTreeMap<String, Missing>, Vec<f64>);
 
 /// Quantiles at 0, 1/`steps`, ... 1; none if no block was verified.
 fn verified_quantiles_ms(record: &RunRecord, steps: usize) -> Vec<f64> {

@@ -4,12 +4,12 @@ use super::alike::{Alike, Levels, Over, alike_seeds, combination, grouped};
 use super::effects::VALUES_SHOWN;
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
-use super::stats::mean;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::sorted::SortedMap;
+use crate::kernel::stats::mean;
 use crate::observe::answer::facts::list;
 use crate::observe::format::visible;
-use crate::observe::metrics as registry;
+use crate::observe::metrics::Metric;
 use crate::observe::outcome::Estimate;
 use crate::observe::precision::Observation;
 use crate::observe::sentence::{by, largest};
@@ -20,7 +20,7 @@ const NAMED: usize = 3;
 const ALIKE: f64 = 2.0;
 
 /// The means of the points that have the metric.
-fn means(merged: &Merged, metric: usize) -> Vec<f64> {
+fn means(merged: &Merged, metric: &Metric) -> Vec<f64> {
     merged
         .points
         .iter()
@@ -30,49 +30,49 @@ fn means(merged: &Merged, metric: usize) -> Vec<f64> {
 }
 
 /// Whether a metric differs between points, or has a value at only some of those that were run.
-pub(super) fn varies(merged: &Merged, metric: usize) -> bool {
+pub(super) fn varies(merged: &Merged, metric: &Metric) -> bool {
     let means = means(merged, metric);
     let run = merged.points.iter().filter(|point| !point.runs.is_empty()).count();
     means.iter().any(|mean| *mean != means[0]) || (1..run).contains(&means.len())
 }
 
 /// The metric that a sweep is about: its scenario's `answer` if that has a value, or else the first drawn one that varies or has one.
-pub fn main_metric(sweep: &Sweep, merged: &Merged) -> Option<usize> {
-    let with_value = || sweep.ranked().filter(|metric| !means(merged, *metric).is_empty());
-    let leads = |metric: &usize| sweep.answer() == Some(*metric) || varies(merged, *metric);
+pub fn main_metric<'a>(sweep: &'a Sweep, merged: &Merged) -> Option<&'a Metric> {
+    let with_value = || sweep.ranked().filter(|metric| !means(merged, metric).is_empty());
+    let leads = |metric: &&Metric| sweep.answer() == Some(*metric) || varies(merged, metric);
     with_value().find(leads).or_else(|| with_value().next()).or_else(|| sweep.ranked().next())
 }
 
 /// What a sweep says about a metric, in one sentence. The effect of an axis is the largest significant change from its lowest or first
 /// value, averaged over the other axes. A design that repeats no combination of them gives no effects. If the scenario's `answer`
 /// has no value anywhere, a sentence on that comes first.
-pub fn sentence(sweep: &Sweep, merged: &Merged, metric: usize) -> String {
+pub fn sentence(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
     let said = of_metric(sweep, merged, metric);
-    match sweep.answer().filter(|answer| *answer != metric && means(merged, *answer).is_empty()) {
+    match sweep.answer().filter(|answer| *answer != metric && means(merged, answer).is_empty()) {
         Some(answer) => format!("{} {said}", of_metric(sweep, merged, answer)),
         None => said,
     }
 }
 
-fn of_metric(sweep: &Sweep, merged: &Merged, metric: usize) -> String {
-    let (registered, means, points) = (registry::at(metric), means(merged, metric), sweep.points.len());
+fn of_metric(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
+    let (means, points) = (means(merged, metric), sweep.points.len());
     let (Some(low), Some(high)) =
         (means.iter().copied().reduce(f64::min), means.iter().copied().reduce(f64::max))
     else {
-        return format!("The {} has no value at any point.", registered.label);
+        return format!("The {} has no value at any point.", metric.label());
     };
     let among = match means.len() {
         known if known < points => format!("the {known} of {points} points at which it has a value"),
         _ => format!("all {points} points"),
     };
-    if registered.format(low) == registered.format(high) {
-        return format!("The {} is {} at {among}.", registered.label, registered.format(low));
+    if metric.format(low) == metric.format(high) {
+        return format!("The {} is {} at {among}.", metric.label(), metric.format(low));
     }
     let range = format!(
         "The {} ranges from {} to {} over {among}",
-        registered.label,
-        registered.format(low),
-        registered.format(high)
+        metric.label(),
+        metric.format(low),
+        metric.format(high)
     );
     let effects: Option<Vec<_>> =
         (0..sweep.axes.len()).map(|axis| effect(sweep, merged, metric, axis)).collect();
@@ -88,8 +88,8 @@ fn of_metric(sweep: &Sweep, merged: &Merged, metric: usize) -> String {
 }
 
 /// The size of an axis's effect, and a clause that states it; `None` if the other axes would be mistaken for it.
-fn effect(sweep: &Sweep, merged: &Merged, metric: usize, axis: usize) -> Option<(f64, String)> {
-    let (registered, name) = (registry::at(metric), visible(&sweep.axes[axis].name));
+fn effect(sweep: &Sweep, merged: &Merged, metric: &Metric, axis: usize) -> Option<(f64, String)> {
+    let name = visible(&sweep.axes[axis].name);
     let levels = Levels::new(sweep, axis, VALUES_SHOWN);
     // The first group has the points that leave the axis alone. It is the base where one axis changes at a time.
     let unchanged = (sweep.design == Design::OneAtATime).then_some(0);
@@ -131,10 +131,8 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: usize, axis: usize) -> Option<
     Some(match largest(estimates, |(_, _, estimate)| estimate) {
         Some((to, group, estimate)) => {
             let (from, to, spread) = (level(from), level(to), varying(group).map(words).unwrap_or_default());
-            let clause = format!(
-                "{name} from {from} to {to} changes it by {}{spread}{within}",
-                by(&estimate, registered)
-            );
+            let clause =
+                format!("{name} from {from} to {to} changes it by {}{spread}{within}", by(&estimate, metric));
             (estimate.difference.map_or(0.0, f64::abs), clause)
         }
         None if others.is_empty() => (-1.0, format!("{name} has no comparable points")),
@@ -151,16 +149,16 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: usize, axis: usize) -> Option<
 }
 
 /// The change between two series of seeds.
-fn paired(metric: usize, before: &[Observation], after: &[Observation]) -> Estimate {
+fn paired(metric: &Metric, before: &[Observation], after: &[Observation]) -> Estimate {
     let pairs = before.len().min(after.len());
-    Estimate::of_observations(registry::at(metric), Some(&after[..pairs]), Some(&before[..pairs]))
+    Estimate::of_observations(metric, Some(&after[..pairs]), Some(&before[..pairs]))
 }
 
 /// The largest difference and the range in words of the changes between two values of an axis, over the combinations of the other
 /// axes. `None` if an average describes them: they have one sign and are within a factor of [`ALIKE`], or none is significant.
 fn spread(
     sweep: &Sweep,
-    metric: usize,
+    metric: &Metric,
     axis: usize,
     [from, to]: [&[&PointRuns]; 2],
 ) -> Option<(f64, String)> {
@@ -171,7 +169,7 @@ fn spread(
         let start = *starts.get(&combination(sweep, end.point, &others))?;
         let seeds = alike_seeds(sweep, &[vec![start], vec![*end]], &[axis], metric).intervals;
         let estimate = paired(metric, seeds[0].as_deref()?, seeds[1].as_deref()?);
-        Some((estimate.change(registry::at(metric))?, estimate))
+        Some((estimate.change(metric)?, estimate))
     };
     let changes: Vec<_> = to.iter().filter_map(change).collect();
     let (_, most) = largest(changes.iter(), |(_, estimate)| estimate)?;
@@ -180,7 +178,7 @@ fn spread(
     let is_alike = (1.0 / ALIKE..=ALIKE).contains(&(low.0.size / high.0.size));
     let [low, high] = [low, high].map(|(change, estimate)| match change.size {
         0.0 => "no change".to_owned(),
-        _ => estimate.without_interval().change_text(registry::at(metric)),
+        _ => estimate.without_interval().change_text(metric),
     });
     (!is_alike).then(|| (most.difference.map_or(0.0, f64::abs), format!("{low} to {high}")))
 }

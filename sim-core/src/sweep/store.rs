@@ -22,6 +22,7 @@ use crate::execution::builder::ExecutionCache;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::encode;
 use crate::kernel::{Durability, write_atomically};
+use crate::observe::metrics::Values;
 use alloy_primitives::keccak256;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -133,8 +134,8 @@ pub enum Outcome {
     Done {
         /// Digest of the run.
         digest: String,
-        /// Values by position: those of [`super::metrics::all`], then those that the scenario defines.
-        metrics: Vec<Option<f64>>,
+        /// The values of its metrics.
+        metrics: Values,
         /// Warnings to check before trusting them, each followed by its kind; see [`RunFile::warnings`].
         warnings: Vec<String>,
     },
@@ -446,7 +447,7 @@ impl Store {
         self.keep_stored(&run_file::StoredRun {
             run: run.clone(),
             asked: asked.map(str::to_owned),
-            missing: BTreeMap::new(),
+
             verified_ms: Vec::new(),
         })
     }

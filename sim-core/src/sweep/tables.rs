@@ -5,12 +5,12 @@ use super::effects;
 use super::engines::keep_list;
 use super::load::{Design, Sweep};
 use super::merge::Merged;
-use super::metrics;
 use super::outputs;
-use super::stats::{Intervals, deviation, quantile_of};
 use super::store::{Outcome, RunFile, StoreError, io_error, write_whole};
 use super::warnings;
-use crate::observe::metrics as registry;
+use crate::kernel::stats::{deviation, quantile_of};
+use crate::observe::inference::Intervals;
+use crate::observe::metrics::Metric;
 use crate::observe::precision::Bounds;
 use crate::observe::tables::{Column, Get, column, describe, writer};
 use std::io;
@@ -25,6 +25,8 @@ pub struct RunRow {
     replication: usize,
     axes: Vec<AxisCell>,
     run: RunFile,
+    /// The values of the sweep's metrics, in its order.
+    numbers: Vec<Option<f64>>,
 }
 
 impl PointRow {
@@ -39,7 +41,7 @@ type AxisCell = (Option<String>, Option<f64>);
 pub struct PointRow {
     point: usize,
     axes: Vec<AxisCell>,
-    metric: usize,
+    metric: Metric,
     runs: usize,
     values: Vec<f64>,
     /// Successful runs that do not have the metric.
@@ -134,17 +136,12 @@ fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
             Outcome::Failed { .. } => None,
         }),
     ));
-    let number = |r: &RunRow, n: usize| match &r.run.outcome {
-        Outcome::Done { metrics, .. } => metrics.get(n).copied().flatten(),
-        Outcome::Failed { .. } => None,
-    };
-    for &n in sweep.metrics() {
-        let metric = metrics::metric(n);
+    for (n, metric) in sweep.metrics().iter().enumerate() {
         columns.push(Column {
-            name: metric.name.clone(),
-            unit: metric.unit,
-            meaning: &metric.meaning,
-            get: Get::NthF64(number, n),
+            name: metric.to_string(),
+            unit: metric.unit.symbol(),
+            meaning: metric.meaning().into(),
+            get: Get::NthF64(|row: &RunRow, n| row.numbers.get(n).copied().flatten(), n),
         });
     }
     columns
@@ -159,10 +156,8 @@ fn point_columns(sweep: &Sweep) -> Vec<Column<PointRow>> {
     )];
     columns.extend(axis_columns(sweep, |r: &PointRow, n| r.axes[n].0.clone(), |r: &PointRow, n| r.axes[n].1));
     let text = |name, meaning, get| column(name, "-", meaning, Get::OptText(get));
-    columns.push(text("metric", "name of the metric", |r: &PointRow| {
-        Some(metrics::metric(r.metric).name.clone())
-    }));
-    columns.push(text("unit", "its unit", |r: &PointRow| Some(metrics::metric(r.metric).unit.to_owned())));
+    columns.push(text("metric", "name of the metric", |r: &PointRow| Some(r.metric.to_string())));
+    columns.push(text("unit", "its unit", |r: &PointRow| Some(r.metric.unit.symbol().to_owned())));
     columns.push(column("replications", "-", "runs that count", Get::U64(|r: &PointRow| r.runs as u64)));
     columns.push(column(
         "n",
@@ -206,6 +201,12 @@ fn run_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = Ru
             replication,
             axes: cells(sweep, point.point),
             run: run.clone(),
+            numbers: match &run.outcome {
+                Outcome::Done { metrics, .. } => {
+                    sweep.metrics().iter().map(|metric| metrics.number(metric)).collect()
+                }
+                Outcome::Failed { .. } => Vec::new(),
+            },
         })
     })
 }
@@ -213,13 +214,13 @@ fn run_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = Ru
 fn point_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = PointRow> + 'a {
     let mut intervals = Intervals::new(CONFIDENCE);
     let pairs =
-        merged.points.iter().flat_map(|point| sweep.metrics().iter().map(move |&metric| (point, metric)));
+        merged.points.iter().flat_map(|point| sweep.metrics().iter().map(move |metric| (point, metric)));
     pairs.map(move |(point, metric)| {
         let interval = point.bounds(metric, &mut intervals);
         PointRow {
             point: point.point,
             axes: cells(sweep, point.point),
-            metric,
+            metric: metric.clone(),
             runs: point.runs.len(),
             values: point.values(metric),
             without: point.without(metric),
@@ -251,7 +252,7 @@ fn small_columns(
     let count = |(n, &(name, meaning)): (usize, &(&str, &'static str))| Column {
         name: name.to_owned(),
         unit: "-",
-        meaning,
+        meaning: meaning.into(),
         get: Get::Nth(|r: &Row, n| r.counts.get(n).copied(), n),
     };
     let columns = texts.iter().enumerate().map(text).chain(counts.iter().enumerate().map(count));
@@ -261,12 +262,12 @@ fn small_columns(
 fn effect_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
     let mut intervals = Intervals::new(CONFIDENCE);
     let mut rows = Vec::new();
-    for &metric in sweep.metrics() {
+    for metric in sweep.metrics() {
         for effect in effects::bounded_effects(sweep, merged, metric, &mut intervals) {
             let name = sweep.axes[effect.axis].name.clone();
             let i = effect.interval;
             rows.push(Row {
-                texts: vec![metrics::metric(metric).name.clone(), name, effect.level],
+                texts: vec![metric.to_string(), name, effect.level],
                 counts: vec![effect.points as u64, i.n as u64],
                 numbers: vec![Some(i.mean), i.low(), i.high()],
             });
@@ -280,17 +281,14 @@ fn difference_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
     let mut rows = Vec::new();
     let Some((first, others)) = merged.points.split_first() else { return rows };
     for point in others {
-        for &metric in sweep.metrics() {
+        for metric in sweep.metrics() {
             let Some(d) = effects::difference(sweep, first, point, metric, &mut intervals) else { continue };
             let i = match first.has_sample_sizes() {
-                true => Bounds::of_difference(registry::at(metric), &d.interval),
+                true => Bounds::of_difference(metric, &d.interval),
                 false => d.interval.into(),
             };
             rows.push(Row {
-                texts: vec![
-                    metrics::metric(metric).name.clone(),
-                    sweep.points[point.point].describe(&sweep.axes),
-                ],
+                texts: vec![metric.to_string(), sweep.points[point.point].describe(&sweep.axes)],
                 counts: vec![point.point as u64, i.n as u64],
                 numbers: vec![Some(i.mean), i.low(), i.high(), d.effect],
             });
@@ -301,11 +299,11 @@ fn difference_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
 
 fn index_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
     let mut rows = Vec::new();
-    for &metric in sweep.metrics() {
+    for metric in sweep.metrics() {
         for i in effects::sobol_indices(sweep, merged, metric) {
             let (f, t) = (i.first_interval, i.total_interval);
             rows.push(Row {
-                texts: vec![metrics::metric(metric).name.clone(), sweep.axes[i.axis].name.clone()],
+                texts: vec![metric.to_string(), sweep.axes[i.axis].name.clone()],
                 counts: Vec::new(),
                 numbers: [i.first, f.0, f.1, i.total, t.0, t.1].map(Some).to_vec(),
             });

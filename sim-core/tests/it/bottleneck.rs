@@ -2,7 +2,7 @@
 
 use crate::common::draw;
 use sim_core::observe::bottleneck::{Bottleneck, probe, probe_screened};
-use sim_core::observe::metrics::{self, Missing, REGISTRY, Value};
+use sim_core::observe::metrics::{self, Missing, Value};
 use sim_core::observe::outcome::Estimate;
 use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
@@ -134,7 +134,7 @@ fn probes_and_replications_change_no_record_and_reuse_arms() {
             .remove(0)
     };
     let repeated: Vec<_> = table.seeds.iter().map(alone).collect();
-    let expected = Estimate::of(metrics::find(metrics::HEADLINE).unwrap(), &repeated, None);
+    let expected = Estimate::of(metrics::HEADLINE, &repeated, None);
     assert!(expected.half_width.is_some_and(|half| half > 0.0));
     assert_eq!(table.arms[0].estimates[0], expected);
 }
@@ -168,9 +168,9 @@ fn bottleneck_if(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
             [network.bandwidth_scale_ppm, network.latency_scale_ppm, model.chains[0].execution.speed_ppm];
         let [bandwidth, latency, speed] = ppm.map(|ppm| ppm as f64 / 1e6);
         let value = time_ms([1.0 / bandwidth, latency, 1.0 / speed]);
-        vec![vec![value.map_or(Value::Missing(Missing::Censored), Value::Number); REGISTRY.len()]]
+        vec![metrics::Values::from_fn(|_| value.map_or(Value::Missing(Missing::Censored), Value::Number))]
     };
-    let metric = metrics::find(metrics::HEADLINE).unwrap();
+    let metric = metrics::HEADLINE;
     let run = |models: &[Model]| Ok::<_, Infallible>(models.iter().map(runs).collect());
     Bottleneck::measured(metric, &runs(&base), &probe(&base, metric, &runs(&base), run).unwrap())
 }
@@ -209,11 +209,7 @@ fn an_overload_that_a_factor_of_two_does_not_relieve_is_found() {
 fn screened(bandwidth: [f64; 3], latency: [f64; 3]) -> (Bottleneck, usize) {
     let (base, metric) = (with(&[]).base, metrics::find("verified_p95_ms").expect("a metric"));
     let runs = |times: [f64; 3]| {
-        let run = |ms: f64| {
-            let mut values = vec![Value::Missing(Missing::NotApplicable); REGISTRY.len()];
-            values[metric.position()] = ms.into();
-            values
-        };
+        let run = |ms: f64| metrics::Values::default().with(metric, ms.into());
         times.map(run).to_vec()
     };
     let runs_of = |model: &Model| match model.name.as_str() {

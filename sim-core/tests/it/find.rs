@@ -10,7 +10,7 @@ use sim_core::sweep::find::figures::binding;
 use sim_core::sweep::find::{
     Answer, Asked, Extras, FindError, Open, Progress, Question, Tried, answer, kept, page,
 };
-use sim_core::sweep::metrics;
+
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -383,7 +383,7 @@ fn too_few_blocks_for_a_share_are_reported_before_any_run() {
 fn metric_of(question: &Question, model: Model) -> Option<f64> {
     let mut simulation = Simulation::of(model).expect("sound");
     simulation.run().expect("it runs");
-    metrics::of(&summarise(&simulation.finish()))[question.until[0].metric]
+    question.until[0].metric.read(&summarise(&simulation.finish())).number()
 }
 
 /// Its mean over whole runs of all seeds.

@@ -93,7 +93,7 @@ fn probes_and_levers_move_the_limits() {
 #[test]
 fn probes_of_a_delay_keep_the_limits() {
     let base = plan(&["chain.frontier.rule=Gas"]);
-    let runs = [metrics::REGISTRY.iter().map(|_| Value::Number(1.0)).collect()];
+    let runs = [metrics::Values::from_fn(|_| Value::Number(1.0))];
     for (metric, most) in [("verified_p95_ms", 90), ("gas_per_second", 180)] {
         let first =
             probe(&base, metrics::find(metric).expect("a metric"), &runs, |models| Err(models.to_vec()));

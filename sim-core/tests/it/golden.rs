@@ -201,7 +201,7 @@ fn run_and_compare(run: &str, scenario: &Scenario, is_whole: bool) -> (Vec<RunRe
     let monitor = Monitor::new(1 + scenario.arms.len());
     let records = run_models(&scenario.models(), THREADS, &monitor).expect("it runs");
     let arms: Vec<_> = records.iter().map(summarise).collect();
-    let metric = metric_of(scenario.answer, &scenario.base);
+    let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
     let moves = key_metrics::differences(run, metric, &arms, is_whole);
     let values: Vec<_> = arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
     let figures = figures::about(&records, &Outcome::about(metric, &[scenario.base.seed], &values));

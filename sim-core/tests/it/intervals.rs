@@ -3,8 +3,9 @@
 use crate::common::uniform::parse;
 use crate::common::{draw, sample};
 use sim_core::kernel::math;
+use sim_core::kernel::stats::mean;
 use sim_core::observe::bottleneck::{Bottleneck, UNRESOLVED};
-use sim_core::observe::inference::{Intervals, mean};
+use sim_core::observe::inference::Intervals;
 use sim_core::observe::metrics::{self, Metric, Value};
 use sim_core::observe::outcome::{Estimate, Values};
 use sim_core::observe::precision::{Bounds, Observation};
@@ -40,11 +41,12 @@ fn coverage(name: &str, truth: f64, value: impl Fn(&mut dyn FnMut() -> f64) -> f
     let mut counter = 0..;
     let mut uniform =
         || ((random(counter.next().expect("endless")) >> 11) as f64 + 0.5) / (1_u64 << 53) as f64;
-    let position = sweep::metrics::position(name).expect("a metric");
+
     let covers = |_: &u32| {
         let seeds = [(); 3].map(|()| {
             let value = value(&mut uniform);
-            Observation::of(metric, |at| Some(if at == position { value } else { 10.0 })).expect("a value")
+            Observation::of(metric, &Values::from_fn(|_| 10.0.into()).with(metric, value.into()))
+                .expect("a value")
         });
         let [low, high] =
             Bounds::of(metric, &seeds, &mut intervals).and_then(|bounds| bounds.ends).expect("an interval");
@@ -95,7 +97,7 @@ fn coverage_of_change(truth: f64, arm: impl Fn(f64, f64) -> f64) -> f64 {
             ((random(counter.next().expect("endless")) >> 11) as f64 + 0.5) / (1_u64 << 53) as f64,
         )
     };
-    let run = |value: f64| vec![Value::Number(value); metrics::REGISTRY.len()];
+    let run = |value: f64| Values::from_fn(|_| Value::Number(value));
     let covers = |_: &u32| {
         let base = [(); 3].map(|()| 56.0 + 13.0 * normal());
         let other = base.map(|base| run(arm(base, normal())));
@@ -132,10 +134,7 @@ fn a_constant_delay_is_an_uncertain_share_of_an_uncertain_base() {
 #[test]
 fn a_change_in_a_share_of_votes_is_covered() {
     let (metric, random, mut counter) = (metric("missed_votes_share"), draw(3), 0..);
-    let run = |value: f64| -> Values {
-        let cell = |column: &Metric| Value::Number(if column.name == metric.name { value } else { 10.0 });
-        metrics::REGISTRY.iter().map(cell).collect()
-    };
+    let run = |value: f64| Values::from_fn(|_| 10.0.into()).with(metric, value.into());
     let covers = |_: &u32| {
         let mut empty_share =
             || counter.by_ref().take(10).filter(|nth| random(*nth).is_multiple_of(20)).count() as f64 / 10.0;
@@ -168,9 +167,9 @@ fn shares_and_counts_of_what_one_leader_causes_are_covered() {
         let (scenario, runs) =
             (parse(text, &set).expect("a scenario"), run(text, &set, Probing::Never).arms.remove(0).1);
         for name in ["late_share", "some_share", "late_cost", "late_blocks", "slow_share"] {
-            let metric = metrics::of_model(&scenario.base)
+            let metric = &metrics::of_model(&scenario.base)
                 .into_iter()
-                .find(|metric| metric.name == name)
+                .find(|metric| metric.name() == name)
                 .expect("a metric");
             let values: Vec<f64> = Observation::of_runs(metric, &runs)
                 .expect("values")

@@ -208,7 +208,7 @@ fn a_run_with_outages_has_percentiles_over_its_online_nodes() {
     let (healthy, outage) = (run(VIEWS, &[]), run(VIEWS, &[&kill("0 s", r#"Stake(share: "10 %")"#)]));
     let is_shown = |record: &RunRecord| {
         let among_key_figures =
-            metrics::key_figures(&[summarise(record)]).any(|metric| metric.name.starts_with("online_"));
+            metrics::key_figures(&[summarise(record)]).any(|metric| metric.name().starts_with("online_"));
         [among_key_figures, answer(record).contains("online node")]
     };
     assert_eq!((is_shown(&healthy), is_shown(&outage)), ([false; 2], [true; 2]));

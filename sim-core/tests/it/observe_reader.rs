@@ -214,7 +214,12 @@ fn with_block_column(name: &str, value: Option<u64>) -> Result<RunRecord, String
     columns.retain(|column| column.name != name);
     // The value 0 stands for null.
     let get = |value: u64| Get::Nth(|_, value| Some(value as u64).filter(|value| *value > 0), value as usize);
-    columns.extend(value.map(|value| Column { name: name.into(), unit: "-", meaning: "", get: get(value) }));
+    columns.extend(value.map(|value| Column {
+        name: name.into(),
+        unit: "-",
+        meaning: "".into(),
+        get: get(value),
+    }));
     let mut file = fs::File::create(folder.join("blocks.parquet")).unwrap();
     writer::write(&mut file, &columns, || blocks::block_rows(&records)).unwrap();
     read_results(&folder).map(|mut read| read.records.remove(0)).map_err(|error| error.to_string())

@@ -317,7 +317,7 @@ fn sweeps_and_sensitivity_are_about_the_rollups() {
         sim_core::sweep::Sweep::load(&file, &sim_core::sweep::SweepChanges::default())
             .map_err(|error| error.to_string())
     };
-    assert_eq!(Some(sweep("").expect("a sweep").drawn[0]), sim_core::sweep::metrics::position("soft_p95_ms"));
+    assert_eq!(&sweep("").expect("a sweep").drawn[0], metrics::SOFT_P95_MS);
     assert!(sweep(r#"metrics: ["spam_share"]"#).is_err_and(|problem| problem.contains("has no searchers")));
 }
 

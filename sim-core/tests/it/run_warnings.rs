@@ -140,7 +140,8 @@ fn a_comparison_has_the_warnings_of_both_sides() {
     assert!(comparison.pinned && comparison.warnings(&store, [&a, &b])[0].message.starts_with("On `"));
 
     let mut lacking = comparison.clone();
-    lacking.pairs[1].runs[1].metrics[sweep::metrics::position("final_p95_ms").expect("a metric")] = None;
+    let values = &mut lacking.pairs[1].runs[1].metrics;
+    *values = values.clone().with(sim_core::metrics::FINAL_P95_MS, None.into());
     let warnings = lacking.warnings(&store, [&a, &b]);
     let missing = warnings.iter().find(|warning| warning.kind == RunWarningKind::MissingValues);
     assert!(

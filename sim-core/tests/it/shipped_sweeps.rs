@@ -1,10 +1,9 @@
 //! The shapes that the shipped sweeps show, asserted on small versions of the same files: 80 nodes, four blocks, two
 //! replications. The results of the whole grids are in `docs/studies/quickstart.md`.
 
+use sim_core::metrics;
 use sim_core::sweep::grid::Grid;
-use sim_core::sweep::{
-    Merged, RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, merge, metrics, run,
-};
+use sim_core::sweep::{Merged, RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, merge, run};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
@@ -44,7 +43,7 @@ impl Swept {
 
     /// Means of a metric, by row and column of the sweep's grid.
     fn grid(&self, metric: &str) -> Vec<Vec<f64>> {
-        let metric = metrics::position(metric).expect("a metric");
+        let metric = metrics::find(metric).expect("a metric");
         let fields = Grid::new(&self.sweep, &self.merged, metric).fields;
         let mean = |field: sim_core::sweep::grid::Field| field.mean().expect("every point has it");
         fields.into_iter().map(|row| row.into_iter().map(mean).collect()).collect()

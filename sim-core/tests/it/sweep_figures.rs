@@ -1,12 +1,13 @@
 //! What a sweep's figures compare: like with like, whatever was left out. Runs are made up, so that what is true is
 //! known.
 
+use sim_core::metrics;
+use sim_core::observe::inference::Intervals;
 use sim_core::sweep::figures::{self, Figure};
 use sim_core::sweep::grid::Grid;
 use sim_core::sweep::merge::PointRuns;
-use sim_core::sweep::stats::Intervals;
 use sim_core::sweep::store::{ENGINE, Outcome, RunFile};
-use sim_core::sweep::{Merged, Store, Sweep, SweepChanges, effects, metrics, report};
+use sim_core::sweep::{Merged, Store, Sweep, SweepChanges, effects, report};
 use std::fs;
 
 const SCENARIO: &str = "(version: 1, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 30), \
@@ -32,14 +33,13 @@ fn cube(rest: &str) -> Sweep {
 
 /// Runs with the values that `value` gives for (labels of the point, replication); `None` for one that failed.
 fn made_up(sweep: &Sweep, value: impl Fn(&[&str], u32) -> Option<Option<f64>>) -> Merged {
-    let metric = metrics::position(METRIC).expect("a metric");
+    let metric = metrics::find(METRIC).expect("a metric");
     let mut merged = Merged::default();
     for (point, at) in sweep.points.iter().enumerate() {
         let labels: Vec<&str> =
             at.values.iter().map(|v| v.as_ref().map_or("-", |v| v.label.as_str())).collect();
         let run = |number: Option<f64>| {
-            let mut numbers = vec![None; metrics::count()];
-            numbers[metric] = number;
+            let numbers = metrics::Values::default().with(metric, number.into());
             let done = Outcome::Done { digest: String::new(), metrics: numbers, warnings: Vec::new() };
             let failed = || Outcome::Failed { error: "made to fail".to_owned() };
             RunFile {
@@ -58,7 +58,7 @@ fn made_up(sweep: &Sweep, value: impl Fn(&[&str], u32) -> Option<Option<f64>>) -
 }
 
 fn means(sweep: &Sweep, merged: &Merged) -> Vec<Option<f64>> {
-    let grid = Grid::new(sweep, merged, metrics::position(METRIC).expect("a metric"));
+    let grid = Grid::new(sweep, merged, metrics::find(METRIC).expect("a metric"));
     grid.fields.iter().flatten().map(|field| field.mean()).collect()
 }
 
@@ -144,7 +144,7 @@ fn main_effects_of_a_drawn_design_stand_in_the_order_of_their_values() {
          (path: \"network.bandwidth\", from: \"1x\", to: \"4x\")]",
     );
     let merged = made_up(&sweep, |_, r| (r < 1).then_some(Some(1.0)));
-    let metric = metrics::position(METRIC).expect("a metric");
+    let metric = metrics::find(METRIC).expect("a metric");
     let main_effects = effects::main_effects(&sweep, &merged, metric, &mut Intervals::new(0.95));
     let of_axis = |axis: usize| -> Vec<f64> {
         let levels = main_effects.iter().filter(|e| e.axis == axis);
@@ -163,7 +163,7 @@ fn many_drawn_values_are_put_into_ranges_and_mapped() {
          (path: \"network.bandwidth\", from: \"1x\", to: \"4x\")]",
     );
     let merged = made_up(&sweep, |_, r| (r < 1).then_some(Some(7.0)));
-    let grid = Grid::new(&sweep, &merged, metrics::position(METRIC).expect("a metric"));
+    let grid = Grid::new(&sweep, &merged, metrics::find(METRIC).expect("a metric"));
     assert_eq!((grid.rows.len(), grid.columns.len()), (4, 4));
     assert_eq!(grid.fields.iter().flatten().map(|f| f.points.len()).sum::<usize>(), 60);
     assert!(grid.rows.iter().all(|row| row.contains(" to ")), "{:?}", grid.rows);
@@ -227,7 +227,7 @@ fn text_from_the_sweep_file_and_from_failed_runs_stays_text_in_the_page() {
 
 #[test]
 fn the_sentence_names_the_strongest_effects_first_and_says_which_are_not_significant() {
-    let (sweep, metric) = (cube(""), metrics::position(METRIC).expect("a metric"));
+    let (sweep, metric) = (cube(""), metrics::find(METRIC).expect("a metric"));
     // Twice the latency adds 50 %, twice the bandwidth saves 10 %, and more nodes gain and lose in turn.
     let merged = made_up(&sweep, |at, r| {
         let noise =
@@ -274,17 +274,18 @@ fn a_sweep_is_about_its_scenarios_answer_unless_it_names_its_metrics() {
             let Outcome::Done { metrics: values, .. } = &mut point.runs[0].outcome else {
                 panic!("no run fails")
             };
-            values.fill(Some(nodes));
-            values[metrics::position(lacking).expect("a metric")] = None;
+            *values =
+                metrics::Values::from_fn(|metric| Some(nodes).filter(|_| metric.name() != lacking).into());
         }
-        sim_core::sweep::main_metric(sweep, &merged).map(|metric| metrics::metric(metric).name.as_str())
+        sim_core::sweep::main_metric(sweep, &merged)
+            .and_then(|metric| Some(metrics::find(metric.name())?.name()))
     };
     let answer = r#"answer: "arrived_p99_ms","#;
     let (usual, asked) = (read("", ""), read(answer, ""));
     assert_eq!(about(&asked, "events"), Some("arrived_p99_ms"));
     assert_eq!(about(&asked, "arrived_p99_ms"), about(&usual, "events"));
     let only = made_up(&asked, |_, r| (r < 1).then_some(Some(1.0)));
-    let said = sim_core::sweep::sentence(&asked, &only, metrics::position(METRIC).expect("a metric"));
+    let said = sim_core::sweep::sentence(&asked, &only, metrics::find(METRIC).expect("a metric"));
     assert!(said.starts_with("The p99 ") && said.contains("no value at any point. The p95 "), "{said}");
     assert_eq!(asked.drawn[..usual.drawn.len()], usual.drawn, "released columns keep their places");
     assert_eq!(about(&read(answer, &format!(r#"metrics: ["{METRIC}"],"#)), "events"), Some(METRIC));
@@ -293,20 +294,20 @@ fn a_sweep_is_about_its_scenarios_answer_unless_it_names_its_metrics() {
 #[test]
 fn a_metric_that_only_some_points_have_is_not_taken_for_constant() {
     let mut sweep = cube("");
-    let [constant, partial] =
-        ["arrived_p50_ms", METRIC].map(|name| metrics::position(name).expect("a metric"));
-    sweep.drawn = vec![constant, partial];
+    let [constant, partial] = ["arrived_p50_ms", METRIC].map(|name| metrics::find(name).expect("a metric"));
+    sweep.drawn = vec![constant.clone(), partial.clone()];
     let mut merged = made_up(&sweep, |at, r| (r < 1).then_some(Some(if at[0] == "20" { 5.0 } else { 0.0 })));
     for run in merged.points.iter_mut().flat_map(|point| &mut point.runs) {
         let Outcome::Done { metrics, .. } = &mut run.outcome else { panic!("no run fails") };
-        (metrics[constant], metrics[partial]) = (Some(1.0), metrics[partial].filter(|value| *value > 0.0));
+        let positive = metrics.number(partial).filter(|value| *value > 0.0);
+        *metrics = metrics.clone().with(constant, 1.0.into()).with(partial, positive.into());
     }
     assert_eq!(sim_core::sweep::main_metric(&sweep, &merged), Some(partial));
 }
 
 #[test]
 fn an_average_hides_neither_opposite_effects_nor_a_value_at_which_the_metric_is_lost() {
-    let (sweep, metric) = (cube(""), metrics::position(METRIC).expect("a metric"));
+    let (sweep, metric) = (cube(""), metrics::find(METRIC).expect("a metric"));
     let said = |value: &dyn Fn(&[&str]) -> Option<f64>| {
         sim_core::sweep::sentence(&sweep, &made_up(&sweep, |at, r| (r < 2).then(|| value(at))), metric)
     };

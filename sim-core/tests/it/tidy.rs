@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Modules of `sim-core`, lowest first. A module may import itself and those before it.
-const ORDER: [&str; 17] = [
+const ORDER: [&str; 18] = [
     "kernel",
     "keys",
     "net",
@@ -23,6 +23,7 @@ const ORDER: [&str; 17] = [
     "simulation",
     "observe",
     "migrate",
+    "load",
     "sweep",
     "compare",
     "extension",

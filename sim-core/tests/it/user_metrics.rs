@@ -195,12 +195,12 @@ fn two_scenarios_may_define_one_name_differently_and_a_share_has_its_own_sample_
         let keys = format!(r#"table: "blocks", statistic: Share, value: "slot > 100", filter: "{filter}""#);
         record("workload: Empty", &[("late", &keys)], 1)
     });
-    let entries = runs.each_ref().map(|run| *metrics::of_model(&run.model).last().unwrap());
+    let entries = runs.each_ref().map(|run| metrics::of_model(&run.model).pop().unwrap());
     let summaries = runs.each_ref().map(summarise);
     assert_eq!(entries[0].read(&summaries[1]).missing(), Some(Missing::NotApplicable));
     // Two seeds without an event: the upper end is 1 - 0.025^(1/n) for n = 10 and n = 20 blocks.
     for (at, expected) in [0.3085, 0.1684].into_iter().enumerate() {
-        let estimate = Estimate::of(entries[at], &vec![values_of(&summaries[at]); 2], None);
+        let estimate = Estimate::of(&entries[at], &vec![values_of(&summaries[at]); 2], None);
         assert!((estimate.high.unwrap() - expected).abs() < 1e-4, "{estimate:?}");
     }
 }

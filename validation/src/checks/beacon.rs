@@ -6,6 +6,7 @@
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
 use anyhow::{Context, Result};
+use sim_core::kernel::stats;
 use sim_core::net::message::MessageKind;
 use sim_core::observe::record::{BlockRecord, NodeRecord, RunRecord};
 use sim_core::observe::{measure, metrics};
@@ -105,13 +106,11 @@ pub(super) fn metric(record: &RunRecord, name: &str) -> Result<f64> {
 }
 
 pub(super) fn mean(values: impl IntoIterator<Item = f64>) -> f64 {
-    let (sum, count) = values.into_iter().fold((0.0, 0.0), |(sum, count), value| (sum + value, count + 1.0));
-    sum / count
+    stats::mean(&Vec::from_iter(values)).unwrap_or(f64::NAN)
 }
 
-pub(super) fn median(mut values: Vec<f64>) -> f64 {
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or(f64::NAN)
+pub(super) fn median(values: Vec<f64>) -> f64 {
+    stats::upper_median(values).unwrap_or(f64::NAN)
 }
 
 /// The mean over the slots without a block of a percentile of the attestations' delay after the deadline, ms.

@@ -3,6 +3,7 @@
 //! Links, regions, connections and hash power are those of the simulator's authors. How a node serves its neighbours is
 //! Lightcone's own: each neighbour that asks gets the block over the one uplink, in turn.
 
+use super::beacon::median;
 use super::reality::within;
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{Study, arrivals, machine, run};
@@ -240,11 +241,6 @@ fn typical_mean(record: &RunRecord) -> f64 {
         }
     }
     median(sums.into_iter().filter(|sum| sum.1 > 0.0).map(|(time, count)| time / count).collect())
-}
-
-fn median(mut times: Vec<f64>) -> f64 {
-    times.sort_by(f64::total_cmp);
-    times[times.len() / 2]
 }
 
 /// Runs `Nakamoto` on the authors' network, with blocks of incompressible data that take no time to verify.

@@ -1,5 +1,6 @@
 //! The clients' cost models against published times of `engine_newPayload`.
 
+use super::beacon::mean;
 use super::mix::{Mix, chain};
 use super::reality::within;
 use crate::check::{Check, Effort, Expected, Finding, Row};
@@ -94,10 +95,6 @@ fn times_ms(client: &str, algorithm: &str, blocks: &[BlockTrace]) -> Result<Vec<
     Ok(times)
 }
 
-fn mean(times: &[f64]) -> f64 {
-    times.iter().sum::<f64>() / times.len() as f64
-}
-
 fn percentile(sorted: &[f64], percent: usize) -> f64 {
     sorted[(sorted.len() * percent).div_ceil(100) - 1]
 }
@@ -120,7 +117,7 @@ fn new_payload(_: Effort) -> Result<Finding> {
         ("ethrex: gain from access lists", "ethrex", &usual[..], 1.8),
     ] {
         let [without, with] = [times_ms(client, "Serial", blocks)?, times_ms(client, "AccessList", blocks)?];
-        row(case, mean(&without) / mean(&with), within(gain, 0.25), "x");
+        row(case, mean(without) / mean(with), within(gain, 0.25), "x");
     }
     let of_all = |blocks: &[BlockTrace]| -> Result<Vec<f64>> {
         let mut times = MEDIANS_MS
@@ -136,7 +133,7 @@ fn new_payload(_: Effort) -> Result<Finding> {
         ("all: mean at 30 Mgas", &usual, 123.0),
         ("all: mean at 57 Mgas", &full, 188.0),
     ] {
-        row(case, mean(&of_all(blocks)?), within(measured_ms, 0.25), "ms");
+        row(case, mean(of_all(blocks)?), within(measured_ms, 0.25), "ms");
     }
     row("all: p95 at 57 Mgas", percentile(&of_all(&full)?, 95), within(483.0, 0.4), "ms");
     let spread: Vec<BlockTrace> =

@@ -2,6 +2,7 @@
 //!
 //! The work of builders and relays before publication is not simulated, so only differences are compared.
 
+use super::beacon::median;
 use super::reality::{PEERS, Wires, mainnet_gossip, published_by_relays, within};
 use crate::check::{Check, Effort, Finding, Row};
 use crate::nets::{Study, gossipsub};
@@ -119,11 +120,6 @@ fn columns_model(blobs: u32, blocks: u32, change: impl Fn(&mut BlobPlan)) -> Res
         build_ahead_ns: 0,
     });
     Ok(model)
-}
-
-fn median(mut values: Vec<f64>) -> f64 {
-    values.sort_by(f64::total_cmp);
-    values[values.len() / 2]
 }
 
 fn columns(effort: Effort) -> Result<Finding> {

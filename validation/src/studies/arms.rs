@@ -4,7 +4,7 @@ use super::{Files, Lab, markdown, serious};
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 use sim_core::observe::figures;
-use sim_core::observe::metrics::{self, Metric, Missing, Value};
+use sim_core::observe::metrics::{self, Metric};
 use sim_core::observe::outcome::{Outcome, Values};
 use sim_core::scenario::model::Model;
 use sim_core::scenario::tree::Sources;
@@ -47,8 +47,8 @@ pub(super) struct Arms {
 #[derive(Serialize, Deserialize)]
 pub(super) struct Stored {
     seeds: Vec<u64>,
-    /// By arm, seed and metric.
-    values: Vec<Vec<Vec<Result<f64, Missing>>>>,
+    /// By arm and seed.
+    pub runs: Vec<Vec<Values>>,
     sentence: String,
     /// The columns that `lightcone run` prints.
     printed: Vec<String>,
@@ -62,27 +62,22 @@ pub(super) struct Stored {
 impl Stored {
     pub fn of(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Self> {
         let models: Vec<&Model> = scenario.plans().collect();
-        let key = (&models, scenario.replications, scenario.answer, probing == Probing::Always);
+        let key = (&models, scenario.replications, &scenario.answer, probing == Probing::Always);
         lab.stored(&key, || Self::run(lab, scenario, probing))
     }
 
     fn run(lab: &Lab, scenario: &Scenario, probing: Probing) -> Result<Self> {
         let replicated =
             replicated::run(scenario, probing, lab.jobs, &Monitor::new(scenario.plans().count()))?;
-        let stored = |value: &Value| value.number().ok_or(value.missing().unwrap_or(Missing::NotApplicable));
-        let values = replicated
-            .arms
-            .iter()
-            .map(|(_, runs)| runs.iter().map(|run| run.iter().map(stored).collect()).collect());
         let bottleneck = &replicated.analysis.bottleneck;
         let warned: Vec<_> =
             replicated.analysis.arms.iter().map(|arm| (arm.name.clone(), arm.warnings.clone())).collect();
         Ok(Self {
             warnings: serious(&sim_core::observe::report::warnings::of_runs(&warned)),
             seeds: replicated.analysis.table.seeds.clone(),
-            values: values.collect(),
+            runs: replicated.arms.iter().map(|(_, runs)| runs.clone()).collect(),
             sentence: replicated.analysis.sentence(&scenario.comment.join("\n")),
-            printed: replicated.analysis.table.metrics.iter().map(|name| (*name).to_owned()).collect(),
+            printed: replicated.analysis.table.metrics.iter().map(Metric::to_string).collect(),
             bottleneck: format!("{} {}", bottleneck.verdict(), bottleneck.evidence()),
             digest: replicated.records[0].digest.to_string(),
             plots: figures::all(&replicated.records)
@@ -104,25 +99,16 @@ impl Stored {
         }
     }
 
-    /// By arm and seed.
-    pub fn runs(&self) -> Vec<Vec<Values>> {
-        let value = |stored: &Result<f64, Missing>| stored.map_or_else(Value::Missing, Value::Number);
-        let run = |run: &Vec<_>| run.iter().map(value).collect();
-        self.values.iter().map(|runs| runs.iter().map(run).collect()).collect()
-    }
-
-    fn outcome(&self, scenario: &Scenario, metrics: &[&'static Metric]) -> Outcome {
-        let arms = scenario.plans().map(|model| model.name.clone()).zip(self.runs());
-        Outcome::of(metrics, &self.seeds, &arms.collect::<Vec<_>>())
+    fn outcome(&self, scenario: &Scenario, metrics: &[Metric]) -> Outcome {
+        let arms = scenario.plans().map(|model| model.name.clone()).zip(self.runs.clone());
+        Outcome::of(&Vec::from_iter(metrics), &self.seeds, &arms.collect::<Vec<_>>())
     }
 }
 
 /// Metrics by their names, including those that the scenario defines.
-fn named(scenario: &Scenario, names: &[String]) -> Result<Vec<&'static Metric>> {
-    let defined = metrics::of_model(&scenario.base);
-    let find = |name: &str| {
-        defined.iter().copied().find(|metric| metric.name == name).or_else(|| metrics::find(name))
-    };
+fn named(scenario: &Scenario, names: &[String]) -> Result<Vec<Metric>> {
+    let all = metrics::of_model(&scenario.base);
+    let find = |name: &str| all.iter().find(|metric| metric.name() == name).cloned();
     names.iter().map(|name| find(name).with_context(|| format!("no metric {name}"))).collect()
 }
 
@@ -167,9 +153,12 @@ impl Arms {
         let columns = named(&scenario, if is_as_printed { &stored.printed } else { &self.metrics })?;
         let outcome = stored.outcome(&scenario, &columns);
         let sentence = if is_as_printed { format!("{}\n\n", stored.sentence) } else { String::new() };
-        let bottleneck = match outcome.metrics.first().and_then(|name| outcome.metric(name)) {
+        let bottleneck = match outcome.main_metric() {
             Some(metric) if !self.no_probes => {
-                format!("{}\n\n", stored.bottleneck.replace(metric.name, &format!("the {}", metric.label)))
+                format!(
+                    "{}\n\n",
+                    stored.bottleneck.replace(metric.name(), &format!("the {}", metric.label()))
+                )
             }
             _ => String::new(),
         };

@@ -78,16 +78,16 @@ impl Cases {
     pub fn table(&self, lab: &Lab) -> Result<String> {
         let headings = self.columns.iter().map(|(name, _)| name.clone());
         let mut rows = vec![[String::new()].into_iter().chain(headings).collect::<Vec<_>>()];
-        let (mut label, mut warned) = ("", Vec::new());
+        let (mut label, mut warned) = (String::new(), Vec::new());
         for row in &self.rows {
             let (mut cells, base) =
                 (vec![row.0.clone()], scenario(lab, &self.source(row), 1, &self.row(row, &[]))?.base);
-            let metric = metrics::of_model(&base).into_iter().find(|metric| metric.name == self.metric);
-            let metric = metric.with_context(|| format!("no metric {}", self.metric))?;
-            label = metric.label;
+            let metric = metrics::of_model(&base).into_iter().find(|metric| metric.name() == self.metric);
+            let metric = &metric.with_context(|| format!("no metric {}", self.metric))?;
+            label = metric.label();
             for ((column, _), case) in self.columns.iter().zip(self.row(row, &[])) {
                 let stored = runs(lab, &self.source(row), self.seeds, &case)?;
-                let text = |stored: &Stored| Estimate::of(metric, &stored.runs()[0], None).text(metric);
+                let text = |stored: &Stored| Estimate::of(metric, &stored.runs[0], None).text(metric);
                 cells.push(stored.as_ref().map_or(NO_EQUILIBRIUM.to_owned(), text));
                 let items = stored
                     .iter()

@@ -84,9 +84,9 @@ impl Episodes {
                     .map(|stored| stored.warnings.replace("The runs", &format!("The runs of `{arm}`")));
                 warnings.extend(text.filter(|text| !warnings.contains(text)));
             }
-            let [before, after] = stored.map(|stored| stored?.runs().pop());
+            let [before, after] = stored.map(|stored| stored?.runs.pop());
             for check in checks {
-                let metric = known.iter().find(|metric| metric.name == check.metric);
+                let metric = known.iter().find(|metric| metric.name() == check.metric);
                 let metric = metric.with_context(|| format!("no metric {}", check.metric))?;
                 let (mut cells, mut holds) = ([NO_EQUILIBRIUM.to_owned(), String::new()], false);
                 if let Some((before, after)) = before.as_ref().zip(after.as_ref()) {
@@ -98,7 +98,7 @@ impl Episodes {
                 let ([old, change], verdict) = (cells, if holds { "holds" } else { "**miss**" });
                 let row = [
                     name,
-                    &format!("`{}`", metric.name),
+                    &format!("`{}`", metric.name()),
                     &old,
                     &change,
                     &check.predicted,

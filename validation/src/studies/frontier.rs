@@ -7,7 +7,7 @@ use super::cases::scenario;
 use super::{Lab, Results, Study, markdown, with_interval};
 use anyhow::{Context, Result};
 use sim_core::kernel::math;
-use sim_core::observe::inference::mean;
+use sim_core::kernel::stats::mean;
 use sim_core::{Model, Resources, Simulation, metrics, summarise};
 use std::fs;
 
@@ -162,8 +162,7 @@ fn delay_ms(lab: &Lab, resources: &Resources, model: &Model) -> Result<f64> {
     lab.stored(&("accepted_p95_ms", model), || {
         let mut simulation = Simulation::with_resources(model.clone(), resources)?;
         simulation.run()?;
-        let metric = metrics::find("accepted_p95_ms").context("it is built in")?;
-        Ok(metric.read(&summarise(&simulation.finish())).number().unwrap_or(3.6e6))
+        Ok(metrics::ACCEPTED_P95_MS.read(&summarise(&simulation.finish())).number().unwrap_or(3.6e6))
     })
 }
 

@@ -160,7 +160,7 @@ fn fingerprint(study: &dyn Study, lab: &Lab) -> Result<String> {
         let numbers: Vec<_> = sim_core::observe::metrics::REGISTRY
             .iter()
             .take(METRICS)
-            .map(|metric| metrics[metric.name])
+            .map(|metric| metrics[metric.name()])
             .collect();
         text += &format!("{} {numbers:?}\n", record.digest);
     }

@@ -29,8 +29,8 @@ fn cells(line: &str) -> Vec<String> {
 }
 
 /// A metric's column may be headed by its name or by its label.
-fn label(column: &str) -> &str {
-    metrics::find(column).map_or(column, |metric| metric.label)
+fn label(column: &str) -> String {
+    metrics::find(column).map_or_else(|| column.to_owned(), |metric| metric.label())
 }
 
 /// A cell without its confidence interval and its remarks. That a change is not significant is never left out.

@@ -3,13 +3,14 @@
 use super::{Files, Lab, markdown, serious};
 use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
+use sim_core::metrics::{self, Metric};
+use sim_core::observe::inference::Intervals;
 use sim_core::scenario::model::Model;
+use sim_core::sweep::figures;
 use sim_core::sweep::load::{Sweep, SweepChanges};
 use sim_core::sweep::merge::{PointRuns, merge};
 use sim_core::sweep::run::{RunOptions, SweepProgress, run};
-use sim_core::sweep::stats::Intervals;
 use sim_core::sweep::store::Store;
-use sim_core::sweep::{figures, metrics};
 
 /// A sweep over a grid, and what is shown of it.
 #[derive(Deserialize)]
@@ -40,8 +41,8 @@ impl Swept {
 
     /// A column for each value of the last axis, and a row for each metric and value of the other axes.
     pub fn table(&self, lab: &Lab, files: &mut Files) -> Result<String> {
-        let position = |name: &String| metrics::named(name).map_err(|problem| anyhow!(problem));
-        let shown: Vec<usize> = self.metrics.iter().map(position).collect::<Result<_>>()?;
+        let named = |name: &String| metrics::named(name, &[]).map_err(|problem| anyhow!(problem));
+        let shown: Vec<Metric> = self.metrics.iter().map(named).collect::<Result<_>>()?;
         let sweep = self.load(lab, &[])?;
         // A folder holds one sweep, so a changed one gets another.
         let key = alloy_primitives::keccak256(format!(
@@ -74,18 +75,16 @@ impl Swept {
         ensure!(size == sweep.points.len(), "only a full grid can be shown as a table");
         let headings = last.values.iter().map(|value| format!("`{}` {}", last.name, value.label));
         let mut rows = vec![[String::new()].into_iter().chain(headings).collect::<Vec<_>>()];
-        for metric in shown {
+        for metric in &shown {
             let text = |point: &PointRuns| match point.bounds(metric, &mut Intervals::new(0.95)) {
-                Some(bounds) => {
-                    sim_core::observe::metrics::at(metric).format_interval(bounds.mean, bounds.ends)
-                }
+                Some(bounds) => metric.format_interval(bounds.mean, bounds.ends),
                 None => "no value".to_owned(),
             };
             for points in merged.points.chunks(last.values.len()) {
                 let values = others.iter().zip(sweep.points[points[0].point].values.iter().flatten());
                 let place: String =
                     values.map(|(axis, value)| format!(", `{}` {}", axis.name, value.label)).collect();
-                let name = format!("{}{place}", sim_core::observe::metrics::at(metric).label);
+                let name = format!("{}{place}", metric.label());
                 rows.push([name].into_iter().chain(points.iter().map(text)).collect());
             }
         }

@@ -70,7 +70,7 @@ fn rates(preset: &str, times: u32, resources: &Resources) -> BTreeMap<String, f6
     let model = scenario.unwrap_or_else(|error| panic!("{preset}: {error}")).base;
     let mut simulation = Simulation::with_resources(model, resources).expect("a sound plan");
     simulation.run().expect("it runs");
-    let is_compared = |name: &str| match REGISTRY.iter().find(|metric| metric.name == name) {
+    let is_compared = |name: &str| match REGISTRY.iter().find(|metric| metric.name() == name) {
         Some(metric) => {
             matches!(metric.unit, Unit::PerSecond | Unit::GasPerSecond | Unit::BitsPerSecond)
                 || name.ends_with("_utilisation")

@@ -177,7 +177,7 @@ fn bsc_is_swept_over_execution_speed_and_bandwidth_read_in_a_sentence_and_export
     let View::Sweep(opened) = finished(&mut window) else { panic!("it is a sweep") };
     let mean = |row: usize, column: usize| opened.grid.fields[row][column].mean().expect("a value");
     assert!(mean(2, 2) < mean(0, 2) && mean(0, 2) < mean(0, 0), "{:?}", opened.grid);
-    let range = sim_core::observe::metrics::at(opened.metric).format(mean(0, 0));
+    let range = opened.metric.format(mean(0, 0));
     until_shown(&mut window, "Figure: ");
     let sentence = window.get_by_label_contains(" ranges from ").value().expect("a text");
     for part in [&format!("to {range} over all 9 points"), "execution.speed from 0.5", "network.bandwidth "] {
@@ -258,7 +258,7 @@ fn a_value_that_is_still_being_typed_is_part_of_the_experiment() {
     click(&mut window, "Start");
     let View::Comparison(cells) = finished(&mut window) else { panic!("it is a comparison") };
     assert_eq!(cells[0][1..3], ["network.bandwidth = 1x", "network.bandwidth = 2x"]);
-    let arrived = sim_core::observe::metrics::find("arrived_p95_ms").expect("a metric").label;
+    let arrived = sim_core::metrics::ARRIVED_P95_MS.label();
     let row = cells.iter().find(|row| row[0] == arrived).expect("payloads arrive");
     assert!(row[3].starts_with('-'), "{row:?}");
     until_shown(&mut window, "Figure: ");

@@ -167,10 +167,7 @@ fn the_headline_names_the_bottleneck_of_the_rollups_and_not_that_of_the_l1() {
     window.get_by_label("Saturated: execution at the sequencers");
     assert_eq!(window.query_all_by_label_contains("Largest part of the delay").count(), 0);
     window.get_by_label("Saturated: execution at the sequencers").hover();
-    super::sweep::until_shown(
-        &mut window,
-        sim_core::observe::metrics::find("rollup_served_share").expect("a metric").label,
-    );
+    super::sweep::until_shown(&mut window, &sim_core::metrics::ROLLUP_SERVED_SHARE.label());
 }
 
 #[test]

@@ -7,7 +7,7 @@ use crate::panels::Cx;
 use crate::results::sweep::Opened;
 use crate::theme::Tokens;
 use eframe::egui::{ComboBox, Grid, RichText, Role, ScrollArea, Ui, WidgetInfo};
-use sim_core::observe::metrics::at;
+use sim_core::metrics::Metric;
 
 /// The number of failed runs that are listed.
 const LISTED: usize = 12;
@@ -15,15 +15,15 @@ const LISTED: usize = 12;
 const LIST: f32 = 220.0;
 const ROW: f32 = 18.0;
 
-/// Draws it. Returns the position of another metric, if one was chosen.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<usize> {
-    let (tokens, mut metric) = (cx.tokens, opened.metric);
-    let chosen = format::capital(at(metric).label);
+/// Draws it. Returns another metric, if one was chosen.
+pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<Metric> {
+    let (tokens, mut metric) = (cx.tokens, opened.metric.clone());
+    let chosen = format::capital(&metric.label());
     let combo = ComboBox::from_id_salt("sweep metric").selected_text(&chosen).width(380.0).height(400.0);
     let combo = combo.show_ui(ui, |ui| {
-        for &candidate in &opened.metrics {
-            ui.selectable_value(&mut metric, candidate, format::capital(at(candidate).label))
-                .on_hover_text(at(candidate).name);
+        for candidate in &opened.metrics {
+            ui.selectable_value(&mut metric, candidate.clone(), format::capital(&candidate.label()))
+                .on_hover_text(candidate.name());
         }
     });
     combo.response.widget_info(|| WidgetInfo::labeled(Role::ComboBox, true, format!("Metric: {chosen}")));
@@ -50,7 +50,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<usize> 
 }
 
 fn value(opened: &Opened, point: usize) -> String {
-    opened.value(point, opened.metric).unwrap_or_else(|| "no value".to_owned())
+    opened.value(point, &opened.metric).unwrap_or_else(|| "no value".to_owned())
 }
 
 /// The points as the map arranges them, each with its confidence interval.
@@ -116,10 +116,10 @@ fn point(ui: &mut Ui, cx: &mut Cx<'_>, opened: &Opened) {
     }
     ui.collapsing("All metrics of this point", |ui| {
         for (metric, value) in
-            opened.metrics.iter().filter_map(|metric| Some((at(*metric), opened.value(point, *metric)?)))
+            opened.metrics.iter().filter_map(|metric| Some((metric, opened.value(point, metric)?)))
         {
-            ui.label(small(tokens, &format!("{}: {value}", metric.label)).color(tokens.ink))
-                .on_hover_text(metric.name);
+            ui.label(small(tokens, &format!("{}: {value}", metric.label())).color(tokens.ink))
+                .on_hover_text(metric.name());
         }
     });
 }

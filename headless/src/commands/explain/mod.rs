@@ -11,7 +11,7 @@ use std::io::Write;
 pub fn explain(key: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {
     match key {
         Some("metrics") => {
-            metrics::REGISTRY.iter().try_for_each(|metric| writeln!(out, "{}", metric.name))?
+            metrics::REGISTRY.iter().try_for_each(|metric| writeln!(out, "{}", metric.name()))?
         }
         Some(file) if let Some(table) = file.strip_suffix(".parquet").and_then(Table::named) => {
             explain_table(table, out)?
@@ -63,7 +63,7 @@ fn explain_metric(metric: &Metric, out: &mut dyn Write) -> std::io::Result<()> {
         Better::More => "higher",
         Better::Neither => "depends on the question",
     };
-    let (name, meaning, unit) = (metric.name, metric.meaning, metric.unit.symbol());
+    let (name, meaning, unit) = (metric.name(), metric.meaning(), metric.unit.symbol());
     writeln!(out, "{name} (a metric)\n  {meaning}\n  unit: {unit}\n  better: {better}")
 }
 

@@ -87,8 +87,9 @@ fn keys(term: &str) -> Vec<Hit> {
 
 /// Searches the names and the descriptions; `None` if nothing mentions the term.
 pub fn search(term: &str) -> Option<Results> {
-    let metrics =
-        metrics::REGISTRY.iter().filter_map(|metric| hit(metric.name, metric.name, metric.meaning, term));
+    let metrics = metrics::REGISTRY
+        .iter()
+        .filter_map(|metric| hit(metric.name(), metric.name(), &metric.meaning(), term));
     let presets =
         presets::all().filter_map(|preset| hit(preset.name, preset.name, &preset.description(), term));
     let scenarios = Shipped::all().filter_map(|scenario| {

@@ -4,12 +4,13 @@ use super::load;
 use crate::failure::Failure;
 use crate::memory;
 use crate::task::SweepTarget;
+use sim_core::kernel::stats::mean;
 use sim_core::scenario::estimate::cpu_s;
 use sim_core::scenario::notes::Notes;
 use sim_core::sweep::contents;
 use sim_core::sweep::load::{Replications, Sweep};
 use sim_core::sweep::merge::merge;
-use sim_core::sweep::metrics;
+
 use sim_core::sweep::store::{Store, StoreError};
 use std::io::Write;
 use std::num::NonZeroUsize;
@@ -67,8 +68,7 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
         && let Ok(merged) = merge(&sweep, &[store])
     {
         let made: Vec<f64> = merged.points.iter().flat_map(|p| &p.runs).map(|r| r.wall_seconds).collect();
-        if !made.is_empty() {
-            let each = made.iter().sum::<f64>() / made.len() as f64;
+        if let Some(each) = mean(&made) {
             let left = duration(each * merged.missing.len() as f64 / cores as f64);
             line = format!(
                 "{} runs done, {} missing: about {left} on {cores} cores at the measured {} per run",
@@ -118,10 +118,10 @@ fn replications(rule: &Replications) -> String {
     match *rule {
         Replications::Fixed(1) => "1: no intervals".to_owned(),
         Replications::Fixed(n) => n.to_string(),
-        Replications::UntilWidth { metric, relative, confidence, min, max } => format!(
+        Replications::UntilWidth { ref metric, relative, confidence, min, max } => format!(
             "{min} to {max}, until the half-width of the {:.0} % confidence interval of {} is at most {:.1} % of its mean",
             confidence * 100.0,
-            metrics::metric(metric).name,
+            metric.name(),
             relative * 100.0
         ),
     }

@@ -7,7 +7,7 @@ use crate::task::SweepRunTask;
 use indicatif::ProgressBar;
 use sim_core::sweep::run::{RunOptions, SweepError, SweepProgress, run as run_sweep};
 use sim_core::sweep::store::Store;
-use sim_core::sweep::{Maker, Replications, metrics};
+use sim_core::sweep::{Maker, Replications};
 use std::io::Write;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -48,12 +48,11 @@ pub fn run(task: &SweepRunTask, out: &mut dyn Write) -> Result<(), Failure> {
             summary.shared
         )?;
     }
-    if let Replications::UntilWidth { metric, max, .. } = sweep.replications {
-        let name = &metrics::metric(metric).name;
+    if let Replications::UntilWidth { metric, max, .. } = &sweep.replications {
         for (point, without) in summary.wide.iter().take(LISTED) {
             let why = match without {
                 0 => "its confidence interval is still wider than requested".to_owned(),
-                n => format!("{n} of them have no {name}, so there is no confidence interval"),
+                n => format!("{n} of them have no {metric}, so there is no confidence interval"),
             };
             let values = sweep.points[*point].describe(&sweep.axes);
             writeln!(out, "point {point} ({values}) reached the maximum of {max} replications: {why}")?;

@@ -68,7 +68,7 @@ fn departures(
         values.filter_map(|(place, metric, then, now)| Some((place, metric, then?, now))).collect();
     assert!(stored.len() >= 15, "only {} values were stored", stored.len());
     let describe = |(place, metric, then, now): (String, &Metric, f64, Option<f64>)| {
-        let row = format!("{source} | {place} | {} | ", metric.name);
+        let row = format!("{source} | {place} | {} | ", metric.name());
         let corrected = CORRECTED.lines().find_map(|line| line.strip_prefix(&row));
         let then = corrected.map_or(then, |value| value.parse().unwrap());
         let band = f64::max(BAND * then.abs(), if metric.unit == Unit::Share { SHARE_BAND } else { 0.0 });
@@ -104,7 +104,7 @@ fn departures_of_runs(source: &str, folders: &[PathBuf; 2]) -> Vec<String> {
         source,
         stored.iter().zip(now).flat_map(|(stored, now)| {
             key_metrics().map(move |metric| {
-                let value = |arm: &Value| arm["metrics"][metric.name].as_f64();
+                let value = |arm: &Value| arm["metrics"][metric.name()].as_f64();
                 (stored["name"].as_str().unwrap().to_owned(), metric, value(stored), value(now))
             })
         }),
@@ -197,7 +197,7 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
             assert_eq!(now[column], stored[column], "{column}");
         }
         let values = key_metrics().flat_map(|metric| {
-            let column = format!("runs.{}", metric.name);
+            let column = format!("runs.{}", metric.name());
             let rows = stored.get(&column).into_iter().flatten().zip(&now[&column]).enumerate();
             rows.map(move |(row, (then, now))| {
                 (format!("run {row}"), metric, then.parse().ok(), now.parse().ok())

@@ -6,6 +6,7 @@ use crate::kernel::cold_sort::ColdSort;
 use crate::observe::drift::price;
 use crate::observe::economy::{self, EconomySummary, VenueView, effective_number};
 use crate::observe::format::{count, percent, three_digits};
+use crate::observe::metrics::ECONOMY_COST_GWEI;
 use crate::observe::record::{RunRecord, SecondStart};
 use crate::observe::rollup_summary::over;
 use crate::observe::saturation::{self, RollupBottleneck};
@@ -118,7 +119,7 @@ fn appeals(run: &RunRecord) -> Option<String> {
 
 fn congestion(run: &Run<'_>) -> String {
     match saturation::of(run.summary) {
-        None if run.summary.metrics.metrics.get("economy_cost_gwei") == Some(&None) => {
+        None if ECONOMY_COST_GWEI.read(run.summary).number().is_none() => {
             "What congestion costs users is not known.".to_owned()
         }
         None => "Congestion costs users little or nothing.".to_owned(),

@@ -160,8 +160,7 @@ fn is_partitioned(model: &Model) -> bool {
 fn partition(run: &Run<'_>) -> Statement {
     let stale = run.record.blocks.iter().filter(|block| block.measured && block.is_stale()).count();
     let blocks = Fact::worded("stale blocks", "had", count(stale as u64), stale as f64, "stale blocks");
-    let recovery_ms =
-        metrics::find("finality_recovery_ms").and_then(|metric| metric.read(run.summary).number());
+    let recovery_ms = metrics::FINALITY_RECOVERY_MS.read(run.summary).number();
     let recovery = recovery_ms.map(|ms| {
         Fact::time(
             "recovery of finality",

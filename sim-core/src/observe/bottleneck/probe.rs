@@ -1,5 +1,6 @@
 //! The resources that a probe can improve, and which of them are worth a run.
 
+use crate::observe::metrics::{self, Metric};
 use crate::observe::outcome::{Values, mean_of};
 use crate::observe::saturation::CONGESTED;
 use crate::scenario::limits::SCALE_PPM;
@@ -89,24 +90,24 @@ impl Lever {
     /// The protocol's caps that these runs of a model saturate.
     pub fn saturated(model: &Model, runs: &[Values]) -> Vec<Self> {
         let Some(chain) = model.chains.first() else { return Vec::new() };
-        let reaches = |name: &str, least: f64| mean_of(name, runs).is_some_and(|mean| mean >= least);
+        let reaches = |metric: &Metric, least: f64| mean_of(metric, runs).is_some_and(|mean| mean >= least);
         let has_users = chain.workload.has_users();
-        let leaves_out = has_users && !reaches("user_included_share", INCLUDED);
+        let leaves_out = has_users && !reaches(metrics::USER_INCLUDED_SHARE, INCLUDED);
         let has_load = !matches!(chain.workload, WorkloadPlan::Empty) && chain.consensus.executes();
-        let lacks_blobs =
-            reaches("blob_utilisation", BLOBS_SATURATED) || reaches("blob_congestion_share", CONGESTED);
-        let lacks_gas =
-            reaches("rollup_full_blocks_share", FULL_BLOCKS) || reaches("block_congestion_share", CONGESTED);
+        let lacks_blobs = reaches(metrics::BLOB_UTILISATION, BLOBS_SATURATED)
+            || reaches(metrics::BLOB_CONGESTION_SHARE, CONGESTED);
+        let lacks_gas = reaches(metrics::ROLLUP_FULL_BLOCKS_SHARE, FULL_BLOCKS)
+            || reaches(metrics::BLOCK_CONGESTION_SHARE, CONGESTED);
         // Under a build time, a block is full at what its builder can execute.
-        let mean = |name: &str| mean_of(name, runs).unwrap_or(0.0);
+        let mean = |metric: &Metric| mean_of(metric, runs).unwrap_or(0.0);
         let reaches_limit = chain.building.build_time_ns.is_none()
-            || mean("gas_per_second") * mean("block_interval_ms") / 1e3
-                >= 0.9 * mean("gas_utilisation") * chain.gas_limit as f64;
+            || mean(metrics::GAS_PER_SECOND) * mean(metrics::BLOCK_INTERVAL_MS) / 1e3
+                >= 0.9 * mean(metrics::GAS_UTILISATION) * chain.gas_limit as f64;
         let caps = [
             (
                 Self::GasLimit,
-                has_load && reaches("gas_utilisation", GAS_SATURATED) && reaches_limit
-                    || reaches("l1_congestion_share", CONGESTED),
+                has_load && reaches(metrics::GAS_UTILISATION, GAS_SATURATED) && reaches_limit
+                    || reaches(metrics::L1_CONGESTION_SHARE, CONGESTED),
             ),
             (Self::SizeLimit, leaves_out),
             (Self::TransactionLimit, leaves_out && chain.limits.transactions.is_some()),
@@ -122,7 +123,7 @@ impl Lever {
         let is_limited = |fleet: &usize| model.rollups[*fleet].limits().size_bytes > 0;
         let sized = (0..model.rollups.len())
             .filter(is_limited)
-            .filter(|_| reaches("rollup_size_limited_share", FULL_BLOCKS));
+            .filter(|_| reaches(metrics::ROLLUP_SIZE_LIMITED_SHARE, FULL_BLOCKS));
         caps.chain(fleets.map(Self::RollupGasLimit)).chain(sized.map(Self::RollupSizeLimit)).collect()
     }
 

@@ -40,7 +40,7 @@ fn is_steady(values: &[f64]) -> bool {
 /// significant, it or the base varies much between seeds, or with some seed it is not clearly larger than theirs.
 pub(crate) fn reopened(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<usize> {
     let is_shown = |effect: &Effect| effect.helps() && !effect.is_unresolved;
-    let of_base: Option<Vec<f64>> = base.iter().map(|run| run.get(metric.position())?.number()).collect();
+    let of_base: Option<Vec<f64>> = base.iter().map(|run| run.number(metric)).collect();
     let least = leader(metric, base, probes)
         .filter(|_| of_base.is_some_and(|values| is_steady(&values)))
         .filter(|(leader, _)| effects(metric, base, std::slice::from_ref(leader)).iter().all(is_shown))

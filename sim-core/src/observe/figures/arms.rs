@@ -17,12 +17,12 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
     let estimates = || outcome.arms.iter().map(|row| &row.estimates[0]);
     let ends = || estimates().flat_map(|estimate| [estimate.mean, estimate.low, estimate.high]).flatten();
     let (low, high) = (ends().reduce(f64::min)?, ends().reduce(f64::max)?);
-    let (title, unit) = (format!("The {} by arm", metric.label), metric.scaled(high.max(-low)));
+    let (title, unit) = (format!("The {} by arm", metric.label()), metric.scaled(high.max(-low)));
     let mut canvas = Canvas::column(&title, "Mean over the seeds");
     let labels: Vec<String> = outcome.arms.iter().map(|row| row.arm.clone()).collect();
     let scale = Scale::including_zero(low / unit.size, high / unit.size);
-    let rows = Rows::new(&mut canvas, &labels, 36.0, scale, &unit.axis(metric.label));
-    let mut table = DataTable::new(["arm", metric.name, "low", "high"]);
+    let rows = Rows::new(&mut canvas, &labels, 36.0, scale, &unit.axis(&metric.label()));
+    let mut table = DataTable::new(["arm", metric.name(), "low", "high"]);
     for (at, (name, estimate)) in labels.into_iter().zip(estimates()).enumerate() {
         let (y, text) = (rows.middle(at), estimate.text(metric));
         let [mean, low, high] =

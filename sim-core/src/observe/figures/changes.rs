@@ -37,7 +37,7 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
         .map(|end| end / unit.size);
     let margin = if high > low { 0.06 * (high - low) } else { 1.0 };
 
-    let title = format!("Change in the {}", metric.label);
+    let title = format!("Change in the {}", metric.label());
     let has_intervals = known().any(|change| change.ends.is_some());
     let intervals = if has_intervals { ", with 95 % confidence intervals" } else { "" };
     let mut canvas =

@@ -1,6 +1,6 @@
 //! Which figures a report shows. The folder `plots` has all of them.
 
-use super::{Figure, arms, changes, is_aside, of_metric};
+use super::{Figure, arms, changes, is_aside};
 use crate::observe::outcome::Outcome;
 use crate::observe::plot::table::Cell;
 use crate::observe::record::RunRecord;
@@ -22,7 +22,7 @@ const OF_CHAIN: [&str; 9] = [
 /// The figures worth showing, in their order: at most eight, and none that is empty, constant or about an L1 that only carries
 /// rollups.
 pub fn chosen<'a>(records: &[RunRecord], outcome: &Outcome, figures: &'a [Figure]) -> Vec<&'a Figure> {
-    let of_main_metric = outcome.main_metric().and_then(of_metric);
+    let of_main_metric = outcome.main_metric().and_then(|metric| metric.figure);
     let has_changes = figures.iter().any(|figure| figure.name == changes::NAME && !is_flat(figure));
     let is_off_subject = |figure: &Figure| match figure.name {
         // The table above it has the same values.

@@ -18,7 +18,7 @@ pub mod regions;
 pub mod rollups;
 pub mod trades;
 pub mod roofline;
-mod stages;
+pub(super) mod stages;
 pub mod timeline;
 pub mod votes;
 pub mod welfare;
@@ -27,7 +27,7 @@ pub use choice::chosen;
 
 use super::answer::Subject;
 use super::answer::blocks::Blocks;
-use super::metrics::{Metric, Scope};
+
 use super::outcome::Outcome;
 use super::plot::table::DataTable;
 use super::record::RunRecord;
@@ -92,47 +92,11 @@ pub fn all(records: &[RunRecord]) -> Vec<Figure> {
     all
 }
 
-/// The figure that shows a built-in metric, by a part of its name. The first that fits counts.
-const OF_ROLLUPS: [(&str, &str); 13] = [
-    ("stage_", stages::NAME),
-    ("block_execution", stages::NAME),
-    ("venues", "venue-shares"),
-    ("economy_cost", "costs-by-region"),
-    ("base_fee", "rollup-base-fees"),
-    ("journey", "journeys"),
-    ("swap_cost", "trade-costs"),
-    ("spam", "block-space"),
-    ("blob_utilisation", "blobs"),
-    ("soft_", "rollup-labels"),
-    ("posted_", "rollup-labels"),
-    ("final_", "rollup-labels"),
-    ("proven_", "rollup-labels"),
-];
-const OF_CHAINS: [(&str, &str); 8] = [
-    ("stage_", stages::NAME),
-    ("block_execution", stages::NAME),
-    ("burst_", "burst"),
-    ("user_", "confirmation"),
-    ("missed_votes", "missed-votes"),
-    ("gas_", "gas"),
-    ("arrived_", "propagation"),
-    ("verified_", "time-breakdown"),
-];
-
-/// The name of the figure that shows a metric.
-fn of_metric(metric: &Metric) -> Option<&'static str> {
-    if let Some(definition) = metric.definition() {
-        return ["venues", "demand"].contains(&definition.table.as_str()).then_some("venue-shares");
-    }
-    let known = if metric.scope == Scope::Fleet { &OF_ROLLUPS[..] } else { &OF_CHAINS[..] };
-    known.iter().find(|(part, _)| metric.name.contains(part)).map(|(_, figure)| *figure)
-}
-
 /// [All figures](all), led by the one that shows the first metric of an answer's table. Those show the first seed, so the
 /// arms' changes and their values, with confidence intervals, come before them.
 pub fn about(records: &[RunRecord], outcome: &Outcome) -> Vec<Figure> {
     let mut figures = all(records);
-    let wanted = outcome.main_metric().and_then(of_metric);
+    let wanted = outcome.main_metric().and_then(|metric| metric.figure);
     let wanted_at = figures.iter().position(|figure| Some(figure.name) == wanted);
     if let Some(at) = wanted_at {
         figures[..=at].rotate_right(1);

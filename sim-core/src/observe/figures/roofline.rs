@@ -10,7 +10,7 @@ use crate::observe::plot::svg::{Anchor, TextStyle};
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::{line, theme};
 use crate::observe::record::{BlockRecord, NodeBlockRecord, Part, Resource, RunRecord};
-use crate::observe::stats::Sample;
+use crate::observe::stats::{Sample, percentile};
 use crate::observe::verdict::groups;
 
 /// One block's dot.
@@ -217,7 +217,7 @@ fn executed_ns(group: &[NodeBlockRecord]) -> Option<u64> {
 fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
     let mut values: Vec<f64> = values.collect();
     values.cold_sort_by(f64::total_cmp);
-    values.get(values.len().div_ceil(2).saturating_sub(1)).copied()
+    percentile(&values, 0, 500)
 }
 
 /// Median over nodes of the scaled uplink rate, bit/s.

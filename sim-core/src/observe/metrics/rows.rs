@@ -1,11 +1,10 @@
 //! Computes a defined metric from the rows of its table: which rows count, what they see of their block and node, and
 //! whether their missing times are censored. `docs/user-metrics.md` states the rules.
 
-use super::defined::{Measured, defined};
 use super::evaluation::Row;
 use super::rates::{Covered, columns_to_read};
 use super::statistic::{Accumulator, Term};
-use super::{Missing, Value};
+use super::{Measured, Metric, Missing, Value};
 use crate::kernel::expression::{Cells as _, Datum, Expression};
 use crate::kernel::sorted::SortedSet;
 use crate::observe::format::count;
@@ -71,7 +70,7 @@ pub(in crate::observe) fn measure(record: &RunRecord) -> (Vec<Measured>, Vec<Run
                 format!("No row adds to `{name}`, so its interval cannot tell how much a rare one would.");
             warn(RunWarningKind::SmallSample, message);
         }
-        measured.push(Measured { position: defined(definition).position(), value, sample_size });
+        measured.push(Measured { metric: Metric::defined(definition), value, sample_size });
     }
     (measured, warnings)
 }

@@ -41,9 +41,8 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
         Some((resource, share)) => format!("{} ({})", resource.name(), percent(share)),
         None => "none".to_owned(),
     };
-    let asked = analysis.table.metrics.first().and_then(|name| analysis.table.metric(name));
-    let others = metrics::key_figures(&analysis.arms)
-        .filter(|metric| asked.is_none_or(|asked| asked.name != metric.name));
+    let asked = analysis.table.main_metric();
+    let others = metrics::key_figures(&analysis.arms).filter(|metric| asked != Some(*metric));
     html! {
         table.key style=(format!("width:{width:.1}%")) {
             colgroup { col style=(format!("width:{:.1}%", WIDTHS.0 / width * 100.0)); }

@@ -34,6 +34,7 @@ use without_parquet as format;
 
 use super::record::RunRecord;
 pub(super) use format::ParquetError;
+use std::borrow::Cow;
 use std::io::Write;
 
 /// How a column's values are made from a row.
@@ -76,14 +77,14 @@ pub struct Column<R> {
     /// Unit, or `-`.
     pub unit: &'static str,
     /// Meaning.
-    pub meaning: &'static str,
+    pub meaning: Cow<'static, str>,
     /// Values.
     pub get: Get<R>,
 }
 
 /// A column with a fixed name.
 pub(crate) fn column<R>(name: &str, unit: &'static str, meaning: &'static str, get: Get<R>) -> Column<R> {
-    Column { name: name.to_owned(), unit, meaning, get }
+    Column { name: name.to_owned(), unit, meaning: meaning.into(), get }
 }
 
 /// A column name from a part's or kind's name: spaces become underscores.
@@ -178,7 +179,7 @@ pub fn all() -> impl Iterator<Item = TableFile> {
 pub(crate) fn describe<R>(columns: &[Column<R>]) -> Vec<[String; 4]> {
     columns
         .iter()
-        .map(|c| [c.name.clone(), c.get.type_name().to_owned(), c.unit.to_owned(), c.meaning.to_owned()])
+        .map(|c| [c.name.clone(), c.get.type_name().to_owned(), c.unit.to_owned(), c.meaning.to_string()])
         .collect()
 }
 

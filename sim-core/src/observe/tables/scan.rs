@@ -50,7 +50,7 @@ pub struct ColumnInfo {
     /// Unit, or `-`.
     pub unit: &'static str,
     /// Meaning.
-    pub meaning: &'static str,
+    pub meaning: String,
 }
 
 /// A table of a result folder.
@@ -151,7 +151,13 @@ impl<R> Column<R> {
             Get::OptText(_) | Get::NthText(..) => CellType::Text,
         };
         let is_nullable = !matches!(self.get, Get::U64(_));
-        ColumnInfo { name: self.name.clone(), cell_type, is_nullable, unit: self.unit, meaning: self.meaning }
+        ColumnInfo {
+            name: self.name.clone(),
+            cell_type,
+            is_nullable,
+            unit: self.unit,
+            meaning: self.meaning.to_string(),
+        }
     }
 }
 

@@ -14,8 +14,8 @@ use super::stages::Role;
 use crate::execution::builder::ExecutedBlock;
 use crate::execution::stages::Stages;
 use crate::kernel::ids::NodeId;
-use crate::kernel::math::nearest_rank;
 use crate::kernel::sorted::SortedSet;
+use crate::kernel::stats::percentile;
 use crate::net::message::CONTROL_BYTES;
 use parallel_evm::{AccountChange, AccountDelta};
 use std::ops::Range;
@@ -172,6 +172,6 @@ impl Followers {
         let mut lags: Vec<u64> =
             sent.clone().filter_map(|(sent_ns, done_ns)| Some((*done_ns)? - sent_ns)).collect();
         lags.sort_unstable();
-        lags.get(nearest_rank(sent.count() as u64, 950) as usize - 1).copied()
+        percentile(&lags, (sent.count() - lags.len()) as u64, 950)
     }
 }

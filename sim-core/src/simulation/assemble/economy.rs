@@ -4,6 +4,7 @@ use super::{Builder, SetupError};
 use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::chain::fee_market::MarketState;
 use crate::kernel::ids::NodeId;
+use crate::kernel::stats::mean;
 use crate::rollup::economy::running::{EconomySetup, RunningEconomy};
 use crate::rollup::economy::state::{Start, State, VenueState};
 use crate::rollup::economy::terms::{L1Terms, Venue};
@@ -46,7 +47,7 @@ fn own_blobs(fleet: &FleetModel, slot_s: f64) -> f64 {
 fn mean_given_fee_wei(chain: &ChainState) -> Option<f64> {
     let ChainState::Blocks(chain) = chain else { return None };
     let fees = chain.source.given_base_fees_wei();
-    (!fees.is_empty()).then(|| fees.iter().map(|wei| *wei as f64).sum::<f64>() / fees.len() as f64)
+    mean(&fees.iter().map(|wei| *wei as f64).collect::<Vec<_>>())
 }
 
 impl Builder<'_> {

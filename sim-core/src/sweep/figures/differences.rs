@@ -1,8 +1,9 @@
 //! Each point's difference in a metric from the first point of the design.
 
-use super::{Figure, label, unit_of, with_intervals};
+use super::{Figure, unit_of, with_intervals};
 use crate::kernel::cold_sort::ColdSort;
-use crate::observe::metrics as registry;
+use crate::observe::inference::{Difference, Intervals};
+use crate::observe::metrics::Metric;
 use crate::observe::plot::bars::Rows;
 use crate::observe::plot::canvas::Canvas;
 use crate::observe::plot::table::{Cell, DataTable};
@@ -11,15 +12,13 @@ use crate::observe::precision::Bounds;
 use crate::sweep::effects::difference;
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
-use crate::sweep::metrics;
 use crate::sweep::spec::RandomNumbers;
-use crate::sweep::stats::{Difference, Intervals};
 
 /// Points drawn; the table has all.
 const DRAWN: usize = 40;
 
 /// Differences with the first point and their intervals, point by point.
-pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Intervals) -> Option<Figure> {
+pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Intervals) -> Option<Figure> {
     let (first, others) = merged.points.split_first()?;
     let all: Vec<(usize, Difference)> = others
         .iter()
@@ -35,7 +34,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
         drawn.truncate(DRAWN);
         drawn.cold_sort_by_key(|(point, _)| *point);
     }
-    let title = format!("Differences in the {} from point 0", label(metric));
+    let title = format!("Differences in the {} from point 0", metric.label());
     let kind = match sweep.random_numbers {
         RandomNumbers::Common => "of runs with common random numbers",
         RandomNumbers::Independent => "of independent runs",
@@ -49,7 +48,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
     let caption = with_intervals(&format!("Difference {kind}"), ", mean with 95 % CI", replicated);
     let mut canvas = Canvas::column(&title, &(caption + &cut));
     canvas.note(&format!("Point 0: {}", sweep.points[first.point].describe(&sweep.axes)));
-    let bounds = |d: &Difference| Bounds::of_difference(registry::at(metric), &d.interval);
+    let bounds = |d: &Difference| Bounds::of_difference(metric, &d.interval);
     let ends = |d: &Difference| {
         let i = bounds(d);
         [i.low().unwrap_or(i.mean), i.high().unwrap_or(i.mean)]
@@ -89,7 +88,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize, intervals: &mut Int
         ]);
     }
     Some(Figure {
-        name: format!("differences-{}", metrics::metric(metric).name),
+        name: format!("differences-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
         see: if replicated {

@@ -1,7 +1,8 @@
 //! A metric over the first two axes, as a map with contour lines.
 
-use super::{Figure, label, named, unit_of};
+use super::{Figure, named, unit_of};
 use crate::observe::format::Scaled;
+use crate::observe::metrics::Metric;
 use crate::observe::plot::bars::{ROW_LABEL, label_width};
 use crate::observe::plot::canvas::Canvas;
 use crate::observe::plot::contour;
@@ -14,13 +15,12 @@ use crate::observe::precision::Bounds;
 use crate::sweep::grid::{Grid, NAMES_MAX};
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
-use crate::sweep::metrics;
 
 /// Colours and contours are logarithmic if the largest value is this multiple of the smallest.
 const LOGARITHMIC_FROM: f64 = 20.0;
 
 /// Mean of a metric over the first two axes; `None` where they do not span a grid.
-pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
+pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
     let [up, across, ..] = &sweep.axes[..] else { return None };
     let (grid, bounds) = Grid::with_bounds(sweep, merged, metric);
     let (rows, columns, (least, most)) = (&grid.rows, &grid.columns, grid.ends()?);
@@ -35,9 +35,9 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure>
     } else {
         Scale::Linear { low, high }
     };
-    let title = format!("The {} over {} and {}", label(metric), up.name, across.name);
+    let title = format!("The {} over {} and {}", metric.label(), up.name, across.name);
     let mut canvas = Canvas::column(&title, &grid.over.told(merged.is_replicated()));
-    colour_bar(&mut canvas, "", &metrics::written(metric, least), &metrics::written(metric, most));
+    colour_bar(&mut canvas, "", &metric.format(least), &metric.format(most));
     canvas.note(&up.name);
 
     let names = label_width(&canvas, rows.iter());
@@ -53,7 +53,7 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure>
     let share = |estimate: &Bounds| if high > low { scale.position(estimate.mean / unit.size) } else { 0.5 };
     for (row, column, estimate) in known() {
         let (x, y) = centre((column as f64, row as f64));
-        let tip = format!("{}, {}: {}", rows[row], columns[column], metrics::written(metric, estimate.mean));
+        let tip = format!("{}, {}: {}", rows[row], columns[column], metric.format(estimate.mean));
         canvas.svg.rect(
             (x - width / 2.0, y - height / 2.0, width, height),
             &theme::sequential(share(&estimate)),
@@ -132,7 +132,7 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure>
         );
     }
     Some(Figure {
-        name: format!("heat-{}", metrics::metric(metric).name),
+        name: format!("heat-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
         see: "If the colour changes along one axis only, only that parameter matters. Along a diagonal contour line, one parameter \

@@ -1,6 +1,7 @@
 //! First and total Sobol indices of a metric, axis by axis.
 
-use super::{Figure, label};
+use super::Figure;
+use crate::observe::metrics::Metric;
 use crate::observe::plot::bars::Rows;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Swatch};
 use crate::observe::plot::scale::Scale;
@@ -9,16 +10,15 @@ use crate::observe::plot::theme;
 use crate::sweep::effects::sobol_indices;
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
-use crate::sweep::metrics;
 
 /// Both indices of every axis with their intervals; `None` for designs that are not made for them, and where a point has
 /// no value.
-pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
+pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
     let indices = sobol_indices(sweep, merged, metric);
     if indices.is_empty() {
         return None;
     }
-    let title = format!("Sobol indices of the {}", label(metric));
+    let title = format!("Sobol indices of the {}", metric.label());
     let mut canvas =
         Canvas::column(&title, "Share of the variance over the swept ranges, with 95 % bootstrap intervals");
     let (first, total) = (theme::series_colour(3), theme::series_colour(1));
@@ -44,7 +44,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: usize) -> Option<Figure> {
         table.push([Cell::Text(sweep.axes[i.axis].name.clone())].into_iter().chain(numbers).collect());
     }
     Some(Figure {
-        name: format!("indices-{}", metrics::metric(metric).name),
+        name: format!("indices-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
         see: "If the interval of a total index includes zero, that parameter can be held fixed. If the total is well above the \

@@ -1,15 +1,14 @@
 //! A condition: a metric and its limit, as users write them.
 
-use crate::observe::metrics::{self as registry, Metric};
-use crate::scenario::metrics::{MetricDefinition, Statistic};
+use crate::observe::metrics::{self, Kind, Metric};
+use crate::scenario::metrics::MetricDefinition;
 use crate::scenario::units::{BitRate, Duration, Factor, GasAmount, Price, TxRate, UnitError};
-use crate::sweep::metrics;
 
 /// A metric that is to stay at or below a limit, or at or above it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Condition {
-    /// Position of the metric.
-    pub metric: usize,
+    /// The metric.
+    pub metric: Metric,
     /// Whether the limit is a maximum; otherwise it is a minimum.
     pub is_most: bool,
     /// The limit, in the metric's unit.
@@ -39,15 +38,12 @@ impl Condition {
         let Some(((name, value), is_most)) = parts else {
             return Err(format!("`{text}` is not a condition; write it as 'missed_votes <= 1 %'"));
         };
-        let metric = metrics::named_among(name.trim(), defined)?;
-        let entry = registry::at(metric);
-        let limit = limit_of(entry, value.trim()).map_err(|e| e.to_string())?;
-        let is_beyond_all = match entry.definition() {
-            Some(definition) => definition.statistic == Statistic::Share && limit > 1.0,
-            None => {
-                entry.name.ends_with("share") && limit >= 1.0
-                    || entry.name.ends_with("utilisation") && limit > 1.0
-            }
+        let metric = metrics::named(name.trim(), defined)?;
+        let limit = limit_of(&metric, value.trim()).map_err(|e| e.to_string())?;
+        let is_beyond_all = match metric.kind {
+            Kind::Share if metric.definition().is_none() => limit >= 1.0,
+            Kind::Share | Kind::Utilisation => limit > 1.0,
+            _ => false,
         };
         if is_beyond_all {
             return Err(format!(
@@ -64,7 +60,7 @@ impl Condition {
 
     /// The metric's name in words.
     pub fn subject(&self) -> String {
-        metrics::in_words(self.metric)
+        self.metric.short_name()
     }
 
     /// Describes its violation.
@@ -79,7 +75,7 @@ impl Condition {
 
     /// A number of the metric with its unit.
     fn written(&self, value: f64) -> String {
-        metrics::written(self.metric, value)
+        self.metric.format(value)
     }
 }
 
@@ -118,7 +114,7 @@ mod tests {
 
     fn read(text: &str) -> (String, bool, f64) {
         let condition = Condition::parse(text).expect(text);
-        (metrics::metric(condition.metric).name.clone(), condition.is_most, condition.limit)
+        (condition.metric.to_string(), condition.is_most, condition.limit)
     }
 
     #[test]

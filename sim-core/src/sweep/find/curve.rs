@@ -8,10 +8,11 @@ use super::{
 };
 use crate::kernel::math;
 use crate::kernel::sorted::SortedMap;
+
+use crate::observe::inference::{Interval, t_quantile};
 use crate::observe::metrics::Missing;
 use crate::observe::saturation::RollupBottleneck;
 use crate::scenario::model::Model;
-use crate::sweep::stats::{self, Interval};
 use crate::sweep::tables::CONFIDENCE;
 
 /// A metric is flat if it has gone less than this share of the way to its bound, and jumps if it passes the bound by this factor.
@@ -39,7 +40,7 @@ impl<'a> Curve<'a> {
     /// The conditions' metrics by value.
     pub fn readings(&self) -> Vec<(u64, Vec<Reading>)> {
         let of_step = |(step, runs): (&i32, &Runset)| {
-            let reading = |condition: &Condition| Reading::of(runs, condition.metric);
+            let reading = |condition: &Condition| Reading::of(runs, &condition.metric);
             (self.question.value(self.ground, *step), self.question.until.iter().map(reading).collect())
         };
         self.steps.iter().map(of_step).collect()
@@ -50,7 +51,7 @@ impl<'a> Curve<'a> {
         let never = |condition: &&Condition| {
             let mut runs = self.steps.values().flatten();
             self.steps.len() >= WITHOUT
-                && runs.all(|values| values[condition.metric].missing() == Some(Missing::NotApplicable))
+                && runs.all(|values| values.get(&condition.metric).missing() == Some(Missing::NotApplicable))
         };
         let idle = self.question.until.iter().find(never);
         idle.map_or(Ok(()), |condition| Err(FindError::NoNumber(condition.text.clone())))
@@ -62,7 +63,7 @@ impl<'a> Curve<'a> {
         for condition in &self.question.until {
             for reason in [Missing::Censored, Missing::Failed, Missing::NotApplicable] {
                 let steps =
-                    self.steps.iter().filter(|(_, runs)| missing(runs, condition.metric) == Some(reason));
+                    self.steps.iter().filter(|(_, runs)| missing(runs, &condition.metric) == Some(reason));
                 let written =
                     |step: &i32| self.question.written(self.question.value(self.ground, *step) as f64);
                 let values: Vec<String> = steps.map(|(step, _)| written(step)).collect();
@@ -86,7 +87,7 @@ impl<'a> Curve<'a> {
     }
 
     pub fn mean(&self, step: i32, condition: &Condition, without: Option<usize>) -> Option<f64> {
-        mean(&self.steps[&step], condition.metric, without)
+        mean(&self.steps[&step], &condition.metric, without)
     }
 
     pub fn holds(&self, step: i32, without: Option<usize>) -> bool {
@@ -129,7 +130,7 @@ impl<'a> Curve<'a> {
         let mean = others.iter().sum::<f64>() / n as f64;
         let squares: f64 = others.iter().map(|other| (other - mean) * (other - mean)).sum();
         let error = math::sqrt(squares * (n - 1) as f64 / n as f64);
-        let half = stats::t_quantile(0.5 + CONFIDENCE / 2.0, (n - 1) as f64) * error;
+        let half = t_quantile(0.5 + CONFIDENCE / 2.0, (n - 1) as f64) * error;
         Interval { n, mean: log, half: Some(half + slack) }
     }
 
@@ -139,7 +140,7 @@ impl<'a> Curve<'a> {
         let [from, to] = [border.holds, border.fails].map(|step| self.mean(step, condition, None));
         let bound = condition.limit;
         let is_flat = from
-            .zip(mean(runs, condition.metric, None))
+            .zip(mean(runs, &condition.metric, None))
             .is_some_and(|(from, at_limit)| (at_limit - from).abs() < FLAT * (bound - from).abs());
         is_flat && to.is_none_or(|to| to > bound * JUMP || to < bound / JUMP)
     }
@@ -209,7 +210,7 @@ impl<'a> Curve<'a> {
             condition: 0,
             gains: [None; 3],
             missing_beyond: None,
-            shown: question.shown.iter().map(|metric| Reading::of(runs, *metric)).collect(),
+            shown: question.shown.iter().map(|metric| Reading::of(runs, metric)).collect(),
             of_rollups: Some(RollupBottleneck::Nothing),
             bottleneck: None,
         }

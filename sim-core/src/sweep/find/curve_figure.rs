@@ -3,7 +3,6 @@
 use super::figures::{axis, column_unit, with_unit};
 use super::question::Question;
 use super::{Answer, Reading};
-use crate::observe::metrics as registry;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::observe::plot::scale::Scale;
 use crate::observe::plot::table::{Cell, DataTable};
@@ -15,9 +14,8 @@ const DRAWN: usize = 6;
 
 /// The figure of the condition at this position in `until`.
 pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) -> Figure {
-    let (bound, metric) = (question.until[condition].limit, question.until[condition].metric);
-    let metric = registry::at(metric);
-    let title = format!("The {} against {}", metric.label, question.path);
+    let (bound, metric) = (question.until[condition].limit, &question.until[condition].metric);
+    let title = format!("The {} against {}", metric.label(), question.path);
     let mut canvas = Canvas::column(
         &title,
         &format!("Mean over {} seeds, with 95 % confidence intervals", question.replications),
@@ -42,7 +40,7 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
     let x = axis(&x_unit, tried().map(|(value, _)| *value as f64 / x_scale));
     let panel =
         Panel::below(&mut canvas, 220.0, x, Scale::including_zero(low / unit.size, 1.1 * high / unit.size));
-    panel.draw_y(&mut canvas.svg, &unit.axis(metric.label));
+    panel.draw_y(&mut canvas.svg, &unit.axis(&metric.label()));
     panel.draw_x(&mut canvas.svg, &with_unit(&question.path, &x_unit));
     let y = panel.py(bound / unit.size);
     canvas.svg.line((panel.left, y), (panel.right(), y), theme::LIMIT, 1.2, "4 4");
@@ -79,7 +77,7 @@ fn table(question: &Question, answers: &[Answer], condition: usize) -> DataTable
     let (unit, scale) = column_unit(question);
     let columns = ["search".to_owned(), format!("value{unit}")];
     let mut table =
-        DataTable::new(columns.into_iter().chain(Reading::columns(question.until[condition].metric)));
+        DataTable::new(columns.into_iter().chain(Reading::columns(&question.until[condition].metric)));
     for answer in answers {
         for (value, readings) in answer.tried.chunk_by(|a, b| a.0 == b.0).map(|same| &same[0]) {
             let cells = [Cell::Text(question.place(&answer.cell)), Cell::Num(*value as f64 / scale)];

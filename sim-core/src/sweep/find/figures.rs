@@ -15,7 +15,6 @@ use crate::observe::saturation::RollupBottleneck;
 use crate::observe::warnings::RunWarningKind;
 use crate::sweep::axis::Axis;
 use crate::sweep::figures::Figure;
-use crate::sweep::metrics;
 
 /// Height of a row of a map or a list.
 const ROW: f64 = 44.0;
@@ -104,7 +103,7 @@ pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
     columns.extend(["binds", "ends"].map(str::to_owned));
     columns.extend(Push::ALL.map(|push| format!("gain_{}_percent", push.name())));
     columns.extend(["open", NOTES].map(str::to_owned));
-    columns.extend(question.shown.iter().copied().flat_map(Reading::columns));
+    columns.extend(question.shown.iter().flat_map(Reading::columns));
     columns.push(BOTTLENECK.to_owned());
     let mut table = DataTable::new(columns);
     for answer in answers {
@@ -136,11 +135,10 @@ pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
 /// The question in one line.
 pub fn asked(question: &Question) -> String {
     let until: Vec<&str> = question.until.iter().map(|condition| condition.text.as_str()).collect();
-    let Some(goal) = question.goal else {
+    let Some(goal) = &question.goal else {
         return format!("{} with which {}", question.path, until.join(" and "));
     };
-    let (verb, name) =
-        (if goal.is_minimum { "minimises" } else { "maximises" }, &metrics::metric(goal.metric).name);
+    let (verb, name) = (if goal.is_minimum { "minimises" } else { "maximises" }, goal.metric.name());
     let conditions = if until.is_empty() { String::new() } else { format!(" while {}", until.join(" and ")) };
     format!("{} that {verb} {name}{conditions}", question.path)
 }

@@ -45,8 +45,9 @@ fn scaled_to_holds(curve: &Curve<'_>, border: Border, beyond: &Runset) -> Option
     let mut values = curve.steps[&border.holds][0].clone();
     for condition in &curve.question.until {
         let before = curve.mean(border.fails, condition, None).filter(|mean| *mean > 0.0)?;
-        let factor = mean(beyond, condition.metric, None)? / before;
-        values[condition.metric] = Value::Number(curve.mean(border.holds, condition, None)? * factor);
+        let factor = mean(beyond, &condition.metric, None)? / before;
+        values = values
+            .with(&condition.metric, Value::Number(curve.mean(border.holds, condition, None)? * factor));
     }
     Some(vec![values]).filter(|runs| sample(curve.question, runs).holds)
 }

@@ -10,7 +10,7 @@ use super::border::{self, Border, Found, Line};
 use super::question::{Cell, Question};
 use super::{Curve, FindError, Runset, Search, mean, missing};
 use crate::kernel::math;
-use crate::observe::metrics::{self as registry, Missing, Unit};
+use crate::observe::metrics::{Missing, Unit};
 use crate::scenario::model::{ChainModel, Model};
 
 /// A preview has this fraction of the blocks.
@@ -32,7 +32,7 @@ pub(super) struct Previous {
 
 /// The conditions in these runs.
 pub(super) fn sample(question: &Question, runs: &Runset) -> Sample {
-    let means = || question.until.iter().map(|condition| (condition, mean(runs, condition.metric, None)));
+    let means = || question.until.iter().map(|condition| (condition, mean(runs, &condition.metric, None)));
     let excess = means().try_fold(f64::MIN, |most, (condition, mean)| {
         let ratio = mean.filter(|mean| *mean > 0.0 && condition.limit > 0.0)? / condition.limit;
         Some(most.max(if condition.is_most { math::ln(ratio) } else { -math::ln(ratio) }))
@@ -51,7 +51,7 @@ fn shortened(question: &Question, model: &Model) -> Option<Model> {
         return None;
     }
     let blocks = question.deciding().try_fold(model.run.blocks / SHORTER_BY, |blocks, metric| {
-        match registry::at(metric).unit {
+        match metric.unit {
             // It may be a count, which grows with the run.
             Unit::Number => None,
             Unit::Share => Some(blocks.max(BLOCKS_MIN_OF_SHARES)),

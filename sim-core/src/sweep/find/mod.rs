@@ -38,17 +38,18 @@ mod steady;
 pub use question::{Asked, Extras, Question};
 pub use reading::Reading;
 
-use super::metrics;
 use super::run::{RunOptions, Shard};
 use super::run_file::StoredRun;
 use super::runner::{Call, Runner};
-use super::stats::{self, Interval};
 use super::store::{Store, StoreError};
 use crate::kernel::math;
+use crate::kernel::stats;
 use crate::observe::bottleneck::{self, Bottleneck};
 use crate::observe::format::duration;
+use crate::observe::inference::Interval;
 use crate::observe::measure::overrun_ns;
-use crate::observe::metrics::{self as registry, Missing, Value};
+
+use crate::observe::metrics::{self, Metric, Missing, Needs, Unit, Value, Values};
 use crate::observe::record::Resource;
 use crate::observe::report::warnings::of_runs;
 use crate::observe::saturation::{self, RollupBottleneck};
@@ -57,6 +58,7 @@ use crate::scenario::ScenarioError;
 use crate::scenario::model::Model;
 use crate::scenario::plan::Selector;
 use crate::scenario::population::Population;
+use crate::sweep::store::Outcome;
 use border::{Border, Found};
 use condition::Condition;
 use curve::Curve;
@@ -338,12 +340,15 @@ fn search_rows<T: Send>(
 pub(in crate::sweep) fn measure(
     runner: &Runner<'_>,
     models: Vec<Model>,
-    deciding: &[usize],
+    deciding: &[&Metric],
 ) -> Result<Runset, FindError> {
     let values = |stored: &StoredRun| {
-        let values = stored.values().map_err(|error| FindError::Run(error.to_owned()))?;
-        if deciding.iter().all(|metric| values[*metric] != Value::Missing(Missing::Undefined)) {
-            return Ok(values);
+        let values = match &stored.run.outcome {
+            Outcome::Done { metrics, .. } => metrics,
+            Outcome::Failed { error } => return Err(FindError::Run(error.clone())),
+        };
+        if deciding.iter().all(|metric| values.get(metric) != Value::Missing(Missing::Undefined)) {
+            return Ok(values.clone());
         }
         let mut reasons = stored.run.warnings();
         reasons.retain(|warning| warning.kind == RunWarningKind::UndefinedMetric);
@@ -456,7 +461,7 @@ impl Search<'_> {
         notes.extend(self.l1_notes(cell, ground.from)?);
         notes.extend(curve.missing_values(|value| question.plan(cell, value, None, 0).ok()));
         if located == Found::Nowhere
-            && question.deciding().any(metrics::describes_rollups)
+            && question.deciding().any(Metric::describes_rollups)
             && let Some((step, runs)) = curve.steps.last_key_value()
         {
             let greatest = question.written(question.value(&ground, *step) as f64);
@@ -477,14 +482,14 @@ impl Search<'_> {
         let is_greatest = border.holds < border.fails;
         let failing = &curve.steps[&border.fails];
         runs_beyond.clone_from(failing);
-        let is_count = question.smallest_unit().is_empty()
-            && metrics::describes_rollups(question.until[condition].metric);
+        let is_count =
+            question.smallest_unit().is_empty() && question.until[condition].metric.describes_rollups();
         let fails = question.value(&ground, border.fails);
         let of_rollups = (is_count && question.wants_bottleneck())
             .then(|| self.rollup_bottleneck(cell, fails, failing, notes))
             .transpose()?;
         let holds = question.value(&ground, border.holds);
-        let metric = question.until[condition].metric;
+        let metric = &question.until[condition].metric;
         let mut bottleneck = (!is_count && question.wants_bottleneck())
             .then(|| self.bottleneck(cell, fails, failing, metric))
             .transpose()?;
@@ -508,7 +513,7 @@ impl Search<'_> {
         let selected = self.as_selected(cell, [confirmed.value, fails], notes)?;
         let is_selected = selected.is_some();
         let Confirmed { value, runs, slack } = selected.unwrap_or(confirmed);
-        if question.until.iter().all(|until| Some(until.metric) != metrics::position("block_interval_ms")) {
+        if question.until.iter().all(|until| until.metric != *metrics::BLOCK_INTERVAL_MS) {
             notes.extend(overrun(&question.plan(cell, value, None, 0)?, &runs));
         }
         let missing_beyond = missing(failing, metric);
@@ -528,7 +533,7 @@ impl Search<'_> {
             }));
         }
         notes.extend(curve.advice(&log));
-        let shown = question.shown.iter().map(|metric| Reading::of(&runs, *metric)).collect();
+        let shown = question.shown.iter().map(|metric| Reading::of(&runs, metric)).collect();
         Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups, bottleneck }))
     }
 
@@ -538,7 +543,7 @@ impl Search<'_> {
         cell: &Cell,
         value: u64,
         runs: &Runset,
-        metric: usize,
+        metric: &Metric,
     ) -> Result<Bottleneck, FindError> {
         let question = self.question;
         let run = |models: &[Model], seeds: Range<usize>| {
@@ -547,7 +552,7 @@ impl Search<'_> {
             let all = models.iter().flat_map(|model| seeds.clone().map(|n| seeded(model, n)));
             Ok::<_, FindError>(self.measure(all.collect())?.chunks(seeds.len()).map(<[_]>::to_vec).collect())
         };
-        let (base, metric) = (question.plan(cell, value, None, 0)?, registry::at(metric));
+        let base = question.plan(cell, value, None, 0)?;
         Ok(Bottleneck::measured(metric, runs, &bottleneck::probe_screened(&base, metric, runs, run)?))
     }
 
@@ -563,7 +568,7 @@ impl Search<'_> {
         let (question, read) = (self.question, reading::means(runs));
         let (written, saturated) = (question.written(value as f64), reading::exhausted(runs));
         let holds =
-            |runs: &Runset, condition: &Condition| condition.holds(mean(runs, condition.metric, None));
+            |runs: &Runset, condition: &Condition| condition.holds(mean(runs, &condition.metric, None));
         let is_hardware = saturated.is_some_and(|bottleneck| bottleneck.resource() != Resource::Protocol);
         for push in Push::ALL.into_iter().filter(|_| !is_hardware) {
             let pushed_model = |replication| question.plan_with(cell, value, Some((push, 2.0)), replication);
@@ -572,14 +577,11 @@ impl Search<'_> {
             if !question.until.iter().all(|condition| holds(&probed, condition)) {
                 continue;
             }
-            let is_lag = |condition: &Condition| {
-                registry::at(condition.metric)
-                    .built_in_name()
-                    .is_some_and(|name| name.starts_with("follower"))
-                    && !holds(runs, condition)
-            };
+            let is_lag =
+                |condition: &Condition| condition.metric.needs == Needs::Followers && !holds(runs, condition);
             let are_followers_late = question.until.iter().any(is_lag);
-            let are_followers_busier = read("follower_utilisation") > read("sequencer_utilisation");
+            let are_followers_busier =
+                read(metrics::FOLLOWER_UTILISATION) > read(metrics::SEQUENCER_UTILISATION);
             let (bottleneck, change) = match push {
                 Push::Execution if are_followers_busier && (are_followers_late || saturated.is_some()) => {
                     (RollupBottleneck::FollowerExecution, "twice the execution speed")
@@ -604,11 +606,8 @@ impl Search<'_> {
     /// A note for each metric of the L1 that decides a question about a scenario with rollups.
     fn l1_notes(&self, cell: &Cell, value: u64) -> Result<Vec<String>, FindError> {
         let has_rollups = !self.question.plan(cell, value, None, 0)?.rollups.is_empty();
-        let of_l1 =
-            self.question.deciding().filter(|metric| has_rollups && !metrics::describes_rollups(*metric));
-        Ok(of_l1
-            .map(|metric| format!("`{}` describes the L1, not its rollups.", metrics::metric(metric).name))
-            .collect())
+        let of_l1 = self.question.deciding().filter(|metric| has_rollups && !metric.describes_rollups());
+        Ok(of_l1.map(|metric| format!("`{}` describes the L1, not its rollups.", metric.name())).collect())
     }
 
     /// A value near the interpolated one, `log`, at which the conditions hold. Interpolation alone can land on the wrong side
@@ -639,7 +638,7 @@ impl Search<'_> {
                     if question
                         .until
                         .iter()
-                        .all(|condition| condition.holds(mean(&runs, condition.metric, None))) =>
+                        .all(|condition| condition.holds(mean(&runs, &condition.metric, None))) =>
                 {
                     return Ok(confirmed(near, runs, furthest));
                 }
@@ -684,7 +683,7 @@ impl Search<'_> {
             return Ok(None);
         };
         let all_hold =
-            |runs: &Runset| question.until.iter().all(|until| until.holds(mean(runs, until.metric, None)));
+            |runs: &Runset| question.until.iter().all(|until| until.holds(mean(runs, &until.metric, None)));
         while held.1.abs_diff(failed.1) > 1 && holds.abs_diff(fails) > 1 {
             let middle = holds.midpoint(fails);
             let Some(selection) = selected(middle) else { return Ok(None) };
@@ -755,17 +754,17 @@ struct Confirmed {
 }
 
 /// By seed, the values of all metrics.
-pub(in crate::sweep) type Runset = Vec<Vec<Value>>;
+pub(in crate::sweep) type Runset = Vec<Values>;
 
 /// The mean of a metric over all seeds except `without`; `None` if a run has no value.
-fn mean(runs: &Runset, metric: usize, without: Option<usize>) -> Option<f64> {
+fn mean(runs: &Runset, metric: &Metric, without: Option<usize>) -> Option<f64> {
     let seeds = runs.iter().enumerate().filter(|(seed, _)| Some(*seed) != without);
-    stats::mean(&seeds.map(|(_, values)| values[metric].number()).collect::<Option<Vec<f64>>>()?)
+    stats::mean(&seeds.map(|(_, values)| values.number(metric)).collect::<Option<Vec<f64>>>()?)
 }
 
 /// Why some of these runs have no value of a metric. A failure in one of them outweighs the other reasons.
-pub(in crate::sweep) fn missing(runs: &[Vec<Value>], metric: usize) -> Option<Missing> {
-    runs.iter().filter_map(|values| values[metric].missing()).max()
+pub(in crate::sweep) fn missing(runs: &[Values], metric: &Metric) -> Option<Missing> {
+    runs.iter().filter_map(|values| values.get(metric).missing()).max()
 }
 
 /// The text that follows the name of a metric without a value.
@@ -781,7 +780,7 @@ pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
 /// A note if the chain at a limit does not achieve its `chain.slot`.
 fn overrun(model: &Model, runs: &Runset) -> Option<String> {
     let consensus = &model.chains.first()?.consensus;
-    let achieved_ms = mean(runs, metrics::position("block_interval_ms")?, None)?;
+    let achieved_ms = mean(runs, metrics::BLOCK_INTERVAL_MS, None)?;
     let achieved_ns = overrun_ns(consensus, achieved_ms * 1e6)?;
     Some(format!(
         "At this limit the chain makes a block every {}, although `chain.slot` is {}. To bound that, add a condition on \
@@ -794,7 +793,6 @@ fn overrun(model: &Model, runs: &Runset) -> Option<String> {
 /// Rollup users stop before the run ends, so their censored latencies are at least as long as the rest of the run.
 fn exceeds_if_censored(condition: &Condition, model: &Model) -> bool {
     let drain_ms = model.chains.first().map_or(0, |l1| l1.consensus.drain_ns()) as f64 / 1e6;
-    let is_time =
-        metrics::describes_rollups(condition.metric) && metrics::metric(condition.metric).unit == "ms";
-    is_time && condition.metric < metrics::count() && condition.is_most && condition.limit < drain_ms
+    let is_time = condition.metric.describes_rollups() && condition.metric.unit == Unit::Milliseconds;
+    is_time && condition.metric.definition().is_none() && condition.is_most && condition.limit < drain_ms
 }

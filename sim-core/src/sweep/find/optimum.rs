@@ -8,11 +8,11 @@ use super::question::{Cell, Goal, Question};
 use super::reading::{Reading, cause, exhausted};
 use super::{FindError, Progress, Runset, Search, mean, search_rows};
 use crate::kernel::sorted::SortedMap;
-use crate::observe::metrics as registry;
+use crate::observe::inference::Intervals;
+use crate::observe::metrics::Metric;
 use crate::observe::precision::{Observation, Pairs};
-use crate::sweep::stats::Intervals;
 use crate::sweep::tables::CONFIDENCE;
-use crate::sweep::{RunOptions, Store, metrics};
+use crate::sweep::{RunOptions, Store};
 use std::sync::atomic::Ordering;
 
 /// Values that are tried first.
@@ -97,7 +97,7 @@ pub fn optimise(
     options: &RunOptions<'_>,
     progress: &Progress,
 ) -> Result<Vec<Optimum>, FindError> {
-    let goal = question.goal.expect("a question with a goal");
+    let goal = question.goal.as_ref().expect("a question with a goal");
     search_rows(question, store, options, progress, |search, cells| {
         let of_cell = |cell: &Cell| {
             let result = match optimum(search, cell, goal) {
@@ -116,7 +116,7 @@ pub fn optimise(
     })
 }
 
-fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, FindError> {
+fn optimum(search: &Search<'_>, cell: &Cell, goal: &Goal) -> Result<Optimum, FindError> {
     let question = search.question;
     let (ground, _) = question.ground(cell)?;
     let mut values: Vec<u64> =
@@ -129,8 +129,10 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
     // Lower is better.
     let score = |runs: &Runset| {
         let holds =
-            question.until.iter().all(|condition| condition.holds(mean(runs, condition.metric, None)));
-        mean(runs, goal.metric, None).filter(|_| holds).map(|mean| if goal.is_minimum { mean } else { -mean })
+            question.until.iter().all(|condition| condition.holds(mean(runs, &condition.metric, None)));
+        mean(runs, &goal.metric, None)
+            .filter(|_| holds)
+            .map(|mean| if goal.is_minimum { mean } else { -mean })
     };
     let (mut tried, mut best) = (SortedMap::<u64, Runset>::new(), None);
     while let Some(value) = wanted.pop() {
@@ -145,7 +147,7 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
             );
         }
     }
-    let metric = registry::at(goal.metric);
+    let metric = &goal.metric;
     let candidate = |(value, runs): (&u64, &Runset)| {
         let difference = best.filter(|_| score(runs).is_some()).and_then(|best| {
             let (before, after) =
@@ -154,8 +156,8 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
         });
         Candidate {
             value: *value,
-            goal: Reading::of(runs, goal.metric),
-            shown: question.shown.iter().map(|metric| Reading::of(runs, *metric)).collect(),
+            goal: Reading::of(runs, &goal.metric),
+            shown: question.shown.iter().map(|metric| Reading::of(runs, metric)).collect(),
             is_feasible: score(runs).is_some(),
             may_be_best: difference.is_some_and(|difference| {
                 difference.interval.mean.abs() <= difference.interval.half.unwrap_or(0.0)
@@ -185,7 +187,7 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: Goal) -> Result<Optimum, Find
     }
     if let Some((value, runs)) = tried
         .last_key_value()
-        .filter(|_| best.is_none() && question.deciding().any(metrics::describes_rollups))
+        .filter(|_| best.is_none() && question.deciding().any(Metric::describes_rollups))
     {
         notes.push(format!("With {}, {}.", question.written(*value as f64), cause(runs)));
     }
@@ -210,11 +212,7 @@ fn excluded(question: &Question, candidates: &[Candidate]) -> Vec<String> {
         let reason = match candidate.goal.value {
             Ok(_) => "a condition fails".to_owned(),
             Err(reason) => {
-                format!(
-                    "`{}` {}",
-                    metrics::metric(candidate.goal.metric).name,
-                    super::missing_in_words(reason)
-                )
+                format!("`{}` {}", candidate.goal.metric.name(), super::missing_in_words(reason))
             }
         };
         by_reason.entry(reason).or_default().push(question.written(candidate.value as f64));

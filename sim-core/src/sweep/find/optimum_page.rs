@@ -6,7 +6,7 @@ use super::page::{self, method, sections};
 use super::question::{Asked, Cell as Place, Question};
 use super::reading::Reading;
 use super::{FindError, figures};
-use crate::observe::metrics as registry;
+use crate::observe::metrics::Metric;
 use crate::observe::plot::scale::Scale;
 use crate::observe::plot::table::{Cell, DataTable};
 use crate::observe::plot::{Axis, Chart, Colour, Mark, Series};
@@ -74,15 +74,13 @@ fn fill(
     Ok(document(&figures[0].title, "optimum", body))
 }
 
-fn goal_metric(question: &Question) -> usize {
-    question.goal.expect("a question with a goal").metric
+fn goal_metric(question: &Question) -> &Metric {
+    &question.goal.as_ref().expect("a question with a goal").metric
 }
 
 /// A table whose rows name a cell, then hold `columns`, then the metrics of a candidate.
 fn table_with(question: &Question, columns: impl IntoIterator<Item = String>) -> DataTable {
-    let readings = std::iter::once(goal_metric(question))
-        .chain(question.shown.iter().copied())
-        .flat_map(Reading::columns);
+    let readings = std::iter::once(goal_metric(question)).chain(&question.shown).flat_map(Reading::columns);
     DataTable::new(
         std::iter::once("arm".to_owned()).chain(question.along_names()).chain(columns).chain(readings),
     )
@@ -143,7 +141,7 @@ fn figure(question: &Question, optima: &[Optimum]) -> Figure {
         .min()
         .unwrap_or(1);
     let (axis_unit, axis_scale) = question.unit_for(least as f64);
-    let metric = registry::at(goal_metric(question));
+    let metric = goal_metric(question);
     let means = optima
         .iter()
         .flat_map(|optimum| &optimum.candidates)
@@ -168,7 +166,7 @@ fn figure(question: &Question, optima: &[Optimum]) -> Figure {
             table.push(row(question, &optimum.cell, cells, Some(candidate)));
         }
     }
-    let y = Axis::including_zero(y_unit.axis(metric.label), "");
+    let y = Axis::including_zero(y_unit.axis(&metric.label()), "");
     let x =
         if axis_unit.is_empty() { question.path.clone() } else { format!("{} ({axis_unit})", question.path) };
     let title = figures::asked(question);

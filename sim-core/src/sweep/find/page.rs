@@ -16,7 +16,6 @@ use crate::observe::tables::{Get, column, writer};
 use crate::scenario::library::InputFiles;
 use crate::sweep::figures::{Figure, write_files};
 use crate::sweep::inputs;
-use crate::sweep::metrics;
 use crate::sweep::store::{ENGINE, Store, StoreError, hash, io_error, write_whole};
 use maud::{Markup, html};
 use serde_json::json;
@@ -121,9 +120,8 @@ pub(super) fn write_question(
     asked: &Asked,
     command: &str,
 ) -> Result<(), StoreError> {
-    let name = |metric: usize| &metrics::metric(metric).name;
     let goal = |is_minimum: bool| {
-        question.goal.filter(|goal| goal.is_minimum == is_minimum).map(|goal| name(goal.metric))
+        question.goal.as_ref().filter(|goal| goal.is_minimum == is_minimum).map(|goal| &goal.metric)
     };
     let about = json!({
         "format": FORMAT,
@@ -132,7 +130,7 @@ pub(super) fn write_question(
         "command": command,
         "field": question.path,
         "until": question.until.iter().map(|condition| &condition.text).collect::<Vec<_>>(),
-        "show": question.shown.iter().copied().map(name).collect::<Vec<_>>(),
+        "show": question.shown,
         "minimize": goal(true),
         "maximize": goal(false),
         "range": asked.field.split_once('=').map(|(_, range)| range),

@@ -4,9 +4,8 @@ use super::condition::Condition;
 use super::steady::Length;
 use crate::kernel::encode;
 use crate::kernel::math;
-use crate::observe::metrics as registry;
+use crate::observe::metrics::{self, Metric};
 use crate::observe::warnings::RunWarning;
-use crate::scenario::answer::check_applies;
 use crate::scenario::error::Place;
 use crate::scenario::explain::{self, NumberKind};
 use crate::scenario::library::InputFiles;
@@ -22,7 +21,6 @@ use crate::scenario::{Changes, ScenarioError, Template, Warning, WarningKind, de
 use crate::sweep::axis::{Axis, AxisValue, rounded};
 use crate::sweep::inputs;
 use crate::sweep::load::REPLICATIONS_MAX;
-use crate::sweep::metrics;
 use crate::sweep::network_models::Assumption;
 use crate::sweep::spec::AxisSpec;
 use std::path::Path;
@@ -80,18 +78,22 @@ pub struct Extras {
 }
 
 /// A metric to minimise or maximise.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Goal {
-    /// Position of the metric.
-    pub metric: usize,
+    /// The metric.
+    pub metric: Metric,
     /// Whether to minimise it.
     pub is_minimum: bool,
 }
 
 /// The metrics reported by default at a limit of rollups, where they apply.
-const SHOWN_OF_ROLLUPS: [&str; 4] =
-    ["rollup_tx_per_second", "sequencer_utilisation", "blob_utilisation", "action_cost_gwei"];
+const SHOWN_OF_ROLLUPS: [&Metric; 4] = [
+    metrics::ROLLUP_TX_PER_SECOND,
+    metrics::SEQUENCER_UTILISATION,
+    metrics::BLOB_UTILISATION,
+    metrics::ACTION_COST_GWEI,
+];
 
 /// A parsed and validated question.
 #[derive(Clone, Debug)]
@@ -111,7 +113,7 @@ pub struct Question {
     /// Root of all seeds.
     pub seed: u64,
     /// Positions of the metrics to report at the value that is found.
-    pub shown: Vec<usize>,
+    pub shown: Vec<Metric>,
     /// The metric to optimise; `None` searches for a limit.
     pub goal: Option<Goal>,
     /// See [`Extras::skips_gains`].
@@ -192,7 +194,7 @@ impl Question {
             }
         }
         let named = |option: &str, name: &String| {
-            metrics::named_among(name, &defined)
+            metrics::named(name, &defined)
                 .map_err(|problem| ScenarioError::new(Place::whole(format!("{option} {name}")), "", problem))
         };
         let shown = extras.show.iter().map(|name| named("--show", name)).collect::<Result<Vec<_>, _>>()?;
@@ -278,38 +280,35 @@ impl Question {
     }
 
     /// The metrics that decide the answer.
-    pub(super) fn deciding(&self) -> impl Iterator<Item = usize> {
-        self.until.iter().map(|condition| condition.metric).chain(self.goal.map(|goal| goal.metric))
+    pub(super) fn deciding(&self) -> impl Iterator<Item = &Metric> {
+        self.until.iter().map(|condition| &condition.metric).chain(self.goal.iter().map(|goal| &goal.metric))
     }
 
     /// Whether it asks how many rollups meet conditions on rollups.
     pub(super) fn counts_rollups(&self) -> bool {
         let is_count = self.path.starts_with("rollups.") && self.path.ends_with(".count");
-        is_count && self.deciding().any(metrics::describes_rollups)
+        is_count && self.deciding().any(Metric::describes_rollups)
     }
 
     /// Rejects metrics that no cell can produce, and chooses those to show if the question names none.
     fn check_metrics(&mut self) -> Result<(), ScenarioError> {
-        let is_about_rollups =
-            self.deciding().chain(self.shown.iter().copied()).any(metrics::describes_rollups);
+        let is_about_rollups = self.deciding().chain(&self.shown).any(Metric::describes_rollups);
         // The field itself may be what a metric needs, as with the number of followers.
         let at_end = |cell: &Cell| self.plan(cell, self.range?.1, None, 0).ok();
         let model_of = |cell: &Cell| {
             at_end(cell).or_else(|| Some(self.template.resolve("", &self.changes(cell)).ok()?.0))
         };
         let models: Vec<Model> = self.cells().iter().filter_map(model_of).collect();
-        let applies = |metric: usize| check_applies(&metrics::metric(metric).name, &models);
-        for metric in self.deciding().chain(self.shown.iter().copied()) {
-            let place = Place::whole(metrics::metric(metric).name.clone());
-            applies(metric).map_err(|problem| ScenarioError::new(place, "", problem))?;
+
+        for metric in self.deciding().chain(&self.shown) {
+            let place = Place::whole(metric.to_string());
+            metric.check_applies(&models).map_err(|problem| ScenarioError::new(place, "", problem))?;
         }
         if self.shown.is_empty() && is_about_rollups {
-            let usual = SHOWN_OF_ROLLUPS.into_iter().filter_map(metrics::position);
-            self.shown = usual
-                .filter(|metric| {
-                    applies(*metric).is_ok() && self.goal.is_none_or(|goal| goal.metric != *metric)
-                })
-                .collect();
+            let is_shown = |metric: &&Metric| {
+                metric.check_applies(&models).is_ok() && self.goal.iter().all(|goal| goal.metric != **metric)
+            };
+            self.shown = SHOWN_OF_ROLLUPS.into_iter().filter(is_shown).cloned().collect();
         }
         Ok(())
     }
@@ -318,8 +317,8 @@ impl Question {
     pub fn warnings(&self) -> Vec<String> {
         let model_of = |cell: &Cell| Some(self.template.resolve("", &self.changes(cell)).ok()?.0);
         let is_of_blocks = |condition: &&Condition| {
-            let metric = registry::at(condition.metric);
-            ["stale_share", "uncle_share", "empty_share"].contains(&metric.name)
+            let metric = &condition.metric;
+            [metrics::STALE_SHARE, metrics::UNCLE_SHARE, metrics::EMPTY_SHARE].contains(&metric)
                 || metric.definition().is_some_and(|definition| {
                     definition.statistic == Statistic::Share && definition.table == "blocks"
                 })
@@ -327,7 +326,7 @@ impl Question {
         let warning = |condition: &Condition| {
             let blocks = self.cells().iter().filter_map(model_of).map(|model| model.run.blocks).min()?;
             // A lower bound allows for the blocks that lack the property.
-            let is_of_others = !condition.is_most && condition.metric >= metrics::count();
+            let is_of_others = !condition.is_most && condition.metric.definition().is_some();
             let allowed = if is_of_others { 1.0 - condition.limit } else { condition.limit };
             let needed = (1.0 / allowed - if is_of_others { 1e-9 } else { 0.0 }).ceil();
             (allowed > 0.0 && f64::from(blocks) < needed).then(|| {
@@ -694,7 +693,7 @@ impl Question {
     ///
     /// # Errors
     /// The name is not a metric.
-    pub fn answer(&self) -> Result<Option<&'static str>, ScenarioError> {
+    pub fn answer(&self) -> Result<Option<String>, ScenarioError> {
         self.template.answer()
     }
 

@@ -1,21 +1,20 @@
 //! Other metrics at the value that was found, and what they say about a demand that rollups do not serve.
 
 use super::{Runset, mean, missing};
-use crate::observe::metrics::{self as registry, Missing, Value};
+use crate::observe::inference::{Interval, Intervals};
+use crate::observe::metrics::{Metric, Missing, Values};
 use crate::observe::plot::table::Cell;
 use crate::observe::precision::{Bounds, Observation};
 use crate::observe::saturation::{self, RollupBottleneck};
-use crate::sweep::metrics;
-use crate::sweep::stats::{Interval, Intervals};
 use crate::sweep::tables::CONFIDENCE;
 use std::fmt;
 
 /// A metric over the seeds of one value.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Reading {
-    /// Position of the metric.
-    pub metric: usize,
+    /// The metric.
+    pub metric: Metric,
     /// Its mean with the symmetric interval that contains `bounds`, or why some run has no value.
     pub value: Result<Interval, Missing>,
     /// Its mean with the 95 % confidence interval, if every run has a value.
@@ -23,17 +22,16 @@ pub struct Reading {
 }
 
 impl Reading {
-    pub(in crate::sweep) fn of(runs: &[Vec<Value>], metric: usize) -> Self {
-        let registered = registry::at(metric);
-        let bounds = Observation::of_runs(registered, runs)
-            .and_then(|runs| Bounds::of(registered, &runs, &mut Intervals::new(CONFIDENCE)));
+    pub(in crate::sweep) fn of(runs: &[Values], metric: &Metric) -> Self {
+        let bounds = Observation::of_runs(metric, runs)
+            .and_then(|runs| Bounds::of(metric, &runs, &mut Intervals::new(CONFIDENCE)));
         let value = bounds.map(Interval::from).ok_or(missing(runs, metric).unwrap_or(Missing::NotApplicable));
-        Self { metric, value, bounds }
+        Self { metric: metric.clone(), value, bounds }
     }
 
     /// The headings of [`Reading::cells`] for a metric.
-    pub(super) fn columns(metric: usize) -> [String; 3] {
-        ["", "_low", "_high"].map(|ending| format!("{}{ending}", metrics::metric(metric).name))
+    pub(super) fn columns(metric: &Metric) -> [String; 3] {
+        ["", "_low", "_high"].map(|ending| format!("{}{ending}", metric.name()))
     }
 
     /// The mean and the ends of its interval.
@@ -46,25 +44,21 @@ impl Reading {
 
 impl fmt::Display for Reading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = &metrics::metric(self.metric).name;
+        let name = self.metric.name();
         match (self.bounds, self.value) {
             (Some(bounds), _) => {
-                write!(f, "{name} = {}", registry::at(self.metric).format_interval(bounds.mean, bounds.ends))
+                write!(f, "{name} = {}", self.metric.format_interval(bounds.mean, bounds.ends))
             }
             (None, value) => {
-                write!(
-                    f,
-                    "{name}: {}",
-                    value.err().map_or("", |reason| registry::at(self.metric).word(reason))
-                )
+                write!(f, "{name}: {}", value.err().map_or("", |reason| self.metric.word(reason)))
             }
         }
     }
 }
 
-/// The means of these runs' metrics, by name.
-pub(super) fn means(runs: &Runset) -> impl Fn(&str) -> Option<f64> {
-    |name| mean(runs, metrics::position(name)?, None)
+/// The means of these runs' metrics.
+pub(super) fn means(runs: &Runset) -> impl Fn(&Metric) -> Option<f64> {
+    |metric| mean(runs, metric, None)
 }
 
 /// The first resource that rollups have saturated in these runs, if any.
@@ -74,10 +68,10 @@ pub(super) fn exhausted(runs: &Runset) -> Option<RollupBottleneck> {
 
 /// Why rollups fail a condition in these runs, as a clause.
 pub(super) fn cause(runs: &Runset) -> String {
-    let named = |(cause, name): (RollupBottleneck, &str)| {
-        Some(format!("{} ({})", cause.name(), Reading::of(runs, metrics::position(name)?)))
+    let named = |(cause, metric): (RollupBottleneck, &Metric)| {
+        format!("{} ({})", cause.name(), Reading::of(runs, metric))
     };
-    let causes: Vec<String> = saturation::saturated(&means(runs)).into_iter().filter_map(named).collect();
+    let causes: Vec<String> = saturation::saturated(&means(runs)).into_iter().map(named).collect();
     if causes.is_empty() {
         return "execution, links, gas and blobs are not saturated, so the cause is a delay, such as the block time, the batch \
                 delay or latency"

@@ -6,17 +6,15 @@ use super::question::{Cell, Question};
 use super::{Answer, Limit, Open, caveats};
 use crate::observe::answer::facts::{capital, list};
 use crate::observe::bottleneck::NONE;
-use crate::observe::metrics as registry;
 use crate::observe::saturation::RollupBottleneck;
 
 /// The conditions of a question in words.
 fn conditions(question: &Question) -> String {
     let condition = |condition: &super::condition::Condition| {
-        let (metric, side) =
-            (registry::at(condition.metric), if condition.is_most { "most" } else { "least" });
+        let (metric, side) = (&condition.metric, if condition.is_most { "most" } else { "least" });
         // As it was typed, because a rounded bound would be another question.
         let bound = condition.text.rsplit(['=', '<', '>', '≤', '≥']).next().unwrap_or_default().trim();
-        format!("the {} is at {side} {bound}", metric.label)
+        format!("the {} is at {side} {bound}", metric.label())
     };
     question.until.iter().map(condition).collect::<Vec<_>>().join(" and ")
 }
@@ -90,11 +88,11 @@ pub fn of_optima(question: &Question, optima: &[Optimum]) -> String {
         .iter()
         .filter_map(|optimum| Some((best(optimum)?, &optimum.cell, question.written(best(optimum)?))))
         .collect();
-    let Some(goal) = question.goal else { return "The search had no metric to optimise.".to_owned() };
-    let (metric, verb) = (registry::at(goal.metric), if goal.is_minimum { "minimises" } else { "maximises" });
+    let Some(goal) = &question.goal else { return "The search had no metric to optimise.".to_owned() };
+    let (metric, verb) = (&goal.metric, if goal.is_minimum { "minimises" } else { "maximises" });
     let under = if question.until.is_empty() { "" } else { " while " };
     let subject =
-        format!("{} that {verb} the {}{under}{}", question.path, metric.label, conditions(question));
+        format!("{} that {verb} the {}{under}{}", question.path, metric.label(), conditions(question));
     let alone = |only: &Optimum| {
         let (value, bounds) = (only.best_value(question)?, only.winner()?.goal.bounds?);
         Some(format!("is {value}, which gives {}", metric.format_interval(bounds.mean, bounds.ends)))

@@ -3,8 +3,9 @@
 use super::condition::Condition;
 use super::question::{Cell, Question};
 use super::{Answer, Limit, Open, Runset, Search};
-use crate::observe::inference::{Intervals, quantile};
-use crate::observe::metrics::{self as registry, Unit};
+use crate::kernel::stats::quantile;
+use crate::observe::inference::Intervals;
+use crate::observe::metrics::{Metric, Unit};
 use crate::observe::precision::{Bounds, Observation, is_of_blocks};
 use crate::observe::warnings::RunWarningKind;
 use crate::scenario::model::Model;
@@ -101,7 +102,7 @@ impl Length {
 
 /// Whether longer runs would still answer the same question. Interventions have their times, and counts grow with the run.
 pub(super) fn can_be_lengthened(question: &Question, model: &Model, doubt: Doubt) -> bool {
-    let is_count = |metric: usize| registry::at(metric).unit == Unit::Number;
+    let is_count = |metric: &Metric| metric.unit == Unit::Number;
     !question.path.starts_with("run.")
         && !model.has_burst()
         && model.interventions.iter().all(|made| made.at_ns == 0)
@@ -110,8 +111,8 @@ pub(super) fn can_be_lengthened(question: &Question, model: &Model, doubt: Doubt
 
 /// Whether a condition that fails in these runs would hold without what one of them, of so many blocks, has beyond the others.
 fn is_decided_by_one_block(condition: &Condition, runs: &Runset, blocks: u32) -> bool {
-    let values: Option<Vec<f64>> = runs.iter().map(|run| run[condition.metric].number()).collect();
-    let Some(values) = values.filter(|_| is_of_blocks(registry::at(condition.metric))) else { return false };
+    let values: Option<Vec<f64>> = runs.iter().map(|run| run.number(&condition.metric)).collect();
+    let Some(values) = values.filter(|_| is_of_blocks(&condition.metric)) else { return false };
     (0..values.len()).any(|seed| {
         let others = [&values[..seed], &values[seed + 1..]].concat();
         let Some(usual) = quantile(&others, 0.5) else { return false };
@@ -123,7 +124,7 @@ fn is_decided_by_one_block(condition: &Condition, runs: &Runset, blocks: u32) ->
 
 /// Whether the seeds of some runs differ, and leave open on which side of a condition's bound its metric is.
 pub(super) fn may_fail(condition: &Condition, runs: &Runset) -> bool {
-    let metric = registry::at(condition.metric);
+    let metric = &condition.metric;
     let seeds = Observation::of_runs(metric, runs)
         .filter(|all| all.iter().any(|observation| observation.value != all[0].value));
     let ends = seeds.and_then(|seeds| Bounds::of(metric, &seeds, &mut Intervals::new(CONFIDENCE))?.ends);
@@ -168,7 +169,7 @@ impl Search<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::metrics::Value;
+    use crate::observe::metrics::Values;
 
     #[test]
     fn runs_grow_within_their_budget_and_their_note_gives_their_length() {
@@ -185,7 +186,7 @@ mod tests {
     fn one_lost_block_of_six_decides_a_bound_of_five_percent_and_evenly_late_votes_do_not() {
         let condition = Condition::parse("missed_votes <= 5 %").expect("a condition");
         let is_decided = |values: [f64; 3]| {
-            let runs = values.map(|value| vec![Value::Number(value); condition.metric + 1]);
+            let runs = values.map(|value| Values::default().with(&condition.metric, value.into()));
             is_decided_by_one_block(&condition, &runs.to_vec(), 6)
         };
         assert_eq!(

@@ -1,13 +1,14 @@
 //! What the fields of a sweep file mean: axes, constraints, the design's rows.
 
 use super::{AXES_MAX, DRAWN, DRAWN_OF_ROLLUPS, Design, POINTS_MAX, REPLICATIONS_MAX, Replications};
+use crate::observe::metrics::{self, Metric};
 use crate::scenario::Template;
 use crate::scenario::error::ScenarioError;
 use crate::scenario::tree::{Node, Value};
 use crate::sweep::axis::{Axis, AxisValue};
 use crate::sweep::constraint::Constraint;
+use crate::sweep::design;
 use crate::sweep::spec::{DesignSpec, ReplicationsSpec, SweepSpec};
-use crate::sweep::{design, metrics};
 
 /// A value for each axis; `None` leaves the scenario's own.
 pub(super) type Row = Vec<Option<AxisValue>>;
@@ -51,8 +52,8 @@ impl Reading<'_> {
         self.spec.constraints.iter().enumerate().map(read).collect()
     }
 
-    pub(super) fn metrics(&self) -> Result<Vec<usize>, ScenarioError> {
-        Ok(metrics::positions(&self.template.metrics()?))
+    pub(super) fn metrics(&self) -> Result<Vec<Metric>, ScenarioError> {
+        Ok(metrics::with_defined(&self.template.metrics()?))
     }
 
     /// Refuses an axis with the name of a metric, because both are columns of one table.
@@ -66,16 +67,16 @@ impl Reading<'_> {
         }
     }
 
-    fn metric(&self, path: &str, name: &str) -> Result<usize, ScenarioError> {
-        let (all, name_of) = (self.metrics()?, |metric: &usize| &metrics::metric(*metric).name);
-        all.iter().copied().find(|metric| name_of(metric) == name).ok_or_else(|| {
-            self.at(path, format!("there is no metric `{name}`")).allowed(name, all.iter().map(name_of))
+    fn metric(&self, path: &str, name: &str) -> Result<Metric, ScenarioError> {
+        let all = self.metrics()?;
+        all.iter().find(|metric| metric.name() == name).cloned().ok_or_else(|| {
+            self.at(path, format!("there is no metric `{name}`")).allowed(name, all.iter().map(Metric::name))
         })
     }
 
     /// The metrics that the file names. Without any, those that the scenario defines, the usual ones and its `answer`, which is
     /// also returned by itself.
-    pub(super) fn drawn(&self, has_rollups: bool) -> Result<(Vec<usize>, Option<usize>), ScenarioError> {
+    pub(super) fn drawn(&self, has_rollups: bool) -> Result<(Vec<Metric>, Option<Metric>), ScenarioError> {
         if let Some(names) = &self.spec.metrics {
             return Ok((
                 names.iter().map(|name| self.metric("metrics", name)).collect::<Result<_, _>>()?,
@@ -83,10 +84,11 @@ impl Reading<'_> {
             ));
         }
         let usual = if has_rollups { DRAWN_OF_ROLLUPS } else { DRAWN };
-        let defined = self.metrics()?.into_iter().skip(metrics::count());
-        let mut drawn: Vec<usize> = defined.chain(usual.into_iter().filter_map(metrics::position)).collect();
-        let answer = self.template.answer()?.map(|name| self.metric("answer", name)).transpose()?;
-        drawn.extend(answer.filter(|metric| !drawn.contains(metric)));
+        let defined = self.template.metrics()?;
+        let mut drawn: Vec<Metric> =
+            defined.iter().map(Metric::defined).chain(usual.into_iter().cloned()).collect();
+        let answer = self.template.answer()?.map(|name| self.metric("answer", &name)).transpose()?;
+        drawn.extend(answer.clone().filter(|metric| !drawn.contains(metric)));
         Ok((drawn, answer))
     }
 

@@ -16,22 +16,21 @@ pub mod variations;
 use super::find::question::check_replications;
 use super::find::{FindError, Progress, measure, missing};
 use super::load::replication_seed;
-use super::metrics;
 use super::run::{RunOptions, Shard};
-use super::stats::{Interval, Intervals, mean};
 use super::store::Store;
 use super::tables::CONFIDENCE;
 use super::{inputs, warnings};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
+use crate::kernel::stats::mean;
 use crate::observe::bottleneck::{self, Bottleneck};
-use crate::observe::metrics::{self as registry, Missing, Value};
+use crate::observe::inference::{Interval, Intervals};
+use crate::observe::metrics::{self, Metric, Missing, Values};
 use crate::observe::outcome::metric_of;
 use crate::observe::precision::{Bounds, Observation, Pairs, range};
 use crate::observe::record::Resource;
 use crate::observe::report::warnings::{Warned, of_runs};
 use crate::observe::warnings::RunWarning;
-use crate::scenario::answer::check_applies;
 use crate::scenario::error::Place;
 use crate::scenario::library::InputFiles;
 use crate::scenario::model::Model;
@@ -57,8 +56,8 @@ pub struct Asked {
 /// A parsed and validated question.
 #[derive(Clone, Debug)]
 pub struct Question {
-    /// Position of the metric.
-    pub metric: usize,
+    /// The metric.
+    pub metric: Metric,
     /// Runs per variation.
     pub replications: u32,
     /// The scenario's header comment.
@@ -94,16 +93,15 @@ impl Question {
         let warnings =
             warnings.iter().filter(|warning| !is_note(warning)).map(RunWarning::of_scenario).collect();
         let default_metric = template.answer()?;
-        let metric = match asked.metric.as_deref().or(default_metric) {
-            Some(name) => match metrics::named_among(name, &template.metrics()?) {
+        let metric = match asked.metric.as_deref().or(default_metric.as_deref()) {
+            Some(name) => match metrics::named(name, &template.metrics()?) {
                 Ok(metric) => metric,
                 Err(problem) => return refuse(format!("--metric {name}"), problem),
             },
-            None => metrics::named(metric_of(None, &base).name).unwrap_or_default(),
+            None => metric_of(None, &base),
         };
-        let name = &metrics::metric(metric).name;
-        if let Err(problem) = check_applies(name, [&base]) {
-            return refuse(format!("--metric {name}"), problem);
+        if let Err(problem) = metric.check_applies([&base]) {
+            return refuse(format!("--metric {metric}"), problem);
         }
         let Variations { all: variations, untried } = Variations::of(&template, &base);
         let (replications, comment, seed) = (asked.replications, template.comment.clone(), base.seed);
@@ -215,7 +213,7 @@ impl Sensitivity {
                 *sum += end * end;
             }
         }
-        let [least, most] = range(registry::at(question.metric));
+        let [least, most] = range(&question.metric);
         (
             (self.base.mean - math::sqrt(squares[0])).max(least),
             (self.base.mean + math::sqrt(squares[1])).min(most),
@@ -275,19 +273,19 @@ pub fn answer_with(
         all.enumerate().filter(|(at, _)| options.shard.holds(*at)).map(|(_, model)| model).collect();
     progress.wanted.store(chosen.len(), Ordering::Relaxed);
     progress.call(store, options, "sensitivity", &question.comment).run(|runner| {
-        let numbers = measure(runner, chosen, &[question.metric])?;
+        let numbers = measure(runner, chosen, &[&question.metric])?;
         if options.shard != Shard::ALL {
             return Ok(None);
         }
         let mut sensitivity = evaluate(question, &pairs, &numbers)?;
-        let (metric, seeds) = (registry::at(question.metric), question.replications as usize);
+        let (metric, seeds) = (&question.metric, question.replications as usize);
         let first_probes = numbers[numbers.len() - probes.len() * seeds..].chunks(seeds);
         let made: Vec<_> = probes.iter().zip(first_probes).collect();
         let run = |model: &Model| match made.iter().find(|(probe, _)| *probe == model) {
             Some((_, runs)) => Ok(runs.to_vec()),
             None => {
                 progress.wanted.fetch_add(seeds, Ordering::Relaxed);
-                measure(runner, seeded(model), &[question.metric])
+                measure(runner, seeded(model), &[&question.metric])
             }
         };
         let base = &numbers[..seeds];
@@ -302,26 +300,26 @@ pub fn answer_with(
 fn evaluate(
     question: &Question,
     pairs: &[([usize; 2], Model)],
-    numbers: &[Vec<Value>],
+    numbers: &[Values],
 ) -> Result<Sensitivity, FindError> {
-    let numbers: Vec<&[Vec<Value>]> = numbers.chunks(question.replications as usize).collect();
+    let numbers: Vec<&[Values]> = numbers.chunks(question.replications as usize).collect();
 
     let values = |at: usize| -> Option<Vec<f64>> {
-        numbers[at].iter().map(|run| run[question.metric].number()).collect()
+        numbers[at].iter().map(|run| run.number(&question.metric)).collect()
     };
     let Some(base_values) = values(0) else {
-        let name = metrics::metric(question.metric).name.clone();
-        return Err(match missing(numbers[0], question.metric) {
+        let name = question.metric.to_string();
+        return Err(match missing(numbers[0], &question.metric) {
             Some(reason @ (Missing::Censored | Missing::Failed)) => FindError::Missing(name, reason),
             _ => FindError::NoNumber(name),
         });
     };
     let mut intervals = Intervals::new(CONFIDENCE);
-    let metric = registry::at(question.metric);
+    let metric = &question.metric;
     let before = Observation::of_runs(metric, numbers[0]).expect("every run has the metric");
     let base = Bounds::of(metric, &before, &mut intervals).expect("there are runs").into();
     // The bottleneck of the L1's blocks says nothing about rollups.
-    let binds = |runs| binds(runs).filter(|_| !metrics::describes_rollups(question.metric));
+    let binds = |runs| binds(runs).filter(|_| !question.metric.describes_rollups());
     let first = binds(numbers[0]);
     let mut difference = |at: usize| {
         let after = Observation::of_runs(metric, numbers[at])?;
@@ -336,7 +334,7 @@ fn evaluate(
             Effect {
                 variation: n,
                 change: difference(n + 1),
-                missing: missing(numbers[n + 1], question.metric),
+                missing: missing(numbers[n + 1], &question.metric),
                 binds,
             }
         })
@@ -368,13 +366,13 @@ fn evaluate(
 }
 
 /// For each run, the share of blocks whose delay a resource dominates.
-fn shares(runs: &[Vec<Value>], resource: Resource) -> Option<Vec<f64>> {
-    let metric = metrics::position(&format!("bound_by_{}_share", resource.name()))?;
-    runs.iter().map(|run| run[metric].number()).collect()
+fn shares(runs: &[Values], resource: Resource) -> Option<Vec<f64>> {
+    let metric = metrics::bound_by(resource);
+    runs.iter().map(|run| run.number(metric)).collect()
 }
 
 /// Whether one resource dominates significantly more blocks than another.
-fn leads(runs: &[Vec<Value>], one: Resource, other: Resource) -> bool {
+fn leads(runs: &[Values], one: Resource, other: Resource) -> bool {
     let difference = shares(runs, other)
         .zip(shares(runs, one))
         .and_then(|(other, one)| Intervals::new(CONFIDENCE).paired(&other, &one));
@@ -382,12 +380,12 @@ fn leads(runs: &[Vec<Value>], one: Resource, other: Resource) -> bool {
 }
 
 /// The resource that dominates the most blocks of these runs.
-fn binds(runs: &[Vec<Value>]) -> Option<Resource> {
+fn binds(runs: &[Values]) -> Option<Resource> {
     binds_but(runs, None)
 }
 
 /// The resource that dominates the most blocks of these runs, excluding `but`.
-fn binds_but(runs: &[Vec<Value>], but: Option<Resource>) -> Option<Resource> {
+fn binds_but(runs: &[Values], but: Option<Resource>) -> Option<Resource> {
     let share = |resource: Resource| mean(&shares(runs, resource)?).filter(|share| *share > 0.0);
     let others = Resource::ALL.into_iter().rev().filter(|resource| Some(*resource) != but);
     let known = others.filter_map(|resource| Some((resource, share(resource)?)));

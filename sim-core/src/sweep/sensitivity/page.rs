@@ -6,7 +6,8 @@ use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::encode;
 use crate::observe::answer::facts::capital;
 use crate::observe::format::three_digits;
-use crate::observe::metrics as registry;
+use crate::observe::inference::Interval;
+use crate::observe::metrics::{self, Unit};
 use crate::observe::plot::bars::Rows;
 use crate::observe::plot::canvas::{Canvas, LegendItem, Swatch};
 use crate::observe::plot::table::{Cell, DataTable};
@@ -16,8 +17,6 @@ use crate::observe::report::{document, warnings};
 use crate::sweep::figures::{Figure, named, write_files};
 use crate::sweep::find::FindError;
 use crate::sweep::find::page::{introduction, sections, write_answer};
-use crate::sweep::metrics;
-use crate::sweep::stats::Interval;
 use crate::sweep::store::{Store, hash};
 use maud::html;
 use std::path::PathBuf;
@@ -25,7 +24,7 @@ use std::path::PathBuf;
 impl Question {
     /// The metric's name in words, without its unit.
     pub fn subject(&self) -> String {
-        metrics::in_words(self.metric)
+        self.metric.short_name()
     }
 
     fn of(&self, effect: &Effect) -> &Variation {
@@ -36,11 +35,10 @@ impl Question {
 /// An unsigned amount of the metric: in points for a share, otherwise relative to the base unless that is zero.
 fn amount(question: &Question, base: f64, value: f64) -> String {
     let (value, part) = (value.abs(), (value / base).abs());
-    let metric = registry::at(question.metric);
-    match metric.built_in_name().map_or(metric.unit == registry::Unit::Share, |name| name.ends_with("share"))
-    {
+    let metric = &question.metric;
+    match metric.kind == metrics::Kind::Share || metric.definition().is_some() && metric.unit == Unit::Share {
         true => format!("{:.1} points", value * 100.0),
-        false if base == 0.0 => metrics::written(question.metric, value),
+        false if base == 0.0 => question.metric.format(value),
         false if part < 0.0995 => format!("{:.1} %", part * 100.0),
         false => format!("{:.0} %", part * 100.0),
     }
@@ -72,7 +70,7 @@ fn difference(question: &Question, base: f64, interval: &Interval) -> String {
 /// All results, line by line.
 pub fn lines(question: &Question, sensitivity: &Sensitivity) -> Vec<String> {
     let base = sensitivity.base.mean;
-    let written = |value: f64| metrics::written(question.metric, value);
+    let written = |value: f64| question.metric.format(value);
     let mut lines = vec![
         format!("{}: {}", question.subject(), written(base)),
         format!("{} {}", sensitivity.bottleneck.verdict(), sensitivity.bottleneck.evidence()),
@@ -116,19 +114,17 @@ pub fn lines(question: &Question, sensitivity: &Sensitivity) -> Vec<String> {
         written(low),
         written(high)
     ));
-    lines.extend(
-        (!metrics::describes_rollups(question.metric)).then(|| bottleneck_in_words(question, sensitivity)),
-    );
+    lines.extend((!question.metric.describes_rollups()).then(|| bottleneck_in_words(question, sensitivity)));
     lines
 }
 
 /// A change of the metric, cut to what is possible from the base.
 fn change_bounds(question: &Question, base: f64, change: &Interval) -> Bounds {
-    Bounds::from(*change).within(range(registry::at(question.metric)).map(|end| end - base))
+    Bounds::from(*change).within(range(&question.metric).map(|end| end - base))
 }
 
 fn base_bounds(question: &Question, sensitivity: &Sensitivity) -> Bounds {
-    Bounds::from(sensitivity.base).within(range(registry::at(question.metric)))
+    Bounds::from(sensitivity.base).within(range(&question.metric))
 }
 
 /// Why a variation has no difference.
@@ -200,7 +196,7 @@ fn tornado(question: &Question, sensitivity: &Sensitivity, kind: Kind) -> Figure
         &labels,
         all,
         1e-9,
-        &format!("difference in {}", named(question.metric)),
+        &format!("difference in {}", named(&question.metric)),
     );
     let panel = &plot.panel;
     let zero = panel.px(0.0);
@@ -265,7 +261,7 @@ pub fn write(
     plain: bool,
 ) -> Result<PathBuf, FindError> {
     let told = format!("{asked:?} {}", encode::json(&question.base).unwrap_or_default());
-    let metric = &metrics::metric(question.metric).name;
+    let metric = question.metric.name();
     let dir = store.dir.join("answers").join(format!("sensitivity-{metric}-{}", &hash(told.as_bytes())[..8]));
     let figures = [Kind::Lever, Kind::Doubt].map(|kind| tornado(question, sensitivity, kind));
     let title = format!("Sensitivity and uncertainty of {}", question.subject());

@@ -79,21 +79,17 @@ fn cell(value: Value) -> String {
 
 /// Compares the key metrics of a run's arms, and the metric of its answer, with the table. It returns a line for each difference.
 /// Unless `is_whole`, the table's other arms are left out.
-pub(super) fn differences(
-    run: &str,
-    answer: &'static Metric,
-    arms: &[ArmSummary],
-    is_whole: bool,
-) -> Vec<String> {
+pub(super) fn differences(run: &str, answer: &Metric, arms: &[ArmSummary], is_whole: bool) -> Vec<String> {
     let row = |name: &str, values: Vec<String>| format!("{run} | {name} | {}", values.join(" | "));
     let applies = |metric: &Metric| arms.iter().any(|arm| cell(metric.read(arm)) != ABSENT);
     let key_metrics = metrics::REGISTRY.iter().filter(|metric| metric.prominence == Prominence::Key);
-    let others = key_metrics.filter(|metric| metric.name != answer.name && applies(metric));
-    let values = |metric: &Metric| row(metric.name, arms.iter().map(|arm| cell(metric.read(arm))).collect());
+    let others = key_metrics.filter(|metric| *metric != answer && applies(metric));
+    let values =
+        |metric: &Metric| row(metric.name(), arms.iter().map(|arm| cell(metric.read(arm))).collect());
     let mut rows = vec![row(ARMS, arms.iter().map(|arm| arm.name.clone()).collect())];
     rows.extend([answer].into_iter().chain(others).map(values));
     let has_answer = arms.iter().any(|arm| answer.read(arm).number().is_some());
-    assert!(has_answer || !is_whole, "{run} is too small to measure {}", answer.name);
+    assert!(has_answer || !is_whole, "{run} is too small to measure {answer}");
     let stored = stored_lines(TODAY, run, &rows);
     let mut before = cells(stored.iter().map(String::as_str));
     before.retain(|[_, _, name], _| is_whole || arms.iter().any(|arm| arm.name == *name));

@@ -3,8 +3,8 @@
 use super::cells::{DEMANDS, Solved};
 use super::maps::{Maps, Network};
 use crate::studies::frontier::FACTORS;
+use sim_core::kernel::stats::mean;
 use sim_core::observe::format::three_digits;
-use sim_core::observe::inference::mean;
 use sim_core::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Swatch};
 use sim_core::observe::plot::svg::{Anchor, TextStyle};
 use sim_core::observe::plot::theme;

@@ -12,7 +12,7 @@ use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::simulation::experiment::Monitor;
 use sim_core::simulation::snapshot::{Request, Snapshot, Standing};
 use sim_core::simulation::{Observer, Simulation};
-use sim_core::sweep::{find, metrics, replicated};
+use sim_core::sweep::{find, replicated};
 use std::num::NonZeroUsize;
 
 pub const RELATIONS: &[Relation] = &[
@@ -33,12 +33,13 @@ fn numbers_are_in_range(trial: &Trial<'_>) -> Checked {
     for metric in REGISTRY {
         let number = metric.read(summary).number().unwrap_or(0.0);
         // These are net changes: a concentrated pool clears a slot when its price returns to the first edge.
-        let is_signed = ["rollup_backlog_growth", "rollup_state_growth_gib_per_year"].contains(&metric.name);
+        let is_signed =
+            ["rollup_backlog_growth", "rollup_state_growth_gib_per_year"].contains(&metric.name());
         let number = if is_signed { number.abs() } else { number };
         ensure!(
             number >= 0.0 && (metric.unit != Unit::Share || number <= 1.0),
             "{} is {number}",
-            metric.name
+            metric.name()
         );
     }
     for node in &record.nodes {
@@ -265,7 +266,10 @@ fn a_limit_satisfies_its_condition(trial: &Trial<'_>) -> Checked {
         let model = question
             .plan(&answer.cell, limit.ends().0 as u64, None, replication)
             .map_err(|error| error.to_string())?;
-        sum += metrics::of(&summarise(&simulate(model, trial.resources)?.finish()))[condition.metric]
+        sum += condition
+            .metric
+            .read(&summarise(&simulate(model, trial.resources)?.finish()))
+            .number()
             .unwrap_or(f64::NAN);
     }
     ensure!(condition.holds(Some(sum / 2.0)), "{} is {} at {}", condition.text, sum / 2.0, limit.ends().0);

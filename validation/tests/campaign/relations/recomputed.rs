@@ -73,21 +73,22 @@ fn check(model: &Model, mode: Mode, resources: &Resources) -> Result<MetricValue
     }
     let (mut expected, all) = (formulas::all(&written).0, of_model(model));
     for metric in &all[REGISTRY.len()..] {
-        let reason = values.missing_metrics.get(metric.name);
-        if reason == Some(&Missing::Undefined) && formulas::defined::expected(metric.name, &written).is_some()
+        let reason = values.missing_metrics.get(metric.name());
+        if reason == Some(&Missing::Undefined)
+            && formulas::defined::expected(metric.name(), &written).is_some()
         {
-            return Err(format!("{} is undefined", metric.name));
+            return Err(format!("{} is undefined", metric.name()));
         }
         // The formula takes a time that is missing as never reached, which the run may not have shown yet.
         let is_open = reason == Some(&Missing::Censored)
-            && metric.name == "nodes_on_time_share"
+            && metric.name() == "nodes_on_time_share"
             && written
                 .all("node_blocks")
                 .iter()
                 .any(|row| row.is("censored") && row.get("arrived_ns").is_none());
         expected.insert(
-            metric.name.to_owned(),
-            formulas::defined::expected(metric.name, &written).filter(|_| !is_open),
+            metric.to_string(),
+            formulas::defined::expected(metric.name(), &written).filter(|_| !is_open),
         );
     }
     // Metrics that are defined over `node_blocks` see only its sample.
@@ -96,20 +97,21 @@ fn check(model: &Model, mode: Mode, resources: &Resources) -> Result<MetricValue
         assert!(expected.insert(name.to_owned(), values.metrics[name]).is_none(), "{name} has a formula");
     }
     let compare = |values: &MetricValues, percentile_error: f64| {
-        let comparable = all.iter().filter(|metric| percentile_error == 0.0 || is_of_all_nodes(metric.name));
+        let comparable =
+            all.iter().filter(|metric| percentile_error == 0.0 || is_of_all_nodes(metric.name()));
         let differing = comparable.filter_map(|metric| {
-            let Some(expected) = expected.get(metric.name) else {
-                return Some(format!("{} has no formula", metric.name));
+            let Some(expected) = expected.get(metric.name()) else {
+                return Some(format!("{} has no formula", metric.name()));
             };
             let of_nodes = ["arrived_p", "accepted_p", "verified_p", "final_p", "online_"];
-            let is_rounded = of_nodes.iter().any(|prefix| metric.name.starts_with(prefix));
+            let is_rounded = of_nodes.iter().any(|prefix| metric.name().starts_with(prefix));
             let error = ROUNDING + if is_rounded { percentile_error } else { 0.0 };
-            let value = values.metrics[metric.name];
+            let value = values.metrics[metric.name()];
             let agrees = match value.zip(*expected) {
                 Some((value, expected)) => (value - expected).abs() <= error * expected.abs() + ROUNDING,
                 None => value == *expected,
             };
-            (!agrees).then(|| format!("{} is {value:?}, but the tables give {expected:?}", metric.name))
+            (!agrees).then(|| format!("{} is {value:?}, but the tables give {expected:?}", metric.name()))
         });
         let differing: Vec<String> = differing.collect();
         if differing.is_empty() { Ok(()) } else { Err(differing.join("; ")) }

@@ -83,7 +83,7 @@ pub(super) fn undecoded(run: &Run<'_>) -> Vec<Limit> {
 
 /// The participation on the first chain, if it is too low for finality.
 fn low_participation(summary: &ArmSummary) -> Option<f64> {
-    metrics::find("participation_share")?.read(summary).number().filter(|share| *share < QUORUM)
+    metrics::PARTICIPATION_SHARE.read(summary).number().filter(|share| *share < QUORUM)
 }
 
 /// The number of attestations that a node of the first chain verifies per slot, and the time that the median node needs for them,

@@ -1,11 +1,11 @@
-//! Samples, percentiles, cumulative distributions.
+//! Means, quantiles and samples of times.
 //!
 //! **The percentile rule** is nearest rank: of n values in ascending order, the p-th percentile is the one
 //! of rank ceil(p n / 100), at least 1. What never happened (a node that never received a block) counts as
 //! later than everything that did: it is part of n, and a percentile that falls on it has no value. A
 //! percentile therefore never looks better because slow nodes were lost.
 
-use crate::kernel::math::nearest_rank;
+use super::math::{self, nearest_rank};
 use serde::Serialize;
 
 /// Durations in nanoseconds, in ascending order, and how many awaited ones never happened.
@@ -53,7 +53,7 @@ impl Sample {
     /// The percentile at `permille` (950 = p95) by nearest rank; `None` if nothing was awaited or the rank
     /// falls on something that never happened.
     pub fn percentile(&self, permille: u32) -> Option<u64> {
-        self.sorted.get(nearest_rank(self.len(), permille) as usize - 1).copied()
+        percentile(&self.sorted, self.missing, permille)
     }
 
     /// Mean of the values that happened.
@@ -105,15 +105,51 @@ pub struct Distribution {
     pub max_ns: Option<u64>,
 }
 
-/// Median by nearest rank of signed values; `None` if empty. Sorts its argument.
-pub fn median_signed(values: &mut [i64]) -> Option<i64> {
-    quantile_signed(values, 500)
+/// The percentile at `permille` of ascending values and of `missing` further ones that rank after them, by nearest rank.
+pub fn percentile<T: Copy>(sorted: &[T], missing: u64, permille: u32) -> Option<T> {
+    sorted.get(nearest_rank(sorted.len() as u64 + missing, permille) as usize - 1).copied()
 }
 
-/// Nearest-rank percentile (in permille) of signed values; `None` if empty. Sorts its argument.
-pub fn quantile_signed(values: &mut [i64], permille: u32) -> Option<i64> {
-    values.sort_unstable();
-    values.get(nearest_rank(values.len() as u64, permille) as usize - 1).copied()
+/// The middle value, or the greater of the two in the middle; `None` if there are none.
+pub fn upper_median(mut values: Vec<f64>) -> Option<f64> {
+    values.sort_by(f64::total_cmp);
+    values.get(values.len() / 2).copied()
+}
+
+/// Mean of values; `None` if there are none.
+pub fn mean(values: &[f64]) -> Option<f64> {
+    (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)
+}
+
+/// Standard deviation of a sample (n - 1); `None` below two values.
+pub fn deviation(values: &[f64]) -> Option<f64> {
+    let mean = mean(values).filter(|_| values.len() > 1)?;
+    let squares: f64 = values.iter().map(|v| (v - mean) * (v - mean)).sum();
+    Some(math::sqrt(squares / (values.len() - 1) as f64))
+}
+
+/// Quantile by linear interpolation between order statistics (type 7 of Hyndman and Fan 1996).
+pub fn quantile(values: &[f64], share: f64) -> Option<f64> {
+    let mut sorted = values.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    let at = share.clamp(0.0, 1.0) * (sorted.len().checked_sub(1)? as f64);
+    let low = at.floor() as usize;
+    let high = (low + 1).min(sorted.len() - 1);
+    Some(sorted[low] + (sorted[high] - sorted[low]) * (at - low as f64))
+}
+
+/// As [`quantile`], with `beyond` further values that are greater than any number: `None` where it depends on one of them.
+pub fn quantile_of(values: &[f64], beyond: usize, share: f64) -> Option<f64> {
+    if beyond == 0 {
+        return quantile(values, share);
+    }
+    let at = share.clamp(0.0, 1.0) * ((values.len() + beyond).checked_sub(1)? as f64);
+    let last = values.len().checked_sub(1)?;
+    // Interpolation asks for the next value, too, unless it is met exactly.
+    if at.ceil() > last as f64 {
+        return None;
+    }
+    quantile(values, if last == 0 { 0.0 } else { at / last as f64 })
 }
 
 /// `part / whole`, or 0 if `whole` is zero.
@@ -159,14 +195,27 @@ mod tests {
         let nothing = Sample::default();
         assert!(nothing.is_empty());
         assert_eq!(nothing.distribution(), Distribution::default());
-        assert_eq!(median_signed(&mut []), None);
+        assert_eq!(percentile::<i64>(&[], 0, 500), None);
         assert_eq!(relative_change(0.0, 3.0), None);
         assert_eq!(ratio(1, 0), 0.0);
     }
 
     #[test]
     fn signed_median_is_nearest_rank() {
-        assert_eq!(median_signed(&mut [5, -3, 1]), Some(1));
-        assert_eq!(median_signed(&mut [5, -3]), Some(-3));
+        assert_eq!(percentile(&[-3, 1, 5], 0, 500), Some(1));
+        assert_eq!(percentile(&[-3, 5], 0, 500), Some(-3));
+        assert_eq!(upper_median(vec![5.0, -3.0]), Some(5.0));
+    }
+
+    #[test]
+    fn quantiles_interpolate() {
+        let values = [4.0, 1.0, 3.0, 2.0];
+        assert_eq!(quantile(&values, 0.5), Some(2.5));
+        assert_eq!((quantile(&values, 0.0), quantile(&values, 1.0)), (Some(1.0), Some(4.0)));
+        assert_eq!(quantile(&[], 0.5), None);
+        // One of five was never reached.
+        assert_eq!(quantile_of(&values, 1, 0.5), Some(3.0));
+        assert_eq!((quantile_of(&values, 1, 0.0), quantile_of(&values, 1, 0.9)), (Some(1.0), None));
+        assert_eq!((quantile_of(&values, 0, 0.5), quantile_of(&[], 3, 0.0)), (Some(2.5), None));
     }
 }
