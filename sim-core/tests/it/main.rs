@@ -120,6 +120,7 @@ mod sensitivity;
 mod shipped_sweeps;
 mod simulation;
 mod snapshot;
+mod snapshot_health;
 mod steady_state;
 mod streaming;
 mod surroundings;
