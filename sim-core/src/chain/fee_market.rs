@@ -26,7 +26,7 @@ pub mod local;
 pub mod resources;
 pub mod windows;
 
-use super::transaction::{Transaction, effective_tip};
+use super::transaction::effective_tip;
 use crate::keys::Settings;
 use parallel_evm::{Address, Location, TxReport};
 use resources::RESOURCES;
@@ -123,17 +123,6 @@ pub enum KeyedBy {
 }
 
 impl KeyedBy {
-    /// What is known of a transaction's keys before it runs: sorted, each once. For a write set this is a guess.
-    pub fn before(self, transaction: &Transaction) -> Vec<Address> {
-        let mut keys: Vec<Address> = transaction.to.to().copied().into_iter().collect();
-        if self == Self::AccessList {
-            keys.extend_from_slice(&transaction.access_list);
-        }
-        keys.sort_unstable();
-        keys.dedup();
-        keys
-    }
-
     /// A transaction's keys after it ran, with what was known before.
     pub fn after(self, before: Vec<Address>, sender: Address, report: &TxReport) -> Vec<Address> {
         if self != Self::WriteSet {

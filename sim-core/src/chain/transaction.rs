@@ -7,6 +7,7 @@
 //! **Checked against** the lengths of all such transactions in the recorded mainnet blocks
 //! (`tests/it/chain_properties.rs`) and literal encodings below.
 
+use super::fee_market::KeyedBy;
 use alloy_eips::eip2930::{AccessList, AccessListItem};
 use alloy_rlp::{Encodable, Header};
 use parallel_evm::{Address, Bytes, TxEnv, TxKind, U256};
@@ -50,6 +51,17 @@ pub struct Transaction {
 }
 
 impl Transaction {
+    /// What is known of its keys before it runs: sorted, each once. For a write set this is a guess.
+    pub fn expected_keys(&self, keyed_by: KeyedBy) -> Vec<Address> {
+        let mut keys: Vec<Address> = self.to.to().copied().into_iter().collect();
+        if keyed_by == KeyedBy::AccessList {
+            keys.extend_from_slice(&self.access_list);
+        }
+        keys.sort_unstable();
+        keys.dedup();
+        keys
+    }
+
     /// The effective tip per gas at a base fee, wei: `min(max priority, max fee - base fee)`.
     /// `None` if it cannot pay the base fee.
     pub fn effective_tip(&self, base_fee: u64) -> Option<u64> {

@@ -344,7 +344,7 @@ impl<'a> Draft<'a> {
     // --- quotes of the market --------------------------------------------------------------------------
 
     fn keys_before(&self, ix: TxIx) -> Vec<Address> {
-        self.keyed_by.map_or_else(Vec::new, |keyed_by| keyed_by.before(self.log.get(ix)))
+        self.keyed_by.map_or_else(Vec::new, |keyed_by| self.log.get(ix).expected_keys(keyed_by))
     }
 
     fn keys_after(&self, ix: TxIx, report: &TxReport) -> Vec<Address> {

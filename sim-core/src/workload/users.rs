@@ -413,7 +413,7 @@ impl Users {
         // All of an economy's backlog can be at one RPC node, whatever its region's share of the nodes.
         let share_ppm = if self.guests.is_some() { 1_000_000 } else { *share_ppm };
         let log = &self.log;
-        let keys = |ix: TxIx| keyed_by.map_or_else(Vec::new, |keyed_by| keyed_by.before(log.get(ix)));
+        let keys = |ix: TxIx| keyed_by.map_or_else(Vec::new, |keyed_by| log.get(ix).expected_keys(keyed_by));
         // Without keys, the surcharge is the same for all transactions.
         let surcharge_for_all_wei = keyed_by.is_none().then(|| market.quote(&prices, &[]).surcharge_wei);
         let tip = |offer: &Waiting| {

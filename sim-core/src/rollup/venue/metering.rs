@@ -85,13 +85,13 @@ pub(crate) fn keys_now(core: &Core, now_ns: u64, rollup: u32, body: &Transaction
         let (receipt, report) = block.results().next()?;
         receipt.success.then(|| keyed_by.after(Vec::new(), body.from, report))
     };
-    (keyed_by == KeyedBy::WriteSet).then(written).flatten().unwrap_or_else(|| keyed_by.before(body))
+    (keyed_by == KeyedBy::WriteSet).then(written).flatten().unwrap_or_else(|| body.expected_keys(keyed_by))
 }
 
 /// The keys of a transaction with this body.
 pub(crate) fn keys(core: &Core, tx: u32, body: &Transaction) -> Box<[Address]> {
     let known =
-        |keyed_by: KeyedBy| core.write_sets.get(&tx).cloned().unwrap_or_else(|| keyed_by.before(body));
+        |keyed_by: KeyedBy| core.write_sets.get(&tx).cloned().unwrap_or_else(|| body.expected_keys(keyed_by));
     core.config.keyed_by().map(known).unwrap_or_default().into()
 }
 

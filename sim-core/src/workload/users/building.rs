@@ -428,8 +428,10 @@ impl Users {
         self.pool.pending().any(|ix| {
             let (tx, fate) = (self.log.get(ix), &self.fates[ix.index()]);
             let can_pay = || {
-                let quote = market
-                    .quote(&last.market, &keyed_by.map_or_else(Vec::new, |keyed_by| keyed_by.before(tx)));
+                let quote = market.quote(
+                    &last.market,
+                    &keyed_by.map_or_else(Vec::new, |keyed_by| tx.expected_keys(keyed_by)),
+                );
                 quote.tip_wei(tx.max_fee_per_gas, tx.max_priority_fee_per_gas).is_some()
             };
             fate.submitted_ns < before_ns
