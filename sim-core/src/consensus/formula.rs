@@ -1,7 +1,5 @@
 //! A size or a time that is an expression over a block.
 
-use super::ledger::LedgerBlock;
-use crate::execution::host::RunError;
 use crate::kernel::expression::{Cells, Datum, Expression};
 
 /// The columns of the table `blocks` that are known as soon as a block is built.
@@ -69,27 +67,5 @@ impl Formula {
             Err(problem) => problem.to_owned(),
         };
         Err(format!("`{}` {problem}", self.text))
-    }
-
-    pub(super) fn of(&self, block: &LedgerBlock) -> Result<u64, RunError> {
-        let (header, state) =
-            (&block.block.header, block.execution.stages.and_then(|stages| stages.state).unwrap_or_default());
-        let facts = [
-            block.access_list_bytes,
-            block.block.size_bytes,
-            block.transactions.into(),
-            header.gas_used,
-            header.gas_limit,
-            header.id.slot.into(),
-            block.execution.scheduled_ns,
-            state.read_keys,
-            state.changed_keys,
-            state.trie_nodes,
-        ];
-        self.value(&facts).map_err(|reason| RunError::Execution {
-            chain: header.id.chain,
-            slot: header.id.slot,
-            reason,
-        })
     }
 }

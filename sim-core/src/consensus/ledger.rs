@@ -4,9 +4,11 @@
 //! handlers touch only the node's own views.
 
 use super::chain::payload::Payload;
+use super::formula::Formula;
 use crate::chain::block::{Block, BlockId};
 use crate::chain::fee_market::FeeRecord;
 use crate::chain::tree::{BlockIx, BlockTree};
+use crate::execution::host::RunError;
 use crate::execution::record::ExecutionRecord;
 use crate::execution::trace::BlockTrace;
 use crate::kernel::ids::NodeId;
@@ -307,3 +309,28 @@ impl Ledger {
 
 /// A closed block was final at every node, or is so old that nobody builds on it.
 const CLOSED: View = View { verified_ns: 1, votes: 0, final_ns: 1, closing_aggregate: 0, closing_block: 0 };
+
+impl LedgerBlock {
+    /// The value of a formula for this block.
+    pub(super) fn evaluate(&self, formula: &Formula) -> Result<u64, RunError> {
+        let (header, state) =
+            (&self.block.header, self.execution.stages.and_then(|stages| stages.state).unwrap_or_default());
+        let facts = [
+            self.access_list_bytes,
+            self.block.size_bytes,
+            self.transactions.into(),
+            header.gas_used,
+            header.gas_limit,
+            header.id.slot.into(),
+            self.execution.scheduled_ns,
+            state.read_keys,
+            state.changed_keys,
+            state.trie_nodes,
+        ];
+        formula.value(&facts).map_err(|reason| RunError::Execution {
+            chain: header.id.chain,
+            slot: header.id.slot,
+            reason,
+        })
+    }
+}

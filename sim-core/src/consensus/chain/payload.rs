@@ -158,7 +158,7 @@ impl Payloads {
             Some(ledger.parent(ix)).filter(|parent| ledger.id(*parent).slot + 1 == ledger.id(ix).slot);
         self.carried.extend(parent.and_then(|parent| Some((ix, *self.received.get(&parent)?))));
         let [reveal, due] = self.formulas.each_ref().map(|formula| {
-            formula.as_ref().map(|formula| formula.of(ledger.get(ix)).map(SimDuration)).transpose()
+            formula.as_ref().map(|formula| ledger.get(ix).evaluate(formula).map(SimDuration)).transpose()
         });
         self.times.insert(ix, [reveal?, due?]);
         Ok(())

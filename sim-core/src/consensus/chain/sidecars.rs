@@ -134,13 +134,13 @@ impl Sidecars {
             Ok(Instance {
                 rule: kind.rule,
                 senders,
-                bytes: kind.size.of(block)?.max(1),
-                delay: SimDuration(kind.delay.of(block)?),
-                verify: SimDuration(kind.verify.of(block)?),
+                bytes: block.evaluate(&kind.size)?.max(1),
+                delay: SimDuration(block.evaluate(&kind.delay)?),
+                verify: SimDuration(block.evaluate(&kind.verify)?),
                 due: kind
                     .due
                     .as_ref()
-                    .map(|due| due.of(block))
+                    .map(|due| block.evaluate(due))
                     .transpose()?
                     .map(|ns| start + SimDuration(ns)),
                 verified: vec![0; nodes],
