@@ -66,7 +66,7 @@ impl RunningEconomy {
         let mut streams = streams(venues, &plan.all_classes(&listed[0].plan))?;
         let terms = Terms::new(venues, plan, listed, &streams, l1);
         let (state, plan, l1) = (&mut start.state, &terms.plan, &terms.l1);
-        state.place_funds(&terms);
+        terms.place_funds(state);
         for stream in &mut streams {
             stream.funds = Some(shares(state.funds[terms.group_of(stream)].iter().copied()));
         }
@@ -192,7 +192,8 @@ impl RunningEconomy {
             });
             for (position, group) in terms.groups.iter().enumerate() {
                 let streams = population.streams.iter().zip(&population.actions.ledgers);
-                let ledgers = streams.filter(|(stream, _)| group.has(stream)).map(|(_, ledgers)| ledgers[at]);
+                let ledgers =
+                    streams.filter(|(stream, _)| stream.is_of(group)).map(|(_, ledgers)| ledgers[at]);
                 into.demand.push(DemandRecord {
                     chain,
                     rollup,

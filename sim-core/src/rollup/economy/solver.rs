@@ -116,7 +116,7 @@ impl<'a> Solver<'a> {
     /// Like `solve`, but passes every step to `watch`.
     pub fn solve_watched(&self, mut state: State, watch: &mut dyn FnMut(&State)) -> Result<State, String> {
         let terms = &self.seen.terms;
-        state.place_funds(terms);
+        terms.place_funds(&mut state);
         state.blob_fee_wei = Some(l1_prices(terms, &state).blob_gas_wei);
         loop {
             let flows = self.settle_stably(&mut state, watch)?;
@@ -126,7 +126,7 @@ impl<'a> Solver<'a> {
             match worst.min_by(|a, b| a.0.total_cmp(&b.0)) {
                 Some((profit, at)) if profit < 0.0 && self.plan.closes() && open().count() > 1 => {
                     close(&mut state, at);
-                    state.place_funds(terms);
+                    terms.place_funds(&mut state);
                 }
                 _ => return Ok(state),
             }
@@ -167,7 +167,7 @@ impl<'a> Solver<'a> {
             state.venues.iter_mut().zip(&liquidity).for_each(|(current, share)| current.liquidity = *share);
             if self.plan.moves_funds {
                 state.funds = before.funds.iter().map(|funds| pushed(funds)).collect();
-                state.place_funds(&self.seen.terms);
+                self.seen.terms.place_funds(state);
             }
             let after = self.settle(state, false, watch)?;
             let gap = |state: &State| {

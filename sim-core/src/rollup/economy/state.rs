@@ -1,9 +1,8 @@
 //! The slow variables of an economy, with which a run starts.
 
 use super::liquidity::SHARE_MIN;
-use super::params::EquilibriumModel;
 use super::record::{IterationStep, Solution};
-use super::terms::{Group, Terms, Venue};
+use super::terms::{Group, Venue};
 use parallel_evm::Address;
 use std::collections::BTreeMap;
 
@@ -76,63 +75,9 @@ impl State {
         }
     }
 
-    fn funds_of(&self, group: usize) -> &[f64] {
+    /// The shares of a group's users whose funds are on each venue.
+    pub fn funds_of(&self, group: usize) -> &[f64] {
         self.funds.get(group).unwrap_or(&self.funds[0])
-    }
-
-    /// Gives each group a row of funds. Those that do not follow costs are where the scenario puts them, as far as venues are open.
-    pub fn place_funds(&mut self, terms: &Terms) {
-        let row = |(at, group): (usize, &Group)| {
-            let class = &terms.menu.classes[group.class];
-            let weight = |(venue, state): (&Venue, &VenueState)| match class.home {
-                _ if !state.is_open || class.moves_funds() => 0.0,
-                Some(home) if home as usize != venue.fleet => 0.0,
-                Some(_) => venue.part,
-                None => venue.users,
-            };
-            let fixed: Vec<f64> = terms.venues.iter().zip(&self.venues).map(weight).collect();
-            if fixed.iter().any(|share| *share > 0.0) {
-                normalised(fixed)
-            } else {
-                self.funds_of(at).to_vec()
-            }
-        };
-        self.funds = terms.groups.iter().enumerate().map(row).collect();
-    }
-
-    /// This state, with the funds and the liquidity that can move where they are in a state of another economy. Venues are matched by
-    /// name, and one that the other lacks keeps its shares.
-    pub fn continuing(&self, terms: &Terms, plan: EquilibriumModel, other: &Self, of_other: &Terms) -> Self {
-        let position = |venue: &Venue| terms.fleet_in(venue, of_other).get(venue.rollup as usize).copied();
-        let (mut state, matches) = (self.clone(), terms.venues.iter().map(position).collect::<Vec<_>>());
-        let moved = |shares: &[f64], there: &dyn Fn(usize) -> f64| -> Vec<f64> {
-            let (pairs, there) = (|| shares.iter().zip(&matches), |at: usize| there(at).max(SHARE_MIN));
-            let common: f64 = pairs().filter_map(|(share, at)| at.map(|_| share)).sum();
-            let scale = common / matches.iter().flatten().map(|at| there(*at)).sum::<f64>();
-            pairs().map(|(share, at)| at.map_or(*share, |at| there(at) * scale)).collect()
-        };
-        if plan.moves_liquidity {
-            let shares = moved(&self.step(&terms.groups).liquidity, &|at| other.venues[at].liquidity);
-            state
-                .venues
-                .iter_mut()
-                .zip(shares)
-                .for_each(|(venue, share)| venue.liquidity = share.max(SHARE_MIN));
-        }
-        if plan.moves_funds {
-            let row = |(position, group): (usize, &Group)| {
-                let same = of_other
-                    .groups
-                    .iter()
-                    .position(|known| (known.class, known.region) == (group.class, group.region));
-                let there = |at| {
-                    same.map_or_else(|| other.funds_on(at, &of_other.groups), |same| other.funds_of(same)[at])
-                };
-                moved(self.funds_of(position), &there)
-            };
-            state.funds = terms.groups.iter().enumerate().map(row).collect();
-        }
-        state
     }
 
     /// Its shares over all groups.

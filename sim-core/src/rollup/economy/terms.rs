@@ -1,7 +1,9 @@
 //! What the simulation and the solver both know of an economy, and what does not change during a run.
 
+use super::liquidity::SHARE_MIN;
+use super::params::EquilibriumModel;
 use super::params::{EconomyModel, VenueBridge};
-use super::state::{State, normalised};
+use super::state::{State, VenueState, normalised};
 use crate::chain::blob::BlobPlan;
 use crate::chain::fork::Fork;
 use crate::kernel::sorted::SortedMap;
@@ -91,12 +93,6 @@ pub(crate) struct Group {
     pub region: u32,
     /// Their share of all actions.
     pub weight: f64,
-}
-
-impl Group {
-    pub fn has(&self, stream: &Stream) -> bool {
-        (self.class, self.region) == (stream.class, stream.region)
-    }
 }
 
 /// The L1 as the economy sees it.
@@ -194,7 +190,7 @@ impl Terms {
         }
         let mut groups: Vec<Group> = Vec::new();
         for stream in streams {
-            match groups.iter_mut().find(|group| group.has(stream)) {
+            match groups.iter_mut().find(|group| stream.is_of(group)) {
                 Some(group) => group.weight += stream.weight,
                 None => {
                     groups.push(Group { class: stream.class, region: stream.region, weight: stream.weight })
@@ -244,7 +240,7 @@ impl Terms {
     }
 
     pub fn group_of(&self, stream: &Stream) -> usize {
-        self.groups.iter().position(|group| group.has(stream)).expect("every stream has a group")
+        self.groups.iter().position(|group| stream.is_of(group)).expect("every stream has a group")
     }
 
     /// Actions that users consider per second.
@@ -268,5 +264,74 @@ impl Terms {
     pub fn blob_floor_wei(&self, state: &State) -> f64 {
         let market = &self.l1.blobs.market;
         market.fee_wei(market.reserve_excess(self.l1_base_fee_wei(state) as u64)) as f64
+    }
+}
+
+impl Terms {
+    /// Gives each group a row of funds. Those that do not follow costs are where the scenario puts them, as far as venues are open.
+    pub fn place_funds(&self, state: &mut State) {
+        let row = |(at, group): (usize, &Group)| {
+            let class = &self.menu.classes[group.class];
+            let weight = |(venue, slow): (&Venue, &VenueState)| match class.home {
+                _ if !slow.is_open || class.moves_funds() => 0.0,
+                Some(home) if home as usize != venue.fleet => 0.0,
+                Some(_) => venue.part,
+                None => venue.users,
+            };
+            let fixed: Vec<f64> = self.venues.iter().zip(&state.venues).map(weight).collect();
+            if fixed.iter().any(|share| *share > 0.0) {
+                normalised(fixed)
+            } else {
+                state.funds_of(at).to_vec()
+            }
+        };
+        state.funds = self.groups.iter().enumerate().map(row).collect();
+    }
+
+    /// The `given` state, with the funds and the liquidity that can move where they are in a state of another economy. Venues are matched by
+    /// name, and one that the other lacks keeps its shares.
+    pub fn continuing(
+        &self,
+        given: &State,
+        settings: EquilibriumModel,
+        other: &State,
+        of_other: &Self,
+    ) -> State {
+        let position = |venue: &Venue| self.fleet_in(venue, of_other).get(venue.rollup as usize).copied();
+        let (mut state, matches) = (given.clone(), self.venues.iter().map(position).collect::<Vec<_>>());
+        let moved = |shares: &[f64], there: &dyn Fn(usize) -> f64| -> Vec<f64> {
+            let (pairs, there) = (|| shares.iter().zip(&matches), |at: usize| there(at).max(SHARE_MIN));
+            let common: f64 = pairs().filter_map(|(share, at)| at.map(|_| share)).sum();
+            let scale = common / matches.iter().flatten().map(|at| there(*at)).sum::<f64>();
+            pairs().map(|(share, at)| at.map_or(*share, |at| there(at) * scale)).collect()
+        };
+        if settings.moves_liquidity {
+            let shares = moved(&given.step(&self.groups).liquidity, &|at| other.venues[at].liquidity);
+            state
+                .venues
+                .iter_mut()
+                .zip(shares)
+                .for_each(|(venue, share)| venue.liquidity = share.max(SHARE_MIN));
+        }
+        if settings.moves_funds {
+            let row = |(position, group): (usize, &Group)| {
+                let same = of_other
+                    .groups
+                    .iter()
+                    .position(|known| (known.class, known.region) == (group.class, group.region));
+                let there = |at| {
+                    same.map_or_else(|| other.funds_on(at, &of_other.groups), |same| other.funds_of(same)[at])
+                };
+                moved(given.funds_of(position), &there)
+            };
+            state.funds = self.groups.iter().enumerate().map(row).collect();
+        }
+        state
+    }
+}
+
+impl Stream {
+    pub(super) fn is_of(&self, group: &Group) -> bool {
+        (self.class, self.region) == (group.class, group.region)
     }
 }

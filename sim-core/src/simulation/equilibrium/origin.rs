@@ -76,7 +76,7 @@ pub(super) fn start(search: &Search<'_>, terms: &Terms, base: &Main) -> State {
                 like.map_or(1.0, |at| base.given.venues[*at].appeal / of_base.venues[*at].appeal());
         }
     }
-    let from = |state| given.continuing(terms, search.settings, state, of_base);
+    let from = |state| terms.continuing(&given, search.settings, state, of_base);
     let [changed, unchanged] = [&given, &from(&base.given)].map(|state| {
         let step = state.step(&terms.groups);
         [step.funds, step.liquidity].concat()
@@ -96,7 +96,7 @@ pub(super) fn jump(base: &Main, changed: &Main) -> Option<f64> {
 
 /// The same for one of the two directions.
 pub(super) fn miss([from, to]: [&Main; 2]) -> Option<f64> {
-    let start = to.given.continuing(&to.first.terms, to.settings, &from.end.state, &from.first.terms);
+    let start = to.first.terms.continuing(&to.given, to.settings, &from.end.state, &from.first.terms);
     let solver = Solver::new(&to.end.seen, to.settings);
     Some(solver.distance(&to.end.state, &solver.solve(start).ok()?))
 }

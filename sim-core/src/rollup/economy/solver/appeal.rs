@@ -31,7 +31,7 @@ impl Solver<'_> {
                 venue.name()
             ));
         }
-        state.place_funds(terms);
+        terms.place_funds(&mut state);
         self.settle(&mut state, true, watch)?;
         let mut left = self.solve(state.clone())?;
         if let Some(at) = left.venues.iter().position(|venue| !venue.is_open) {
