@@ -22,6 +22,7 @@ use crate::consensus::ledger::Ledger;
 use crate::consensus::params::ConsensusPlan;
 use crate::consensus::protocols::Protocol;
 use crate::execution::builder::BlockExecutor;
+use crate::execution::profile::ProfileError;
 use crate::gossip::Dissemination;
 use crate::gossip::params::ForwardRule;
 use crate::kernel::time::{SimDuration, SimTime};
@@ -30,12 +31,15 @@ use crate::net::links::LatencyModel;
 use crate::net::params::HardwareClass;
 use crate::rollup::economy::state::Start;
 use crate::rollup::economy::terms::Venue;
+use crate::scenario::model::NodesModel;
 use crate::scenario::model::{ChainModel, Model, NetworkModel};
 use crate::scenario::placement::{Machines, place};
 use crate::scenario::plan::{ApplicationPlan, FeeMarketPlan};
+use crate::scenario::plan::{ExecutionPlan, StateModel};
 use crate::scenario::population::class_labels;
 use crate::scenario::registry;
 use crate::scenario::resolve::thousands;
+use crate::workload::Pricing;
 use crate::workload::Source;
 use crate::workload::application::{Deployed, Site};
 use crate::workload::economy::EconomyPlan;
@@ -283,7 +287,7 @@ impl Builder<'_> {
         last_slot: u32,
         schedule: &Schedule,
     ) -> Result<Source, SetupError> {
-        let pricing = self.model.nodes.pricing(&chain.execution, &chain.used_state())?;
+        let pricing = pricing(&self.model.nodes, &chain.execution, &chain.used_state())?;
         let engine = Executor::new(self.engine()).with_programs(chain.has_programs());
         let executor = BlockExecutor::new(engine, Arc::clone(&self.resources.executions));
         let executor = executor.with_access_lists(chain.has_access_lists()).with_fork(chain.limits.fork);
@@ -399,4 +403,14 @@ fn first_base_fee_wei(chain: &ChainModel) -> u64 {
         FeeMarketPlan::Windows(windows) if chain.workload.has_users() => windows.floor_wei,
         _ => chain.initial_base_fee_wei,
     }
+}
+
+/// The cost model of execution on these machines.
+pub(super) fn pricing(
+    nodes: &NodesModel,
+    execution: &ExecutionPlan,
+    state: &StateModel,
+) -> Result<Pricing, ProfileError> {
+    let hardware = nodes.hardware.iter().map(|(class, _)| class);
+    Pricing::with_state(execution, state, hardware, &nodes.clients, &nodes.client_of)
 }

@@ -1,10 +1,6 @@
 //! The nodes as the simulation reads them.
 
-use crate::execution::profile::ProfileError;
-use crate::scenario::plan::{
-    ClientPlan, CostProfile, ExecutionPlan, HardwareClass, PlacedPlan, StakePlan, StateModel,
-};
-use crate::workload::Pricing;
+use crate::scenario::plan::{ClientPlan, CostProfile, HardwareClass, PlacedPlan, StakePlan};
 use serde::{Deserialize, Serialize};
 
 /// The nodes' number, location, hardware and stake.
@@ -36,16 +32,6 @@ pub struct NodesModel {
 }
 
 impl NodesModel {
-    /// The execution cost model for these machines.
-    pub(crate) fn pricing(
-        &self,
-        execution: &ExecutionPlan,
-        state: &StateModel,
-    ) -> Result<Pricing, ProfileError> {
-        let hardware = self.hardware.iter().map(|(class, _)| class);
-        Pricing::with_state(execution, state, hardware, &self.clients, &self.client_of)
-    }
-
     /// The client of a hardware class's nodes; `None` if all nodes run the same one.
     pub fn client(&self, class: usize) -> Option<&str> {
         self.clients.get(usize::from(*self.client_of.get(class)?)).map(|(client, _)| client.name.as_str())

@@ -65,8 +65,11 @@ impl Builder<'_> {
             genesis,
             executor: BlockExecutor::new(engine, cache).with_fork(fleet_model.fork),
             // Rollups have clients of their own.
-            pricing: NodesModel { clients: Vec::new(), ..self.model.nodes.clone() }
-                .pricing(&fleet_model.execution, &fleet_model.state)?,
+            pricing: super::pricing(
+                &NodesModel { clients: Vec::new(), ..self.model.nodes.clone() },
+                &fleet_model.execution,
+                &fleet_model.state,
+            )?,
             // The first RPC node operates the L1's bridges.
             sequencers: self
                 .machines

@@ -112,7 +112,11 @@ impl Trials for Pieces<'_> {
             WorkloadPlan::Fill(kind) => {
                 let executor =
                     executor.with_fork(chain.limits.fork).with_access_lists(chain.has_access_lists());
-                let pricing = model.nodes.pricing(&chain.execution, &chain.used_state())?;
+                let pricing = crate::simulation::assemble::pricing(
+                    &model.nodes,
+                    &chain.execution,
+                    &chain.used_state(),
+                )?;
                 let fill = Fill::new(*kind, chain.initial_base_fee_wei, executor, pricing);
                 // Some precompiles set up tables at their first call.
                 fill.sample(CALL_GAS / 8)?;
@@ -137,7 +141,7 @@ impl Trials for Pieces<'_> {
         (small.rollups, small.economy) = (Vec::new(), None);
         small.chains = vec![quiet(chain, small.nodes.count)];
         if let Some((_, rhythm)) = self.rhythms.iter().find(|(known, _)| *known == small) {
-            return Ok(rhythm.scaled(model, &small, chain));
+            return Ok(scaled_up(*rhythm, model, &small, chain));
         }
         let interval_ns = small.chains[0].consensus.interval_ns();
         let mut run = small.clone();
@@ -156,7 +160,7 @@ impl Trials for Pieces<'_> {
         let item = (busy - VOTER) / items;
         // Every node gets at least one copy, also where its vote costs less than assumed.
         let rhythm = Rhythm { idle, busy, item: item.max(1.0) };
-        let scaled = rhythm.scaled(model, &small, chain);
+        let scaled = scaled_up(rhythm, model, &small, chain);
         self.rhythms.push((small, rhythm));
         Ok(scaled)
     }
@@ -242,20 +246,6 @@ impl Trials for Pieces<'_> {
 const REPORT_NS: f64 = 50e6;
 const REPORT_BYTE_NS: f64 = 2.0;
 
-impl Rhythm {
-    /// Scales a piece's rhythm up to the full model.
-    fn scaled(self, model: &Model, small: &Model, chain: &ChainModel) -> Self {
-        let mut item = self.item;
-        if small.network.gossip == GossipPlan::Flood {
-            let copies = |model: &Model| (degree(model) - 1.0).max(1.0);
-            item *= copies(model) / copies(small);
-        }
-        let items = |chain: &ChainModel| f64::from(1 + 2 * direct_committees(chain));
-        let busy = self.busy - self.item * items(&small.chains[0]) + item * items(chain);
-        Self { busy, item, ..self }
-    }
-}
-
 /// A chain that nobody uses.
 fn quiet(chain: &ChainModel, nodes: u32) -> ChainModel {
     let mut quiet = chain.clone();
@@ -304,4 +294,16 @@ fn fewer_nodes(model: &Model) -> Model {
     let neighbours = degree(model).round().clamp(3.0, f64::from(DEGREE)) as u32;
     small.network.topology = TopologyPlan::RandomRegular { degree: neighbours };
     small
+}
+
+/// Scales a piece's rhythm up to the full model.
+fn scaled_up(rhythm: Rhythm, model: &Model, small: &Model, chain: &ChainModel) -> Rhythm {
+    let mut item = rhythm.item;
+    if small.network.gossip == GossipPlan::Flood {
+        let copies = |model: &Model| (degree(model) - 1.0).max(1.0);
+        item *= copies(model) / copies(small);
+    }
+    let items = |chain: &ChainModel| f64::from(1 + 2 * direct_committees(chain));
+    let busy = rhythm.busy - rhythm.item * items(&small.chains[0]) + item * items(chain);
+    Rhythm { busy, item, ..rhythm }
 }
