@@ -150,6 +150,7 @@ pub fn wire_size_bytes(header: &BlockHeader, transaction_sizes: impl IntoIterato
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chain::limits::BlockLimits;
 
     fn header() -> BlockHeader {
         BlockHeader {
@@ -184,5 +185,24 @@ mod tests {
         assert_eq!(env.timestamp, U256::from(EPOCH_S + 14));
         assert_eq!((env.gas_limit, env.basefee), (120_000_000, 1_000_000_000));
         assert_ne!(env.prevrandao, BlockHeader { id: BlockId::genesis(0), ..header() }.to_env().prevrandao);
+    }
+
+    #[test]
+    fn a_block_that_uses_all_its_room_is_valid_and_nearly_at_the_limit() {
+        let header = BlockHeader {
+            id: BlockId::genesis(0),
+            parent: None,
+            height: u32::MAX,
+            slot_start_ns: u64::MAX,
+            beneficiary: parallel_evm::Address::ZERO,
+            gas_limit: u64::MAX,
+            gas_used: u64::MAX,
+            base_fee_wei: u64::MAX,
+        };
+        for len_bytes in [108, 255, 256, 70_000] {
+            let count = BlockLimits::ETHEREUM.room().capacity(len_bytes) as usize;
+            let size = |count| wire_size_bytes(&header, std::iter::repeat_n(len_bytes, count));
+            assert!(size(count) <= 8_388_608 && size(count + 2) > 8_388_608, "{len_bytes}");
+        }
     }
 }

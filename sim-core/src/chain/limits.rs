@@ -218,28 +218,3 @@ impl Limiter {
         self.reached.get(&(slot, proposer)).copied()
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::chain::block::{BlockHeader, BlockId, wire_size_bytes};
-
-    #[test]
-    fn a_block_that_uses_all_its_room_is_valid_and_nearly_at_the_limit() {
-        let header = BlockHeader {
-            id: BlockId::genesis(0),
-            parent: None,
-            height: u32::MAX,
-            slot_start_ns: u64::MAX,
-            beneficiary: parallel_evm::Address::ZERO,
-            gas_limit: u64::MAX,
-            gas_used: u64::MAX,
-            base_fee_wei: u64::MAX,
-        };
-        for len_bytes in [108, 255, 256, 70_000] {
-            let count = BlockLimits::ETHEREUM.room().capacity(len_bytes) as usize;
-            let size = |count| wire_size_bytes(&header, std::iter::repeat_n(len_bytes, count));
-            assert!(size(count) <= 8_388_608 && size(count + 2) > 8_388_608, "{len_bytes}");
-        }
-    }
-}
