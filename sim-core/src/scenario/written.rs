@@ -12,17 +12,11 @@ pub(in crate::scenario) use crate::keys::group;
 pub use file::file;
 pub(crate) use file::file_without;
 
-use super::plan::{FillPlan, WorkloadPlan};
-use super::sections::{chain, economy, host, interventions, metrics, network, nodes, rollups, workload};
+use super::sections::{chain, economy, host, interventions, metrics, network, nodes, rollups};
 use super::tree::Node;
 use crate::keys::Settings;
 use crate::scenario::model::{FleetModel, Model};
 use group::{Group, text, whole};
-
-/// A `Fill` workload in scenario syntax.
-pub(crate) fn fill(kind: FillPlan) -> String {
-    workload::written(&WorkloadPlan::Fill(kind), None).to_ron()
-}
 
 /// Every value of a model by its key, in the order of [`super::spec`]. The name of an arm is not among them.
 pub fn written(model: &Model) -> Node {

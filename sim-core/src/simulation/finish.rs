@@ -16,6 +16,7 @@ use crate::kernel::digest::{Digest, DigestFold, DigestTrail, NodeDigest};
 use crate::kernel::ids::NodeId;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::kernel::time::SimTime;
+use crate::keys::Settings;
 use crate::net::topology::stats::stats;
 use crate::records::record::{ApplicationRecord, BlockRecord, NodeRecord, RunRecord, TransactionRecord};
 use crate::records::spool::Spool;
@@ -25,7 +26,6 @@ use crate::rollup::record::RollupsRecord;
 use crate::rollup::venue::labels;
 use crate::scenario::model::Model;
 use crate::scenario::plan::{Algorithm, FillPlan, WorkloadPlan};
-use crate::scenario::written::fill;
 use crate::workload::Source;
 use crate::workload::users::Pinned;
 use std::path::Path;
@@ -620,9 +620,9 @@ fn worst_block(chain: &ChainState, model: &Model) -> Option<String> {
         ""
     };
     Some(format!(
-        "On `{}`, `Fill(Worst)` chose `{}` as the slowest block.{caveat}",
+        "On `{}`, `Fill(Worst)` chose `Fill({})` as the slowest block.{caveat}",
         chain_model.name,
-        fill(source.plan())
+        source.plan().written().to_ron()
     ))
 }
 
