@@ -6,6 +6,7 @@
 
 use super::analysis::Analysis;
 use super::error::OutputError;
+use super::figures::Figure;
 use super::place::{Contents, Earlier, Placed, Staging, check_place, io_error, sync_folder};
 use super::record::RunRecord;
 use super::report::Report;
@@ -13,6 +14,7 @@ use super::report::section::Section;
 use super::{checksums, figures, json, report, tables};
 use crate::kernel::encode;
 use crate::kernel::threads::in_parallel;
+use crate::scenario::written;
 use std::fs;
 use std::io::{self, BufWriter, Write};
 use std::num::NonZeroUsize;
@@ -105,6 +107,11 @@ pub fn place_results(
     }
 }
 
+/// The text of `report.html`.
+pub fn html(records: &[RunRecord], analysis: &Analysis, meta: &ReportMeta, figures: &[Figure]) -> String {
+    report::page(records, analysis, &meta.clone().into(), figures, written::file)
+}
+
 /// Writes all files to a staging folder.
 fn staged(
     dir: &Path,
@@ -167,7 +174,7 @@ fn fill(
     let summary =
         as_json("summary.json", json::marked_summary(analysis, meta, report.partial.as_deref(), shown))?;
     let manifest = as_json("manifest.json", json::marked_manifest(records, meta, report.partial.as_deref()))?;
-    let html = report::page(records, analysis, report, &figures);
+    let html = report::page(records, analysis, report, &figures, written::file);
     for (name, text) in [
         ("SCHEMA.md", &tables::schema_markdown()),
         ("report.html", &html),

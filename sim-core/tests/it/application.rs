@@ -3,8 +3,9 @@
 use alloy_primitives::hex;
 use parallel_evm::contracts::{erc20, nft};
 use serde_json::{Value, json};
+use sim_core::observe::folder;
 use sim_core::observe::record::{ApplicationRecord, RunRecord};
-use sim_core::observe::{analyse, figures, metrics, report};
+use sim_core::observe::{analyse, figures, metrics};
 use sim_core::scenario::{Changes, Library, Scenario, written};
 use sim_core::simulation::Simulation;
 use std::fs;
@@ -120,7 +121,7 @@ fn payments_to_one_account_are_serialised_by_its_balance() {
         analysis.answer.base
     );
     let records = [record];
-    let page = report::html(&records, &analysis, &Default::default(), &figures::all(&records));
+    let page = folder::html(&records, &analysis, &Default::default(), &figures::all(&records));
     assert!(page.contains("Calls and conflicts") && page.contains("token.balanceOf[deployer]"));
 }
 

@@ -2,8 +2,9 @@
 
 use alloy_primitives::{Address, address, hex};
 use serde_json::{Value, json};
+use sim_core::observe::folder;
 use sim_core::observe::record::RunRecord;
-use sim_core::observe::{analyse, figures, metrics, report};
+use sim_core::observe::{analyse, figures, metrics};
 use sim_core::scenario::{Changes, Library, Scenario, contracts, written};
 use sim_core::simulation::{Simulation, export};
 use std::fs;
@@ -199,7 +200,7 @@ fn the_report_shows_each_order_waiting_for_the_one_before() {
     for (position, pair) in (0..).zip(schedule.windows(2)) {
         assert!(pair[1].depends_on == Some(position) && pair[1].end_ns > pair[0].end_ns, "{pair:?}");
     }
-    let page = report::html(&records, &analyse(&records), &Default::default(), &figures::all(&records));
+    let page = folder::html(&records, &analyse(&records), &Default::default(), &figures::all(&records));
     assert!(
         page.contains("Transactions on the cores") && page.contains("reads orders.slot3 after transaction")
     );

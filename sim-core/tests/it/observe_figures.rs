@@ -1,12 +1,13 @@
 //! Figures and the report, on made-up runs. The report is left in the target folder's `tmp` to look at.
 
 use crate::observe_support;
+use sim_core::observe::folder;
 
 use observe_support::{Shape, arms, meta, run};
 use sim_core::observe::figures::{self, Figure};
 use sim_core::observe::plot::table::Cell;
 use sim_core::observe::record::RunRecord;
-use sim_core::observe::{WriteOptions, analyse, report, write_results};
+use sim_core::observe::{WriteOptions, analyse, write_results};
 use std::path::Path;
 
 /// A simple check that a document is well-formed XML: tags nest, attributes are quoted, `&` starts an entity.
@@ -141,7 +142,7 @@ fn what_is_drawn_is_what_the_table_says() {
 fn the_report_is_one_page_that_loads_nothing() {
     let records = arms();
     let analysis = analyse(&records);
-    let page = report::html(&records, &analysis, &meta(), &figures::all(&records));
+    let page = folder::html(&records, &analysis, &meta(), &figures::all(&records));
     let without_names = page.replace("xmlns=\"http://www.w3.org/2000/svg\"", "");
     for forbidden in ["http:", "https:", "<script", "<link", "src=", "url(", "@import"] {
         assert!(!without_names.contains(forbidden), "{forbidden}");
@@ -150,7 +151,7 @@ fn the_report_is_one_page_that_loads_nothing() {
     assert!(page.contains("Bottleneck: ") && page.contains("block by block"));
     assert!(!page.contains("linux"), "host facts belong to the manifest");
     let hostile = awkward();
-    let page = report::html(&hostile, &analyse(&hostile), &meta(), &figures::all(&hostile));
+    let page = folder::html(&hostile, &analyse(&hostile), &meta(), &figures::all(&hostile));
     assert!(!page.contains("a <b>") && page.contains("a &lt;b&gt; &amp;"));
 }
 
@@ -166,7 +167,7 @@ fn the_report_begins_with_the_changes_and_links_the_figures_that_it_leaves_out()
     let p95 = |arm: usize| analysis.arms[arm].to_verified.p95_ns.unwrap() as f64;
     let Cell::Num(drawn) = all[0].table.rows[0][1] else { panic!("the first arm has a change") };
     assert!((drawn - 100.0 * (p95(1) / p95(0) - 1.0)).abs() < 1e-9, "{drawn}");
-    let page = report::html(&records, &analysis, &meta(), &all);
+    let page = folder::html(&records, &analysis, &meta(), &all);
     assert_eq!(page.matches("<figure>").count(), 8);
     assert!(page.contains("<li><a href=\"plots/missed-votes.svg\">"));
     let votes = [named(&all, "missed-votes").clone()];

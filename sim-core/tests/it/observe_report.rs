@@ -12,7 +12,7 @@ use sim_core::scenario::{Changes, presets, reader};
 use std::fs;
 
 fn whole(records: &[RunRecord], report: &Report) -> String {
-    page(records, &analyse(records), report, &figures::all(records))
+    page(records, &analyse(records), report, &figures::all(records), sim_core::scenario::written::file)
 }
 
 #[test]

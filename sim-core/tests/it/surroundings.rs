@@ -5,8 +5,9 @@ use alloy_eips::eip7702::Authorization;
 use alloy_primitives::{Address, U256, address, hex};
 use k256::ecdsa::SigningKey;
 use serde_json::{Value, json};
+use sim_core::observe::folder;
 use sim_core::observe::record::{ApplicationRecord, RunRecord};
-use sim_core::observe::{analyse, figures, report};
+use sim_core::observe::{analyse, figures};
 use sim_core::scenario::{Changes, Library, Scenario, contracts, written};
 use sim_core::simulation::Simulation;
 use std::fs;
@@ -190,7 +191,7 @@ fn the_calls_of_a_generator_are_told_apart_by_their_function() {
     // Overwriting a slot costs 5,000.
     assert!(supply.gas / supply.count > buy.gas / buy.count + 5_000, "{all:?}");
     assert_eq!(application.conflicts[0].written_by, ["probe.supply"]);
-    let page = report::html(&records, &analyse(&records), &Default::default(), &figures::all(&records));
+    let page = folder::html(&records, &analyse(&records), &Default::default(), &figures::all(&records));
     assert!(page.contains("<code>probe.buy</code>"));
 }
 

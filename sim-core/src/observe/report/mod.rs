@@ -24,8 +24,8 @@ use super::plot::theme;
 use super::record::{Resource, RunRecord};
 use super::verdict::{self, Verdict};
 use crate::scenario::Changes;
+use crate::scenario::model::Model;
 use crate::scenario::notes::Notes;
-use crate::scenario::written;
 use maud::{Markup, html};
 use section::Section;
 
@@ -78,13 +78,14 @@ impl<'a> From<&'a Figure> for Section<'a> {
     }
 }
 
-/// The page.
-pub fn html(records: &[RunRecord], analysis: &Analysis, meta: &ReportMeta, figures: &[Figure]) -> String {
-    page(records, analysis, &meta.clone().into(), figures)
-}
-
-/// The page, with all accompanying text.
-pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures: &[Figure]) -> String {
+/// The page. `written` gives a model as a scenario file.
+pub fn page(
+    records: &[RunRecord],
+    analysis: &Analysis,
+    report: &Report,
+    figures: &[Figure],
+    written: fn(&Model) -> String,
+) -> String {
     let meta = &report.meta;
     let notes = Notes::of(&meta.question);
     let [of_runs, remarks] = warnings::with_remarks(analysis);
@@ -119,7 +120,7 @@ pub fn page(records: &[RunRecord], analysis: &Analysis, report: &Report, figures
         }
         @for section in sections { (section) }
         (section::links(figures.iter().filter(|figure| !shown.contains(figure)).map(|figure| (figure.name, figure.title.as_str()))))
-        (configuration(records, meta))
+        (configuration(records, meta, written))
     };
     document(&meta.scenario_name, &meta.scenario_name, body)
 }
@@ -282,7 +283,7 @@ fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report, mean
     )
 }
 
-fn configuration(records: &[RunRecord], meta: &ReportMeta) -> Markup {
+fn configuration(records: &[RunRecord], meta: &ReportMeta, written: fn(&Model) -> String) -> Markup {
     const HEADS: [&str; 8] =
         ["arm", "seed", "digest", "events", "nodes", "connections", "mean degree", "diameter (hops)"];
     let cells = |record: &RunRecord| {
@@ -315,7 +316,7 @@ fn configuration(records: &[RunRecord], meta: &ReportMeta) -> Markup {
         @for record in records {
             details {
                 summary { "Every value of " code { (record.model.name) } ", as a scenario file" }
-                pre { (written::file(&record.model)) }
+                pre { (written(&record.model)) }
             }
         }
     }
