@@ -51,6 +51,8 @@ pub mod compare;
 pub mod extension;
 
 pub use kernel::time::SimTime;
+#[doc(hidden)]
+pub use load::{load_template, parse_template};
 pub use observe::analysis::Analysis;
 pub use observe::measure::{ArmSummary, ChainSummary, summarise};
 pub use observe::record::RunRecord;

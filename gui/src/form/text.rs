@@ -16,7 +16,7 @@ use std::path::Path;
 /// # Errors
 /// It cannot be read, in words.
 pub fn template(text: &str) -> Result<Template, String> {
-    Template::parse(text, Path::new(""), &Library::default(), Sources::default()).map_err(|error| {
+    sim_core::parse_template(text, Path::new(""), &Library::default(), Sources::default()).map_err(|error| {
         let details = error.details();
         format!("line {}: {}", details.place.line, details.problem)
     })

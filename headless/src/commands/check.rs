@@ -13,7 +13,7 @@ use sim_core::scenario::plan::WorkloadPlan;
 use sim_core::scenario::resolve::thousands;
 use sim_core::scenario::tree::Sources;
 use sim_core::scenario::units::Duration;
-use sim_core::scenario::{Scenario, Template, Warning, error};
+use sim_core::scenario::{Scenario, Warning, error};
 use sim_core::simulation::cost::{self, ExperimentCost};
 use sim_core::simulation::graph;
 use sim_core::sweep::replicated::is_cheap;
@@ -25,7 +25,7 @@ use std::time::Instant;
 pub fn check(task: &CheckTask, out: &mut dyn Write) -> Result<(), Failure> {
     let scenario = Scenario::load_with(&task.file, &task.changes)?;
     let Some((notation, arm)) = &task.resolved else {
-        let mut template = Template::load(&task.file, Sources::default())?;
+        let mut template = sim_core::load_template(&task.file, Sources::default())?;
         template.change_from_outside(&task.changes)?;
         return report(&scenario, &template.dormant_keys()?, out);
     };

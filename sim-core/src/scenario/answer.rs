@@ -1,17 +1,8 @@
 //! The main metric of a scenario: `answer: "final_p95_ms"`.
 
 use super::error::ScenarioError;
-use super::metrics::MetricDefinition;
 use super::tree::{Node, Sources, Value};
-
-/// What reading a scenario asks about the built-in metrics, which are declared above this module.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Catalogue {
-    /// The name of the built-in metric that a name means. A scenario cannot define a metric of that name.
-    pub built_in: fn(&str) -> Option<&'static str>,
-    /// The built-in or defined metric that a name means, or the reason why there is none.
-    pub answer: fn(&str, &[MetricDefinition]) -> Result<Answer, String>,
-}
+use crate::scenario::hooks::Hooks;
 
 /// The metric that a scenario is about.
 pub(crate) struct Answer {
@@ -22,18 +13,14 @@ pub(crate) struct Answer {
 }
 
 /// The metric that a scenario names, if it does.
-pub(super) fn of(
-    tree: &Node,
-    sources: &Sources,
-    catalogue: Catalogue,
-) -> Result<Option<Answer>, ScenarioError> {
+pub(super) fn of(tree: &Node, sources: &Sources, hooks: Hooks) -> Result<Option<Answer>, ScenarioError> {
     let Some(node) = tree.get("answer") else { return Ok(None) };
     let refuse = |problem: String| Err(ScenarioError::at(sources, node.span, "answer", problem));
     match &node.value {
         Value::Null => Ok(None),
         Value::Text(name) => {
-            let defined = super::sections::metrics::resolve(tree, sources, catalogue)?;
-            (catalogue.answer)(name, &defined).map(Some).or_else(refuse)
+            let defined = super::sections::metrics::resolve(tree, sources, hooks)?;
+            (hooks.answer)(name, &defined).map(Some).or_else(refuse)
         }
         _ => refuse(format!("found {}, expected the name of a metric in quotes", node.describe())),
     }

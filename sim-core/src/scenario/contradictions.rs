@@ -17,9 +17,7 @@ use super::warnings::WarningKind;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::scenario::model::{ChainModel, FleetModel, Model};
-use crate::workload::economy::{Economy, EconomyPlan};
 use crate::workload::fill::Layout;
-use std::cell::RefCell;
 
 /// Maximum gas limit of a transaction since Osaka (EIP-7825).
 const TRANSACTION_GAS_MAX: u64 = 1 << 24;
@@ -297,12 +295,7 @@ fn oversized_calls(
     let trade = users.trade.map(|trade| TradePlan { arbitrageurs: 0, searchers: 0, ..trade });
     let few =
         UsersPlan { accounts: 2, instances: users.instances.min(2), burst: None, trade, ..users.clone() };
-    for ((kind, _), needs) in users.mix.iter().zip(most_gas(EconomyPlan {
-        fee: Default::default(),
-        users: few,
-        fork,
-        application: None,
-    })) {
+    for ((kind, _), needs) in users.mix.iter().zip((context.hooks.most_gas)(few, fork)) {
         let name = KINDS.iter().find(|(_, known)| known == kind).map_or("", |(name, _)| name);
         let mix = format!("{section}.mix");
         if needs > TRANSACTION_GAS_MAX {
@@ -327,25 +320,6 @@ fn oversized_calls(
             context.warn(field, message);
         }
     }
-}
-
-/// The highest gas limit of each kind of the mix; none if its contracts cannot be deployed. Arms and the points of a sweep mostly
-/// repeat an economy, so the latest results are cached.
-fn most_gas(plan: EconomyPlan) -> Vec<u64> {
-    const REMEMBERED: usize = 32;
-    thread_local!(static KNOWN: RefCell<Vec<(EconomyPlan, Vec<u64>)>> = const { RefCell::new(Vec::new()) });
-    KNOWN.with_borrow_mut(|known| {
-        if let Some((_, gas)) = known.iter().find(|(other, _)| *other == plan) {
-            return gas.clone();
-        }
-        let of_kinds = |(economy, _): (Economy, _)| {
-            plan.users.mix.iter().map(|(kind, _)| economy.most_gas(*kind)).collect()
-        };
-        let gas: Vec<u64> = Economy::of(&plan).map(of_kinds).unwrap_or_default();
-        known.truncate(REMEMBERED - 1);
-        known.insert(0, (plan, gas.clone()));
-        gas
-    })
 }
 
 /// A fleet of rollups.

@@ -32,6 +32,7 @@
 //! | `metrics.rs` | checks the expressions of user-defined metrics against the tables' columns |
 //! | `library/artifacts.rs`, `library/state_dump.rs`, `library/broadcast.rs` | read compiled contracts, initial states and Foundry's broadcast files |
 //! | `estimate/run.rs` | the only model of a run's cost; `estimate/trials.rs` guesses what protocols do, and `simulation/cost/piece.rs` measures it |
+//! | `hooks.rs` | what resolving asks of the metrics and of the engine |
 //! | `registry.rs`, `extensions.rs` | the registered extensions; the reading of their parameters |
 //! | `proposals.rs` | three dissemination protocols that are built-in extensions: `MeshAnnounce`, `Preamble` and `Rlnc` |
 //!
@@ -51,6 +52,7 @@ pub mod error;
 pub mod estimate;
 pub mod explain;
 mod extensions;
+pub(crate) mod hooks;
 pub mod inputs;
 pub mod intervention;
 pub mod library;
@@ -138,10 +140,10 @@ impl Scenario {
     ) -> Result<Self, ScenarioError> {
         let arms = template.change_from_outside(changes)?;
         let answer = template.answer()?;
-        let Template { tree, sources, preset, comment, library, catalogue, .. } = template;
+        let Template { tree, sources, preset, comment, library, hooks, .. } = template;
 
         let run = |name: &str, tree: tree::Node| {
-            resolve::model(name, &tree, &sources, &library, catalogue).map(|(model, warnings)| Run {
+            resolve::model(name, &tree, &sources, &library, hooks).map(|(model, warnings)| Run {
                 model,
                 tree,
                 warnings,

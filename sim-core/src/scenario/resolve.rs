@@ -2,7 +2,7 @@
 //!
 //! Resolving may read files (latency tables, edge lists, block folders); reading a scenario never does.
 
-use super::answer::{self, Catalogue};
+use super::answer;
 use super::de;
 use super::error::{ScenarioError, Warning};
 use super::extensions;
@@ -19,6 +19,7 @@ use super::tree::{Node, Sources, Value};
 use super::warnings::Subject;
 pub use crate::keys::thousands;
 use crate::keys::{Refusal, Settings};
+use crate::scenario::hooks::Hooks;
 use crate::scenario::model::{ChainModel, Model};
 use serde::de::DeserializeOwned;
 use std::cell::RefCell;
@@ -32,9 +33,9 @@ pub(super) fn model(
     tree: &Node,
     sources: &Sources,
     library: &Library,
-    catalogue: Catalogue,
+    hooks: Hooks,
 ) -> Result<(Model, Vec<Warning>), ScenarioError> {
-    audited(name, tree, sources, library, catalogue, false)
+    audited(name, tree, sources, library, hooks, false)
 }
 
 /// Like [`model`]. If it `audits_preset`, the keys that a preset has set also draw the warning that they have no effect.
@@ -43,28 +44,21 @@ pub(super) fn audited(
     tree: &Node,
     sources: &Sources,
     library: &Library,
-    catalogue: Catalogue,
+    hooks: Hooks,
     audits_preset: bool,
 ) -> Result<(Model, Vec<Warning>), ScenarioError> {
     let spec: Spec = extensions::spec(tree, sources, "")?;
     let warnings = RefCell::new(Vec::new());
-    let context = Context {
-        tree,
-        sources,
-        library,
-        catalogue,
-        prefix: String::new(),
-        warnings: &warnings,
-        audits_preset,
-    };
+    let context =
+        Context { tree, sources, library, hooks, prefix: String::new(), warnings: &warnings, audits_preset };
     let run: RunPlan = context.settings("run", &spec.run.keys)?;
     let seed = context.given("seed", spec.seed)?;
     let latency = network::latency(&context, &spec.network)?;
     let mut nodes = nodes::resolve(&context, &spec.nodes, &latency, spec.execution.profile.as_deref())?;
     let network = network::resolve(&context, &spec.network, latency, &nodes)?;
-    let metrics = metrics::resolve(tree, sources, context.catalogue)?;
+    let metrics = metrics::resolve(tree, sources, context.hooks)?;
     let asks_for_finality =
-        answer::of(tree, sources, context.catalogue)?.is_some_and(|answer| answer.needs_finality);
+        answer::of(tree, sources, context.hooks)?.is_some_and(|answer| answer.needs_finality);
     let mut around = chain::Surroundings {
         scenario: tree,
         nodes: &mut nodes,
@@ -234,7 +228,7 @@ pub(super) struct Context<'a> {
     pub tree: &'a Node,
     pub sources: &'a Sources,
     pub library: &'a Library,
-    pub catalogue: Catalogue,
+    pub hooks: Hooks,
     /// Path of `tree` in the scenario: empty, or `chains.N`.
     pub prefix: String,
     pub warnings: &'a RefCell<Vec<Warning>>,

@@ -1,6 +1,5 @@
 //! A scenario merged over its preset and not yet resolved, to which overrides by path are applied.
 
-use super::answer::Catalogue;
 use super::error::{Place, ScenarioError, Warning};
 use super::library::Library;
 use super::metrics::MetricDefinition;
@@ -8,6 +7,7 @@ use super::overrides::{self, Arm, Override};
 use super::text_file::{self, TextFileError};
 use super::tree::{Node, SourceKind, Sources, Value, shorten};
 use super::{Changes, answer, merge, presets, reader, resolve, sections};
+use crate::scenario::hooks::Hooks;
 use crate::scenario::model::Model;
 use std::path::Path;
 
@@ -23,7 +23,7 @@ pub struct Template {
     /// The comment at the head of the file, line by line.
     pub comment: Vec<String>,
     pub(crate) library: Library,
-    pub(super) catalogue: Catalogue,
+    pub(super) hooks: Hooks,
 }
 
 impl Template {
@@ -33,7 +33,7 @@ impl Template {
         path: &Path,
         library: &Library,
         mut sources: Sources,
-        catalogue: Catalogue,
+        hooks: Hooks,
     ) -> Result<Self, ScenarioError> {
         let source = sources.add(SourceKind::File, path.display().to_string(), text);
         let mut file = read_tree(&sources, source)?;
@@ -49,7 +49,7 @@ impl Template {
         let tree = merge::over(&defaults, &file);
         sources.preset = Some(defaults);
         let comment = reader::head_comment(text);
-        Ok(Self { tree, sources, compare, preset, comment, library: library.clone(), catalogue })
+        Ok(Self { tree, sources, compare, preset, comment, library: library.clone(), hooks })
     }
 
     /// Applies a change written as `path=value`; `option` is what messages call it.
@@ -100,7 +100,7 @@ impl Template {
     /// # Errors
     /// The name is not a metric.
     pub fn answer(&self) -> Result<Option<String>, ScenarioError> {
-        Ok(answer::of(&self.tree, &self.sources, self.catalogue)?.map(|answer| answer.name))
+        Ok(answer::of(&self.tree, &self.sources, self.hooks)?.map(|answer| answer.name))
     }
 
     /// The metrics that the scenario defines. No arm or axis can change them.
@@ -108,7 +108,7 @@ impl Template {
     /// # Errors
     /// A definition is invalid.
     pub fn metrics(&self) -> Result<Vec<MetricDefinition>, ScenarioError> {
-        sections::metrics::resolve(&self.tree, &self.sources, self.catalogue)
+        sections::metrics::resolve(&self.tree, &self.sources, self.hooks)
     }
 
     /// The value at a dotted path after some changes, if there is one.
@@ -133,13 +133,12 @@ impl Template {
             sections::metrics::check_unchanged(change, &self.sources)?;
             change.apply(&mut tree, &self.sources)?;
         }
-        let (mut model, warnings) =
-            resolve::model(name, &tree, &self.sources, &self.library, self.catalogue)?;
+        let (mut model, warnings) = resolve::model(name, &tree, &self.sources, &self.library, self.hooks)?;
         // The GUI's form also resolves changes that repair a scenario.
         if !changes.is_empty()
             && model.has_appeal()
             && let Ok((base, _)) =
-                resolve::model("base", &self.tree, &self.sources, &self.library, self.catalogue)
+                resolve::model("base", &self.tree, &self.sources, &self.library, self.hooks)
         {
             model.continue_from(&base);
         }
@@ -158,7 +157,7 @@ impl Template {
                 &template.tree,
                 &template.sources,
                 &template.library,
-                template.catalogue,
+                template.hooks,
                 audits_preset,
             )?;
             all.retain(|warning| warning.kind() == super::WarningKind::NoEffect);
@@ -166,7 +165,7 @@ impl Template {
         };
         let text = format!(r#"(version: 1, base: "{}")"#, self.preset);
         let preset =
-            Self::read(&text, Path::new(&self.preset), &self.library, Sources::default(), self.catalogue)?;
+            Self::read(&text, Path::new(&self.preset), &self.library, Sources::default(), self.hooks)?;
         let (of_preset, warned) = (denials(&preset, true)?, denials(self, false)?);
         let mut dormant = denials(self, true)?;
         dormant.retain(|warning| warned.iter().all(|other| other.path != warning.path));

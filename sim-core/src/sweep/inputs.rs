@@ -14,10 +14,10 @@ use std::path::Path;
 /// The folder of the copies.
 pub(crate) const FOLDER: &str = "inputs";
 
-/// As [`Template::load`], with a library that remembers its files.
+/// As [`crate::load_template`], with a library that remembers its files.
 pub(super) fn load_template(scenario: &Path, sources: Sources) -> Result<Template, ScenarioError> {
     let file = shipped::find(Kind::Scenario, scenario)?;
-    Template::parse(&file.text, &file.path, &Library::remembering(&file.path, &file.text), sources)
+    crate::parse_template(&file.text, &file.path, &Library::remembering(&file.path, &file.text), sources)
 }
 
 /// The checksum of each file, by its path within [`FOLDER`].

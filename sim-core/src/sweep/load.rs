@@ -268,7 +268,7 @@ impl Sweep {
             _ => None,
         };
         let library = Library { inputs: Some(InputFiles::with_copies(copies)), ..Library::of(&scenario) };
-        let mut template = Template::parse(&scenario_text, &scenario, &library, sources)?;
+        let mut template = crate::parse_template(&scenario_text, &scenario, &library, sources)?;
         for entry in root.get("set").map(Node::entries).unwrap_or_default() {
             let change = Override { path: entry.key.clone(), span: entry.span, value: entry.value.clone() };
             template.change(&change)?;

@@ -5,7 +5,6 @@ use sim_core::Simulation;
 use sim_core::observe::economy::VenueView;
 use sim_core::observe::measure::summarise;
 use sim_core::observe::record::RunRecord;
-use sim_core::scenario::Template;
 use sim_core::scenario::model::Model;
 use sim_core::scenario::overrides::Override;
 
@@ -132,7 +131,8 @@ fn a_run_that_departs_from_the_solver_is_a_result() {
 
 #[test]
 fn the_values_of_sweeps_and_searches_and_all_probes_keep_the_appeals() {
-    let template = Template::parse(BASE, "a.ron".as_ref(), &Default::default(), Default::default()).unwrap();
+    let template =
+        sim_core::parse_template(BASE, "a.ron".as_ref(), &Default::default(), Default::default()).unwrap();
     let change = Override::argument("--set", "rollups.0.base_fee=4 gwei", &mut Default::default()).unwrap();
     assert_funds(&try_run(&template.resolve("base", &[change]).unwrap().0).unwrap(), &[0.5]);
     let probes = sim_core::observe::bottleneck::first_probes(&template.resolve("base", &[]).unwrap().0);

@@ -8,7 +8,7 @@ use sim_core::observe::metrics::{self, Metric};
 use sim_core::observe::outcome::{Outcome, Values};
 use sim_core::scenario::model::Model;
 use sim_core::scenario::tree::Sources;
-use sim_core::scenario::{Changes, Scenario, Template};
+use sim_core::scenario::{Changes, Scenario};
 use sim_core::simulation::experiment::Monitor;
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::sweep::sensitivity::variations::{Kind, Variations};
@@ -188,7 +188,7 @@ impl Arms {
             Ok(Model { name: name.clone(), ..self.load(lab, &[alone.clone(), change.clone()])?.base })
         };
         let mut arms: Vec<Model> = varied.iter().chain(&self.vary).map(changed).collect::<Result<_>>()?;
-        let mut template = Template::load(&lab.scenario(&self.scenario), Sources::default())?;
+        let mut template = sim_core::load_template(&lab.scenario(&self.scenario), Sources::default())?;
         template.change_from_outside(&Changes { set: self.set.clone(), ..Changes::default() })?;
         let uncertain = Variations::of(&template, base).all.into_iter();
         let uncertain = uncertain.filter(|variation| {

@@ -79,7 +79,8 @@ impl<'a> Bench<'a> {
     fn is_silenced(&self, key: &Key, value: &str) -> bool {
         let scenario = self.load(&[], &[]).expect("a scenario");
         let preset = format!(r#"(version: 1, base: "{}")"#, scenario.preset);
-        let template = Template::parse(&preset, Path::new("a.ron"), &Library::default(), Sources::default());
+        let template =
+            sim_core::parse_template(&preset, Path::new("a.ron"), &Library::default(), Sources::default());
         // A group that the scenario writes replaces the preset's.
         let inherited = self.template();
         let is_inherited = [&template.expect("a preset"), &inherited]
@@ -99,7 +100,8 @@ impl<'a> Bench<'a> {
 
     fn template(&self) -> Template {
         let path = self.folder.join("case.ron");
-        Template::parse(&self.text, &path, &Library::of(&path), Sources::default()).expect("a scenario")
+        sim_core::parse_template(&self.text, &path, &Library::of(&path), Sources::default())
+            .expect("a scenario")
     }
 
     fn load(&self, set: &[String], more: &[String]) -> Result<Scenario, ScenarioError> {

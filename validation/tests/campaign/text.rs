@@ -46,7 +46,8 @@ const VOTING_RULES: [&str; 5] = [
 static RESOLVED: LazyLock<BTreeMap<&str, (Template, Model)>> = LazyLock::new(|| {
     let resolve = |feature: &&'static str| {
         let text = format!(r#"(version: 1, base: "{}")"#, &feature["on ".len()..]);
-        let template = Template::parse(&text, Path::new("a.ron"), &Library::default(), Sources::default());
+        let template =
+            sim_core::parse_template(&text, Path::new("a.ron"), &Library::default(), Sources::default());
         let template = template.expect("a preset");
         let model = template.resolve("base", &[]).expect("a preset").0;
         (*feature, (template, model))

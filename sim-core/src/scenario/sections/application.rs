@@ -16,8 +16,8 @@ use crate::scenario::warnings::if_minor;
 use crate::scenario::written::group::{Group, flag, quantity, text, whole};
 use crate::workload::application::NUMBER_MAX;
 use crate::workload::application::{
-    ApplicationPlan, BroadcastPlan, CHEATS, CallPlan, CodePlan, ContractPlan, Deployed, KEYWORDS, RECEIVE,
-    Site, VM, VM_ADDRESS,
+    ApplicationPlan, BroadcastPlan, CHEATS, CallPlan, CodePlan, ContractPlan, KEYWORDS, RECEIVE, Site, VM,
+    VM_ADDRESS,
 };
 use alloy_dyn_abi::DynSolType;
 use alloy_json_abi::{Function, JsonAbi};
@@ -215,13 +215,14 @@ pub(super) fn resolve(
             "no call takes an argument, so no counterparty is drawn",
         );
     }
-    let deployed = Deployed::of(&application, users, site)
+    let deployed = (context.hooks.deploy)(&application, users, site)
         .map_err(|error| resolver.error(&error.path, error.problem))?;
     deployed
         .warnings
         .iter()
         .for_each(|warning| context.warn(&resolver.path(&warning.path), &warning.problem));
-    for (number, needs) in deployed.gas_limits().enumerate().filter(|(_, needs)| *needs > gas_limit) {
+    for (number, needs) in deployed.gas_limits.into_iter().enumerate().filter(|(_, needs)| *needs > gas_limit)
+    {
         let message = format!(
             "it asks for {} gas, and a block has {}: none is ever executed",
             thousands(needs),

@@ -2,8 +2,8 @@
 
 use crate::rollup::bridge::record::{OUTCOMES, Stage};
 use crate::rollup::record::{DROP_REASONS, Party};
-use crate::scenario::answer::Catalogue;
 use crate::scenario::error::{ScenarioError, closest};
+use crate::scenario::hooks::Hooks;
 use crate::scenario::metrics::columns::Column;
 use crate::scenario::metrics::{Better, MetricDefinition, Statistic, Unit};
 use crate::scenario::model::Model;
@@ -75,7 +75,7 @@ impl MetricSpec {
 pub(in crate::scenario) fn resolve(
     tree: &Node,
     sources: &Sources,
-    catalogue: Catalogue,
+    hooks: Hooks,
 ) -> Result<Vec<MetricDefinition>, ScenarioError> {
     let Some(node) = tree.get("metrics") else { return Ok(Vec::new()) };
     let specs: Option<Vec<MetricSpec>> = de::from_node(node, sources, "metrics")?;
@@ -89,7 +89,7 @@ pub(in crate::scenario) fn resolve(
             let path = format!("metrics.{index}.{key}");
             ScenarioError::at(sources, tree.nearest(&path).span, path, problem)
         };
-        check_name(&definition.name, &definitions[..index], catalogue)
+        check_name(&definition.name, &definitions[..index], hooks)
             .map_err(|problem| error("name", problem))?;
         if let Statistic::Percentile(share) = definition.statistic
             && share.0 > 1_000_000
@@ -107,7 +107,7 @@ pub(in crate::scenario) fn resolve(
     Ok(definitions)
 }
 
-fn check_name(name: &str, earlier: &[MetricDefinition], catalogue: Catalogue) -> Result<(), String> {
+fn check_name(name: &str, earlier: &[MetricDefinition], hooks: Hooks) -> Result<(), String> {
     let is_plain = name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_');
     if !is_plain || name.len() > NAME_MAX {
@@ -116,7 +116,7 @@ fn check_name(name: &str, earlier: &[MetricDefinition], catalogue: Catalogue) ->
             shorten(name)
         ));
     }
-    match (catalogue.built_in)(name) {
+    match (hooks.built_in)(name) {
         Some(built_in) if built_in == name => {
             Err(format!("`{name}` is a built-in metric; choose another name"))
         }
