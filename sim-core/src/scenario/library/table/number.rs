@@ -98,14 +98,12 @@ pub fn without_thousands(text: &str, mark: char) -> Option<f64> {
 }
 
 fn thousands(text: &str) -> String {
-    let digits: String = text.chars().filter(char::is_ascii_digit).collect();
-    let has_decimals = text.contains(',') && text.contains('.');
-    let example =
-        if digits.len() < 10 && !has_decimals { format!(", such as {digits}") } else { String::new() };
-    format!(
-        "`{}` seems to have a thousands separator; write whole numbers as digits only{example}",
-        excerpt(text)
-    )
+    // A second kind of mark, or a group of another length, may be the decimals.
+    let mark = text.chars().find(|c| !c.is_ascii_digit()).unwrap_or(',');
+    let is_whole = text.split(mark).skip(1).all(|group| group.len() == 3);
+    let number = text.replace(mark, "").parse::<u32>().ok().filter(|_| is_whole);
+    let example = number.map(|number| format!(", as in {number}")).unwrap_or_default();
+    format!("`{}` seems to have a thousands separator; leave it out{example}", excerpt(text))
 }
 
 /// Begins with a letter, and is not a number in which letters stand for digits.
@@ -121,4 +119,20 @@ pub fn as_digits(text: &str) -> String {
 /// The first 40 characters.
 pub fn excerpt(text: &str) -> String {
     text.chars().take(40).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_suggestion_never_drops_a_decimal_mark() {
+        let refusal = |text| Numbers::new(';').read(text).expect_err(text);
+        for text in ["1 450,5", "1'450.5", "1 450,500", "1,450.5", "14.5.0"] {
+            assert!(!refusal(text).contains("1450"), "{}", refusal(text));
+        }
+        for text in ["1 450 000", "1,450,000", "1\u{2019}450\u{2019}000"] {
+            assert!(refusal(text).contains("1450000"), "{}", refusal(text));
+        }
+    }
 }
