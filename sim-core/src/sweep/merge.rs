@@ -382,26 +382,23 @@ pub(super) fn is_settled(rule: &Replications, so_far: &[Number]) -> bool {
 mod tests {
     use super::*;
 
+    fn until_narrow(metric: &Metric, min: u32) -> Replications {
+        Replications::UntilWidth { metric: metric.clone(), relative: 0.1, confidence: 0.95, min, max: 5 }
+    }
+
     fn is(value: f64) -> Number {
         Number::Is(Observation::sized(value, 10.0))
     }
 
     #[test]
     fn no_event_is_not_a_narrow_interval() {
-        let metric = metrics::STALE_SHARE.clone();
-        let rule = Replications::UntilWidth { metric, relative: 0.1, confidence: 0.95, min: 3, max: 5 };
+        let rule = until_narrow(metrics::STALE_SHARE, 3);
         assert!(!enough(&rule, &[is(0.0); 3]));
     }
 
     #[test]
     fn the_stop_rule_looks_at_the_width_from_the_least_number_on() {
-        let rule = Replications::UntilWidth {
-            metric: metrics::VERIFIED_P50_MS.clone(),
-            relative: 0.1,
-            confidence: 0.95,
-            min: 3,
-            max: 5,
-        };
+        let rule = until_narrow(metrics::VERIFIED_P50_MS, 3);
         let values = |list: &[f64]| list.iter().map(|v| is(*v)).collect::<Vec<_>>();
         assert!(!enough(&rule, &values(&[1.0, 1.0])));
         assert!(enough(&rule, &values(&[1.0, 1.0, 1.0])));
@@ -412,13 +409,7 @@ mod tests {
 
     #[test]
     fn what_was_never_reached_asks_for_more_replications_and_what_failed_does_not() {
-        let rule = Replications::UntilWidth {
-            metric: metrics::VERIFIED_P50_MS.clone(),
-            relative: 0.1,
-            confidence: 0.95,
-            min: 2,
-            max: 5,
-        };
+        let rule = until_narrow(metrics::VERIFIED_P50_MS, 2);
         let (is, absent, failed) = (is(1.0), Number::Absent, Number::Failed);
         assert!(!enough(&rule, &[absent; 4]) && enough(&rule, &[absent; 5]));
         assert!(!enough(&rule, &[is, is, absent]), "two equal values and one beyond all");

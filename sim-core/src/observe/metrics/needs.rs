@@ -3,7 +3,7 @@
 use super::{Metric, Scope};
 use crate::scenario::metrics::MetricDefinition;
 use crate::scenario::model::{ChainModel, FleetModel, Model};
-use crate::scenario::plan::Algorithm;
+use crate::scenario::plan::{Algorithm, BeaconPlan};
 
 /// A part of a scenario without which a metric is not applicable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,94 +59,80 @@ impl Needs {
         if self as u8 >= Self::Rollups as u8 { Scope::Fleet } else { Scope::Chain }
     }
 
-    /// Whether one of the models has it, and its name for a message.
-    fn look_up(self, models: &[&Model]) -> (bool, &'static str) {
-        let chain = |has: fn(&ChainModel) -> bool| {
-            models.is_empty() || models.iter().flat_map(|model| &model.chains).any(has)
-        };
+    /// Whether one of the models has it.
+    fn is_met(self, models: &[&Model]) -> bool {
+        let chains = || models.iter().flat_map(|model| &model.chains);
+        let chain = |has: fn(&ChainModel) -> bool| chains().any(has);
+        let beacon =
+            |has: fn(&BeaconPlan) -> bool| chains().filter_map(|chain| chain.beacon.as_ref()).any(has);
         let fleet = |has: fn(&FleetModel) -> bool| models.iter().flat_map(|model| &model.rollups).any(has);
         let mut economies = models.iter().flat_map(|model| &model.economy);
         match self {
-            Self::Nothing => (true, ""),
-            Self::Users => (chain(|chain| chain.workload.has_users()), "users; set `workload: Users()`"),
-            Self::Burst => (
-                chain(|chain| chain.workload.users().is_some_and(|users| users.burst.is_some())),
-                "burst on a chain; see `workload.burst`",
-            ),
-            Self::Application => (
-                chain(|chain| chain.application.is_some()),
-                "contracts of its own; see `workload.application`",
-            ),
-            Self::Votes => (
-                chain(|chain| chain.consensus.executes() && chain.consensus.confirmations().is_none()),
-                "votes; see `consensus`",
-            ),
-            Self::Slots => (chain(|chain| chain.consensus.slots().is_some()), "slots; see `consensus`"),
-            Self::Epochs => (chain(|chain| chain.epochs().is_some()), "epochs; see `chain.epochs`"),
-            Self::Beacon => (
-                chain(|chain| chain.beacon.is_some()),
-                "mechanism of the preset `mainnet`; use `received_bps`",
-            ),
-            Self::SlotRows => (chain(|chain| chain.beacon.is_some()), "mechanism of the preset `mainnet`"),
-            Self::Relays => (
-                chain(|chain| chain.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some())),
-                "relays; see `chain.relays`",
-            ),
-            Self::BlobPool => (
-                chain(|chain| chain.beacon.as_ref().is_some_and(|beacon| beacon.blob_pool.is_some())),
-                "blobpool; see `chain.blob_pool`",
-            ),
-            Self::Columns => (
-                chain(|chain| chain.beacon.is_some() && chain.blobs.is_some()),
-                "blobpool; see `chain.blob_pool`",
-            ),
-            Self::Observers => {
-                (chain(|chain| chain.observers().is_some()), "observers; see `chain.data_columns.observers`")
+            _ if models.is_empty() => self.scope() == Scope::Chain,
+            Self::Nothing => true,
+            Self::Users => chain(|chain| chain.workload.has_users()),
+            Self::Burst => chain(|chain| chain.workload.users().is_some_and(|users| users.burst.is_some())),
+            Self::Application => chain(|chain| chain.application.is_some()),
+            Self::Votes => {
+                chain(|chain| chain.consensus.executes() && chain.consensus.confirmations().is_none())
             }
-            Self::Proofs => (
-                chain(|chain| chain.beacon.as_ref().is_some_and(|beacon| beacon.proofs.is_some())),
-                "proofs; see `chain.proofs`",
-            ),
-            Self::Rollups => (fleet(|_| true), "rollups; add some with `rollups: [Fleet()]`"),
-            _ if !fleet(|_| true) => Self::Rollups.look_up(models),
-            Self::Economy => (fleet(|fleet| fleet.venue.is_some()), "economy; see `economy`"),
-            Self::Equilibrium => (
-                economies.any(|economy| economy.equilibrium.is_some()),
-                "equilibrium; see `economy.equilibrium`",
-            ),
-            Self::DataLayer => (
-                fleet(|fleet| fleet.data_layer.is_some()),
-                "external data layer; see `rollups.batch.external`",
-            ),
-            Self::RollupProofs => (fleet(|fleet| fleet.proof.is_some()), "proofs; see `rollups.proof`"),
-            Self::Followers => (fleet(|fleet| fleet.followers > 0), "followers; see `rollups.followers`"),
-            Self::RollupApplication => (
-                fleet(|fleet| fleet.application.is_some()),
-                "contracts of its own on rollups; see `rollups.demand.application`",
-            ),
-            Self::ParallelSequencers => (
-                fleet(|fleet| fleet.execution.algorithm != Algorithm::Serial),
-                "parallel execution; see `rollups.execution.algorithm`",
-            ),
-            Self::Travellers => (
+            Self::Slots => chain(|chain| chain.consensus.slots().is_some()),
+            Self::Epochs => chain(|chain| chain.epochs().is_some()),
+            Self::Beacon | Self::SlotRows => beacon(|_| true),
+            Self::Relays => beacon(|beacon| beacon.relays.is_some()),
+            Self::BlobPool => beacon(|beacon| beacon.blob_pool.is_some()),
+            Self::Columns => chain(|chain| chain.beacon.is_some() && chain.blobs.is_some()),
+            Self::Observers => chain(|chain| chain.observers().is_some()),
+            Self::Proofs => beacon(|beacon| beacon.proofs.is_some()),
+            Self::Rollups => fleet(|_| true),
+            Self::Economy => fleet(|fleet| fleet.venue.is_some()),
+            Self::Equilibrium => economies.any(|economy| economy.equilibrium.is_some()),
+            Self::DataLayer => fleet(|fleet| fleet.data_layer.is_some()),
+            Self::RollupProofs => fleet(|fleet| fleet.proof.is_some()),
+            Self::Followers => fleet(|fleet| fleet.followers > 0),
+            Self::RollupApplication => fleet(|fleet| fleet.application.is_some()),
+            Self::ParallelSequencers => fleet(|fleet| fleet.execution.algorithm != Algorithm::Serial),
+            Self::Travellers => {
                 fleet(|fleet| !fleet.travellers.is_empty())
-                    || economies.any(|economy| !economy.travellers.is_empty()),
-                "travellers; see `rollups.travellers`",
-            ),
-            Self::Trades => {
-                (fleet(|fleet| fleet.demand.trade.is_some()), "sizes of swaps; see `rollups.demand.trade`")
+                    || economies.any(|economy| !economy.travellers.is_empty())
             }
-            Self::Searchers => (
-                fleet(|fleet| fleet.demand.trade.is_some_and(|trade| trade.searchers > 0)),
-                "searchers; see `rollups.market.searchers`",
-            ),
-            Self::Worth => (
-                fleet(|fleet| {
-                    fleet.demand.trade.is_none() && fleet.travellers.is_empty()
-                        || fleet.worth_milli_eth().is_some()
-                }),
-                "worth for its tokens; set `rollups.costs.worth_eth`",
-            ),
+            Self::Trades => fleet(|fleet| fleet.demand.trade.is_some()),
+            Self::Searchers => fleet(|fleet| fleet.demand.trade.is_some_and(|trade| trade.searchers > 0)),
+            Self::Worth => fleet(|fleet| {
+                fleet.demand.trade.is_none() && fleet.travellers.is_empty()
+                    || fleet.worth_milli_eth().is_some()
+            }),
+        }
+    }
+
+    /// What a scenario lacks without it, and where to add that.
+    fn advice(self) -> &'static str {
+        match self {
+            Self::Nothing => "",
+            Self::Users => "users; set `workload: Users()`",
+            Self::Burst => "burst on a chain; see `workload.burst`",
+            Self::Application => "contracts of its own; see `workload.application`",
+            Self::Votes => "votes; see `consensus`",
+            Self::Slots => "slots; see `consensus`",
+            Self::Epochs => "epochs; see `chain.epochs`",
+            Self::Beacon => "mechanism of the preset `mainnet`; use `received_bps`",
+            Self::SlotRows => "mechanism of the preset `mainnet`",
+            Self::Relays => "relays; see `chain.relays`",
+            Self::BlobPool | Self::Columns => "blobpool; see `chain.blob_pool`",
+            Self::Observers => "observers; see `chain.data_columns.observers`",
+            Self::Proofs => "proofs; see `chain.proofs`",
+            Self::Rollups => "rollups; add some with `rollups: [Fleet()]`",
+            Self::Economy => "economy; see `economy`",
+            Self::Equilibrium => "equilibrium; see `economy.equilibrium`",
+            Self::DataLayer => "external data layer; see `rollups.batch.external`",
+            Self::RollupProofs => "proofs; see `rollups.proof`",
+            Self::Followers => "followers; see `rollups.followers`",
+            Self::RollupApplication => "contracts of its own on rollups; see `rollups.demand.application`",
+            Self::ParallelSequencers => "parallel execution; see `rollups.execution.algorithm`",
+            Self::Travellers => "travellers; see `rollups.travellers`",
+            Self::Trades => "sizes of swaps; see `rollups.demand.trade`",
+            Self::Searchers => "searchers; see `rollups.market.searchers`",
+            Self::Worth => "worth for its tokens; set `rollups.costs.worth_eth`",
         }
     }
 }
@@ -157,9 +143,13 @@ impl Metric {
         &self,
         models: impl IntoIterator<Item = &'m Model>,
     ) -> Result<(), String> {
-        match self.needs.look_up(&Vec::from_iter(models)) {
-            (true, _) => Ok(()),
-            (false, part) => Err(format!("`{self}` has no value, because the scenario has no {part}")),
+        let models = Vec::from_iter(models);
+        let of_scope = if self.needs.scope() == Scope::Fleet { Needs::Rollups } else { Needs::Nothing };
+        match [of_scope, self.needs].into_iter().find(|needs| !needs.is_met(&models)) {
+            Some(unmet) => {
+                Err(format!("`{self}` has no value, because the scenario has no {}", unmet.advice()))
+            }
+            None => Ok(()),
         }
     }
 }
