@@ -45,6 +45,7 @@ use std::sync::Arc;
 
 pub use crate::scenario::metrics::{Better, Unit};
 pub use built_in::*;
+pub(super) use declaration::STAGES_FIGURE;
 pub(crate) use names::meant_by;
 pub use names::{find, named};
 pub(crate) use needs::Needs;
@@ -267,6 +268,19 @@ impl Metric {
     /// Its name in files and on the command line. It ends in the unit where there is one.
     pub fn name(&self) -> &str {
         self.definition().map_or(self.name, |definition| &definition.name)
+    }
+
+    /// Its name as short as a user may write it.
+    pub(crate) fn short_name(&self) -> String {
+        match self.definition() {
+            Some(definition) => definition.name.clone(),
+            None => self
+                .name
+                .split('_')
+                .filter(|word| !names::OPTIONAL_WORDS.contains(word))
+                .collect::<Vec<_>>()
+                .join(" "),
+        }
     }
 
     /// Its name in words, for headings, axes and sentences.

@@ -16,9 +16,9 @@ use std::path::{Path, PathBuf};
 #[test]
 fn every_file_that_decides_what_a_run_file_holds_tells_engines_apart() {
     let files: BTreeSet<PathBuf> = sources::files().into_iter().collect();
-    // Metrics are kept by position: a changed one must not be read as another.
+    // The stored value of a metric that has changed must not be read as the new one.
     let deciding = [
-        "src/sweep/metrics.rs",
+        "src/observe/metrics/built_in.rs",
         "src/sweep/run.rs",
         "src/sweep/runner.rs",
         "src/sweep/contents.rs",

@@ -18,7 +18,7 @@ pub mod regions;
 pub mod rollups;
 pub mod trades;
 pub mod roofline;
-pub(super) mod stages;
+mod stages;
 pub mod timeline;
 pub mod votes;
 pub mod welfare;

@@ -11,7 +11,7 @@ use crate::observe::plot::theme;
 use crate::observe::record::RunRecord;
 use crate::records::stages::{of_chains, of_fleets};
 
-pub(in crate::observe) const NAME: &str = "execution-stages";
+const NAME: &str = crate::observe::metrics::STAGES_FIGURE;
 const TITLE: &str = "The stages of execution";
 
 /// The machines of a run that execute transactions, with their mean blocks.

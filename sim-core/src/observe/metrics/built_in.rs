@@ -18,9 +18,9 @@ use super::reading::{
     block_interval, burst, calls, included_share, of_application, of_blocks, of_disk, of_growth, of_stage,
     of_usage, published,
 };
-use super::{Kind, Metric, Missing, Scope, Unit, Value};
+use super::{Kind, Metric, Missing, STAGES_FIGURE, Scope, Unit, Value};
 use crate::execution::stages::Stage;
-use crate::observe::figures::stages::NAME as STAGES;
+
 use crate::observe::latency::Milestone;
 use crate::observe::physics::Physics;
 use crate::observe::record::{ApplicationRecord, Group, Part, Resource};
@@ -476,7 +476,7 @@ metrics! {
     TURNS_MEASURED = level(Number, "number of measured turns")
         .means("number of leaders' turns in the measured slots of all chains; a turn has `consensus.window` slots")
         .reads(|run| Some(run.chains.iter().map(|chain| chain.turns as f64).sum::<f64>()).into());
-    BLOCK_EXECUTION_MS = time("time to execute a block").figure(STAGES)
+    BLOCK_EXECUTION_MS = time("time to execute a block").figure(STAGES_FIGURE)
         .means("mean time to execute a measured canonical block on an ideal host of the first hardware class, over its clients by their shares, with the wait for earlier writes")
         .reads(|run| of_stage(run, Scope::Chain, None));
     STAGE_RECOVERY_MS = stage("sender recovery", Stage::Recovery).means("recovering the senders");
@@ -485,7 +485,7 @@ metrics! {
     STAGE_ROOT_MS = stage("the state root", Stage::Root).means("the state root");
     STAGE_FIXED_MS = stage("the client's fixed cost", Stage::Fixed).means("the client's fixed cost");
     STAGE_WRITING_MS = stage("waiting for writes", Stage::Writing).means("waiting until earlier blocks are written");
-    ROLLUP_BLOCK_EXECUTION_MS = time("time to execute a rollup block").needs(Rollups).figure(STAGES)
+    ROLLUP_BLOCK_EXECUTION_MS = time("time to execute a rollup block").needs(Rollups).figure(STAGES_FIGURE)
         .means("mean time to execute a rollup block on the sequencers or on the followers, whichever take longest in any fleet, with the wait for earlier writes")
         .reads(|run| of_stage(run, Scope::Fleet, None));
     ROLLUP_STAGE_RECOVERY_MS = on_rollups(STAGE_RECOVERY_MS);

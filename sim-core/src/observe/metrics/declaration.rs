@@ -4,13 +4,16 @@ use super::needs::Needs;
 use super::{BLOCKS_DECOMPOSED, Better, Kind, Metric, Prominence, Scope, Source, Trials, Unit, Value};
 use crate::execution::stages::Stage;
 use crate::observe::economy::EconomySummary;
-use crate::observe::figures::stages;
+
 use crate::observe::latency::Milestone;
 use crate::observe::measure::ArmSummary;
 use crate::observe::record::{Part, Resource};
 use crate::observe::rollup_summary::RollupSummary;
 use crate::observe::slots::SlotSummary;
 use crate::observe::stats::Distribution;
+
+/// The name of the figure that shows the stages of execution.
+pub(in crate::observe) const STAGES_FIGURE: &str = "execution-stages";
 
 /// Defines a constant for each `NAME = declaration;`, and `REGISTRY`.
 macro_rules! metrics {
@@ -112,7 +115,7 @@ pub(super) const fn bound_by(resource: Resource) -> Metric {
 
 /// The time of a stage in the execution of a chain's mean block.
 pub(super) const fn stage(label: &'static str, stage: Stage) -> Metric {
-    time(label).figure(stages::NAME).sourced(Source::Stage(stage))
+    time(label).figure(STAGES_FIGURE).sourced(Source::Stage(stage))
 }
 
 /// A [`stage`] of a rollup's mean block.

@@ -7,7 +7,7 @@ use crate::scenario::metrics::MetricDefinition;
 use std::sync::LazyLock;
 
 /// Parts of names that may be left out.
-const OPTIONAL_WORDS: [&str; 4] = ["ms", "bps", "share", "gwei"];
+pub(super) const OPTIONAL_WORDS: [&str; 4] = ["ms", "bps", "share", "gwei"];
 
 /// The distinguishing words of a name, regardless of their order.
 fn words(name: &str) -> Vec<String> {
@@ -55,21 +55,6 @@ pub fn named(name: &str, defined: &[MetricDefinition]) -> Result<Metric, String>
                 Some(near) => format!("there is no metric `{name}`; did you mean `{}`?", names[near]),
                 None => format!("there is no metric `{name}`. All of them: {}", names.join(", ")),
             })
-        }
-    }
-}
-
-impl Metric {
-    /// Its name as short as a user may write it.
-    pub(crate) fn short_name(&self) -> String {
-        match self.definition() {
-            Some(definition) => definition.name.clone(),
-            None => self
-                .name
-                .split('_')
-                .filter(|word| !OPTIONAL_WORDS.contains(word))
-                .collect::<Vec<_>>()
-                .join(" "),
         }
     }
 }
