@@ -161,17 +161,6 @@ impl WorkVector {
         self.calls_out_of_gas = self.calls_out_of_gas.saturating_add(calls);
     }
 
-    /// Adds every counter of `other`.
-    pub fn add_all(&mut self, other: &Self) {
-        self.add_calls_out_of_gas(other.calls_out_of_gas);
-        let precompiles = self.precompiles.iter_mut().zip(other.precompiles);
-        for (counter, more) in self.counts.iter_mut().zip(other.counts).chain(precompiles) {
-            *counter = counter.saturating_add(more);
-        }
-        #[cfg(feature = "wasm")]
-        self.add_wasm(other.wasm.ink, other.wasm.calls);
-    }
-
     /// Whether no counter exceeds that in `other`, as holds for a prefix of a transaction's work.
     pub fn is_within(&self, other: &Self) -> bool {
         #[cfg(feature = "wasm")]

@@ -579,11 +579,6 @@ impl Simulation {
         self.world.contents()
     }
 
-    /// The digest that [`Simulation::finish`] would give now. This builds a whole record, but leaves the simulation unchanged.
-    pub fn outcome_digest(&self) -> String {
-        self.world.clone_box().finish(self.model.clone(), false).digest
-    }
-
     /// Ends the run and returns its record.
     pub fn finish(self) -> RunRecord {
         self.world.finish(self.model, false)

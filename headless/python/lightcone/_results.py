@@ -91,7 +91,7 @@ class _Folder:
     """What result folders of runs and sweeps have in common."""
 
     sentence: str = ""
-    """The answer in one sentence, over all seeds. Empty in the folders of earlier releases."""
+    """The answer in one sentence, over all seeds. Empty if the folder has none."""
     _figures: tuple[str, ...] = ()
 
     def __init__(self, path: str | os.PathLike[str], *identifying: str) -> None:
@@ -136,7 +136,7 @@ class _Folder:
 
     @property
     def warnings(self) -> list[Caveat]:
-        """The warnings of the runs behind the result. Empty for the sweeps and limits of earlier releases."""
+        """The warnings of the runs behind the result."""
         return list(self._warnings)
 
     @property
@@ -206,12 +206,13 @@ class Run(_Folder):
         """Opens a result folder."""
         super().__init__(path, "summary.json")
         manifest = self._read("manifest.json")
+        _refuse_later(self.path, manifest, 2)
         self.summary: dict[str, Any] = self._read("summary.json")
         """The contents of `summary.json`. Its `arms` and `comparisons` hold the first seed only; see `estimates`."""
         self.answer: str = "\n".join(filter(None, (self.summary["answer"][part] for part in ("headline", "detail"))))
         """The bottleneck and the main results of the first seed only, as text; see `sentence`."""
         self.bottleneck: dict[str, Any] | None = self.summary.get("bottleneck")
-        """The bottleneck: its `resource`, whether it was `measured`, and more. `None` for earlier releases' folders."""
+        """The bottleneck: its `resource`, whether it was `measured`, and more. `None` if it is not stored."""
         self.digest: str = manifest["digest"]
         """Hash of the base run's entire history; identical on every machine."""
         self.command: str = manifest["command"]
@@ -223,7 +224,7 @@ class Run(_Folder):
         }
         """Every metric of the first seed only, by arm and name; see `estimates`.
 
-        It is `None` where it has no value. Empty in the folders of earlier releases.
+        It is `None` where it has no value.
         """
         self._shown: dict[str, Any] = self.summary.get("shown", {})
         self._show(self._shown)
@@ -243,7 +244,7 @@ class Run(_Folder):
         """
         table = self.summary.get("table")
         if table is None:
-            raise InputError(f"{self.path} is from the first release, which stored one seed; use `metrics`")
+            raise InputError(f"{self.path} stores only one seed; use `metrics`")
         rows = [
             {"arm": arm["arm"], "metric": metric, "seeds": len(table["seeds"]), **_estimate(arm["estimates"][column])}
             for column, metric in enumerate(table["metrics"])
@@ -261,7 +262,7 @@ class Run(_Folder):
 
     @property
     def warnings(self) -> list[Caveat]:
-        """The warnings of the scenario and of every arm. In the folders of earlier releases, their kind is `other`."""
+        """The warnings of the scenario and of every arm. Those stored without a kind have `other`."""
         found = [Caveat("scenario", message) for message in self.summary.get("scenario_warnings", [])]
         for arm in self.summary["arms"]:
             kinds = arm.get("warning_kinds", ["other"] * len(arm["warnings"]))
@@ -286,6 +287,14 @@ class Run(_Folder):
         return self._html(self._opening(), self._shown.get("table", []))
 
 
+def _refuse_later(folder: Path, stored: dict[str, Any], latest: int) -> None:
+    """Raises an error if a file's format, such as `lightcone-result/2`, has a version after the `latest`."""
+    found = str(stored.get("format"))
+    version = found.rpartition("/")[2]
+    if version.isdecimal() and int(version) > latest:
+        raise InputError(f"{folder}: a later version of Lightcone wrote it as `{found}`; update Lightcone to open it")
+
+
 def _estimate(stored: dict[str, Any]) -> dict[str, Any]:
     """The columns of an estimate in `summary.json`."""
 
@@ -293,7 +302,7 @@ def _estimate(stored: dict[str, Any]) -> dict[str, Any]:
         return (None, None) if middle is None or half is None else (middle - half, middle + half)
 
     mean, difference = stored["mean"], stored["difference"]
-    # Earlier releases stored only symmetric intervals.
+    # An interval without ends is symmetric.
     low, high = (stored["low"], stored["high"]) if "low" in stored else around(mean, stored["half_width"])
     least, most = around(difference, stored["difference_half_width"])
     change_low, change_high = stored.get("relative_ends") or (None, None)
@@ -323,6 +332,7 @@ class Limits(_Folder):
             kept: dict[str, Any] = json.loads((self.path / "answers.json").read_text(encoding="utf-8"))
         except (FileNotFoundError, NotADirectoryError):
             raise InputError(f"{self.path} holds no limits: it has no answers.json") from None
+        _refuse_later(self.path, kept, 1)
         self.question: str = kept["question"]
         """The search question, as text."""
         self.places: list[dict[str, Any]] = kept["places"]

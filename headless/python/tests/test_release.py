@@ -3,6 +3,7 @@
 import json
 import os
 import runpy
+import shutil
 from pathlib import Path
 
 import lightcone
@@ -91,3 +92,19 @@ def test_the_sweep_and_the_limit_of_the_fifth_release_keep_their_values(compat: 
     assert runs.select(stored.columns).equals(stored)
     limits = lightcone.Limits(compat / "000d4c03/find/answers/chain.gas_limit-a14dcf46")
     assert limits.table("limits", "polars")["limit_gas"].item() == 73_700_000
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "file"),
+    [
+        (lightcone.Run, "results/hosts", "manifest.json"),
+        (lightcone.Limits, "find/answers/chain.gas_limit-a14dcf46", "answers.json"),
+    ],
+)
+def test_folders_of_a_later_version_are_refused(compat: Path, tmp_path: Path, kind: type, name: str, file: str) -> None:
+    folder = shutil.copytree(compat / "000d4c03" / name, tmp_path / "later")
+    stored = json.loads((folder / file).read_text(encoding="utf-8"))
+    later = stored["format"].partition("/")[0] + "/99"
+    (folder / file).write_text(json.dumps({**stored, "format": later}), encoding="utf-8")
+    with pytest.raises(lightcone.InputError, match=later):
+        kind(folder)

@@ -3,7 +3,6 @@
 use crate::chain::tree::BlockIx;
 use crate::kernel::ids::NodeId;
 use crate::net::items::Slot;
-use std::collections::BTreeMap;
 
 /// One node's vote in one slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,23 +47,4 @@ pub struct Aggregate {
     pub trigger: Trigger,
     /// Its item, while it is live and its arrivals are kept.
     pub item: Option<Slot>,
-}
-
-/// An aggregator's votes for one (slot, committee), as sums. The engine keeps signers instead: see
-/// [`Chain::signers`](super::chain::Chain::signers).
-#[derive(Clone, Debug, Default)]
-pub struct Collection {
-    /// By block: stake not yet published, and whether a quorum aggregate was published.
-    pub tallies: BTreeMap<BlockIx, Tally>,
-    /// Whether the deadline has passed, so that later votes are lost.
-    pub closed: bool,
-}
-
-/// Votes of one committee for one block at its aggregator.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Tally {
-    /// The total stake collected.
-    pub stake: u64,
-    /// Part of it that was published.
-    pub published: u64,
 }

@@ -54,12 +54,6 @@ impl SimTime {
         self.0
     }
 
-    /// Whole seconds since the start, rounded down: the row of a per-second series.
-    #[inline]
-    pub const fn whole_secs(self) -> u64 {
-        self.0 / NS_PER_SEC
-    }
-
     /// Seconds since the start, for output only: never feed it back into the simulation.
     #[inline]
     pub fn as_secs_f64(self) -> f64 {
@@ -144,22 +138,10 @@ impl SimDuration {
         self.0
     }
 
-    /// Whole milliseconds, rounded down.
-    #[inline]
-    pub const fn whole_millis(self) -> u64 {
-        self.0 / NS_PER_MS
-    }
-
     /// Seconds, for output only: never feed it back into the simulation.
     #[inline]
     pub fn as_secs_f64(self) -> f64 {
         self.0 as f64 / NS_PER_SEC as f64
-    }
-
-    /// Milliseconds, for output only.
-    #[inline]
-    pub fn as_millis_f64(self) -> f64 {
-        self.0 as f64 / NS_PER_MS as f64
     }
 
     /// Whether this is no time at all.

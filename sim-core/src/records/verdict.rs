@@ -126,11 +126,6 @@ pub fn groups(record: &RunRecord) -> impl Iterator<Item = &[NodeBlockRecord]> {
     record.node_blocks.chunk_by(|a, b| a.block == b.block)
 }
 
-/// Bottleneck of one block given its node-blocks; `None` as in [`Verdict::unresolved`].
-pub fn block_bottleneck(record: &RunRecord, of_block: &[NodeBlockRecord]) -> Option<Resource> {
-    closing_node(record, of_block).and_then(|nb| bottleneck(&nb.to_verified))
-}
-
 /// The bottleneck of the block whose time is nearest to `ns`, by their ratio.
 pub(crate) fn bottleneck_near(record: &RunRecord, ns: u64) -> Option<Resource> {
     let closing =

@@ -180,11 +180,6 @@ fn slots(model: &Model) -> impl Iterator<Item = &SlotsPlan> {
 }
 
 /// The model with the deadlines that apply after the `earlier` interventions.
-pub fn in_force(model: &Model, earlier: &[Intervention]) -> Model {
-    with_deadlines(model.clone(), earlier)
-}
-
-/// The model with the deadlines that apply after the `earlier` interventions.
 pub(crate) fn with_deadlines(mut model: Model, earlier: &[Intervention]) -> Model {
     for chain in &mut model.chains {
         let Some(slots) = chain.consensus.slots_mut() else { continue };

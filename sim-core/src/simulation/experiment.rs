@@ -237,18 +237,6 @@ impl Base {
         Self::hosted(model, (&threads.into(), &Resources::default()), true, &monitor.runs[0], &monitor.cancel)
     }
 
-    /// Like [`Base::run`], without reporting progress.
-    ///
-    /// # Errors
-    /// As [`Base::run`].
-    pub fn run_unwatched(
-        model: &Model,
-        threads: NonZeroUsize,
-        cancel: &AtomicBool,
-    ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::hosted(model, (&threads.into(), &Resources::default()), true, &Progress::default(), cancel)
-    }
-
     /// Runs a base. If it `is_repeated`, it keeps what its arms need. Where partial results are wanted, a cancelled run is cut short,
     /// which leaves [`Progress::done`] unset. It takes from `shared` what does not depend on the seed: genesis states and
     /// recorded blocks.

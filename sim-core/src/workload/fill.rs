@@ -182,11 +182,6 @@ impl Fill {
     }
 }
 
-/// The approximate size of a full block on the wire under Ethereum's limits, bytes.
-pub fn about_bytes(plan: FillPlan, gas_limit: u64) -> u64 {
-    wire_bytes(plan, &ethereum_layout(plan, gas_limit))
-}
-
 /// The approximate size of a full block on the wire, bytes.
 pub(crate) fn wire_bytes(plan: FillPlan, layout: &Layout) -> u64 {
     match plan {

@@ -275,12 +275,7 @@ impl Chain {
         self.core.voting.stake_by_block(&self.ledger, &self.schedule, &self.votes)
     }
 
-    /// Computes the vote duties at the end of a run with views: a vote was due for every block of a measured view.
-    pub fn settle_duty(&mut self) {
-        self.settle_duty_at(u64::MAX);
-    }
-
-    /// Like [`Chain::settle_duty`], for a run that ends at `end_ns`.
+    /// Computes the vote duties of a run with views that ends at `end_ns`: a vote was due for every block of a measured view.
     pub(crate) fn settle_duty_at(&mut self, end_ns: u64) {
         if self.has_views() && (self.core.voting.dropped() > 0 || !self.votes.is_empty()) {
             self.duty = self.core.voting.duty_by_views(

@@ -124,14 +124,6 @@ impl Group {
         self.columns.entry(name.to_owned()).or_insert(values);
     }
 
-    /// A column of booleans without null.
-    ///
-    /// # Errors
-    /// As [`Group::whole`].
-    pub fn truths(&self, name: &str) -> Result<Vec<bool>, TableError> {
-        self.all(name, self.maybe_truths(name)?.iter().copied())
-    }
-
     /// A column of booleans that may be null.
     ///
     /// # Errors

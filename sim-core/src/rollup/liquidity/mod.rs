@@ -35,9 +35,6 @@ use crate::kernel::math;
 use parallel_evm::U256;
 use parallel_evm::contracts::amm::Fee;
 
-/// A pool's default fee per thousand units of input, deducted before pricing.
-pub const FEE_PER_THOUSAND: u64 = 3;
-
 /// A pool's reserves, in a token's smallest unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Reserves {
