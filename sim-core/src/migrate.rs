@@ -6,11 +6,20 @@
 //! | file | reads |
 //! |---|---|
 //! | `result_1.rs` | the result folders of the releases up to 0.5.0; `result_1/` has their plans, tables and records |
+//! | `run_1.rs`, `run_2.rs` | the run files of sweeps, searches and comparisons, as `fields.rs` splits them |
+//! | `sweep_1.rs` | the sweep folders of the first release |
 
+mod fields;
 mod result_1;
+mod run_1;
+mod run_2;
+mod sweep_1;
+
+pub(crate) use sweep_1::{UnnamedRuns, list_to_keep, sweep_manifest};
 
 use crate::observe::record::RunRecord;
 use crate::observe::tables::reader::Group;
+use fields::Fields;
 use serde_json::Value;
 
 /// The format in which a result folder was stored, which says what its tables and records need.
@@ -53,6 +62,28 @@ impl StoredResult {
         if self.is_first_format {
             result_1::records::upgrade(record);
         }
+    }
+}
+
+/// The body of a run file in today's format; `None` if its `format` is no earlier one, or it is malformed.
+pub(crate) fn run(format: &str, body: &str) -> Option<String> {
+    type Step = fn(&mut Fields) -> Option<()>;
+    let steps: [(&str, Step); 2] = [(run_1::FORMAT, run_1::upgrade), (run_2::FORMAT, run_2::upgrade)];
+    let first = steps.iter().position(|(from, _)| *from == format)?;
+    let mut run = Fields::read(body)?;
+    let mut outcome = Fields::read(run.text("outcome")?)?;
+    // A failed run has only an error, which every format stores alike.
+    if outcome.text("error").is_none() {
+        steps[first..].iter().try_for_each(|(_, upgrade)| upgrade(&mut outcome))?;
+        run.set_text("outcome", format!("Done{outcome}"));
+    }
+    Some(run.to_string())
+}
+
+/// Brings the `answers.json` of a search up to date. Until release 0.4.0, it had no sentence.
+pub(crate) fn limits(answers: &mut Value) {
+    if let Some(fields) = answers.as_object_mut() {
+        fields.entry("sentence").or_insert("".into());
     }
 }
 

@@ -89,7 +89,7 @@ impl Outcome {
         }
         let Summary { shown } = json(&path.join("summary.json")).ok_or_else(|| {
             format!(
-                "{}: this comparison is unfinished or from an earlier release; its report.html may have it",
+                "{}: this comparison is unfinished or has no summary to show; its report.html may have it",
                 path.display()
             )
         })?;

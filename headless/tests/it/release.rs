@@ -1,10 +1,11 @@
 //! Files of all releases keep working: scenario and sweep files are checked and run, result folders are compared, and
 //! sweep folders are merged and reported. [`values`] checks that they keep their values, and [`reruns`] that the
-//! later releases' inputs still give their results.
+//! later releases' inputs still give their results. [`later`] checks that the files of a later version are refused.
 //!
 //! The files in `tests/release` come from the first release, and those in its folders `second` and `fourth` from these
 //! releases. They are never written again. Larger ones, and those of the third and fifth, are found in `$LIGHTCONE_DATA/compat`.
 
+mod later;
 mod reruns;
 mod values;
 

@@ -18,7 +18,7 @@ use crate::observe::report::{document, section, warnings};
 use crate::observe::warnings::RunWarning;
 use crate::scenario::settings::different_settings;
 use crate::sweep::figures::{Figure, named, write_files};
-use crate::sweep::store::{ENGINE, Store, StoreError, io_error, write_whole};
+use crate::sweep::store::{ENGINE, Store, StoreError, has_format, io_error, write_whole};
 use crate::sweep::{inputs, outputs};
 use maud::{Markup, html};
 use serde::Serialize;
@@ -80,7 +80,7 @@ pub fn check_destination(dir: &Path) -> Result<(), StoreError> {
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(()),
         Err(e) => return Err(io_error("read", dir)(e)),
     };
-    let ours = fs::read_to_string(dir.join("compare.json")).is_ok_and(|text| text.contains(FORMAT));
+    let ours = has_format(&dir.join("compare.json"), FORMAT)?;
     if ours || entries.next().is_none() {
         return Ok(());
     }

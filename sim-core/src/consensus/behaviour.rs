@@ -65,16 +65,6 @@ impl Behaviour {
         Self { skips_forwarding: true, ..self }
     }
 
-    /// The node publishes its blocks this much later, ns.
-    pub fn publishing_late(self, publication_delay_ns: u64) -> Self {
-        Self { publication_delay_ns, ..self }
-    }
-
-    /// The node sends its votes this much later, ns.
-    pub fn voting_late(self, vote_delay_ns: u64) -> Self {
-        Self { vote_delay_ns, ..self }
-    }
-
     /// The node leaves out the transactions of this share of the accounts, in parts per million.
     pub fn censoring(self, censored_ppm: u64) -> Self {
         Self { censored_ppm, ..self }

@@ -145,10 +145,11 @@ pub(crate) fn latest_per_key(name: &str) -> &str {
 /// Returns an error if the text or the profile is invalid.
 pub fn parse(text: &str) -> Result<CostProfile, ProfileError> {
     let malformed = |error: ron::error::SpannedError| ProfileError::Malformed(error.to_string());
-    let head: based::Head = based::read(text).map_err(malformed)?;
-    if let Some(other) = head.version.filter(|version| *version != 1) {
+    let based::Version { version } = based::read(text).map_err(malformed)?;
+    if let Some(other) = version.filter(|version| *version != 1) {
         return Err(ProfileError::Malformed(format!("it has version {other}; this program reads version 1")));
     }
+    let head: based::Head = based::read(text).map_err(malformed)?;
     let mut profile = match head.base {
         None => ron::from_str(text).map_err(|error| {
             let help = if matches!(

@@ -161,7 +161,7 @@ impl Estimate {
                 ends: ends(Bounds::of_difference(metric, &interval)),
             });
         }
-        // Earlier releases stored only the interval of the difference.
+        // Without an interval of its own, the change has that of the difference.
         let stored = || ends(Bounds::of_relative_difference(metric, &interval, base));
         Some(Change { is_relative: true, size: difference / base, ends: self.relative_ends.or_else(stored) })
     }
@@ -337,17 +337,10 @@ impl Outcome {
             seeds: Vec<u64>,
             arms: Vec<Row>,
         }
-        let (Stored { metrics, seeds, mut arms }, known) =
+        let (Stored { metrics, seeds, arms }, known) =
             (serde_json::from_value(table).ok()?, metrics::of_model(base));
         let named = |name: &String| known.iter().find(|metric| metric.name() == name);
         let metrics: Vec<&Metric> = metrics.iter().map(named).collect::<Option<_>>()?;
-        // Earlier releases stored only symmetric intervals.
-        for estimate in
-            arms.iter_mut().flat_map(|row| &mut row.estimates).filter(|estimate| estimate.low.is_none())
-        {
-            (estimate.low, estimate.high) =
-                estimate.mean.zip(estimate.half_width).map(|(mean, half)| (mean - half, mean + half)).unzip();
-        }
         arms.iter()
             .all(|row| row.estimates.len() == metrics.len())
             .then(|| Self { arms, ..Self::of(&metrics, &seeds, &[]) })

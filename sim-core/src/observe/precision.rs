@@ -69,7 +69,7 @@ fn sample_size(metric: &Metric) -> &'static Metric {
     metric.trials.map_or(metrics::BLOCKS_MEASURED, |trials| trials.size)
 }
 
-/// The sampling of some runs. Those stored by release 0.4.0 or earlier keep their intervals, in which transactions were trials.
+/// The sampling of some runs. Unless they count their turns, each transaction is a trial.
 fn sampling_in(metric: &Metric, runs: &[Observation]) -> Sampling {
     let (current, size) = (sampling(metric), sample_size(metric));
     let is_of_blocks = metric.definition().map_or(
@@ -77,7 +77,7 @@ fn sampling_in(metric: &Metric, runs: &[Observation]) -> Sampling {
         rows::is_grouped_by_block,
     );
     match current {
-        _ if !runs.iter().all(|run| run.is_former) => current,
+        _ if runs.iter().any(|run| run.has_turns) => current,
         _ if metric.definition().is_some_and(|definition| definition.statistic == Statistic::Mean) => {
             Sampling::Smooth
         }
@@ -126,12 +126,12 @@ pub fn range(metric: &Metric) -> [f64; 2] {
 pub struct Observation {
     /// Its value.
     pub value: f64,
-    /// Its sample size. Runs stored by release 0.3.0 or earlier have none, and keep their plain t intervals.
+    /// Its sample size. Runs without one get plain t intervals.
     pub size: Option<f64>,
     /// Set for a total over a few rows.
     rare: Option<Rare>,
-    /// Whether it was stored before runs counted their leaders' turns.
-    is_former: bool,
+    /// Whether the run has a count of its leaders' turns.
+    has_turns: bool,
 }
 
 /// A total as a count of independent events.
@@ -179,18 +179,18 @@ impl Rare {
 impl Observation {
     /// A value with its sample size.
     pub(crate) fn sized(value: f64, size: f64) -> Self {
-        Self { value, size: Some(size), rare: None, is_former: false }
+        Self { value, size: Some(size), rare: None, has_turns: true }
     }
 
     /// Reads a run; `None` if the metric has no value.
     pub fn of(metric: &Metric, run: &Values) -> Option<Self> {
         let (value, sampling) = (run.number(metric)?, sampling(metric));
-        let is_former = run.number(metrics::TURNS_MEASURED).is_none();
+        let has_turns = run.number(metrics::TURNS_MEASURED).is_some();
         let Some(definition) = metric.definition() else {
             // A leader's turn, or a rollup's block, affects many trials together.
             let most = match (metric.scope, sampling) {
                 (Scope::Chain, Sampling::Counted | Sampling::PerBlock) => run.number(metrics::TURNS_MEASURED),
-                (_, Sampling::PerBlock) if !is_former => run.number(metrics::ROLLUP_BLOCKS_BUILT),
+                (_, Sampling::PerBlock) if has_turns => run.number(metrics::ROLLUP_BLOCKS_BUILT),
                 _ => None,
             };
             let size = run.number(metrics::BLOCKS_MEASURED).and_then(|_| run.number(sample_size(metric)));
@@ -198,14 +198,14 @@ impl Observation {
                 value,
                 size: size.map(|size| most.map_or(size, |most| size.min(most))),
                 rare: None,
-                is_former,
+                has_turns,
             });
         };
         let size = run.sample_size(metric);
         let rare = size
             .filter(|_| sampling == Sampling::Rare)
             .and_then(|rows| Rare::of(definition, value, rows, run));
-        Some(Self { value, size, rare, is_former })
+        Some(Self { value, size, rare, has_turns })
     }
 
     /// Reads runs; `None` if the metric has no value in one of them.
@@ -223,7 +223,7 @@ impl Observation {
             trials: pooled.trials / count,
             ..pooled
         });
-        Some(Self { value: mean(&values(runs))?, size, rare, is_former: runs[0].is_former })
+        Some(Self { value: mean(&values(runs))?, size, rare, has_turns: runs[0].has_turns })
     }
 }
 
@@ -444,7 +444,7 @@ impl Pairs<'_> {
                 math::sqrt(events * times + 2.0) / (trials * times)
             }
             // One of them may have events that hit a whole block, and are rare enough to have missed all measured ones.
-            (Sampling::PerBlock, Some([events, trials])) if events > 0.0 && !self.before[0].is_former => {
+            (Sampling::PerBlock, Some([events, trials])) if events > 0.0 && self.before[0].has_turns => {
                 math::sqrt(2.0) / (trials * times)
             }
             _ => 0.0,

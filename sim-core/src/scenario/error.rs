@@ -158,6 +158,8 @@ pub struct Warning {
     pub place: Place,
     /// The field's path.
     pub path: String,
+    /// What it says about the field.
+    pub kind: super::WarningKind,
     /// The warning's text.
     pub message: String,
 }

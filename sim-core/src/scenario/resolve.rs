@@ -16,6 +16,7 @@ use super::sections::{
 };
 use super::spec::Spec;
 use super::tree::{Node, Sources, Value};
+use super::warnings::Message;
 use super::warnings::Subject;
 pub use crate::keys::thousands;
 use crate::keys::{Refusal, Settings};
@@ -265,9 +266,10 @@ impl Context<'_> {
     }
 
     /// A warning about the value at `path`.
-    pub fn warn(&self, path: &str, message: impl Into<String>) {
+    pub fn warn(&self, path: &str, message: impl Into<Message>) {
+        let Message { kind, text } = message.into();
         let place = self.sources.place(self.tree.nearest(path).span);
-        self.warnings.borrow_mut().push(Warning { place, path: self.full(path), message: message.into() });
+        self.warnings.borrow_mut().push(Warning { place, path: self.full(path), kind, message: text });
     }
 
     /// Whether this value comes from the scenario, rather than a preset.

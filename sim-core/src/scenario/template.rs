@@ -160,7 +160,7 @@ impl Template {
                 template.hooks,
                 audits_preset,
             )?;
-            all.retain(|warning| warning.kind() == super::WarningKind::NoEffect);
+            all.retain(|warning| warning.kind == super::WarningKind::NoEffect);
             Ok::<_, ScenarioError>(all)
         };
         let text = format!(r#"(version: 1, base: "{}")"#, self.preset);

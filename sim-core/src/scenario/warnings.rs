@@ -7,7 +7,7 @@ pub(super) mod chains;
 mod kind;
 pub(super) mod outages;
 
-pub use kind::WarningKind;
+pub use kind::{Message, WarningKind};
 
 use super::contradictions;
 use super::error::Warning;
@@ -74,7 +74,7 @@ pub(super) fn has_written(context: &Context<'_>, path: &str) -> bool {
 fn denies(warnings: &[Warning], path: &str) -> bool {
     let is_within =
         |outer: &str| path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
-    warnings.iter().any(|warning| warning.kind() == WarningKind::NoEffect && is_within(&warning.path))
+    warnings.iter().any(|warning| warning.kind == WarningKind::NoEffect && is_within(&warning.path))
 }
 
 fn run(context: &Context<'_>, model: &Model) {
@@ -119,5 +119,5 @@ pub(super) fn broadcasts(chain: &ChainModel) -> bool {
 
 /// Whether a warning is of the kind [`WarningKind::Note`].
 pub fn is_note(warning: &Warning) -> bool {
-    warning.kind() == WarningKind::Note
+    warning.kind == WarningKind::Note
 }

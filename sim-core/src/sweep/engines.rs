@@ -1,9 +1,7 @@
 //! Runs that other engines have left in a sweep's folder.
 //!
 //! An engine names a run by its resolved model, and a later one resolves the same files to another model, so it cannot derive the
-//! names of earlier runs. They are found by their inputs ([`Sweep::asked`]); those of the first release, which did
-//! not store these, by the tables of their folder, by a seed that no other point has, or by a model that is still the
-//! same.
+//! names of earlier runs. They are found by their inputs ([`Sweep::asked`]).
 //!
 //! Must never be true: that a table mixes runs of two engines; that a run counts for a point that it may not belong to.
 
@@ -13,9 +11,9 @@ use super::merge::{Finder, MergeError, Merged};
 use super::run::run_key;
 use super::run_file::{self, StoredRun};
 use super::spec::RandomNumbers;
-use super::store::{ENGINE, RunFile, Store, StoreError, io_error, write_whole};
+use super::store::{ENGINE, RunFile, Store, StoreError, io_error, refuse_later, write_whole};
 use crate::kernel::cold_sort::ColdSort;
-use crate::observe::tables::reader;
+use crate::migrate::{self, UnnamedRuns};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -80,11 +78,7 @@ struct Shelf<'s> {
     store: &'s Store,
     runs: Vec<StoredRun>,
     by_asked: BTreeMap<String, usize>,
-    by_key: BTreeMap<String, usize>,
-    /// Set if exactly one run has the seed and does not record its inputs.
-    by_seed: BTreeMap<u64, Option<usize>>,
-    /// Names by point and replication, from tables that the folder has.
-    listed: BTreeMap<(usize, u32), String>,
+    unnamed: UnnamedRuns,
 }
 
 impl<'s> Shelf<'s> {
@@ -94,22 +88,18 @@ impl<'s> Shelf<'s> {
         files.cold_sort();
         for path in files {
             let bytes = fs::read(&path).map_err(io_error("read", &path))?;
+            refuse_later(&path, run_file::format_of(&bytes).unwrap_or_default(), run_file::FORMAT)?;
             runs.extend(run_file::decode(&bytes).filter(|stored| stored.run.engine == engine));
         }
-        let (mut by_asked, mut by_key, mut by_seed) = (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
-        for (n, StoredRun { run, asked, .. }) in runs.iter().enumerate() {
-            by_key.insert(run.key.clone(), n);
-            match asked {
-                Some(asked) => {
-                    by_asked.insert(asked.clone(), n);
-                }
-                None => {
-                    by_seed.entry(run.seed).and_modify(|only| *only = None).or_insert(Some(n));
-                }
-            }
-        }
-        let listed = if by_seed.is_empty() { BTreeMap::new() } else { listed(store, engine) };
-        Ok(Self { store, runs, by_asked, by_key, by_seed, listed })
+        let by_asked = runs
+            .iter()
+            .enumerate()
+            .filter_map(|(position, stored)| Some((stored.asked.clone()?, position)))
+            .collect();
+        let unnamed = runs.iter().enumerate().filter(|(_, stored)| stored.asked.is_none());
+        let unnamed = unnamed.map(|(position, stored)| (position, stored.run.key.as_str(), stored.run.seed));
+        let unnamed = UnnamedRuns::new(unnamed, &store.dir, &store.runs_of(engine));
+        Ok(Self { store, runs, by_asked, unnamed })
     }
 
     /// The position of a point's run, if it exists.
@@ -124,52 +114,17 @@ impl<'s> Shelf<'s> {
             return Some(*position);
         }
         let seed = sweep.seed_of(&sweep.points[point], replication);
-        // Ends the lookup if no run without recorded inputs has this seed.
-        let only = *self.by_seed.get(&seed)?;
-        let named = self.listed.get(&(point, replication)).and_then(|key| self.by_key.get(key)).copied();
-        let alone = sweep.random_numbers == RandomNumbers::Independent || sweep.points.len() == 1;
-        let position =
-            named.or_else(|| only.filter(|_| alone)).or_else(|| self.by_key.get(&key()?).copied())?;
-        (self.runs[position].run.seed == seed).then_some(position)
+        let is_seed_shared = sweep.random_numbers == RandomNumbers::Common && sweep.points.len() > 1;
+        self.unnamed.find(point, replication, seed, is_seed_shared, key)
     }
 }
 
-/// Name of the tables that list an engine's runs.
-const LIST: &str = "runs.parquet";
-
-/// The names of an engine's runs by point and replication, as the folder's own table has them; nothing where there is
-/// none.
-fn listed(store: &Store, engine: &str) -> BTreeMap<(usize, u32), String> {
-    let kept = store.runs_of(engine).join(LIST);
-    let list = if kept.is_file() { kept } else { store.dir.join(LIST) };
-    let mut listed = BTreeMap::new();
-    let read = reader::read(&list, |group| {
-        let (points, replications) = (group.whole("point")?, group.whole("replication")?);
-        for ((point, replication), key) in points.into_iter().zip(replications).zip(group.texts("key")?) {
-            if let Some(key) = key {
-                listed.insert((point as usize, replication as u32), key.clone());
-            }
-        }
-        Ok(())
-    });
-    // An unreadable table counts as empty.
-    read.map_or_else(|_| BTreeMap::new(), |()| listed)
-}
-
-/// Saves the table of another engine's runs next to them before this engine's table replaces it. It may be the only
-/// record of which run belongs to which point.
+/// Saves the table of another engine's runs next to them before this engine's table replaces it.
 pub(super) fn keep_list(dir: &Path) -> Result<(), StoreError> {
     let store = Store { dir: dir.to_owned() };
     for (engine, _) in store.other_engines() {
-        let keys = listed(&store, &engine);
-        let theirs = keys
-            .values()
-            .next()
-            .is_some_and(|key| store.runs_of(&engine).join(format!("{key}.ron")).is_file());
-        let to = store.runs_of(&engine).join(LIST);
-        if theirs && !to.exists() {
-            let bytes = fs::read(dir.join(LIST)).map_err(io_error("read", dir))?;
-            write_whole(&to, &bytes)?;
+        if let Some([list, copy]) = migrate::list_to_keep(dir, &store.runs_of(&engine)) {
+            write_whole(&copy, &fs::read(&list).map_err(io_error("read", &list))?)?;
         }
     }
     Ok(())

@@ -18,7 +18,7 @@ use crate::scenario::model::Model;
 use crate::scenario::overrides::Override;
 use crate::scenario::shipped::{self, Found, Kind};
 use crate::scenario::tree::{Node, SourceKind, Sources, Value};
-use crate::scenario::{Library, Template, Warning, de, reader};
+use crate::scenario::{Library, Template, Warning, WarningKind, de, reader};
 use reading::{Reading, Row};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -233,16 +233,19 @@ impl Sweep {
         let source = sources.add(SourceKind::File, path.display().to_string(), text.clone());
         let root =
             reader::read(&text, source).map_err(|e| ScenarioError::at(&sources, e.span, "", e.problem))?;
-        let spec: SweepSpec = de::from_node(&root, &sources, "")?;
-        if !(1..=2).contains(&spec.version) {
-            let problem = format!("found version {}; this program reads versions 1 and 2", spec.version);
+        // This comes first, because a later version may have keys that are not known here.
+        let version =
+            root.get("version").and_then(|node| de::from_node::<u64>(node, &sources, "version").ok());
+        if let Some(version) = version.filter(|version| !(1..=2).contains(version)) {
+            let problem = format!("found version {version}; this program reads versions 1 and 2");
             return Err(ScenarioError::at(&sources, root.nearest("version").span, "version", problem));
         }
+        let spec: SweepSpec = de::from_node(&root, &sources, "")?;
         let folder = path.parent().unwrap_or(Path::new(""));
         let written = Path::new(&spec.scenario);
         let told = |message| {
             let place = Place::whole(path.display().to_string());
-            Warning { place, path: "scenario".to_owned(), message }
+            Warning { place, path: "scenario".to_owned(), kind: WarningKind::Other, message }
         };
         let shadowed = matches!(start, Start::File)
             .then(|| shipped::shadowed_from(folder, Kind::Scenario, written).map(told))

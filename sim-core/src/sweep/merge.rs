@@ -59,7 +59,7 @@ impl PointRuns {
         self.has(metric).then(|| Bounds::of(metric, &runs, intervals)).flatten()
     }
 
-    /// Whether the runs have the sample sizes that the intervals of shares and tails need. Earlier releases stored none.
+    /// Whether the runs have the sample sizes that the intervals of shares and tails need.
     pub(super) fn has_sample_sizes(&self) -> bool {
         self.without(metrics::BLOCKS_MEASURED) == 0
     }

@@ -3,13 +3,13 @@
 //! `docs/transport.md` gives the reason for each.
 
 use super::find::figures::{in_words, open_in_words};
-use super::find::{Answer, FindError, Limit, Progress, Question, answer_again};
+use super::find::{Answer, FindError, Limit, Note, Progress, Question, answer_again};
 use super::replicated::{self, Probing, Replicated};
 use super::{RunOptions, Store};
 use crate::kernel::cold_sort::ColdSort;
 use crate::observe::metrics::{self, Metric};
 use crate::observe::outcome::{Estimate, metric_of};
-use crate::observe::warnings::{RunWarning, RunWarningKind};
+use crate::observe::warnings::RunWarningKind;
 use crate::scenario::Scenario;
 use crate::scenario::metrics::Statistic;
 use crate::scenario::model::{HostModel, Model};
@@ -237,9 +237,8 @@ pub fn add_ranges(
     let rests_on_tail = |limit: &Limit| is_tail(&question.until[limit.condition].metric);
     let is_chosen = |answer: &Answer| scope == Scope::All || answer.limit.as_ref().is_ok_and(rests_on_tail);
     let ranges = of_chosen(question, answers, store, options, progress, cancel, is_chosen)?;
-    let is_about_size = |note: &String| {
-        RunWarning::from_tagged(note).is_some_and(|warning| warning.kind == RunWarningKind::LargeMessages)
-    };
+    let is_about_size =
+        |note: &Note| note.warning().is_some_and(|warning| warning.kind == RunWarningKind::LargeMessages);
     for (answer, alternatives) in answers.iter_mut().zip(ranges) {
         // That no other model applies is only reported if the range was requested.
         if scope == Scope::Tails && alternatives.len() < 2 {
@@ -250,7 +249,9 @@ pub fn add_ranges(
             answer.notes.retain(|note| !is_about_size(note));
         }
         let each = by_model(&alternatives).filter(|_| scope == Scope::All);
-        answer.notes.splice(..0, [sentence("the limit", &alternatives)].into_iter().chain(each));
+        answer
+            .notes
+            .splice(..0, [sentence("the limit", &alternatives)].into_iter().chain(each).map(Note::Remark));
     }
     Ok(())
 }

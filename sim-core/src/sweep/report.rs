@@ -108,7 +108,7 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
         notes.push(format!("one replication, so no intervals: {why}; `--replications 5` adds runs"));
     } else if !merged.points.iter().all(PointRuns::has_sample_sizes) {
         notes.push(
-            "an earlier release stored these runs without sample sizes, so their intervals are plain t intervals, which are too \
+            "these runs were stored without sample sizes, so their intervals are plain t intervals, which are too \
              narrow for rare events and tail percentiles"
                 .to_owned(),
         );

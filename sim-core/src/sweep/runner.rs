@@ -19,7 +19,6 @@ use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::encode;
 use crate::observe::measure::{measured_node_blocks, summarise, to_verified_ns};
 use crate::observe::record::RunRecord;
-use crate::observe::warnings::RunWarning;
 use crate::observe::{ReportMeta, WriteOptions, analyse, write_results};
 use crate::scenario::model::Model;
 use crate::scenario::plan::WorkloadPlan;
@@ -234,7 +233,7 @@ impl Runner<'_> {
         }
         let summary = summarise(&record);
         let metrics = values_of(&summary);
-        let warnings = summary.warnings.iter().map(RunWarning::tagged).collect();
+        let warnings = summary.warnings.clone();
         let outcome = Outcome::Done { digest: record.digest, metrics, warnings };
         Ok((outcome, verified_ms.unwrap_or_default()))
     }

@@ -17,12 +17,14 @@
 use super::changed::differences;
 use super::load::Sweep;
 use super::spec::RandomNumbers;
-use super::{inputs, outputs, pairing, run_file};
+use super::{inputs, outputs, run_file};
 use crate::execution::builder::ExecutionCache;
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::encode;
 use crate::kernel::{Durability, write_atomically};
+use crate::migrate;
 use crate::observe::metrics::Values;
+use crate::observe::warnings::RunWarning;
 use alloy_primitives::keccak256;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
@@ -76,6 +78,16 @@ pub enum StoreError {
         /// An unused folder name to suggest.
         free: PathBuf,
     },
+    /// A later version of Lightcone wrote the file.
+    #[error("{}: {}", path.display(), migrate::refusal(found, current))]
+    Later {
+        /// The file.
+        path: PathBuf,
+        /// Its format.
+        found: String,
+        /// The format that this version writes.
+        current: &'static str,
+    },
     /// The path holds no sweep.
     #[error("there is no sweep in {}: `lightcone sweep run` makes one", path.display())]
     Absent {
@@ -100,6 +112,22 @@ pub(crate) fn io_error<'a>(
     path: &'a Path,
 ) -> impl FnOnce(io::Error) -> StoreError + 'a {
     move |source| StoreError::Io { action, path: path.to_owned(), source }
+}
+
+/// Refuses a file whose format is a later version of the `current` one.
+pub(super) fn refuse_later(path: &Path, found: &str, current: &'static str) -> Result<(), StoreError> {
+    match migrate::is_later(found, current) {
+        true => Err(StoreError::Later { path: path.to_owned(), found: found.to_owned(), current }),
+        false => Ok(()),
+    }
+}
+
+/// Whether a JSON file exists and has the `current` format. One of a later version is refused.
+pub(crate) fn has_format(path: &Path, current: &'static str) -> Result<bool, StoreError> {
+    let text = fs::read_to_string(path).unwrap_or_default();
+    let tree: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
+    let found = tree["format"].as_str().unwrap_or_default();
+    refuse_later(path, found, current).map(|()| found == current)
 }
 
 /// A finished run.
@@ -136,8 +164,8 @@ pub enum Outcome {
         digest: String,
         /// The values of its metrics.
         metrics: Values,
-        /// Warnings to check before trusting them, each followed by its kind; see [`RunFile::warnings`].
-        warnings: Vec<String>,
+        /// Warnings to check before trusting them.
+        warnings: Vec<RunWarning>,
     },
     /// The model could not be simulated, or the run failed.
     Failed {
@@ -180,7 +208,6 @@ pub struct SweepManifest {
     /// Overrides given when loading.
     pub set: Vec<String>,
     /// Override of the file's replications.
-    #[serde(default)]
     pub replications: Option<u32>,
     /// Text of the sweep file.
     pub text: String,
@@ -192,13 +219,11 @@ pub struct SweepManifest {
     pub points: usize,
     /// Root of all seeds.
     pub seed: u64,
-    /// Whether points use common random numbers; the first release did not store this.
-    #[serde(default)]
-    pub random_numbers: Option<RandomNumbers>,
+    /// Whether points use common random numbers.
+    pub random_numbers: RandomNumbers,
     /// The Lightcone version of each engine that has run the sweep.
-    #[serde(default)]
     pub engines: BTreeMap<String, String>,
-    /// The checksums of the copies in `inputs`, by path. Releases before 0.6.0 kept no copies.
+    /// The checksums of the copies in `inputs`, by path.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub inputs: BTreeMap<String, String>,
 }
@@ -260,7 +285,7 @@ impl Store {
             axes: sweep.axes.iter().map(|axis| axis.name.clone()).collect(),
             points: sweep.points.len(),
             seed: sweep.seed,
-            random_numbers: Some(sweep.random_numbers),
+            random_numbers: sweep.random_numbers,
             engines,
             inputs: sweep.input_checksums.clone(),
         };
@@ -298,7 +323,7 @@ impl Store {
             return Err(StoreError::OtherSweep { path, found: existing.name.clone(), wanted });
         }
         let now = (&sweep.text, sweep.scenario_text(), &sweep.changes.set);
-        let same_numbers = pairing::of_folder(existing) == Some(sweep.random_numbers);
+        let same_numbers = existing.random_numbers == sweep.random_numbers;
         let same_inputs = existing.inputs.is_empty() || existing.inputs == sweep.input_checksums;
         if (&existing.text, existing.scenario.as_str(), &existing.set) == now && same_numbers && same_inputs {
             return Ok(());
@@ -349,7 +374,10 @@ impl Store {
             }
             Err(e) => return Err(io_error("read", &path)(e)),
         };
-        serde_json::from_str(&text)
+        let mut tree: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
+        refuse_later(&path, tree["format"].as_str().unwrap_or_default(), SWEEP_FORMAT)?;
+        migrate::sweep_manifest(&mut tree);
+        serde_json::from_value(tree)
             .ok()
             .filter(|m: &SweepManifest| m.format == SWEEP_FORMAT)
             .ok_or_else(|| StoreError::Foreign { path: self.dir.clone() })
@@ -357,11 +385,8 @@ impl Store {
 
     /// The sweep, with settings that its file leaves open taken from the existing runs.
     pub(super) fn begun<'s>(&self, sweep: &'s Sweep) -> Cow<'s, Sweep> {
-        let other = |existing: &SweepManifest| {
-            pairing::of_folder(existing).is_some_and(|n| n != sweep.random_numbers)
-        };
         match self.manifest() {
-            Ok(existing) if !sweep.numbers_settled && other(&existing) => {
+            Ok(existing) if !sweep.numbers_settled && existing.random_numbers != sweep.random_numbers => {
                 Cow::Owned(sweep.clone().continuing(&existing))
             }
             _ => Cow::Borrowed(sweep),

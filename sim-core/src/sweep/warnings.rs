@@ -17,9 +17,7 @@ impl RunFile {
     /// The warnings of the run; none if it failed.
     pub fn warnings(&self) -> Vec<RunWarning> {
         match &self.outcome {
-            Outcome::Done { warnings, .. } => {
-                warnings.iter().map(|text| RunWarning::from_stored(text)).collect()
-            }
+            Outcome::Done { warnings, .. } => warnings.clone(),
             Outcome::Failed { .. } => Vec::new(),
         }
     }

@@ -366,7 +366,7 @@ fn the_page_begins_with_the_limit_and_plots_the_metric() {
 
     let narrow = format!("{:.0} B..{:.0} B", limit / 1.03, limit * 1.03);
     let notes = noisy(dir.path(), &narrow, 1, 3).notes;
-    assert!(notes.iter().any(|note| note.contains("wider than the range")), "{notes:?}");
+    assert!(notes.iter().any(|note| note.to_string().contains("wider than the range")), "{notes:?}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use sim_core::observe::record::RunRecord;
 use sim_core::scenario::model::Model;
 use sim_core::scenario::warnings::is_note;
-use sim_core::scenario::{Changes, Library, Scenario, Warning, WarningKind};
+use sim_core::scenario::{Changes, Library, Scenario, WarningKind};
 use sim_core::simulation::Simulation;
 use std::path::Path;
 
@@ -34,7 +34,7 @@ fn run(model: &Model) -> RunRecord {
 /// The keys that are reported to have no effect.
 fn idle(text: &str, set: &[&str]) -> Vec<String> {
     let warnings = parse(text, set).warnings.into_iter();
-    warnings.filter(|warning| warning.kind() == WarningKind::NoEffect).map(|warning| warning.path).collect()
+    warnings.filter(|warning| warning.kind == WarningKind::NoEffect).map(|warning| warning.path).collect()
 }
 
 fn about_coding(text: &str, set: &[&str]) -> Vec<String> {
@@ -57,14 +57,15 @@ fn a_key_that_is_set_inside_an_idle_group_of_the_preset_draws_the_warning() {
         warnings
             .iter()
             .any(|warning| warning.path == "chain.publication.share"
-                && warning.kind() == WarningKind::NoEffect),
+                && warning.kind == WarningKind::NoEffect),
         "{warnings:?}"
     );
 }
 
 #[test]
 fn warnings_have_kinds() {
-    let kinds = |set: &[&str]| parse(SMALL, set).warnings.iter().map(Warning::kind).collect::<Vec<_>>();
+    let kinds =
+        |set: &[&str]| parse(SMALL, set).warnings.iter().map(|warning| warning.kind).collect::<Vec<_>>();
     assert_eq!(kinds(&["execution.speed=2"]), [WarningKind::NoEffect]);
     assert_eq!(
         kinds(&["workload=Fill(Calldata)", r#"chain.gas_limit="9 Ggas""#]),

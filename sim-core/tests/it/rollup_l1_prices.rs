@@ -75,7 +75,7 @@ fn an_economy_beside_recorded_blocks_expects_their_mean_base_fee() {
             .warnings
             .iter()
             .filter(|warning| warning.path == key)
-            .map(|warning| warning.kind())
+            .map(|warning| warning.kind)
             .collect();
         assert_eq!(kinds, [WarningKind::Other], "{key}");
     }

@@ -105,7 +105,11 @@ fn a_bottleneck_below_saturation_is_found_by_doubling_it() {
     );
     let by_sequencer = answer.limit.expect("a limit");
     assert_eq!((by_sequencer.ends().0, by_sequencer.of_rollups), (2.0, Some(RollupBottleneck::Sequencer)));
-    assert!(answer.notes.join(" ").contains("hold with twice the execution speed"), "{:?}", answer.notes);
+    assert!(
+        answer.notes.iter().any(|note| note.to_string().contains("hold with twice the execution speed")),
+        "{:?}",
+        answer.notes
+    );
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The metrics of rollups, and what `find` makes of them, against closed forms.
 
 use sim_core::observe::metrics::{self, Missing, Value};
+use sim_core::observe::warnings::{RunWarning, RunWarningKind};
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::sweep::find::optimum::{Optimum, optimise};
 use sim_core::sweep::find::{self, Answer, Asked, Extras, Open, Progress, Question, page};
@@ -109,7 +110,7 @@ fn least_cost(fleet: &str, set: &[&str]) -> Optimum {
         page::write_optimum(&store, &question, &asked, &optima, "lightcone find", false).expect("a page");
     assert!(std::fs::read_to_string(page).expect("written").contains("that minimises action_cost_gwei"));
     let mut doubted = optima.clone();
-    doubted[0].notes = vec!["Calls revert. [reverts]".to_owned()];
+    doubted[0].notes = vec![find::Note::Warning(RunWarning::new(RunWarningKind::Reverts, "Calls revert."))];
     let said = find::sentence::of_optima(&question, &doubted);
     assert!(said.starts_with("Calls revert in these runs") && said.matches(" revert").count() == 1, "{said}");
     assert!(said.contains("that minimises the ") && !said.contains("action_cost"), "{said}");
@@ -253,11 +254,12 @@ fn the_cheapest_number_of_rollups_follows_what_waiting_costs() {
     let patient = least_cost(&fleet, &[]);
     assert_eq!(patient.winner().map(|best| best.value), Some(2), "{patient:?}");
     assert!(
-        !patient.candidates[0].is_feasible && patient.notes.iter().any(|note| note.starts_with("Left out"))
+        !patient.candidates[0].is_feasible
+            && patient.notes.iter().any(|note| note.to_string().starts_with("Left out"))
     );
     let hurried = least_cost(&fleet, &[r#"rollups.0.costs.waiting="0.01 eth""#]);
     assert_eq!(hurried.winner().map(|best| best.value), Some(8), "{hurried:?}");
-    assert!(hurried.notes.iter().any(|note| note.contains("end of the range")));
+    assert!(hurried.notes.iter().any(|note| note.to_string().contains("end of the range")));
 }
 
 #[test]
@@ -269,13 +271,17 @@ fn a_demand_that_no_number_serves_is_given_its_cause() {
         &[TWICE],
     );
     assert!(matches!(answer.limit, Err(Open::Nowhere(_))));
-    let notes = answer.notes.join(" ");
+    let notes = answer.notes.iter().map(|note| format!("{note} ")).collect::<String>();
     assert!(
         notes.contains("With 2, the bottleneck is execution at the sequencers")
             && !notes.contains("may hold"),
         "{notes}"
     );
-    let notes = limit("", "rollups.0.count=1..2", "soft_p95 <= 100 ms", &[]).notes.join(" ");
+    let notes = limit("", "rollups.0.count=1..2", "soft_p95 <= 100 ms", &[])
+        .notes
+        .iter()
+        .map(|note| format!("{note} "))
+        .collect::<String>();
     assert!(notes.contains("such as the block time"), "{notes}");
 }
 

@@ -120,7 +120,10 @@ fn a_slot_that_no_view_can_keep_is_reported_as_achieved() {
     assert_eq!(file.summary(&[]).blocks_canonical, 200);
     // The limit is a latency of 100 ms, with which a view takes 200 ms.
     let (_, answer, _) = file.find("network.latency_scale=1..4", "arrived_p95 <= 100 ms");
-    assert!(answer.notes.concat().contains("although `chain.slot` is 10"), "{answer:?}");
+    assert!(
+        answer.notes.iter().any(|note| note.to_string().contains("although `chain.slot` is 10")),
+        "{answer:?}"
+    );
 }
 
 #[test]
@@ -226,7 +229,11 @@ fn a_slow_payload_gets_time_up_to_the_bound_and_find_says_what_was_censored() {
     assert_eq!(value(&summarise(&record), "arrived_p95_ms"), Value::Missing(Missing::Censored));
     let (question, answer, _) = file.find("consensus.payload=10 MB..1000 MB", "arrived_p95 <= 1 h");
     assert!(answer.limit.expect("a limit").beyond(&question.until).contains("censored"));
-    assert!(answer.notes.concat().contains("although it may hold there"), "{:?}", answer.notes);
+    assert!(
+        answer.notes.iter().any(|note| note.to_string().contains("although it may hold there")),
+        "{:?}",
+        answer.notes
+    );
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use sim_core::compare::replications::replicate_in;
 use sim_core::compare::{self, Side};
-use sim_core::observe::warnings::{RunWarning, RunWarningKind};
+use sim_core::observe::warnings::RunWarningKind;
 use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
 use sim_core::scenario::{Changes, Scenario};
 use sim_core::simulation::Simulation;
@@ -62,7 +62,6 @@ fn a_stored_result_has_the_kinds_of_the_fresh_one() {
     );
     assert!(!kinds.contains(&RunWarningKind::Other), "{fresh:?}");
     assert_eq!(analyse(&read_results(&out).expect("read").records).arms[0].warnings.clone(), fresh);
-    assert!(fresh.iter().all(|warning| RunWarning::from_stored(&warning.tagged()) == *warning));
 }
 
 fn limit(file: &Path, field: &str, out: &Path) -> (String, Vec<RunWarningKind>) {
@@ -82,7 +81,7 @@ fn limit(file: &Path, field: &str, out: &Path) -> (String, Vec<RunWarningKind>) 
     );
     (
         answer_in_words(&question, &answers[0]),
-        find::warnings(&answers[0].notes).map(|warning| warning.kind).collect(),
+        answers[0].notes.iter().filter_map(find::Note::warning).map(|warning| warning.kind).collect(),
     )
 }
 

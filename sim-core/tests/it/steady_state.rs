@@ -3,7 +3,7 @@
 use crate::common::uniform::summary_of;
 use sim_core::observe::warnings::RunWarningKind;
 use sim_core::scenario::Changes;
-use sim_core::sweep::find::{Answer, Asked, Extras, Progress, Question, answer, page};
+use sim_core::sweep::find::{Answer, Asked, Doubt, Extras, Note, Progress, Question, answer, page};
 use std::num::NonZeroUsize;
 
 /// One node sends a payload to another every second, over a link that carries 1 MB in that time.
@@ -113,11 +113,15 @@ fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
     let [short_mb, long_mb] =
         [&short, &long].map(|answer| answer.limit.as_ref().expect("a limit").ends().0 / 1e6);
     assert!(
-        (1.2..1.3).contains(&short_mb) && short.notes.concat().contains("Do not quote this limit"),
+        (1.2..1.3).contains(&short_mb)
+            && short
+                .notes
+                .iter()
+                .any(|note| matches!(note, Note::TooShort(_, Doubt::Drift | Doubt::OneBlock))),
         "{short:?}"
     );
     assert!(
-        (0.97..1.07).contains(&long_mb) && long.notes.concat().contains("The runs were lengthened"),
+        (0.97..1.07).contains(&long_mb) && long.notes.iter().any(|note| matches!(note, Note::Lengthened(..))),
         "{long:?}"
     );
 }
@@ -126,7 +130,11 @@ fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
 #[test]
 fn a_search_lengthens_runs_whose_drift_hides_the_limit() {
     let [short, long] = [1, 16].map(|longer_by| search("500 kB..1200 kB", longer_by));
-    assert!(short.limit.is_err() && short.notes.concat().contains("Do not quote this result"), "{short:?}");
+    assert!(
+        short.limit.is_err()
+            && short.notes.iter().any(|note| matches!(note, Note::TooShort(_, Doubt::DriftAtEnd))),
+        "{short:?}"
+    );
     let limit_mb = long.limit.as_ref().expect("a limit").ends().0 / 1e6;
     assert!((0.97..1.07).contains(&limit_mb), "{long:?}");
 }

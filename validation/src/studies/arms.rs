@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::observe::figures;
 use sim_core::observe::metrics::{self, Metric};
 use sim_core::observe::outcome::{Outcome, Values};
+use sim_core::observe::warnings::RunWarning;
 use sim_core::scenario::model::Model;
 use sim_core::scenario::tree::Sources;
 use sim_core::scenario::{Changes, Scenario};
@@ -54,8 +55,8 @@ pub(super) struct Stored {
     printed: Vec<String>,
     bottleneck: String,
     digest: String,
-    /// The serious warnings of all arms and seeds, in Markdown.
-    pub warnings: String,
+    /// The warnings of all arms and seeds.
+    pub warnings: Vec<RunWarning>,
     plots: BTreeMap<String, String>,
 }
 
@@ -73,7 +74,7 @@ impl Stored {
         let warned: Vec<_> =
             replicated.analysis.arms.iter().map(|arm| (arm.name.clone(), arm.warnings.clone())).collect();
         Ok(Self {
-            warnings: serious(&sim_core::observe::report::warnings::of_runs(&warned)),
+            warnings: sim_core::observe::report::warnings::of_runs(&warned),
             seeds: replicated.analysis.table.seeds.clone(),
             runs: replicated.arms.iter().map(|(_, runs)| runs.clone()).collect(),
             sentence: replicated.analysis.sentence(&scenario.comment.join("\n")),
@@ -94,7 +95,14 @@ impl Stored {
                 eprintln!("{error:#}");
                 Ok(None)
             }
-            Ok(stored) if stored.warnings.contains("this is no steady state") => Ok(None),
+            Ok(stored)
+                if stored
+                    .warnings
+                    .iter()
+                    .any(|warning| warning.message.contains("this is no steady state")) =>
+            {
+                Ok(None)
+            }
             result => result.map(Some),
         }
     }
@@ -170,7 +178,7 @@ impl Arms {
             self.scenario,
             stored.seeds[0],
             stored.digest,
-            stored.warnings
+            serious(&stored.warnings)
         ))
     }
 

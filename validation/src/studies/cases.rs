@@ -7,7 +7,6 @@ use serde::Deserialize;
 use sim_core::observe::metrics;
 use sim_core::observe::outcome::Estimate;
 use sim_core::observe::report::warnings::of_runs;
-use sim_core::observe::warnings::RunWarning;
 use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Library, Scenario};
 
@@ -89,11 +88,8 @@ impl Cases {
                 let stored = runs(lab, &self.source(row), self.seeds, &case)?;
                 let text = |stored: &Stored| Estimate::of(metric, &stored.runs[0], None).text(metric);
                 cells.push(stored.as_ref().map_or(NO_EQUILIBRIUM.to_owned(), text));
-                let items = stored
-                    .iter()
-                    .flat_map(|stored| stored.warnings.lines())
-                    .filter_map(|line| line.strip_prefix("- "));
-                warned.push((format!("{}, {column}", row.0), items.map(RunWarning::from_stored).collect()));
+                let warnings = stored.into_iter().flat_map(|stored| stored.warnings).collect();
+                warned.push((format!("{}, {column}", row.0), warnings));
             }
             rows.push(cells);
         }

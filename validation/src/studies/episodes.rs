@@ -79,9 +79,9 @@ impl Episodes {
         for Episode { name, arms: [before, after], checks } in &self.episodes {
             let (stored, mut all_hold) = ([self.run(lab, before)?, self.run(lab, after)?], true);
             for (arm, stored) in [before, after].into_iter().zip(&stored) {
-                let text = stored
-                    .as_ref()
-                    .map(|stored| stored.warnings.replace("The runs", &format!("The runs of `{arm}`")));
+                let text = stored.as_ref().map(|stored| {
+                    super::serious(&stored.warnings).replace("The runs", &format!("The runs of `{arm}`"))
+                });
                 warnings.extend(text.filter(|text| !warnings.contains(text)));
             }
             let [before, after] = stored.map(|stored| stored?.runs.pop());

@@ -4,10 +4,10 @@ use super::{Files, Lab, markdown, serious};
 use anyhow::{Result, ensure};
 use serde::Deserialize;
 use sim_core::observe::report::warnings::of_runs;
-use sim_core::observe::warnings::RunWarning;
+use sim_core::observe::warnings::{RunWarning, RunWarningKind};
 use sim_core::scenario::model::Model;
 use sim_core::scenario::{Changes, Scenario};
-use sim_core::sweep::find::{self, Answer, Asked, Extras, Open, Progress, Question, figures, page};
+use sim_core::sweep::find::{self, Answer, Asked, Extras, Note, Open, Progress, Question, figures, page};
 use sim_core::sweep::{RunOptions, network_models};
 
 /// A question to `find`.
@@ -94,19 +94,16 @@ impl Limits {
         let rows = [headings].into_iter().chain(answers.chunks(question.row_length()).map(row));
         let changes: String = self.set.iter().map(|change| format!(" with `{change}`")).collect();
         let of_answer = |answer: &Answer| {
-            let doubts = answer
-                .notes
-                .iter()
-                .filter(|note| note.contains("not quote this limit") || note.contains("lengthened"));
+            let doubts =
+                answer.notes.iter().filter(|note| matches!(note, Note::Lengthened(..) | Note::TooShort(..)));
+            let doubts = doubts.map(|note| RunWarning::new(RunWarningKind::Other, note.to_string()));
             (
                 question.place(&answer.cell),
-                find::warnings(&answer.notes)
-                    .chain(doubts.map(|note| RunWarning::from_stored(note)))
-                    .collect(),
+                answer.notes.iter().filter_map(Note::warning).cloned().chain(doubts).collect(),
             )
         };
         let mut warnings = of_runs(&answers.iter().map(of_answer).collect::<Vec<_>>());
-        warnings.extend(question.warnings().iter().map(|text| RunWarning::from_stored(text)));
+        warnings.extend(question.warnings().iter().map(|text| RunWarning::new(RunWarningKind::Other, text)));
         let warnings = serious(&warnings);
         Ok(format!(
             "{}\nEach cell gives the limit of `{}` for `{}`, its 95 % confidence interval over {} seeds, and the bottleneck. \

@@ -111,7 +111,7 @@ impl Case {
             Err(error) => return Some(error),
         };
         let keys = self.features.iter().map(|feature| DIMENSIONS[features::dimension(feature)].key);
-        let mut denials = scenario.warnings.iter().filter(|warning| warning.kind() == WarningKind::NoEffect);
+        let mut denials = scenario.warnings.iter().filter(|warning| warning.kind == WarningKind::NoEffect);
         denials.find(|warning| keys.clone().any(|key| is_within(key, &warning.path))).map(ToString::to_string)
     }
 

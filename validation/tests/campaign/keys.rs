@@ -62,7 +62,7 @@ fn warnings_at<'s>(scenario: &'s Scenario, key: &'s Key) -> impl Iterator<Item =
 }
 
 fn denial<'s>(scenario: &'s Scenario, key: &'s Key) -> Option<&'s Warning> {
-    warnings_at(scenario, key).find(|warning| warning.kind() == WarningKind::NoEffect)
+    warnings_at(scenario, key).find(|warning| warning.kind == WarningKind::NoEffect)
 }
 
 /// Whether a warning is about this very key, or says that a group around it does not matter.
@@ -70,7 +70,7 @@ fn is_named(scenario: &Scenario, key: &Key) -> bool {
     warnings_at(scenario, key).any(|warning| {
         warning.path == key.path
             || key.path.starts_with("interventions.")
-            || [WarningKind::NoEffect, WarningKind::Unreachable].contains(&warning.kind())
+            || [WarningKind::NoEffect, WarningKind::Unreachable].contains(&warning.kind)
     })
 }
 

@@ -6,12 +6,12 @@ use super::sweep::emit::repeated;
 use crate::failure::Failure;
 use crate::task::FindTask;
 use runs::{Finished, Unit, failure};
-use sim_core::observe::warnings::{RunWarning, RunWarningKind};
+use sim_core::observe::warnings::RunWarningKind;
 use sim_core::scenario::units::Factor;
 use sim_core::sweep::find::figures::{answer_in_words, asked, open_in_words};
 use sim_core::sweep::find::kept::Kept;
 use sim_core::sweep::find::optimum::optimise;
-use sim_core::sweep::find::{Open, Question, Reading, answer_with, page, sentence};
+use sim_core::sweep::find::{Note, Open, Question, Reading, answer_with, page, sentence};
 use sim_core::sweep::network_models::{self, Scope};
 use std::io::Write;
 
@@ -44,8 +44,9 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
         writeln!(out, "  {}: {}", question.place(&answer.cell), answer_in_words(&question, answer))?;
         details(answer.limit.as_ref().map_or(&[], |limit| &limit.shown), &answer.notes, answers.len(), out)?;
     }
-    let large = answers.iter().flat_map(|answer| &answer.notes).find(|note| is_about_size(note));
-    if let Some(warning) = large.and_then(|note| RunWarning::from_tagged(note)).filter(|_| answers.len() > 1)
+    let mut warnings = answers.iter().flat_map(|answer| &answer.notes).filter_map(Note::warning);
+    if let Some(warning) =
+        warnings.find(|warning| warning.kind == RunWarningKind::LargeMessages && answers.len() > 1)
     {
         writeln!(out, "warning: {warning}")?;
     }
@@ -65,10 +66,6 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
         return Err(Failure::BadInput(format!("{outcome} limit of {}: {why}", asked(&question))));
     }
     Ok(())
-}
-
-fn is_about_size(note: &str) -> bool {
-    RunWarning::from_tagged(note).is_some_and(|warning| warning.kind == RunWarningKind::LargeMessages)
 }
 
 /// `--minimize` and `--maximize`.
@@ -95,9 +92,9 @@ fn optimum(task: &FindTask, question: &Question, out: &mut dyn Write) -> Result<
 }
 
 /// The other metrics at a value, then the caveats. With several `answers`, the warnings that only describe runs are left to the report.
-fn details(shown: &[Reading], notes: &[String], answers: usize, out: &mut dyn Write) -> std::io::Result<()> {
+fn details(shown: &[Reading], notes: &[Note], answers: usize, out: &mut dyn Write) -> std::io::Result<()> {
     shown.iter().try_for_each(|reading| writeln!(out, "    {reading}"))?;
-    notes.iter().try_for_each(|note| match RunWarning::from_tagged(note) {
+    notes.iter().try_for_each(|note| match note.warning() {
         Some(warning) if warning.kind.is_remark() || answers > 1 && !warning.kind.is_serious() => Ok(()),
         Some(warning) => writeln!(out, "    warning: {warning}"),
         None => writeln!(out, "    {note}"),

@@ -18,8 +18,6 @@ use thiserror::Error;
 pub const GAS_PER_BLOB: u64 = 1 << 17;
 /// Size of a blob, bytes: 4,096 field elements of 32 bytes.
 pub const BLOB_BYTES: u64 = 1 << 17;
-/// The capacity of a blob when each field element holds 31 free bytes.
-pub const USABLE_BLOB_BYTES: u64 = 4_096 * 31;
 /// More excess than any chain can reach; the price at it is beyond 128 bits under every schedule.
 const EXCESS_MAX: u64 = 1 << 62;
 

@@ -9,6 +9,13 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;
 
+/// The format's version, which is read first because a later one may differ in every other field.
+#[derive(Deserialize)]
+#[serde(rename = "CostProfile")]
+pub(super) struct Version {
+    pub version: Option<u64>,
+}
+
 /// The fields that are needed before the rest of a profile is parsed.
 #[derive(Deserialize)]
 #[serde(rename = "CostProfile")]
@@ -16,9 +23,6 @@ pub(super) struct Head {
     /// The name of the base profile.
     #[serde(default)]
     pub base: Option<String>,
-    /// The format's version.
-    #[serde(default)]
-    pub version: Option<u64>,
     #[serde(default)]
     pub trie: Option<trie::TrieOverrides>,
     /// This field and the next two are replaced by `trie`.

@@ -183,7 +183,8 @@ mod tests {
     use super::*;
 
     fn warned(arms: &[(&str, &[&str])]) -> Vec<Warned> {
-        let typed = |texts: &[&str]| texts.iter().map(|text| RunWarning::from_stored(text)).collect();
+        let typed =
+            |texts: &[&str]| texts.iter().map(|text| RunWarning::new(RunWarningKind::Other, *text)).collect();
         arms.iter().map(|(name, texts)| ((*name).to_owned(), typed(texts))).collect()
     }
 
@@ -193,11 +194,13 @@ mod tests {
 
     #[test]
     fn the_most_serious_warning_comes_first_and_counts_its_runs() {
-        let (few, stalled) = ("Only 4 blocks. [small_sample]", "It stalled. [stalled]");
-        let runs = warned(&[("1x", &[few]), ("2x", &[few, stalled]), ("2x", &[few, stalled])]);
-        let texts = |runs: &[Warned]| of_runs(runs).iter().map(RunWarning::tagged).collect::<Vec<_>>();
-        assert_eq!(texts(&runs), ["In 2 of 3 runs (2x): It stalled. [stalled]", few]);
-        assert_eq!(texts(&warned(&[("", &[stalled]), ("", &[])])), ["In 1 of 2 runs: It stalled. [stalled]"]);
+        let few = RunWarning::new(RunWarningKind::SmallSample, "Only 4 blocks.");
+        let stalled = |prefix: &str| RunWarning::new(RunWarningKind::Stalled, format!("{prefix}It stalled."));
+        let both = ("2x".to_owned(), vec![few.clone(), stalled("")]);
+        let runs = [("1x".to_owned(), vec![few.clone()]), both.clone(), both];
+        assert_eq!(of_runs(&runs), [stalled("In 2 of 3 runs (2x): "), few]);
+        let runs = [(String::new(), vec![stalled("")]), (String::new(), Vec::new())];
+        assert_eq!(of_runs(&runs), [stalled("In 1 of 2 runs: ")]);
     }
 
     #[test]

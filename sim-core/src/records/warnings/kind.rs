@@ -121,23 +121,6 @@ impl RunWarning {
         Self { kind, message: message.into() }
     }
 
-    /// The text followed by the kind in brackets, as run files and the notes of `find` hold it: `... [reverts]`.
-    pub fn tagged(&self) -> String {
-        format!("{} [{}]", self.message, self.kind.name())
-    }
-
-    /// Reads [`RunWarning::tagged`]; `None` for a text without a kind.
-    pub fn from_tagged(text: &str) -> Option<Self> {
-        let (message, name) = text.strip_suffix(']')?.rsplit_once(" [")?;
-        let is_name = name.chars().all(|c| c.is_ascii_lowercase() || c == '_');
-        is_name.then(|| Self::new(RunWarningKind::named(name), message))
-    }
-
-    /// Reads a warning of a run file. Release 0.3.0 and earlier ones stored no kind.
-    pub fn from_stored(text: &str) -> Self {
-        Self::from_tagged(text).unwrap_or_else(|| Self::new(RunWarningKind::Other, text))
-    }
-
     /// A scenario's warning, to go with those of its runs.
     pub fn of_scenario(warning: &crate::scenario::Warning) -> Self {
         Self::new(RunWarningKind::Scenario, format!("{}: {}", warning.path, warning.message))

@@ -46,6 +46,11 @@ impl StateDump {
         let hash = || {
             root["block"]["hash"].as_str().and_then(|hash| hash.parse().ok()).ok_or("has an invalid `hash`")
         };
+        let is_other_fork =
+            |format: &&str| format.starts_with("lightcone-fork/") && *format != forked::FORMAT;
+        if let Some(format) = root["format"].as_str().filter(is_other_fork) {
+            return Err(format!("has the format `{format}`; this program reads `{}`", forked::FORMAT));
+        }
         Ok(Self {
             accounts: accounts(root)?,
             chain_id: number("chainId", chain_id)?,

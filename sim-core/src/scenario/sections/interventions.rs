@@ -24,7 +24,7 @@ use crate::scenario::population::Population;
 use crate::scenario::resolve::Context;
 use crate::scenario::tree::Node;
 use crate::scenario::units::{Duration, Factor, GasAmount};
-use crate::scenario::warnings::{WarningKind, if_written, outages};
+use crate::scenario::warnings::{Message, WarningKind, if_written, outages};
 use crate::scenario::written::group::{Group, choice, quantity, whole, with};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -354,7 +354,7 @@ fn warnings(
     model: &Model,
     population: &LazyCell<Population, impl FnOnce() -> Population>,
     list: &[(usize, Intervention)],
-    hindered: &[(usize, String)],
+    hindered: &[(usize, Message)],
 ) {
     // Views and mining often take longer than planned, and the run reports what it did not reach.
     let keeps_time = model.chains.iter().all(|chain| chain.consensus.keeps_time());
@@ -432,7 +432,7 @@ fn warnings(
         }
         let is_told = killed.is_empty() && matches!(change, Change::Restore { .. });
         if let Some((_, why)) = hindered.iter().find(|(place, _)| *place == order && !is_told) {
-            context.warn(&format!("interventions.{index}.change"), why);
+            context.warn(&format!("interventions.{index}.change"), why.clone());
         }
         if let Change::Restore { of: restored } = change {
             killed.retain(|k| k != restored && *restored != Scope::All);

@@ -3,7 +3,7 @@
 //! A value has no effect only if it has none in every run that uses it. Any other warning stays if it holds for one run, and
 //! names its runs unless it holds for all.
 
-use super::{WarningKind, denies};
+use super::{Message, WarningKind, denies};
 use crate::scenario::error::Warning;
 use crate::scenario::merge::is_scale;
 use crate::scenario::model::Model;
@@ -27,7 +27,7 @@ pub(in crate::scenario) fn of_all(base: &Run, arms: &[Run]) -> Vec<Warning> {
     // Two runs may give different reasons why one value has no effect.
     let is_same = |a: &Warning, b: &Warning| {
         a == b
-            || [a, b].iter().all(|warning| warning.kind() == WarningKind::NoEffect)
+            || [a, b].iter().all(|warning| warning.kind == WarningKind::NoEffect)
                 && (&a.place, &a.path) == (&b.place, &b.path)
     };
     let (mut seen, mut kept): (Vec<&Warning>, _) = (Vec::new(), Vec::new());
@@ -45,7 +45,7 @@ pub(in crate::scenario) fn of_all(base: &Run, arms: &[Run]) -> Vec<Warning> {
         };
         let uses = |run: &Run| shares(run) || varies(run);
         let is_needed = |run: &Run| uses(run) && !denies(&run.warnings, &warning.path);
-        if warning.kind() == WarningKind::NoEffect && runs().any(is_needed) {
+        if warning.kind == WarningKind::NoEffect && runs().any(is_needed) {
             continue;
         }
         let holds = |run: &Run| run.warnings.iter().any(|other| is_same(other, warning));
@@ -80,23 +80,23 @@ pub(in crate::scenario) fn of_pair(
 ) -> Vec<Warning> {
     let mut messages = Vec::new();
     if (Model { name: base.name.clone(), ..model.clone() }) == *base {
-        messages.push("this arm is the same as the base".to_owned());
+        messages.push("this arm is the same as the base".into());
     }
     if model.seed != base.seed {
-        messages.push("this arm has another seed, so it is not paired with the base".to_owned());
+        messages.push("this arm has another seed, so it is not paired with the base".into());
     }
     if model.fits_appeal()
         && base.fits_appeal()
         && arm.changes.iter().any(|change| change.path.ends_with(".users"))
     {
-        messages.push("the appeals stay fitted to the base's shares, so this arm's `users` are only where the solver starts".to_owned());
+        messages.push("the appeals stay fitted to the base's shares, so this arm's `users` are only where the solver starts".into());
     }
     let change = |path: &str| arm.changes.iter().find(|change| change.path == path);
     if change("network.latency").is_some_and(|latency| is_scale(&latency.value))
         && change("network.latency_scale").is_some()
     {
         let text = "this arm scales the latency by `network.latency` and by `network.latency_scale`; only the later one counts";
-        messages.push(text.to_owned());
+        messages.push(text.into());
     }
     let scales = [
         ("network.bandwidth", base.network.bandwidth_scale_ppm, model.network.bandwidth_scale_ppm),
@@ -110,10 +110,11 @@ pub(in crate::scenario) fn of_pair(
             messages.push(WarningKind::Note.message(&text));
         }
     }
-    let warning = |message| Warning {
+    let warning = |Message { kind, text }| Warning {
         place: sources.place(arm.span),
         path: format!("compare \"{}\"", arm.name),
-        message,
+        kind,
+        message: text,
     };
     messages.into_iter().map(warning).collect()
 }

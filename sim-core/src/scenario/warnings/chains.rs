@@ -21,7 +21,7 @@ pub(in crate::scenario) fn of_all(
         };
         further.iter().enumerate().any(uses)
     };
-    let is_idle = |warning: &Warning| warning.kind() == WarningKind::NoEffect;
+    let is_idle = |warning: &Warning| warning.kind == WarningKind::NoEffect;
     let mut kept: Vec<Warning> =
         first.iter().filter(|warning| !is_idle(warning) || !is_needed(&warning.path)).cloned().collect();
     for (index, warnings) in further.iter().enumerate() {

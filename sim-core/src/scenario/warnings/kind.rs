@@ -1,9 +1,6 @@
-//! The kinds of warning. [`Warning`] is a released struct and gets no field for its kind, so each kind has a fixed opening,
-//! which is both written and recognised here.
+//! The kinds of warning.
 
-use crate::scenario::error::Warning;
-
-/// What a [`Warning`] says about its key.
+/// What a [`Warning`](crate::scenario::Warning) says about its key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WarningKind {
@@ -28,15 +25,20 @@ impl WarningKind {
     }
 
     /// The message of a warning of this kind.
-    pub(in crate::scenario) fn message(self, text: &str) -> String {
-        format!("{}{text}", self.opening())
+    pub(in crate::scenario) fn message(self, text: &str) -> Message {
+        Message { kind: self, text: format!("{}{text}", self.opening()) }
     }
 }
 
-impl Warning {
-    /// What the warning says about its key.
-    pub fn kind(&self) -> WarningKind {
-        let mut kinds = [WarningKind::NoEffect, WarningKind::Unreachable, WarningKind::Note].into_iter();
-        kinds.find(|kind| self.message.starts_with(kind.opening())).unwrap_or(WarningKind::Other)
+/// A warning without its place. A plain text is of the kind [`WarningKind::Other`].
+#[derive(Clone)]
+pub struct Message {
+    pub(in crate::scenario) kind: WarningKind,
+    pub(in crate::scenario) text: String,
+}
+
+impl<T: Into<String>> From<T> for Message {
+    fn from(text: T) -> Self {
+        Self { kind: WarningKind::Other, text: text.into() }
     }
 }

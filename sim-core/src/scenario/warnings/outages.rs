@@ -1,6 +1,6 @@
 //! The combined effect of a scenario's faults: how much they take offline, and which of them affect no node.
 
-use super::WarningKind;
+use super::{Message, WarningKind};
 use crate::scenario::downtime::Downtime;
 use crate::scenario::model::Model;
 use crate::scenario::plan::{Change, GossipPlan, Intervention, Role, Scope, Selector};
@@ -49,7 +49,7 @@ pub(in crate::scenario) fn hindered(
     model: &Model,
     population: &LazyCell<Population, impl FnOnce() -> Population>,
     list: &[Intervention],
-) -> Vec<(usize, String)> {
+) -> Vec<(usize, Message)> {
     let (mut downtime, mut warnings) = (Downtime::default(), Vec::new());
     // By node that never returns: since when it is down in ns, and whether a share took it.
     let mut dead: Vec<Option<(u64, bool)>> = Vec::new();
@@ -90,7 +90,7 @@ pub(in crate::scenario) fn hindered(
             }
             _ => continue,
         };
-        warnings.push((place, why.to_owned()));
+        warnings.push((place, why.into()));
     }
     for (place, made) in list.iter().enumerate() {
         let change = &made.change;
@@ -103,7 +103,7 @@ pub(in crate::scenario) fn hindered(
         let why = on_dead_nodes(made, &selected, &dead)
             .or_else(|| replaced(made, &selected, &list[place + 1..], population))
             .or_else(|| idle_behaviour(change, &selected, model, population).map(str::to_owned));
-        warnings.extend(why.map(|why| (place, why)));
+        warnings.extend(why.map(|why| (place, why.into())));
     }
     warnings
 }

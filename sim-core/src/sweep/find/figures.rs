@@ -1,7 +1,7 @@
 //! Tables and figures of limits: a map for two axes, a line chart for one, and a list of arms for none.
 
 use super::question::{Push, Question};
-use super::{Answer, Limit, Open, Reading, Tried};
+use super::{Answer, Limit, Note, Open, Reading, Tried};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::math;
 use crate::observe::plot::bars::{ROW_LABEL, Rows, label_width};
@@ -123,7 +123,11 @@ pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
                 row.push(Cell::Text(open_in_words(question, open)));
             }
         }
-        row.push(if answer.notes.is_empty() { Cell::Empty } else { Cell::Text(answer.notes.join(" ")) });
+        row.push(if answer.notes.is_empty() {
+            Cell::Empty
+        } else {
+            Cell::Text(answer.notes.iter().map(Note::to_string).collect::<Vec<_>>().join(" "))
+        });
         row.extend(answer.limit.iter().flat_map(|limit| &limit.shown).flat_map(Reading::cells));
         row.resize(table.columns.len() - 1, Cell::Empty);
         row.push(answer.limit.as_ref().map_or(Cell::Empty, |limit| Cell::Text(limit.bottleneck_name())));
@@ -396,8 +400,9 @@ fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
 }
 
 /// The prefix of an answer if the calls in its runs revert; empty otherwise.
-pub(super) fn caveat(notes: &[String]) -> &'static str {
-    let reverts = super::warnings(notes).any(|warning| warning.kind == RunWarningKind::Reverts);
+pub(super) fn caveat(notes: &[Note]) -> &'static str {
+    let reverts =
+        notes.iter().filter_map(Note::warning).any(|warning| warning.kind == RunWarningKind::Reverts);
     if reverts { "calls revert in these runs, so this does not hold for successful calls: " } else { "" }
 }
 

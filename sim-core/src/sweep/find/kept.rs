@@ -3,9 +3,10 @@
 use super::figures::{asked, bottleneck_in_words, caveat, in_words, open_in_words};
 use super::question::{Cell, Push, Question};
 use super::steady::Length;
-use super::{Answer, FindError, Limit, Reading};
+use super::{Answer, FindError, Limit, Note, Reading};
 use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::encode;
+use crate::migrate;
 use crate::observe::record::Resource;
 use crate::observe::saturation::RollupBottleneck;
 use crate::observe::warnings::{RunWarning, RunWarningKind};
@@ -27,8 +28,7 @@ pub struct Kept {
     format: String,
     /// The question.
     pub question: String,
-    /// The answer in one sentence; empty in the folders of release 0.4.0 and earlier.
-    #[serde(default)]
+    /// The answer in one sentence, or empty.
     pub sentence: String,
     /// Fields along which the limit was searched.
     pub along: Vec<String>,
@@ -73,7 +73,7 @@ pub(super) struct Found<'a> {
     pub told: String,
     pub shown: &'a [Reading],
     pub binds: Option<Resource>,
-    pub notes: &'a [String],
+    pub notes: &'a [Note],
 }
 
 impl<'a> Found<'a> {
@@ -115,7 +115,9 @@ pub(super) fn write<'a>(
     let (mut places, mut warnings): (_, Vec<_>) = (Vec::new(), of_question.collect());
     for (n, Found { cell, value, mut told, shown, binds, notes }) in answers.enumerate() {
         shown.iter().for_each(|reading| told += &format!("; {reading}"));
-        super::caveats(notes).for_each(|note| told += &format!(". {}", note.trim_end_matches('.')));
+        for note in notes.iter().filter(|note| note.is_caveat()) {
+            told += &format!(". {}", note.to_string().trim_end_matches('.'));
+        }
         let mut place = Place {
             arm: question.arms[cell.arm].name.clone(),
             values: cell.values.iter().map(|value| value.label.clone()).collect(),
@@ -149,7 +151,10 @@ pub(super) fn write<'a>(
         }
         let name = place.name(&question.along_names());
         warnings.extend(
-            super::warnings(notes).map(|warning| RunWarning::new(warning.kind, format!("{name}: {warning}"))),
+            notes
+                .iter()
+                .filter_map(Note::warning)
+                .map(|warning| RunWarning::new(warning.kind, format!("{name}: {warning}"))),
         );
         places.push(place);
     }
@@ -194,7 +199,7 @@ fn scenario_text(
             .map(|read| (text, read.warnings))
     };
     let (whole, warnings) = without(&[])?;
-    let idle = warnings.iter().filter(|warning| warning.kind() == WarningKind::NoEffect);
+    let idle = warnings.iter().filter(|warning| warning.kind == WarningKind::NoEffect);
     let keys: Vec<&str> = idle.map(|warning| warning.path.as_str()).collect();
     Ok(without(&keys).map_or(whole, |(text, _)| text))
 }
@@ -215,7 +220,13 @@ impl Kept {
     pub fn read(dir: &Path) -> Result<Self, String> {
         let refuse = |why: &str| format!("{} is not the folder of an answer of `find`: {why}", dir.display());
         let text = fs::read_to_string(dir.join(FILE)).map_err(|error| refuse(&error.to_string()))?;
-        let kept: Self = serde_json::from_str(&text).map_err(|error| refuse(&error.to_string()))?;
-        if kept.format == FORMAT { Ok(kept) } else { Err(refuse("it is of another version")) }
+        let mut tree: serde_json::Value =
+            serde_json::from_str(&text).map_err(|error| refuse(&error.to_string()))?;
+        let found = tree["format"].as_str().unwrap_or_default();
+        if found != FORMAT {
+            return Err(format!("{}: {}", dir.join(FILE).display(), migrate::refusal(found, FORMAT)));
+        }
+        migrate::limits(&mut tree);
+        serde_json::from_value(tree).map_err(|error| refuse(&error.to_string()))
     }
 }

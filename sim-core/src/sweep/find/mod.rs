@@ -14,7 +14,7 @@
 //!
 //! * [`question`]: the query. [`condition`]: the conditions. [`border`]: the search.
 //! * [`optimum`]: minimises or maximises a metric, instead of finding a limit.
-//! * [`figures`], [`page`]: the output. [`kept`]: stored answers.
+//! * [`figures`], [`page`]: the output. [`kept`]: stored answers. [`Note`]: what qualifies an answer.
 //!
 //! Invariant: no answer depends on the number of threads or on other files in the folder.
 
@@ -34,6 +34,7 @@ pub mod question;
 mod reading;
 pub mod sentence;
 mod steady;
+mod note;
 
 pub use question::{Asked, Extras, Question};
 pub use reading::Reading;
@@ -53,7 +54,7 @@ use crate::observe::metrics::{self, Metric, Missing, Needs, Unit, Value, Values}
 use crate::observe::record::Resource;
 use crate::observe::report::warnings::of_runs;
 use crate::observe::saturation::{self, RollupBottleneck};
-use crate::observe::warnings::{RunWarning, RunWarningKind};
+use crate::observe::warnings::RunWarningKind;
 use crate::scenario::ScenarioError;
 use crate::scenario::model::Model;
 use crate::scenario::plan::Selector;
@@ -63,11 +64,12 @@ use border::{Border, Found};
 use condition::Condition;
 use curve::Curve;
 use locate::{Locator, Previous};
+pub use note::Note;
 use question::{Cell, Push};
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use steady::{Doubt, Length};
+pub use steady::{Doubt, Length};
 
 /// A question could not be answered.
 #[derive(Debug, thiserror::Error)]
@@ -186,27 +188,17 @@ pub struct Answer {
     pub cell: Cell,
     /// The limit, or why none was found.
     pub limit: Result<Limit, Open>,
-    /// Caveats to read before quoting it, one sentence each. They include the warnings of the runs at the limit; see [`warnings`].
-    pub notes: Vec<String>,
+    /// What to read before quoting it, including the warnings of the runs at the limit.
+    pub notes: Vec<Note>,
     /// The values that were run with all seeds, in smallest units and in rising order, each with the metric of every condition.
     pub tried: Vec<(u64, Vec<Reading>)>,
 }
 
 impl Answer {
     /// Its notes without the warnings that only describe its runs.
-    pub fn caveats(&self) -> impl Iterator<Item = &String> {
-        caveats(&self.notes)
+    pub fn caveats(&self) -> impl Iterator<Item = &Note> {
+        self.notes.iter().filter(|note| note.is_caveat())
     }
-}
-
-/// The warnings of runs and of the scenario among the notes of an answer.
-pub fn warnings(notes: &[String]) -> impl Iterator<Item = RunWarning> {
-    notes.iter().filter_map(|note| RunWarning::from_tagged(note))
-}
-
-/// The notes of an answer without the warnings that only describe its runs.
-pub fn caveats(notes: &[String]) -> impl Iterator<Item = &String> {
-    notes.iter().filter(|note| RunWarning::from_tagged(note).is_none_or(|warning| warning.kind.is_serious()))
 }
 
 /// The progress of a call, readable from another thread.
@@ -395,7 +387,8 @@ impl Search<'_> {
                 }
                 limit => limit?,
             };
-            let Findings { mut notes, tried, beyond } = findings;
+            let Findings { notes, tried, beyond } = findings;
+            let mut notes: Vec<Note> = notes.into_iter().map(Note::Remark).collect();
             if let Some((doubt, value)) = search.doubt(cell, &limit, &beyond) {
                 let model = question.plan(cell, value, None, 0)?;
                 let (length, longer_by) =
@@ -405,9 +398,9 @@ impl Search<'_> {
                     lengthened = Some((longer, doubt));
                     continue;
                 }
-                notes.insert(0, doubt.note(length));
+                notes.insert(0, Note::TooShort(length, doubt));
             }
-            notes.extend(lengthened.map(|(length, doubt)| length.note(doubt)));
+            notes.extend(lengthened.map(|(length, doubt)| Note::Lengthened(length, doubt)));
             let decisive: Vec<u64> = match &limit {
                 Ok(limit) => vec![limit.ends().0 as u64],
                 Err(_) => tried.iter().map(|(value, _)| *value).collect(),
@@ -418,7 +411,7 @@ impl Search<'_> {
     }
 
     /// Adds the warnings of the stored runs with these values to an answer's notes, the serious ones before all others.
-    fn add_warnings(&self, cell: &Cell, values: impl Iterator<Item = u64>, notes: &mut Vec<String>) {
+    fn add_warnings(&self, cell: &Cell, values: impl Iterator<Item = u64>, notes: &mut Vec<Note>) {
         let (question, mut runs) = (self.question, Vec::new());
         for value in values {
             let Ok((model, of_scenario)) = question.resolve(cell, value, None) else { continue };
@@ -435,8 +428,8 @@ impl Search<'_> {
         }
         let (serious, others): (Vec<_>, Vec<_>) =
             of_runs(&runs).into_iter().partition(|warning| warning.kind.is_serious());
-        notes.splice(0..0, serious.iter().map(RunWarning::tagged));
-        notes.extend(others.iter().map(RunWarning::tagged));
+        notes.splice(0..0, serious.into_iter().map(Note::Warning));
+        notes.extend(others.into_iter().map(Note::Warning));
     }
 
     /// The limit of a cell; the search begins near the value `before` it, if there is one.

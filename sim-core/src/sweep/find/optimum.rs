@@ -6,7 +6,7 @@
 
 use super::question::{Cell, Goal, Question};
 use super::reading::{Reading, cause, exhausted};
-use super::{FindError, Progress, Runset, Search, mean, search_rows};
+use super::{FindError, Note, Progress, Runset, Search, mean, search_rows};
 use crate::kernel::sorted::SortedMap;
 use crate::observe::inference::Intervals;
 use crate::observe::metrics::Metric;
@@ -44,8 +44,8 @@ pub struct Optimum {
     pub candidates: Vec<Candidate>,
     /// The position of the best among them, or why there is none.
     pub best: Result<usize, String>,
-    /// Caveats to read before quoting it, one sentence each. They include the warnings of its runs; see [`super::warnings`].
-    pub notes: Vec<String>,
+    /// What to read before quoting it, including the warnings of its runs.
+    pub notes: Vec<Note>,
 }
 
 impl Optimum {
@@ -192,6 +192,7 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: &Goal) -> Result<Optimum, Fin
         notes.push(format!("With {}, {}.", question.written(*value as f64), cause(runs)));
     }
     let decisive = tried.keys().copied().filter(|value| best.is_none_or(|best| best == *value));
+    let mut notes = notes.into_iter().map(Note::Remark).collect();
     search.add_warnings(cell, decisive, &mut notes);
     let none = || format!("none of the {} values that were tried is feasible", candidates.len());
     let best = candidates.iter().position(|candidate| Some(candidate.value) == best).ok_or_else(none);

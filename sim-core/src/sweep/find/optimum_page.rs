@@ -118,8 +118,13 @@ fn best_table(question: &Question, optima: &[Optimum]) -> DataTable {
         let [low, high] = optimum.plausible().map_or([None; 2], |ends| ends.map(Some));
         let values = [optimum.winner().map(|best| best.value), low, high]
             .map(|value| Cell::maybe(value.map(|value| value as f64 / scale)));
-        let notes: Vec<String> =
-            optimum.best.clone().err().into_iter().chain(optimum.notes.iter().cloned()).collect();
+        let notes: Vec<String> = optimum
+            .best
+            .clone()
+            .err()
+            .into_iter()
+            .chain(optimum.notes.iter().map(ToString::to_string))
+            .collect();
         table.push(row(
             question,
             &optimum.cell,

@@ -16,7 +16,7 @@ use crate::observe::tables::{Get, column, writer};
 use crate::scenario::library::InputFiles;
 use crate::sweep::figures::{Figure, write_files};
 use crate::sweep::inputs;
-use crate::sweep::store::{ENGINE, Store, StoreError, hash, io_error, write_whole};
+use crate::sweep::store::{ENGINE, Store, StoreError, has_format, hash, io_error, write_whole};
 use maud::{Markup, html};
 use serde_json::json;
 use std::fs;
@@ -44,7 +44,7 @@ pub fn open(dir: &Path) -> Result<Store, StoreError> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => true,
         Err(error) => return Err(io_error("read", dir)(error)),
     };
-    let ours = fs::read_to_string(&mark).is_ok_and(|text| text.contains(FORMAT));
+    let ours = has_format(&mark, FORMAT)?;
     if !ours && !is_empty {
         return Err(StoreError::Foreign { path: dir.to_owned() });
     }
@@ -186,7 +186,7 @@ fn html(question: &Question, answers: &[Answer], figures: &[Figure], command: &s
             dt { (question.place(&answer.cell)) }
             dd {
                 (answer_in_words(question, answer))
-                @for note in &answer.notes { br; span.small { (prose(note)) } }
+                @for note in &answer.notes { br; span.small { (prose(&note.to_string())) } }
             }
         } }
         @for warning in question.warnings() { div.warnings { (prose(&warning)) } }

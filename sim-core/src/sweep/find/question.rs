@@ -632,7 +632,7 @@ impl Question {
                 "`chain.frontier` moves it; search `chain.frontier.share`, or set `chain.frontier=None`";
             return Err(ScenarioError::new(Place::whole(self.path.clone()), "", problem.to_owned()));
         }
-        let idle = |w: &&Warning| w.path == self.path && REFUSALS.contains(&w.kind());
+        let idle = |w: &&Warning| w.path == self.path && REFUSALS.contains(&w.kind);
         if let Some(idle) = warnings.iter().find(idle) {
             return Err(ScenarioError::new(Place::whole(self.path.clone()), "", idle.message.clone()));
         }

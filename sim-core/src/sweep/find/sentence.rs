@@ -3,7 +3,7 @@
 use super::figures::{caveat, in_words, open_in_words};
 use super::optimum::Optimum;
 use super::question::{Cell, Question};
-use super::{Answer, Limit, Open, caveats};
+use super::{Answer, Limit, Note, Open};
 use crate::observe::answer::facts::{capital, list};
 use crate::observe::bottleneck::NONE;
 use crate::observe::saturation::RollupBottleneck;
@@ -75,9 +75,9 @@ fn scaled<'a>(question: &Question, cells: impl Iterator<Item = &'a Cell>) -> Str
 }
 
 /// A clause as a sentence, with what the notes of its searches say against it.
-fn with_caveats<'a>(clause: &str, notes: impl Iterator<Item = &'a String>) -> String {
-    let notes: Vec<String> = notes.cloned().collect();
-    let doubt = if caveats(&notes).next().is_some() { "; read the caveats before quoting this" } else { "" };
+fn with_caveats<'a>(clause: &str, notes: impl Iterator<Item = &'a Note>) -> String {
+    let notes: Vec<Note> = notes.cloned().collect();
+    let doubt = if notes.iter().any(Note::is_caveat) { "; read the caveats before quoting this" } else { "" };
     capital(&format!("{}{clause}{doubt}.", caveat(&notes)))
 }
 

@@ -2,7 +2,7 @@
 
 use super::condition::Condition;
 use super::question::{Cell, Question};
-use super::{Answer, Limit, Open, Runset, Search};
+use super::{Answer, Limit, Note, Open, Runset, Search};
 use crate::kernel::stats::quantile;
 use crate::observe::inference::Intervals;
 use crate::observe::metrics::{Metric, Unit};
@@ -14,21 +14,19 @@ use crate::sweep::warnings;
 
 /// The default factor by which a search may lengthen its runs.
 pub(super) const LONGER_BY: u32 = 4;
-/// The beginning of the note that gives the length of lengthened runs.
-const OPENING: &str = "The runs were lengthened to `run.warm_up=";
-/// The beginning of the note on a doubt that remains.
-const UNQUOTABLE: &str = "Do not quote this";
 
 /// The warm-up and the measured blocks of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Length {
+pub struct Length {
+    /// The blocks that are discarded.
     pub warm_up: u32,
+    /// The blocks that are measured.
     pub blocks: u32,
 }
 
 /// Why runs are too short for a limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Doubt {
+pub enum Doubt {
     /// A run at the limit is not in a steady state.
     Drift,
     /// There seems to be no limit, but a run at an end of the range is not in a steady state, so a longer one may fail.
@@ -38,36 +36,24 @@ pub(super) enum Doubt {
 }
 
 impl Doubt {
-    fn clause(self) -> &'static str {
+    pub(super) fn clause(self) -> &'static str {
         match self {
             Self::Drift => "the runs at the limit were not in a steady state",
             Self::DriftAtEnd => "the runs at an end of the range were not in a steady state",
             Self::OneBlock => "a single block decided the limit",
         }
     }
-
-    /// The note on a limit for which it remains with runs of this length.
-    pub fn note(self, length: Length) -> String {
-        format!(
-            "{UNQUOTABLE} {}: {} with {} blocks after a warm-up of {}, and they could not be lengthened further. Raise \
-             `--longer-by`, `run.blocks` or `run.warm_up`.",
-            if self == Self::DriftAtEnd { "result" } else { "limit" },
-            self.clause(),
-            length.blocks,
-            length.warm_up
-        )
-    }
 }
 
 impl Answer {
     /// Whether its runs remained too short.
     pub(crate) fn is_in_doubt(&self) -> bool {
-        self.notes.iter().any(|note| note.starts_with(UNQUOTABLE))
+        self.notes.iter().any(|note| matches!(note, Note::TooShort(..)))
     }
 }
 
 impl Length {
-    pub fn of(model: &Model) -> Self {
+    pub(super) fn of(model: &Model) -> Self {
         Self { warm_up: model.run.warm_up, blocks: model.run.blocks }
     }
 
@@ -76,7 +62,7 @@ impl Length {
     }
 
     /// The next length to try, if it has at most `longer_by` times the slots of the `first`.
-    pub fn lengthened(self, doubt: Doubt, first: Self, longer_by: u32) -> Option<Self> {
+    pub(super) fn lengthened(self, doubt: Doubt, first: Self, longer_by: u32) -> Option<Self> {
         let spare = (first.slots() * u64::from(longer_by)).saturating_sub(self.slots());
         let more = |wanted: u32| Some(spare.min(wanted.into()) as u32).filter(|more| 2 * more >= self.blocks);
         Some(match doubt {
@@ -87,16 +73,11 @@ impl Length {
         })
     }
 
-    /// The note on a limit that was found with this length, after shorter runs had left a doubt.
-    pub fn note(self, doubt: Doubt) -> String {
-        format!("{OPENING}{}` and `run.blocks={}`, because {}.", self.warm_up, self.blocks, doubt.clause())
-    }
-
-    /// The length that such a note gives. An answer is a released struct, and gets no field for it.
-    pub fn in_notes(notes: &[String]) -> Option<Self> {
-        let (warm_up, rest) = notes.iter().find_map(|note| note.strip_prefix(OPENING))?.split_once('`')?;
-        let (blocks, _) = rest.split_once('=')?.1.split_once('`')?;
-        Some(Self { warm_up: warm_up.parse().ok()?, blocks: blocks.parse().ok()? })
+    /// The length to which the runs of a search were lengthened, if they were.
+    pub(super) fn in_notes(notes: &[Note]) -> Option<Self> {
+        notes
+            .iter()
+            .find_map(|note| if let Note::Lengthened(length, _) = note { Some(*length) } else { None })
     }
 }
 
@@ -179,7 +160,11 @@ mod tests {
         assert_eq!(lengths(Doubt::Drift).map(|length| length.warm_up).collect::<Vec<_>>(), [1, 8, 22]);
         assert_eq!(lengths(Doubt::OneBlock).map(|length| length.blocks).collect::<Vec<_>>(), [6, 18, 27]);
         assert_eq!(first.lengthened(Doubt::Drift, first, 1), None);
-        assert_eq!(Length::in_notes(&[Doubt::Drift.note(first), first.note(Doubt::Drift)]), Some(first));
+        let notes = [
+            Note::TooShort(Length { warm_up: 2, ..first }, Doubt::Drift),
+            Note::Lengthened(first, Doubt::Drift),
+        ];
+        assert_eq!(Length::in_notes(&notes), Some(first));
     }
 
     #[test]

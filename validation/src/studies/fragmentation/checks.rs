@@ -56,7 +56,7 @@ struct FullRun {
     cells: [String; 4],
     departure_points: String,
     blobs_per_block: String,
-    warnings: Vec<String>,
+    warnings: Vec<RunWarning>,
 }
 
 fn run(model: &Model) -> Result<FullRun> {
@@ -79,7 +79,7 @@ fn run(model: &Model) -> Result<FullRun> {
             .map(|share| format!("{:.1}", 100.0 * share))
             .unwrap_or_default(),
         blobs_per_block: text(read("blobs_per_block")),
-        warnings: summary.warnings.iter().map(RunWarning::tagged).collect(),
+        warnings: summary.warnings.clone(),
     })
 }
 
@@ -116,9 +116,11 @@ pub(super) fn table(lab: &Lab) -> Result<String> {
             )
         }));
         // The scenario asks for merged flashblocks.
-        let unexpected =
-            full_run.warnings.iter().filter(|text| !text.contains("although its `flashblock` is"));
-        warnings.push((place, unexpected.filter_map(|text| RunWarning::from_tagged(text)).collect()));
+        let unexpected = full_run
+            .warnings
+            .into_iter()
+            .filter(|warning| !warning.message.contains("although its `flashblock` is"));
+        warnings.push((place, unexpected.collect()));
     }
     let headings = [
         "demand, speed, bandwidth, latency",

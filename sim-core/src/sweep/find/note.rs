@@ -1,0 +1,52 @@
+//! What to read before quoting the result of a search.
+
+use super::steady::{Doubt, Length};
+use crate::observe::warnings::RunWarning;
+use std::fmt;
+
+/// Something to read before quoting a limit or an optimum.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Note {
+    /// A sentence about the search.
+    Remark(String),
+    /// A warning of its runs or of their scenario.
+    Warning(RunWarning),
+    /// The runs were lengthened to this length, because shorter ones had left a doubt.
+    Lengthened(Length, Doubt),
+    /// A doubt remains with runs of this length, and they could not be lengthened further.
+    TooShort(Length, Doubt),
+}
+
+impl Note {
+    /// Its warning, if it is one.
+    pub fn warning(&self) -> Option<&RunWarning> {
+        if let Self::Warning(warning) = self { Some(warning) } else { None }
+    }
+
+    /// Whether it qualifies the result, and does not only describe the runs.
+    pub fn is_caveat(&self) -> bool {
+        self.warning().is_none_or(|warning| warning.kind.is_serious())
+    }
+}
+
+/// A warning is followed by its kind in brackets.
+impl fmt::Display for Note {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Remark(sentence) => f.write_str(sentence),
+            Self::Warning(warning) => write!(f, "{warning} [{}]", warning.kind.name()),
+            Self::Lengthened(Length { warm_up, blocks }, doubt) => write!(
+                f,
+                "The runs were lengthened to `run.warm_up={warm_up}` and `run.blocks={blocks}`, because {}.",
+                doubt.clause()
+            ),
+            Self::TooShort(Length { warm_up, blocks }, doubt) => write!(
+                f,
+                "Do not quote this {}: {} with {blocks} blocks after a warm-up of {warm_up}, and they could not be lengthened \
+                 further. Raise `--longer-by`, `run.blocks` or `run.warm_up`.",
+                if *doubt == Doubt::DriftAtEnd { "result" } else { "limit" },
+                doubt.clause(),
+            ),
+        }
+    }
+}
