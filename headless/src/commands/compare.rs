@@ -52,6 +52,7 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
 
 fn of_folder(error: &StoreError) -> Failure {
     match error {
+        StoreError::Later { .. } => Failure::BadInput(error.to_string()),
         StoreError::Foreign { path } => Failure::BadInput(format!(
             "{} contains something other than a comparison and was left untouched; choose another --out",
             path.display()

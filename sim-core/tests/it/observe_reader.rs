@@ -6,6 +6,7 @@ use crate::observe_support;
 
 use observe_support::{Shape, arms, meta, run};
 use sim_core::Model;
+use sim_core::observe::json::FORMAT;
 use sim_core::observe::record::{FeeRecord, RunRecord, TopologyStats};
 use sim_core::observe::tables::scan::{Cell, CellType, Table};
 use sim_core::observe::tables::{self, Column, Get, blocks, writer};
@@ -205,11 +206,13 @@ fn damaged_bytes_are_an_error_or_other_numbers_but_never_a_panic() {
     assert!(refused > 20, "{refused}");
 }
 
-/// Reads a folder whose table of blocks lacks a column, or has other values in it.
-fn with_block_column(name: &str, value: Option<u64>) -> Result<RunRecord, String> {
+/// Reads a folder in this `format` whose table of blocks lacks a column, or has other values in it.
+fn with_block_column(format: &str, name: &str, value: Option<u64>) -> Result<RunRecord, String> {
     let (dir, records) =
         (tempfile::tempdir().unwrap(), [run(&Shape { nodes: 12, blocks: 4, ..Shape::default() })]);
     let folder = written(dir.path(), &records);
+    let manifest = folder.join("manifest.json");
+    fs::write(&manifest, fs::read_to_string(&manifest).unwrap().replace(FORMAT, format)).unwrap();
     let mut columns = blocks::block_columns();
     columns.retain(|column| column.name != name);
     // The value 0 stands for null.
@@ -227,15 +230,24 @@ fn with_block_column(name: &str, value: Option<u64>) -> Result<RunRecord, String
 
 #[test]
 fn only_columns_that_a_release_lacks_have_defaults_and_a_bad_cell_is_named() {
-    assert_eq!(with_block_column("access_list_bytes", Some(7)).unwrap().blocks[0].access_list_bytes, 7);
-    assert_eq!(with_block_column("access_list_bytes", None).unwrap().blocks[0].access_list_bytes, 0);
+    assert_eq!(
+        with_block_column(FORMAT, "access_list_bytes", Some(7)).unwrap().blocks[0].access_list_bytes,
+        7
+    );
+    assert_eq!(
+        with_block_column("lightcone-result/1", "access_list_bytes", None).unwrap().blocks[0]
+            .access_list_bytes,
+        0
+    );
+    assert!(with_block_column("lightcone-result/1", "final_p90_ns", None).is_err());
     for (name, value, message) in [
+        ("access_list_bytes", None, "column `access_list_bytes` is missing"),
         ("final_p90_ns", None, "column `final_p90_ns` is missing"),
         ("uncle", Some(1), "column `uncle` has another type"),
         ("gas_used", Some(0), "row 0: `gas_used` has no value"),
         ("cores", Some(1 << 32), "row 0: `cores` cannot be 4294967296"),
     ] {
-        let error = with_block_column(name, value).map(drop).unwrap_err();
+        let error = with_block_column(FORMAT, name, value).map(drop).unwrap_err();
         assert!(error.contains("blocks.parquet") && error.contains(message), "{error}");
     }
 }

@@ -151,6 +151,7 @@ pub fn failure(error: FindError) -> Failure {
 
 fn of_store(error: StoreError) -> Failure {
     match error {
+        StoreError::Later { .. } => Failure::BadInput(error.to_string()),
         StoreError::Foreign { path } => Failure::BadInput(format!(
             "{} contains something other than results of `find` and was left untouched; choose another --out",
             path.display()

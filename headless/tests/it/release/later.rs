@@ -66,7 +66,9 @@ fn input_files_of_a_later_version_are_refused_for_their_version_and_not_for_thei
     replace(&folder.join("fork.json"), "lightcone-fork/1", "lightcone-fork/99");
     let link = Link::new("later", scenario).url("https://example.org/").unwrap();
     assert_refused(&folder, &["check", "later.ron"], "99; this program reads version");
-    assert_refused(&folder, &["new", "--from", &link], "99; this program reads version");
+    // A link is opened by writing its text into a file.
+    fs::write(folder.join("linked.ron"), fine(&format!("new --from {link}"), &[])).unwrap();
+    assert_refused(&folder, &["check", "linked.ron"], "99; this program reads version");
     assert_refused(&folder, &["sweep", "plan", "later-sweep.ron"], "99; this program reads version");
     assert_refused(&folder, &["check", "profiled.ron"], "99; this program reads version");
     assert_refused(&folder, &["exec", "block.json"], "evm-block/99");

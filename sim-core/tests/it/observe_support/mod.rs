@@ -104,16 +104,14 @@ pub fn run(shape: &Shape) -> RunRecord {
         blocks.push(block);
         node_blocks.extend(at_nodes);
     }
+    let mut measurement =
+        Measurement::on_clock(shape.warm_up + 1, total_slots, SLOT_NS, u64::MAX, Ending::Complete);
+    // The tests count the latencies of canonical blocks by hand.
+    measurement.omits_stale_blocks = true;
     RunRecord {
         applications: Vec::new(),
         slots: Vec::new(),
-        measurements: vec![Measurement::on_clock(
-            shape.warm_up + 1,
-            total_slots,
-            SLOT_NS,
-            u64::MAX,
-            Ending::Complete,
-        )],
+        measurements: vec![measurement],
         model: plan(shape),
         digest: format!("{:016x}", draw(shape.uplink, shape.execution, shape.latency)),
         end_ns: u64::from(total_slots) * SLOT_NS + SLOT_NS,
