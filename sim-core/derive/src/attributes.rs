@@ -27,6 +27,8 @@ pub struct Key {
     pub omits_default: bool,
     pub writes_none: bool,
     pub is_negated: bool,
+    /// `Settings` checks the range while it resolves the key, so reading does not.
+    pub is_resolved: bool,
 }
 
 impl Key {
@@ -58,6 +60,7 @@ impl Key {
                     "formula" => key.formula = Some(input.parse()?),
                     "write_none" => key.writes_none = true,
                     "negated" => key.is_negated = true,
+                    "resolved" => key.is_resolved = true,
                     "required" => key.is_required = true,
                     "flatten" => key.is_flattened = true,
                     "or_zero" => key.is_zero_if_omitted = true,

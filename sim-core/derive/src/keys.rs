@@ -39,12 +39,13 @@ fn of_group(name: &Ident, help: &str, fields: &Fields) -> Result<TokenStream> {
         let mut row = quote!(crate::keys::Key::new(#key_name, #key_help, #is_required, crate::keys::schema_of::<#described>));
         let mut read = quote!(map.next_value::<Option<#value>>()?);
         if is_number(value) {
-            // The code that resolves a key checks a range that depends on another key.
             let range = key.range.as_ref().filter(|range| !range.iter().any(|bound| names_key(bound)));
             let (range, default) =
                 (some(range.map(|[low, high]| quote!([#low, #high]))), some(key.stated_default()));
             row = quote!(#row.number(<#value as crate::keys::Number>::KIND, #default, #range));
-            read = quote!(Self::table().key(#key_name).within::<_, A::Error>(#read)?);
+            if !key.is_resolved {
+                read = quote!(map.next_value_seed(Self::table().key(#key_name).in_range::<#value>())?);
+            }
         }
         rows.push(quote!(keys.push(#row);));
         let default = match &key.default {

@@ -292,7 +292,7 @@ impl<'a> Setting<'a> {
         let required = self.key.is_required.then(|| quote!(required));
         let formula = self.key.formula.iter();
         let written_as = self.unit().unwrap_or_else(|| quote!(crate::keys::SpecOf<#of>));
-        quote!(#(#docs)* #[key(#(default = #default,)* #(range = #range,)* #(formula = #formula,)* #required)] pub #name: Option<#written_as>)
+        quote!(#(#docs)* #[key(resolved, #(default = #default,)* #(range = #range,)* #(formula = #formula,)* #required)] pub #name: Option<#written_as>)
     }
 
     /// The statement that binds the field's name to its value.

@@ -1,7 +1,10 @@
 //! Reads groups and choices by their tables.
 
+use super::Number;
 use super::table::{Declared, Table};
-use serde::de::{DeserializeSeed, Deserializer, EnumAccess, Error, MapAccess, VariantAccess, Visitor};
+use serde::de::{
+    Deserialize, DeserializeSeed, Deserializer, EnumAccess, Error, MapAccess, VariantAccess, Visitor,
+};
 use std::fmt;
 use std::marker::PhantomData;
 
@@ -47,6 +50,24 @@ pub fn read_choice<'de, T: ReadChoice, D: Deserializer<'de>>(deserializer: D) ->
 /// It was written as `None`.
 pub fn required<T, E: Error>(value: Option<T>) -> Result<T, E> {
     value.ok_or_else(|| E::custom(NEEDED))
+}
+
+/// Reads a number within a range. It is checked here so that an error has the place of the value.
+pub struct InRange<N> {
+    pub(super) range: [u64; 2],
+    pub(super) number: PhantomData<N>,
+}
+
+impl<'de, N: Number + Deserialize<'de>> DeserializeSeed<'de> for InRange<N> {
+    type Value = Option<N>;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Option<N>, D::Error> {
+        let number = Option::<N>::deserialize(deserializer)?;
+        N::KIND
+            .between(number.map(N::get), self.range, "")
+            .map_err(|refusal| D::Error::custom(refusal.problem))?;
+        Ok(number)
+    }
 }
 
 struct GroupVisitor<T>(PhantomData<T>);

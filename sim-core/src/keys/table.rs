@@ -1,8 +1,10 @@
 //! The table of a group's keys or of a choice's alternatives, and the JSON Schema that follows from it.
 
+use super::read::InRange;
 use super::{Number, NumberKind};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value, json};
+use std::marker::PhantomData;
 
 type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
 
@@ -64,21 +66,18 @@ impl Key {
         N::new(self.default.expect("the key has a default"))
     }
 
-    /// Passes on a number.
+    /// Checks a number that a program has put into a model.
     ///
     /// # Errors
     /// It is outside the key's range.
-    pub fn check<N: Number>(&self, number: N) -> Result<N, String> {
+    pub fn check<N: Number>(&self, number: N) -> Result<(), String> {
         let range = self.range.unwrap_or([0, u64::MAX]);
-        N::KIND.between(Some(number.get()), range, "").map(|_| number).map_err(|refusal| refusal.problem)
+        N::KIND.between(Some(number.get()), range, "").map(drop).map_err(|refusal| refusal.problem)
     }
 
-    /// The same for a number that was read.
-    ///
-    /// # Errors
-    /// It is outside the key's range.
-    pub fn within<N: Number, E: serde::de::Error>(&self, number: Option<N>) -> Result<Option<N>, E> {
-        number.map(|number| self.check(number)).transpose().map_err(E::custom)
+    /// A reader of the key's number that refuses one outside its range.
+    pub fn in_range<N>(&self) -> InRange<N> {
+        InRange { range: self.range.unwrap_or([0, u64::MAX]), number: PhantomData }
     }
 }
 

@@ -61,8 +61,8 @@ fn a_base_replaces_the_defaults_and_not_what_is_written() {
 
 #[test]
 fn ranges_include_their_ends() {
-    let is_read = |slots: u64| serde_json::from_value::<QueueSpec>(json!({ "slots": slots })).is_ok();
-    assert_eq!([0, 1, 1_000, 1_001].map(is_read), [false, true, true, false]);
+    let is_accepted = |slots: u64| resolved(json!({ "slots": slots }), None).is_ok();
+    assert_eq!([0, 1, 1_000, 1_001].map(is_accepted), [false, true, true, false]);
     let refused_key = |written: Value| resolved(written, None).err().map(|refusal| refusal.path);
     assert_eq!(refused_key(json!({ "reserved": 8 })), None);
     assert_eq!(refused_key(json!({ "reserved": 9 })).as_deref(), Some("queue.reserved"));

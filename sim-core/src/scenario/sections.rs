@@ -1,9 +1,9 @@
-//! One file for each section of a scenario. It holds all that the format knows of the section:
+//! One file for each section of a scenario. Plain keys are declared on the model (see [`crate::keys`]), and the file holds the rest:
 //!
 //! | item | job |
 //! |---|---|
-//! | `...Spec` | the keys; their comments are the manual. [`super::spec`] re-exports them |
-//! | `resolve` | from the keys to the model, with defaults and bounds |
+//! | `...Spec` | the section's keys, with those that need code; their comments are the manual. [`super::spec`] re-exports them |
+//! | `resolve` | from the keys to the model, with the defaults and bounds that depend on other sections |
 //! | `written` | from the model back to the keys |
 //! | `described` | the model in words, for `check` |
 //! | `warnings` | keys that have no effect |

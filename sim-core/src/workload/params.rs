@@ -287,10 +287,10 @@ pub struct UsersPlan {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[settings(TradeSpec)]
 pub struct TradePlan {
-    /// Median swap size, as a share of the reserve of a pool that holds all liquidity.
+    /// Median swap size, as a share of the reserve of a pool that holds all liquidity. Default: where `trade` is given, 0.0001.
     #[key(median: Real, default = 0.0001, range = "0.000001..=1")]
     pub median_ppm: u64,
-    /// Ratio of the p90 to the median.
+    /// Ratio of the p90 to the median. Default: where `trade` is given, 10.
     #[key(p90: Factor, default = 10, range = "1..=1000")]
     pub p90_ppm: u64,
     /// Number of arbitrageurs, each with an inventory of every token, in addition to the users' accounts.
