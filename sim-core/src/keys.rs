@@ -36,7 +36,7 @@
 //!
 //! A comment that has its own sentence `Allowed: ..` or `Default: ..` keeps it. Fields without `#[key]` get their type's default. A key that
 //! needs code to resolve it, such as the name of a file, is declared beside that code with `#[derive(Keys)]`, which takes `default`, `range`,
-//! `required`, `formula` and `flatten`.
+//! `required`, `formula` and `flatten`, and `overrides = "GROUP"` for flattened keys that change those of another group.
 
 pub mod group;
 mod number;

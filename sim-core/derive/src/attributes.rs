@@ -21,6 +21,8 @@ pub struct Key {
     pub step: Option<LitInt>,
     /// The text is an expression whose value has this unit.
     pub formula: Option<Type>,
+    /// The group whose values these flattened keys change.
+    pub overrides: Option<LitStr>,
     pub is_required: bool,
     pub is_flattened: bool,
     pub is_zero_if_omitted: bool,
@@ -61,6 +63,7 @@ impl Key {
                     "write_none" => key.writes_none = true,
                     "negated" => key.is_negated = true,
                     "resolved" => key.is_resolved = true,
+                    "overrides" => key.overrides = Some(input.parse()?),
                     "required" => key.is_required = true,
                     "flatten" => key.is_flattened = true,
                     "or_zero" => key.is_zero_if_omitted = true,
@@ -91,7 +94,7 @@ impl Key {
         let (meaning, default) = comment.split_at(comment.find("Default:").unwrap_or(comment.len()));
         let mut sentences = vec![meaning.trim().to_owned()];
         if let Some([low, high]) = self.range.as_ref().filter(|_| !meaning.contains("Allowed:")) {
-            sentences.push(format!("Allowed: {} to {}.", with_commas(low), with_commas(high)));
+            sentences.push(format!("Allowed: {} to {}.", in_words(low), in_words(high)));
         }
         match self.stated_default() {
             _ if !default.is_empty() => sentences.push(default.to_owned()),
@@ -111,6 +114,10 @@ fn range(text: &LitStr) -> Result<[String; 2]> {
 /// Whether the end of a range is the name of another key instead of a value.
 pub fn names_key(bound: &str) -> bool {
     bound.starts_with(char::is_alphabetic)
+}
+
+fn in_words(bound: &str) -> String {
+    if names_key(bound) { format!("`{bound}`") } else { with_commas(bound) }
 }
 
 fn with_commas(value: &str) -> String {

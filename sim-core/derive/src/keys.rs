@@ -21,7 +21,10 @@ fn of_group(name: &Ident, help: &str, fields: &Fields) -> Result<TokenStream> {
         let (member, of) = (field.ident.as_ref().expect("keys have names"), &field.ty);
         let key = Key::of(&field.attrs)?.unwrap_or_default();
         if key.is_flattened {
-            rows.push(quote!(keys.extend_from_slice(&<#of as crate::keys::Declared>::table().keys);));
+            let (table, group) = (quote!(<#of as crate::keys::Declared>::table()), key.overrides.iter());
+            rows.push(
+                quote!(keys.extend(#table.keys.iter().cloned() #(.map(|key| key.overriding(#group)))*);),
+            );
             defaults.push(quote!(#member: Default::default()));
             flattened.push(quote! {
                 key if <#of as crate::keys::Declared>::table().names.contains(&key) => self.#member.read(key, map)?,

@@ -31,11 +31,11 @@ pub struct Table {
 }
 
 /// A key, or an alternative of a choice.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Key {
     pub(super) name: &'static str,
     pub(super) is_required: bool,
-    help: &'static str,
+    help: String,
     /// `None` for an alternative that takes nothing in parentheses.
     schema: Option<SchemaOf>,
     /// In the smallest unit, like the range.
@@ -51,7 +51,7 @@ impl Key {
 
     /// An alternative of a choice.
     pub fn choice(name: &'static str, help: &'static str, schema: Option<SchemaOf>) -> Self {
-        Self { name, is_required: false, help, schema, default: None, range: None }
+        Self { name, is_required: false, help: help.to_owned(), schema, default: None, range: None }
     }
 
     /// Adds the default and the range of a number, as its declaration states them.
@@ -59,6 +59,12 @@ impl Key {
     pub fn number(self, kind: NumberKind, default: Option<&str>, range: Option<[&str; 2]>) -> Self {
         let default = default.map(|text| kind.stated(text));
         Self { default, range: range.map(|ends| ends.map(|text| kind.stated(text))), ..self }
+    }
+
+    /// The same key where it changes the value that `group` gives.
+    #[must_use]
+    pub fn overriding(self, group: &str) -> Self {
+        Self { help: format!("As `{group}.{}`. Default: unchanged.", self.name), ..self }
     }
 
     /// The default of a number that declares one.
@@ -97,7 +103,7 @@ impl Table {
         let mut properties = Map::new();
         for key in &self.keys {
             let schema = key.schema.map(|schema_of| schema_of(generator)).unwrap_or_default();
-            properties.insert(key.name.to_owned(), described(schema, key.help).to_value());
+            properties.insert(key.name.to_owned(), described(schema, &key.help).to_value());
         }
         let required: Vec<_> = self.keys.iter().filter(|key| key.is_required).map(|key| key.name).collect();
         let mut schema =

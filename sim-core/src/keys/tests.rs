@@ -85,6 +85,6 @@ fn the_help_states_the_declared_range_and_default() {
     assert_eq!(help("slots").as_deref(), Some("Its size. Allowed: 1 to 1,000. Default: 8."));
     assert_eq!(
         help("reserved").as_deref(),
-        Some("The reserved part. Allowed: 0 to slots. Default: half of `slots`.")
+        Some("The reserved part. Allowed: 0 to `slots`. Default: half of `slots`.")
     );
 }

@@ -22,7 +22,7 @@ pub struct HostSpec {
     #[key(flatten)]
     keys: HostKeys,
     /// Other values for some nodes, as in `[(of: Client("besu"), execution_p90: 3)]`. Entries apply in order, and override those of
-    /// the preset. A key that an entry leaves out keeps its value. `[]`, or another `execution_p90` for all nodes, removes the preset's. Default: none.
+    /// the preset. `[]`, or another `execution_p90` for all nodes, removes the preset's. Default: none.
     pub classes: Option<Vec<HostClassSpec>>,
 }
 
@@ -31,7 +31,7 @@ pub struct HostSpec {
 pub struct HostClassSpec {
     /// The nodes, selected as by `interventions.change.of`. Default: All.
     pub of: Option<ScopeSpec>,
-    #[key(flatten)]
+    #[key(flatten, overrides = "host")]
     keys: HostKeys,
 }
 
