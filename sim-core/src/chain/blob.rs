@@ -63,7 +63,8 @@ fn is_zero(others: &u32) -> bool {
 #[settings(CustodyKeys)]
 pub struct Custody {
     /// Number of subnets simulated for the 128 columns, a power of two: with 16, eight columns form one message. 128 is
-    /// exact but slower, and matters for private blobs on slow links. Default: 16, or what `columns` needs.
+    /// exact but slower, and matters for private blobs on slow links. Allowed: as many as `columns` needs, up to 128.
+    /// Default: 16, or what `columns` needs.
     #[key(range = "1..=128")]
     pub subnets: u32,
     /// Share of nodes that custody all columns, selected by highest stake, then by fastest uplink.
