@@ -1,8 +1,6 @@
 //! Makes `LIGHTCONE_ENGINE`: a hash over everything that can change the result of a run, so that results of
-//! different engines are never mixed up. Lists the shipped scenarios, which change no result, and are not in it.
+//! different engines are never mixed up.
 
-#[path = "build/shipped.rs"]
-mod shipped;
 #[path = "build/sources.rs"]
 mod sources;
 
@@ -10,7 +8,6 @@ use sha2::{Digest, Sha256};
 use std::fs;
 
 fn main() {
-    shipped::list();
     for source in sources::SOURCES.into_iter().chain([sources::LOCK]) {
         println!("cargo:rerun-if-changed={source}");
     }

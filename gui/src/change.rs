@@ -1,15 +1,15 @@
 //! Interventions: applying them, describing them, and the settings in effect at a time.
 
-pub use sim_core::Model;
-pub use sim_core::net::params::Scope;
-pub use sim_core::scenario::plan::{Algorithm, Change, Intervention, Pipeline};
+pub use sim_core::{Change, Intervention, Model};
+pub use sim_model::execution::params::{Algorithm, Pipeline};
+pub use sim_model::net::params::Scope;
 
 use crate::format;
 use crate::session::terms::Terms;
-use sim_core::scenario::plan::{Selector, ShareOf};
-use sim_core::scenario::population::Population;
-use sim_core::scenario::units::Share;
-use sim_core::simulation::Simulation;
+use sim_core::Simulation;
+use sim_model::keys::units::Share;
+use sim_model::model::population::Population;
+use sim_model::net::params::{Selector, ShareOf};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A factor of one, parts per million.
@@ -242,7 +242,7 @@ pub fn at_node(population: &Population, list: &[Intervention], now_ns: u64, node
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::scenario::Scenario;
+    use sim_core::Scenario;
 
     #[test]
     fn what_is_in_force_follows_the_list() {

@@ -7,8 +7,8 @@ use egui_plot::{
     AxisHints, Bar, BarChart, Corner, GridMark, HoverPosition, Legend, Line, LineStyle, MarkerShape, Plot,
     PlotUi, Points,
 };
-use sim_core::observe::plot::scale::Scale;
-use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 
 /// Room for a tick label on the horizontal and on the vertical axis, points.
 const TICK_SPACING: [f32; 2] = [56.0, 26.0];

@@ -5,11 +5,12 @@
 use crate::format;
 use crate::session::Session;
 use crate::worker::{Act, Cause, Diverged};
-use sim_core::observe::plot::table::{self as plot, DataTable};
-use sim_core::scenario::describe::differences;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::Placement;
-use sim_core::simulation::snapshot::{BlockSummary, Histogram, SlotClock, Snapshot, Throughput};
+use sim_core::{Model, Snapshot};
+use sim_engine::simulation::Placement;
+use sim_engine::simulation::snapshot::{BlockSummary, Histogram, SlotClock, Throughput};
+use sim_report::plot::table as plot;
+use sim_report::plot::table::DataTable;
+use sim_scenario::describe::differences;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -297,8 +298,8 @@ fn middle(values: impl Iterator<Item = u64>) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::scenario::Scenario;
-    use sim_core::simulation::snapshot::{BlockKey, Standing};
+    use sim_core::Scenario;
+    use sim_engine::simulation::snapshot::{BlockKey, Standing};
 
     fn snapshot(blocks: &[(u32, u64)]) -> Snapshot {
         let block = |(slot, network): &(u32, u64)| {

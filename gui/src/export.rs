@@ -10,7 +10,7 @@ mod picture;
 pub use picture::Pictures;
 
 use crate::session::Session;
-use sim_core::observe::plot::table::DataTable;
+use sim_report::plot::table::DataTable;
 use std::fs::{File, create_dir_all};
 use std::io::Write;
 use std::path::{Path, PathBuf};

@@ -1,6 +1,6 @@
 //! Human-readable numbers, in addition to those of `sim_core::observe::format`.
 
-pub use sim_core::observe::format::{count, duration, percent, prefixed, three_digits};
+pub use sim_model::records::format::{count, duration, percent, prefixed, three_digits};
 
 /// A round time in s, for an axis: `20 ms`, `5 s`, `10 min`, `2 h`, `7 d`.
 pub fn round_time(seconds: f64) -> String {
@@ -31,7 +31,7 @@ pub fn clock_ns(ns: u64) -> String {
 
 /// A relative change: `-12 %`, `+0.4 %`.
 pub fn change(share: f64) -> String {
-    sim_core::observe::format::change(share)
+    sim_model::records::format::change(share)
 }
 
 /// A number of things: `1 block`, `2 blocks`.

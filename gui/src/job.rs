@@ -3,7 +3,7 @@
 use crate::summary::Table;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::simulation::experiment::Monitor;
+use sim_core::Monitor;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{Receiver, TryRecvError, channel};
 use std::sync::{Mutex, OnceLock, PoisonError};

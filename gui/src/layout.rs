@@ -14,8 +14,8 @@ use egui_tiles::{
     Behavior, Container, Linear, LinearDir, SimplificationOptions, TabState, Tile, TileId, Tiles, Tree,
     UiResponse,
 };
-use sim_core::observe::metrics::Scope;
-use sim_core::simulation::snapshot::Followed;
+use sim_engine::simulation::snapshot::Followed;
+use sim_report::metrics::Scope;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Key under which the layout is stored. The number changes when the default does.

@@ -4,7 +4,7 @@ use crate::format;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Align, Button, Label, Layout, RichText, Role, ScrollArea, Ui, WidgetInfo};
 use egui_extras::{Column, TableBuilder};
-use sim_core::observe::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{Cell, DataTable};
 use std::cmp::Ordering;
 use std::time::Duration;
 use web_time::Instant;

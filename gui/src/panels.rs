@@ -34,8 +34,8 @@ use crate::session::Session;
 use crate::settings::Settings;
 use crate::theme::{Tokens, size};
 use eframe::egui::{RichText, Ui};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::WorkloadPlan;
+use sim_core::Model;
+use sim_model::workload::params::WorkloadPlan;
 
 /// What a panel may see and change.
 pub struct Cx<'a> {

@@ -23,17 +23,15 @@ use crate::summary::{Summary, Table};
 use outcome::Outcome;
 use pair::Delays;
 use serde::{Deserialize, Serialize};
-use sim_core::observe::figures;
-use sim_core::observe::outcome::metric_of;
-use sim_core::observe::reader::{Manifest, read_bottleneck, read_sentence, read_table};
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::report::warnings;
-use sim_core::observe::{Analysis, Earlier, ReportMeta, analyse, check_place, place_results, read_results};
-use sim_core::scenario::Scenario;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::warnings::is_note;
-use sim_core::simulation::experiment::{Hosting, run_models};
+use sim_core::folder::place_results;
+use sim_core::reader::{Manifest, read_bottleneck, read_sentence, read_table};
 use sim_core::sweep::replicated::{self, Probing};
+use sim_core::{Analysis, Model, ReportMeta, RunRecord, Scenario, analyse, read_results, run_models};
+use sim_engine::simulation::experiment::Hosting;
+use sim_report::outcome::metric_of;
+use sim_report::report::warnings;
+use sim_report::{Earlier, check_place, figures};
+use sim_scenario::warnings::is_note;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
@@ -278,7 +276,7 @@ impl Runs for Answering {
             watch.tell(Interim { question, cpu_s, table, seeds: [done, scenario.replications as usize] });
         };
         tell(Table::default(), 0);
-        let so_far = |table: &sim_core::observe::outcome::Outcome| tell(Table::of(table), table.seeds.len());
+        let so_far = |table: &sim_report::outcome::Outcome| tell(Table::of(table), table.seeds.len());
         let runs = replicated::run_reporting(&scenario, Probing::IfCheap, &hosting, monitor, Some(&so_far));
         let runs = runs.map_err(|error| error.to_string())?;
         let meta = ReportMeta {

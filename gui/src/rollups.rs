@@ -5,10 +5,11 @@
 
 use crate::format::name;
 use serde::{Deserialize, Serialize};
-use sim_core::observe::bridges::{bridges, travellers};
-use sim_core::observe::record::{OUTCOMES, RunRecord, TripRecord};
-use sim_core::observe::rollups::{LABELS, data, fleets};
-use sim_core::observe::stats::{Sample, percentile};
+use sim_core::RunRecord;
+use sim_model::kernel::stats::{Sample, percentile};
+use sim_model::records::record::{OUTCOMES, TripRecord};
+use sim_report::bridges::{bridges, travellers};
+use sim_report::rollups::{LABELS, data, fleets};
 
 /// The maximum number of points of a curve.
 const POINTS_MAX: usize = 300;

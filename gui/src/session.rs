@@ -19,15 +19,15 @@ use clock::DisplayClock;
 use effects::Effects;
 use probes::{Bottleneck, Probes};
 use seen::Seen;
-use sim_core::observe::metrics::Metric;
-use sim_core::observe::outcome::metric_of;
-use sim_core::scenario::Scenario;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::snapshot::{
-    BlockKey, BlockSummary, FleetRequest, Followed, NodeState, RecentDelay, RecentHealth, Request, Snapshot,
-    Spent, slot_states,
+use sim_core::{Model, Scenario, Snapshot};
+use sim_engine::simulation::Placement;
+use sim_engine::simulation::snapshot::{
+    BlockKey, BlockSummary, FleetRequest, Followed, NodeState, RecentDelay, RecentHealth, Request, Spent,
+    slot_states,
 };
-use sim_core::simulation::{Iteration, Placement};
+use sim_model::rollup::economy::record::Iteration;
+use sim_report::metrics::Metric;
+use sim_report::outcome::metric_of;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use terms::Terms;

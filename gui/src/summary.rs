@@ -2,13 +2,12 @@
 
 use crate::compare::{Cell, Row, words};
 use serde::{Deserialize, Serialize};
-use sim_core::observe::Analysis;
-use sim_core::observe::measure::ArmSummary;
-use sim_core::observe::metrics::{self, Missing};
-use sim_core::observe::outcome::Outcome;
-use sim_core::observe::record::{Resource, RunRecord};
-use sim_core::observe::saturation;
-use sim_core::observe::stats::relative_change;
+use sim_core::{Analysis, ArmSummary, RunRecord};
+use sim_model::kernel::stats::relative_change;
+use sim_model::records::record::Resource;
+use sim_report::metrics::{self, Missing};
+use sim_report::outcome::Outcome;
+use sim_report::saturation;
 use std::collections::BTreeMap;
 
 /// The analysis of a base and its arms.

@@ -1,6 +1,6 @@
 //! Why a command failed, and the corresponding exit code.
 
-use sim_core::scenario::ScenarioError;
+use sim_core::ScenarioError;
 use std::io;
 
 /// Why a command failed. Prints as one message.

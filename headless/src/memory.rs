@@ -1,7 +1,7 @@
 //! How much memory a run may take.
 
 use crate::terminal;
-use sim_core::scenario::estimate::{self, MEMORY_VARIABLE};
+use sim_scenario::estimate::{self, MEMORY_VARIABLE};
 use std::io::Write;
 use std::sync::Once;
 

@@ -1,8 +1,8 @@
 //! Cost profiles, by name or from a file.
 
 use crate::failure::Failure;
-use sim_core::execution::params::CostProfile;
-use sim_core::scenario::Library;
+use sim_core::Library;
+use sim_model::execution::params::CostProfile;
 use std::path::Path;
 
 /// A built-in profile, or a file in the same format.

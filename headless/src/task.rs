@@ -1,12 +1,12 @@
 //! The parsed arguments, as tasks.
 
 use crate::wrap;
-use sim_core::scenario::Changes;
-use sim_core::scenario::describe::Notation;
-use sim_core::scenario::shipped::Kind;
+use sim_core::Changes;
 use sim_core::sweep::find::{Asked, Extras};
 use sim_core::sweep::replicated::Probing;
 use sim_core::sweep::{Shard, SweepChanges, Whose, sensitivity};
+use sim_scenario::describe::Notation;
+use sim_scenario::shipped::Kind;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;

@@ -19,11 +19,16 @@ mod families_yardstick;
 mod flood_yardstick;
 
 use flood_yardstick::{DEGREE, Flood, YardstickResult};
-use sim_core::kernel::{InverseCdf, Purpose, draw};
-use sim_core::net::topology::Topology;
-use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
-use sim_core::scenario::plan::*;
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Model, Resources, Simulation};
+use sim_engine::net::topology::Topology;
+use sim_model::consensus::params::{BroadcastPlan, ConsensusPlan};
+use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
+use sim_model::gossip::params::{AnnouncePlan, CodedPlan, ForwardRule, GossipPlan, Unasked};
+use sim_model::kernel::{InverseCdf, Purpose, draw};
+use sim_model::model::run::{RunPlan, StakePlan};
+use sim_model::model::{ChainModel, NetworkModel, NodesModel};
+use sim_model::net::params::{HardwareClass, JitterPlan, LatencyTable, LinkDiscipline, Region, TopologyPlan};
+use sim_model::workload::params::WorkloadPlan;
 
 const SEED: u64 = 7;
 const REGIONS: u64 = 8;
@@ -98,7 +103,7 @@ fn plan(network: &Network, blocks: u32) -> Model {
         speed_ppm: 1_000_000,
         source: bench.into(),
     };
-    let profile = sim_core::execution::profile::named("revm43-memory-2026").expect("a built-in profile");
+    let profile = sim_model::execution::profile::named("revm43-memory-2026").expect("a built-in profile");
     Model {
         name: "base".into(),
         seed: SEED,

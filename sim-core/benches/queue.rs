@@ -10,8 +10,11 @@
 #![allow(missing_docs, reason = "criterion's macros generate undocumented items")]
 
 use criterion::{BenchmarkId, Criterion, Throughput};
-use sim_core::kernel::random::exponential;
-use sim_core::kernel::{Event, Kind, Moment, NodeId, Purpose, SimDuration, SimTime, Wheel, draw};
+use sim_core::SimTime;
+use sim_engine::kernel::event::{Event, Kind, Moment};
+use sim_engine::kernel::wheel::Wheel;
+use sim_model::kernel::random::exponential;
+use sim_model::kernel::{NodeId, Purpose, SimDuration, draw};
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 use std::hint::black_box;

@@ -4,8 +4,8 @@
 
 #![allow(clippy::disallowed_types, reason = "a benchmark reads the clock")]
 
-use sim_core::simulation::{Resources, Simulation};
 use sim_core::sweep::{RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, merge, run, tables};
+use sim_core::{Resources, Simulation};
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::Path;

@@ -6,11 +6,20 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Folders and files, from the package's folder.
-pub const SOURCES: [&str; 5] =
-    ["src", "data", "derive/src", "../parallel-evm/src", "../parallel-evm/contracts"];
+pub const SOURCES: [&str; 9] = [
+    "src",
+    "model/src",
+    "engine/src",
+    "scenario/src",
+    "report/src",
+    "data",
+    "derive/src",
+    "../parallel-evm/src",
+    "../parallel-evm/contracts",
+];
 /// The file with the versions of all dependencies.
 pub const LOCK: &str = "../Cargo.lock";
-/// Dependencies of our two libraries that only tests, reports, tables or calibration use.
+/// Dependencies of our libraries that only tests, reports, tables or calibration use.
 const NOT_IN_RUNS: [&str; 10] = [
     "arbitrary",
     "criterion",
@@ -25,35 +34,35 @@ const NOT_IN_RUNS: [&str; 10] = [
 ];
 /// Left out: what chooses plans (a run's plan is in its name), schedules runs, or only reads finished runs.
 pub const LEFT_OUT: &[&str] = &[
+    "engine/src/execution/fit",
+    "engine/src/execution/fit.rs",
+    "report/src/analysis.rs",
+    "report/src/answer",
+    "report/src/bottleneck",
+    "report/src/bottleneck.rs",
+    "report/src/checksums.rs",
+    "report/src/error.rs",
+    "report/src/figures",
+    "report/src/json.rs",
+    "report/src/outcome.rs",
+    "report/src/place.rs",
+    "report/src/plot",
+    "report/src/precision.rs",
+    "report/src/provision.rs",
+    "report/src/report",
+    "report/src/sentence.rs",
+    "scenario/src/describe.rs",
+    "scenario/src/estimate",
+    "scenario/src/estimate.rs",
+    "scenario/src/shipped.rs",
     "src/compare",
-    "src/execution/fit",
-    "src/execution/fit.rs",
+    "src/cost",
+    "src/cost.rs",
+    "src/explain.rs",
+    "src/folder.rs",
+    "src/link.rs",
     "src/migrate",
     "src/migrate.rs",
-    "src/observe/analysis.rs",
-    "src/observe/answer",
-    "src/observe/bottleneck",
-    "src/observe/bottleneck.rs",
-    "src/observe/checksums.rs",
-    "src/observe/error.rs",
-    "src/observe/figures",
-    "src/observe/folder.rs",
-    "src/observe/json.rs",
-    "src/observe/outcome.rs",
-    "src/observe/place.rs",
-    "src/observe/plot",
-    "src/observe/precision.rs",
-    "src/observe/provision.rs",
-    "src/observe/report",
-    "src/observe/sentence.rs",
-    "src/scenario/describe.rs",
-    "src/scenario/estimate",
-    "src/scenario/estimate.rs",
-    "src/scenario/explain.rs",
-    "src/scenario/link.rs",
-    "src/scenario/shipped.rs",
-    "src/simulation/cost",
-    "src/simulation/cost.rs",
     "src/sweep/alike.rs",
     "src/sweep/asked.rs",
     "src/sweep/axis.rs",

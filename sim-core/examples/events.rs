@@ -4,8 +4,7 @@
 //! cargo run --release -p sim-core --example events headless/benches/large.ron
 //! ```
 
-use sim_core::scenario::{Changes, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Scenario, Simulation};
 use std::error::Error;
 
 fn main() -> Result<(), Box<dyn Error>> {

@@ -13,56 +13,112 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! * [`scenario`]: scenario files and their resolution into models.
-//! * [`simulation`]: runs a model, with stepping, checkpoints and interventions.
-//! * [`observe`]: a run's output: records, metrics, the answer, tables and the report.
-//! * [`sweep`], [`compare`]: parameter sweeps and comparisons of two runs.
-//! * [`extension`]: user-defined consensus protocols, dissemination protocols and workloads.
-//!
-//! The items re-exported here, with [`extension`] and [`sweep`], are the supported API. The other modules are internal
-//! to the engine, and may change. Modules are declared in dependency order: each imports only those above it.
-//!
-//! Each module's header lists its main files, with paths relative to its folder unless they begin with another module. The
-//! header of a file that models something lists its omissions under *Leaves out*. Outside `src`, the package has:
+//! What this crate shows is the supported API. The items that are hidden from its documentation serve the command, the GUI and the tests,
+//! and may change in any version. So may the crates behind it:
 //!
 //! | path | contents |
 //! |---|---|
+//! | `model` | the crate `sim-model`: time, units, settings and records |
+//! | `scenario` | `sim-scenario`: scenario files, and their resolution into models |
+//! | `engine` | `sim-engine`: the event loop, and everything that it simulates |
+//! | `report` | `sim-report`: metrics, the answer, tables, figures and result folders |
+//! | `derive` | `sim-derive`: the macros that declare keys |
+//! | `src` | what needs two of them: loading a scenario, result folders and their migration, a run's cost, sweeps, comparisons and extensions |
 //! | `data` | latency tables, region mixes, hardware, presets and cost profiles, each with its source; system contracts |
 //! | `examples` | a dissemination protocol outside the crate, two chains on one network, and a count of a run's events |
 //! | `build/sources.rs` | the sources and dependencies whose hash names the engine of stored runs; reports and the GUI's dependencies are not among them |
+//!
+//! Each module's header lists its main files, with paths relative to its folder unless they begin with another module. The
+//! header of a file that models something lists its omissions under *Leaves out*.
 
-pub mod kernel;
-pub mod keys;
-pub mod net;
-pub mod gossip;
-pub mod chain;
-pub mod execution;
-pub mod workload;
-pub mod consensus;
-pub mod rollup;
-pub mod scenario;
-mod records;
-pub mod simulation;
-pub mod observe;
-mod migrate;
-mod load;
-pub mod sweep;
+#[doc(hidden)]
 pub mod compare;
+#[doc(hidden)]
+pub mod contracts;
+#[doc(hidden)]
+pub mod cost;
+#[doc(hidden)]
+pub mod explain;
 pub mod extension;
+#[doc(hidden)]
+pub mod folder;
+#[doc(hidden)]
+pub mod link;
+mod load;
+mod migrate;
+pub mod model;
+#[doc(hidden)]
+pub mod reader;
+pub mod record;
+pub mod sweep;
 
-pub use kernel::time::SimTime;
+/// Running one model, with stepping, checkpoints and interventions.
+pub mod simulation {
+    pub use sim_engine::simulation::{Checkpoint, Forecaster, Resources, Simulation, snapshot};
+    pub use sim_model::rollup::economy::forecast::{ClassForecast, Forecast, VenueForecast};
+}
+
+/// Result folders, and the tables of a record.
+pub mod observe {
+    #[doc(inline)]
+    pub use crate::reader::{ReadError, ResultFolder};
+    pub use crate::{metrics, read_results, record, write_results};
+    pub use sim_report::OutputError;
+
+    /// The tables of a record.
+    pub mod tables {
+        pub use sim_report::tables::scan;
+    }
+}
+
+/// The interface for a dissemination protocol that needs the whole network model. [`extension`] has a simpler one.
+pub mod gossip {
+    pub use sim_engine::gossip::Dissemination;
+    pub use sim_engine::gossip::flood::Flood;
+    pub use sim_engine::kernel::event::Moment;
+    pub use sim_engine::net::Topology;
+    pub use sim_engine::net::fabric::Fabric;
+    pub use sim_engine::net::items::Slot;
+    pub use sim_model::kernel::random::{Purpose, draw};
+}
+
+/// The state of a chain at all nodes, for a program that drives it.
+pub mod consensus {
+    pub use sim_model::consensus::behaviour::Behaviour;
+
+    /// The chain itself.
+    pub mod chain {
+        pub use sim_engine::consensus::chain::Chain;
+    }
+}
+
+#[doc(hidden)]
+pub mod scenario {
+    pub use crate::{Changes, Library, Scenario};
+    pub use sim_scenario::{Template, written};
+}
+
+#[doc(inline)]
+pub use crate::folder::{WriteOptions, write_results};
+pub use crate::load::Scenario;
+#[doc(inline)]
+pub use crate::reader::read_results;
 #[doc(hidden)]
 pub use load::{load_template, parse_template};
-pub use observe::analysis::Analysis;
-pub use observe::measure::{ArmSummary, ChainSummary, summarise};
-pub use observe::record::RunRecord;
-pub use observe::{ReportMeta, WriteOptions, analyse, metrics, read_results, write_results};
-pub use scenario::model::Model;
-pub use scenario::plan::{Change, Intervention};
-pub use scenario::{Changes, Library, Scenario, ScenarioError};
-pub use simulation::experiment::{ExperimentError, Monitor, run_models};
-pub use simulation::snapshot::Snapshot;
-pub use simulation::{Checkpoint, Observer, Resources, SetupError, Simulation};
+pub use sim_engine::simulation::experiment::{ExperimentError, Monitor, run_models};
+pub use sim_engine::simulation::snapshot::Snapshot;
+pub use sim_engine::simulation::{Checkpoint, Observer, Resources, SetupError, Simulation};
+pub use sim_model::kernel::time::SimTime;
+pub use sim_model::model::Model;
+pub use sim_model::model::changes::Changes;
+pub use sim_model::model::intervention::{Change, Intervention};
+pub use sim_model::records::record::RunRecord;
+pub use sim_report::analysis::Analysis;
+pub use sim_report::measure::{ArmSummary, ChainSummary, summarise};
+pub use sim_report::report::ReportMeta;
+pub use sim_report::{analyse, metrics};
+pub use sim_scenario::{Library, ScenarioError};
+pub use simulation::Forecaster;
 
 // The manual's examples are compiled with the documentation tests.
 #[cfg(doctest)]

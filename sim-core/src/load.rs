@@ -1,17 +1,19 @@
 //! Loads scenarios. It joins the file format with the metrics that a file can name, and with the checks that execute contracts.
 
-use crate::chain::fork::Fork;
-use crate::observe::metrics;
-use crate::scenario::answer::Answer;
-use crate::scenario::hooks::Deployment;
-use crate::scenario::hooks::Hooks;
-use crate::scenario::tree::Sources;
-use crate::scenario::{Changes, Library, Scenario, ScenarioError, Template, shipped};
-use crate::workload::application::Deployed;
-use crate::workload::economy::{Economy, EconomyPlan};
-use crate::workload::params::UsersPlan;
+use sim_engine::workload::application::Deployed;
+use sim_engine::workload::economy::{Economy, EconomyPlan};
+use sim_model::chain::fork::Fork;
+use sim_model::model::Model;
+use sim_model::model::changes::Changes;
+use sim_model::workload::params::UsersPlan;
+use sim_report::metrics;
+use sim_scenario::answer::Answer;
+use sim_scenario::hooks::{Deployment, Hooks};
+use sim_scenario::tree::Sources;
+use sim_scenario::warnings::arms::Run;
+use sim_scenario::{Library, ScenarioError, Template, Warning, question_of, shipped};
 use std::cell::RefCell;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const HOOKS: Hooks = Hooks {
     built_in: |name| Some(metrics::meant_by(name)?.name()),
@@ -25,6 +27,30 @@ const HOOKS: Hooks = Hooks {
     },
     most_gas,
 };
+
+/// A resolved scenario: the base run and the arms it is compared with.
+///
+/// Each arm differs from the base only by its overrides and has the same seed. Arms are therefore paired: they draw the same
+/// random numbers and, unless the overrides change the workload, the same transactions.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Scenario {
+    /// Path of the file.
+    pub path: PathBuf,
+    /// Lines of the file's header comment, which states its question.
+    pub comment: Vec<String>,
+    /// Name of the preset it starts from.
+    pub preset: String,
+    /// The base run, named `base`.
+    pub base: Model,
+    /// The other arms, in the order of `compare`, then of `--vs`.
+    pub arms: Vec<Model>,
+    /// Warnings to check before trusting a result.
+    pub warnings: Vec<Warning>,
+    /// Name of its main metric, if it sets one.
+    pub answer: Option<String>,
+    /// The number of seeds with which `lightcone run` repeats every arm.
+    pub replications: u32,
+}
 
 impl Scenario {
     /// Reads and resolves a RON or JSON scenario file, or a built-in scenario by name (see [`shipped`]).
@@ -59,6 +85,83 @@ impl Scenario {
         Self::resolve(template, path, changes, |name, models| {
             metrics::named(name, &models[0].metrics)?.check_applies(models.iter().copied())
         })
+    }
+
+    /// Resolves the base and the arms. `check_answer` refuses a main metric that none of their models can give.
+    pub(crate) fn resolve(
+        mut template: Template,
+        path: &Path,
+        changes: &Changes,
+        check_answer: impl Fn(&str, &[&Model]) -> Result<(), String>,
+    ) -> Result<Self, ScenarioError> {
+        let arms = template.change_from_outside(changes)?;
+        let answer = template.answer()?;
+        let Template { tree, sources, preset, comment, library, hooks, .. } = template;
+
+        let run = |name: &str, tree: sim_model::keys::tree::Node| {
+            sim_scenario::resolve::model(name, &tree, &sources, &library, hooks)
+                .map(|(model, warnings)| Run { model, tree, warnings })
+        };
+        let base = run("base", tree)?;
+        let (mut runs, mut of_pairs) = (Vec::new(), Vec::new());
+        for arm in &arms {
+            let mut changed = base.tree.clone();
+            for change in &arm.changes {
+                sim_scenario::sections::metrics::check_unchanged(change, &sources)?;
+                change.apply(&mut changed, &sources)?;
+            }
+            let arm_run = run(&arm.name, changed)?;
+            of_pairs.extend(sim_scenario::warnings::arms::of_pair(
+                &base.model,
+                &arm_run.model,
+                arm,
+                &sources,
+            ));
+            runs.push(arm_run);
+        }
+        let warnings = [sim_scenario::warnings::arms::of_all(&base, &runs), of_pairs].concat();
+        let Run { model: base, tree, .. } = base;
+        let mut models: Vec<Model> = runs.into_iter().map(|run| run.model).collect();
+        models.iter_mut().for_each(|model| model.set_origin(&base));
+        let all: Vec<&Model> = models.iter().chain([&base]).collect();
+        if let Some(Err(problem)) = answer.as_ref().map(|name| check_answer(name, &all)) {
+            return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));
+        }
+        // Resolving the base has checked its range.
+        let replications = sim_scenario::extensions::spec::<sim_scenario::spec::Spec>(&tree, &sources, "")?
+            .run
+            .replications
+            .unwrap_or(1) as u32;
+        Ok(Self {
+            path: path.to_path_buf(),
+            comment,
+            preset,
+            base,
+            arms: models,
+            warnings,
+            answer,
+            replications,
+        })
+    }
+
+    /// The model of the base run.
+    pub fn model(&self) -> Model {
+        self.base.clone()
+    }
+
+    /// The models of the base and the arms.
+    pub fn models(&self) -> Vec<Model> {
+        self.plans().cloned().collect()
+    }
+
+    /// The same, without copying them.
+    pub fn plans(&self) -> impl Iterator<Item = &Model> {
+        std::iter::once(&self.base).chain(&self.arms)
+    }
+
+    /// The header comment's line that starts with `Question:`, without that prefix.
+    pub fn question(&self) -> Option<&str> {
+        question_of(&self.comment)
     }
 }
 

@@ -17,10 +17,10 @@ mod sweep_1;
 
 pub(crate) use sweep_1::{UnnamedRuns, list_to_keep, sweep_manifest};
 
-use crate::observe::record::RunRecord;
-use crate::observe::tables::reader::Group;
 use fields::Fields;
 use serde_json::Value;
+use sim_model::records::record::RunRecord;
+use sim_report::tables::reader::Group;
 
 /// The format in which a result folder was stored, which says what its tables and records need.
 #[derive(Clone, Copy)]

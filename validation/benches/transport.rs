@@ -3,8 +3,7 @@
 //! `cargo bench -p validation --bench transport`
 
 use anyhow::Result;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::{Changes, Library, Model, Scenario};
 use std::path::Path;
 use std::time::Instant;
 use validation::reference::{Case, Links, reference_ms, simulate};

@@ -6,19 +6,18 @@
 //!
 //! `cargo run --release -p validation --example background`
 
-use sim_core::gossip::Dissemination;
-use sim_core::gossip::gossipsub::Gossipsub;
-use sim_core::kernel::event::{Event, Moment};
-use sim_core::kernel::ids::NodeId;
-use sim_core::kernel::random::{Purpose, draw, uniform_below};
-use sim_core::kernel::time::SimDuration;
-use sim_core::net::fabric::Fabric;
-use sim_core::net::items::{Item, Slot};
-use sim_core::net::message::{MessageKind, timer};
-use sim_core::net::subnets::Subnets;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Changes, Library, Model, Resources, Scenario, Simulation};
+use sim_engine::gossip::Dissemination;
+use sim_engine::gossip::gossipsub::Gossipsub;
+use sim_engine::kernel::event::{Event, Moment};
+use sim_engine::net::fabric::Fabric;
+use sim_engine::net::items::{Item, Slot};
+use sim_engine::net::message::timer;
+use sim_engine::net::subnets::Subnets;
+use sim_model::kernel::ids::NodeId;
+use sim_model::kernel::random::{Purpose, draw, uniform_below};
+use sim_model::kernel::time::SimDuration;
+use sim_model::net::message::MessageKind;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -175,7 +174,7 @@ fn main() -> anyhow::Result<()> {
 }
 
 fn report(name: &str, model: &Model, is_crowded: bool) -> anyhow::Result<()> {
-    let sim_core::scenario::plan::GossipPlan::Gossipsub(gossip) = model.network.gossip.clone() else {
+    let sim_model::gossip::params::GossipPlan::Gossipsub(gossip) = model.network.gossip.clone() else {
         anyhow::bail!("the preset uses gossipsub");
     };
     let slots = if is_crowded { u64::from(model.run.blocks + model.run.warm_up) } else { 0 };

@@ -4,7 +4,7 @@
 //! solved again for several rounds.
 
 use anyhow::Result;
-use sim_core::execution::profile::PRICE_MAX_PS;
+use sim_model::execution::profile::PRICE_MAX_PS;
 use validation::checks::published::{self, Figure, Profiles};
 
 const ROUNDS: usize = 5;

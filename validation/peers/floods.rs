@@ -1,7 +1,7 @@
 //! The floods of the table, and those with a closed form.
 
 use anyhow::{Context, Result};
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 use std::fmt::Write;
 use std::path::Path;
 use validation::reference::packets::{Load, Network};

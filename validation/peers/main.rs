@@ -18,7 +18,7 @@ mod simulators;
 use anyhow::{Context, Result, ensure};
 use clap::Parser;
 use floods::{CLOSED_FORMS, FLOODS, Flood};
-use sim_core::observe::inference::t_quantile;
+use sim_report::inference::t_quantile;
 use simulators::{Programs, Run, Simulator};
 use std::path::Path;
 use validation::reference::percentiles_ms;

@@ -4,9 +4,8 @@
 use anyhow::{Context, Result};
 use clap::Parser;
 use serde_json::json;
-use sim_core::kernel::random::{Purpose, draw, uniform_below};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, Scenario, Simulation};
+use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use std::io::Write;
 use std::path::Path;
 

@@ -8,7 +8,7 @@ use crate::check::{Expected, Outcome, Row};
 use crate::known_misses;
 use crate::studies::{END, START, table};
 use roles::Role;
-use sim_core::observe::format::three_digits;
+use sim_model::records::format::three_digits;
 use std::ops::Range;
 
 /// The name of the table that counts the others' rows.

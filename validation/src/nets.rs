@@ -1,14 +1,18 @@
 //! Models of network studies, and the graph and latency floors that follow from a model.
 
 use anyhow::{Context, Result};
-use sim_core::execution::profile;
-use sim_core::kernel::random::{Purpose, draw};
-use sim_core::net::data;
-use sim_core::net::topology::Topology;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
-use sim_core::scenario::plan::*;
-use sim_core::simulation::Simulation;
+use sim_core::{Model, RunRecord, Simulation};
+use sim_engine::net::topology::Topology;
+use sim_model::consensus::params::{BroadcastPlan, ConsensusPlan};
+use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
+use sim_model::execution::profile;
+use sim_model::gossip::params::{ForwardRule, GossipPlan, GossipsubPlan};
+use sim_model::kernel::random::{Purpose, draw};
+use sim_model::model::run::{RunPlan, StakePlan};
+use sim_model::model::{ChainModel, NetworkModel, NodesModel};
+use sim_model::net::params::{HardwareClass, JitterPlan, LinkDiscipline, TopologyPlan};
+use sim_model::workload::params::WorkloadPlan;
+use sim_scenario::data;
 
 /// A rate so high that serialisation takes a nanosecond or two.
 pub const ENDLESS_BPS: u64 = 1_000_000_000_000;
@@ -220,7 +224,7 @@ pub fn latency_floor_ns(model: &Model, from: u32, to: u32) -> u64 {
 
 /// The uplink and downlink rates of every node of a run, bit/s.
 pub fn rates(record: &RunRecord) -> Vec<(u64, u64)> {
-    let class = |n: &sim_core::observe::record::NodeRecord| &record.model.nodes.hardware[n.class as usize].0;
+    let class = |n: &sim_model::records::record::NodeRecord| &record.model.nodes.hardware[n.class as usize].0;
     record.nodes.iter().map(|n| (class(n).up_bps, class(n).down_bps)).collect()
 }
 

@@ -6,7 +6,7 @@ use crate::console::{expected, number};
 use crate::known_misses;
 use maud::{Markup, PreEscaped, html};
 use serde_json::{Value, json};
-use sim_core::observe::report::document;
+use sim_report::report::document;
 
 /// The page.
 pub fn html(outcomes: &[Outcome], version: &str) -> String {

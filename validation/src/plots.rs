@@ -1,6 +1,6 @@
 //! Two kinds of small figure, drawn with the simulator's plotter: lines with dots, and columns.
 
-use sim_core::observe::plot::{self, Axis, Chart, Colour, Mark};
+use sim_report::plot::{self, Axis, Chart, Colour, Mark};
 
 /// A series of a figure.
 pub struct Series {

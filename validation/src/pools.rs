@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 use parallel_evm::contracts::{amm, erc20};
 use parallel_evm::{Address, Block, BlockEnv, Executor, MemoryState, SpecId, TxEnv, TxKind, U256};
-use sim_core::rollup::liquidity::Reserves;
+use sim_engine::rollup::liquidity::Reserves;
 use std::num::NonZeroUsize;
 
 const TRADER: Address = Address::repeat_byte(0x77);

@@ -1,12 +1,12 @@
 //! A wrapper of a dissemination protocol that records when each node first had each item.
 
-use sim_core::gossip::Dissemination;
-use sim_core::gossip::params::MeshRecord;
-use sim_core::kernel::event::{Event, Moment};
-use sim_core::kernel::ids::NodeId;
-use sim_core::net::fabric::Fabric;
-use sim_core::net::items::{Item, Slot};
-use sim_core::net::message::MessageKind;
+use sim_engine::gossip::Dissemination;
+use sim_engine::kernel::event::{Event, Moment};
+use sim_engine::net::fabric::Fabric;
+use sim_engine::net::items::{Item, Slot};
+use sim_model::gossip::params::MeshRecord;
+use sim_model::kernel::ids::NodeId;
+use sim_model::net::message::MessageKind;
 use std::sync::{Arc, Mutex};
 
 /// A node had an item for the first time.

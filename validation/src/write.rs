@@ -1,6 +1,6 @@
 //! The result folder, which is written atomically.
 
-use sim_core::observe::{OutputError, place};
+use sim_report::{OutputError, place};
 use std::path::{Path, PathBuf};
 use thiserror::Error;
 

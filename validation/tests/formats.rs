@@ -3,8 +3,8 @@
 //! `cargo test -p validation --profile checked --features formats`: building these few comparisons takes minutes,
 //! so only `.ci/full` runs them.
 
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario, de, presets, reader, spec, tree};
+use sim_core::{Changes, Library, Model, Scenario};
+use sim_scenario::{de, presets, reader, spec, tree};
 use std::path::Path;
 
 const SHIPPED: [&str; 5] = [

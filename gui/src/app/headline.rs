@@ -7,8 +7,8 @@ use crate::session::status::{delay_explanation, delay_headline, health_facts, he
 use crate::summary::Run;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Color32, FontId, Frame, Label, Margin, Panel, RichText, Sense, Ui, vec2};
-use sim_core::observe::metrics::{self, Metric, Scope};
-use sim_core::simulation::snapshot::{RECENT_SLOTS, Standing};
+use sim_engine::simulation::snapshot::{RECENT_SLOTS, Standing};
+use sim_report::metrics::{self, Metric, Scope};
 
 /// The height of the bar, and of its sentence, points.
 const HEIGHT: f32 = 48.0;

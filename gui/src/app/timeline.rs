@@ -11,7 +11,7 @@ use eframe::egui::{
     Align2, FontId, PointerButton, Pos2, Rect, Response, Sense, Shape, Stroke, StrokeKind, Ui, WidgetInfo,
     pos2, vec2,
 };
-use sim_core::simulation::snapshot::{BlockSummary, Standing};
+use sim_engine::simulation::snapshot::{BlockSummary, Standing};
 use std::sync::Arc;
 
 /// The timeline.

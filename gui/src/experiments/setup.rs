@@ -3,11 +3,11 @@
 use crate::form::rows::{self, Row};
 use crate::form::schema::Shape;
 use crate::form::value;
-use sim_core::metrics::Metric;
-use sim_core::scenario::explain::NumberKind;
-use sim_core::scenario::metrics::MetricDefinition;
-use sim_core::scenario::reader;
+use sim_core::explain::NumberKind;
 use sim_core::sweep::find::condition::Condition;
+use sim_model::model::metrics::MetricDefinition;
+use sim_report::metrics::Metric;
+use sim_scenario::reader;
 
 /// The kinds of experiment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! The map of the study `fragmentation` over execution speed and bandwidth, from its stored results, and the scenario of each cell.
 
 use crate::form::text;
-use sim_core::scenario::shipped::Shipped;
+use sim_scenario::shipped::Shipped;
 use std::sync::LazyLock;
 
 /// The scenario of the study.

@@ -5,13 +5,14 @@ use crate::browser::browser;
 use crate::files::check;
 use crate::form::{rows, text};
 use serde::{Deserialize, Serialize};
-use sim_core::kernel::digest::DigestFold;
-use sim_core::kernel::{Durability, write_atomically};
-use sim_core::observe::outcome::metric_of;
-use sim_core::scenario::{Changes, Library, Scenario, shipped};
 use sim_core::sweep::find::Asked;
 use sim_core::sweep::find::question::PRECISION_PPM;
 use sim_core::sweep::run::run_key;
+use sim_core::{Changes, Library, Scenario};
+use sim_model::kernel::digest::DigestFold;
+use sim_model::kernel::{Durability, write_atomically};
+use sim_report::outcome::metric_of;
+use sim_scenario::shipped;
 use std::path::{Path, PathBuf};
 
 /// A scenario's text at the start of an experiment.

@@ -2,14 +2,13 @@
 
 use crate::browser::{browser, instead};
 use crate::worker::available_bytes;
-use sim_core::scenario::error::Place;
-use sim_core::scenario::estimate::{MEMORY_VARIABLE, TooLarge, cpu_s, estimate};
-use sim_core::scenario::link::needed_file;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::tree::Node;
-use sim_core::scenario::written::written;
-use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
+use sim_core::link::needed_file;
 use sim_core::sweep::replicated::estimated_cpu_s;
+use sim_core::{Changes, Library, Model, Scenario, ScenarioError};
+use sim_model::keys::tree::Node;
+use sim_scenario::error::Place;
+use sim_scenario::estimate::{MEMORY_VARIABLE, TooLarge, cpu_s, estimate};
+use sim_scenario::written::written;
 use std::path::Path;
 
 /// An error or a warning in a text.

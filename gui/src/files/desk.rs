@@ -6,7 +6,7 @@ use super::chooser::{Listing, Purpose};
 use super::disk::Unwritten;
 use super::recovery::Kept;
 use super::system::Asked;
-use sim_core::scenario::explain::Explanation;
+use sim_core::explain::Explanation;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -1,8 +1,8 @@
 //! Reading files, and writing them atomically.
 
-use sim_core::kernel::{Durability, write_atomically};
-use sim_core::scenario::reader::MAX_BYTES;
-use sim_core::scenario::text_file;
+use sim_model::kernel::{Durability, write_atomically};
+use sim_scenario::reader::MAX_BYTES;
+use sim_scenario::text_file;
 use std::fs;
 use std::io;
 use std::path::Path;

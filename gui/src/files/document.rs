@@ -5,8 +5,8 @@
 //! the text.
 
 use crate::change::Intervention;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::save;
+use sim_core::Model;
+use sim_scenario::save;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -212,7 +212,7 @@ fn written(text: &str) -> Option<String> {
 mod tests {
     use super::*;
     use crate::change::Change;
-    use sim_core::scenario::{Changes, Library, Scenario};
+    use sim_core::{Changes, Library, Scenario};
 
     const TEXT: &str = "// Mine.\n(version: 1, nodes: (count: 40), seed: 5)\n";
 

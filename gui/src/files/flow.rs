@@ -15,9 +15,10 @@ use crate::pages::Page;
 use crate::results::outcome::COMPARISON;
 use crate::theme::Tokens;
 use eframe::egui::{Context, ViewportCommand};
-use sim_core::scenario::link::{self, Link};
-use sim_core::scenario::{Scenario, shipped};
+use sim_core::Scenario;
+use sim_core::link::{self, Link};
 use sim_core::sweep::find::kept;
+use sim_scenario::shipped;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 

@@ -4,7 +4,7 @@ use super::recovery::Kept;
 use super::shipped::Shipped;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Button, Context, Id, Modal, RichText, Ui};
-use sim_core::scenario::link::Link;
+use sim_core::link::Link;
 use std::path::PathBuf;
 
 /// An action that replaces the open document.

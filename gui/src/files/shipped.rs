@@ -1,7 +1,7 @@
 //! The shipped scenarios, as the GUI uses them.
 
-use sim_core::scenario::presets;
-pub use sim_core::scenario::shipped::Shipped;
+use sim_scenario::presets;
+pub use sim_scenario::shipped::Shipped;
 
 /// The one that runs at first.
 pub const FIRST: &str = "quickstart";

@@ -3,10 +3,9 @@
 use crate::form::arms::Arm;
 use crate::form::text;
 use crate::format;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::Intervention;
-use sim_core::scenario::save;
-use sim_core::scenario::units::{Duration, Real, TxRate};
+use sim_core::{Intervention, Model};
+use sim_model::keys::units::{Duration, Real, TxRate};
+use sim_scenario::save;
 use std::collections::BTreeMap;
 
 /// What can be changed.
@@ -173,7 +172,7 @@ mod tests {
         let base = scenario(text).base;
         let varied = Variation::of(text).with(&base.clone(), 0, Setting::Speed, true);
         let mut varied = varied.expect("it is changed");
-        let change = sim_core::scenario::plan::Change::Latency { factor_ppm: 2_000_000 };
+        let change = sim_core::Change::Latency { factor_ppm: 2_000_000 };
         let model =
             Model { interventions: vec![Intervention { at_ns: 7, change }], ..scenario(&varied.after).base };
         let text = save::with_interventions(&varied.after, &model).expect("it takes them");

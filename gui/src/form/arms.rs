@@ -1,9 +1,9 @@
 //! The arms of `compare` as they are typed: a name, and values by path as `--set` takes them.
 
 use super::value;
-use sim_core::scenario::overrides::{self, Override};
-use sim_core::scenario::reader;
-use sim_core::scenario::tree::Sources;
+use sim_scenario::overrides::{self, Override};
+use sim_scenario::reader;
+use sim_scenario::tree::Sources;
 
 /// An arm.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -65,7 +65,7 @@ impl Arm {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::scenario::shipped::Shipped;
+    use sim_scenario::shipped::Shipped;
 
     #[test]
     fn every_shipped_arm_reads_back_as_it_was() {

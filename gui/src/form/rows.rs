@@ -2,8 +2,9 @@
 
 use super::schema::{self, Field, Shape, Variant};
 use super::{text, value};
-use sim_core::scenario::explain::NumberKind;
-use sim_core::scenario::tree::{Node, Sources, Value};
+use sim_core::explain::NumberKind;
+use sim_model::keys::tree::{Node, Value};
+use sim_scenario::tree::Sources;
 
 /// The top-level keys in the order of the form. Others follow.
 const ORDER: [&str; 8] =
@@ -226,8 +227,9 @@ impl Row {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::scenario::shipped::Shipped;
-    use sim_core::scenario::{explain, reader};
+    use sim_core::explain;
+    use sim_scenario::reader;
+    use sim_scenario::shipped::Shipped;
 
     /// A value without the places where it was written.
     fn content(ron: &str) -> String {

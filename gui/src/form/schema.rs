@@ -1,8 +1,8 @@
 //! The shape of every scenario key, from the JSON Schema that `lightcone schema` prints.
 
 use serde_json::Value;
-use sim_core::scenario::explain;
-use sim_core::scenario::units::Dimension;
+use sim_core::explain;
+use sim_model::keys::units::Dimension;
 use std::sync::LazyLock;
 
 /// The shape of a key's value.

@@ -2,11 +2,13 @@
 
 use super::value;
 use crate::files::check;
-use sim_core::scenario::notes::Notes;
-use sim_core::scenario::overrides::Override;
-use sim_core::scenario::tokens::{is_blank, tokens};
-use sim_core::scenario::tree::{Sources, Span};
-use sim_core::scenario::{Library, Template, merge, reader};
+use sim_core::Library;
+use sim_model::keys::tree::Span;
+use sim_model::model::notes::Notes;
+use sim_scenario::overrides::Override;
+use sim_scenario::tokens::{is_blank, tokens};
+use sim_scenario::tree::Sources;
+use sim_scenario::{Template, merge, reader};
 use std::iter::Peekable;
 use std::ops::Range;
 use std::path::Path;
@@ -279,7 +281,7 @@ pub fn with_question(text: &str, question: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::scenario::{Changes, Scenario};
+    use sim_core::{Changes, Scenario};
 
     const TEXT: &str = r#"// Question: mine?
 (

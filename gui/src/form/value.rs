@@ -1,9 +1,9 @@
 //! Values as the form shows them and as users type them: without quotes and brackets wherever the schema makes those needless.
 
 use super::schema::{Shape, Variant};
-use sim_core::scenario::reader;
-use sim_core::scenario::tokens::tokens;
-use sim_core::scenario::tree::{Node, Value};
+use sim_model::keys::tree::{Node, Value};
+use sim_scenario::reader;
+use sim_scenario::tokens::tokens;
 
 /// A value as a field shows it. [`ron`] reads it back.
 pub fn shown(shape: &Shape, node: &Node) -> String {

@@ -1,7 +1,8 @@
 //! Background runs on a thread.
 
 use super::{Interim, Job, Runs, Watch};
-use sim_core::simulation::experiment::{Monitor, Progress};
+use sim_core::Monitor;
+use sim_engine::simulation::experiment::Progress;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 

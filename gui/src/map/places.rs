@@ -3,8 +3,8 @@
 
 use super::Projection;
 use eframe::egui::{Pos2, Vec2, vec2};
-use sim_core::scenario::model::Model;
-use sim_core::simulation::Placement;
+use sim_core::Model;
+use sim_engine::simulation::Placement;
 
 /// Positions of all nodes.
 #[derive(Clone, Debug, Default)]

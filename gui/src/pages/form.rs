@@ -14,9 +14,10 @@ use eframe::egui::{
     Align, Button, CollapsingHeader, Color32, ComboBox, FontId, Frame, Key, Label, Layout, Panel, RichText,
     Role, ScrollArea, TextEdit, Ui, WidgetInfo, vec2,
 };
-use sim_core::scenario::notes::Notes;
-use sim_core::scenario::tree::{Node, Sources};
-use sim_core::scenario::{overrides, presets, reader};
+use sim_model::keys::tree::Node;
+use sim_model::model::notes::Notes;
+use sim_scenario::tree::Sources;
+use sim_scenario::{overrides, presets, reader};
 use std::collections::BTreeSet;
 
 /// Room for the buttons after a field, points.

@@ -6,8 +6,8 @@ use crate::form::rows::{self, Row};
 use crate::format;
 use crate::theme::Tokens;
 use eframe::egui::{ComboBox, DragValue, Role, Ui, WidgetInfo};
-use sim_core::metrics;
-use sim_core::scenario::metrics::MetricDefinition;
+use sim_model::model::metrics::MetricDefinition;
+use sim_report::metrics;
 
 /// Further fields of a search; two are drawn as a map.
 const ALONG_MAX: usize = 2;

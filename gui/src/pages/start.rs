@@ -7,8 +7,8 @@ use crate::files::shipped::{self, Shipped};
 use crate::format;
 use crate::panels::Cx;
 use eframe::egui::{Button, CentralPanel, Frame, Panel, RichText, ScrollArea, Ui};
-use sim_core::scenario::presets;
-use sim_core::scenario::shipped::Topic;
+use sim_scenario::presets;
+use sim_scenario::shipped::Topic;
 use std::sync::{LazyLock, OnceLock};
 
 /// Recent files that are listed.

@@ -6,8 +6,8 @@ use crate::experiments::study_map::{Cell, cells};
 use crate::panels::Cx;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Button, Color32, Grid, RichText, Role, Ui, WidgetInfo, vec2};
-use sim_core::observe::format::three_digits;
-use sim_core::observe::record::Resource;
+use sim_model::records::format::three_digits;
+use sim_model::records::record::Resource;
 
 /// Room for the names of rows, points.
 const NAMES: f32 = 110.0;

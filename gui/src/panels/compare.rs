@@ -12,8 +12,8 @@ use eframe::egui::{
     Align, Button, Checkbox, Label, Layout, Rect, RichText, ScrollArea, Sense, Stroke, StrokeKind, TextEdit,
     Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
-use sim_core::observe::plot::table::DataTable;
-use sim_core::scenario::Scenario;
+use sim_core::Scenario;
+use sim_report::plot::table::DataTable;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -96,7 +96,7 @@ impl Compare {
         }
     }
 
-    fn add(&mut self, base: &sim_core::scenario::model::Model, cx: &mut Cx<'_>) {
+    fn add(&mut self, base: &sim_core::Model, cx: &mut Cx<'_>) {
         let path = self.path.trim().to_owned();
         match Scenario::load(&path) {
             Ok(other) => {

@@ -17,8 +17,9 @@ use eframe::egui::{
     Align, Button, ComboBox, FontId, Label, Layout, Response, RichText, ScrollArea, Slider, TextWrapMode, Ui,
     WidgetInfo, vec2,
 };
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::scenario::model::{ChainModel, Model};
+use sim_core::Model;
+use sim_model::model::ChainModel;
+use sim_report::plot::table::{Cell, DataTable};
 use std::sync::Arc;
 
 /// The controls.

@@ -10,10 +10,11 @@ use crate::session::{Selection, Session};
 use crate::theme::{Tokens, sequential, size};
 use eframe::egui::{Align2, Color32, RichText, Stroke, Ui};
 use egui_plot::{Line, LineStyle, Plot, PlotPoint, PlotPoints, PlotUi, Points, Polygon, Text};
-use sim_core::observe::plot::scale::Scale;
-use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Rule, Series};
-use sim_core::observe::record::Resource;
-use sim_core::simulation::snapshot::{BlockKey, Snapshot, Spent};
+use sim_core::Snapshot;
+use sim_engine::simulation::snapshot::{BlockKey, Spent};
+use sim_model::records::record::Resource;
+use sim_report::plot::scale::Scale;
+use sim_report::plot::{Axis, Chart, Colour, Mark, Rule, Series};
 
 /// The chart.
 #[derive(Default)]

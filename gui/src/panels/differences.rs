@@ -6,7 +6,7 @@ use crate::session::Session;
 use crate::summary::metric_row;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Color32, Grid, Label, RichText, ScrollArea, Ui};
-use sim_core::observe::plot::table::DataTable;
+use sim_report::plot::table::DataTable;
 
 /// The table.
 #[derive(Default)]

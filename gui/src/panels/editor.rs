@@ -71,7 +71,7 @@ impl crate::export::Exportable for Editor {
         "scenario"
     }
 
-    fn numbers(&self, _: &crate::session::Session) -> Option<sim_core::observe::plot::table::DataTable> {
+    fn numbers(&self, _: &crate::session::Session) -> Option<sim_report::plot::table::DataTable> {
         None
     }
 

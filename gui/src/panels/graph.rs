@@ -10,9 +10,9 @@ use crate::paint::{Dots, Strokes};
 use crate::session::late::Deadline;
 use crate::theme::size;
 use eframe::egui::{Align2, Color32, FontId, Pos2, Rect, Role, Sense, Stroke, Ui, Vec2, WidgetInfo, vec2};
-use sim_core::scenario::model::Model;
-use sim_core::simulation::Placement;
-use sim_core::simulation::snapshot::{BlockSummary, NO_SENDER};
+use sim_core::Model;
+use sim_engine::simulation::Placement;
+use sim_engine::simulation::snapshot::{BlockSummary, NO_SENDER};
 use std::f32::consts::TAU;
 use std::sync::Arc;
 

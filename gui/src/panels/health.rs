@@ -10,12 +10,12 @@ use eframe::egui::{
     Align2, Color32, FontId, Label, Pos2, Rect, Response, RichText, Role, Sense, Shape, Stroke, Ui,
     WidgetInfo, pos2, vec2,
 };
-use sim_core::observe::plot::canvas::{Canvas, LegendItem, Panel as Plot, Swatch};
-use sim_core::observe::plot::scale::Scale;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::{line, theme as paper};
-use sim_core::observe::record::Resource;
-use sim_core::simulation::snapshot::{EpochState, SlotState, slot_states};
+use sim_engine::simulation::snapshot::{EpochState, SlotState, slot_states};
+use sim_model::records::record::Resource;
+use sim_report::plot::canvas::{Canvas, LegendItem, Panel as Plot, Swatch};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{line, theme as paper};
 
 /// The three strips, on one axis of slots.
 #[derive(Default)]

@@ -14,9 +14,9 @@ use crate::format;
 use crate::session::{Focus, Session};
 use crate::theme::{Tokens, size};
 use eframe::egui::{Grid, RichText, ScrollArea, Ui};
-use sim_core::net::message::MessageKind;
-use sim_core::observe::plot::table::DataTable;
-use sim_core::simulation::snapshot::{Load, NodeDetail};
+use sim_engine::simulation::snapshot::{Load, NodeDetail};
+use sim_model::net::message::MessageKind;
+use sim_report::plot::table::DataTable;
 
 /// The inspector.
 #[derive(Default)]

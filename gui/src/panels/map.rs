@@ -16,7 +16,7 @@ use eframe::egui::{
     WidgetInfo, vec2,
 };
 use layers::Flying;
-use sim_core::simulation::snapshot::NodeState;
+use sim_engine::simulation::snapshot::NodeState;
 use std::sync::Arc;
 
 /// The map.

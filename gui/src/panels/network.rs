@@ -9,7 +9,7 @@ use crate::export::Exportable;
 use crate::session::Session;
 use crate::theme::size;
 use eframe::egui::{Align, Layout, Rect, Response, RichText, Role, Sense, Ui, WidgetInfo};
-use sim_core::observe::plot::table::DataTable;
+use sim_report::plot::table::DataTable;
 
 /// The graph.
 #[derive(Default)]

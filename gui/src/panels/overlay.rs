@@ -12,9 +12,10 @@ use eframe::egui::{
     Align2, FontId, Rect, RichText, Role, Sense, Stroke, Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
 use egui_plot::Corner;
-use sim_core::observe::metrics::Scope;
-use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
-use sim_core::simulation::snapshot::{BlockSummary, Histogram, Snapshot, Spent, Standing};
+use sim_core::Snapshot;
+use sim_engine::simulation::snapshot::{BlockSummary, Histogram, Spent, Standing};
+use sim_report::metrics::Scope;
+use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 
 /// The plots.
 #[derive(Default)]
@@ -239,7 +240,7 @@ impl crate::export::Exportable for Overlay {
         "laid-over-each-other"
     }
 
-    fn numbers(&self, session: &Session) -> Option<sim_core::observe::plot::table::DataTable> {
+    fn numbers(&self, session: &Session) -> Option<sim_report::plot::table::DataTable> {
         rollup_waits(session)
             .map(|chart| chart.table())
             .or_else(|| figure::numbers(&curves(session), "Mgas/s"))

@@ -10,10 +10,10 @@ use eframe::egui::{
     Align2, Color32, FontId, Painter, Pos2, Rangef, Rect, Role, Sense, Stroke, StrokeKind, Ui, WidgetInfo,
     pos2, vec2,
 };
-use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
-use sim_core::observe::plot::canvas::{Canvas, LegendItem, Swatch};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::simulation::snapshot::{BlockSummary, Cause, Spent};
+use sim_engine::simulation::snapshot::{BlockSummary, Cause, Spent};
+use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
+use sim_report::plot::table::{Cell, DataTable};
 use std::sync::Arc;
 
 /// The bars.

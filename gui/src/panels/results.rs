@@ -19,8 +19,8 @@ use crate::session::Session;
 use crate::summary::Table;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Button, ComboBox, Grid, Label, ProgressBar, RichText, Role, ScrollArea, Ui, WidgetInfo};
-use sim_core::observe::plot::table::DataTable;
-use sim_core::scenario::notes::Notes;
+use sim_model::model::notes::Notes;
+use sim_report::plot::table::DataTable;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 

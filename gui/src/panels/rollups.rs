@@ -16,8 +16,8 @@ use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{RichText, Ui};
-use sim_core::observe::plot::table::DataTable;
-use sim_core::simulation::snapshot::{FleetDetail, FleetView};
+use sim_engine::simulation::snapshot::{FleetDetail, FleetView};
+use sim_report::plot::table::DataTable;
 
 /// The selected view.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -8,10 +8,10 @@ use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Label, RichText, Ui};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
-use sim_core::observe::record::Resource;
-use sim_core::simulation::snapshot::{self, BlockKey, BlockSummary, RECENT_SLOTS, SlotClock, Standing};
+use sim_engine::simulation::snapshot::{self, BlockKey, BlockSummary, RECENT_SLOTS, SlotClock, Standing};
+use sim_model::records::record::Resource;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 use std::sync::Arc;
 
 /// The figures and bars.

@@ -12,10 +12,10 @@ use crate::theme::{self, Tokens, size};
 use eframe::egui::{
     Align, Align2, FontId, Layout, Pos2, Rect, RichText, Role, Sense, Stroke, Ui, WidgetInfo, pos2, vec2,
 };
-use sim_core::observe::plot::canvas::{Canvas, Panel as Plot};
-use sim_core::observe::plot::scale::Scale;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::stats::Sample;
+use sim_model::kernel::stats::Sample;
+use sim_report::plot::canvas::{Canvas, Panel as Plot};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::table::{Cell, DataTable};
 
 /// The tree.
 #[derive(Default)]
@@ -291,7 +291,7 @@ impl Exportable for Tree {
         for node in ways.order.iter().skip(1) {
             let (from, to) = (place(ways.sender[*node as usize]), place(*node));
             let knee = (from.0 + (to.0 - from.0).min(5.0), to.1);
-            canvas.svg.polyline(&[from, knee, to], sim_core::observe::plot::theme::AXIS, 0.5, "");
+            canvas.svg.polyline(&[from, knee, to], sim_report::plot::theme::AXIS, 0.5, "");
         }
         let shown_ns = session.shown_ns();
         for node in &ways.order {

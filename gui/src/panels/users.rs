@@ -9,13 +9,13 @@ use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{FontId, RichText, Ui};
 use egui_plot::Corner;
-use sim_core::metrics::{self, Metric};
-use sim_core::observe::plot::scale::Scale;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
-use sim_core::observe::record::Resource;
-use sim_core::scenario::model::ChainModel;
-use sim_core::simulation::snapshot::Histogram;
+use sim_engine::simulation::snapshot::Histogram;
+use sim_model::model::ChainModel;
+use sim_model::records::record::Resource;
+use sim_report::metrics::{self, Metric};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 use std::collections::BTreeSet;
 
 /// Labels of the whole run's metrics. Unlike the curves, they count transactions that are still pending.

@@ -10,9 +10,9 @@ use crate::venues::{L1_SUFFIX, Venue, Venues as Shown};
 use eframe::egui::{
     Align2, FontId, Label, Rect, RichText, Role, ScrollArea, Sense, Slider, Ui, WidgetInfo, pos2, vec2,
 };
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Series};
-use sim_core::simulation::Iteration;
+use sim_model::rollup::economy::record::Iteration;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 
 /// The time in which an iteration is replayed, s.
 const REPLAY_S: f64 = 4.0;
@@ -208,10 +208,8 @@ fn chart(shown: Option<&Shown>, iteration: &Iteration, until: usize) -> Chart {
         .into_iter()
         .skip(usize::from(!has_pools))
     });
-    let steps = sim_core::observe::plot::scale::Scale::Linear {
-        low: 0.0,
-        high: iteration.steps.len().max(2) as f64 - 1.0,
-    };
+    let steps =
+        sim_report::plot::scale::Scale::Linear { low: 0.0, high: iteration.steps.len().max(2) as f64 - 1.0 };
     Chart::new(Axis::fixed("step of the iteration", "", steps), Axis::percent("share"), curves)
 }
 

@@ -1,8 +1,8 @@
 //! A figure of a report, as it is shown and exported.
 
 use serde::{Deserialize, Serialize};
-use sim_core::observe::figures;
-use sim_core::observe::plot::table::DataTable;
+use sim_report::figures;
+use sim_report::plot::table::DataTable;
 use std::fs::read_to_string;
 use std::path::Path;
 

@@ -4,9 +4,9 @@ use super::Figure;
 use super::sweep::Opened;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use sim_core::observe::warnings::RunWarningKind;
 use sim_core::sweep::find::kept::{self, Kept};
 use sim_core::sweep::{report, warnings};
+use sim_report::warnings::RunWarningKind;
 use std::path::{Path, PathBuf};
 
 /// The file that marks the folder of a comparison.
@@ -124,7 +124,7 @@ impl Outcome {
     }
 
     /// Switches a sweep to the metric at this position.
-    pub fn choose(&mut self, metric: sim_core::metrics::Metric) {
+    pub fn choose(&mut self, metric: sim_report::metrics::Metric) {
         if let View::Sweep(opened) = &mut self.view {
             opened.choose(metric);
             (self.sentence, self.figures) = (opened.sentence(), opened.figures());

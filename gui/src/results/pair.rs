@@ -5,13 +5,14 @@ use crate::compare::Row;
 use crate::format;
 use crate::summary::rows;
 use serde::{Deserialize, Serialize};
-use sim_core::observe::measure::{is_broadcast, timed_node_blocks, to_verified_ns};
-use sim_core::observe::plot::scale::TimeUnit;
-use sim_core::observe::plot::{Axis, Chart, Series};
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::rollups::fleets;
-use sim_core::observe::stats::Sample;
-use sim_core::scenario::describe::differences;
+use sim_core::RunRecord;
+use sim_model::kernel::stats::Sample;
+use sim_model::records::latency::timed_node_blocks;
+use sim_model::records::rows::{is_broadcast, to_verified_ns};
+use sim_report::plot::scale::TimeUnit;
+use sim_report::plot::{Axis, Chart, Series};
+use sim_report::rollups::fleets;
+use sim_scenario::describe::differences;
 
 /// The distribution of a run's main delay.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -3,11 +3,11 @@
 //! Must never be true: that a number is shown that the sweep's own report would not show.
 
 use super::Figure;
-use sim_core::metrics::{self, Metric};
-use sim_core::observe::inference::Intervals;
-use sim_core::scenario::Scenario;
+use sim_core::Scenario;
 use sim_core::sweep::grid::Grid;
 use sim_core::sweep::{Merged, Store, Sweep, Whose, figures, main_metric, merge_of, sentence, tables};
+use sim_report::inference::Intervals;
+use sim_report::metrics::{self, Metric};
 use std::path::{Path, PathBuf};
 
 /// A sweep's folder, as it is drawn.

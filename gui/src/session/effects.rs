@@ -5,11 +5,9 @@ use crate::change::Intervention;
 use crate::format;
 use crate::job::{Running, Runs, Watch};
 use serde::{Deserialize, Serialize};
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::Metric;
-use sim_core::observe::outcome::{Estimate, metric_of, values_of};
-use sim_core::scenario::model::Model;
-use sim_core::simulation::experiment::run_models;
+use sim_core::{Model, run_models, summarise};
+use sim_report::metrics::Metric;
+use sim_report::outcome::{Estimate, metric_of, values_of};
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 

@@ -3,10 +3,10 @@
 use super::Session;
 use crate::change::{Change, Levels, at_node};
 use crate::format::{duration, plural};
-use sim_core::observe::record::Resource;
-use sim_core::scenario::plan::Intervention;
-use sim_core::scenario::population::Population;
-use sim_core::simulation::snapshot::{BlockSummary, CauseKind, NodeState};
+use sim_core::Intervention;
+use sim_engine::simulation::snapshot::{BlockSummary, CauseKind, NodeState};
+use sim_model::model::population::Population;
+use sim_model::records::record::Resource;
 use std::cell::LazyCell;
 
 /// The time from publication to arrival. In the parts of the delay, "propagation" is only the flight time in it.

@@ -3,12 +3,11 @@
 use crate::job::{Running, Runs, Watch};
 use crate::worker::spool_folder;
 use serde::{Deserialize, Serialize};
-use sim_core::observe::outcome::metric_of;
-use sim_core::observe::record::Resource;
-use sim_core::scenario::Scenario;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::experiment::Hosting;
 use sim_core::sweep::replicated::{self, Probing};
+use sim_core::{Model, Scenario};
+use sim_engine::simulation::experiment::Hosting;
+use sim_model::records::record::Resource;
+use sim_report::outcome::metric_of;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 //! What was computed before rewinding. It lies ahead, and repeats unless something is changed.
 
 use crate::worker::Frame;
-use sim_core::simulation::snapshot::BlockSummary;
+use sim_engine::simulation::snapshot::BlockSummary;
 use std::sync::Arc;
 
 /// The furthest frame of the current run.
@@ -46,7 +46,8 @@ impl Seen {
 mod tests {
     use super::*;
     use crate::change::{Change, Intervention};
-    use sim_core::simulation::snapshot::{BlockKey, Snapshot};
+    use sim_core::Snapshot;
+    use sim_engine::simulation::snapshot::BlockKey;
 
     fn frame(now_ns: u64, made: &[u64]) -> Arc<Frame> {
         let block = |slot: u32| {

@@ -2,7 +2,7 @@
 
 use super::terms::Terms;
 use crate::format::{self, plural};
-use sim_core::simulation::snapshot::{RecentDelay, RecentHealth};
+use sim_engine::simulation::snapshot::{RecentDelay, RecentHealth};
 
 /// A smaller share of late votes is not reported.
 const LATE: f64 = 0.05;

@@ -1,7 +1,7 @@
 //! The words that fit a chain's consensus protocol: mined chains have no stake, slots or votes.
 
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::ConsensusPlan;
+use sim_core::Model;
+use sim_model::consensus::params::ConsensusPlan;
 
 /// The terms of the first chain.
 #[derive(Clone, Copy, Debug)]

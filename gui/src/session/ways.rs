@@ -1,6 +1,7 @@
 //! Who got the shown block from whom: the propagation tree, from the states of the listed nodes.
 
-use sim_core::simulation::snapshot::{NO_SENDER, NodeState, Snapshot};
+use sim_core::Snapshot;
+use sim_engine::simulation::snapshot::{NO_SENDER, NodeState};
 
 /// The tree. Nodes that do not have the block at the time it is made for are not in it.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -119,7 +120,7 @@ impl Ways {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::simulation::snapshot::{BlockKey, BlockSummary};
+    use sim_engine::simulation::snapshot::{BlockKey, BlockSummary};
     use std::sync::Arc;
 
     /// 0 -> 1 -> {2, 3}, 0 -> 4; node 5 has nothing.

@@ -7,7 +7,7 @@
 
 use super::{DARK, LIGHT, Tokens};
 use eframe::egui::Color32;
-use sim_core::observe::record::Part;
+use sim_model::records::record::Part;
 
 type Matrix = [[f64; 3]; 3];
 

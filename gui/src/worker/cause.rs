@@ -2,11 +2,10 @@
 
 use super::run::Live;
 use super::{Act, Cause};
-use sim_core::kernel::digest::NodeDigest;
-use sim_core::kernel::time::SimTime;
-use sim_core::net::message::MessageKind;
-use sim_core::simulation::snapshot::{BlockKey, NodeState, Request, Snapshot};
-use sim_core::simulation::{Observer, Simulation};
+use sim_core::{Observer, SimTime, Simulation, Snapshot};
+use sim_engine::simulation::snapshot::{BlockKey, NodeState, Request};
+use sim_model::kernel::digest::NodeDigest;
+use sim_model::net::message::MessageKind;
 
 /// The number of blocks examined, newest first.
 const BLOCKS: usize = 4;

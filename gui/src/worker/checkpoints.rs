@@ -1,7 +1,7 @@
 //! Saved states under a byte budget: dense near the present, ever sparser towards the past.
 
-use sim_core::kernel::digest::Digest;
-use sim_core::simulation::lockstep::SavedRuns;
+use sim_engine::simulation::lockstep::SavedRuns;
+use sim_model::kernel::digest::Digest;
 
 /// A saved state.
 struct Saved {

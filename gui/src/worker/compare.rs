@@ -3,10 +3,8 @@
 use super::cause::Before;
 use super::run::{Live, Runner, stopped};
 use super::{Act, Busy, Diverged, Report};
-use sim_core::kernel::time::SimTime;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::Observer;
-use sim_core::simulation::snapshot::{BlockKey, NodeState, Request, Snapshot};
+use sim_core::{Model, Observer, SimTime, Snapshot};
+use sim_engine::simulation::snapshot::{BlockKey, NodeState, Request};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use web_time::Instant;

@@ -1,8 +1,8 @@
 //! Recognises the minutes between mined blocks, in which there is nothing to see. Skipping them changes the pace, never the run.
 
 use super::run::Live;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::snapshot::{BlockSummary, Request, Snapshot};
+use sim_core::{Model, Snapshot};
+use sim_engine::simulation::snapshot::{BlockSummary, Request};
 
 /// The block interval from which idle time is skipped, ns.
 const INTERVAL_NS: u64 = 30_000_000_000;

@@ -10,15 +10,15 @@ use super::whole::Analyst;
 use super::{Busy, Frame, Limits, Order, Report, Shared};
 use super::{host, idle, spool_folder};
 use crate::change;
-use sim_core::kernel::digest::Digest;
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::metrics::Metric;
-use sim_core::observe::outcome::metric_of;
-use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::lockstep::Lockstep;
-use sim_core::simulation::snapshot::Request;
-use sim_core::simulation::{Iteration, Observer, Resources, SetupError, Simulation, is_long};
+use sim_core::{Model, Observer, Resources, SetupError, SimTime, Simulation};
+use sim_engine::simulation::is_long;
+use sim_engine::simulation::lockstep::Lockstep;
+use sim_engine::simulation::snapshot::Request;
+use sim_model::kernel::digest::Digest;
+use sim_model::rollup::economy::record::Iteration;
+use sim_report::metrics::Metric;
+use sim_report::outcome::metric_of;
+use sim_scenario::estimate::estimate;
 use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -637,7 +637,7 @@ pub fn words(panic: &(dyn Any + Send)) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::scenario::{Changes, Library, Scenario};
+    use sim_core::{Changes, Library, Scenario};
 
     #[test]
     fn a_run_that_cannot_keep_its_past_on_disk_is_refused() {

@@ -4,9 +4,9 @@ use super::sweep::EngineArg;
 use super::{ScenarioArgs, command_line};
 use crate::task::{FindTask, JobArray, QuestionRuns, Task};
 use clap::Args;
-use sim_core::scenario::units::Factor;
 use sim_core::sweep::Shard;
 use sim_core::sweep::find::{Asked, Extras};
+use sim_model::keys::units::Factor;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 

@@ -7,7 +7,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::error::ErrorKind;
 use clap::{Args, value_parser};
 use parallel_evm::evm_block::FORKS;
-use sim_core::scenario::limits::REPLICATIONS_MAX;
+use sim_model::model::limits::REPLICATIONS_MAX;
 use std::ffi::OsStr;
 use std::path::PathBuf;
 use std::time::Duration;

@@ -2,9 +2,9 @@
 
 use super::Sample;
 use parallel_evm::{Precompile, WorkClass};
-use sim_core::execution::fit::{self, Row};
-use sim_core::execution::params::CostProfile;
-use sim_core::kernel::stats::mean;
+use sim_engine::execution::fit::{self, Row};
+use sim_model::execution::params::CostProfile;
+use sim_model::kernel::stats::mean;
 
 /// Weight of the prior, the base's costs, where a measurement has weight 1. It matters only for unmeasured classes.
 const BASE_WEIGHT: f64 = 0.001;
@@ -127,7 +127,7 @@ pub fn cross_validated(loops: &[Sample], blocks: &[Sample], base: &CostProfile) 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::execution::profile;
+    use sim_model::execution::profile;
 
     /// A sample whose opcodes and hashes cost `price_ps`.
     fn sample(simple: f64, hashes: f64, price_ps: [f64; 2]) -> Sample {

@@ -6,8 +6,8 @@ use parallel_evm::{
     Address, Block, BlockEnv, BlockOutput, Bytecode, MemoryState, Precompile, SpecId, TxEnv, TxKind, U256,
     WorkClass,
 };
-use sim_core::workload::fill::input;
-use sim_core::workload::params::FillPlan;
+use sim_model::workload::fill::codes::input;
+use sim_model::workload::params::FillPlan;
 
 /// A block and the state before it.
 pub struct Loop {

@@ -1,8 +1,8 @@
 //! The costs of a profile that follows the trie, as far as they are measured.
 
 use crate::failure::Failure;
-use sim_core::execution::params::CostProfile;
-use sim_core::execution::profile::{CLIENT_BLOCK, TrieCosts};
+use sim_model::execution::params::CostProfile;
+use sim_model::execution::profile::{CLIENT_BLOCK, TrieCosts};
 use std::io::Write;
 use std::path::Path;
 
@@ -73,7 +73,7 @@ impl Measured {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::execution::profile::{named, parse, write};
+    use sim_model::execution::profile::{named, parse, write};
 
     #[test]
     fn only_a_base_that_follows_the_trie_gets_its_nodes_measured() {

@@ -4,19 +4,20 @@ use super::run::failure;
 use crate::failure::Failure;
 use crate::memory;
 use crate::task::CheckTask;
-use sim_core::observe::bottleneck::first_probes;
-use sim_core::scenario::describe::{describe, differences, write_plan};
-use sim_core::scenario::estimate::{Estimate, estimate};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::notes::Notes;
-use sim_core::scenario::plan::WorkloadPlan;
-use sim_core::scenario::resolve::thousands;
-use sim_core::scenario::tree::Sources;
-use sim_core::scenario::units::Duration;
-use sim_core::scenario::{Scenario, Warning, error};
-use sim_core::simulation::cost::{self, ExperimentCost};
-use sim_core::simulation::graph;
+use sim_core::cost::{self, ExperimentCost};
 use sim_core::sweep::replicated::is_cheap;
+use sim_core::{Model, Scenario};
+use sim_engine::simulation::graph;
+use sim_model::keys as error;
+use sim_model::keys::thousands;
+use sim_model::keys::units::Duration;
+use sim_model::model::notes::Notes;
+use sim_model::workload::params::WorkloadPlan;
+use sim_report::bottleneck::first_probes;
+use sim_scenario::Warning;
+use sim_scenario::describe::{describe, differences, write_plan};
+use sim_scenario::estimate::{Estimate, estimate};
+use sim_scenario::tree::Sources;
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::thread;
@@ -56,7 +57,7 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
         line("unused", &format!("the preset's `{path}` {message}"))?;
     }
     super::run::columns(scenario)?.iter().try_for_each(|text| line("columns", text))?;
-    for (number, text) in sim_core::scenario::contracts::described(&scenario.model()).iter().enumerate() {
+    for (number, text) in sim_core::contracts::described(&scenario.model()).iter().enumerate() {
         line(if number == 0 { "contracts" } else { "" }, text)?;
     }
     for arm in &scenario.arms {

@@ -6,12 +6,12 @@ use super::sweep::progress::{jobs_or_cores, with_progress};
 use crate::failure::Failure;
 use crate::task::CompareTask;
 use indicatif::ProgressBar;
+use sim_core::ExperimentError;
 use sim_core::compare::replications::{Row, gain_of_pairing, replicate_in};
 use sim_core::compare::{Replicated, page};
-use sim_core::observe::format::visible;
-use sim_core::simulation::experiment::ExperimentError;
 use sim_core::sweep::RunOptions;
 use sim_core::sweep::store::StoreError;
+use sim_model::records::format::visible;
 use std::io::Write;
 use std::sync::atomic::{AtomicUsize, Ordering};
 

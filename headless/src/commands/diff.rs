@@ -4,11 +4,12 @@
 use super::side;
 use crate::failure::Failure;
 use crate::task::SideTask;
+use sim_core::compare::difference;
 use sim_core::compare::difference::{Difference, Outcome};
-use sim_core::compare::{difference, inputs::Changed};
-use sim_core::observe::format::{prefixed, three_digits, visible};
-use sim_core::observe::metrics::of_runs;
-use sim_core::scenario::settings::different_settings;
+use sim_model::records::format::{prefixed, three_digits, visible};
+use sim_report::metrics::of_runs;
+use sim_scenario::inputs::Changed;
+use sim_scenario::settings::different_settings;
 
 use std::io::Write;
 

@@ -2,8 +2,8 @@
 
 use crate::failure::Failure;
 use crate::task::ExportTask;
-use sim_core::scenario::Scenario;
-use sim_core::simulation::export::{self, ExportError};
+use sim_core::Scenario;
+use sim_engine::simulation::export::{self, ExportError};
 use std::io::Write;
 
 pub fn export(task: &ExportTask, out: &mut dyn Write) -> Result<(), Failure> {

@@ -1,8 +1,9 @@
 //! `link`: a URL that carries a scenario.
 
 use crate::failure::Failure;
-use sim_core::scenario::link::Link;
-use sim_core::scenario::{Changes, Library, Scenario, shipped};
+use sim_core::link::Link;
+use sim_core::{Changes, Library, Scenario};
+use sim_scenario::shipped;
 use std::io::Write;
 use std::path::Path;
 

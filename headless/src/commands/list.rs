@@ -1,11 +1,10 @@
 //! `list`: the built-in scenarios and sweeps, those of a folder, and what a scenario can name.
 
 use crate::failure::Failure;
-use sim_core::execution::profile;
-use sim_core::net::data;
-use sim_core::rollup::presets as rollup_presets;
-use sim_core::scenario::shipped::{Kind, Shipped, Topic};
-use sim_core::scenario::{presets, question_of, reader, template};
+use sim_model::execution::profile;
+use sim_model::rollup::presets as rollup_presets;
+use sim_scenario::shipped::{Kind, Shipped, Topic};
+use sim_scenario::{data, presets, question_of, reader, template};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 

@@ -22,8 +22,8 @@ use crate::args;
 use crate::failure::Failure;
 use crate::task::Task;
 use crate::terminal;
-use sim_core::observe::warnings::RunWarning;
-use sim_core::scenario::shipped;
+use sim_model::records::warnings::RunWarning;
+use sim_scenario::shipped;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -39,7 +39,7 @@ pub fn execute(task: Task, out: &mut dyn Write) -> Result<(), Failure> {
         Task::New { file, from } => new::new(file.as_deref(), from.as_deref(), out),
         Task::Link { file, site } => link::link(&file, &site, out),
         Task::Explain { key } => explain::explain(key.as_deref(), out),
-        Task::Schema => Ok(writeln!(out, "{:#}", sim_core::scenario::explain::schema())?),
+        Task::Schema => Ok(writeln!(out, "{:#}", sim_core::explain::schema())?),
         Task::List { dir } => list::list(dir.as_deref(), out),
         Task::Find(task) => find::find(&task, out),
         Task::Sensitivity(task) => sensitivity::sensitivity(&task, out),

@@ -4,9 +4,10 @@ use crate::failure::Failure;
 use crate::new_file;
 use crate::shell::quoted;
 use crate::terminal;
-use sim_core::scenario::link::Link;
-use sim_core::scenario::shipped::{Kind, Shipped};
-use sim_core::scenario::{error, presets};
+use sim_core::link::Link;
+use sim_model::keys as error;
+use sim_scenario::presets;
+use sim_scenario::shipped::{Kind, Shipped};
 use std::io::Write;
 use std::path::Path;
 

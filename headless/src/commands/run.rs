@@ -6,17 +6,15 @@ use crate::task::RunTask;
 use crate::{terminal, wrap};
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use signal_hook::consts::SIGINT;
-use sim_core::observe::report::warnings;
-use sim_core::observe::slots::{self, SlotFigure};
-use sim_core::observe::{
-    Analysis, Earlier, OutputError, Placed, Report, ReportMeta, check_place, place_results, rollups,
-};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::warnings::is_note;
-use sim_core::scenario::{Library, Scenario};
-use sim_core::simulation::experiment::{ExperimentError, Hosting, Monitor};
+use sim_core::folder::place_results;
 use sim_core::sweep::network_models;
 use sim_core::sweep::replicated::{self, Probing, Replicated};
+use sim_core::{Analysis, ExperimentError, Library, Model, Monitor, ReportMeta, Scenario};
+use sim_engine::simulation::experiment::Hosting;
+use sim_report::report::warnings;
+use sim_report::slots::SlotFigure;
+use sim_report::{Earlier, OutputError, Placed, Report, check_place, rollups, slots};
+use sim_scenario::warnings::is_note;
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -234,7 +232,7 @@ fn refused(error: &OutputError, task: &RunTask) -> Failure {
 }
 
 /// How many recorded blocks matched their headers.
-fn recorded_line(record: &sim_core::observe::record::RunRecord) -> String {
+fn recorded_line(record: &sim_core::RunRecord) -> String {
     let verdicts = || record.blocks.iter().filter_map(|b| b.verified_header);
     let (matched, all) = (verdicts().filter(|v| *v).count(), verdicts().count());
     let without = record.blocks.iter().filter(|b| b.recorded.is_some()).count() - all;

@@ -3,14 +3,14 @@
 use crate::failure::Failure;
 use crate::memory;
 use crate::task::SideTask;
+use sim_core::Changes;
 use sim_core::compare::Side;
 use sim_core::compare::side::{SideError, load_scenario};
-use sim_core::observe::metrics::Metric;
-use sim_core::observe::outcome::metric_of;
-use sim_core::observe::reader::{read_manifest, read_table};
-use sim_core::scenario::Changes;
-use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::library::InputFiles;
+use sim_core::reader::{read_manifest, read_table};
+use sim_report::metrics::Metric;
+use sim_report::outcome::metric_of;
+use sim_scenario::estimate::estimate;
+use sim_scenario::library::InputFiles;
 use std::io::Write;
 
 /// Reads one side.

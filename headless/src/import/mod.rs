@@ -49,7 +49,7 @@ use parallel_evm::{BlockOutput, ExecuteError, Executor};
 use proof::Prover;
 use rpc_error::{Cause, RpcError};
 use serde_json::{Value, json};
-use sim_core::kernel::{Durability, write_atomically};
+use sim_model::kernel::{Durability, write_atomically};
 use state::{Proof, RemoteState};
 use std::io::Write;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! The manual's page of what combines with what. Each cell is what resolving a small scenario gives.
 
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::{Changes, Library, Scenario};
 use std::fmt::Write;
 use std::path::Path;
 

@@ -1,9 +1,10 @@
 //! The reference of scenario keys, and the list of the keys that have no example.
 
 use crate::manual::assert_current;
-use sim_core::scenario::shipped::Shipped;
-use sim_core::scenario::tree::{Node, Value};
-use sim_core::scenario::{explain, presets, reader};
+use sim_core::explain;
+use sim_model::keys::tree::{Node, Value};
+use sim_scenario::shipped::Shipped;
+use sim_scenario::{presets, reader};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A key is a common one if this many shipped scenarios set it.

@@ -495,7 +495,7 @@ fn a_link_carries_a_scenario_back_into_a_file_and_a_bad_one_is_refused() {
 fn a_preset_is_the_same_by_name_as_a_new_file_and_through_a_link() {
     let folder = tempfile::tempdir().unwrap();
     let resolved = |name: &str| fine(&["check", "--resolved=json", name]);
-    for preset in sim_core::scenario::presets::all() {
+    for preset in sim_scenario::presets::all() {
         let copy = fine(&["new", "--from", preset.name]);
         let linked = fine(&["new", "--from", fine(&["link", preset.name]).trim()]);
         assert_eq!(copy, linked);

@@ -10,10 +10,8 @@ mod reruns;
 mod values;
 
 use crate::sample;
-use sim_core::observe::read_results;
-use sim_core::scenario::{Changes, Scenario};
-use sim_core::simulation::Simulation;
 use sim_core::sweep::{Sweep, SweepChanges};
+use sim_core::{Changes, Scenario, Simulation, read_results};
 use std::ffi::OsString;
 use std::fs;
 use std::io::Write;

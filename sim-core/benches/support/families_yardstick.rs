@@ -3,7 +3,8 @@
 //! nothing else.
 
 use super::flood_yardstick::{BLOCKS_MAX, COMPLETE, DEGREE, Flood, Hop};
-use sim_core::kernel::{Purpose, SimDuration, Wheel, draw, transfer_time};
+use sim_engine::kernel::wheel::Wheel;
+use sim_model::kernel::{Purpose, SimDuration, draw, transfer_time};
 
 /// "I have this block."
 const HAVE: u32 = 1 << 30;

@@ -5,12 +5,11 @@
 //! neighbours, one after the other; latency is a base by region times a jitter factor drawn per message.
 //! Two events per message (arrival at the downlink, download complete): 16 per node and block.
 
-use sim_core::kernel::digest::DigestFold;
-use sim_core::kernel::prefetch::prefetch;
-use sim_core::kernel::{
-    Digest, InverseCdf, NodeDigest, Purpose, SimDuration, Timed, Wheel, draw, random::uniform_below,
-    transfer_time,
-};
+use sim_engine::kernel::prefetch::prefetch;
+use sim_engine::kernel::wheel::{Timed, Wheel};
+use sim_model::kernel::digest::DigestFold;
+use sim_model::kernel::random::uniform_below;
+use sim_model::kernel::{Digest, InverseCdf, NodeDigest, Purpose, SimDuration, draw, transfer_time};
 
 /// Neighbours of a node.
 pub const DEGREE: usize = 8;

@@ -1,13 +1,13 @@
 //! Reruns two sides in lockstep, and reports their first divergence and the differences in their results.
 
-use super::inputs::{self, Changed};
 use super::side::{Side, SideError};
-use crate::kernel::time::SimTime;
-use crate::observe::measure::summarise;
-use crate::observe::metrics::{Values, values_of};
-use crate::scenario::population::Population;
-use crate::simulation::lockstep::{Lockstep, Parting};
-use crate::simulation::{Resources, Simulation};
+use sim_engine::simulation::lockstep::{Lockstep, Parting};
+use sim_engine::simulation::{Resources, Simulation};
+use sim_model::kernel::time::SimTime;
+use sim_model::model::population::Population;
+use sim_report::measure::summarise;
+use sim_report::metrics::{Values, values_of};
+use sim_scenario::inputs::{self, Changed};
 
 /// Simulated time between comparisons of digests, before the divergence is narrowed down, ns.
 const STRIDE_NS: u64 = 1_000_000_000;

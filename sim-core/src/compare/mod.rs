@@ -6,7 +6,7 @@
 //! * [`replications`]: repeats both with common random numbers, and reports differences with confidence intervals.
 //! * [`page`]: the results as one self-contained page with plots.
 //!
-//! May import all lower modules; only programs import it. Invariants: no result depends on the order or number of threads, and
+//! Invariants: no result depends on the order or number of threads, and
 //! every difference is reported with how often it was observed.
 
 pub mod difference;
@@ -14,7 +14,7 @@ pub mod page;
 pub mod replications;
 pub mod side;
 
-pub use crate::scenario::inputs;
 pub use difference::{Difference, difference};
 pub use replications::{Replicated, replicate};
 pub use side::Side;
+pub use sim_scenario::inputs;

@@ -1,31 +1,30 @@
 //! A comparison as a folder: one self-contained page, each plot as SVG and CSV, and what is needed to repeat it.
 
-use super::inputs::Changed;
 use super::replications::{Replicated, Row, STEPS, mean_distribution};
 use super::side::Side;
-use crate::kernel::encode;
-use crate::observe::Placed;
-use crate::observe::format::three_digits;
-use crate::observe::metrics::{self, Metric};
-use crate::observe::outcome::metric_of;
-use crate::observe::place::move_aside;
-use crate::observe::plot::bars::Rows;
-use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
-use crate::observe::plot::scale::Scale;
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::{line, theme};
-use crate::observe::report::{document, section, warnings};
-use crate::observe::warnings::RunWarning;
-use crate::scenario::settings::different_settings;
 use crate::sweep::figures::{Figure, named, write_files};
 use crate::sweep::store::{ENGINE, Store, StoreError, has_format, io_error, write_whole};
 use crate::sweep::{inputs, outputs};
 use maud::{Markup, html};
 use serde::Serialize;
+use sim_model::kernel::encode;
+use sim_model::records::format::three_digits;
+use sim_model::records::warnings::RunWarning;
+use sim_report::Placed;
+use sim_report::metrics::{self, Metric};
+use sim_report::outcome::metric_of;
+use sim_report::place::move_aside;
+use sim_report::plot::bars::Rows;
+use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{line, theme};
+use sim_report::report::{document, section, warnings};
+use sim_scenario::inputs::Changed;
+use sim_scenario::settings::different_settings;
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 /// Marks `compare.json`.
 const FORMAT: &str = "lightcone-compare/1";
@@ -40,7 +39,7 @@ const DRAWN: [&Metric; 19] = [
     metrics::ROLLUP_TX_PER_SECOND,
     metrics::ROLLUP_SERVED_SHARE,
     metrics::ACTION_COST_GWEI,
-    metrics::VERIFIED_P50_MS,
+    sim_report::metrics::built_in::VERIFIED_P50_MS,
     metrics::VERIFIED_P95_MS,
     metrics::ARRIVED_P95_MS,
     metrics::FINAL_P95_MS,
@@ -67,7 +66,7 @@ struct Manifest<'a> {
     pinned: bool,
     seeds: Vec<u64>,
     digests: Vec<[&'a str; 2]>,
-    plans: [&'a crate::scenario::model::Model; 2],
+    plans: [&'a sim_model::model::Model; 2],
 }
 
 /// Checks in advance that a folder may be written: it does not exist, is empty, or holds a comparison.

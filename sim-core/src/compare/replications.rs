@@ -2,24 +2,25 @@
 //! it has the same workload. What they share cancels out of the differences.
 
 use super::side::Side;
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::math::sqrt;
-use crate::kernel::stats::mean;
-use crate::observe::format::visible;
-use crate::observe::inference::{Difference, Interval, Intervals};
-use crate::observe::metrics::{self, Metric, Prominence, Values};
-use crate::observe::outcome::Estimate;
-use crate::observe::precision::{Bounds, Observation, Pairs, has_t_interval, least_relative, range};
-use crate::observe::report::warnings::of_runs;
-use crate::observe::warnings::{RunWarning, RunWarningKind};
-use crate::scenario::model::Model;
-use crate::simulation::SetupError;
-use crate::simulation::experiment::{ExperimentError, Monitor, run_models, same_contents};
 use crate::sweep::load::replication_seed;
 use crate::sweep::runner::{Call, Request};
 use crate::sweep::store::{Outcome, StoreError, io_error};
 use crate::sweep::workers::lock;
 use crate::sweep::{RunOptions, Store, warnings};
+use sim_engine::simulation::SetupError;
+use sim_engine::simulation::experiment::{ExperimentError, Monitor, run_models, same_contents};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::math::sqrt;
+use sim_model::kernel::stats::mean;
+use sim_model::model::Model;
+use sim_model::records::format::visible;
+use sim_model::records::warnings::RunWarning;
+use sim_report::inference::{Difference, Interval, Intervals};
+use sim_report::metrics::{self, Metric, Prominence, Values};
+use sim_report::outcome::Estimate;
+use sim_report::precision::{Bounds, Observation, Pairs, has_t_interval, least_relative, range};
+use sim_report::report::warnings::of_runs;
+use sim_report::warnings::RunWarningKind;
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 use std::sync::Mutex;

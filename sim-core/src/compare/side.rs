@@ -1,11 +1,13 @@
 //! One of the two things that are compared.
 
-use crate::scenario::library::InputFiles;
-use crate::scenario::model::Model;
-use crate::scenario::shipped::{self, Kind};
-use crate::scenario::{Changes, Library, Scenario, ScenarioError};
-use crate::simulation::experiment::same_contents;
-use crate::simulation::{Resources, SetupError, Simulation};
+use crate::Scenario;
+use sim_engine::simulation::experiment::same_contents;
+use sim_engine::simulation::{Resources, SetupError, Simulation};
+use sim_model::model::Model;
+use sim_model::model::changes::Changes;
+use sim_scenario::library::InputFiles;
+use sim_scenario::shipped::{self, Kind};
+use sim_scenario::{Library, ScenarioError};
 use std::path::Path;
 use std::sync::Arc;
 use thiserror::Error;
@@ -53,7 +55,7 @@ pub enum SideError {
         label: String,
         /// Why.
         #[source]
-        source: crate::consensus::RunError,
+        source: sim_engine::consensus::RunError,
     },
 }
 
@@ -118,7 +120,7 @@ impl Side {
     }
 
     /// The error of a run of this side.
-    pub(super) fn stopped(&self, source: crate::consensus::RunError) -> SideError {
+    pub(super) fn stopped(&self, source: sim_engine::consensus::RunError) -> SideError {
         SideError::Run { label: self.label.clone(), source }
     }
 }

@@ -3,11 +3,14 @@
 //! Each function takes a choice as a scenario writes it, such as `Simplex(timeout: "2 s")`, runs it in a few dozen small
 //! networks, and returns the first violation together with its scenario.
 
-use crate::kernel::time::SimTime;
-use crate::observe::record::{Ending, MessageKind, RunRecord};
-use crate::scenario::model::Model;
-use crate::scenario::{Changes, Library, Scenario};
-use crate::simulation::Simulation;
+use crate::Scenario;
+use sim_engine::simulation::Simulation;
+use sim_model::kernel::time::SimTime;
+use sim_model::model::Model;
+use sim_model::model::changes::Changes;
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::{Ending, RunRecord};
+use sim_scenario::Library;
 use std::error::Error;
 use std::path::Path;
 
@@ -125,7 +128,7 @@ fn check(sections: &str, specific_check: impl Fn(&RunRecord) -> Checked) -> Resu
                 [(row.verified_ns.or(row.arrived_ns), Some(row.to_verified)), (row.final_ns, row.to_final)];
             let adds_up = |(at_ns, parts)| {
                 Option::zip(at_ns, parts).is_none_or(
-                    |(at_ns, parts): (u64, crate::observe::record::Breakdown)| {
+                    |(at_ns, parts): (u64, sim_model::records::record::Breakdown)| {
                         start_ns + parts.total_ns() == at_ns
                     },
                 )

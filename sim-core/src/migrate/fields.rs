@@ -1,9 +1,9 @@
 //! The fields of a struct in RON, each with the text of its value. `ron::Value` would lose the names of enum variants.
 
-use crate::kernel::encode;
 use ron::value::RawValue;
 use serde::de::{DeserializeOwned, MapAccess, Visitor};
 use serde::{Deserializer, Serialize};
+use sim_model::kernel::encode;
 use std::collections::BTreeMap;
 use std::fmt;
 

@@ -39,7 +39,7 @@ pub(super) fn upgrade(done: &mut Fields) -> Option<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::metrics;
+    use sim_report::metrics;
 
     /// Some values of a run in which each equals its position.
     fn named(count: u32) -> Option<[Option<f64>; 4]> {

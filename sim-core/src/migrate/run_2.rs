@@ -1,7 +1,8 @@
 //! From `lightcone-run/2` to `lightcone-run/3`, in which a warning has a field for its kind.
 
 use super::fields::Fields;
-use crate::observe::warnings::{RunWarning, RunWarningKind};
+use sim_model::records::warnings::RunWarning;
+use sim_report::warnings::RunWarningKind;
 
 pub(super) const FORMAT: &str = "lightcone-run/2";
 

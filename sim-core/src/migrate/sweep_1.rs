@@ -1,8 +1,8 @@
 //! What the first release left out of `lightcone-sweep/1`: its random numbers, and the inputs by which other engines find its runs.
 
-use crate::observe::tables::reader as tables;
-use crate::scenario::reader;
 use serde_json::{Value, json};
+use sim_report::tables::reader as tables;
+use sim_scenario::reader;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 

@@ -5,11 +5,11 @@
 use super::axis::Axis;
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::sorted::{SortedMap, SortedSet};
-use crate::observe::inference::{Interval, Intervals};
-use crate::observe::metrics::Metric;
-use crate::observe::precision::{Bounds, Observation};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::sorted::{SortedMap, SortedSet};
+use sim_report::inference::{Interval, Intervals};
+use sim_report::metrics::Metric;
+use sim_report::precision::{Bounds, Observation};
 use std::fmt;
 
 /// The number of bins, of about equal size, for an axis with many values.

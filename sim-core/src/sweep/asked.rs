@@ -1,13 +1,13 @@
 //! A name for a run that is derived from its input files, by which another engine finds it again.
 //!
-//! A run file is named by its resolved model ([`run_key`](super::run::run_key)), and a later engine resolves the same files
+//! A run file is named by its resolved model ([`run_key`](crate::sweep::runner::run_key)), and a later engine resolves the same files
 //! to another model, whereas the files stay the same. The name covers everything that identifies the run: the scenario without
 //! comments, its overrides, and the seed.
 
 use super::load::Sweep;
 use super::store::hash;
-use crate::scenario::reader;
-use crate::scenario::tree::{Node, Value};
+use sim_model::keys::tree::{Node, Value};
+use sim_scenario::reader;
 
 /// Fields of a scenario that have no effect in a sweep, whose runs have seeds and arms of their own.
 const IDLE: [&str; 3] = ["version", "seed", "compare"];

@@ -2,12 +2,13 @@
 //! a number, how large it is.
 
 use super::spec::{AxisSpec, ScaleSpec};
-use crate::kernel::math;
-use crate::scenario::ScenarioError;
-use crate::scenario::error::closest;
-use crate::scenario::explain::{self, NumberKind};
-use crate::scenario::overrides::Override;
-use crate::scenario::tree::{Node, Sources, Span, Value};
+use crate::explain::{self, NumberKind};
+use sim_model::kernel::math;
+use sim_model::keys::closest;
+use sim_model::keys::tree::{Node, Span, Value};
+use sim_scenario::ScenarioError;
+use sim_scenario::overrides::Override;
+use sim_scenario::tree::Sources;
 
 /// The default number of values that an axis takes from a range.
 const STEPS: u64 = 5;
@@ -289,7 +290,7 @@ fn read_levels(node: &Node, refuse: &Refuse<'_>) -> Result<Vec<AxisValue>, Scena
             let (Value::Text(label), Value::Map(entries)) = (&name.value, &changes.value) else {
                 return Err(malformed(item));
             };
-            let change = |e: &crate::scenario::tree::Entry| Override {
+            let change = |e: &sim_model::keys::tree::Entry| Override {
                 path: e.key.clone(),
                 span: e.span,
                 value: e.value.clone(),

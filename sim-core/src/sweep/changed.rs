@@ -4,8 +4,8 @@
 use super::axis::AxisValue;
 use super::load::{Point, Sweep};
 use super::runner::run_key;
-use crate::scenario::ScenarioError;
-use crate::scenario::settings::different_settings;
+use sim_scenario::ScenarioError;
+use sim_scenario::settings::different_settings;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of differences of one kind that are listed.
@@ -108,8 +108,7 @@ fn written(value: &AxisValue) -> String {
     match value.changes.as_slice() {
         [one] if one.value.to_ron().trim_matches('"') == value.label => value.label.clone(),
         changes => {
-            let change =
-                |c: &crate::scenario::overrides::Override| format!("{}: {}", c.path, c.value.to_ron());
+            let change = |c: &sim_scenario::overrides::Override| format!("{}: {}", c.path, c.value.to_ron());
             format!("{} {{ {} }}", value.label, changes.iter().map(change).collect::<Vec<_>>().join(", "))
         }
     }

@@ -15,7 +15,7 @@
 
 use super::store::{StoreError, io_error};
 use super::workers::lock;
-use crate::kernel::sorted::SortedMap;
+use sim_model::kernel::sorted::SortedMap;
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Seek, Write};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};

@@ -2,8 +2,10 @@
 
 use super::axis::{Axis, AxisValue};
 use super::spec::ConstraintSpec;
-use crate::scenario::error::{ScenarioError, closest};
-use crate::scenario::tree::{Node, Sources, Span};
+use sim_model::keys::closest;
+use sim_model::keys::tree::{Node, Span};
+use sim_scenario::error::ScenarioError;
+use sim_scenario::tree::Sources;
 use std::collections::BTreeSet;
 
 /// The maximum number of values listed in the error about an unused one.
@@ -113,7 +115,7 @@ impl Constraint {
 /// The value written for an axis; its name holds dots, so it is looked up whole.
 fn written_value<'n>(node: &'n Node, name: &str) -> Option<&'n Node> {
     let inner = match &node.value {
-        crate::scenario::tree::Value::Variant(_, Some(inner)) => inner,
+        sim_model::keys::tree::Value::Variant(_, Some(inner)) => inner,
         _ => node,
     };
     inner.entries().iter().find(|e| e.key == name).map(|e| &e.value)

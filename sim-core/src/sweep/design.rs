@@ -1,6 +1,6 @@
 //! Designs over the unit cube: which shares of each axis a point takes. Pure functions of (design, seed).
 
-use crate::kernel::random::{Purpose, draw, uniform_below, unit_f64};
+use sim_model::kernel::random::{Purpose, draw, uniform_below, unit_f64};
 use sobol::Sobol;
 use sobol::params::JoeKuoD6;
 

@@ -4,11 +4,11 @@ use super::alike::{Levels, alike_bounds, grouped};
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
 use super::spec::RandomNumbers;
-use crate::kernel::random::{Purpose, draw, uniform_below};
-use crate::kernel::stats::{mean, quantile};
-use crate::observe::inference::{Difference, Interval, Intervals};
-use crate::observe::metrics::Metric;
-use crate::observe::precision::{Bounds, Observation, Pairs, unpaired_difference};
+use sim_model::kernel::random::{Purpose, draw, uniform_below};
+use sim_model::kernel::stats::{mean, quantile};
+use sim_report::inference::{Difference, Interval, Intervals};
+use sim_report::metrics::Metric;
+use sim_report::precision::{Bounds, Observation, Pairs, unpaired_difference};
 
 /// Values of an axis shown one by one; with more, they are put into ranges.
 pub(super) const VALUES_SHOWN: usize = 12;
@@ -158,8 +158,8 @@ pub fn indices(values: &[f64], base: usize, axes: usize, seed: u64) -> Vec<Index
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kernel::math;
     use crate::sweep::design;
+    use sim_model::kernel::math;
 
     /// The function of Ishigami and Homma (a = 7, b = 0.1), whose indices are known in closed form: 0.3139, 0.4424
     /// and 0 of first order, 0.5576, 0.4424 and 0.2437 in total.

@@ -16,20 +16,20 @@ use super::merge::Merged;
 use super::sentence::varies;
 use super::store::{StoreError, io_error, write_whole};
 use super::tables::CONFIDENCE;
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::stats::mean;
-use crate::observe::format::{Scaled, render};
-use crate::observe::inference::Intervals;
-use crate::observe::metrics::Metric;
-use crate::observe::plot::bars::Rows;
-use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
-use crate::observe::plot::scale::Scale;
-use crate::observe::plot::svg::{Anchor, Svg, TextStyle};
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::theme;
-use crate::observe::precision::Bounds;
-use crate::observe::report::FIGURES_MAX;
-use crate::observe::report::section::Section;
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::stats::mean;
+use sim_model::records::format::{Scaled, render};
+use sim_report::inference::Intervals;
+use sim_report::metrics::Metric;
+use sim_report::plot::bars::Rows;
+use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::svg::{Anchor, Svg, TextStyle};
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme;
+use sim_report::precision::Bounds;
+use sim_report::report::FIGURES_MAX;
+use sim_report::report::section::Section;
 use std::borrow::Cow;
 use std::fs;
 use std::path::Path;
@@ -218,14 +218,7 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Interv
         let colour = theme::series_colour(n);
         let points: Vec<Option<(f64, f64)>> =
             line.iter().map(|p| p.map(|(x, i)| (x, i.mean / unit.size))).collect();
-        crate::observe::plot::line::draw(
-            &mut canvas.svg,
-            &panel,
-            &points,
-            colour,
-            2.0,
-            theme::series_dash(n),
-        );
+        sim_report::plot::line::draw(&mut canvas.svg, &panel, &points, colour, 2.0, theme::series_dash(n));
         for (x, i) in line.iter().flatten() {
             estimate(&mut canvas.svg, &panel, *x, i, &unit, colour);
         }

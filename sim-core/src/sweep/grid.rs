@@ -4,9 +4,9 @@ use super::alike::{Levels, Over, alike_bounds, grouped};
 use super::load::Sweep;
 use super::merge::Merged;
 use super::tables::CONFIDENCE;
-use crate::observe::inference::{Interval, Intervals};
-use crate::observe::metrics::Metric;
-use crate::observe::precision::Bounds;
+use sim_report::inference::{Interval, Intervals};
+use sim_report::metrics::Metric;
+use sim_report::precision::Bounds;
 
 /// The maximum number of rows or columns; more numbers are binned.
 pub const NAMES_MAX: usize = 24;

@@ -2,11 +2,11 @@
 
 use super::outputs::back_up;
 use super::store::{StoreError, io_error, write_whole};
-use crate::observe::checksums;
-use crate::scenario::library::InputFiles;
-use crate::scenario::shipped::{self, Kind};
-use crate::scenario::tree::Sources;
-use crate::scenario::{Library, ScenarioError, Template};
+use sim_report::checksums;
+use sim_scenario::library::InputFiles;
+use sim_scenario::shipped::{self, Kind};
+use sim_scenario::tree::Sources;
+use sim_scenario::{Library, ScenarioError, Template};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -14,7 +14,7 @@ use std::path::Path;
 /// The folder of the copies.
 pub(crate) const FOLDER: &str = "inputs";
 
-/// As [`crate::load_template`], with a library that remembers its files.
+/// As [`crate::load_template`](crate::load::load_template), with a library that remembers its files.
 pub(super) fn load_template(scenario: &Path, sources: Sources) -> Result<Template, ScenarioError> {
     let file = shipped::find(Kind::Scenario, scenario)?;
     crate::parse_template(&file.text, &file.path, &Library::remembering(&file.path, &file.text), sources)

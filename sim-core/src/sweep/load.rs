@@ -7,19 +7,20 @@ use super::axis::{Axis, AxisValue};
 use super::spec::{RandomNumbers, SweepSpec};
 use super::store::SweepManifest;
 use super::{asked, inputs};
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::digest::DigestFold;
-use crate::kernel::random::{Purpose, draw};
-use crate::observe::metrics::{self, Metric};
-use crate::scenario::error::{Place, ScenarioError};
-use crate::scenario::estimate::{Estimate, estimate};
-use crate::scenario::library::InputFiles;
-use crate::scenario::model::Model;
-use crate::scenario::overrides::Override;
-use crate::scenario::shipped::{self, Found, Kind};
-use crate::scenario::tree::{Node, SourceKind, Sources, Value};
-use crate::scenario::{Library, Template, Warning, WarningKind, de, reader};
 use reading::{Reading, Row};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::digest::DigestFold;
+use sim_model::kernel::random::{Purpose, draw};
+use sim_model::keys::tree::{Node, Value};
+use sim_model::model::Model;
+use sim_report::metrics::{self, Metric};
+use sim_scenario::error::{Place, ScenarioError};
+use sim_scenario::estimate::{Estimate, estimate};
+use sim_scenario::library::InputFiles;
+use sim_scenario::overrides::Override;
+use sim_scenario::shipped::{self, Found, Kind};
+use sim_scenario::tree::{SourceKind, Sources};
+use sim_scenario::{Library, Template, Warning, WarningKind, de, reader};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -28,7 +29,7 @@ pub const POINTS_MAX: u64 = 1_000_000;
 /// Maximum number of axes.
 const AXES_MAX: usize = 64;
 /// Maximum number of replications per point.
-pub(crate) const REPLICATIONS_MAX: u32 = crate::scenario::limits::REPLICATIONS_MAX as u32;
+pub(crate) const REPLICATIONS_MAX: u32 = sim_model::model::limits::REPLICATIONS_MAX as u32;
 /// Seeds are drawn for this purpose, outside any run.
 const SEEDS: Purpose = Purpose::STATISTICS;
 /// The metrics that the report plots by default.
@@ -476,7 +477,7 @@ impl Sweep {
 
     /// The header comment's line that starts with `Question:`, without that prefix.
     pub fn question(&self) -> Option<&str> {
-        crate::scenario::question_of(&self.comment)
+        sim_scenario::question_of(&self.comment)
     }
 }
 

@@ -9,10 +9,10 @@ use super::load::{Replications, Sweep};
 use super::outputs::back_up;
 use super::run::run_key;
 use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError};
-use crate::observe::inference::{Interval, Intervals};
-use crate::observe::metrics::{self, Metric};
-use crate::observe::precision::{Bounds, Observation};
-use crate::scenario::ScenarioError;
+use sim_report::inference::{Interval, Intervals};
+use sim_report::metrics::{self, Metric};
+use sim_report::precision::{Bounds, Observation};
+use sim_scenario::ScenarioError;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -392,7 +392,7 @@ mod tests {
 
     #[test]
     fn no_event_is_not_a_narrow_interval() {
-        let rule = until_narrow(metrics::STALE_SHARE, 3);
+        let rule = until_narrow(sim_report::metrics::STALE_SHARE, 3);
         assert!(!enough(&rule, &[is(0.0); 3]));
     }
 

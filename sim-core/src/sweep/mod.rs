@@ -26,7 +26,7 @@
 //! | `find/locate.rs` | chooses a search's previews and whole runs |
 //! | `find/sentence.rs` | the first sentence of a search's answer |
 //!
-//! May import all lower modules; only programs import it. Invariants: no result depends on the order of runs, the number of
+//! Invariants: no result depends on the order of runs, the number of
 //! processes or threads, other files in the folder, or host time; a run file is never overwritten by another result; no partly
 //! written file has its final name.
 //!
@@ -34,42 +34,68 @@
 //! replications count, in replication order. Averages are compared over the same combinations and replications, or are marked
 //! otherwise.
 
+#[doc(hidden)]
 pub mod alike;
 mod asked;
+#[doc(hidden)]
 pub mod axis;
+#[doc(hidden)]
 pub mod changed;
 mod claims;
 mod constraint;
+#[doc(hidden)]
 pub mod contents;
+#[doc(hidden)]
 pub mod design;
+#[doc(hidden)]
 pub mod effects;
+#[doc(hidden)]
 pub mod engines;
+#[doc(hidden)]
 pub mod figures;
 pub mod find;
+#[doc(hidden)]
 pub mod grid;
 pub(crate) mod inputs;
+#[doc(hidden)]
 pub mod load;
+#[doc(hidden)]
 pub mod merge;
 
 pub(crate) mod outputs;
 mod pairing;
+#[doc(hidden)]
 pub mod network_models;
+#[doc(hidden)]
 pub mod replicated;
+#[doc(hidden)]
 pub mod report;
+#[doc(hidden)]
 pub mod run;
 mod run_file;
 pub(crate) mod runner;
 pub mod sensitivity;
-mod sentence;
+#[doc(hidden)]
+pub mod sentence;
+#[doc(hidden)]
 pub mod spec;
+#[doc(hidden)]
 pub mod store;
+#[doc(hidden)]
 pub mod tables;
+#[doc(hidden)]
 pub mod warnings;
 pub(crate) mod workers;
 
+#[doc(inline)]
 pub use engines::{Maker, Whose};
+#[doc(inline)]
 pub use load::{Design, Point, Replications, Sweep, SweepChanges};
+#[doc(inline)]
 pub use merge::{Merged, merge, merge_of};
+#[doc(inline)]
 pub use run::{RunOptions, Shard, SweepProgress, run};
+#[doc(inline)]
 pub use sentence::{main_metric, sentence};
+#[doc(inline)]
 pub use store::Store;

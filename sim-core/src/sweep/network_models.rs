@@ -6,15 +6,17 @@ use super::find::figures::{in_words, open_in_words};
 use super::find::{Answer, FindError, Limit, Note, Progress, Question, answer_again};
 use super::replicated::{self, Probing, Replicated};
 use super::{RunOptions, Store};
-use crate::kernel::cold_sort::ColdSort;
-use crate::observe::metrics::{self, Metric};
-use crate::observe::outcome::{Estimate, metric_of};
-use crate::observe::warnings::RunWarningKind;
-use crate::scenario::Scenario;
-use crate::scenario::metrics::Statistic;
-use crate::scenario::model::{HostModel, Model};
-use crate::scenario::plan::{Stack, TransportPlan};
-use crate::simulation::experiment::{ExperimentError, Hosting, Monitor};
+use crate::Scenario;
+use sim_engine::simulation::experiment::{ExperimentError, Hosting, Monitor};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::model::Model;
+use sim_model::model::metrics::Statistic;
+use sim_model::net::connections::Stack;
+use sim_model::net::hosts::HostModel;
+use sim_model::net::params::TransportPlan;
+use sim_report::metrics::{self, Metric};
+use sim_report::outcome::{Estimate, metric_of};
+use sim_report::warnings::RunWarningKind;
 use std::sync::atomic::AtomicBool;
 
 /// One change to a scenario's congestion control or to its hosts.
@@ -172,7 +174,7 @@ pub fn by_model(answers: &[Found]) -> Option<String> {
 /// Runs a scenario again under each assumption, with the same seeds. Returns the main metric by arm and model.
 ///
 /// # Errors
-/// As [`replicated::run`].
+/// As [`replicated::run`](crate::sweep::replicated::run).
 pub fn of_runs(
     scenario: &Scenario,
     baseline: &Replicated,

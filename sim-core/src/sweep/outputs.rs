@@ -4,7 +4,7 @@
 //! `earlier/OUTPUT-N` instead, unless they are unedited and the new output rests on all of their runs.
 
 use super::store::{StoreError, io_error, write_whole};
-use crate::observe::checksums::Checksums;
+use sim_report::checksums::Checksums;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::ErrorKind;

@@ -3,18 +3,19 @@
 //! Must never be true: that replications or probes change a record of the first seed, which is the scenario's own.
 
 use super::load::replication_seed;
-use crate::observe::analysis::{Analysis, analyse};
-use crate::observe::bottleneck::{self, Bottleneck, Probe, screening};
-use crate::observe::measure::{ArmSummary, summarise};
-use crate::observe::outcome::{Arm, Outcome, Values, metric_of, values_of};
-use crate::observe::record::RunRecord;
-use crate::observe::warnings::{RunWarning, RunWarningKind};
-use crate::scenario::Scenario;
-use crate::scenario::estimate::cpu_s;
-use crate::scenario::model::Model;
-use crate::scenario::units::Duration;
-use crate::simulation::Resources;
-use crate::simulation::experiment::{Base, ExperimentError, Hosting, Monitor, Progress};
+use crate::Scenario;
+use sim_engine::simulation::Resources;
+use sim_engine::simulation::experiment::{Base, ExperimentError, Hosting, Monitor, Progress};
+use sim_model::keys::units::Duration;
+use sim_model::model::Model;
+use sim_model::records::record::RunRecord;
+use sim_model::records::warnings::RunWarning;
+use sim_report::analysis::{Analysis, analyse};
+use sim_report::bottleneck::{self, Bottleneck, Probe, screening};
+use sim_report::measure::{ArmSummary, summarise};
+use sim_report::outcome::{Arm, Outcome, Values, metric_of, values_of};
+use sim_report::warnings::RunWarningKind;
+use sim_scenario::estimate::cpu_s;
 use std::num::NonZeroUsize;
 use std::sync::atomic::Ordering;
 

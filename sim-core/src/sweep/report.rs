@@ -8,12 +8,12 @@ use super::merge::{Merged, PointRuns};
 use super::outputs;
 use super::sentence::{main_metric, sentence};
 use super::store::{Outcome, Store, StoreError, write_whole};
-use crate::observe::Placed;
-use crate::observe::format::prose;
-use crate::observe::metrics::Metric;
-use crate::observe::report::{document, section, warnings};
-use crate::scenario::notes::Notes;
 use maud::{Markup, html};
+use sim_model::model::notes::Notes;
+use sim_model::records::format::prose;
+use sim_report::Placed;
+use sim_report::metrics::Metric;
+use sim_report::report::{document, section, warnings};
 use std::path::PathBuf;
 
 /// Runs listed in the page; all are in the tables.

@@ -3,12 +3,12 @@
 //! The first line holds the format and a checksum, and the rest is RON. Metrics are stored by name.
 
 use super::store::{Outcome, RunFile, sealed, unsealed};
-use crate::kernel::encode;
 use crate::migrate;
-use crate::observe::metrics::{Missing, NamedValues};
-use crate::observe::warnings::RunWarning;
-use crate::scenario::metrics::MetricDefinition;
 use serde::{Deserialize, Serialize};
+use sim_model::kernel::encode;
+use sim_model::model::metrics::MetricDefinition;
+use sim_model::records::warnings::RunWarning;
+use sim_report::metrics::{Missing, NamedValues};
 use std::collections::BTreeMap;
 
 pub(super) const FORMAT: &str = "lightcone-run/3";
@@ -16,7 +16,7 @@ pub(super) const FORMAT: &str = "lightcone-run/3";
 /// The contents of a run file.
 pub(crate) struct StoredRun {
     pub(crate) run: RunFile,
-    /// The name by which another engine finds the run; see [`Sweep::asked`](super::Sweep::asked).
+    /// The name by which another engine finds the run; see [`Sweep::asked`](crate::sweep::load::Sweep::asked).
     pub(super) asked: Option<String>,
 
     /// Evenly spaced quantiles of the time until verified, ms, if they were asked for.
@@ -99,8 +99,8 @@ pub(super) fn format_of(bytes: &[u8]) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::metrics::{self, Value};
-    use crate::observe::warnings::RunWarningKind;
+    use sim_report::metrics::{self, Value};
+    use sim_report::warnings::RunWarningKind;
 
     fn run() -> RunFile {
         let metrics = r#"{"events":Some(7.0),"added_later":Some(1.0),"stale_share":Some(0.5)}"#;

@@ -8,21 +8,23 @@
 
 use super::claims::Claims;
 use super::contents::{Contents, is_made};
-use crate::observe::metrics::values_of;
-
 use super::outputs::back_up;
 use super::run::RunOptions;
 use super::run_file::StoredRun;
 use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError, hash};
 use super::workers::{self, lock};
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::encode;
-use crate::observe::measure::{measured_node_blocks, summarise, to_verified_ns};
-use crate::observe::record::RunRecord;
-use crate::observe::{ReportMeta, WriteOptions, analyse, write_results};
-use crate::scenario::model::Model;
-use crate::scenario::plan::WorkloadPlan;
-use crate::simulation::{Resources, Simulation, is_long};
+use crate::{WriteOptions, write_results};
+use sim_engine::simulation::{Resources, Simulation, is_long};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::encode;
+use sim_model::model::Model;
+use sim_model::records::record::RunRecord;
+use sim_model::records::rows::to_verified_ns;
+use sim_model::workload::params::WorkloadPlan;
+use sim_report::analyse;
+use sim_report::measure::{measured_node_blocks, summarise};
+use sim_report::metrics::values_of;
+use sim_report::report::ReportMeta;
 use std::borrow::Cow;
 use std::cell::Cell;
 use std::collections::BTreeMap;

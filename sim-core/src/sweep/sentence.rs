@@ -4,15 +4,15 @@ use super::alike::{Alike, Levels, Over, alike_seeds, combination, grouped};
 use super::effects::VALUES_SHOWN;
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::sorted::SortedMap;
-use crate::kernel::stats::mean;
-use crate::observe::answer::facts::list;
-use crate::observe::format::visible;
-use crate::observe::metrics::Metric;
-use crate::observe::outcome::Estimate;
-use crate::observe::precision::Observation;
-use crate::observe::sentence::{by, largest};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::sorted::SortedMap;
+use sim_model::kernel::stats::mean;
+use sim_model::records::format::visible;
+use sim_report::answer::facts::list;
+use sim_report::metrics::Metric;
+use sim_report::outcome::Estimate;
+use sim_report::precision::Observation;
+use sim_report::sentence::{by, largest};
 
 /// The most axes that the sentence names.
 const NAMED: usize = 3;

@@ -131,7 +131,7 @@ pub enum ConstraintSpec {
         right: String,
         /// Default: 1.
         #[serde(default)]
-        factor: Option<crate::scenario::units::Factor>,
+        factor: Option<sim_model::keys::units::Factor>,
     },
     /// Points in which every named axis has the value given are left out.
     Exclude(BTreeMap<String, IgnoredAny>),
@@ -148,10 +148,10 @@ pub enum ReplicationsSpec {
         /// The metric.
         metric: String,
         /// Half the interval's width over the mean, at most.
-        relative: crate::scenario::units::Factor,
+        relative: sim_model::keys::units::Factor,
         /// Confidence. Default: 95 %.
         #[serde(default)]
-        confidence: Option<crate::scenario::units::Factor>,
+        confidence: Option<sim_model::keys::units::Factor>,
         /// Fewest replications. Allowed: 2 and more. Default: 3.
         #[serde(default)]
         min: Option<u32>,
@@ -184,5 +184,5 @@ pub struct BudgetSpec {
     /// Runs. A design that could need more is refused.
     pub runs: Option<u64>,
     /// Wall time of one call of `sweep run`: no run is started after it; the next call goes on.
-    pub time: Option<crate::scenario::units::Duration>,
+    pub time: Option<sim_model::keys::units::Duration>,
 }

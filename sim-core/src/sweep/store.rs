@@ -18,21 +18,19 @@ use super::changed::differences;
 use super::load::Sweep;
 use super::spec::RandomNumbers;
 use super::{inputs, outputs, run_file};
-use crate::execution::builder::ExecutionCache;
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::encode;
-use crate::kernel::{Durability, write_atomically};
 use crate::migrate;
-use crate::observe::metrics::Values;
-use crate::observe::warnings::RunWarning;
 use alloy_primitives::keccak256;
 use serde::{Deserialize, Serialize};
+use sim_engine::execution::builder::ExecutionCache;
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::{Durability, encode, write_atomically};
+use sim_model::records::warnings::RunWarning;
+use sim_report::metrics::Values;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::{fs, io};
 
 /// Hash over the sources of this engine, 16 hex digits.
 pub const ENGINE: &str = env!("LIGHTCONE_ENGINE");

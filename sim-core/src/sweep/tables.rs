@@ -1,18 +1,16 @@
 //! A sweep's tables as Parquet: `runs`, `points`, `effects`, `differences`, and `indices` where the design is made
 //! for them. Byte-identical from any order and number of processes.
 
-use super::effects;
 use super::engines::keep_list;
 use super::load::{Design, Sweep};
 use super::merge::Merged;
-use super::outputs;
 use super::store::{Outcome, RunFile, StoreError, io_error, write_whole};
-use super::warnings;
-use crate::kernel::stats::{deviation, quantile_of};
-use crate::observe::inference::Intervals;
-use crate::observe::metrics::Metric;
-use crate::observe::precision::Bounds;
-use crate::observe::tables::{Column, Get, column, describe, writer};
+use super::{effects, outputs, warnings};
+use sim_model::kernel::stats::{deviation, quantile_of};
+use sim_report::inference::Intervals;
+use sim_report::metrics::Metric;
+use sim_report::precision::Bounds;
+use sim_report::tables::{Column, Get, column, describe, writer};
 use std::io;
 use std::path::{Path, PathBuf};
 

@@ -4,10 +4,10 @@ use super::load::Sweep;
 use super::merge::Merged;
 use super::runner::run_key;
 use super::store::{Found, Outcome, RunFile, Store, StoreError, write_whole};
-use crate::kernel::encode;
-use crate::observe::report::warnings::{Warned, of_runs};
-use crate::observe::warnings::RunWarning;
-use crate::scenario::model::Model;
+use sim_model::kernel::encode;
+use sim_model::model::Model;
+use sim_model::records::warnings::RunWarning;
+use sim_report::report::warnings::{Warned, of_runs};
 use std::path::Path;
 
 /// The file that lists the warnings of a sweep, a search, a sensitivity analysis or a comparison, each with `kind` and `message`.

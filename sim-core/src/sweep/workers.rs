@@ -1,6 +1,6 @@
 //! The worker threads of every command that makes many runs, and the one loop that waits for other calls.
 
-use crate::kernel::sorted::SortedMap;
+use sim_model::kernel::sorted::SortedMap;
 use std::collections::VecDeque;
 use std::num::NonZeroUsize;
 use std::sync::{Mutex, MutexGuard, PoisonError};

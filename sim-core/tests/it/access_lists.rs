@@ -3,10 +3,9 @@
 
 use parallel_evm::Executor;
 use parallel_evm::evm_block;
-use sim_core::chain::wire;
-use sim_core::execution::builder::{BlockExecutor, ExecutionCache};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Changes, Library, Resources, Scenario, Simulation};
+use sim_engine::chain::wire;
+use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -50,7 +49,7 @@ fn who_shares_executions_with_a_run_that_has_lists_has_none() {
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let [plain, listed] =
         scenario.unwrap_or_else(|e| panic!("{e}")).plans().cloned().collect::<Vec<_>>().try_into().unwrap();
-    let run = |model: &sim_core::scenario::model::Model, resources: &Resources| {
+    let run = |model: &sim_core::Model, resources: &Resources| {
         let mut simulation = Simulation::with_resources(model.clone(), resources).expect("a sound plan");
         simulation.run().expect("it runs");
         let record = simulation.finish();

@@ -1,8 +1,7 @@
 //! Items that are announced first: times and bytes by hand, and what happens when nobody answers.
 
-use sim_core::observe::record::{MessageKind, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::net::message::MessageKind;
 use std::path::Path;
 
 const NODES: u64 = 11;
@@ -30,7 +29,7 @@ fn first_and_last(record: &RunRecord, block: usize) -> (u64, u64) {
     let rows = record.node_blocks.iter().filter(|row| row.block as usize == block && row.hops > 0);
     let start = record.blocks[block].slot_start_ns;
     let ms =
-        |row: &sim_core::observe::record::NodeBlockRecord| (row.arrived_ns.unwrap_or(0) - start) / 1_000_000;
+        |row: &sim_model::records::record::NodeBlockRecord| (row.arrived_ns.unwrap_or(0) - start) / 1_000_000;
     let all: Vec<u64> = rows.map(ms).collect();
     (all.iter().copied().min().unwrap_or(0), all.iter().copied().max().unwrap_or(0))
 }

@@ -1,12 +1,9 @@
 //! Fitted appeals, arms that continue from their base, jumps, and runs that depart from the solver.
 
 use crate::common::uniform::{number, parse};
-use sim_core::Simulation;
-use sim_core::observe::economy::VenueView;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::overrides::Override;
+use sim_core::{Model, RunRecord, Simulation, summarise};
+use sim_report::economy::VenueView;
+use sim_scenario::overrides::Override;
 
 /// Transfers that cost only their gas, which costs twice as much on `a`.
 const BASE: &str = r#"(version: 1, seed: 5, run: (blocks: 3, warm_up: 0), network: (topology: FullMesh), workload: Empty,
@@ -135,7 +132,7 @@ fn the_values_of_sweeps_and_searches_and_all_probes_keep_the_appeals() {
         sim_core::parse_template(BASE, "a.ron".as_ref(), &Default::default(), Default::default()).unwrap();
     let change = Override::argument("--set", "rollups.0.base_fee=4 gwei", &mut Default::default()).unwrap();
     assert_funds(&try_run(&template.resolve("base", &[change]).unwrap().0).unwrap(), &[0.5]);
-    let probes = sim_core::observe::bottleneck::first_probes(&template.resolve("base", &[]).unwrap().0);
+    let probes = sim_report::bottleneck::first_probes(&template.resolve("base", &[]).unwrap().0);
     assert!(!probes.is_empty() && probes.iter().all(|probe| probe.origin.is_some()));
 }
 

@@ -3,11 +3,10 @@
 use alloy_primitives::hex;
 use parallel_evm::contracts::{erc20, nft};
 use serde_json::{Value, json};
-use sim_core::observe::folder;
-use sim_core::observe::record::{ApplicationRecord, RunRecord};
-use sim_core::observe::{analyse, figures, metrics};
-use sim_core::scenario::{Changes, Library, Scenario, written};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation, analyse, folder};
+use sim_model::workload::application::record::ApplicationRecord;
+use sim_report::{figures, metrics};
+use sim_scenario::written;
 use std::fs;
 use tempfile::TempDir;
 
@@ -177,7 +176,7 @@ fn state_dumps_programs_and_libraries_can_be_called() {
             "it can be written back"
         );
         let stored = serde_json::to_string(&record.model).unwrap();
-        assert_eq!(serde_json::from_str::<sim_core::scenario::model::Model>(&stored).unwrap(), record.model);
+        assert_eq!(serde_json::from_str::<sim_core::Model>(&stored).unwrap(), record.model);
     }
 }
 

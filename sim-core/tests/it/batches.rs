@@ -2,8 +2,7 @@
 
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{from_the_start, measured, run, scenario};
-use sim_core::observe::record::RunRecord;
-use sim_core::summarise;
+use sim_core::{RunRecord, summarise};
 
 const OPAQUE: [&str; 3] = [
     r#"workload=Opaque(rate: "10 ktx/s", size: "300 B", bundle: "20 ms")"#,

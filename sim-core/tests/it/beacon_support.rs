@@ -1,9 +1,8 @@
 //! A small chain of slots for the tests of publication, epochs, proofs and the blobpool.
 
-use sim_core::observe::record::{BlockRecord, RunRecord, SlotRecord};
-use sim_core::observe::{analyse, metrics};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation, analyse};
+use sim_model::records::record::{BlockRecord, SlotRecord};
+use sim_report::metrics;
 use std::path::Path;
 
 pub const MS: u64 = 1_000_000;

@@ -2,8 +2,7 @@
 
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{finals_ns, from_the_start, intervals_ns, measured, median_ms, run, scenario};
-use sim_core::observe::record::RunRecord;
-use sim_core::summarise;
+use sim_core::{RunRecord, summarise};
 
 const SLOTS: [&str; 2] = [
     r#"chain=(slot: "2 s", attest_by: "600 ms", gas_limit: "60 Mgas", base_fee: "1 gwei")"#,

@@ -1,7 +1,7 @@
 //! Rotating-leader BFT: its times in closed form. `bft/replica/tests.rs` tests its rules under silence, partitions and random delays.
 
 use crate::common::uniform::run_text;
-use sim_core::observe::record::RunRecord;
+use sim_core::RunRecord;
 
 fn uniform(slot: &str, more: &str) -> RunRecord {
     run_text(

@@ -1,8 +1,8 @@
 //! Blob transactions in the blobpools, the sparse blobpool and cell messages.
 
 use crate::beacon_support::{assert_within, metric, run};
-use sim_core::net::message::MessageKind;
-use sim_core::observe::record::RunRecord;
+use sim_core::RunRecord;
+use sim_model::net::message::MessageKind;
 
 const BLOB_BYTES: f64 = 131_072.0;
 

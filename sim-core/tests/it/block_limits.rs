@@ -1,12 +1,9 @@
 //! Every workload keeps to a chain's limits on size and transactions, and a run names the limit that it reached.
 
 use crate::common::draw;
-use sim_core::observe::analyse;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::{BlockLimits, FeeMarketPlan};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
-use sim_core::simulation::experiment::{Monitor, run_models};
+use sim_core::{Changes, Library, Monitor, RunRecord, Scenario, Simulation, analyse, run_models};
+use sim_model::chain::fee_market::FeeMarketPlan;
+use sim_model::chain::limits::BlockLimits;
 use std::num::NonZeroUsize;
 use std::path::Path;
 

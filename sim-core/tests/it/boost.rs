@@ -1,8 +1,6 @@
 //! Proposer boost: late blocks that few have voted for are left out.
 
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
 use std::path::Path;
 
 fn run(boost: &str) -> RunRecord {

@@ -1,13 +1,11 @@
 //! The measured bottleneck, on generated scenarios in which one resource was made scarce; replications.
 
 use crate::common::draw;
-use sim_core::observe::bottleneck::{Bottleneck, probe, probe_screened};
-use sim_core::observe::metrics::{self, Missing, Value};
-use sim_core::observe::outcome::Estimate;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_models};
 use sim_core::sweep::replicated::{self, Probing, Replicated, is_cheap};
+use sim_core::{Changes, Library, Model, Monitor, Scenario, run_models};
+use sim_report::bottleneck::{Bottleneck, probe, probe_screened};
+use sim_report::metrics::{self, Missing, Value};
+use sim_report::outcome::Estimate;
 use std::convert::Infallible;
 use std::num::NonZeroUsize;
 

@@ -2,7 +2,7 @@
 
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{intervals_ns, measured, median_ms, run, scenario};
-use sim_core::observe::record::RunRecord;
+use sim_core::RunRecord;
 
 /// Full blocks that take about 100 ms to execute.
 const FULL: [&str; 4] = [

@@ -3,11 +3,11 @@
 use crate::common::{own_blocks, test_data};
 use parallel_evm::evm_block;
 use proptest::prelude::*;
-use sim_core::chain::account::{AccountKind, address};
-use sim_core::chain::block::BlockId;
-use sim_core::chain::mempool::{MIN_TRANSACTION_GAS, Mempool, Rejection, TransactionLog, TxIx};
-use sim_core::chain::transaction::{Transaction, TxId, encoded_len};
-use sim_core::chain::tree::{BlockIx, BlockTree, TreeError};
+use sim_engine::chain::block::BlockId;
+use sim_engine::chain::mempool::{MIN_TRANSACTION_GAS, Mempool, Rejection, TransactionLog, TxIx};
+use sim_engine::chain::transaction::{Transaction, TxId, encoded_len};
+use sim_engine::chain::tree::{BlockIx, BlockTree, TreeError};
+use sim_model::chain::account::{AccountKind, address};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 

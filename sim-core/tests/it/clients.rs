@@ -1,7 +1,7 @@
 //! The times of consensus and validator clients.
 
 use crate::beacon_support::{assert_within, mainnet, measured, metric, run};
-use sim_core::observe::record::RunRecord;
+use sim_core::RunRecord;
 
 fn with_clients(attestations: &str, more: &[&str]) -> RunRecord {
     let attestations = format!("chain.attestations=(validators: 1600, waiting: 0, {attestations})");

@@ -1,8 +1,7 @@
 //! Erasure-coded chunks over two hops: who sends how much, and how long it takes.
 
-use sim_core::observe::record::{MessageKind, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::net::message::MessageKind;
 use std::path::Path;
 
 const NODES: usize = 11;

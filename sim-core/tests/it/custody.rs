@@ -4,12 +4,11 @@ use crate::common;
 use crate::common::assert_partition_invariant;
 
 use common::{chain, plan};
-use sim_core::net::message::MessageKind;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::{BlobPlan, LinkDiscipline, StakePlan};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
+use sim_model::chain::blob::BlobPlan;
+use sim_model::model::run::StakePlan;
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::LinkDiscipline;
 use std::path::Path;
 
 const BLOBS: u32 = 6;
@@ -119,7 +118,7 @@ fn who_lacks_columns_after_an_outage_asks_for_them() {
     let scenario = Scenario::parse(CUT_OFF, Path::new("test"), &Library::default(), &Changes::default());
     let record = run(scenario.unwrap().base);
     let canonical = |at: &&_| -> bool {
-        let at: &sim_core::observe::record::NodeBlockRecord = at;
+        let at: &sim_model::records::record::NodeBlockRecord = at;
         record.blocks[at.block as usize].canonical
     };
     let verified = record.node_blocks.iter().filter(canonical).filter(|at| at.verified_ns.is_some()).count();

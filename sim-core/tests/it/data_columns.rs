@@ -1,9 +1,7 @@
 //! Custody by stake, and the work on data columns.
 
 use crate::beacon_support::{assert_within, columns_ms, measured, run};
-use sim_core::observe::reader::read_results;
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, write_results};
+use sim_core::{ReportMeta, RunRecord, WriteOptions, analyse, read_results, write_results};
 
 /// Six blobs that are in no blobpool, on supernodes.
 fn supernodes(columns: &str, more: &[&str]) -> RunRecord {

@@ -1,11 +1,10 @@
 //! Invariants of every dissemination protocol. The list comes from the scenario format, so that a protocol is
 //! under test as soon as a scenario can name it.
 
+use sim_core::explain::schema;
 use sim_core::extension::conformance;
-use sim_core::observe::record::MessageKind;
-use sim_core::scenario::explain::schema;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, Scenario, Simulation};
+use sim_model::net::message::MessageKind;
 use std::path::Path;
 
 /// Names of all protocols, as a scenario writes them with their defaults.

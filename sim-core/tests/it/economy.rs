@@ -1,13 +1,12 @@
 //! One economy over several venues: the closed forms of its equilibria, its users, its bridges and its bad inputs.
 
-use sim_core::observe::economy::{self, VenueView};
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::{Party, RunRecord, SecondStart};
-use sim_core::observe::saturation::{self, RollupBottleneck};
-use sim_core::observe::warnings::RunWarningKind;
-use sim_core::rollup::economy::liquidity::arbitrage_loss_per_s;
-use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, ScenarioError, Simulation, summarise};
+use sim_engine::rollup::economy::liquidity::arbitrage_loss_per_s;
+use sim_model::records::record::{Party, SecondStart};
+use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::economy::{self, VenueView};
+use sim_report::saturation;
+use sim_report::warnings::RunWarningKind;
 use std::path::Path;
 
 /// Eight nodes in one region with slots of 4 s. `rest` may set other keys.
@@ -67,8 +66,8 @@ fn serving(per_second: u32) -> String {
 
 /// The cost at which this share of the users acts, with the default distribution of values, gwei.
 fn clearing_gwei(acting: f64) -> f64 {
-    let sigma = sim_core::kernel::math::ln(10.0) / sim_core::kernel::math::normal_quantile(0.9);
-    100_000.0 * sim_core::kernel::math::exp(sigma * sim_core::kernel::math::normal_quantile(1.0 - acting))
+    let sigma = sim_model::kernel::math::ln(10.0) / sim_model::kernel::math::normal_quantile(0.9);
+    100_000.0 * sim_model::kernel::math::exp(sigma * sim_model::kernel::math::normal_quantile(1.0 - acting))
 }
 
 #[test]
@@ -335,8 +334,7 @@ fn a_file_that_sets_one_field_of_the_economy_keeps_the_demand_of_its_preset() {
     let economy = |text: &str| {
         let text = format!(r#"(version: 1, base: "rollups-2026", {text})"#);
         let (library, changes) = Default::default();
-        let scenario =
-            sim_core::scenario::Scenario::parse(&text, std::path::Path::new("a.ron"), &library, &changes);
+        let scenario = sim_core::Scenario::parse(&text, std::path::Path::new("a.ron"), &library, &changes);
         scenario.expect("valid").base
     };
     let solved = "equilibrium: Solve()";

@@ -1,9 +1,9 @@
 //! Finality by epochs, and what attestations cost.
 
 use crate::beacon_support::{MS, SLOT_NS, assert_within, measured, metric, run};
-use sim_core::net::message::MessageKind;
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::{measure, slots};
+use sim_core::RunRecord;
+use sim_model::net::message::MessageKind;
+use sim_report::slots;
 
 /// Epochs of four slots, with 400 attestations per slot.
 fn with_epochs(set: &[&str]) -> RunRecord {
@@ -15,7 +15,7 @@ fn with_epochs(set: &[&str]) -> RunRecord {
 }
 
 fn sentence(record: &RunRecord) -> String {
-    slots::finality(record, &measure::summarise(record)).expect("slots")
+    slots::finality(record, &sim_core::summarise(record)).expect("slots")
 }
 
 #[test]

@@ -1,10 +1,8 @@
 //! Estimates of time and memory, and the refusal of runs that cannot fit.
 
-use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
-use sim_core::simulation::cost::{self, RunCost};
+use sim_core::cost::{self, RunCost};
+use sim_core::{Changes, Library, Model, Scenario, Simulation};
+use sim_scenario::estimate::estimate;
 use std::num::NonZeroUsize;
 use std::path::Path;
 

@@ -6,21 +6,23 @@ use parallel_evm::evm_block::{self, LoadedBlock};
 use parallel_evm::{
     Address, B256, Executor, MemoryState, Precompile, SpecId, TxEnv, TxKind, U256, WorkClass, WorkVector,
 };
-use sim_core::chain::account::{AccountKind, address};
-use sim_core::chain::block::{BlockHeader, BlockId};
-use sim_core::chain::fee_market::{Eip1559, MarketState};
-use sim_core::chain::mempool::{Mempool, TransactionLog};
-use sim_core::chain::transaction::{Transaction, TxId};
-use sim_core::execution::block_time::{BlockTimer, Machine};
-use sim_core::execution::builder::{BlockExecutor, ExecutionCache, Rules};
-use sim_core::execution::draft::{BuiltBlock, PoolView, Terms};
-use sim_core::execution::fit::{self, Row};
-use sim_core::execution::profile;
-use sim_core::execution::state::WorldState;
-use sim_core::execution::trace::{BlockTrace, TxTrace};
-use sim_core::execution::virtual_cores::{block_stm, bounds};
-use sim_core::kernel::math;
-use sim_core::scenario::plan::{Algorithm, ExecutionPlan, Pipeline};
+use sim_engine::chain::block::{BlockHeader, BlockId};
+use sim_engine::chain::mempool::{Mempool, TransactionLog};
+use sim_engine::chain::transaction::{Transaction, TxId};
+use sim_engine::execution::block_time::BlockTimer;
+use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
+use sim_engine::execution::draft::{BuiltBlock, PoolView, Terms};
+use sim_engine::execution::fit::{self, Row};
+use sim_engine::execution::state::WorldState;
+use sim_engine::execution::trace::{BlockTrace, TxTrace};
+use sim_engine::execution::virtual_cores::{block_stm, bounds};
+use sim_model::chain::account::{AccountKind, address};
+use sim_model::chain::fee_market::{Eip1559, MarketState};
+use sim_model::chain::fork::Rules;
+use sim_model::execution::machine::Machine;
+use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
+use sim_model::execution::profile;
+use sim_model::kernel::math;
 use std::sync::{Arc, Barrier};
 
 fn recorded() -> Option<Vec<LoadedBlock>> {

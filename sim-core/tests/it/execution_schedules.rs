@@ -1,7 +1,8 @@
 //! Schedules on virtual cores: hand-computed cases, limits, and what must hold for every block.
 
 use proptest::prelude::*;
-use sim_core::execution::virtual_cores::{BlockWork, Costs, TxWork, block_stm, bounds, listed, serial};
+use sim_engine::execution::virtual_cores::{BlockWork, TxWork, block_stm, bounds, listed, serial};
+use sim_model::execution::machine::Costs;
 
 fn tx(duration_ps: u64, reads: &[(u32, u64)], writes: &[u32]) -> TxWork {
     TxWork { duration_ps, reads: reads.to_vec(), writes: writes.to_vec(), ..TxWork::default() }

@@ -7,15 +7,19 @@ use parallel_evm::{
     Access, Address, Dependencies, Executor, Location, TxReport, U256, WorkClass, WorkVector,
 };
 use serde_json::json;
-use sim_core::execution::block_time::{BlockTimer, Machine};
-use sim_core::execution::profile::{self, Rates};
-use sim_core::execution::trace::BlockTrace;
-use sim_core::observe::record::{RunRecord, Stages};
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, figures, metrics, read_results, write_results};
-use sim_core::scenario::plan::{Algorithm, ExecutionPlan, Pipeline, Root, StateModel};
-use sim_core::scenario::{Changes, Library, Scenario, written};
-use sim_core::simulation::Simulation;
-use sim_core::summarise;
+use sim_core::{
+    Changes, Library, ReportMeta, RunRecord, Scenario, Simulation, WriteOptions, analyse, read_results,
+    summarise, write_results,
+};
+use sim_engine::execution::block_time::BlockTimer;
+use sim_engine::execution::trace::BlockTrace;
+use sim_model::execution::machine::Machine;
+use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
+use sim_model::execution::profile::{self, Rates};
+use sim_model::execution::state_model::{Root, StateModel};
+use sim_model::records::record::Stages;
+use sim_report::{figures, metrics};
+use sim_scenario::written;
 use std::path::Path;
 
 const US: f64 = 1e3;
@@ -402,7 +406,7 @@ fn of_calls(
     code: &str,
     word: impl Fn(u64) -> u64,
     set: &[&str],
-) -> sim_core::observe::record::ExecutionRecord {
+) -> sim_model::records::record::ExecutionRecord {
     let (contract, address) = (format!("0x{}", "c0".repeat(20)), |number: u64| format!("0x{number:040x}"));
     let accounts = (0..200).flat_map(|tx| [address(0xA000 + tx), address(0xF0000 + tx)]);
     let mut state: serde_json::Map<_, _> =

@@ -5,7 +5,7 @@ use parallel_evm::{
     AccountChange, AccountDelta, AccountFields, Address, B256, MemoryState, PreState, StateDelta, U256,
 };
 use proptest::prelude::*;
-use sim_core::execution::state::WorldState;
+use sim_engine::execution::state::WorldState;
 use std::sync::Arc;
 
 /// Deltas over 3 accounts and 3 slots: every kind of change, deletion and re-creation included.

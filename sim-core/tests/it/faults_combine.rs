@@ -1,10 +1,10 @@
 //! Interventions that overlap, reach nobody or change nothing.
 
 use crate::common::uniform::{from_the_start, number, parse, run_text, summary_of, warnings_of};
-use sim_core::observe::bottleneck::Bottleneck;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::{self, Missing};
-use sim_core::observe::record::Part;
+use sim_core::summarise;
+use sim_model::records::record::Part;
+use sim_report::bottleneck::Bottleneck;
+use sim_report::metrics::{self, Missing};
 
 const SLOTS: &str = r#"(version: 1, base: "ethereum-2026", run: (blocks: 30, warm_up: 10), workload: Empty,
     nodes: (count: 40, stake: Equal, hardware: "datacenter"),
@@ -181,7 +181,7 @@ fn posting_is_the_bottleneck_of_a_rollup_that_cannot_pay_for_blobs() {
         rollups: [Fleet(preset: "op-like", demand: (rate: "100 tx/s", mix: { "transfer": 1 }), proof: Off,
             batch: (max_delay: "12 s", throttle_at: "300 kB", throttle_block: "5 kB", max_blob_fee: "1 wei"))])"#;
     assert_eq!(estimated(text, &[], "rollup_tx_per_second"), "posting to the L1");
-    let limits = sim_core::observe::analyse(&[run_text(text, &[])]).found.limits;
+    let limits = sim_core::analyse(&[run_text(text, &[])]).found.limits;
     assert!(limits.iter().any(|binding| binding.limit.key == "rollups.0.batch.max_blob_fee"));
 }
 

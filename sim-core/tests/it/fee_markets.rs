@@ -4,23 +4,24 @@ use crate::common::assert_partition_invariant;
 use parallel_evm::contracts::{amm, erc20};
 use parallel_evm::{Address, Executor, SpecId, TxKind, U256};
 use proptest::prelude::*;
-use sim_core::chain::account::{AccountKind, address};
-use sim_core::chain::block::{BlockHeader, BlockId};
-use sim_core::chain::fee_market::blob::{BlobMarket, GAS_PER_BLOB};
-use sim_core::chain::fee_market::cap::AccountCap;
-use sim_core::chain::fee_market::cap_and_local::CapAndLocal;
-use sim_core::chain::fee_market::local::LocalPrice;
-use sim_core::chain::fee_market::resources::{self, Resources};
-use sim_core::chain::fee_market::windows::{Target, Windows};
-use sim_core::chain::fee_market::{
+use sim_core::{Changes, Library, Scenario};
+use sim_engine::chain::block::{BlockHeader, BlockId};
+use sim_engine::chain::mempool::{Mempool, TransactionLog};
+use sim_engine::chain::transaction::{Transaction, TxId};
+use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
+use sim_engine::execution::draft::{BuiltBlock, PoolView, Terms};
+use sim_engine::execution::state::{Genesis, WorldState};
+use sim_model::chain::account::{AccountKind, address};
+use sim_model::chain::fee_market::blob::{BlobMarket, GAS_PER_BLOB};
+use sim_model::chain::fee_market::cap::AccountCap;
+use sim_model::chain::fee_market::cap_and_local::CapAndLocal;
+use sim_model::chain::fee_market::local::LocalPrice;
+use sim_model::chain::fee_market::resources::{self, Resources};
+use sim_model::chain::fee_market::windows::{Target, Windows};
+use sim_model::chain::fee_market::{
     Ask, BlockUse, Eip1559, FeeMarket, FeeMarketPlan, KeyedBy, MarketState, Quote,
 };
-use sim_core::chain::mempool::{Mempool, TransactionLog};
-use sim_core::chain::transaction::{Transaction, TxId};
-use sim_core::execution::builder::{BlockExecutor, ExecutionCache, Rules};
-use sim_core::execution::draft::{BuiltBlock, PoolView, Terms};
-use sim_core::execution::state::{Genesis, WorldState};
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_model::chain::fork::Rules;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -179,7 +180,7 @@ proptest! {
         let state = MarketState { gauges: vec![30_000_000], ..MarketState::flat(base_fee) };
         let next = market.update(&state, &held);
         prop_assert_eq!(next.base_fee_wei, base_fee);
-        let excess = sim_core::chain::fee_market::blob::BlobParent {
+        let excess = sim_model::chain::fee_market::blob::BlobParent {
             excess_gas: 30_000_000, used_gas: held.blob_gas, base_fee_wei: base_fee,
         };
         prop_assert_eq!(next.gauges, vec![market.next_excess(excess)]);

@@ -1,7 +1,7 @@
 //! Finds text in a figure that is clipped, shortened, too small or on top of other text. The golden runs apply it to every figure
 //! of every preset and shipped scenario.
 
-use sim_core::observe::plot::theme::text_width;
+use sim_report::plot::theme::text_width;
 
 /// The width of a paper's column, and the smallest legible text, points.
 const COLUMN_PT: f64 = 88.0 / 25.4 * 72.0;

@@ -1,15 +1,12 @@
 //! Limits whose values follow from a formula.
 
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::Resource;
-use sim_core::observe::verdict::verdict;
-use sim_core::scenario::Changes;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::Simulation;
 use sim_core::sweep::find::figures::binding;
 use sim_core::sweep::find::{
     Answer, Asked, Extras, FindError, Open, Progress, Question, Tried, answer, kept, page,
 };
+use sim_core::{Changes, Model, Simulation, summarise};
+use sim_model::records::record::Resource;
+use sim_model::records::verdict::verdict;
 
 use std::fs;
 use std::num::NonZeroUsize;

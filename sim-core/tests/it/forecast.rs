@@ -1,11 +1,10 @@
 //! Steady states from a calibration, against closed forms and full runs.
 
 use crate::common::uniform::parse;
-use sim_core::Simulation;
-use sim_core::observe::economy::VenueView;
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::saturation::RollupBottleneck;
-use sim_core::simulation::{Forecast, Forecaster};
+use sim_core::{RunRecord, Simulation};
+use sim_engine::simulation::Forecaster;
+use sim_model::rollup::economy::forecast::{Forecast, RollupBottleneck};
+use sim_report::economy::VenueView;
 
 /// Transfers that cost only their gas and data. The gas target of each rollup is 100 of them per second.
 const BASE: &str = r#"(version: 1, host: None, seed: 5, run: (blocks: 3, warm_up: 1), network: (topology: FullMesh), workload: Empty,

@@ -2,11 +2,10 @@
 //! `validation/specification` compares the single decisions with the specification.
 
 use crate::beacon_support::{SLOT_NS, assert_within, mainnet, measured, metric, run};
-use sim_core::observe::record::{BlockRecord, RunRecord};
-use sim_core::observe::{measure, metrics};
-use sim_core::scenario::plan::Algorithm;
-use sim_core::scenario::{Changes, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, RunRecord, Scenario, Simulation};
+use sim_model::execution::params::Algorithm;
+use sim_model::records::record::BlockRecord;
+use sim_report::metrics;
 
 const SLOT_MS: f64 = SLOT_NS as f64 / 1e6;
 
@@ -75,7 +74,7 @@ fn a_partition_that_outlasts_the_leak_splits_the_chain_for_good() {
         record.warnings
     );
     let recovery =
-        metrics::find("finality_recovery_ms").expect("a metric").read(&measure::summarise(&record));
+        metrics::find("finality_recovery_ms").expect("a metric").read(&sim_core::summarise(&record));
     assert_eq!(recovery.missing(), Some(metrics::Missing::Failed));
 }
 
@@ -285,7 +284,7 @@ fn a_restored_node_is_no_recovery_from_a_partition_that_lasts() {
         );
         metrics::find("finality_recovery_ms")
             .expect("a metric")
-            .read(&measure::summarise(&with_epochs(&[&changes, "run.blocks=32"])))
+            .read(&sim_core::summarise(&with_epochs(&[&changes, "run.blocks=32"])))
     };
     // Without the partition, the first checkpoint after the repair is that of slot 8, and is final at the end of slot 23.
     assert_within(

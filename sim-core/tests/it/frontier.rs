@@ -1,12 +1,12 @@
 //! Limits that a chain takes from the frontier of what its validators sustain.
 
 use crate::common::uniform::number;
-use sim_core::observe::bottleneck::{first_probes, probe};
-use sim_core::observe::metrics::{self, Value};
-use sim_core::scenario::{Changes, Library, Scenario, written};
 use sim_core::sweep::find::{self, Asked, Extras, Progress, Question, page};
 use sim_core::sweep::sensitivity::variations::LEVERS;
-use sim_core::{ArmSummary, Model, Simulation, summarise};
+use sim_core::{ArmSummary, Changes, Library, Model, Scenario, Simulation, summarise};
+use sim_report::bottleneck::{first_probes, probe};
+use sim_report::metrics::{self, Value};
+use sim_scenario::written;
 use std::num::NonZeroUsize;
 
 const BASE: &str = r#"(version: 1, host: None, seed: 3, run: (blocks: 3, warm_up: 1), network: (topology: FullMesh, jitter: Off), workload: Empty,

@@ -2,11 +2,10 @@
 
 use alloy_primitives::{Address, address, hex};
 use serde_json::{Value, json};
-use sim_core::observe::folder;
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::{analyse, figures, metrics};
-use sim_core::scenario::{Changes, Library, Scenario, contracts, written};
-use sim_core::simulation::{Simulation, export};
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation, analyse, contracts, folder};
+use sim_engine::simulation::export;
+use sim_report::{figures, metrics};
+use sim_scenario::written;
 use std::fs;
 use tempfile::TempDir;
 

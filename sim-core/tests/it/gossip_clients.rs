@@ -1,8 +1,9 @@
 //! Gossipsub as clients run it: meshes, requests, send queues, batch publishing, validation, and chunks that are pulled.
 
 use crate::net_transport::resolved;
-use sim_core::observe::record::{MessageKind, Part};
 use sim_core::{RunRecord, Simulation};
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::Part;
 
 const GO: &str = r#"network.connections.clients={"go-libp2p": 1}"#;
 const RUST: &str = r#"network.connections.clients={"rust-libp2p": 1}"#;
@@ -57,7 +58,7 @@ fn rust_drops_the_copies_that_its_transport_has_not_accepted() {
     let sent = |clients: &str, transport: &str, gossip: &str| {
         let transport = format!("network.connections.transport={transport}");
         let record = run(&[clients, "network.protocols.Block=Chunks(chunks: 16)", &transport, gossip]);
-        let total = |bytes: fn(&sim_core::observe::record::NodeRecord) -> u64| {
+        let total = |bytes: fn(&sim_model::records::record::NodeRecord) -> u64| {
             record.nodes.iter().map(bytes).sum::<u64>()
         };
         let sent = total(|node| node.sent_bytes[MessageKind::Block as usize]);

@@ -3,14 +3,14 @@
 use crate::beacon_support::{MS, assert_within, metric};
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{parse, run_text, summary_of, warnings_of};
-use sim_core::observe::bottleneck::{Bottleneck, first_probes};
-use sim_core::observe::metrics;
-use sim_core::observe::record::{NodeBlockRecord, Part, RunRecord};
-use sim_core::scenario::model::HostModel;
-use sim_core::scenario::{presets, written};
-use sim_core::simulation::experiment::Monitor;
 use sim_core::sweep::network_models;
 use sim_core::sweep::replicated::{self, Probing};
+use sim_core::{Monitor, RunRecord};
+use sim_model::net::hosts::HostModel;
+use sim_model::records::record::{NodeBlockRecord, Part};
+use sim_report::bottleneck::{Bottleneck, first_probes};
+use sim_report::metrics;
+use sim_scenario::{presets, written};
 use std::num::NonZeroUsize;
 
 /// Every node is one hop from every other.

@@ -1,10 +1,8 @@
 //! A setting without effect draws a warning, and no warning denies an effect that exists.
 
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::warnings::is_note;
-use sim_core::scenario::{Changes, Library, Scenario, WarningKind};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
+use sim_scenario::WarningKind;
+use sim_scenario::warnings::is_note;
 use std::path::Path;
 
 const SMALL: &str = r#"base: "hotstuff", run: (blocks: 3, warm_up: 0), nodes: (count: 12, regions: { "eu-central-1": 1 }),

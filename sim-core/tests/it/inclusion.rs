@@ -1,7 +1,7 @@
 //! How long users wait for a block on an idle chain, against closed forms.
 
 use crate::common::uniform::{measured, number, parse, run_text, summary_of, warnings_of};
-use sim_core::scenario::presets;
+use sim_scenario::presets;
 
 /// A message takes 10 ms, bundles close every 20 ms, and nothing else takes time.
 const IDLE: &str = r#"(version: 1, host: None, base: "PRESET", run: (blocks: 40, warm_up: 4), execution: (speed: 1000),

@@ -2,17 +2,16 @@
 
 use crate::common::uniform::parse;
 use crate::common::{draw, sample};
-use sim_core::kernel::math;
-use sim_core::kernel::stats::mean;
-use sim_core::observe::bottleneck::{Bottleneck, UNRESOLVED};
-use sim_core::observe::inference::Intervals;
-use sim_core::observe::metrics::{self, Metric, Value};
-use sim_core::observe::outcome::{Estimate, Values};
-use sim_core::observe::precision::{Bounds, Observation};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::Monitor;
 use sim_core::sweep::replicated::{self, Probing, Replicated};
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
+use sim_core::{Changes, Library, Monitor, Scenario};
+use sim_model::kernel::math;
+use sim_model::kernel::stats::mean;
+use sim_report::bottleneck::{Bottleneck, UNRESOLVED};
+use sim_report::inference::Intervals;
+use sim_report::metrics::{self, Metric, Value};
+use sim_report::outcome::{Estimate, Values};
+use sim_report::precision::{Bounds, Observation};
 use std::num::NonZeroUsize;
 
 /// The minimum acceptable coverage for 95 % intervals from three seeds.

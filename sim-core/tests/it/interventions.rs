@@ -4,13 +4,17 @@
 use crate::common;
 
 use common::{broadcast, gossipsub, plan};
-use sim_core::Model;
-use sim_core::kernel::time::SimTime;
-use sim_core::net::message::MessageKind;
-use sim_core::observe::record::{Part, RunRecord};
-use sim_core::scenario::plan::*;
-use sim_core::scenario::{Changes, Library, Scenario, save};
-use sim_core::simulation::{ApplyError, Simulation};
+use sim_core::{Change, Changes, Intervention, Library, Model, RunRecord, Scenario, SimTime, Simulation};
+use sim_engine::simulation::ApplyError;
+use sim_model::consensus::params::{ConsensusPlan, SlotsPlan};
+use sim_model::execution::params::{Algorithm, Pipeline};
+use sim_model::gossip::params::{ForwardRule, GossipPlan};
+use sim_model::net::connections::ConnectionsPlan;
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::{LinkDiscipline, Scope, Selector, ShareOf};
+use sim_model::records::record::Part;
+use sim_model::workload::params::{Delivery, WorkloadPlan};
+use sim_scenario::save;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -144,7 +148,7 @@ fn a_list_is_saved_into_a_scenario_file_and_read_back() {
             .unwrap_or_else(|e| panic!("{e}"))
     };
     let simulation = live(&load(text, Vec::new()).base);
-    let list = sim_core::scenario::save::interventions(simulation.model());
+    let list = sim_scenario::save::interventions(simulation.model());
     let made = simulation.model().clone();
     let digest = finish(simulation).digest;
     let by_option = load(text, vec![format!("interventions={list}")]);
@@ -337,7 +341,7 @@ fn each_change_does_what_it_says() {
     };
     let plain = run(base());
     let mean = |record: &RunRecord, part: Part, slots: std::ops::Range<u32>| {
-        let inside = |n: &&sim_core::observe::record::NodeBlockRecord| {
+        let inside = |n: &&sim_model::records::record::NodeBlockRecord| {
             slots.contains(&record.blocks[n.block as usize].slot) && n.verified_ns.is_some()
         };
         let times: Vec<u64> =
@@ -357,7 +361,7 @@ fn each_change_does_what_it_says() {
     let far = with(&[(7_900, Change::Latency { factor_ppm: 2_000_000 })]);
     // Straight from the proposer, the same copy takes twice as long, but for rounding and what drifts while it waits.
     let straight = |record: &RunRecord| {
-        let of_slot_4 = |n: &&sim_core::observe::record::NodeBlockRecord| {
+        let of_slot_4 = |n: &&sim_model::records::record::NodeBlockRecord| {
             n.hops == 1 && record.blocks[n.block as usize].slot == 4
         };
         let times = record.node_blocks.iter().filter(of_slot_4);
@@ -397,7 +401,7 @@ fn each_change_does_what_it_says() {
         assert!(block.gas_used <= limit);
     }
     let sent = |record: &RunRecord, from_ms: u64, to_ms: u64| {
-        let inside = |t: &&sim_core::observe::record::TransactionRecord| {
+        let inside = |t: &&sim_model::records::record::TransactionRecord| {
             (from_ms * MS..to_ms * MS).contains(&t.submitted_ns)
         };
         record.transactions.iter().filter(inside).count() as f64

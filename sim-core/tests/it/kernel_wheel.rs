@@ -3,7 +3,10 @@
 #![allow(clippy::disallowed_types, reason = "a test may compare with anything")]
 
 use proptest::prelude::*;
-use sim_core::kernel::{Event, EventKey, Kind, Moment, NodeId, Purpose, SimDuration, SimTime, Wheel, draw};
+use sim_core::SimTime;
+use sim_engine::kernel::event::{Event, EventKey, Kind, Moment};
+use sim_engine::kernel::wheel::Wheel;
+use sim_model::kernel::{NodeId, Purpose, SimDuration, draw};
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
 

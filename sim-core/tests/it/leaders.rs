@@ -3,8 +3,7 @@
 use crate::common::uniform::{
     from_the_start, intervals_ns, measured, median_ms, number, run, run_text, summary_of,
 };
-use sim_core::observe::record::RunRecord;
-use sim_core::summarise;
+use sim_core::{RunRecord, summarise};
 
 const STREAMS: [&str; 3] = [
     "consensus=Voting(streams: true, window: 4, rotation: true, optimistic: InWindow)",

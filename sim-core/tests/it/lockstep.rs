@@ -3,13 +3,12 @@
 use crate::common;
 
 use common::plan;
-use sim_core::Model;
-use sim_core::chain::fee_market::{Eip1559, FeeMarketPlan, KeyedBy, cap::AccountCap};
-use sim_core::kernel::time::SimTime;
-use sim_core::scenario::plan::*;
-use sim_core::simulation::experiment::{Monitor, run_models};
-use sim_core::simulation::lockstep::Lockstep;
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Change, Intervention, Model, Monitor, Resources, SimTime, Simulation, run_models};
+use sim_engine::simulation::lockstep::Lockstep;
+use sim_model::chain::fee_market::cap::AccountCap;
+use sim_model::chain::fee_market::{Eip1559, FeeMarketPlan, KeyedBy};
+use sim_model::net::params::Scope;
+use sim_model::workload::params::WorkloadPlan;
 use std::num::NonZeroUsize;
 
 /// A base and arms that share its contents, one with an outage, and one that does not.

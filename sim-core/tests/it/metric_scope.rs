@@ -1,15 +1,15 @@
 //! A metric covers the nodes, the time and the blocks that its name says.
 
 use crate::beacon_support::{SLOT_NS, assert_within};
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::histogram::RELATIVE_ERROR;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::{self, Missing, Value};
-use sim_core::observe::record::{Ending, RunRecord};
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, slots, write_results};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::snapshot::{Request, Snapshot};
-use sim_core::simulation::{Observer, Simulation};
+use sim_core::{
+    Changes, Library, Observer, ReportMeta, RunRecord, Scenario, SimTime, Simulation, Snapshot, WriteOptions,
+    analyse, read_results, summarise, write_results,
+};
+use sim_engine::simulation::snapshot::Request;
+use sim_model::records::histogram::RELATIVE_ERROR;
+use sim_model::records::record::Ending;
+use sim_report::metrics::{self, Missing, Value};
+use sim_report::slots;
 use std::collections::BTreeSet;
 use std::path::Path;
 

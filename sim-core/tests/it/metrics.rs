@@ -1,6 +1,7 @@
 //! The registry of metrics, and the page of the manual that is written from it.
 
-use sim_core::observe::metrics::{self, Better, Kind, REGISTRY, Scope, Unit};
+use sim_model::model::metrics::{Better, Unit};
+use sim_report::metrics::{self, Kind, REGISTRY, Scope};
 use std::collections::BTreeSet;
 
 const INTRODUCTION: &str = "# Metrics

@@ -1,7 +1,9 @@
 //! Programs edit a model, and run it.
 
-use sim_core::scenario::plan::{ConsensusPlan, Fork, LinkDiscipline, NakamotoPlan};
 use sim_core::{Changes, Library, Monitor, Scenario, Simulation, run_models};
+use sim_model::chain::fork::Fork;
+use sim_model::consensus::params::{ConsensusPlan, NakamotoPlan};
+use sim_model::net::params::LinkDiscipline;
 use std::num::NonZeroUsize;
 use std::path::Path;
 

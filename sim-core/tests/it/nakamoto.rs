@@ -1,9 +1,7 @@
 //! The longest chain: how many blocks become stale.
 
 use crate::common::assert_partition_invariant;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
 use std::path::Path;
 
 fn run(slot: &str, rules: &str) -> RunRecord {

@@ -1,14 +1,15 @@
 //! Links that change while they carry something: times worked out by hand.
 
-use sim_core::kernel::event::Moment;
-use sim_core::kernel::ids::NodeId;
-use sim_core::kernel::time::SimTime;
-use sim_core::net::fabric::{Delivery, Direct, Fabric, LinkRates};
-use sim_core::net::message::{MessageKind, class};
-use sim_core::net::params::{JitterPlan, LatencyTable, Region, Scope};
-use sim_core::net::topology::Topology;
-use sim_core::net::{LatencyModel, data};
-use sim_core::scenario::plan::TopologyPlan;
+use sim_core::SimTime;
+use sim_engine::kernel::event::Moment;
+use sim_engine::net::LatencyModel;
+use sim_engine::net::fabric::{Delivery, Direct, Fabric, LinkRates};
+use sim_engine::net::message::class;
+use sim_engine::net::topology::Topology;
+use sim_model::kernel::ids::NodeId;
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::{JitterPlan, LatencyTable, Region, Scope, TopologyPlan};
+use sim_scenario::data;
 use std::sync::Arc;
 
 const MS: u64 = 1_000_000;

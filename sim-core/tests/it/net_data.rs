@@ -1,8 +1,8 @@
 //! The embedded network data: sources, derivations, and the defects known from published tables.
 
-use sim_core::net::data::*;
-use sim_core::net::geography::*;
-use sim_core::scenario::plan::{LatencyTable, Region};
+use sim_model::net::geography::*;
+use sim_model::net::params::{LatencyTable, Region};
+use sim_scenario::data::*;
 use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::PathBuf;

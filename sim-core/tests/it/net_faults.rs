@@ -1,8 +1,7 @@
 //! Whole runs with slow links, timeouts and outages.
 
-use sim_core::observe::record::{MessageKind, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::net::message::MessageKind;
 use std::path::Path;
 
 const LINKS: [&str; 3] = ["Fifo", "FairShare", "MaxMin"];

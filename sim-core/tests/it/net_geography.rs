@@ -4,9 +4,9 @@ use crate::common;
 
 use common::draw;
 use proptest::prelude::*;
-use sim_core::net::data::latency_table;
-use sim_core::net::geography::*;
-use sim_core::scenario::plan::{LatencyTable, Region};
+use sim_model::net::geography::*;
+use sim_model::net::params::{LatencyTable, Region};
+use sim_scenario::data::latency_table;
 
 fn region(name: &str, latitude_mdeg: i32, longitude_mdeg: i32) -> Region {
     Region { name: name.to_owned(), latitude_mdeg, longitude_mdeg }

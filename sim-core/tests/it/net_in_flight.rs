@@ -2,11 +2,11 @@
 
 use crate::common::draw;
 use crate::net_streams::{ALL, MS, fabric, plain, run, send};
-use sim_core::kernel::ids::NodeId;
-use sim_core::net::connections::ConnectionsPlan;
-use sim_core::net::fabric::Fabric;
-use sim_core::net::message::MessageKind;
-use sim_core::net::params::{LinkDiscipline, Scope};
+use sim_engine::net::fabric::Fabric;
+use sim_model::kernel::ids::NodeId;
+use sim_model::net::connections::ConnectionsPlan;
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::{LinkDiscipline, Scope};
 
 const SENDER: Scope = Scope::Node(0);
 const RECEIVER: Scope = Scope::Node(1);

@@ -1,19 +1,19 @@
 //! Access links and sampled latencies.
 
 use proptest::prelude::*;
-use sim_core::kernel::event::Moment;
-use sim_core::kernel::ids::NodeId;
-use sim_core::kernel::math;
-use sim_core::kernel::random::{Purpose, draw, uniform_below};
-use sim_core::kernel::time::transfer_time;
-use sim_core::net::data::{default_jitter, latency_table};
-use sim_core::net::downlink::{Downlink, Earlier};
-use sim_core::net::fabric::{Fabric, LinkRates};
-use sim_core::net::geography::{fibre_time_ns, great_circle_m, uniform_table};
-use sim_core::net::links::{LatencyError, LatencyModel, LinkState, Slot};
-use sim_core::net::message::MessageKind;
-use sim_core::net::topology::Topology;
-use sim_core::scenario::plan::{JitterPlan, TopologyPlan};
+use sim_engine::kernel::event::Moment;
+use sim_engine::net::downlink::{Downlink, Earlier};
+use sim_engine::net::fabric::{Fabric, LinkRates};
+use sim_engine::net::links::{LatencyError, LatencyModel, LinkState, Slot};
+use sim_engine::net::topology::Topology;
+use sim_model::kernel::ids::NodeId;
+use sim_model::kernel::math;
+use sim_model::kernel::random::{Purpose, draw, uniform_below};
+use sim_model::kernel::time::transfer_time;
+use sim_model::net::geography::{fibre_time_ns, great_circle_m, uniform_table};
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::{JitterPlan, TopologyPlan};
+use sim_scenario::data::{default_jitter, latency_table};
 use std::sync::Arc;
 
 const NO_JITTER: JitterPlan = JitterPlan { p90_ppm: 1_000_000, floor_ppm: 1_000_000, cap_ppm: 1_000_000 };

@@ -1,17 +1,16 @@
 //! Streams over shared links: times worked out by hand.
 
-use sim_core::kernel::event::Moment;
-use sim_core::kernel::ids::NodeId;
-use sim_core::kernel::time::SimTime;
-use sim_core::net::LatencyModel;
-use sim_core::net::connections::ConnectionsPlan;
-use sim_core::net::fabric::{Delivery, Direct, Fabric, LinkRates};
-use sim_core::net::geography::uniform_table;
-use sim_core::net::message::{MessageKind, class};
-use sim_core::net::params::{JitterPlan, LinkDiscipline, Scope};
-use sim_core::net::topology::Topology;
-use sim_core::scenario::plan::TopologyPlan;
-use sim_core::scenario::plan::TransportPlan;
+use sim_core::SimTime;
+use sim_engine::kernel::event::Moment;
+use sim_engine::net::LatencyModel;
+use sim_engine::net::fabric::{Delivery, Direct, Fabric, LinkRates};
+use sim_engine::net::message::class;
+use sim_engine::net::topology::Topology;
+use sim_model::kernel::ids::NodeId;
+use sim_model::net::connections::ConnectionsPlan;
+use sim_model::net::geography::uniform_table;
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::{JitterPlan, LinkDiscipline, Scope, TopologyPlan, TransportPlan};
 use std::sync::Arc;
 
 pub const MS: u64 = 1_000_000;

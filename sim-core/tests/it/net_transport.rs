@@ -1,12 +1,11 @@
 //! Congestion control: closed forms on two or three nodes with a round trip of 20 ms, and whole runs.
 
 use crate::net_streams::{MS, fabric_with, run, send};
-use sim_core::net::connections::ConnectionsPlan;
-use sim_core::net::fabric::Fabric;
-use sim_core::observe::record::Part;
-use sim_core::scenario::plan::{LinkDiscipline, Stack, TopologyPlan, TransportPlan};
-use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
-use sim_core::{Model, SimTime, Simulation};
+use sim_core::{Changes, Library, Model, Scenario, ScenarioError, SimTime, Simulation};
+use sim_engine::net::fabric::Fabric;
+use sim_model::net::connections::{ConnectionsPlan, Stack};
+use sim_model::net::params::{LinkDiscipline, TopologyPlan, TransportPlan};
+use sim_model::records::record::Part;
 use std::path::Path;
 
 fn controlled(stack: Stack, loss_ppm: u64, links: &[[u64; 2]]) -> Fabric {
@@ -130,7 +129,7 @@ pub fn resolved(text: &str, set: &[&str]) -> Result<Scenario, ScenarioError> {
     Scenario::parse(text, Path::new("own.ron"), &Library::default(), &changes)
 }
 
-fn preset(set: &[&str]) -> sim_core::scenario::model::NetworkModel {
+fn preset(set: &[&str]) -> sim_model::model::NetworkModel {
     resolved(r#"(version: 1, base: "ethereum-2026")"#, set).unwrap().model().network
 }
 

@@ -1,10 +1,8 @@
 //! The answers of small runs: they address the scenario's question, use the run's numbers and name the bottleneck.
 
-use sim_core::observe::answer::health;
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::{Analysis, analyse, figures};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_models};
+use sim_core::{Analysis, Changes, Library, Monitor, RunRecord, Scenario, analyse, run_models};
+use sim_report::answer::health;
+use sim_report::figures;
 use std::num::NonZeroUsize;
 use std::path::Path;
 

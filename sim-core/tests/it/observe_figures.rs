@@ -1,13 +1,11 @@
 //! Figures and the report, on made-up runs. The report is left in the target folder's `tmp` to look at.
 
 use crate::observe_support;
-use sim_core::observe::folder;
+use sim_core::{RunRecord, WriteOptions, analyse, folder, write_results};
+use sim_report::figures::{self, Figure};
+use sim_report::plot::table::Cell;
 
 use observe_support::{Shape, arms, meta, run};
-use sim_core::observe::figures::{self, Figure};
-use sim_core::observe::plot::table::Cell;
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::{WriteOptions, analyse, write_results};
 use std::path::Path;
 
 /// A simple check that a document is well-formed XML: tags nest, attributes are quoted, `&` starts an entity.

@@ -5,15 +5,17 @@ use crate::fleet_support;
 use crate::observe_support;
 
 use observe_support::{Shape, arms, meta, run};
-use sim_core::Model;
-use sim_core::observe::json::FORMAT;
-use sim_core::observe::record::{FeeRecord, RunRecord, TopologyStats};
-use sim_core::observe::tables::scan::{Cell, CellType, Table};
-use sim_core::observe::tables::{self, Column, Get, blocks, writer};
-use sim_core::observe::{ReadError, WriteOptions, analyse, figures, read_results, reader, write_results};
-use sim_core::scenario::plan::*;
-use sim_core::simulation::Simulation;
-use sim_core::simulation::experiment::{Monitor, run_models};
+use sim_core::reader::{self, ReadError};
+use sim_core::{
+    Change, Intervention, Model, Monitor, RunRecord, Simulation, WriteOptions, analyse, read_results,
+    run_models, write_results,
+};
+use sim_model::net::params::Scope;
+use sim_model::records::record::{FeeRecord, TopologyStats};
+use sim_report::figures;
+use sim_report::json::FORMAT;
+use sim_report::tables::scan::{Cell, CellType, Table};
+use sim_report::tables::{self, Column, Get, blocks, writer};
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};

@@ -3,16 +3,18 @@
 use crate::observe_support;
 
 use observe_support::{Shape, arms, meta, run};
-use sim_core::observe::plot::plain::plain;
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::report::{Report, key_figures, page};
-use sim_core::observe::warnings::{RunWarning, RunWarningKind};
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, figures, write_report};
-use sim_core::scenario::{Changes, presets, reader};
+use sim_core::folder::write_report;
+use sim_core::{Changes, ReportMeta, RunRecord, WriteOptions, analyse};
+use sim_model::records::warnings::RunWarning;
+use sim_report::figures;
+use sim_report::plot::plain::plain;
+use sim_report::report::{Report, key_figures, page};
+use sim_report::warnings::RunWarningKind;
+use sim_scenario::{presets, reader};
 use std::fs;
 
 fn whole(records: &[RunRecord], report: &Report) -> String {
-    page(records, &analyse(records), report, &figures::all(records), sim_core::scenario::written::file)
+    page(records, &analyse(records), report, &figures::all(records), sim_scenario::written::file)
 }
 
 #[test]

@@ -5,11 +5,11 @@ use crate::observe_support;
 use observe_support::{MS, Shape, arms, meta, run};
 use parquet::file::reader::{FileReader, SerializedFileReader};
 use parquet::record::{Field, Row};
-use sim_core::observe::record::{Breakdown, Part, Resource, RunRecord};
-use sim_core::observe::{
-    Earlier, OutputError, Placed, WriteOptions, analyse, check_destination, check_place, measure,
-    place_results, read_results, tables, verdict, write_results,
-};
+use sim_core::folder::{check_destination, place_results};
+use sim_core::{RunRecord, WriteOptions, analyse, read_results, write_results};
+use sim_model::records::record::{Breakdown, Part, Resource};
+use sim_model::records::verdict;
+use sim_report::{Earlier, OutputError, Placed, check_place, measure, tables};
 use std::fs;
 use std::path::Path;
 
@@ -27,11 +27,11 @@ fn names(dir: &Path) -> Vec<String> {
 
 #[test]
 fn the_documented_schema_is_the_written_one() {
-    let documented = include_str!("../../src/observe/tables/schema.md");
+    let documented = include_str!("../../report/src/tables/schema.md");
     if tables::schema_markdown() != documented {
         let proposal = Path::new(env!("CARGO_TARGET_TMPDIR")).join("schema.md");
         fs::write(&proposal, tables::schema_markdown()).unwrap();
-        panic!("src/observe/tables/schema.md is out of date; the right text is in {}", proposal.display());
+        panic!("report/src/tables/schema.md is out of date; the right text is in {}", proposal.display());
     }
 }
 
@@ -39,11 +39,11 @@ fn the_documented_schema_is_the_written_one() {
 fn made_up_parts_add_up_to_the_nanosecond() {
     for record in arms() {
         for (nb, block) in measure::measured_node_blocks(&record) {
-            let total = measure::to_verified_ns(&record, nb, block).unwrap();
+            let total = sim_model::records::rows::to_verified_ns(&record, nb, block).unwrap();
             assert_eq!(total, nb.to_verified.total_ns());
             assert_eq!(nb.final_ns.unwrap() - block.slot_start_ns, nb.to_final.unwrap().total_ns());
         }
-        assert!(!measure::summarise(&record).warnings.iter().any(|w| w.message.contains("add up")));
+        assert!(!sim_core::summarise(&record).warnings.iter().any(|w| w.message.contains("add up")));
     }
 }
 
@@ -52,7 +52,7 @@ fn parts_that_do_not_add_up_are_a_warning() {
     let mut record = run(&Shape::default());
     let last = record.node_blocks.last_mut().unwrap();
     last.to_verified.add(Part::Protocol, 1);
-    let warnings = measure::summarise(&record).warnings;
+    let warnings = sim_core::summarise(&record).warnings;
     assert!(warnings.iter().any(|w| w.message == "The parts of 1 node-blocks do not add up to their total."));
 }
 
@@ -67,7 +67,7 @@ fn headline_percentile_matches_a_hand_count() {
         }
     }
     times.sort_unstable();
-    let summary = measure::summarise(&record);
+    let summary = sim_core::summarise(&record);
     assert_eq!(summary.to_verified.samples, times.len() as u64);
     assert_eq!(summary.to_verified.p95_ns, Some(times[(times.len() * 95).div_ceil(100) - 1]));
     assert_eq!(summary.blocks_measured, 24);
@@ -119,7 +119,7 @@ fn the_answer_reads_as_a_sentence() {
     let analysis = analyse(&arms());
     let base = &analysis.arms[0];
     let (_, share) = base.verdict.leader().unwrap();
-    let leader = |arm: &measure::ArmSummary| arm.verdict.leader().unwrap().0;
+    let leader = |arm: &sim_core::ArmSummary| arm.verdict.leader().unwrap().0;
     let change = |n: usize| {
         let arm = &analysis.arms[n];
         let times = [base, arm].map(|a| a.to_verified.p95_ns.unwrap() as f64);
@@ -264,7 +264,7 @@ fn the_same_records_give_the_same_bytes() {
     let (a, b) = (place.path().join("a"), place.path().join("b"));
     write(&a, &arms(), &WriteOptions::default()).unwrap();
     let records = arms();
-    let other_host = sim_core::observe::ReportMeta {
+    let other_host = sim_core::ReportMeta {
         host: vec![("cores".to_owned(), "64".to_owned())],
         wall_seconds: vec![9.0],
         ..meta()
@@ -385,7 +385,7 @@ fn a_full_disk_leaves_nothing_behind_wherever_it_strikes() {
 #[test]
 fn broadcast_runs_are_judged_by_arrival() {
     let record = run(&Shape { broadcast: true, execution: 0, ..Shape::default() });
-    let summary = measure::summarise(&record);
+    let summary = sim_core::summarise(&record);
     assert_eq!(summary.to_verified, summary.to_arrived);
     assert_eq!(summary.to_final.samples, 0);
     assert!(summary.verdict.blocks > 0);

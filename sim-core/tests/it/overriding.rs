@@ -1,8 +1,8 @@
 //! A file, `--set` and an arm override what lies below them field by field.
 
-use sim_core::observe::metrics;
-use sim_core::scenario::written;
 use sim_core::{Changes, Library, Model, Scenario, Simulation, summarise};
+use sim_report::metrics;
+use sim_scenario::written;
 use std::path::Path;
 
 const PLAIN: &str = r#"run: (blocks: 8, warm_up: 2), chain: (gas_limit: "10 Mgas"), workload: Fill(Calldata),

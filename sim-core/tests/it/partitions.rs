@@ -2,7 +2,7 @@
 
 use crate::common::assert_partition_invariant;
 use crate::fleet_support;
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::{Changes, Library, Scenario};
 use std::path::Path;
 
 fn parse(fields: &str) -> Scenario {

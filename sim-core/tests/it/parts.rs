@@ -1,8 +1,7 @@
 //! Items in chunks and columns: times by hand, and who downloads how much.
 
-use sim_core::observe::record::{MessageKind, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::net::message::MessageKind;
 use std::path::Path;
 
 fn parse(network: &str, nodes: u32, consensus: &str) -> Result<Scenario, String> {

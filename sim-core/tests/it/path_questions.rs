@@ -1,8 +1,8 @@
 //! The shipped questions about the path of a block, against the calculations of `docs/block-path.md`.
 
 use crate::common::uniform::{measured, median_ms};
-use sim_core::observe::record::{BlockRecord, RunRecord};
-use sim_core::{Changes, Scenario};
+use sim_core::{Changes, RunRecord, Scenario};
+use sim_model::records::record::BlockRecord;
 
 /// The first runs of a scenario, on the ideal hosts that the calculations assume.
 fn runs<const N: usize>(name: &str, set: &[&str]) -> [RunRecord; N] {

@@ -1,8 +1,7 @@
 //! Blocks in two parts: what follows from each deadline.
 
-use sim_core::observe::record::{BlockRecord, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::records::record::BlockRecord;
 use std::path::Path;
 
 fn scenario(text: &str) -> Result<Scenario, String> {
@@ -28,7 +27,7 @@ fn empty(record: &RunRecord) -> usize {
 }
 
 fn timely(record: &RunRecord) -> f64 {
-    let sum = |f: fn(&sim_core::observe::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
+    let sum = |f: fn(&sim_model::records::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
     sum(|n| n.votes_timely) as f64 / sum(|n| n.votes_due) as f64
 }
 
@@ -157,7 +156,7 @@ fn inclusion_lists_cost_their_bytes() {
         let mut simulation =
             Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
         simulation.run().expect("it runs");
-        let kind = sim_core::observe::record::MessageKind::Transactions as usize;
+        let kind = sim_model::net::message::MessageKind::Transactions as usize;
         simulation.finish().nodes.iter().map(|n| n.sent_bytes[kind]).sum::<u64>()
     };
     // Each of 40 nodes sends it to its other three neighbours, and its publisher to four.

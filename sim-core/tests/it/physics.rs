@@ -1,10 +1,9 @@
 //! The physical lower bound: closed forms, runs that come close, and no run that beats it.
 
-use sim_core::net::geography::{FIBRE_NS_PER_M, great_circle_m};
-use sim_core::observe::physics::{Physics, physics};
-use sim_core::observe::record::{Resource, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::net::geography::{FIBRE_NS_PER_M, great_circle_m};
+use sim_model::records::physics::{Physics, physics};
+use sim_model::records::record::Resource;
 use std::path::Path;
 
 fn run(text: &str) -> RunRecord {

@@ -3,11 +3,10 @@
 use crate::common;
 
 use common::plan;
-use sim_core::observe::record::{BlockRecord, MessageKind, NodeBlockRecord, RunRecord};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::Pipeline;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
+use sim_model::execution::params::Pipeline;
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::{BlockRecord, NodeBlockRecord};
 use std::path::Path;
 
 const SLOT_NS: u64 = 2_000_000_000;
@@ -31,7 +30,7 @@ fn busy(share_of_slot: f64, pipeline: Pipeline) -> Model {
 }
 
 fn missed(record: &RunRecord) -> f64 {
-    let sum = |f: fn(&sim_core::observe::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
+    let sum = |f: fn(&sim_model::records::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
     1.0 - sum(|n| n.votes_timely) as f64 / sum(|n| n.votes_due) as f64
 }
 

@@ -1,8 +1,9 @@
 //! The tables that a run shows while it is in progress.
 
 use crate::common::uniform::parse;
-use sim_core::simulation::experiment::{Hosting, Monitor};
+use sim_core::Monitor;
 use sim_core::sweep::replicated::{self, Probing};
+use sim_engine::simulation::experiment::Hosting;
 use std::cell::RefCell;
 use std::num::NonZeroUsize;
 

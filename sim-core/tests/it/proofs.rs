@@ -1,7 +1,7 @@
 //! Proofs that blocks cause, and votes that wait for them.
 
 use crate::beacon_support::{assert_within, metric, run};
-use sim_core::observe::record::RunRecord;
+use sim_core::RunRecord;
 
 fn proved(proofs: &str, set: &[&str]) -> RunRecord {
     run(&[&["run.blocks=3", &format!(r#"chain.proofs=(size: "1 kB", verify: "0 s", {proofs})"#)], set]

@@ -1,7 +1,7 @@
 //! Timing games and relays, and the messages for keys of the preset `mainnet` that cannot work.
 
 use crate::beacon_support::{MS, assert_within, columns_ms, mainnet, measured, metric, run};
-use sim_core::observe::record::Ending;
+use sim_model::records::record::Ending;
 
 #[test]
 fn a_fixed_time_delays_every_block_by_that_time() {

@@ -1,13 +1,14 @@
 //! Rates and utilisations cover the measured time. Every expected value is calculated from the scenario.
 
 use crate::common::uniform::{number, parse, run_text, summary_of};
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::{self, Missing, Value};
-use sim_core::observe::record::{Ending, RunRecord};
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, derivation, read_results, write_results};
-use sim_core::simulation::snapshot::{Request, Snapshot};
-use sim_core::simulation::{Observer, Simulation};
+use sim_core::{
+    Observer, ReportMeta, RunRecord, SimTime, Simulation, Snapshot, WriteOptions, analyse, read_results,
+    summarise, write_results,
+};
+use sim_engine::simulation::snapshot::Request;
+use sim_model::records::record::Ending;
+use sim_report::derivation;
+use sim_report::metrics::{self, Missing, Value};
 
 /// One of two nodes sends 7.2 Mbit/s to the other, over a link of 8 Mbit/s.
 const SENDER: &str = r#"(version: 1, base: "broadcast",

@@ -1,10 +1,8 @@
 //! `network.redundant: Counted` saves events, and keeps the bytes and nearly the times.
 
 use crate::beacon_support::{self, metric};
-use sim_core::observe::record::{MessageKind, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
-use sim_core::summarise;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation, summarise};
+use sim_model::net::message::MessageKind;
 use std::path::Path;
 
 fn scenario(set: &[&str]) -> Scenario {

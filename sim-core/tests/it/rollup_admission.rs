@@ -2,9 +2,9 @@
 
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{from_the_start, number, parse, run_text, summary_of, warnings_of};
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::{Party, RunRecord};
-use sim_core::observe::welfare;
+use sim_core::{RunRecord, summarise};
+use sim_model::records::record::Party;
+use sim_report::welfare;
 
 /// One fleet whose users send for 12 s, of which the last 8 s are measured.
 fn fleet(keys: &str) -> String {

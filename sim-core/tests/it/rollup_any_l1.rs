@@ -2,8 +2,7 @@
 
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{from_the_start, median_ms, number, parse, run, scenario, warnings_of};
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::RunRecord;
+use sim_core::{RunRecord, summarise};
 
 const FLEET: &str = r#"rollups=[Fleet(block: "250 ms", followers: 0, derivers: 1, proof: On(latency: "1 s", window: "0 s"),
     batch: (max_delay: "1 s", compression: 1), demand: (rate: "20 tx/s", accounts: 200, mix: { "transfer": 1 }))]"#;

@@ -1,10 +1,8 @@
 //! Rollups sequenced by the proposers of the L1: nothing is lost, nothing counts twice, the L1 decides.
 
-use sim_core::observe::record::{Fate, RunRecord};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::{Change, Intervention, Scope};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Change, Changes, Intervention, Library, Model, RunRecord, Scenario, Simulation};
+use sim_model::net::params::Scope;
+use sim_model::records::record::Fate;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 

@@ -1,10 +1,9 @@
 //! What a rollup's block holds: gas used, the DA footprint, the size limit; tips, forks, and the rollup-like mix.
 
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::{Fate, RollupTxRecord, RunRecord};
-use sim_core::observe::saturation::{self, RollupBottleneck};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Changes, Library, Resources, RunRecord, Scenario, Simulation, summarise};
+use sim_model::records::record::{Fate, RollupTxRecord};
+use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::saturation;
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 

@@ -3,11 +3,8 @@
 
 use crate::common::assert_partition_invariant;
 use proptest::prelude::*;
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::record::{CrossingRecord, Outcome, RunRecord, Stage, TripRecord};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, Model, RunRecord, Scenario, SimTime, Simulation};
+use sim_model::records::record::{CrossingRecord, Outcome, Stage, TripRecord};
 use std::path::Path;
 
 const SECOND: u64 = 1_000_000_000;
@@ -110,7 +107,7 @@ fn a_fast_attestation_waits_for_its_confirmations_and_keeps_its_fee() {
 fn labels(
     record: &RunRecord,
     crossing: &CrossingRecord,
-    get: fn(&sim_core::observe::record::RollupTxRecord) -> Option<u64>,
+    get: fn(&sim_model::records::record::RollupTxRecord) -> Option<u64>,
 ) -> Option<u64> {
     let same = record
         .rollups

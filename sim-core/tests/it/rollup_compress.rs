@@ -7,10 +7,10 @@
 use crate::common::sample;
 use crate::rollup_blocks;
 use parallel_evm::{Address, Bytes, TxKind, U256, contracts::erc20, contracts::nft};
-use sim_core::chain::transaction::{Transaction, TxId};
-use sim_core::kernel::random::{Purpose, draw};
-use sim_core::observe::record::BatchRecord;
-use sim_core::rollup::compress::{compress, encode};
+use sim_engine::chain::transaction::{Transaction, TxId};
+use sim_engine::rollup::venue::compress::{compress, encode};
+use sim_model::kernel::random::{Purpose, draw};
+use sim_model::records::record::BatchRecord;
 
 fn random(n: u64, field: u64) -> u64 {
     draw(3, Purpose::CONTENT, field, n)

@@ -4,10 +4,7 @@
 //! and what was checked is compared with what happened.
 
 use proptest::prelude::*;
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, SimTime, Simulation};
 use std::path::Path;
 
 fn simulation(fleet: &str) -> Result<Simulation, String> {
@@ -109,7 +106,7 @@ fn a_report_says_after_how_many_blocks_everything_was_accounted_for() {
     let audit = record.rollups.conservation[0];
     assert_eq!(audit.chain, 1);
     assert!(audit.burnt_wei > 0 && audit.tips_wei > 0);
-    let lines = sim_core::observe::rollups::lines(&record);
+    let lines = sim_report::rollups::lines(&record);
     let line = lines.iter().find(|line| line.contains("conservation checked exactly")).expect("it is said");
     assert!(line.contains(&format!("{} wei burnt", audit.burnt_wei)), "{line}");
 }

@@ -1,10 +1,7 @@
 //! How data leaves a sequencer: steady batchers, an external data availability layer, state diffs and forwarding.
 
 use crate::rollup_blocks::run;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation, summarise};
 
 fn metric(record: &RunRecord, name: &str) -> f64 {
     summarise(record).metrics.metrics[name].unwrap_or_else(|| panic!("{name} has no value"))

@@ -1,9 +1,7 @@
 //! The base fee of rollups: it follows the formula block by block; and valid settings.
 
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::FeesPlan;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, Model, Scenario, Simulation};
+use sim_model::rollup::params::FeesPlan;
 use std::collections::BTreeMap;
 use std::path::Path;
 

@@ -1,12 +1,9 @@
 //! Rollups on an L1 of slots: nothing is lost, labels come in order, the bound of the L1 holds.
 
 use crate::common::assert_partition_invariant;
-use sim_core::chain::fee_market::blob::GAS_PER_BLOB;
-use sim_core::observe::record::{Fate, RunRecord};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::Change;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Change, Changes, Library, Model, RunRecord, Scenario, Simulation};
+use sim_model::chain::fee_market::blob::GAS_PER_BLOB;
+use sim_model::records::record::Fate;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -122,7 +119,7 @@ fn little_s_law_holds_at_the_sequencers() {
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_after_a_restore() {
     let whole = assert_partition_invariant(plan(QUICK, &[]));
     let mut simulation = Simulation::of(whole.model.clone()).expect("a sound plan");
-    simulation.run_until(sim_core::kernel::time::SimTime(60_000_000_000), u64::MAX).expect("it runs");
+    simulation.run_until(sim_core::SimTime(60_000_000_000), u64::MAX).expect("it runs");
     let saved = simulation.checkpoint();
     simulation.run().expect("it runs");
     simulation.restore(&saved);
@@ -133,7 +130,7 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_after_a_res
 #[test]
 fn a_change_of_load_takes_hold_and_an_outage_loses_no_count() {
     let mut simulation = Simulation::of(plan(QUICK, &[])).expect("a sound plan");
-    simulation.run_until(sim_core::kernel::time::SimTime(50_000_000_000), u64::MAX).expect("it runs");
+    simulation.run_until(sim_core::SimTime(50_000_000_000), u64::MAX).expect("it runs");
     simulation.apply(Change::Load { factor_ppm: 3_000_000 }).expect("a sound change");
     simulation.run().expect("it runs");
     let record = simulation.finish();

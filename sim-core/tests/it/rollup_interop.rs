@@ -2,7 +2,7 @@
 
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{parse, run_text};
-use sim_core::observe::record::RunRecord;
+use sim_core::RunRecord;
 
 /// The busy rollup fills a batch every two seconds, and the quiet one posts after 20 s.
 const TEXT: &str = r#"(version: 1, base: "ethereum-2026", seed: 1, run: (blocks: 16, warm_up: 0), chain: (slot: "2 s", attest_by: "1 s"),

@@ -1,7 +1,7 @@
 //! Batches are priced by their L1's own base fees and gas rules.
 
-use sim_core::observe::analyse;
-use sim_core::scenario::{Changes, Scenario, WarningKind};
+use sim_core::{Changes, Scenario, analyse};
+use sim_scenario::WarningKind;
 use std::path::Path;
 use tempfile::TempDir;
 

@@ -3,14 +3,13 @@
 use crate::common::assert_partition_invariant;
 use parallel_evm::U256;
 use parallel_evm::contracts::{amm, erc20};
-use sim_core::execution::state::WorldState;
-use sim_core::observe::record::{Fate, RunRecord};
-use sim_core::rollup::params::SharesPlan;
-use sim_core::rollup::shares::Shares;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
-use sim_core::workload::economy::{Economy, RESERVE};
+use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
+use sim_engine::execution::state::WorldState;
+use sim_engine::workload::economy::Economy;
+use sim_model::records::record::Fate;
+use sim_model::rollup::params::SharesPlan;
+use sim_model::rollup::shares::Shares;
+use sim_model::workload::economy::RESERVE;
 use std::path::Path;
 
 fn parse(fleet: &str) -> Result<Model, String> {
@@ -71,7 +70,7 @@ fn plain_transfers_have_no_trade_and_neither_has_a_fleet_whose_sizes_are_not_giv
     let record = run(parse(&fleet(2, "Equal")).unwrap());
     let mix = &record.model.rollups[0].demand.mix;
     for tx in record.rollups.transactions.iter().filter(|tx| tx.fate == Fate::Included) {
-        let swap = mix[tx.kind as usize].0 == sim_core::scenario::plan::TxKind::Swap;
+        let swap = mix[tx.kind as usize].0 == sim_model::workload::params::TxKind::Swap;
         assert_eq!(tx.trade.is_some(), swap);
     }
     let plain = run(parse("count: 2, demand: (rate: \"20 tx/s\"), sequencers: 1, proof: Off").unwrap());

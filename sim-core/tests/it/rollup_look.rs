@@ -1,13 +1,10 @@
 //! What the GUI sees of running rollups agrees with the final record.
 
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::record::{Fate, Part};
-use sim_core::rollup::look::{Step, TxView};
-use sim_core::rollup::samples::Sample;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::snapshot::{FleetDetail, FleetRequest, Followed, Request, Snapshot};
-use sim_core::simulation::{Observer, Simulation};
+use sim_core::{Changes, Library, Model, Observer, Scenario, SimTime, Simulation, Snapshot};
+use sim_engine::rollup::look::{Step, TxView};
+use sim_engine::rollup::samples::Sample;
+use sim_engine::simulation::snapshot::{FleetDetail, FleetRequest, Followed, Request};
+use sim_model::records::record::{Fate, Part};
 use std::path::Path;
 
 fn plan() -> Model {

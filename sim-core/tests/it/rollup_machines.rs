@@ -4,10 +4,9 @@ use crate::common::assert_partition_invariant;
 use crate::rollup_metrics::{
     TWICE, assert_near, limit, parse, run, seconds_per_transaction, speed_for, value,
 };
-use sim_core::observe::metrics::{Missing, Value};
-use sim_core::observe::saturation::RollupBottleneck;
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
-use sim_core::{ArmSummary, RunRecord};
+use sim_core::{ArmSummary, ReportMeta, RunRecord, WriteOptions, analyse, read_results, write_results};
+use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::metrics::{Missing, Value};
 
 const TRANSFER_GAS: f64 = 21_000.0;
 

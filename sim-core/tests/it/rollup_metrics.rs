@@ -1,12 +1,12 @@
 //! The metrics of rollups, and what `find` makes of them, against closed forms.
 
-use sim_core::observe::metrics::{self, Missing, Value};
-use sim_core::observe::warnings::{RunWarning, RunWarningKind};
-use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::sweep::find::optimum::{Optimum, optimise};
 use sim_core::sweep::find::{self, Answer, Asked, Extras, Open, Progress, Question, page};
 use sim_core::sweep::{RunOptions, Store, sensitivity};
-use sim_core::{ArmSummary, RunRecord, Simulation, summarise};
+use sim_core::{ArmSummary, Changes, Library, RunRecord, Scenario, Simulation, summarise};
+use sim_model::records::warnings::RunWarning;
+use sim_report::metrics::{self, Missing, Value};
+use sim_report::warnings::RunWarningKind;
 use std::num::NonZeroUsize;
 use std::path::Path;
 use tempfile::TempDir;

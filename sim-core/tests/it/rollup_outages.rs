@@ -5,10 +5,10 @@ use crate::outage_support;
 
 use fleet_support::run;
 use outage_support::{sequencer, with_outage};
-use sim_core::observe::bridges::travellers;
-use sim_core::observe::record::{Fate, Outcome, RollupTxRecord, RunRecord};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::{Change, Intervention, Scope};
+use sim_core::{Change, Intervention, Model, RunRecord};
+use sim_model::net::params::Scope;
+use sim_model::records::record::{Fate, Outcome, RollupTxRecord};
+use sim_report::bridges::travellers;
 use std::collections::BTreeMap;
 
 const SECOND: u64 = 1_000_000_000;

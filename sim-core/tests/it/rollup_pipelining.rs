@@ -1,10 +1,8 @@
 //! Several batches of a rollup in flight: the blob limit in closed form, and nonce order across reorganisations.
 
 use crate::common::assert_partition_invariant;
-use sim_core::chain::blob::BLOB_PAYLOAD_BYTES;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::{Model, Simulation, summarise};
+use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation, summarise};
+use sim_model::chain::blob::BLOB_PAYLOAD_BYTES;
 use std::path::Path;
 
 fn parse(rate: u32, batch: &str, set: &[&str]) -> Result<Model, String> {

@@ -4,10 +4,10 @@ use crate::common::assert_partition_invariant;
 use crate::fleet_support;
 
 use fleet_support::run;
-use sim_core::observe::record::{Fate, Party, RollupTxRecord, RunRecord};
-use sim_core::observe::{provision, rollups, welfare};
-use sim_core::scenario::model::Model;
-use sim_core::workload::economy::RESERVE;
+use sim_core::{Model, RunRecord};
+use sim_model::records::record::{Fate, Party, RollupTxRecord};
+use sim_model::workload::economy::RESERVE;
+use sim_report::{provision, rollups, welfare};
 
 fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(40, fleet)

@@ -8,13 +8,14 @@ use fleet_support::run;
 use parallel_evm::U256;
 use parallel_evm::contracts::erc20;
 use parallel_evm::contracts::ranges::{Around, Market};
-use sim_core::kernel::math;
-use sim_core::observe::markets;
-use sim_core::observe::record::{Fate, Party, RollupTxRecord, RunRecord};
-use sim_core::rollup::liquidity::trades::Trade;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::PoolsPlan;
-use sim_core::workload::economy::{Economy, RESERVE};
+use sim_core::{Model, RunRecord};
+use sim_engine::workload::economy::Economy;
+use sim_model::kernel::math;
+use sim_model::records::record::{Fate, Party, RollupTxRecord};
+use sim_model::rollup::liquidity::record::Trade;
+use sim_model::workload::economy::RESERVE;
+use sim_model::workload::params::PoolsPlan;
+use sim_report::markets;
 use std::collections::BTreeMap;
 
 fn parse(fleet: &str) -> Result<Model, String> {
@@ -201,7 +202,7 @@ fn pools_of_all_rollups_hold_the_liquidity_there_is_and_supplies_are_what_is_hel
         let held = market.holdings(-16, 16, around.liquidity, true).unwrap();
         assert!(held.iter().all(|units| *units <= U256::from(reserve)), "{held:?}");
     }
-    let most = economy.gas_limit(sim_core::scenario::plan::TxKind::Swap);
+    let most = economy.gas_limit(sim_model::workload::params::TxKind::Swap);
     assert!(economy.usual_swap_gas() < most && most < 1_000_000, "{} {most}", economy.usual_swap_gas());
 }
 

@@ -1,9 +1,9 @@
 //! Valid settings of rollups, and the messages for invalid ones.
 
-use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::explain::explain;
-use sim_core::scenario::plan::{DataPlan, OrderPlan};
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::explain::explain;
+use sim_core::{Changes, Library, Scenario};
+use sim_model::rollup::params::{DataPlan, OrderPlan};
+use sim_scenario::estimate::estimate;
 use std::path::Path;
 
 fn parse(body: &str) -> Result<Scenario, String> {

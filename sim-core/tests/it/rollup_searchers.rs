@@ -4,10 +4,9 @@ use crate::common::assert_partition_invariant;
 use crate::fleet_support;
 
 use fleet_support::run;
-use sim_core::observe::record::{Fate, Party, RollupTxRecord, RunRecord};
-use sim_core::observe::welfare::{self, Welfare};
-use sim_core::scenario::model::Model;
-use sim_core::simulation::Simulation;
+use sim_core::{Model, RunRecord, Simulation};
+use sim_model::records::record::{Fate, Party, RollupTxRecord};
+use sim_report::welfare::{self, Welfare};
 
 fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(15, fleet)
@@ -124,7 +123,7 @@ fn a_run_continued_from_a_checkpoint_ends_as_one_that_was_not_interrupted() {
     model.run.blocks = 5;
     let whole = run(model.clone()).digest;
     let mut simulation = Simulation::of(model).unwrap();
-    simulation.run_until(sim_core::kernel::time::SimTime(50_000_000_000), u64::MAX).unwrap();
+    simulation.run_until(sim_core::SimTime(50_000_000_000), u64::MAX).unwrap();
     let checkpoint = simulation.checkpoint();
     simulation.run().unwrap();
     simulation.restore(&checkpoint);

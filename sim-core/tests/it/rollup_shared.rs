@@ -6,9 +6,8 @@ use crate::outage_support;
 
 use fleet_support::{parse, run};
 use outage_support::{sequencer, with_outage};
-use sim_core::observe::record::{Fate, Outcome, RollupTxRecord, RunRecord};
-use sim_core::scenario::model::Model;
-use sim_core::simulation::Simulation;
+use sim_core::{Model, RunRecord, Simulation};
+use sim_model::records::record::{Fate, Outcome, RollupTxRecord};
 use std::collections::{BTreeMap, BTreeSet};
 
 const SECOND: u64 = 1_000_000_000;
@@ -170,7 +169,7 @@ fn all_rollups_have_their_blocks_at_the_same_time() {
 fn partitions_change_nothing_and_neither_does_a_checkpoint() {
     let whole = assert_partition_invariant(plan(EXECUTION, ""));
     let mut simulation = Simulation::of(whole.model.clone()).expect("a sound plan");
-    simulation.run_until(sim_core::kernel::time::SimTime(61_000_000_000), u64::MAX).expect("it runs");
+    simulation.run_until(sim_core::SimTime(61_000_000_000), u64::MAX).expect("it runs");
     let saved = simulation.checkpoint();
     simulation.run().expect("it runs");
     simulation.restore(&saved);

@@ -1,15 +1,13 @@
 //! The end of a run, stalls and outages, on small networks whose numbers can be worked out by hand.
 
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::analyse;
-use sim_core::observe::measure::{ArmSummary, summarise};
-use sim_core::observe::metrics::{self, Missing, Value};
-use sim_core::observe::record::{Ending, MessageKind, RunRecord};
-use sim_core::scenario::{Changes, Scenario};
-use sim_core::simulation::Simulation;
-use sim_core::simulation::experiment::{Monitor, run_models};
 use sim_core::sweep::find::{self, Answer, Progress};
 use sim_core::sweep::sensitivity;
+use sim_core::{
+    ArmSummary, Changes, Monitor, RunRecord, Scenario, SimTime, Simulation, analyse, run_models, summarise,
+};
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::Ending;
+use sim_report::metrics::{self, Missing, Value};
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;

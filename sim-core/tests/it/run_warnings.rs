@@ -2,12 +2,12 @@
 
 use sim_core::compare::replications::replicate_in;
 use sim_core::compare::{self, Side};
-use sim_core::observe::warnings::RunWarningKind;
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
-use sim_core::scenario::{Changes, Scenario};
-use sim_core::simulation::Simulation;
 use sim_core::sweep::find::figures::answer_in_words;
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress, find, sensitivity};
+use sim_core::{
+    Changes, ReportMeta, Scenario, Simulation, WriteOptions, analyse, read_results, write_results,
+};
+use sim_report::warnings::RunWarningKind;
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
@@ -140,7 +140,7 @@ fn a_comparison_has_the_warnings_of_both_sides() {
 
     let mut lacking = comparison.clone();
     let values = &mut lacking.pairs[1].runs[1].metrics;
-    *values = values.clone().with(sim_core::metrics::FINAL_P95_MS, None.into());
+    *values = values.clone().with(sim_report::metrics::FINAL_P95_MS, None.into());
     let warnings = lacking.warnings(&store, [&a, &b]);
     let missing = warnings.iter().find(|warning| warning.kind == RunWarningKind::MissingValues);
     assert!(

@@ -1,10 +1,7 @@
 //! What the check predicts about a scenario is true of its run.
 
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_models};
-use sim_core::simulation::{Simulation, cost, graph};
+use sim_core::{Changes, Library, Model, Monitor, RunRecord, Scenario, Simulation, cost, run_models};
+use sim_engine::simulation::graph;
 use std::num::NonZeroUsize;
 use std::path::Path;
 

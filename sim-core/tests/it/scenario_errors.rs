@@ -1,6 +1,7 @@
 //! Bad input: one message with the place, the field, what is allowed and a suggestion; never a panic.
 
-use sim_core::scenario::{Changes, Library, Scenario, ScenarioError, presets};
+use sim_core::{Changes, Library, Scenario, ScenarioError};
+use sim_scenario::presets;
 use std::path::Path;
 
 fn parse(text: &str) -> Result<Scenario, ScenarioError> {

@@ -1,12 +1,14 @@
 //! What a scenario means: units, overrides, arms, further chains, JSON, explanations, estimates.
 
 use proptest::prelude::*;
-use sim_core::Model;
-use sim_core::scenario::estimate::{TooLarge, estimate};
-use sim_core::scenario::explain::{explain, keys, schema};
-use sim_core::scenario::plan::*;
-use sim_core::scenario::units::*;
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::explain::{explain, keys, schema};
+use sim_core::{Changes, Library, Model, Scenario};
+use sim_model::consensus::params::ConsensusPlan;
+use sim_model::gossip::params::GossipPlan;
+use sim_model::keys::units::*;
+use sim_model::net::params::TopologyPlan;
+use sim_model::workload::params::WorkloadPlan;
+use sim_scenario::estimate::{TooLarge, estimate};
 use std::path::Path;
 
 fn load(text: &str, set: &[&str]) -> Scenario {

@@ -1,13 +1,12 @@
 //! A model written as a scenario file: every key, every intervention, every shipped scenario.
 
-use sim_core::scenario::describe::differences;
-use sim_core::scenario::explain::{self, number_kind};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::reader::read;
-use sim_core::scenario::settings::different_settings;
-use sim_core::scenario::tree::{Node, Value};
-use sim_core::scenario::written::file;
-use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
+use sim_core::explain::{self, number_kind};
+use sim_core::{Changes, Library, Model, Scenario, ScenarioError};
+use sim_model::keys::tree::{Node, Value};
+use sim_scenario::describe::differences;
+use sim_scenario::reader::read;
+use sim_scenario::settings::different_settings;
+use sim_scenario::written::file;
 use std::path::{Path, PathBuf};
 
 fn load(text: &str, set: &[String]) -> Result<Scenario, ScenarioError> {

@@ -1,14 +1,11 @@
 //! Interventions on a share of the nodes or of the stake, a client, a hardware class, a role, and their intersections.
 
 use crate::net_faults::run;
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::record::{Part, RunRecord};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::Scope;
-use sim_core::scenario::population::Population;
-use sim_core::scenario::{Changes, Library, Scenario, explain};
-use sim_core::simulation::Simulation;
-use sim_core::simulation::experiment::same_contents;
+use sim_core::{Changes, Library, Model, RunRecord, Scenario, SimTime, Simulation, explain};
+use sim_engine::simulation::experiment::same_contents;
+use sim_model::model::population::Population;
+use sim_model::net::params::Scope;
+use sim_model::records::record::Part;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -34,7 +31,7 @@ fn killed(seed: u64, selector: &str) -> (BTreeSet<usize>, RunRecord) {
     let record = run(&scenario(seed, &format!("Kill({selector})"), &format!("Restore({selector})")));
     assert!(missed(&record, record.blocks.len() - 1).is_empty(), "{selector}");
     assert_eq!(
-        sim_core::scenario::save::change(&record.model.interventions[0].change, &record.model),
+        sim_scenario::save::change(&record.model.interventions[0].change, &record.model),
         format!("Kill({selector})")
     );
     (missed(&record, 0), record)
@@ -169,7 +166,7 @@ fn a_share_of_the_stake_spares_services_unless_it_names_them() {
     let released = model(with_services);
     assert_eq!(released.interventions[0].change.scope(), Some(Scope::Stake { share_ppm: 800_000 }));
     assert_eq!(
-        sim_core::scenario::save::change(&released.interventions[0].change, &released),
+        sim_scenario::save::change(&released.interventions[0].change, &released),
         format!("Kill({with_services})")
     );
     assert_eq!(selected(&released), nodes("Nodes(share: 0.8)"));

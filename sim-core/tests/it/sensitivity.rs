@@ -1,10 +1,11 @@
 //! The sensitivity of a metric: closed forms, uncertain parameters, and refusals.
 
-use sim_core::observe::record::Resource;
-use sim_core::scenario::Changes;
-use sim_core::sweep::find::{Progress, page::open};
+use sim_core::Changes;
+use sim_core::sweep::find::Progress;
+use sim_core::sweep::find::page::open;
 use sim_core::sweep::sensitivity::variations::Kind;
 use sim_core::sweep::sensitivity::{Asked, Question, Sensitivity, answer, is_clear, page};
+use sim_model::records::record::Resource;
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::Ordering;

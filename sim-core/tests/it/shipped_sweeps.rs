@@ -1,9 +1,9 @@
 //! The shapes that the shipped sweeps show, asserted on small versions of the same files: 80 nodes, four blocks, two
 //! replications. The results of the whole grids are in `docs/studies/quickstart.md`.
 
-use sim_core::metrics;
 use sim_core::sweep::grid::Grid;
 use sim_core::sweep::{Merged, RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, merge, run};
+use sim_report::metrics;
 use std::num::NonZeroUsize;
 use std::path::Path;
 

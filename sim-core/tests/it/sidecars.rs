@@ -2,7 +2,8 @@
 
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{from_the_start, measured, median_ms, run, scenario};
-use sim_core::observe::record::{NodeBlockRecord, RunRecord};
+use sim_core::RunRecord;
+use sim_model::records::record::NodeBlockRecord;
 
 const FULL: [&str; 6] = [
     "workload=Fill(Transfers)",
@@ -226,11 +227,7 @@ fn a_deadline_that_no_sidecar_can_meet_is_named_and_no_payload_counts() {
     let record = full(&[&EPBS, early]);
     assert!(record.blocks.iter().all(|block| block.empty));
     assert!(
-        sim_core::observe::analyse(&[record])
-            .found
-            .limits
-            .iter()
-            .any(|binding| binding.limit.key == "chain.sidecars")
+        sim_core::analyse(&[record]).found.limits.iter().any(|binding| binding.limit.key == "chain.sidecars")
     );
 }
 

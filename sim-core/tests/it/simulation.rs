@@ -3,15 +3,15 @@
 use crate::common;
 
 use common::{broadcast, chain, gossipsub, plan};
-use sim_core::Model;
-use sim_core::chain::transaction::TxId;
-use sim_core::kernel::time::SimTime;
-use sim_core::net::data;
-use sim_core::net::message::MessageKind;
-use sim_core::observe::record::{BlockRecord, NodeBlockRecord, Part, RunRecord};
-use sim_core::scenario::plan::*;
-use sim_core::simulation::experiment::{Monitor, run_models};
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Model, Monitor, Resources, RunRecord, SimTime, Simulation, run_models};
+use sim_engine::chain::transaction::TxId;
+use sim_model::gossip::params::{ForwardRule, GossipPlan, GossipsubPlan};
+use sim_model::net::connections::ConnectionsPlan;
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::{HardwareClass, LinkDiscipline, TopologyPlan};
+use sim_model::records::record::{BlockRecord, NodeBlockRecord, Part};
+use sim_model::workload::params::{Delivery, WorkloadPlan};
+use sim_scenario::data;
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 

@@ -3,12 +3,11 @@
 use crate::common;
 
 use common::{broadcast, plan};
-use sim_core::Model;
-use sim_core::kernel::time::SimTime;
-use sim_core::net::params::Scope;
-use sim_core::scenario::plan::*;
-use sim_core::simulation::snapshot::{BlockKey, Leg, MESSAGES_MAX, NO_SENDER, Request, Snapshot};
-use sim_core::simulation::{Observer, Simulation};
+use sim_core::{Change, Model, Observer, SimTime, Simulation, Snapshot};
+use sim_engine::simulation::snapshot::{BlockKey, Leg, MESSAGES_MAX, NO_SENDER, Request};
+use sim_model::consensus::params::ConsensusPlan;
+use sim_model::gossip::params::ForwardRule;
+use sim_model::net::params::Scope;
 
 /// Models that take different code paths.
 fn varied() -> Vec<Model> {

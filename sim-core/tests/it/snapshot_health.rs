@@ -1,9 +1,8 @@
 //! The health and the throughput that a snapshot shows, on chains that are written by hand.
 
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::snapshot::{
-    BlockKey, BlockSummary, RecentHealth, SlotClock, SlotVotes, Snapshot, Standing, Throughput, slot_states,
+use sim_core::{Changes, Library, Model, Scenario, Snapshot};
+use sim_engine::simulation::snapshot::{
+    BlockKey, BlockSummary, RecentHealth, SlotClock, SlotVotes, Standing, Throughput, slot_states,
 };
 use std::path::Path;
 use std::sync::Arc;

@@ -1,9 +1,9 @@
 //! A run that still drifts says so, and a search lengthens it.
 
 use crate::common::uniform::summary_of;
-use sim_core::observe::warnings::RunWarningKind;
-use sim_core::scenario::Changes;
+use sim_core::Changes;
 use sim_core::sweep::find::{Answer, Asked, Doubt, Extras, Note, Progress, Question, answer, page};
+use sim_report::warnings::RunWarningKind;
 use std::num::NonZeroUsize;
 
 /// One node sends a payload to another every second, over a link that carries 1 MB in that time.

@@ -1,12 +1,8 @@
 //! Streaming frees memory and changes no result. The campaign in `validation` checks that for all combinations of features.
 
 use super::beacon_support::{mainnet, parse};
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::snapshot::{Request, Snapshot};
-use sim_core::simulation::{Observer, Resources, Simulation};
+use sim_core::{Model, Observer, Resources, RunRecord, SimTime, Simulation, Snapshot, summarise};
+use sim_engine::simulation::snapshot::Request;
 use std::path::Path;
 use std::sync::Arc;
 

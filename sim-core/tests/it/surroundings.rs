@@ -5,11 +5,10 @@ use alloy_eips::eip7702::Authorization;
 use alloy_primitives::{Address, U256, address, hex};
 use k256::ecdsa::SigningKey;
 use serde_json::{Value, json};
-use sim_core::observe::folder;
-use sim_core::observe::record::{ApplicationRecord, RunRecord};
-use sim_core::observe::{analyse, figures};
-use sim_core::scenario::{Changes, Library, Scenario, contracts, written};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation, analyse, contracts, folder};
+use sim_model::workload::application::record::ApplicationRecord;
+use sim_report::figures;
+use sim_scenario::written;
 use std::fs;
 
 const PROBE: &str = include_str!("../contracts/Probe.json");

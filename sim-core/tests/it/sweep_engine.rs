@@ -4,10 +4,10 @@
 #[path = "../../build/sources.rs"]
 mod sources;
 
-use sim_core::observe::metrics::Missing;
 use sim_core::sweep::merge::PointRuns;
 use sim_core::sweep::store::{ENGINE, RunFile, Store};
 use sim_core::sweep::{RunOptions, Shard, Sweep, SweepChanges, SweepProgress, Whose, merge, merge_of, run};
+use sim_report::metrics::Missing;
 use std::collections::BTreeSet;
 use std::fs;
 use std::num::NonZeroUsize;
@@ -18,13 +18,13 @@ fn every_file_that_decides_what_a_run_file_holds_tells_engines_apart() {
     let files: BTreeSet<PathBuf> = sources::files().into_iter().collect();
     // The stored value of a metric that has changed must not be read as the new one.
     let deciding = [
-        "src/observe/metrics/built_in.rs",
+        "report/src/metrics/built_in.rs",
         "src/sweep/run.rs",
         "src/sweep/runner.rs",
         "src/sweep/contents.rs",
         "src/sweep/store.rs",
-        "src/observe/measure.rs",
-        "src/simulation/world.rs",
+        "report/src/measure.rs",
+        "engine/src/simulation/world.rs",
         "data/profiles/disk-2026.ron",
     ];
     for file in deciding {
@@ -34,8 +34,8 @@ fn every_file_that_decides_what_a_run_file_holds_tells_engines_apart() {
         "src/sweep/figures/indices.rs",
         "src/sweep/report.rs",
         "src/compare/page.rs",
-        "src/observe/answer/mod.rs",
-        "src/observe/bottleneck.rs",
+        "report/src/answer/mod.rs",
+        "report/src/bottleneck.rs",
     ] {
         assert!(
             Path::new(file).is_file() && !files.contains(Path::new(file)),
@@ -50,19 +50,18 @@ fn every_file_that_decides_what_a_run_file_holds_tells_engines_apart() {
 /// Otherwise a change to a report could change a stored value without changing the engine.
 #[test]
 fn what_computes_metrics_imports_no_report() {
-    let reports = sources::LEFT_OUT.iter().filter_map(|path| path.strip_prefix("src/observe/"));
+    let reports = sources::LEFT_OUT.iter().filter_map(|path| path.strip_prefix("report/src/"));
     let reports: Vec<&str> = reports.map(|name| name.trim_end_matches(".rs")).collect();
     // The readers of result folders and the list of modules compute nothing.
     let computes = |file: &PathBuf| {
-        file.starts_with("src/observe")
-            && !["src/observe/mod.rs", "src/observe/reader.rs"].iter().any(|other| file == Path::new(other))
+        file.starts_with("report/src")
+            && !["report/src/lib.rs", "src/reader.rs"].iter().any(|other| file == Path::new(other))
     };
     for file in sources::files().into_iter().filter(computes) {
         let text = fs::read_to_string(&file).expect("text");
         for line in text.lines().filter(|line| !line.trim_start().starts_with("//")) {
-            let imports = |name: &&&str| {
-                ["super", "observe"].iter().any(|up| line.contains(&format!("{up}::{name}::")))
-            };
+            let imports =
+                |name: &&&str| ["super", "crate"].iter().any(|up| line.contains(&format!("{up}::{name}::")));
             assert_eq!(reports.iter().find(imports), None, "{}: {line}", file.display());
         }
     }

@@ -1,13 +1,13 @@
 //! What a sweep's figures compare: like with like, whatever was left out. Runs are made up, so that what is true is
 //! known.
 
-use sim_core::metrics;
-use sim_core::observe::inference::Intervals;
 use sim_core::sweep::figures::{self, Figure};
 use sim_core::sweep::grid::Grid;
 use sim_core::sweep::merge::PointRuns;
 use sim_core::sweep::store::{ENGINE, Outcome, RunFile};
 use sim_core::sweep::{Merged, Store, Sweep, SweepChanges, effects, report};
+use sim_report::inference::Intervals;
+use sim_report::metrics;
 use std::fs;
 
 const SCENARIO: &str = "(version: 1, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 30), \

@@ -7,8 +7,8 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Modules of `sim-core`, lowest first. A module may import itself and those before it.
-const ORDER: [&str; 18] = [
+/// Modules of `sim-model` and `sim-engine`, lowest first. A module may import itself and those before it, in either crate.
+const ORDER: [&str; 12] = [
     "kernel",
     "keys",
     "net",
@@ -18,26 +18,24 @@ const ORDER: [&str; 18] = [
     "workload",
     "consensus",
     "rollup",
-    "scenario",
+    "model",
     "records",
     "simulation",
-    "observe",
-    "migrate",
-    "load",
-    "sweep",
-    "compare",
-    "extension",
 ];
 
 /// Crates of the workspace and which of the others each may depend on.
-const CRATES: [(&str, &[&str]); 7] = [
+const CRATES: [(&str, &[&str]); 11] = [
     ("parallel-evm", &[]),
     ("sim-core/derive", &[]),
-    ("sim-core", &["parallel-evm"]),
-    ("headless", &["sim-core", "parallel-evm"]),
+    ("sim-core/model", &["parallel-evm", "sim-derive"]),
+    ("sim-core/engine", &["parallel-evm", "sim-model"]),
+    ("sim-core/scenario", &["parallel-evm", "sim-model"]),
+    ("sim-core/report", &["parallel-evm", "sim-model"]),
+    ("sim-core", &["parallel-evm", "sim-model", "sim-engine", "sim-scenario", "sim-report"]),
+    ("headless", &["sim-core", "parallel-evm", "sim-model", "sim-engine", "sim-scenario", "sim-report"]),
     ("headless/example", &["sim-core", "headless"]),
-    ("gui", &["sim-core"]),
-    ("validation", &["sim-core", "parallel-evm"]),
+    ("gui", &["sim-core", "sim-model", "sim-engine", "sim-scenario", "sim-report"]),
+    ("validation", &["sim-core", "parallel-evm", "sim-model", "sim-engine", "sim-scenario", "sim-report"]),
 ];
 
 /// Longest source file, lines.
@@ -50,9 +48,9 @@ const IMPL_FILES_MAX: usize = 4;
 /// Types with a higher limit: crate, name, limit.
 const WIDE_TYPES: [(&str, &str, usize); 3] = [
     // The network's hot loop is one structure, laid out for the cache.
-    ("sim-core", "Fabric", 10),
+    ("sim-core/engine", "Fabric", 10),
     // It has one reader for each format of input file, and they do not call each other.
-    ("sim-core", "Library", 7),
+    ("sim-core/scenario", "Library", 7),
     // In an immediate-mode GUI, every bar and menu is drawn from the whole application state.
     ("gui", "App", 7),
 ];
@@ -99,7 +97,7 @@ fn files(folder: &str, extension: &str) -> Vec<String> {
 
 /// Every Rust file of the workspace.
 fn rust_files() -> Vec<String> {
-    // The example crate lies within another.
+    // Some crates lie within others.
     CRATES.iter().filter(|(name, _)| !name.contains('/')).flat_map(|(name, _)| files(name, "rs")).collect()
 }
 
@@ -215,11 +213,10 @@ fn heads(after: &str) -> Vec<&str> {
     names
 }
 
-/// Imports of a `sim-core` module that do not point down. `path` is relative to `sim-core/src`.
+/// Imports of a module that do not point down. `path` is relative to its crate's `src`.
 fn upward_imports(path: &str, text: &str) -> Vec<String> {
     let parts: Vec<&str> = path.trim_end_matches(".rs").split('/').filter(|p| *p != "mod").collect();
-    // Reading a stored result includes its migration, and the manual gives that function a path in `observe`.
-    let (module, depth) = (if path == "observe/reader.rs" { "migrate" } else { parts[0] }, parts.len());
+    let (module, depth) = (parts[0], parts.len());
     let Some(rank) = ORDER.iter().position(|m| *m == module) else {
         return if module == "lib" {
             vec![]
@@ -227,7 +224,7 @@ fn upward_imports(path: &str, text: &str) -> Vec<String> {
             vec![format!("{path}: `{module}` is not in the order of modules")]
         };
     };
-    let code = code_only(text);
+    let code = code_only(text).replace("sim_model::", "crate::");
     let mut uses: Vec<(usize, &str)> = Vec::new();
     for at in words(&code, "crate") {
         if let Some(rest) = code[at + 5..].strip_prefix("::") {
@@ -251,22 +248,18 @@ fn upward_imports(path: &str, text: &str) -> Vec<String> {
             }
             _ => continue,
         };
-        findings.push(format!("sim-core/src/{path}:{}: {problem}", line_of(&code, at)));
+        findings.push(format!("{path}:{}: {problem}", line_of(&code, at)));
     }
     findings
 }
 
 #[test]
-fn imports_inside_sim_core_point_down() {
-    let declared: Vec<String> = read("sim-core/src/lib.rs")
-        .lines()
-        .filter_map(|l| {
-            Some(l.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';')?.to_owned())
-        })
-        .collect();
-    assert_eq!(declared, ORDER, "lib.rs declares the modules in their order, lowest first");
-    let sources = files("sim-core/src", "rs");
-    tidy(sources.iter().flat_map(|p| upward_imports(&p["sim-core/src/".len()..], &read(p))).collect());
+fn imports_inside_the_model_and_the_engine_point_down() {
+    for folder in ["sim-core/model/src", "sim-core/engine/src"] {
+        let sources = files(folder, "rs");
+        assert!(sources.len() > 50, "{folder}");
+        tidy(sources.iter().flat_map(|p| upward_imports(&p[folder.len() + 1..], &read(p))).collect());
+    }
 }
 
 /// The imports of a part of `rollup` that name one of the parts `above` it.
@@ -285,8 +278,11 @@ fn imports_from_above(path: &str, text: &str, above: &[&str]) -> Vec<String> {
 #[test]
 fn a_venue_imports_no_user_bridge_or_market() {
     let above = ["users", "bridge", "liquidity", "economy", "directory", "fleet"];
-    let sources =
-        [files("sim-core/src/rollup/venue", "rs"), vec!["sim-core/src/rollup/venue.rs".to_owned()]].concat();
+    let sources = [
+        files("sim-core/engine/src/rollup/venue", "rs"),
+        vec!["sim-core/engine/src/rollup/venue.rs".to_owned()],
+    ]
+    .concat();
     assert!(sources.len() > 20);
     tidy(sources.iter().flat_map(|path| imports_from_above(path, &read(path), &above)).collect());
     let text = "use crate::rollup::{bridge::A, model::B};\nuse super::super::users::C;\nuse crate::workload::users::D;";
@@ -298,12 +294,13 @@ fn an_upward_import_is_found() {
     let findings = |path: &str, text: &str| upward_imports(path, text);
     assert!(findings("net/links.rs", "use crate::kernel::time;\nuse crate::net::data;").is_empty());
     let message = findings("net/links.rs", "use crate::kernel::time;\nuse crate::chain::block;").join("");
-    assert!(message.starts_with("sim-core/src/net/links.rs:2: `net` imports `chain`"), "{message}");
-    assert_eq!(findings("net/mod.rs", "use crate::{kernel::{ids, time}, gossip::flood, observe};").len(), 2);
+    assert!(message.starts_with("net/links.rs:2: `net` imports `chain`"), "{message}");
+    assert_eq!(findings("net/mod.rs", "use crate::{kernel::{ids, time}, gossip::flood, records};").len(), 2);
     assert_eq!(findings("net/topology/random.rs", "use super::super::chain::x;").len(), 0);
     assert_eq!(findings("net/topology/random.rs", "use super::super::super::chain::x;").len(), 1);
     assert_eq!(findings("net/mod.rs", "use super::chain::x;").len(), 1);
     assert_eq!(findings("kernel.rs", "fn f() -> crate::net::Topology {}").len(), 1);
+    assert_eq!(findings("net/mod.rs", "use sim_model::chain::fork::Fork;").len(), 1);
     assert_eq!(findings("novelty/mod.rs", "").len(), 1);
     assert!(
         findings("kernel.rs", "// crate::net\n/* crate::net */ const S: &str = \"crate::net\";").is_empty()
@@ -351,7 +348,8 @@ fn manifest_findings(name: &str, allowed: &[&str], text: &str) -> Vec<String> {
             continue;
         }
         let dependency = line.split(['.', ' ', '=']).next().unwrap_or(line);
-        if CRATES.iter().any(|(other, _)| *other == dependency) && !allowed.contains(&dependency) {
+        let is_ours = dependency.starts_with("sim-") || CRATES.iter().any(|(other, _)| *other == dependency);
+        if is_ours && !allowed.contains(&dependency) {
             find(format!("may not depend on `{dependency}`"));
         }
         let inherited =
@@ -438,28 +436,28 @@ fn unregistered(folder: &str, protocols: &[String], simulation: &str) -> Vec<Str
         .collect()
 }
 
-/// Files of a folder of `sim-core/src` that hold a protocol.
+/// Files of a folder of `sim-core/engine/src` that hold a protocol.
 fn protocols(folder: &str, is_protocol: impl Fn(&str, &str) -> bool) -> Vec<String> {
-    let sources = files(&format!("sim-core/src/{folder}"), "rs");
+    let sources = files(&format!("sim-core/engine/src/{folder}"), "rs");
     let matching = sources.iter().filter(|p| is_protocol(stem(p), &code_only(&read(p))));
     matching.map(|p| stem(p).to_owned()).collect()
 }
 
 #[test]
 fn every_protocol_is_registered() {
-    let params = |folder: &str| read(&format!("sim-core/src/{folder}/params.rs"));
+    let params = |folder: &str| read(&format!("sim-core/model/src/{folder}/params.rs"));
     let gossip = protocols("gossip", |_, code| code.contains("Dissemination for "));
     assert!(gossip.contains(&"flood".to_owned()) && gossip.contains(&"gossipsub".to_owned()), "{gossip:?}");
     let consensus =
         protocols("consensus", |stem, code| stem != "protocols" && code.contains("Consensus for "));
     assert!(consensus.contains(&"slots".to_owned()) && consensus.contains(&"nakamoto".to_owned()));
-    let registry = read("sim-core/src/gossip/protocols.rs").replace("super::", "crate::gossip::");
+    let registry = read("sim-core/engine/src/gossip/protocols.rs").replace("super::", "crate::gossip::");
     // The list declares the modules in its own folder.
     let is_declared = |name: &String| name == "protocols" || registry.contains(&format!("mod {name};"));
     let gossip: Vec<String> = gossip.into_iter().filter(|name| !is_declared(name)).collect();
     let mut findings = unregistered("gossip", &gossip, &registry);
     // The list of them makes each from its variant of the plan, or from voting rules.
-    let list = read("sim-core/src/consensus/protocols.rs").to_lowercase();
+    let list = read("sim-core/engine/src/consensus/protocols.rs").to_lowercase();
     let unlisted = |name: &&String| {
         ["consensusplan", "=> self"]
             .iter()
@@ -563,7 +561,7 @@ fn forbidden(path: &str, text: &str) -> Vec<String> {
     }
     let ignored = code.match_indices("#[ignore]").map(|(at, _)| at);
     findings.extend(ignored.map(|at| format!("{path}:{}: `#[ignore]` without a reason", line_of(&code, at))));
-    if path.starts_with("sim-core/src/") {
+    if path.starts_with("sim-core/") && path.contains("/src/") && !path.starts_with("sim-core/derive/") {
         // One unit test that runs a simulation has the whole simulator compiled a second time.
         let tests = code.find("#[cfg(test)]").unwrap_or(code.len());
         for name in ["Simulation::", "Scenario::parse", "Scenario::load", "Sweep::load"] {
@@ -621,11 +619,11 @@ fn unfinished_or_unrepeatable_code_is_found() {
     assert_eq!(findings("gui/src/main.rs", "#[ignore = \"takes an hour\"]\nfn f() {}"), 0);
     assert_eq!(findings("gui/src/main.rs", "use std::collections::HashMap;"), 0);
     assert_eq!(
-        findings("sim-core/src/net/data.rs", "use std::collections::HashMap;\nlet t = Instant::now();"),
+        findings("sim-core/scenario/src/data.rs", "use std::collections::HashMap;\nlet t = Instant::now();"),
         2
     );
     let whole_run = "let s = Simulation::of(p);\n#[cfg(test)]\nmod tests { fn f() { Simulation::of(p); } }";
-    assert_eq!(findings("sim-core/src/simulation/world.rs", whole_run), 1);
+    assert_eq!(findings("sim-core/engine/src/simulation/world.rs", whole_run), 1);
     assert_eq!(length_findings("gui/src/main.rs", LINES_MAX + 1).len(), 1);
     assert_eq!(length_findings("gui/src/main.rs", LINES_MAX).len(), 0);
 }

@@ -1,9 +1,9 @@
 //! Each topic by a protocol of its own, and what an item's publisher sends directly to all nodes.
 
 use crate::common::assert_partition_invariant;
-use sim_core::observe::record::{BlockRecord, MessageKind, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::BlockRecord;
 use std::path::Path;
 
 const NODES: usize = 11;

@@ -1,12 +1,10 @@
 //! Metrics that scenarios define: against built-in ones that mean the same, and what is refused.
 
-use sim_core::observe::measure::{ArmSummary, summarise};
-use sim_core::observe::metrics::{self, Missing};
-use sim_core::observe::outcome::{Estimate, values_of};
-use sim_core::observe::record::{Ending, RunRecord};
-use sim_core::observe::warnings::RunWarningKind;
-use sim_core::scenario::{Changes, Library, Scenario, ScenarioError};
-use sim_core::simulation::Simulation;
+use sim_core::{ArmSummary, Changes, Library, RunRecord, Scenario, ScenarioError, Simulation, summarise};
+use sim_model::records::record::Ending;
+use sim_report::metrics::{self, Missing};
+use sim_report::outcome::{Estimate, values_of};
+use sim_report::warnings::RunWarningKind;
 use std::path::Path;
 
 const ARRIVAL: &str = r#"table: "node_blocks", value: "(arrived_ns - slot_start_ns) / 1e6""#;

@@ -1,10 +1,10 @@
 //! Venues of every kind, with the classes, bridges and markets above them, against closed forms.
 
 use crate::common::uniform::{number, parse, run_text};
-use sim_core::kernel::math;
-use sim_core::observe::economy::{self, VenueView};
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::{ActionTotals, Party, RunRecord, Stage};
+use sim_core::{RunRecord, summarise};
+use sim_model::kernel::math;
+use sim_model::records::record::{ActionTotals, Party, Stage};
+use sim_report::economy::{self, VenueView};
 
 /// Two rollups with blocks of 500 ms, on an L1 with slots of 2 s in one region. A second of waiting costs exactly 1 gwei.
 const BASE: &str = r#"(version: 1, host: None, seed: 5, run: (blocks: 10, warm_up: 0), network: (topology: FullMesh), workload: Empty,
@@ -110,7 +110,7 @@ fn a_local_price_holds_a_hot_callee_at_its_target_and_spares_its_neighbours_on_e
         let record = run(&[set, &[SOLVE, &class, "economy.demand.instances=1"]].concat());
         let (hot, neighbours) = (of_class(&record, 1, chain), of_class(&record, 0, chain));
         assert!(
-            sim_core::observe::saturation::of(&summarise(&record)).is_some(),
+            sim_report::saturation::of(&summarise(&record)).is_some(),
             "{name}: a local price is congestion"
         );
         // 2 Mgas/s are 58 token transfers of 34,500 gas.
@@ -753,7 +753,7 @@ fn a_backlog_that_the_solver_does_not_expect_is_a_result_with_a_warning() {
 
 #[test]
 fn the_figures_of_prices_tell_the_venues_apart() {
-    use sim_core::observe::figures::{trades, welfare};
+    use sim_report::figures::{trades, welfare};
     let records = [run(&[SWAPS, "economy.market.arbitrageurs=1", "run.blocks=3"])];
     for figure in [trades::mispricing(&records), welfare::dispersion(&records)].map(Option::unwrap) {
         assert!(figure.svg.contains("base, a") && figure.svg.contains("base, b"), "{}", figure.name);

@@ -5,9 +5,9 @@ use crate::common::uniform::{
     finals_ns, from_the_start, intervals_ns, measured, median_ms, run, run_text, scenario,
 };
 use crate::common::{draw, sample};
-use sim_core::observe::record::{Ending, RunRecord};
-use sim_core::scenario::Warning;
-use sim_core::summarise;
+use sim_core::{RunRecord, summarise};
+use sim_model::records::record::Ending;
+use sim_scenario::Warning;
 
 const MINIMMIT: &str = r#"rounds: 1, quorum: "40 %", finality: "80 %""#;
 const VOTOR: &str = r#"quorum: "60 %", fast: "80 %", certificates: true"#;

@@ -1,8 +1,6 @@
 //! `chain.fork`, the largest valid blocks, and the search for the slowest.
 
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
 use std::path::Path;
 
 fn load(sections: &str) -> Scenario {

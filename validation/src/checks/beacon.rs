@@ -6,11 +6,11 @@
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
 use anyhow::{Context, Result};
-use sim_core::kernel::stats;
-use sim_core::net::message::MessageKind;
-use sim_core::observe::record::{BlockRecord, NodeRecord, RunRecord};
-use sim_core::observe::{measure, metrics};
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::{Changes, Library, RunRecord, Scenario};
+use sim_model::kernel::stats;
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::{BlockRecord, NodeRecord};
+use sim_report::metrics;
 use std::path::Path;
 
 /// Arrival, votes, attestations and traffic.
@@ -101,7 +101,7 @@ pub(super) fn run(nodes: u32, blocks: u32, seed: u64, set: &[&str]) -> Result<Ru
 }
 
 pub(super) fn metric(record: &RunRecord, name: &str) -> Result<f64> {
-    let value = metrics::find(name).and_then(|metric| metric.read(&measure::summarise(record)).number());
+    let value = metrics::find(name).and_then(|metric| metric.read(&sim_core::summarise(record)).number());
     value.with_context(|| format!("the run has no value of {name}"))
 }
 

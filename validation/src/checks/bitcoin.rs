@@ -8,14 +8,14 @@ use super::reality::within;
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{Study, arrivals, machine, run};
 use anyhow::{Context, Result, ensure};
-use sim_core::kernel::random::{Purpose, draw};
-use sim_core::observe::record::{BlockRecord, RunRecord};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::{
-    AnnouncePlan, CompactPlan, ConsensusPlan, FillPlan, GossipPlan, HardwareClass, NakamotoPlan, PlacedPlan,
-    StakePlan, TopologyPlan, Unasked, WorkloadPlan,
-};
-use sim_core::simulation::Simulation;
+use sim_core::{Model, RunRecord, Simulation};
+use sim_model::consensus::params::{ConsensusPlan, NakamotoPlan};
+use sim_model::gossip::params::{AnnouncePlan, CompactPlan, GossipPlan, Unasked};
+use sim_model::kernel::random::{Purpose, draw};
+use sim_model::model::run::{PlacedPlan, StakePlan};
+use sim_model::net::params::{HardwareClass, TopologyPlan};
+use sim_model::records::record::BlockRecord;
+use sim_model::workload::params::{FillPlan, WorkloadPlan};
 
 /// The grid of Gervais et al.
 pub const GERVAIS: Check = Check {

@@ -5,13 +5,14 @@ use crate::nets::{self, Study, gossipsub, machine};
 use crate::plots::{self, Frame, Series};
 use anyhow::Result;
 use petgraph::graph::{DiGraph, NodeIndex};
-use sim_core::kernel::math;
-use sim_core::kernel::random::DrawRng;
-use sim_core::kernel::random::Purpose;
-use sim_core::net::data;
-use sim_core::net::topology::Topology;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::{GossipPlan, LinkDiscipline, StakePlan, TopologyPlan};
+use sim_core::RunRecord;
+use sim_engine::net::topology::Topology;
+use sim_model::gossip::params::GossipPlan;
+use sim_model::kernel::math;
+use sim_model::kernel::random::{DrawRng, Purpose};
+use sim_model::model::run::StakePlan;
+use sim_model::net::params::{LinkDiscipline, TopologyPlan};
+use sim_scenario::data;
 
 /// Bounds that hold for every protocol.
 pub const NEVER_BEATEN: Check = Check {

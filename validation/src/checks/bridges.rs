@@ -2,10 +2,9 @@
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::{Context, Result};
-use sim_core::kernel::math;
-use sim_core::observe::record::{Outcome, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::kernel::math;
+use sim_model::records::record::Outcome;
 use std::path::Path;
 
 /// Little's law for the capital of relayers.

@@ -6,8 +6,8 @@ use super::reality::within;
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::Result;
 use parallel_evm::{Address, Executor, Location, TxReport};
-use sim_core::execution::block_time::BlockTimer;
-use sim_core::execution::trace::BlockTrace;
+use sim_engine::execution::block_time::BlockTimer;
+use sim_engine::execution::trace::BlockTrace;
 use std::collections::BTreeSet;
 
 /// Whole blocks by client.

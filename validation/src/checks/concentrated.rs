@@ -2,11 +2,9 @@
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::{Context, Result, ensure};
-use sim_core::observe::markets;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::PoolsPlan;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_model::workload::params::PoolsPlan;
+use sim_report::markets;
 use std::collections::BTreeMap;
 use std::path::Path;
 

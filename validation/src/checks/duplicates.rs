@@ -3,9 +3,11 @@
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{Study, gossipsub, machine};
 use anyhow::{Context, Result};
-use sim_core::net::data;
-use sim_core::observe::record::{MessageKind, RunRecord};
-use sim_core::scenario::plan::{GossipPlan, TopologyPlan};
+use sim_core::RunRecord;
+use sim_model::gossip::params::GossipPlan;
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::TopologyPlan;
+use sim_scenario::data;
 
 /// The exact count for a flood.
 pub const FLOOD: Check = Check {

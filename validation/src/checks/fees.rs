@@ -2,8 +2,8 @@
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::Result;
-use sim_core::chain::fee_market::Eip1559;
-use sim_core::kernel::math;
+use sim_model::chain::fee_market::Eip1559;
+use sim_model::kernel::math;
 
 /// Bang-bang demand.
 pub const BANG_BANG: Check = Check {

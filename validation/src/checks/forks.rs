@@ -7,10 +7,10 @@ use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{self, Study, machine};
 use crate::stats::{ERRORS, independent, share};
 use anyhow::Result;
-use sim_core::kernel::math;
-use sim_core::net::data;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::plan::TopologyPlan;
+use sim_core::RunRecord;
+use sim_model::kernel::math;
+use sim_model::net::params::TopologyPlan;
+use sim_scenario::data;
 
 /// Forks under a constant delay.
 pub const CONSTANT: Check = Check {

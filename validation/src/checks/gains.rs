@@ -7,11 +7,11 @@ use anyhow::Result;
 use parallel_evm::{
     Address, Block, BlockEnv, Executor, MemoryState, PreState, TxEnv, TxKind, U256, evm_block,
 };
-use sim_core::execution::block_time::BlockTimer;
-use sim_core::execution::trace::{BlockTrace, TxTrace};
-use sim_core::kernel::math;
-use sim_core::scenario::plan::{ConflictRule, StateModel};
-use sim_core::workload::economy::RULES;
+use sim_engine::execution::block_time::BlockTimer;
+use sim_engine::execution::trace::{BlockTrace, TxTrace};
+use sim_model::execution::state_model::{ConflictRule, StateModel};
+use sim_model::kernel::math;
+use sim_model::workload::economy::RULES;
 use std::path::Path;
 
 /// Speed-ups over serial execution, with state in memory and without sender recovery.

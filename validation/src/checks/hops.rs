@@ -6,9 +6,9 @@ use crate::plots::{self, Frame, Series};
 use anyhow::Result;
 use petgraph::graph::NodeIndex;
 use petgraph::visit::{Bfs, EdgeRef};
-use sim_core::kernel::math;
-use sim_core::net::topology::Topology;
-use sim_core::scenario::plan::TopologyPlan;
+use sim_engine::net::topology::Topology;
+use sim_model::kernel::math;
+use sim_model::net::params::TopologyPlan;
 
 /// A flood follows shortest paths.
 pub const FLOOD: Check = Check {

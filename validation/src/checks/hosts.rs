@@ -4,7 +4,7 @@ use super::beacon::{mean, run};
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
 use anyhow::Result;
-use sim_core::observe::record::RunRecord;
+use sim_core::RunRecord;
 
 /// Execution whose time varies.
 pub const EXECUTION: Check = Check {

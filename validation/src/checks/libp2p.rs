@@ -8,8 +8,9 @@ use crate::nets::machine;
 use crate::reference::packets::{self, Load, Network};
 use crate::reference::simulated_ms;
 use anyhow::Result;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::{ChunksPlan, GossipPlan, Pushing, TopologyPlan};
+use sim_core::Model;
+use sim_model::gossip::params::{ChunksPlan, GossipPlan, Pushing};
+use sim_model::net::params::TopologyPlan;
 
 /// One stream over a long, fast path.
 pub const STREAM: Check = Check {

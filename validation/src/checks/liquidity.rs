@@ -5,13 +5,12 @@ use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::pools::{Pools, Swap, float};
 use anyhow::{Context, Result};
 use parallel_evm::U256;
-use sim_core::kernel::math;
-use sim_core::kernel::random::{Purpose, draw, exponential_duration, uniform_below};
-use sim_core::kernel::time::SimDuration;
-use sim_core::rollup::liquidity::Reserves;
-use sim_core::rollup::liquidity::arbitrage::{self, PRICE_ONE};
-use sim_core::rollup::liquidity::price::{PricePlan, ReferencePrice};
-use sim_core::rollup::liquidity::route::{self, Costs};
+use sim_engine::rollup::liquidity::route::{self, Costs};
+use sim_engine::rollup::liquidity::{Reserves, arbitrage};
+use sim_model::kernel::math;
+use sim_model::kernel::random::{Purpose, draw, exponential_duration, uniform_below};
+use sim_model::kernel::time::SimDuration;
+use sim_model::rollup::liquidity::price::{PRICE_ONE, PricePlan, ReferencePrice};
 
 /// A trade's loss by the number of chains.
 pub const SPLIT: Check = Check {

@@ -3,16 +3,16 @@
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::{Context, Result};
 use parallel_evm::{Block, BlockEnv, Executor, PreState, TxEnv, TxKind as To, evm_block};
-use sim_core::chain::{transaction, wire};
-use sim_core::execution::block_time::BlockTimer;
-use sim_core::execution::builder::{BlockExecutor, ExecutionCache};
-use sim_core::execution::state::WorldState;
-use sim_core::kernel::random::{Purpose, draw, uniform_below};
-use sim_core::scenario::model::ChainModel;
-use sim_core::scenario::plan::{BlocksPlan, FillPlan, TxKind, WorkloadPlan};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::{Resources, Simulation};
-use sim_core::workload::economy::{Economy, RULES};
+use sim_core::{Changes, Library, Resources, Scenario, Simulation};
+use sim_engine::chain::{transaction, wire};
+use sim_engine::execution::block_time::BlockTimer;
+use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
+use sim_engine::execution::state::WorldState;
+use sim_engine::workload::economy::Economy;
+use sim_model::kernel::random::{Purpose, draw, uniform_below};
+use sim_model::model::ChainModel;
+use sim_model::workload::economy::RULES;
+use sim_model::workload::params::{BlocksPlan, FillPlan, TxKind, WorkloadPlan};
 use std::path::Path;
 use std::sync::Arc;
 

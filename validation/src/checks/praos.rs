@@ -7,9 +7,9 @@ use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
 use crate::nets::{Study, arrivals, machine, run};
 use anyhow::{Context, Result};
-use sim_core::scenario::plan::{
-    AnnouncePlan, ForwardRule, GossipPlan, LatencyTable, PlacedPlan, Region, TopologyPlan, Unasked,
-};
+use sim_model::gossip::params::{AnnouncePlan, ForwardRule, GossipPlan, Unasked};
+use sim_model::model::run::PlacedPlan;
+use sim_model::net::params::{LatencyTable, Region, TopologyPlan};
 use std::collections::BTreeSet;
 
 /// How long blocks take to reach the cluster's nodes.

@@ -9,7 +9,9 @@ use anyhow::Result;
 use serde_json::{Value, json};
 use sim_core::RunRecord;
 use sim_core::extension::ExtensionPlan;
-use sim_core::scenario::plan::{GossipPlan, LinkDiscipline, StakePlan};
+use sim_model::gossip::params::GossipPlan;
+use sim_model::model::run::StakePlan;
+use sim_model::net::params::LinkDiscipline;
 
 /// Each proposal against gossipsub v1.2 on the same network.
 pub const GAINS: Check = Check {

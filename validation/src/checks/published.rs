@@ -10,10 +10,10 @@ use super::reality::within;
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::{Context, Result};
 use blocks::{Blocks, Worst};
-use sim_core::execution::params::CostProfile;
-use sim_core::execution::profile;
-use sim_core::observe::record::Stages;
-use sim_core::scenario::plan::{Algorithm, Root};
+use sim_model::execution::params::{Algorithm, CostProfile};
+use sim_model::execution::profile;
+use sim_model::execution::state_model::Root;
+use sim_model::records::record::Stages;
 use std::collections::BTreeMap;
 
 /// Stages and whole blocks by profile.

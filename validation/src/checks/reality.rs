@@ -7,14 +7,16 @@
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::{Study, arrivals, gossipsub, machine, run};
 use anyhow::{Context, Result};
-use sim_core::kernel::random::{Purpose, draw};
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::{HostRule, Model, NetworkModel};
-use sim_core::scenario::plan::{
-    ConnectionsPlan, GossipPlan, GossipsubPlan, HardwareClass, LatencyTable, LinkDiscipline, PlacedPlan,
-    Region, StakePlan, TopologyPlan, TransportPlan,
+use sim_core::{Changes, Library, Model, RunRecord, Scenario};
+use sim_model::gossip::params::{GossipPlan, GossipsubPlan};
+use sim_model::kernel::random::{Purpose, draw};
+use sim_model::model::NetworkModel;
+use sim_model::model::run::{PlacedPlan, StakePlan};
+use sim_model::net::connections::ConnectionsPlan;
+use sim_model::net::hosts::HostRule;
+use sim_model::net::params::{
+    HardwareClass, LatencyTable, LinkDiscipline, Region, TopologyPlan, TransportPlan,
 };
-use sim_core::scenario::{Changes, Library, Scenario};
 use std::path::Path;
 
 /// Gossipsub as measured in Shadow.

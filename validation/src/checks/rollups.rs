@@ -4,12 +4,11 @@ use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::Result;
 use parallel_evm::contracts::{erc20, nft};
 use parallel_evm::{Address, Bytes, TxKind, U256};
-use sim_core::chain::transaction::{Transaction, TxId};
-use sim_core::kernel::random::{Purpose, draw};
-use sim_core::observe::record::{Fate, RunRecord};
-use sim_core::rollup::compress::{compress, encode};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
+use sim_engine::chain::transaction::{Transaction, TxId};
+use sim_engine::rollup::venue::compress::{compress, encode};
+use sim_model::kernel::random::{Purpose, draw};
+use sim_model::records::record::Fate;
 use std::path::Path;
 
 /// A transaction's bytes in a batch.

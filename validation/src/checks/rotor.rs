@@ -4,9 +4,9 @@ use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
 use crate::nets::{Study, arrivals, latency_floor_ns, run};
 use anyhow::{Context, Result};
-use sim_core::gossip::params::CodedPlan;
-use sim_core::net::data;
-use sim_core::scenario::plan::{GossipPlan, TopologyPlan};
+use sim_model::gossip::params::{CodedPlan, GossipPlan};
+use sim_model::net::params::TopologyPlan;
+use sim_scenario::data;
 
 /// The time until a share of the stake has a block, and the network latency alone.
 pub const BY_STAKE: Check = Check {

@@ -6,17 +6,17 @@ use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::Study;
 use crate::stats::{ERRORS, independent};
 use anyhow::Result;
-use sim_core::gossip::Dissemination;
-use sim_core::kernel::event::{Event, Moment};
-use sim_core::kernel::ids::NodeId;
-use sim_core::kernel::math;
-use sim_core::kernel::random::{Purpose, draw, uniform_below};
-use sim_core::kernel::time::SimDuration;
-use sim_core::net::fabric::Fabric;
-use sim_core::net::items::{Item, Slot};
-use sim_core::net::message::timer;
-use sim_core::scenario::plan::TopologyPlan;
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Resources, Simulation};
+use sim_engine::gossip::Dissemination;
+use sim_engine::kernel::event::{Event, Moment};
+use sim_engine::net::fabric::Fabric;
+use sim_engine::net::items::{Item, Slot};
+use sim_engine::net::message::timer;
+use sim_model::kernel::ids::NodeId;
+use sim_model::kernel::math;
+use sim_model::kernel::random::{Purpose, draw, uniform_below};
+use sim_model::kernel::time::SimDuration;
+use sim_model::net::params::TopologyPlan;
 
 /// The number of rounds of a push rumour.
 pub const PUSH: Check = Check {

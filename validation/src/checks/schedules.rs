@@ -6,11 +6,12 @@
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::{Context, Result};
 use parallel_evm::{Executor, evm_block};
-use sim_core::execution::params::Algorithm;
-use sim_core::execution::profile::{self, Rates};
-use sim_core::execution::trace::BlockTrace;
-use sim_core::execution::virtual_cores::{BlockWork, Costs, TxWork, bounds, replay, serial};
-use sim_core::kernel::random::{DrawRng, Purpose};
+use sim_engine::execution::trace::BlockTrace;
+use sim_engine::execution::virtual_cores::{BlockWork, TxWork, bounds, replay, serial};
+use sim_model::execution::machine::Costs;
+use sim_model::execution::params::Algorithm;
+use sim_model::execution::profile::{self, Rates};
+use sim_model::kernel::random::{DrawRng, Purpose};
 use std::path::Path;
 
 /// Random blocks.

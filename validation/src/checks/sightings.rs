@@ -8,7 +8,7 @@ use super::beacon::{median, run};
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
 use anyhow::Result;
-use sim_core::observe::record::SlotRecord;
+use sim_model::records::record::SlotRecord;
 
 /// Columns at observers.
 pub const COLUMNS: Check = Check {

@@ -6,8 +6,9 @@ use super::beacon::{mean, median, metric, received_per_slot_mb, run};
 use super::reality::within;
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use anyhow::Result;
-use sim_core::net::message::MessageKind;
-use sim_core::observe::record::{BlockRecord, RunRecord};
+use sim_core::RunRecord;
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::BlockRecord;
 
 /// Votes and orphans by publication time.
 pub const LATE_BLOCKS: Check = Check {

@@ -4,8 +4,8 @@ use super::reality::within;
 use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::nets::run;
 use anyhow::{Context, Result};
-use sim_core::observe::metrics;
 use sim_core::{Changes, Library, Scenario, summarise};
+use sim_report::metrics;
 use std::path::Path;
 
 /// Block intervals and times to finality. No parameter was fitted to them.

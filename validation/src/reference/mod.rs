@@ -7,10 +7,7 @@ pub mod quic;
 
 use anyhow::{Context, Result};
 use packets::{Load, Network};
-use sim_core::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::{Monitor, run_models};
+use sim_core::{Changes, Library, Model, Monitor, RunRecord, Scenario, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
 
@@ -153,7 +150,7 @@ impl Case {
 /// The graph and the links of a run.
 fn network(record: &RunRecord, buffer_ms: u64, loss: f64) -> Result<Network> {
     let (model, nodes) = (&record.model, &record.nodes);
-    let graph = sim_core::simulation::graph::build(model)?;
+    let graph = sim_engine::simulation::graph::build(model)?;
     let latency = |from: usize, to: usize| {
         model.network.latency.one_way_ns[nodes[from].region as usize][nodes[to].region as usize]
     };

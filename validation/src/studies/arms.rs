@@ -3,16 +3,14 @@
 use super::{Files, Lab, markdown, serious};
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
-use sim_core::observe::figures;
-use sim_core::observe::metrics::{self, Metric};
-use sim_core::observe::outcome::{Outcome, Values};
-use sim_core::observe::warnings::RunWarning;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::tree::Sources;
-use sim_core::scenario::{Changes, Scenario};
-use sim_core::simulation::experiment::Monitor;
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::sweep::sensitivity::variations::{Kind, Variations};
+use sim_core::{Changes, Model, Monitor, Scenario};
+use sim_model::records::warnings::RunWarning;
+use sim_report::figures;
+use sim_report::metrics::{self, Metric};
+use sim_report::outcome::{Outcome, Values};
+use sim_scenario::tree::Sources;
 use std::collections::BTreeMap;
 
 /// An assumption is printed in bold if it changes the headline by more than this share.
@@ -74,7 +72,7 @@ impl Stored {
         let warned: Vec<_> =
             replicated.analysis.arms.iter().map(|arm| (arm.name.clone(), arm.warnings.clone())).collect();
         Ok(Self {
-            warnings: sim_core::observe::report::warnings::of_runs(&warned),
+            warnings: sim_report::report::warnings::of_runs(&warned),
             seeds: replicated.analysis.table.seeds.clone(),
             runs: replicated.arms.iter().map(|(_, runs)| runs.clone()).collect(),
             sentence: replicated.analysis.sentence(&scenario.comment.join("\n")),

@@ -4,11 +4,10 @@ use super::arms::Stored;
 use super::{Lab, markdown, serious};
 use anyhow::{Context, Result};
 use serde::Deserialize;
-use sim_core::observe::metrics;
-use sim_core::observe::outcome::Estimate;
-use sim_core::observe::report::warnings::of_runs;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::{Changes, Library, Model, Scenario};
+use sim_report::metrics;
+use sim_report::outcome::Estimate;
+use sim_report::report::warnings::of_runs;
 
 /// In place of a figure.
 pub(super) const NO_EQUILIBRIUM: &str = "no equilibrium";

@@ -5,10 +5,9 @@ use super::cases::NO_EQUILIBRIUM;
 use super::{Lab, table};
 use anyhow::{Context, Result};
 use serde::Deserialize;
-use sim_core::observe::metrics;
-use sim_core::observe::outcome::Estimate;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Scenario};
+use sim_core::{Changes, Model, Scenario};
+use sim_report::metrics;
+use sim_report::outcome::Estimate;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

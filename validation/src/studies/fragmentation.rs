@@ -13,7 +13,7 @@ use super::{Files, Lab};
 use anyhow::Result;
 use cells::{Case, Point};
 use serde::Deserialize;
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 
 /// A generated part.
 #[derive(Deserialize)]

@@ -6,9 +6,10 @@
 use super::cases::scenario;
 use super::{Lab, Results, Study, markdown, with_interval};
 use anyhow::{Context, Result};
-use sim_core::kernel::math;
-use sim_core::kernel::stats::mean;
-use sim_core::{Model, Resources, Simulation, metrics, summarise};
+use sim_core::{Model, Resources, Simulation, summarise};
+use sim_model::kernel::math;
+use sim_model::kernel::stats::mean;
+use sim_report::metrics;
 use std::fs;
 
 pub(super) const SEEDS: [u64; 3] = [1, 2, 3];

@@ -8,7 +8,7 @@ use crate::reference::gossipsub::{Case, Figures, run};
 use crate::reference::job::Job;
 use crate::reference::{Links, simulate};
 use anyhow::{Result, ensure};
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 use std::sync::Mutex;
 
 /// The largest errors of the median, the p95 and the duplicates that count as agreement.

@@ -3,12 +3,12 @@
 use super::{Files, Lab, markdown, serious};
 use anyhow::{Result, ensure};
 use serde::Deserialize;
-use sim_core::observe::report::warnings::of_runs;
-use sim_core::observe::warnings::{RunWarning, RunWarningKind};
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Scenario};
 use sim_core::sweep::find::{self, Answer, Asked, Extras, Note, Open, Progress, Question, figures, page};
 use sim_core::sweep::{RunOptions, network_models};
+use sim_core::{Changes, Model, Scenario};
+use sim_model::records::warnings::RunWarning;
+use sim_report::report::warnings::of_runs;
+use sim_report::warnings::RunWarningKind;
 
 /// A question to `find`.
 #[derive(Deserialize)]

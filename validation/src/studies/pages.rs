@@ -10,7 +10,7 @@ use super::{Lab, Results, Study};
 use anyhow::{Context, Result};
 use ron::extensions::Extensions;
 use serde::Deserialize;
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 use std::fs;
 
 /// A page and its generated parts, each with the name of its marker.

@@ -8,7 +8,7 @@
 
 use super::{END, START};
 use anyhow::{Context, Result, bail, ensure};
-use sim_core::observe::metrics;
+use sim_report::metrics;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -3,14 +3,14 @@
 use super::{Files, Lab, markdown, serious};
 use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
-use sim_core::metrics::{self, Metric};
-use sim_core::observe::inference::Intervals;
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 use sim_core::sweep::figures;
 use sim_core::sweep::load::{Sweep, SweepChanges};
 use sim_core::sweep::merge::{PointRuns, merge};
 use sim_core::sweep::run::{RunOptions, SweepProgress, run};
 use sim_core::sweep::store::Store;
+use sim_report::inference::Intervals;
+use sim_report::metrics::{self, Metric};
 
 /// A sweep over a grid, and what is shown of it.
 #[derive(Deserialize)]

@@ -4,7 +4,7 @@ use super::{Lab, Results, Study, table};
 use crate::reference::packets::{Load, Network};
 use crate::reference::{Case, Links, reference_ms, simulate, simulated_ms};
 use anyhow::Result;
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 use std::fs;
 
 /// The largest errors of the median and the p95 that count as agreement.

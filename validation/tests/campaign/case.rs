@@ -3,8 +3,8 @@
 use super::features::{self, DIMENSIONS, OUTAGES, PRESETS};
 use super::regressions::Stored;
 use super::text;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario, WarningKind};
+use sim_core::{Changes, Library, Model, Scenario};
+use sim_scenario::WarningKind;
 use std::path::Path;
 
 /// A case has this many nodes or up to three more, unless it has two dozen.

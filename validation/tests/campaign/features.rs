@@ -180,7 +180,7 @@ pub fn adding(features: &[&'static str], feature: &'static str) -> Option<Vec<&'
 #[test]
 fn every_preset_is_a_feature() {
     let mut presets: Vec<_> =
-        sim_core::scenario::presets::all().map(|preset| format!("on {}", preset.name)).collect();
+        sim_scenario::presets::all().map(|preset| format!("on {}", preset.name)).collect();
     let mut features = PRESETS.to_vec();
     presets.sort();
     features.sort_unstable();

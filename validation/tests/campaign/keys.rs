@@ -11,11 +11,10 @@ mod values;
 
 use super::case::{Case, is_within, split_mix};
 use schema::{Key, Type};
-use sim_core::scenario::tree::{Node, Sources, Value};
-use sim_core::scenario::{
-    Changes, Library, Scenario, ScenarioError, Template, Warning, WarningKind, reader, written,
-};
-use sim_core::simulation::Resources;
+use sim_core::{Changes, Library, Resources, Scenario, ScenarioError};
+use sim_model::keys::tree::{Node, Value};
+use sim_scenario::tree::Sources;
+use sim_scenario::{Template, Warning, WarningKind, reader, written};
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

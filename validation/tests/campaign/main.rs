@@ -17,7 +17,7 @@ mod run_length;
 mod text;
 
 use case::Case;
-use sim_core::simulation::Resources;
+use sim_core::Resources;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::panic::{AssertUnwindSafe, catch_unwind};

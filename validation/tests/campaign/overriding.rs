@@ -1,11 +1,11 @@
 //! Writing a value that is already in effect changes nothing, and a file equals the same `--set`.
 
 use super::{check_all, folder, is_thorough, numbered, numbers};
-use sim_core::scenario::explain::number_kind;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::settings::different_settings;
-use sim_core::scenario::tree::{Node, Span, Value};
-use sim_core::scenario::{Changes, Library, Scenario, presets, reader, written};
+use sim_core::explain::number_kind;
+use sim_core::{Changes, Library, Model, Scenario};
+use sim_model::keys::tree::{Node, Span, Value};
+use sim_scenario::settings::different_settings;
+use sim_scenario::{presets, reader, written};
 use std::path::Path;
 
 /// Keys whose value is one table of shares.
@@ -120,7 +120,7 @@ fn a_file_that_restates_its_preset_changes_nothing() {
         let mut whole = reader::read(preset.text, 0).expect("well-formed");
         let singly = Setting::all(&whole).into_iter().chain(in_effect(&plain));
         let base = Node::new(Value::Text(preset.name.to_owned()), Span::default());
-        sim_core::scenario::merge::set(&mut whole, "base", Span::default(), base).expect("a key");
+        sim_scenario::merge::set(&mut whole, "base", Span::default(), base).expect("a key");
         for text in singly.map(|setting| setting.file(preset.name, false)).chain([whole.to_ron()]) {
             differences.extend(difference(&text, Some(&plain), load(&text).as_ref()));
         }

@@ -5,12 +5,13 @@
 use super::case::Case;
 use super::features::PRESETS;
 use super::{check_all, folder};
-use sim_core::compare::{self, Side, replications::replicate_in};
-use sim_core::observe::{Earlier, ReportMeta, place_results};
-use sim_core::scenario::Scenario;
-use sim_core::simulation::experiment::Monitor;
+use sim_core::compare::replications::replicate_in;
+use sim_core::compare::{self, Side};
+use sim_core::folder::place_results;
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
+use sim_core::{Monitor, ReportMeta, Scenario};
+use sim_report::Earlier;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fs;

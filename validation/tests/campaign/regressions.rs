@@ -3,8 +3,8 @@
 use super::case::Case;
 use super::features;
 use serde::Deserialize;
-use sim_core::scenario::tree::{Node, Value};
-use sim_core::scenario::{merge, reader};
+use sim_model::keys::tree::{Node, Value};
+use sim_scenario::{merge, reader};
 
 /// An entry of `regressions.ron`: the fields of a [`Case`], and its scenario.
 #[derive(Deserialize)]

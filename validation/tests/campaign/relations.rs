@@ -24,13 +24,11 @@ pub use formulas::defined::entries as defined_metrics;
 
 use super::case::Case;
 use super::features::{BEHAVIOURS, OUTAGES, STRESSES};
-use sim_core::Model;
-use sim_core::observe::measure::{ArmSummary, summarise};
-use sim_core::observe::record::{BlockRecord, RunRecord};
-use sim_core::observe::warnings::RunWarningKind;
-use sim_core::scenario::plan::ConsensusPlan;
-use sim_core::simulation::snapshot::{Request, Snapshot};
-use sim_core::simulation::{Observer, Resources, Simulation};
+use sim_core::{ArmSummary, Model, Observer, Resources, RunRecord, Simulation, Snapshot, summarise};
+use sim_engine::simulation::snapshot::Request;
+use sim_model::consensus::params::ConsensusPlan;
+use sim_model::records::record::BlockRecord;
+use sim_report::warnings::RunWarningKind;
 use std::path::Path;
 
 /// A case and its run.

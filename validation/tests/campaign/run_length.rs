@@ -1,9 +1,9 @@
 //! A rate or a utilisation has the same value in a run three times as long, or the run reports that it has none.
 
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::{REGISTRY, Unit};
-use sim_core::scenario::{Changes, Library, Scenario, presets};
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Changes, Library, Resources, Scenario, Simulation, summarise};
+use sim_model::model::metrics::Unit;
+use sim_report::metrics::REGISTRY;
+use sim_scenario::presets;
 use std::collections::BTreeMap;
 use std::path::Path;
 

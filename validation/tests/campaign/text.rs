@@ -2,10 +2,11 @@
 
 use super::case::{Case, NODE_COUNTS, split_mix};
 use super::features::{BEHAVIOURS, CONSENSUS, DIMENSIONS, PRESETS, SECOND_CHAINS, dimension};
-use sim_core::Model;
-use sim_core::scenario::tree::{Node, Sources, Span};
-use sim_core::scenario::units::GasAmount;
-use sim_core::scenario::{Library, Template, merge, reader};
+use sim_core::{Library, Model};
+use sim_model::keys::tree::{Node, Span};
+use sim_model::keys::units::GasAmount;
+use sim_scenario::tree::Sources;
+use sim_scenario::{Template, merge, reader};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;

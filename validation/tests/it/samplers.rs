@@ -9,9 +9,9 @@ use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::SliceRandom;
 use rand_distr::weighted::WeightedIndex;
 use rand_distr::{Bernoulli, Distribution, Exp, LogNormal, Pareto, StandardNormal, StandardUniform, Uniform};
-use sim_core::kernel::jitter::InverseCdf;
-use sim_core::kernel::random::{self, DrawRng, Purpose, Weighted, Zipf};
-use sim_core::kernel::time::SimDuration;
+use sim_model::kernel::jitter::InverseCdf;
+use sim_model::kernel::random::{self, DrawRng, Purpose, Weighted, Zipf};
+use sim_model::kernel::time::SimDuration;
 
 /// Size of each sample.
 const N: usize = 200_000;

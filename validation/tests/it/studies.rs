@@ -1,8 +1,7 @@
 //! The generated studies: their pages, and how these are written.
 
 use anyhow::Result;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
+use sim_core::{Changes, Library, Model, Scenario};
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};

@@ -169,7 +169,7 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
         let printed = std::fs::read_to_string(output).expect("the step `scenarios` has run it");
         let context = window.ctx.clone();
         let folder = Path::new(&outputs).join(listed.name);
-        let manifest = sim_core::observe::reader::read_manifest(&folder).expect("the command's results");
+        let manifest = sim_core::reader::read_manifest(&folder).expect("the command's results");
         let scenario =
             crate::files::check::check(listed.text, Path::new(listed.name)).scenario.expect("it is sound");
         assert!(

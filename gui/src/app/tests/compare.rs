@@ -1,9 +1,7 @@
 //! Runs side by side, by the names that screen readers see.
 
 use super::*;
-use sim_core::scenario::Scenario;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::Resources;
+use sim_core::{Model, Resources, Scenario};
 
 /// The small chain with two arms that repeat its blocks and one that cannot.
 fn arms() -> String {

@@ -4,10 +4,10 @@ use super::sweep::{has, until_shown};
 use super::*;
 use crate::experiments::State;
 use crate::results::outcome::View;
-use sim_core::scenario::{Changes, Scenario};
 use sim_core::sweep::RunOptions;
 use sim_core::sweep::find::{self, Asked, Progress, Question, page};
 use sim_core::sweep::network_models::{Scope, add_ranges};
+use sim_core::{Changes, Scenario};
 use std::num::NonZeroUsize;
 use std::sync::atomic::Ordering;
 use tempfile::TempDir;
@@ -159,9 +159,7 @@ fn bsc_is_swept_over_execution_speed_and_bandwidth_read_in_a_sentence_and_export
     let (mut window, folder) = start_page();
     enter(&mut window, "Search the questions", "bsc");
     window
-        .get_by_label_contains(
-            &sim_core::scenario::presets::named("bsc").expect("a preset").description()[..15],
-        )
+        .get_by_label_contains(&sim_scenario::presets::named("bsc").expect("a preset").description()[..15])
         .click();
     until_shown(&mut window, "Key settings");
     // These only make the runs short.
@@ -258,7 +256,7 @@ fn a_value_that_is_still_being_typed_is_part_of_the_experiment() {
     click(&mut window, "Start");
     let View::Comparison(cells) = finished(&mut window) else { panic!("it is a comparison") };
     assert_eq!(cells[0][1..3], ["network.bandwidth = 1x", "network.bandwidth = 2x"]);
-    let arrived = sim_core::metrics::ARRIVED_P95_MS.label();
+    let arrived = sim_report::metrics::ARRIVED_P95_MS.label();
     let row = cells.iter().find(|row| row[0] == arrived).expect("payloads arrive");
     assert!(row[3].starts_with('-'), "{row:?}");
     until_shown(&mut window, "Figure: ");

@@ -3,7 +3,7 @@
 use super::*;
 use crate::change::Intervention;
 use eframe::egui::{DroppedFile, Event, ViewportCommand, ViewportEvent, ViewportId};
-use sim_core::scenario::Scenario;
+use sim_core::Scenario;
 use std::path::Path;
 
 fn text_of(path: &Path) -> String {
@@ -338,7 +338,7 @@ fn a_new_scenario_is_saved_where_the_dialog_says_and_replaces_nothing_unasked() 
     enter(&mut window, &free);
     let saved = free.with_extension("ron");
     until(&mut window, "it is saved", |app| app.files.document.path.as_deref() == Some(&*saved));
-    assert_eq!(text_of(&saved), sim_core::scenario::presets::STARTER);
+    assert_eq!(text_of(&saved), sim_scenario::presets::STARTER);
     assert_eq!(text_of(&taken), "somebody else's");
 }
 

@@ -5,8 +5,8 @@ use super::*;
 use crate::wire;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim_core::scenario::Scenario;
-use sim_core::scenario::link::Link;
+use sim_core::Scenario;
+use sim_core::link::Link;
 
 fn url(text: &str) -> String {
     Link::new("shared", text).url("").expect("it is small")

@@ -1,9 +1,7 @@
 //! Result folders, by the names that screen readers see.
 
 use super::*;
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, write_results};
-use sim_core::scenario::Scenario;
-use sim_core::simulation::experiment::{Monitor, run_models};
+use sim_core::{Monitor, ReportMeta, Scenario, WriteOptions, analyse, run_models, write_results};
 use std::num::NonZeroUsize;
 
 /// Runs the small chain with an arm and writes a folder, as `lightcone run --out` does.

@@ -1,7 +1,7 @@
 //! The panel of rollups: chains, blobs, fees, and one transaction step by step.
 
 use super::*;
-use sim_core::rollup::look::{Followed, Step};
+use sim_engine::rollup::look::{Followed, Step};
 
 pub(super) const ROLLUPS: &str = r#"// Question: what do rollups look like?
 (
@@ -167,7 +167,7 @@ fn the_headline_names_the_bottleneck_of_the_rollups_and_not_that_of_the_l1() {
     window.get_by_label("Saturated: execution at the sequencers");
     assert_eq!(window.query_all_by_label_contains("Largest part of the delay").count(), 0);
     window.get_by_label("Saturated: execution at the sequencers").hover();
-    super::sweep::until_shown(&mut window, &sim_core::metrics::ROLLUP_SERVED_SHARE.label());
+    super::sweep::until_shown(&mut window, &sim_report::metrics::ROLLUP_SERVED_SHARE.label());
 }
 
 #[test]

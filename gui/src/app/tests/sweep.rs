@@ -2,7 +2,7 @@
 
 use super::results::open;
 use super::*;
-use sim_core::scenario::Changes;
+use sim_core::Changes;
 use sim_core::sweep::store::{Found, Outcome};
 use sim_core::sweep::{RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, run};
 use std::num::NonZeroUsize;

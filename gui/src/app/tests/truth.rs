@@ -3,9 +3,8 @@
 use super::*;
 use crate::worker::Act;
 use egui_kittest::kittest::NodeT;
-use sim_core::observe::analyse;
-use sim_core::scenario::Scenario;
-use sim_core::simulation::snapshot::{SlotClock, Standing};
+use sim_core::{Scenario, analyse};
+use sim_engine::simulation::snapshot::{SlotClock, Standing};
 
 /// Blocks take longer to arrive than a slot lasts: forks, late votes, no finality.
 const BROKEN: &str = r#"// Question: what does a chain do whose slots are too short?
@@ -359,7 +358,7 @@ fn literals(code: &str) -> Vec<String> {
 
 #[test]
 fn the_bottleneck_is_the_one_that_the_command_line_measures() {
-    use sim_core::simulation::experiment::Monitor;
+    use sim_core::Monitor;
     use sim_core::sweep::replicated::{Probing, run};
     // Execution takes the most time, but votes do not wait for it.
     let text = r#"(version: 1, answer: "accepted_p50_ms", run: (blocks: 6, warm_up: 1), nodes: (count: 24, hardware: "datacenter", stake: Equal),

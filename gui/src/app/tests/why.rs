@@ -5,7 +5,7 @@ use super::sweep::until_shown;
 use super::*;
 use crate::session::effects::State;
 use crate::session::late::Deadline;
-use sim_core::simulation::snapshot::{Cause, CauseKind};
+use sim_engine::simulation::snapshot::{Cause, CauseKind};
 
 fn at(window: &mut Harness<'_, App>, at_ns: u64) {
     window.state_mut().session.seek(at_ns);

@@ -8,7 +8,7 @@ use crate::panels::Cx;
 use crate::session::effects::State;
 use crate::theme::size;
 use eframe::egui::{Align, Button, Label, Layout, ProgressBar, RichText, Ui};
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 use std::time::Duration;
 
 /// The changes, newest first, with undo and redo.

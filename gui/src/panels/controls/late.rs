@@ -5,7 +5,7 @@ use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Area, Button, Frame, Label, Margin, Order, Pos2, RichText, Stroke, Ui, vec2};
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 
 /// Draws the offer, if there is one. It floats beside the controls, whose top right `corner` is given, so that they stay in place.
 pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, model: &Model, corner: Pos2) {

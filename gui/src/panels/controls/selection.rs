@@ -6,9 +6,10 @@ use crate::format;
 use crate::theme::{Tokens, size};
 use crate::worker::Frame;
 use eframe::egui::{self, Button, CollapsingHeader, ComboBox, DragValue, Label, RichText, Ui, WidgetInfo};
-use sim_core::scenario::model::{ChainModel, Model};
-use sim_core::scenario::plan::{Role, Selector, ShareOf};
-use sim_core::scenario::population::Population;
+use sim_core::Model;
+use sim_model::model::ChainModel;
+use sim_model::model::population::Population;
+use sim_model::net::params::{Role, Selector, ShareOf};
 use std::sync::Arc;
 
 /// The selector that is being edited, and what it selects. Both passes over all nodes are too slow for every frame.

@@ -7,7 +7,7 @@ use crate::format;
 use crate::panels::Cx;
 use crate::theme::size;
 use eframe::egui::{Align, Button, ComboBox, Label, Layout, RichText, Role, Ui, WidgetInfo};
-use sim_core::scenario::model::Model;
+use sim_core::Model;
 
 /// Draws them, if there are rollups.
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {

@@ -3,11 +3,11 @@
 use super::{Crossover, Dot, chart, dots, headline, trail};
 use crate::export::Exportable;
 use crate::session::Session;
-use sim_core::observe::plot::canvas::{Canvas, LegendItem, Swatch};
-use sim_core::observe::plot::svg::{Anchor, TextStyle};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::theme as paper;
-use sim_core::observe::record::Resource;
+use sim_model::records::record::Resource;
+use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
+use sim_report::plot::svg::{Anchor, TextStyle};
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme as paper;
 
 impl Exportable for Crossover {
     fn stem(&self) -> &'static str {

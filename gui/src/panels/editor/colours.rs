@@ -3,7 +3,7 @@
 use crate::theme::Tokens;
 use eframe::egui::text::{LayoutJob, TextFormat};
 use eframe::egui::{Color32, FontId};
-use sim_core::scenario::tokens::{is_blank, tokens};
+use sim_scenario::tokens::{is_blank, tokens};
 
 /// The kind of a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

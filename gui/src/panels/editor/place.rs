@@ -1,7 +1,7 @@
 //! Places in a text: from lines and columns to characters, the word there, and the field it belongs to.
 
 use super::colours::{Kind, kind};
-use sim_core::scenario::tokens::tokens;
+use sim_scenario::tokens::tokens;
 use std::ops::Range;
 
 /// The characters of the word at a line and column, both from 1; at least one character where there is one.

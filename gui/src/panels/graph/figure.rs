@@ -8,11 +8,11 @@ use crate::session::Session;
 use crate::session::ways::Ways;
 use crate::theme;
 use eframe::egui::Vec2;
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::svg::{Anchor, TextStyle};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::theme as paper;
-use sim_core::simulation::snapshot::NO_SENDER;
+use sim_engine::simulation::snapshot::NO_SENDER;
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::svg::{Anchor, TextStyle};
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme as paper;
 use std::f32::consts::TAU;
 
 impl Exportable for Graph {

@@ -6,8 +6,8 @@ use crate::panels::map::Stage;
 use crate::session::late::Deadline;
 use crate::theme::size;
 use eframe::egui::{Button, CollapsingHeader, Grid, RichText, Ui};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::simulation::snapshot::BlockSummary;
+use sim_engine::simulation::snapshot::BlockSummary;
+use sim_report::plot::table::{Cell, DataTable};
 
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
     let tokens = cx.tokens;

@@ -6,9 +6,9 @@ use crate::format;
 use crate::panels::map::Stage;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Grid, Rect, RichText, Role, Sense, Ui, WidgetInfo, vec2};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::scenario::model::Model;
-use sim_core::simulation::snapshot::{CauseKind, GroupDetail, Spent};
+use sim_core::Model;
+use sim_engine::simulation::snapshot::{CauseKind, GroupDetail, Spent};
+use sim_report::plot::table::{Cell, DataTable};
 use std::collections::BTreeMap;
 
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {

@@ -6,9 +6,9 @@ use crate::format;
 use crate::session::Ends;
 use crate::theme::Tokens;
 use eframe::egui::{Grid, RichText, Ui};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::scenario::model::Model;
-use sim_core::simulation::snapshot::{Leg, LinkDetail, Message};
+use sim_core::Model;
+use sim_engine::simulation::snapshot::{Leg, LinkDetail, Message};
+use sim_report::plot::table::{Cell, DataTable};
 
 /// Messages listed in the panel; the table beside it has all.
 const LISTED: usize = 14;

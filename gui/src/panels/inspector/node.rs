@@ -6,9 +6,9 @@ use crate::format;
 use crate::session::late::Deadline;
 use crate::theme::Tokens;
 use eframe::egui::{Align, Grid, Label, Rect, RichText, Role, Sense, Ui, WidgetInfo, vec2};
-use sim_core::net::message::MessageKind;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::snapshot::{BlockSummary, NO_SENDER, NodeDetail, PartsWith};
+use sim_core::Model;
+use sim_engine::simulation::snapshot::{BlockSummary, NO_SENDER, NodeDetail, PartsWith};
+use sim_model::net::message::MessageKind;
 
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, detail: &NodeDetail) {
     let tokens = cx.tokens;

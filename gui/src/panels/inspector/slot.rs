@@ -4,7 +4,7 @@ use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Align2, FontId, Rect, Role, Sense, Stroke, Ui, WidgetInfo, pos2, vec2};
-use sim_core::simulation::snapshot::BlockSummary;
+use sim_engine::simulation::snapshot::BlockSummary;
 
 /// Height of a row, points.
 const ROW: f32 = 11.0;

@@ -3,12 +3,12 @@
 use crate::format;
 use crate::theme::Tokens;
 use eframe::egui::{Align2, FontId, Rect, RichText, Role, Sense, Stroke, Ui, WidgetInfo, pos2, vec2};
-use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::theme as paper;
-use sim_core::observe::record::Part;
-use sim_core::simulation::snapshot::{BlockSummary, Cause, Step};
+use sim_engine::simulation::snapshot::{BlockSummary, Cause, Step};
+use sim_model::records::record::Part;
+use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme as paper;
 
 /// The chain of causes, one row per step, on one time axis.
 pub fn show(ui: &mut Ui, tokens: &Tokens, way: &[(Cause, Step)], block: &BlockSummary) {

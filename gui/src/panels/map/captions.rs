@@ -9,7 +9,7 @@ use eframe::egui::{Align2, FontId, Painter, Pos2, Rect, pos2, vec2};
 
 pub fn region_names(
     painter: &Painter,
-    regions: &[sim_core::scenario::plan::Region],
+    regions: &[sim_model::net::params::Region],
     tokens: &Tokens,
     places: &Places,
     rect: Rect,

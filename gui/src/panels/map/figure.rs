@@ -5,11 +5,11 @@ use crate::change::{class_name, region_name};
 use crate::export::Exportable;
 use crate::format;
 use crate::session::Session;
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::map::{Place, colour_bar, draw};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::theme as paper;
-use sim_core::simulation::snapshot::NO_SENDER;
+use sim_engine::simulation::snapshot::NO_SENDER;
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::map::{Place, colour_bar, draw};
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme as paper;
 
 impl Exportable for Map {
     fn stem(&self) -> &'static str {

@@ -7,8 +7,8 @@ use crate::session::late::Deadline;
 use crate::session::{Ends, Session};
 use crate::theme::Tokens;
 use eframe::egui::{Align2, Color32, FontId, Painter, Pos2, Rect, Shape, Stroke, StrokeKind, Vec2};
-use sim_core::simulation::Placement;
-use sim_core::simulation::snapshot::NO_SENDER;
+use sim_engine::simulation::Placement;
+use sim_engine::simulation::snapshot::NO_SENDER;
 
 /// The links of the selected node, and the block's path to it.
 pub fn links(painter: &Painter, session: &Session, tokens: &Tokens, places: &Places, placement: &Placement) {

@@ -6,7 +6,7 @@ use crate::format;
 use crate::map::dot_radius;
 use crate::session::{Ends, Session};
 use eframe::egui::{Painter, PointerButton, Pos2, Rect, Response, Stroke, StrokeKind, Ui};
-use sim_core::simulation::snapshot::{LinkDetail, Load, NO_SENDER};
+use sim_engine::simulation::snapshot::{LinkDetail, Load, NO_SENDER};
 
 /// How near to a link the pointer must be, points.
 const NEAR: f32 = 5.0;

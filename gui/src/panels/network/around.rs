@@ -8,11 +8,11 @@ use crate::panels::map::{Stage, link_tip, tip, to_segment};
 use crate::session::Session;
 use crate::theme::{self, size};
 use eframe::egui::{Align2, FontId, Pos2, Rect, Stroke, Ui, Vec2, pos2, vec2};
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::svg::{Anchor, TextStyle};
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::theme as paper;
-use sim_core::simulation::snapshot::{LinkLoad, Load};
+use sim_engine::simulation::snapshot::{LinkLoad, Load};
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::svg::{Anchor, TextStyle};
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme as paper;
 use std::f32::consts::TAU;
 
 /// A peer and what is known of the link.

@@ -2,9 +2,9 @@
 
 use super::{Curve, charts};
 use crate::panels::parts::draw_bars;
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::simulation::snapshot::Cause;
+use sim_engine::simulation::snapshot::Cause;
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::table::{Cell, DataTable};
 
 /// Every point of every plot, one per row; `None` without any.
 pub fn numbers(curves: &[Curve], gas_unit: &'static str) -> Option<DataTable> {
@@ -51,7 +51,7 @@ pub fn drawing(curves: &[Curve], gas_unit: &'static str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::observe::record::{Breakdown, Part};
+    use sim_model::records::record::{Breakdown, Part};
 
     fn curve(name: &str, lane: usize) -> Curve {
         let mut spent = Breakdown::default();
@@ -62,7 +62,7 @@ mod tests {
             crossover: vec![[2.0, 1.0]],
             waits: vec![[1.0, 50.0], [2.0, 100.0]],
             gas: vec![[1.0, 10.0]],
-            spent: Some(sim_core::simulation::snapshot::Spent::new(spent, 0)),
+            spent: Some(sim_engine::simulation::snapshot::Spent::new(spent, 0)),
         }
     }
 

@@ -5,7 +5,7 @@ use crate::format;
 use crate::notice::About;
 use crate::panels::Cx;
 use eframe::egui::{RichText, ScrollArea, Ui};
-use sim_core::scenario::Scenario;
+use sim_core::Scenario;
 use sim_core::sweep::find::kept::Kept;
 use std::path::Path;
 

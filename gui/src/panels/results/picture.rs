@@ -78,7 +78,7 @@ fn render(svg: &str) -> Result<ColorImage, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_core::observe::plot::canvas::Canvas;
+    use sim_report::plot::canvas::Canvas;
 
     #[test]
     fn the_text_of_a_figure_is_drawn_without_any_font_of_the_system() {

@@ -7,7 +7,7 @@ use crate::panels::Cx;
 use crate::results::sweep::Opened;
 use crate::theme::Tokens;
 use eframe::egui::{ComboBox, Grid, RichText, Role, ScrollArea, Ui, WidgetInfo};
-use sim_core::metrics::Metric;
+use sim_report::metrics::Metric;
 
 /// The number of failed runs that are listed.
 const LISTED: usize = 12;

@@ -6,11 +6,11 @@ use crate::format;
 use crate::panels::nothing;
 use crate::theme::Tokens;
 use eframe::egui::{Label, RichText, Ui};
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::{Axis, Chart, Colour, Mark, Rule, Series};
-use sim_core::observe::record::Resource;
-use sim_core::simulation::snapshot::BlobBlockRecord;
+use sim_model::records::record::Resource;
+use sim_model::rollup::record::BlobBlockRecord;
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{Axis, Chart, Colour, Mark, Rule, Series};
 
 /// No more blobs fit into the block.
 fn is_full(block: &BlobBlockRecord) -> bool {

@@ -4,13 +4,13 @@ use crate::format;
 use crate::panels::nothing;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Grid, Rect, RichText, ScrollArea, Sense, Ui, vec2};
-use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::theme as paper;
-use sim_core::observe::record::Resource;
-use sim_core::rollup::look::RollupView;
-use sim_core::simulation::snapshot::FleetView;
+use sim_engine::rollup::look::RollupView;
+use sim_engine::simulation::snapshot::FleetView;
+use sim_model::records::record::Resource;
+use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme as paper;
 
 /// The columns: names and what they mean.
 const COLUMNS: [(&str, &str); 7] = [

@@ -7,15 +7,15 @@ use crate::theme::{Tokens, size};
 use eframe::egui::{
     Align2, FontId, Rect, RichText, Role, ScrollArea, Sense, Stroke, StrokeKind, Ui, WidgetInfo, pos2, vec2,
 };
-use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::theme as paper;
-use sim_core::observe::record::{DROP_REASONS, Fate, Resource};
-use sim_core::observe::tables::transactions::kind_name;
-use sim_core::rollup::bridge::record::{OUTCOMES, Outcome};
-use sim_core::rollup::look::{Step, TripView, TxStep, TxView};
-use sim_core::simulation::snapshot::{FleetView, Followed};
+use sim_engine::rollup::look::{Step, TripView, TxStep, TxView};
+use sim_engine::simulation::snapshot::{FleetView, Followed};
+use sim_model::records::record::{DROP_REASONS, Fate, Resource};
+use sim_model::rollup::bridge::record::{OUTCOMES, Outcome};
+use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme as paper;
+use sim_report::tables::transactions::kind_name;
 
 /// Height of a step.
 const ROW: f32 = 26.0;

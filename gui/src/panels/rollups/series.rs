@@ -5,11 +5,11 @@ use crate::panels::nothing;
 use crate::theme::Tokens;
 use eframe::egui::{RichText, Ui};
 use egui_plot::Corner;
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::{Axis, Chart, Series};
-use sim_core::rollup::samples::Sample;
-use sim_core::simulation::snapshot::FleetView;
+use sim_engine::rollup::samples::Sample;
+use sim_engine::simulation::snapshot::FleetView;
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{Axis, Chart, Series};
 
 /// A curve: its name, its value of a sample.
 type Curve = (&'static str, fn(&Sample) -> Option<f64>);

@@ -10,10 +10,10 @@ use crate::theme::{Tokens, size};
 use eframe::egui::{
     Color32, Label, Rect, RichText, Role, ScrollArea, Sense, Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
-use sim_core::observe::plot::bars::{Piece, Row, stacked_rows};
-use sim_core::observe::plot::canvas::Canvas;
-use sim_core::observe::plot::table::{Cell, DataTable};
-use sim_core::observe::plot::{Axis, Chart, Series, theme as paper};
+use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{Axis, Chart, Series, theme as paper};
 
 /// The minimum height of a plot with its legend, points.
 const HIGH: f32 = 150.0;

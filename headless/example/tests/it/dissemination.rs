@@ -1,15 +1,18 @@
 //! The interface for dissemination: the three proposals that every program has, peers, chunks, and what an extension can do wrong.
 
-#[path = "../../../../sim-core/src/scenario/proposals/mesh.rs"]
+#[path = "../../../../sim-core/engine/src/gossip/proposals/mesh.rs"]
 mod mesh;
-#[path = "../../../../sim-core/src/scenario/proposals/rlnc.rs"]
+#[path = "../../../../sim-core/engine/src/gossip/proposals/rlnc.rs"]
 mod rlnc;
+
+mod api {
+    pub use sim_core::extension::*;
+    pub use sim_core::model::{MeshAnnounce, MeshRules, Preamble, Rlnc, RlncRules};
+}
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extension::{
-    self as api, DisseminationProtocol, ItemContext, NodeId, conformance, register_dissemination,
-};
+use sim_core::extension::{DisseminationProtocol, ItemContext, NodeId, conformance, register_dissemination};
 use sim_core::observe::record::MessageKind;
 use sim_core::scenario::{Changes, Library, Scenario};
 use sim_core::{RunRecord, Simulation};
@@ -83,9 +86,15 @@ fn run(gossip: &str, set: &[&str]) -> Result<RunRecord, String> {
     static REGISTERED: Once = Once::new();
     REGISTERED.call_once(|| {
         register_dissemination("Script", 1, |script: &Script| Ok(*script)).unwrap();
-        register_dissemination("OwnMeshAnnounce", 1, mesh::MeshAnnounce::build).unwrap();
-        register_dissemination("OwnPreamble", 1, mesh::Preamble::build).unwrap();
-        register_dissemination("OwnRlnc", 1, rlnc::Rlnc::build).unwrap();
+        register_dissemination("OwnMeshAnnounce", 1, |keys: &api::MeshAnnounce| {
+            keys.rules().map(mesh::MeshGossip::new)
+        })
+        .unwrap();
+        register_dissemination("OwnPreamble", 1, |keys: &api::Preamble| {
+            keys.rules().map(mesh::MeshGossip::new)
+        })
+        .unwrap();
+        register_dissemination("OwnRlnc", 1, |keys: &api::Rlnc| keys.rules().map(rlnc::Coder::new)).unwrap();
     });
     let text = format!(
         r#"(version: 1, base: "broadcast", run: (blocks: 1, warm_up: 0),

@@ -3,9 +3,10 @@
 mod search;
 
 use crate::failure::Failure;
-use sim_core::observe::metrics::{self, Better, Metric};
-use sim_core::observe::tables::scan::Table;
-use sim_core::scenario::explain;
+use sim_core::explain;
+use sim_model::model::metrics::Better;
+use sim_report::metrics::{self, Metric};
+use sim_report::tables::scan::Table;
 use std::io::Write;
 
 pub fn explain(key: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {

@@ -1,8 +1,9 @@
 //! Finds the keys, metrics and built-in scenarios that mention a term, such as `FOCIL` or `EIP-7805`.
 
-use sim_core::observe::metrics;
-use sim_core::scenario::shipped::Shipped;
-use sim_core::scenario::{explain, presets, reader};
+use sim_core::explain;
+use sim_report::metrics;
+use sim_scenario::shipped::Shipped;
+use sim_scenario::{presets, reader};
 use std::io::Write;
 
 /// The most results of one kind that are printed with their descriptions.

@@ -6,13 +6,13 @@ use super::sweep::emit::repeated;
 use crate::failure::Failure;
 use crate::task::FindTask;
 use runs::{Finished, Unit, failure};
-use sim_core::observe::warnings::RunWarningKind;
-use sim_core::scenario::units::Factor;
 use sim_core::sweep::find::figures::{answer_in_words, asked, open_in_words};
 use sim_core::sweep::find::kept::Kept;
 use sim_core::sweep::find::optimum::optimise;
 use sim_core::sweep::find::{Note, Open, Question, Reading, answer_with, page, sentence};
 use sim_core::sweep::network_models::{self, Scope};
+use sim_model::keys::units::Factor;
+use sim_report::warnings::RunWarningKind;
 use std::io::Write;
 
 pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {

@@ -4,14 +4,14 @@ use super::load;
 use crate::failure::Failure;
 use crate::memory;
 use crate::task::SweepTarget;
-use sim_core::kernel::stats::mean;
-use sim_core::scenario::estimate::cpu_s;
-use sim_core::scenario::notes::Notes;
 use sim_core::sweep::contents;
 use sim_core::sweep::load::{Replications, Sweep};
 use sim_core::sweep::merge::merge;
-
 use sim_core::sweep::store::{Store, StoreError};
+use sim_model::kernel::stats::mean;
+use sim_model::model::notes::Notes;
+use sim_scenario::estimate::cpu_s;
+
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::thread;

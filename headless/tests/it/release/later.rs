@@ -1,7 +1,7 @@
 //! Files of a later version are refused with their version named, and reading those of an earlier one leaves them as they are.
 
 use super::{copy, fine, fixture, fourth};
-use sim_core::scenario::link::Link;
+use sim_core::link::Link;
 use sim_core::sweep::find::kept::Kept;
 use std::collections::BTreeMap;
 use std::fs;

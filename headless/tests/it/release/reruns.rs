@@ -6,9 +6,9 @@
 use super::values::{Values, json, tables};
 use super::{fine, fourth, kept};
 use serde_json::Value;
-use sim_core::observe::metrics::{Metric, Prominence, REGISTRY, Unit};
-use sim_core::observe::read_results;
-use sim_core::observe::record::RunRecord;
+use sim_core::{RunRecord, read_results};
+use sim_model::model::metrics::Unit;
+use sim_report::metrics::{Metric, Prominence, REGISTRY};
 use std::fs;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;

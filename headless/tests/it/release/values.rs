@@ -3,13 +3,14 @@
 use super::{copy, fine, fixture, kept};
 use parquet::file::reader::SerializedFileReader;
 use serde_json::Value;
-use sim_core::execution::profile;
-use sim_core::observe::reader::read_manifest;
-use sim_core::observe::record::{MessageKind, Resource};
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
-use sim_core::scenario::Scenario;
+use sim_core::reader::read_manifest;
 use sim_core::sweep::find;
-use sim_core::{Monitor, run_models};
+use sim_core::{
+    Monitor, ReportMeta, Scenario, WriteOptions, analyse, read_results, run_models, write_results,
+};
+use sim_model::execution::profile;
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::Resource;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::num::NonZeroUsize;

@@ -69,7 +69,7 @@ impl Bench {
     /// The number of seeds among a folder's merged runs.
     fn distinct_seeds(&self, out: &str) -> usize {
         let mut seeds = BTreeSet::new();
-        sim_core::observe::tables::reader::read(&self.path(out).join("runs.parquet"), |group| {
+        sim_report::tables::reader::read(&self.path(out).join("runs.parquet"), |group| {
             seeds.extend(group.whole("seed")?);
             Ok(())
         })

@@ -1,10 +1,10 @@
 //! Fills in the measured periods that the first two releases did not store, and the facts that only the texts of warnings held.
 
-use crate::chain::limits::LimitKind;
-use crate::consensus::{Ending, LimitedBlocks, Measurement};
-use crate::observe::record::RunRecord;
-use crate::records::warnings::{RunWarningKind, of_record};
-use crate::scenario::model::Model;
+use sim_model::chain::limits::LimitKind;
+use sim_model::consensus::measurement::{Ending, LimitedBlocks, Measurement};
+use sim_model::model::Model;
+use sim_model::records::record::RunRecord;
+use sim_model::records::warnings::{RunWarningKind, of_record};
 
 /// How the warning about conflicting final blocks began.
 const SPLIT: &str = "Nodes have finalised conflicting blocks";

@@ -1,6 +1,6 @@
 //! Adds the columns that a table did not have yet when it was written.
 
-use crate::observe::tables::reader::{Group, Values};
+use sim_report::tables::reader::{Group, Values};
 
 /// The value of an absent column in every row.
 #[derive(Clone, Copy)]

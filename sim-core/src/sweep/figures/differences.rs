@@ -1,18 +1,18 @@
 //! Each point's difference in a metric from the first point of the design.
 
 use super::{Figure, unit_of, with_intervals};
-use crate::kernel::cold_sort::ColdSort;
-use crate::observe::inference::{Difference, Intervals};
-use crate::observe::metrics::Metric;
-use crate::observe::plot::bars::Rows;
-use crate::observe::plot::canvas::Canvas;
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::theme;
-use crate::observe::precision::Bounds;
 use crate::sweep::effects::difference;
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
 use crate::sweep::spec::RandomNumbers;
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_report::inference::{Difference, Intervals};
+use sim_report::metrics::Metric;
+use sim_report::plot::bars::Rows;
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme;
+use sim_report::precision::Bounds;
 
 /// Points drawn; the table has all.
 const DRAWN: usize = 40;

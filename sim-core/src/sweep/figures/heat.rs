@@ -1,20 +1,19 @@
 //! A metric over the first two axes, as a map with contour lines.
 
 use super::{Figure, named, unit_of};
-use crate::observe::format::Scaled;
-use crate::observe::metrics::Metric;
-use crate::observe::plot::bars::{ROW_LABEL, label_width};
-use crate::observe::plot::canvas::Canvas;
-use crate::observe::plot::contour;
-use crate::observe::plot::map::colour_bar;
-use crate::observe::plot::scale::Scale;
-use crate::observe::plot::svg::{Anchor, Svg, TextStyle};
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::theme;
-use crate::observe::precision::Bounds;
 use crate::sweep::grid::{Grid, NAMES_MAX};
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
+use sim_model::records::format::Scaled;
+use sim_report::metrics::Metric;
+use sim_report::plot::bars::{ROW_LABEL, label_width};
+use sim_report::plot::canvas::Canvas;
+use sim_report::plot::map::colour_bar;
+use sim_report::plot::scale::Scale;
+use sim_report::plot::svg::{Anchor, Svg, TextStyle};
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{contour, theme};
+use sim_report::precision::Bounds;
 
 /// Colours and contours are logarithmic if the largest value is this multiple of the smallest.
 const LOGARITHMIC_FROM: f64 = 20.0;

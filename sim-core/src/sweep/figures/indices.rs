@@ -1,15 +1,15 @@
 //! First and total Sobol indices of a metric, axis by axis.
 
 use super::Figure;
-use crate::observe::metrics::Metric;
-use crate::observe::plot::bars::Rows;
-use crate::observe::plot::canvas::{Canvas, LegendItem, Swatch};
-use crate::observe::plot::scale::Scale;
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::theme;
 use crate::sweep::effects::sobol_indices;
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
+use sim_report::metrics::Metric;
+use sim_report::plot::bars::Rows;
+use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme;
 
 /// Both indices of every axis with their intervals; `None` for designs that are not made for them, and where a point has
 /// no value.

@@ -1,8 +1,8 @@
 //! A condition: a metric and its limit, as users write them.
 
-use crate::observe::metrics::{self, Kind, Metric};
-use crate::scenario::metrics::MetricDefinition;
-use crate::scenario::units::{BitRate, Duration, Factor, GasAmount, Price, TxRate, UnitError};
+use sim_model::keys::units::{BitRate, Duration, Factor, GasAmount, Price, TxRate, UnitError};
+use sim_model::model::metrics::MetricDefinition;
+use sim_report::metrics::{self, Kind, Metric};
 
 /// A metric that is to stay at or below a limit, or at or above it.
 #[derive(Clone, Debug, PartialEq)]

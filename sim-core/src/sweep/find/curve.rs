@@ -6,14 +6,13 @@ use super::question::{Ground, Question};
 use super::{
     FindError, Limit, Open, Reading, Runset, Tried, exceeds_if_censored, mean, missing, missing_in_words,
 };
-use crate::kernel::math;
-use crate::kernel::sorted::SortedMap;
-
-use crate::observe::inference::{Interval, t_quantile};
-use crate::observe::metrics::Missing;
-use crate::observe::saturation::RollupBottleneck;
-use crate::scenario::model::Model;
 use crate::sweep::tables::CONFIDENCE;
+use sim_model::kernel::math;
+use sim_model::kernel::sorted::SortedMap;
+use sim_model::model::Model;
+use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::inference::{Interval, t_quantile};
+use sim_report::metrics::Missing;
 
 /// A metric is flat if it has gone less than this share of the way to its bound, and jumps if it passes the bound by this factor.
 const FLAT: f64 = 0.25;

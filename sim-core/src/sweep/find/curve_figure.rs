@@ -3,11 +3,11 @@
 use super::figures::{axis, column_unit, with_unit};
 use super::question::Question;
 use super::{Answer, Reading};
-use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
-use crate::observe::plot::scale::Scale;
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::{line, theme};
 use crate::sweep::figures::{Figure, estimate};
+use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{line, theme};
 
 /// The most searches that are drawn. The table has all of them.
 const DRAWN: usize = 6;

@@ -2,19 +2,19 @@
 
 use super::question::{Push, Question};
 use super::{Answer, Limit, Note, Open, Reading, Tried};
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::math;
-use crate::observe::plot::bars::{ROW_LABEL, Rows, label_width};
-use crate::observe::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
-use crate::observe::plot::scale::Scale;
-use crate::observe::plot::svg::{Anchor, TextStyle};
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::{line, theme};
-use crate::observe::record::Resource;
-use crate::observe::saturation::RollupBottleneck;
-use crate::observe::warnings::RunWarningKind;
 use crate::sweep::axis::Axis;
 use crate::sweep::figures::Figure;
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::math;
+use sim_model::records::record::Resource;
+use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::plot::bars::{ROW_LABEL, Rows, label_width};
+use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::svg::{Anchor, TextStyle};
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{line, theme};
+use sim_report::warnings::RunWarningKind;
 
 /// Height of a row of a map or a list.
 const ROW: f64 = 44.0;
@@ -23,7 +23,7 @@ const ROW: f64 = 44.0;
 pub fn binding(limit: &Limit) -> &'static str {
     let other = match limit.of_rollups {
         Some(RollupBottleneck::Nothing) => "none",
-        _ if limit.is_unresolved() => crate::observe::bottleneck::UNRESOLVED,
+        _ if limit.is_unresolved() => sim_report::bottleneck::UNRESOLVED,
         _ => "protocol",
     };
     limit.binds().map_or(other, Push::name)
@@ -276,7 +276,7 @@ fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     let size = |n: usize, answer: &Answer| axis.size(&answer.cell.values[0]).unwrap_or(n as f64 + 1.0);
     let row = question.row_length();
     if question.arms.len() > 1 {
-        let arm = |(n, arm): (usize, &crate::scenario::overrides::Arm)| {
+        let arm = |(n, arm): (usize, &sim_scenario::overrides::Arm)| {
             LegendItem::new(&arm.name, theme::series_colour(n), Swatch::Line(theme::series_dash(n)))
         };
         canvas.legend(&question.arms.iter().enumerate().map(arm).collect::<Vec<_>>());

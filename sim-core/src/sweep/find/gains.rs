@@ -5,8 +5,8 @@ use super::border::Border;
 use super::locate::sample;
 use super::question::{Cell, Push};
 use super::{Curve, FindError, Runset, Search, mean};
-use crate::kernel::math;
-use crate::observe::metrics::Value;
+use sim_model::kernel::math;
+use sim_report::metrics::Value;
 
 /// The relative outward shift of the `border` of a curve; `None` if there is no border any more, or if the scenario has as much
 /// of the resource as there can be.

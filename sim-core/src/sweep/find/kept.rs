@@ -4,17 +4,19 @@ use super::figures::{asked, bottleneck_in_words, caveat, in_words, open_in_words
 use super::question::{Cell, Push, Question};
 use super::steady::Length;
 use super::{Answer, FindError, Limit, Note, Reading};
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::encode;
-use crate::migrate;
-use crate::observe::record::Resource;
-use crate::observe::saturation::RollupBottleneck;
-use crate::observe::warnings::{RunWarning, RunWarningKind};
-use crate::scenario::model::Model;
-use crate::scenario::{Changes, Library, Scenario, ScenarioError, WarningKind, written};
 use crate::sweep::inputs;
 use crate::sweep::store::{io_error, write_whole};
+use crate::{Scenario, migrate};
 use serde::{Deserialize, Serialize};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::encode;
+use sim_model::model::Model;
+use sim_model::model::changes::Changes;
+use sim_model::records::record::Resource;
+use sim_model::records::warnings::RunWarning;
+use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::warnings::RunWarningKind;
+use sim_scenario::{Library, ScenarioError, WarningKind, written};
 use std::fs;
 use std::path::Path;
 

@@ -9,9 +9,10 @@ use super::approach::{Approach, Sample, Trend};
 use super::border::{self, Border, Found, Line};
 use super::question::{Cell, Question};
 use super::{Curve, FindError, Runset, Search, mean, missing};
-use crate::kernel::math;
-use crate::observe::metrics::{Missing, Unit};
-use crate::scenario::model::{ChainModel, Model};
+use sim_model::kernel::math;
+use sim_model::model::metrics::Unit;
+use sim_model::model::{ChainModel, Model};
+use sim_report::metrics::Missing;
 
 /// A preview has this fraction of the blocks.
 const SHORTER_BY: u32 = 4;

@@ -1,7 +1,7 @@
 //! What to read before quoting the result of a search.
 
 use super::steady::{Doubt, Length};
-use crate::observe::warnings::RunWarning;
+use sim_model::records::warnings::RunWarning;
 use std::fmt;
 
 /// Something to read before quoting a limit or an optimum.

@@ -7,12 +7,12 @@
 use super::question::{Cell, Goal, Question};
 use super::reading::{Reading, cause, exhausted};
 use super::{FindError, Note, Progress, Runset, Search, mean, search_rows};
-use crate::kernel::sorted::SortedMap;
-use crate::observe::inference::Intervals;
-use crate::observe::metrics::Metric;
-use crate::observe::precision::{Observation, Pairs};
 use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::{RunOptions, Store};
+use sim_model::kernel::sorted::SortedMap;
+use sim_report::inference::Intervals;
+use sim_report::metrics::Metric;
+use sim_report::precision::{Observation, Pairs};
 use std::sync::atomic::Ordering;
 
 /// Values that are tried first.

@@ -6,14 +6,14 @@ use super::page::{self, method, sections};
 use super::question::{Asked, Cell as Place, Question};
 use super::reading::Reading;
 use super::{FindError, figures};
-use crate::observe::metrics::Metric;
-use crate::observe::plot::scale::Scale;
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::{Axis, Chart, Colour, Mark, Series};
-use crate::observe::report::{document, file_link};
 use crate::sweep::Store;
 use crate::sweep::figures::{Figure, write_files};
 use maud::html;
+use sim_report::metrics::Metric;
+use sim_report::plot::scale::Scale;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
+use sim_report::report::{document, file_link};
 use std::path::{Path, PathBuf};
 
 /// Writes the page of a question with a goal, and returns its path.

@@ -8,20 +8,19 @@
 use super::figures::{BOTTLENECK, NOTES, WORDS, answer_in_words, figure, table};
 use super::question::{Asked, Question};
 use super::{Answer, FindError, curve_figure, kept, sentence};
-use crate::observe::format::prose;
-use crate::observe::place::write_folder;
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::report::{document, file_link, section};
-use crate::observe::tables::{Get, column, writer};
-use crate::scenario::library::InputFiles;
 use crate::sweep::figures::{Figure, write_files};
 use crate::sweep::inputs;
 use crate::sweep::store::{ENGINE, Store, StoreError, has_format, hash, io_error, write_whole};
 use maud::{Markup, html};
 use serde_json::json;
-use std::fs;
-use std::io;
+use sim_model::records::format::prose;
+use sim_report::place::write_folder;
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::report::{document, file_link, section};
+use sim_report::tables::{Get, column, writer};
+use sim_scenario::library::InputFiles;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 pub use super::optimum_page::write_optimum;
 

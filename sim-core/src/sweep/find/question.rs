@@ -2,27 +2,28 @@
 
 use super::condition::Condition;
 use super::steady::Length;
-use crate::kernel::encode;
-use crate::kernel::math;
-use crate::observe::metrics::{self, Metric};
-use crate::observe::warnings::RunWarning;
-use crate::scenario::error::Place;
-use crate::scenario::explain::{self, NumberKind};
-use crate::scenario::library::InputFiles;
-use crate::scenario::limits::{FLEETS_MAX, SEQUENCERS_MAX};
-use crate::scenario::metrics::Statistic;
-use crate::scenario::model::{Model, frontier};
-use crate::scenario::overrides::{Arm, Override};
-use crate::scenario::plan::SequencingPlan;
-use crate::scenario::tree::{Node, SourceKind, Sources, Span, Value};
-use crate::scenario::units::{Duration, Factor};
-use crate::scenario::warnings::is_note;
-use crate::scenario::{Changes, ScenarioError, Template, Warning, WarningKind, de, reader};
+use crate::explain::{self, NumberKind};
 use crate::sweep::axis::{Axis, AxisValue, rounded};
 use crate::sweep::inputs;
 use crate::sweep::load::REPLICATIONS_MAX;
 use crate::sweep::network_models::Assumption;
 use crate::sweep::spec::AxisSpec;
+use sim_model::kernel::{encode, math};
+use sim_model::keys::tree::{Node, Span, Value};
+use sim_model::keys::units::{Duration, Factor};
+use sim_model::model::changes::Changes;
+use sim_model::model::limits::{FLEETS_MAX, SEQUENCERS_MAX};
+use sim_model::model::metrics::Statistic;
+use sim_model::model::{Model, frontier};
+use sim_model::records::warnings::RunWarning;
+use sim_model::rollup::params::SequencingPlan;
+use sim_report::metrics::{self, Metric};
+use sim_scenario::error::Place;
+use sim_scenario::library::InputFiles;
+use sim_scenario::overrides::{Arm, Override};
+use sim_scenario::tree::{SourceKind, Sources};
+use sim_scenario::warnings::is_note;
+use sim_scenario::{ScenarioError, Template, Warning, WarningKind, de, reader};
 use std::path::Path;
 
 /// The default relative distance between neighbouring steps.
@@ -333,7 +334,7 @@ impl Question {
                 format!(
                     "`{}` cannot be resolved with {blocks} blocks, because one block is {} of a run. Use `--set run.blocks={needed}` or more.",
                     condition.text,
-                    crate::observe::format::percent(1.0 / f64::from(blocks)),
+                    sim_model::records::format::percent(1.0 / f64::from(blocks)),
                 )
             })
         };
@@ -641,7 +642,7 @@ impl Question {
             *path != self.path && changes[own_changes..].iter().any(|change| change.path == *path)
         };
         let warnings = warnings.iter().filter(|warning| !is_note(warning) && !follows(&warning.path));
-        Ok((model, warnings.map(RunWarning::of_scenario).collect()))
+        Ok((model, warnings.map(RunWarning::from).collect()))
     }
 
     /// The settings of a cell that scale with the searched key.

@@ -1,12 +1,13 @@
 //! Other metrics at the value that was found, and what they say about a demand that rollups do not serve.
 
 use super::{Runset, mean, missing};
-use crate::observe::inference::{Interval, Intervals};
-use crate::observe::metrics::{Metric, Missing, Values};
-use crate::observe::plot::table::Cell;
-use crate::observe::precision::{Bounds, Observation};
-use crate::observe::saturation::{self, RollupBottleneck};
 use crate::sweep::tables::CONFIDENCE;
+use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::inference::{Interval, Intervals};
+use sim_report::metrics::{Metric, Missing, Values};
+use sim_report::plot::table::Cell;
+use sim_report::precision::{Bounds, Observation};
+use sim_report::saturation;
 use std::fmt;
 
 /// A metric over the seeds of one value.

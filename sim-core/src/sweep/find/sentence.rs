@@ -4,9 +4,9 @@ use super::figures::{caveat, in_words, open_in_words};
 use super::optimum::Optimum;
 use super::question::{Cell, Question};
 use super::{Answer, Limit, Note, Open};
-use crate::observe::answer::facts::{capital, list};
-use crate::observe::bottleneck::NONE;
-use crate::observe::saturation::RollupBottleneck;
+use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::answer::facts::{capital, list};
+use sim_report::bottleneck::NONE;
 
 /// The conditions of a question in words.
 fn conditions(question: &Question) -> String {

@@ -3,14 +3,15 @@
 use super::condition::Condition;
 use super::question::{Cell, Question};
 use super::{Answer, Limit, Note, Open, Runset, Search};
-use crate::kernel::stats::quantile;
-use crate::observe::inference::Intervals;
-use crate::observe::metrics::{Metric, Unit};
-use crate::observe::precision::{Bounds, Observation, is_of_blocks};
-use crate::observe::warnings::RunWarningKind;
-use crate::scenario::model::Model;
 use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::warnings;
+use sim_model::kernel::stats::quantile;
+use sim_model::model::Model;
+use sim_model::model::metrics::Unit;
+use sim_report::inference::Intervals;
+use sim_report::metrics::Metric;
+use sim_report::precision::{Bounds, Observation, is_of_blocks};
+use sim_report::warnings::RunWarningKind;
 
 /// The default factor by which a search may lengthen its runs.
 pub(super) const LONGER_BY: u32 = 4;
@@ -150,7 +151,7 @@ impl Search<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::observe::metrics::Values;
+    use sim_report::metrics::Values;
 
     #[test]
     fn runs_grow_within_their_budget_and_their_note_gives_their_length() {

@@ -1,14 +1,14 @@
 //! What the fields of a sweep file mean: axes, constraints, the design's rows.
 
 use super::{AXES_MAX, DRAWN, DRAWN_OF_ROLLUPS, Design, POINTS_MAX, REPLICATIONS_MAX, Replications};
-use crate::observe::metrics::{self, Metric};
-use crate::scenario::Template;
-use crate::scenario::error::ScenarioError;
-use crate::scenario::tree::{Node, Value};
 use crate::sweep::axis::{Axis, AxisValue};
 use crate::sweep::constraint::Constraint;
 use crate::sweep::design;
 use crate::sweep::spec::{DesignSpec, ReplicationsSpec, SweepSpec};
+use sim_model::keys::tree::{Node, Value};
+use sim_report::metrics::{self, Metric};
+use sim_scenario::Template;
+use sim_scenario::error::ScenarioError;
 
 /// A value for each axis; `None` leaves the scenario's own.
 pub(super) type Row = Vec<Option<AxisValue>>;

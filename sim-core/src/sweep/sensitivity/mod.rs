@@ -6,7 +6,7 @@
 //!
 //! **Captures** the effect on a metric of a 10 % change in each controllable parameter, alone and, for physical ones, in pairs;
 //! the effect of varying each uncertain parameter within the range of its sources; and whether the bottleneck then changes.
-//! Differences are means over runs with shared seeds, with [confidence intervals](crate::observe::precision). **Leaves out** interactions of
+//! Differences are means over runs with shared seeds, with [confidence intervals](sim_report::precision). **Leaves out** interactions of
 //! more than two parameters, and uncertainty in the scenario's own assumptions. **Parameters** [`Asked`], and the ranges in
 //! [`variations`]. **Checked against** closed forms (`tests/it/sensitivity.rs`).
 
@@ -20,23 +20,24 @@ use super::run::{RunOptions, Shard};
 use super::store::Store;
 use super::tables::CONFIDENCE;
 use super::{inputs, warnings};
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::math;
-use crate::kernel::stats::mean;
-use crate::observe::bottleneck::{self, Bottleneck};
-use crate::observe::inference::{Interval, Intervals};
-use crate::observe::metrics::{self, Metric, Missing, Values};
-use crate::observe::outcome::metric_of;
-use crate::observe::precision::{Bounds, Observation, Pairs, range};
-use crate::observe::record::Resource;
-use crate::observe::report::warnings::{Warned, of_runs};
-use crate::observe::warnings::RunWarning;
-use crate::scenario::error::Place;
-use crate::scenario::library::InputFiles;
-use crate::scenario::model::Model;
-use crate::scenario::tree::Sources;
-use crate::scenario::warnings::is_note;
-use crate::scenario::{Changes, ScenarioError};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::math;
+use sim_model::kernel::stats::mean;
+use sim_model::model::Model;
+use sim_model::model::changes::Changes;
+use sim_model::records::record::Resource;
+use sim_model::records::warnings::RunWarning;
+use sim_report::bottleneck::{self, Bottleneck};
+use sim_report::inference::{Interval, Intervals};
+use sim_report::metrics::{self, Metric, Missing, Values};
+use sim_report::outcome::metric_of;
+use sim_report::precision::{Bounds, Observation, Pairs, range};
+use sim_report::report::warnings::{Warned, of_runs};
+use sim_scenario::ScenarioError;
+use sim_scenario::error::Place;
+use sim_scenario::library::InputFiles;
+use sim_scenario::tree::Sources;
+use sim_scenario::warnings::is_note;
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::Ordering;
@@ -90,8 +91,7 @@ impl Question {
         let mut template = inputs::load_template(scenario, Sources::default())?;
         template.change_from_outside(&asked.changes)?;
         let (base, warnings) = template.resolve("base", &[])?;
-        let warnings =
-            warnings.iter().filter(|warning| !is_note(warning)).map(RunWarning::of_scenario).collect();
+        let warnings = warnings.iter().filter(|warning| !is_note(warning)).map(RunWarning::from).collect();
         let default_metric = template.answer()?;
         let metric = match asked.metric.as_deref().or(default_metric.as_deref()) {
             Some(name) => match metrics::named(name, &template.metrics()?) {

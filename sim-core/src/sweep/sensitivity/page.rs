@@ -2,23 +2,24 @@
 
 use super::variations::{Kind, Variation};
 use super::{Asked, Effect, Pair, Question, Sensitivity, is_clear};
-use crate::kernel::cold_sort::ColdSort;
-use crate::kernel::encode;
-use crate::observe::answer::facts::capital;
-use crate::observe::format::three_digits;
-use crate::observe::inference::Interval;
-use crate::observe::metrics::{self, Unit};
-use crate::observe::plot::bars::Rows;
-use crate::observe::plot::canvas::{Canvas, LegendItem, Swatch};
-use crate::observe::plot::table::{Cell, DataTable};
-use crate::observe::plot::theme;
-use crate::observe::precision::{Bounds, range};
-use crate::observe::report::{document, warnings};
 use crate::sweep::figures::{Figure, named, write_files};
 use crate::sweep::find::FindError;
 use crate::sweep::find::page::{introduction, sections, write_answer};
 use crate::sweep::store::{Store, hash};
 use maud::html;
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::encode;
+use sim_model::model::metrics::Unit;
+use sim_model::records::format::three_digits;
+use sim_report::answer::facts::capital;
+use sim_report::inference::Interval;
+use sim_report::metrics;
+use sim_report::plot::bars::Rows;
+use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
+use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::theme;
+use sim_report::precision::{Bounds, range};
+use sim_report::report::{document, warnings};
 use std::path::PathBuf;
 
 impl Question {
@@ -105,7 +106,7 @@ pub fn lines(question: &Question, sensitivity: &Sensitivity) -> Vec<String> {
     lines.extend(question.untried.iter().map(|(name, why)| format!("  {name}: not tried, because {why}")));
     let (low, high) = sensitivity.range(question);
     let never = match effects_of(Kind::Doubt).filter_map(|effect| effect.missing).max() {
-        Some(crate::observe::metrics::Missing::Failed) => ", or never",
+        Some(sim_report::metrics::Missing::Failed) => ", or never",
         Some(_) => ", or not measured because the run ended first",
         None => "",
     };
@@ -209,7 +210,7 @@ fn tornado(question: &Question, sensitivity: &Sensitivity, kind: Kind) -> Figure
         "bottleneck",
         "why so far",
     ]);
-    let bottleneck = |binds: Option<crate::observe::record::Resource>| {
+    let bottleneck = |binds: Option<sim_model::records::record::Resource>| {
         binds.map_or(Cell::Empty, |binds| Cell::Text(binds.name().to_owned()))
     };
     let base = base_bounds(question, sensitivity);

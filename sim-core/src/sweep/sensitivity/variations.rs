@@ -1,11 +1,11 @@
 //! The variations: a chain's design parameters, and the model's uncertain parameters.
 
-use crate::execution::params::Algorithm;
-use crate::execution::params::ExecutionPlan;
-use crate::gossip::params::GossipPlan;
-use crate::scenario::Template;
-use crate::scenario::model::{HostModel, Model, frontier};
-use crate::scenario::plan::Stack;
+use sim_model::execution::params::{Algorithm, ExecutionPlan};
+use sim_model::gossip::params::GossipPlan;
+use sim_model::model::{Model, frontier};
+use sim_model::net::connections::Stack;
+use sim_model::net::hosts::HostModel;
+use sim_scenario::Template;
 
 /// Why something is varied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

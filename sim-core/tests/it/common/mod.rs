@@ -5,10 +5,16 @@ pub mod uniform;
 
 pub use partitions::assert_partition_invariant;
 
-use sim_core::execution::profile;
-use sim_core::net::data;
-use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
-use sim_core::scenario::plan::*;
+use sim_core::Model;
+use sim_model::consensus::params::{BroadcastPlan, ConsensusPlan, SlotsPlan};
+use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
+use sim_model::execution::profile;
+use sim_model::gossip::params::{ForwardRule, GossipPlan, GossipsubPlan};
+use sim_model::model::run::{RunPlan, StakePlan};
+use sim_model::model::{ChainModel, NetworkModel, NodesModel};
+use sim_model::net::params::{LinkDiscipline, TopologyPlan};
+use sim_model::workload::params::{Delivery, TxKind, UsersPlan, WorkloadPlan};
+use sim_scenario::data;
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -191,7 +197,7 @@ pub fn draw(seed: u64) -> impl Fn(u64) -> u64 {
 }
 
 /// A client's costs for a machine that runs the stages of a block in sequence, with this cost per transaction.
-pub fn staged(client: &str, transaction_ps: u64) -> sim_core::scenario::plan::CostProfile {
+pub fn staged(client: &str, transaction_ps: u64) -> sim_model::execution::params::CostProfile {
     let mut costs = profile::named(client).unwrap();
     costs.unit_ps.remove(profile::CLIENT_BLOCK);
     costs.unit_ps.insert("transaction".to_owned(), transaction_ps);

@@ -1,10 +1,8 @@
 //! The assertion that partitioning changes no result. It exposes handlers that read another node's state.
 
-use sim_core::gossip::flood::Flood;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::LinkDiscipline;
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Model, Resources, RunRecord, Simulation};
+use sim_engine::gossip::flood::Flood;
+use sim_model::net::params::LinkDiscipline;
 
 /// Asserts that `model` gives the same record in one, two and three partitions, and returns that record.
 ///

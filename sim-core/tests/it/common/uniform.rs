@@ -1,9 +1,7 @@
 //! Small chains in which a message takes 100 ms and nothing else takes time, for times in closed form.
 
-use sim_core::observe::measure::{ArmSummary, summarise};
-use sim_core::observe::record::{BlockRecord, RunRecord};
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{ArmSummary, Changes, Library, RunRecord, Scenario, Simulation, summarise};
+use sim_model::records::record::BlockRecord;
 use std::path::Path;
 
 const BASE: &str = r#"(version: 1, host: None, seed: 2, run: (blocks: 24, warm_up: 4), nodes: (count: 10, regions: "even", stake: Equal,

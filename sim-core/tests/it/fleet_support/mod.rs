@@ -1,9 +1,6 @@
 //! A fleet on a small quiet network, as text and as a run.
 
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::Simulation;
+use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
 use std::path::Path;
 
 /// The model of a fleet, given as text, for the given number of L1 blocks; or its error.

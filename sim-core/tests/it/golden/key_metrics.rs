@@ -4,8 +4,8 @@
 //! today's values, and `key-metrics-released.txt` those of the last release.
 
 use super::{is_blessing, root, stored_lines};
-use sim_core::observe::measure::ArmSummary;
-use sim_core::observe::metrics::{self, Metric, Missing, Prominence, Value};
+use sim_core::ArmSummary;
+use sim_report::metrics::{self, Metric, Missing, Prominence, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
 const TODAY: &str = "key-metrics.txt";

@@ -1,12 +1,18 @@
 //! Made-up records that obey the record's laws (parts add up, times in order), without an engine.
 
-use sim_core::observe::ReportMeta;
-use sim_core::observe::record::{
-    BlockRecord, Breakdown, Ending, ExecutionRecord, Measurement, MeshRecord, MessageKind, NodeBlockRecord,
-    NodeRecord, Part, RunRecord, TopologyStats, TransactionRecord,
+use sim_core::{Model, ReportMeta, RunRecord};
+use sim_model::consensus::params::{BroadcastPlan, ConsensusPlan, SlotsPlan};
+use sim_model::execution::params::{Algorithm, CostProfile, ExecutionPlan, Pipeline};
+use sim_model::gossip::params::{ForwardRule, GossipPlan};
+use sim_model::model::run::{RunPlan, StakePlan};
+use sim_model::model::{ChainModel, NetworkModel, NodesModel};
+use sim_model::net::message::MessageKind;
+use sim_model::net::params::{HardwareClass, JitterPlan, LatencyTable, LinkDiscipline, Region, TopologyPlan};
+use sim_model::records::record::{
+    BlockRecord, Breakdown, Ending, ExecutionRecord, Measurement, MeshRecord, NodeBlockRecord, NodeRecord,
+    Part, TopologyStats, TransactionRecord,
 };
-use sim_core::scenario::model::{ChainModel, Model, NetworkModel, NodesModel};
-use sim_core::scenario::plan::*;
+use sim_model::workload::params::{Delivery, TxKind, UsersPlan, WorkloadPlan};
 
 pub const MS: u64 = 1_000_000;
 const SLOT_NS: u64 = 2_000 * MS;

@@ -1,11 +1,9 @@
 //! Which node sequences, and models in which nodes are down for a while.
 
-use sim_core::kernel::time::SimTime;
-use sim_core::rollup::look::Step;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::{Change, Intervention, Scope};
-use sim_core::simulation::snapshot::{FleetRequest, Followed, Request, Snapshot};
-use sim_core::simulation::{Observer, Simulation};
+use sim_core::{Change, Intervention, Model, Observer, SimTime, Simulation, Snapshot};
+use sim_engine::rollup::look::Step;
+use sim_engine::simulation::snapshot::{FleetRequest, Followed, Request};
+use sim_model::net::params::Scope;
 
 /// The node that receives the first transactions of a model's only fleet.
 pub fn sequencer(model: &Model) -> u32 {

@@ -2,9 +2,9 @@
 
 use super::Desk;
 use super::network::assert_says;
-use sim_core::kernel::random::Empirical;
-use sim_core::scenario::Library;
-use sim_core::scenario::plan::PublicationTime;
+use sim_core::Library;
+use sim_model::consensus::beacon::PublicationTime;
+use sim_model::kernel::random::Empirical;
 
 const LINES: &str = r#"workload: Empty, chain: (slot: "12 s", publication: (measured: "times.csv"))"#;
 

@@ -4,7 +4,7 @@ use super::Desk;
 use super::network::{assert_refused, assert_says};
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use sim_core::scenario::Scenario;
+use sim_core::Scenario;
 use std::io::Write;
 
 pub const CLOUDPING: &str = r#"{"metadata": {"percentile": "p_50", "unit": "milliseconds"}, "data": {

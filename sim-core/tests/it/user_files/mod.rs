@@ -12,9 +12,8 @@ mod network;
 mod nodes;
 mod tables;
 
-use sim_core::scenario::model::Model;
-use sim_core::scenario::plan::TopologyPlan;
-use sim_core::scenario::{Changes, Scenario};
+use sim_core::{Changes, Model, Scenario};
+use sim_model::net::params::TopologyPlan;
 use std::path::Path;
 
 /// A folder with files and a scenario of a few nodes.

@@ -4,7 +4,7 @@ use super::Desk;
 use super::formats::{CLOUDPING, gzip};
 use super::graphs::NAMED;
 use super::network::{assert_says, network};
-use sim_core::kernel::random::{Purpose, draw};
+use sim_model::kernel::random::{Purpose, draw};
 
 const TABLE: &str = "index,peer_id,city,country,lat,lon,up_mbps,stake,stake_percent,agent\n\
                      2,x,São Paulo,BR,,,25,32000000000000000000,25,geth\n\

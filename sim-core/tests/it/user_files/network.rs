@@ -1,8 +1,9 @@
 //! A network from a node table and a topology file, in a form that tests can compare.
 
 use super::Desk;
-use sim_core::scenario::Library;
-use sim_core::scenario::plan::{StakePlan, TopologyPlan};
+use sim_core::Library;
+use sim_model::model::run::StakePlan;
+use sim_model::net::params::TopologyPlan;
 
 #[derive(Debug, PartialEq)]
 pub struct Network {

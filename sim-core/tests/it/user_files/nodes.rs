@@ -1,10 +1,10 @@
 //! Whole networks from a table, and machines by region.
 
 use super::Desk;
-use sim_core::observe::record::NodeRecord;
-use sim_core::scenario::model::NodesModel;
-use sim_core::scenario::plan::StakePlan;
-use sim_core::simulation::Simulation;
+use sim_core::Simulation;
+use sim_model::model::NodesModel;
+use sim_model::model::run::StakePlan;
+use sim_model::records::record::NodeRecord;
 
 const FULL: &str = "topology: FullMesh";
 

@@ -1,8 +1,8 @@
 //! Latencies, region mixes and machines.
 
 use super::Desk;
-use sim_core::net::data;
-use sim_core::scenario::model::NodesModel;
+use sim_model::model::NodesModel;
+use sim_scenario::data;
 use std::path::{Path, PathBuf};
 
 const PINGS: &str =

@@ -7,11 +7,13 @@ use anyhow::Result;
 use parallel_evm::{
     Address, Block, BlockEnv, Bytecode, Executor, MemoryState, PreState, TxEnv, TxKind as To, U256,
 };
-use sim_core::execution::block_time::{BlockTimer, Machine};
-use sim_core::execution::params::CostProfile;
-use sim_core::execution::trace::BlockTrace;
-use sim_core::scenario::plan::{Algorithm, ExecutionPlan, Root, StateModel, TxKind};
-use sim_core::workload::economy::RULES;
+use sim_engine::execution::block_time::BlockTimer;
+use sim_engine::execution::trace::BlockTrace;
+use sim_model::execution::machine::Machine;
+use sim_model::execution::params::{Algorithm, CostProfile, ExecutionPlan};
+use sim_model::execution::state_model::{Root, StateModel};
+use sim_model::workload::economy::RULES;
+use sim_model::workload::params::TxKind;
 use std::rc::Rc;
 
 /// The transfers or storage accesses in a worst-case block.

@@ -6,9 +6,9 @@ use crate::studies::{Lab, hashes, with_interval};
 use anyhow::{Context, Result};
 use serde::Deserialize;
 use sim_core::Model;
-use sim_core::observe::economy::effective_number;
-use sim_core::observe::saturation::RollupBottleneck;
-use sim_core::simulation::{Forecast, Forecaster};
+use sim_engine::simulation::Forecaster;
+use sim_model::rollup::economy::forecast::{Forecast, RollupBottleneck};
+use sim_report::economy::effective_number;
 use std::collections::BTreeSet;
 use std::sync::{LazyLock, Mutex};
 

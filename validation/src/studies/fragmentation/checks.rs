@@ -7,12 +7,13 @@ use crate::studies::frontier::SEEDS;
 use crate::studies::{Lab, serious};
 use anyhow::Result;
 use serde::{Deserialize, Serialize};
-use sim_core::observe::economy::actions;
-use sim_core::observe::format::three_digits;
-use sim_core::observe::report::warnings::of_runs;
-use sim_core::observe::saturation::congestion_of;
-use sim_core::observe::warnings::RunWarning;
-use sim_core::{Model, Simulation, metrics, summarise};
+use sim_core::{Model, Simulation, summarise};
+use sim_model::records::format::three_digits;
+use sim_model::records::warnings::RunWarning;
+use sim_report::economy::actions;
+use sim_report::metrics;
+use sim_report::report::warnings::of_runs;
+use sim_report::saturation::congestion_of;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Short runs post few batches, so one cell in which blobs are scarce also runs for this many slots.

@@ -1,9 +1,9 @@
 //! What a cell would be if users kept today's shares until a rollup is full, and humans outbid all bots.
 
 use super::cells::Solved;
-use sim_core::chain::blob::BLOB_PAYLOAD_BYTES;
-use sim_core::observe::economy::effective_number;
-use sim_core::simulation::VenueForecast;
+use sim_model::chain::blob::BLOB_PAYLOAD_BYTES;
+use sim_model::rollup::economy::forecast::VenueForecast;
+use sim_report::economy::effective_number;
 
 const SLOT_S: f64 = 12.0;
 

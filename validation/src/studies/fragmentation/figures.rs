@@ -3,12 +3,12 @@
 use super::cells::{DEMANDS, Solved};
 use super::maps::{Maps, Network};
 use crate::studies::frontier::FACTORS;
-use sim_core::kernel::stats::mean;
-use sim_core::observe::format::three_digits;
-use sim_core::observe::plot::canvas::{Canvas, LegendItem, MARGIN, Swatch};
-use sim_core::observe::plot::svg::{Anchor, TextStyle};
-use sim_core::observe::plot::theme;
-use sim_core::observe::record::Resource;
+use sim_model::kernel::stats::mean;
+use sim_model::records::format::three_digits;
+use sim_model::records::record::Resource;
+use sim_report::plot::canvas::{Canvas, LegendItem, MARGIN, Swatch};
+use sim_report::plot::svg::{Anchor, TextStyle};
+use sim_report::plot::theme;
 use std::collections::BTreeSet;
 
 const ROW: f64 = 40.0;

@@ -5,8 +5,8 @@ use super::{closed_form, figures};
 use crate::studies::frontier::{FACTORS, LATENCIES};
 use crate::studies::{Files, Lab, table};
 use anyhow::Result;
-use sim_core::kernel::stats::mean;
-use sim_core::observe::inference::Intervals;
+use sim_model::kernel::stats::mean;
+use sim_report::inference::Intervals;
 use std::collections::BTreeMap;
 
 /// The second axis of a map.

@@ -5,7 +5,7 @@ use crate::checks::reality::{
 };
 use crate::studies::table;
 use anyhow::Result;
-use sim_core::scenario::plan::GossipPlan;
+use sim_model::gossip::params::GossipPlan;
 
 const BLOCKS: u32 = 20;
 

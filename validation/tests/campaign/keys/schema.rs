@@ -1,9 +1,9 @@
 //! The keys that a scenario has or could have, with their types. They come from the schema, so new ones are covered at once.
 
 use serde_json::Value as Json;
-use sim_core::scenario::explain::{self, NumberKind};
-use sim_core::scenario::tree::{Node, Value};
-use sim_core::scenario::units::Dimension;
+use sim_core::explain::{self, NumberKind};
+use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::units::Dimension;
 use std::sync::LazyLock;
 
 static SCHEMA: LazyLock<Json> = LazyLock::new(explain::schema);

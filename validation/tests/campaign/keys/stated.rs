@@ -7,9 +7,9 @@ use super::schema::{Key, Type};
 use super::trace::Trace;
 use super::{denial, keys_of, load, values};
 use crate::case::NODE_COUNTS;
-use sim_core::scenario::explain::NumberKind;
-use sim_core::scenario::{Scenario, ScenarioError, reader};
-use sim_core::simulation::Resources;
+use sim_core::explain::NumberKind;
+use sim_core::{Resources, Scenario, ScenarioError};
+use sim_scenario::reader;
 use std::collections::BTreeMap;
 
 /// Setting one of these turns on compact blocks, so `None` is not their default.

@@ -1,10 +1,7 @@
 //! Whether two models give the same results. Their runs stop at the first difference.
 
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::MetricValues;
-use sim_core::scenario::model::Model;
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{Model, Resources, SimTime, Simulation, summarise};
+use sim_report::metrics::MetricValues;
 
 /// Runs are compared at this interval of simulated time.
 const STEP_NS: u64 = 500_000_000;

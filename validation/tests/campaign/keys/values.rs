@@ -1,9 +1,9 @@
 //! Other values for a key, by its type.
 
 use super::schema::{Key, Type};
-use sim_core::scenario::ScenarioError;
-use sim_core::scenario::explain::NumberKind;
-use sim_core::scenario::tree::{Node, Span, Value};
+use sim_core::ScenarioError;
+use sim_core::explain::NumberKind;
+use sim_model::keys::tree::{Node, Span, Value};
 
 /// A name that nothing has. Its refusal lists the names that exist.
 const UNKNOWN: &str = "Zzz";

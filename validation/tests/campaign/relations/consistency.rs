@@ -3,16 +3,16 @@
 use super::health::is_in_a_race;
 use super::{Checked, Relation, Trial, measured, recomputed, simulate};
 use crate::case::Case;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::{REGISTRY, Unit};
-use sim_core::observe::record::{BlockRecord, Ending, RunRecord};
-use sim_core::observe::{ReportMeta, WriteOptions, analyse, read_results, write_results};
-use sim_core::scenario::plan::LinkDiscipline;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::experiment::Monitor;
-use sim_core::simulation::snapshot::{Request, Snapshot, Standing};
-use sim_core::simulation::{Observer, Simulation};
 use sim_core::sweep::{find, replicated};
+use sim_core::{
+    Changes, Library, Monitor, Observer, ReportMeta, RunRecord, Scenario, Simulation, Snapshot, WriteOptions,
+    analyse, read_results, summarise, write_results,
+};
+use sim_engine::simulation::snapshot::{Request, Standing};
+use sim_model::model::metrics::Unit;
+use sim_model::net::params::LinkDiscipline;
+use sim_model::records::record::{BlockRecord, Ending};
+use sim_report::metrics::REGISTRY;
 use std::num::NonZeroUsize;
 
 pub const RELATIONS: &[Relation] = &[

@@ -3,9 +3,10 @@
 use super::{Checked, Relation, Trial};
 use crate::case::Case;
 use crate::features::BEHAVIOURS;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::record::{Ending, NodeBlockRecord};
-use sim_core::scenario::plan::{GossipPlan, Topic};
+use sim_core::summarise;
+use sim_model::gossip::params::GossipPlan;
+use sim_model::net::message::Topic;
+use sim_model::records::record::{Ending, NodeBlockRecord};
 
 pub const RELATIONS: &[Relation] = &[
     ("a change that does nothing changes nothing", a_change_that_does_nothing_changes_nothing),

@@ -2,10 +2,10 @@
 
 use super::{Checked, Relation, Trial, measured};
 use crate::features::{OUTAGES, SECOND_CHAINS};
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::Missing;
-use sim_core::observe::record::{BlockRecord, Ending, NodeBlockRecord, RunRecord};
-use sim_core::scenario::plan::ConsensusPlan;
+use sim_core::{RunRecord, summarise};
+use sim_model::consensus::params::ConsensusPlan;
+use sim_model::records::record::{BlockRecord, Ending, NodeBlockRecord};
+use sim_report::metrics::Missing;
 
 const BLOB_BYTES: u64 = 131_072;
 

@@ -4,15 +4,11 @@ use super::formulas::{self, WITHOUT_FORMULA};
 use super::tables::{self, Tables};
 use super::{Checked, Trial};
 use crate::case::Case;
-use sim_core::kernel::time::SimTime;
-use sim_core::observe::histogram::RELATIVE_ERROR;
-use sim_core::observe::measure::summarise;
-use sim_core::observe::metrics::{MetricValues, Missing, REGISTRY, of_model};
-use sim_core::observe::read_results;
-use sim_core::observe::record::RunRecord;
-use sim_core::scenario::model::Model;
-use sim_core::scenario::{Changes, Library, Scenario};
-use sim_core::simulation::{Resources, Simulation};
+use sim_core::{
+    Changes, Library, Model, Resources, RunRecord, Scenario, SimTime, Simulation, read_results, summarise,
+};
+use sim_model::records::histogram::RELATIVE_ERROR;
+use sim_report::metrics::{MetricValues, Missing, REGISTRY, of_model};
 use std::path::Path;
 
 /// Sums of floating-point numbers differ by this much, relatively and absolutely, when their order does.

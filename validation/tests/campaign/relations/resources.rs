@@ -1,14 +1,13 @@
 //! The resource use that a run reports agrees with what the resources did.
 
 use super::{Checked, Relation, Trial, simulate};
-use sim_core::Model;
-use sim_core::net::message::MessageKind;
-use sim_core::observe::bottleneck::{Bottleneck, first_probes};
-use sim_core::observe::measure::{ArmSummary, summarise};
-use sim_core::observe::metrics;
-use sim_core::observe::record::{Part, RunRecord};
-use sim_core::scenario::estimate::estimate;
-use sim_core::scenario::plan::GossipPlan;
+use sim_core::{ArmSummary, Model, RunRecord, summarise};
+use sim_model::gossip::params::GossipPlan;
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::Part;
+use sim_report::bottleneck::{Bottleneck, first_probes};
+use sim_report::metrics;
+use sim_scenario::estimate::estimate;
 
 pub const RELATIONS: &[Relation] = &[
     ("servers are as busy as their work", servers_are_as_busy_as_their_work),

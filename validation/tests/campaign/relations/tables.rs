@@ -1,10 +1,9 @@
 //! The tables of one run, read by the names of their columns as a notebook would.
 
-use sim_core::Model;
-use sim_core::observe::reader::{ManifestArm, read_manifest};
-use sim_core::observe::record::RunRecord;
-use sim_core::observe::tables::{self, reader};
-use sim_core::observe::{ReportMeta, json};
+use sim_core::reader::{ManifestArm, read_manifest};
+use sim_core::{Model, ReportMeta, RunRecord};
+use sim_report::json;
+use sim_report::tables::{self, reader};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::Path;

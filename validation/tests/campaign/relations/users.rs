@@ -2,8 +2,8 @@
 
 use super::health::{blobs_ns, has_blob_pool, window_backlogs};
 use super::{Checked, Relation, Trial};
-use sim_core::observe::record::{BlockRecord, Fate, Group, TransactionRecord};
-use sim_core::scenario::plan::{TxKind, WorkloadPlan};
+use sim_model::records::record::{BlockRecord, Fate, TransactionRecord};
+use sim_model::workload::params::{Group, TxKind, WorkloadPlan};
 use std::fs;
 
 const SWAP_GAS: u64 = 73_000;
@@ -194,13 +194,9 @@ fn flashblocks_keep_the_limits_of_their_block(trial: &Trial<'_>) -> Checked {
         format!(r#"rollups.0.batch.throttle_block="{BLOCK_BYTES} B""#),
     ];
     let path = trial.folder.join("case.ron");
-    let changes = sim_core::scenario::Changes { set: set.to_vec(), ..Default::default() };
-    let scenario = sim_core::scenario::Scenario::parse(
-        &trial.case.text(),
-        &path,
-        &sim_core::scenario::Library::of(&path),
-        &changes,
-    );
+    let changes = sim_core::Changes { set: set.to_vec(), ..Default::default() };
+    let scenario =
+        sim_core::Scenario::parse(&trial.case.text(), &path, &sim_core::Library::of(&path), &changes);
     let record =
         super::simulate(scenario.map_err(|error| error.to_string())?.base, trial.resources)?.finish();
     // A transaction counts as at least 100 B, and the first block of a backlog is not throttled.

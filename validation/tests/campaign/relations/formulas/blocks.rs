@@ -3,7 +3,8 @@
 use super::{
     Row, Tables, Values, between, by_block, only, over, percentile, share, stops_early, sum, two_thirds,
 };
-use sim_core::observe::record::{CallRecord, Ending};
+use sim_model::records::record::Ending;
+use sim_model::workload::application::record::CallRecord;
 
 /// The parts of the delay by resource, in the order in which ties are decided.
 const RESOURCES: [(&str, &[&str]); 5] = [
@@ -251,7 +252,7 @@ fn calls(tables: &Tables, values: &mut Values) {
         let counted = application.and_then(|application| {
             Some(tables.run.model.chains.get(application.chain as usize)?.block_limits().gas_counted)
         });
-        let has_limits = counted == Some(sim_core::scenario::plan::GasCounted::Limit);
+        let has_limits = counted == Some(sim_model::chain::limits::GasCounted::Limit);
         // A fleet counts all that it executed, including blocks that the L1 lost, which no table has.
         let (count, gas) = match is_fleet {
             true => (total(|call| call.count), total(|call| call.gas)),

@@ -1,8 +1,9 @@
 //! The metrics of all fleets of rollups together.
 
 use super::{Row, Tables, Values, between, only, over, share, stops_early, sum};
-use sim_core::scenario::model::FleetModel;
-use sim_core::scenario::plan::{PolicyPlan, SequencingPlan};
+use sim_model::model::FleetModel;
+use sim_model::rollup::bridge::params::PolicyPlan;
+use sim_model::rollup::params::SequencingPlan;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub fn set(tables: &Tables, values: &mut Values) {

@@ -1,8 +1,8 @@
 //! The metrics of the first chain's slots.
 
 use super::{Row, Tables, Values, by_block, only, over, percentile, share, sum, two_thirds};
-use sim_core::observe::record::Ending;
-use sim_core::scenario::plan::Change;
+use sim_core::Change;
+use sim_model::records::record::Ending;
 
 pub fn set(tables: &Tables, values: &mut Values) {
     let chain = &tables.model.chains[0];

@@ -1,0 +1,113 @@
+//! A gas limit and a confirmation interval that follow what the slowest required machine sustains.
+//!
+//! **Captures.** The operator knows the hardware that it requires. From its recent blocks it estimates the time per gas on the
+//! slowest of them: the CPUs and disks of the sequencer and the followers, the sequencer's uplink, and the followers' links. A machine
+//! that executes several rollups gives each an equal part of its time. Every flashblock also costs a CPU its client's fixed time.
+//! A sequencer of its own merges flashblocks until that takes at most half of the allowed time, which maximises the product of
+//! capacity and confirmations per second. **Leaves out.** Latency, connection windows, the hosts' work on messages, and other traffic on the links.
+//! **Parameters** the share of the block time that a full block may take. **Checked against** the closed forms in
+//! `tests/it/rollup_machines.rs`.
+
+use super::context::Context;
+use super::core::{Feed, SealedBlock};
+use super::followers::{children, receivers};
+use sim_model::execution::stages::Stages;
+use sim_model::rollup::venue::sustain::{least_ns, merged_ns};
+
+/// A block of at least this length, ns, halves the weight of earlier ones. Shorter ones hold too few transactions.
+const HALVING_NS: u64 = 200_000_000;
+
+/// A resource that has to keep up with a rollup's blocks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Machine {
+    Sequencer,
+    Follower,
+    Link,
+}
+
+/// The time that recent blocks took the slowest [`Machine`] of each kind, and their gas.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Pace {
+    by_machine_ns: [u64; 3],
+    gas: u64,
+    /// The time between confirmations; 0 before the first block.
+    pub interval_ns: u64,
+}
+
+/// A block's load on the machines that must keep up with it.
+struct Work {
+    /// By CPU, the sequencer's first: the block's stages, and the number of rollups that share it.
+    cpus: Vec<(Stages, u64)>,
+    slowest_link_ns: u64,
+}
+
+impl Work {
+    fn of(cx: &mut Context<'_>, rollup: u32, block: &SealedBlock) -> Self {
+        let Feed { bytes, ref stages } = block.feed;
+        let (config, plan) = (cx.config(), &cx.config().plan);
+        let (sequencer, nodes) = (config.sequencer(rollup), receivers(config, rollup));
+        let (fanout, count) = (plan.fanout, nodes.len());
+        let verified = config.verifiers(rollup).len() as u64 + 1;
+        let hosted = u64::from(plan.count).div_ceil(config.hosts.len() as u64);
+        let followed = (u64::from(plan.count) * u64::from(plan.followers))
+            .div_ceil(config.followers.len().max(1) as u64)
+            .max(verified);
+        let mut cpus = vec![(cx.mean_stages_at(sequencer, &block.stages), hosted.max(verified))];
+        let mut slowest_link_ns =
+            cx.link_ns(sequencer, bytes)[0] * children(fanout, None, count).len() as u64 * hosted;
+        for (at, node) in nodes.into_iter().enumerate() {
+            let [up_ns, down_ns] = cx.link_ns(node, bytes);
+            let forwarding_ns = up_ns * children(fanout, Some(at), count).len() as u64;
+            slowest_link_ns = slowest_link_ns.max(down_ns.max(forwarding_ns) * followed);
+            cpus.push((cx.mean_stages_at(node, stages), followed));
+        }
+        Self { cpus, slowest_link_ns }
+    }
+}
+
+impl Pace {
+    /// Adds a block of a rollup, whose machines may be busy for a share of the time.
+    pub fn note(&mut self, cx: &mut Context<'_>, rollup: u32, share_ppm: u64, gas: u64, block: &SealedBlock) {
+        let (work, backlog) = (Work::of(cx, rollup, block), cx.core.pricing.backlog());
+        let fixed_ns = work.cpus.iter().map(|(stages, rollups)| stages.fixed_ns * rollups).max().unwrap_or(0);
+        let rules = &cx.config().plan.rules;
+        let least_ns = least_ns(rules, fixed_ns, share_ppm);
+        // The time that rounding the interval saves stays unused. Otherwise a faster machine could have less capacity.
+        let (interval_ns, allowed_ns) =
+            (merged_ns(rules, least_ns), least_ns as f64 * share_ppm as f64 / 1e6);
+        let cpu_ns = |&(stages, rollups): &(Stages, u64)| {
+            // The block bears the fixed cost only by its part of a full one, so that the limit does not depend on the load.
+            let left = (1.0 - (stages.fixed_ns * rollups) as f64 / allowed_ns).max(1e-3);
+            let variable = Stages { fixed_ns: 0, ..stages };
+            let in_series_ns =
+                if backlog == Some(1) { variable.pace_ns(backlog) } else { variable.total_ns() };
+            ((in_series_ns as f64 / left) as u64).max(variable.pace_ns(backlog)).saturating_mul(rollups)
+        };
+        let followers_ns = work.cpus[1..].iter().map(cpu_ns).max().unwrap_or(0);
+        let times_ns = [cpu_ns(&work.cpus[0]), followers_ns, work.slowest_link_ns];
+        let kept = u128::from(2 * HALVING_NS - interval_ns.min(HALVING_NS));
+        let sum = |old: u64, new: u64| {
+            new.saturating_add((u128::from(old) * kept / u128::from(2 * HALVING_NS)) as u64)
+        };
+        *self = Self {
+            by_machine_ns: std::array::from_fn(|at| sum(self.by_machine_ns[at], times_ns[at])),
+            gas: sum(self.gas, gas),
+            interval_ns,
+        };
+    }
+
+    /// The slowest kind of machine; `None` before the first block.
+    pub fn slowest(&self) -> Option<Machine> {
+        let machines =
+            [Machine::Sequencer, Machine::Follower, Machine::Link].into_iter().zip(self.by_machine_ns);
+        machines.rev().filter(|(_, ns)| *ns > 0).max_by_key(|(_, ns)| *ns).map(|(machine, _)| machine)
+    }
+
+    /// The gas that takes the slowest machine this share of a block time; `None` before the first block.
+    pub fn gas_in(&self, block_ns: u64, share_ppm: u64) -> Option<u64> {
+        let allowed_ns = u128::from(block_ns) * u128::from(share_ppm) / 1_000_000;
+        let gas =
+            (allowed_ns * u128::from(self.gas)).checked_div(self.by_machine_ns.into_iter().max()?.into())?;
+        Some(u64::try_from(gas).unwrap_or(u64::MAX))
+    }
+}

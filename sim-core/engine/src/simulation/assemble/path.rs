@@ -1,0 +1,36 @@
+//! The sidecars and the classes of validation of a chain. `chain.proofs` is one of the sidecars.
+
+use crate::consensus::chain::Chain;
+use crate::consensus::chain::sidecars::Sidecar;
+use sim_model::consensus::path::SidecarModel;
+use sim_model::kernel::ids::NodeId;
+use sim_model::model::formula::Measure;
+use sim_model::model::population::validation_classes;
+use sim_model::model::{ChainModel, Model};
+
+pub(super) fn add(
+    model: &Model,
+    chain: &ChainModel,
+    provers: &[NodeId],
+    state: &mut Chain,
+) -> Result<(), String> {
+    let time = |text: &str| Measure::Time.parse(text).map_err(|problem| problem.text);
+    let optional = |text: &Option<String>| text.as_deref().map(time).transpose();
+    let sidecar = |(position, sidecar): (usize, SidecarModel)| {
+        Ok(Sidecar {
+            rule: sidecar.rule,
+            provers: if position < chain.path.sidecars.len() { Vec::new() } else { provers.to_vec() },
+            size: Measure::Size.parse(&sidecar.size).map_err(|problem| problem.text)?,
+            delay: time(&sidecar.delay)?,
+            verify: time(&sidecar.verify)?,
+            due: optional(&sidecar.due)?,
+        })
+    };
+    let sidecars = chain.sidecars().enumerate().map(sidecar).collect::<Result<_, String>>()?;
+    state.set_path(
+        sidecars,
+        validation_classes(model, chain),
+        [optional(&chain.path.reveal_at)?, optional(&chain.path.due_at)?],
+    );
+    Ok(())
+}

@@ -1,0 +1,4 @@
+//! The settings of dissemination protocols.
+
+pub mod params;
+pub mod proposals;

@@ -1,0 +1,187 @@
+//! Metrics that a scenario defines: a statistic of an expression over the rows of a result table.
+//!
+//! This module holds the definitions and checks them before any run. `observe::metrics` computes their values.
+
+pub mod columns;
+pub mod expression;
+
+use crate::kernel::expression::Expression;
+use crate::keys::units::Share;
+use columns::{Column, Columns};
+use expression::{Problem, Type};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The unit of a metric.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub enum Unit {
+    /// A time.
+    Milliseconds,
+    /// A fraction between 0 and 1, shown in per cent.
+    Share,
+    /// A count or a ratio.
+    Number,
+    /// Events per second.
+    PerSecond,
+    /// Gas per second.
+    GasPerSecond,
+    /// Bits per second.
+    BitsPerSecond,
+    /// An amount of ether, in gwei.
+    Gwei,
+}
+
+impl Unit {
+    /// Its symbol in tables; `-` for none.
+    pub fn symbol(self) -> &'static str {
+        match self {
+            Self::Milliseconds => "ms",
+            Self::Share | Self::Number => "-",
+            Self::PerSecond => "1/s",
+            Self::GasPerSecond => "gas/s",
+            Self::BitsPerSecond => "bit/s",
+            Self::Gwei => "gwei",
+        }
+    }
+}
+
+/// Which direction of a metric is an improvement.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub enum Better {
+    /// Lower values.
+    Less,
+    /// Higher values.
+    More,
+    /// It depends on the question.
+    Neither,
+}
+
+/// How the values of the rows become one number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub enum Statistic {
+    /// The mean.
+    Mean,
+    /// The sum.
+    Sum,
+    /// The share of the rows in which `value`, a condition, holds.
+    Share,
+    /// The sum per second of measured time.
+    Rate,
+    /// A percentile by nearest rank, as in `Percentile("95 %")`. Allowed: 0 to 100 %.
+    Percentile(Share),
+    /// The minimum.
+    Min,
+    /// The maximum.
+    Max,
+}
+
+/// A metric of a scenario, with its defaults filled in. The fields are the keys of `super::spec::MetricSpec`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct MetricDefinition {
+    /// Its name in files and on the command line.
+    pub name: String,
+    /// The table whose rows it covers.
+    pub table: String,
+    /// How the rows' values are combined.
+    pub statistic: Statistic,
+    /// The expression that gives a row's value.
+    pub value: String,
+    /// The condition that selects rows.
+    pub filter: Option<String>,
+    /// The expression that gives a row's weight.
+    pub weight: Option<String>,
+    /// Whether rows outside the measured period count too.
+    pub whole_run: bool,
+    /// Its unit.
+    pub unit: Unit,
+    /// Which direction is better.
+    pub better: Better,
+}
+
+/// The parsed and checked expressions of a definition.
+pub struct Formula {
+    /// The columns that they read.
+    pub columns: Columns,
+    /// The value of a row.
+    pub value: Expression,
+    /// Which rows count.
+    pub filter: Option<Expression>,
+    /// The weight of a row.
+    pub weight: Option<Expression>,
+}
+
+impl Formula {
+    /// The expressions with their keys.
+    pub fn expressions(&self) -> impl Iterator<Item = (&'static str, &Expression)> {
+        [("value", Some(&self.value)), ("filter", self.filter.as_ref()), ("weight", self.weight.as_ref())]
+            .into_iter()
+            .filter_map(|(key, expression)| Some((key, expression?)))
+    }
+
+    /// Whether it reads a time of finality.
+    pub fn needs_finality(&self) -> bool {
+        let is_of_finality =
+            |column: &Column| column.name.starts_with("final_") || column.name == "proven_ns";
+        let mut compared = self.expressions().flat_map(|(_, expression)| expression.compared_texts());
+        self.columns.used.iter().any(is_of_finality)
+            || compared.any(|(column, text)| (self.columns.used[column].name, text) == ("milestone", "final"))
+    }
+}
+
+impl MetricDefinition {
+    /// Parses its expressions and checks them against its table. An error names the key that is wrong.
+    pub fn formula(&self) -> Result<Formula, (&'static str, Problem)> {
+        let mut columns = Columns::of(&self.table).map_err(|problem| ("table", problem))?;
+        let mut parse = |key: &'static str, text: &str, expected: Type| {
+            Expression::parse(text, expected, &mut columns).map_err(|problem| (key, problem))
+        };
+        let expected = if self.statistic == Statistic::Share { Type::Bool } else { Type::Number };
+        let value = parse("value", &self.value, expected)?;
+        let filter = self.filter.as_ref().map(|text| parse("filter", text, Type::Bool)).transpose()?;
+        let weight = self.weight.as_ref().map(|text| parse("weight", text, Type::Number)).transpose()?;
+        let refuse = |key, problem: &str| Err((key, Problem::from(problem.to_owned())));
+        match (self.statistic, self.unit, value.unit(&columns)) {
+            (Statistic::Min | Statistic::Max, ..) if weight.is_some() => {
+                refuse("weight", "a minimum or maximum has no weights")
+            }
+            (Statistic::Share, unit, _) if unit != Unit::Share => {
+                refuse("unit", "a share has the unit `Share`")
+            }
+            (_, Unit::Milliseconds, Some("ns")) => {
+                refuse("value", "the value is in ns, but the metric is in ms; divide it by 1e6")
+            }
+            (_, Unit::Gwei, Some("wei" | "wei/gas")) => {
+                refuse("value", "the value is in wei, but the metric is in gwei; divide it by 1e9")
+            }
+            (_, Unit::BitsPerSecond, Some("byte")) => {
+                refuse("value", "the value is in bytes, but the metric is in bit/s; multiply it by 8")
+            }
+            _ => Ok(Formula { columns, value, filter, weight }),
+        }
+    }
+
+    /// Whether its table describes rollups.
+    pub fn describes_rollups(&self) -> bool {
+        Columns::of(&self.table).is_ok_and(|columns| columns.has("fleet"))
+    }
+
+    /// The definition in words.
+    pub fn meaning(&self) -> String {
+        let Self { table, value, .. } = self;
+        let phrase = |statistic: &str| format!("{statistic} of `{value}` over the rows of `{table}`");
+        let mut text = match self.statistic {
+            Statistic::Share => format!("share with `{value}` among the rows of `{table}`"),
+            Statistic::Mean => phrase("mean"),
+            Statistic::Sum => phrase("sum"),
+            Statistic::Rate => phrase("sum per second"),
+            Statistic::Percentile(share) => phrase(&format!("p{}", share.0 as f64 / 1e4)),
+            Statistic::Min => phrase("minimum"),
+            Statistic::Max => phrase("maximum"),
+        };
+        text.extend(self.filter.iter().map(|filter| format!(" with `{filter}`")));
+        text.extend(self.weight.iter().map(|weight| format!(", weighted by `{weight}`")));
+        text.extend(self.whole_run.then_some(", in the whole run"));
+        // An expression may have several lines, and this text goes into Markdown tables.
+        text.split_whitespace().collect::<Vec<_>>().join(" ").replace("||", "or")
+    }
+}

@@ -1,0 +1,143 @@
+//! The settings of hosts: their pauses, and the CPU time that messages take.
+
+use crate::kernel::math;
+use crate::keys::Settings;
+use crate::net::params::Scope;
+use serde::{Deserialize, Serialize};
+
+/// How some hosts depart from an ideal machine. `None` keeps the value that a node has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(HostKeys)]
+pub struct HostChanges {
+    /// Median duration of a pause, in which a node takes no messages. Durations are log-normal. Allowed: 0 to `pause_every`.
+    /// Default: the preset's, or else "0 s".
+    #[key(pause: Duration, default = 0, range = "0..=1 h")]
+    pub pause_ns: Option<u64>,
+    /// Ratio of the p90 of `pause` to its median.
+    #[key(pause_p90: Factor, default = 6, range = "1..=100")]
+    pub pause_p90_ppm: Option<u64>,
+    /// A node pauses once in each such period, at a random time.
+    #[key(pause_every: Duration, default = "200 ms", range = "1 ms..=1 h")]
+    pub pause_every_ns: Option<u64>,
+    /// The p90 of a log-normal factor with median 1 on the time of execution. It is drawn for each node and block, and anew for each
+    /// second of the block's work. Building a block of an L1 does not vary. Default: the preset's, or else 1.
+    #[key(execution_p90: Factor, default = 1, range = "1..=10")]
+    pub execution_p90_ppm: Option<u64>,
+    /// CPU time of a received message on the reference core, before the node uses or forwards it. Duplicates and control messages of
+    /// gossip are free.
+    #[key(per_message: Duration, default = "0 s", range = "0..=1 s")]
+    pub per_message_ns: Option<u64>,
+    /// Further CPU time per MB of the message, for decoding, hashing and storing. Default: the preset's, unless
+    /// `network.connections.validation` is set; or else "0 s".
+    #[key(per_mb: Duration, default = 0, range = "0..=1 min")]
+    pub per_mb_ns: Option<u64>,
+}
+
+/// A host's values of [`HostChanges`], with the defaults filled in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[allow(missing_docs, reason = "`HostChanges` describes the fields")]
+pub struct HostRule {
+    pub pause_ns: u64,
+    pub pause_p90_ppm: u64,
+    pub pause_every_ns: u64,
+    pub execution_p90_ppm: u64,
+    pub per_message_ns: u64,
+    pub per_mb_ns: u64,
+}
+
+impl From<HostChanges> for HostRule {
+    fn from(changes: HostChanges) -> Self {
+        Self {
+            pause_ns: changes.pause_ns(),
+            pause_p90_ppm: changes.pause_p90_ppm(),
+            pause_every_ns: changes.pause_every_ns(),
+            execution_p90_ppm: changes.execution_p90_ppm(),
+            per_message_ns: changes.per_message_ns(),
+            per_mb_ns: changes.per_mb_ns(),
+        }
+    }
+}
+
+impl From<HostRule> for HostChanges {
+    fn from(rule: HostRule) -> Self {
+        Self {
+            pause_ns: Some(rule.pause_ns),
+            pause_p90_ppm: Some(rule.pause_p90_ppm),
+            pause_every_ns: Some(rule.pause_every_ns),
+            execution_p90_ppm: Some(rule.execution_p90_ppm),
+            per_message_ns: Some(rule.per_message_ns),
+            per_mb_ns: Some(rule.per_mb_ns),
+        }
+    }
+}
+
+impl Default for HostRule {
+    /// An ideal machine.
+    fn default() -> Self {
+        HostChanges::default().into()
+    }
+}
+
+impl HostRule {
+    /// This rule with the values that a class changes.
+    pub fn with(self, mut class: HostChanges) -> Self {
+        class.inherit(&self.into());
+        class.into()
+    }
+
+    /// Whether the host pauses.
+    pub fn pauses(&self) -> bool {
+        self.pause_ns > 0
+    }
+
+    /// Whether its execution time varies.
+    pub fn varies(&self) -> bool {
+        self.execution_p90_ppm > 1_000_000
+    }
+
+    /// Whether messages take CPU time.
+    pub fn charges(&self) -> bool {
+        self.per_message_ns > 0 || self.per_mb_ns > 0
+    }
+}
+
+/// The hosts of all nodes. The default is ideal.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HostModel {
+    /// What every node begins with.
+    pub all: HostRule,
+    /// Changes for some nodes, which apply in this order.
+    pub classes: Vec<(Scope, HostChanges)>,
+}
+
+impl HostModel {
+    /// Whether the common rule has a property, or a class gives it to its nodes.
+    #[inline]
+    pub fn any(&self, has: fn(&HostRule) -> bool) -> bool {
+        has(&self.all) || self.classes.iter().any(|(_, class)| has(&self.all.with(*class)))
+    }
+
+    /// Whether no host pauses, varies or spends time on messages.
+    pub fn is_ideal(&self) -> bool {
+        !self.any(|rule| rule.pauses() || rule.varies() || rule.charges())
+    }
+
+    /// Gives the execution of every node a p90 of 3, a little more than mainnet's most variable clients have.
+    pub fn widen_execution(&mut self) {
+        self.all.execution_p90_ppm = 3_000_000;
+        self.classes.iter_mut().for_each(|(_, class)| class.execution_p90_ppm = None);
+    }
+
+    /// Divides pauses, CPU times and the spread of execution by a factor.
+    pub fn improve(&mut self, factor: u64) {
+        let narrower = |ppm: u64| (1e6 * math::pow(ppm as f64 / 1e6, 1.0 / factor as f64)).round() as u64;
+        let mut all = HostChanges::from(self.all);
+        for class in self.classes.iter_mut().map(|(_, class)| class).chain([&mut all]) {
+            let times = [&mut class.pause_ns, &mut class.per_message_ns, &mut class.per_mb_ns];
+            times.into_iter().flatten().for_each(|ns| *ns /= factor);
+            class.execution_p90_ppm = class.execution_p90_ppm.map(narrower);
+        }
+        self.all = all.into();
+    }
+}

@@ -1,0 +1,4 @@
+//! The settings and records of bridges.
+
+pub mod params;
+pub mod record;

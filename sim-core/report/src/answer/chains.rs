@@ -1,0 +1,95 @@
+//! Each chain on its own: where a run has several, or where views take longer than `chain.slot`.
+
+use super::facts::Statement;
+use super::{Run, Subject};
+use crate::measure::{ChainSummary, overrun_ns};
+use sim_model::kernel::stats::{Distribution, relative_change};
+use sim_model::model::{ChainModel, Model};
+use sim_model::records::format::{change, count, duration};
+
+/// The chains of a model, one by one.
+pub(super) struct Chains;
+
+/// The percentiles that describe a chain, with their names.
+fn latencies<'a>(chain: &'a ChainSummary, chain_model: &ChainModel) -> Vec<(&'static str, &'a Distribution)> {
+    match chain_model.consensus.executes() {
+        true => vec![("verified", &chain.to_verified), ("final", &chain.to_final)],
+        false => vec![("arrived", &chain.to_verified)],
+    }
+}
+
+fn p95(times: &Distribution) -> String {
+    let missing = if times.censored == times.missing { "censored" } else { "never" };
+    times.p95_ns.map_or_else(|| missing.to_owned(), duration)
+}
+
+impl Subject for Chains {
+    fn name(&self) -> &'static str {
+        "chains"
+    }
+
+    fn asked(&self, _: &Model) -> bool {
+        true
+    }
+
+    fn tell(&self, _: &Run<'_>) -> Vec<Statement> {
+        Vec::new()
+    }
+
+    fn sentences(&self, run: &Run<'_>, _: &[Statement]) -> Vec<String> {
+        let sentence = |(chain, chain_model): (&ChainSummary, &ChainModel)| {
+            let interval_ns = chain.block_interval_ns?;
+            if run.summary.chains.len() == 1 {
+                let (achieved, planned) =
+                    (overrun_ns(&chain_model.consensus, interval_ns)?, chain_model.consensus.interval_ns());
+                return Some(format!(
+                    "The chain makes a block every {}; `chain.slot` is {}.",
+                    duration(achieved),
+                    duration(planned)
+                ));
+            }
+            let times: Vec<String> = latencies(chain, chain_model)
+                .iter()
+                .map(|(name, times)| format!("{name} p95 {}", p95(times)))
+                .collect();
+            let (blocks, interval) = (count(chain.blocks_canonical), duration(interval_ns as u64));
+            Some(format!(
+                "Chain `{}`: {blocks} blocks, one every {interval}; {}.",
+                chain.name,
+                times.join(", ")
+            ))
+        };
+        run.summary.chains.iter().zip(&run.record.model.chains).filter_map(sentence).collect()
+    }
+
+    fn changes(
+        &self,
+        (base, _): (&Run<'_>, &[Statement]),
+        (arm, _): (&Run<'_>, &[Statement]),
+    ) -> Vec<String> {
+        let compared = |(chain, chain_model): (&ChainSummary, &ChainModel)| {
+            let before = base.summary.chains.iter().find(|base_chain| base_chain.name == chain.name)?;
+            if base.summary.chains.len() == 1 {
+                let (before_ns, after_ns) = (before.block_interval_ns?, chain.block_interval_ns?);
+                return (duration(before_ns as u64) != duration(after_ns as u64))
+                    .then(|| format!("a block every {}", duration(after_ns as u64)));
+            }
+            let relative = |((name, before), (_, after)): ((&str, &Distribution), (&str, &Distribution))| {
+                let both = before.p95_ns.zip(after.p95_ns);
+                let relative = both.and_then(|(before, after)| relative_change(before as f64, after as f64));
+                format!("{name} p95 {}", relative.map_or_else(|| p95(after), change))
+            };
+            let times: Vec<String> = latencies(before, chain_model)
+                .into_iter()
+                .zip(latencies(chain, chain_model))
+                .map(relative)
+                .collect();
+            Some(format!("`{}` {}", chain.name, times.join(" and ")))
+        };
+        arm.summary.chains.iter().zip(&arm.record.model.chains).filter_map(compared).collect()
+    }
+
+    fn how(&self, _: &Run<'_>) -> Option<String> {
+        None
+    }
+}

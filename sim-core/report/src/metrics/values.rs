@@ -1,0 +1,125 @@
+//! The values of all metrics in one run.
+
+use super::{Metric, Missing, REGISTRY, Value};
+use crate::measure::ArmSummary;
+use serde::{Deserialize, Serialize};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::model::metrics::MetricDefinition;
+use std::collections::BTreeMap;
+
+/// The values of all metrics in one run. It owns the metrics that the run's scenario defines.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "NamedValues", into = "NamedValues")]
+pub struct Values {
+    /// In the order of [`REGISTRY`].
+    built_in: Vec<Value>,
+    defined: Vec<Measured>,
+}
+
+/// A defined metric in one run.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Measured {
+    pub metric: Metric,
+    pub value: Value,
+    /// The number of independent observations behind the value.
+    pub sample_size: f64,
+}
+
+/// A run without any value.
+impl Default for Values {
+    fn default() -> Self {
+        Self::from_fn(|_| Value::Missing(Missing::NotApplicable))
+    }
+}
+
+impl Values {
+    /// A run with these values of the built-in metrics.
+    pub fn from_fn(value: impl FnMut(&Metric) -> Value) -> Self {
+        Self { built_in: REGISTRY.iter().map(value).collect(), defined: Vec::new() }
+    }
+
+    /// The value of a metric. A defined one is not applicable to a run that does not define it in the same way.
+    pub fn get(&self, metric: &Metric) -> Value {
+        match metric.definition() {
+            Some(_) => value_among(&self.defined, metric),
+            None => self.built_in[metric.position],
+        }
+    }
+
+    /// The number of a metric, if it has one.
+    pub fn number(&self, metric: &Metric) -> Option<f64> {
+        self.get(metric).number()
+    }
+
+    /// The same run with another value of one of its metrics.
+    #[must_use]
+    pub fn with(mut self, metric: &Metric, value: Value) -> Self {
+        match self.defined.iter_mut().find(|measured| measured.metric == *metric) {
+            Some(measured) => measured.value = value,
+            None if metric.definition().is_none() => self.built_in[metric.position] = value,
+            None => {}
+        }
+        self
+    }
+
+    /// The sample size of a metric that the run defines.
+    pub(crate) fn sample_size(&self, metric: &Metric) -> Option<f64> {
+        Some(self.defined.iter().find(|measured| measured.metric == *metric)?.sample_size)
+    }
+}
+
+pub(super) fn value_among(defined: &[Measured], metric: &Metric) -> Value {
+    let measured = defined.iter().find(|measured| measured.metric == *metric);
+    measured.map_or(Value::Missing(Missing::NotApplicable), |measured| measured.value)
+}
+
+/// The values of all metrics of a run.
+pub fn values_of(summary: &ArmSummary) -> Values {
+    Values { defined: summary.metrics.defined.clone(), ..Values::from_fn(|metric| metric.read(summary)) }
+}
+
+/// The built-in metrics, and then those that any of these runs defines, by name.
+pub fn of_runs<'a>(runs: impl IntoIterator<Item = &'a Values>) -> Vec<Metric> {
+    let mut defined: Vec<&Metric> =
+        runs.into_iter().flat_map(|run| &run.defined).map(|measured| &measured.metric).collect();
+    defined.cold_sort_by_key(|metric| metric.definition());
+    defined.dedup();
+    REGISTRY.iter().chain(defined).cloned().collect()
+}
+
+/// [`Values`] as files store them: by name, so that the order of the metrics does not matter.
+#[derive(Default, Serialize, Deserialize)]
+pub struct NamedValues {
+    /// The numbers of the metrics that have one.
+    pub numbers: BTreeMap<String, Option<f64>>,
+    /// Why metrics have no number. One that is in neither map is not applicable.
+    pub missing: BTreeMap<String, Missing>,
+    /// The metrics that the scenario defines, each with its sample size.
+    pub defined: Vec<(MetricDefinition, f64)>,
+}
+
+impl From<Values> for NamedValues {
+    fn from(values: Values) -> Self {
+        let mut named = Self::default();
+        for metric in &of_runs([&values]) {
+            named.numbers.insert(metric.to_string(), values.number(metric));
+            named.missing.extend(values.get(metric).missing().map(|reason| (metric.to_string(), reason)));
+            named.defined.extend(metric.definition().cloned().zip(values.sample_size(metric)));
+        }
+        named
+    }
+}
+
+impl From<NamedValues> for Values {
+    fn from(named: NamedValues) -> Self {
+        let value = |metric: &Metric| match named.missing.get(metric.name()) {
+            Some(reason) => Value::Missing(*reason),
+            None => named.numbers.get(metric.name()).copied().flatten().into(),
+        };
+        let measured = |(definition, sample_size): &(MetricDefinition, f64)| {
+            let metric = Metric::defined(definition);
+            Measured { value: value(&metric), metric, sample_size: *sample_size }
+        };
+        Self { defined: named.defined.iter().map(measured).collect(), ..Self::from_fn(value) }
+    }
+}

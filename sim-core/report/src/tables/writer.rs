@@ -1,0 +1,3 @@
+//! Columns to Parquet bytes.
+
+pub use crate::tables::parquet_files::write;

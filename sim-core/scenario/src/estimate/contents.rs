@@ -1,0 +1,117 @@
+//! How much the largest block of a chain holds, from the model alone.
+
+use sim_model::consensus::params::ConsensusPlan;
+use sim_model::execution::params::Algorithm;
+use sim_model::model::intervention::Change;
+use sim_model::model::{ChainModel, Model};
+use sim_model::workload::fill;
+use sim_model::workload::fill::layout::Layout;
+use sim_model::workload::params::{FillPlan, UsersPlan, WorkloadPlan};
+use sim_model::workload::volume::Volume;
+
+/// A mean transaction of recorded mainnet blocks.
+const RECORDED: Volume =
+    Volume { transactions: 1.0, gas: 100_000.0, bytes: 550.0, wire_bytes: 300.0, accesses: 15.0 };
+/// A light user transaction, which gives an upper bound on the number that fit into a block.
+const USER: Volume =
+    Volume { transactions: 1.0, gas: 30_000.0, bytes: 160.0, wire_bytes: 110.0, accesses: 6.0 };
+
+/// The highest gas limit that a chain has during the run.
+pub fn peak_gas_limit(model: &Model, chain: &ChainModel) -> u64 {
+    later_gas_limits(model).fold(chain.gas_limit, u64::max)
+}
+
+/// The gas that a serial builder executes within the build time; no limit otherwise.
+fn buildable_gas(chain: &ChainModel) -> u64 {
+    /// Between the speeds of the built-in profiles for state on disk and in memory.
+    const GAS_PER_NS: f64 = 0.5;
+    let time_ns = chain.building.build_time_ns.filter(|_| chain.execution.algorithm == Algorithm::Serial);
+    time_ns.map_or(u64::MAX, |ns| (ns as f64 * GAS_PER_NS * chain.execution.speed_ppm as f64 / 1e6) as u64)
+}
+
+fn later_gas_limits(model: &Model) -> impl Iterator<Item = u64> {
+    model.interventions.iter().filter_map(|made| match *made.change.unscoped() {
+        Change::GasLimit { gas } => Some(gas),
+        _ => None,
+    })
+}
+
+/// How many of its users' transactions the limits on size and transactions allow in a block.
+pub(crate) fn user_capacity(chain: &ChainModel) -> f64 {
+    chain.block_limits().room().capacity(USER.bytes as u64) as f64
+}
+
+/// What users send at their usual rate in a span of time.
+pub(super) fn sent(users: &UsersPlan, span_ns: f64) -> Volume {
+    USER.times(users.rate_milli_tps as f64 / 1e12 * span_ns)
+}
+
+/// The largest block of a chain.
+pub fn largest_block(model: &Model, chain: &ChainModel) -> Volume {
+    block_after(model, chain, super::views::interval_ns(model, chain) as f64 * super::load_factor(model))
+}
+
+/// Roughly what an expression sees of such a block: an access takes 30 B of an access list, and a unit of gas 1 ns.
+pub(crate) fn facts(chain: &ChainModel, block: Volume) -> sim_model::consensus::formula::Facts {
+    let [bytes, count, gas, keys] =
+        [block.wire_bytes, block.transactions, block.gas, block.accesses].map(|amount| amount.ceil() as u64);
+    let list_bytes = if chain.has_access_lists() { (30 * keys).min(bytes / 2) } else { 0 };
+    [list_bytes, bytes.max(1), count, gas, chain.gas_limit, 1, gas, keys, keys.div_ceil(2), 2 * keys]
+}
+
+/// The block that follows when users have sent at their usual rate for a span of time.
+pub(super) fn block_after(model: &Model, chain: &ChainModel, span_ns: f64) -> Volume {
+    if let ConsensusPlan::Broadcast(broadcast) = &chain.consensus {
+        return Volume { wire_bytes: broadcast.payload_bytes as f64, ..Volume::default() };
+    }
+    let (gas_limit, room) =
+        (peak_gas_limit(model, chain).min(buildable_gas(chain)), chain.block_limits().room());
+    match &chain.workload {
+        WorkloadPlan::Empty => Volume::default(),
+        WorkloadPlan::Opaque(_) if chain.building.batches.is_some() => Volume::default(),
+        WorkloadPlan::Opaque(opaque) => {
+            let bytes = (opaque.rate_milli_tps as f64 / 1e12 * span_ns * opaque.size_bytes as f64)
+                .min(room.bytes as f64);
+            Volume { wire_bytes: bytes, ..Volume::default() }
+        }
+        WorkloadPlan::Blocks(_) => RECORDED.filling(30_000_000, room),
+        WorkloadPlan::Fused(_) | WorkloadPlan::External(_) => RECORDED.filling(gas_limit, room),
+        WorkloadPlan::Users(users) => {
+            let (sent, full) = (sent(users, span_ns), USER.filling(gas_limit, room));
+            if sent.transactions < full.transactions { sent } else { full }
+        }
+        WorkloadPlan::Fill(kind) => {
+            let layout = Layout::new(*kind, chain.limits.fork, gas_limit, room, chain.initial_base_fee_wei);
+            let (transactions, gas) = (layout.transactions() as f64, layout.gas() as f64);
+            let slots = match kind.work() {
+                FillPlan::Storage | FillPlan::Worst => gas / 2_200.0,
+                // Each is read and written.
+                FillPlan::Writes => 2.0 * gas / 22_600.0,
+                FillPlan::Overwrites => 2.0 * gas / chain.limits.fork.pick(5_000.0, 12_100.0),
+                FillPlan::Mainnet => 20.0 * transactions,
+                FillPlan::Calls => 3.0 * transactions,
+                _ => 0.0,
+            };
+            let (bytes, wire_bytes) = (layout.bytes() as f64, fill::wire_bytes(*kind, &layout) as f64);
+            Volume { transactions, gas, bytes, wire_bytes, accesses: 4.0 * transactions + slots }
+        }
+    }
+}
+
+/// How many different full blocks `Fill` or `Fused` builds in a run; 0 for other workloads.
+pub(crate) fn full_blocks_made(model: &Model, chain: &ChainModel) -> f64 {
+    let blocks = f64::from(model.last_slot_of(chain));
+    let variants = match chain.workload {
+        _ if !chain.consensus.executes() => return 0.0,
+        WorkloadPlan::Fill(kind) => fill::variants(kind, peak_gas_limit(model, chain)),
+        WorkloadPlan::External(_) => return blocks,
+        WorkloadPlan::Fused(_) => sim_model::workload::volume::VARIANTS,
+        _ => return 0.0,
+    };
+    // Batches of rollups leave a different amount of gas in every block.
+    if !model.rollups.is_empty() {
+        return blocks;
+    }
+    let all_gas = later_gas_limits(model).map(|gas| gas as f64).sum::<f64>() + chain.gas_limit as f64;
+    (f64::from(variants) * all_gas / peak_gas_limit(model, chain) as f64).min(blocks)
+}

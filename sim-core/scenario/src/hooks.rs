@@ -1,0 +1,28 @@
+//! What resolving asks of the metrics and of the engine, neither of which it imports. `load.rs` of `sim-core` answers.
+
+use super::answer::Answer;
+use sim_model::chain::fork::Fork;
+use sim_model::model::metrics::MetricDefinition;
+use sim_model::workload::application::{ApplicationError, ApplicationPlan, Site};
+use sim_model::workload::params::UsersPlan;
+
+/// The functions that a loader lends to the reader of scenarios.
+#[derive(Clone, Copy, Debug)]
+pub struct Hooks {
+    /// The name of the built-in metric that a name means. A scenario cannot define a metric of that name.
+    pub built_in: fn(&str) -> Option<&'static str>,
+    /// The built-in or defined metric that a name means, or the reason why there is none.
+    pub answer: fn(&str, &[MetricDefinition]) -> Result<Answer, String>,
+    /// Deploys an application, and tries its calls.
+    pub deploy: fn(&ApplicationPlan, &UsersPlan, Site) -> Result<Deployment, ApplicationError>,
+    /// The highest gas limit of each kind of the users' mix; none if its contracts cannot be deployed.
+    pub most_gas: fn(UsersPlan, Fork) -> Vec<u64>,
+}
+
+/// What deploying an application has shown.
+pub struct Deployment {
+    /// Problems that do not prevent a run.
+    pub warnings: Vec<ApplicationError>,
+    /// The highest gas limit of each call.
+    pub gas_limits: Vec<u64>,
+}

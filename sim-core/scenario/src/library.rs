@@ -1,0 +1,293 @@
+//! What resolving reads besides the scenario: built-in tables and profiles, files beside it, the data folder.
+//!
+//! A name with a file extension refers to a file; any other to something built in. Users' files go
+//! through [`super::text_file`], tables among them through [`sheet`].
+
+mod artifacts;
+mod block_files;
+mod broadcast;
+mod cloudping;
+mod columns;
+pub(crate) mod distribution;
+mod edge_list;
+mod edges;
+pub(super) mod frontier;
+mod graph;
+mod hardware;
+mod input_files;
+mod latencies;
+mod location;
+mod measured;
+mod node_ids;
+mod node_table;
+mod one_way;
+mod regions;
+pub(super) mod series;
+mod sheet;
+pub(crate) mod slots;
+mod state_dump;
+mod table;
+mod weights;
+
+pub(super) use artifacts::{Artifact, Qualified};
+pub(super) use broadcast::{Broadcast, artifact_beside};
+pub(super) use distribution::{MAINNET, Quantity, distribution};
+pub use input_files::InputFiles;
+pub use latencies::Latencies;
+pub use node_table::{Machine, NodeTable};
+pub(super) use one_way::measured_round_trips;
+pub(super) use slots::{mainnet_slots, slots};
+pub(super) use state_dump::StateDump;
+pub(super) use weights::integer_weights;
+
+use super::text_file;
+use crate::data;
+use sim_model::execution::params::CostProfile;
+use sim_model::execution::profile;
+use sim_model::keys::units::Duration;
+use sim_model::model::Model;
+use sim_model::net::params::{HardwareClass, JitterPlan, LatencyTable, TopologyPlan};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use table::ParseError;
+
+/// Variable naming the folder with recorded blocks.
+pub const DATA_VARIABLE: &str = "LIGHTCONE_DATA";
+
+/// The longest table that is read, other than an edge list: 1,000 regions with one line per pair.
+const TABLE_MAX_BYTES: u64 = 64 << 20;
+
+/// Why something could not be loaded. `allowed` is filled when a name is unknown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Missing {
+    /// What is wrong.
+    pub problem: String,
+    /// Names that exist.
+    pub allowed: Vec<String>,
+    /// How to fix it.
+    pub help: Option<String>,
+}
+
+impl Missing {
+    fn new(problem: impl Into<String>) -> Self {
+        Self { problem: problem.into(), allowed: Vec::new(), help: None }
+    }
+
+    fn name(what: &str, written: &str, allowed: Vec<&'static str>) -> Self {
+        let allowed = allowed.into_iter().map(str::to_owned).collect();
+        Self {
+            problem: format!("there is no {what} `{}`", sim_model::keys::tree::shorten(written)),
+            allowed,
+            help: None,
+        }
+    }
+
+    /// An error in a file, with its location.
+    fn in_file(name: &str, error: &ParseError) -> Self {
+        Self::new(format!("{name}:{error}"))
+    }
+
+    fn help(self, help: impl Into<String>) -> Self {
+        Self { help: Some(help.into()), ..self }
+    }
+}
+
+/// A path that no folder can have.
+const NO_FOLDER: &str = "\0";
+/// The beginning of a refusal by [`Library::without_files`].
+pub const FILE_REFUSED: &str = "there are no files here, and so no `";
+
+/// The environment of a scenario.
+#[derive(Clone, Debug, Default)]
+pub struct Library {
+    /// Folder relative paths start from.
+    pub folder: PathBuf,
+    /// Value of `LIGHTCONE_DATA`.
+    pub data: Option<PathBuf>,
+    /// Remembers the files that are read; with `None`, each use reads a file again.
+    pub inputs: Option<InputFiles>,
+}
+
+impl Library {
+    /// The environment of the scenario file at `path`, with the data folder from `LIGHTCONE_DATA`.
+    pub fn of(path: &Path) -> Self {
+        let folder = path.parent().map(Path::to_path_buf).unwrap_or_default();
+        let data = std::env::var_os(DATA_VARIABLE).filter(|v| !v.is_empty()).map(PathBuf::from);
+        Self { folder, data, inputs: None }
+    }
+
+    /// As [`Library::of`], and remembers the scenario's `text` and every file that it reads, for a folder that keeps them.
+    pub fn remembering(path: &Path, text: &str) -> Self {
+        Self { inputs: Some(InputFiles::of_scenario(path, text)), ..Self::of(path) }
+    }
+
+    /// The files that it remembers.
+    pub fn input_files(&self) -> InputFiles {
+        self.inputs.clone().unwrap_or_default()
+    }
+
+    /// An environment without files. A scenario that names one is refused with [`FILE_REFUSED`], its name and a backtick.
+    pub fn without_files() -> Self {
+        Self { folder: NO_FOLDER.into(), ..Self::default() }
+    }
+
+    /// A region mix, built in or from a file, as weights of the table's regions.
+    pub fn region_mix(&self, name: &str, table: &LatencyTable) -> Result<Vec<(usize, u64)>, Missing> {
+        let latencies = Latencies::of(table.clone()).map_err(|e| Missing::new(e.to_string()))?;
+        self.region_weights(name, &latencies)
+    }
+
+    /// A hardware class: built in, or of a file, as in `machines.csv#fast`.
+    pub fn hardware_class(&self, name: &str) -> Result<HardwareClass, Missing> {
+        match name.rsplit_once('#').filter(|(file, _)| is_file_name(file)) {
+            Some((file, class)) => self.class_of_file(file, class),
+            None if is_file_name(name) => self.class_of_file(name, ""),
+            None => known("hardware class", name, data::hardware_class_names(), data::hardware_class(name)),
+        }
+    }
+
+    /// Which columns of the models' node tables, topology files and distributions are read as what, and which are ignored: a
+    /// line for each file. Models do not record this, so the files are read again.
+    pub fn columns<'p>(&self, models: impl IntoIterator<Item = &'p Model>) -> Result<Vec<String>, Missing> {
+        let (mut lines, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut distributions = BTreeSet::new();
+        for model in models {
+            let table = model.nodes.placed.as_ref().map(|placed| placed.file.as_str());
+            if let Some(file) = table.filter(|_| seen.insert((table, None))) {
+                let latencies =
+                    Latencies::of_plan(&model.network.latency).map_err(|e| Missing::new(e.to_string()))?;
+                lines.push(format!("{file}: {}", self.read_nodes(file, &latencies)?.summary));
+            }
+            if let TopologyPlan::Given { name, edges } = &model.network.topology
+                && seen.insert((table, Some(name)))
+            {
+                lines.push(format!(
+                    "{name}: {}",
+                    self.edge_columns(name, model.nodes.count.into(), table, edges)?
+                ));
+            }
+            for table in model.chains.iter().filter_map(|chain| chain.beacon.as_ref()?.replayed()) {
+                if seen.insert((None, Some(&table.name))) {
+                    lines.push(format!("{}: {}", table.name, slots(self, &table.name)?.summary));
+                }
+            }
+            for (name, quantity) in model.chains.iter().flat_map(distribution::files_of) {
+                if distributions.insert((name, quantity)) {
+                    lines.push(format!("{name}: {}", distribution(self, name, quantity)?.summary));
+                }
+            }
+        }
+        Ok(lines)
+    }
+
+    /// Jitter as measured.
+    pub fn measured_jitter(&self) -> JitterPlan {
+        data::default_jitter()
+    }
+
+    /// A cost profile: built in, or a `.ron` file.
+    pub fn cost_profile(&self, name: &str) -> Result<CostProfile, Missing> {
+        if is_file_name(name) {
+            let text = self.text(name)?;
+            return profile::parse(&text).map_err(|e| Missing::new(format!("`{name}`: {e}")));
+        }
+        profile::named(name).ok_or_else(|| Missing::name("cost profile", name, profile::names()))
+    }
+
+    /// A client's cost profile: "geth" is the latest profile with that prefix.
+    pub fn client(&self, name: &str) -> Result<CostProfile, Missing> {
+        self.cost_profile(profile::latest(name))
+    }
+
+    /// Substitutes `${LIGHTCONE_DATA}` and resolves the path against the scenario's folder.
+    fn expand(&self, written: &str) -> Result<PathBuf, Missing> {
+        if self.folder == Path::new(NO_FOLDER) {
+            return Err(Missing::new(format!("{FILE_REFUSED}{}`", sim_model::keys::tree::shorten(written))));
+        }
+        if let Some(copy) = self.inputs.as_ref().and_then(|inputs| inputs.stored_copy(written)) {
+            return Ok(copy);
+        }
+        let mut out = String::new();
+        let mut rest = written;
+        while let Some(start) = rest.find("${") {
+            out.push_str(&rest[..start]);
+            let Some(end) = rest[start..].find('}') else {
+                return Err(Missing::new(format!("`{written}`: the `${{` is never closed with `}}`")));
+            };
+            let variable = &rest[start + 2..start + end];
+            if variable != DATA_VARIABLE {
+                return Err(Missing {
+                    problem: format!("there is no variable `{}`", sim_model::keys::tree::shorten(variable)),
+                    allowed: vec![DATA_VARIABLE.to_owned()],
+                    help: None,
+                });
+            }
+            let Some(folder) = &self.data else {
+                return Err(Missing::new(format!(
+                    "recorded data are needed, and {DATA_VARIABLE} is not set"
+                ))
+                .or_data_help(written));
+            };
+            out.push_str(&folder.to_string_lossy());
+            rest = &rest[start + end + 1..];
+        }
+        out.push_str(rest);
+        Ok(self.folder.join(out))
+    }
+
+    /// The text of a table or profile.
+    fn text(&self, name: &str) -> Result<String, Missing> {
+        self.text_up_to(name, TABLE_MAX_BYTES)
+    }
+
+    fn text_up_to(&self, name: &str, most_bytes: u64) -> Result<String, Missing> {
+        self.read(name, most_bytes, |bytes| text_file::decode(name, bytes, most_bytes))
+    }
+
+    /// Reads a file and decodes it. All files but recorded blocks are read here.
+    fn read<T>(
+        &self,
+        name: &str,
+        most_bytes: u64,
+        decode: impl FnOnce(Vec<u8>) -> Result<T, text_file::TextFileError>,
+    ) -> Result<T, Missing> {
+        let path = self.expand(name)?;
+        let read = || text_file::bytes(&path, most_bytes);
+        self.inputs
+            .as_ref()
+            .map_or_else(read, |inputs| inputs.contents(name, read))
+            .and_then(decode)
+            .map_err(|e| Missing::new(format!("cannot read {}: {e}", path.display())))
+    }
+}
+
+fn known<T, E: fmt::Display>(
+    what: &str,
+    name: &str,
+    names: Vec<&'static str>,
+    result: Result<T, E>,
+) -> Result<T, Missing> {
+    result.map_err(|e| {
+        if names.contains(&name) { Missing::new(e.to_string()) } else { Missing::name(what, name, names) }
+    })
+}
+
+/// Extensions of table files, including unsupported ones, whose error explains how to save them.
+const ENDINGS: [&str; 10] = ["gz", "ron", "csv", "tsv", "txt", "dat", "json", "xlsx", "xls", "ods"];
+
+/// Whether a name refers to a file; nothing built in has an extension.
+pub(super) fn is_file_name(name: &str) -> bool {
+    let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
+    ending.is_some_and(|ending| ENDINGS.contains(&ending.as_str()))
+}
+
+/// Whether a table is in RON like the built-in ones, and not a spreadsheet export.
+fn is_ron(name: &str) -> bool {
+    name.to_ascii_lowercase().trim_end_matches(".gz").ends_with(".ron")
+}
+
+/// A duration in scenario syntax, for messages.
+pub(super) fn duration(ns: u64) -> String {
+    Duration(ns).to_string()
+}

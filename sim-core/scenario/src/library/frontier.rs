@@ -1,0 +1,184 @@
+//! A frontier: the table `limits` of a search for the gas limit, or one with the same columns.
+
+use super::columns::terms;
+use super::sheet::Sheet;
+use super::table::ParseError;
+use super::table::number::excerpt;
+use super::{Library, Missing};
+use sim_model::keys::units::{Dimension, Factor, GasAmount, Real};
+use sim_model::model::frontier::{Curve, Point, described};
+use sim_model::model::limits::{BLOBS_MAX, GAS_LIMIT, SCALE_PPM};
+
+/// Written by the study `mainnet-frontier`.
+const MAINNET: &str = include_str!("../../../data/mainnet/frontier.csv");
+/// Every model holds the whole table.
+const ROWS_MAX: usize = 2_000;
+/// The headings of each column, as words.
+const SPEED: &[&str] = &["execution speed", "speed"];
+const BANDWIDTH: &[&str] = &["network bandwidth", "bandwidth"];
+const BLOBS: &[&str] = &["chain blobs others", "blobs", "blobs per block"];
+const GAS: &[&str] = &["limit gas", "gas limit", "chain gas limit", "gas limit mgas", "limit mgas"];
+
+#[derive(Debug, PartialEq)]
+pub(crate) struct Table {
+    /// One for every combination of its speeds and bandwidths.
+    pub curves: Vec<Curve>,
+    /// The number of limits that their search marks as unreliable.
+    pub doubtful: usize,
+}
+
+pub(crate) fn read(library: &Library, file: &str) -> Result<Table, Missing> {
+    let table = if file == "mainnet" { parse(MAINNET) } else { parse(&library.text(file)?) };
+    table.map_err(|error| Missing::in_file(file, &error))
+}
+
+/// The column with the first of these headings that the table has.
+fn column(sheet: &Sheet<'_>, names: &[&str]) -> Result<Option<usize>, ParseError> {
+    let named = |name: &&str| -> Vec<usize> {
+        (0..sheet.headings.len()).filter(|at| terms(&sheet.headings[*at]).join(" ") == *name).collect()
+    };
+    match names.iter().map(named).find(|columns| !columns.is_empty()) {
+        Some(columns) if columns.len() > 1 => {
+            Err(sheet.heading_error(format!("the columns {} mean the same", sheet.quoted(columns))))
+        }
+        columns => Ok(columns.map(|columns| columns[0])),
+    }
+}
+
+/// A quantity with its unit, or a plain number times `scale`.
+fn quantity(
+    sheet: &mut Sheet<'_>,
+    (row, column): (usize, usize),
+    dimension: &Dimension,
+    scale: f64,
+    (low, high): (u64, u64),
+) -> Result<u64, ParseError> {
+    let cell = sheet.cell(row, column)?;
+    let value = match cell.text.trim_end().ends_with(|last: char| last.is_ascii_digit()) {
+        true => (sheet.number(&cell)? * scale).round(),
+        false => {
+            dimension.parse(&cell.text).map_err(|error| sheet.error(Some(&cell), error.to_string()))? as f64
+        }
+    };
+    if (low as f64..=high as f64).contains(&value) {
+        return Ok(value as u64);
+    }
+    let problem = format!(
+        "`{}` is not between {} and {}",
+        excerpt(&cell.text),
+        dimension.format(low),
+        dimension.format(high)
+    );
+    Err(sheet.error(Some(&cell), problem))
+}
+
+fn parse(text: &str) -> Result<Table, ParseError> {
+    let mut sheet = Sheet::read(text)?;
+    sheet.check_widths()?;
+    let expected = "expected the `limits.csv` of `lightcone find chain.gas_limit`, or the headings `speed, bandwidth, blobs, gas_limit`";
+    let gas = column(&sheet, GAS)?.ok_or_else(|| sheet.heading_error(expected))?;
+    let gas_scale = if terms(&sheet.headings[gas]).iter().any(|word| word == "mgas") { 1e6 } else { 1.0 };
+    let (axes, blobs) = ([column(&sheet, SPEED)?, column(&sheet, BANDWIDTH)?], column(&sheet, BLOBS)?);
+    let (open, notes) = (column(&sheet, &["open"])?, column(&sheet, &["notes"])?);
+    if !(1..=ROWS_MAX).contains(&sheet.rows.len()) {
+        return Err(
+            sheet.heading_error(format!("the table has {} rows; allowed: 1 to {ROWS_MAX}", sheet.rows.len()))
+        );
+    }
+    let (mut curves, mut doubtful) = (Vec::<Curve>::new(), 0);
+    for row in 0..sheet.rows.len() {
+        let mut factor = |axis: Option<usize>| {
+            axis.map_or(Ok(1_000_000), |axis| {
+                quantity(&mut sheet, (row, axis), Factor::DIMENSION, 1e6, SCALE_PPM)
+            })
+        };
+        let at = [factor(axes[0])?, factor(axes[1])?];
+        let index = curves.binary_search_by_key(&at, |curve| curve.at).unwrap_or_else(|index| {
+            curves.insert(index, Curve { at, points: Vec::new() });
+            index
+        });
+        match open.and_then(|open| sheet.value(row, open)).filter(|_| sheet.value(row, gas).is_none()) {
+            Some(cell) if cell.text.starts_with("holds with none") => continue,
+            Some(cell) => {
+                return Err(sheet.error(
+                    Some(cell),
+                    "this search found no limit; repeat it with another range or more seeds",
+                ));
+            }
+            None => {}
+        }
+        let note = notes.and_then(|notes| sheet.value(row, notes));
+        doubtful += usize::from(note.is_some_and(|cell| cell.text.to_lowercase().contains("do not quote")));
+        let count =
+            |blobs| quantity(&mut sheet, (row, blobs), Real::DIMENSION, 1e6, (0, BLOBS_MAX * 1_000_000));
+        let milli_blobs = blobs.map_or(Ok(0), count)? / 1_000;
+        let gas = quantity(&mut sheet, (row, gas), GasAmount::DIMENSION, gas_scale, GAS_LIMIT)?;
+        let points = &mut curves[index].points;
+        let Err(place) = points.binary_search_by_key(&milli_blobs, |point| point.milli_blobs) else {
+            let hint = if blobs.is_none() { "; `find --show blobs_per_block` adds their column" } else { "" };
+            return Err(sheet.error(
+                sheet.rows[row].first(),
+                format!("an earlier row has the same speed, bandwidth and blobs{hint}"),
+            ));
+        };
+        points.insert(place, Point { milli_blobs, gas });
+    }
+    let speeds = curves.chunk_by(|a, b| a.at[0] == b.at[0]).map(|same| same[0].at[0]);
+    let mut grid = speeds.flat_map(|speed| curves.iter().map(move |curve| [speed, curve.at[1]]));
+    match grid.find(|at| curves.binary_search_by_key(at, |curve| curve.at).is_err()) {
+        Some(at) => {
+            Err(sheet
+                .heading_error(format!("no row has {}; every speed needs every bandwidth", described(at))))
+        }
+        None => Ok(Table { curves, doubtful }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_frontier_is_the_same_however_it_was_saved() {
+        let texts = [
+            "speed,bandwidth,blobs,gas_limit\n0.5,1,0,90000000\n0.5,1,20,30500000\n",
+            "Frontier\r\nExecution Speed;Blobs;Gas Limit (Mgas)\r\n0,5;20;30,5\r\n0,5;0;90\r\n;;\r\n",
+            "speed\tblobs\tgas_limit\n50%\t0\t9E+07\n0.5x\t20\t30.5 Mgas\n",
+            "arm,execution.speed,limit_gas,open,blobs_per_block\nbase,0.5x,90000000,,0\nb,0.5x,30500000,,20\nc,0.5x,,holds with none of 5,\n",
+        ];
+        let points =
+            vec![Point { milli_blobs: 0, gas: 90_000_000 }, Point { milli_blobs: 20_000, gas: 30_500_000 }];
+        let expected = Ok(Table { curves: vec![Curve { at: [500_000, 1_000_000], points }], doubtful: 0 });
+        texts.into_iter().for_each(|text| assert_eq!(parse(text), expected, "{text}"));
+    }
+
+    #[test]
+    fn what_could_be_misread_is_refused() {
+        let cases = [
+            ("1,1,0,90000000\n", "expected the `limits.csv`"),
+            ("blobs,gas_limit\n", "has 0 rows"),
+            ("blobs,gas_limit\n0,90\n", "not between 21 kgas"),
+            ("blobs,gas_limit\n0,\n", "nothing in column 2"),
+            ("blobs,Blobs,gas_limit\n0,1,90000\n", "mean the same"),
+            ("arm,limit_gas\nbase,90000\nmore,30000\n", "--show blobs_per_block"),
+            ("blobs,limit_gas,open\n0,,holds with all of 5\n", "found no limit"),
+            (
+                "speed,bandwidth,gas_limit\n1,1,90000\n2,2,90000\n",
+                "no row has 1x execution speed and 2x bandwidth",
+            ),
+        ];
+        for (text, cause) in cases {
+            let error = parse(text).expect_err(text).to_string();
+            assert!(error.contains(cause), "{text}: {error}");
+        }
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn no_text_panics(rows in "([12]x?,[-0-9.e]{0,2},[0-9]{0,3}(e6| Mgas|[,;%])\n){0,4}") {
+            for curve in parse(&format!("speed,blobs,gas_limit\n{rows}")).iter().flat_map(|table| &table.curves) {
+                proptest::prop_assert!(curve.points.is_sorted_by(|a, b| a.milli_blobs < b.milli_blobs));
+            }
+        }
+    }
+}

@@ -1,0 +1,245 @@
+//! Measured latencies: a matrix with the regions' names in the first row and column, or pairs.
+
+use super::cloudping;
+use super::columns::Role;
+use super::location::{LATITUDE, LONGITUDE};
+use super::sheet::Sheet;
+use super::table::{Cell, ParseError, error_at, heading, width};
+use sim_model::keys::closest;
+use sim_model::net::geography::ONE_WAY_MAX_NS;
+use std::collections::BTreeMap;
+
+/// Maximum regions of a table: a million pairs.
+const REGIONS_MAX: usize = 1_000;
+/// The texts of cells without a measurement.
+const NOTHING: [&str; 11] =
+    ["", "-", "\u{2013}", "\u{2014}", "*", "na", "n/a", "nan", "null", "none", "timeout"];
+
+const LATENCY: Role = Role {
+    what: "latency",
+    names: &["latency rtt ping delay ms us median p50", "time"],
+    qualifiers: "round trip one way avg average mean",
+    vetoes: "min max jitter std stddev stdev mdev count cnt loss p10 p25 p75 p90 p95 p98 p99",
+};
+
+/// A measurement: nanoseconds, and its byte offset in the text.
+pub(super) type Value = (u64, usize);
+
+/// What a file holds, as it is written.
+pub(super) struct Measured<'t> {
+    pub text: &'t str,
+    pub names: Vec<String>,
+    /// Thousandths of a degree north and east, if the file gives them.
+    pub places: Vec<Option<(i32, i32)>>,
+    /// By row and column.
+    pub values: Vec<Vec<Option<Value>>>,
+    /// The words in the heading of the values.
+    pub said: Vec<String>,
+    /// What was assumed or ignored.
+    pub warnings: Vec<String>,
+}
+
+impl<'t> Measured<'t> {
+    pub fn read(file: &str, text: &'t str) -> Result<Self, ParseError> {
+        if cloudping::is_json(text) {
+            return pairs(file, cloudping::read(text)?, 0, 1);
+        }
+        let sheet = Sheet::read(text)?;
+        if sheet.headings.is_empty() || sheet.rows.is_empty() {
+            let problem =
+                "expected a first row with the regions' names, as in `,London,Tokyo`, or with `from,to,ms`";
+            return Err(sheet.error(None, problem));
+        }
+        let named = |row: &Vec<Cell<'_>>, column: usize| {
+            row.get(column).is_some_and(|cell| !cell.is_empty() && cell.text.parse::<f64>().is_err())
+        };
+        // A matrix may have such headings too, but with numbers below them.
+        match heading::ends(&sheet.headings)
+            .filter(|(a, b)| named(&sheet.rows[0], *a) && named(&sheet.rows[0], *b))
+        {
+            Some((from, to)) => pairs(file, sheet, from, to),
+            None => matrix(sheet),
+        }
+    }
+
+    fn empty(text: &'t str, names: Vec<String>, said: Vec<String>) -> Self {
+        let values = vec![vec![None; names.len()]; names.len()];
+        Self { text, places: vec![None; names.len()], values, names, said, warnings: Vec::new() }
+    }
+}
+
+fn matrix(mut sheet: Sheet<'_>) -> Result<Measured<'_>, ParseError> {
+    if sheet.rows.len() > REGIONS_MAX {
+        return Err(too_many(&sheet));
+    }
+    // Long Beach is a region, because it has a row.
+    let has_row =
+        |column: usize| sheet.rows.iter().any(|row| same_name(&row[0].text, &sheet.headings[column]));
+    let coordinate = |role| sheet.find(role, |column| column > 0 && !has_row(column));
+    let (latitude, longitude) = (coordinate(&LATITUDE)?, coordinate(&LONGITUDE)?);
+    // Some programs leave the corner out, so that the first row is a cell shorter.
+    let first = sheet.headings[0].clone();
+    let no_corner = !first.is_empty()
+        && sheet.rows.iter().any(|row| same_name(&row[0].text, &first))
+        && sheet.rows.iter().all(|row| width(row) == sheet.headings.len() + 1);
+    let shift = usize::from(no_corner);
+    let columns: Vec<usize> = (1 - shift..sheet.headings.len())
+        .filter(|column| Some(*column) != latitude && Some(*column) != longitude)
+        .collect();
+    let names: Vec<String> = columns.iter().map(|column| sheet.headings[*column].clone()).collect();
+    check_names(&sheet, &names)?;
+    let corner = if no_corner { String::new() } else { first };
+    let mut measured = Measured::empty(sheet.text, names, heading::words(&corner));
+    let unit = unit(&measured.said);
+    // Lower triangles omit what the rows above give for the other direction.
+    let triangle =
+        sheet.rows.iter().enumerate().all(|(index, row)| (index + 1..=index + 2).contains(&width(row)));
+    let mut seen = vec![false; columns.len()];
+    for row in 0..sheet.rows.len() {
+        let cells = sheet.rows[row].clone();
+        let region = region_of_row(&sheet, &measured.names, &cells[0])?;
+        if std::mem::replace(&mut seen[region], true) {
+            return Err(sheet.error(Some(&cells[0]), format!("a second row for `{}`", cells[0].text)));
+        }
+        let (count, wanted) = (cells.len() - 1, sheet.headings.len() - 1 + shift);
+        if (count < wanted && !triangle) || width(&cells) > wanted + 1 {
+            let problem = format!(
+                "{count} values in the row of `{}`, {wanted} columns in the first row; leave a cell empty where nothing \
+                 was measured",
+                cells[0].text
+            );
+            return Err(sheet.error(Some(&cells[0]), problem));
+        }
+        for (to, column) in columns.iter().enumerate() {
+            if let Some(cell) = cells.get(column + shift) {
+                measured.values[region][to] = value(&mut sheet, cell, unit)?;
+            }
+        }
+        if let (Some(latitude), Some(longitude)) = (latitude, longitude) {
+            measured.places[region] = Some(sheet.coordinates(row, latitude + shift, longitude + shift)?);
+        }
+    }
+    if let Some(missing) = seen.iter().position(|seen| !seen) {
+        return Err(sheet.error(None, format!("there is no row for `{}`", measured.names[missing])));
+    }
+    Ok(measured)
+}
+
+fn pairs<'t>(file: &str, mut sheet: Sheet<'t>, from: usize, to: usize) -> Result<Measured<'t>, ParseError> {
+    sheet.check_widths()?;
+    let number = |column: &usize| {
+        let cell = sheet.rows[0].get(*column);
+        cell.is_some_and(|cell| cell.text.starts_with(|c: char| c.is_ascii_digit()))
+            || (LATENCY.is_named_by(&sheet.headings[*column]) && sheet.has_numbers(*column))
+    };
+    let columns: Vec<usize> = (0..sheet.headings.len()).filter(|c| *c != from && *c != to).collect();
+    let numbers: Vec<usize> = columns.iter().copied().filter(number).collect();
+    let column = match (columns.as_slice(), numbers.as_slice()) {
+        ([only], _) | (_, [only]) => *only,
+        _ => sheet.find(&LATENCY, |column| columns.contains(&column))?.ok_or_else(|| {
+            let problem = "which column holds the latencies? Leave only that one, or call only that one `ms`";
+            sheet.error(None, problem)
+        })?,
+    };
+    let mut numbers_of: BTreeMap<String, usize> = BTreeMap::new();
+    let mut names: Vec<String> = Vec::new();
+    let mut measurements = Vec::new();
+    let said = heading::words(&sheet.headings[column]);
+    let unit = unit(&said);
+    for row in 0..sheet.rows.len() {
+        let ends = [sheet.cell(row, from)?, sheet.cell(row, to)?].map(|cell| {
+            *numbers_of.entry(cell.text.to_lowercase()).or_insert_with(|| {
+                names.push(cell.text.to_string());
+                names.len() - 1
+            })
+        });
+        if names.len() > REGIONS_MAX {
+            return Err(too_many(&sheet));
+        }
+        let cell = sheet.cell(row, column)?;
+        measurements.push((ends, value(&mut sheet, &cell, unit)?));
+    }
+    let mut measured = Measured::empty(sheet.text, names, said);
+    sheet.taken.extend(
+        [(from, "source"), (to, "destination"), (column, "latency")].map(|(c, what)| (c, what.to_owned())),
+    );
+    measured.warnings = sheet.warnings_with_ignored(file);
+    for ([from, to], value) in measurements {
+        let known = &mut measured.values[from][to];
+        if let (Some((_, first)), Some((_, again))) = (*known, value) {
+            let line = error_at(sheet.text, first, "").line;
+            return Err(error_at(sheet.text, again, format!("this pair stands in line {line} already")));
+        }
+        *known = known.or(value);
+    }
+    Ok(measured)
+}
+
+fn too_many(sheet: &Sheet<'_>) -> ParseError {
+    sheet.error(None, format!("more than {REGIONS_MAX} regions"))
+}
+
+fn check_names(sheet: &Sheet<'_>, names: &[String]) -> Result<(), ParseError> {
+    if names.len() > REGIONS_MAX {
+        return Err(too_many(sheet));
+    }
+    for (index, name) in names.iter().enumerate() {
+        if name.is_empty() {
+            return Err(sheet.error(None, format!("column {} of the regions has no name", index + 1)));
+        }
+        if names[..index].contains(name) {
+            return Err(sheet.error(None, format!("two columns are called `{name}`")));
+        }
+    }
+    Ok(())
+}
+
+/// Whether two names differ only in case, spaces and punctuation.
+fn same_name(a: &str, b: &str) -> bool {
+    heading::plain(a) == heading::plain(b)
+}
+
+fn region_of_row(sheet: &Sheet<'_>, names: &[String], cell: &Cell<'_>) -> Result<usize, ParseError> {
+    let exact = names.iter().position(|name| *name == cell.text);
+    exact.or_else(|| names.iter().position(|name| same_name(name, &cell.text))).ok_or_else(|| {
+        let meant =
+            closest(&cell.text, names).map_or_else(String::new, |name| format!("; did you mean `{name}`?"));
+        sheet.error(Some(cell), format!("the row `{}` has no column of that name{meant}", cell.text))
+    })
+}
+
+/// Nanoseconds of a unit that the words of a heading name; milliseconds if they name none.
+fn unit(words: &[String]) -> f64 {
+    let units = [
+        ("ns", 1.0),
+        ("us", 1e3),
+        ("\u{b5}s", 1e3),
+        ("\u{3bc}s", 1e3),
+        ("s", 1e9),
+        ("seconds", 1e9),
+        ("microseconds", 1e3),
+        ("nanoseconds", 1.0),
+    ];
+    units.into_iter().find(|(name, _)| words.iter().any(|word| word == name)).map_or(1e6, |(_, ns)| ns)
+}
+
+/// The value of a cell, ns; a unit after the number overrides that of the heading.
+fn value(sheet: &mut Sheet<'_>, cell: &Cell<'_>, unit: f64) -> Result<Option<Value>, ParseError> {
+    if NOTHING.contains(&cell.text.to_lowercase().as_str()) {
+        return Ok(None);
+    }
+    let units = [("ms", 1e6), ("us", 1e3), ("\u{b5}s", 1e3), ("\u{3bc}s", 1e3), ("ns", 1.0), ("s", 1e9)];
+    let suffix = units.into_iter().find_map(|(name, ns)| Some((cell.text.strip_suffix(name)?, ns)));
+    let (number, unit) = suffix.unwrap_or((&cell.text, unit));
+    let number = Cell { text: number.trim_end().into(), at: cell.at };
+    // `ping` prints milliseconds with three decimals.
+    let ns = if unit >= 1e6 { sheet.small_number(&number) } else { sheet.number(&number) }? * unit;
+    if !(0.0..=2.0 * ONE_WAY_MAX_NS as f64).contains(&ns) {
+        let problem = format!(
+            "{} is no latency on Earth; values are in milliseconds unless the table gives a unit",
+            cell.text
+        );
+        return Err(sheet.error(Some(cell), problem));
+    }
+    Ok(Some((ns.round() as u64, cell.at)))
+}

@@ -1,0 +1,132 @@
+//! Where the nodes are: a built-in mix, one in the same form, or a table of regions and shares.
+
+use super::columns::Role;
+use super::location::{By, LATITUDE, LONGITUDE, locate};
+use super::sheet::Sheet;
+use super::table::{Cell, ParseError};
+use super::{Latencies, Library, Missing, is_file_name, is_ron, known};
+use crate::data::{self, DataError, Mix, MixEntry, WEIGHT_UNIT};
+
+const SHARE: Role = Role {
+    what: "share",
+    names: &["share", "weight", "count", "nodes", "number", "percent", "pct", "stake", "peers", "validators"],
+    qualifiers: "of nodes stake",
+    vetoes: "cumulative",
+};
+
+impl Library {
+    /// A region mix, built in or from a file, as weights of the table's regions.
+    pub fn region_weights(&self, name: &str, latencies: &Latencies) -> Result<Vec<(usize, u64)>, Missing> {
+        self.read_regions(name, latencies, &mut Vec::new())
+    }
+
+    /// As [`Library::region_weights`]; adds what was assumed or ignored to `warnings`.
+    pub(crate) fn read_regions(
+        &self,
+        name: &str,
+        latencies: &Latencies,
+        warnings: &mut Vec<String>,
+    ) -> Result<Vec<(usize, u64)>, Missing> {
+        let table = &latencies.table;
+        if !is_file_name(name) {
+            let by_area = || {
+                let served = latencies.served().map_err(|region| unplaced(name, &table.name, region))?;
+                let weights = data::named_weights(name, table, served);
+                known("region mix", name, data::region_mix_names(), weights)
+            };
+            // Equal weights need no locations.
+            return if name == "even" {
+                Ok((0..table.regions.len()).map(|r| (r, 1)).collect())
+            } else {
+                by_area()
+            };
+        }
+        let text = self.text(name)?;
+        let in_file = |error: DataError| match error {
+            DataError::Malformed { message, .. } => Missing::new(format!("{name}:{message}")),
+            other => Missing::new(format!("{name}: {other}")),
+        };
+        let mix = if is_ron(name) {
+            data::read_mix(name, &text).map_err(in_file)?
+        } else {
+            read(name, &text, latencies, warnings).map_err(|error| Missing::in_file(name, &error))?
+        };
+        let served = match latencies.served() {
+            Err(region) if mix.entries.iter().any(|entry| entry.region.is_none()) => {
+                return Err(unplaced(name, &table.name, region));
+            }
+            served => served.unwrap_or_default(),
+        };
+        let weights = data::weights_of(&mix, table, served).map_err(in_file)?;
+        if weights.is_empty() {
+            return Err(Missing::new(format!("{name}: no region has a share above 0")));
+        }
+        Ok(weights)
+    }
+}
+
+/// A mix by areas of the world needs to know where the regions are.
+fn unplaced(mix: &str, table: &str, region: &str) -> Missing {
+    let problem = format!(
+        "the region mix `{mix}` goes by parts of the world, and where `{region}` of {table} is, is not known"
+    );
+    Missing::new(problem).help(
+        "write `nodes: (regions: \"even\")` or shares by region, or add the columns `latitude` and `longitude` to the table",
+    )
+}
+
+/// A table with a region and its share in each row.
+fn read(
+    name: &str,
+    text: &str,
+    latencies: &Latencies,
+    warnings: &mut Vec<String>,
+) -> Result<Mix, ParseError> {
+    let mut sheet = Sheet::read(text)?;
+    if sheet.rows.is_empty() {
+        return Err(sheet.error(None, "expected rows with a region and its share, as in `eu-central-1,60`"));
+    }
+    let columns = sheet.rows[0].len().max(sheet.headings.len());
+    sheet.check_widths()?;
+    let place = (sheet.find(&LATITUDE, |_| true)?, sheet.find(&LONGITUDE, |_| true)?);
+    let is_number =
+        |cell: Option<&Cell<'_>>| cell.is_some_and(|c| c.text.starts_with(|c: char| c.is_ascii_digit()));
+    let is_share = |column: usize| {
+        sheet.headings.get(column).is_some_and(|heading| SHARE.is_named_by(heading))
+            && sheet.has_numbers(column)
+    };
+    let others = |column: &usize| Some(*column) != place.0 && Some(*column) != place.1;
+    let (numbers, words): (Vec<usize>, Vec<usize>) = (0..columns)
+        .filter(others)
+        .partition(|column| is_number(sheet.rows[0].get(*column)) || is_share(*column));
+    let share = match numbers.as_slice() {
+        [only] => Some(*only),
+        several => sheet.find(&SHARE, |column| several.contains(&column))?,
+    };
+    let (Some(share), Some(region)) = (share, words.first().copied()) else {
+        let problem = "expected a column with regions and one with their shares; with more columns, call them `region` \
+                       and `share`";
+        return Err(sheet.error(sheet.rows[0].first(), problem));
+    };
+    sheet.taken.insert(share, SHARE.what.to_owned());
+    let weights = sheet.shares(share)?;
+    let locations = locate(&mut sheet, Some(region), latencies)?;
+    // Where every row names a region there is nothing to split.
+    let unit = if locations.iter().flatten().all(|at| at.by == By::Region) { 1 } else { WEIGHT_UNIT };
+    let mut entries = Vec::new();
+    for ((row, weight), location) in sheet.rows.iter().zip(weights).zip(locations) {
+        let regions = location.ok_or_else(|| sheet.error(row.first(), "this row names no place"))?.regions;
+        let weight = weight.checked_mul(unit).ok_or_else(|| {
+            sheet.error(row.get(share), "this share is too large; round it to a whole number")
+        })?;
+        entries.extend(regions.iter().map(|region| MixEntry {
+            name: latencies.table.regions[*region].name.clone(),
+            weight: weight / regions.len() as u64,
+            groups: Vec::new(),
+            at: None,
+            region: Some(*region),
+        }));
+    }
+    warnings.extend(sheet.warnings_with_ignored(name));
+    Ok(Mix { name: name.to_owned(), source: name.to_owned(), note: String::new(), entries })
+}

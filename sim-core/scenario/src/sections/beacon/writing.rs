@@ -1,0 +1,142 @@
+//! A [`BeaconPlan`] in scenario syntax and in words.
+
+use super::measured_per_blob_ns;
+use crate::library::MAINNET;
+use crate::sections::rollups::machines;
+use sim_model::consensus::beacon::{
+    AttestationsPlan, BeaconPlan, BlobPoolPlan, DataColumnsPlan, ProofsPlan, PublicationPlan,
+    PublicationTime, RelaysPlan,
+};
+use sim_model::keys::group::{Group, choice, names, quantity, text, whole};
+use sim_model::keys::tree::Node;
+use sim_model::keys::units::{Duration, Share, Size};
+use sim_model::keys::{Settings, thousands};
+use sim_model::model::population::{region_name, written_scope};
+use sim_model::model::{ChainModel, Model};
+
+/// Adds the keys to a chain's section `chain`.
+pub(crate) fn written(group: Group, chain: &ChainModel, model: &Model) -> Group {
+    let none = BeaconPlan::default();
+    let (beacon, is_epbs) =
+        (chain.beacon.as_ref().unwrap_or(&none), chain.consensus.clock().payload.is_some());
+    let has_table = beacon.replayed().is_some_and(|table| table.sets_blobs);
+    let groups = [
+        ("publication", beacon.publication.as_ref().map(|rules| publication(rules, model))),
+        ("relays", beacon.relays.as_ref().map(|rules| relays(rules, chain, model))),
+        ("epochs", beacon.epochs.as_ref().map(Settings::written)),
+        ("attestations", beacon.epochs.as_ref().map(|epochs| attestations(&epochs.attestations, is_epbs))),
+        (
+            "blob_pool",
+            beacon.blob_pool.as_ref().map(|pool| blob_pool(pool, chain.consensus.interval_ns(), has_table)),
+        ),
+        ("data_columns", beacon.data_columns.as_ref().map(|columns| data_columns(columns, model))),
+        ("proofs", beacon.proofs.as_ref().map(|rules| proofs(rules, &chain.name, model))),
+        ("demand", beacon.demand.as_ref().map(|series| text(&series.name))),
+    ];
+    // A further chain would inherit what the first one has.
+    let inherits =
+        model.chains.first().is_some_and(|first| first.name != chain.name && first.beacon.is_some());
+    groups.into_iter().fold(group, |group, (key, value)| {
+        group.maybe(key, value.or_else(|| inherits.then(|| choice("None"))))
+    })
+}
+
+fn time(ns: u64) -> Node {
+    quantity(Duration(ns))
+}
+
+fn publication(publication: &PublicationPlan, model: &Model) -> Node {
+    let rule = match &publication.time {
+        PublicationTime::Measured { relayed, .. } => Group::default().with("measured", text(&relayed.name)),
+        PublicationTime::Drawn(_) => Group::default().with("slots", text(MAINNET)),
+        PublicationTime::Replayed(table) => Group::default().with("slots", text(&table.name)),
+        PublicationTime::At { ns } => Group::default().with("at", time(*ns)),
+        PublicationTime::Latest { margin_ns, per_mb_ns } => {
+            Group::default().with("margin", time(*margin_ns)).with("per_mb", time(*per_mb_ns))
+        }
+    };
+    let region = publication.region.map(|region| text(&region_name(&model.network.latency, region.into())));
+    rule.and(Some(publication.written()))
+        .only_if("per_blob", publication.per_blob_ns != measured_per_blob_ns(&publication.time))
+        .maybe("region", region)
+        .node()
+}
+
+fn relays(relays: &RelaysPlan, chain: &ChainModel, model: &Model) -> Node {
+    let (name, slot_ns) =
+        (chain.name.as_str(), chain.consensus.interval_ns().max(chain.consensus.clock().attest_by_ns));
+    let cutoff_ns = (relays.count > 0).then(|| relays.cutoff_ns.unwrap_or(slot_ns));
+    Group::of(&RelaysPlan { cutoff_ns, ..relays.clone() })
+        .only_if("private", chain.workload.users().is_some())
+        .maybe("relay", machines::written(&relays.relay, (name, "relay"), &model.network.latency))
+        .maybe("builder", machines::written(&relays.builder, (name, "builder"), &model.network.latency))
+        .node()
+}
+
+fn attestations(attestations: &AttestationsPlan, is_epbs: bool) -> Node {
+    let clients = attestations.clients.iter().map(|client| (client.name.clone(), whole(client.weight)));
+    Group::of(attestations)
+        .only_if("in_block", !is_epbs)
+        .with("clients", if attestations.clients.is_empty() { choice("None") } else { names(clients) })
+        .node()
+}
+
+/// If it `has_table`, the blobs are those of `chain.publication.slots`.
+fn blob_pool(pool: &BlobPoolPlan, slot_ns: u64, has_table: bool) -> Node {
+    // Only a default can be longer than the slot, and it would be refused if it were written.
+    let age = |at: usize| (pool.ages_ns[at] <= slot_ns).then(|| time(pool.ages_ns[at]));
+    Group::of(pool)
+        .maybe("blobs", pool.blobs.as_ref().filter(|_| !has_table).map(|blobs| text(&blobs.name)))
+        .maybe("min_age", age(0))
+        .maybe("max_age", age(1))
+        .node()
+}
+
+fn data_columns(columns: &DataColumnsPlan, model: &Model) -> Node {
+    Group::of(columns).maybe("observers", columns.observers.map(|scope| written_scope(scope, model))).node()
+}
+
+fn proofs(proofs: &ProofsPlan, chain: &str, model: &Model) -> Node {
+    Group::of(proofs)
+        .maybe("prover", machines::written(&proofs.prover, (chain, "prover"), &model.network.latency))
+        .node()
+}
+
+/// The mechanisms in words, each after a semicolon.
+pub(crate) fn described(beacon: &BeaconPlan) -> String {
+    let clauses = [
+        beacon.publication.as_ref().map(|publication| match &publication.time {
+            PublicationTime::Measured { relayed, .. } => {
+                format!("publication times from \"{}\"", relayed.name)
+            }
+            PublicationTime::Drawn(_) => {
+                "publication times drawn with the blobs of mainnet's slots".to_owned()
+            }
+            PublicationTime::Replayed(table) => format!("the slots of \"{}\"", table.name),
+            PublicationTime::At { ns } => format!("blocks signed at {}", Duration(*ns)),
+            PublicationTime::Latest { margin_ns, .. } => {
+                format!("latest safe publication with a margin of {}", Duration(*margin_ns))
+            }
+        }),
+        beacon.relays.as_ref().map(|relays| match beacon.replayed() {
+            Some(table) if table.rows.iter().any(|row| row.is_relayed.is_some()) => {
+                "its relayed blocks from builders".to_owned()
+            }
+            _ => format!("{} of the blocks from builders", Share(relays.share_ppm)),
+        }),
+        beacon.epochs.as_ref().map(|epochs| {
+            format!(
+                "{} validators in epochs of {} slots",
+                thousands(epochs.attestations.validators.into()),
+                epochs.slots
+            )
+        }),
+        beacon.blob_pool.as_ref().map(|pool| {
+            if pool.providers_ppm < 1_000_000 { "a sparse blobpool" } else { "a blobpool" }.to_owned()
+        }),
+        beacon.proofs.as_ref().map(|proofs| {
+            format!("{} of {} proofs of {} needed", proofs.needed, proofs.provers, Size(proofs.bytes))
+        }),
+    ];
+    clauses.into_iter().flatten().map(|clause| format!("; {clause}")).collect()
+}

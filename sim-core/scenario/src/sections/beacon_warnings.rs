@@ -1,0 +1,106 @@
+//! The keys of [`super::beacon`] that the rest of a model leaves with little or no effect.
+
+use super::execution::Executor;
+use crate::resolve::Context;
+use crate::warnings::{Subject, if_minor, if_written};
+use sim_model::chain::blob::{BlobPlan, COLUMNS, Sampling};
+use sim_model::consensus::beacon::{AttestationsPlan, EpochsPlan, PublicationTime};
+use sim_model::execution::profile::has_fixed_cost;
+use sim_model::workload::params::WorkloadPlan;
+
+pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
+    let Subject { plan: model, chain, .. } = subject;
+    let Some(beacon) = chain.beacon.as_ref() else { return };
+    let executor = Executor::of_chain(subject);
+    let paths = ["chain.relays.builder", "chain.relays.relay", "chain.proofs.prover"];
+    for (path, (count, machines)) in paths.into_iter().zip(beacon.services()) {
+        super::rollups::machines::unused_regions(context, path, &machines, count);
+        // These machines also import blocks and verify attestations.
+        let has_other_work =
+            beacon.epochs.is_some() || model.nodes.runs(&chain.execution.profile, has_fixed_cost);
+        if matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)) && !has_other_work {
+            for key in ["cores", "speed"] {
+                if_minor(context, &format!("{path}.{key}"), "no transaction is executed");
+            }
+        } else if beacon.epochs.is_none() && !executor.uses_cores(model) {
+            if_minor(context, &format!("{path}.cores"), "Serial uses one core");
+        }
+    }
+    if beacon.proofs.is_some() && subject.is_empty() && chain.blobs.is_none() {
+        if_written(context, "chain.proofs.per_mgas", "blocks are empty");
+    }
+    if beacon.publication.as_ref().is_some_and(|publication| publication.share_ppm == 0) {
+        for key in ["measured", "at", "margin", "per_mb", "per_blob"]
+            .into_iter()
+            .chain(beacon.replayed().is_none().then_some("slots"))
+        {
+            if_written(
+                context,
+                &format!("chain.publication.{key}"),
+                "`chain.publication.share` is 0, so no proposer waits",
+            );
+        }
+    }
+    let why = match beacon.publication.as_ref().map(|publication| &publication.time) {
+        Some(PublicationTime::Latest { .. }) => Some("`margin` does not depend on the blobs"),
+        Some(PublicationTime::Replayed(table)) if table.sets_blobs => {
+            Some("blocks have the blobs with which the table's times were measured")
+        }
+        _ if chain.blobs.is_none() => Some("the chain takes no blobs"),
+        _ => chain.consensus.clock().payload.map(|_| "under ePBS, the blobs come with the payload"),
+    };
+    why.into_iter().for_each(|why| if_written(context, "chain.publication.per_blob", why));
+    // These machines still replace nodes, so their keys are not wholly without effect.
+    let is_described = |key: &&str| context.written(&format!("chain.relays.{key}"));
+    if beacon.relays.as_ref().is_some_and(|relays| relays.share_ppm == 0)
+        && let Some(key) = ["count", "builders", "relay", "builder"].into_iter().find(is_described)
+    {
+        context.warn(
+            &format!("chain.relays.{key}"),
+            "`chain.relays.share` is 0, so builders and relays supply no block",
+        );
+    }
+    if beacon.proofs.is_some() && context.written("chain.proofs.prover.speed") {
+        let message = "proving takes `chain.proofs.delay` and `per_mgas`, whatever the prover's speed";
+        context.warn("chain.proofs.prover.speed", message);
+    }
+    let keeps_half = |blobs: &BlobPlan| matches!(blobs.sampling, Sampling::Columns(kept) if 2 * u64::from(kept) >= COLUMNS);
+    if beacon.blob_pool.is_some() && chain.blobs.as_ref().is_none_or(keeps_half) {
+        let why = "every node keeps at least half of the columns, so it fetches whole blobs; lower `chain.blobs.columns`";
+        if_written(context, "chain.blob_pool.providers", why);
+    }
+    if let Some(epochs) = &beacon.epochs {
+        short_run(context, epochs, model.last_slot_of(chain));
+        let aggregators = epochs.attestations.aggregator_hardware.as_ref();
+        if model.nodes.drawn_classes().all(|class| Some(&class.name) == aggregators) {
+            if_minor(context, "chain.attestations.aggregator_hardware", "all validators have this hardware");
+        }
+    }
+    if let Some((layout, epochs)) = chain.layout().zip(beacon.epochs.as_ref()) {
+        let fewest = AttestationsPlan { subnets_per_node: 1, ..epochs.attestations.clone() };
+        let key = "chain.attestations.subnets_per_node";
+        if layout.subnets_per_node(&fewest, model.nodes.count) == layout.subnets && context.written(key) {
+            context.warn(key, "with so few nodes or subnets, every node subscribes to all of them");
+        }
+    }
+}
+
+/// Warns about the keys of epochs that matter only after the `last_slot` that is measured.
+fn short_run(context: &Context<'_>, epochs: &EpochsPlan, last_slot: u32) {
+    /// The previous epoch must be more than `MIN_EPOCHS_TO_INACTIVITY_PENALTY`, which is four, after the final one.
+    const FIRST_LEAKING_EPOCH: u32 = 6;
+    let keys = [
+        ("transition", 1, "the first epoch boundary"),
+        ("first_block", 1, "the first epoch boundary"),
+        ("inactivity_quotient", FIRST_LEAKING_EPOCH, "an inactivity leak could begin"),
+    ];
+    // A run that waits for finality goes on beyond the first boundary.
+    let is_unreached = |epoch: u32| last_slot < epoch * epochs.slots && !(epoch == 1 && epochs.until_final);
+    for (key, epoch, what) in keys.into_iter().filter(|(_, epoch, _)| is_unreached(*epoch)) {
+        let why = format!(
+            "the measured slots end before {what}; raise `run.blocks` until slot {} is measured, or lower `chain.epochs.slots`",
+            epoch * epochs.slots
+        );
+        if_minor(context, &format!("chain.epochs.{key}"), &why);
+    }
+}

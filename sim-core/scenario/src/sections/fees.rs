@@ -1,0 +1,150 @@
+//! `chain.fee_market`, and the `fees` of rollups: the keys, and how they are resolved, written back, described and warned about.
+
+use crate::error::ScenarioError;
+use crate::resolve::Context;
+use sim_model::chain::fee_market::eip1559::Eip1559;
+use sim_model::chain::fee_market::windows::WindowsSpec;
+use sim_model::chain::fee_market::{FeeMarketPlan, FeeMarketSpec, KeyedBy};
+use sim_model::keys::group::Group;
+use sim_model::keys::tree::Node;
+use sim_model::keys::units::{GasAmount, Price, Real};
+use sim_model::keys::{Settings, below};
+use sim_model::model::limits;
+use sim_model::model::venues::as_venue_fees;
+use sim_model::rollup::params::{FeesPlan, Metering};
+
+const SECOND_NS: u64 = 1_000_000_000;
+
+pub(crate) fn market(
+    context: &Context<'_>,
+    spec: Option<&FeeMarketSpec>,
+    base_fee_wei: u64,
+) -> Result<FeeMarketPlan, ScenarioError> {
+    let Some(spec) = spec else { return Ok(FeeMarketPlan::default()) };
+    market_at(context, "chain.fee_market", spec, Eip1559::MAINNET, base_fee_wei)
+}
+
+/// `preset` supplies the omitted parameters of EIP-1559.
+fn market_at(
+    context: &Context<'_>,
+    path: &str,
+    spec: &FeeMarketSpec,
+    preset: Eip1559,
+    base_fee_wei: u64,
+) -> Result<FeeMarketPlan, ScenarioError> {
+    let mut spec = spec.clone();
+    let base = match &mut spec {
+        FeeMarketSpec::Eip1559(market) => Some(market),
+        FeeMarketSpec::Windows(windows) => {
+            check_targets(context, &below(path, "targets"), windows)?;
+            if windows.floor.is_none() {
+                let floor_wei =
+                    context.between("chain.base_fee", base_fee_wei, (1, limits::PRICE_MAX_WEI), Price)?;
+                windows.floor = Some(Price(floor_wei));
+            }
+            None
+        }
+        FeeMarketSpec::Cap(market) => Some(market.base.get_or_insert_default()),
+        FeeMarketSpec::Local(market) => Some(market.base.get_or_insert_default()),
+        FeeMarketSpec::CapAndLocal(market) => Some(market.local.base.get_or_insert_default()),
+        FeeMarketSpec::Resources(market) => Some(market.base.get_or_insert_default()),
+    };
+    if let Some(base) = base {
+        base.elasticity.get_or_insert(preset.elasticity);
+        base.denominator.get_or_insert(preset.change_denominator);
+    }
+    let mut market = context.settings(path, &spec)?;
+    if let (FeeMarketPlan::CapAndLocal(market), FeeMarketSpec::CapAndLocal(spec)) = (&mut market, &spec) {
+        if spec.local.target.is_none() {
+            market.local.target_ppm = (market.cap_ppm / 2).max(1);
+        }
+        if market.local.target_ppm >= market.cap_ppm {
+            let (target, cap) = (Real(market.local.target_ppm), Real(market.cap_ppm));
+            let problem = format!(
+                "a target of {target} cannot be exceeded under a cap of {cap}: local fees would never rise"
+            );
+            return Err(context
+                .error(&below(path, if spec.local.target.is_some() { "target" } else { "cap" }), problem));
+        }
+    }
+    Ok(market)
+}
+
+fn check_targets(context: &Context<'_>, path: &str, spec: &WindowsSpec) -> Result<(), ScenarioError> {
+    let Some(targets) = &spec.targets else { return Ok(()) };
+    if targets.is_empty() {
+        return Err(context.error(path, "the base fee needs at least one target to follow"));
+    }
+    for (index, target) in targets.iter().enumerate() {
+        if let Some(window) = target.window.filter(|window| window.0 % SECOND_NS != 0) {
+            let problem = format!("a window of {window} is not a whole number of seconds");
+            return Err(context.error(&format!("{path}.{index}.window"), problem));
+        }
+    }
+    context.at_most(path, targets.len(), 64, "targets")
+}
+
+/// A rollup's fee market, given its preset's market and its minimum base fee.
+pub(crate) fn rollup(
+    context: &Context<'_>,
+    (path, floor_path): (&str, &str),
+    spec: Option<&FeeMarketSpec>,
+    (preset, floor_wei): (&FeesPlan, u64),
+) -> Result<(FeesPlan, Option<Metering>), ScenarioError> {
+    let base = if let FeesPlan::Eip1559(market) = preset { *market } else { Eip1559::MAINNET };
+    let (fees, metering) = match spec {
+        None => (preset.clone(), None),
+        Some(FeeMarketSpec::Windows(WindowsSpec { floor: Some(_), .. })) => {
+            let problem = "the lowest base fee of a rollup is its `base_fee`";
+            return Err(context.error(&format!("{path}.floor"), problem).help("write it there"));
+        }
+        Some(spec) => as_venue_fees(&market_at(context, path, spec, base, floor_wei.max(1))?),
+    };
+    if matches!(fees, FeesPlan::Windows(_)) && floor_wei == 0 {
+        let problem = "a base fee that starts from nothing stays there under `Windows`";
+        return Err(context.error(floor_path, problem).help("set a minimum above 0"));
+    }
+    Ok((fees, metering))
+}
+
+pub(super) fn written_for_rollup(market: &FeeMarketPlan) -> Node {
+    match market {
+        FeeMarketPlan::Windows(market) => Group::of(market).without("floor").choice("Windows"),
+        _ => market.written(),
+    }
+}
+
+pub(crate) fn described(market: &FeeMarketPlan) -> String {
+    let by = |keyed_by: KeyedBy| match keyed_by {
+        KeyedBy::To => "callees",
+        KeyedBy::AccessList => "declared accounts",
+        KeyedBy::WriteSet => "written accounts",
+    };
+    match market {
+        FeeMarketPlan::Eip1559(m) => {
+            format!("EIP-1559, target 1/{} of the limit, denominator {}", m.elasticity, m.change_denominator)
+        }
+        FeeMarketPlan::Windows(m) => {
+            let target = |t: &sim_model::chain::fee_market::windows::Target| {
+                format!("{}/s over {} s", GasAmount(t.gas_per_s), t.window_s)
+            };
+            let targets: Vec<String> = m.targets.iter().map(target).collect();
+            format!("at least {}, targets of {}", Price(m.floor_wei), targets.join(", "))
+        }
+        FeeMarketPlan::Cap(m) => {
+            format!("EIP-1559 with a cap of {} of the block for {}", Real(m.cap_ppm), by(m.keyed_by))
+        }
+        FeeMarketPlan::Local(m) => format!(
+            "EIP-1559 with prices for {} used beyond {} of the block",
+            by(m.keyed_by),
+            Real(m.target_ppm)
+        ),
+        FeeMarketPlan::CapAndLocal(m) => format!(
+            "EIP-1559 with prices for {} used beyond {} of the block, and a cap of {}",
+            by(m.local.keyed_by),
+            Real(m.local.target_ppm),
+            Real(m.cap_ppm)
+        ),
+        FeeMarketPlan::Resources(_) => "EIP-1559 on the scarcest of four resources".to_owned(),
+    }
+}

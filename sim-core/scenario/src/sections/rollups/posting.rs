@@ -1,0 +1,131 @@
+//! The keys of a fleet that set how its data leaves the sequencer: steady batchers, an external layer, and the followers' feed.
+
+use super::{FleetSpec, Section};
+use crate::error::ScenarioError;
+use crate::library::MAINNET;
+use crate::resolve::Context;
+use crate::sections::chain::ChainRulesSpec;
+use crate::warnings::if_written;
+use sim_model::chain::fee_market::FeeMarketSpec;
+use sim_model::chain::fee_market::eip1559::Eip1559Spec;
+use sim_model::keys::Keys;
+use sim_model::keys::units::{GasAmount, Price};
+use sim_model::model::{ChainModel, FleetModel, Model};
+use sim_model::rollup::bridge::params::BridgeKind;
+use sim_model::rollup::params::DataPlan;
+
+/// The L1's base fee in March 2026 (aubury.org/blog/fee-burn-inversion), wei.
+const MEASURED_BASE_FEE_WEI: u64 = 50_000_000;
+/// A denominator of EIP-1559 at which the base fee hardly moves.
+const STEADY_DENOMINATOR: u64 = 1_000_000;
+/// A venue passes the blob fee on to its users, so it pays up to this much, wei.
+const VENUE_BLOB_FEE_WEI: u64 = 1_000_000_000_000_000;
+
+/// What followers get of each block.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Keys)]
+pub enum ReplicationSpec {
+    /// Its transactions, which they execute.
+    Blocks,
+    /// The accounts and slots that it changed, which they write and hash without executing anything.
+    StateDiffs,
+}
+
+/// Gives the L1 of rollups the measured base fee, if it is the preset `mainnet`, whose own is an arbitrary start. The fee of an
+/// `idle` L1 under an economy is held steady in any case, because it would decay and take the price of blobs with it.
+pub(crate) fn measured_fees(context: &Context<'_>, rules: &mut ChainRulesSpec, idle: bool) {
+    let is_mainnet = context.in_preset::<String>("chain.demand").as_deref() == Some(MAINNET);
+    if is_mainnet && !context.written("chain.base_fee") {
+        rules.base_fee = Some(Price(MEASURED_BASE_FEE_WEI));
+    }
+    let market = rules.fee_market.get_or_insert(FeeMarketSpec::Eip1559(Eip1559Spec::default()));
+    if let FeeMarketSpec::Eip1559(market) = market
+        && (is_mainnet || idle)
+    {
+        market.denominator.get_or_insert(STEADY_DENOMINATOR);
+    }
+}
+
+/// Sets these keys of an otherwise resolved fleet.
+pub(super) fn resolve(
+    section: &Section<'_>,
+    spec: &FleetSpec,
+    fleet: &mut FleetModel,
+    is_venue: bool,
+    l1: &ChainModel,
+) -> Result<(), ScenarioError> {
+    let (context, batch) = (section.context, &spec.batch);
+    let refuse = |field: &str, problem: &str| Err(context.error(&section.path(field), problem));
+    fleet.is_steady = !fleet.is_based() && batch.steady.unwrap_or(is_venue || l1.epochs().is_some());
+    if is_venue && batch.keys.max_blob_fee.is_none() {
+        fleet.batcher.max_blob_fee_median_wei = VENUE_BLOB_FEE_WEI;
+    }
+    fleet.applies_diffs = spec.replication == Some(ReplicationSpec::StateDiffs);
+    fleet.fanout = spec.fanout.map(|count| count as u32);
+    if fleet.bridges.iter().any(|bridge| bridge.kind == BridgeKind::VerifiedInterop) {
+        let problem = "rollups that verify each other get whole blocks from each other's sequencers";
+        match (fleet.applies_diffs, fleet.fanout) {
+            (true, _) => return refuse("replication", problem),
+            (_, Some(_)) => return refuse("fanout", problem),
+            _ => {}
+        }
+    }
+    let Some(layer) = &batch.external else { return Ok(()) };
+    if fleet.derivers > 0 {
+        return refuse("derivers", "derivers fetch batches from the L1, and these go to an external layer");
+    }
+    if fleet.batcher.sharing {
+        return refuse("batch.sharing", "batches on an external layer use no blobs");
+    }
+    fleet.data_layer = Some(context.settings(&section.path("batch.external"), layer)?);
+    // The presets' thresholds are made for the size of blobs.
+    fleet.batcher.throttle.take_if(|_| batch.throttle_at.is_none() && batch.controller.is_none());
+    Ok(())
+}
+
+/// Warns about transactions that no block of the L1 has room for.
+fn oversized(context: &Context<'_>, l1: &ChainModel, fleet: &FleetModel, index: usize) {
+    let batch_gas = match fleet.batcher.data {
+        DataPlan::Calldata { max_bytes } | DataPlan::Cheaper { max_bytes } if fleet.data_layer.is_none() => {
+            l1.limits.fork.data_gas(max_bytes.into(), 0)
+        }
+        _ => 0,
+    };
+    let proof_gas = fleet.proof.map_or(0, |proof| proof.gas);
+    for (field, what, gas) in [("batch.data", "a full batch", batch_gas), ("proof", "a proof", proof_gas)] {
+        if gas > l1.gas_limit / 2 {
+            let (gas, limit) = (GasAmount(gas), GasAmount(l1.gas_limit));
+            let message = format!(
+                "{what} takes {gas} on the L1, where rollups get at most half of `chain.gas_limit` ({limit}), so it is never \
+                 included and holds up what follows it"
+            );
+            context.warn(&format!("rollups.{index}.{field}"), message);
+        }
+    }
+}
+
+pub(super) fn warnings(context: &Context<'_>, model: &Model, index: usize) {
+    let fleet = &model.rollups[index];
+    let idle = |field: &str, why: &str| if_written(context, &format!("rollups.{index}.{field}"), why);
+    if fleet.followers == 0 {
+        ["replication", "fanout"].into_iter().for_each(|field| idle(field, "the fleet has no followers"));
+    } else if fleet.fanout.is_some_and(|fanout| fanout >= fleet.followers) {
+        idle("fanout", "the sequencer then sends each block to all followers, as it does anyway");
+    }
+    if fleet.data_layer.is_some() {
+        for field in ["target_blobs", "max_blobs", "data", "max_blob_fee", "max_blob_fee_p90"] {
+            idle(&format!("batch.{field}"), "batches go to the external layer");
+        }
+    }
+    oversized(context, &model.chains[0], fleet, index);
+    let pool = model.chains[0].beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref());
+    let has_measured =
+        pool.and_then(|pool| pool.blobs.as_ref()).is_some_and(|distribution| distribution.name == MAINNET);
+    if has_measured
+        && model.rollups.iter().position(FleetModel::posts_blobs) == Some(index)
+        && !context.written("chain.blob_pool.blobs")
+    {
+        let message = "the preset's blobs are the batches of today's rollups, and these rollups post on top of them. If they stand for \
+                       today's rollups, set `chain.blobs.others: 0`";
+        context.warn("rollups", message);
+    }
+}

@@ -1,0 +1,146 @@
+//! A model as a whole scenario file.
+
+use super::written;
+use crate::{merge, presets, reader};
+use sim_model::keys::tree::{Entry, Node, Value};
+use sim_model::model::Model;
+
+/// Longest line that is not broken, characters.
+const WIDTH: usize = 110;
+/// Fields whose keys are user-chosen names: in braces and quotes.
+const NAMED: [&str; 3] = ["regions", "hardware", "mix"];
+
+/// Whether the keys are user-chosen names, or need quotes.
+fn is_named(key: &str, entries: &[Entry]) -> bool {
+    let is_plain = |entry: &Entry| entry.key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    NAMED.contains(&key) || !entries.iter().all(is_plain)
+}
+
+/// The text of a scenario that reproduces this run, with every value given. Tables and files are named as the model names
+/// them; a user's file must be in the scenario's folder.
+pub fn file(model: &Model) -> String {
+    file_without(model, &[])
+}
+
+/// The same without some keys, which are given by their paths.
+pub fn file_without(model: &Model, paths: &[&str]) -> String {
+    let mut tree = written(model);
+    disinherit(&mut tree);
+    // An intervention needs all of its keys.
+    paths.iter().filter(|path| !path.starts_with("interventions.")).for_each(|path| remove(&mut tree, path));
+    let Value::Map(entries) = tree.value else { return String::new() };
+    let mut text = "(\n  version: 1,\n".to_owned();
+    if model.inherits_appeal() {
+        text +=
+            "  // This run kept the appeals of its base. As a file of its own, it would fit them again.\n";
+    }
+    for entry in entries {
+        text += &format!("  {}: {},\n", entry.key, pretty(&entry.key, &entry.value, 2));
+    }
+    text + ")\n"
+}
+
+/// Turns off what the file would inherit from the default preset, and its further chains from the first.
+fn disinherit(tree: &mut Node) {
+    let preset = presets::named(presets::DEFAULT).and_then(|preset| reader::read(preset.text, 0).ok());
+    let (preset, first_chain) = (preset.expect("the default preset is well-formed"), tree.clone());
+    disinherit_groups(tree, &preset);
+    let Value::Map(sections) = &mut tree.value else { return };
+    for section in sections.iter_mut().filter(|section| section.key == "chains") {
+        if let Value::List(chains) = &mut section.value.value {
+            chains.iter_mut().for_each(|chain| disinherit_groups(chain, &first_chain));
+        }
+    }
+}
+
+/// Does so within groups and choices. Each section writes its own keys as far as they are needed.
+fn disinherit_groups(scenario: &mut Node, base: &Node) {
+    let Value::Map(sections) = &mut scenario.value else { return };
+    for Entry { key, value, .. } in sections {
+        let Some(inherited) = base.get(key) else { continue };
+        let Value::Map(fields) = &mut value.value else {
+            merge::disinherit(value, inherited, key);
+            continue;
+        };
+        for field in fields {
+            inherited
+                .get(&field.key)
+                .into_iter()
+                .for_each(|group| merge::disinherit(&mut field.value, group, &field.key));
+        }
+    }
+}
+
+fn remove(node: &mut Node, path: &str) {
+    match (&mut node.value, path.split_once('.')) {
+        (Value::Variant(_, Some(inner)), _) => remove(inner, path),
+        (Value::List(items), Some((index, rest))) => {
+            if let Some(item) = index.parse().ok().and_then(|index: usize| items.get_mut(index)) {
+                remove(item, rest);
+            }
+        }
+        (Value::Map(entries), None) => entries.retain(|entry| entry.key != path),
+        (Value::Map(entries), Some((key, rest))) => {
+            entries
+                .iter_mut()
+                .filter(|entry| entry.key == key)
+                .for_each(|entry| remove(&mut entry.value, rest));
+        }
+        _ => {}
+    }
+}
+
+/// The value of a field, broken into lines where one is too long.
+fn pretty(key: &str, node: &Node, indent: usize) -> String {
+    let short = line(key, node);
+    if indent + key.len() + short.chars().count() + 3 <= WIDTH {
+        return short;
+    }
+    let margin = " ".repeat(indent + 2);
+    let broken = |open: &str, items: Vec<String>, close: &str| {
+        let items: String = items.into_iter().map(|item| format!("{margin}{item},\n")).collect();
+        format!("{open}\n{items}{}{close}", " ".repeat(indent))
+    };
+    match &node.value {
+        Value::Map(entries) => {
+            let named = is_named(key, entries);
+            let item = |key: &str, value: &Node| {
+                let shown = if named { format!("{key:?}") } else { key.to_owned() };
+                format!("{shown}: {}", pretty(key, value, indent + 2))
+            };
+            let items = entries.iter().map(|entry| item(&entry.key, &entry.value)).collect();
+            if named { broken("{", items, "}") } else { broken("(", items, ")") }
+        }
+        Value::List(items) if items.iter().any(|item| !matches!(item.value, Value::Number(_))) => {
+            broken("[", items.iter().map(|item| pretty("", item, indent + 2)).collect(), "]")
+        }
+        Value::Variant(name, Some(inner)) if matches!(inner.value, Value::Map(_)) => {
+            let inner = pretty("", inner, indent);
+            if inner.starts_with('(') { format!("{name}{inner}") } else { format!("{name}({inner})") }
+        }
+        _ => short,
+    }
+}
+
+fn line(key: &str, node: &Node) -> String {
+    let fields = |entries: &[Entry], named: bool| {
+        let field = |entry: &Entry| {
+            let shown = if named { format!("{:?}", entry.key) } else { entry.key.clone() };
+            format!("{shown}: {}", line(&entry.key, &entry.value))
+        };
+        entries.iter().map(field).collect::<Vec<_>>().join(", ")
+    };
+    match &node.value {
+        Value::Map(entries) if is_named(key, entries) => format!("{{ {} }}", fields(entries, true)),
+        Value::Map(entries) => format!("({})", fields(entries, false)),
+        Value::List(items) => {
+            format!("[{}]", items.iter().map(|item| line("", item)).collect::<Vec<_>>().join(", "))
+        }
+        Value::Variant(name, Some(inner)) => match &inner.value {
+            Value::Map(entries) if !is_named("", entries) => format!("{name}{}", line("", inner)),
+            _ => format!("{name}({})", line("", inner)),
+        },
+        Value::Null => "None".to_owned(),
+        _ => node.to_ron(),
+    }
+}

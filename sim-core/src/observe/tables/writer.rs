@@ -1,3 +1,0 @@
-//! Columns to Parquet bytes.
-
-pub use super::format::write;
