@@ -83,7 +83,7 @@ fn bad_input_is_refused_with_its_line_and_code_2() {
     let message = refused(&["check", &json]);
     assert!(message.contains(&format!("{json}:3:15: network.gosip:")), "{message}");
     let binary = folder.path().join("binary.ron");
-    std::fs::write(&binary, [0xff, 0xfe, 0, 1]).unwrap();
+    std::fs::write(&binary, [0xff, 0xd8, 0, 1]).unwrap();
     assert!(refused(&["check", &binary.display().to_string()]).contains("save it as UTF-8"));
     refused(&["check", &folder.path().display().to_string()]);
     assert!(refused(&["check", "absent.ron"]).contains("absent.ron: there is no such file"));

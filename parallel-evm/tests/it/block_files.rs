@@ -140,7 +140,11 @@ fn a_file_that_unpacks_to_more_than_any_block_is_refused_before_memory_runs_out(
         encoder.write_all(&blanks).unwrap();
     }
     let error = error("bomb.json.gz", &encoder.finish().unwrap());
-    assert!(error.to_string().contains("longer than"), "{error}");
+    let is_too_large = |cause: &std::io::Error| cause.kind() == std::io::ErrorKind::FileTooLarge;
+    assert!(
+        matches!(&error, evm_block::BlockFileError::Unreadable { error, .. } if is_too_large(error)),
+        "{error}"
+    );
 }
 
 #[test]

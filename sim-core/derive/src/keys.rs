@@ -62,10 +62,10 @@ fn of_group(name: &Ident, help: &str, fields: &Fields) -> Result<TokenStream> {
         readers.push(match (is_optional, is_required) {
             (true, false) => quote!(#key_name => self.#member = #read,),
             (true, true) => {
-                quote!(#key_name => self.#member = Some(crate::keys::required::<_, A::Error>(#read)?),)
+                quote!(#key_name => self.#member = Some(crate::keys::required::<_, A::Error>(#read, #key_name)?),)
             }
             (false, true) => {
-                quote!(#key_name => self.#member = crate::keys::required::<_, A::Error>(#read)?,)
+                quote!(#key_name => self.#member = crate::keys::required::<_, A::Error>(#read, #key_name)?,)
             }
             (false, false) => quote!(#key_name => if let Some(value) = #read { self.#member = value },),
         });

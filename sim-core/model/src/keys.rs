@@ -103,7 +103,7 @@ pub fn below(group: &str, key: &str) -> String {
 /// # Errors
 /// Neither the scenario nor its preset gives one.
 pub fn given<T>(value: Option<T>, path: &str) -> Result<T, Refusal> {
-    value.ok_or_else(|| Refusal { path: path.to_owned(), problem: read::NEEDED.to_owned() })
+    value.ok_or_else(|| Refusal { path: path.to_owned(), problem: "a value is needed here".to_owned() })
 }
 
 /// The allowed name closest to what was written, if that could be a typo of it.

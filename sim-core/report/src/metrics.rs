@@ -3,7 +3,8 @@
 //! Each built-in metric is a constant here. A scenario can define further ones; see [`of_model`].
 //!
 //! ```
-//! use sim_report::metrics::{self, Better, FINAL_P95_MS};
+//! use sim_model::model::metrics::Better;
+//! use sim_report::metrics::{self, FINAL_P95_MS};
 //!
 //! assert_eq!(metrics::find("final_p95_ms"), Some(FINAL_P95_MS));
 //! assert_eq!((FINAL_P95_MS.better, FINAL_P95_MS.format(1_500.0).as_str()), (Better::Less, "1.50 s"));

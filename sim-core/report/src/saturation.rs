@@ -31,13 +31,13 @@ const CONGESTION: [&Metric; 6] = [
 /// The share of the execution time on the critical path from which further cores gain less than a factor of two.
 const CONTENDED: f64 = 0.5;
 
-/// What it means that the sequencers' execution is the bottleneck, given the values of metrics .
+/// What it means that the sequencers' execution is the bottleneck, given the values of metrics.
 pub fn of_sequencers(read: &impl Fn(&Metric) -> Option<f64>) -> RollupBottleneck {
     let is_contended = read(metrics::SEQUENCER_CONTENTION_SHARE).is_some_and(|share| share >= CONTENDED);
     if is_contended { RollupBottleneck::Contention } else { RollupBottleneck::Sequencer }
 }
 
-/// Everything that is saturated, each with the metric that shows it, given the values of metrics . The congestion that costs an
+/// Everything that is saturated, each with the metric that shows it, given the values of metrics. The congestion that costs an
 /// economy's users most comes first.
 pub fn saturated(read: &impl Fn(&Metric) -> Option<f64>) -> Vec<(RollupBottleneck, &'static Metric)> {
     let share =

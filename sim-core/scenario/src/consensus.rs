@@ -18,6 +18,8 @@ use sim_model::keys::units::{Duration, Real, Size};
 use sim_model::keys::{Keys, Settings};
 use sim_model::model::{ChainModel, NodesModel, PathModel};
 
+const HOUR_NS: u64 = 3_600_000_000_000;
+
 /// The consensus protocol: how blocks are proposed and finalised.
 #[derive(Clone, Debug, PartialEq, Keys)]
 #[allow(clippy::large_enum_variant, reason = "a scenario has one or a few, and programs match on it")]
@@ -99,7 +101,12 @@ pub(super) fn resolve(
     Ok(match context.given("consensus", spec)? {
         ConsensusSpec::Slots(spec) => ConsensusPlan::Slots(slots(context, rules, spec, nodes)?),
         ConsensusSpec::Broadcast(spec) => {
-            let spec = BroadcastSpec { interval: spec.interval.or(rules.slot), ..spec.clone() };
+            let mut spec = spec.clone();
+            if spec.interval.is_none() {
+                let slot = context.given("chain.slot", rules.slot)?;
+                context.between("chain.slot", slot.0, (1_000_000, 24 * HOUR_NS), duration)?;
+                spec.interval = Some(slot);
+            }
             ConsensusPlan::Broadcast(context.settings("consensus", &spec)?)
         }
         ConsensusSpec::Bft(BftSpec { views, recovers })
@@ -197,7 +204,7 @@ pub(super) fn described(consensus: &ConsensusPlan) -> String {
 }
 
 fn slot_ns(context: &Context<'_>, rules: &ChainRulesSpec) -> Result<u64, ScenarioError> {
-    Ok(context.given("chain.slot", rules.slot)?.0)
+    context.between("chain.slot", context.given("chain.slot", rules.slot)?.0, (1_000_000, HOUR_NS), duration)
 }
 
 /// A view's timeout, which must leave time for a block. `path` is where it is set.
@@ -216,7 +223,7 @@ fn view_timeout_ns(
         let help = "`consensus.timeout` must be more than `chain.slot`";
         return Err(context.error(path, problem).help(help));
     }
-    context.between(path, timeout_ns, (1, 3_600_000_000_000), duration)
+    context.between(path, timeout_ns, (1, HOUR_NS), duration)
 }
 
 fn bft(context: &Context<'_>, rules: &ChainRulesSpec, mut keys: BftKeys) -> Result<BftPlan, ScenarioError> {

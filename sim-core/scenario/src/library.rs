@@ -32,6 +32,7 @@ mod weights;
 pub(super) use artifacts::{Artifact, Qualified};
 pub(super) use broadcast::{Broadcast, artifact_beside};
 pub(super) use distribution::{MAINNET, Quantity, distribution};
+pub use frontier::DO_NOT_QUOTE;
 pub use input_files::InputFiles;
 pub use latencies::Latencies;
 pub use node_table::{Machine, NodeTable};

@@ -110,8 +110,6 @@ pub fn best<'a>(sweep: &Sweep, metric: &Metric, figures: &'a [Figure]) -> Option
     kinds.into_iter().find_map(|kind| figures.iter().find(|figure| figure.name == format!("{kind}-{name}")))
 }
 
-/// A metric's name in words.
-
 /// The unit that suits these values of a metric.
 fn unit_of(metric: &Metric, values: impl IntoIterator<Item = f64>) -> Scaled {
     metric.scaled(values.into_iter().map(f64::abs).fold(0.0, f64::max))

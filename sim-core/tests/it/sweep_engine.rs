@@ -52,11 +52,8 @@ fn every_file_that_decides_what_a_run_file_holds_tells_engines_apart() {
 fn what_computes_metrics_imports_no_report() {
     let reports = sources::LEFT_OUT.iter().filter_map(|path| path.strip_prefix("report/src/"));
     let reports: Vec<&str> = reports.map(|name| name.trim_end_matches(".rs")).collect();
-    // The readers of result folders and the list of modules compute nothing.
-    let computes = |file: &PathBuf| {
-        file.starts_with("report/src")
-            && !["report/src/lib.rs", "src/reader.rs"].iter().any(|other| file == Path::new(other))
-    };
+    // The list of modules computes nothing.
+    let computes = |file: &PathBuf| file.starts_with("report/src") && file != Path::new("report/src/lib.rs");
     for file in sources::files().into_iter().filter(computes) {
         let text = fs::read_to_string(&file).expect("text");
         for line in text.lines().filter(|line| !line.trim_start().starts_with("//")) {

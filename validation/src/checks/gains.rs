@@ -116,8 +116,7 @@ fn timer(algorithm: &str) -> Result<BlockTimer> {
     let set =
         [r#"execution.profile="revm43-memory-2026""#.to_owned(), format!("execution.algorithm={algorithm}")];
     // The published speed-ups, to which the costs are fitted, are pevm's.
-    let mut state = StateModel::default();
-    state.conflicts = Some(ConflictRule::Pevm);
+    let state = StateModel { conflicts: Some(ConflictRule::Pevm), ..StateModel::default() };
     Ok(BlockTimer::with_state(&chain(&set)?.execution, &state)?)
 }
 

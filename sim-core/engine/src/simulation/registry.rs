@@ -18,8 +18,11 @@ use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 /// Makes an instance from parameters, for this many nodes.
 type Factory<T> = dyn Fn(&Value, u32) -> Result<T, String> + Send + Sync;
 
-/// The extensions of one kind, each with its name and version. A later one hides a proposal of the same name.
-struct Registry<T>(RwLock<Vec<(&'static str, u32, Arc<Factory<T>>)>>);
+/// An extension's name, version and factory.
+type Entry<T> = (&'static str, u32, Arc<Factory<T>>);
+
+/// The extensions of one kind. A later one hides a proposal of the same name.
+struct Registry<T>(RwLock<Vec<Entry<T>>>);
 
 static CONSENSUS: Registry<ExternalConsensus> = Registry::new();
 static WORKLOADS: Registry<Arc<dyn Workload>> = Registry::new();

@@ -283,7 +283,8 @@ mod tests {
 
     #[test]
     fn blocks_are_full_whatever_they_are_full_of() {
-        for plan in FillPlan::ALL {
+        use FillPlan::{Calldata, Calls, Hashes, Modexp, Pairings, Signatures, Storage, Transfers, Writes};
+        for plan in [Transfers, Calldata, Storage, Hashes, Writes, Signatures, Modexp, Pairings, Calls] {
             for gas_limit in [1_000_000, 60_000_000] {
                 let entry = made(plan, gas_limit);
                 let unused = gas_limit - entry.gas_used;

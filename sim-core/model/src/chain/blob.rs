@@ -40,7 +40,7 @@ pub struct BlobPlan {
     pub sampling: Sampling,
     /// Blobs added to every block by parties that are not simulated, regardless of the fee; with `chain.blob_pool`, in place of its
     /// distribution. Allowed: 0 to `max`.
-    #[key(default = 0, range = "0..=4096")]
+    #[key(default = 0)]
     #[serde(default, skip_serializing_if = "is_zero")]
     pub others: u32,
     /// The custody of columns.
@@ -65,7 +65,7 @@ pub struct Custody {
     /// Number of subnets simulated for the 128 columns, a power of two: with 16, eight columns form one message. 128 is
     /// exact but slower, and matters for private blobs on slow links. Allowed: as many as `columns` needs, up to 128.
     /// Default: 16, or what `columns` needs.
-    #[key(range = "1..=128")]
+    #[key]
     pub subnets: u32,
     /// Share of nodes that custody all columns, selected by highest stake, then by fastest uplink.
     /// Default: 0.25, or 0 where `columns` is given.

@@ -62,6 +62,7 @@ pub struct BlockLimits {
     pub size_bytes: u64,
     /// Maximum number of transactions in a block. It holds for every workload. Allowed: 1 to 10,000,000; `None` lifts it.
     /// Default: none; 3750 in the preset `monad`.
+    // The maximum is more than the largest block holds.
     #[key(transaction_limit: u64, range = "1..=10_000_000", write_none)]
     pub transactions: Option<u32>,
     /// The hard fork whose gas schedule and block gas accounting apply. Recorded blocks keep their own. Rollups have

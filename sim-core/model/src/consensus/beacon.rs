@@ -411,7 +411,7 @@ pub struct DataColumnsPlan {
 pub struct ProofsPlan {
     /// Number of provers. Each takes over a node and publishes one proof per block. Allowed: 1 to 256, at most `nodes.count`.
     /// Default: 4.
-    #[key(range = "1..=256")]
+    #[key]
     pub provers: u32,
     /// Their machines.
     pub prover: MachinesPlan,

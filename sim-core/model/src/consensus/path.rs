@@ -108,7 +108,7 @@ impl SidecarRule {
 /// The event that starts a sender's delay.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Trigger {
-    /// The block.
+    /// The sender has accepted the block.
     Block,
     /// The block's payload.
     #[default]
@@ -148,7 +148,7 @@ pub enum SidecarSender {
 }
 
 impl SidecarSender {
-    /// The number of nodes that send it.
+    /// The number of messages, one per seat.
     pub fn count(self) -> u32 {
         if let Self::Committee(seats) = self { seats } else { 1 }
     }

@@ -8,8 +8,6 @@ use serde::de::{
 use std::fmt;
 use std::marker::PhantomData;
 
-pub(super) const NEEDED: &str = "a value is needed here";
-
 /// A group of keys.
 pub trait ReadGroup: Declared + Default {
     /// Reads the value of one of the table's keys.
@@ -48,8 +46,8 @@ pub fn read_choice<'de, T: ReadChoice, D: Deserializer<'de>>(deserializer: D) ->
 ///
 /// # Errors
 /// It was written as `None`.
-pub fn required<T, E: Error>(value: Option<T>) -> Result<T, E> {
-    value.ok_or_else(|| E::custom(NEEDED))
+pub fn required<T, E: Error>(value: Option<T>, key: &'static str) -> Result<T, E> {
+    value.ok_or_else(|| E::missing_field(key))
 }
 
 /// Reads a number within a range. It is checked here so that an error has the place of the value.

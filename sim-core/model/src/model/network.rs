@@ -48,7 +48,7 @@ pub struct NetworkModel {
     #[serde(default)]
     pub counts_redundant: bool,
     /// An approximation that saves CPU time where many streams saturate links: their rates stay as they are while their sum is this
-    /// close to the link's bandwidth, above or below. It needs `links: MaxMin`.
+    /// close to the link's bandwidth, above or below. It needs `links: MaxMin`. See docs/large-runs.md.
     #[key(sharing_tolerance: Share, default = 0, omit_default, range = "0..=0.2")]
     #[serde(default)]
     pub sharing_tolerance_ppm: u64,

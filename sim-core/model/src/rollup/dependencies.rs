@@ -20,7 +20,7 @@ pub struct Dependency {
     pub sealed_ns: u64,
     /// The first transaction of the block.
     pub block: Position,
-    /// The transaction that sent the message, and its handle.
+    /// The transaction that sent the message.
     pub source: Position,
     /// The handle of that transaction.
     pub source_tx: u32,

@@ -163,19 +163,6 @@ impl FillWork {
 }
 
 impl FillPlan {
-    /// The variants without parameters of release `283972c`.
-    pub const ALL: [Self; 9] = [
-        Self::Transfers,
-        Self::Calldata,
-        Self::Storage,
-        Self::Hashes,
-        Self::Writes,
-        Self::Signatures,
-        Self::Modexp,
-        Self::Pairings,
-        Self::Calls,
-    ];
-
     /// Its block limits, given the chain's. `CalldataAt` has its own size limit.
     pub fn limits(self, chain: BlockLimits) -> BlockLimits {
         match self {
@@ -253,6 +240,7 @@ pub struct UsersPlan {
     /// Relative weights of the kinds.
     pub mix: Vec<(TxKind, u64)>,
     /// Loop iterations of one `compute` call.
+    // The maximum takes more gas than any block has.
     #[key(default = 1000, range = "1..=1_000_000")]
     pub compute_iterations: u64,
     /// Median of what a sender is willing to pay per gas (log-normal).

@@ -90,7 +90,7 @@ pub fn of_runs<'a>(runs: impl IntoIterator<Item = &'a Values>) -> Vec<Metric> {
 /// [`Values`] as files store them: by name, so that the order of the metrics does not matter.
 #[derive(Default, Serialize, Deserialize)]
 pub struct NamedValues {
-    /// The numbers of the metrics that have one.
+    /// Every metric's number; `None` if it has none.
     pub numbers: BTreeMap<String, Option<f64>>,
     /// Why metrics have no number. One that is in neither map is not applicable.
     pub missing: BTreeMap<String, Missing>,

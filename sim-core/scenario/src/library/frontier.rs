@@ -9,6 +9,9 @@ use sim_model::keys::units::{Dimension, Factor, GasAmount, Real};
 use sim_model::model::frontier::{Curve, Point, described};
 use sim_model::model::limits::{BLOBS_MAX, GAS_LIMIT, SCALE_PPM};
 
+/// How a search begins the note on a doubtful limit. A table of limits holds it as text, also one that a user has edited.
+pub const DO_NOT_QUOTE: &str = "Do not quote";
+
 /// Written by the study `mainnet-frontier`.
 const MAINNET: &str = include_str!("../../../data/mainnet/frontier.csv");
 /// Every model holds the whole table.
@@ -108,7 +111,9 @@ fn parse(text: &str) -> Result<Table, ParseError> {
             None => {}
         }
         let note = notes.and_then(|notes| sheet.value(row, notes));
-        doubtful += usize::from(note.is_some_and(|cell| cell.text.to_lowercase().contains("do not quote")));
+        doubtful += usize::from(
+            note.is_some_and(|cell| cell.text.to_lowercase().contains(&DO_NOT_QUOTE.to_lowercase())),
+        );
         let count =
             |blobs| quantity(&mut sheet, (row, blobs), Real::DIMENSION, 1e6, (0, BLOBS_MAX * 1_000_000));
         let milli_blobs = blobs.map_or(Ok(0), count)? / 1_000;

@@ -67,7 +67,7 @@ pub struct Rows<'t> {
     pub separator: char,
     /// The characters that begin a remark, which is left out up to the end of its line.
     pub remark_marks: &'static [char],
-    /// The text for the parser, which knows only one separator, so spaces replace tabs between blanks.
+    /// The text for the parser, which knows only one separator, so spaces replace other blanks byte for byte.
     input: Cow<'t, str>,
     parser: Reader,
 }
@@ -81,11 +81,11 @@ impl<'t> Rows<'t> {
             Some(separator @ (',' | ';' | '\t')) => (separator, first_line.len()),
             _ => (common_separator(text), 0),
         };
-        let input = if separator == ' ' && text.contains('\t') {
-            text.replace('\t', " ").into()
-        } else {
-            text.into()
-        };
+        let is_other_blank = |c: char| c.is_whitespace() && !matches!(c, ' ' | '\n' | '\r');
+        let mut input = Cow::Borrowed(text);
+        for (offset, blank) in text.match_indices(is_other_blank).take_while(|_| separator == ' ') {
+            input.to_mut().replace_range(offset..offset + blank.len(), &"   "[..blank.len()]);
+        }
         let parser =
             ReaderBuilder::new().delimiter(separator as u8).terminator(Terminator::Any(b'\n')).build();
         Self { text, at, separator, remark_marks: &[], input, parser }
@@ -124,6 +124,13 @@ impl<'t> Rows<'t> {
         let is_padding = |c: char| c.is_whitespace() && c != '\n' && (c, self.separator) != ('\t', '\t');
         let at = end - self.text[self.at..end].trim_start_matches(is_padding).len();
         self.at = at;
+        // Attributes as networkx writes them hold commas and quotes of their own.
+        if self.text[at..end].starts_with('{') {
+            let attributes = self.text[at..end].lines().next().unwrap_or_default();
+            cells.push(Cell { text: attributes.trim_end().into(), at });
+            self.at += attributes.len();
+            return Ok(false);
+        }
         let (mut content, mut chunk) = (Vec::new(), [0; 64]);
         let is_last = loop {
             let (result, read, written) =
@@ -136,6 +143,7 @@ impl<'t> Rows<'t> {
                 ReadFieldResult::InputEmpty | ReadFieldResult::OutputFull => {}
             }
         };
+        self.at = self.text.ceil_char_boundary(self.at);
         let source = self.text[at..self.at].trim_end_matches(self.separator).trim_end();
         if source.starts_with('"') {
             // The parser accepts any quoting, and a stray quote would swallow the rows below.

@@ -604,7 +604,7 @@ fn proofs(
     let (mut keys, nodes) = (spec.keys.clone(), around.nodes.count);
     keys.provers.get_or_insert(usual_count(spec.prover.as_ref(), nodes.min(256)));
     let proofs: ProofsPlan = context.settings("chain.proofs", &keys)?;
-    context.count_within("chain.proofs.provers", proofs.provers, 1..=nodes)?;
+    context.count_within("chain.proofs.provers", proofs.provers, 1..=nodes.min(256))?;
     let (section, prover) =
         (Section { context, section: "chain.proofs" }, spec.prover.clone().unwrap_or_default());
     Ok(ProofsPlan {

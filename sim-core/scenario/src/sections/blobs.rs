@@ -12,6 +12,7 @@ use sim_model::keys::group::{Group, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Size};
 use sim_model::keys::{Keys, Settings, SpecOf, thousands};
+use sim_model::model::limits::BLOBS_MAX;
 use sim_model::model::{ChainModel, FleetModel, NetworkModel, NodesModel};
 use sim_model::net::params::HardwareClass;
 
@@ -78,7 +79,7 @@ pub(crate) fn resolve(
         market.target.unwrap_or(schedule.market.target_blobs),
         market.max.unwrap_or(schedule.market.max_blobs),
     );
-    if target > most {
+    if most > 0 && target > most {
         let problem = format!("the blob target of {target} exceeds the maximum per block, {most}");
         return Err(context
             .error(if market.target.is_some() { "chain.blobs.target" } else { "chain.blobs.max" }, problem));
@@ -111,9 +112,8 @@ pub(crate) fn resolve(
         *subnets = schedule.custody.subnets;
     }
     // A frontier checks this against the maximum that it sets.
-    if !has_frontier {
-        context.count_within("chain.blobs.others", blobs.others, 0..=most as u32)?;
-    }
+    let most = if has_frontier { BLOBS_MAX } else { most };
+    context.count_within("chain.blobs.others", blobs.others, 0..=most as u32)?;
     let is_custom = market.target.or(market.max).or(market.update_fraction).is_some();
     blobs.schedule = if is_custom { "given".to_owned() } else { name.to_owned() };
     Ok(Some(blobs))

@@ -35,8 +35,7 @@ use sim_model::workload::params::{FillPlan, WorkloadPlan};
 /// Timing and limits of a chain.
 #[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ChainRulesSpec {
-    /// Time between blocks.
-    #[key(range = "1 ms..=1 h")]
+    /// Time between blocks. Allowed: 1 ms to 1 h; up to 24 h under `Broadcast`.
     pub slot: Option<Duration>,
     /// Attestation deadline after the slot's start: a block executed later gets no vote. Allowed: more than
     /// 0, less than `chain.slot`. Default: a third of the slot.

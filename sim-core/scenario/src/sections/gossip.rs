@@ -313,6 +313,11 @@ impl ProtocolResolver<'_> {
     }
 
     fn coded(&self, path: &str, spec: &CodedSpec) -> Result<CodedPlan, ScenarioError> {
+        if let Some(redundancy) = spec.redundancy.filter(|redundancy| redundancy.0 < 1_000_000) {
+            let problem =
+                format!("{redundancy} times the size is less than is needed to reconstruct a message");
+            return Err(self.context.error(&below(path, "redundancy"), problem));
+        }
         if let Some(wide) = spec.fan_out.filter(|wide| *wide >= self.nodes) {
             let (wide, nodes) = (thousands(wide), thousands(self.nodes));
             let problem = format!("a node cannot send to {wide} others in a network of {nodes}");

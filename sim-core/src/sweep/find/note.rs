@@ -2,6 +2,7 @@
 
 use super::steady::{Doubt, Length};
 use sim_model::records::warnings::RunWarning;
+use sim_scenario::library::DO_NOT_QUOTE;
 use std::fmt;
 
 /// Something to read before quoting a limit or an optimum.
@@ -42,7 +43,7 @@ impl fmt::Display for Note {
             ),
             Self::TooShort(Length { warm_up, blocks }, doubt) => write!(
                 f,
-                "Do not quote this {}: {} with {blocks} blocks after a warm-up of {warm_up}, and they could not be lengthened \
+                "{DO_NOT_QUOTE} this {}: {} with {blocks} blocks after a warm-up of {warm_up}, and they could not be lengthened \
                  further. Raise `--longer-by`, `run.blocks` or `run.warm_up`.",
                 if *doubt == Doubt::DriftAtEnd { "result" } else { "limit" },
                 doubt.clause(),

@@ -99,6 +99,16 @@ fn an_edge_list_is_the_same_however_it_was_saved() {
 }
 
 #[test]
+fn non_breaking_spaces_separate_cells_and_a_dictionary_is_one_cell() {
+    let desk = Desk::new();
+    assert_eq!(desk.edges("0\u{a0}1\n1\u{a0}2\n", 3), Ok(vec![(0, 1), (1, 2)]));
+    let nodes = "index,region,attributes\n0,us-east-1,{\"a\": 1, \"b\": 2}\n1,eu-central-1,{}\n";
+    let model =
+        desk.put("nodes.csv", nodes).plan(r#"nodes: (from: "nodes.csv"), network: (topology: FullMesh)"#);
+    assert_eq!(model.nodes.count, 2);
+}
+
+#[test]
 fn what_is_no_edge_is_an_error_with_its_line_and_column() {
     let desk = Desk::new();
     for (content, says) in [

@@ -6,7 +6,7 @@ use super::function::Function;
 use super::names::{Callees, Preimages, hashed};
 use super::reasons::{OUT_OF_GAS, reason};
 use super::setup::Setup;
-use super::trials::{Estimate, Memory, Rules, Trials, UNKNOWN_GAS, cause, transaction};
+use super::trials::{Estimate, Generator, Memory, Rules, Trials, UNKNOWN_GAS, cause, transaction};
 use super::users::Accounts;
 use crate::execution::state::{Genesis, WorldState};
 use crate::workload::economy::Call;
@@ -204,7 +204,13 @@ impl Deployed {
                 .call(&mut self.caller(index, DrawRng::new(trial, Purpose::CONTENT, 10 << 32)));
             self.setup.check_callee(path, &planned.to, call.to, &call.input)?;
             if planned.is_generator {
-                let generated = trials.generate(state, block, sender, &call, name, &Memory::new(), trial);
+                let generated = trials.generate(
+                    state,
+                    block,
+                    sender,
+                    &call,
+                    Generator { name, memory: &Memory::new(), seed: trial },
+                );
                 let generated = generated
                     .and_then(|returned| returned.map(|generated| generated.in_run(name)).transpose());
                 let Some(generated) = generated.map_err(|problem| ApplicationError::new(path, problem))?

@@ -7,7 +7,7 @@ use super::environment::NextBlock;
 use super::function::{self, Function};
 use super::reasons::reason;
 use super::system;
-use super::trials::{Memory, Rules, Trials, cause, transaction};
+use super::trials::{Generator, Memory, Rules, Trials, cause, transaction};
 use super::users::deployer;
 use crate::execution::forked::Forked;
 use crate::execution::state::{Genesis, WorldState};
@@ -471,9 +471,11 @@ impl Sandbox<'_> {
                     block,
                     sender,
                     &call,
-                    &function.name,
-                    &Memory::new(),
-                    (number as u64) << 32 | u64::from(index),
+                    Generator {
+                        name: &function.name,
+                        memory: &Memory::new(),
+                        seed: (number as u64) << 32 | u64::from(index),
+                    },
                 );
                 let rejects =
                     || format!("the generator `{}` rejects its arguments in the set-up", function.name);

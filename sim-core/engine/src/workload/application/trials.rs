@@ -53,6 +53,15 @@ pub(super) struct Estimate {
     pub tried: Tried,
 }
 
+/// A generator that is asked for a transaction.
+pub(super) struct Generator<'a> {
+    pub name: &'a str,
+    /// What it stored in earlier calls.
+    pub memory: &'a Memory,
+    /// The seed of its random values.
+    pub seed: u64,
+}
+
 /// What a generator has returned.
 pub(super) struct Generated {
     /// Its gas limit is 0 unless the generator has set one.
@@ -185,7 +194,7 @@ impl Trials {
         Ok(Estimate { gas_limit: tried.receipt.success.then_some(limit), tried })
     }
 
-    /// Asks the generator `name` for a user's transaction. Returns `None` if it rejects its arguments with `vm.assume`. The error is a message for
+    /// Asks a generator for a user's transaction. Returns `None` if it rejects its arguments with `vm.assume`. The error is a message for
     /// the user.
     pub fn generate(
         &self,
@@ -193,10 +202,9 @@ impl Trials {
         block: NextBlock,
         sender: Address,
         call: &Call,
-        name: &str,
-        memory: &Memory,
-        seed: u64,
+        generator: Generator<'_>,
     ) -> Result<Option<Generated>, String> {
+        let Generator { name, memory, seed } = generator;
         let failed = |what: String| format!("the generator `{name}` {what}");
         let asking = TxEnv { gas_limit: GENERATOR_GAS, ..transaction(sender, call) };
         let tried = self.run(state, block, asking, Rules::Generator(memory, seed));

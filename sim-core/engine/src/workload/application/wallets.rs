@@ -6,7 +6,7 @@
 
 use super::Deployed;
 use super::environment::NextBlock;
-use super::trials::{Memory, Rules, UNKNOWN_GAS, cause, transaction};
+use super::trials::{Generator, Memory, Rules, UNKNOWN_GAS, cause, transaction};
 use crate::execution::state::WorldState;
 use crate::workload::economy::Call;
 use parallel_evm::{Address, B256, ExecuteError, StateDelta};
@@ -282,9 +282,7 @@ impl Wallets {
                 next,
                 application.user(index),
                 &call,
-                name,
-                &self.memory,
-                random,
+                Generator { name, memory: &self.memory, seed: random },
             )?;
             let [asked, returned] = self.generator_counts.entry(number).or_default();
             (*asked, *returned) = (*asked + 1, *returned + u64::from(generated.is_some()));

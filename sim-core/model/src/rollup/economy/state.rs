@@ -23,7 +23,7 @@ pub struct VenueState {
     pub local_fees_wei: BTreeMap<Address, f64>,
     /// How long its backlog takes.
     pub queue_s: f64,
-    /// Its expected load: transactions, and the gas that its fee market meters.
+    /// Its expected transactions per second.
     pub txs_per_s: f64,
     /// The metered gas of that load.
     pub gas_per_s: f64,

@@ -16,7 +16,7 @@ pub struct Venue {
     pub plan: Arc<FleetModel>,
     /// Its share of its fleet.
     pub part: f64,
-    /// Its initial shares.
+    /// Its initial share of the users.
     pub users: f64,
     /// Its initial share of the liquidity.
     pub liquidity: f64,

@@ -8,7 +8,7 @@
 use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
-/// The L1 transaction with a certificate: gas and size, bytes (our estimates).
+/// The gas of the L1 transaction with a certificate (our estimate).
 pub const CERTIFICATE_GAS: u64 = 60_000;
 /// The size of that transaction.
 pub const CERTIFICATE_BYTES: u64 = 1_000;
