@@ -40,6 +40,7 @@ impl<K, V> SortedMap<K, V> {
     }
 
     /// Whether it has no entry.
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
@@ -290,6 +291,7 @@ impl<'a, K, V> Entry<'a, K, V> {
     }
 
     /// The value, which is set to the default first if there is none.
+    #[inline]
     pub fn or_default(self) -> &'a mut V
     where
         V: Default,

@@ -86,16 +86,19 @@ impl HostRule {
     }
 
     /// Whether the host pauses.
+    #[inline]
     pub fn pauses(&self) -> bool {
         self.pause_ns > 0
     }
 
     /// Whether its execution time varies.
+    #[inline]
     pub fn varies(&self) -> bool {
         self.execution_p90_ppm > 1_000_000
     }
 
     /// Whether messages take CPU time.
+    #[inline]
     pub fn charges(&self) -> bool {
         self.per_message_ns > 0 || self.per_mb_ns > 0
     }

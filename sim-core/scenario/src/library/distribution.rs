@@ -84,8 +84,8 @@ pub(crate) fn distribution(
 }
 
 /// A column of times in a built-in table of percentiles.
-pub(super) fn percentiles_of(text: &str, column: &str) -> Empirical {
-    read(MAINNET, text, column, Quantity::Relayed).expect("a built-in table").distribution
+pub(super) fn percentiles_of(sheet: &Sheet<'_>, column: &str) -> Empirical {
+    of_sheet(MAINNET, sheet.clone(), column, Quantity::Relayed).expect("a built-in table").distribution
 }
 
 /// The names of the distributions that a chain has from files.
@@ -119,7 +119,15 @@ pub(super) fn with_quoted_heading(text: &str) -> Option<String> {
 
 fn read(name: &str, text: &str, wanted: &str, quantity: Quantity) -> Result<ReadDistribution, ParseError> {
     let quoted = with_quoted_heading(text);
-    let mut sheet = Sheet::read(quoted.as_deref().unwrap_or(text))?;
+    of_sheet(name, Sheet::read(quoted.as_deref().unwrap_or(text))?, wanted, quantity)
+}
+
+fn of_sheet(
+    name: &str,
+    mut sheet: Sheet<'_>,
+    wanted: &str,
+    quantity: Quantity,
+) -> Result<ReadDistribution, ParseError> {
     sheet.check_widths()?;
     if sheet.rows.is_empty() {
         return Err(sheet.error(None, "the table has no values"));

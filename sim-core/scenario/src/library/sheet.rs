@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 const MISSING: &str = "- ? na n/a #n/a nan null none unknown \\n";
 
 /// A parsed table, with its text for locations in messages.
+#[derive(Clone)]
 pub(super) struct Sheet<'t> {
     pub text: &'t str,
     /// Names of the columns; none if the first row holds values already.

@@ -47,7 +47,8 @@ pub(crate) fn mainnet_slots() -> DrawnSlots {
 }
 
 fn read_mainnet_slots() -> DrawnSlots {
-    let times = |column: &str| percentiles_of(include_str!("../../../data/mainnet/slots.csv"), column);
+    let sheet = Sheet::read(include_str!("../../../data/mainnet/slots.csv")).expect("a built-in table");
+    let times = |column: &str| percentiles_of(&sheet, column);
     let route = |name: &str, classes: &[u32], others: &str| RouteTimes {
         by_blobs: classes.iter().map(|from| (*from, times(&format!("{name}_{from}_ms")))).collect(),
         first_and_others: [times(&format!("{name}_first_ms")), times(others)],
