@@ -1,12 +1,14 @@
 //! The single list of actions, from which menus, shortcuts and the command palette are built.
 
 use crate::app::App;
+use crate::browser;
 use crate::experiments::study_map;
 use crate::files::Intent;
 use crate::files::shipped::{self, Shipped, TEMPLATE};
 use crate::files::variation::Setting;
 use crate::pages::Page;
 use crate::panels::REGISTRY;
+use crate::worker::Speed;
 use eframe::egui::{Context, Key, KeyboardShortcut, Modifiers};
 
 /// An action.
@@ -330,7 +332,7 @@ impl Command {
             Self::Redo if is_form => app.pages.form.can_step(&app.files.document).1,
             Self::Restart if !is_live => false,
             Self::Answer | Self::CopyLink => app.files.document.number() > 0,
-            Self::Quit => crate::browser::browser().is_none(),
+            Self::Quit => browser::browser().is_none(),
             _ if !is_live && matches!(self.info().menu, Menu::Run | Menu::Edit) => false,
             Self::PlayPause
             | Self::PlayFaster
@@ -381,8 +383,8 @@ impl Command {
             Self::EventForward => app.session.step_event(),
             Self::Faster => app.session.set_speed(app.session.speed().faster()),
             Self::Slower => app.session.set_speed(app.session.speed().slower()),
-            Self::RealTime => app.session.set_speed(crate::worker::Speed::Times(1.0)),
-            Self::FullSpeed => app.session.set_speed(crate::worker::Speed::Unlimited),
+            Self::RealTime => app.session.set_speed(Speed::Times(1.0)),
+            Self::FullSpeed => app.session.set_speed(Speed::Unlimited),
             Self::ToStart => app.session.seek(0),
             Self::Results => app.choose_results(),
             Self::Answer => app.answer(context),
@@ -395,7 +397,7 @@ impl Command {
             Self::ReplayBlock => app.session.replay_block(),
             Self::WholeTimeline => {
                 if app.session.looped.take().is_some() {
-                    app.session.set_speed(crate::worker::Speed::default());
+                    app.session.set_speed(Speed::default());
                 }
                 (app.session.zoomed, app.session.selection.block) = (None, None);
             }

@@ -7,7 +7,7 @@ use crate::session::Session;
 use crate::worker::{Act, Cause, Diverged};
 use sim_core::{Model, Snapshot};
 use sim_engine::simulation::Placement;
-use sim_engine::simulation::snapshot::{BlockSummary, Histogram, SlotClock, Throughput};
+use sim_engine::simulation::snapshot::{BlockSummary, DurationHistogram, SlotClock, Throughput};
 use sim_report::plot::table as plot;
 use sim_report::plot::table::DataTable;
 use sim_scenario::describe::differences;
@@ -22,7 +22,7 @@ pub struct Lane {
     /// Its name: `base`, or the arm's.
     pub name: String,
     /// Its model.
-    pub plan: Arc<Model>,
+    pub model: Arc<Model>,
     /// The placement of its nodes, once it is set up.
     pub placement: Option<Arc<Placement>>,
     /// Whether it repeats the base's blocks; false for the base.
@@ -48,7 +48,7 @@ impl Comparison {
     pub fn new(models: &[Model], alone: u64) -> Self {
         let lane = |model: &Model| Lane {
             name: format::name(&model.name),
-            plan: Arc::new(model.clone()),
+            model: Arc::new(model.clone()),
             placement: None,
             paired: false,
             slot_ns: slot_ns(model),
@@ -85,7 +85,7 @@ impl Comparison {
             0 | 1 => String::new(),
             n => format!(" ({} differ at that moment)", format::plural(n as u64, "node")),
         };
-        let settings = Candidate::new(&self.lanes[0].plan, (*lane.plan).clone()).differences;
+        let settings = Candidate::new(&self.lanes[0].model, (*lane.model).clone()).differences;
         let settings = match settings.len() {
             0 => String::new(),
             n if n <= 3 => format!(" Different settings: {}.", settings.join("; ")),
@@ -121,7 +121,7 @@ pub fn slot_ns(model: &Model) -> u64 {
 #[derive(Clone)]
 pub struct Candidate {
     /// The run.
-    pub plan: Model,
+    pub model: Model,
     /// Its differences from the base.
     pub differences: Vec<String>,
 }
@@ -130,7 +130,7 @@ impl Candidate {
     /// A model, with its differences from the base.
     pub fn new(base: &Model, model: Model) -> Self {
         let unnamed = Model { name: base.name.clone(), ..model.clone() };
-        Self { differences: differences(base, &unnamed), plan: model }
+        Self { differences: differences(base, &unnamed), model }
     }
 }
 
@@ -227,12 +227,12 @@ pub fn data(names: &[String], rows: &[Row]) -> DataTable {
     let mut table = DataTable::new(heads.into_iter().chain(names.iter().cloned()).chain(changes));
     for row in rows {
         let value = |cell: &Cell| match cell.value {
-            Some(value) => plot::Cell::Num(value),
-            None if row.unit.is_empty() => plot::Cell::Text(cell.text.clone()),
-            None => plot::Cell::Empty,
+            Some(value) => plot::DataCell::Num(value),
+            None if row.unit.is_empty() => plot::DataCell::Text(cell.text.clone()),
+            None => plot::DataCell::Empty,
         };
-        let change = |cell: &Cell| plot::Cell::maybe(cell.change.map(|share| share * 100.0));
-        let heads = [&row.name, &row.unit].map(|text| plot::Cell::Text(text.clone()));
+        let change = |cell: &Cell| plot::DataCell::maybe(cell.change.map(|share| share * 100.0));
+        let heads = [&row.name, &row.unit].map(|text| plot::DataCell::Text(text.clone()));
         let changes = row.cells.iter().skip(1).map(change);
         table.push(heads.into_iter().chain(row.cells.iter().map(value)).chain(changes).collect());
     }
@@ -252,9 +252,9 @@ pub fn rows(snapshots: &[&Snapshot], models: &[&Model]) -> Vec<Row> {
         };
         snapshots.iter().zip(models).map(carried).collect()
     };
-    let waits = |pick: &dyn Fn(&Snapshot) -> Vec<Histogram>, permille: u32| -> Vec<Option<f64>> {
+    let waits = |pick: &dyn Fn(&Snapshot) -> Vec<DurationHistogram>, permille: u32| -> Vec<Option<f64>> {
         let wait = |s: &&Snapshot| {
-            let mut sum = Histogram::default();
+            let mut sum = DurationHistogram::default();
             pick(s).iter().for_each(|h| sum.merge(h));
             sum.percentile(permille).map(|ns| ns as f64)
         };

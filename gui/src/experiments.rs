@@ -14,6 +14,7 @@ pub mod task;
 
 pub use run::{Progress, run};
 
+use crate::browser;
 use crate::job::Job;
 use crate::results::outcome::Outcome;
 use setup::Setup;
@@ -59,7 +60,7 @@ impl Experiment {
 
     /// Starts it again. Runs that are stored are not repeated.
     pub fn resume(&mut self, wake: impl Fn() + Send + 'static) {
-        if crate::browser::browser().is_some() {
+        if browser::browser().is_some() {
             let mut inputs = Inputs::new();
             let planned =
                 Task::planned(&self.setup, &self.source, &mut inputs).map(|task| self.task.set(task).is_ok());

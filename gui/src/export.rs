@@ -9,6 +9,7 @@ mod picture;
 
 pub use picture::Pictures;
 
+use crate::browser;
 use crate::session::Session;
 use sim_report::plot::table::DataTable;
 use std::fs::{File, create_dir_all};
@@ -70,7 +71,7 @@ pub fn document(panel: &dyn Exportable, session: &Session, form: Form) -> Option
 /// # Errors
 /// The folder or the file cannot be made or written; the message names it.
 pub fn write(folder: &Path, name: &str, bytes: &[u8]) -> Result<PathBuf, String> {
-    if let Some(browser) = crate::browser::browser() {
+    if let Some(browser) = browser::browser() {
         browser.download(name, bytes);
         return Ok(name.into());
     }

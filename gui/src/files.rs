@@ -27,6 +27,7 @@ pub use document::Document;
 pub use question::Intent;
 
 use crate::experiments::task::Source;
+use crate::session::Session;
 use check::Checked;
 use chooser::{Chooser, Purpose};
 use desk::{Answer, Desk};
@@ -258,7 +259,7 @@ pub fn title(files: &Files) -> String {
 }
 
 /// Writes the simulation's interventions into the text.
-pub fn follow(files: &mut Files, session: &crate::session::Session) {
+pub fn follow(files: &mut Files, session: &Session) {
     if session.comparison.is_none() {
         files.document.runs_only_in(session.generation());
     }
@@ -266,7 +267,7 @@ pub fn follow(files: &mut Files, session: &crate::session::Session) {
         let list = Arc::clone(&session.frame.interventions);
         let was_varied = files.variation().is_some();
         files.document.follow(session.generation(), &list);
-        if let Some((varied, model)) = files.variation.as_mut().filter(|_| was_varied).zip(session.plan()) {
+        if let Some((varied, model)) = files.variation.as_mut().filter(|_| was_varied).zip(session.model()) {
             varied.follow(files.document.text(), model, &list);
         }
     }

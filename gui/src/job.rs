@@ -1,6 +1,7 @@
 //! Work in the background, whose result the GUI polls.
 
 use crate::summary::Table;
+use crate::{browser, worker};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim_core::Monitor;
@@ -20,7 +21,7 @@ pub use web::Running;
 
 /// Does `work` on a new thread, or at once in a browser. False if no thread can be spawned.
 pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> bool {
-    if crate::browser::browser().is_some() {
+    if browser::browser().is_some() {
         work();
         return true;
     }
@@ -39,7 +40,7 @@ impl<T: Send + 'static> Job<T> {
     ) -> Self {
         let (sender, outcome) = channel();
         let panicked = |panic: Box<dyn std::any::Any + Send>| {
-            Err(format!("the simulator panicked: {}", crate::worker::words(panic.as_ref())))
+            Err(format!("the simulator panicked: {}", worker::words(panic.as_ref())))
         };
         // Without a thread the sender is dropped, which `poll` notices.
         spawn(name, move || {

@@ -2,7 +2,7 @@
 //!
 //! Exit codes: 0 success, 1 no window could be opened, 2 bad arguments.
 
-use crate::app::App;
+use crate::app::{App, NAME};
 use crate::pages::Page;
 use std::ffi::OsString;
 use std::io::Write;
@@ -75,7 +75,7 @@ fn parse(arguments: impl Iterator<Item = OsString>) -> Result<Task, String> {
 fn open(file: Option<PathBuf>) -> eframe::Result {
     let viewport = eframe::egui::ViewportBuilder::default()
         .with_title("Lightcone")
-        .with_app_id(crate::app::NAME)
+        .with_app_id(NAME)
         .with_inner_size([1600.0, 1000.0])
         .with_clamp_size_to_monitor_size(true)
         .with_min_inner_size([1100.0, 700.0]);

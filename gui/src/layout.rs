@@ -3,8 +3,8 @@
 use crate::export::{self, Form};
 use crate::numbers::Numbers;
 use crate::panels::{Cx, Panel, REGISTRY, Subject, registered};
-use crate::session::Session;
-use crate::theme::{Tokens, size};
+use crate::session::{Selection, Session};
+use crate::theme::{DARK, LIGHT, Tokens, size};
 use eframe::egui::containers::menu::MenuButton;
 use eframe::egui::{
     Button, Color32, Frame, Id, Margin, Panel as Side, Rect, RichText, Role, Stroke, Style, Ui, Vec2,
@@ -15,7 +15,7 @@ use egui_tiles::{
     UiResponse,
 };
 use sim_engine::simulation::snapshot::Followed;
-use sim_report::metrics::Scope;
+use sim_report::metrics::MetricScope;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Key under which the layout is stored. The number changes when the default does.
@@ -105,7 +105,7 @@ impl Layout {
     pub fn follow(&mut self, session: &Session) {
         let mode = match session.opened.as_ref().map(|opened| opened.metric.scope) {
             _ if session.comparison.is_some() => Mode::Comparison,
-            Some(Scope::Fleet) => Mode::Rollups,
+            Some(MetricScope::Fleet) => Mode::Rollups,
             _ => Mode::Chain,
         };
         if mode != self.mode {
@@ -115,7 +115,7 @@ impl Layout {
         }
         let is_filled = |id: &String| {
             self.asked.contains(id)
-                || registered(id).zip(session.plan()).is_none_or(|(panel, model)| panel.subject.is_in(model))
+                || registered(id).zip(session.model()).is_none_or(|(panel, model)| panel.subject.is_in(model))
         };
         if let Some(root) = self.tree.root() {
             hide_empty(&mut self.tree.tiles, root, &is_filled);
@@ -303,7 +303,7 @@ struct Tiled<'a, 'b> {
 
 /// A number that changes with what the panels show.
 fn state_of(session: &Session) -> u64 {
-    let hasher = |selection: &crate::session::Selection| {
+    let hasher = |selection: &Selection| {
         let block = selection.block.map_or(0, |b| u64::from(b.slot) << 32 | u64::from(b.proposer));
         let (node, link) = (selection.node.unwrap_or(u32::MAX), selection.link.unwrap_or([u32::MAX; 2]));
         let nodes = selection.nodes.iter().fold(7_u64, |h, n| h.wrapping_mul(31).wrapping_add(u64::from(*n)));
@@ -488,7 +488,7 @@ impl Behavior<String> for Tiled<'_, '_> {
 }
 
 fn tokens(visuals: &Visuals) -> &'static Tokens {
-    if visuals.dark_mode { &crate::theme::DARK } else { &crate::theme::LIGHT }
+    if visuals.dark_mode { &DARK } else { &LIGHT }
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
 //! The table of numbers beside a plot: sorted by a click on a column, copied with a button.
 
-use crate::format;
 use crate::theme::{Tokens, size};
+use crate::{format, panels};
 use eframe::egui::{Align, Button, Label, Layout, RichText, Role, ScrollArea, Ui, WidgetInfo};
 use egui_extras::{Column, TableBuilder};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use std::cmp::Ordering;
 use std::time::Duration;
 use web_time::Instant;
@@ -42,7 +42,7 @@ impl Numbers {
         }
         let mut pressed = None;
         let Some(table) = self.table.as_ref().filter(|t| !t.rows.is_empty()) else {
-            crate::panels::nothing(ui, tokens, "No data yet");
+            panels::nothing(ui, tokens, "No data yet");
             return;
         };
         ui.horizontal(|ui| {
@@ -121,24 +121,24 @@ impl Numbers {
 }
 
 /// Empty cells first, then numbers, then names.
-fn compare(a: &Cell, b: &Cell) -> Ordering {
-    let number = |cell: &Cell| match cell {
-        Cell::Int(value) => Some(*value as f64),
-        Cell::Num(value) => Some(*value),
+fn compare(a: &DataCell, b: &DataCell) -> Ordering {
+    let number = |cell: &DataCell| match cell {
+        DataCell::Int(value) => Some(*value as f64),
+        DataCell::Num(value) => Some(*value),
         _ => None,
     };
     match (a, b) {
-        (Cell::Text(a), Cell::Text(b)) => a.cmp(b),
-        (Cell::Text(_), _) => Ordering::Greater,
-        (_, Cell::Text(_)) => Ordering::Less,
+        (DataCell::Text(a), DataCell::Text(b)) => a.cmp(b),
+        (DataCell::Text(_), _) => Ordering::Greater,
+        (_, DataCell::Text(_)) => Ordering::Less,
         _ => number(a).partial_cmp(&number(b)).unwrap_or(Ordering::Equal),
     }
 }
 
-fn shown(cell: &Cell) -> String {
+fn shown(cell: &DataCell) -> String {
     match cell {
-        Cell::Num(value) => format::three_digits(*value),
-        Cell::Int(value) if *value >= 10_000 => format::count(*value),
+        DataCell::Num(value) => format::three_digits(*value),
+        DataCell::Int(value) if *value >= 10_000 => format::count(*value),
         other => other.plain(),
     }
 }
@@ -146,7 +146,7 @@ fn shown(cell: &Cell) -> String {
 /// The table in the order shown, with all digits, for a spreadsheet.
 fn tabbed(table: &DataTable, order: &[usize]) -> String {
     let line = |cells: Vec<String>| cells.join("\t") + "\n";
-    let rows = order.iter().map(|row| line(table.rows[*row].iter().map(Cell::plain).collect()));
+    let rows = order.iter().map(|row| line(table.rows[*row].iter().map(DataCell::plain).collect()));
     std::iter::once(line(table.columns.clone())).chain(rows).collect()
 }
 
@@ -157,8 +157,8 @@ mod tests {
     #[test]
     fn tables_are_sorted_by_value_and_copied_as_shown() {
         let mut table = DataTable::new(["name", "time (ms)"]);
-        for (name, time) in [("b", Cell::Num(9.25)), ("a", Cell::Empty), ("c", Cell::Num(10.5))] {
-            table.push(vec![Cell::Text(name.to_owned()), time]);
+        for (name, time) in [("b", DataCell::Num(9.25)), ("a", DataCell::Empty), ("c", DataCell::Num(10.5))] {
+            table.push(vec![DataCell::Text(name.to_owned()), time]);
         }
         let mut numbers = Numbers { table: Some(table.clone()), ..Numbers::default() };
         for (sorted, expected) in [

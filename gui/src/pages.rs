@@ -12,7 +12,8 @@ mod study_map;
 
 use crate::experiments::setup::Setup;
 use crate::experiments::{Experiment, State};
-use crate::form::Form;
+use crate::form::{Form, rows};
+use crate::format;
 use crate::layout::Layout;
 use crate::panels::Cx;
 use crate::results::Results;
@@ -153,7 +154,7 @@ impl Pages {
         let Some((setup, _)) = &mut self.setup else { return };
         let rows = self.form.rows(&cx.files.document).unwrap_or_default();
         // The field's own value may have been changed since.
-        let now = crate::form::rows::all(&rows).into_iter().find(|row| row.id() == setup.row.id());
+        let now = rows::all(&rows).into_iter().find(|row| row.id() == setup.row.id());
         let obstacle = match (now, self.form.refused().next()) {
             (None, _) => Some(format!("The scenario no longer has {}.", setup.row.id())),
             (_, Some((row, _))) => Some(format!("Correct {} in the form first.", row.id())),
@@ -191,14 +192,12 @@ fn card<R>(ui: &mut Ui, tokens: &Tokens, contents: impl FnOnce(&mut Ui) -> R) ->
 
 /// A heading that wraps.
 fn heading(ui: &mut Ui, tokens: &Tokens, text: &str) {
-    ui.add(
-        Label::new(RichText::new(crate::format::prose(text)).size(16.0).color(tokens.ink).strong()).wrap(),
-    );
+    ui.add(Label::new(RichText::new(format::prose(text)).size(16.0).color(tokens.ink).strong()).wrap());
 }
 
 /// Small text that wraps.
 fn note(ui: &mut Ui, colour: eframe::egui::Color32, text: &str) -> Response {
-    ui.add(Label::new(RichText::new(crate::format::prose(text)).size(size::SMALL).color(colour)).wrap())
+    ui.add(Label::new(RichText::new(format::prose(text)).size(size::SMALL).color(colour)).wrap())
 }
 
 /// A small button whose name for screen readers says what it belongs to.

@@ -69,7 +69,7 @@ pub struct Answering(Source);
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Reproducing {
     #[serde(with = "crate::wire::as_json")]
-    plans: Vec<Model>,
+    models: Vec<Model>,
     pub digests: Vec<String>,
 }
 
@@ -239,10 +239,10 @@ impl Runs for Reproducing {
     type Outcome = Vec<bool>;
 
     fn run(self, watch: &Watch) -> Result<Vec<bool>, String> {
-        if self.plans.is_empty() {
+        if self.models.is_empty() {
             return Err("the folder contains no run".to_owned());
         }
-        let records = run_models(&self.plans, all_cores(), watch.monitor(self.plans.len())?);
+        let records = run_models(&self.models, all_cores(), watch.monitor(self.models.len())?);
         let records = records.map_err(|error| error.to_string())?;
         Ok(records.iter().zip(&self.digests).map(|(record, digest)| record.digest == *digest).collect())
     }
@@ -276,7 +276,7 @@ impl Runs for Answering {
             watch.tell(Interim { question, cpu_s, table, seeds: [done, scenario.replications as usize] });
         };
         tell(Table::default(), 0);
-        let so_far = |table: &sim_report::outcome::Outcome| tell(Table::of(table), table.seeds.len());
+        let so_far = |table: &sim_report::outcome::OutcomeTable| tell(Table::of(table), table.seeds.len());
         let runs = replicated::run_reporting(&scenario, Probing::IfCheap, &hosting, monitor, Some(&so_far));
         let runs = runs.map_err(|error| error.to_string())?;
         let meta = ReportMeta {
@@ -310,7 +310,7 @@ impl Folder {
             question: meta.question,
             command: meta.command_line,
             version: meta.version,
-            runs: Reproducing { plans: models, digests },
+            runs: Reproducing { models, digests },
             warnings: warnings.into_iter().chain(meta.warnings).collect(),
             figures: figures::chosen(records, &analysis.table, &all).into_iter().map(Figure::from).collect(),
             delays: records.iter().map(Delays::of).collect(),
@@ -348,7 +348,7 @@ impl Folder {
 
     /// The scenario it was run from, rebuilt from the models.
     pub fn scenario(&self) -> Option<Scenario> {
-        let (base, arms) = self.runs.plans.split_first()?;
+        let (base, arms) = self.runs.models.split_first()?;
         Some(Scenario {
             path: self.path.join("manifest.json"),
             comment: self.question.lines().map(str::to_owned).collect(),

@@ -12,6 +12,7 @@ pub mod ways;
 use crate::browser::{browser, instead};
 use crate::change::Change;
 use crate::compare::{Comparison, Lane, slot_ns};
+use crate::format;
 use crate::notice::{About, Notices};
 use crate::venues::{Venue, Venues};
 use crate::worker::{Frame, Limits, Order, Report, Speed, Whole, Worker};
@@ -347,7 +348,7 @@ impl Session {
     /// Limits the selection to what the shown run has, so that panels may index that run by it.
     pub fn fit_selection(&mut self) {
         let nodes = self.placement().map_or(0, |placement| placement.regions.len());
-        let fleets = self.plan().map_or(0, |model| model.rollups.len());
+        let fleets = self.model().map_or(0, |model| model.rollups.len());
         self.selection.fit(nodes as u32, fleets as u32);
     }
 
@@ -488,7 +489,7 @@ impl Session {
                 notices.warning(format!("Metrics for the whole run are unavailable: {reason}"));
             }
             Report::Replayed { at_ns, equal: false } => {
-                let at = crate::format::clock(at_ns);
+                let at = format::clock(at_ns);
                 notices.error(
                     About::Run,
                     format!("This replay diverges from the original run: the digests at {at} differ"),
@@ -548,11 +549,8 @@ impl Session {
         let (whole, name) =
             (self.whole().filter(|whole| whole.summary.has_answer())?, self.opened.as_ref()?.metric.name());
         let run = whole.summary.runs.get(self.lane).filter(|run| run.value(name).is_some())?;
-        let until = if whole.finished {
-            String::new()
-        } else {
-            format!(" (until {})", crate::format::clock(whole.at_ns))
-        };
+        let until =
+            if whole.finished { String::new() } else { format!(" (until {})", format::clock(whole.at_ns)) };
         Some(format!("{}{until}", run.text(name)))
     }
 
@@ -588,7 +586,7 @@ impl Session {
 
     /// The recent health of the shown chain; `None` without slots.
     pub fn health(&self) -> Option<RecentHealth> {
-        RecentHealth::now(&slot_states(self.snapshot(), self.plan()?))
+        RecentHealth::now(&slot_states(self.snapshot(), self.model()?))
     }
 
     /// Blocks of the shown run which were computed before going back, and lie ahead of the present.
@@ -615,21 +613,21 @@ impl Session {
     }
 
     /// The model that runs.
-    pub fn plan(&self) -> Option<&Arc<Model>> {
+    pub fn model(&self) -> Option<&Arc<Model>> {
         match self.shown_lane() {
-            Some(lane) => Some(&lane.plan),
+            Some(lane) => Some(&lane.model),
             None => self.opened.as_ref().map(|o| &o.model),
         }
     }
 
     /// The terms that fit the running model.
     pub fn terms(&self) -> Terms {
-        Terms::of(self.plan().map(|model| &**model))
+        Terms::of(self.model().map(|model| &**model))
     }
 
     /// Whether the running model has rollups.
     pub fn has_rollups(&self) -> bool {
-        self.plan().is_some_and(|model| !model.rollups.is_empty())
+        self.model().is_some_and(|model| !model.rollups.is_empty())
     }
 
     /// The block that is shown.

@@ -6,7 +6,7 @@ use sim_core::{Analysis, ArmSummary, RunRecord};
 use sim_model::kernel::stats::relative_change;
 use sim_model::records::record::Resource;
 use sim_report::metrics::{self, Missing};
-use sim_report::outcome::Outcome;
+use sim_report::outcome::OutcomeTable;
 use sim_report::saturation;
 use std::collections::BTreeMap;
 
@@ -121,7 +121,7 @@ impl Summary {
 
 impl Table {
     /// Reduces an answer's table.
-    pub fn of(table: &Outcome) -> Self {
+    pub fn of(table: &OutcomeTable) -> Self {
         let metrics = table.metrics.iter().map(ToString::to_string).collect();
         Self { metrics, cells: table.cells(), headings: table.headings(), caption: table.precision() }
     }

@@ -15,6 +15,7 @@ pub use style::{apply, size};
 use eframe::egui::{Color32, Ui};
 use sim_engine::simulation::snapshot::{Cause, CauseKind};
 use sim_model::records::record::{Part, Resource};
+use sim_report::plot::theme;
 
 /// The colours of one theme.
 #[derive(Clone, Copy, Debug)]
@@ -73,7 +74,7 @@ const IMPORT_ON_PAPER: &str = "#c2387f";
 
 /// The colour of a cause of delay in an exported figure.
 pub fn cause_on_paper(cause: Cause) -> &'static str {
-    if let Cause::Part(part) = cause { sim_report::plot::theme::part_colour(part) } else { IMPORT_ON_PAPER }
+    if let Cause::Part(part) = cause { theme::part_colour(part) } else { IMPORT_ON_PAPER }
 }
 
 /// The dark theme.

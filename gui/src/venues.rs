@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::RunRecord;
 use sim_engine::simulation::FleetMachines;
 use sim_model::kernel::stats::Sample;
-use sim_model::records::record::Party;
+use sim_model::records::record::{BlockRecord, BridgeRecord, Party};
 use sim_model::rollup::shares::Shares;
 use sim_report::economy::VenueView;
 use std::collections::BTreeMap;
@@ -153,7 +153,7 @@ impl Venues {
             }
         }
         let l1 = run.blocks.iter().filter(|block| block.chain == 0 && !block.is_stale());
-        let stages = |block: &sim_model::records::record::BlockRecord| {
+        let stages = |block: &BlockRecord| {
             [Some(block.published_ns), block.final_quantiles_ns[0].map(|ns| block.slot_start_ns + ns)]
         };
         let l1: BTreeMap<u32, [Option<u64>; 2]> = l1.map(|block| (block.slot, stages(block))).collect();
@@ -243,7 +243,7 @@ fn venue(run: &RunRecord, machines: &[FleetMachines], chain: u32, rollup: u32) -
 fn relayers(run: &RunRecord) -> Vec<(String, Vec<(u64, f64)>)> {
     let bridges =
         run.rollups.bridges.chunk_by(|a, b| a.chain == b.chain).flat_map(|of_fleet| (0..).zip(of_fleet));
-    let inventory = |(position, bridge): (u32, &sim_model::records::record::BridgeRecord)| {
+    let inventory = |(position, bridge): (u32, &BridgeRecord)| {
         let changes = run
             .rollups
             .inventories

@@ -270,7 +270,7 @@ pub fn refuse(error: &clap::Error) -> ExitCode {
     let mut text: String =
         error.render().to_string().split_inclusive(char::is_whitespace).map(hidden).collect();
     if let Some(ContextValue::String(word)) = error.get(ContextKind::InvalidSubcommand)
-        && shipped::find(shipped::Kind::Scenario, Path::new(word)).is_ok()
+        && shipped::find(shipped::FileKind::Scenario, Path::new(word)).is_ok()
     {
         text += &format!("  help: to run this scenario, use `lightcone run {}`\n", quoted(word));
     }

@@ -6,7 +6,7 @@ use sim_core::sweep::find::{Asked, Extras};
 use sim_core::sweep::replicated::Probing;
 use sim_core::sweep::{Shard, SweepChanges, Whose, sensitivity};
 use sim_scenario::describe::Notation;
-use sim_scenario::shipped::Kind;
+use sim_scenario::shipped::FileKind;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -107,18 +107,18 @@ impl Task {
     }
 
     /// The scenarios and sweeps it takes, as written.
-    pub fn inputs(&self) -> Vec<(Kind, &Path)> {
+    pub fn inputs(&self) -> Vec<(FileKind, &Path)> {
         match self {
-            Self::Run(task) => vec![(Kind::Scenario, &task.file)],
-            Self::Check(task) => vec![(Kind::Scenario, &task.file)],
-            Self::Export(task) => vec![(Kind::Scenario, &task.file)],
-            Self::Link { file, .. } => vec![(Kind::Scenario, file)],
-            Self::Find(task) => vec![(Kind::Scenario, &task.file)],
-            Self::Sensitivity(task) => vec![(Kind::Scenario, &task.file)],
-            Self::Sweep(task) => vec![(Kind::Sweep, &task.target().file)],
-            Self::Diff([a, b]) => vec![(Kind::Scenario, &a.path), (Kind::Scenario, &b.path)],
+            Self::Run(task) => vec![(FileKind::Scenario, &task.file)],
+            Self::Check(task) => vec![(FileKind::Scenario, &task.file)],
+            Self::Export(task) => vec![(FileKind::Scenario, &task.file)],
+            Self::Link { file, .. } => vec![(FileKind::Scenario, file)],
+            Self::Find(task) => vec![(FileKind::Scenario, &task.file)],
+            Self::Sensitivity(task) => vec![(FileKind::Scenario, &task.file)],
+            Self::Sweep(task) => vec![(FileKind::Sweep, &task.target().file)],
+            Self::Diff([a, b]) => vec![(FileKind::Scenario, &a.path), (FileKind::Scenario, &b.path)],
             Self::Compare(CompareTask { sides: [a, b], .. }) => {
-                vec![(Kind::Scenario, &a.path), (Kind::Scenario, &b.path)]
+                vec![(FileKind::Scenario, &a.path), (FileKind::Scenario, &b.path)]
             }
             _ => Vec::new(),
         }

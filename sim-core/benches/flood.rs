@@ -23,6 +23,7 @@ use sim_core::{Model, Resources, Simulation};
 use sim_engine::net::topology::Topology;
 use sim_model::consensus::params::{BroadcastPlan, ConsensusPlan};
 use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
+use sim_model::execution::profile;
 use sim_model::gossip::params::{AnnouncePlan, CodedPlan, ForwardRule, GossipPlan, Unasked};
 use sim_model::kernel::{InverseCdf, Purpose, draw};
 use sim_model::model::run::{RunPlan, StakePlan};
@@ -89,7 +90,7 @@ fn median(values: &mut [f64]) -> f64 {
 }
 
 /// The network as a model.
-fn plan(network: &Network, blocks: u32) -> Model {
+fn model_of(network: &Network, blocks: u32) -> Model {
     let regions = REGIONS as usize;
     let region =
         |i: usize| Region { name: format!("r{i}"), latitude_mdeg: 0, longitude_mdeg: i as i32 * 1_000 };
@@ -103,7 +104,7 @@ fn plan(network: &Network, blocks: u32) -> Model {
         speed_ppm: 1_000_000,
         source: bench.into(),
     };
-    let profile = sim_model::execution::profile::named("revm43-memory-2026").expect("a built-in profile");
+    let profile = profile::named("revm43-memory-2026").expect("a built-in profile");
     Model {
         name: "base".into(),
         seed: SEED,
@@ -183,7 +184,7 @@ fn plan(network: &Network, blocks: u32) -> Model {
 /// Seconds and events of a run through the facade, setting up not counted.
 fn full(model: &Model, causes: bool) -> (f64, u64) {
     let resources = Resources { causes, ..Resources::default() };
-    let mut simulation = Simulation::with_resources(model.clone(), &resources).expect("a sound plan");
+    let mut simulation = Simulation::with_resources(model.clone(), &resources).expect("a sound model");
     let start = clock::Clock::start();
     simulation.run().expect("the run ends");
     (start.elapsed().as_secs_f64(), simulation.events())
@@ -192,7 +193,8 @@ fn full(model: &Model, causes: bool) -> (f64, u64) {
 /// The families that do not push: the full model over the loop written by hand, in turn.
 fn families(n_nodes: u32, blocks: u32, rounds: usize) {
     const PART_BYTES: u64 = 1_000;
-    const PARTS: (u32, u32) = (50, 20);
+    const PARTS: u32 = 50;
+    const PARTS_NEEDED: u32 = 20;
     let network = Network::new(n_nodes);
     let flood = network.flood(blocks);
     let announced = AnnouncePlan { push: Unasked::Chosen(0), timeout_ns: 60_000_000_000, compact: None };
@@ -208,13 +210,13 @@ fn families(n_nodes: u32, blocks: u32, rounds: usize) {
     for (family, gossip) in
         [("announced", GossipPlan::Announce(announced)), ("coded", GossipPlan::Coded(coded))]
     {
-        let mut model = plan(&network, blocks);
+        let mut model = model_of(&network, blocks);
         model.network.gossip = gossip;
         let (mut ratios, mut least, mut events) = (Vec::new(), [f64::INFINITY; 2], [0; 2]);
         for _ in 0..rounds {
             let start = clock::Clock::start();
             let (handled, deliveries) = match family {
-                "coded" => families_yardstick::coded(&flood, PART_BYTES, PARTS),
+                "coded" => families_yardstick::coded(&flood, PART_BYTES, PARTS, PARTS_NEEDED),
                 _ => families_yardstick::ask_first(&flood),
             };
             let seconds = start.elapsed().as_secs_f64();
@@ -239,7 +241,7 @@ fn families(n_nodes: u32, blocks: u32, rounds: usize) {
 /// Repeats one variant for a profiler: `-- --only full`.
 fn profile(variant: &str) {
     let network = Network::new(100_000);
-    let model = plan(&network, 8);
+    let model = model_of(&network, 8);
     let mut shared = model.clone();
     shared.network.links = LinkDiscipline::FairShare;
     for _ in 0..5 {
@@ -281,7 +283,7 @@ fn main() {
     );
     for &(n_nodes, blocks, rounds) in sizes {
         let network = Network::new(n_nodes);
-        let model = plan(&network, blocks);
+        let model = model_of(&network, blocks);
         let mut shared = model.clone();
         shared.network.links = LinkDiscipline::FairShare;
         let mut least = [f64::INFINITY; 4];

@@ -11,7 +11,7 @@
 
 use criterion::{BenchmarkId, Criterion, Throughput};
 use sim_core::SimTime;
-use sim_engine::kernel::event::{Event, Kind, Moment};
+use sim_engine::kernel::event::{Event, EventKind, Moment};
 use sim_engine::kernel::wheel::Wheel;
 use sim_model::kernel::random::exponential;
 use sim_model::kernel::{NodeId, Purpose, SimDuration, draw};
@@ -130,7 +130,15 @@ impl<'a, Q: Queue> Hold<'a, Q> {
         self.sequence += 1;
         let delay = self.delays[i as usize % self.delays.len()];
         let destination = NodeId((i as u32).wrapping_mul(0x9E37_79B9) >> 12);
-        self.queue.push(Event::after(cause, delay, Kind::new(1, 0), destination, NodeId(i as u32), i, 0));
+        self.queue.push(Event::after(
+            cause,
+            delay,
+            EventKind::new(1, 0),
+            destination,
+            NodeId(i as u32),
+            i,
+            0,
+        ));
     }
 
     fn run(&mut self, operations: u64) -> Duration {

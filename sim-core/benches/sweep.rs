@@ -63,7 +63,7 @@ fn overhead() {
     let mut alone_s = 0.0;
     for point in 0..sweep.points.len() {
         for replication in 0..100 {
-            let model = sweep.plan(point, replication).expect("a plan");
+            let model = sweep.model(point, replication).expect("a model");
             let started = Instant::now();
             let mut simulation = Simulation::with_resources(model, &resources).expect("a simulation");
             simulation.run().expect("it runs");

@@ -16,6 +16,7 @@
 mod piece;
 
 use piece::Pieces;
+use sim_engine::simulation::SetupError;
 use sim_engine::simulation::experiment::{ExperimentError, same_contents};
 use sim_model::keys::thousands;
 use sim_model::model::Model;
@@ -214,11 +215,7 @@ fn in_proportion(known: &RunCost, base: &Model, arm: &Model) -> RunCost {
     }
 }
 
-fn run_cost(
-    model: &Model,
-    shared: bool,
-    pieces: &mut Pieces<'_>,
-) -> Result<RunCost, sim_engine::simulation::SetupError> {
+fn run_cost(model: &Model, shared: bool, pieces: &mut Pieces<'_>) -> Result<RunCost, SetupError> {
     let totals = run::totals(model, shared, pieces)?;
     Ok(RunCost {
         name: model.name.clone(),

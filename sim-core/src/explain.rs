@@ -5,6 +5,7 @@ use super::Scenario;
 use serde_json::Value;
 use sim_model::kernel::cold_sort::ColdSort;
 pub use sim_model::keys::NumberKind;
+use sim_model::keys::tree;
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::Dimension;
 use sim_model::model::changes::Changes;
@@ -95,7 +96,7 @@ pub fn explain(key: &str) -> Result<Explanation, UnknownKey> {
     } else {
         named
     };
-    Err(UnknownKey { key: sim_model::keys::tree::shorten(key), nearest })
+    Err(UnknownKey { key: tree::shorten(key), nearest })
 }
 
 /// The kind of number that the field at a dotted path takes; `None` if it is not a field or not a single number.
@@ -187,7 +188,8 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
         .collect();
     // Several choices may have the same field.
     fields.dedup();
-    let form = form(target, &choices, &fields);
+    let is_quantity = matches!(kind_of(schema, node), Some(NumberKind::Quantity(_)));
+    let form = form(target, is_quantity, &choices, &fields);
     let is_group = target.get("properties").is_some();
     let default = IN_EFFECT.find(path).filter(|_| !is_group).map(Node::to_ron);
     Some(Explanation { path: path.to_owned(), meaning, form, default, choices, fields })
@@ -274,7 +276,7 @@ fn fields<'s>(root: &'s Value, node: &'s Value) -> Vec<(String, &'s Value)> {
     for alternative in inline.into_iter().flatten() {
         if let Some(group) = resolve(root, alternative).get("properties").and_then(Value::as_object) {
             // Names of choices are siblings of fields.
-            let group = group.iter().filter(|(name, _)| !sim_model::keys::tree::starts_upper(name));
+            let group = group.iter().filter(|(name, _)| !tree::starts_upper(name));
             named_fields.extend(group.map(|(name, field)| (name.clone(), field)));
         }
         if let Some(values) = alternative.get("additionalProperties").filter(|v| v.is_object()) {
@@ -311,7 +313,12 @@ fn choices(root: &Value, target: &Value) -> Vec<(String, String)> {
     options
 }
 
-fn form(target: &Value, choices: &[(String, String)], fields: &[(String, String)]) -> String {
+fn form(
+    target: &Value,
+    is_quantity: bool,
+    choices: &[(String, String)],
+    fields: &[(String, String)],
+) -> String {
     if !choices.is_empty() {
         return "one of the choices below".into();
     }
@@ -320,10 +327,8 @@ fn form(target: &Value, choices: &[(String, String)], fields: &[(String, String)
         Some(Value::Array(kinds)) => kinds.iter().find_map(Value::as_str).unwrap_or(""),
         _ => "",
     };
-    let described = text(target, "description");
-    let quantity = fields.is_empty() && described.contains(" number");
     match kind {
-        "string" | "number" if quantity => described,
+        "string" | "number" if is_quantity => text(target, "description"),
         "boolean" => "true or false".into(),
         "integer" => "a whole number".into(),
         "string" => "a text in quotes".into(),

@@ -26,7 +26,7 @@ pub use sim_model::net::message::Topic;
 pub use sim_scenario::registry::{Parameters, RegisterError};
 
 use sim_engine::simulation::registry;
-use sim_scenario::registry::{Kind, register};
+use sim_scenario::registry::{ExtensionKind, register};
 
 /// Lets scenarios write `consensus: NAME(..)`. `make` checks the parameters and returns the state in which every node
 /// starts. Raise `version` whenever the code changes a result: stored runs are reused by name, version and parameters.
@@ -38,7 +38,9 @@ pub fn register_consensus<P: Parameters, C: ConsensusProtocol + Clone>(
     version: u32,
     make: fn(&P) -> Result<C, String>,
 ) -> Result<(), RegisterError> {
-    register(Kind::Consensus, name, version, move |parameters| Ok(Some(make(parameters)?.timeout_ns())))?;
+    register(ExtensionKind::Consensus, name, version, move |parameters| {
+        Ok(Some(make(parameters)?.timeout_ns()))
+    })?;
     registry::add_consensus(name, version, make);
     Ok(())
 }
@@ -53,7 +55,7 @@ pub fn register_dissemination<P: Parameters, D: DisseminationProtocol + Clone>(
     version: u32,
     make: fn(&P) -> Result<D, String>,
 ) -> Result<(), RegisterError> {
-    register(Kind::Dissemination, name, version, move |parameters| make(parameters).map(|_| None))?;
+    register(ExtensionKind::Dissemination, name, version, move |parameters| make(parameters).map(|_| None))?;
     registry::add_dissemination(name, version, make);
     Ok(())
 }
@@ -67,7 +69,7 @@ pub fn register_workload<P: Parameters, W: Workload>(
     version: u32,
     make: fn(&P) -> Result<W, String>,
 ) -> Result<(), RegisterError> {
-    register(Kind::Workload, name, version, move |parameters| make(parameters).map(|_| None))?;
+    register(ExtensionKind::Workload, name, version, move |parameters| make(parameters).map(|_| None))?;
     registry::add_workload(name, version, make);
     Ok(())
 }

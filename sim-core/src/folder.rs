@@ -10,7 +10,7 @@ use sim_model::records::record::RunRecord;
 use sim_report::analysis::Analysis;
 use sim_report::error::OutputError;
 use sim_report::figures::{self, Figure};
-use sim_report::place::{Contents, Earlier, Placed, Staging, check_place, io_error, sync_folder};
+use sim_report::place::{Earlier, FolderContents, Placed, Staging, check_place, io_error, sync_folder};
 use sim_report::report::section::Section;
 use sim_report::report::{self, Report, ReportMeta};
 use sim_report::{checksums, json, tables};
@@ -105,7 +105,7 @@ fn staged(
     if records.is_empty() {
         return Err(OutputError::NoRuns { path: dir.to_owned() });
     }
-    let mut staging = Staging::new(dir, Contents::Results, earlier)?;
+    let mut staging = Staging::new(dir, FolderContents::Results, earlier)?;
     // Errors name the requested path, not the hidden one.
     fill(staging.path(), records, analysis, report, limit_bytes)
         .map_err(|e| e.moved(staging.path(), staging.dir()))?;

@@ -78,7 +78,7 @@ pub mod gossip {
     pub use sim_engine::kernel::event::Moment;
     pub use sim_engine::net::Topology;
     pub use sim_engine::net::fabric::Fabric;
-    pub use sim_engine::net::items::Slot;
+    pub use sim_engine::net::items::ItemHandle;
     pub use sim_model::kernel::random::{Purpose, draw};
 }
 

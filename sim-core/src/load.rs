@@ -1,16 +1,19 @@
 //! Loads scenarios. It joins the file format with the metrics that a file can name, and with the checks that execute contracts.
 
 use sim_engine::workload::application::Deployed;
-use sim_engine::workload::economy::{Economy, EconomyPlan};
+use sim_engine::workload::economy::{EconomyPlan, WorkloadContracts};
 use sim_model::chain::fork::Fork;
+use sim_model::keys::tree::Node;
 use sim_model::model::Model;
 use sim_model::model::changes::Changes;
 use sim_model::workload::params::UsersPlan;
 use sim_report::metrics;
-use sim_scenario::answer::Answer;
+use sim_scenario::answer::AnswerMetric;
 use sim_scenario::hooks::{Deployment, Hooks};
+use sim_scenario::spec::Spec;
 use sim_scenario::tree::Sources;
-use sim_scenario::warnings::arms::Run;
+use sim_scenario::warnings::arms;
+use sim_scenario::warnings::arms::ResolvedArm;
 use sim_scenario::{Library, ScenarioError, Template, Warning, question_of, shipped};
 use std::cell::RefCell;
 use std::path::{Path, PathBuf};
@@ -19,7 +22,7 @@ const HOOKS: Hooks = Hooks {
     built_in: |name| Some(metrics::meant_by(name)?.name()),
     answer: |name, defined| {
         let metric = metrics::named(name, defined)?;
-        Ok(Answer { name: metric.to_string(), needs_finality: metric.needs_finality })
+        Ok(AnswerMetric { name: metric.to_string(), needs_finality: metric.needs_finality })
     },
     deploy: |application, users, site| {
         let deployed = Deployed::of(application, users, site)?;
@@ -66,7 +69,7 @@ impl Scenario {
     /// # Errors
     /// As [`Scenario::load`]; the error may be located in an override.
     pub fn load_with(path: impl AsRef<Path>, changes: &Changes) -> Result<Self, ScenarioError> {
-        let file = shipped::find(shipped::Kind::Scenario, path.as_ref())?;
+        let file = shipped::find(shipped::FileKind::Scenario, path.as_ref())?;
         Self::parse(&file.text, &file.path, &Library::of(&file.path), changes)
     }
 
@@ -98,9 +101,9 @@ impl Scenario {
         let answer = template.answer()?;
         let Template { tree, sources, preset, comment, library, hooks, .. } = template;
 
-        let run = |name: &str, tree: sim_model::keys::tree::Node| {
+        let run = |name: &str, tree: Node| {
             sim_scenario::resolve::model(name, &tree, &sources, &library, hooks)
-                .map(|(model, warnings)| Run { model, tree, warnings })
+                .map(|(model, warnings)| ResolvedArm { model, tree, warnings })
         };
         let base = run("base", tree)?;
         let (mut runs, mut of_pairs) = (Vec::new(), Vec::new());
@@ -111,16 +114,11 @@ impl Scenario {
                 change.apply(&mut changed, &sources)?;
             }
             let arm_run = run(&arm.name, changed)?;
-            of_pairs.extend(sim_scenario::warnings::arms::of_pair(
-                &base.model,
-                &arm_run.model,
-                arm,
-                &sources,
-            ));
+            of_pairs.extend(arms::of_pair(&base.model, &arm_run.model, arm, &sources));
             runs.push(arm_run);
         }
-        let warnings = [sim_scenario::warnings::arms::of_all(&base, &runs), of_pairs].concat();
-        let Run { model: base, tree, .. } = base;
+        let warnings = [arms::of_all(&base, &runs), of_pairs].concat();
+        let ResolvedArm { model: base, tree, .. } = base;
         let mut models: Vec<Model> = runs.into_iter().map(|run| run.model).collect();
         models.iter_mut().for_each(|model| model.set_origin(&base));
         let all: Vec<&Model> = models.iter().chain([&base]).collect();
@@ -128,10 +126,8 @@ impl Scenario {
             return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));
         }
         // Resolving the base has checked its range.
-        let replications = sim_scenario::extensions::spec::<sim_scenario::spec::Spec>(&tree, &sources, "")?
-            .run
-            .replications
-            .unwrap_or(1) as u32;
+        let replications =
+            sim_scenario::extensions::spec::<Spec>(&tree, &sources, "")?.run.replications.unwrap_or(1) as u32;
         Ok(Self {
             path: path.to_path_buf(),
             comment,
@@ -170,7 +166,7 @@ impl Scenario {
 /// # Errors
 /// The file is malformed; see [`ScenarioError`] for the location.
 pub fn load_template(path: &Path, sources: Sources) -> Result<Template, ScenarioError> {
-    let file = shipped::find(shipped::Kind::Scenario, path)?;
+    let file = shipped::find(shipped::FileKind::Scenario, path)?;
     parse_template(&file.text, &file.path, &Library::of(&file.path), sources)
 }
 
@@ -197,10 +193,10 @@ fn most_gas(users: UsersPlan, fork: Fork) -> Vec<u64> {
         if let Some((_, gas)) = known.iter().find(|(other, _)| *other == plan) {
             return gas.clone();
         }
-        let of_kinds = |(economy, _): (Economy, _)| {
+        let of_kinds = |(economy, _): (WorkloadContracts, _)| {
             plan.users.mix.iter().map(|(kind, _)| economy.most_gas(*kind)).collect()
         };
-        let gas: Vec<u64> = Economy::of(&plan).map(of_kinds).unwrap_or_default();
+        let gas: Vec<u64> = WorkloadContracts::of(&plan).map(of_kinds).unwrap_or_default();
         known.truncate(REMEMBERED - 1);
         known.insert(0, (plan, gas.clone()));
         gas

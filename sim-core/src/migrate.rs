@@ -17,10 +17,10 @@ mod sweep_1;
 
 pub(crate) use sweep_1::{UnnamedRuns, list_to_keep, sweep_manifest};
 
-use fields::Fields;
+use fields::RonFields;
 use serde_json::Value;
 use sim_model::records::record::RunRecord;
-use sim_report::tables::reader::Group;
+use sim_report::tables::reader::RowBatch;
 
 /// The format in which a result folder was stored, which says what its tables and records need.
 #[derive(Clone, Copy)]
@@ -51,7 +51,7 @@ impl StoredResult {
     }
 
     /// Brings some rows of a table up to date.
-    pub fn upgrade_table(self, table: &str, rows: &mut Group) {
+    pub fn upgrade_table(self, table: &str, rows: &mut RowBatch) {
         if self.is_first_format {
             result_1::tables::upgrade(table, rows);
         }
@@ -67,11 +67,11 @@ impl StoredResult {
 
 /// The body of a run file in today's format; `None` if its `format` is no earlier one, or it is malformed.
 pub(crate) fn run(format: &str, body: &str) -> Option<String> {
-    type Step = fn(&mut Fields) -> Option<()>;
+    type Step = fn(&mut RonFields) -> Option<()>;
     let steps: [(&str, Step); 2] = [(run_1::FORMAT, run_1::upgrade), (run_2::FORMAT, run_2::upgrade)];
     let first = steps.iter().position(|(from, _)| *from == format)?;
-    let mut run = Fields::read(body)?;
-    let mut outcome = Fields::read(run.text("outcome")?)?;
+    let mut run = RonFields::read(body)?;
+    let mut outcome = RonFields::read(run.text("outcome")?)?;
     // A failed run has only an error, which every format stores alike.
     if outcome.text("error").is_none() {
         steps[first..].iter().try_for_each(|(_, upgrade)| upgrade(&mut outcome))?;

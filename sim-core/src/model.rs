@@ -6,7 +6,7 @@ pub use sim_model::chain::fee_market::cap::AccountCap;
 pub use sim_model::chain::fee_market::cap_and_local::CapAndLocal;
 pub use sim_model::chain::fee_market::eip1559::Eip1559;
 pub use sim_model::chain::fee_market::local::LocalPrice;
-pub use sim_model::chain::fee_market::resources::Resources;
+pub use sim_model::chain::fee_market::resources::ResourceMarket;
 pub use sim_model::chain::fee_market::windows::{Target, Windows};
 pub use sim_model::chain::fee_market::{FeeMarketPlan, KeyedBy};
 pub use sim_model::chain::fork::Fork;
@@ -66,8 +66,7 @@ pub use sim_model::rollup::params::{
 pub use sim_model::rollup::venue::data_layer::DataLayerModel;
 pub use sim_model::rollup::venue::throttle::Controller;
 pub use sim_model::workload::application::{
-    AccountPlan, ApplicationPlan, BroadcastPlan as SetupBroadcastPlan, CallPlan, CodePlan, ContractPlan,
-    SentPlan,
+    AccountPlan, ApplicationPlan, CallPlan, CodePlan, ContractPlan, SentPlan, SetupBroadcastPlan,
 };
 pub use sim_model::workload::params::{
     BlocksPlan, BurstPlan, Delivery, FillPlan, FillWork, OpaquePlan, PoolsPlan, TradePlan, TxKind, UsersPlan,

@@ -13,11 +13,12 @@ use serde::Deserialize;
 use serde::de::Error as _;
 use sim_model::model::Model;
 use sim_model::net::message::MessageKind;
-use sim_model::records::record::{MeshRecord, RollupsRecord, RunRecord, TopologyStats};
+use sim_model::records::record::{Measurement, MeshRecord, RollupsRecord, RunRecord, TopologyStats};
 use sim_model::records::warnings::RunWarning;
+use sim_model::workload::application::record::ApplicationRecord;
 use sim_report::json::FORMAT;
-use sim_report::outcome::Outcome;
-use sim_report::tables::reader::{TableError, read_into};
+use sim_report::outcome::OutcomeTable;
+use sim_report::tables::reader::{TableReadError, read_into};
 use sim_report::tables::scan::Table;
 use sim_report::warnings::RunWarningKind;
 use std::collections::BTreeMap;
@@ -73,7 +74,7 @@ pub enum ReadError {
         path: PathBuf,
         /// The cause.
         #[source]
-        source: TableError,
+        source: TableReadError,
     },
 }
 
@@ -112,10 +113,10 @@ pub struct ManifestArm {
     /// Simulated end, ns.
     pub end_ns: u64,
     /// The measured period of each chain.
-    pub measurements: Vec<sim_model::records::record::Measurement>,
+    pub measurements: Vec<Measurement>,
     /// The calls of the scenario's own contracts.
     #[serde(default)]
-    pub applications: Vec<sim_model::workload::application::record::ApplicationRecord>,
+    pub applications: Vec<ApplicationRecord>,
     /// Statistics of the graph.
     pub topology: TopologyStats,
     /// Statistics of the mesh, if there was one.
@@ -198,8 +199,8 @@ pub fn read_bottleneck(dir: &Path) -> Option<[String; 2]> {
 }
 
 /// The answer's table as it was printed, with the scenario's metric and all seeds. `None` if the folder has none.
-pub fn read_table(dir: &Path, base: &Model) -> Option<Outcome> {
-    Outcome::stored(read_summary(dir)?.get_mut("table")?.take(), base)
+pub fn read_table(dir: &Path, base: &Model) -> Option<OutcomeTable> {
+    OutcomeTable::stored(read_summary(dir)?.get_mut("table")?.take(), base)
 }
 
 /// The sentence with which a folder's report begins, if the folder has one.

@@ -33,7 +33,7 @@ pub use sim_model::rollup::record::{
     RollupTxRecord, RollupsRecord,
 };
 pub use sim_model::rollup::settled::{Origin, Outcomes};
-pub use sim_model::rollup::venue::paid::Paid as RollupPaid;
+pub use sim_model::rollup::venue::paid::RollupPaid;
 pub use sim_model::workload::application::record::{
     ApplicationRecord, CallRecord, ConflictRecord, ScheduledRecord,
 };

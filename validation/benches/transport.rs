@@ -64,7 +64,7 @@ fn main() -> Result<()> {
     println!("\n| flood of 2 MB, 30 nodes | reference | Lightcone | speed-up |\n|---|---|---|---|");
     for (links, loss) in [(Links::Fast, 0.0), (Links::Mixed, 0.001)] {
         let case = Case::flood(links, 2_000, loss, 1);
-        let flood = case.plan(&[])?;
+        let flood = case.model(&[])?;
         let (network, load) = case.packets(&simulate(&flood)?)?;
         let (reference, [model]) = (seconds(|| reference_ms(&network, &load, 1))?, shortest(&[flood])?);
         println!(

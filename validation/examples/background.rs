@@ -11,9 +11,10 @@ use sim_engine::gossip::Dissemination;
 use sim_engine::gossip::gossipsub::Gossipsub;
 use sim_engine::kernel::event::{Event, Moment};
 use sim_engine::net::fabric::Fabric;
-use sim_engine::net::items::{Item, Slot};
+use sim_engine::net::items::{Item, ItemHandle};
 use sim_engine::net::message::timer;
 use sim_engine::net::subnets::Subnets;
+use sim_model::gossip::params::GossipPlan;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use sim_model::kernel::time::SimDuration;
@@ -74,7 +75,15 @@ impl Crowded {
         (item.kind == MessageKind::Vote).then_some(item.content)
     }
 
-    fn send(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, subnet: u32, except: NodeId) {
+    fn send(
+        &self,
+        fabric: &mut Fabric,
+        now: Moment,
+        node: NodeId,
+        slot: ItemHandle,
+        subnet: u32,
+        except: NodeId,
+    ) {
         let peers = self.subnets.peers(fabric.topology(), node.0, subnet);
         fabric.send_body(now, node, &peers, slot, except, false);
     }
@@ -97,29 +106,29 @@ impl Dissemination for Crowded {
         }
     }
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         self.inner.publish(fabric, now, node, slot);
     }
 
-    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if Self::subnet(fabric.item(slot)).is_none() {
             self.inner.identified(fabric, now, node, slot, from);
         }
     }
 
-    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if Self::subnet(fabric.item(slot)).is_none() {
             self.inner.received(fabric, now, node, slot, from);
         }
     }
 
-    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if Self::subnet(fabric.item(slot)).is_none() {
             self.inner.duplicate(fabric, now, node, slot, from);
         }
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         match Self::subnet(fabric.item(slot)) {
             Some(subnet) => self.send(fabric, now, node, slot, subnet, from),
             None => self.inner.forward(fabric, now, node, slot, from),
@@ -153,7 +162,7 @@ impl Dissemination for Crowded {
         self.inner.uplink(fabric, event);
     }
 
-    fn keeps(&self, now_ns: u64, slot: Slot, item: &Item) -> bool {
+    fn keeps(&self, now_ns: u64, slot: ItemHandle, item: &Item) -> bool {
         self.inner.keeps(now_ns, slot, item)
     }
 }
@@ -174,7 +183,7 @@ fn main() -> anyhow::Result<()> {
 }
 
 fn report(name: &str, model: &Model, is_crowded: bool) -> anyhow::Result<()> {
-    let sim_model::gossip::params::GossipPlan::Gossipsub(gossip) = model.network.gossip.clone() else {
+    let GossipPlan::Gossipsub(gossip) = model.network.gossip.clone() else {
         anyhow::bail!("the preset uses gossipsub");
     };
     let slots = if is_crowded { u64::from(model.run.blocks + model.run.warm_up) } else { 0 };

@@ -20,13 +20,13 @@ pub struct Flood {
 
 /// There is no random loss, because neither of the other simulators models the loss of packets.
 pub const FLOODS: [Flood; 7] = [
-    Flood::new("10 kB, 40 nodes, even links", 10, (40, 6), Links::Even),
-    Flood::new("100 kB, 40 nodes, even links", 100, (40, 6), Links::Even),
-    Flood::new("500 kB, 40 nodes, fast links", 500, (40, 6), Links::Fast),
-    Flood::new("2 MB, 30 nodes, even links", 2_000, (30, 4), Links::Even),
-    Flood::new("2 MB, 30 nodes, mixed links", 2_000, (30, 4), Links::Mixed),
-    Flood::new("100 kB, 300 nodes, mixed links", 100, (300, 6), Links::Mixed),
-    Flood::new("10 kB, 1,000 nodes, mixed links", 10, (1_000, 6), Links::Mixed),
+    Flood::new("10 kB, 40 nodes, even links", 10, 40, 6, Links::Even),
+    Flood::new("100 kB, 40 nodes, even links", 100, 40, 6, Links::Even),
+    Flood::new("500 kB, 40 nodes, fast links", 500, 40, 6, Links::Fast),
+    Flood::new("2 MB, 30 nodes, even links", 2_000, 30, 4, Links::Even),
+    Flood::new("2 MB, 30 nodes, mixed links", 2_000, 30, 4, Links::Mixed),
+    Flood::new("100 kB, 300 nodes, mixed links", 100, 300, 6, Links::Mixed),
+    Flood::new("10 kB, 1,000 nodes, mixed links", 10, 1_000, 6, Links::Mixed),
 ];
 
 /// Each with the bandwidth that a transfer gets at its bottleneck.
@@ -37,14 +37,14 @@ pub const CLOSED_FORMS: [(Flood, u64); 3] = [
 ];
 
 impl Flood {
-    const fn new(name: &'static str, kilobytes: usize, graph: (u32, u32), links: Links) -> Self {
-        let case = Case { graph, messages: 4, ..Case::flood(links, kilobytes, 0.0, 0) };
+    const fn new(name: &'static str, kilobytes: usize, nodes: u32, degree: u32, links: Links) -> Self {
+        let case = Case { graph: (nodes, degree), messages: 4, ..Case::flood(links, kilobytes, 0.0, 0) };
         Self { name, case, uniform_bps: None }
     }
 
     /// Messages of 2 MB in a full mesh of equal nodes.
     const fn uniform(name: &'static str, nodes: u32, links_bps: [u64; 2]) -> Self {
-        Self { uniform_bps: Some(links_bps), ..Self::new(name, 2_000, (nodes, nodes - 1), Links::Even) }
+        Self { uniform_bps: Some(links_bps), ..Self::new(name, 2_000, nodes, nodes - 1, Links::Even) }
     }
 
     pub fn named(name: &str) -> Result<Self> {
@@ -68,20 +68,20 @@ impl Flood {
     }
 
     /// Lightcone's input, with `network.connections` changed by `set`.
-    pub fn plan(&self, seed: u64, set: &[&str]) -> Result<Model> {
-        let mut plan = Case { seed, ..self.case }.plan(set)?;
+    pub fn model(&self, seed: u64, set: &[&str]) -> Result<Model> {
+        let mut model = Case { seed, ..self.case }.model(set)?;
         if let Some([up_bps, down_bps]) = self.uniform_bps {
-            plan.network.latency.one_way_ns.iter_mut().for_each(|row| row.fill(UNIFORM_LATENCY_NS));
-            for (class, _) in &mut plan.nodes.hardware {
+            model.network.latency.one_way_ns.iter_mut().for_each(|row| row.fill(UNIFORM_LATENCY_NS));
+            for (class, _) in &mut model.nodes.hardware {
                 (class.up_bps, class.down_bps) = (up_bps, down_bps);
             }
         }
-        Ok(plan)
+        Ok(model)
     }
 
     /// The reference's input: the network and the publishers of Lightcone's run.
     pub fn packets(&self, seed: u64) -> Result<(Network, Load)> {
-        self.case.packets(&simulate(&self.plan(seed, &[])?)?)
+        self.case.packets(&simulate(&self.model(seed, &[])?)?)
     }
 
     /// Writes the same to a file for the other simulators.

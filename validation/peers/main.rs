@@ -85,11 +85,11 @@ fn measure(args: &Args, flood: &Flood, input: &Path) -> Result<[Runs; Simulator:
     // The simulators take turns, so that a change in the machine's load affects all of them.
     for seed in FIRST_SEED..FIRST_SEED + args.seeds {
         flood.write(seed, input)?;
-        for (simulator, own) in Simulator::ALL.into_iter().zip(&mut all) {
-            let Ok(runs) = own else { continue };
+        for (simulator, result) in Simulator::ALL.into_iter().zip(&mut all) {
+            let Ok(runs) = result else { continue };
             match args.programs.run(simulator, flood, seed, input)? {
                 Some(run) => runs.push(run),
-                None => *own = Err(format!("cut off at {} s", args.programs.limit_s)),
+                None => *result = Err(format!("cut off at {} s", args.programs.limit_s)),
             }
         }
     }
@@ -141,8 +141,8 @@ fn print_rows(flood: &Flood, all: &[Runs]) {
                     _ => mean_arrivals(runs),
                 };
                 let cpu_ms = median_cpu_ms(runs);
-                let ratio =
-                    runs_of(Simulator::Lightcone).map(|own| rounded(cpu_ms / median_cpu_ms(own)) + "x");
+                let ratio = runs_of(Simulator::Lightcone)
+                    .map(|baseline| rounded(cpu_ms / median_cpu_ms(baseline)) + "x");
                 format!("{p50} | {p95} | {} ms | {}", rounded(cpu_ms), ratio.unwrap_or_default())
             }
             Err(reason) => format!(" |  | {reason} | "),

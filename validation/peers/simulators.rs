@@ -67,8 +67,8 @@ impl Simulator {
             }
             _ => bail!("{self} is a program of its own"),
         };
-        let plan = flood.plan(seed, set)?;
-        let (record, cpu_us) = timed(|| simulate(&plan))?;
+        let model = flood.model(seed, set)?;
+        let (record, cpu_us) = timed(|| simulate(&model))?;
         let messages = validation::nets::arrivals(&record).into_iter().zip(&record.blocks);
         let arrivals_ns = messages
             .take(flood.shape().0)
@@ -105,7 +105,7 @@ pub struct Run {
 }
 
 impl Run {
-    fn parse(text: &str, (messages, nodes): (usize, usize)) -> Result<Self> {
+    fn parse(text: &str, messages: usize, nodes: usize) -> Result<Self> {
         let numbers: Vec<u64> = text.split_whitespace().map(str::parse).collect::<Result<_, _>>()?;
         ensure!(numbers.len() == 1 + messages * nodes, "{messages} messages at {nodes} nodes were expected");
         Ok(Self {
@@ -175,7 +175,8 @@ impl Programs {
         let limit_s = if simulator == Simulator::Reference { u64::MAX } else { self.limit_s };
         let Some(status) = wait(child, limit_s)? else { return Ok(None) };
         ensure!(status.success(), "{}: {status}", failure());
-        Run::parse(&fs::read_to_string(output)?, flood.shape()).map(Some).with_context(failure)
+        let (messages, nodes) = flood.shape();
+        Run::parse(&fs::read_to_string(output)?, messages, nodes).map(Some).with_context(failure)
     }
 }
 

@@ -87,10 +87,11 @@ pub fn updated(page: &str, outcomes: &[Outcome]) -> String {
 mod tests {
     use super::*;
     use crate::check::Finding;
+    use crate::checks::tails::BLOBS;
 
     #[test]
     fn a_table_replaces_its_predecessor_and_marks_a_miss() {
-        let check = crate::checks::tails::BLOBS;
+        let check = BLOBS;
         let rows = vec![
             Row::new("near", 3.0, Expected::AtMost(5.0), "%", ""),
             Row::new("far", 7.0, Expected::AtMost(5.0), "%", ""),
@@ -111,7 +112,7 @@ mod tests {
 
     #[test]
     fn a_fitted_row_never_counts_as_a_prediction_again() {
-        let check = crate::checks::tails::BLOBS;
+        let check = BLOBS;
         let with = |page: &str, last: &str| {
             let cases = [("a", 3.0), ("predicted: b", 7.0), ("mostly input: c", 7.0), (last, 3.0)];
             let rows =

@@ -11,6 +11,7 @@ use sim_model::kernel::random::{Purpose, draw};
 use sim_model::model::run::{RunPlan, StakePlan};
 use sim_model::model::{ChainModel, NetworkModel, NodesModel};
 use sim_model::net::params::{HardwareClass, JitterPlan, LinkDiscipline, TopologyPlan};
+use sim_model::records::record::NodeRecord;
 use sim_model::workload::params::WorkloadPlan;
 use sim_scenario::data;
 
@@ -87,7 +88,7 @@ impl Study {
     ///
     /// # Errors
     /// A data file of the simulator is missing.
-    pub fn plan(&self) -> Result<Model> {
+    pub fn model(&self) -> Result<Model> {
         let latency = data::latency_table(self.latency)?;
         let region_weights = if latency.regions.len() == 1 {
             vec![(0, 1)]
@@ -172,7 +173,7 @@ impl Study {
     /// # Errors
     /// The model cannot be built or run.
     pub fn run(&self) -> Result<RunRecord> {
-        run(self.plan()?)
+        run(self.model()?)
     }
 }
 
@@ -224,7 +225,7 @@ pub fn latency_floor_ns(model: &Model, from: u32, to: u32) -> u64 {
 
 /// The uplink and downlink rates of every node of a run, bit/s.
 pub fn rates(record: &RunRecord) -> Vec<(u64, u64)> {
-    let class = |n: &sim_model::records::record::NodeRecord| &record.model.nodes.hardware[n.class as usize].0;
+    let class = |n: &NodeRecord| &record.model.nodes.hardware[n.class as usize].0;
     record.nodes.iter().map(|n| (class(n).up_bps, class(n).down_bps)).collect()
 }
 

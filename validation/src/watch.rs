@@ -3,7 +3,7 @@
 use sim_engine::gossip::Dissemination;
 use sim_engine::kernel::event::{Event, Moment};
 use sim_engine::net::fabric::Fabric;
-use sim_engine::net::items::{Item, Slot};
+use sim_engine::net::items::{Item, ItemHandle};
 use sim_model::gossip::params::MeshRecord;
 use sim_model::kernel::ids::NodeId;
 use sim_model::net::message::MessageKind;
@@ -40,7 +40,7 @@ impl<D> Watched<D> {
         Self { inner, kinds, seen }
     }
 
-    fn note(&self, fabric: &Fabric, now: Moment, node: NodeId, slot: Slot, is_own: bool) {
+    fn note(&self, fabric: &Fabric, now: Moment, node: NodeId, slot: ItemHandle, is_own: bool) {
         let Item { content, subnet, kind, .. } = *fabric.item(slot);
         if self.kinds.contains(&kind) {
             let sighting = Sighting { content, subnet, kind, node, is_own, at_ns: now.time.0 };
@@ -54,25 +54,25 @@ impl<D: Dissemination> Dissemination for Watched<D> {
         self.inner.start(fabric);
     }
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         self.note(fabric, now, node, slot, true);
         self.inner.publish(fabric, now, node, slot);
     }
 
-    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         self.inner.identified(fabric, now, node, slot, from);
     }
 
-    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         self.note(fabric, now, node, slot, false);
         self.inner.received(fabric, now, node, slot, from);
     }
 
-    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         self.inner.duplicate(fabric, now, node, slot, from);
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         self.inner.forward(fabric, now, node, slot, from);
     }
 
@@ -92,7 +92,7 @@ impl<D: Dissemination> Dissemination for Watched<D> {
         self.inner.mesh()
     }
 
-    fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, Slot)) {
+    fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, ItemHandle)) {
         self.inner.waiting(fabric, node, f);
     }
 
@@ -100,7 +100,7 @@ impl<D: Dissemination> Dissemination for Watched<D> {
         self.inner.mesh_of(node, f);
     }
 
-    fn keeps(&self, now_ns: u64, slot: Slot, item: &Item) -> bool {
+    fn keeps(&self, now_ns: u64, slot: ItemHandle, item: &Item) -> bool {
         self.inner.keeps(now_ns, slot, item)
     }
 }

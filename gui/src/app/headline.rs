@@ -8,7 +8,7 @@ use crate::summary::Run;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Color32, FontId, Frame, Label, Margin, Panel, RichText, Sense, Ui, vec2};
 use sim_engine::simulation::snapshot::{RECENT_SLOTS, Standing};
-use sim_report::metrics::{self, Metric, Scope};
+use sim_report::metrics::{self, Metric, MetricScope};
 
 /// The height of the bar, and of its sentence, points.
 const HEIGHT: f32 = 48.0;
@@ -73,7 +73,7 @@ impl App {
                 ..words(tokens.error, "This run has stopped", reason.clone())
             };
         }
-        if session.opened.as_ref().is_some_and(|opened| opened.metric.scope == Scope::Fleet) {
+        if session.opened.as_ref().is_some_and(|opened| opened.metric.scope == MetricScope::Fleet) {
             return self.rollups(tokens);
         }
         let ready = session.is_ready();

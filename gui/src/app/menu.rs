@@ -3,9 +3,9 @@
 use super::App;
 use crate::command::{Command, Menu};
 use crate::files::shipped::Shipped;
-use crate::format;
 use crate::pages::Page;
 use crate::theme::{Tokens, size};
+use crate::{browser, format};
 use eframe::egui::text::LayoutJob;
 use eframe::egui::{Button, FontId, Frame, Label, Margin, MenuBar, Panel, RichText, Sense, Ui};
 
@@ -123,7 +123,7 @@ impl App {
                 }
             }
         }
-        if menu == Menu::File && crate::browser::browser().is_none() {
+        if menu == Menu::File && browser::browser().is_none() {
             ui.separator();
             let name = "Use the system file dialogs";
             ui.checkbox(&mut self.settings.system_dialogs, name);

@@ -19,6 +19,7 @@ mod why;
 
 use super::*;
 use crate::change::{Change, Scope};
+use crate::worker::Speed;
 use eframe::egui::{Key, Modifiers, Role, vec2};
 use egui_kittest::Harness;
 use egui_kittest::kittest::Queryable;
@@ -148,9 +149,9 @@ fn the_speed_slider_and_the_keys_change_how_fast_time_passes() {
     paused(&mut window);
     window.get_by_role_and_label(Role::Slider, "Speed").click();
     window.key_press(Key::ArrowUp);
-    until(&mut window, "it is faster", |app| app.session.frame.speed != crate::worker::Speed::Times(1.0));
+    until(&mut window, "it is faster", |app| app.session.frame.speed != Speed::Times(1.0));
     window.key_press(Key::Num0);
-    until(&mut window, "no limit", |app| app.session.frame.speed == crate::worker::Speed::Unlimited);
+    until(&mut window, "no limit", |app| app.session.frame.speed == Speed::Unlimited);
     window.key_press(Key::L);
     until(&mut window, "the run is over", |app| {
         let snapshot = app.session.snapshot();
@@ -293,7 +294,7 @@ fn a_run_with_interventions_replays_without_the_window_to_the_same_digest() {
         until(&mut window, "further on", |app| now_ns(app) == next && app.session.frame.busy.is_none());
     }
     let frame = Arc::clone(&window.state().session.frame);
-    let mut model = (**window.state().session.plan().expect("a scenario is open")).clone();
+    let mut model = (**window.state().session.model().expect("a scenario is open")).clone();
     model.interventions = frame.interventions.to_vec();
     let mut alone = Simulation::of(model).expect("the plan is sound");
     alone.run_until(SimTime(frame.snapshot.now_ns), u64::MAX).expect("it runs");

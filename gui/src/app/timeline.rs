@@ -4,9 +4,10 @@
 mod absences;
 mod lanes;
 
-use crate::format;
 use crate::session::Session;
 use crate::theme::Tokens;
+use crate::venues::SHOWN_MAX;
+use crate::{change, format, panels};
 use eframe::egui::{
     Align2, FontId, PointerButton, Pos2, Rect, Response, Sense, Shape, Stroke, StrokeKind, Ui, WidgetInfo,
     pos2, vec2,
@@ -34,8 +35,8 @@ const SPAN_MIN_NS: f64 = 1e6;
 /// The height of the lanes, points.
 pub fn lanes_height(session: &Session) -> f32 {
     let rollups =
-        session.plan().map_or(0, |model| model.rollups.iter().map(|fleet| fleet.count as usize).sum());
-    absences::HEIGHT + lanes::height(rollups.min(crate::venues::SHOWN_MAX))
+        session.model().map_or(0, |model| model.rollups.iter().map(|fleet| fleet.count as usize).sum());
+    absences::HEIGHT + lanes::height(rollups.min(SHOWN_MAX))
 }
 
 impl Timeline {
@@ -62,7 +63,7 @@ impl Timeline {
         let past = Rect::from_min_max(track.min, pos2(x(now_ns), track.bottom()));
         painter.rect_filled(past, 4, tokens.line.gamma_multiply(0.6));
         let slot_ns = session.opened.as_ref().map_or(1, |o| o.slot_ns);
-        let consensus = session.plan().and_then(|model| Some(model.chains.first()?.consensus.deadlines()));
+        let consensus = session.model().and_then(|model| Some(model.chains.first()?.consensus.deadlines()));
         let deadlines = consensus.unwrap_or_default().into_iter().map(|(ns, _)| ns as f32 / slot_ns as f32);
         let deadlines: Vec<f32> = deadlines.filter(|share| *share < 1.0).collect();
         let is_seen = |block: &&Arc<BlockSummary>| {
@@ -93,8 +94,14 @@ impl Timeline {
         }
         if let Some((whole, venues)) = session.whole().zip(session.venues()) {
             let below = all.with_min_y(track.bottom() + absences::HEIGHT + 1.0);
-            let known = [whole.generation, whole.epoch, session.lane() as u64, whole.at_ns];
-            self.lanes.draw(&painter, tokens, venues, (known, range, below, tokens.is_dark()), &x);
+            let key = lanes::Key {
+                run: [whole.generation, whole.epoch, session.lane() as u64],
+                known_ns: whole.at_ns,
+                range_ns: range,
+                rect: below,
+                is_dark: tokens.is_dark(),
+            };
+            self.lanes.draw(&painter, tokens, venues, key, &x);
             painter.rect_filled(below.with_min_x(x(now_ns)), 0, tokens.panel.gamma_multiply(1.0 - AHEAD));
             lanes::names(&painter, tokens, venues, below);
             painter.text(
@@ -198,14 +205,14 @@ impl Timeline {
             response.clone().on_hover_ui_at_pointer(|ui| {
                 ui.strong(format::clock(ns));
                 if let Some(block) = &block {
-                    let standing = crate::panels::standing(block);
+                    let standing = panels::standing(block);
                     ui.label(format!("block {}, slot {}, {standing}", block.height, block.key.slot));
                 } else if let Some(block) = &ahead {
                     ui.label(format!("block {}, slot {}, already computed", block.height, block.key.slot));
                 }
                 let near = session.frame.interventions.iter().filter(|i| i.at_ns.abs_diff(ns) < (to_ns - from_ns) / 150);
-                if let Some(model) = session.plan() {
-                    near.for_each(|i| _ = ui.label(crate::change::words(&i.change, model)));
+                if let Some(model) = session.model() {
+                    near.for_each(|i| _ = ui.label(change::words(&i.change, model)));
                 }
                 if session.has_rollups() {
                     ui.label("A rollup's lane has its blocks, and below them its batches until they are posted (orange) and final (green)");

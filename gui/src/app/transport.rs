@@ -2,9 +2,9 @@
 
 use super::App;
 use crate::command::Command;
-use crate::format;
 use crate::theme::{Tokens, size};
 use crate::worker::Speed;
+use crate::{format, worker};
 use eframe::egui::{
     Align, Button, Frame, Layout, Margin, Panel, ProgressBar, RichText, Shape, Slider, Ui, pos2, vec2,
 };
@@ -114,7 +114,7 @@ impl App {
         let Some(busy) = &frame.busy else {
             if frame.playing {
                 let events = format::prefixed(frame.events_per_s);
-                let skips = self.session.plan().is_some_and(|model| crate::worker::skips_idle_time(model));
+                let skips = self.session.model().is_some_and(|model| worker::skips_idle_time(model));
                 let note = if skips { "idle time is skipped · " } else { "" };
                 let text = format!("{note}{:.2}x achieved · {events}events/s", frame.achieved);
                 ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));

@@ -9,7 +9,7 @@ use sim_core::Changes;
 use sim_core::compare::replications::replicate_in;
 use sim_core::compare::{self, Side};
 use sim_core::sweep::find::{self, Asked, Question};
-use sim_core::sweep::network_models::{self, Scope};
+use sim_core::sweep::network_models::{self, RangeScope};
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
 use sim_report::Placed;
 use sim_report::outcome::metric_of;
@@ -114,7 +114,7 @@ impl Call<'_> {
         match network_models::add_ranges(
             &question,
             &mut answers,
-            Scope::Tails,
+            RangeScope::Tails,
             &store,
             &self.options,
             limits,
@@ -162,7 +162,7 @@ impl Call<'_> {
             let base = first.get_or_insert_with(|| scenario.model());
             scenario.base.continue_from(base);
             let side = Side::of(&format!("{key} = {name}"), vec![(scenario.base, None)], None)?;
-            estimate(side.plan()).check(&side.label, available_bytes())?;
+            estimate(side.model()).check(&side.label, available_bytes())?;
             Ok(Side { input_files, ..side })
         };
         let sides = [&side(a, &names[0])?, &side(b, &names[1])?];
@@ -179,7 +179,7 @@ impl Call<'_> {
             let replicated = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
             done.store(count as usize, Ordering::Relaxed);
             if count == pairs {
-                let metric = &metric_of(answer.as_deref(), sides[0].plan());
+                let metric = &metric_of(answer.as_deref(), sides[0].model());
                 let mut placed =
                     compare::page::write_about(out, sides, &replicated, metric, &self.command, false)?;
                 placed.moved.extend(moved);

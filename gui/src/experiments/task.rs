@@ -4,6 +4,7 @@ use super::setup::{Bound, Kind, Setup, swept};
 use crate::browser::browser;
 use crate::files::check;
 use crate::form::{rows, text};
+use crate::{export, format};
 use serde::{Deserialize, Serialize};
 use sim_core::sweep::find::Asked;
 use sim_core::sweep::find::question::PRECISION_PPM;
@@ -73,7 +74,7 @@ impl Source {
         let scenario = read(&self.reference).map_err(|error| check::in_words(&error))?;
         let is_same = |path: &Path| read(path).is_ok_and(|there| there.plans().eq(scenario.plans()));
         let name = PathBuf::from(self.name());
-        let lookup = shipped::find(shipped::Kind::Scenario, &name);
+        let lookup = shipped::find(shipped::FileKind::Scenario, &name);
         if lookup.is_ok_and(|file| file.is_shipped && file.text == text) && is_same(&name) {
             return Ok((name, scenario));
         }
@@ -97,7 +98,7 @@ fn write(path: &Path, text: &str) -> Result<(), String> {
     // The file is named by its contents, so other contents are the user's edit.
     if let Some(edited) = std::fs::read(path).ok().filter(|stored| stored != text.as_bytes()) {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        crate::export::write(path.parent().unwrap_or(Path::new("")), &name, &edited)?;
+        export::write(path.parent().unwrap_or(Path::new("")), &name, &edited)?;
     }
     let folder = path.parent().map_or(Ok(()), std::fs::create_dir_all);
     folder.and_then(|()| write_atomically(path, text.as_bytes(), Durability::Synced)).map_err(|error| {
@@ -153,7 +154,7 @@ impl Task {
                 let text = format!(
                     "// Question: how {verb} {fields} affect {}?\n(\n  version: 2,\n  scenario: {stored:?},\n  \
                      axes: [\n{}  ],\n  replications: Fixed({replications}),\n  metrics: [{:?}],\n)\n",
-                    crate::format::name(&source.name()),
+                    format::name(&source.name()),
                     axes.collect::<Result<String, String>>()?,
                     metric_of(scenario.answer.as_deref(), &scenario.base).name(),
                 );

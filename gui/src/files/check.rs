@@ -6,7 +6,7 @@ use sim_core::link::needed_file;
 use sim_core::sweep::replicated::estimated_cpu_s;
 use sim_core::{Changes, Library, Model, Scenario, ScenarioError};
 use sim_model::keys::tree::Node;
-use sim_scenario::error::Place;
+use sim_scenario::error::SourceLocation;
 use sim_scenario::estimate::{MEMORY_VARIABLE, TooLarge, cpu_s, estimate};
 use sim_scenario::written::written;
 use std::path::Path;
@@ -90,7 +90,7 @@ fn refused(text: String, path: &Path, mut problems: Vec<Problem>) -> Checked {
 
 /// Reads a text as the file at `path`.
 pub fn check(text: &str, path: &Path) -> Checked {
-    let here = |place: &Place| place.source == path.display().to_string() && place.line > 0;
+    let here = |place: &SourceLocation| place.source == path.display().to_string() && place.line > 0;
     let scenario = match Scenario::parse(text, path, &Library::of(path), &Changes::default()) {
         Ok(scenario) => scenario,
         Err(error) => {

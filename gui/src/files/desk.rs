@@ -6,6 +6,7 @@ use super::chooser::{Listing, Purpose};
 use super::disk::Unwritten;
 use super::recovery::Kept;
 use super::system::Asked;
+use crate::{browser, worker};
 use sim_core::explain::Explanation;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
@@ -43,7 +44,7 @@ type Job = Box<dyn FnOnce() -> Answer + Send>;
 
 fn answer_of(job: impl FnOnce() -> Answer) -> Answer {
     catch_unwind(AssertUnwindSafe(job))
-        .unwrap_or_else(|panic| Answer::Panicked(crate::worker::words(panic.as_ref()).to_owned()))
+        .unwrap_or_else(|panic| Answer::Panicked(worker::words(panic.as_ref()).to_owned()))
 }
 
 /// The GUI's handle to the thread.
@@ -76,7 +77,7 @@ impl Desk {
 
     /// Submits a job.
     pub fn ask(&self, job: impl FnOnce() -> Answer + Send + 'static) {
-        if crate::browser::browser().is_some() {
+        if browser::browser().is_some() {
             // A page has no thread, and no disk to wait for.
             let _ = self.outbox.send(answer_of(job));
             return (self.wake)();

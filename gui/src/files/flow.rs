@@ -46,7 +46,7 @@ impl App {
         if let Some(url) = argument.to_str().filter(|text| Link::is_meant(text)) {
             return self.open_link(url);
         }
-        match shipped::find(shipped::Kind::Scenario, argument) {
+        match shipped::find(shipped::FileKind::Scenario, argument) {
             Ok(file) if file.is_shipped => {
                 self.carry_out(Intent::Text { name: file.path.display().to_string(), text: file.text });
             }
@@ -313,7 +313,7 @@ impl App {
             warning.into_iter().for_each(|warning| self.notices.error(About::Other, warning));
         }
         self.reveal_run();
-        if let Some(model) = self.session.plan() {
+        if let Some(model) = self.session.model() {
             self.files.document.runs(generation, Arc::clone(model), text);
         }
     }

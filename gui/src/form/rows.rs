@@ -2,8 +2,9 @@
 
 use super::schema::{self, Field, Shape, Variant};
 use super::{text, value};
+use crate::format;
 use sim_core::explain::NumberKind;
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_scenario::tree::Sources;
 
 /// The top-level keys in the order of the form. Others follow.
@@ -29,6 +30,8 @@ pub struct Row {
     pub is_written: bool,
     /// Whether it needs a value.
     pub is_required: bool,
+    /// Whether an expression may stand for its quantity.
+    takes_expressions: bool,
     /// The rows inside it.
     pub children: Vec<Row>,
 }
@@ -83,7 +86,7 @@ pub fn nearest<'r>(rows: &'r [Row], path: &str) -> Option<&'r Row> {
 impl Row {
     fn of_field(path: String, field: &'static Field, value: Option<&Node>, sources: &Sources) -> Self {
         let row = Self::new(path, Vec::new(), &field.help, &field.shape, value, sources);
-        Self { is_required: field.is_required, ..row }
+        Self { is_required: field.is_required, takes_expressions: field.takes_expressions, ..row }
     }
 
     fn new(
@@ -96,7 +99,17 @@ impl Row {
     ) -> Self {
         let is_written = value.is_some_and(|node| !sources.is_default(node.span));
         let (value, children) = (value.cloned(), Vec::new());
-        let mut row = Self { path, within, help, shape, value, is_written, is_required: true, children };
+        let mut row = Self {
+            path,
+            within,
+            help,
+            shape,
+            value,
+            is_written,
+            is_required: true,
+            takes_expressions: false,
+            children,
+        };
         row.children = row.inside(sources);
         row
     }
@@ -111,9 +124,9 @@ impl Row {
             fields.iter().map(row).collect()
         };
         match (self.shape, value.map(|node| &node.value)) {
-            (Shape::Free(_), Some(Value::Text(_))) => Vec::new(),
+            (Shape::Free(_), Some(TreeValue::Text(_))) => Vec::new(),
             (Shape::Group(fields) | Shape::Free(fields), _) => of_fields(fields),
-            (Shape::List(item), Some(Value::List(items))) if self.is_list_of_rows() => {
+            (Shape::List(item), Some(TreeValue::List(items))) if self.is_list_of_rows() => {
                 let row = |(index, node)| {
                     Self::new(format!("{}.{index}", self.path), Vec::new(), "", item, Some(node), sources)
                 };
@@ -123,7 +136,7 @@ impl Row {
                 Some(Variant { payload: Some(Shape::Group(fields)), .. }) => of_fields(fields),
                 Some(Variant { name, help, payload: Some(shape) }) => {
                     let within = self.within.iter().copied().chain([name.as_str()]).collect();
-                    let is_blank = |node: &&Node| node.value == Value::Map(Vec::new());
+                    let is_blank = |node: &&Node| node.value == TreeValue::Map(Vec::new());
                     let payload = value.and_then(|node| node.get(name)).filter(|node| !is_blank(node));
                     vec![Self::new(self.path.clone(), within, help, shape, payload, sources)]
                 }
@@ -146,7 +159,7 @@ impl Row {
     pub fn given_name(&self) -> Option<String> {
         self.name().parse::<usize>().ok()?;
         let name = all(&self.children).into_iter().find(|row| row.path == format!("{}.name", self.path))?;
-        Some(crate::format::name(&name.shown())).filter(|name| !name.is_empty())
+        Some(format::name(&name.shown())).filter(|name| !name.is_empty())
     }
 
     /// Whether a path is its own or lies inside it.
@@ -158,9 +171,9 @@ impl Row {
     pub fn variant(&self) -> Option<&'static Variant> {
         let Shape::Choice(variants) = self.shape else { return None };
         let name = match &self.value.as_ref()?.value {
-            Value::Variant(name, _) | Value::Text(name) => name,
+            TreeValue::Variant(name, _) | TreeValue::Text(name) => name,
             // JSON's form.
-            Value::Map(entries) => &entries.first()?.key,
+            TreeValue::Map(entries) => &entries.first()?.key,
             _ => return None,
         };
         variants.iter().find(|variant| variant.name == *name)
@@ -190,7 +203,7 @@ impl Row {
     pub fn placeholder(&self, in_effect: Option<&Node>) -> String {
         let node = in_effect.filter(|_| self.within.is_empty()).and_then(|values| values.find(&self.path));
         match node.map(|node| (node, &node.value)) {
-            Some((_, Value::Variant(name, _))) if matches!(self.shape, Shape::Choice(_)) => name.clone(),
+            Some((_, TreeValue::Variant(name, _))) if matches!(self.shape, Shape::Choice(_)) => name.clone(),
             Some((node, _)) => value::shown(self.shape, node),
             None if self.is_required => "required".to_owned(),
             None => "default".to_owned(),
@@ -213,9 +226,7 @@ impl Row {
 
     /// What its field accepts. The scenario checks an expression, because its value depends on the chain.
     fn typed_shape(&self) -> &'static Shape {
-        let takes_expressions =
-            matches!(self.shape, Shape::Quantity(_)) && self.help.contains("an expression over the block");
-        if takes_expressions { &Shape::Text } else { self.shape }
+        if self.takes_expressions { &Shape::Text } else { self.shape }
     }
 
     /// A new item, if it is a list.
@@ -227,6 +238,7 @@ impl Row {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::files::check;
     use sim_core::explain;
     use sim_scenario::reader;
     use sim_scenario::shipped::Shipped;
@@ -237,10 +249,19 @@ mod tests {
     }
 
     #[test]
+    fn only_a_formula_takes_an_expression() {
+        let text = r#"(version: 1, chain: (sidecars: [(holds: Data, size: "2 kB")]))"#;
+        let rows = of(text).expect("it can be read");
+        let typed = |path: &str| find(&rows, path).expect(path).ron("1 ms * transactions").ok();
+        assert_eq!(typed("chain.sidecars.0.verify").as_deref(), Some(r#""1 ms * transactions""#));
+        assert_eq!(typed("chain.slot"), None);
+    }
+
+    #[test]
     fn a_key_that_is_left_out_shows_the_value_in_effect() {
         let text =
             r#"(version: 1, chain: (slot: "2 s"), consensus: Voting(quorum: "60 %"), workload: Empty)"#;
-        let in_effect = crate::files::check::check(text, std::path::Path::new("test.ron")).in_effect;
+        let in_effect = check::check(text, std::path::Path::new("test.ron")).in_effect;
         let rows = of(text).expect("it can be read");
         let shown = |path: &str| find(&rows, path).expect(path).placeholder(in_effect.as_ref());
         // Four slots, the quorum, and a declared choice.

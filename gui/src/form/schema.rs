@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use sim_core::explain;
+use sim_model::keys::TAKES_EXPRESSIONS;
 use sim_model::keys::units::Dimension;
 use std::sync::LazyLock;
 
@@ -37,6 +38,8 @@ pub struct Field {
     pub shape: Shape,
     /// Whether it is required.
     pub is_required: bool,
+    /// Whether an expression may stand for its quantity.
+    pub takes_expressions: bool,
 }
 
 /// A variant of a choice.
@@ -72,6 +75,7 @@ impl<'s> Reader<'s> {
             help: self.help(schema),
             shape: self.shape(schema),
             is_required: items(&group["required"]).any(|name| name == key),
+            takes_expressions: schema[TAKES_EXPRESSIONS] == true,
         };
         group["properties"].as_object().into_iter().flatten().map(field).collect()
     }

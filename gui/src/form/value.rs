@@ -1,27 +1,27 @@
 //! Values as the form shows them and as users type them: without quotes and brackets wherever the schema makes those needless.
 
 use super::schema::{Shape, Variant};
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_scenario::reader;
 use sim_scenario::tokens::tokens;
 
 /// A value as a field shows it. [`ron`] reads it back.
 pub fn shown(shape: &Shape, node: &Node) -> String {
     let is_plain = |text: &str| !text.is_empty() && text.trim() == text && !text.contains([',', ':', '"']);
-    let is_number = |node: &Node| matches!(node.value, Value::Number(_));
+    let is_number = |node: &Node| matches!(node.value, TreeValue::Number(_));
     let is_word = |node: &Node| is_number(node) || node.as_text().is_some_and(is_plain);
     match (shape, &node.value) {
-        (_, Value::Null) => "None".to_owned(),
-        (Shape::Free(_), Value::Text(text)) if !is_plain(text) || is_ron(text) => node.to_ron(),
-        (_, Value::Text(text)) => text.clone(),
-        (Shape::Free(_), Value::Map(entries))
+        (_, TreeValue::Null) => "None".to_owned(),
+        (Shape::Free(_), TreeValue::Text(text)) if !is_plain(text) || is_ron(text) => node.to_ron(),
+        (_, TreeValue::Text(text)) => text.clone(),
+        (Shape::Free(_), TreeValue::Map(entries))
             if !entries.is_empty()
                 && entries.iter().all(|entry| is_plain(&entry.key) && is_number(&entry.value)) =>
         {
             let shares = entries.iter().map(|entry| format!("{}: {}", entry.key, entry.value.to_ron()));
             shares.collect::<Vec<_>>().join(", ")
         }
-        (Shape::List(item), Value::List(items)) if !items.is_empty() && items.iter().all(is_word) => {
+        (Shape::List(item), TreeValue::List(items)) if !items.is_empty() && items.iter().all(is_word) => {
             items.iter().map(|element| shown(item, element)).collect::<Vec<_>>().join(", ")
         }
         _ => written(node),
@@ -123,7 +123,7 @@ fn is_ron(typed: &str) -> bool {
 }
 
 fn is_number(typed: &str) -> bool {
-    !typed.contains('/') && matches!(reader::read(typed, 0), Ok(Node { value: Value::Number(_), .. }))
+    !typed.contains('/') && matches!(reader::read(typed, 0), Ok(Node { value: TreeValue::Number(_), .. }))
 }
 
 /// A text in RON.

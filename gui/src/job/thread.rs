@@ -2,7 +2,7 @@
 
 use super::{Interim, Job, Runs, Watch};
 use sim_core::Monitor;
-use sim_engine::simulation::experiment::Progress;
+use sim_engine::simulation::experiment::RunProgress;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -32,7 +32,7 @@ impl<R: Runs> Running<R> {
 
     /// The share of their simulated time that they have reached, if that is known.
     pub fn share_done(&self) -> Option<f32> {
-        let share = |run: &Progress| {
+        let share = |run: &RunProgress| {
             run.now_ns.load(Ordering::Relaxed) as f32 / run.end_ns.load(Ordering::Relaxed).max(1) as f32
         };
         let runs = &self.watch.0.get()?.runs;

@@ -3,6 +3,7 @@
 use super::{line, note, small_button};
 use crate::form::Form;
 use crate::form::arms::Arm;
+use crate::format;
 use crate::theme::Tokens;
 use eframe::egui::{CollapsingHeader, RichText, Ui};
 
@@ -27,7 +28,7 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, form: &mut Form, proposed: &str) -> Ac
     });
     for (at, (arm, problem)) in arms.into_iter().enumerate() {
         let (mut typed, id) = (arm.clone(), Form::arm_id(at));
-        let title = RichText::new(crate::format::line(&arm.name, 70)).color(if problem.is_some() {
+        let title = RichText::new(format::line(&arm.name, 70)).color(if problem.is_some() {
             tokens.error
         } else {
             tokens.ink

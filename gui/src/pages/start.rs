@@ -8,7 +8,7 @@ use crate::format;
 use crate::panels::Cx;
 use eframe::egui::{Button, CentralPanel, Frame, Panel, RichText, ScrollArea, Ui};
 use sim_scenario::presets;
-use sim_scenario::shipped::Topic;
+use sim_scenario::shipped::Category;
 use std::sync::{LazyLock, OnceLock};
 
 /// Recent files that are listed.
@@ -31,7 +31,7 @@ static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
         let question = format::prose(&format::capital(&question.unwrap_or_default()));
         Some(Entry { position, group, shipped: scenario, question, cost: OnceLock::new() })
     };
-    let scenarios = Topic::all().flat_map(|topic| {
+    let scenarios = Category::all().flat_map(|topic| {
         topic.scenarios().into_iter().map(move |scenario| (topic.title(), scenario, scenario.question()))
     });
     let presets = presets::all().map(|preset| {

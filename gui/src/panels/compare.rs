@@ -5,6 +5,7 @@ use super::map::Map;
 use super::{Cx, Panel};
 use crate::command::Command;
 use crate::compare::{Candidate, LANES_MAX, candidates, data};
+use crate::export::Exportable;
 use crate::notice::About;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
@@ -55,7 +56,7 @@ impl Compare {
         ui.add_enabled(false, Checkbox::new(&mut always, "base"));
         let mut chosen = Vec::new();
         for candidate in all {
-            let name = candidate.plan.name.clone();
+            let name = candidate.model.name.clone();
             let full = chosen.len() + 1 >= LANES_MAX;
             let mut wanted = !self.unwanted.contains(&name) && !full;
             if ui.add_enabled(!full, Checkbox::new(&mut wanted, name.as_str())).changed() {
@@ -72,7 +73,7 @@ impl Compare {
             };
             ui.indent(&name, |ui| ui.add(Label::new(note(tokens, &what)).wrap()));
             if wanted {
-                chosen.push(candidate.plan);
+                chosen.push(candidate.model);
             }
         }
         ui.add_space(4.0);
@@ -104,7 +105,7 @@ impl Compare {
                 let stem = Path::new(&path).file_stem().unwrap_or_default();
                 model.name = stem.to_string_lossy().into_owned();
                 cx.notices.clear_errors(About::Comparison);
-                self.others.retain(|c| c.plan.name != model.name);
+                self.others.retain(|c| c.model.name != model.name);
                 self.others.push(Candidate::new(base, model));
                 self.path.clear();
             }
@@ -208,7 +209,7 @@ fn title(ui: &mut Ui, cx: &mut Cx<'_>, rect: Rect, lane: usize, chosen: bool) {
 }
 
 /// The maps are exported as a screenshot; their numbers are the differences.
-impl crate::export::Exportable for Compare {
+impl Exportable for Compare {
     fn stem(&self) -> &'static str {
         "side-by-side"
     }

@@ -13,13 +13,14 @@ use crate::session::Session;
 use crate::session::effects::State;
 use crate::session::terms::Terms;
 use crate::theme::{Tokens, size};
+use crate::worker::Frame;
 use eframe::egui::{
     Align, Button, ComboBox, FontId, Label, Layout, Response, RichText, ScrollArea, Slider, TextWrapMode, Ui,
     WidgetInfo, vec2,
 };
 use sim_core::Model;
 use sim_model::model::ChainModel;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use std::sync::Arc;
 
 /// The controls.
@@ -58,7 +59,7 @@ const FACTOR: (f64, f64) = (0.05, 20.0);
 impl Panel for Controls {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
-        let (Some(model), Some(opened)) = (cx.session.plan().cloned(), &cx.session.opened) else {
+        let (Some(model), Some(opened)) = (cx.session.model().cloned(), &cx.session.opened) else {
             nothing(ui, tokens, "");
             return;
         };
@@ -348,9 +349,9 @@ impl Controls {
     }
 
     /// The selected node, if any.
-    fn node(&mut self, ui: &mut Ui, cx: &Cx<'_>, frame: &crate::worker::Frame, made: &mut Vec<Change>) {
+    fn node(&mut self, ui: &mut Ui, cx: &Cx<'_>, frame: &Frame, made: &mut Vec<Change>) {
         let tokens = cx.tokens;
-        let (Some(model), Some(placement)) = (cx.session.plan(), cx.session.placement()) else { return };
+        let (Some(model), Some(placement)) = (cx.session.model(), cx.session.placement()) else { return };
         let Some(node) = cx.session.selection.node.filter(|node| (*node as usize) < placement.regions.len())
         else {
             return;
@@ -448,7 +449,7 @@ impl Exportable for Controls {
     }
 
     fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (model, frame) = (session.plan()?, &session.frame);
+        let (model, frame) = (session.model()?, &session.frame);
         let metric = session.opened.as_ref()?.metric.name();
         let columns = [
             "time (s)".to_owned(),
@@ -463,8 +464,8 @@ impl Exportable for Controls {
             } else {
                 [None; 2]
             };
-            let cells = [Cell::Num(made.at_ns as f64 / 1e9), Cell::Text(words(&made.change, model))];
-            table.push([cells, values.map(Cell::maybe)].concat());
+            let cells = [DataCell::Num(made.at_ns as f64 / 1e9), DataCell::Text(words(&made.change, model))];
+            table.push([cells, values.map(DataCell::maybe)].concat());
         }
         Some(table)
     }

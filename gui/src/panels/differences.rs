@@ -2,6 +2,8 @@
 
 use super::{Cx, Panel, nothing};
 use crate::compare::{Row, data, rows, words};
+use crate::export::Exportable;
+use crate::format;
 use crate::session::Session;
 use crate::summary::metric_row;
 use crate::theme::{Tokens, size};
@@ -36,7 +38,7 @@ impl Panel for Differences {
 pub fn compared(session: &Session) -> Option<(Vec<String>, Vec<Row>)> {
     let comparison = session.comparison.as_ref().filter(|_| session.is_ready())?;
     let snapshots: Vec<_> = (0..comparison.lanes.len()).map(|n| session.snapshot_of(n)).collect();
-    let models: Vec<_> = comparison.lanes.iter().map(|l| &*l.plan).collect();
+    let models: Vec<_> = comparison.lanes.iter().map(|l| &*l.model).collect();
     let names = comparison.lanes.iter().map(|l| l.name.clone()).collect();
     let mut rows = rows(&snapshots, &models);
     let largest =
@@ -76,7 +78,7 @@ pub fn table(ui: &mut Ui, tokens: &Tokens, id: &str, names: &[(String, Color32)]
                         ui.spacing_mut().item_spacing.x = 5.0;
                         ui.add(Label::new(RichText::new(&cell.text).size(12.5).color(tokens.ink)).extend());
                         if let Some(change) = cell.change {
-                            let text = RichText::new(crate::format::change(change)).size(size::SMALL);
+                            let text = RichText::new(format::change(change)).size(size::SMALL);
                             ui.add(Label::new(text.color(tokens.accent)).extend());
                         }
                     });
@@ -88,7 +90,7 @@ pub fn table(ui: &mut Ui, tokens: &Tokens, id: &str, names: &[(String, Color32)]
 }
 
 /// The table is exported as numbers or as a screenshot.
-impl crate::export::Exportable for Differences {
+impl Exportable for Differences {
     fn stem(&self) -> &'static str {
         "differences"
     }

@@ -6,7 +6,9 @@ mod place;
 
 use super::{Cx, Panel};
 use crate::command::Command;
+use crate::export::Exportable;
 use crate::files::check::Problem;
+use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::text::{CCursor, LayoutJob};
 use eframe::egui::text_edit::TextEditOutput;
@@ -15,6 +17,7 @@ use eframe::egui::{
     Align, Align2, Button, FontId, Galley, Id, Layout, Rect, RichText, ScrollArea, Sense, Stroke, TextBuffer,
     TextEdit, Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
+use sim_report::plot::table::DataTable;
 use std::sync::Arc;
 
 /// The maximum editable length, bytes: laying out more at every keystroke would take too long.
@@ -66,16 +69,16 @@ impl Panel for Editor {
 }
 
 /// Exported as a screenshot; its text is the scenario's file.
-impl crate::export::Exportable for Editor {
+impl Exportable for Editor {
     fn stem(&self) -> &'static str {
         "scenario"
     }
 
-    fn numbers(&self, _: &crate::session::Session) -> Option<sim_report::plot::table::DataTable> {
+    fn numbers(&self, _: &Session) -> Option<DataTable> {
         None
     }
 
-    fn drawing(&self, _: &crate::session::Session) -> Option<String> {
+    fn drawing(&self, _: &Session) -> Option<String> {
         None
     }
 }

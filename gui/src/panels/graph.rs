@@ -34,7 +34,7 @@ impl Panel for Graph {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
         let (Some(placement), Some(model), true) =
-            (cx.session.placement().cloned(), cx.session.plan().cloned(), cx.session.is_ready())
+            (cx.session.placement().cloned(), cx.session.model().cloned(), cx.session.is_ready())
         else {
             nothing(ui, tokens, "");
             return;

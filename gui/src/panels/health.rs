@@ -14,7 +14,7 @@ use sim_engine::simulation::snapshot::{EpochState, SlotState, slot_states};
 use sim_model::records::record::Resource;
 use sim_report::plot::canvas::{Canvas, LegendItem, Panel as Plot, Swatch};
 use sim_report::plot::scale::Scale;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{line, theme as paper};
 
 /// The three strips, on one axis of slots.
@@ -27,7 +27,7 @@ const LEFT: f32 = 34.0;
 const TITLE: f32 = 14.0;
 
 fn slots(session: &Session) -> Vec<SlotState> {
-    session.plan().map_or_else(Vec::new, |model| slot_states(session.snapshot(), model))
+    session.model().map_or_else(Vec::new, |model| slot_states(session.snapshot(), model))
 }
 
 /// The outcome of a slot: a canonical block, a stale one, or none.
@@ -246,10 +246,10 @@ impl Exportable for Health {
         let mut table = DataTable::new(names);
         for slot in slots.iter().rev() {
             table.push(vec![
-                Cell::Int(slot.slot.into()),
-                Cell::Text(state(slot).to_owned()),
-                Cell::maybe(slot.late.map(|share| share * 100.0)),
-                Cell::Int(slot.behind.into()),
+                DataCell::Int(slot.slot.into()),
+                DataCell::Text(state(slot).to_owned()),
+                DataCell::maybe(slot.late.map(|share| share * 100.0)),
+                DataCell::Int(slot.behind.into()),
             ]);
         }
         Some(table)

@@ -14,7 +14,7 @@ use crate::format;
 use crate::session::{Focus, Session};
 use crate::theme::{Tokens, size};
 use eframe::egui::{Grid, RichText, ScrollArea, Ui};
-use sim_engine::simulation::snapshot::{Load, NodeDetail};
+use sim_engine::simulation::snapshot::{MessageTotals, NodeDetail};
 use sim_model::net::message::MessageKind;
 use sim_report::plot::table::DataTable;
 
@@ -25,7 +25,7 @@ pub struct Inspector;
 impl Panel for Inspector {
     fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
         let tokens = cx.tokens;
-        let Some(model) = cx.session.plan().cloned().filter(|_| cx.session.is_ready()) else {
+        let Some(model) = cx.session.model().cloned().filter(|_| cx.session.is_ready()) else {
             nothing(ui, tokens, "");
             return;
         };
@@ -100,7 +100,7 @@ fn rows(ui: &mut Ui, tokens: &Tokens, id: &str, rows: &[(&str, String)]) {
 }
 
 /// Messages by kind, two columns; kinds without any are left out.
-fn loads(ui: &mut Ui, tokens: &Tokens, id: &str, columns: [(&str, &[Load; MessageKind::COUNT]); 2]) {
+fn loads(ui: &mut Ui, tokens: &Tokens, id: &str, columns: [(&str, &[MessageTotals; MessageKind::COUNT]); 2]) {
     let used = |kind: &MessageKind| columns.iter().any(|(_, l)| l[*kind as usize].messages > 0);
     let kinds: Vec<MessageKind> = MessageKind::ALL.into_iter().filter(used).collect();
     if kinds.is_empty() {

@@ -114,7 +114,7 @@ impl Panel for Map {
         // Until its first frame comes, the snapshot is that of another run, which may be larger.
         let nodes = cx.session.snapshot().nodes as usize;
         let placement = cx.session.placement().filter(|placement| placement.regions.len() >= nodes);
-        let (Some(placement), Some(model)) = (placement.cloned(), cx.session.plan().cloned()) else {
+        let (Some(placement), Some(model)) = (placement.cloned(), cx.session.model().cloned()) else {
             ui.scope_builder(eframe::egui::UiBuilder::new().max_rect(rect), |ui| {
                 let idle = cx.session.opened.is_none();
                 let what = if idle {

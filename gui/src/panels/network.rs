@@ -26,7 +26,7 @@ impl Network {
     }
 
     fn prepare(&mut self, session: &Session) {
-        let (Some(model), Some(placement)) = (session.plan(), session.placement()) else { return };
+        let (Some(model), Some(placement)) = (session.model(), session.placement()) else { return };
         if self.whole.as_ref().is_none_or(|w| !w.is_of(placement)) {
             self.whole = Some(whole::Whole::new(model, placement));
         }
@@ -87,7 +87,7 @@ impl Exportable for Network {
     fn drawing(&self, session: &Session) -> Option<String> {
         match self.centre(session) {
             Some(node) => around::drawing(session, node),
-            None => self.whole.as_ref()?.drawing(session.plan()?),
+            None => self.whole.as_ref()?.drawing(session.model()?),
         }
     }
 }

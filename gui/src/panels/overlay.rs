@@ -6,6 +6,9 @@ use super::crossover::{self, dots, place};
 use super::parts::{self, Colouring, marks, nice_step, short, stack};
 use super::{Cx, Panel, nothing};
 use crate::chart::ChartView;
+use crate::compare::Lane;
+use crate::export::Exportable;
+use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{
@@ -13,8 +16,9 @@ use eframe::egui::{
 };
 use egui_plot::Corner;
 use sim_core::Snapshot;
-use sim_engine::simulation::snapshot::{BlockSummary, Histogram, Spent, Standing};
-use sim_report::metrics::Scope;
+use sim_engine::simulation::snapshot::{BlockSummary, DurationHistogram, Spent, Standing};
+use sim_report::metrics::MetricScope;
+use sim_report::plot::table::DataTable;
 use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 
 /// The plots.
@@ -62,7 +66,7 @@ const ROLLUP_WAITS: &str = "Rollup users: time until the sequencer's confirmatio
 
 /// The waits on the chosen fleet in every run, if the scenario is about rollups.
 fn rollup_waits(session: &Session) -> Option<Chart> {
-    session.opened.as_ref().filter(|opened| opened.metric.scope == Scope::Fleet)?;
+    session.opened.as_ref().filter(|opened| opened.metric.scope == MetricScope::Fleet)?;
     let lanes = session
         .comparison
         .as_ref()?
@@ -134,7 +138,7 @@ fn curves(session: &Session) -> Vec<Curve> {
     let Some(comparison) = session.comparison.as_ref().filter(|_| session.is_ready()) else {
         return Vec::new();
     };
-    let curve = |(lane, l): (usize, &crate::compare::Lane)| {
+    let curve = |(lane, l): (usize, &Lane)| {
         let snapshot = session.snapshot_of(lane);
         let all = dots(snapshot);
         let newest = &all[all.len().saturating_sub(BLOCKS_MAX)..];
@@ -151,7 +155,7 @@ fn curves(session: &Session) -> Vec<Curve> {
 }
 
 fn cumulative(snapshot: &Snapshot) -> Vec<[f64; 2]> {
-    let mut all = Histogram::default();
+    let mut all = DurationHistogram::default();
     snapshot.confirmation.finalised.iter().for_each(|h| all.merge(h));
     all.cumulative().map(|(ns, share)| [ns as f64 / 1e9, share * 100.0]).collect()
 }
@@ -229,18 +233,18 @@ fn bars(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve]) {
     if let Some((part, ns, total)) = hit {
         response.on_hover_ui_at_pointer(|ui| {
             ui.strong(part.name());
-            let share = crate::format::percent(ns as f64 / total.max(1) as f64);
-            ui.label(format!("{} · {share}", crate::format::duration(ns)));
+            let share = format::percent(ns as f64 / total.max(1) as f64);
+            ui.label(format!("{} · {share}", format::duration(ns)));
         });
     }
 }
 
-impl crate::export::Exportable for Overlay {
+impl Exportable for Overlay {
     fn stem(&self) -> &'static str {
         "laid-over-each-other"
     }
 
-    fn numbers(&self, session: &Session) -> Option<sim_report::plot::table::DataTable> {
+    fn numbers(&self, session: &Session) -> Option<DataTable> {
         rollup_waits(session)
             .map(|chart| chart.table())
             .or_else(|| figure::numbers(&curves(session), "Mgas/s"))

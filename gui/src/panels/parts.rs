@@ -3,17 +3,17 @@
 
 use super::{Cx, Panel, nothing};
 use crate::export::Exportable;
-use crate::format;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
+use crate::{format, theme};
 use eframe::egui::{
     Align2, Color32, FontId, Painter, Pos2, Rangef, Rect, Role, Sense, Stroke, StrokeKind, Ui, WidgetInfo,
     pos2, vec2,
 };
 use sim_engine::simulation::snapshot::{BlockSummary, Cause, Spent};
-use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::bars::{Piece, StackedBar, stacked_rows};
 use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use std::sync::Arc;
 
 /// The bars.
@@ -225,9 +225,9 @@ impl Exportable for Parts {
         let mut table =
             DataTable::new(["block".to_owned()].into_iter().chain(names).chain(["total (ms)".to_owned()]));
         let mut push = |name: String, spent: &Spent| {
-            let parts = Cause::ORDER.iter().map(|part| Cell::Num(spent.get(*part) as f64 / 1e6));
-            let total = Cell::Num(spent.total_ns() as f64 / 1e6);
-            table.push([Cell::Text(name)].into_iter().chain(parts).chain([total]).collect());
+            let parts = Cause::ORDER.iter().map(|part| DataCell::Num(spent.get(*part) as f64 / 1e6));
+            let total = DataCell::Num(spent.total_ns() as f64 / 1e6);
+            table.push([DataCell::Text(name)].into_iter().chain(parts).chain([total]).collect());
         };
         push("mean of recent blocks".to_owned(), &mean);
         session.groups().iter().for_each(|(name, spent)| push((*name).to_owned(), spent));
@@ -258,22 +258,22 @@ impl Exportable for Parts {
 pub fn draw_bars(canvas: &mut Canvas, rows: &[(String, Spent)], apart: Option<usize>, axis: &str) {
     let used = |part: &Cause| rows.iter().any(|(_, spent)| spent.get(*part) > 0);
     let parts: Vec<Cause> = Cause::ORDER.into_iter().filter(used).collect();
-    let legend = |p: &Cause| LegendItem::new(p.name(), crate::theme::cause_on_paper(*p), Swatch::Square);
+    let legend = |p: &Cause| LegendItem::new(p.name(), theme::cause_on_paper(*p), Swatch::Square);
     canvas.legend(&parts.iter().map(legend).collect::<Vec<_>>());
-    let bar = |(at, (name, spent)): (usize, &(String, Spent))| Row {
+    let bar = |(at, (name, spent)): (usize, &(String, Spent))| StackedBar {
         label: name.clone(),
         pieces: parts
             .iter()
             .map(|part| Piece {
                 value: spent.get(*part) as f64 / 1e6,
-                colour: crate::theme::cause_on_paper(*part),
+                colour: theme::cause_on_paper(*part),
                 tip: format!("{}: {}", part.name(), format::duration(spent.get(*part))),
             })
             .collect(),
         end: format::duration(spent.total_ns()),
         group_start: apart == Some(at),
     };
-    let bars: Vec<Row> = rows.iter().enumerate().map(bar).collect();
+    let bars: Vec<StackedBar> = rows.iter().enumerate().map(bar).collect();
     stacked_rows(canvas, &bars, axis);
 }
 

@@ -91,7 +91,7 @@ impl Panel for Rollups {
 /// Selects the fleet, if there are several.
 fn choose_fleet(ui: &mut Ui, session: &mut Session) {
     let names: Vec<String> = session
-        .plan()
+        .model()
         .map_or_else(Vec::new, |model| model.rollups.iter().map(|f| format::name(&f.name)).collect());
     if names.len() < 2 {
         return;

@@ -10,7 +10,7 @@ use crate::theme::{Tokens, size};
 use eframe::egui::{Label, RichText, Ui};
 use sim_engine::simulation::snapshot::{self, BlockKey, BlockSummary, RECENT_SLOTS, SlotClock, Standing};
 use sim_model::records::record::Resource;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ pub struct Throughput;
 
 /// The throughput of the latest slots; `None` before the first is over.
 fn recent(session: &Session) -> Option<snapshot::Throughput> {
-    SlotClock::of(session.snapshot(), session.plan()?)?.recent_rate()
+    SlotClock::of(session.snapshot(), session.model()?)?.recent_rate()
 }
 
 impl Panel for Throughput {
@@ -159,15 +159,15 @@ impl Exportable for Throughput {
                 "not yet"
             };
             table.push(vec![
-                Cell::Int(block.height.into()),
-                Cell::Int(block.key.slot.into()),
-                Cell::Num(block.gas_used as f64 / 1e6),
-                Cell::Num(block.gas_limit as f64 / 1e6),
-                Cell::Int(block.transactions.into()),
-                Cell::Num(block.size_bytes as f64 / 1e3),
-                Cell::Num(block.base_fee_wei as f64 / 1e9),
-                Cell::Text(state.to_owned()),
-                Cell::Text(standing(block).to_owned()),
+                DataCell::Int(block.height.into()),
+                DataCell::Int(block.key.slot.into()),
+                DataCell::Num(block.gas_used as f64 / 1e6),
+                DataCell::Num(block.gas_limit as f64 / 1e6),
+                DataCell::Int(block.transactions.into()),
+                DataCell::Num(block.size_bytes as f64 / 1e3),
+                DataCell::Num(block.base_fee_wei as f64 / 1e9),
+                DataCell::Text(state.to_owned()),
+                DataCell::Text(standing(block).to_owned()),
             ]);
         }
         Some(table)

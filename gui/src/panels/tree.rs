@@ -15,7 +15,7 @@ use eframe::egui::{
 use sim_model::kernel::stats::Sample;
 use sim_report::plot::canvas::{Canvas, Panel as Plot};
 use sim_report::plot::scale::Scale;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 
 /// The tree.
 #[derive(Default)]
@@ -253,17 +253,17 @@ impl Exportable for Tree {
                 if hops == 0 { 0 } else { arrived.saturating_sub(block.published_ns) }
             };
             let times: Sample = here().map(|n| Some(since(n))).collect();
-            let at = |permille| Cell::maybe(times.percentile(permille).map(|ns| ns as f64 / 1e6));
+            let at = |permille| DataCell::maybe(times.percentile(permille).map(|ns| ns as f64 / 1e6));
             let most = here().map(|n| ways.children(*n).len()).max().unwrap_or(0);
             table.push(vec![
-                Cell::Int(hops.into()),
-                Cell::Int(here().count() as u64),
+                DataCell::Int(hops.into()),
+                DataCell::Int(here().count() as u64),
                 at(0),
                 at(500),
                 at(950),
                 at(1000),
-                Cell::Int(here().filter(|n| below[**n as usize] > 0).count() as u64),
-                Cell::Int(most as u64),
+                DataCell::Int(here().filter(|n| below[**n as usize] > 0).count() as u64),
+                DataCell::Int(most as u64),
             ]);
         }
         Some(table)

@@ -9,12 +9,12 @@ use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{FontId, RichText, Ui};
 use egui_plot::Corner;
-use sim_engine::simulation::snapshot::Histogram;
+use sim_engine::simulation::snapshot::DurationHistogram;
 use sim_model::model::ChainModel;
 use sim_model::records::record::Resource;
 use sim_report::metrics::{self, Metric};
 use sim_report::plot::scale::Scale;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 use std::collections::BTreeSet;
 
@@ -52,16 +52,16 @@ impl Panel for Users {
 struct Waits {
     /// Their group; empty for all.
     who: &'static str,
-    included: Histogram,
-    finalised: Histogram,
+    included: DurationHistogram,
+    finalised: DurationHistogram,
 }
 
 impl Waits {
     fn of(who: &'static str, session: &Session, region: impl Fn(usize) -> bool) -> Self {
         let so_far = session.whole().and_then(|whole| whole.confirmations.get(session.lane()));
         let confirmation = so_far.unwrap_or(&session.snapshot().confirmation);
-        let sum = |parts: &[Histogram]| {
-            let mut sum = Histogram::default();
+        let sum = |parts: &[DurationHistogram]| {
+            let mut sum = DurationHistogram::default();
             parts.iter().enumerate().filter(|(r, _)| region(*r)).for_each(|(_, h)| sum.merge(h));
             sum
         };
@@ -101,7 +101,7 @@ fn waits(ui: &mut Ui, tokens: &Tokens, session: &Session) {
     let curves = curves(session);
     let Some(all) = curves.first() else {
         let has_users = |chain: &ChainModel| chain.workload.users().is_some();
-        let text = if session.plan().is_none_or(|model| model.chains.iter().any(has_users)) {
+        let text = if session.model().is_none_or(|model| model.chains.iter().any(has_users)) {
             "Appears with the first block that has transactions"
         } else {
             "This chain's workload has no users who wait"
@@ -151,9 +151,10 @@ impl Exportable for Users {
             curves.iter().flat_map(|w| ["included", "final"].map(|what| format!("{what}{} (s)", w.who)));
         let mut table = DataTable::new(["users (%)".to_owned()].into_iter().chain(names));
         for percent in [1, 5, 10, 25, 50, 75, 90, 95, 99, 100] {
-            let at = |h: &Histogram| Cell::maybe(h.percentile(percent * 10).map(|ns| ns as f64 / 1e9));
+            let at =
+                |h: &DurationHistogram| DataCell::maybe(h.percentile(percent * 10).map(|ns| ns as f64 / 1e9));
             let values = curves.iter().flat_map(|w| [at(&w.included), at(&w.finalised)]);
-            table.push([Cell::Int(percent.into())].into_iter().chain(values).collect());
+            table.push([DataCell::Int(percent.into())].into_iter().chain(values).collect());
         }
         Some(table)
     }

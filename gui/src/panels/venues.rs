@@ -11,7 +11,8 @@ use eframe::egui::{
     Align2, FontId, Label, Rect, RichText, Role, ScrollArea, Sense, Slider, Ui, WidgetInfo, pos2, vec2,
 };
 use sim_model::rollup::economy::record::Iteration;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::scale::Scale;
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 
 /// The time in which an iteration is replayed, s.
@@ -208,8 +209,7 @@ fn chart(shown: Option<&Shown>, iteration: &Iteration, until: usize) -> Chart {
         .into_iter()
         .skip(usize::from(!has_pools))
     });
-    let steps =
-        sim_report::plot::scale::Scale::Linear { low: 0.0, high: iteration.steps.len().max(2) as f64 - 1.0 };
+    let steps = Scale::Linear { low: 0.0, high: iteration.steps.len().max(2) as f64 - 1.0 };
     Chart::new(Axis::fixed("step of the iteration", "", steps), Axis::percent("share"), curves)
 }
 
@@ -307,8 +307,8 @@ impl Exportable for Venues {
             "bridged in",
         ]);
         for row in rows(session, usize::MAX - 1) {
-            let numbers = row.shares.into_iter().chain(row.figures).map(Cell::maybe);
-            table.push([Cell::Text(row.name)].into_iter().chain(numbers).collect());
+            let numbers = row.shares.into_iter().chain(row.figures).map(DataCell::maybe);
+            table.push([DataCell::Text(row.name)].into_iter().chain(numbers).collect());
         }
         (!table.rows.is_empty()).then_some(table)
     }

@@ -52,8 +52,8 @@ impl From<&figures::Figure> for Figure {
     }
 }
 
-impl From<sim_core::sweep::figures::Figure> for Figure {
-    fn from(figure: sim_core::sweep::figures::Figure) -> Self {
+impl From<sim_core::sweep::figures::SweepFigure> for Figure {
+    fn from(figure: sim_core::sweep::figures::SweepFigure) -> Self {
         Self::new(&figure.name, [&figure.title, &figure.see], figure.svg, figure.table)
     }
 }

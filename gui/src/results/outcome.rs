@@ -6,6 +6,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use sim_core::sweep::find::kept::{self, Kept};
 use sim_core::sweep::{report, warnings};
+use sim_report::metrics::Metric;
 use sim_report::warnings::RunWarningKind;
 use std::path::{Path, PathBuf};
 
@@ -124,7 +125,7 @@ impl Outcome {
     }
 
     /// Switches a sweep to the metric at this position.
-    pub fn choose(&mut self, metric: sim_report::metrics::Metric) {
+    pub fn choose(&mut self, metric: Metric) {
         if let View::Sweep(opened) = &mut self.view {
             opened.choose(metric);
             (self.sentence, self.figures) = (opened.sentence(), opened.figures());

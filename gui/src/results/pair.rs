@@ -58,7 +58,7 @@ impl Pair {
     /// Compares two runs, given by their folders and their positions in them.
     pub fn of(runs: [(&Folder, usize); 2]) -> Self {
         let names = runs.map(|(folder, run)| folder.name_of(run));
-        let [a, b] = runs.map(|(folder, run)| &folder.runs.plans[run]);
+        let [a, b] = runs.map(|(folder, run)| &folder.runs.models[run]);
         let inputs =
             differences(a, b).iter().map(|line| format::line(&line.replace(" -> ", " to "), 200)).collect();
         let rows = rows(&runs.map(|(folder, run)| &folder.summary.runs[run]));

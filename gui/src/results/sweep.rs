@@ -95,7 +95,7 @@ impl Opened {
     /// # Errors
     /// A file that the scenario names no longer exists.
     pub fn scenario(&self, point: usize) -> Result<Scenario, String> {
-        let base = self.sweep.plan(point, 0).map_err(|e| e.to_string())?;
+        let base = self.sweep.model(point, 0).map_err(|e| e.to_string())?;
         let values = self.sweep.points[point].describe(&self.sweep.axes);
         Ok(Scenario {
             path: self.path.join("sweep.json"),

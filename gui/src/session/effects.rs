@@ -2,8 +2,8 @@
 //! with the change and one without. Both are measured from the slot after the change.
 
 use crate::change::Intervention;
-use crate::format;
 use crate::job::{Running, Runs, Watch};
+use crate::{compare, format};
 use serde::{Deserialize, Serialize};
 use sim_core::{Model, run_models, summarise};
 use sim_report::metrics::Metric;
@@ -118,7 +118,7 @@ impl Effects {
 impl Measurement {
     fn start(&mut self, model: &Model, metric: &Metric, wake: Arc<dyn Fn() + Send + Sync>) {
         let mut without = Model { interventions: self.others.clone(), ..model.clone() };
-        let slot = u32::try_from(self.made.at_ns / crate::compare::slot_ns(model)).unwrap_or(u32::MAX);
+        let slot = u32::try_from(self.made.at_ns / compare::slot_ns(model)).unwrap_or(u32::MAX);
         without.run.warm_up = model.run.warm_up.max(slot);
         without.run.blocks = (model.run.warm_up + model.run.blocks)
             .saturating_sub(without.run.warm_up)

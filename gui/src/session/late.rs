@@ -22,7 +22,7 @@ pub struct Deadline<'a> {
 impl<'a> Deadline<'a> {
     /// `None` without a deadline, before it, and if all votes of the slot were in time.
     pub fn of(session: &'a Session) -> Option<Self> {
-        let (block, model) = (session.block()?, session.plan()?);
+        let (block, model) = (session.block()?, session.model()?);
         let after_ns = Levels::at(model, &session.frame.interventions, block.slot_start_ns).votes_by_ns;
         let (votes, due_ns) = (
             session.snapshot().votes.get(block.key.slot.checked_sub(1)? as usize)?,
@@ -55,7 +55,7 @@ impl<'a> Deadline<'a> {
     /// What kept the block from a node until `done_ns`, if an intervention did.
     fn fault(&self, node: u32, done_ns: u64) -> Option<&'static str> {
         let (list, start_ns) = (&self.session.frame.interventions, self.block.slot_start_ns);
-        let population = LazyCell::new(|| self.session.plan().map(|model| Population::of(model)));
+        let population = LazyCell::new(|| self.session.model().map(|model| Population::of(model)));
         let was_down =
             |ns: u64| population.as_ref().is_some_and(|population| at_node(population, list, ns, node).1);
         let mut meanwhile = list.iter().filter(|made| (start_ns..=done_ns).contains(&made.at_ns));

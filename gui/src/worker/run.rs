@@ -10,6 +10,7 @@ use super::whole::Analyst;
 use super::{Busy, Frame, Limits, Order, Report, Shared};
 use super::{host, idle, spool_folder};
 use crate::change;
+use crate::change::Change;
 use sim_core::{Model, Observer, Resources, SetupError, SimTime, Simulation};
 use sim_engine::simulation::is_long;
 use sim_engine::simulation::lockstep::Lockstep;
@@ -519,7 +520,7 @@ impl Runner {
     }
 
     /// Makes a change now. Interventions at later times stay.
-    fn apply(&mut self, change: crate::change::Change) -> Result<(), String> {
+    fn apply(&mut self, change: Change) -> Result<(), String> {
         let Some(live) = &mut self.live else { return Ok(()) };
         let Some(alone) = live.runs.alone_mut() else {
             let reason =

@@ -9,16 +9,17 @@
 
 use super::run::{Runner, words};
 use super::{Report, Shared, available_bytes};
+use crate::job;
 use crate::rollups::Lane as Rollups;
 use crate::summary::Summary;
 use crate::venues::Venues;
 use serde::{Deserialize, Serialize};
 use sim_core::{RunRecord, Simulation, analyse};
-use sim_engine::simulation::snapshot::{Confirmation, Histogram};
+use sim_engine::simulation::snapshot::{Confirmation, DurationHistogram};
 use sim_report::answer::outage::down_and_behind;
 use sim_report::bottleneck::Bottleneck;
 use sim_report::metrics::Metric;
-use sim_report::outcome::{Outcome, values_of};
+use sim_report::outcome::{OutcomeTable, values_of};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
@@ -139,7 +140,7 @@ impl Runner {
             busy.store(false, Ordering::Relaxed);
             (shared.wake)();
         };
-        if !crate::job::spawn("analysis", job) {
+        if !job::spawn("analysis", job) {
             self.analyst.busy.store(false, Ordering::Relaxed);
         }
         None
@@ -169,7 +170,7 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<Metric>) -> 
     if let Some(metric) = &metric {
         let (base, arms) =
             (&records[0].model, analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])));
-        let table = Outcome::about(metric, &[base.seed], &arms.collect::<Vec<_>>());
+        let table = OutcomeTable::about(metric, &[base.seed], &arms.collect::<Vec<_>>());
         analysis.conclude(table, Bottleneck::estimated(metric, base, &analysis.arms[0]));
     }
     (whole.summary, whole.has_estimate) =
@@ -184,7 +185,7 @@ fn added_up(mut whole: Whole, runs: Vec<Simulation>, metric: Option<Metric>) -> 
 
 /// The waits of the first chain's users by region. A snapshot has only those of final blocks.
 fn confirmation(record: &RunRecord) -> Confirmation {
-    let regions = vec![Histogram::default(); record.model.network.latency.regions.len()];
+    let regions = vec![DurationHistogram::default(); record.model.network.latency.regions.len()];
     let mut waits = Confirmation { included: regions.clone(), finalised: regions };
     for tx in record.all_transactions().filter(|tx| tx.chain == 0) {
         for (regions, at_ns) in [(&mut waits.included, tx.included_ns), (&mut waits.finalised, tx.final_ns)] {

@@ -2,7 +2,7 @@
 
 use super::Sample;
 use parallel_evm::{Precompile, WorkClass};
-use sim_engine::execution::fit::{self, Row};
+use sim_engine::execution::fit::{self, FitRow};
 use sim_model::execution::params::CostProfile;
 use sim_model::kernel::stats::mean;
 
@@ -36,10 +36,10 @@ pub fn costs<'s>(loops: &[Sample], blocks: impl Iterator<Item = &'s Sample>, bas
     let prior = WorkClass::names().map(|class| base.unit_ps.get(class).map_or(1.0, |ps| (*ps).max(1) as f64));
     let (special, plain): (Vec<&Sample>, Vec<&Sample>) = loops.iter().partition(|one| calls_precompiles(one));
     // Precompiles of one class differ in cost, so each is determined before the rest is fitted.
-    let without: Vec<Row> = plain.iter().map(|one| row(one, 1.0, &[])).collect();
+    let without: Vec<FitRow> = plain.iter().map(|one| row(one, 1.0, &[])).collect();
     let first = huber_fit(&without, &prior);
     let precompiles_ps = of_precompiles(&special, &first.prices);
-    let mut rows: Vec<Row> = blocks.map(|block| row(block, 1.0, &precompiles_ps)).collect();
+    let mut rows: Vec<FitRow> = blocks.map(|block| row(block, 1.0, &precompiles_ps)).collect();
     let loop_weight = if rows.is_empty() { 1.0 } else { LOOP_WEIGHT };
     rows.extend(plain.iter().map(|one| row(one, loop_weight, &precompiles_ps)));
     let Costs { mut prices, converged, mut undetermined } = huber_fit(&rows, &prior);
@@ -61,7 +61,7 @@ pub fn costs<'s>(loops: &[Sample], blocks: impl Iterator<Item = &'s Sample>, bas
 
 /// Minimises Huber's loss by iteratively reweighted least squares. A block that is one tight loop runs twice as fast as usual
 /// code, and would otherwise lower the costs of all others.
-fn huber_fit(rows: &[Row], prior: &[f64]) -> Costs {
+fn huber_fit(rows: &[FitRow], prior: &[f64]) -> Costs {
     let mut weighted = rows.to_vec();
     let (mut prices, mut converged) = (vec![f64::INFINITY; prior.len()], false);
     for _ in 0..MAX_FITS {
@@ -100,7 +100,7 @@ fn of_precompiles(loops: &[&Sample], prices: &[f64]) -> Vec<Option<f64>> {
 }
 
 /// A measurement as a row of the fit, excluding the precompiles whose costs are known.
-fn row(sample: &Sample, weight: f64, precompiles_ps: &[Option<f64>]) -> Row {
+fn row(sample: &Sample, weight: f64, precompiles_ps: &[Option<f64>]) -> FitRow {
     let (classes, precompiles) = sample.units.split_at(WorkClass::COUNT);
     let (mut units, mut time) = (classes.to_vec(), sample.time_ps);
     for ((precompile, count), ps) in Precompile::ALL.iter().zip(precompiles).zip(precompiles_ps) {
@@ -111,7 +111,7 @@ fn row(sample: &Sample, weight: f64, precompiles_ps: &[Option<f64>]) -> Row {
     }
     // If they take nearly all of the time, the remainder is measurement noise.
     let time = time.max(sample.time_ps / 10.0);
-    Row { units, time, weight: weight * (sample.time_ps / WHOLE_PS).min(1.0) }
+    FitRow { units, time, weight: weight * (sample.time_ps / WHOLE_PS).min(1.0) }
 }
 
 /// Two-fold cross-validation: each block's predicted over measured time, with costs fitted without its half.

@@ -16,7 +16,7 @@ use sim_model::workload::params::WorkloadPlan;
 use sim_report::bottleneck::first_probes;
 use sim_scenario::Warning;
 use sim_scenario::describe::{describe, differences, write_plan};
-use sim_scenario::estimate::{Estimate, estimate};
+use sim_scenario::estimate::{CostEstimate, estimate};
 use sim_scenario::tree::Sources;
 use std::io::Write;
 use std::num::NonZeroUsize;
@@ -98,7 +98,7 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
 
 /// The size of the base, in words.
 fn size(model: &Model) -> String {
-    let Estimate { nodes, edges, transactions, simulated_ns, .. } = estimate(model);
+    let CostEstimate { nodes, edges, transactions, simulated_ns, .. } = estimate(model);
     format!(
         "{} nodes, {} connections, {} transactions, {} simulated",
         thousands(nodes),

@@ -7,8 +7,8 @@ use crate::failure::Failure;
 use crate::task::CompareTask;
 use indicatif::ProgressBar;
 use sim_core::ExperimentError;
-use sim_core::compare::replications::{Row, gain_of_pairing, replicate_in};
-use sim_core::compare::{Replicated, page};
+use sim_core::compare::replications::{MetricComparison, gain_of_pairing, replicate_in};
+use sim_core::compare::{ReplicatedComparison, page};
 use sim_core::sweep::RunOptions;
 use sim_core::sweep::store::StoreError;
 use sim_model::records::format::visible;
@@ -61,7 +61,7 @@ fn of_folder(error: &StoreError) -> Failure {
     }
 }
 
-fn table(comparison: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
+fn table(comparison: &ReplicatedComparison, out: &mut dyn Write) -> Result<(), Failure> {
     let [a, b] = comparison.labels.each_ref().map(|label| visible(label));
     let contents =
         if comparison.pinned { "with equal block contents" } else { "with different block contents" };
@@ -70,7 +70,7 @@ fn table(comparison: &Replicated, out: &mut dyn Write) -> Result<(), Failure> {
         n => format!("{n} pairs"),
     };
     writeln!(out, "{pairs}, {contents}; a = {a}, b = {b}")?;
-    let (equal, rest): (Vec<&Row>, Vec<&Row>) = comparison
+    let (equal, rest): (Vec<&MetricComparison>, Vec<&MetricComparison>) = comparison
         .rows
         .iter()
         .partition(|r| r.difference.interval.mean == 0.0 && r.difference.effect.is_none());

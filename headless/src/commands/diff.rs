@@ -5,7 +5,7 @@ use super::side;
 use crate::failure::Failure;
 use crate::task::SideTask;
 use sim_core::compare::difference;
-use sim_core::compare::difference::{Difference, Outcome};
+use sim_core::compare::difference::{RunDifference, SideResult};
 use sim_model::records::format::{prefixed, three_digits, visible};
 use sim_report::metrics::of_runs;
 use sim_scenario::inputs::Changed;
@@ -30,13 +30,13 @@ pub fn diff(sides: &[SideTask; 2], out: &mut dyn Write) -> Result<(), Failure> {
             reproduced(outcome)
         )?;
     }
-    going_in(&different_settings(a.plan(), b.plan()), out)?;
+    going_in(&different_settings(a.model(), b.model()), out)?;
     parting(&diff, out)?;
     print_outputs(&diff, out)
 }
 
 /// Whether the run reproduces its recorded digest.
-fn reproduced(outcome: &Outcome) -> String {
+fn reproduced(outcome: &SideResult) -> String {
     match &outcome.recorded {
         None => String::new(),
         Some(recorded) if *recorded == outcome.digest => ", as recorded".to_owned(),
@@ -64,7 +64,7 @@ fn going_in(inputs: &[Changed], out: &mut dyn Write) -> Result<(), Failure> {
     Ok(())
 }
 
-fn parting(diff: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
+fn parting(diff: &RunDifference, out: &mut dyn Write) -> Result<(), Failure> {
     let Some(parting) = &diff.parting else {
         return Ok(writeln!(out, "histories: equal at every node, to the end")?);
     };
@@ -88,7 +88,7 @@ fn parting(diff: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
     Ok(writeln!(out, "  equal until then, over at least {} events", diff.events_before)?)
 }
 
-fn print_outputs(diff: &Difference, out: &mut dyn Write) -> Result<(), Failure> {
+fn print_outputs(diff: &RunDifference, out: &mut dyn Write) -> Result<(), Failure> {
     let [a, b] = &diff.outcomes;
     let all = of_runs([&a.metrics, &b.metrics]);
     let numbers = all.iter().map(|metric| (metric, (a.metrics.number(metric), b.metrics.number(metric))));

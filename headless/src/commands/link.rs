@@ -8,7 +8,7 @@ use std::io::Write;
 use std::path::Path;
 
 pub fn link(file: &Path, site: &str, out: &mut dyn Write) -> Result<(), Failure> {
-    let scenario = shipped::find(shipped::Kind::Scenario, file)?;
+    let scenario = shipped::find(shipped::FileKind::Scenario, file)?;
     let name = scenario.path.file_stem().unwrap_or_default().to_string_lossy();
     let url = Link::new(&name, &scenario.text).url(site);
     let url = url.map_err(|error| Failure::BadInput(format!("{}: {error}", scenario.path.display())))?;

@@ -3,19 +3,19 @@
 use crate::failure::Failure;
 use sim_model::execution::profile;
 use sim_model::rollup::presets as rollup_presets;
-use sim_scenario::shipped::{Kind, Shipped, Topic};
+use sim_scenario::shipped::{Category, FileKind, Shipped};
 use sim_scenario::{data, presets, question_of, reader, template};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 pub fn list(dir: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
     writeln!(out, "Built-in scenarios: `lightcone run NAME`")?;
-    for topic in Topic::all() {
+    for topic in Category::all() {
         writeln!(out, "\n {}", topic.title())?;
         shipped(&topic.scenarios(), out)?;
     }
     writeln!(out, "\nBuilt-in sweeps: `lightcone sweep run NAME`")?;
-    shipped(Kind::Sweep.shipped(), out)?;
+    shipped(FileKind::Sweep.shipped(), out)?;
     writeln!(out)?;
     let folder = dir.unwrap_or(Path::new("scenarios"));
     match (scenario_files(folder), dir) {

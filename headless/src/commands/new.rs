@@ -7,15 +7,15 @@ use crate::terminal;
 use sim_core::link::Link;
 use sim_model::keys as error;
 use sim_scenario::presets;
-use sim_scenario::shipped::{Kind, Shipped};
+use sim_scenario::shipped::{FileKind, Shipped};
 use std::io::Write;
 use std::path::Path;
 
 pub fn new(file: Option<&Path>, from: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {
     let (kind, text) = match from {
-        Some(url) if Link::is_meant(url) => (Kind::Scenario, linked(url)?),
+        Some(url) if Link::is_meant(url) => (FileKind::Scenario, linked(url)?),
         Some(name) => named(name).map(|(kind, shipped)| (kind, shipped.copy()))?,
-        None => (Kind::Scenario, presets::STARTER.to_owned()),
+        None => (FileKind::Scenario, presets::STARTER.to_owned()),
     };
     let Some(path) = file else {
         out.write_all(text.as_bytes())?;
@@ -28,7 +28,7 @@ pub fn new(file: Option<&Path>, from: Option<&str>, out: &mut dyn Write) -> Resu
         return Ok(());
     };
     new_file::write(path, &text)?;
-    let next = if kind == Kind::Sweep { "sweep plan" } else { "check" };
+    let next = if kind == FileKind::Sweep { "sweep plan" } else { "check" };
     let shown = quoted(&path.display().to_string());
     Ok(writeln!(out, "wrote {}; try `lightcone {next} {shown}`", path.display())?)
 }
@@ -43,12 +43,12 @@ fn linked(url: &str) -> Result<String, Failure> {
 }
 
 /// The built-in file with this name.
-fn named(name: &str) -> Result<(Kind, Shipped), Failure> {
+fn named(name: &str) -> Result<(FileKind, Shipped), Failure> {
     let name = name.strip_suffix(".ron").unwrap_or(name);
-    let kinds = [Kind::Scenario, Kind::Sweep];
+    let kinds = [FileKind::Scenario, FileKind::Sweep];
     let shipped_file = kinds.into_iter().find_map(|kind| Some((kind, kind.named(name)?)));
     let starting_point =
-        shipped_file.or_else(|| presets::named(name).map(|preset| (Kind::Scenario, preset.scenario())));
+        shipped_file.or_else(|| presets::named(name).map(|preset| (FileKind::Scenario, preset.scenario())));
     starting_point.ok_or_else(|| {
         let names: Vec<String> =
             kinds.iter().flat_map(|kind| kind.shipped()).map(|shipped| shipped.name.to_owned()).collect();

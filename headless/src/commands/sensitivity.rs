@@ -4,12 +4,12 @@ use super::find::runs::{Finished, Unit, failure};
 use super::sweep::emit::repeated;
 use crate::failure::Failure;
 use crate::task::SensitivityTask;
-use sim_core::sweep::sensitivity::{Question, answer_with, page};
+use sim_core::sweep::sensitivity::{SensitivityQuestion, answer_with, page};
 use std::io::Write;
 
 pub fn sensitivity(task: &SensitivityTask, out: &mut dyn Write) -> Result<(), Failure> {
     let SensitivityTask { file, asked, runs } = task;
-    let question = Question::read(file, asked)?;
+    let question = SensitivityQuestion::read(file, asked)?;
     if let Some(emit) = runs.emit {
         let mut arguments = vec!["sensitivity".to_owned()];
         arguments.extend(repeated("--metric", &asked.metric));

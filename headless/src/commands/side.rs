@@ -47,13 +47,13 @@ pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, M
         std::iter::once(scenario.base).chain(scenario.arms).map(|model| (model, None)).collect()
     };
     let side = Side::of(&source, runs, task.arm.as_deref()).map_err(|e| Failure::BadInput(e.to_string()))?;
-    let metric = metric_of(answer.as_deref(), side.plan());
+    let metric = metric_of(answer.as_deref(), side.model());
     Ok((Side { input_files, ..side }, metric))
 }
 
 /// Refuses a side that cannot be run on this machine.
 pub fn affordable(side: &Side) -> Result<(), Failure> {
-    estimate(side.plan())
+    estimate(side.model())
         .check(&side.label, memory::available_bytes())
         .map_err(|e| Failure::BadInput(e.to_string()))
 }

@@ -1,5 +1,6 @@
 //! The manual's page of what combines with what. Each cell is what resolving a small scenario gives.
 
+use crate::manual;
 use sim_core::{Changes, Library, Scenario};
 use std::fmt::Write;
 use std::path::Path;
@@ -152,5 +153,5 @@ fn the_page_of_combinations_is_what_scenarios_resolve_to() {
         table("Fleets with a demand of their own", OWN_DEMAND, &OF_A_FLEET, &ORDERINGS[..3]),
         table("Pools", ECONOMY, &ON_POOLS, &POOLS),
     ];
-    crate::manual::assert_current("combinations.md", &page.concat());
+    manual::assert_current("combinations.md", &page.concat());
 }

@@ -1,5 +1,6 @@
 //! `diff` and `compare` from the command line: what they find, that it is true, what they refuse.
 
+use sim_core::sweep::store::ENGINE;
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Output};
@@ -207,7 +208,7 @@ fn more_replications_only_add_the_missing_pairs() {
     bench.file("b.ron", &scenario("").replace("count: 40", "count: 50"));
     let compare = |pairs: &str, out: &str| {
         bench.fine(&["compare", "a.ron", "b.ron", "--replications", pairs, "--out", out, "--quiet"]);
-        let runs = fs::read_dir(bench.path(out).join("runs").join(sim_core::sweep::store::ENGINE)).unwrap();
+        let runs = fs::read_dir(bench.path(out).join("runs").join(ENGINE)).unwrap();
         let stamped = runs.flatten().map(|run| (run.path(), run.metadata().unwrap().modified().unwrap()));
         (stamped.collect::<Vec<_>>(), fs::read(bench.path(out).join("differences.csv")).unwrap())
     };

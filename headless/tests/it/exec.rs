@@ -1,6 +1,7 @@
 //! `exec`: Amsterdam's block gas, access lists and Stylus programs.
 
 use alloy_primitives::{Address, B256, Bytes, address, keccak256};
+use parallel_evm::contracts::programs;
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -119,7 +120,7 @@ fn the_headers_hash_is_verified_or_else_warned_about() {
 #[test]
 fn a_stylus_program_runs_with_the_flag_and_is_warned_about_without() {
     // Without input the token reverts at once.
-    let program = parallel_evm::contracts::programs::erc20().original_bytes();
+    let program = programs::erc20().original_bytes();
     let block = block("OSAKA", CALLEE, &program.to_string());
     let without = exec(&block, &[]);
     assert_eq!(without.gas(), 1_000_000);

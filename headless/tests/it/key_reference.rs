@@ -1,8 +1,9 @@
 //! The reference of scenario keys, and the list of the keys that have no example.
 
+use crate::manual;
 use crate::manual::assert_current;
 use sim_core::explain;
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_scenario::shipped::Shipped;
 use sim_scenario::{presets, reader};
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,9 +101,9 @@ impl Reference {
     /// Adds the keys that a part of a scenario sets. The names in maps, such as classes of hardware, are no part of a key.
     fn collect(&self, node: &Node, path: &str, keys: &mut BTreeSet<String>) {
         match &node.value {
-            Value::List(items) => items.iter().for_each(|item| self.collect(item, path, keys)),
-            Value::Variant(_, Some(inner)) => self.collect(inner, path, keys),
-            Value::Map(entries) => {
+            TreeValue::List(items) => items.iter().for_each(|item| self.collect(item, path, keys)),
+            TreeValue::Variant(_, Some(inner)) => self.collect(inner, path, keys),
+            TreeValue::Map(entries) => {
                 for entry in entries {
                     // An arm's changes begin at the root.
                     let mut key = if path == "compare" { String::new() } else { path.to_owned() };
@@ -197,7 +198,7 @@ fn a_repeated_group_is_printed_once() {
 fn the_keys_without_an_example_are_listed() {
     let reference = Reference::new();
     let tutorials = ["tutorial.md", "tutorial-rollups.md", "contracts.md"].into_iter().flat_map(|name| {
-        let page = std::fs::read_to_string(crate::manual::page(name)).expect("the page");
+        let page = std::fs::read_to_string(manual::page(name)).expect("the page");
         let files = page.split(".ron <<'END'\n").skip(1).filter_map(|rest| rest.split("\nEND\n").next());
         let blocks = page.split("```ron\n").skip(1).filter_map(|rest| rest.split("```").next());
         files

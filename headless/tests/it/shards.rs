@@ -1,7 +1,7 @@
 //! `find` and `sensitivity` give the same answer however their runs are spread over calls and folders.
 
 use sim_core::sweep::Store;
-use sim_core::sweep::store::{ENGINE, Found, Outcome, RunFile};
+use sim_core::sweep::store::{ENGINE, RunFile, RunLookup, RunOutcome};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
@@ -87,9 +87,9 @@ impl Bench {
     }
 
     /// Replaces the outcome of one stored run.
-    fn overwrite(&self, out: &str, outcome: Outcome) {
+    fn overwrite(&self, out: &str, outcome: RunOutcome) {
         let store = Store { dir: self.path(out) };
-        let Found::Run(run) = store.find(&self.keys(out)[0]).unwrap() else { panic!("no run") };
+        let RunLookup::Run(run) = store.find(&self.keys(out)[0]).unwrap() else { panic!("no run") };
         store.keep(&RunFile { outcome, ..*run }).unwrap();
     }
 }
@@ -144,7 +144,7 @@ fn parts_in_folders_of_their_own_are_brought_together() {
 
         bench.overwrite(
             "a",
-            Outcome::Done { digest: "other".to_owned(), metrics: Default::default(), warnings: vec![] },
+            RunOutcome::Done { digest: "other".to_owned(), metrics: Default::default(), warnings: vec![] },
         );
         assert!(ended(bench.start("out", &["--from", "a"]), 2).contains("with different results"));
     }
@@ -155,7 +155,7 @@ fn a_stored_failure_stands_until_it_is_retried_or_another_folder_has_the_run() {
     for bench in benches() {
         bench.fine("out", &[]);
         let before = bench.answer("out");
-        let failed = Outcome::Failed { error: "the file server was down".to_owned() };
+        let failed = RunOutcome::Failed { error: "the file server was down".to_owned() };
         bench.overwrite("out", failed.clone());
         let message = ended(bench.start("out", &[]), 1);
         assert!(

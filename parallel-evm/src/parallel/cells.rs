@@ -20,6 +20,15 @@ pub(super) struct SlotKey {
     pub(super) slot: U256,
 }
 
+/// What the transactions below an index did to an account's storage.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Voiding {
+    /// The last one that cleared it.
+    tx: Option<u32>,
+    /// The highest estimate among those that touched the account.
+    blocker: Option<usize>,
+}
+
 pub(super) struct AccountCell {
     pub(super) address: Address,
     pub(super) state: AccountState,
@@ -125,7 +134,7 @@ impl AccountCell {
         (read, code, blocker)
     }
 
-    pub(super) fn voided(&self, index: usize, clearing: bool) -> (Option<u32>, Option<usize>) {
+    pub(super) fn voided(&self, index: usize, clearing: bool) -> Voiding {
         let mut read = self.state.read;
         let (mut voided, mut blocker) = (self.voided, None);
         for entry in self.entries.iter().take_while(|entry| (entry.tx as usize) < index) {
@@ -136,7 +145,7 @@ impl AccountCell {
                 blocker = Some(entry.tx as usize);
             }
         }
-        (voided, blocker)
+        Voiding { tx: voided, blocker }
     }
 
     /// Returns whether the entry changes more than a balance or a nonce.
@@ -193,30 +202,25 @@ impl SlotCell {
 
     /// What the transaction at `index` sees, and the highest estimate in it. The value is `None` if it is the pre-state's and has
     /// not been loaded yet.
-    pub(super) fn version(
-        &self,
-        index: usize,
-        voided: (Option<u32>, Option<usize>),
-    ) -> (Version, Option<U256>, Option<usize>) {
+    pub(super) fn version(&self, index: usize, voided: Voiding) -> (Version, Option<U256>, Option<usize>) {
         let below = self.entries.partition_point(|entry| (entry.written.tx as usize) < index);
         let entry = self.entries[..below].last();
         let written = entry.map(|entry| entry.written).or(self.committed);
         let estimate = entry.filter(|entry| entry.estimate).map(|entry| entry.written.tx as usize);
-        let (voided, void_estimate) = voided;
-        let (version, value) = match (written, voided) {
-            (Some(SlotValue { tx, incarnation, value }), _) if voided.is_none_or(|voided| voided <= tx) => {
+        let (version, value) = match (written, voided.tx) {
+            (Some(SlotValue { tx, incarnation, value }), _) if voided.tx.is_none_or(|by| by <= tx) => {
                 (Version::Written { tx, incarnation }, Some(value))
             }
             (_, Some(tx)) => (Version::Voided { tx }, Some(U256::ZERO)),
             _ => (Version::Pre, self.pre),
         };
-        (version, value, estimate.max(void_estimate))
+        (version, value, estimate.max(voided.blocker))
     }
 
     pub(super) fn resolve(
         &mut self,
         index: usize,
-        voided: (Option<u32>, Option<usize>),
+        voided: Voiding,
         handle: Handle,
         address: Address,
         pre: &dyn PreState,

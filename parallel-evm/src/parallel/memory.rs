@@ -11,7 +11,7 @@
 //! the pre-state, without lock or cell.
 
 use super::{
-    cells::{AccountCell, AccountEntry, SlotCell, SlotKey, SlotValue, Version},
+    cells::{AccountCell, AccountEntry, SlotCell, SlotKey, SlotValue, Version, Voiding},
     changes::changes,
     marks::Marks,
     sync::{MARKS, Mutex, lock},
@@ -252,11 +252,9 @@ impl<'p> Memory<'p> {
         self.pre.block_hash(number)
     }
 
-    /// The last transaction below `index` that cleared the account's storage, and the highest estimate among those that touched
-    /// the account.
-    fn voided(&self, index: usize, account: Handle) -> (Option<u32>, Option<usize>) {
+    fn voided(&self, index: usize, account: Handle) -> Voiding {
         if self.voided_accounts.is_clean(account.mark()) {
-            return (None, None);
+            return Voiding::default();
         }
         lock(&self.accounts[account.shard()].0).cells[account.cell()].voided(index, self.clearing)
     }
@@ -265,11 +263,11 @@ impl<'p> Memory<'p> {
     pub(super) fn admits(
         &self,
         index: usize,
-        at: (Handle, u32),
+        handle: Handle,
+        stamp: u32,
         loaded: &Loaded,
         committed: bool,
     ) -> (bool, Option<usize>) {
-        let (handle, stamp) = at;
         if stamp == 0 && !loaded.static_nonce && self.is_unwritten_account(&loaded.address) {
             return (true, None);
         }
@@ -349,13 +347,13 @@ impl<'p> Memory<'p> {
             }
         }
         let (accounts, slots) = std::mem::take(&mut written.before);
-        readers = readers.max(self.remove(tx, (&accounts, &slots), written));
+        readers = readers.max(self.remove(tx, &accounts, &slots, written));
         written.before = (accounts, slots);
         Ok((readers as usize).checked_sub(1).filter(|reader| *reader > index))
     }
 
     /// Removes the entries of an attempt that its successor lacks. Returns one above their highest possible reader.
-    fn remove(&self, tx: u32, old: (&[Handle], &[Handle]), new: &Written) -> u32 {
+    fn remove(&self, tx: u32, old_accounts: &[Handle], old_slots: &[Handle], new: &Written) -> u32 {
         fn gone(old: &[Handle], new: &[Handle]) -> Vec<Handle> {
             if old == new {
                 return Vec::new();
@@ -365,13 +363,13 @@ impl<'p> Memory<'p> {
             old.iter().copied().filter(|handle| kept.binary_search(handle).is_err()).collect()
         }
         let mut readers = 0;
-        for handle in gone(old.0, &new.accounts) {
+        for handle in gone(old_accounts, &new.accounts) {
             let mut cells = lock(&self.accounts[handle.shard()].0);
             let cell = &mut cells.cells[handle.cell()];
             cell.take(tx);
             readers = readers.max(cell.readers);
         }
-        for handle in gone(old.1, &new.slots) {
+        for handle in gone(old_slots, &new.slots) {
             let mut cells = lock(&self.slots[handle.shard()].0);
             let cell = &mut cells.cells[handle.cell()];
             cell.entries.retain(|entry| entry.written.tx != tx);
@@ -415,7 +413,7 @@ impl<'p> Memory<'p> {
         if !recorded && !written.accounts.is_empty() {
             let (accounts, slots) =
                 (std::mem::take(&mut written.accounts), std::mem::take(&mut written.slots));
-            readers = self.remove(tx, (&accounts, &slots), written);
+            readers = self.remove(tx, &accounts, &slots, written);
         }
         let mut rest = effects.slots.as_slice();
         let mut handles = written.slots.iter();

@@ -258,8 +258,8 @@ impl Run<'_> {
             return (false, None);
         };
         let mut blocker = None;
-        for (at, loaded) in attempt.reads.accounts.iter().zip(&executed.accounts) {
-            let (holds, by) = self.memory.admits(index, *at, loaded, committed);
+        for (&(handle, stamp), loaded) in attempt.reads.accounts.iter().zip(&executed.accounts) {
+            let (holds, by) = self.memory.admits(index, handle, stamp, loaded, committed);
             if !holds {
                 return (false, by.max(blocker));
             }

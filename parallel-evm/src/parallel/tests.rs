@@ -97,7 +97,7 @@ fn a_read_of_a_changed_balance_holds_within_its_range() {
     let seen = memory.account(4, ALICE, |_| true).unwrap();
     let mut loaded = Loaded::new(ALICE, seen.read);
     loaded.checked(U256::from(100), U256::from(60));
-    let admits = |loaded: &Loaded| memory.admits(4, (seen.handle, seen.stamp), loaded, false);
+    let admits = |loaded: &Loaded| memory.admits(4, seen.handle, seen.stamp, loaded, false);
     assert_eq!(admits(&loaded), (true, None), "as it was");
     for (index, paid, holds) in [(1, 30, true), (2, 20, false)] {
         let paid = effects(ALICE, BalanceDelta::Down(U256::from(paid)), &[]);

@@ -4,7 +4,7 @@
 //! the answer.
 
 use super::{
-    host::{self, Answer, Guest, Host, Request},
+    host::{self, Answer, Guest, Host, Request, Span},
     machine::{Machine, Step},
     meter::INK_LEFT,
     program::ENTRY,
@@ -164,7 +164,7 @@ async fn ask(mut caller: Caller<'_, Data>, request: Request) -> wasmtime::Result
     (mailbox.ink, mailbox.request) = (ink, Some(request));
     let memory = caller.memory();
     mailbox.memory_bytes = memory.len();
-    mailbox.lent = request.part().and_then(|part| Some((part.0, memory.get(host::range(part))?.to_vec())));
+    mailbox.lent = request.span().and_then(|span| Some((span.at, memory.get(span.range())?.to_vec())));
     give(&shared, Some(mailbox));
     Pause(false).await;
     let mut mailbox = take(&shared).expect(HERE);
@@ -298,13 +298,13 @@ impl Machine for Compiled {
         self.mailbox_mut().ink = ink;
     }
 
-    fn bytes(&self, (at, length): (u32, u32)) -> Option<&[u8]> {
+    fn bytes(&self, span: Span) -> Option<&[u8]> {
         let (start, lent) = self.mailbox().lent.as_ref()?;
-        lent.get(host::range((at.checked_sub(*start)?, length)))
+        lent.get(Span { at: span.at.checked_sub(*start)?, ..span }.range())
     }
 
     fn write(&mut self, at: u32, bytes: &[u8]) -> Option<()> {
-        let fits = host::range((at, bytes.len() as u32)).end <= self.mailbox().memory_bytes;
+        let fits = Span { at, length: bytes.len() as u32 }.range().end <= self.mailbox().memory_bytes;
         fits.then(|| self.mailbox_mut().writes.push((at, bytes.to_vec())))
     }
 

@@ -30,7 +30,7 @@ impl FrameSize {
     }
 
     /// Accounts for the next instruction, given its numbers of operands and results.
-    pub(super) fn step(&mut self, step: &Operator<'_>, (operands, results): (u32, u32)) {
+    pub(super) fn step(&mut self, step: &Operator<'_>, operands: u32, results: u32) {
         match step {
             Operator::Block { blockty } | Operator::Loop { blockty } => self.open(*blockty),
             Operator::If { blockty } => {

@@ -75,6 +75,27 @@ pub(crate) enum CallKind {
     Static,
 }
 
+/// Consecutive bytes of a program's memory, of return data or of code.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Span {
+    /// The offset of the first byte.
+    pub(crate) at: u32,
+    /// The number of bytes.
+    pub(crate) length: u32,
+}
+
+impl Span {
+    pub(super) fn range(self) -> std::ops::Range<usize> {
+        self.at as usize..(self.at as usize).saturating_add(self.length as usize)
+    }
+
+    /// Its part of `bytes`, clipped to their length.
+    pub(crate) fn clipped(self, bytes: &[u8]) -> &[u8] {
+        let rest = bytes.get(self.at as usize..).unwrap_or_default();
+        &rest[..rest.len().min(self.length as usize)]
+    }
+}
+
 /// Why a program stopped; addresses are in its memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Request {
@@ -102,18 +123,18 @@ pub(crate) enum Request {
         to: Address,
         value: U256,
         gas: u64,
-        data: (u32, u32),
+        data: Span,
         length_into: u32,
     },
     Create {
         value: U256,
         salt: Option<U256>,
-        code: (u32, u32),
+        code: Span,
         into: u32,
         length_into: u32,
     },
     Log {
-        data: (u32, u32),
+        data: Span,
         topics: u32,
     },
     Balance {
@@ -122,7 +143,7 @@ pub(crate) enum Request {
     },
     Code {
         account: Address,
-        part: (u32, u32),
+        part: Span,
         into: u32,
     },
     CodeSize {
@@ -151,7 +172,7 @@ impl fmt::Display for Request {
 impl Request {
     /// The range of the program's memory that the request names.
     #[cfg(feature = "wasm-compiled")]
-    pub(super) const fn part(&self) -> Option<(u32, u32)> {
+    pub(super) const fn span(&self) -> Option<Span> {
         match self {
             Self::Call { data, .. } | Self::Log { data, .. } => Some(*data),
             Self::Create { code, .. } => Some(*code),
@@ -220,20 +241,20 @@ pub(super) trait Guest: Sized {
         }
     }
 
-    fn bytes(&self, part: (u32, u32)) -> Answer<&[u8]> {
-        self.memory().get(range(part)).ok_or(Request::Fault)
+    fn bytes(&self, span: Span) -> Answer<&[u8]> {
+        self.memory().get(span.range()).ok_or(Request::Fault)
     }
 
     fn word(&self, at: u32) -> Answer<U256> {
-        Ok(U256::from_be_slice(self.bytes((at, 32))?))
+        Ok(U256::from_be_slice(self.bytes(Span { at, length: 32 })?))
     }
 
     fn address(&self, at: u32) -> Answer<Address> {
-        Ok(Address::from_slice(self.bytes((at, 20))?))
+        Ok(Address::from_slice(self.bytes(Span { at, length: 20 })?))
     }
 
     fn write(&mut self, at: u32, bytes: &[u8]) -> Answer {
-        let place = self.memory_mut().get_mut(range((at, bytes.len() as u32)));
+        let place = self.memory_mut().get_mut(Span { at, length: bytes.len() as u32 }.range());
         place.ok_or(Request::Fault)?.copy_from_slice(bytes);
         Ok(())
     }
@@ -283,17 +304,6 @@ impl<G: Guest> Guest for &mut G {
     fn memory_mut(&mut self) -> &mut [u8] {
         G::memory_mut(self)
     }
-}
-
-/// The index range of a part of memory.
-pub(super) fn range((at, length): (u32, u32)) -> std::ops::Range<usize> {
-    at as usize..(at as usize).saturating_add(length as usize)
-}
-
-/// A slice of `bytes`, clipped to their length.
-pub(crate) fn part(bytes: &[u8], (offset, length): (u32, u32)) -> &[u8] {
-    let rest = bytes.get(offset as usize..).unwrap_or_default();
-    &rest[..rest.len().min(length as usize)]
 }
 
 macro_rules! functions {
@@ -359,7 +369,7 @@ functions! {
     }
     write_result(guest, from: u32, length: u32) {
         guest.pay(HOST_INK + 2 * read_ink(length))?;
-        let output = guest.bytes((from, length))?.to_vec();
+        let output = guest.bytes(Span { at: from, length })?.to_vec();
         guest.host_mut().output = output;
         Ok(())
     }
@@ -388,27 +398,27 @@ functions! {
 
     #asks call_contract(guest, to: u32, data: u32, length: u32, value: u32, gas: u64, length_into: u32) -> u32 {
         let value = guest.word(value)?;
-        call(&mut guest, CallKind::Call, to, (data, length), value, gas, length_into)
+        call(&mut guest, CallKind::Call, to, Span { at: data, length }, value, gas, length_into)
     }
     #asks delegate_call_contract(guest, to: u32, data: u32, length: u32, gas: u64, length_into: u32) -> u32 {
-        call(&mut guest, CallKind::Delegate, to, (data, length), U256::ZERO, gas, length_into)
+        call(&mut guest, CallKind::Delegate, to, Span { at: data, length }, U256::ZERO, gas, length_into)
     }
     #asks static_call_contract(guest, to: u32, data: u32, length: u32, gas: u64, length_into: u32) -> u32 {
-        call(&mut guest, CallKind::Static, to, (data, length), U256::ZERO, gas, length_into)
+        call(&mut guest, CallKind::Static, to, Span { at: data, length }, U256::ZERO, gas, length_into)
     }
     #asks create1(guest, code: u32, length: u32, value: u32, into: u32, length_into: u32) {
         guest.pay(HOST_INK + 3 * POINTER_INK + EVM_INK + 2 * read_ink(length))?;
         let value = guest.word(value)?;
-        Err(Request::Create { value, salt: None, code: (code, length), into, length_into })
+        Err(Request::Create { value, salt: None, code: Span { at: code, length }, into, length_into })
     }
     #asks create2(guest, code: u32, length: u32, value: u32, salt: u32, into: u32, length_into: u32) {
         guest.pay(HOST_INK + 4 * POINTER_INK + EVM_INK + 2 * read_ink(length))?;
         let (value, salt) = (guest.word(value)?, Some(guest.word(salt)?));
-        Err(Request::Create { value, salt, code: (code, length), into, length_into })
+        Err(Request::Create { value, salt, code: Span { at: code, length }, into, length_into })
     }
     read_return_data(guest, into: u32, offset: u32, length: u32) -> u32 {
         let returned = guest.host().returned.clone();
-        let wanted = part(&returned, (offset, length));
+        let wanted = Span { at: offset, length }.clipped(&returned);
         guest.pay(HOST_INK + EVM_INK + write_ink(wanted.len() as u32))?;
         guest.write(into, wanted)?;
         Ok(wanted.len() as u32)
@@ -419,7 +429,8 @@ functions! {
     }
     #asks emit_log(guest, data: u32, length: u32, topics: u32) {
         guest.pay(HOST_INK + EVM_INK + read_ink(length))?;
-        Err(if topics > 4 || length / 32 < topics { Request::Fault } else { Request::Log { data: (data, length), topics } })
+        let data = Span { at: data, length };
+        Err(if topics > 4 || length / 32 < topics { Request::Fault } else { Request::Log { data, topics } })
     }
 
     #asks account_balance(guest, account: u32, into: u32) {
@@ -428,7 +439,7 @@ functions! {
     }
     #asks account_code(guest, account: u32, offset: u32, length: u32, into: u32) -> u32 {
         guest.pay(HOST_INK + EVM_INK)?;
-        Err(Request::Code { account: guest.address(account)?, part: (offset, length), into })
+        Err(Request::Code { account: guest.address(account)?, part: Span { at: offset, length }, into })
     }
     #asks account_code_size(guest, account: u32) -> u32 {
         guest.pay(HOST_INK + EVM_INK)?;
@@ -511,7 +522,7 @@ functions! {
 
     native_keccak256(guest, from: u32, length: u32, into: u32) {
         guest.pay(keccak_ink(length))?;
-        let hash: B256 = keccak256(guest.bytes((from, length))?);
+        let hash: B256 = keccak256(guest.bytes(Span { at: from, length })?);
         let hashed = &mut guest.host_mut().hashed;
         hashed.calls = hashed.calls.saturating_add(1);
         hashed.words += u64::from(length.div_ceil(32));
@@ -540,11 +551,11 @@ fn call(
     guest: &mut impl Guest,
     kind: CallKind,
     to: u32,
-    data: (u32, u32),
+    data: Span,
     value: U256,
     gas: u64,
     length_into: u32,
 ) -> Answer<u32> {
-    guest.pay(HOST_INK + 3 * POINTER_INK + EVM_INK + 2 * read_ink(data.1))?;
+    guest.pay(HOST_INK + 3 * POINTER_INK + EVM_INK + 2 * read_ink(data.length))?;
     Err(Request::Call { kind, to: guest.address(to)?, value, gas, data, length_into })
 }

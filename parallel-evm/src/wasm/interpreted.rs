@@ -2,7 +2,7 @@
 
 use super::{
     ModuleError,
-    host::{self, Guest, Host, Request},
+    host::{self, Guest, Host, Request, Span},
     machine::{Machine, Step},
     meter::INK_LEFT,
     program::ENTRY,
@@ -175,8 +175,8 @@ impl Machine for Interpreted {
         self.ink.set(&mut self.store, Val::I64(ink)).expect("a changeable global of this type");
     }
 
-    fn bytes(&self, part: (u32, u32)) -> Option<&[u8]> {
-        self.memory.data(&self.store).get(host::range(part))
+    fn bytes(&self, span: Span) -> Option<&[u8]> {
+        self.memory.data(&self.store).get(span.range())
     }
 
     fn write(&mut self, at: u32, bytes: &[u8]) -> Option<()> {

@@ -1,6 +1,6 @@
 //! A running program, whether interpreted or compiled.
 
-use super::host::{Host, Request};
+use super::host::{Host, Request, Span};
 
 /// Why a program stopped.
 pub(crate) enum Step {
@@ -20,7 +20,7 @@ pub(crate) trait Machine {
     fn ink(&self) -> i64;
     fn set_ink(&mut self, ink: i64);
     /// A part of its memory that the last request names.
-    fn bytes(&self, part: (u32, u32)) -> Option<&[u8]>;
+    fn bytes(&self, span: Span) -> Option<&[u8]>;
     /// Writes to its memory; `None` if out of bounds.
     fn write(&mut self, at: u32, bytes: &[u8]) -> Option<()>;
     fn start(&mut self) -> Step;

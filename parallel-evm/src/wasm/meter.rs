@@ -113,12 +113,12 @@ impl Meter {
             let mut begins_block = true;
             while !steps.eof() {
                 let (step, at) = steps.read_with_offset()?;
-                let arity = step.operator_arity(&function.visitor(at));
+                let (operands, results) = step.operator_arity(&function.visitor(at)).unwrap_or_default();
                 function.op(at, &step)?;
                 if std::mem::replace(&mut begins_block, ends_block(&step)) {
                     frame.begin_basic_block();
                 }
-                frame.step(&step, arity.unwrap_or_default());
+                frame.step(&step, operands, results);
                 if step_ink(&step, &new.parameters).is_none() {
                     let step = format!("{step:?}");
                     new.unpriced = step.split(' ').next().map(str::to_owned);

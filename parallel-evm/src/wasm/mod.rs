@@ -27,7 +27,7 @@ pub use fragments::{FRAGMENT_PREFIX, FRAGMENTS_MAX, ROOT_PREFIX, check_code, dep
 pub use program::{MODULE_MAX_BYTES, ModuleError, PREFIX, check, code, prepared, unpacked};
 
 pub(crate) use fragments::{Root, fragment_piece};
-pub(crate) use host::{CallContext, CallKind, Host, Request, part};
+pub(crate) use host::{CallContext, CallKind, Host, Request, Span};
 pub(crate) use machine::{Machine, Step};
 pub(crate) use prices::{
     ACTIVATION_BASE_GAS, CODE_READ_GAS, EVM_INK, INK_PER_GAS, Pages, STORE_RESERVE_GAS, cached_read_gas,

@@ -1,6 +1,7 @@
 //! Our contracts: the committed bytecode matches the hashes, and a placed contract behaves like a deployed one.
 
 use alloy_primitives::{address, hex, keccak256};
+use parallel_evm::contracts::protocol::ROUTE;
 use parallel_evm::{
     Address, B256, Block, BlockEnv, BlockOutput, Bytes, Executor, MemoryState, PreState, SpecId, TxEnv,
     TxKind, U256,
@@ -101,7 +102,7 @@ fn selectors_are_the_hashes_of_their_signatures() {
         (bridge::ARRIVE, "arrive(address,address,uint256,uint256,uint256)"),
         (bridge::FILL, "fill(address,address,uint256,uint256,uint256)"),
         (openamm::REMOVE_LIQUIDITY, "removeLiquidity(uint256)"),
-        (parallel_evm::contracts::protocol::ROUTE, "route(uint256[],bytes)"),
+        (ROUTE, "route(uint256[],bytes)"),
         (nft::MINT, "mint()"),
         (compute::KECCAK_LOOP, "keccakLoop(uint256,bytes32)"),
         (compute::MULMOD_LOOP, "mulmodLoop(uint256,uint256)"),

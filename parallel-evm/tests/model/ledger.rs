@@ -213,7 +213,8 @@ impl Ledger {
     /// Whether an attempt's reads are still valid, and the highest estimate among them.
     fn holds(&self, index: usize, attempt: &Attempt, committed: bool) -> (bool, Option<usize>) {
         let accounts = attempt.accounts.iter().zip(&attempt.loaded);
-        let accounts = accounts.map(|(at, loaded)| self.memory.admits(index, *at, loaded, committed));
+        let accounts = accounts
+            .map(|(&(handle, stamp), loaded)| self.memory.admits(index, handle, stamp, loaded, committed));
         let slots = attempt.slots.iter().map(|seen| self.memory.still_reads(index, seen));
         accounts.chain(slots).fold((true, None), |(all, most), (holds, by)| (all && holds, most.max(by)))
     }

@@ -86,7 +86,7 @@ pub fn ask_first(flood: &Flood<'_>) -> (u64, u64) {
 
 /// Blocks in `parts` erasure-coded chunks, each sent to all nodes by its own relay; `needed` are enough. Returns events and
 /// deliveries.
-pub fn coded(flood: &Flood<'_>, part_bytes: u64, (parts, needed): (u32, u32)) -> (u64, u64) {
+pub fn coded(flood: &Flood<'_>, part_bytes: u64, parts: u32, needed: u32) -> (u64, u64) {
     let physics = Physics::new(flood, part_bytes);
     let mut nodes = vec![Node::default(); flood.n_nodes as usize];
     let mut held = vec![0_u16; nodes.len() * flood.blocks as usize];

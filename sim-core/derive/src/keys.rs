@@ -40,6 +40,9 @@ fn of_group(name: &Ident, help: &str, fields: &Fields) -> Result<TokenStream> {
             None => quote!(#of),
         };
         let mut row = quote!(crate::keys::Key::new(#key_name, #key_help, #is_required, crate::keys::schema_of::<#described>));
+        if key.formula.is_some() {
+            row = quote!(#row.formula());
+        }
         let mut read = quote!(map.next_value::<Option<#value>>()?);
         if is_number(value) {
             let range = key.range.as_ref().filter(|range| !range.iter().any(|bound| names_key(bound)));
@@ -163,11 +166,11 @@ pub fn declared(name: &Ident, help: &str, rows: &[TokenStream], schema: &TokenSt
     quote! {
         impl crate::keys::Declared for #name {
             #[allow(clippy::vec_init_then_push)]
-            fn table() -> &'static crate::keys::Table {
-                static TABLE: std::sync::LazyLock<crate::keys::Table> = std::sync::LazyLock::new(|| {
+            fn table() -> &'static crate::keys::KeyTable {
+                static TABLE: std::sync::LazyLock<crate::keys::KeyTable> = std::sync::LazyLock::new(|| {
                     let mut keys = Vec::new();
                     #(#rows)*
-                    crate::keys::Table::new(#type_name, #help, keys)
+                    crate::keys::KeyTable::new(#type_name, #help, keys)
                 });
                 &TABLE
             }

@@ -243,7 +243,7 @@ fn writer(settings: &[&Setting<'_>]) -> TokenStream {
         let (writer, name) = (setting.writer(), setting.name.unraw().to_string());
         if setting.key.writes_none { quote!(#writer.or_none(#name)) } else { writer }
     });
-    quote!(crate::keys::group::Group::default() #(#calls)*)
+    quote!(crate::keys::group::GroupBuilder::default() #(#calls)*)
 }
 
 /// A field that is a key.

@@ -150,7 +150,16 @@ pub enum SetupError {
     Change(#[from] ChangeError),
     /// Values in the model contradict each other.
     #[error("{0}")]
-    Plan(String),
+    Invalid(String),
+    /// The solver of an economy gave up, for this reason.
+    #[error("no equilibrium was found: {0}")]
+    NoEquilibrium(String),
+    /// The base whose equilibrium an arm starts from has this error.
+    #[error("in the base that it continues from, {0}")]
+    InBase(Box<Self>),
+    /// The watcher of the solver asked it to stop.
+    #[error("the search for its equilibrium was cancelled")]
+    Cancelled,
 }
 
 /// A change cannot be applied to a simulation.
@@ -317,7 +326,7 @@ impl Simulation {
                     if let GossipPlan::External(named) = gossip.carrier() {
                         externals.push((
                             named.clone(),
-                            registry::dissemination(named, model.nodes.count).map_err(SetupError::Plan)?,
+                            registry::dissemination(named, model.nodes.count).map_err(SetupError::Invalid)?,
                         ));
                     }
                 }

@@ -50,7 +50,7 @@ pub mod units;
 pub use number::{Number, NumberKind, thousands};
 pub use read::{ReadChoice, ReadGroup, read_choice, read_group, required};
 pub use sim_derive::{Keys, Settings};
-pub use table::{Declared, Key, Table, schema_of};
+pub use table::{Declared, Key, KeyTable, TAKES_EXPRESSIONS, schema_of};
 
 use tree::Node;
 

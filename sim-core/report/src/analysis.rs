@@ -3,7 +3,7 @@
 use super::answer::{self, Findings};
 use super::bottleneck::Bottleneck;
 use super::measure::{ArmSummary, summarise};
-use super::outcome::{Arm, Outcome, metric_of, values_of};
+use super::outcome::{ArmRuns, OutcomeTable, metric_of, values_of};
 use serde::Serialize;
 use sim_model::kernel::stats::{Sample, percentile, relative_change};
 use sim_model::records::record::RunRecord;
@@ -19,7 +19,7 @@ pub struct Analysis {
     /// The human-readable summary.
     pub answer: Answer,
     /// The table of the answer.
-    pub table: Outcome,
+    pub table: OutcomeTable,
     /// The base's bottleneck.
     pub bottleneck: Bottleneck,
     /// One entry per run; the first is the base.
@@ -33,7 +33,7 @@ pub struct Analysis {
 
 impl Analysis {
     /// Replaces the table and the bottleneck, for example by those of further seeds and probes.
-    pub fn conclude(&mut self, table: Outcome, bottleneck: Bottleneck) {
+    pub fn conclude(&mut self, table: OutcomeTable, bottleneck: Bottleneck) {
         let answer = &mut self.answer;
         let rest = answer.headline.strip_prefix(&answer.bottleneck).unwrap_or(&answer.headline).trim_start();
         answer.headline = format!("{} {rest}", bottleneck.verdict());
@@ -97,10 +97,10 @@ pub fn analyse(records: &[RunRecord]) -> Analysis {
     let mut analysis = Analysis { answer, table, bottleneck, arms, comparisons, found };
     if let Some(RunRecord { model, .. }) = records.first() {
         let metric = &metric_of(None, model);
-        let arms: Vec<Arm> =
+        let arms: Vec<ArmRuns> =
             analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
         let estimated = Bottleneck::estimated(metric, model, &analysis.arms[0]);
-        analysis.conclude(Outcome::about(metric, &[model.seed], &arms), estimated);
+        analysis.conclude(OutcomeTable::about(metric, &[model.seed], &arms), estimated);
     }
     analysis
 }

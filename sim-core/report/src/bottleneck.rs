@@ -12,13 +12,13 @@ pub mod screening;
 use super::answer::limits::stalls::verification_overload;
 use super::inference::Intervals;
 use super::measure::ArmSummary;
-use super::metrics::{self, Metric, Needs, Scope, rows};
+use super::metrics::{self, Metric, MetricScope, Needs, rows};
 use super::outcome::{CONFIDENCE, Estimate, SHARE_RESOLUTION, Values, mean_of, rollup_bottleneck, values_of};
 use super::precision::{ADVISED_MAX, Observation, Pairs};
 use super::saturation;
 use probe::{GAS_SATURATED, Lever};
 use serde::Serialize;
-use sim_model::execution::stages::Stage;
+use sim_model::execution::stages::ExecutionStage;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::model::Model;
 use sim_model::model::intervention::Change;
@@ -47,7 +47,7 @@ pub struct Probe {
     levers: Vec<Lever>,
     factor: u64,
     /// Its model, with the base's seed.
-    pub plan: Model,
+    pub model: Model,
     /// Its runs, with the seeds of the base's, or only with the first if that has ruled it out.
     pub runs: Vec<Values>,
 }
@@ -58,24 +58,24 @@ impl Probe {
         levers.iter().for_each(|lever| lever.improve(&mut model, factor));
         model.continue_from(base);
         model.name = levers.iter().map(|lever| lever.change(factor)).collect::<Vec<_>>().join(" and ");
-        Self { levers, factor, plan: model, runs: Vec::new() }
+        Self { levers, factor, model, runs: Vec::new() }
     }
 }
 
 /// The models that every [`probe`] of a base runs, whatever its results are.
 pub fn first_probes(base: &Model) -> Vec<Model> {
-    Lever::physical(base).into_iter().map(|lever| Probe::new(base, vec![lever], NEAR.0).plan).collect()
+    Lever::physical(base).into_iter().map(|lever| Probe::new(base, vec![lever], NEAR.0).model).collect()
 }
 
 /// Whether a higher cap can improve a metric. It cannot make blocks arrive or execute sooner.
 fn depends_on_capacity(metric: &Metric) -> bool {
     if let Some(definition) = metric.definition() {
         let is_delay = metric.unit == Unit::Milliseconds && definition.table != "transactions";
-        return metric.scope == Scope::Fleet || !(is_delay || rows::is_grouped_by_block(definition));
+        return metric.scope == MetricScope::Fleet || !(is_delay || rows::is_grouped_by_block(definition));
     }
     let is_of_users = matches!(metric.needs, Needs::Users | Needs::Burst);
     let is_of_votes = [metrics::HEAD_VOTES_SHARE, metrics::PARTICIPATION_SHARE].contains(&metric);
-    metric.scope == Scope::Fleet || metric.better != Better::Less && !is_of_votes || is_of_users
+    metric.scope == MetricScope::Fleet || metric.better != Better::Less && !is_of_votes || is_of_users
 }
 
 /// Whether a fleet's final gas limit per second is below the one in its model.
@@ -97,13 +97,13 @@ pub fn probe<E>(
     mut run: impl FnMut(&[Model]) -> Result<Vec<Vec<Values>>, E>,
 ) -> Result<Vec<Probe>, E> {
     in_stages(base, metric, runs, |probes| {
-        let results = run(&probes.iter().map(|probe| probe.plan.clone()).collect::<Vec<_>>())?;
+        let results = run(&probes.iter().map(|probe| probe.model.clone()).collect::<Vec<_>>())?;
         probes.iter_mut().zip(results).for_each(|(probe, runs)| probe.runs = runs);
         Ok(())
     })
 }
 
-/// Like [`probe`], without further seeds for the probes that the first seed [rules out](Effect::is_ruled_out). `run` is given the
+/// Like [`probe`], without further seeds for the probes that the first seed [rules out](ProbeEffect::is_ruled_out). `run` is given the
 /// positions of the seeds to use.
 ///
 /// # Errors
@@ -118,7 +118,7 @@ pub fn probe_screened<E>(
         if chosen.is_empty() || seeds.is_empty() {
             return Ok(());
         }
-        let results = run(&chosen.iter().map(|at| probes[*at].plan.clone()).collect::<Vec<_>>(), seeds)?;
+        let results = run(&chosen.iter().map(|at| probes[*at].model.clone()).collect::<Vec<_>>(), seeds)?;
         chosen.into_iter().zip(results).for_each(|(at, runs)| probes[at].runs.extend(runs));
         Ok(())
     };
@@ -150,7 +150,7 @@ fn in_stages<E>(
         let first = probes.len();
         probes.extend(combinations.into_iter().map(|levers| Probe::new(base, levers, factor)));
         run(&mut probes[first..])?;
-        Ok(effects(metric, runs, &probes)[first..].iter().any(Effect::helps))
+        Ok(effects(metric, runs, &probes)[first..].iter().any(ProbeEffect::helps))
     };
     let alone: Vec<Vec<Lever>> = levers.iter().map(|lever| vec![*lever]).collect();
     let pairs = (0..levers.len()).flat_map(|b| (0..b).map(move |a| (a, b)));
@@ -179,7 +179,7 @@ fn in_stages<E>(
 /// What a probe does to the metric.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct Effect {
+pub struct ProbeEffect {
     /// The resources that it improves.
     pub resources: Vec<String>,
     /// The factor by which it improves them.
@@ -200,7 +200,7 @@ pub struct Effect {
     pub is_ruled_out: bool,
 }
 
-impl Effect {
+impl ProbeEffect {
     fn helps(&self) -> bool {
         self.gain >= helpful_gain(self.factor)
     }
@@ -210,7 +210,7 @@ fn helpful_gain(factor: u64) -> f64 {
     if factor == NEAR.0 { NEAR.1 } else { FAR.1 }
 }
 
-fn effects(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<Effect> {
+fn effects(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<ProbeEffect> {
     let estimates: Vec<Estimate> =
         probes.iter().map(|probe| Estimate::of(metric, &probe.runs, base.get(..probe.runs.len()))).collect();
     // A value that is never reached is worse than any that is.
@@ -233,7 +233,12 @@ fn effects(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<Effect> {
     let effect = |(probe, estimate): (&Probe, Estimate)| {
         if probe.runs.len() == 1 && base.len() > 1 {
             let alone = effects(metric, &base[..1], std::slice::from_ref(probe)).remove(0);
-            return Effect { is_ruled_out: true, is_unresolved: false, replications_needed: None, ..alone };
+            return ProbeEffect {
+                is_ruled_out: true,
+                is_unresolved: false,
+                replications_needed: None,
+                ..alone
+            };
         }
         let (helpful, of_probe) = (helpful_gain(probe.factor), Observation::of_runs(metric, &probe.runs));
         let (difference, half) =
@@ -247,10 +252,10 @@ fn effects(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<Effect> {
                 && (estimate.significant == Some(false) || pairs.differ_in_few_events(&mut intervals))
         });
         let size = difference.abs().max(helpful * before.abs());
-        Effect {
+        ProbeEffect {
             resources: probe.levers.iter().map(|lever| lever.name()).collect(),
             factor: probe.factor,
-            change: probe.plan.name.clone(),
+            change: probe.model.name.clone(),
             gain: estimate.mean.map_or(0.0, gain),
             is_unresolved: open.is_some(),
             replications_needed: open.and_then(|pairs| pairs.replications_needed(size, &mut intervals)),
@@ -276,13 +281,13 @@ pub struct Bottleneck {
     /// Whether probes measured it. Otherwise it is an estimate from delays and saturation.
     pub measured: bool,
     /// What the probes did, the largest gain first.
-    pub effects: Vec<Effect>,
+    pub effects: Vec<ProbeEffect>,
     /// If it is unresolved, the position among `effects` of the one that further seeds would have to settle.
     pub open_effect: Option<usize>,
 
     /// The stages of the base's mean block on the machines that the metric is about, and its wait for the disk, ns.
     #[serde(skip)]
-    stages_ns: Option<([f64; Stage::COUNT], f64)>,
+    stages_ns: Option<([f64; ExecutionStage::COUNT], f64)>,
 }
 
 /// The `resource` if there is no bottleneck.
@@ -377,8 +382,8 @@ fn mean_ns(base: &ArmSummary, parts: &[Part]) -> f64 {
     parts.iter().filter_map(|part| base.mean_breakdown_ns.get(part.name())).sum()
 }
 
-fn stages_ns(metric: &Metric, runs: &[Values]) -> Option<([f64; Stage::COUNT], f64)> {
-    let means_ms = Stage::ALL.map(|stage| mean_of(metrics::stage(stage, metric.scope), runs));
+fn stages_ns(metric: &Metric, runs: &[Values]) -> Option<([f64; ExecutionStage::COUNT], f64)> {
+    let means_ms = ExecutionStage::ALL.map(|stage| mean_of(metrics::stage(stage, metric.scope), runs));
     let disk_wait =
         if metric.describes_rollups() { metrics::ROLLUP_DISK_WAIT_MS } else { metrics::DISK_WAIT_MS };
     let disk_ms = mean_of(disk_wait, runs).unwrap_or(0.0);
@@ -407,7 +412,7 @@ impl Bottleneck {
     pub fn measured(metric: &Metric, base: &[Values], probes: &[Probe]) -> Self {
         let mut effects = effects(metric, base, probes);
         effects.cold_sort_by(|a, b| b.gain.total_cmp(&a.gain));
-        let helping = |count: usize, factor: u64| -> Vec<&Effect> {
+        let helping = |count: usize, factor: u64| -> Vec<&ProbeEffect> {
             effects
                 .iter()
                 .filter(|effect| effect.resources.len() == count && effect.factor == factor && effect.helps())
@@ -421,7 +426,7 @@ impl Bottleneck {
         if best.iter().any(|effect| effect.resources == [Lever::Window.name()]) {
             best.retain(|effect| effect.resources != [Lever::Latency.name()]);
         }
-        let is_first_stage = |effect: &&Effect| effect.factor == NEAR.0;
+        let is_first_stage = |effect: &&ProbeEffect| effect.factor == NEAR.0;
         let open = best
             .first()
             .copied()
@@ -430,7 +435,7 @@ impl Bottleneck {
         let open_effect = effects.iter().position(|effect| best.is_empty() && Some(effect) == open);
         // No probe lifts a throttle.
         let is_throttled =
-            metric.scope == Scope::Fleet && rollup_bottleneck(base) == RollupBottleneck::Posting;
+            metric.scope == MetricScope::Fleet && rollup_bottleneck(base) == RollupBottleneck::Posting;
         let nothing = match open_effect {
             Some(_) => UNRESOLVED,
             None if is_throttled && !effects.is_empty() => RollupBottleneck::Posting.name(),
@@ -471,7 +476,7 @@ impl Bottleneck {
         let is_of_arrival = metric.milestone().is_some_and(|milestone| milestone != Milestone::Final);
         let lever = match (metric.scope, saturated) {
             // A sustained gas limit follows the busiest machine, which it keeps just short of saturation.
-            (Scope::Fleet, Some(RollupBottleneck::GasLimit))
+            (MetricScope::Fleet, Some(RollupBottleneck::GasLimit))
                 if is_sustained && is_lowered(model, busy(metrics::ROLLUP_GAS_LIMIT_PER_SECOND)) =>
             {
                 let links = busy(metrics::FOLLOWER_LINK_UTILISATION);
@@ -479,29 +484,35 @@ impl Bottleneck {
                     && links > busy(metrics::FOLLOWER_UTILISATION);
                 Some(if is_links { Lever::Bandwidth } else { Lever::Execution })
             }
-            (Scope::Fleet, Some(RollupBottleneck::GasLimit)) if model.rollups.len() == 1 => {
+            (MetricScope::Fleet, Some(RollupBottleneck::GasLimit)) if model.rollups.len() == 1 => {
                 Some(Lever::RollupGasLimit(0))
             }
-            (Scope::Fleet, Some(RollupBottleneck::SizeLimit)) if model.rollups.len() == 1 => {
+            (MetricScope::Fleet, Some(RollupBottleneck::SizeLimit)) if model.rollups.len() == 1 => {
                 Some(Lever::RollupSizeLimit(0))
             }
-            (Scope::Fleet, Some(RollupBottleneck::Blobs)) => Some(Lever::Blobs),
-            (Scope::Fleet, saturated) => saturated.and_then(|bottleneck| of_resource(bottleneck.resource())),
+            (MetricScope::Fleet, Some(RollupBottleneck::Blobs)) => Some(Lever::Blobs),
+            (MetricScope::Fleet, saturated) => {
+                saturated.and_then(|bottleneck| of_resource(bottleneck.resource()))
+            }
             // Attestations that are verified late cost participation and finality, but hold up no block.
-            (Scope::Chain, _) if !is_of_arrival && verification_overload(model, base).is_some() => {
+            (MetricScope::Chain, _) if !is_of_arrival && verification_overload(model, base).is_some() => {
                 Some(Lever::Attestations)
             }
-            (Scope::Chain, _) if depends_on_capacity(metric) => cap.or(is_timed.then_some(Lever::Execution)),
+            (MetricScope::Chain, _) if depends_on_capacity(metric) => {
+                cap.or(is_timed.then_some(Lever::Execution))
+            }
             // The waits of nodes that were down count as the protocol's, and are no part of this metric.
-            (Scope::Chain, _) if metric.is_of_online_nodes() && base.has_outages() && is_led_by_protocol => {
+            (MetricScope::Chain, _)
+                if metric.is_of_online_nodes() && base.has_outages() && is_led_by_protocol =>
+            {
                 let shares = Resource::ALL.into_iter().zip(base.verdict.time_share);
                 let others =
                     shares.filter(|(resource, share)| *resource != Resource::Protocol && *share > 0.0);
                 others.max_by(|a, b| a.1.total_cmp(&b.1)).and_then(|(resource, _)| of_resource(resource))
             }
-            (Scope::Chain, _) => largest_part(metric, base).and_then(of_resource),
+            (MetricScope::Chain, _) => largest_part(metric, base).and_then(of_resource),
         };
-        let is_of_delay = metric.scope == Scope::Chain && !depends_on_capacity(metric);
+        let is_of_delay = metric.scope == MetricScope::Chain && !depends_on_capacity(metric);
         let lever = match lever {
             Some(Lever::Execution) if is_of_delay && waits_for_hosts(metric, base) => Some(Lever::Host),
             Some(Lever::Latency) if is_of_delay && has_tail_of_pauses(metric, model, base) => {
@@ -562,7 +573,7 @@ impl Bottleneck {
                     | RollupBottleneck::L1Blocks
                     | RollupBottleneck::Posting),
                 ),
-            ) if metric.scope == Scope::Fleet => limit.name().to_owned(),
+            ) if metric.scope == MetricScope::Fleet => limit.name().to_owned(),
             (None, _) => NONE.to_owned(),
         };
         let stages_ns = stages_ns(metric, &[values_of(base)]);
@@ -585,7 +596,7 @@ impl Bottleneck {
         [&self.resource].into_iter().chain(&self.second_resource).cloned().collect::<Vec<_>>().join(" and ")
     }
 
-    fn open(&self) -> Option<&Effect> {
+    fn open(&self) -> Option<&ProbeEffect> {
         self.effects.get(self.open_effect?)
     }
 
@@ -593,7 +604,7 @@ impl Bottleneck {
     pub fn doubt(&self) -> Option<String> {
         let open = self.open()?;
         let is_shown =
-            |effect: &Effect| effect.factor == open.factor && effect.estimate.significant == Some(true);
+            |effect: &ProbeEffect| effect.factor == open.factor && effect.estimate.significant == Some(true);
         let why = match self.effects.iter().any(is_shown) {
             true => format!("The effect of {} is not significant", open.change),
             false => "No effect is significant".to_owned(),
@@ -668,7 +679,7 @@ impl Bottleneck {
         let decisive = decisive.chain(self.open());
         let stage =
             decisive.map(|effect| (effect.resources.len(), effect.factor)).min().unwrap_or((1, NEAR.0));
-        let text = |effect: &Effect| {
+        let text = |effect: &ProbeEffect| {
             let change = effect.estimate.change_text(metric);
             let change = match change.as_str() {
                 "" if effect.estimate.mean.is_none() => {
@@ -681,7 +692,7 @@ impl Bottleneck {
             let seeds = if effect.is_ruled_out { " (first seed only)" } else { "" };
             format!("{} gives {change}{seeds}", effect.change)
         };
-        let mut effects: Vec<&Effect> = self.effects.iter().collect();
+        let mut effects: Vec<&ProbeEffect> = self.effects.iter().collect();
         effects.cold_sort_by_key(|effect| !effect.resources.contains(&self.resource));
         let named =
             effects.into_iter().filter(|effect| (effect.resources.len(), effect.factor) == stage).take(NAMED);

@@ -15,6 +15,7 @@ use sim_model::kernel::stats::{Sample, ratio};
 use sim_model::records::record::{RunRecord, TransactionRecord};
 use sim_model::records::rows::counts;
 use sim_model::workload::params::{BurstPlan, Group};
+use std::ops::Range;
 
 /// Slots within which a transaction must be included to count.
 pub const INCLUSION_SLOTS: u64 = 10;
@@ -87,11 +88,11 @@ pub(super) fn price_wei(record: &RunRecord, transaction: &TransactionRecord) -> 
     Some(block.base_fee_wei.saturating_add(paid.surcharge_wei).saturating_add(paid.tip_wei))
 }
 
-fn faring(record: &RunRecord, group: Group, (from_ns, until_ns): (u64, u64), horizon_ns: u64) -> Faring {
+fn faring(record: &RunRecord, group: Group, phase_ns: Range<u64>, horizon_ns: u64) -> Faring {
     let chosen = || {
-        record.all_transactions().filter(|t| {
-            t.chain == 0 && t.group == Some(group) && (from_ns..until_ns).contains(&t.submitted_ns)
-        })
+        record
+            .all_transactions()
+            .filter(|t| t.chain == 0 && t.group == Some(group) && phase_ns.contains(&t.submitted_ns))
     };
     let in_time = |t: &TransactionRecord| {
         let block = t.block.and_then(|block| record.blocks.get(block as usize));
@@ -116,9 +117,9 @@ pub fn summarise(record: &RunRecord) -> Option<BurstSummary> {
     let horizon_ns = INCLUSION_SLOTS * slot_ns;
     let first_ns = slot_ns * u64::from(record.measurement(0).first_slot);
     let last_ns = (slot_ns * last_slot).saturating_sub(horizon_ns);
-    let phases = [(first_ns, burst.from_ns.min(last_ns)), (burst.from_ns, burst.until_ns.min(last_ns))];
+    let phases = [first_ns..burst.from_ns.min(last_ns), burst.from_ns..burst.until_ns.min(last_ns)];
     let groups = Group::ALL.map(|group| {
-        let [before, burst] = phases.map(|phase| faring(record, group, phase, horizon_ns));
+        let [before, burst] = phases.clone().map(|phase| faring(record, group, phase, horizon_ns));
         let ratio = |(before, burst): (u64, u64)| burst as f64 / before.max(1) as f64;
         let spill_over = before.median_price_wei.zip(burst.median_price_wei).map(ratio);
         GroupFaring { group: group.name(), before, burst, spill_over }
@@ -128,14 +129,11 @@ pub fn summarise(record: &RunRecord) -> Option<BurstSummary> {
         .zip(spill_over(Group::Hot))
         .filter(|(_, hot)| *hot > 1.0)
         .map(|(cold, hot)| 1.0 - (cold - 1.0) / (hot - 1.0));
-    let blocks = |(from_ns, until_ns): (u64, u64)| {
-        record
-            .blocks
-            .iter()
-            .filter(move |b| b.chain == 0 && counts(b) && (from_ns..until_ns).contains(&b.slot_start_ns))
+    let blocks = |phase_ns: Range<u64>| {
+        record.blocks.iter().filter(move |b| b.chain == 0 && counts(b) && phase_ns.contains(&b.slot_start_ns))
     };
-    let utilisation = phases.map(|phase| {
-        let metered = blocks(phase).map(|b| b.fees.metered_gas).sum();
+    let utilisation = phases.clone().map(|phase| {
+        let metered = blocks(phase.clone()).map(|b| b.fees.metered_gas).sum();
         ratio(metered, blocks(phase).map(|b| b.gas_limit).sum())
     });
     let (mut burnt_wei, mut tips_wei) = (0_u128, 0_u128);
@@ -151,11 +149,11 @@ pub fn summarise(record: &RunRecord) -> Option<BurstSummary> {
         isolation,
         utilisation,
         hot_gas_share: ratio(
-            blocks(phases[1]).map(|b| b.fees.hot_gas).sum(),
+            blocks(phases[1].clone()).map(|b| b.fees.hot_gas).sum(),
             // Under Amsterdam, senders pay for more gas than the header counts.
-            blocks(phases[1]).map(|b| b.gas_used.max(b.fees.by_resource.iter().sum())).sum(),
+            blocks(phases[1].clone()).map(|b| b.gas_used.max(b.fees.by_resource.iter().sum())).sum(),
         ),
-        turned_away: blocks(phases[1]).map(|b| u64::from(b.fees.turned_away)).sum(),
+        turned_away: blocks(phases[1].clone()).map(|b| u64::from(b.fees.turned_away)).sum(),
         burnt_eth: burnt_wei as f64 / 1e18,
         tips_eth: tips_wei as f64 / 1e18,
         groups: groups.into(),

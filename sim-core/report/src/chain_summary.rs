@@ -4,6 +4,7 @@ use super::measure::measured_time_ns;
 use super::metrics::Value;
 use super::slots::recovery_ms;
 use serde::Serialize;
+use sim_model::consensus::params::ConsensusPlan;
 use sim_model::kernel::stats::Distribution;
 use sim_model::records::latency::{Latencies, Milestone};
 use sim_model::records::record::{GrowthRates, Measurement, RunRecord};
@@ -76,7 +77,7 @@ impl ChainSummary {
 const SLOWER_THAN_PLANNED: f64 = 1.05;
 
 /// The achieved block interval of a chain with views, ns, if it is clearly longer than `chain.slot`.
-pub fn overrun_ns(consensus: &sim_model::consensus::params::ConsensusPlan, achieved_ns: f64) -> Option<u64> {
+pub fn overrun_ns(consensus: &ConsensusPlan, achieved_ns: f64) -> Option<u64> {
     let has_views = !consensus.keeps_time() && consensus.votes_by_ns().is_some();
     (has_views && achieved_ns > consensus.interval_ns() as f64 * SLOWER_THAN_PLANNED)
         .then_some(achieved_ns as u64)

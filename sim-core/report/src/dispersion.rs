@@ -20,7 +20,7 @@ pub const POOLS_MAX: usize = 500;
 
 /// One sample.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Point {
+pub struct DispersionSample {
     /// Its time, ns.
     pub at_ns: u64,
     /// Root mean square of mispricings.
@@ -33,7 +33,7 @@ pub struct Point {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Dispersion {
     /// Samples, in order.
-    pub points: Vec<Point>,
+    pub points: Vec<DispersionSample>,
     /// Half-life of mispricings, ns.
     pub mispricing_half_life_ns: Option<u64>,
     /// Half-life of distances, ns.
@@ -55,7 +55,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<Dispersion> {
         };
         let (off, apart) = (from(outside), from(&means));
         let (mispricing, distance) = (root_mean_square(&off), root_mean_square(&apart));
-        points.push(Point { at_ns, mispricing, distance });
+        points.push(DispersionSample { at_ns, mispricing, distance });
         let step = logs.len().div_ceil(POOLS_MAX);
         mispricings.push(off.into_iter().step_by(step).collect());
         distances.push(apart.into_iter().step_by(step).collect());
@@ -95,7 +95,7 @@ pub fn half_life_steps(moments: &[Vec<f64>]) -> Option<f64> {
 /// The dispersion of prices as a report line.
 pub fn line(run: &RunRecord, fleet: &FleetRecord) -> Option<String> {
     let dispersion = summarise(run, fleet)?;
-    let mean = |get: fn(&Point) -> f64| {
+    let mean = |get: fn(&DispersionSample) -> f64| {
         dispersion.points.iter().map(get).sum::<f64>() / dispersion.points.len() as f64
     };
     let in_words = |half_life: Option<u64>| half_life.map_or("not detectable".to_owned(), duration);

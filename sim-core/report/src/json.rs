@@ -12,6 +12,7 @@ use sim_model::net::message::MessageKind;
 use sim_model::records::record::{Measurement, MeshRecord, RunRecord, TopologyStats};
 use sim_model::records::verdict;
 use sim_model::records::warnings::RunWarning;
+use sim_model::workload::application::record::ApplicationRecord;
 use std::collections::BTreeMap;
 
 /// Marks a folder as ours; stored in `manifest.json` under `format`.
@@ -71,7 +72,7 @@ struct ManifestArm<'a> {
     end_ns: u64,
     measurements: &'a [Measurement],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    applications: &'a [sim_model::workload::application::record::ApplicationRecord],
+    applications: &'a [ApplicationRecord],
     cost_profiles: Vec<&'a str>,
     topology: &'a TopologyStats,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -4,20 +4,24 @@
 //! Times run from the start of the block's slot. All percentiles follow the rule in [`super::stats`](sim_model::kernel::stats).
 
 use super::burst::BurstSummary;
-use super::metrics::{MetricValues, REGISTRY, Scope, rows};
+use super::metrics::{MetricScope, MetricValues, REGISTRY, rows};
 use super::rollup_summary::Fleet;
+use super::slots::SlotSummary;
 use super::warnings;
 use serde::Serialize;
 use sim_model::kernel::stats::{Distribution, Sample, ratio};
 use sim_model::net::message::MessageKind;
 use sim_model::records::latency::{Latencies, Milestone, is_timed, timed_node_blocks};
 use sim_model::records::physics::Physics;
-use sim_model::records::record::{BlockRecord, Breakdown, NodeBlockRecord, Part, RunRecord, Usage};
+use sim_model::records::record::{
+    BlockRecord, Breakdown, NodeBlockRecord, NodeRecord, Part, RunRecord, Usage,
+};
 use sim_model::records::rows::{counts, is_broadcast, to_verified_ns};
 use sim_model::records::tally::{AtNodes, at_nodes};
 use sim_model::records::verdict::Verdict;
 use sim_model::records::warnings::RunWarning;
-use sim_model::records::{stages, usage};
+use sim_model::records::{physics, stages, usage, verdict};
+use sim_model::workload::application::record::ApplicationRecord;
 use std::collections::BTreeMap;
 
 pub use super::chain_summary::ChainSummary;
@@ -102,7 +106,7 @@ pub struct ArmSummary {
     pub burst: Option<BurstSummary>,
     /// The calls of the scenario's own contracts, by chain or fleet that has any.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub applications: Vec<sim_model::workload::application::record::ApplicationRecord>,
+    pub applications: Vec<ApplicationRecord>,
     /// The largest part of the blocks' delay.
     pub verdict: Verdict,
     /// Block latency relative to its physical lower bound; `None` if there is no bound.
@@ -117,7 +121,7 @@ pub struct ArmSummary {
     pub rollups: Option<RollupSummary>,
     /// The source of the metrics of slots, if the first chain has them.
     #[serde(skip)]
-    pub slots: Option<super::slots::SlotSummary>,
+    pub slots: Option<SlotSummary>,
     /// Every metric of the registry by name, and why some have no value.
     #[serde(flatten)]
     pub metrics: MetricValues,
@@ -200,7 +204,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         let time_ns = (0..record.model.chains.len()).map(|c| measured_time_ns(record, c)).max().unwrap_or(0);
         per_second_bits(bytes, time_ns, observed)
     };
-    let sum = |f: fn(&sim_model::records::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
+    let sum = |f: fn(&NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
     let (usage_ns, nodes) = (usage::duration_ns(record), record.nodes.len() as u64);
     let used =
         |amount: fn(Usage) -> u64| (usage_ns > 0).then(|| usage::by_node(record).map(amount).sum::<u64>());
@@ -266,20 +270,22 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         mean_breakdown_ns: parts.iter().map(|&part| (part.name(), mean[part as usize])).collect(),
         burst: super::burst::summarise(record),
         applications: record.applications.clone(),
-        verdict: sim_model::records::verdict::verdict(record),
-        physics: sim_model::records::physics::physics(record),
+        verdict: verdict::verdict(record),
+        physics: physics::physics(record),
         chains,
         fleets: Vec::new(),
         rollups: None,
-        slots: super::slots::SlotSummary::of(record),
+        slots: SlotSummary::of(record),
         metrics: MetricValues::default(),
         warnings: Vec::new(),
     };
     let fleets = Fleet::all(record);
     for fleet in &fleets {
         summary.rollups = RollupSummary::of(std::slice::from_ref(fleet));
-        let metrics =
-            MetricValues::among(&summary, REGISTRY.iter().filter(|metric| metric.scope == Scope::Fleet));
+        let metrics = MetricValues::among(
+            &summary,
+            REGISTRY.iter().filter(|metric| metric.scope == MetricScope::Fleet),
+        );
         summary.fleets.push(FleetMetrics { name: fleet.record.name.clone(), metrics });
     }
     if fleets.len() > 1 {
@@ -288,8 +294,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     summary.metrics.online = latencies.online();
     summary.metrics.stages = [stages::of_chains(record, &|_| true), stages::of_slowest_role(record)];
     let median_ns = summary.to_verified.p50_ns.filter(|_| summary.verdict.is_led_by_fast_blocks());
-    summary.metrics.at_median =
-        median_ns.and_then(|ns| sim_model::records::verdict::bottleneck_near(record, ns));
+    summary.metrics.at_median = median_ns.and_then(|ns| verdict::bottleneck_near(record, ns));
     summary.metrics.waits_for_parts = waits_for_parts(record);
     let of_defined;
     (summary.metrics.defined, of_defined) = rows::measure(record);

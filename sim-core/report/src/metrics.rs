@@ -33,7 +33,7 @@ use super::measure::ArmSummary;
 use super::rollup_summary::RollupSummary;
 use super::slots::SlotSummary;
 use serde::{Deserialize, Serialize, Serializer};
-use sim_model::execution::stages::Stage;
+use sim_model::execution::stages::ExecutionStage;
 use sim_model::kernel::stats::Distribution;
 use sim_model::model::Model;
 use sim_model::model::metrics::{Better, MetricDefinition, Statistic, Unit};
@@ -49,7 +49,7 @@ pub(super) use declaration::STAGES_FIGURE;
 pub use names::meant_by;
 pub use names::{find, named};
 pub use needs::Needs;
-pub(crate) use values::Measured;
+pub(crate) use values::DefinedValue;
 pub use values::NamedValues;
 pub use values::{Values, of_runs, values_of};
 
@@ -115,7 +115,7 @@ impl From<Option<f64>> for Value {
 /// What a metric describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Scope {
+pub enum MetricScope {
     /// The scenario's own chains and their network; with rollups, the L1.
     Chain,
     /// Fleets of rollups.
@@ -161,7 +161,7 @@ pub struct Metric {
     /// Which direction is better.
     pub better: Better,
     /// What it describes.
-    pub scope: Scope,
+    pub scope: MetricScope,
     /// Where it is shown.
     pub prominence: Prominence,
     /// Which percentile it is, if it is one.
@@ -208,7 +208,7 @@ enum Source {
     Online(&'static Metric),
     Cause(Part),
     BoundBy(Resource),
-    Stage(Stage),
+    Stage(ExecutionStage),
     /// The scenario defines it.
     Scenario,
 }
@@ -256,7 +256,7 @@ impl Metric {
         let needs = Needs::of(definition);
         Self {
             better: definition.better,
-            scope: if definition.describes_rollups() { Scope::Fleet } else { Scope::Chain },
+            scope: if definition.describes_rollups() { MetricScope::Fleet } else { MetricScope::Chain },
             prominence: Prominence::Key,
             percent,
             needs,
@@ -293,7 +293,7 @@ impl Metric {
             (Source::Times(_) | Source::Blocks(_), Some(percent)) => format!("p{percent} {label}"),
             (Source::Online(of_all_nodes), _) => format!("{} at online nodes", of_all_nodes.label()),
             (Source::BoundBy(resource), _) => format!("share of blocks delayed most by {}", resource.name()),
-            (Source::Stage(_), _) if self.scope == Scope::Fleet => {
+            (Source::Stage(_), _) if self.scope == MetricScope::Fleet => {
                 format!("time of {label} in a rollup block")
             }
             (Source::Stage(_), _) => format!("time of {label} in a block"),
@@ -321,7 +321,7 @@ impl Metric {
             (Source::BoundBy(resource), _) => {
                 format!("share of the blocks in which {} is the largest part of the delay", resource.name())
             }
-            (Source::Stage(_), _) if self.scope == Scope::Fleet => {
+            (Source::Stage(_), _) if self.scope == MetricScope::Fleet => {
                 format!("part of `{ROLLUP_BLOCK_EXECUTION_MS}`: {meaning}")
             }
             (Source::Stage(_), _) => format!("part of `{BLOCK_EXECUTION_MS}`: {meaning}"),
@@ -336,7 +336,7 @@ impl Metric {
 
     /// Whether it describes rollups and not the chain.
     pub fn describes_rollups(&self) -> bool {
-        self.scope == Scope::Fleet
+        self.scope == MetricScope::Fleet
     }
 
     /// The milestone of blocks whose time it is a percentile of.
@@ -367,7 +367,7 @@ impl Metric {
 
     /// Its heading among the key figures of these runs. With rollups, chain metrics are labelled as the L1's.
     pub fn label_among(&self, runs: &[ArmSummary]) -> String {
-        let is_of_chain = self.scope == Scope::Chain && self.definition().is_none();
+        let is_of_chain = self.scope == MetricScope::Chain && self.definition().is_none();
         if is_of_chain { of_l1(&self.label(), runs) } else { self.label() }
     }
 
@@ -454,7 +454,7 @@ pub fn bound_by(resource: Resource) -> &'static Metric {
 }
 
 /// The time of a stage in the mean block of the chain or of rollups.
-pub(super) fn stage(stage: Stage, scope: Scope) -> &'static Metric {
+pub(super) fn stage(stage: ExecutionStage, scope: MetricScope) -> &'static Metric {
     let is_of_stage = |metric: &&Metric| {
         metric.scope == scope && matches!(metric.source, Source::Stage(other) if other == stage)
     };
@@ -484,8 +484,10 @@ pub fn key_figures(runs: &[ArmSummary]) -> impl Iterator<Item = &Metric> {
         |value: Value| [Value::Number(0.0), Value::Missing(Missing::NotApplicable)].contains(&value);
     let has_rollups = runs.iter().any(|run| run.rollups.is_some());
     let has_outages = runs.iter().any(ArmSummary::has_outages);
-    let groups =
-        has_rollups.then_some((Scope::Fleet, ROLLUP_HEADLINE)).into_iter().chain([(Scope::Chain, HEADLINE)]);
+    let groups = has_rollups
+        .then_some((MetricScope::Fleet, ROLLUP_HEADLINE))
+        .into_iter()
+        .chain([(MetricScope::Chain, HEADLINE)]);
     let mut defined: Vec<&Metric> = Vec::new();
     for measured in runs.iter().flat_map(|run| &run.metrics.defined) {
         defined.extend(Some(&measured.metric).filter(|metric| !defined.contains(metric)));
@@ -515,10 +517,10 @@ pub struct MetricValues {
     pub(super) online: Option<OnlineLatencies>,
     /// The source of the metrics that the scenario defines, in its order.
     #[serde(skip)]
-    pub(super) defined: Vec<Measured>,
+    pub(super) defined: Vec<DefinedValue>,
     /// The source of the estimated bottleneck of a median, if fast and slow blocks have different ones.
     #[serde(skip)]
-    pub(super) at_median: Option<sim_model::records::record::Resource>,
+    pub(super) at_median: Option<Resource>,
     /// Whether waits for a block's blobs, columns or other parts are most of the time that counts as the protocol's.
     #[serde(skip)]
     pub(super) waits_for_parts: bool,

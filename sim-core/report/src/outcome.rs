@@ -94,7 +94,7 @@ pub struct Estimate {
 }
 
 /// A difference from the base.
-pub struct Change {
+pub struct ChangeFromBase {
     /// Whether it is a share of the base's mean. Otherwise it has the metric's unit.
     pub is_relative: bool,
     /// Its size.
@@ -151,12 +151,12 @@ impl Estimate {
     }
 
     /// The difference from the base, as it is shown; `None` if there is no base to compare with.
-    pub fn change(&self, metric: &Metric) -> Option<Change> {
+    pub fn change(&self, metric: &Metric) -> Option<ChangeFromBase> {
         let (difference, half) = (self.difference?, self.difference_half_width.filter(|half| *half > 0.0));
         let (base, interval) = (self.mean? - difference, Interval { n: 0, mean: difference, half });
         let ends = |bounds: Bounds| bounds.ends.map(|ends| ends.map(Some));
         if metric.unit == Unit::Share || base <= 0.0 {
-            return Some(Change {
+            return Some(ChangeFromBase {
                 is_relative: false,
                 size: difference,
                 ends: ends(Bounds::of_difference(metric, &interval)),
@@ -164,12 +164,18 @@ impl Estimate {
         }
         // Without an interval of its own, the change has that of the difference.
         let stored = || ends(Bounds::of_relative_difference(metric, &interval, base));
-        Some(Change { is_relative: true, size: difference / base, ends: self.relative_ends.or_else(stored) })
+        Some(ChangeFromBase {
+            is_relative: true,
+            size: difference / base,
+            ends: self.relative_ends.or_else(stored),
+        })
     }
 
     /// The difference from the base, relative to it or, for shares, in percentage points; empty if there is no base to compare with.
     pub fn change_text(&self, metric: &Metric) -> String {
-        let Some(Change { is_relative, size, ends }) = self.change(metric) else { return String::new() };
+        let Some(ChangeFromBase { is_relative, size, ends }) = self.change(metric) else {
+            return String::new();
+        };
         if size == 0.0 && self.difference_half_width.is_none_or(|half| half <= 0.0) {
             return "none".to_owned();
         }
@@ -248,7 +254,7 @@ pub fn rollup_bottleneck(runs: &[Values]) -> RollupBottleneck {
 /// An arm in the table.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Row {
+pub struct ArmRow {
     /// Its name.
     pub arm: String,
     /// One for each of the table's `metrics`.
@@ -258,22 +264,22 @@ pub struct Row {
 /// The table.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 #[non_exhaustive]
-pub struct Outcome {
+pub struct OutcomeTable {
     /// Its metrics, the scenario's own first.
     pub metrics: Vec<Metric>,
     /// The seeds of the base.
     pub seeds: Vec<u64>,
     /// The base first.
-    pub arms: Vec<Row>,
+    pub arms: Vec<ArmRow>,
 }
 
 /// An arm's name and its runs, seed by seed.
-pub type Arm = (String, Vec<Values>);
+pub type ArmRuns = (String, Vec<Values>);
 
-impl Outcome {
+impl OutcomeTable {
     /// The table of a metric, of those that the scenario defines, and of the companions that distinguish the arms. The
     /// first arm is the base.
-    pub fn about(metric: &Metric, seeds: &[u64], arms: &[Arm]) -> Self {
+    pub fn about(metric: &Metric, seeds: &[u64], arms: &[ArmRuns]) -> Self {
         let means = |candidate: &Metric| -> Vec<Option<f64>> {
             arms.iter().map(|(_, runs)| mean_of(candidate, runs)).collect()
         };
@@ -281,7 +287,7 @@ impl Outcome {
             let floor = if candidate.unit == Unit::Share { SHARE_RESOLUTION } else { 0.0 };
             // An L1 that only carries batches is of interest only if it is in trouble.
             let is_idle_l1 = metric.scope != candidate.scope
-                && candidate.scope == metrics::Scope::Chain
+                && candidate.scope == metrics::MetricScope::Chain
                 && candidate.unit != Unit::Share;
             let explains_no_cost = *candidate == metrics::ACTION_UNSERVED_SHARE && metric.unit != Unit::Gwei;
             *candidate != metric
@@ -315,10 +321,10 @@ impl Outcome {
     }
 
     /// The table of these metrics. The first arm is the base.
-    pub fn of(metrics: &[&Metric], seeds: &[u64], arms: &[Arm]) -> Self {
-        let row = |(n, (name, runs)): (usize, &Arm)| {
+    pub fn of(metrics: &[&Metric], seeds: &[u64], arms: &[ArmRuns]) -> Self {
+        let row = |(n, (name, runs)): (usize, &ArmRuns)| {
             let base = (n > 0).then(|| arms[0].1.as_slice());
-            Row {
+            ArmRow {
                 arm: name.clone(),
                 estimates: metrics.iter().map(|column| Estimate::of(column, runs, base)).collect(),
             }
@@ -336,7 +342,7 @@ impl Outcome {
         struct Stored {
             metrics: Vec<String>,
             seeds: Vec<u64>,
-            arms: Vec<Row>,
+            arms: Vec<ArmRow>,
         }
         let (Stored { metrics, seeds, arms }, known) =
             (serde_json::from_value(table).ok()?, metrics::of_model(base));
@@ -370,7 +376,7 @@ impl Outcome {
         }
     }
 
-    /// The first row of [`Outcome::cells`] in words, without identifiers.
+    /// The first row of [`OutcomeTable::cells`] in words, without identifiers.
     pub fn headings(&self) -> Vec<String> {
         self.rows(Metric::label).swap_remove(0)
     }
@@ -397,7 +403,7 @@ impl Outcome {
     }
 }
 
-impl std::fmt::Display for Outcome {
+impl std::fmt::Display for OutcomeTable {
     /// The table in aligned columns. Those that exceed the format's width follow in further tables, beside the arms' names.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let rows = self.cells();
@@ -450,7 +456,7 @@ mod tests {
         ]
         .map(|(name, numbers)| (name.to_owned(), runs(metric, &numbers)));
         // t(0.975, 2) = 4.303. The deviations are 100 for the base, and 1 and 20 for the differences.
-        let cells = Outcome::about(metric, &[1, 2, 3], &arms).cells();
+        let cells = OutcomeTable::about(metric, &[1, 2, 3], &arms).cells();
         assert_eq!(cells[1], ["base", "200 ms (0 to 448 ms)", ""]);
         // The base's mean may be near zero, so a constant difference may be any share of it.
         assert_eq!(cells[2][2], "-10 % (-100 % to -5 %)");
@@ -464,7 +470,7 @@ mod tests {
         let metric = metrics::find("mean_build_ms").unwrap();
         let arms =
             [("base", 100.0), ("slow", 150.0)].map(|(name, value)| (name.to_owned(), runs(metric, &[value])));
-        let table = Outcome::of(&[metric], &[1], &arms);
+        let table = OutcomeTable::of(&[metric], &[1], &arms);
         assert_eq!(format!("{table:39}"), table.to_string());
         let expected = "  arm   mean_build_ms\n  base  100 ms\n  slow  150 ms\n\n  arm   change from base\n  base\n  slow  +50 %";
         assert_eq!(format!("{table:38}"), expected);

@@ -51,7 +51,7 @@ pub struct Placed {
 /// # Errors
 /// The destination is occupied and cannot be replaced, or is not writable.
 pub fn check_place(dir: &Path, earlier: Earlier) -> Result<(), OutputError> {
-    Staging::new(dir, Contents::Results, earlier).map(drop)
+    Staging::new(dir, FolderContents::Results, earlier).map(drop)
 }
 
 /// Checks that [`replace_folder`] could write files of these names. Leaves nothing behind.
@@ -60,7 +60,7 @@ pub fn check_place(dir: &Path, earlier: Earlier) -> Result<(), OutputError> {
 /// As [`replace_folder`].
 #[doc(hidden)]
 pub fn check_folder(dir: &Path, names: &[&str]) -> Result<(), OutputError> {
-    Staging::new(dir, Contents::Files(names), Earlier::Replace).map(drop)
+    Staging::new(dir, FolderContents::Files(names), Earlier::Replace).map(drop)
 }
 
 /// Writes a folder of text files atomically. An earlier folder is replaced if it holds only files of these names.
@@ -73,7 +73,7 @@ pub fn replace_folder<const N: usize>(
     names: [&str; N],
     texts: [&str; N],
 ) -> Result<(), OutputError> {
-    let mut staging = Staging::new(dir, Contents::Files(&names), Earlier::Replace)?;
+    let mut staging = Staging::new(dir, FolderContents::Files(&names), Earlier::Replace)?;
     for (name, text) in names.iter().zip(texts) {
         fs::File::create_new(staging.path.join(name))
             .and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()))
@@ -88,7 +88,7 @@ pub fn write_folder<E>(
     fill: impl FnOnce(&Path) -> Result<(), E>,
     of_output: impl Fn(OutputError) -> E,
 ) -> Result<PathBuf, E> {
-    let mut staging = Staging::new(dir, Contents::Results, Earlier::Keep).map_err(&of_output)?;
+    let mut staging = Staging::new(dir, FolderContents::Results, Earlier::Keep).map_err(&of_output)?;
     fill(staging.path())?;
     let placed = staging.seal(BTreeSet::new()).and_then(|()| staging.publish(Earlier::Keep));
     Ok(placed.map_err(of_output)?.path)
@@ -96,7 +96,7 @@ pub fn write_folder<E>(
 
 /// What a folder holds, and so how an earlier one is recognised.
 #[derive(Clone, Copy)]
-pub enum Contents<'a> {
+pub enum FolderContents<'a> {
     /// A result, with its checksums.
     Results,
     /// Files of these names and no others.
@@ -129,7 +129,7 @@ enum Occupant {
     Other { found: String },
 }
 
-fn occupant(dir: &Path, contents: Contents<'_>) -> Result<Occupant, OutputError> {
+fn occupant(dir: &Path, contents: FolderContents<'_>) -> Result<Occupant, OutputError> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(e) if e.kind() == io::ErrorKind::NotFound && !dir.is_symlink() => return Ok(Occupant::Nothing),
@@ -151,7 +151,7 @@ fn occupant(dir: &Path, contents: Contents<'_>) -> Result<Occupant, OutputError>
         return Ok(Occupant::Nothing);
     }
     names.cold_sort();
-    if let Contents::Files(expected) = contents {
+    if let FolderContents::Files(expected) = contents {
         return Ok(match names.iter().find(|name| !expected.contains(&name.as_str())) {
             Some(name) => Occupant::Other { found: format!("it holds `{name}`, which is not ours") },
             None => Occupant::Results,
@@ -166,7 +166,7 @@ fn occupant(dir: &Path, contents: Contents<'_>) -> Result<Occupant, OutputError>
 }
 
 /// Refuses a destination whose occupant must not be replaced.
-fn permit(dir: &Path, contents: Contents<'_>, earlier: Earlier) -> Result<(), OutputError> {
+fn permit(dir: &Path, contents: FolderContents<'_>, earlier: Earlier) -> Result<(), OutputError> {
     let path = dir.to_owned();
     match (occupant(dir, contents), earlier) {
         (_, Earlier::Keep) | (Ok(Occupant::Nothing), _) => Ok(()),
@@ -203,7 +203,7 @@ fn create_parents(parent: &Path, created: &mut Vec<PathBuf>) -> Result<(), Outpu
 
 /// A hidden sibling folder; removed with its contents unless published.
 pub struct Staging<'a> {
-    contents: Contents<'a>,
+    contents: FolderContents<'a>,
     /// The destination as requested.
     asked: PathBuf,
     /// The resolved destination.
@@ -218,7 +218,7 @@ pub struct Staging<'a> {
 
 impl<'a> Staging<'a> {
     /// Creates a staging folder for `asked`; fails at once if something is in the way.
-    pub fn new(asked: &Path, contents: Contents<'a>, earlier: Earlier) -> Result<Self, OutputError> {
+    pub fn new(asked: &Path, contents: FolderContents<'a>, earlier: Earlier) -> Result<Self, OutputError> {
         let dir = destination(asked)?;
         permit(&dir, contents, earlier)?;
         let mut staging = Self {
@@ -277,8 +277,8 @@ impl<'a> Staging<'a> {
         let is_same = |old: &Checksums| earlier != Earlier::Refuse && is_same_result(old, &self.checksums);
         // What may be deleted, once no other process can reach it.
         let spent = |path: &Path| match contents {
-            Contents::Files(_) => matches!(occupant(path, contents), Ok(Occupant::Results)),
-            Contents::Results => Checksums::read(path, RESULT).is_some_and(|old| {
+            FolderContents::Files(_) => matches!(occupant(path, contents), Ok(Occupant::Results)),
+            FolderContents::Results => Checksums::read(path, RESULT).is_some_and(|old| {
                 (earlier == Earlier::Replace || is_same(&old)) && old.accounts_for(path, RESULT)
             }),
         };

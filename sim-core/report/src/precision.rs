@@ -8,7 +8,7 @@
 //! blocks. **Checked against** the coverage of known values (`tests/it/intervals.rs`).
 
 use super::inference::{Difference, Interval, Intervals, binomial_bounds};
-use super::metrics::{self, Kind, Metric, Scope, Values, rows};
+use super::metrics::{self, Kind, Metric, MetricScope, Values, rows};
 use sim_model::kernel::math;
 use sim_model::kernel::stats::{deviation, mean};
 use sim_model::model::metrics::{MetricDefinition, Statistic, Unit};
@@ -95,7 +95,7 @@ fn counts_events(definition: &MetricDefinition) -> bool {
 
 /// Whether a metric is a share in which one block of a chain has the weight of all others.
 pub fn is_of_blocks(metric: &Metric) -> bool {
-    matches!(sampling(metric), Sampling::Counted | Sampling::PerBlock) && metric.scope == Scope::Chain
+    matches!(sampling(metric), Sampling::Counted | Sampling::PerBlock) && metric.scope == MetricScope::Chain
 }
 
 /// Whether a metric is a p90, p95, p99 or maximum.
@@ -189,7 +189,9 @@ impl Observation {
         let Some(definition) = metric.definition() else {
             // A leader's turn, or a rollup's block, affects many trials together.
             let most = match (metric.scope, sampling) {
-                (Scope::Chain, Sampling::Counted | Sampling::PerBlock) => run.number(metrics::TURNS_MEASURED),
+                (MetricScope::Chain, Sampling::Counted | Sampling::PerBlock) => {
+                    run.number(metrics::TURNS_MEASURED)
+                }
                 (_, Sampling::PerBlock) if has_turns => run.number(metrics::ROLLUP_BLOCKS_BUILT),
                 _ => None,
             };

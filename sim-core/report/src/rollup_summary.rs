@@ -10,7 +10,7 @@ use sim_model::kernel::stats::{Distribution, Sample};
 use sim_model::model::FleetModel;
 use sim_model::records::latency::{stops_early, without_percentiles_if_censored};
 use sim_model::records::record::{
-    Fate, FleetRecord, Outcome, Party, RollupTxRecord, RunRecord, TripRecord, VenueRecord,
+    Fate, FleetRecord, GrowthRates, Outcome, Party, RollupTxRecord, RunRecord, TripRecord, VenueRecord,
 };
 use sim_model::records::warnings::rollup_limits::data_layer_load;
 use sim_model::rollup::bridge::params::PolicyPlan;
@@ -92,7 +92,7 @@ pub struct RollupSummary {
     pub(super) throttled_share: Option<f64>,
     pub(super) size_limited_share: Option<f64>,
     /// By fleet.
-    pub(super) state_growth: Vec<sim_model::records::record::GrowthRates>,
+    pub(super) state_growth: Vec<GrowthRates>,
     pub(super) sequencer_utilisation: Option<f64>,
     pub(super) follower_utilisation: Option<f64>,
     pub(super) follower_lag_p95_ms: Value,

@@ -4,7 +4,7 @@ use super::analysis::Analysis;
 use super::answer::facts::{capital, list};
 use super::bottleneck::{Bottleneck, NONE};
 use super::metrics::Metric;
-use super::outcome::{Estimate, Outcome, Row, TROUBLE, TROUBLES};
+use super::outcome::{ArmRow, Estimate, OutcomeTable, TROUBLE, TROUBLES};
 use sim_model::model::metrics::Better;
 use sim_model::model::notes::Notes;
 use sim_model::records::format::visible;
@@ -30,7 +30,7 @@ impl Analysis {
     }
 }
 
-fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<String> {
+fn sentence(table: &OutcomeTable, bottleneck: &Bottleneck, comment: &str) -> Option<String> {
     let (metric, (base, arms)) = (table.main_metric()?, table.arms.split_first()?);
     let base_estimate = &base.estimates[0];
     let value = format!(
@@ -39,7 +39,7 @@ fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<S
         in_words(metric, base_estimate)
     );
     let question = Notes::of(comment).question.replace(['“', '”'], "\"");
-    let (asked, others): (Vec<&Row>, Vec<&Row>) =
+    let (asked, others): (Vec<&ArmRow>, Vec<&ArmRow>) =
         arms.iter().partition(|row| question.contains(&format!("\"{}\"", row.arm)));
     let result = match base_estimate.mean {
         _ if arms.is_empty() => value,
@@ -64,11 +64,11 @@ fn sentence(table: &Outcome, bottleneck: &Bottleneck, comment: &str) -> Option<S
 
 /// A clause on another kind of failure that is frequent where the one that was asked about is rare, because "0 %" alone reads as a
 /// healthy chain. It is about the base, or else the worst of the `asked` arms, or else the worst of all.
-fn other_failure(table: &Outcome, asked: &[&Row]) -> Option<String> {
+fn other_failure(table: &OutcomeTable, asked: &[&ArmRow]) -> Option<String> {
     let mut failures = table.metrics.iter().enumerate().filter(|(_, metric)| TROUBLES.contains(metric));
     failures.next().filter(|(column, _)| *column == 0)?;
-    let rows: Vec<&Row> = table.arms.iter().collect();
-    let worst = |rows: &[&Row]| {
+    let rows: Vec<&ArmRow> = table.arms.iter().collect();
+    let worst = |rows: &[&ArmRow]| {
         let cells = failures.clone().flat_map(|column| rows.iter().map(move |row| (column, *row)));
         let frequent = cells.filter_map(|((column, metric), row)| {
             let (main_mean, other) = (row.estimates[0].mean?, row.estimates[column].mean?);
@@ -91,7 +91,7 @@ fn in_words(metric: &Metric, estimate: &Estimate) -> String {
     if estimate.mean.is_some() { estimate.text(metric) } else { format!("({})", estimate.text(metric)) }
 }
 
-fn quoted(row: &Row) -> String {
+fn quoted(row: &ArmRow) -> String {
     format!("\"{}\"", visible(&row.arm))
 }
 
@@ -110,7 +110,7 @@ pub fn by(estimate: &Estimate, metric: &Metric) -> String {
 }
 
 /// An arm's value and its name.
-fn item(metric: &Metric, row: &Row) -> String {
+fn item(metric: &Metric, row: &ArmRow) -> String {
     let estimate = &row.estimates[0];
     let lacks = if estimate.mean.is_some() { "" } else { "without a value " };
     let is_noise = estimate.significant == Some(false) && estimate.difference != Some(0.0);
@@ -119,7 +119,7 @@ fn item(metric: &Metric, row: &Row) -> String {
 }
 
 /// What the arms that the question names do to the metric. The `others` follow if one of them does more, or has no value.
-fn asked_for(metric: &Metric, asked: &[&Row], others: &[&Row]) -> String {
+fn asked_for(metric: &Metric, asked: &[&ArmRow], others: &[&ArmRow]) -> String {
     let (name, first) = (quoted(asked[0]), &asked[0].estimates[0]);
     let named = match first.mean {
         _ if asked.len() > 1 => {
@@ -134,7 +134,7 @@ fn asked_for(metric: &Metric, asked: &[&Row], others: &[&Row]) -> String {
             format!(", and {name} changes it by {}, to {}", by(first, metric), metric.format(mean))
         }
     };
-    let most = |rows: &[&Row]| {
+    let most = |rows: &[&ArmRow]| {
         largest(rows.iter().map(|row| &row.estimates[0]), |estimate| estimate)
             .map(|estimate| (estimate.difference.map_or(0.0, f64::abs), estimate.significant.is_none()))
     };
@@ -149,8 +149,9 @@ fn asked_for(metric: &Metric, asked: &[&Row], others: &[&Row]) -> String {
 }
 
 /// What some of `count` arms do to a metric that has a value in the base. An arm without a value is never omitted.
-fn changes(metric: &Metric, arms: &[&Row], count: usize) -> String {
-    let (valued, lost): (Vec<&Row>, Vec<&Row>) = arms.iter().partition(|row| row.estimates[0].mean.is_some());
+fn changes(metric: &Metric, arms: &[&ArmRow], count: usize) -> String {
+    let (valued, lost): (Vec<&ArmRow>, Vec<&ArmRow>) =
+        arms.iter().partition(|row| row.estimates[0].mean.is_some());
     let others = if lost.is_empty() { "" } else { " other" };
     let change = match largest(valued.iter(), |row| &row.estimates[0]) {
         Some(row) => {
@@ -165,7 +166,7 @@ fn changes(metric: &Metric, arms: &[&Row], count: usize) -> String {
                 (estimate.change_text(metric), metric.format(estimate.mean.unwrap_or_default()));
             // The largest change alone would hide that another arm does nearly as much the other way.
             let ratio =
-                |other: &Row| other.estimates[0].difference.zip(estimate.difference).map(|(a, b)| a / b);
+                |other: &ArmRow| other.estimates[0].difference.zip(estimate.difference).map(|(a, b)| a / b);
             let opposed = valued.iter().filter(|other| ratio(other).is_some_and(|ratio| ratio <= -OPPOSED));
             let but = largest(opposed, |other| &other.estimates[0]).map_or_else(String::new, |other| {
                 format!(", whereas {} gives {}", quoted(other), other.estimates[0].change_text(metric))
@@ -189,13 +190,13 @@ fn changes(metric: &Metric, arms: &[&Row], count: usize) -> String {
 }
 
 /// The arms that the question names and the best one, for a metric that has no value in the base.
-fn without_base(metric: &Metric, arms: &[Row], asked: &[&Row]) -> String {
+fn without_base(metric: &Metric, arms: &[ArmRow], asked: &[&ArmRow]) -> String {
     let sign = if metric.better == Better::More { -1.0 } else { 1.0 };
     let valued = arms.iter().filter_map(|row| Some((sign * row.estimates[0].mean?, row)));
     match valued.min_by(|a, b| a.0.total_cmp(&b.0)) {
         Some((_, best)) => {
             let named = asked.iter().copied().chain((!asked.contains(&best)).then_some(best));
-            let (valued, lost): (Vec<&Row>, Vec<&Row>) =
+            let (valued, lost): (Vec<&ArmRow>, Vec<&ArmRow>) =
                 named.partition(|row| row.estimates[0].mean.is_some());
             let items: Vec<String> = valued.into_iter().chain(lost).map(|row| item(metric, row)).collect();
             format!("but is {}", list(&items))
@@ -223,7 +224,8 @@ mod tests {
             .collect();
         let mut bottleneck = Bottleneck::default();
         (bottleneck.resource, bottleneck.measured) = ("latency".to_owned(), true);
-        sentence(&Outcome::of(&[metric], &[], &arms), &bottleneck, &format!("Question: {question}")).unwrap()
+        sentence(&OutcomeTable::of(&[metric], &[], &arms), &bottleneck, &format!("Question: {question}"))
+            .unwrap()
     }
 
     #[test]
@@ -312,7 +314,7 @@ mod tests {
             };
             let arms: Vec<_> =
                 arms.iter().map(|(name, numbers)| ((*name).to_owned(), run(numbers))).collect();
-            let (table, comment) = (Outcome::of(&columns, &[], &arms), format!("Question: {question}"));
+            let (table, comment) = (OutcomeTable::of(&columns, &[], &arms), format!("Question: {question}"));
             let whole = sentence(&table, &Bottleneck::default(), &comment).unwrap();
             whole
                 .split_once("; however, the share of missed or late votes is ")

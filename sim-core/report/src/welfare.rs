@@ -210,7 +210,7 @@ fn amount(value: f64) -> String {
 
 /// A ledger entry: a participant and its result.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Entry {
+pub struct LedgerEntry {
     /// Parties by their names; pools, rollups, the L1.
     pub name: &'static str,
     /// The totals of its transactions; `None` if it sends none on rollups.
@@ -225,7 +225,7 @@ pub struct Entry {
     pub fees_eth: f64,
 }
 
-impl Entry {
+impl LedgerEntry {
     /// Its net result, ether. Over all entries this sums to zero.
     pub fn net_eth(&self) -> f64 {
         self.surplus_eth - self.fees_eth
@@ -233,10 +233,10 @@ impl Entry {
 }
 
 /// The entries of the ledger.
-pub fn ledger(welfare: &Welfare) -> Vec<Entry> {
+pub fn ledger(welfare: &Welfare) -> Vec<LedgerEntry> {
     let parties = Party::ALL.iter().map(|party| {
         let summary = welfare.party(*party);
-        Entry {
+        LedgerEntry {
             name: party.name(),
             sent: Some(summary),
             gas_share: Some(welfare.gas_share(*party)),
@@ -245,7 +245,7 @@ pub fn ledger(welfare: &Welfare) -> Vec<Entry> {
             fees_eth: summary.fees_eth,
         }
     });
-    let other = |name, surplus_eth, fees_eth| Entry {
+    let other = |name, surplus_eth, fees_eth| LedgerEntry {
         name,
         sent: None,
         gas_share: None,

@@ -1,12 +1,13 @@
 //! The main metric of a scenario: `answer: "final_p95_ms"`.
 
 use super::error::ScenarioError;
+use super::sections::metrics;
 use super::tree::Sources;
 use crate::hooks::Hooks;
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 
 /// The metric that a scenario is about.
-pub struct Answer {
+pub struct AnswerMetric {
     /// Its name as tables spell it.
     pub name: String,
     /// Whether it has a value only once blocks are final, so that runs must wait for that.
@@ -14,13 +15,17 @@ pub struct Answer {
 }
 
 /// The metric that a scenario names, if it does.
-pub(super) fn of(tree: &Node, sources: &Sources, hooks: Hooks) -> Result<Option<Answer>, ScenarioError> {
+pub(super) fn of(
+    tree: &Node,
+    sources: &Sources,
+    hooks: Hooks,
+) -> Result<Option<AnswerMetric>, ScenarioError> {
     let Some(node) = tree.get("answer") else { return Ok(None) };
     let refuse = |problem: String| Err(ScenarioError::at(sources, node.span, "answer", problem));
     match &node.value {
-        Value::Null => Ok(None),
-        Value::Text(name) => {
-            let defined = super::sections::metrics::resolve(tree, sources, hooks)?;
+        TreeValue::Null => Ok(None),
+        TreeValue::Text(name) => {
+            let defined = metrics::resolve(tree, sources, hooks)?;
             (hooks.answer)(name, &defined).map(Some).or_else(refuse)
         }
         _ => refuse(format!("found {}, expected the name of a metric in quotes", node.describe())),

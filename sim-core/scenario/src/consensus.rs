@@ -12,7 +12,7 @@ use sim_model::consensus::params::{
     BftKeys, BftPlan, BroadcastSpec, ConsensusPlan, ExternalPlan, InclusionKeys, InclusionPlan, NakamotoPlan,
     NakamotoSpec, PayloadKeys, PayloadPlan, SlotsKeys, SlotsPlan,
 };
-use sim_model::keys::group::{Group, choice, flag, quantity, text, whole};
+use sim_model::keys::group::{GroupBuilder, choice, flag, quantity, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Real, Size};
 use sim_model::keys::{Keys, Settings};
@@ -121,15 +121,15 @@ pub(super) fn resolve(
 }
 
 /// A protocol's keys in the section `chain`.
-pub(super) fn written_rules(consensus: &ConsensusPlan) -> Group {
+pub(super) fn written_rules(consensus: &ConsensusPlan) -> GroupBuilder {
     match consensus {
-        ConsensusPlan::Slots(slots) => Group::default()
+        ConsensusPlan::Slots(slots) => GroupBuilder::default()
             .with("slot", quantity(Duration(slots.slot_ns)))
             .with("attest_by", quantity(Duration(slots.attest_by_ns)))
             .with("build_ahead", quantity(Duration(slots.build_ahead_ns))),
-        ConsensusPlan::Broadcast(_) => Group::default(),
+        ConsensusPlan::Broadcast(_) => GroupBuilder::default(),
         ConsensusPlan::Bft(_) | ConsensusPlan::Nakamoto(_) | ConsensusPlan::External(_) => {
-            Group::default().with("slot", quantity(Duration(consensus.interval_ns())))
+            GroupBuilder::default().with("slot", quantity(Duration(consensus.interval_ns())))
         }
     }
 }
@@ -143,21 +143,21 @@ pub(super) fn written(chain: &ChainModel) -> Node {
         ConsensusPlan::Slots(slots) => {
             let payload = slots.payload.as_ref().map(|payload| written_payload(payload, &chain.path));
             let lists = slots.inclusion_lists.as_ref().map(Settings::written);
-            Group::of(slots)
+            GroupBuilder::of(slots)
                 .with("payload", payload.unwrap_or(choice("Whole")))
                 .maybe("inclusion_lists", lists.is_none().then(|| whole(0u64)))
                 .and(lists)
                 .choice("Slots")
         }
-        ConsensusPlan::Broadcast(broadcast) => Group::of(broadcast).choice("Broadcast"),
-        ConsensusPlan::Bft(bft) => Group::of(bft).with("recovers", flag(bft.recovers)).choice("Bft"),
-        ConsensusPlan::Nakamoto(nakamoto) => Group::of(nakamoto).choice("Nakamoto"),
+        ConsensusPlan::Broadcast(broadcast) => GroupBuilder::of(broadcast).choice("Broadcast"),
+        ConsensusPlan::Bft(bft) => GroupBuilder::of(bft).with("recovers", flag(bft.recovers)).choice("Bft"),
+        ConsensusPlan::Nakamoto(nakamoto) => GroupBuilder::of(nakamoto).choice("Nakamoto"),
         ConsensusPlan::External(external) => extensions::written(&external.extension),
     }
 }
 
 fn written_payload(payload: &PayloadPlan, path: &PathModel) -> Node {
-    Group::of(payload)
+    GroupBuilder::of(payload)
         .only_if("reveal", path.reveal_at.is_none())
         .maybe("reveal_at", path.reveal_at.as_deref().map(text))
         .only_if("due", path.due_at.is_none())

@@ -20,7 +20,9 @@ use sim_model::keys::units::{Duration, GasAmount, Price, Size, TxRate};
 use sim_model::model::{ChainModel, FleetModel, Model};
 use sim_model::rollup::bridge::params::{BridgeKind, PolicyPlan};
 use sim_model::rollup::params::{FeesPlan, OrderPlan, SequencingPlan};
-use sim_model::workload::fill::layout::Layout;
+use sim_model::workload::economy::BALANCE_WEI;
+use sim_model::workload::fill::layout::FillLayout;
+use sim_model::workload::mainnet::GAS_MAX;
 use sim_model::workload::params::{FillPlan, PoolsPlan, TradePlan, TxKind, UsersPlan, WorkloadPlan};
 
 /// Maximum gas limit of a transaction since Osaka (EIP-7825).
@@ -153,7 +155,7 @@ fn uplinks(context: &Context<'_>, model: &Model, payload_bytes: u64, interval_ns
 
 /// Warns of blocks that should be full and cannot be.
 fn full(context: &Context<'_>, chain: &ChainModel, with: FillPlan) {
-    let layout = Layout::new(
+    let layout = FillLayout::new(
         with,
         chain.limits.fork,
         chain.gas_limit,
@@ -208,7 +210,7 @@ fn chain_users(context: &Context<'_>, model: &Model, chain: &ChainModel, users: 
     };
     let most = most_paid_wei(users);
     let has_large_calls = users.mix.iter().any(|(kind, _)| *kind == TxKind::Compute);
-    if has_large_calls && u128::from(most) * LARGE_CALL_GAS > sim_model::workload::economy::BALANCE_WEI {
+    if has_large_calls && u128::from(most) * LARGE_CALL_GAS > BALANCE_WEI {
         let message = "an account has 1,000 ETH, which does not cover the gas limit of a large call at such fees; those calls are never included";
         context.warn("workload.max_fee", message);
     }
@@ -290,7 +292,7 @@ fn oversized_calls(
     };
     let turns = if loops { users.compute_iterations } else { 0 };
     let has_mainnet = users.mix.iter().any(|(kind, _)| kind.is_fitted_mix());
-    let plain = if has_mainnet { sim_model::workload::mainnet::GAS_MAX } else { PLAIN_CALL_GAS };
+    let plain = if has_mainnet { GAS_MAX } else { PLAIN_CALL_GAS };
     let most = plain + turns.saturating_mul(TURN_GAS) + edges * EDGE_GAS;
     // Executing the calls takes milliseconds, so only do it if one might not fit.
     if most <= gas_limit.min(TRANSACTION_GAS_MAX) {

@@ -9,7 +9,7 @@
 //! **Parameters.** The files in `data/network/`; the first line of each names its source.
 //!
 //! **Source.** In each table's and class's `source` field. Tables that we did not derive from measurements
-//! are kept as published, their defects stated there and by [`latency_caveat`].
+//! are kept as published, their defects stated there.
 //!
 //! **Checked against.** `tests/it/net_data.rs`: rules of [`super::geography`](sim_model::net::geography), the derivation of `aws-2026`
 //! and of the jitter from the raw measurements, known defects of published tables.
@@ -198,20 +198,6 @@ pub fn read_latency_table(file: &str, text: &str) -> Result<(LatencyTable, Vec<V
     check_table(&table, &TableRules::PUBLISHED)?;
     let served = served_areas(&table)?;
     Ok((table, served))
-}
-
-/// What a user of the table has to know before trusting a result: a published defect, or that it is
-/// synthetic. `None` for tables without one. Meant for a run's warnings.
-///
-/// # Errors
-/// [`DataError::Unknown`] with the allowed names.
-pub fn latency_caveat(name: &str) -> Result<Option<String>, DataError> {
-    if UNIFORM.iter().any(|u| u.0 == name) {
-        return Ok(Some("Synthetic: every pair of nodes is equally far apart.".to_owned()));
-    }
-    let (_, file) =
-        latency_file(name)?.ok_or_else(|| unknown("latency table", name, latency_table_names()))?;
-    Ok(Some(file.caveat.clone()).filter(|c| !c.is_empty()))
 }
 
 /// Names of the hardware classes, sorted.

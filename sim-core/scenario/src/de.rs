@@ -6,7 +6,7 @@ use super::error::ScenarioError;
 use super::tree::Sources;
 use serde::de::value::StrDeserializer;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Deserializer, IntoDeserializer, Visitor};
-use sim_model::keys::tree::{Entry, Node, Span, Value, shorten};
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue, shorten};
 use std::convert::Infallible;
 use std::fmt;
 
@@ -156,9 +156,9 @@ impl<'t> De<'t> {
     fn fields(self, name: &str, expected: &dyn de::Expected) -> Out<Map<'t>> {
         let node = match &self.0.value {
             // `()` is a group without fields.
-            Value::Null => return Ok(Map::of(&[])),
-            Value::Variant(written, Some(inner)) if written == name => inner,
-            Value::Variant(..) => {
+            TreeValue::Null => return Ok(Map::of(&[])),
+            TreeValue::Variant(written, Some(inner)) if written == name => inner,
+            TreeValue::Variant(..) => {
                 let actual = self.0.describe();
                 let problem = format!("found {actual}, expected a group of fields: (field: value, ...)");
                 return Err(DeError::plain(problem).or_at(self.0.span));
@@ -166,7 +166,7 @@ impl<'t> De<'t> {
             _ => self.0,
         };
         match &node.value {
-            Value::Map(entries) => Ok(Map::of(entries)),
+            TreeValue::Map(entries) => Ok(Map::of(entries)),
             _ => De(node).deserialize_map(Refusing(expected)).map(|never| match never {}),
         }
     }
@@ -175,9 +175,9 @@ impl<'t> De<'t> {
     #[inline(never)]
     fn choice(self, variants: &'static [&'static str]) -> Out<Choice<'t>> {
         let (name, span, payload) = match &self.0.value {
-            Value::Variant(name, payload) => (name, self.0.span, payload.as_deref()),
-            Value::Text(name) => (name, self.0.span, None),
-            Value::Map(entries) if entries.len() == 1 => {
+            TreeValue::Variant(name, payload) => (name, self.0.span, payload.as_deref()),
+            TreeValue::Text(name) => (name, self.0.span, None),
+            TreeValue::Map(entries) if entries.len() == 1 => {
                 (&entries[0].key, entries[0].span, Some(&entries[0].value))
             }
             _ => {
@@ -220,21 +220,21 @@ impl<'de> de::Deserializer<'de> for De<'_> {
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Out<V::Value> {
         match &self.0.value {
-            Value::Null => visitor.visit_unit(),
-            Value::Bool(b) => visitor.visit_bool(*b),
-            Value::Number(text) => Self::number(text, visitor),
-            Value::Text(text) => visitor.visit_str(text),
-            Value::List(items) => visitor.visit_seq(Seq { items: items.iter(), index: 0 }),
-            Value::Map(entries) => visitor.visit_map(Map::of(entries)),
-            Value::Variant(name, None) => visitor.visit_str(name),
-            Value::Variant(name, Some(inner)) => visitor.visit_map(OneEntry { name, inner: Some(inner) }),
+            TreeValue::Null => visitor.visit_unit(),
+            TreeValue::Bool(b) => visitor.visit_bool(*b),
+            TreeValue::Number(text) => Self::number(text, visitor),
+            TreeValue::Text(text) => visitor.visit_str(text),
+            TreeValue::List(items) => visitor.visit_seq(Seq { items: items.iter(), index: 0 }),
+            TreeValue::Map(entries) => visitor.visit_map(Map::of(entries)),
+            TreeValue::Variant(name, None) => visitor.visit_str(name),
+            TreeValue::Variant(name, Some(inner)) => visitor.visit_map(OneEntry { name, inner: Some(inner) }),
         }
         .map_err(|e: DeError| e.or_at(self.0.span))
     }
 
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Out<V::Value> {
         match self.0.value {
-            Value::Null => visitor.visit_none(),
+            TreeValue::Null => visitor.visit_none(),
             _ => visitor.visit_some(self),
         }
     }
@@ -245,7 +245,7 @@ impl<'de> de::Deserializer<'de> for De<'_> {
 
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Out<V::Value> {
         match &self.0.value {
-            Value::Variant(name, _) => Err(DeError::plain(format!(
+            TreeValue::Variant(name, _) => Err(DeError::plain(format!(
                 "found the name `{}`, expected a text in quotes: \"{}\"",
                 shorten(name),
                 shorten(name)
@@ -271,7 +271,7 @@ impl<'de> de::Deserializer<'de> for De<'_> {
 
     fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Out<V::Value> {
         match &self.0.value {
-            Value::List(_) => Err(DeError::plain("found a list, expected a group of fields".into())),
+            TreeValue::List(_) => Err(DeError::plain("found a list, expected a group of fields".into())),
             _ => self.deserialize_any(visitor),
         }
         .map_err(|e: DeError| e.or_at(self.0.span))
@@ -313,12 +313,12 @@ impl<'de> de::SeqAccess<'de> for Seq<'_> {
 }
 
 struct Map<'t> {
-    entries: std::slice::Iter<'t, Entry>,
-    value: Option<&'t Entry>,
+    entries: std::slice::Iter<'t, MapEntry>,
+    value: Option<&'t MapEntry>,
 }
 
 impl<'t> Map<'t> {
-    fn of(entries: &'t [Entry]) -> Self {
+    fn of(entries: &'t [MapEntry]) -> Self {
         Self { entries: entries.iter(), value: None }
     }
 }
@@ -387,7 +387,7 @@ impl<'de, 't> de::EnumAccess<'de> for Choice<'t> {
 impl Choice<'_> {
     /// `Name` alone stands for `Name()`.
     fn with_payload<T>(self, read: impl FnOnce(De<'_>) -> Out<T>) -> Out<T> {
-        let empty = Node::new(Value::Null, self.span);
+        let empty = Node::new(TreeValue::Null, self.span);
         let node = self.payload.unwrap_or(&empty);
         read(De(node)).map_err(|e| e.or_at(node.span))
     }
@@ -399,7 +399,7 @@ impl<'de> de::VariantAccess<'de> for Choice<'_> {
     fn unit_variant(self) -> Out<()> {
         match self.payload {
             None => Ok(()),
-            Some(node) if matches!(node.value, Value::Null) || is_empty_map(node) => Ok(()),
+            Some(node) if matches!(node.value, TreeValue::Null) || is_empty_map(node) => Ok(()),
             Some(node) => {
                 Err(match node.entries() {
                     // Perhaps an arm overrides a field of the choice that was here before.
@@ -426,5 +426,5 @@ impl<'de> de::VariantAccess<'de> for Choice<'_> {
 }
 
 fn is_empty_map(node: &Node) -> bool {
-    matches!(&node.value, Value::Map(entries) if entries.is_empty())
+    matches!(&node.value, TreeValue::Map(entries) if entries.is_empty())
 }

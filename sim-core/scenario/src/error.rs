@@ -16,7 +16,7 @@ pub struct ScenarioError(Box<Details>);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Details {
     /// The error's location.
-    pub place: Place,
+    pub place: SourceLocation,
     /// The field's path, such as `network.gossip.mesh`; empty for the file as a whole.
     pub path: String,
     /// The problem, as one sentence without a full stop.
@@ -31,7 +31,7 @@ pub struct Details {
 
 /// A position in a source, ready to be shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Place {
+pub struct SourceLocation {
     /// The file as the user named it, `preset "..."`, or `--set ...`.
     pub source: String,
     /// Line from 1; 0 when the source has no lines (a command-line argument, a file that cannot be read).
@@ -42,14 +42,14 @@ pub struct Place {
     pub excerpt: String,
 }
 
-impl Place {
+impl SourceLocation {
     /// A location that names a whole source, without a line.
     pub fn whole(source: impl Into<String>) -> Self {
         Self { source: source.into(), ..Self::default() }
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for SourceLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.source)?;
         if self.line > 0 {
@@ -72,7 +72,7 @@ const ELSEWHERE: [(&str, &str); 7] = [
 
 impl ScenarioError {
     /// An error at a known place.
-    pub fn new(place: Place, path: impl Into<String>, problem: impl Into<String>) -> Self {
+    pub fn new(place: SourceLocation, path: impl Into<String>, problem: impl Into<String>) -> Self {
         Self(Box::new(Details { place, path: path.into(), problem: problem.into(), ..Details::default() }))
     }
 
@@ -144,7 +144,7 @@ impl fmt::Display for ScenarioError {
 }
 
 /// Shows the line with a caret under the column; long lines are cut around it.
-fn write_excerpt(f: &mut fmt::Formatter<'_>, place: &Place) -> fmt::Result {
+fn write_excerpt(f: &mut fmt::Formatter<'_>, place: &SourceLocation) -> fmt::Result {
     const WIDTH: usize = 100;
     let column = place.column.max(1) as usize - 1;
     let skip = column.saturating_sub(WIDTH * 3 / 4);
@@ -157,7 +157,7 @@ fn write_excerpt(f: &mut fmt::Formatter<'_>, place: &Place) -> fmt::Result {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Warning {
     /// The warning's location.
-    pub place: Place,
+    pub place: SourceLocation,
     /// The field's path.
     pub path: String,
     /// What it says about the field.

@@ -18,16 +18,18 @@ pub mod views;
 pub use available::{MEMORY_VARIABLE, available_bytes};
 use run::whole;
 use sim_model::keys::thousands;
+use sim_model::keys::units::Duration;
 use sim_model::model::intervention::Change;
 use sim_model::model::population::Population;
 use sim_model::model::{ChainModel, Model, limits};
 use sim_model::net::params::{Role, TopologyPlan};
+use sim_model::workload::economy;
 use sim_model::workload::params::UsersPlan;
 use std::fmt;
 
 /// The estimated cost of running a model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Estimate {
+pub struct CostEstimate {
     /// Nodes.
     pub nodes: u64,
     /// Connections.
@@ -89,7 +91,7 @@ pub fn degree(model: &Model) -> f64 {
 /// Entries of the genesis state: an account, and a balance and two allowances for every instance.
 pub(crate) fn entries(users: &UsersPlan) -> f64 {
     let comers = users.burst.as_ref().map_or(0, |burst| burst.accounts);
-    let instances = if sim_model::workload::economy::holds_tokens(users) { users.instances } else { 0 };
+    let instances = if economy::holds_tokens(users) { users.instances } else { 0 };
     (f64::from(users.accounts) + f64::from(comers)) * (1.0 + 3.0 * f64::from(instances))
 }
 
@@ -130,7 +132,7 @@ fn gib(bytes: u64) -> String {
 }
 
 /// Estimates what a run will cost.
-pub fn estimate(model: &Model) -> Estimate {
+pub fn estimate(model: &Model) -> CostEstimate {
     let totals = run::guessed(model, false);
     let accounts = |users: &UsersPlan| {
         u64::from(users.accounts) + users.burst.as_ref().map_or(0, |burst| u64::from(burst.accounts))
@@ -139,7 +141,7 @@ pub fn estimate(model: &Model) -> Estimate {
         views::interval_ns(model, chain)
             .saturating_mul((model.last_slot_of(chain) + chain.slots_until_final()).into())
     };
-    Estimate {
+    CostEstimate {
         nodes: model.nodes.count.into(),
         edges: whole((f64::from(model.nodes.count) * degree(model)).round() / 2.0),
         transactions: whole(totals.transactions.round()),
@@ -161,7 +163,7 @@ pub fn cpu_s(model: &Model, repeats_blocks: bool) -> f64 {
     (run::guessed(model, repeats_blocks).reference_ns + genesis_ns) / 1e9
 }
 
-impl Estimate {
+impl CostEstimate {
     /// Refuses a run that exceeds the event limit or the available memory (if known).
     ///
     /// # Errors
@@ -181,7 +183,7 @@ impl Estimate {
     }
 }
 
-impl fmt::Display for Estimate {
+impl fmt::Display for CostEstimate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
@@ -189,7 +191,7 @@ impl fmt::Display for Estimate {
             thousands(self.nodes),
             thousands(self.edges),
             thousands(self.transactions),
-            sim_model::keys::units::Duration(self.simulated_ns),
+            Duration(self.simulated_ns),
             thousands(round(self.events)),
             size(self.memory_bytes),
         )

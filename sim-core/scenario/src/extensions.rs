@@ -4,18 +4,19 @@
 
 use super::de::from_node;
 use super::error::ScenarioError;
-use super::registry::{self, Entry, Kind};
+use super::registry::{self, ExtensionKind, RegisteredExtension};
 use super::resolve::Context;
+use super::spec::Spec;
 use super::tree::Sources;
 use schemars::SchemaGenerator;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use sim_model::kernel::ExtensionPlan;
 use sim_model::keys::group::with;
-use sim_model::keys::tree::{Node, Span, Value};
+use sim_model::keys::tree::{Node, Span, TreeValue};
 use std::sync::{Arc, Mutex, PoisonError};
 
-impl Kind {
+impl ExtensionKind {
     /// The kind of extension that is allowed at a path.
     fn at(path: &str) -> Option<Self> {
         match path.split('.').collect::<Vec<_>>()[..] {
@@ -36,8 +37,8 @@ impl Kind {
     }
 }
 
-pub(super) fn is_built_in(kind: Kind, name: &str) -> bool {
-    let schema = schemars::schema_for!(super::spec::Spec).to_value();
+pub(super) fn is_built_in(kind: ExtensionKind, name: &str) -> bool {
+    let schema = schemars::schema_for!(Spec).to_value();
     let mut choices = schema["$defs"][kind.definition()]["oneOf"].as_array().into_iter().flatten();
     choices.any(|choice| choice["const"] == name || choice["properties"].get(name).is_some())
 }
@@ -52,12 +53,12 @@ pub fn schema() -> Arc<serde_json::Value> {
     Arc::clone(&latest.get_or_insert_with(|| (registered, Arc::new(generate(registry::entries())))).1)
 }
 
-fn generate(entries: Vec<Entry>) -> serde_json::Value {
+fn generate(entries: Vec<RegisteredExtension>) -> serde_json::Value {
     let mut generator = SchemaGenerator::default();
     let choices: Vec<_> =
         entries.into_iter().map(|entry| ((entry.schema)(&mut generator).to_value(), entry)).collect();
-    let mut schema = generator.into_root_schema_for::<super::spec::Spec>().to_value();
-    for (parameters, Entry { kind, name, .. }) in choices {
+    let mut schema = generator.into_root_schema_for::<Spec>().to_value();
+    for (parameters, RegisteredExtension { kind, name, .. }) in choices {
         let description = parameters.get("description").cloned().unwrap_or_else(|| json!("An extension."));
         let choice = json!({ "description": description, "type": "object", "properties": { name: parameters }, "required": [name], "additionalProperties": false });
         schema["$defs"][kind.definition()]["oneOf"].as_array_mut().expect("a list of choices").push(choice);
@@ -66,36 +67,41 @@ fn generate(entries: Vec<Entry>) -> serde_json::Value {
 }
 
 /// The extension that a node at `path` names, and its parameters if it has any.
-fn named<'n>(entries: &[Entry], path: &str, node: &'n Node) -> Option<(Entry, Option<&'n Node>)> {
+fn named<'n>(
+    entries: &[RegisteredExtension],
+    path: &str,
+    node: &'n Node,
+) -> Option<(RegisteredExtension, Option<&'n Node>)> {
     let (name, parameters) = match &node.value {
-        Value::Variant(name, parameters) => (name, parameters.as_deref()),
-        Value::Text(name) => (name, None),
-        Value::Map(entries) if entries.len() == 1 => (&entries[0].key, Some(&entries[0].value)),
+        TreeValue::Variant(name, parameters) => (name, parameters.as_deref()),
+        TreeValue::Text(name) => (name, None),
+        TreeValue::Map(entries) if entries.len() == 1 => (&entries[0].key, Some(&entries[0].value)),
         _ => return None,
     };
-    let entry = entries.iter().find(|entry| entry.name == name && Some(entry.kind) == Kind::at(path))?;
+    let entry =
+        entries.iter().find(|entry| entry.name == name && Some(entry.kind) == ExtensionKind::at(path))?;
     Some((entry.clone(), parameters))
 }
 
 /// Replaces every extension by a built-in choice that needs no parameters.
-fn hide(entries: &[Entry], path: &str, node: &mut Node) {
+fn hide(entries: &[RegisteredExtension], path: &str, node: &mut Node) {
     if let Some((entry, _)) = named(entries, path, node) {
         let stand_in = match entry.kind {
-            Kind::Consensus => "Slots",
-            Kind::Dissemination => "Flood",
-            Kind::Workload => "Empty",
+            ExtensionKind::Consensus => "Slots",
+            ExtensionKind::Dissemination => "Flood",
+            ExtensionKind::Workload => "Empty",
         };
-        let parameters =
-            (entry.kind == Kind::Consensus).then(|| Box::new(Node::new(Value::Map(Vec::new()), node.span)));
-        node.value = Value::Variant(stand_in.to_owned(), parameters);
+        let parameters = (entry.kind == ExtensionKind::Consensus)
+            .then(|| Box::new(Node::new(TreeValue::Map(Vec::new()), node.span)));
+        node.value = TreeValue::Variant(stand_in.to_owned(), parameters);
         return;
     }
     let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
     match &mut node.value {
-        Value::Map(children) => {
+        TreeValue::Map(children) => {
             children.iter_mut().for_each(|entry| hide(entries, &below(&entry.key), &mut entry.value))
         }
-        Value::List(items) => {
+        TreeValue::List(items) => {
             items.iter_mut().enumerate().for_each(|(at, item)| hide(entries, &below(&at.to_string()), item))
         }
         _ => {}
@@ -113,7 +119,7 @@ pub fn spec<T: DeserializeOwned>(tree: &Node, sources: &Sources, prefix: &str) -
             .problem
             .strip_prefix('`')
             .and_then(|rest| rest.strip_suffix("` is not one of the choices"));
-        let (Some(kind), Some(unknown)) = (Kind::at(&details.path), unknown) else { return error };
+        let (Some(kind), Some(unknown)) = (ExtensionKind::at(&details.path), unknown) else { return error };
         let registered = entries.iter().filter(|entry| entry.kind == kind).map(|entry| entry.name);
         let error = error.allowed(unknown, details.allowed.iter().map(String::as_str).chain(registered));
         match error.details().suggestion {
@@ -135,8 +141,8 @@ pub(super) fn with_timeout(
 ) -> Result<Option<(ExtensionPlan, Option<u64>)>, ScenarioError> {
     let Some(node) = context.tree.find(path) else { return Ok(None) };
     let Some((entry, parameters)) = named(&registry::entries(), path, node) else { return Ok(None) };
-    let none = Node::new(Value::Map(Vec::new()), node.span);
-    let parameters = parameters.filter(|given| given.value != Value::Null).unwrap_or(&none);
+    let none = Node::new(TreeValue::Map(Vec::new()), node.span);
+    let parameters = parameters.filter(|given| given.value != TreeValue::Null).unwrap_or(&none);
     let parameters = (entry.read)(parameters, context.sources, &context.full(path))?;
     let timeout_ns = (entry.check)(&parameters)
         .map_err(|problem| context.error(path, format!("{}: {problem}", entry.name)))?;
@@ -146,5 +152,5 @@ pub(super) fn with_timeout(
 /// An extension as a scenario writes it.
 pub(super) fn written(extension: &ExtensionPlan) -> Node {
     let parameters = super::reader::read(&extension.parameters.to_string(), 0);
-    with(&extension.name, parameters.unwrap_or_else(|_| Node::new(Value::Null, Span::default())))
+    with(&extension.name, parameters.unwrap_or_else(|_| Node::new(TreeValue::Null, Span::default())))
 }

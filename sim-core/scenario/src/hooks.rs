@@ -1,6 +1,6 @@
 //! What resolving asks of the metrics and of the engine, neither of which it imports. `load.rs` of `sim-core` answers.
 
-use super::answer::Answer;
+use super::answer::AnswerMetric;
 use sim_model::chain::fork::Fork;
 use sim_model::model::metrics::MetricDefinition;
 use sim_model::workload::application::{ApplicationError, ApplicationPlan, Site};
@@ -12,7 +12,7 @@ pub struct Hooks {
     /// The name of the built-in metric that a name means. A scenario cannot define a metric of that name.
     pub built_in: fn(&str) -> Option<&'static str>,
     /// The built-in or defined metric that a name means, or the reason why there is none.
-    pub answer: fn(&str, &[MetricDefinition]) -> Result<Answer, String>,
+    pub answer: fn(&str, &[MetricDefinition]) -> Result<AnswerMetric, String>,
     /// Deploys an application, and tries its calls.
     pub deploy: fn(&ApplicationPlan, &UsersPlan, Site) -> Result<Deployment, ApplicationError>,
     /// The highest gas limit of each kind of the users' mix; none if its contracts cannot be deployed.

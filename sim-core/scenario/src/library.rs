@@ -34,8 +34,8 @@ pub(super) use broadcast::{Broadcast, artifact_beside};
 pub(super) use distribution::{MAINNET, Quantity, distribution};
 pub use frontier::DO_NOT_QUOTE;
 pub use input_files::InputFiles;
-pub use latencies::Latencies;
-pub use node_table::{Machine, NodeTable};
+pub use latencies::LatencyData;
+pub use node_table::{MachineRow, NodeTable};
 pub(super) use one_way::measured_round_trips;
 pub(super) use slots::{mainnet_slots, slots};
 pub(super) use state_dump::StateDump;
@@ -45,6 +45,7 @@ use super::text_file;
 use crate::data;
 use sim_model::execution::params::CostProfile;
 use sim_model::execution::profile;
+use sim_model::keys::tree;
 use sim_model::keys::units::Duration;
 use sim_model::model::Model;
 use sim_model::net::params::{HardwareClass, JitterPlan, LatencyTable, TopologyPlan};
@@ -61,7 +62,7 @@ const TABLE_MAX_BYTES: u64 = 64 << 20;
 
 /// Why something could not be loaded. `allowed` is filled when a name is unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Missing {
+pub struct LoadError {
     /// What is wrong.
     pub problem: String,
     /// Names that exist.
@@ -70,18 +71,14 @@ pub struct Missing {
     pub help: Option<String>,
 }
 
-impl Missing {
+impl LoadError {
     fn new(problem: impl Into<String>) -> Self {
         Self { problem: problem.into(), allowed: Vec::new(), help: None }
     }
 
     fn name(what: &str, written: &str, allowed: Vec<&'static str>) -> Self {
         let allowed = allowed.into_iter().map(str::to_owned).collect();
-        Self {
-            problem: format!("there is no {what} `{}`", sim_model::keys::tree::shorten(written)),
-            allowed,
-            help: None,
-        }
+        Self { problem: format!("there is no {what} `{}`", tree::shorten(written)), allowed, help: None }
     }
 
     /// An error in a file, with its location.
@@ -134,13 +131,13 @@ impl Library {
     }
 
     /// A region mix, built in or from a file, as weights of the table's regions.
-    pub fn region_mix(&self, name: &str, table: &LatencyTable) -> Result<Vec<(usize, u64)>, Missing> {
-        let latencies = Latencies::of(table.clone()).map_err(|e| Missing::new(e.to_string()))?;
+    pub fn region_mix(&self, name: &str, table: &LatencyTable) -> Result<Vec<(usize, u64)>, LoadError> {
+        let latencies = LatencyData::of(table.clone()).map_err(|e| LoadError::new(e.to_string()))?;
         self.region_weights(name, &latencies)
     }
 
     /// A hardware class: built in, or of a file, as in `machines.csv#fast`.
-    pub fn hardware_class(&self, name: &str) -> Result<HardwareClass, Missing> {
+    pub fn hardware_class(&self, name: &str) -> Result<HardwareClass, LoadError> {
         match name.rsplit_once('#').filter(|(file, _)| is_file_name(file)) {
             Some((file, class)) => self.class_of_file(file, class),
             None if is_file_name(name) => self.class_of_file(name, ""),
@@ -150,14 +147,14 @@ impl Library {
 
     /// Which columns of the models' node tables, topology files and distributions are read as what, and which are ignored: a
     /// line for each file. Models do not record this, so the files are read again.
-    pub fn columns<'p>(&self, models: impl IntoIterator<Item = &'p Model>) -> Result<Vec<String>, Missing> {
+    pub fn columns<'p>(&self, models: impl IntoIterator<Item = &'p Model>) -> Result<Vec<String>, LoadError> {
         let (mut lines, mut seen) = (Vec::new(), BTreeSet::new());
         let mut distributions = BTreeSet::new();
         for model in models {
             let table = model.nodes.placed.as_ref().map(|placed| placed.file.as_str());
             if let Some(file) = table.filter(|_| seen.insert((table, None))) {
-                let latencies =
-                    Latencies::of_plan(&model.network.latency).map_err(|e| Missing::new(e.to_string()))?;
+                let latencies = LatencyData::of_plan(&model.network.latency)
+                    .map_err(|e| LoadError::new(e.to_string()))?;
                 lines.push(format!("{file}: {}", self.read_nodes(file, &latencies)?.summary));
             }
             if let TopologyPlan::Given { name, edges } = &model.network.topology
@@ -188,23 +185,23 @@ impl Library {
     }
 
     /// A cost profile: built in, or a `.ron` file.
-    pub fn cost_profile(&self, name: &str) -> Result<CostProfile, Missing> {
+    pub fn cost_profile(&self, name: &str) -> Result<CostProfile, LoadError> {
         if is_file_name(name) {
             let text = self.text(name)?;
-            return profile::parse(&text).map_err(|e| Missing::new(format!("`{name}`: {e}")));
+            return profile::parse(&text).map_err(|e| LoadError::new(format!("`{name}`: {e}")));
         }
-        profile::named(name).ok_or_else(|| Missing::name("cost profile", name, profile::names()))
+        profile::named(name).ok_or_else(|| LoadError::name("cost profile", name, profile::names()))
     }
 
     /// A client's cost profile: "geth" is the latest profile with that prefix.
-    pub fn client(&self, name: &str) -> Result<CostProfile, Missing> {
+    pub fn client(&self, name: &str) -> Result<CostProfile, LoadError> {
         self.cost_profile(profile::latest(name))
     }
 
     /// Substitutes `${LIGHTCONE_DATA}` and resolves the path against the scenario's folder.
-    fn expand(&self, written: &str) -> Result<PathBuf, Missing> {
+    fn expand(&self, written: &str) -> Result<PathBuf, LoadError> {
         if self.folder == Path::new(NO_FOLDER) {
-            return Err(Missing::new(format!("{FILE_REFUSED}{}`", sim_model::keys::tree::shorten(written))));
+            return Err(LoadError::new(format!("{FILE_REFUSED}{}`", tree::shorten(written))));
         }
         if let Some(copy) = self.inputs.as_ref().and_then(|inputs| inputs.stored_copy(written)) {
             return Ok(copy);
@@ -214,18 +211,18 @@ impl Library {
         while let Some(start) = rest.find("${") {
             out.push_str(&rest[..start]);
             let Some(end) = rest[start..].find('}') else {
-                return Err(Missing::new(format!("`{written}`: the `${{` is never closed with `}}`")));
+                return Err(LoadError::new(format!("`{written}`: the `${{` is never closed with `}}`")));
             };
             let variable = &rest[start + 2..start + end];
             if variable != DATA_VARIABLE {
-                return Err(Missing {
-                    problem: format!("there is no variable `{}`", sim_model::keys::tree::shorten(variable)),
+                return Err(LoadError {
+                    problem: format!("there is no variable `{}`", tree::shorten(variable)),
                     allowed: vec![DATA_VARIABLE.to_owned()],
                     help: None,
                 });
             }
             let Some(folder) = &self.data else {
-                return Err(Missing::new(format!(
+                return Err(LoadError::new(format!(
                     "recorded data are needed, and {DATA_VARIABLE} is not set"
                 ))
                 .or_data_help(written));
@@ -238,11 +235,11 @@ impl Library {
     }
 
     /// The text of a table or profile.
-    fn text(&self, name: &str) -> Result<String, Missing> {
+    fn text(&self, name: &str) -> Result<String, LoadError> {
         self.text_up_to(name, TABLE_MAX_BYTES)
     }
 
-    fn text_up_to(&self, name: &str, most_bytes: u64) -> Result<String, Missing> {
+    fn text_up_to(&self, name: &str, most_bytes: u64) -> Result<String, LoadError> {
         self.read(name, most_bytes, |bytes| text_file::decode(name, bytes, most_bytes))
     }
 
@@ -252,14 +249,14 @@ impl Library {
         name: &str,
         most_bytes: u64,
         decode: impl FnOnce(Vec<u8>) -> Result<T, text_file::TextFileError>,
-    ) -> Result<T, Missing> {
+    ) -> Result<T, LoadError> {
         let path = self.expand(name)?;
         let read = || text_file::bytes(&path, most_bytes);
         self.inputs
             .as_ref()
             .map_or_else(read, |inputs| inputs.contents(name, read))
             .and_then(decode)
-            .map_err(|e| Missing::new(format!("cannot read {}: {e}", path.display())))
+            .map_err(|e| LoadError::new(format!("cannot read {}: {e}", path.display())))
     }
 }
 
@@ -268,9 +265,9 @@ fn known<T, E: fmt::Display>(
     name: &str,
     names: Vec<&'static str>,
     result: Result<T, E>,
-) -> Result<T, Missing> {
+) -> Result<T, LoadError> {
     result.map_err(|e| {
-        if names.contains(&name) { Missing::new(e.to_string()) } else { Missing::name(what, name, names) }
+        if names.contains(&name) { LoadError::new(e.to_string()) } else { LoadError::name(what, name, names) }
     })
 }
 

@@ -3,7 +3,7 @@
 //! One rule serves them all. A group is overridden field by field at every depth, and so is a choice that both trees name. Another
 //! choice, `None`, a list and a mix of shares replace what was there.
 
-use sim_model::keys::tree::{Entry, Node, Span, Value, starts_upper};
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue, starts_upper};
 use sim_model::keys::units::Factor;
 
 /// The sections that every scenario has, and that `()` therefore leaves as they are.
@@ -38,15 +38,15 @@ fn override_value(base: &mut Node, top: &Node, key: &str) {
         (Some((name, Some(fields))), Some((top_name, top_fields)), ..) if name == top_name => {
             let (name, mut fields) = (name.to_owned(), fields.clone());
             top_fields.into_iter().for_each(|top_fields| override_value(&mut fields, top_fields, key));
-            base.value = Value::Variant(name, Some(Box::new(fields)));
+            base.value = TreeValue::Variant(name, Some(Box::new(fields)));
         }
-        (None, None, Value::Map(_), Value::Map(entries)) => override_fields(base, entries, key),
-        (.., Value::Map(_), Value::Text(_)) if key == "blobs" => {
+        (None, None, TreeValue::Map(_), TreeValue::Map(entries)) => override_fields(base, entries, key),
+        (.., TreeValue::Map(_), TreeValue::Text(_)) if key == "blobs" => {
             BLOB_SCHEDULE.iter().for_each(|field| _ = take(base, field));
             override_fields(base, &[schedule(top)], key);
         }
-        (.., Value::Text(_), Value::Map(entries)) if key == "blobs" => {
-            base.value = Value::Map(vec![schedule(base)]);
+        (.., TreeValue::Text(_), TreeValue::Map(entries)) if key == "blobs" => {
+            base.value = TreeValue::Map(vec![schedule(base)]);
             override_fields(base, entries, key);
         }
         _ => *base = top.clone(),
@@ -55,8 +55,8 @@ fn override_value(base: &mut Node, top: &Node, key: &str) {
 }
 
 /// Lays `entries` over the fields of the group at `key`, which is empty at the root.
-fn override_fields(group: &mut Node, entries: &[Entry], key: &str) {
-    for entry in entries.iter().filter(|entry| entry.value.value != Value::Null) {
+fn override_fields(group: &mut Node, entries: &[MapEntry], key: &str) {
+    for entry in entries.iter().filter(|entry| entry.value.value != TreeValue::Null) {
         remove_alternatives(group, key, &entry.key);
     }
     for entry in entries {
@@ -64,19 +64,19 @@ fn override_fields(group: &mut Node, entries: &[Entry], key: &str) {
         let field = if scales_latency { "latency_scale" } else { &entry.key };
         let is_required = key.is_empty() && REQUIRED_SECTIONS.contains(&field);
         match slot(group, field) {
-            Some(_) if is_required && entry.value.value == Value::Null => {}
+            Some(_) if is_required && entry.value.value == TreeValue::Null => {}
             Some(old) => {
                 override_value(&mut old.value, &entry.value, field);
                 old.span = entry.span;
             }
-            None => push(group, Entry { key: field.to_owned(), ..entry.clone() }),
+            None => push(group, MapEntry { key: field.to_owned(), ..entry.clone() }),
         }
     }
 }
 
 /// Removes the fields of the group at `key` that setting `field` supersedes.
 fn remove_alternatives(group: &mut Node, key: &str, field: &str) {
-    if group.get(field).is_some_and(|old| old.value != Value::Null) {
+    if group.get(field).is_some_and(|old| old.value != TreeValue::Null) {
         return;
     }
     for (_, fields) in ALTERNATIVES.iter().filter(|(name, fields)| *name == key && fields.contains(&field)) {
@@ -91,7 +91,7 @@ fn remove_alternatives(group: &mut Node, key: &str, field: &str) {
 /// The mix `top`, in which a machine that `base` describes under the same name keeps its other fields.
 fn mix_over(base: &Node, top: &Node) -> Node {
     let mut mix = top.clone();
-    if let Value::Map(entries) = &mut mix.value {
+    if let TreeValue::Map(entries) = &mut mix.value {
         for entry in entries {
             if let Some(mut machine) = base.get(&entry.key).filter(|old| old.get("up").is_some()).cloned() {
                 override_value(&mut machine, &entry.value, "machine");
@@ -103,21 +103,21 @@ fn mix_over(base: &Node, top: &Node) -> Node {
 }
 
 /// The name of a fork as a field of `chain.blobs`.
-fn schedule(name: &Node) -> Entry {
-    Entry { key: "schedule".to_owned(), span: name.span, value: name.clone() }
+fn schedule(name: &Node) -> MapEntry {
+    MapEntry { key: "schedule".to_owned(), span: name.span, value: name.clone() }
 }
 
 /// The name and the payload of the choice at `key`, as RON, JSON or the command line writes it.
 fn choice<'n>(node: &'n Node, key: &str) -> Option<(&'n str, Option<&'n Node>)> {
     let (name, payload) = match &node.value {
-        Value::Variant(name, payload) => (name, payload.as_deref()),
-        Value::Text(name) => (name, None),
+        TreeValue::Variant(name, payload) => (name, payload.as_deref()),
+        TreeValue::Text(name) => (name, None),
         // The fields of these are capitalised topics and names that users give.
-        Value::Map(_) if ["protocols", "class_loss"].contains(&key) => return None,
-        Value::Map(entries) if entries.len() == 1 => (&entries[0].key, Some(&entries[0].value)),
+        TreeValue::Map(_) if ["protocols", "class_loss"].contains(&key) => return None,
+        TreeValue::Map(entries) if entries.len() == 1 => (&entries[0].key, Some(&entries[0].value)),
         _ => return None,
     };
-    starts_upper(name).then_some((name, payload.filter(|payload| payload.value != Value::Null)))
+    starts_upper(name).then_some((name, payload.filter(|payload| payload.value != TreeValue::Null)))
 }
 
 /// Whether a change restarts a choice, so that it starts from the preset's fields and not from those in `tree`. One without
@@ -127,7 +127,7 @@ pub(super) fn begins_choice(tree: &Node, path: &str, change: &Node) -> bool {
     let Some((name, fields)) = choice(change, key).filter(|_| !MIXES.contains(&key)) else { return false };
     let is_current =
         tree.find(path).and_then(|node| choice(node, key)).is_some_and(|(current, _)| current == name);
-    !is_current || fields.is_none_or(|fields| fields.value == Value::Map(Vec::new()))
+    !is_current || fields.is_none_or(|fields| fields.value == TreeValue::Map(Vec::new()))
 }
 
 /// Adds `None` to the value of `key` in `top` for each field that it would otherwise inherit from `base`.
@@ -135,25 +135,26 @@ pub fn disinherit(top: &mut Node, base: &Node, key: &str) {
     match (&mut top.value, &base.value) {
         // A class without loss is written as 0.
         _ if MIXES.contains(&key) || key == "class_loss" => {}
-        (Value::Variant(name, Some(fields)), Value::Variant(base_name, Some(inherited)))
+        (TreeValue::Variant(name, Some(fields)), TreeValue::Variant(base_name, Some(inherited)))
             if name == base_name =>
         {
             disinherit(fields, inherited, key)
         }
         // An empty group is written as `()`, which turns it off.
-        (Value::Map(entries), Value::Map(inherited)) if !entries.is_empty() => {
+        (TreeValue::Map(entries), TreeValue::Map(inherited)) if !entries.is_empty() => {
             for field in inherited {
                 match entries.iter_mut().find(|entry| entry.key == field.key) {
                     Some(entry) => disinherit(&mut entry.value, &field.value, &field.key),
-                    None => entries.push(Entry { value: Node::new(Value::Null, top.span), ..field.clone() }),
+                    None => entries
+                        .push(MapEntry { value: Node::new(TreeValue::Null, top.span), ..field.clone() }),
                 }
             }
             // Without these, a fixed window and its loss would stand in for the transport that is turned off.
-            if entries.iter().any(|entry| entry.key == "transport" && entry.value.value == Value::Null) {
+            if entries.iter().any(|entry| entry.key == "transport" && entry.value.value == TreeValue::Null) {
                 for key in ["window", "loss"] {
                     if entries.iter().all(|entry| entry.key != key) {
-                        let value = Node::new(Value::Null, top.span);
-                        entries.push(Entry { key: key.to_owned(), span: top.span, value });
+                        let value = Node::new(TreeValue::Null, top.span);
+                        entries.push(MapEntry { key: key.to_owned(), span: top.span, value });
                     }
                 }
             }
@@ -167,8 +168,8 @@ pub fn keep_only(node: &mut Node, keys: &[&str]) {
     let [key, inner, ..] = keys else { return };
     match &mut node.value {
         _ if MIXES.contains(key) => {}
-        Value::Variant(_, Some(fields)) => keep_only(fields, keys),
-        Value::Map(entries) => {
+        TreeValue::Variant(_, Some(fields)) => keep_only(fields, keys),
+        TreeValue::Map(entries) => {
             entries.retain(|entry| entry.key == *inner);
             entries.iter_mut().for_each(|entry| keep_only(&mut entry.value, &keys[1..]));
         }
@@ -176,24 +177,26 @@ pub fn keep_only(node: &mut Node, keys: &[&str]) {
     }
 }
 
-fn slot<'n>(node: &'n mut Node, key: &str) -> Option<&'n mut Entry> {
+fn slot<'n>(node: &'n mut Node, key: &str) -> Option<&'n mut MapEntry> {
     match &mut node.value {
-        Value::Map(entries) => entries.iter_mut().find(|e| e.key == key),
+        TreeValue::Map(entries) => entries.iter_mut().find(|e| e.key == key),
         _ => None,
     }
 }
 
-fn push(node: &mut Node, entry: Entry) {
+fn push(node: &mut Node, entry: MapEntry) {
     match &mut node.value {
-        Value::Map(entries) => entries.push(entry),
-        other => *other = Value::Map(vec![entry]),
+        TreeValue::Map(entries) => entries.push(entry),
+        other => *other = TreeValue::Map(vec![entry]),
     }
 }
 
 /// Removes and returns a field.
-pub fn take(node: &mut Node, key: &str) -> Option<Entry> {
+pub fn take(node: &mut Node, key: &str) -> Option<MapEntry> {
     match &mut node.value {
-        Value::Map(entries) => entries.iter().position(|e| e.key == key).map(|index| entries.remove(index)),
+        TreeValue::Map(entries) => {
+            entries.iter().position(|e| e.key == key).map(|index| entries.remove(index))
+        }
         _ => None,
     }
 }
@@ -201,9 +204,9 @@ pub fn take(node: &mut Node, key: &str) -> Option<Entry> {
 /// Whether a value of `network.latency` is a factor instead of a table.
 pub(super) fn is_scale(node: &Node) -> bool {
     match &node.value {
-        Value::Number(_) => true,
+        TreeValue::Number(_) => true,
         // "-2x" is a scale too, though an invalid one.
-        Value::Text(text) => Factor::parse(text.trim().trim_start_matches('-')).is_ok(),
+        TreeValue::Text(text) => Factor::parse(text.trim().trim_start_matches('-')).is_ok(),
         _ => false,
     }
 }
@@ -220,7 +223,7 @@ pub(super) fn name_inherited_choices(root: &mut Node, path: &str, span: Span) ->
                 root,
                 &format!("{entry}.{inner}"),
                 span,
-                Node::new(Value::Variant(name.to_owned(), None), span),
+                Node::new(TreeValue::Variant(name.to_owned(), None), span),
             )?;
         }
     }
@@ -238,14 +241,14 @@ pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), S
         if key.is_empty() {
             return Err(format!("`{path}` is not a path; write it as `section.field`"));
         }
-        if walked.last() == Some(&"blobs") && matches!(node.value, Value::Text(_)) {
-            node.value = Value::Map(vec![schedule(node)]);
+        if walked.last() == Some(&"blobs") && matches!(node.value, TreeValue::Text(_)) {
+            node.value = TreeValue::Map(vec![schedule(node)]);
         }
         node = inside(node, key);
         let group = walked.last().copied().unwrap_or_default();
         let here = || if walked.is_empty() { "the scenario".to_owned() } else { walked.join(".") };
         if keys.peek().is_none() {
-            if let Value::List(items) = &mut node.value {
+            if let TreeValue::List(items) = &mut node.value {
                 let length = items.len();
                 if key.parse() == Ok(length) {
                     items.push(value);
@@ -254,24 +257,24 @@ pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), S
                 }
                 return Ok(());
             }
-            if !matches!(node.value, Value::Map(_)) {
+            if !matches!(node.value, TreeValue::Map(_)) {
                 return Err(format!("{} is {} and has no field `{key}`", here(), node.describe()));
             }
-            override_fields(node, &[Entry { key: key.to_owned(), span, value }], group);
+            override_fields(node, &[MapEntry { key: key.to_owned(), span, value }], group);
             return Ok(());
         }
         remove_alternatives(node, group, key);
         let description = node.describe();
         node = match &mut node.value {
-            Value::Map(entries) => {
+            TreeValue::Map(entries) => {
                 let index = entries.iter().position(|e| e.key == key).unwrap_or_else(|| {
-                    let value = Node::new(Value::Map(Vec::new()), span);
-                    entries.push(Entry { key: key.to_owned(), span, value });
+                    let value = Node::new(TreeValue::Map(Vec::new()), span);
+                    entries.push(MapEntry { key: key.to_owned(), span, value });
                     entries.len() - 1
                 });
                 &mut entries[index].value
             }
-            Value::List(items) => {
+            TreeValue::List(items) => {
                 let length = items.len();
                 item(items, key).ok_or_else(|| no_item(&here(), key, length))?
             }
@@ -285,20 +288,20 @@ pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), S
 fn inside<'n>(node: &'n mut Node, key: &str) -> &'n mut Node {
     let span = node.span;
     match &mut node.value {
-        Value::Null => node.value = Value::Map(Vec::new()),
-        Value::Text(name) if starts_upper(name) => node.value = Value::Variant(name.clone(), None),
+        TreeValue::Null => node.value = TreeValue::Map(Vec::new()),
+        TreeValue::Text(name) if starts_upper(name) => node.value = TreeValue::Variant(name.clone(), None),
         _ => {}
     }
-    let json_choice = matches!(&node.value, Value::Map(entries)
+    let json_choice = matches!(&node.value, TreeValue::Map(entries)
         if entries.len() == 1 && starts_upper(&entries[0].key) && entries[0].key != key);
-    if !json_choice && !matches!(node.value, Value::Variant(..)) {
+    if !json_choice && !matches!(node.value, TreeValue::Variant(..)) {
         return node;
     }
     let payload: &mut Node = match &mut node.value {
-        Value::Variant(_, payload) => {
-            payload.get_or_insert_with(|| Box::new(Node::new(Value::Map(Vec::new()), span)))
+        TreeValue::Variant(_, payload) => {
+            payload.get_or_insert_with(|| Box::new(Node::new(TreeValue::Map(Vec::new()), span)))
         }
-        Value::Map(entries) => &mut entries[0].value,
+        TreeValue::Map(entries) => &mut entries[0].value,
         _ => unreachable!("only choices are left"),
     };
     if payload.get(key).is_some() { inside(payload, key) } else { payload }

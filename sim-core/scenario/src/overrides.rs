@@ -1,9 +1,9 @@
 //! Changes by path: `--set path=value`, `--vs path=value`, and the arms of `compare`.
 
-use super::error::{Place, ScenarioError};
+use super::error::{ScenarioError, SourceLocation};
 use super::tree::{SourceKind, Sources};
 use super::{merge, reader};
-use sim_model::keys::tree::{Node, Span, Value, shorten};
+use sim_model::keys::tree::{Node, Span, TreeValue, shorten};
 use sim_model::model::limits;
 
 /// One change: a value put at a dotted path.
@@ -37,7 +37,7 @@ impl Override {
         let label = format!("{option} {}", quote(text));
         let Some((path, written)) = text.split_once('=') else {
             let problem = "there is no `=`; write it as path=value";
-            let error = ScenarioError::new(Place::whole(label), "", problem);
+            let error = ScenarioError::new(SourceLocation::whole(label), "", problem);
             return Err(error.help(format!("for example {option} execution.cores=4")));
         };
         let (path, written) = (path.trim(), written.trim());
@@ -47,10 +47,10 @@ impl Override {
             let what = if path.is_empty() { "path before" } else { "value after" };
             return Err(ScenarioError::at(sources, span, path, format!("there is no {what} the `=`")));
         }
-        let bare = || Node::new(Value::Text(written.to_owned()), span);
+        let bare = || Node::new(TreeValue::Text(written.to_owned()), span);
         let value = match reader::read(written, source) {
             // A single word is a name or a choice, depending on the field.
-            Ok(Node { value: Value::Variant(_, None), .. }) => bare(),
+            Ok(Node { value: TreeValue::Variant(_, None), .. }) => bare(),
             Ok(node) => node,
             // Something with brackets or quotes is meant as RON, so its error is reported.
             Err(e) if written.contains(['(', '[', '{', '"']) => {
@@ -71,7 +71,7 @@ impl Override {
         merge::name_inherited_choices(tree, &self.path, self.span).map_err(refuse)?;
         let mut layers = Vec::new();
         if merge::begins_choice(tree, &self.path, &self.value) {
-            layers.push(Node::new(Value::Null, self.span));
+            layers.push(Node::new(TreeValue::Null, self.span));
             layers.extend(sources.in_preset(&self.path).cloned());
         }
         layers.push(self.value.clone());
@@ -98,8 +98,8 @@ pub fn arms(compare: Option<&Node>, sources: &Sources) -> Result<Vec<Arm>, Scena
         "an arm is a name and what it changes: (\"2x bandwidth\", { \"network.bandwidth\": \"2x\" })";
     let Some(compare) = compare else { return Ok(Vec::new()) };
     let items = match &compare.value {
-        Value::List(items) => items.as_slice(),
-        Value::Null => &[],
+        TreeValue::List(items) => items.as_slice(),
+        TreeValue::Null => &[],
         _ => {
             let problem = format!("found {}, expected a list of arms", compare.describe());
             return Err(ScenarioError::at(sources, compare.span, "compare", problem).help(FORM));
@@ -116,16 +116,16 @@ pub fn arms(compare: Option<&Node>, sources: &Sources) -> Result<Vec<Arm>, Scena
             let problem = format!("found {}, expected {expected}", node.describe());
             ScenarioError::at(sources, node.span, path.clone(), problem).help(FORM)
         };
-        let Value::List(parts) = &item.value else {
+        let TreeValue::List(parts) = &item.value else {
             return Err(malformed(item, "an arm"));
         };
         let [name, changes] = parts.as_slice() else {
             return Err(malformed(item, "two things, a name and changes"));
         };
-        let Value::Text(name_text) = &name.value else {
+        let TreeValue::Text(name_text) = &name.value else {
             return Err(malformed(name, "the arm's name in quotes"));
         };
-        let Value::Map(entries) = &changes.value else {
+        let TreeValue::Map(entries) = &changes.value else {
             return Err(malformed(changes, "changes by path"));
         };
         let changes = entries

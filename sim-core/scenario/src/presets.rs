@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 /// A complete set of values under a name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Preset {
+pub struct ScenarioPreset {
     /// Name, as given to `base`.
     pub name: &'static str,
     /// Its text: a scenario without arms that gives every field of every section, or names another preset as its `base`.
@@ -15,22 +15,28 @@ pub struct Preset {
 /// The preset used when a scenario names none.
 pub const DEFAULT: &str = "ethereum-2026";
 
-const ALL: &[Preset] = &[
-    Preset { name: "broadcast", text: include_str!("../../data/presets/broadcast.ron") },
-    Preset { name: "ethereum-2026", text: include_str!("../../data/presets/ethereum-2026.ron") },
-    Preset { name: "glamsterdam", text: include_str!("../../data/presets/glamsterdam.ron") },
-    Preset { name: "hotstuff", text: include_str!("../../data/presets/hotstuff.ron") },
-    Preset { name: "monad", text: include_str!("../../data/presets/monad.ron") },
-    Preset { name: "aptos", text: include_str!("../../data/presets/aptos.ron") },
-    Preset { name: "bsc", text: include_str!("../../data/presets/bsc.ron") },
-    Preset { name: "mainnet", text: include_str!("../../data/presets/mainnet.ron") },
-    Preset { name: "mainnet-glamsterdam", text: include_str!("../../data/presets/mainnet-glamsterdam.ron") },
-    Preset { name: "rollups-2026", text: include_str!("../../data/presets/rollups-2026.ron") },
-    Preset { name: "solana-alpenglow", text: include_str!("../../data/presets/solana-alpenglow.ron") },
+const ALL: &[ScenarioPreset] = &[
+    ScenarioPreset { name: "broadcast", text: include_str!("../../data/presets/broadcast.ron") },
+    ScenarioPreset { name: "ethereum-2026", text: include_str!("../../data/presets/ethereum-2026.ron") },
+    ScenarioPreset { name: "glamsterdam", text: include_str!("../../data/presets/glamsterdam.ron") },
+    ScenarioPreset { name: "hotstuff", text: include_str!("../../data/presets/hotstuff.ron") },
+    ScenarioPreset { name: "monad", text: include_str!("../../data/presets/monad.ron") },
+    ScenarioPreset { name: "aptos", text: include_str!("../../data/presets/aptos.ron") },
+    ScenarioPreset { name: "bsc", text: include_str!("../../data/presets/bsc.ron") },
+    ScenarioPreset { name: "mainnet", text: include_str!("../../data/presets/mainnet.ron") },
+    ScenarioPreset {
+        name: "mainnet-glamsterdam",
+        text: include_str!("../../data/presets/mainnet-glamsterdam.ron"),
+    },
+    ScenarioPreset { name: "rollups-2026", text: include_str!("../../data/presets/rollups-2026.ron") },
+    ScenarioPreset {
+        name: "solana-alpenglow",
+        text: include_str!("../../data/presets/solana-alpenglow.ron"),
+    },
 ];
 
 /// All presets.
-pub fn all() -> impl Iterator<Item = Preset> {
+pub fn all() -> impl Iterator<Item = ScenarioPreset> {
     ALL.iter().copied()
 }
 
@@ -38,11 +44,11 @@ pub fn all() -> impl Iterator<Item = Preset> {
 pub const STARTER: &str = include_str!("../../data/presets/starter.ron");
 
 /// The preset of that name.
-pub fn named(name: &str) -> Option<Preset> {
+pub fn named(name: &str) -> Option<ScenarioPreset> {
     all().find(|p| p.name == name)
 }
 
-impl Preset {
+impl ScenarioPreset {
     /// The scenario that runs it unchanged. Its own text would not, because that would be laid over the default preset.
     pub fn scenario(&self) -> Shipped {
         static TEXTS: LazyLock<Vec<String>> =

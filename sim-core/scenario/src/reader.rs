@@ -5,11 +5,11 @@
 //! same thing from the same file is a test (`the_reader_agrees_with_the_ron_crate`).
 
 use super::presets::STARTER;
-use sim_model::keys::tree::{Entry, Node, Span, Value};
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
 
 /// A syntax error and its location.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReadError {
+pub struct SyntaxError {
     /// Where reading stopped.
     pub span: Span,
     /// What is wrong.
@@ -23,7 +23,7 @@ const MAX_DEPTH: u32 = 64;
 pub const MAX_BYTES: usize = 4 << 20;
 
 /// Reads a whole text as one value.
-pub fn read(text: &str, source: u16) -> Result<Node, ReadError> {
+pub fn read(text: &str, source: u16) -> Result<Node, SyntaxError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
     let mut reader = Reader { rest: text, line: 1, column: 1, source, depth: 0 };
     if text.len() > MAX_BYTES {
@@ -36,7 +36,7 @@ pub fn read(text: &str, source: u16) -> Result<Node, ReadError> {
             let problem = format!(
                 "this looks like {other}; scenarios and sweeps are written in RON or JSON, as in {example}"
             );
-            ReadError { problem, ..error }
+            SyntaxError { problem, ..error }
         }
         None => error,
     })
@@ -101,15 +101,15 @@ struct Reader<'t> {
     depth: u32,
 }
 
-type Read<T> = Result<T, ReadError>;
+type Read<T> = Result<T, SyntaxError>;
 
 impl Reader<'_> {
     fn span(&self) -> Span {
         Span { source: self.source, line: self.line, column: self.column }
     }
 
-    fn error(&self, problem: impl Into<String>) -> ReadError {
-        ReadError { span: self.span(), problem: problem.into() }
+    fn error(&self, problem: impl Into<String>) -> SyntaxError {
+        SyntaxError { span: self.span(), problem: problem.into() }
     }
 
     fn peek(&self) -> Option<char> {
@@ -205,11 +205,11 @@ impl Reader<'_> {
         let value = match self.peek() {
             None => return Err(self.error("the text ends where a value is expected")),
             Some('(') => self.parentheses()?,
-            Some('[') => Value::List(self.list('[', ']')?),
+            Some('[') => TreeValue::List(self.list('[', ']')?),
             Some('{') => self.map('{', '}')?,
-            Some('"') => Value::Text(self.string()?),
+            Some('"') => TreeValue::Text(self.string()?),
             Some('r') if self.rest.starts_with("r\"") || self.rest.starts_with("r#") => {
-                Value::Text(self.raw_string()?)
+                TreeValue::Text(self.raw_string()?)
             }
             Some(c) if c.is_ascii_digit() || matches!(c, '-' | '+' | '.') => self.number()?,
             Some(c) if c.is_alphabetic() || c == '_' => self.named()?,
@@ -222,28 +222,28 @@ impl Reader<'_> {
     }
 
     /// `Name` or `Name(..)`.
-    fn named(&mut self) -> Read<Value> {
+    fn named(&mut self) -> Read<TreeValue> {
         let name = self.identifier()?;
         self.skip_blank()?;
         if self.peek() != Some('(') {
             return Ok(match name.as_str() {
-                "true" => Value::Bool(true),
-                "false" => Value::Bool(false),
-                "None" | "null" => Value::Null,
-                _ => Value::Variant(name, None),
+                "true" => TreeValue::Bool(true),
+                "false" => TreeValue::Bool(false),
+                "None" | "null" => TreeValue::Null,
+                _ => TreeValue::Variant(name, None),
             });
         }
         let span = self.span();
         let inner = match self.parentheses()? {
             // `Zipf(0.8)` holds a number, not a list of one.
-            Value::List(mut items) if items.len() == 1 => items.remove(0),
-            Value::Null => Node::new(Value::Map(Vec::new()), span),
+            TreeValue::List(mut items) if items.len() == 1 => items.remove(0),
+            TreeValue::Null => Node::new(TreeValue::Map(Vec::new()), span),
             other => Node::new(other, span),
         };
         if name == "Some" {
             return Ok(inner.value);
         }
-        Ok(Value::Variant(name, Some(Box::new(inner))))
+        Ok(TreeValue::Variant(name, Some(Box::new(inner))))
     }
 
     fn identifier(&mut self) -> Read<String> {
@@ -256,12 +256,12 @@ impl Reader<'_> {
     }
 
     /// `()`, `(a, b)` or `(field: a)`: fields if the first thing is a name followed by a colon.
-    fn parentheses(&mut self) -> Read<Value> {
+    fn parentheses(&mut self) -> Read<TreeValue> {
         if self.holds_fields()? {
             return self.map('(', ')');
         }
         let items = self.list('(', ')')?;
-        Ok(if items.is_empty() { Value::Null } else { Value::List(items) })
+        Ok(if items.is_empty() { TreeValue::Null } else { TreeValue::List(items) })
     }
 
     fn holds_fields(&self) -> Read<bool> {
@@ -293,14 +293,14 @@ impl Reader<'_> {
         }
     }
 
-    fn map(&mut self, open: char, close: char) -> Read<Value> {
+    fn map(&mut self, open: char, close: char) -> Read<TreeValue> {
         let unclosed = self.error(format!("this `{open}` is never closed with `{close}`"));
         self.bump();
-        let mut entries: Vec<Entry> = Vec::new();
+        let mut entries: Vec<MapEntry> = Vec::new();
         loop {
             self.skip_blank()?;
             if self.take(close) {
-                return Ok(Value::Map(entries));
+                return Ok(TreeValue::Map(entries));
             }
             let span = self.span();
             let key = match self.peek() {
@@ -312,20 +312,20 @@ impl Reader<'_> {
                 }
             };
             if entries.iter().any(|e| e.key == key) {
-                return Err(ReadError { span, problem: format!("`{key}` is given twice") });
+                return Err(SyntaxError { span, problem: format!("`{key}` is given twice") });
             }
             self.skip_blank()?;
             if !self.take(':') {
                 return Err(self.error(format!("a `:` is expected after `{key}`")));
             }
             let value = self.value()?;
-            entries.push(Entry { key, span, value });
+            entries.push(MapEntry { key, span, value });
             self.separator(close, &unclosed)?;
         }
     }
 
     /// A comma, unless the closing bracket follows.
-    fn separator(&mut self, close: char, unclosed: &ReadError) -> Read<()> {
+    fn separator(&mut self, close: char, unclosed: &SyntaxError) -> Read<()> {
         self.skip_blank()?;
         match self.peek() {
             Some(',') => {
@@ -338,7 +338,7 @@ impl Reader<'_> {
         }
     }
 
-    fn number(&mut self) -> Read<Value> {
+    fn number(&mut self) -> Read<TreeValue> {
         let span = self.span();
         let written = self.take_while(|c| c.is_alphanumeric() || matches!(c, '-' | '+' | '.' | '_'));
         let text: String = written.chars().filter(|c| *c != '_').collect();
@@ -346,22 +346,22 @@ impl Reader<'_> {
         for (prefix, radix) in [("0x", 16), ("0b", 2), ("0o", 8)] {
             if let Some(digits) = text.strip_prefix(prefix) {
                 return match u64::from_str_radix(digits, radix) {
-                    Ok(n) => Ok(Value::Number(n.to_string())),
-                    Err(_) => Err(ReadError { span, problem: format!("`{written}` is not a number") }),
+                    Ok(n) => Ok(TreeValue::Number(n.to_string())),
+                    Err(_) => Err(SyntaxError { span, problem: format!("`{written}` is not a number") }),
                 };
             }
         }
         let digits = text.strip_prefix('-').unwrap_or(&text);
         let plain = digits.starts_with(|c: char| c.is_ascii_digit() || c == '.');
         if plain && text.parse::<f64>().is_ok_and(f64::is_finite) {
-            return Ok(Value::Number(text));
+            return Ok(TreeValue::Number(text));
         }
         let problem = if digits.chars().any(char::is_alphabetic) {
             format!("`{written}` is not a number; a number with a unit is written in quotes: \"{written}\"")
         } else {
             format!("`{written}` is not a number")
         };
-        Err(ReadError { span, problem })
+        Err(SyntaxError { span, problem })
     }
 
     fn string(&mut self) -> Read<String> {

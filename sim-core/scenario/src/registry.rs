@@ -16,7 +16,7 @@ use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 
 /// The section of a scenario that can name an extension.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ExtensionKind {
     /// `consensus`.
     Consensus,
     /// `network.gossip`, or a topic in `network.protocols`.
@@ -29,8 +29,8 @@ pub enum Kind {
 type Check = dyn Fn(&Value) -> Result<Option<u64>, String> + Send + Sync;
 
 #[derive(Clone)]
-pub(super) struct Entry {
-    pub kind: Kind,
+pub(super) struct RegisteredExtension {
+    pub kind: ExtensionKind,
     pub name: &'static str,
     pub version: u32,
     /// Reads the parameters at a path of a scenario, and fills in their defaults.
@@ -39,22 +39,27 @@ pub(super) struct Entry {
     pub check: Arc<Check>,
 }
 
-static ENTRIES: RwLock<Vec<Entry>> = RwLock::new(Vec::new());
+static ENTRIES: RwLock<Vec<RegisteredExtension>> = RwLock::new(Vec::new());
 
 /// The extensions that every program has.
-static PROPOSALS: LazyLock<[Entry; 3]> = LazyLock::new(|| {
+static PROPOSALS: LazyLock<[RegisteredExtension; 3]> = LazyLock::new(|| {
     [
-        entry(Kind::Dissemination, "MeshAnnounce", VERSION, |keys: &MeshAnnounce| keys.rules().map(|_| None)),
-        entry(Kind::Dissemination, "Preamble", VERSION, |keys: &Preamble| keys.rules().map(|_| None)),
-        entry(Kind::Dissemination, "Rlnc", VERSION, |keys: &Rlnc| keys.rules().map(|_| None)),
+        entry(ExtensionKind::Dissemination, "MeshAnnounce", VERSION, |keys: &MeshAnnounce| {
+            keys.rules().map(|_| None)
+        }),
+        entry(ExtensionKind::Dissemination, "Preamble", VERSION, |keys: &Preamble| {
+            keys.rules().map(|_| None)
+        }),
+        entry(ExtensionKind::Dissemination, "Rlnc", VERSION, |keys: &Rlnc| keys.rules().map(|_| None)),
     ]
 });
 
 /// All extensions: the proposals whose names a program has not taken, then its own in the order of their registration.
-pub(super) fn entries() -> Vec<Entry> {
+pub(super) fn entries() -> Vec<RegisteredExtension> {
     let registered = ENTRIES.read().unwrap_or_else(PoisonError::into_inner);
-    let is_free =
-        |entry: &&Entry| registered.iter().all(|other| (other.kind, other.name) != (entry.kind, entry.name));
+    let is_free = |entry: &&RegisteredExtension| {
+        registered.iter().all(|other| (other.kind, other.name) != (entry.kind, entry.name))
+    };
     PROPOSALS.iter().filter(is_free).chain(registered.iter()).cloned().collect()
 }
 
@@ -87,7 +92,7 @@ pub enum RegisterError {
 /// # Errors
 /// The name is malformed or taken.
 pub fn register<P: Parameters>(
-    kind: Kind,
+    kind: ExtensionKind,
     name: &'static str,
     version: u32,
     check: impl Fn(&P) -> Result<Option<u64>, String> + Send + Sync + 'static,
@@ -106,11 +111,11 @@ pub fn register<P: Parameters>(
 }
 
 fn entry<P: Parameters>(
-    kind: Kind,
+    kind: ExtensionKind,
     name: &'static str,
     version: u32,
     check: impl Fn(&P) -> Result<Option<u64>, String> + Send + Sync + 'static,
-) -> Entry {
+) -> RegisteredExtension {
     let read = |node: &Node, sources: &Sources, path: &str| {
         let parameters: P = from_node(node, sources, path)?;
         serde_json::to_value(parameters)
@@ -118,5 +123,5 @@ fn entry<P: Parameters>(
     };
     let check =
         move |parameters: &Value| check(&P::deserialize(parameters).map_err(|error| error.to_string())?);
-    Entry { kind, name, version, read, schema: P::json_schema, check: Arc::new(check) }
+    RegisteredExtension { kind, name, version, read, schema: P::json_schema, check: Arc::new(check) }
 }

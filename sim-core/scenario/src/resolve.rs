@@ -3,18 +3,20 @@
 //! Resolving may read files (latency tables, edge lists, block folders); reading a scenario never does.
 
 use super::error::{ScenarioError, Warning};
-use super::library::{Library, Missing};
+use super::library::{Library, LoadError};
 use super::sections::workload::WorkloadSpec;
 use super::sections::{
-    blobs, building, chain, economy, execution, gossip, host, interventions, metrics, network, nodes, rollups,
+    beacon, blobs, building, chain, economy, execution, gossip, host, interventions, metrics, network, nodes,
+    rollups, sidecars,
 };
 use super::spec::Spec;
 use super::tree::Sources;
-use super::warnings::{Message, Subject};
+use super::warnings::{CheckedChain, Message, chains};
 use super::{answer, de, extensions, merge};
 use crate::hooks::Hooks;
+use crate::sections::chain::ChainSpec;
 use serde::de::DeserializeOwned;
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_model::keys::{Refusal, Settings, thousands};
 use sim_model::model::run::RunPlan;
 use sim_model::model::{ChainModel, Model, limits};
@@ -108,13 +110,8 @@ pub(super) fn audited(
         }
     }
     let fleets = spec.rollups.as_deref().unwrap_or_default();
-    let rollups = rollups::resolve(
-        &context,
-        (fleets, spec.economy.is_some()),
-        &mut nodes,
-        &network.latency,
-        &mut chains,
-    )?;
+    let has_economy = spec.economy.is_some();
+    let rollups = rollups::resolve(&context, fleets, has_economy, &mut nodes, &network.latency, &mut chains)?;
     let interventions = Vec::new();
     let mut model = Model {
         name: name.to_owned(),
@@ -143,9 +140,8 @@ pub(super) fn audited(
         } else {
             extensions::spec(chain_context.tree, chain_context.sources, &chain_context.prefix)?
         };
-        model.chains[index].path =
-            super::sections::sidecars::resolve(chain_context, &spec, &model, &model.chains[index])?;
-        super::sections::beacon::complete(chain_context, &spec.chain, &mut model, index)?;
+        model.chains[index].path = sidecars::resolve(chain_context, &spec, &model, &model.chains[index])?;
+        beacon::complete(chain_context, &spec.chain, &mut model, index)?;
         super::sections::validation::resolve(
             chain_context,
             spec.chain.validation.as_deref().unwrap_or_default(),
@@ -159,11 +155,11 @@ pub(super) fn audited(
         std::iter::once(&first).chain(&further).zip(&model.chains).enumerate()
     {
         let fleets: &[_] = if index == 0 { &model.rollups } else { &[] };
-        chain::warnings(chain_context, Subject { plan: &model, chain, fleets });
+        chain::warnings(chain_context, CheckedChain { model: &model, chain, fleets });
     }
     let of_further: Vec<_> = further.iter().map(|chain_context| chain_context.warnings.take()).collect();
     let further_trees: Vec<_> = further.iter().map(|chain| chain.tree).collect();
-    let of_chains = super::warnings::chains::of_all(tree, &of_first.take(), &further_trees, &of_further);
+    let of_chains = chains::of_all(tree, &of_first.take(), &further_trees, &of_further);
     warnings.borrow_mut().extend(of_chains);
     metrics::warnings(&context, &model);
     super::warnings::look_over(&context, &model);
@@ -198,7 +194,7 @@ fn further_chain(
     around: &mut chain::Surroundings<'_>,
 ) -> Result<ChainModel, ScenarioError> {
     let Context { tree, sources, prefix, .. } = context;
-    let spec: crate::sections::chain::ChainSpec = extensions::spec(tree, sources, prefix)?;
+    let spec: ChainSpec = extensions::spec(tree, sources, prefix)?;
     let Some(name) = spec.name.clone().filter(|n| !n.trim().is_empty()) else {
         let error = ScenarioError::at(sources, tree.span, prefix, "a further chain needs a name");
         return Err(error.help("add `name: \"...\"`"));
@@ -208,8 +204,8 @@ fn further_chain(
 
 impl Spec {
     /// The chain described by the top-level sections.
-    fn main_chain(&self) -> crate::sections::chain::ChainSpec {
-        crate::sections::chain::ChainSpec {
+    fn main_chain(&self) -> ChainSpec {
+        ChainSpec {
             name: None,
             chain: self.chain.clone(),
             consensus: self.consensus.clone(),
@@ -248,7 +244,7 @@ impl Context<'_> {
     }
 
     /// An error about something that the library could not load.
-    pub fn missing(&self, path: &str, written: &str, missing: Missing) -> ScenarioError {
+    pub fn missing(&self, path: &str, written: &str, missing: LoadError) -> ScenarioError {
         let mut error = self.error(path, missing.problem);
         if !missing.allowed.is_empty() {
             // `FILE#NAME`: the names are those in the file.
@@ -271,7 +267,7 @@ impl Context<'_> {
     pub fn written(&self, path: &str) -> bool {
         self.tree
             .find(path)
-            .is_some_and(|n| !matches!(n.value, Value::Null) && !self.sources.is_default(n.span))
+            .is_some_and(|n| !matches!(n.value, TreeValue::Null) && !self.sources.is_default(n.span))
     }
 
     /// The same, even if the value is `None`.

@@ -5,11 +5,12 @@
 
 use super::inputs::{Changed, changed};
 use super::written::written;
+use crate::sections::rollups;
 use serde_json::Value as Json;
 use sim_model::execution::params::CostProfile;
 use sim_model::kernel::encode;
 use sim_model::keys::thousands;
-use sim_model::keys::tree::{Node, Value, shorten};
+use sim_model::keys::tree::{Node, TreeValue, shorten};
 use sim_model::keys::units::Duration;
 use sim_model::model::Model;
 use sim_model::net::params::TopologyPlan;
@@ -49,7 +50,7 @@ fn fleet_executions(a: &Model, b: &Model, changes: &mut Vec<Changed>) {
     for (index, (a, b)) in a.rollups.iter().zip(&b.rollups).enumerate() {
         let path = format!("rollups.{index}.execution");
         if changes.extract_if(.., |change| change.path.starts_with(&path)).count() > 0 {
-            let [a, b] = [a, b].map(|fleet| crate::sections::rollups::written_execution(fleet, None));
+            let [a, b] = [a, b].map(|fleet| rollups::written_execution(fleet, None));
             walk(&path, a.as_ref(), b.as_ref(), changes);
         }
     }
@@ -65,14 +66,15 @@ fn inherited(changes: &mut Vec<Changed>) {
 }
 
 fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, changes: &mut Vec<Changed>) {
-    let is_unset =
-        |node: Option<&Node>| node.is_none_or(|node| node.value == Value::Variant("None".to_owned(), None));
+    let is_unset = |node: Option<&Node>| {
+        node.is_none_or(|node| node.value == TreeValue::Variant("None".to_owned(), None))
+    };
     if a == b || is_unset(a) && is_unset(b) {
         return;
     }
     let below = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
     match (a.map(|a| &a.value), b.map(|b| &b.value)) {
-        (Some(Value::Map(x)), Some(Value::Map(y))) => {
+        (Some(TreeValue::Map(x)), Some(TreeValue::Map(y))) => {
             for entry in x {
                 let other = y.iter().find(|other| other.key == entry.key);
                 walk(&below(&entry.key), Some(&entry.value), other.map(|other| &other.value), changes);
@@ -82,17 +84,17 @@ fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, changes: &mut Vec<Change
             }
         }
         // Paths step through the names of choices.
-        (Some(Value::Variant(x, Some(a))), Some(Value::Variant(y, Some(b))))
+        (Some(TreeValue::Variant(x, Some(a))), Some(TreeValue::Variant(y, Some(b))))
             if x == y && has_fields(a, b) =>
         {
             walk(path, Some(a), Some(b), changes);
         }
-        (Some(Value::List(x)), Some(Value::List(y))) if x.iter().chain(y).all(is_group) => {
+        (Some(TreeValue::List(x)), Some(TreeValue::List(y))) if x.iter().chain(y).all(is_group) => {
             for n in 0..x.len().max(y.len()) {
                 walk(&below(&n.to_string()), x.get(n), y.get(n), changes);
             }
         }
-        (Some(Value::List(x)), Some(Value::List(y))) if x.len() == y.len() && x.len() > LISTED => {
+        (Some(TreeValue::List(x)), Some(TreeValue::List(y))) if x.len() == y.len() && x.len() > LISTED => {
             let pairs = || x.iter().zip(y).filter(|(x, y)| x != y);
             let first = pairs().next();
             let a = format!(
@@ -109,8 +111,8 @@ fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, changes: &mut Vec<Change
 
 fn has_fields(a: &Node, b: &Node) -> bool {
     match (&a.value, &b.value) {
-        (Value::Map(_), Value::Map(_)) => true,
-        (Value::Variant(x, Some(a)), Value::Variant(y, Some(b))) => x == y && has_fields(a, b),
+        (TreeValue::Map(_), TreeValue::Map(_)) => true,
+        (TreeValue::Variant(x, Some(a)), TreeValue::Variant(y, Some(b))) => x == y && has_fields(a, b),
         _ => false,
     }
 }
@@ -118,8 +120,8 @@ fn has_fields(a: &Node, b: &Node) -> bool {
 /// An item of a list that has fields of its own.
 fn is_group(node: &Node) -> bool {
     match &node.value {
-        Value::Map(_) => true,
-        Value::Variant(_, Some(inner)) => matches!(inner.value, Value::Map(_)),
+        TreeValue::Map(_) => true,
+        TreeValue::Variant(_, Some(inner)) => matches!(inner.value, TreeValue::Map(_)),
         _ => false,
     }
 }
@@ -128,8 +130,8 @@ fn is_group(node: &Node) -> bool {
 fn shown_value(value: Option<&Node>) -> String {
     let text = match value.map(|node| (&node.value, node)) {
         None => return ABSENT.to_owned(),
-        Some((Value::Text(text), _)) => text.clone(),
-        Some((Value::List(list), _)) if list.len() > LISTED => format!("{} entries", list.len()),
+        Some((TreeValue::Text(text), _)) => text.clone(),
+        Some((TreeValue::List(list), _)) if list.len() > LISTED => format!("{} entries", list.len()),
         Some((_, node)) => node.to_ron(),
     };
     if text.chars().count() <= VALUE_MAX {

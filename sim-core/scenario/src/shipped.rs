@@ -3,7 +3,7 @@
 //! Their names are accepted wherever a file is. The lookup order is: the file itself, the file
 //! with the extension `.ron` or `.json`, the built-in file of that name, with or without `.ron`, and a preset of that name.
 
-use super::error::{Place, ScenarioError};
+use super::error::{ScenarioError, SourceLocation};
 use super::{presets, reader, template};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::keys::closest;
@@ -34,7 +34,7 @@ impl Shipped {
 
     /// The scenario of a name.
     pub fn named(name: &str) -> Option<Self> {
-        Kind::Scenario.named(name)
+        FileKind::Scenario.named(name)
     }
 
     /// Its text for a user's copy: a sweep names a built-in scenario instead of a neighbouring file.
@@ -68,9 +68,9 @@ impl Shipped {
 /// A group of the shipped scenarios, as `lightcone list` and the GUI's start page show them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Topic(&'static str);
+pub struct Category(&'static str);
 
-impl Topic {
+impl Category {
     const FIRST: Self = Self("To begin with");
     const ROLLUPS: Self = Self("Rollups, liquidity and bridges");
     const CHAINS: Self = Self("What limits a chain");
@@ -108,14 +108,14 @@ impl Topic {
 
 /// The kind of file that a path or a name refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum FileKind {
     /// A scenario.
     Scenario,
     /// A sweep.
     Sweep,
 }
 
-impl Kind {
+impl FileKind {
     /// The built-in files of this kind, by name.
     pub fn shipped(self) -> &'static [Shipped] {
         match self {
@@ -145,7 +145,7 @@ impl Kind {
 
 /// A scenario or sweep that a lookup has found.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct FoundFile {
     /// The file's path, or the built-in name.
     pub path: PathBuf,
     /// Its text.
@@ -154,7 +154,7 @@ pub struct Found {
     pub is_shipped: bool,
 }
 
-impl From<Shipped> for Found {
+impl From<Shipped> for FoundFile {
     fn from(shipped: Shipped) -> Self {
         Self { path: shipped.name.into(), text: shipped.text.to_owned(), is_shipped: true }
     }
@@ -164,7 +164,7 @@ impl From<Shipped> for Found {
 ///
 /// # Errors
 /// There is neither such a file nor such a name, or the file cannot be read.
-pub fn find(kind: Kind, written: &Path) -> Result<Found, ScenarioError> {
+pub fn find(kind: FileKind, written: &Path) -> Result<FoundFile, ScenarioError> {
     find_from(Path::new(""), kind, written)
 }
 
@@ -172,40 +172,40 @@ pub fn find(kind: Kind, written: &Path) -> Result<Found, ScenarioError> {
 ///
 /// # Errors
 /// As [`find`].
-pub fn find_from(folder: &Path, kind: Kind, written: &Path) -> Result<Found, ScenarioError> {
+pub fn find_from(folder: &Path, kind: FileKind, written: &Path) -> Result<FoundFile, ScenarioError> {
     let path = folder.join(written);
     match (file(&path), kind.written(written)) {
-        (Some(path), _) => Ok(Found { text: template::read_text(&path)?, path, is_shipped: false }),
+        (Some(path), _) => Ok(FoundFile { text: template::read_text(&path)?, path, is_shipped: false }),
         (None, Some(shipped)) => Ok(shipped.into()),
         (None, None) if path.exists() => {
             // A folder.
-            template::read_text(&path).map(|text| Found { path, text, is_shipped: false })
+            template::read_text(&path).map(|text| FoundFile { path, text, is_shipped: false })
         }
         (None, None) => of_preset(kind, written).ok_or_else(|| absent(kind, &path, written)),
     }
 }
 
 /// The scenario that runs the preset of this name as it is.
-fn of_preset(kind: Kind, written: &Path) -> Option<Found> {
-    Some(presets::named(written.to_str()?).filter(|_| kind == Kind::Scenario)?.scenario().into())
+fn of_preset(kind: FileKind, written: &Path) -> Option<FoundFile> {
+    Some(presets::named(written.to_str()?).filter(|_| kind == FileKind::Scenario)?.scenario().into())
 }
 
 /// The scenario that a built-in sweep names by its path, which is built in as well.
 ///
 /// # Errors
 /// It is not built in.
-pub fn beside(written: &Path) -> Result<Found, ScenarioError> {
+pub fn beside(written: &Path) -> Result<FoundFile, ScenarioError> {
     let shipped = Shipped::named(&without_ending(written));
-    shipped.map(Found::from).ok_or_else(|| absent(Kind::Scenario, written, written))
+    shipped.map(FoundFile::from).ok_or_else(|| absent(FileKind::Scenario, written, written))
 }
 
 /// A notice if `written` is taken as a path although a built-in file has that name.
-pub fn shadowed(kind: Kind, written: &Path) -> Option<String> {
+pub fn shadowed(kind: FileKind, written: &Path) -> Option<String> {
     shadowed_from(Path::new(""), kind, written)
 }
 
 /// As [`shadowed`]; paths start from `folder`.
-pub fn shadowed_from(folder: &Path, kind: Kind, written: &Path) -> Option<String> {
+pub fn shadowed_from(folder: &Path, kind: FileKind, written: &Path) -> Option<String> {
     let shipped = kind.written(written)?;
     let path = file(&folder.join(written))?;
     let (path, kind, name) = (path.display(), kind.word(), shipped.name);
@@ -229,8 +229,8 @@ fn file(path: &Path) -> Option<PathBuf> {
 }
 
 /// The error if neither a file nor a name matches.
-fn absent(kind: Kind, path: &Path, written: &Path) -> ScenarioError {
-    let place = Place::whole(path.display().to_string());
+fn absent(kind: FileKind, path: &Path, written: &Path) -> ScenarioError {
+    let place = SourceLocation::whole(path.display().to_string());
     let word = kind.word();
     let is_name = written.components().count() == 1;
     let problem = match is_name {
@@ -239,9 +239,9 @@ fn absent(kind: Kind, path: &Path, written: &Path) -> ScenarioError {
     };
     let error = ScenarioError::new(place, "", problem);
     let stem = without_ending(path);
-    let other = if kind == Kind::Sweep { Kind::Scenario } else { Kind::Sweep };
+    let other = if kind == FileKind::Sweep { FileKind::Scenario } else { FileKind::Sweep };
     if other.named(&stem).is_some() {
-        let verb = if other == Kind::Sweep { "sweep run" } else { "run" };
+        let verb = if other == FileKind::Sweep { "sweep run" } else { "run" };
         return error.help(format!("it is a {}: `lightcone {verb} {stem}`", other.word()));
     }
     // Built-in ones are listed by name, files by path.
@@ -279,7 +279,7 @@ mod tests {
             let question = shipped.question().unwrap_or_else(|| panic!("{} asks nothing", shipped.name));
             assert!(question.ends_with('?') && !question.contains('\n'), "{}: {question}", shipped.name);
         }
-        let cores = Kind::Sweep.named("cores-x-bandwidth").and_then(Shipped::question).expect("it asks");
+        let cores = FileKind::Sweep.named("cores-x-bandwidth").and_then(Shipped::question).expect("it asks");
         assert!(
             cores.ends_with("only its network matters, and how does that move with bandwidth?"),
             "{cores}"
@@ -291,12 +291,12 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let look_up = |kind, written: &str| find_from(folder.path(), kind, Path::new(written));
         for written in ["quickstart", "quickstart.ron"] {
-            let file = look_up(Kind::Scenario, written).expect("it is shipped");
+            let file = look_up(FileKind::Scenario, written).expect("it is shipped");
             assert!(file.is_shipped && file.path == Path::new("quickstart"), "{file:?}");
         }
-        assert!(look_up(Kind::Sweep, "mesh-degree").expect("it is shipped").text.contains("axes"));
+        assert!(look_up(FileKind::Sweep, "mesh-degree").expect("it is shipped").text.contains("axes"));
         for written in ["quickstart.json", "./quickstart", "Quickstart", "", "quickstart.ron.ron"] {
-            assert!(look_up(Kind::Scenario, written).is_err(), "{written}");
+            assert!(look_up(FileKind::Scenario, written).is_err(), "{written}");
         }
     }
 
@@ -314,7 +314,7 @@ mod tests {
     fn a_file_wins_over_a_shipped_name_and_a_folder_does_not() {
         let folder = tempfile::tempdir().expect("a folder");
         let look_up =
-            |written: &str| find_from(folder.path(), Kind::Scenario, Path::new(written)).expect("there");
+            |written: &str| find_from(folder.path(), FileKind::Scenario, Path::new(written)).expect("there");
         std::fs::create_dir(folder.path().join("quickstart")).expect("made");
         assert!(look_up("quickstart").is_shipped);
         std::fs::write(folder.path().join("quickstart.ron"), "mine").expect("written");
@@ -331,17 +331,19 @@ mod tests {
             find_from(folder.path(), kind, Path::new(written)).expect_err("absent").to_string()
         };
         for written in ["quikstart", "quickstrat.ron", "scenarios/quickstart.ron"] {
-            let message = refused(Kind::Scenario, written);
+            let message = refused(FileKind::Scenario, written);
             assert!(message.contains("there is no such file"), "{message}");
             assert!(message.contains("did you mean `quickstart`?"), "{message}");
         }
-        let typo_message = refused(Kind::Scenario, "my chian.ron");
+        let typo_message = refused(FileKind::Scenario, "my chian.ron");
         assert!(
             typo_message.contains("did you mean `") && typo_message.contains("my chain.ron`?"),
             "{typo_message}"
         );
-        assert!(refused(Kind::Scenario, "mesh-degree").contains("`lightcone sweep run mesh-degree`"));
-        assert!(refused(Kind::Sweep, "quickstart").contains("it is a scenario: `lightcone run quickstart`"));
-        assert!(!refused(Kind::Scenario, "zzz").contains("did you mean"));
+        assert!(refused(FileKind::Scenario, "mesh-degree").contains("`lightcone sweep run mesh-degree`"));
+        assert!(
+            refused(FileKind::Sweep, "quickstart").contains("it is a scenario: `lightcone run quickstart`")
+        );
+        assert!(!refused(FileKind::Scenario, "zzz").contains("did you mean"));
     }
 }

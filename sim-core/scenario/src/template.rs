@@ -1,13 +1,13 @@
 //! A scenario merged over its preset and not yet resolved, to which overrides by path are applied.
 
-use super::error::{Place, ScenarioError, Warning};
+use super::error::{ScenarioError, SourceLocation, Warning};
 use super::library::Library;
 use super::overrides::{self, Arm, Override};
 use super::text_file::{self, TextFileError};
 use super::tree::{SourceKind, Sources};
 use super::{answer, merge, presets, reader, resolve, sections};
 use crate::hooks::Hooks;
-use sim_model::keys::tree::{Node, Value, shorten};
+use sim_model::keys::tree::{Node, TreeValue, shorten};
 use sim_model::model::Model;
 use sim_model::model::changes::Changes;
 use sim_model::model::metrics::MetricDefinition;
@@ -193,7 +193,8 @@ impl Template {
 /// # Errors
 /// It cannot be read, or is too long to be one.
 pub fn read_text(path: &Path) -> Result<String, ScenarioError> {
-    let refuse = |problem: String| ScenarioError::new(Place::whole(path.display().to_string()), "", problem);
+    let refuse =
+        |problem: String| ScenarioError::new(SourceLocation::whole(path.display().to_string()), "", problem);
     text_file::read(path, reader::MAX_BYTES as u64).map_err(|error| match error {
         TextFileError::Absent => {
             refuse(error.to_string()).help("`lightcone list` shows the scenarios there are")
@@ -206,10 +207,10 @@ fn read_tree(sources: &Sources, source: u16) -> Result<Node, ScenarioError> {
     let node = reader::read(sources.text(source), source)
         .map_err(|e| ScenarioError::at(sources, e.span, "", e.problem))?;
     let node = match node.value {
-        Value::Variant(name, Some(inner)) if matches!(name.as_str(), "Spec" | "Scenario") => *inner,
+        TreeValue::Variant(name, Some(inner)) if matches!(name.as_str(), "Spec" | "Scenario") => *inner,
         _ => node,
     };
-    if matches!(node.value, Value::Map(_)) {
+    if matches!(node.value, TreeValue::Map(_)) {
         return Ok(node);
     }
     let problem = format!("found {}, expected a scenario: (version: 1, ...)", node.describe());
@@ -221,7 +222,7 @@ fn check_version(file: &Node, sources: &Sources) -> Result<(), ScenarioError> {
         let problem = "the version of the scenario format is missing";
         return Err(ScenarioError::at(sources, file.span, "version", problem).help("add `version: 1`"));
     };
-    if node.value == Value::Number("1".into()) {
+    if node.value == TreeValue::Number("1".into()) {
         return Ok(());
     }
     let problem = format!("found {}; this program reads version 1", node.describe());
@@ -233,8 +234,8 @@ fn base_preset(file: &Node, sources: &mut Sources) -> Result<(String, Node), Sce
     let name = match file.get("base") {
         None => presets::DEFAULT,
         Some(node) => match &node.value {
-            Value::Null => presets::DEFAULT,
-            Value::Text(name) => name.as_str(),
+            TreeValue::Null => presets::DEFAULT,
+            TreeValue::Text(name) => name.as_str(),
             _ => {
                 let problem = format!("found {}, expected the name of a preset in quotes", node.describe());
                 let error = ScenarioError::at(sources, node.span, "base", problem);

@@ -1,6 +1,6 @@
 //! The texts from which a scenario's tree was read, so that a message can quote the place of a value.
 
-use super::error::Place;
+use super::error::SourceLocation;
 use sim_model::keys::tree::*;
 
 /// The texts a tree was read from.
@@ -58,17 +58,17 @@ impl Sources {
         let argument = source.text.split_once('=').filter(|_| source.kind == SourceKind::Argument);
         let text = argument.map_or(source.text.as_str(), |(_, value)| value.trim());
         let line = text.lines().nth(node.span.line.saturating_sub(1) as usize).unwrap_or("");
-        node.value == Value::Null
+        node.value == TreeValue::Null
             && line.chars().nth(node.span.column.saturating_sub(1) as usize) == Some('(')
     }
 
     /// The readable location of a span.
-    pub fn place(&self, span: Span) -> Place {
-        let Some(source) = self.list.get(usize::from(span.source)) else { return Place::default() };
+    pub fn place(&self, span: Span) -> SourceLocation {
+        let Some(source) = self.list.get(usize::from(span.source)) else { return SourceLocation::default() };
         if source.kind == SourceKind::Argument || span.line == 0 {
-            return Place::whole(source.label.clone());
+            return SourceLocation::whole(source.label.clone());
         }
         let excerpt = source.text.lines().nth(span.line as usize - 1).unwrap_or("").to_owned();
-        Place { source: source.label.clone(), line: span.line, column: span.column, excerpt }
+        SourceLocation { source: source.label.clone(), line: span.line, column: span.column, excerpt }
     }
 }

@@ -13,7 +13,7 @@ use super::contradictions;
 use super::error::Warning;
 use super::resolve::Context;
 use super::sections::{economy, gossip, host, network, nodes, rollups};
-use sim_model::keys::tree::{Entry, Node, Value};
+use sim_model::keys::tree::{MapEntry, Node, TreeValue};
 use sim_model::model::{ChainModel, FleetModel, Model};
 use sim_model::workload::params::WorkloadPlan;
 
@@ -33,7 +33,7 @@ pub(super) fn look_over(context: &Context<'_>, model: &Model) {
 pub(super) fn if_written(context: &Context<'_>, path: &str, why: &str) {
     let is_known = denies(&context.warnings.borrow(), &context.full(path));
     let is_audited = context.audits_preset
-        && context.tree.find(path).is_some_and(|node| !matches!(node.value, Value::Null));
+        && context.tree.find(path).is_some_and(|node| !matches!(node.value, TreeValue::Null));
     if (context.written(path) || is_audited) && !is_known {
         context.warn(path, WarningKind::NoEffect.message(why));
     } else if !is_known && let Some(group) = context.tree.find(path) {
@@ -57,9 +57,9 @@ pub(super) fn if_minor(context: &Context<'_>, path: &str, why: &str) {
 }
 
 /// The fields of a group, also of one that belongs to a choice.
-fn fields(group: &Node) -> &[Entry] {
+fn fields(group: &Node) -> &[MapEntry] {
     match &group.value {
-        Value::Variant(_, Some(inner)) => inner.entries(),
+        TreeValue::Variant(_, Some(inner)) => inner.entries(),
         _ => group.entries(),
     }
 }
@@ -99,14 +99,14 @@ fn run(context: &Context<'_>, model: &Model) {
 
 /// One chain of a model, for the rules about its keys.
 #[derive(Clone, Copy)]
-pub(super) struct Subject<'a> {
-    pub plan: &'a Model,
+pub(super) struct CheckedChain<'a> {
+    pub model: &'a Model,
     pub chain: &'a ChainModel,
     /// The fleets that post to it and inherit its `execution`.
     pub fleets: &'a [FleetModel],
 }
 
-impl Subject<'_> {
+impl CheckedChain<'_> {
     /// Whether no block holds a transaction.
     pub fn is_empty(&self) -> bool {
         matches!(self.chain.workload, WorkloadPlan::Empty) && self.fleets.is_empty()

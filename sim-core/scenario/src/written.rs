@@ -1,4 +1,4 @@
-//! A model in scenario syntax: the way back from [`super::plan`](sim_model::model::run) to the keys and units of [`super::spec`].
+//! A model in scenario syntax: the way back from a [`Model`] to the keys and units of [`super::spec`].
 //!
 //! Whatever describes a model to a user (how two differ, what an arm changes) reads this tree and not
 //! the model, whose names are internal. Resolved again, the tree gives the same model: a test checks that for the
@@ -13,14 +13,14 @@ pub use file::file_without;
 
 use super::sections::{chain, economy, host, interventions, metrics, network, nodes, rollups};
 use sim_model::keys::Settings;
-use sim_model::keys::group::{Group, text, whole};
+use sim_model::keys::group::{GroupBuilder, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::model::{FleetModel, Model};
 
 /// Every value of a model by its key, in the order of [`super::spec`]. The name of an arm is not among them.
 pub fn written(model: &Model) -> Node {
     let latency = &model.network.latency;
-    let mut root = Group::default()
+    let mut root = GroupBuilder::default()
         .with("seed", whole(model.seed))
         .with("run", model.run.written())
         .with("nodes", nodes::written(&model.nodes, latency))
@@ -32,7 +32,8 @@ pub fn written(model: &Model) -> Node {
         root = chain::written(root, main, model);
     }
     let further = chains.map(|further_chain| {
-        chain::written(Group::default().with("name", text(&further_chain.name)), further_chain, model).node()
+        chain::written(GroupBuilder::default().with("name", text(&further_chain.name)), further_chain, model)
+            .node()
     });
     root.listed("chains", further.collect())
         .listed("rollups", model.rollups.iter().map(fleet).collect())

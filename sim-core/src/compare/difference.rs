@@ -14,7 +14,7 @@ const STRIDE_NS: u64 = 1_000_000_000;
 
 /// The result of one side.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Outcome {
+pub struct SideResult {
     /// What it is called.
     pub label: String,
     /// Its digest now.
@@ -38,7 +38,7 @@ pub struct FirstNode {
 
 /// How two runs differ.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Difference {
+pub struct RunDifference {
     /// Values of the models that differ.
     pub inputs: Vec<Changed>,
     /// When they diverge and which nodes differ then; `None` if they never do.
@@ -48,18 +48,18 @@ pub struct Difference {
     /// Events that both had handled identically before.
     pub events_before: u64,
     /// Both sides.
-    pub outcomes: [Outcome; 2],
+    pub outcomes: [SideResult; 2],
 }
 
 /// Runs both sides in lockstep and reports how they differ.
 ///
 /// # Errors
 /// [`SideError`]: one of them cannot be run.
-pub fn difference(a: &Side, b: &Side) -> Result<Difference, SideError> {
+pub fn difference(a: &Side, b: &Side) -> Result<RunDifference, SideError> {
     let resources = Resources::default();
     let mut pair = Lockstep::apart(vec![a.simulation(&resources)?, b.simulation(&resources)?]);
     let stopped = |(run, error)| if run == 0 { a.stopped(error) } else { b.stopped(error) };
-    let same_size = a.plan().nodes.count == b.plan().nodes.count;
+    let same_size = a.model().nodes.count == b.model().nodes.count;
     let mut events_before = 0;
     let parting = loop {
         let (now, end) = (pair.now(), pair.end());
@@ -96,8 +96,8 @@ pub fn difference(a: &Side, b: &Side) -> Result<Difference, SideError> {
     let (Some(first_outcome), Some(second_outcome)) = (finish(a)?, finish(b)?) else {
         unreachable!("a pair has two runs");
     };
-    Ok(Difference {
-        inputs: inputs::changed(a.plan(), b.plan()),
+    Ok(RunDifference {
+        inputs: inputs::changed(a.model(), b.model()),
         parting,
         first,
         events_before,
@@ -105,10 +105,10 @@ pub fn difference(a: &Side, b: &Side) -> Result<Difference, SideError> {
     })
 }
 
-fn outcome(side: &Side, mut run: Simulation) -> Result<Outcome, SideError> {
+fn outcome(side: &Side, mut run: Simulation) -> Result<SideResult, SideError> {
     run.run().map_err(|source| side.stopped(source))?;
     let record = run.finish();
-    Ok(Outcome {
+    Ok(SideResult {
         label: side.label.clone(),
         metrics: values_of(&summarise(&record)),
         digest: record.digest,
@@ -116,7 +116,7 @@ fn outcome(side: &Side, mut run: Simulation) -> Result<Outcome, SideError> {
     })
 }
 
-impl Difference {
+impl RunDifference {
     /// Whether the runs were identical at every node, at all times.
     pub fn is_none(&self) -> bool {
         self.parting.is_none() && self.outcomes[0].digest == self.outcomes[1].digest

@@ -14,7 +14,7 @@ pub mod page;
 pub mod replications;
 pub mod side;
 
-pub use difference::{Difference, difference};
-pub use replications::{Replicated, replicate};
+pub use difference::{RunDifference, difference};
+pub use replications::ReplicatedComparison;
 pub use side::Side;
 pub use sim_scenario::inputs;

@@ -1,23 +1,25 @@
 //! A comparison as a folder: one self-contained page, each plot as SVG and CSV, and what is needed to repeat it.
 
-use super::replications::{Replicated, Row, STEPS, mean_distribution};
+use super::replications::{MetricComparison, ReplicatedComparison, STEPS, mean_distribution};
 use super::side::Side;
-use crate::sweep::figures::{Figure, named, write_files};
+use crate::sweep::figures::{SweepFigure, named, write_files};
 use crate::sweep::store::{ENGINE, Store, StoreError, has_format, io_error, write_whole};
 use crate::sweep::{inputs, outputs};
 use maud::{Markup, html};
 use serde::Serialize;
 use sim_model::kernel::encode;
+use sim_model::model::Model;
 use sim_model::records::format::three_digits;
 use sim_model::records::warnings::RunWarning;
 use sim_report::Placed;
+use sim_report::metrics::built_in::VERIFIED_P50_MS;
 use sim_report::metrics::{self, Metric};
 use sim_report::outcome::metric_of;
 use sim_report::place::move_aside;
-use sim_report::plot::bars::Rows;
+use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use sim_report::plot::scale::Scale;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{line, theme};
 use sim_report::report::{document, section, warnings};
 use sim_scenario::inputs::Changed;
@@ -39,7 +41,7 @@ const DRAWN: [&Metric; 19] = [
     metrics::ROLLUP_TX_PER_SECOND,
     metrics::ROLLUP_SERVED_SHARE,
     metrics::ACTION_COST_GWEI,
-    sim_report::metrics::built_in::VERIFIED_P50_MS,
+    VERIFIED_P50_MS,
     metrics::VERIFIED_P95_MS,
     metrics::ARRIVED_P95_MS,
     metrics::FINAL_P95_MS,
@@ -66,7 +68,7 @@ struct Manifest<'a> {
     pinned: bool,
     seeds: Vec<u64>,
     digests: Vec<[&'a str; 2]>,
-    plans: [&'a sim_model::model::Model; 2],
+    plans: [&'a Model; 2],
 }
 
 /// Checks in advance that a folder may be written: it does not exist, is empty, or holds a comparison.
@@ -92,10 +94,10 @@ pub fn check_destination(dir: &Path) -> Result<(), StoreError> {
 /// Something else is there, or it cannot be written.
 pub fn open(dir: &Path, sides: [&Side; 2]) -> Result<(Store, Option<PathBuf>), StoreError> {
     check_destination(dir)?;
-    let seed = sides[0].plan().seed;
+    let seed = sides[0].model().seed;
     let moved = make_room(dir, sides, seed)?;
     if !dir.join("compare.json").exists() {
-        let models = encode::json_value(&sides.map(Side::plan)).expect("plans can be written");
+        let models = encode::json_value(&sides.map(Side::model)).expect("plans can be written");
         let text = serde_json::json!({ "format": FORMAT, "seed": seed, "plans": models });
         let mark = |staging: &Path| write_whole(&staging.join("compare.json"), text.to_string().as_bytes());
         outputs::update(dir, REPORT, BTreeSet::new(), mark)?;
@@ -107,7 +109,7 @@ pub fn open(dir: &Path, sides: [&Side; 2]) -> Result<(Store, Option<PathBuf>), S
 fn make_room(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>, StoreError> {
     let Ok(text) = fs::read_to_string(dir.join("compare.json")) else { return Ok(None) };
     let there: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
-    let models = encode::json_value(&sides.map(Side::plan)).unwrap_or_default();
+    let models = encode::json_value(&sides.map(Side::model)).unwrap_or_default();
     if there["plans"] == models && there["seed"] == seed {
         return Ok(None);
     }
@@ -121,7 +123,7 @@ fn make_room(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>
 pub fn write(
     dir: &Path,
     sides: [&Side; 2],
-    comparison: &Replicated,
+    comparison: &ReplicatedComparison,
     command: &str,
 ) -> Result<PathBuf, StoreError> {
     write_plots(dir, sides, comparison, command, false)
@@ -134,11 +136,11 @@ pub fn write(
 pub fn write_plots(
     dir: &Path,
     sides: [&Side; 2],
-    comparison: &Replicated,
+    comparison: &ReplicatedComparison,
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, StoreError> {
-    write_about(dir, sides, comparison, &metric_of(None, sides[0].plan()), command, plain)
+    write_about(dir, sides, comparison, &metric_of(None, sides[0].model()), command, plain)
         .map(|placed| placed.path.join("report.html"))
 }
 
@@ -150,7 +152,7 @@ pub fn write_plots(
 pub fn write_about(
     dir: &Path,
     sides: [&Side; 2],
-    comparison: &Replicated,
+    comparison: &ReplicatedComparison,
     metric: &Metric,
     command: &str,
     plain: bool,
@@ -167,7 +169,7 @@ pub fn write_about(
         pinned: comparison.pinned,
         seeds: comparison.pairs.iter().map(|p| p.seed).collect(),
         digests: comparison.pairs.iter().map(|p| p.runs.each_ref().map(|r| r.digest.as_str())).collect(),
-        plans: sides.map(Side::plan),
+        plans: sides.map(Side::model),
     };
     let text = encode::pretty_json(&manifest).map_err(io::Error::other).map_err(io_error("write", dir))?;
     let warnings = comparison.warnings(&Store { dir: dir.to_owned() }, sides);
@@ -192,12 +194,12 @@ pub fn write_about(
     Ok(Placed { path: dir.to_owned(), moved: moved.into_iter().collect() })
 }
 
-fn figures(comparison: &Replicated) -> Vec<Figure> {
+fn figures(comparison: &ReplicatedComparison) -> Vec<SweepFigure> {
     [relative(comparison), distributions(comparison), parts(comparison)].into_iter().flatten().collect()
 }
 
 /// A plot's note on its intervals; a single pair has none.
-fn intervals(comparison: &Replicated) -> &'static str {
+fn intervals(comparison: &ReplicatedComparison) -> &'static str {
     if comparison.pairs.len() > 1 {
         ", with 95 % confidence intervals over the pairs"
     } else {
@@ -206,7 +208,7 @@ fn intervals(comparison: &Replicated) -> &'static str {
 }
 
 /// All rows as a table.
-pub fn table(rows: &[Row]) -> DataTable {
+pub fn table(rows: &[MetricComparison]) -> DataTable {
     let mut table = DataTable::new([
         "metric",
         "unit",
@@ -222,24 +224,24 @@ pub fn table(rows: &[Row]) -> DataTable {
     for row in rows {
         let (metric, i) = (&row.metric, row.difference_bounds());
         table.push(vec![
-            Cell::Text(metric.to_string()),
-            Cell::Text(metric.unit.symbol().to_owned()),
-            Cell::Int(i.n as u64),
-            Cell::Num(row.means[0].mean),
-            Cell::Num(row.means[1].mean),
-            Cell::Num(i.mean),
-            Cell::maybe(i.low()),
-            Cell::maybe(i.high()),
-            Cell::maybe(row.relative().and_then(|r| r[0])),
-            Cell::maybe(row.difference.effect),
+            DataCell::Text(metric.to_string()),
+            DataCell::Text(metric.unit.symbol().to_owned()),
+            DataCell::Int(i.n as u64),
+            DataCell::Num(row.means[0].mean),
+            DataCell::Num(row.means[1].mean),
+            DataCell::Num(i.mean),
+            DataCell::maybe(i.low()),
+            DataCell::maybe(i.high()),
+            DataCell::maybe(row.relative().and_then(|r| r[0])),
+            DataCell::maybe(row.difference.effect),
         ]);
     }
     table
 }
 
 /// Relative differences with their intervals, one below the other.
-fn relative(comparison: &Replicated) -> Option<Figure> {
-    let rows: Vec<(&Row, [Option<f64>; 3])> = DRAWN
+fn relative(comparison: &ReplicatedComparison) -> Option<SweepFigure> {
+    let rows: Vec<(&MetricComparison, [Option<f64>; 3])> = DRAWN
         .iter()
         .filter_map(|metric| comparison.rows.iter().find(|row| row.metric == **metric))
         .chain(comparison.rows.iter().filter(|row| row.metric.definition().is_some()))
@@ -254,7 +256,7 @@ fn relative(comparison: &Replicated) -> Option<Figure> {
     let mut canvas =
         Canvas::column(&title, &format!("Mean paired difference over A's mean, %{}", intervals(comparison)));
     let labels: Vec<String> = rows.iter().map(|(row, _)| row.metric.label()).collect();
-    let plot = Rows::around_zero(&mut canvas, &labels, all, 0.5, "difference (% of A)");
+    let plot = RowPanel::around_zero(&mut canvas, &labels, all, 0.5, "difference (% of A)");
     let mut table = DataTable::new(["metric", "difference_percent", "low_percent", "high_percent"]);
     for (n, (row, relative)) in rows.iter().enumerate() {
         let colour = if row.is_clear() { theme::series_colour(1) } else { theme::AXIS };
@@ -266,9 +268,14 @@ fn relative(comparison: &Replicated) -> Option<Figure> {
             plot.estimate(&mut canvas.svg, plot.middle(n), middle, interval, colour);
         }
         let name = row.metric.to_string();
-        table.push(vec![Cell::Text(name), Cell::maybe(middle), Cell::maybe(low), Cell::maybe(high)]);
+        table.push(vec![
+            DataCell::Text(name),
+            DataCell::maybe(middle),
+            DataCell::maybe(low),
+            DataCell::maybe(high),
+        ]);
     }
-    Some(Figure {
+    Some(SweepFigure {
         name: "relative".to_owned(),
         svg: canvas.finish(8.0, &title),
         title,
@@ -282,7 +289,7 @@ fn relative(comparison: &Replicated) -> Option<Figure> {
 }
 
 /// Both distributions of the time until verified, overlaid: thin lines for pairs, thick lines for their means.
-fn distributions(comparison: &Replicated) -> Option<Figure> {
+fn distributions(comparison: &ReplicatedComparison) -> Option<SweepFigure> {
     let means = [0, 1].map(|side| mean_distribution(&comparison.pairs, side));
     if means.iter().any(Vec::is_empty) {
         return None;
@@ -311,10 +318,14 @@ fn distributions(comparison: &Replicated) -> Option<Figure> {
         }
         line::draw(&mut canvas.svg, &panel, &curve(thick), colour, 2.5, "");
         for (ms, share) in curve(thick).into_iter().flatten() {
-            table.push(vec![Cell::Text(comparison.labels[side].clone()), Cell::Num(share), Cell::Num(ms)]);
+            table.push(vec![
+                DataCell::Text(comparison.labels[side].clone()),
+                DataCell::Num(share),
+                DataCell::Num(ms),
+            ]);
         }
     }
-    Some(Figure {
+    Some(SweepFigure {
         name: "verified".to_owned(),
         svg: canvas.finish(8.0, &title),
         title,
@@ -325,8 +336,8 @@ fn distributions(comparison: &Replicated) -> Option<Figure> {
 }
 
 /// Mean parts of the time until verified, both sides below each other, with intervals.
-fn parts(comparison: &Replicated) -> Option<Figure> {
-    let rows: Vec<&Row> = comparison
+fn parts(comparison: &ReplicatedComparison) -> Option<SweepFigure> {
+    let rows: Vec<&MetricComparison> = comparison
         .rows
         .iter()
         .filter(|row| row.metric.cause().is_some())
@@ -347,7 +358,7 @@ fn parts(comparison: &Replicated) -> Option<Figure> {
     canvas.legend(&legend);
     let names: Vec<String> =
         rows.iter().map(|row| named(&row.metric).trim_start_matches("mean ").to_owned()).collect();
-    let plot = Rows::new(&mut canvas, &names, 34.0, Scale::from_zero(highest), "ms");
+    let plot = RowPanel::new(&mut canvas, &names, 34.0, Scale::from_zero(highest), "ms");
     let panel = &plot.panel;
     let mut table = DataTable::new(["part", "run", "mean_ms", "low_ms", "high_ms"]);
     for (n, (row, name)) in rows.iter().zip(&names).enumerate() {
@@ -362,15 +373,15 @@ fn parts(comparison: &Replicated) -> Option<Figure> {
                 canvas.svg.line((panel.px(low), middle), (panel.px(high), middle), theme::LIMIT, 1.2, "");
             }
             table.push(vec![
-                Cell::Text(name.clone()),
-                Cell::Text(comparison.labels[side].clone()),
-                Cell::Num(interval.mean),
-                Cell::maybe(interval.low()),
-                Cell::maybe(interval.high()),
+                DataCell::Text(name.clone()),
+                DataCell::Text(comparison.labels[side].clone()),
+                DataCell::Num(interval.mean),
+                DataCell::maybe(interval.low()),
+                DataCell::maybe(interval.high()),
             ]);
         }
     }
-    Some(Figure {
+    Some(SweepFigure {
         name: "parts".to_owned(),
         svg: canvas.finish(8.0, &title),
         title,
@@ -381,9 +392,9 @@ fn parts(comparison: &Replicated) -> Option<Figure> {
 
 fn html(
     sides: [&Side; 2],
-    comparison: &Replicated,
+    comparison: &ReplicatedComparison,
     sentence: &str,
-    figures: &[Figure],
+    figures: &[SweepFigure],
     warnings: &[RunWarning],
     command: &str,
 ) -> String {
@@ -417,7 +428,7 @@ fn html(
         h2 { "All differences" }
         p { "B minus A. " a href="differences.csv" { "CSV" } }
         (table(&comparison.rows).markup())
-        (changed_inputs(&different_settings(sides[0].plan(), sides[1].plan())))
+        (changed_inputs(&different_settings(sides[0].model(), sides[1].model())))
     };
     document(&format!("{a} and {b}"), "comparison", body)
 }
@@ -425,7 +436,7 @@ fn html(
 fn changed_inputs(changed: &[Changed]) -> Markup {
     let mut table = DataTable::new(["value", "a", "b"]);
     for c in changed.iter().take(LISTED) {
-        table.push([&c.path, &c.a, &c.b].map(|text| Cell::Text(text.clone())).to_vec());
+        table.push([&c.path, &c.a, &c.b].map(|text| DataCell::Text(text.clone())).to_vec());
     }
     html! {
         h2 { "What differs going in" }

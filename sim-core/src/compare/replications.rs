@@ -3,8 +3,9 @@
 
 use super::side::Side;
 use crate::sweep::load::replication_seed;
-use crate::sweep::runner::{Call, Request};
-use crate::sweep::store::{Outcome, StoreError, io_error};
+use crate::sweep::runner::{RunRequest, RunnerInputs};
+use crate::sweep::store::{RunOutcome, StoreError};
+use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::workers::lock;
 use crate::sweep::{RunOptions, Store, warnings};
 use sim_engine::simulation::SetupError;
@@ -31,7 +32,7 @@ pub const STEPS: usize = 100;
 
 /// What is kept of one run.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Kept {
+pub struct RunExcerpt {
     /// Digest of the run.
     pub digest: String,
     /// The values of its metrics.
@@ -42,16 +43,16 @@ pub struct Kept {
 
 /// One pair of runs.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Pair {
+pub struct RunPair {
     /// Seed of both.
     pub seed: u64,
     /// The first and the second.
-    pub runs: [Kept; 2],
+    pub runs: [RunExcerpt; 2],
 }
 
 /// A metric over all pairs.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Row {
+pub struct MetricComparison {
     /// The metric.
     pub metric: Metric,
     /// Mean of the first and of the second, over pairs in which both have it.
@@ -60,9 +61,9 @@ pub struct Row {
     pub difference: Difference,
 }
 
-impl Row {
+impl MetricComparison {
     /// The difference over the first's mean, with the ends of an interval that allows for any correlation between the two; `None`
-    /// where the mean is zero. An end is `None` if the seeds do not bound it. [`Replicated::relative`] is narrower.
+    /// where the mean is zero. An end is `None` if the seeds do not bound it. [`ReplicatedComparison::relative`] is narrower.
     pub fn relative(&self) -> Option<[Option<f64>; 3]> {
         let (base, difference) = (self.means[0].mean.abs(), &self.difference.interval);
         let bases = self.means[0].half.map(|half| [(base - half).max(0.0), base + half]);
@@ -96,7 +97,7 @@ impl Row {
 
 /// All pairs of a comparison.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Replicated {
+pub struct ReplicatedComparison {
     /// The names of the two sides.
     pub labels: [String; 2],
     /// Root of the seeds.
@@ -104,17 +105,17 @@ pub struct Replicated {
     /// The second repeated the first's block contents.
     pub pinned: bool,
     /// Pairs, by replication.
-    pub pairs: Vec<Pair>,
+    pub pairs: Vec<RunPair>,
     /// Every metric that some pair has on both sides.
-    pub rows: Vec<Row>,
+    pub rows: Vec<MetricComparison>,
 }
 
-impl Replicated {
-    /// As [`Row::relative`], with Fieller's interval from the pairs.
-    pub fn relative(&self, row: &Row) -> Option<[Option<f64>; 3]> {
+impl ReplicatedComparison {
+    /// As [`MetricComparison::relative`], with Fieller's interval from the pairs.
+    pub fn relative(&self, row: &MetricComparison) -> Option<[Option<f64>; 3]> {
         let (metric, mut relative) = (&row.metric, row.relative()?);
         let (before, after) = observations(&self.pairs, metric);
-        let mut intervals = Intervals::new(crate::sweep::tables::CONFIDENCE);
+        let mut intervals = Intervals::new(CONFIDENCE);
         if let Some(ends) = (Pairs { metric, before: &before, after: &after }).relative_ends(&mut intervals) {
             [relative[1], relative[2]] = ends.map(|end| end.is_finite().then_some(end));
         }
@@ -155,7 +156,7 @@ impl Replicated {
     }
 
     /// In how many pairs a metric has values, unless it has them in all.
-    fn among(&self, row: &Row) -> String {
+    fn among(&self, row: &MetricComparison) -> String {
         match row.difference.interval.n {
             known if known < self.pairs.len() => format!(", in {known} of {} pairs", self.pairs.len()),
             _ => String::new(),
@@ -164,10 +165,11 @@ impl Replicated {
 
     /// A table in words, headings first: the `main` metric, then the key figures and the other metrics that differ.
     pub(super) fn cells(&self, main: &Metric) -> Vec<[String; 4]> {
-        let differs = |row: &Row| row.difference.interval.mean != 0.0 || row.difference.effect.is_some();
-        let mut rows: Vec<&Row> =
+        let differs =
+            |row: &MetricComparison| row.difference.interval.mean != 0.0 || row.difference.effect.is_some();
+        let mut rows: Vec<&MetricComparison> =
             self.rows.iter().filter(|row| row.metric == *main || differs(row)).collect();
-        let is_detail = |row: &Row| row.metric.prominence != Prominence::Key;
+        let is_detail = |row: &MetricComparison| row.metric.prominence != Prominence::Key;
         rows.cold_sort_by_key(|row| (row.metric != *main, is_detail(row)));
         let cells = rows.into_iter().map(|row| {
             let metric = &row.metric;
@@ -183,12 +185,12 @@ impl Replicated {
     pub fn warnings(&self, store: &Store, sides: [&Side; 2]) -> Vec<RunWarning> {
         let runs = (0..2).flat_map(|side| self.pairs.iter().map(move |pair| (side, pair.seed)));
         let stored = runs.filter_map(|(side, seed)| {
-            let source = (self.pinned && side == 1).then(|| plan_of(sides[0], seed));
-            warnings::stored(store, &self.labels[side], &plan_of(sides[side], seed), source.as_ref())
+            let source = (self.pinned && side == 1).then(|| model_of(sides[0], seed));
+            warnings::stored(store, &self.labels[side], &model_of(sides[side], seed), source.as_ref())
         });
         let mut all = of_runs(&stored.collect::<Vec<_>>());
         all.extend((0..2).filter_map(|side| self.missing_values(side)));
-        if sides.map(Side::plan).iter().all(|model| model.fits_appeal() && !model.inherits_appeal()) {
+        if sides.map(Side::model).iter().all(|model| model.fits_appeal() && !model.inherits_appeal()) {
             let message = "Each side fits its appeals to its own settings, so the venues' shares cannot respond to the difference. An arm keeps those of its base.";
             all.push(RunWarning::new(RunWarningKind::Equilibria, message));
         }
@@ -198,7 +200,7 @@ impl Replicated {
 
     /// A warning about the metrics that this side lacks in pairs in which the other has them.
     fn missing_values(&self, side: usize) -> Option<RunWarning> {
-        let lacks = |pair: &Pair, metric: &Metric| {
+        let lacks = |pair: &RunPair, metric: &Metric| {
             let number = |side: usize| pair.runs[side].metrics.number(metric);
             number(side).is_none() && number(1 - side).is_some()
         };
@@ -221,33 +223,11 @@ impl Replicated {
 }
 
 /// A side's model under its label, which errors name.
-fn plan_of(side: &Side, seed: u64) -> Model {
-    Model { name: side.label.clone(), seed, ..side.plan().clone() }
+fn model_of(side: &Side, seed: u64) -> Model {
+    Model { name: side.label.clone(), seed, ..side.model().clone() }
 }
 
-/// Runs `count` pairs on up to `threads` threads in a temporary folder; `done` counts the finished ones.
-///
-/// # Errors
-/// The first failure, by replication.
-pub fn replicate(
-    a: &Side,
-    b: &Side,
-    count: u32,
-    threads: NonZeroUsize,
-    done: &AtomicUsize,
-) -> Result<Replicated, ExperimentError> {
-    let folder = tempfile::tempdir().map_err(io_error("create a folder in", &std::env::temp_dir()));
-    let options = RunOptions::new(threads, &|| 0.0);
-    let comparison = folder.and_then(|folder| {
-        replicate_in(&Store { dir: folder.path().to_owned() }, [a, b], count, &options, done)
-    });
-    comparison.map_err(|error| ExperimentError::Setup {
-        arm: a.label.clone(),
-        error: Box::new(SetupError::Plan(error.to_string())),
-    })?
-}
-
-/// As [`replicate`], with the runs kept in `store`, where earlier calls may have left some.
+/// Runs `count` pairs; `done` counts the finished ones. The runs are kept in `store`, where earlier calls may have left some.
 ///
 /// # Errors
 /// The outer one: the folder cannot be written. The inner one: the first failure of a run, by replication.
@@ -257,18 +237,18 @@ pub fn replicate_in(
     count: u32,
     options: &RunOptions<'_>,
     done: &AtomicUsize,
-) -> Result<Result<Replicated, ExperimentError>, StoreError> {
-    let root = sides[0].plan().seed;
+) -> Result<Result<ReplicatedComparison, ExperimentError>, StoreError> {
+    let root = sides[0].model().seed;
     let seed = |replication: u32| replication_seed(root, 0, replication);
-    let model_for = |side: usize, seed| plan_of(sides[side], seed);
-    let has_users = sides[0].plan().chains.iter().any(|c| c.workload.users().is_some());
+    let model_for = |side: usize, seed| model_of(sides[side], seed);
+    let has_users = sides[0].model().chains.iter().any(|c| c.workload.users().is_some());
     let pinned = has_users && same_contents(&model_for(0, root), &model_for(1, root));
     let request = |&(replication, side): &(u32, usize)| {
         let source = (pinned && side == 1).then(|| model_for(0, seed(replication)));
-        Ok::<_, StoreError>(Request { plan: model_for(side, seed(replication)), source, asked: None })
+        Ok::<_, StoreError>(RunRequest { model: model_for(side, seed(replication)), source, asked: None })
     };
     let (runs, counter) = (Mutex::new(BTreeMap::new()), AtomicUsize::new(0));
-    let call = Call {
+    let call = RunnerInputs {
         store,
         options,
         made: &counter,
@@ -281,9 +261,9 @@ pub fn replicate_in(
         let firsts = (0..count).map(|replication| (replication, 0)).collect();
         runner.run_jobs(firsts, &|| false, request, |&(replication, side), run| {
             let (stored, _) = run?;
-            let Outcome::Done { digest, metrics, .. } = stored.run.outcome else { return None };
+            let RunOutcome::Done { digest, metrics, .. } = stored.run.outcome else { return None };
             lock(&runs)
-                .insert((replication, side), Kept { digest, metrics, verified_ms: stored.verified_ms });
+                .insert((replication, side), RunExcerpt { digest, metrics, verified_ms: stored.verified_ms });
             done.fetch_add(side, Ordering::Relaxed);
             (side == 0).then_some((replication, 1))
         })
@@ -291,7 +271,7 @@ pub fn replicate_in(
     let pair = |replication: u32| {
         let seed = seed(replication);
         if let [Some(a), Some(b)] = [0, 1].map(|side| lock(&runs).remove(&(replication, side))) {
-            return Ok(Pair { seed, runs: [a, b] });
+            return Ok(RunPair { seed, runs: [a, b] });
         }
         // A stored failure is only text. Repeating the pair recovers its kind.
         let repeated =
@@ -299,41 +279,45 @@ pub fn replicate_in(
         let problem = "an earlier call failed where this one does not; choose another folder".to_owned();
         Err(repeated.err().unwrap_or(ExperimentError::Setup {
             arm: sides[0].label.clone(),
-            error: Box::new(SetupError::Plan(problem)),
+            error: Box::new(SetupError::Invalid(problem)),
         }))
     };
     let labels = sides.map(|side| side.label.clone());
-    let pairs: Result<Vec<Pair>, _> = (0..count).map(pair).collect();
-    Ok(pairs.map(|pairs| Replicated { labels, seed: root, pinned, rows: rows(&pairs), pairs }))
+    let pairs: Result<Vec<RunPair>, _> = (0..count).map(pair).collect();
+    Ok(pairs.map(|pairs| ReplicatedComparison { labels, seed: root, pinned, rows: rows(&pairs), pairs }))
 }
 
-fn metrics_of(pairs: &[Pair]) -> Vec<Metric> {
+fn metrics_of(pairs: &[RunPair]) -> Vec<Metric> {
     metrics::of_runs(pairs.iter().flat_map(|pair| &pair.runs).map(|run| &run.metrics))
 }
 
 /// A metric on both sides of the pairs that have it on both.
-fn observations(pairs: &[Pair], metric: &Metric) -> (Vec<Observation>, Vec<Observation>) {
-    let read = |run: &Kept| Observation::of(metric, &run.metrics);
+fn observations(pairs: &[RunPair], metric: &Metric) -> (Vec<Observation>, Vec<Observation>) {
+    let read = |run: &RunExcerpt| Observation::of(metric, &run.metrics);
     pairs.iter().filter_map(|pair| read(&pair.runs[0]).zip(read(&pair.runs[1]))).unzip()
 }
 
 /// Statistics of every metric that some pair has on both sides.
-fn rows(pairs: &[Pair]) -> Vec<Row> {
-    let mut intervals = Intervals::new(crate::sweep::tables::CONFIDENCE);
+fn rows(pairs: &[RunPair]) -> Vec<MetricComparison> {
+    let mut intervals = Intervals::new(CONFIDENCE);
     let mut rows = Vec::new();
     for metric in &metrics_of(pairs) {
         let (before, after) = observations(pairs, metric);
         let means = [&before, &after].map(|runs| Bounds::of(metric, runs, &mut intervals));
         let difference = Pairs { metric, before: &before, after: &after }.difference(&mut intervals);
         if let ([Some(first), Some(second)], Some(difference)) = (means, difference) {
-            rows.push(Row { metric: metric.clone(), means: [first.into(), second.into()], difference });
+            rows.push(MetricComparison {
+                metric: metric.clone(),
+                means: [first.into(), second.into()],
+                difference,
+            });
         }
     }
     rows
 }
 
 /// By step, the mean over pairs of one side's distribution of the time until verified, ms.
-pub fn mean_distribution(pairs: &[Pair], side: usize) -> Vec<f64> {
+pub fn mean_distribution(pairs: &[RunPair], side: usize) -> Vec<f64> {
     let lists: Vec<&Vec<f64>> =
         pairs.iter().map(|p| &p.runs[side].verified_ms).filter(|list| !list.is_empty()).collect();
     let step = |n: usize| mean(&lists.iter().map(|list| list[n]).collect::<Vec<_>>());
@@ -342,7 +326,7 @@ pub fn mean_distribution(pairs: &[Pair], side: usize) -> Vec<f64> {
 
 /// How many times fewer pairs this needs than as many independent runs for an interval of the same width: the variance
 /// of a difference of independent runs over that of the paired ones. `None` where either is unknown or zero, as for counts and tails.
-pub fn gain_of_pairing(row: &Row) -> Option<f64> {
+pub fn gain_of_pairing(row: &MetricComparison) -> Option<f64> {
     // The intervals of other metrics are wider than their variance makes them.
     let [a, b] = row.means.map(|i| i.half.filter(|_| has_t_interval(&row.metric)));
     let (a, b, paired) = (a?, b?, row.difference.interval.half?);

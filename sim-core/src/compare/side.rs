@@ -1,12 +1,13 @@
 //! One of the two things that are compared.
 
 use crate::Scenario;
+use sim_engine::consensus::RunError;
 use sim_engine::simulation::experiment::same_contents;
 use sim_engine::simulation::{Resources, SetupError, Simulation};
 use sim_model::model::Model;
 use sim_model::model::changes::Changes;
 use sim_scenario::library::InputFiles;
-use sim_scenario::shipped::{self, Kind};
+use sim_scenario::shipped::{self, FileKind};
 use sim_scenario::{Library, ScenarioError};
 use std::path::Path;
 use std::sync::Arc;
@@ -55,7 +56,7 @@ pub enum SideError {
         label: String,
         /// Why.
         #[source]
-        source: sim_engine::consensus::RunError,
+        source: RunError,
     },
 }
 
@@ -64,7 +65,7 @@ pub enum SideError {
 /// # Errors
 /// As [`Scenario::load`].
 pub fn load_scenario(path: &Path, changes: &Changes) -> Result<(Scenario, InputFiles), ScenarioError> {
-    let file = shipped::find(Kind::Scenario, path)?;
+    let file = shipped::find(FileKind::Scenario, path)?;
     let library = Library::remembering(&file.path, &file.text);
     Ok((Scenario::parse(&file.text, &file.path, &library, changes)?, library.input_files()))
 }
@@ -93,7 +94,7 @@ impl Side {
     }
 
     /// The model that is run.
-    pub fn plan(&self) -> &Model {
+    pub fn model(&self) -> &Model {
         self.arm.as_ref().unwrap_or(&self.base)
     }
 
@@ -115,12 +116,12 @@ impl Side {
                 let pinned = Some(Arc::new(base.contents()));
                 make(arm, &Resources { pinned, ..resources.clone() })
             }
-            _ => make(self.plan(), resources),
+            _ => make(self.model(), resources),
         }
     }
 
     /// The error of a run of this side.
-    pub(super) fn stopped(&self, source: sim_engine::consensus::RunError) -> SideError {
+    pub(super) fn stopped(&self, source: RunError) -> SideError {
         SideError::Run { label: self.label.clone(), source }
     }
 }

@@ -7,7 +7,7 @@ use super::RunCost;
 use crate::Scenario;
 use parallel_evm::{Engine, Executor};
 use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
-use sim_engine::simulation::{Resources, SetupError, Simulation};
+use sim_engine::simulation::{Resources, SetupError, Simulation, assemble};
 use sim_engine::workload::fill::Fill;
 use sim_engine::workload::fused;
 use sim_model::chain::fee_market::FeeMarketPlan;
@@ -25,7 +25,7 @@ use sim_model::workload::params::{FillPlan, UsersPlan, WorkloadPlan};
 use sim_scenario::Library;
 use sim_scenario::estimate::beacon::direct_committees;
 use sim_scenario::estimate::contents::{largest_block, peak_gas_limit};
-use sim_scenario::estimate::trials::{Fleets, Rhythm, Sample, Trials, VOTER};
+use sim_scenario::estimate::trials::{BlockSample, CostSource, Fleets, Rhythm, VOTER};
 use sim_scenario::estimate::{degree, views};
 use std::path::Path;
 use std::sync::Arc;
@@ -103,10 +103,10 @@ impl<'a> Pieces<'a> {
     }
 }
 
-impl Trials for Pieces<'_> {
+impl CostSource for Pieces<'_> {
     type Error = SetupError;
 
-    fn full_block(&mut self, model: &Model, chain: &ChainModel) -> Result<Sample, SetupError> {
+    fn full_block(&mut self, model: &Model, chain: &ChainModel) -> Result<BlockSample, SetupError> {
         /// Up to this gas limit, fused blocks are small whatever their files hold, and the files are not read.
         const SMALL_GAS: u64 = 1_000_000_000;
         /// Block files that are read as a sample.
@@ -119,11 +119,7 @@ impl Trials for Pieces<'_> {
             WorkloadPlan::Fill(kind) => {
                 let executor =
                     executor.with_fork(chain.limits.fork).with_access_lists(chain.has_access_lists());
-                let pricing = sim_engine::simulation::assemble::pricing(
-                    &model.nodes,
-                    &chain.execution,
-                    &chain.used_state(),
-                )?;
+                let pricing = assemble::pricing(&model.nodes, &chain.execution, &chain.used_state())?;
                 let fill = Fill::new(*kind, chain.initial_base_fee_wei, executor, pricing);
                 // Some precompiles set up tables at their first call.
                 fill.sample(CALL_GAS / 8)?;
@@ -138,7 +134,7 @@ impl Trials for Pieces<'_> {
             }
             _ => {}
         }
-        Ok(Sample { block, executing_ns })
+        Ok(BlockSample { block, executing_ns })
     }
 
     fn rhythm(&mut self, model: &Model, chain: &ChainModel) -> Result<Rhythm, SetupError> {

@@ -9,7 +9,7 @@ use sim_model::kernel::time::SimTime;
 use sim_model::model::Model;
 use sim_model::model::changes::Changes;
 use sim_model::net::message::MessageKind;
-use sim_model::records::record::{Ending, RunRecord};
+use sim_model::records::record::{Breakdown, Ending, RunRecord};
 use sim_scenario::Library;
 use std::error::Error;
 use std::path::Path;
@@ -127,11 +127,8 @@ fn check(sections: &str, specific_check: impl Fn(&RunRecord) -> Checked) -> Resu
             let spans =
                 [(row.verified_ns.or(row.arrived_ns), Some(row.to_verified)), (row.final_ns, row.to_final)];
             let adds_up = |(at_ns, parts)| {
-                Option::zip(at_ns, parts).is_none_or(
-                    |(at_ns, parts): (u64, sim_model::records::record::Breakdown)| {
-                        start_ns + parts.total_ns() == at_ns
-                    },
-                )
+                Option::zip(at_ns, parts)
+                    .is_none_or(|(at_ns, parts): (u64, Breakdown)| start_ns + parts.total_ns() == at_ns)
             };
             ensure(spans.into_iter().all(adds_up), "the parts of a delay do not add up")?;
         }

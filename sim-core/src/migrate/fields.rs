@@ -7,9 +7,9 @@ use sim_model::kernel::encode;
 use std::collections::BTreeMap;
 use std::fmt;
 
-pub(super) struct Fields(BTreeMap<String, String>);
+pub(super) struct RonFields(BTreeMap<String, String>);
 
-impl Fields {
+impl RonFields {
     /// Reads `(a: 1)` or `Name(a: 1)`.
     pub fn read(text: &str) -> Option<Self> {
         ron::Deserializer::from_str(text).ok()?.deserialize_any(Self(BTreeMap::new())).ok()
@@ -32,7 +32,7 @@ impl Fields {
     }
 }
 
-impl fmt::Display for Fields {
+impl fmt::Display for RonFields {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("(")?;
         self.0.iter().try_for_each(|(name, text)| write!(f, "{name}:{text},"))?;
@@ -40,7 +40,7 @@ impl fmt::Display for Fields {
     }
 }
 
-impl<'de> Visitor<'de> for Fields {
+impl<'de> Visitor<'de> for RonFields {
     type Value = Self;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,6 +1,6 @@
 //! From `lightcone-run/1` to `lightcone-run/2`, which stores metrics by name instead of by position.
 
-use super::fields::Fields;
+use super::fields::RonFields;
 use std::collections::BTreeMap;
 
 pub(super) const FORMAT: &str = "lightcone-run/1";
@@ -30,7 +30,7 @@ const ORDERS: [&str; 2] = [
 ];
 
 /// Rewrites the outcome of a finished run. Returns `None` if no release wrote this many values, because their names could only be guessed.
-pub(super) fn upgrade(done: &mut Fields) -> Option<()> {
+pub(super) fn upgrade(done: &mut RonFields) -> Option<()> {
     let values: Vec<Option<f64>> = done.get("metrics")?;
     let order = ORDERS.iter().find(|order| order.split(' ').count() == values.len())?;
     done.set("metrics", &order.split(' ').zip(values).collect::<BTreeMap<_, _>>())
@@ -44,7 +44,7 @@ mod tests {
     /// Some values of a run in which each equals its position.
     fn named(count: u32) -> Option<[Option<f64>; 4]> {
         let values: Vec<_> = (0..count).map(|position| Some(f64::from(position))).collect();
-        let mut done = Fields::read(&format!("Done(metrics:{values:?})")).unwrap();
+        let mut done = RonFields::read(&format!("Done(metrics:{values:?})")).unwrap();
         upgrade(&mut done)?;
         let values: BTreeMap<String, Option<f64>> = done.get("metrics").unwrap();
         Some(["stale_share", "empty_share", "events", "uncle_share"].map(|name| *values.get(name)?))

@@ -2,7 +2,7 @@
 //! combinations of the other axes and over the same replications. What a constraint, a stop rule or a failed run left
 //! out of one group must not look like an effect.
 
-use super::axis::Axis;
+use super::axis::SweepAxis;
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
 use sim_model::kernel::cold_sort::ColdSort;
@@ -232,7 +232,7 @@ pub fn grouped(
     members
 }
 
-fn in_words(axes: &[Axis], others: &[usize], key: &[Option<&str>]) -> String {
+fn in_words(axes: &[SweepAxis], others: &[usize], key: &[Option<&str>]) -> String {
     let parts: Vec<String> = others
         .iter()
         .zip(key)

@@ -6,7 +6,7 @@
 
 use super::load::Sweep;
 use super::store::hash;
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_scenario::reader;
 
 /// Fields of a scenario that have no effect in a sweep, whose runs have seeds and arms of their own.
@@ -15,7 +15,7 @@ const IDLE: [&str; 3] = ["version", "seed", "compare"];
 /// A hash of a scenario's text and of what a sweep changes in it at every point.
 pub(super) fn common(scenario: &str, set: Option<&Node>, outside: &[String], pinned: bool) -> String {
     let essence = reader::read(scenario, 0).map(|mut root| {
-        if let Value::Map(entries) = &mut root.value {
+        if let TreeValue::Map(entries) = &mut root.value {
             entries.retain(|entry| !IDLE.contains(&entry.key.as_str()));
         }
         root.to_ron()

@@ -5,7 +5,7 @@ use super::spec::{AxisSpec, ScaleSpec};
 use crate::explain::{self, NumberKind};
 use sim_model::kernel::math;
 use sim_model::keys::closest;
-use sim_model::keys::tree::{Node, Span, Value};
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
 use sim_scenario::ScenarioError;
 use sim_scenario::overrides::Override;
 use sim_scenario::tree::Sources;
@@ -28,7 +28,7 @@ pub struct AxisValue {
 
 /// A field that is varied.
 #[derive(Clone, Debug)]
-pub struct Axis {
+pub struct SweepAxis {
     /// Its name.
     pub name: String,
     /// The field's path; `None` for levels.
@@ -59,7 +59,7 @@ impl Refuse<'_> {
     }
 }
 
-impl Axis {
+impl SweepAxis {
     /// Reads an axis; `node` is where it was written.
     pub(super) fn read(
         index: usize,
@@ -119,7 +119,7 @@ impl Axis {
     }
 
     fn read_values(&mut self, node: &Node, refuse: &Refuse<'_>) -> Result<(), ScenarioError> {
-        let Value::List(items) = &node.value else {
+        let TreeValue::List(items) = &node.value else {
             return Err(refuse.at(node.span, format!("found {}, expected a list of values", node.describe())));
         };
         if items.len() as u64 > VALUES_MAX {
@@ -132,7 +132,7 @@ impl Axis {
     /// A written value of this axis.
     pub(super) fn value(&self, item: &Node) -> AxisValue {
         let label = match &item.value {
-            Value::Text(text) => text.clone(),
+            TreeValue::Text(text) => text.clone(),
             _ => item.to_ron(),
         };
         let path = self.path.clone().unwrap_or_default();
@@ -281,20 +281,17 @@ fn read_levels(node: &Node, refuse: &Refuse<'_>) -> Result<Vec<AxisValue>, Scena
     const FORM: &str = "levels are names with changes: [(\"small\", { \"nodes.count\": 100 }), ..]";
     let malformed =
         |node: &Node| refuse.at(node.span, format!("found {}, expected a level", node.describe())).help(FORM);
-    let Value::List(items) = &node.value else { return Err(malformed(node)) };
+    let TreeValue::List(items) = &node.value else { return Err(malformed(node)) };
     items
         .iter()
         .map(|item| {
-            let Value::List(parts) = &item.value else { return Err(malformed(item)) };
+            let TreeValue::List(parts) = &item.value else { return Err(malformed(item)) };
             let [name, changes] = parts.as_slice() else { return Err(malformed(item)) };
-            let (Value::Text(label), Value::Map(entries)) = (&name.value, &changes.value) else {
+            let (TreeValue::Text(label), TreeValue::Map(entries)) = (&name.value, &changes.value) else {
                 return Err(malformed(item));
             };
-            let change = |e: &sim_model::keys::tree::Entry| Override {
-                path: e.key.clone(),
-                span: e.span,
-                value: e.value.clone(),
-            };
+            let change =
+                |e: &MapEntry| Override { path: e.key.clone(), span: e.span, value: e.value.clone() };
             Ok(AxisValue {
                 label: label.clone(),
                 number: None,

@@ -1,10 +1,11 @@
 //! Whether two sweep files ask for the same runs. How often each point is run, what is drawn, budgets and comments may
 //! differ: they change no run that is there.
 
-use super::axis::AxisValue;
-use super::load::{Point, Sweep};
+use super::axis::{AxisValue, SweepAxis};
+use super::load::{Sweep, SweepPoint};
 use super::runner::run_key;
 use sim_scenario::ScenarioError;
+use sim_scenario::overrides::Override;
 use sim_scenario::settings::different_settings;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,7 +61,7 @@ fn changed_files(there: &Sweep, here: &Sweep) -> Result<Vec<String>, ScenarioErr
     if old == new {
         return Ok(Vec::new());
     }
-    let key = |sweep: &Sweep, point: &Point| {
+    let key = |sweep: &Sweep, point: &SweepPoint| {
         sweep.plan_with(&point.changes(), 0).map(|model| run_key(&model, None))
     };
     for (old_point, new_point) in there.points.iter().zip(&here.points) {
@@ -80,8 +81,7 @@ fn changed_files(there: &Sweep, here: &Sweep) -> Result<Vec<String>, ScenarioErr
 
 fn axes(there: &Sweep, here: &Sweep, reasons: &mut Vec<String>) {
     let named = |sweep: &'_ Sweep| -> BTreeMap<String, Vec<String>> {
-        let written =
-            |axis: &super::axis::Axis| (axis.name.clone(), axis.values.iter().map(written).collect());
+        let written = |axis: &SweepAxis| (axis.name.clone(), axis.values.iter().map(written).collect());
         sweep.axes.iter().map(written).collect()
     };
     let (old, new) = (named(there), named(here));
@@ -108,7 +108,7 @@ fn written(value: &AxisValue) -> String {
     match value.changes.as_slice() {
         [one] if one.value.to_ron().trim_matches('"') == value.label => value.label.clone(),
         changes => {
-            let change = |c: &sim_scenario::overrides::Override| format!("{}: {}", c.path, c.value.to_ron());
+            let change = |c: &Override| format!("{}: {}", c.path, c.value.to_ron());
             format!("{} {{ {} }}", value.label, changes.iter().map(change).collect::<Vec<_>>().join(", "))
         }
     }

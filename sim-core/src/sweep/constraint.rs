@@ -1,9 +1,9 @@
 //! Combinations of values that are left out.
 
-use super::axis::{Axis, AxisValue};
+use super::axis::{AxisValue, SweepAxis};
 use super::spec::ConstraintSpec;
 use sim_model::keys::closest;
-use sim_model::keys::tree::{Node, Span};
+use sim_model::keys::tree::{Node, Span, TreeValue};
 use sim_scenario::error::ScenarioError;
 use sim_scenario::tree::Sources;
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ impl Excluded {
 }
 
 impl Constraint {
-    pub(super) fn read(spec: &ConstraintSpec, node: &Node, axes: &[Axis]) -> Result<Self, String> {
+    pub(super) fn read(spec: &ConstraintSpec, node: &Node, axes: &[SweepAxis]) -> Result<Self, String> {
         let position = |name: &str| {
             axes.iter().position(|axis| axis.name == name).ok_or_else(|| {
                 let names: Vec<String> = axes.iter().map(|axis| axis.name.clone()).collect();
@@ -87,7 +87,7 @@ impl Constraint {
     pub(super) fn check_taken(
         &self,
         path: &str,
-        axes: &[Axis],
+        axes: &[SweepAxis],
         rows: &[Vec<Option<AxisValue>>],
         sources: &Sources,
     ) -> Result<(), ScenarioError> {
@@ -115,7 +115,7 @@ impl Constraint {
 /// The value written for an axis; its name holds dots, so it is looked up whole.
 fn written_value<'n>(node: &'n Node, name: &str) -> Option<&'n Node> {
     let inner = match &node.value {
-        sim_model::keys::tree::Value::Variant(_, Some(inner)) => inner,
+        TreeValue::Variant(_, Some(inner)) => inner,
         _ => node,
     };
     inner.entries().iter().find(|e| e.key == name).map(|e| &e.value)

@@ -28,14 +28,14 @@ const CLAIM: &str = "contents-";
 type Shared = Arc<Vec<Arc<Pinned>>>;
 type Slot = Arc<Mutex<Option<Result<Shared, String>>>>;
 
-pub(super) struct Contents<'a> {
+pub(super) struct ContentsCache<'a> {
     store: &'a Store,
     resources: Resources,
     claims: &'a Claims,
     made: Mutex<BTreeMap<String, Slot>>,
 }
 
-impl<'a> Contents<'a> {
+impl<'a> ContentsCache<'a> {
     pub(super) fn new(store: &'a Store, resources: &Resources, claims: &'a Claims) -> Self {
         Self { store, resources: resources.clone(), claims, made: Mutex::default() }
     }
@@ -109,7 +109,7 @@ pub(super) fn is_made(store: &Store, claim: &str) -> bool {
 /// What a point's runs are made from: replications differ in their seeds alone.
 pub(super) struct Recipe {
     point: usize,
-    plan: Model,
+    model: Model,
     /// The run whose contents they repeat.
     source: Option<Model>,
 }
@@ -117,15 +117,15 @@ pub(super) struct Recipe {
 impl Recipe {
     /// Resolves a point.
     pub(super) fn new(sweep: &Sweep, point: usize) -> Result<Self, ScenarioError> {
-        let model = sweep.plan(point, 0)?;
-        Ok(Self { point, source: source_of(sweep, point, &model)?, plan: model })
+        let model = sweep.model(point, 0)?;
+        Ok(Self { point, source: source_of(sweep, point, &model)?, model })
     }
 
     /// A replication's model, and the model of the run whose contents it repeats.
     pub(super) fn at(&self, sweep: &Sweep, replication: u32) -> (Model, Option<Model>) {
         let seed = sweep.seed_of(&sweep.points[self.point], replication);
         let with_seed = |model: &Model| Model { seed, ..model.clone() };
-        (with_seed(&self.plan), self.source.as_ref().map(with_seed))
+        (with_seed(&self.model), self.source.as_ref().map(with_seed))
     }
 
     /// Whether it belongs to this point.

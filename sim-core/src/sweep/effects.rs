@@ -6,7 +6,7 @@ use super::merge::{Merged, PointRuns};
 use super::spec::RandomNumbers;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use sim_model::kernel::stats::{mean, quantile};
-use sim_report::inference::{Difference, Interval, Intervals};
+use sim_report::inference::{Difference, Intervals};
 use sim_report::metrics::Metric;
 use sim_report::precision::{Bounds, Observation, Pairs, unpaired_difference};
 
@@ -17,7 +17,7 @@ const RESAMPLES: u64 = 1_000;
 
 /// The mean of a metric where an axis has one value.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Effect<I = Interval> {
+pub struct LevelMean {
     /// Position of the axis.
     pub axis: usize,
     /// The value, or the range of values.
@@ -26,23 +26,7 @@ pub struct Effect<I = Interval> {
     pub points: usize,
     /// Mean over those points; the interval is over the replications that all of them have, each averaged over the
     /// points first.
-    pub interval: I,
-}
-
-/// [`bounded_effects`] with plain t intervals.
-pub fn main_effects(
-    sweep: &Sweep,
-    merged: &Merged,
-    metric: &Metric,
-    intervals: &mut Intervals,
-) -> Vec<Effect> {
-    let symmetric = |Effect { axis, level, points, interval }: Effect<Bounds>| Effect {
-        axis,
-        level,
-        points,
-        interval: interval.student(),
-    };
-    bounded_effects(sweep, merged, metric, intervals).into_iter().map(symmetric).collect()
+    pub interval: Bounds,
 }
 
 /// Main effects of every axis on a metric, by axis and value in their order, each value compared with the others of
@@ -52,7 +36,7 @@ pub fn bounded_effects(
     merged: &Merged,
     metric: &Metric,
     intervals: &mut Intervals,
-) -> Vec<Effect<Bounds>> {
+) -> Vec<LevelMean> {
     let mut effects = Vec::new();
     for axis in 0..sweep.axes.len() {
         // Where the design changes one axis at a time, points that leave this axis alone are in none of its groups.
@@ -61,7 +45,7 @@ pub fn bounded_effects(
         let alike = alike_bounds(sweep, &groups, &[axis], metric, intervals);
         for (level, name) in levels.names.into_iter().enumerate() {
             if let Some(interval) = alike.intervals[level] {
-                effects.push(Effect { axis, level: name, points: alike.points[level], interval });
+                effects.push(LevelMean { axis, level: name, points: alike.points[level], interval });
             }
         }
     }

@@ -8,8 +8,8 @@ mod indices;
 pub use heat::heat_map;
 
 use super::alike::{Levels, alike_bounds, grouped};
-use super::axis::Axis;
-use super::effects::{Effect, bounded_effects};
+use super::axis::SweepAxis;
+use super::effects::{LevelMean, bounded_effects};
 use super::grid::NAMES_MAX;
 use super::load::Sweep;
 use super::merge::Merged;
@@ -21,12 +21,12 @@ use sim_model::kernel::stats::mean;
 use sim_model::records::format::{Scaled, render};
 use sim_report::inference::Intervals;
 use sim_report::metrics::Metric;
-use sim_report::plot::bars::Rows;
+use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use sim_report::plot::scale::Scale;
 use sim_report::plot::svg::{Anchor, Svg, TextStyle};
-use sim_report::plot::table::{Cell, DataTable};
-use sim_report::plot::theme;
+use sim_report::plot::table::{DataCell, DataTable};
+use sim_report::plot::{line, theme};
 use sim_report::precision::Bounds;
 use sim_report::report::FIGURES_MAX;
 use sim_report::report::section::Section;
@@ -35,7 +35,7 @@ use std::fs;
 use std::path::Path;
 
 /// A figure with its numbers.
-pub struct Figure {
+pub struct SweepFigure {
     /// Name of its files.
     pub name: String,
     /// Title.
@@ -48,21 +48,21 @@ pub struct Figure {
     pub table: DataTable,
 }
 
-impl Figure {
+impl SweepFigure {
     /// The figure in a page, with its numbers and links to its files in `plots`.
     pub fn section(&self) -> String {
         render(Section::from(self).markup(None, ""))
     }
 }
 
-impl<'a> From<&'a Figure> for Section<'a> {
-    fn from(Figure { name, title, see, svg, table }: &'a Figure) -> Self {
+impl<'a> From<&'a SweepFigure> for Section<'a> {
+    fn from(SweepFigure { name, title, see, svg, table }: &'a SweepFigure) -> Self {
         Self { name, title, see, how: "", svg, table }
     }
 }
 
 /// Writes each figure as SVG and CSV into `dir/plots`, which is created if absent. `plain` plots have no titles.
-pub(crate) fn write_files(dir: &Path, figures: &[Figure], plain: bool) -> Result<(), StoreError> {
+pub(crate) fn write_files(dir: &Path, figures: &[SweepFigure], plain: bool) -> Result<(), StoreError> {
     let plots = dir.join("plots");
     fs::create_dir_all(&plots).map_err(io_error("create", &plots))?;
     let mut files = figures.iter().flat_map(|figure| Section::from(figure).files(plain));
@@ -75,7 +75,7 @@ const ALONG_MAX: usize = 200;
 const LINES_MAX: usize = 2_000;
 
 /// All figures of a sweep, metric by metric in the order it asks for.
-pub fn all(sweep: &Sweep, merged: &Merged) -> Vec<Figure> {
+pub fn all(sweep: &Sweep, merged: &Merged) -> Vec<SweepFigure> {
     let mut intervals = Intervals::new(CONFIDENCE);
     let mut figures = Vec::new();
     for metric in &sweep.drawn {
@@ -95,13 +95,13 @@ pub fn all(sweep: &Sweep, merged: &Merged) -> Vec<Figure> {
 }
 
 /// The figures that a report shows: the most informative one of each metric that varies, and at most eight.
-pub(super) fn chosen<'a>(sweep: &Sweep, merged: &Merged, figures: &'a [Figure]) -> Vec<&'a Figure> {
+pub(super) fn chosen<'a>(sweep: &Sweep, merged: &Merged, figures: &'a [SweepFigure]) -> Vec<&'a SweepFigure> {
     let of_metric = |metric: &Metric| best(sweep, metric, figures).filter(|_| varies(merged, metric));
     sweep.ranked().filter_map(of_metric).take(FIGURES_MAX).collect()
 }
 
 /// The most informative figure of a metric.
-pub fn best<'a>(sweep: &Sweep, metric: &Metric, figures: &'a [Figure]) -> Option<&'a Figure> {
+pub fn best<'a>(sweep: &Sweep, metric: &Metric, figures: &'a [SweepFigure]) -> Option<&'a SweepFigure> {
     let kinds = match sweep.axes.len() {
         ..=2 => ["indices", "heat", "lines", "differences"],
         _ => ["indices", "effects", "tornado", "differences"],
@@ -129,12 +129,12 @@ pub fn named(metric: &Metric) -> String {
     }
 }
 
-fn axis_name(axis: &Axis) -> String {
+fn axis_name(axis: &SweepAxis) -> String {
     if axis.unit.is_empty() { axis.name.clone() } else { format!("{} ({})", axis.name, axis.unit) }
 }
 
 /// A metric along the last axis with numbers, one line for each value of the axis before it.
-fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Intervals) -> Option<Figure> {
+fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Intervals) -> Option<SweepFigure> {
     let numeric = |axis: &usize| {
         sweep.points.iter().all(|p| p.values[*axis].as_ref().is_none_or(|v| v.number.is_some()))
     };
@@ -171,11 +171,14 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Interv
         for (at, x) in xs.iter().enumerate() {
             let interval = alike.intervals[n * width + at];
             if let Some(i) = interval {
-                let label = Cell::Text(label.cloned().unwrap_or_default());
-                let (low, high) = (Cell::maybe(i.low()), Cell::maybe(i.high()));
-                let counts = [i.n, alike.points[n * width + at]].map(|n| Cell::Int(n as u64));
+                let label = DataCell::Text(label.cloned().unwrap_or_default());
+                let (low, high) = (DataCell::maybe(i.low()), DataCell::maybe(i.high()));
+                let counts = [i.n, alike.points[n * width + at]].map(|n| DataCell::Int(n as u64));
                 table.push(
-                    [label, Cell::Num(*x), Cell::Num(i.mean), low, high].into_iter().chain(counts).collect(),
+                    [label, DataCell::Num(*x), DataCell::Num(i.mean), low, high]
+                        .into_iter()
+                        .chain(counts)
+                        .collect(),
                 );
             }
             line.push(interval.map(|i| (*x, i)));
@@ -216,12 +219,12 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Interv
         let colour = theme::series_colour(n);
         let points: Vec<Option<(f64, f64)>> =
             line.iter().map(|p| p.map(|(x, i)| (x, i.mean / unit.size))).collect();
-        sim_report::plot::line::draw(&mut canvas.svg, &panel, &points, colour, 2.0, theme::series_dash(n));
+        line::draw(&mut canvas.svg, &panel, &points, colour, 2.0, theme::series_dash(n));
         for (x, i) in line.iter().flatten() {
             estimate(&mut canvas.svg, &panel, *x, i, &unit, colour);
         }
     }
-    Some(Figure {
+    Some(SweepFigure {
         name: format!("lines-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
@@ -247,7 +250,7 @@ pub(super) fn estimate(svg: &mut Svg, panel: &Panel, x: f64, bounds: &Bounds, un
 }
 
 /// Main effects of all axes, one panel each.
-fn multiples(sweep: &Sweep, merged: &Merged, metric: &Metric, effects: &[Effect<Bounds>]) -> Figure {
+fn multiples(sweep: &Sweep, merged: &Merged, metric: &Metric, effects: &[LevelMean]) -> SweepFigure {
     let title = format!("Main effects on the {}", metric.label());
     let by = "Mean by value of one axis, over all values of the others";
     let mut canvas = Canvas::column(&title, &with_intervals(by, "; 95 % intervals", merged.is_replicated()));
@@ -259,7 +262,7 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: &Metric, effects: &[Effect<
     for row in axes.chunks(2) {
         let panels = Panel::row(&mut canvas, 2, 110.0, Scale::Linear { low: -0.5, high: 0.5 }, y);
         for (axis, panel) in row.iter().zip(panels) {
-            let axis_effects: Vec<&Effect<Bounds>> = effects.iter().filter(|e| e.axis == *axis).collect();
+            let axis_effects: Vec<&LevelMean> = effects.iter().filter(|e| e.axis == *axis).collect();
             let panel =
                 Panel { x: Scale::Linear { low: -0.5, high: axis_effects.len() as f64 - 0.5 }, ..panel };
             panel.draw_y(&mut canvas.svg, &unit.symbol);
@@ -291,15 +294,15 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: &Metric, effects: &[Effect<
     let mut table = DataTable::new(["axis", "value", "mean", "low", "high", "points"]);
     for e in effects {
         table.push(vec![
-            Cell::Text(sweep.axes[e.axis].name.clone()),
-            Cell::Text(e.level.clone()),
-            Cell::Num(e.interval.mean),
-            Cell::maybe(e.interval.low()),
-            Cell::maybe(e.interval.high()),
-            Cell::Int(e.points as u64),
+            DataCell::Text(sweep.axes[e.axis].name.clone()),
+            DataCell::Text(e.level.clone()),
+            DataCell::Num(e.interval.mean),
+            DataCell::maybe(e.interval.low()),
+            DataCell::maybe(e.interval.high()),
+            DataCell::Int(e.points as u64),
         ]);
     }
-    Figure {
+    SweepFigure {
         name: format!("effects-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
@@ -310,7 +313,7 @@ fn multiples(sweep: &Sweep, merged: &Merged, metric: &Metric, effects: &[Effect<
 }
 
 /// How far the mean moves along each axis, the widest first.
-fn tornado(sweep: &Sweep, metric: &Metric, effects: &[Effect<Bounds>]) -> Figure {
+fn tornado(sweep: &Sweep, metric: &Metric, effects: &[LevelMean]) -> SweepFigure {
     let title = format!("Sensitivity of the {}", metric.label());
     let range = |axis: usize| {
         let means = || effects.iter().filter(|e| e.axis == axis).map(|e| e.interval.mean);
@@ -328,20 +331,20 @@ fn tornado(sweep: &Sweep, metric: &Metric, effects: &[Effect<Bounds>]) -> Figure
     let room = if high > low { ((high - low) * 0.05).max(high.abs() * 1e-3) } else { unit.size };
     let scale = Scale::Linear { low: (low - room) / unit.size, high: (high + room) / unit.size };
     let labels: Vec<String> = rows.iter().map(|(axis, ..)| sweep.axes[*axis].name.clone()).collect();
-    let plot = Rows::new(&mut canvas, &labels, 30.0, scale, &unit.axis(&metric.label()));
+    let plot = RowPanel::new(&mut canvas, &labels, 30.0, scale, &unit.axis(&metric.label()));
     let mut table = DataTable::new(["axis", "lowest mean", "highest mean", "range"]);
     for (n, (axis, from, to)) in rows.iter().enumerate() {
         let (a, b) = (plot.panel.px(from / unit.size), plot.panel.px(to / unit.size));
         let tip = format!("{} to {}", unit.text(*from), unit.text(*to));
         canvas.svg.rect((a, plot.middle(n) - 10.0, (b - a).max(1.5), 20.0), theme::series_colour(3), &tip);
         table.push(vec![
-            Cell::Text(sweep.axes[*axis].name.clone()),
-            Cell::Num(*from),
-            Cell::Num(*to),
-            Cell::Num(to - from),
+            DataCell::Text(sweep.axes[*axis].name.clone()),
+            DataCell::Num(*from),
+            DataCell::Num(*to),
+            DataCell::Num(to - from),
         ]);
     }
-    Figure {
+    SweepFigure {
         name: format!("tornado-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,
@@ -351,7 +354,7 @@ fn tornado(sweep: &Sweep, metric: &Metric, effects: &[Effect<Bounds>]) -> Figure
 }
 
 /// One line per point over all axes and the metric; for three axes and more.
-fn parallel(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
+fn parallel(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<SweepFigure> {
     let lines: Vec<(usize, f64)> =
         merged.points.iter().filter_map(|p| Some((p.point, mean(&p.values(metric))?))).collect();
     if sweep.axes.len() < 3 || lines.len() > LINES_MAX || lines.is_empty() {
@@ -374,12 +377,12 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
         let mut row = Vec::new();
         for (axis, levels) in all.iter().enumerate() {
             let at = levels.of(*point);
-            row.push(at.map_or(Cell::Empty, |at| Cell::Text(levels.names[at].clone())));
+            row.push(at.map_or(DataCell::Empty, |at| DataCell::Text(levels.names[at].clone())));
             let Some(at) = at else { continue };
             path.push((px(axis), py(at as f64 / (levels.names.len() - 1).max(1) as f64)));
         }
         path.push((px(sweep.axes.len()), py(share(*value))));
-        row.push(Cell::Num(*value));
+        row.push(DataCell::Num(*value));
         table.push(row);
         canvas.svg.polyline(&path, &theme::sequential(share(*value)), 1.2, "");
     }
@@ -396,7 +399,7 @@ fn parallel(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
         }
         canvas.svg.paragraph((px(axis), top + height + 34.0), style.colour(theme::INK), name, each - 4.0);
     }
-    Some(Figure {
+    Some(SweepFigure {
         name: format!("parallel-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,

@@ -3,22 +3,22 @@
 
 mod reading;
 
-use super::axis::{Axis, AxisValue};
+use super::axis::{AxisValue, SweepAxis};
 use super::spec::{RandomNumbers, SweepSpec};
 use super::store::SweepManifest;
 use super::{asked, inputs};
-use reading::{Reading, Row};
+use reading::{AxisValues, SweepReader};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::digest::DigestFold;
 use sim_model::kernel::random::{Purpose, draw};
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_model::model::Model;
 use sim_report::metrics::{self, Metric};
-use sim_scenario::error::{Place, ScenarioError};
-use sim_scenario::estimate::{Estimate, estimate};
+use sim_scenario::error::{ScenarioError, SourceLocation};
+use sim_scenario::estimate::{CostEstimate, estimate};
 use sim_scenario::library::InputFiles;
 use sim_scenario::overrides::Override;
-use sim_scenario::shipped::{self, Found, Kind};
+use sim_scenario::shipped::{self, FileKind, FoundFile};
 use sim_scenario::tree::{SourceKind, Sources};
 use sim_scenario::{Library, Template, Warning, WarningKind, de, reader};
 use std::collections::BTreeMap;
@@ -60,15 +60,15 @@ pub enum Design {
 
 /// A combination of values.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Point {
+pub struct SweepPoint {
     /// Content hash, which is equal for the same values in any design.
     pub id: u64,
     /// A value for each axis; `None` keeps the scenario's value.
     pub values: Vec<Option<AxisValue>>,
 }
 
-impl Point {
-    fn new(axes: &[Axis], values: Vec<Option<AxisValue>>) -> Self {
+impl SweepPoint {
+    fn new(axes: &[SweepAxis], values: Vec<Option<AxisValue>>) -> Self {
         let mut named: Vec<String> = axes
             .iter()
             .zip(&values)
@@ -86,7 +86,7 @@ impl Point {
     }
 
     /// A description such as `network.bandwidth 2x, execution.cores 8`.
-    pub fn describe(&self, axes: &[Axis]) -> String {
+    pub fn describe(&self, axes: &[SweepAxis]) -> String {
         let parts: Vec<String> = axes
             .iter()
             .zip(&self.values)
@@ -142,11 +142,11 @@ pub struct Sweep {
     /// Overrides given when loading.
     pub changes: SweepChanges,
     /// The varied parameters.
-    pub axes: Vec<Axis>,
+    pub axes: Vec<SweepAxis>,
     /// The design.
     pub design: Design,
     /// The distinct points, in the order of the design.
-    pub points: Vec<Point>,
+    pub points: Vec<SweepPoint>,
     /// The design's rows as indices into `points`; a point may occur more than once.
     pub rows: Vec<usize>,
     /// Rows left out by constraints.
@@ -166,7 +166,7 @@ pub struct Sweep {
     /// Warnings to check before trusting a result.
     pub warnings: Vec<Warning>,
     /// The estimated cost of one run of each point.
-    pub estimates: Vec<Estimate>,
+    pub estimates: Vec<CostEstimate>,
     metrics: Vec<Metric>,
     /// The scenario's `answer`, unless the file names its metrics.
     answer: Option<Metric>,
@@ -207,7 +207,7 @@ impl Sweep {
     /// # Errors
     /// Any problem in either file, with its location.
     pub fn load(path: &Path, changes: &SweepChanges) -> Result<Self, ScenarioError> {
-        let sweep_file = shipped::find(Kind::Sweep, path)?;
+        let sweep_file = shipped::find(FileKind::Sweep, path)?;
         let scenario = if sweep_file.is_shipped { Start::Shipped } else { Start::File };
         Self::read(sweep_file.text, &sweep_file.path, scenario, changes)
     }
@@ -245,20 +245,22 @@ impl Sweep {
         let folder = path.parent().unwrap_or(Path::new(""));
         let written = Path::new(&spec.scenario);
         let told = |message| {
-            let place = Place::whole(path.display().to_string());
+            let place = SourceLocation::whole(path.display().to_string());
             Warning { place, path: "scenario".to_owned(), kind: WarningKind::Other, message }
         };
         let shadowed = matches!(start, Start::File)
-            .then(|| shipped::shadowed_from(folder, Kind::Scenario, written).map(told))
+            .then(|| shipped::shadowed_from(folder, FileKind::Scenario, written).map(told))
             .flatten();
         let scenario_file = match start {
-            Start::Stored { manifest, .. } => {
-                Ok(Found { path: folder.join(written), text: manifest.scenario.clone(), is_shipped: false })
-            }
+            Start::Stored { manifest, .. } => Ok(FoundFile {
+                path: folder.join(written),
+                text: manifest.scenario.clone(),
+                is_shipped: false,
+            }),
             Start::Shipped => shipped::beside(written),
-            Start::File => shipped::find_from(folder, Kind::Scenario, written),
+            Start::File => shipped::find_from(folder, FileKind::Scenario, written),
         };
-        let Found { path: scenario, text: scenario_text, .. } = scenario_file.map_err(|error| {
+        let FoundFile { path: scenario, text: scenario_text, .. } = scenario_file.map_err(|error| {
             if folder.join(written).exists() {
                 return error;
             }
@@ -280,14 +282,14 @@ impl Sweep {
         for text in &changes.set {
             template.set("--set", text)?;
         }
-        let reading = Reading { root: &root, spec: &spec, template: &template };
+        let reading = SweepReader { root: &root, spec: &spec, template: &template };
         let axes = reading.axes()?;
         let constraints = reading.constraints(&axes)?;
         let replications = match changes.replications {
             Some(n) if !(1..=REPLICATIONS_MAX).contains(&n) => {
                 let problem = format!("{n} replications; allowed: 1 to {REPLICATIONS_MAX}");
                 return Err(ScenarioError::new(
-                    Place::whole(format!("--replications {n}")),
+                    SourceLocation::whole(format!("--replications {n}")),
                     "replications",
                     problem,
                 ));
@@ -305,7 +307,7 @@ impl Sweep {
             )?;
         }
         let all = rows.len();
-        let kept: Vec<Row> =
+        let kept: Vec<AxisValues> =
             rows.into_iter().filter(|row| constraints.iter().all(|c| c.allows(row))).collect();
         if kept.is_empty() {
             return Err(reading.at("constraints", "the constraints leave no point"));
@@ -324,7 +326,7 @@ impl Sweep {
         reading.check_columns(&axes)?;
         let fleets = template.value("rollups", &[])?;
         let has_rollups =
-            fleets.is_some_and(|node| matches!(&node.value, Value::List(all) if !all.is_empty()));
+            fleets.is_some_and(|node| matches!(&node.value, TreeValue::List(all) if !all.is_empty()));
         let (drawn, answer) = reading.drawn(has_rollups)?;
         let named = spec
             .metrics
@@ -367,7 +369,7 @@ impl Sweep {
         let resolved = sweep.resolve_points(spec.seed, required);
         if let Start::Stored { manifest, dir } = start {
             let edited = inputs::first_changed(dir, &manifest.inputs).map(|copy| {
-                let place = Place::whole(dir.join(inputs::FOLDER).join(copy).display().to_string());
+                let place = SourceLocation::whole(dir.join(inputs::FOLDER).join(copy).display().to_string());
                 ScenarioError::new(place, "", "this copy of an input file was changed or removed")
                     .help("run the sweep by its file, which restores the copy")
             });
@@ -453,7 +455,7 @@ impl Sweep {
     ///
     /// # Errors
     /// As [`Sweep::check_resolved`].
-    pub fn plan(&self, point: usize, replication: u32) -> Result<Model, ScenarioError> {
+    pub fn model(&self, point: usize, replication: u32) -> Result<Model, ScenarioError> {
         let point = &self.points[point];
         self.plan_with(&point.changes(), self.seed_of(point, replication))
     }
@@ -467,7 +469,7 @@ impl Sweep {
     }
 
     /// The seed of a run; with common random numbers, it does not depend on the point.
-    pub fn seed_of(&self, point: &Point, replication: u32) -> u64 {
+    pub fn seed_of(&self, point: &SweepPoint, replication: u32) -> u64 {
         let entity = match self.random_numbers {
             RandomNumbers::Independent => point.id,
             RandomNumbers::Common => 0,
@@ -487,10 +489,10 @@ pub fn replication_seed(root: u64, point: u64, replication: u32) -> u64 {
 }
 
 /// Distinct points in the order of their first row, and the rows as positions among them.
-fn distinct(axes: &[Axis], rows: Vec<Row>) -> (Vec<Point>, Vec<usize>) {
+fn distinct(axes: &[SweepAxis], rows: Vec<AxisValues>) -> (Vec<SweepPoint>, Vec<usize>) {
     let (mut points, mut position_by_id, mut positions) = (Vec::new(), BTreeMap::new(), Vec::new());
     for values in rows {
-        let point = Point::new(axes, values);
+        let point = SweepPoint::new(axes, values);
         let position = *position_by_id.entry(point.id).or_insert(points.len());
         if position == points.len() {
             points.push(point);

@@ -8,7 +8,7 @@ use super::engines::{Maker, Others, Whose};
 use super::load::{Replications, Sweep};
 use super::outputs::back_up;
 use super::run::run_key;
-use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError};
+use super::store::{ENGINE, RunFile, RunLookup, RunOutcome, Store, StoreError};
 use sim_report::inference::{Interval, Intervals};
 use sim_report::metrics::{self, Metric};
 use sim_report::precision::{Bounds, Observation};
@@ -39,18 +39,18 @@ impl PointRuns {
 
     /// A metric with its sample size by replication; `None` if the run has no value.
     pub fn observations(&self, metric: &Metric) -> Vec<Option<Observation>> {
-        self.runs.iter().map(|run| Number::of(run, metric).value()).collect()
+        self.runs.iter().map(|run| RunMetric::of(run, metric).value()).collect()
     }
 
     /// The number of successful runs without a value, such as an unreached percentile or the mean of no samples.
     pub fn without(&self, metric: &Metric) -> usize {
-        self.runs.iter().filter(|run| Number::of(run, metric) == Number::Absent).count()
+        self.runs.iter().filter(|run| RunMetric::of(run, metric) == RunMetric::Absent).count()
     }
 
     /// Whether there is a successful run and all such runs have the metric. Otherwise no mean is reported, because omitting
     /// unreached values would bias it favourably.
     pub fn has(&self, metric: &Metric) -> bool {
-        self.without(metric) == 0 && self.runs.iter().any(|run| Number::of(run, metric).value().is_some())
+        self.without(metric) == 0 && self.runs.iter().any(|run| RunMetric::of(run, metric).value().is_some())
     }
 
     /// The mean of a metric with its confidence interval; `None` if the point lacks the metric.
@@ -72,7 +72,7 @@ impl PointRuns {
 
 /// A metric of a run.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum Number {
+pub(super) enum RunMetric {
     Is(Observation),
     /// The run succeeded but has no value.
     Absent,
@@ -80,11 +80,13 @@ pub(super) enum Number {
     Failed,
 }
 
-impl Number {
+impl RunMetric {
     fn of(run: &RunFile, metric: &Metric) -> Self {
         match &run.outcome {
-            Outcome::Done { metrics, .. } => Observation::of(metric, metrics).map_or(Self::Absent, Self::Is),
-            Outcome::Failed { .. } => Self::Failed,
+            RunOutcome::Done { metrics, .. } => {
+                Observation::of(metric, metrics).map_or(Self::Absent, Self::Is)
+            }
+            RunOutcome::Failed { .. } => Self::Failed,
         }
     }
 
@@ -140,7 +142,7 @@ impl Merged {
         let mut failed = Vec::new();
         for point in &self.points {
             for (replication, run) in point.runs.iter().enumerate() {
-                if let Outcome::Failed { error } = &run.outcome {
+                if let RunOutcome::Failed { error } = &run.outcome {
                     failed.push((point.point, replication as u32, error.as_str()));
                 }
             }
@@ -303,9 +305,9 @@ fn find(stores: &[Store], key: &str, merged: &mut Merged) -> Result<Option<RunFi
     let mut first: Option<(RunFile, &Store)> = None;
     for store in stores {
         match store.find(key)? {
-            Found::Absent => {}
-            Found::Damaged => merged.damaged.push(store.run_path(key)),
-            Found::Run(run) => match &first {
+            RunLookup::Absent => {}
+            RunLookup::Damaged => merged.damaged.push(store.run_path(key)),
+            RunLookup::Run(run) => match &first {
                 None => first = Some((*run, store)),
                 Some((known, _)) if known.same_result(&run) => merged.repeated += 1,
                 Some((_, other)) => {
@@ -325,18 +327,18 @@ impl Store {
     /// A folder cannot be used, or the two hold different results for one run.
     pub fn copy_runs_from(&self, other: &Self) -> Result<usize, MergeError> {
         self.create_runs()?;
-        let is_done = |run: &RunFile| matches!(run.outcome, Outcome::Done { .. });
+        let is_done = |run: &RunFile| matches!(run.outcome, RunOutcome::Done { .. });
         let mut copied = 0;
         for path in other.files_of(ENGINE) {
             let key = path.file_stem().unwrap_or_default().to_string_lossy();
             let Ok(theirs) = other.find_stored(&key)? else { continue };
             match self.find(&key)? {
-                Found::Run(ours) if !is_done(&theirs.run) || ours.same_result(&theirs.run) => {}
-                Found::Run(ours) if is_done(&ours) => {
+                RunLookup::Run(ours) if !is_done(&theirs.run) || ours.same_result(&theirs.run) => {}
+                RunLookup::Run(ours) if is_done(&ours) => {
                     return Err(MergeError::Conflict { first: self.run_path(&key), second: path });
                 }
                 replaced => {
-                    if replaced == Found::Damaged {
+                    if replaced == RunLookup::Damaged {
                         back_up(&self.dir, "run", &self.run_path(&key))?;
                     }
                     self.keep_stored(&theirs)?;
@@ -349,15 +351,15 @@ impl Store {
 }
 
 /// The stop rule's metric over runs.
-pub(super) fn numbers_of<'r>(rule: &Replications, runs: impl Iterator<Item = &'r RunFile>) -> Vec<Number> {
+pub(super) fn numbers_of<'r>(rule: &Replications, runs: impl Iterator<Item = &'r RunFile>) -> Vec<RunMetric> {
     match rule {
-        Replications::Fixed(_) => runs.map(|_| Number::Absent).collect(),
-        Replications::UntilWidth { metric, .. } => runs.map(|run| Number::of(run, metric)).collect(),
+        Replications::Fixed(_) => runs.map(|_| RunMetric::Absent).collect(),
+        Replications::UntilWidth { metric, .. } => runs.map(|run| RunMetric::of(run, metric)).collect(),
     }
 }
 
 /// Whether these replications, in their order, are enough.
-pub(super) fn enough(rule: &Replications, so_far: &[Number]) -> bool {
+pub(super) fn enough(rule: &Replications, so_far: &[RunMetric]) -> bool {
     let n = so_far.len() as u32;
     match *rule {
         Replications::Fixed(wanted) => n >= wanted,
@@ -367,9 +369,9 @@ pub(super) fn enough(rule: &Replications, so_far: &[Number]) -> bool {
 
 /// Whether further replications are useless: the confidence interval is narrow enough, or every run failed. If a run lacks the
 /// metric, its value is unbounded, so no interval is narrow enough.
-pub(super) fn is_settled(rule: &Replications, so_far: &[Number]) -> bool {
+pub(super) fn is_settled(rule: &Replications, so_far: &[RunMetric]) -> bool {
     let Replications::UntilWidth { ref metric, relative, confidence, .. } = *rule else { return true };
-    if so_far.contains(&Number::Absent) {
+    if so_far.contains(&RunMetric::Absent) {
         return false;
     }
     let runs: Vec<Observation> = so_far.iter().filter_map(|number| number.value()).collect();
@@ -381,18 +383,19 @@ pub(super) fn is_settled(rule: &Replications, so_far: &[Number]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use sim_report::metrics::STALE_SHARE;
 
     fn until_narrow(metric: &Metric, min: u32) -> Replications {
         Replications::UntilWidth { metric: metric.clone(), relative: 0.1, confidence: 0.95, min, max: 5 }
     }
 
-    fn is(value: f64) -> Number {
-        Number::Is(Observation::sized(value, 10.0))
+    fn is(value: f64) -> RunMetric {
+        RunMetric::Is(Observation::sized(value, 10.0))
     }
 
     #[test]
     fn no_event_is_not_a_narrow_interval() {
-        let rule = until_narrow(sim_report::metrics::STALE_SHARE, 3);
+        let rule = until_narrow(STALE_SHARE, 3);
         assert!(!enough(&rule, &[is(0.0); 3]));
     }
 
@@ -404,13 +407,13 @@ mod tests {
         assert!(enough(&rule, &values(&[1.0, 1.0, 1.0])));
         assert!(!enough(&rule, &values(&[1.0, 2.0, 3.0])));
         assert!(enough(&rule, &values(&[1.0, 2.0, 3.0, 1.0, 2.0])));
-        assert!(enough(&Replications::Fixed(2), &[Number::Absent; 2]));
+        assert!(enough(&Replications::Fixed(2), &[RunMetric::Absent; 2]));
     }
 
     #[test]
     fn what_was_never_reached_asks_for_more_replications_and_what_failed_does_not() {
         let rule = until_narrow(metrics::VERIFIED_P50_MS, 2);
-        let (is, absent, failed) = (is(1.0), Number::Absent, Number::Failed);
+        let (is, absent, failed) = (is(1.0), RunMetric::Absent, RunMetric::Failed);
         assert!(!enough(&rule, &[absent; 4]) && enough(&rule, &[absent; 5]));
         assert!(!enough(&rule, &[is, is, absent]), "two equal values and one beyond all");
         assert!(enough(&rule, &[failed; 2]) && enough(&rule, &[is, failed, is]));

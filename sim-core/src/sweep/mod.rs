@@ -90,7 +90,7 @@ pub(crate) mod workers;
 #[doc(inline)]
 pub use engines::{Maker, Whose};
 #[doc(inline)]
-pub use load::{Design, Point, Replications, Sweep, SweepChanges};
+pub use load::{Design, Replications, Sweep, SweepChanges, SweepPoint};
 #[doc(inline)]
 pub use merge::{Merged, merge, merge_of};
 #[doc(inline)]

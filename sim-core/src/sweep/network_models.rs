@@ -3,7 +3,7 @@
 //! `docs/transport.md` gives the reason for each.
 
 use super::find::figures::{in_words, open_in_words};
-use super::find::{Answer, FindError, Limit, Note, Progress, Question, answer_again};
+use super::find::{CellAnswer, FindError, Limit, Note, Progress, Question, answer_again};
 use super::replicated::{self, Probing, Replicated};
 use super::{RunOptions, Store};
 use crate::Scenario;
@@ -120,7 +120,7 @@ impl Assumption {
 /// An answer under one model.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
-pub struct Found {
+pub struct ModelAnswer {
     /// The model's name.
     pub model: &'static str,
     /// The value, if there is one.
@@ -129,7 +129,7 @@ pub struct Found {
     pub text: String,
 }
 
-impl Found {
+impl ModelAnswer {
     /// Whether its model is a variant of congestion control.
     fn varies_transport(&self) -> bool {
         ASSUMPTIONS.iter().any(|assumption| {
@@ -139,8 +139,8 @@ impl Found {
 }
 
 /// The range of the answers under all models, as a sentence about `subject`.
-pub fn sentence(subject: &str, answers: &[Found]) -> String {
-    let (mut valued, open): (Vec<&Found>, Vec<&Found>) =
+pub fn sentence(subject: &str, answers: &[ModelAnswer]) -> String {
+    let (mut valued, open): (Vec<&ModelAnswer>, Vec<&ModelAnswer>) =
         answers.iter().partition(|answer| answer.value.is_some());
     valued.cold_sort_by(|a, b| a.value.partial_cmp(&b.value).expect("a value is a number"));
     let range = match valued[..] {
@@ -165,7 +165,7 @@ pub fn sentence(subject: &str, answers: &[Found]) -> String {
 }
 
 /// The answer under each model, as a sentence. `None` if [`sentence`] already names them all.
-pub fn by_model(answers: &[Found]) -> Option<String> {
+pub fn by_model(answers: &[ModelAnswer]) -> Option<String> {
     let each: Vec<String> =
         answers.iter().map(|answer| format!("{}: {}", answer.model, answer.text)).collect();
     (each.len() > 2).then(|| format!("By model, {}.", each.join("; ")))
@@ -180,13 +180,13 @@ pub fn of_runs(
     baseline: &Replicated,
     hosting: &Hosting,
     monitor: &Monitor,
-) -> Result<Vec<Vec<Found>>, ExperimentError> {
+) -> Result<Vec<Vec<ModelAnswer>>, ExperimentError> {
     let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
     let mut by_arm = vec![Vec::new(); baseline.arms.len()];
     let mut add = |model: &'static str, runs: &Replicated| {
         for (answers, (_, runs)) in by_arm.iter_mut().zip(&runs.arms) {
             let estimate = Estimate::of(metric, runs, None);
-            answers.push(Found { model, value: estimate.mean, text: estimate.text(metric) });
+            answers.push(ModelAnswer { model, value: estimate.mean, text: estimate.text(metric) });
         }
     };
     add(OWN, baseline);
@@ -205,18 +205,18 @@ pub fn of_runs(
 /// As [`super::find::answer_with`].
 pub fn of_limits(
     question: &Question,
-    baseline: &[Answer],
+    baseline: &[CellAnswer],
     store: &Store,
     options: &RunOptions<'_>,
     progress: &Progress,
-) -> Result<Vec<Vec<Found>>, FindError> {
+) -> Result<Vec<Vec<ModelAnswer>>, FindError> {
     of_chosen(question, baseline, store, options, progress, None, |_| true)
 }
 
 /// Which limits get a range over network models.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub enum Scope {
+pub enum RangeScope {
     /// Those that rest on a tail: a percentile from the 90th on, or a share of late votes or stale blocks.
     Tails,
     /// All of them. Their notes also list the limit under each model.
@@ -229,28 +229,29 @@ pub enum Scope {
 /// As [`super::find::answer_with`], and if `cancel` is set. The finished runs are then stored, so that a later call resumes.
 pub fn add_ranges(
     question: &Question,
-    answers: &mut [Answer],
-    scope: Scope,
+    answers: &mut [CellAnswer],
+    scope: RangeScope,
     store: &Store,
     options: &RunOptions<'_>,
     progress: &Progress,
     cancel: Option<&AtomicBool>,
 ) -> Result<(), FindError> {
     let rests_on_tail = |limit: &Limit| is_tail(&question.until[limit.condition].metric);
-    let is_chosen = |answer: &Answer| scope == Scope::All || answer.limit.as_ref().is_ok_and(rests_on_tail);
+    let is_chosen =
+        |answer: &CellAnswer| scope == RangeScope::All || answer.limit.as_ref().is_ok_and(rests_on_tail);
     let ranges = of_chosen(question, answers, store, options, progress, cancel, is_chosen)?;
     let is_about_size =
         |note: &Note| note.warning().is_some_and(|warning| warning.kind == RunWarningKind::LargeMessages);
     for (answer, alternatives) in answers.iter_mut().zip(ranges) {
         // That no other model applies is only reported if the range was requested.
-        if scope == Scope::Tails && alternatives.len() < 2 {
+        if scope == RangeScope::Tails && alternatives.len() < 2 {
             continue;
         }
         // The range quantifies the warning about large messages.
-        if alternatives.iter().any(Found::varies_transport) {
+        if alternatives.iter().any(ModelAnswer::varies_transport) {
             answer.notes.retain(|note| !is_about_size(note));
         }
-        let each = by_model(&alternatives).filter(|_| scope == Scope::All);
+        let each = by_model(&alternatives).filter(|_| scope == RangeScope::All);
         answer
             .notes
             .splice(..0, [sentence("the limit", &alternatives)].into_iter().chain(each).map(Note::Remark));
@@ -274,16 +275,16 @@ fn is_tail(metric: &Metric) -> bool {
 
 fn of_chosen(
     question: &Question,
-    baseline: &[Answer],
+    baseline: &[CellAnswer],
     store: &Store,
     options: &RunOptions<'_>,
     progress: &Progress,
     cancel: Option<&AtomicBool>,
-    is_chosen: impl Fn(&Answer) -> bool,
-) -> Result<Vec<Vec<Found>>, FindError> {
+    is_chosen: impl Fn(&CellAnswer) -> bool,
+) -> Result<Vec<Vec<ModelAnswer>>, FindError> {
     let mut by_cell = vec![Vec::new(); baseline.len()];
-    let chosen: Vec<&Answer> = baseline.iter().filter(|answer| is_chosen(answer)).collect();
-    let mut add = |model: &'static str, answers: &[Answer]| {
+    let chosen: Vec<&CellAnswer> = baseline.iter().filter(|answer| is_chosen(answer)).collect();
+    let mut add = |model: &'static str, answers: &[CellAnswer]| {
         let places = by_cell.iter_mut().zip(baseline).filter(|(_, answer)| is_chosen(answer));
         for ((alternatives, _), answer) in places.zip(answers) {
             let (value, text) = match &answer.limit {
@@ -291,7 +292,7 @@ fn of_chosen(
                 Err(open) => (None, open_in_words(question, open)),
             };
             let doubt = if answer.is_in_doubt() { "; the runs were too short" } else { "" };
-            alternatives.push(Found { model, value, text: text + doubt });
+            alternatives.push(ModelAnswer { model, value, text: text + doubt });
         }
     };
     add(OWN, &chosen.iter().copied().cloned().collect::<Vec<_>>());
@@ -299,7 +300,7 @@ fn of_chosen(
     let ends = baseline.iter().filter(|_| !chosen.is_empty()).flat_map(|answer| {
         let values = || answer.tried.iter().map(|(value, _)| *value);
         let ends = [values().min(), values().max()].into_iter().flatten();
-        ends.filter_map(|value| question.plan(&answer.cell, value, None, 0).ok())
+        ends.filter_map(|value| question.model(&answer.cell, value, None, 0).ok())
     });
     for assumption in assumptions(&ends.collect::<Vec<_>>()) {
         add(
@@ -316,7 +317,7 @@ mod tests {
 
     #[test]
     fn a_model_that_changes_nothing_is_not_named_as_an_end_of_the_range() {
-        let answers = [(OWN, 5.0), ("idle", 5.0), ("faster", 3.0)].map(|(model, value)| Found {
+        let answers = [(OWN, 5.0), ("idle", 5.0), ("faster", 3.0)].map(|(model, value)| ModelAnswer {
             model,
             value: Some(value),
             text: value.to_string(),

@@ -5,7 +5,7 @@
 use super::load::replication_seed;
 use crate::Scenario;
 use sim_engine::simulation::Resources;
-use sim_engine::simulation::experiment::{Base, ExperimentError, Hosting, Monitor, Progress};
+use sim_engine::simulation::experiment::{Base, ExperimentError, Hosting, Monitor, RunProgress};
 use sim_model::keys::units::Duration;
 use sim_model::model::Model;
 use sim_model::records::record::RunRecord;
@@ -13,7 +13,7 @@ use sim_model::records::warnings::RunWarning;
 use sim_report::analysis::{Analysis, analyse};
 use sim_report::bottleneck::{self, Bottleneck, Probe, screening};
 use sim_report::measure::{ArmSummary, summarise};
-use sim_report::outcome::{Arm, Outcome, Values, metric_of, values_of};
+use sim_report::outcome::{ArmRuns, OutcomeTable, Values, metric_of, values_of};
 use sim_report::warnings::RunWarningKind;
 use sim_scenario::estimate::cpu_s;
 use std::num::NonZeroUsize;
@@ -63,7 +63,7 @@ pub struct Replicated {
     /// Their analysis, with the table and the bottleneck of all seeds.
     pub analysis: Analysis,
     /// The values of all metrics, by arm and seed.
-    pub arms: Vec<Arm>,
+    pub arms: Vec<ArmRuns>,
     /// The number of runs that were made, probes included.
     pub runs: usize,
     /// A sentence on what is missing, if the runs were cancelled.
@@ -106,7 +106,7 @@ pub fn run_reporting(
     probing: Probing,
     hosting: &Hosting,
     monitor: &Monitor,
-    so_far: Option<&dyn Fn(&Outcome)>,
+    so_far: Option<&dyn Fn(&OutcomeTable)>,
 ) -> Result<Replicated, ExperimentError> {
     run_watched(scenario, probing, hosting, monitor, so_far, None)
 }
@@ -121,27 +121,28 @@ pub fn run_previewing(
     probing: Probing,
     hosting: &Hosting,
     monitor: &Monitor,
-    so_far: &dyn Fn(&Outcome, &str),
+    so_far: &dyn Fn(&OutcomeTable, &str),
 ) -> Result<Replicated, ExperimentError> {
-    let of_seeds =
-        |table: &Outcome| so_far(table, &format!("{} of {} seeds", table.seeds.len(), scenario.replications));
+    let of_seeds = |table: &OutcomeTable| {
+        so_far(table, &format!("{} of {} seeds", table.seeds.len(), scenario.replications))
+    };
     run_watched(scenario, probing, hosting, monitor, Some(&of_seeds), Some(so_far))
 }
 
-type Preview<'a> = &'a dyn Fn(&Outcome, &str);
+type Preview<'a> = &'a dyn Fn(&OutcomeTable, &str);
 
 fn run_watched(
     scenario: &Scenario,
     probing: Probing,
     hosting: &Hosting,
     monitor: &Monitor,
-    so_far: Option<&dyn Fn(&Outcome)>,
+    so_far: Option<&dyn Fn(&OutcomeTable)>,
     preview: Option<Preview<'_>>,
 ) -> Result<Replicated, ExperimentError> {
     let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
-    let table = |arms: &[Arm]| {
+    let table = |arms: &[ArmRuns]| {
         let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| seed_of(&scenario.base, n)).collect();
-        Outcome::about(metric, &seeds, arms)
+        OutcomeTable::about(metric, &seeds, arms)
     };
     let is_probed = probing == Probing::Always
         || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
@@ -155,9 +156,10 @@ fn run_watched(
             preview(&of_base(record), &format!("{slots} of {planned} slots of the base"));
         }
     };
-    let (watchers, show) =
-        ((&monitor.runs[0], &monitor.cancel), preview.map(|_| &show as &dyn Fn(&RunRecord)));
-    let (record, base) = Base::previewed(&scenario.base, (hosting, &shared), is_repeated, watchers, show)?;
+    let (progress, cancel) = (&monitor.runs[0], &monitor.cancel);
+    let show = preview.map(|_| &show as &dyn Fn(&RunRecord));
+    let (record, base) =
+        Base::previewed(&scenario.base, hosting, &shared, is_repeated, progress, cancel, show)?;
     let mut missing = Vec::new();
     if !monitor.runs[0].done.load(Ordering::Relaxed) {
         missing.push(measured_part(&record).ok_or(ExperimentError::Cancelled)?);
@@ -175,7 +177,7 @@ fn run_watched(
         }
     }
     let mut analysis = analyse(&records);
-    let mut arms: Vec<Arm> =
+    let mut arms: Vec<ArmRuns> =
         analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
     so_far.inspect(|so_far| so_far(&table(&arms)));
     let mut runs = records.len();
@@ -211,14 +213,14 @@ fn run_watched(
     let whole = Hosting { keeps_partial: false, ..hosting.clone() };
     let base_of = |replication| {
         let model = seeded(&scenario.base, replication);
-        Base::hosted(&model, (&whole, &shared), is_repeated, &Progress::default(), &monitor.cancel)
+        Base::hosted(&model, &whole, &shared, is_repeated, &RunProgress::default(), &monitor.cancel)
     };
     // A probe that equals an arm costs nothing, so it gets all seeds.
     let chosen = probes.as_deref().map_or_else(
         |_| Vec::new(),
         |probes| {
             let contenders = screening::contenders(metric, &arms[0].1, probes);
-            let is_arm = |at: usize| scenario.plans().any(|arm| is_same_run(arm, &probes[at].plan));
+            let is_arm = |at: usize| scenario.plans().any(|arm| is_same_run(arm, &probes[at].model));
             (0..probes.len()).filter(|at| contenders.contains(at) || is_arm(*at)).collect()
         },
     );
@@ -298,7 +300,7 @@ fn add_seed(
     replication: u32,
     run: impl FnOnce(&[Model]) -> Result<Vec<Measured>, ExperimentError>,
 ) -> Result<Vec<Probe>, ExperimentError> {
-    let models: Vec<Model> = chosen.iter().map(|at| seeded(&probes[*at].plan, replication)).collect();
+    let models: Vec<Model> = chosen.iter().map(|at| seeded(&probes[*at].model, replication)).collect();
     chosen.iter().zip(run(&models)?).for_each(|(at, (values, _))| probes[*at].runs.push(values));
     Ok(probes)
 }

@@ -2,12 +2,12 @@
 
 use super::effects::sobol_indices;
 use super::engines::Maker;
-use super::figures::{self, Figure};
+use super::figures::{self, SweepFigure};
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
 use super::outputs;
 use super::sentence::{main_metric, sentence};
-use super::store::{Outcome, Store, StoreError, write_whole};
+use super::store::{RunOutcome, Store, StoreError, write_whole};
 use maud::{Markup, html};
 use sim_model::model::notes::Notes;
 use sim_model::records::format::prose;
@@ -49,7 +49,7 @@ pub fn write_plots(sweep: &Sweep, merged: &Merged, store: &Store, plain: bool) -
     Ok(Placed { path: store.dir.clone(), moved: moved.into_iter().collect() })
 }
 
-fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: &[Figure]) -> String {
+fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: &[SweepFigure]) -> String {
     let Notes { question, paragraphs } = Notes::of(&sweep.comment.join("\n"));
     let (failed, shown) = (merged.failed(), figures::chosen(sweep, merged, figures));
     let (remarks, warnings): (Vec<_>, Vec<_>) =
@@ -139,9 +139,9 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
 fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Markup {
     let runs =
         merged.points.iter().flat_map(|p| p.runs.iter().enumerate().map(move |(r, run)| (p.point, r, run)));
-    let value = |outcome: &Outcome, metric: &Metric| match outcome {
-        Outcome::Done { metrics, .. } => metrics.number(metric),
-        Outcome::Failed { .. } => None,
+    let value = |outcome: &RunOutcome, metric: &Metric| match outcome {
+        RunOutcome::Done { metrics, .. } => metrics.number(metric),
+        RunOutcome::Failed { .. } => None,
     };
     html! {
         h2 { "Runs" }

@@ -4,9 +4,9 @@ pub use super::runner::run_key;
 
 use super::contents::Recipe;
 use super::load::{Replications, Sweep};
-use super::merge::{Number, enough, is_settled, numbers_of};
-use super::runner::{Call, Origin, Request};
-use super::store::{Outcome, RunFile, Store, StoreError};
+use super::merge::{RunMetric, enough, is_settled, numbers_of};
+use super::runner::{RunOrigin, RunRequest, RunnerInputs};
+use super::store::{RunFile, RunOutcome, Store, StoreError};
 use super::workers::lock;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::SortedMap;
@@ -164,49 +164,53 @@ pub fn run(
     };
     // Replications of a point come one after the other, so the latest recipe is kept.
     let latest: Mutex<Option<Arc<Recipe>>> = Mutex::default();
-    let request = |&Job { point, replication }: &Job| -> Result<Request, SweepError> {
+    let request = |&Job { point, replication }: &Job| -> Result<RunRequest, SweepError> {
         let kept = lock(&latest).clone().filter(|recipe| recipe.is_of(point));
         let recipe = kept.map_or_else(|| Recipe::new(sweep, point).map(Arc::new), Ok)?;
         let (model, source) = recipe.at(sweep, replication);
         *lock(&latest) = Some(recipe);
-        Ok(Request { plan: model, source, asked: Some(sweep.asked(point, replication)) })
+        Ok(RunRequest { model, source, asked: Some(sweep.asked(point, replication)) })
     };
     let (made, reused) = (&progress.made, &progress.skipped);
-    Call { store, options, made, found: reused, name: &sweep.name, comment: &sweep.comment, pair_steps: None }
-        .run(|runner| {
-            runner.run_jobs(jobs, &should_stop, request, |job, run| {
-                let mut tally = lock(&tally);
-                let Some((stored, origin)) = run else {
-                    tally.summary.left += 1;
-                    return None;
-                };
-                tally.count(*job, &stored.run, origin);
-                tally.next(*job, stored.run)
-            })?;
-            let mut summary = std::mem::take(&mut lock(&tally).summary);
-            summary.failed.cold_sort();
-            summary.wide.cold_sort();
-            let executions = &runner.resources.executions;
-            Ok(RunSummary {
-                executed: executions.executed(),
-                executions_saved: executions.stats().1,
-                ..summary
-            })
-        })
+    RunnerInputs {
+        store,
+        options,
+        made,
+        found: reused,
+        name: &sweep.name,
+        comment: &sweep.comment,
+        pair_steps: None,
+    }
+    .run(|runner| {
+        runner.run_jobs(jobs, &should_stop, request, |job, run| {
+            let mut tally = lock(&tally);
+            let Some((stored, origin)) = run else {
+                tally.summary.left += 1;
+                return None;
+            };
+            tally.count(*job, &stored.run, origin);
+            tally.next(*job, stored.run)
+        })?;
+        let mut summary = std::mem::take(&mut lock(&tally).summary);
+        summary.failed.cold_sort();
+        summary.wide.cold_sort();
+        let executions = &runner.resources.executions;
+        Ok(RunSummary { executed: executions.executed(), executions_saved: executions.stats().1, ..summary })
+    })
 }
 
 impl Tally<'_> {
-    fn count(&mut self, job: Job, run: &RunFile, origin: Origin) {
+    fn count(&mut self, job: Job, run: &RunFile, origin: RunOrigin) {
         match origin {
-            Origin::Found | Origin::Shared => self.summary.skipped += 1,
-            Origin::Made | Origin::Repaired => self.summary.made += 1,
+            RunOrigin::Found | RunOrigin::Shared => self.summary.skipped += 1,
+            RunOrigin::Made | RunOrigin::Repaired => self.summary.made += 1,
         }
-        self.summary.shared += usize::from(origin == Origin::Shared);
-        if origin == Origin::Repaired {
+        self.summary.shared += usize::from(origin == RunOrigin::Shared);
+        if origin == RunOrigin::Repaired {
             self.summary.damaged += 1;
             self.progress.damaged.fetch_add(1, Ordering::Relaxed);
         }
-        if let Outcome::Failed { error } = &run.outcome {
+        if let RunOutcome::Failed { error } = &run.outcome {
             self.summary.failed.push((job.point, job.replication, error.clone()));
             self.progress.failed.fetch_add(1, Ordering::Relaxed);
         }
@@ -226,7 +230,7 @@ impl Tally<'_> {
             return Some(Job { point, replication: done.len() as u32 - 1 });
         }
         if matches!(self.rule, Replications::UntilWidth { .. }) && !is_settled(self.rule, &so_far) {
-            let without = so_far.iter().filter(|number| **number == Number::Absent).count();
+            let without = so_far.iter().filter(|number| **number == RunMetric::Absent).count();
             self.summary.wide.push((point, without));
         }
         self.done.remove(&point);

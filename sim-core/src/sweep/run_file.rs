@@ -2,7 +2,7 @@
 //!
 //! The first line holds the format and a checksum, and the rest is RON. Metrics are stored by name.
 
-use super::store::{Outcome, RunFile, sealed, unsealed};
+use super::store::{RunFile, RunOutcome, sealed, unsealed};
 use crate::migrate;
 use serde::{Deserialize, Serialize};
 use sim_model::kernel::encode;
@@ -53,11 +53,11 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
     let StoredRun { run, asked, verified_ms } = stored;
     let RunFile { key, engine, seed, pinned, outcome, wall_seconds } = run.clone();
     let (outcome, missing, defined) = match outcome {
-        Outcome::Done { digest, metrics, warnings } => {
+        RunOutcome::Done { digest, metrics, warnings } => {
             let NamedValues { numbers, missing, defined } = metrics.into();
             (StoredOutcome::Done { digest, metrics: numbers, warnings }, missing, defined)
         }
-        Outcome::Failed { error } => (StoredOutcome::Failed { error }, BTreeMap::new(), Vec::new()),
+        RunOutcome::Failed { error } => (StoredOutcome::Failed { error }, BTreeMap::new(), Vec::new()),
     };
     let body = Body {
         key,
@@ -84,9 +84,9 @@ pub(super) fn decode(bytes: &[u8]) -> Option<StoredRun> {
     let outcome = match outcome {
         StoredOutcome::Done { digest, metrics: numbers, warnings } => {
             let metrics = NamedValues { numbers, missing, defined }.into();
-            Outcome::Done { digest, metrics, warnings }
+            RunOutcome::Done { digest, metrics, warnings }
         }
-        StoredOutcome::Failed { error } => Outcome::Failed { error },
+        StoredOutcome::Failed { error } => RunOutcome::Failed { error },
     };
     Some(StoredRun { run: RunFile { key, engine, seed, pinned, outcome, wall_seconds }, asked, verified_ms })
 }
@@ -111,7 +111,7 @@ mod tests {
 
     #[test]
     fn metrics_are_read_in_any_order_and_among_unknown_ones() {
-        let Outcome::Done { metrics: values, .. } = run().outcome else { panic!("a failed run") };
+        let RunOutcome::Done { metrics: values, .. } = run().outcome else { panic!("a failed run") };
         let numbers =
             [metrics::STALE_SHARE, metrics::EMPTY_SHARE, metrics::EVENTS].map(|metric| values.number(metric));
         assert_eq!(numbers, [Some(0.5), None, Some(7.0)]);
@@ -120,12 +120,12 @@ mod tests {
     #[test]
     fn a_file_is_read_back() {
         let mut done = run();
-        let Outcome::Done { metrics: values, warnings, .. } = &mut done.outcome else {
+        let RunOutcome::Done { metrics: values, warnings, .. } = &mut done.outcome else {
             panic!("a failed run")
         };
         *values = values.clone().with(metrics::FINAL_P95_MS, Value::Missing(Missing::Censored));
         warnings.push(RunWarning::new(RunWarningKind::Drift, "It ends like a kind: [reverts]"));
-        let failed = RunFile { outcome: Outcome::Failed { error: "no graph".to_owned() }, ..done.clone() };
+        let failed = RunFile { outcome: RunOutcome::Failed { error: "no graph".to_owned() }, ..done.clone() };
         for run in [done, failed] {
             let stored = StoredRun { run: run.clone(), asked: Some("a".to_owned()), verified_ms: Vec::new() };
             let read = decode(&encode(&stored).unwrap()).unwrap();

@@ -7,11 +7,11 @@
 //! Must never be true: that the number of threads or calls, or the order of runs, changes what is stored.
 
 use super::claims::Claims;
-use super::contents::{Contents, is_made};
+use super::contents::{ContentsCache, is_made};
 use super::outputs::back_up;
 use super::run::RunOptions;
 use super::run_file::StoredRun;
-use super::store::{ENGINE, Found, Outcome, RunFile, Store, StoreError, hash};
+use super::store::{ENGINE, RunFile, RunLookup, RunOutcome, Store, StoreError, hash};
 use super::workers::{self, lock};
 use crate::{WriteOptions, write_results};
 use sim_engine::simulation::{Resources, Simulation, is_long};
@@ -34,7 +34,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Condvar, Mutex, PoisonError};
 
 /// What a command gives the runner.
-pub(crate) struct Call<'a> {
+pub(crate) struct RunnerInputs<'a> {
     pub store: &'a Store,
     pub options: &'a RunOptions<'a>,
     /// Counts the runs that this call makes.
@@ -51,8 +51,8 @@ pub(crate) struct Call<'a> {
 }
 
 /// A run that is wanted.
-pub(crate) struct Request {
-    pub plan: Model,
+pub(crate) struct RunRequest {
+    pub model: Model,
     /// The run whose block contents it repeats.
     pub source: Option<Model>,
     /// See [`StoredRun::asked`].
@@ -61,7 +61,7 @@ pub(crate) struct Request {
 
 /// Where a run came from.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Origin {
+pub(crate) enum RunOrigin {
     /// It was in the folder.
     Found,
     /// Another call made it while this one waited.
@@ -73,14 +73,14 @@ pub(crate) enum Origin {
 }
 
 pub(crate) struct Runner<'a> {
-    call: &'a Call<'a>,
+    call: &'a RunnerInputs<'a>,
     claims: &'a Claims,
-    contents: Contents<'a>,
+    contents: ContentsCache<'a>,
     pub resources: Resources,
     slots: Slots,
 }
 
-impl Call<'_> {
+impl RunnerInputs<'_> {
     /// Joins the active calls on the folder, does `work`, and leaves.
     pub(crate) fn run<T, E: From<StoreError>>(
         &self,
@@ -93,7 +93,7 @@ impl Call<'_> {
         if self.pair_steps.is_none() {
             resources.executions = store.executions();
         }
-        let contents = Contents::new(store, &resources, &claims);
+        let contents = ContentsCache::new(store, &resources, &claims);
         let slots = Slots { free: Mutex::new(self.options.jobs.get()), freed: Condvar::new() };
         let result =
             claims.while_alive(|| work(&Runner { call: self, claims: &claims, contents, resources, slots }));
@@ -109,7 +109,7 @@ impl Runner<'_> {
 
     /// The runs of `models`, in their order.
     pub(super) fn run_plans(&self, models: Vec<Model>) -> Result<Vec<StoredRun>, StoreError> {
-        let requests = models.into_iter().map(|model| Request { plan: model, source: None, asked: None });
+        let requests = models.into_iter().map(|model| RunRequest { model, source: None, asked: None });
         workers::map(requests, self.call.options.jobs, |request, postponed| {
             Ok(self.attempt(request, postponed, &|| false)?.flatten().map(|(stored, _)| stored))
         })
@@ -121,8 +121,8 @@ impl Runner<'_> {
         &self,
         jobs: Vec<J>,
         should_stop: &(dyn Fn() -> bool + Sync),
-        request: impl Fn(&J) -> Result<Request, E> + Sync,
-        finished: impl Fn(&J, Option<(StoredRun, Origin)>) -> Option<J> + Sync,
+        request: impl Fn(&J) -> Result<RunRequest, E> + Sync,
+        finished: impl Fn(&J, Option<(StoredRun, RunOrigin)>) -> Option<J> + Sync,
     ) -> Result<(), E> {
         let attempt = |job: &mut J, mut postponed| {
             while let Some(run) = self.attempt(&request(job)?, postponed, should_stop)? {
@@ -151,24 +151,24 @@ impl Runner<'_> {
     /// `None` if another call is making the run; `Some(None)` if it is missing and the call should stop.
     fn attempt(
         &self,
-        request: &Request,
+        request: &RunRequest,
         postponed: bool,
         should_stop: &dyn Fn() -> bool,
-    ) -> Result<Option<Option<(StoredRun, Origin)>>, StoreError> {
-        let Call { store, options, made, found: reused, .. } = self.call;
-        let key = run_key(&request.plan, request.source.as_ref());
+    ) -> Result<Option<Option<(StoredRun, RunOrigin)>>, StoreError> {
+        let RunnerInputs { store, options, made, found: reused, .. } = self.call;
+        let key = run_key(&request.model, request.source.as_ref());
         let is_wanted_again = |run: &RunFile| match run.outcome {
-            Outcome::Failed { .. } => options.retry_failed,
-            Outcome::Done { .. } => options.reports && !store.has_report(&key),
+            RunOutcome::Failed { .. } => options.retry_failed,
+            RunOutcome::Done { .. } => options.reports && !store.has_report(&key),
         };
         let damaged = Cell::new(false);
         let find = || match store.find_stored(&key)? {
             Ok(stored) if !is_wanted_again(&stored.run) => {
                 reused.fetch_add(1, Ordering::Relaxed);
-                Ok(Some(Some((stored, if postponed { Origin::Shared } else { Origin::Found }))))
+                Ok(Some(Some((stored, if postponed { RunOrigin::Shared } else { RunOrigin::Found }))))
             }
             other => {
-                damaged.set(matches!(other, Err(Found::Damaged)));
+                damaged.set(matches!(other, Err(RunLookup::Damaged)));
                 Ok(should_stop().then_some(None))
             }
         };
@@ -179,22 +179,22 @@ impl Runner<'_> {
             }
             store.keep_stored(&stored)?;
             made.fetch_add(1, Ordering::Relaxed);
-            Ok(Some((stored, if damaged.get() { Origin::Repaired } else { Origin::Made })))
+            Ok(Some((stored, if damaged.get() { RunOrigin::Repaired } else { RunOrigin::Made })))
         };
         // The slot comes first, so that a claimed run never waits here while another call is idle.
         let _slot = self.slots.take();
         self.claims.find_or_make(&key, find, make)
     }
 
-    fn make(&self, request: &Request, key: &str) -> Result<StoredRun, StoreError> {
-        let Request { plan: model, source, asked } = request;
+    fn make(&self, request: &RunRequest, key: &str) -> Result<StoredRun, StoreError> {
+        let RunRequest { model, source, asked } = request;
         let clock_s = self.call.options.clock_s;
         let started_s = clock_s();
         let contents = source.as_ref().map(|source| self.contents.get(source)).transpose()?.transpose();
         let (outcome, verified_ms) = contents
             .map_err(|error| format!("the run whose blocks it repeats: {error}"))
             .and_then(|pinned| self.measure(model, &Resources { pinned, ..self.resources.clone() }, key))
-            .unwrap_or_else(|error| (Outcome::Failed { error }, Vec::new()));
+            .unwrap_or_else(|error| (RunOutcome::Failed { error }, Vec::new()));
         let run = RunFile {
             key: key.to_owned(),
             engine: ENGINE.to_owned(),
@@ -212,7 +212,7 @@ impl Runner<'_> {
         model: &Model,
         resources: &Resources,
         key: &str,
-    ) -> Result<(Outcome, Vec<f64>), String> {
+    ) -> Result<(RunOutcome, Vec<f64>), String> {
         let record = simulate(model, resources, Some(&self.call.store.dir), |simulation| {
             if self.call.pair_steps.is_some() && resources.pinned.is_none() {
                 self.contents.offer(key, simulation.contents());
@@ -236,7 +236,7 @@ impl Runner<'_> {
         let summary = summarise(&record);
         let metrics = values_of(&summary);
         let warnings = summary.warnings.clone();
-        let outcome = Outcome::Done { digest: record.digest, metrics, warnings };
+        let outcome = RunOutcome::Done { digest: record.digest, metrics, warnings };
         Ok((outcome, verified_ms.unwrap_or_default()))
     }
 }

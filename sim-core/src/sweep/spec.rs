@@ -2,6 +2,7 @@
 
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
+use sim_model::keys::units::{Duration, Factor};
 use std::collections::BTreeMap;
 
 /// A sweep: a scenario, what is varied in it, and how often each point is run.
@@ -131,7 +132,7 @@ pub enum ConstraintSpec {
         right: String,
         /// Default: 1.
         #[serde(default)]
-        factor: Option<sim_model::keys::units::Factor>,
+        factor: Option<Factor>,
     },
     /// Points in which every named axis has the value given are left out.
     Exclude(BTreeMap<String, IgnoredAny>),
@@ -148,10 +149,10 @@ pub enum ReplicationsSpec {
         /// The metric.
         metric: String,
         /// Half the interval's width over the mean, at most.
-        relative: sim_model::keys::units::Factor,
+        relative: Factor,
         /// Confidence. Default: 95 %.
         #[serde(default)]
-        confidence: Option<sim_model::keys::units::Factor>,
+        confidence: Option<Factor>,
         /// Fewest replications. Allowed: 2 and more. Default: 3.
         #[serde(default)]
         min: Option<u32>,
@@ -184,5 +185,5 @@ pub struct BudgetSpec {
     /// Runs. A design that could need more is refused.
     pub runs: Option<u64>,
     /// Wall time of one call of `sweep run`: no run is started after it; the next call goes on.
-    pub time: Option<sim_model::keys::units::Duration>,
+    pub time: Option<Duration>,
 }

@@ -140,7 +140,7 @@ pub struct RunFile {
     /// Whether it used pinned block contents.
     pub pinned: bool,
     /// Its result.
-    pub outcome: Outcome,
+    pub outcome: RunOutcome,
     /// Wall time, s. It depends on the host and appears in no table.
     pub wall_seconds: f64,
 }
@@ -155,7 +155,7 @@ impl RunFile {
 
 /// How a run ended.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Outcome {
+pub enum RunOutcome {
     /// The run succeeded.
     Done {
         /// Digest of the run.
@@ -174,7 +174,7 @@ pub enum Outcome {
 
 /// The result of looking up a run file.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Found {
+pub enum RunLookup {
     /// It does not exist.
     Absent,
     /// It is damaged, and counts as absent.
@@ -434,23 +434,28 @@ impl Store {
     ///
     /// # Errors
     /// The file exists but cannot be read.
-    pub fn find(&self, key: &str) -> Result<Found, StoreError> {
-        Ok(self.find_stored(key)?.map_or_else(|unusable| unusable, |stored| Found::Run(Box::new(stored.run))))
+    pub fn find(&self, key: &str) -> Result<RunLookup, StoreError> {
+        Ok(self
+            .find_stored(key)?
+            .map_or_else(|unusable| unusable, |stored| RunLookup::Run(Box::new(stored.run))))
     }
 
-    /// The full contents of a run's file, or else [`Found::Absent`] or [`Found::Damaged`].
-    pub(super) fn find_stored(&self, key: &str) -> Result<Result<run_file::StoredRun, Found>, StoreError> {
+    /// The full contents of a run's file, or else [`RunLookup::Absent`] or [`RunLookup::Damaged`].
+    pub(super) fn find_stored(
+        &self,
+        key: &str,
+    ) -> Result<Result<run_file::StoredRun, RunLookup>, StoreError> {
         let path = self.run_path(key);
         let bytes = match fs::read(&path) {
             Ok(bytes) => bytes,
             Err(e) if matches!(e.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
-                return Ok(Err(Found::Absent));
+                return Ok(Err(RunLookup::Absent));
             }
             Err(e) => return Err(io_error("read", &path)(e)),
         };
         let stored =
             run_file::decode(&bytes).filter(|stored| stored.run.key == key && stored.run.engine == ENGINE);
-        Ok(stored.ok_or(Found::Damaged))
+        Ok(stored.ok_or(RunLookup::Damaged))
     }
 
     /// Stores a run.

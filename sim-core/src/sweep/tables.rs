@@ -4,7 +4,7 @@
 use super::engines::keep_list;
 use super::load::{Design, Sweep};
 use super::merge::Merged;
-use super::store::{Outcome, RunFile, StoreError, io_error, write_whole};
+use super::store::{RunFile, RunOutcome, StoreError, io_error, write_whole};
 use super::{effects, outputs, warnings};
 use sim_model::kernel::stats::{deviation, quantile_of};
 use sim_report::inference::Intervals;
@@ -106,8 +106,8 @@ fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
         "-",
         "digest of the run; null if it failed",
         Get::OptText(|r: &RunRow| match &r.run.outcome {
-            Outcome::Done { digest, .. } => Some(digest.clone()),
-            Outcome::Failed { .. } => None,
+            RunOutcome::Done { digest, .. } => Some(digest.clone()),
+            RunOutcome::Failed { .. } => None,
         }),
     ));
     columns.push(column(
@@ -121,8 +121,8 @@ fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
         "-",
         "why the run failed; null if it did not",
         Get::OptText(|r: &RunRow| match &r.run.outcome {
-            Outcome::Failed { error } => Some(error.clone()),
-            Outcome::Done { .. } => None,
+            RunOutcome::Failed { error } => Some(error.clone()),
+            RunOutcome::Done { .. } => None,
         }),
     ));
     columns.push(column(
@@ -130,8 +130,8 @@ fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
         "-",
         "number of things to check before trusting the numbers; `warnings.json` lists them",
         Get::OptU64(|r: &RunRow| match &r.run.outcome {
-            Outcome::Done { warnings, .. } => Some(warnings.len() as u64),
-            Outcome::Failed { .. } => None,
+            RunOutcome::Done { warnings, .. } => Some(warnings.len() as u64),
+            RunOutcome::Failed { .. } => None,
         }),
     ));
     for (n, metric) in sweep.metrics().iter().enumerate() {
@@ -200,10 +200,10 @@ fn run_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = Ru
             axes: cells(sweep, point.point),
             run: run.clone(),
             numbers: match &run.outcome {
-                Outcome::Done { metrics, .. } => {
+                RunOutcome::Done { metrics, .. } => {
                     sweep.metrics().iter().map(|metric| metrics.number(metric)).collect()
                 }
-                Outcome::Failed { .. } => Vec::new(),
+                RunOutcome::Failed { .. } => Vec::new(),
             },
         })
     })

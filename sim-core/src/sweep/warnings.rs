@@ -3,7 +3,7 @@
 use super::load::Sweep;
 use super::merge::Merged;
 use super::runner::run_key;
-use super::store::{Found, Outcome, RunFile, Store, StoreError, write_whole};
+use super::store::{RunFile, RunLookup, RunOutcome, Store, StoreError, write_whole};
 use sim_model::kernel::encode;
 use sim_model::model::Model;
 use sim_model::records::warnings::RunWarning;
@@ -17,8 +17,8 @@ impl RunFile {
     /// The warnings of the run; none if it failed.
     pub fn warnings(&self) -> Vec<RunWarning> {
         match &self.outcome {
-            Outcome::Done { warnings, .. } => warnings.clone(),
-            Outcome::Failed { .. } => Vec::new(),
+            RunOutcome::Done { warnings, .. } => warnings.clone(),
+            RunOutcome::Failed { .. } => Vec::new(),
         }
     }
 }
@@ -34,7 +34,7 @@ pub fn of_sweep(sweep: &Sweep, merged: &Merged) -> Vec<RunWarning> {
 
 /// The warnings of a model's stored run, under a name; `None` if the folder lacks the run.
 pub(crate) fn stored(store: &Store, name: &str, model: &Model, source: Option<&Model>) -> Option<Warned> {
-    let Ok(Found::Run(run)) = store.find(&run_key(model, source)) else { return None };
+    let Ok(RunLookup::Run(run)) = store.find(&run_key(model, source)) else { return None };
     Some((name.to_owned(), run.warnings()))
 }
 

@@ -50,7 +50,7 @@ fn who_shares_executions_with_a_run_that_has_lists_has_none() {
     let [plain, listed] =
         scenario.unwrap_or_else(|e| panic!("{e}")).plans().cloned().collect::<Vec<_>>().try_into().unwrap();
     let run = |model: &sim_core::Model, resources: &Resources| {
-        let mut simulation = Simulation::with_resources(model.clone(), resources).expect("a sound plan");
+        let mut simulation = Simulation::with_resources(model.clone(), resources).expect("a sound model");
         simulation.run().expect("it runs");
         let record = simulation.finish();
         (record.digest, record.blocks.iter().map(|block| block.access_list_bytes).sum::<u64>())

@@ -1,7 +1,9 @@
 //! Items that are announced first: times and bytes by hand, and what happens when nobody answers.
 
+use crate::net_transport;
 use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
 use sim_model::net::message::MessageKind;
+use sim_model::records::record::NodeBlockRecord;
 use std::path::Path;
 
 const NODES: u64 = 11;
@@ -15,7 +17,7 @@ fn run(gossip: &str, more: &str) -> RunRecord {
     );
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let mut simulation =
-        Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -28,8 +30,7 @@ fn sent(record: &RunRecord) -> u64 {
 fn first_and_last(record: &RunRecord, block: usize) -> (u64, u64) {
     let rows = record.node_blocks.iter().filter(|row| row.block as usize == block && row.hops > 0);
     let start = record.blocks[block].slot_start_ns;
-    let ms =
-        |row: &sim_model::records::record::NodeBlockRecord| (row.arrived_ns.unwrap_or(0) - start) / 1_000_000;
+    let ms = |row: &NodeBlockRecord| (row.arrived_ns.unwrap_or(0) - start) / 1_000_000;
     let all: Vec<u64> = rows.map(ms).collect();
     (all.iter().copied().min().unwrap_or(0), all.iter().copied().max().unwrap_or(0))
 }
@@ -77,7 +78,7 @@ fn with_compact_blocks_nodes_choose_the_neighbour_that_brought_the_last_block() 
     let text = r#"(version: 1, base: "broadcast", run: (blocks: 3, warm_up: 0), nodes: (count: 11, regions: "even", stake: Given([1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0])),
         network: (latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Announce(push: Chosen(2), lacking: 0)),
         consensus: Broadcast(payload: "10 kB", interval: "20 s"))"#;
-    let mut simulation = Simulation::of(crate::net_transport::resolved(text, &[]).unwrap().base).unwrap();
+    let mut simulation = Simulation::of(net_transport::resolved(text, &[]).unwrap().base).unwrap();
     simulation.run().unwrap();
     let record = simulation.finish();
     // A node that had to ask the only publisher, which takes three delays of 100 ms, is sent its next block at once.

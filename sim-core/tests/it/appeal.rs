@@ -1,7 +1,8 @@
 //! Fitted appeals, arms that continue from their base, jumps, and runs that depart from the solver.
 
-use crate::common::uniform::{number, parse};
+use crate::common::uniform::{number, parse, run_text};
 use sim_core::{Model, RunRecord, Simulation, summarise};
+use sim_report::bottleneck::first_probes;
 use sim_report::economy::VenueView;
 use sim_scenario::overrides::Override;
 
@@ -132,7 +133,7 @@ fn the_values_of_sweeps_and_searches_and_all_probes_keep_the_appeals() {
         sim_core::parse_template(BASE, "a.ron".as_ref(), &Default::default(), Default::default()).unwrap();
     let change = Override::argument("--set", "rollups.0.base_fee=4 gwei", &mut Default::default()).unwrap();
     assert_funds(&try_run(&template.resolve("base", &[change]).unwrap().0).unwrap(), &[0.5]);
-    let probes = sim_report::bottleneck::first_probes(&template.resolve("base", &[]).unwrap().0);
+    let probes = first_probes(&template.resolve("base", &[]).unwrap().0);
     assert!(!probes.is_empty() && probes.iter().all(|probe| probe.origin.is_some()));
 }
 
@@ -140,7 +141,7 @@ fn the_values_of_sweeps_and_searches_and_all_probes_keep_the_appeals() {
 fn the_shares_of_todays_rollups_are_a_steady_state() {
     let text = r#"(version: 1, base: "rollups-2026", seed: 8, run: (blocks: 2, warm_up: 0), workload: Empty,
         economy: (equilibrium: Solve(two_starts: false, blocks: 2)))"#;
-    let record = crate::common::uniform::run_text(text, &[]);
+    let record = run_text(text, &[]);
     for (venue, fleet) in VenueView::all(&record).zip(record.model.clone().rollups) {
         let given = fleet.venue.unwrap().users_ppm as f64 / 1e6;
         let shares = [venue.share().unwrap(), venue.record.funds_share];

@@ -25,7 +25,7 @@ pub fn mainnet(set: &[&str]) -> Result<Scenario, String> {
 
 pub fn run(set: &[&str]) -> RunRecord {
     let scenario = parse(SMALL, set).unwrap_or_else(|e| panic!("{e}"));
-    let mut simulation = Simulation::of(scenario.base).expect("a sound plan");
+    let mut simulation = Simulation::of(scenario.base).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }

@@ -2,6 +2,7 @@
 
 use crate::common::uniform::run_text;
 use sim_core::RunRecord;
+use sim_core::extension::conformance::check_consensus;
 
 fn uniform(slot: &str, more: &str) -> RunRecord {
     run_text(
@@ -74,7 +75,6 @@ fn the_parts_of_the_time_to_finality_add_up() {
 #[test]
 fn it_passes_the_conformance_suite_of_extensions() {
     for choice in [r#"Bft(timeout: "1 s", recovers: true)"#, r#"Bft(timeout: "1 s", recovers: false)"#] {
-        sim_core::extension::conformance::check_consensus(choice)
-            .unwrap_or_else(|violation| panic!("{violation}"));
+        check_consensus(choice).unwrap_or_else(|violation| panic!("{violation}"));
     }
 }

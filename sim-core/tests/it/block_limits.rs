@@ -1,6 +1,7 @@
 //! Every workload keeps to a chain's limits on size and transactions, and a run names the limit that it reached.
 
 use crate::common::draw;
+use crate::fleet_support;
 use sim_core::{Changes, Library, Monitor, RunRecord, Scenario, Simulation, analyse, run_models};
 use sim_model::chain::fee_market::FeeMarketPlan;
 use sim_model::chain::limits::BlockLimits;
@@ -18,7 +19,7 @@ fn scenario(preset: &str, set: &[&str], arms: &str) -> Scenario {
 }
 
 fn run(preset: &str, set: &[&str]) -> RunRecord {
-    crate::fleet_support::run(scenario(preset, set, "").base)
+    fleet_support::run(scenario(preset, set, "").base)
 }
 
 /// The maximum transactions in a block, and the maximum bytes on the wire.

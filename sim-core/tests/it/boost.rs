@@ -13,7 +13,7 @@ fn run(boost: &str) -> RunRecord {
     );
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let mut simulation =
-        Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }

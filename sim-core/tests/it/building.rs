@@ -1,7 +1,7 @@
 //! How blocks are built: slices, the build time and bids, against times worked out by hand.
 
 use crate::common::assert_partition_invariant;
-use crate::common::uniform::{intervals_ns, measured, median_ms, run, scenario};
+use crate::common::uniform::{intervals_ns, measured, median_ms, run, run_text, scenario};
 use sim_core::RunRecord;
 
 /// Full blocks that take about 100 ms to execute.
@@ -108,10 +108,7 @@ fn a_block_has_arrived_when_all_its_slices_have() {
     let text = r#"(version: 1, run: (blocks: 3, warm_up: 1), nodes: (count: 30), chain: (gas_limit: "30 Mgas", slices: 16),
         execution: (speed: 1000), workload: Fill(Calldata))"#;
     for base in ["ethereum-2026", "glamsterdam"] {
-        let record = crate::common::uniform::run_text(
-            &text.replace("version: 1", &format!("version: 1, base: {base:?}")),
-            &[],
-        );
+        let record = run_text(&text.replace("version: 1", &format!("version: 1, base: {base:?}")), &[]);
         for row in &record.node_blocks {
             let (arrived_ns, verified_ns) = row.arrived_ns.zip(row.verified_ns).expect("it is executed");
             assert!(verified_ns - arrived_ns < 100_000 && row.blobs_ns == 0, "{row:?}");

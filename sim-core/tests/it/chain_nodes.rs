@@ -3,7 +3,7 @@
 use crate::common;
 use crate::net_streams::{MS, plain};
 use sim_core::SimTime;
-use sim_engine::chain::block::{Block, BlockHeader, BlockId, Body};
+use sim_engine::chain::block::{BlockHeader, BlockId, Body, ProposedBlock};
 use sim_engine::chain::schedule::Schedule;
 use sim_engine::chain::tree::BlockIx;
 use sim_engine::consensus::chain::Chain;
@@ -14,9 +14,9 @@ use sim_engine::consensus::{Host, PassOn, Tasks};
 use sim_engine::execution::pipeline::CpuState;
 use sim_engine::gossip::Dissemination;
 use sim_engine::gossip::flood::Flood;
-use sim_engine::net::fabric::Delivery;
+use sim_engine::net::fabric::Delivered;
 use sim_engine::net::message::class;
-use sim_engine::workload::{Pricing, Source};
+use sim_engine::workload::{BlockSource, Pricing};
 use sim_model::consensus::behaviour::Behaviour;
 use sim_model::consensus::params::{BftPlan, ConsensusPlan, NakamotoPlan, PayloadPlan, SlotsPlan};
 use sim_model::execution::params::Pipeline;
@@ -57,11 +57,13 @@ fn chain(consensus: &ConsensusPlan, forward: ForwardRule, count: usize, behaviou
         gas_used: 0,
         base_fee_wei: 7,
     };
-    let ledger = Ledger::new(Block { header, body: Body::Transactions(Vec::new()), size_bytes: 0 }, NODES);
+    let ledger =
+        Ledger::new(ProposedBlock { header, body: Body::Transactions(Vec::new()), size_bytes: 0 }, NODES);
     let hardware = vec![hardware_class("attester").unwrap(); NODES as usize];
     let pricing = Pricing::new(&common::chain("main").execution, hardware.iter(), &[], &[]).unwrap();
-    let (schedule, source) = (Schedule::new(1, 0, &[1; NODES as usize], 1), Source::Empty(Box::new(pricing)));
-    let mut chain = Chain::new(0, consensus.clock(), forward, schedule, ledger, source, NODES, (0, SLOTS))
+    let (schedule, source) =
+        (Schedule::new(1, 0, &[1; NODES as usize], 1), BlockSource::Empty(Box::new(pricing)));
+    let mut chain = Chain::new(0, consensus.clock(), forward, schedule, ledger, source, NODES, 1..=SLOTS)
         .with_protocol(Protocol::new(consensus).unwrap());
     nodes().take(count).for_each(|node| chain.set_behaviour(node, behaviour));
     chain
@@ -81,13 +83,13 @@ fn run(chain: &mut Chain, copies: usize) -> u32 {
             class::ARRIVE => host.fabric.arrive(event),
             class::TIMER => chain.on_timer(host, &event).unwrap(),
             _ => match host.fabric.deliver(event) {
-                Delivery::Direct(index) => {
+                Delivered::Direct(index) => {
                     let message = *host.fabric.direct(index);
                     (0..copies).for_each(|_| {
-                        chain.on_message(host, now, node, message.kind, (message.content, index))
+                        chain.on_message(host, now, node, message.kind, message.content, index)
                     });
                 }
-                Delivery::First(item) => {
+                Delivered::First(item) => {
                     if chain.on_item(host, now, node, item) == PassOn::Now {
                         host.gossip.forward(host.fabric, now, node, item, event.source);
                     }
@@ -95,10 +97,10 @@ fn run(chain: &mut Chain, copies: usize) -> u32 {
                         (1..copies).for_each(|_| _ = chain.on_item(host, now, node, item));
                     }
                 }
-                Delivery::Duplicate(item) => {
+                Delivered::Duplicate(item) => {
                     duplicates += u32::from(host.fabric.item(item).kind == MessageKind::Block)
                 }
-                Delivery::Control => unreachable!("flooding has no control messages"),
+                Delivered::Control => unreachable!("flooding has no control messages"),
             },
         }
     }

@@ -127,37 +127,6 @@ proptest! {
             prop_assert!(pool.len() <= capacity);
             prop_assert_eq!(pool.len(), taken - gone);
         }
-        let before = pool.len();
-        prop_assert_eq!(pool.prune(|_| u64::MAX), before);
-        prop_assert!(pool.is_empty());
-    }
-
-    #[test]
-    fn the_head_is_the_heaviest_branch_by_brute_force(
-        parents in prop::collection::vec(any::<prop::sample::Index>(), 1..40),
-        weights in prop::collection::vec(0_u64..4, 41),
-        known in prop::collection::vec(prop::bool::weighted(0.85), 41),
-    ) {
-        let (tree, _) = random_tree(&parents);
-        let is_known = |ix: BlockIx| ix == BlockIx::GENESIS || known[ix.index()];
-        let weight = |ix: BlockIx| weights[ix.index()];
-        let mut expected = BlockIx::GENESIS;
-        loop {
-            let subtree = |top: BlockIx| -> u64 {
-                (0..tree.len() as u32).map(BlockIx).filter(|ix| {
-                    tree.is_ancestor(top, *ix)
-                        && tree.ancestors(*ix).take_while(|above| *above != top).all(is_known)
-                }).map(weight).sum()
-            };
-            let best = tree.children(expected).filter(|child| is_known(*child)).max_by_key(|child| {
-                (subtree(*child), std::cmp::Reverse(tree.id(*child).tie_key()))
-            });
-            match best {
-                Some(child) => expected = child,
-                None => break,
-            }
-        }
-        prop_assert_eq!(tree.ghost_head(BlockIx::GENESIS, is_known, weight), expected);
     }
 
     #[test]
@@ -174,27 +143,6 @@ proptest! {
         let chain = tree.canonical_chain(a);
         prop_assert_eq!(chain.len() as u32, tree.height(a) + 1);
         prop_assert!(chain.windows(2).all(|pair| tree.parent(pair[1]) == Some(pair[0])));
-    }
-
-    #[test]
-    fn pruning_keeps_ancestors_and_descendants_of_the_final_block(
-        parents in prop::collection::vec(any::<prop::sample::Index>(), 1..40),
-        root in any::<prop::sample::Index>(),
-    ) {
-        let (mut tree, _) = random_tree(&parents);
-        let root = BlockIx(root.index(tree.len()) as u32);
-        let dropped = tree.prune(root);
-        for ix in (0..tree.len() as u32).map(BlockIx) {
-            let kept = tree.is_ancestor(ix, root) || tree.is_ancestor(root, ix);
-            prop_assert_eq!(tree.is_pruned(ix), !kept);
-            prop_assert_eq!(dropped.contains(&ix), !kept);
-        }
-        prop_assert_eq!(tree.live_blocks() + dropped.len(), tree.len());
-        prop_assert!(tree.prune(root).is_empty());
-        if let Some(lost) = dropped.first() {
-            let id = BlockId { chain: 0, slot: 1_000, proposer: 0 };
-            prop_assert_eq!(tree.insert(id, *lost), Err(TreeError::PrunedParent(lost.0)));
-        }
     }
 }
 
@@ -213,15 +161,14 @@ fn random_tree(parents: &[prop::sample::Index]) -> (BlockTree, Vec<BlockIx>) {
 #[test]
 fn the_order_of_insertion_does_not_show() {
     let id = |slot, proposer| BlockId { chain: 0, slot, proposer };
-    let mut heads = BTreeSet::new();
     for order in [[1, 2, 3], [3, 2, 1], [2, 3, 1]] {
         let mut tree = BlockTree::new(BlockId::genesis(0));
         for proposer in order {
             tree.insert(id(1, proposer), BlockIx::GENESIS).unwrap();
         }
-        heads.insert(tree.id(tree.ghost_head(BlockIx::GENESIS, |_| true, |_| 5)));
+        let children: Vec<BlockId> = tree.children(BlockIx::GENESIS).map(|child| tree.id(child)).collect();
+        assert_eq!(children, [id(1, 1), id(1, 2), id(1, 3)]);
     }
-    assert_eq!(heads, BTreeSet::from([id(1, 1)]));
 }
 
 #[test]

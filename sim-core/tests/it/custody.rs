@@ -3,19 +3,20 @@
 use crate::common;
 use crate::common::assert_partition_invariant;
 
-use common::{chain, plan};
+use common::{chain, small_model};
 use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
 use sim_model::chain::blob::BlobPlan;
 use sim_model::model::run::StakePlan;
 use sim_model::net::message::MessageKind;
 use sim_model::net::params::LinkDiscipline;
+use sim_model::records::record::NodeBlockRecord;
 use std::path::Path;
 
 const BLOBS: u32 = 6;
 const BLOCKS: u64 = 7;
 
 fn with_blobs(nodes: u32, pooled_ppm: u64) -> Model {
-    let mut model = plan(nodes);
+    let mut model = small_model(nodes);
     let mut blobs = BlobPlan::named("bpo2").unwrap();
     (blobs.others, blobs.custody.pooled_ppm) = (BLOBS, pooled_ppm);
     model.chains = vec![chain("main")];
@@ -76,7 +77,7 @@ fn columns_spread_alike_in_one_partition_or_several() {
 
 #[test]
 fn stake_by_hardware_is_shared_within_a_class() {
-    let mut model = plan(50);
+    let mut model = small_model(50);
     let names: Vec<String> = model.nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect();
     model.nodes.stake = StakePlan::ByHardware(vec![(names[0].clone(), 3), (names[1].clone(), 1)]);
     let record = run(model.clone());
@@ -118,7 +119,7 @@ fn who_lacks_columns_after_an_outage_asks_for_them() {
     let scenario = Scenario::parse(CUT_OFF, Path::new("test"), &Library::default(), &Changes::default());
     let record = run(scenario.unwrap().base);
     let canonical = |at: &&_| -> bool {
-        let at: &sim_model::records::record::NodeBlockRecord = at;
+        let at: &NodeBlockRecord = at;
         record.blocks[at.block as usize].canonical
     };
     let verified = record.node_blocks.iter().filter(canonical).filter(|at| at.verified_ns.is_some()).count();

@@ -46,7 +46,7 @@ fn nothing_gets_stuck_beside_a_block_and_who_was_down_catches_up() {
             let scenario =
                 Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
             let model = scenario.unwrap_or_else(|e| panic!("{gossip}: {e}")).base;
-            let mut simulation = Simulation::of(model).expect("a sound plan");
+            let mut simulation = Simulation::of(model).expect("a sound model");
             simulation.run().expect("it runs");
             simulation.finish()
         };

@@ -1,7 +1,9 @@
 //! One economy over several venues: the closed forms of its equilibria, its users, its bridges and its bad inputs.
 
+use crate::common::uniform::{self, summary_of};
 use sim_core::{Changes, Library, RunRecord, Scenario, ScenarioError, Simulation, summarise};
 use sim_engine::rollup::economy::liquidity::arbitrage_loss_per_s;
+use sim_model::kernel::math;
 use sim_model::records::record::{Party, SecondStart};
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::economy::{self, VenueView};
@@ -66,8 +68,8 @@ fn serving(per_second: u32) -> String {
 
 /// The cost at which this share of the users acts, with the default distribution of values, gwei.
 fn clearing_gwei(acting: f64) -> f64 {
-    let sigma = sim_model::kernel::math::ln(10.0) / sim_model::kernel::math::normal_quantile(0.9);
-    100_000.0 * sim_model::kernel::math::exp(sigma * sim_model::kernel::math::normal_quantile(1.0 - acting))
+    let sigma = math::ln(10.0) / math::normal_quantile(0.9);
+    100_000.0 * math::exp(sigma * math::normal_quantile(1.0 - acting))
 }
 
 #[test]
@@ -334,7 +336,7 @@ fn a_file_that_sets_one_field_of_the_economy_keeps_the_demand_of_its_preset() {
     let economy = |text: &str| {
         let text = format!(r#"(version: 1, base: "rollups-2026", {text})"#);
         let (library, changes) = Default::default();
-        let scenario = sim_core::Scenario::parse(&text, std::path::Path::new("a.ron"), &library, &changes);
+        let scenario = Scenario::parse(&text, std::path::Path::new("a.ron"), &library, &changes);
         scenario.expect("valid").base
     };
     let solved = "equilibrium: Solve()";
@@ -352,9 +354,7 @@ fn with_closing_a_venue_must_cover_its_costs_at_its_given_share() {
         economy: (demand: (rate: "10 tx/s", mix: { "erc20": 1 }), equilibrium: Solve(funds: false), closing: true),
         rollups: [Fleet(name: "large", base_fee: "0.25 gwei", proof: Off, followers: 0),
                   Fleet(name: "small", base_fee: "0.25 gwei", proof: Off, followers: 0, venue: (users: "10 %", fixed_cost: "8 eth"))])"#;
-    let open = |set: &str| {
-        crate::common::uniform::number(&crate::common::uniform::summary_of(text, &[set]), "venues_open")
-    };
+    let open = |set: &str| uniform::number(&summary_of(text, &[set]), "venues_open");
     let sets = ["economy.closing=true", "economy.closing=false", "rollups.1.venue.fixed_cost=0.1 eth"];
     assert_eq!(sets.map(open), [1.0, 2.0, 2.0]);
 }

@@ -6,19 +6,19 @@ use sim_scenario::estimate::estimate;
 use std::num::NonZeroUsize;
 use std::path::Path;
 
-fn plan(preset: &str, set: &[&str]) -> Model {
+fn model_of(preset: &str, set: &[&str]) -> Model {
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     let text = format!("(version: 1, base: \"{preset}\")");
     Scenario::parse(&text, Path::new(""), &Library::default(), &changes).expect("a sound scenario").base
 }
 
 fn cost(model: &Model) -> RunCost {
-    cost::estimate(model, &[], NonZeroUsize::MIN, &|| 0).expect("a sound plan").runs.remove(0)
+    cost::estimate(model, &[], NonZeroUsize::MIN, &|| 0).expect("a sound model").runs.remove(0)
 }
 
 /// The events, transactions and simulated ns of a run.
 fn run(model: &Model) -> (u64, u64, u64) {
-    let mut simulation = Simulation::of(model.clone()).expect("a sound plan");
+    let mut simulation = Simulation::of(model.clone()).expect("a sound model");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     (record.events, record.transactions.len() as u64, record.end_ns)
@@ -43,7 +43,7 @@ fn a_view_takes_two_network_delays_however_short_the_slot_is() {
     ];
     let direct = ["network.gossip=Direct", "workload.delivery=Gossip"];
     for variant in [direct, ["network.gossip=Flood", "network.latency_scale=2"]] {
-        let model = plan("hotstuff", &[&common[..], &variant].concat());
+        let model = model_of("hotstuff", &[&common[..], &variant].concat());
         let (events, transactions, end_ns) = run(&model);
         let (rough, cost) = (estimate(&model), cost(&model));
         assert_close(rough.simulated_ns, end_ns);
@@ -55,13 +55,13 @@ fn a_view_takes_two_network_delays_however_short_the_slot_is() {
 
 #[test]
 fn a_slot_that_the_network_can_keep_is_the_interval() {
-    assert_eq!(estimate(&plan("hotstuff", &[])).simulated_ns, 70_000_000_000);
+    assert_eq!(estimate(&model_of("hotstuff", &[])).simulated_ns, 70_000_000_000);
 }
 
 #[test]
 fn timeouts_that_the_network_cannot_meet_cost_a_message_between_all_pairs() {
     let set = ["run.blocks=5", "run.warm_up=0", "nodes.count=50", "workload=Empty", r#"chain.slot="10 ms""#];
-    let model = plan("hotstuff", &[&set[..], &[r#"consensus.timeout="60 ms""#]].concat());
+    let model = model_of("hotstuff", &[&set[..], &[r#"consensus.timeout="60 ms""#]].concat());
     assert_close(cost(&model).events, run(&model).0);
 }
 
@@ -77,7 +77,7 @@ fn attestations_that_nodes_cannot_verify_are_not_forwarded() {
         "consensus.committees=2",
         r#"chain.attestations=(validators: 4000, bundle: "0 B", verify: "1 s")"#,
     ];
-    let model = plan("mainnet", &set);
+    let model = model_of("mainnet", &set);
     assert_close(cost(&model).events, run(&model).0);
 }
 
@@ -92,9 +92,9 @@ fn assert_needs(model: &Model, bytes: u64) {
 fn memory_covers_the_attestations_in_flight() {
     let set = ["chain.attestations.validators=10000000", "chain.epochs.slots=1"];
     // Each is an item of over 100 B, with a bit for each of 1,000 nodes and eight copies in the event queue.
-    let single = plan("mainnet", &[&set[..], &[r#"chain.attestations.bundle="0 B""#]].concat());
+    let single = model_of("mainnet", &[&set[..], &[r#"chain.attestations.bundle="0 B""#]].concat());
     assert_needs(&single, 10_000_000 * (100 + 125 + 8 * 32));
-    assert!(estimate(&plan("mainnet", &set)).memory_bytes < 1 << 30, "bundles need far less");
+    assert!(estimate(&model_of("mainnet", &set)).memory_bytes < 1 << 30, "bundles need far less");
 }
 
 #[test]
@@ -106,5 +106,5 @@ fn memory_covers_the_blobpools() {
         "nodes.count=20000",
     ];
     // A byte per directed edge and transaction, kept for eight slots.
-    assert_needs(&plan("mainnet", &set), 20_000 * 70 * 4_096 * 8);
+    assert_needs(&model_of("mainnet", &set), 20_000 * 70 * 4_096 * 8);
 }

@@ -11,8 +11,8 @@ use sim_engine::chain::mempool::{Mempool, TransactionLog};
 use sim_engine::chain::transaction::{Transaction, TxId};
 use sim_engine::execution::block_time::BlockTimer;
 use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
-use sim_engine::execution::draft::{BuiltBlock, PoolView, Terms};
-use sim_engine::execution::fit::{self, Row};
+use sim_engine::execution::draft::{BuiltBlock, FeeTerms, PoolView};
+use sim_engine::execution::fit::{self, FitRow};
 use sim_engine::execution::state::WorldState;
 use sim_engine::execution::trace::{BlockTrace, TxTrace};
 use sim_engine::execution::virtual_cores::{block_stm, bounds};
@@ -54,20 +54,20 @@ fn lines(table: &str) -> impl Iterator<Item = Vec<&str>> {
 }
 
 /// (name, measured ps, units by class) of the loops.
-fn micro() -> Vec<Row> {
+fn micro() -> Vec<FitRow> {
     let row = |fields: Vec<&str>| {
         let mut units = vec![0.0; WorkClass::COUNT];
         for (class, count) in fields[2].split(' ').map(|unit| unit.split_once('=').unwrap()) {
             let class = WorkClass::ALL.into_iter().find(|known| known.name() == class).unwrap();
             units[class as usize] = count.parse().unwrap();
         }
-        Row { units, time: fields[1].parse::<f64>().unwrap() * 1e3, weight: 1.0 }
+        FitRow { units, time: fields[1].parse::<f64>().unwrap() * 1e3, weight: 1.0 }
     };
     lines(MICRO).map(row).collect()
 }
 
 /// The costs of `revm43-memory-2026`, ps, from the tables beside it and recorded blocks.
-fn fitted(blocks: &[Row]) -> Vec<f64> {
+fn fitted(blocks: &[FitRow]) -> Vec<f64> {
     let prior: Vec<(&str, f64)> =
         lines(PRIOR).map(|fields| (fields[0], fields[1].parse().unwrap())).collect();
     let names: Vec<&str> = prior.iter().map(|(class, _)| *class).collect();
@@ -77,7 +77,7 @@ fn fitted(blocks: &[Row]) -> Vec<f64> {
 }
 
 /// Name, measured time and work of the recorded blocks.
-fn measured_rows(blocks: &[LoadedBlock]) -> Vec<(String, Row)> {
+fn measured_rows(blocks: &[LoadedBlock]) -> Vec<(String, FitRow)> {
     let row = |(name, ns): (String, f64)| {
         let block = blocks.iter().find(|block| block.name == name).unwrap();
         let (executed, verified) = executor().execute_recorded(block).unwrap();
@@ -88,12 +88,12 @@ fn measured_rows(blocks: &[LoadedBlock]) -> Vec<(String, Row)> {
                 *sum += f64::from(*count);
             }
         }
-        (name, Row { units, time: ns * 1e3, weight: 1.0 })
+        (name, FitRow { units, time: ns * 1e3, weight: 1.0 })
     };
     measured().into_iter().map(row).collect()
 }
 
-fn predicted_over_measured(row: &Row, prices: &[f64]) -> f64 {
+fn predicted_over_measured(row: &FitRow, prices: &[f64]) -> f64 {
     row.units.iter().zip(prices).map(|(units, price)| units * price).sum::<f64>() / row.time
 }
 
@@ -109,7 +109,7 @@ fn errors(ratios: impl Iterator<Item = f64>) -> Vec<f64> {
 fn fit_the_memory_profile() {
     let Some(blocks) = recorded() else { return };
     let named = measured_rows(&blocks);
-    let rows: Vec<Row> = named.iter().map(|(_, row)| row.clone()).collect();
+    let rows: Vec<FitRow> = named.iter().map(|(_, row)| row.clone()).collect();
     let prices = fitted(&rows);
     for (class, price) in WorkClass::ALL.iter().zip(&prices) {
         println!("{}: {price:.0}", class.name());
@@ -261,7 +261,7 @@ fn build(engine: &BlockExecutor, pool: &(TransactionLog, Mempool), gas_limit: u6
         address: &|sender| address(AccountKind::Person, u64::from(sender)),
     };
     let prices = MarketState::flat(100);
-    let terms = Terms { market: &Eip1559::MAINNET, prices: &prices };
+    let terms = FeeTerms { market: &Eip1559::MAINNET, prices: &prices };
     engine.build(RULES, &header(gas_limit).to_env(), &genesis(40), source, terms).unwrap()
 }
 

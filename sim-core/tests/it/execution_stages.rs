@@ -17,7 +17,7 @@ use sim_model::execution::machine::Machine;
 use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
 use sim_model::execution::profile::{self, Rates};
 use sim_model::execution::state_model::{Root, StateModel};
-use sim_model::records::record::Stages;
+use sim_model::records::record::{ExecutionRecord, Stages};
 use sim_report::{figures, metrics};
 use sim_scenario::written;
 use std::path::Path;
@@ -402,11 +402,7 @@ fn keys_without_effect_and_an_oversized_cache_draw_a_warning() {
 }
 
 /// A block of 200 calls of one contract, each with a word of input, run under some settings.
-fn of_calls(
-    code: &str,
-    word: impl Fn(u64) -> u64,
-    set: &[&str],
-) -> sim_model::records::record::ExecutionRecord {
+fn of_calls(code: &str, word: impl Fn(u64) -> u64, set: &[&str]) -> ExecutionRecord {
     let (contract, address) = (format!("0x{}", "c0".repeat(20)), |number: u64| format!("0x{number:040x}"));
     let accounts = (0..200).flat_map(|tx| [address(0xA000 + tx), address(0xF0000 + tx)]);
     let mut state: serde_json::Map<_, _> =

@@ -9,14 +9,14 @@ use sim_engine::chain::block::{BlockHeader, BlockId};
 use sim_engine::chain::mempool::{Mempool, TransactionLog};
 use sim_engine::chain::transaction::{Transaction, TxId};
 use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
-use sim_engine::execution::draft::{BuiltBlock, PoolView, Terms};
+use sim_engine::execution::draft::{BuiltBlock, FeeTerms, PoolView};
 use sim_engine::execution::state::{Genesis, WorldState};
 use sim_model::chain::account::{AccountKind, address};
-use sim_model::chain::fee_market::blob::{BlobMarket, GAS_PER_BLOB};
+use sim_model::chain::fee_market::blob::{BlobMarket, BlobParent, GAS_PER_BLOB};
 use sim_model::chain::fee_market::cap::AccountCap;
 use sim_model::chain::fee_market::cap_and_local::CapAndLocal;
 use sim_model::chain::fee_market::local::LocalPrice;
-use sim_model::chain::fee_market::resources::{self, Resources};
+use sim_model::chain::fee_market::resources::{self, ResourceMarket};
 use sim_model::chain::fee_market::windows::{Target, Windows};
 use sim_model::chain::fee_market::{
     Ask, BlockUse, Eip1559, FeeMarket, FeeMarketPlan, KeyedBy, MarketState, Quote,
@@ -49,7 +49,7 @@ fn markets() -> Vec<FeeMarketPlan> {
                 Target { gas_per_s: 200_000, window_s: 300 },
             ],
         }),
-        FeeMarketPlan::Resources(Resources { base: BASE }),
+        FeeMarketPlan::Resources(ResourceMarket { base: BASE }),
     ];
     for keyed_by in [KeyedBy::To, KeyedBy::AccessList, KeyedBy::WriteSet] {
         markets.push(FeeMarketPlan::Cap(AccountCap { keyed_by, cap_ppm: 200_000, base: BASE }));
@@ -180,7 +180,7 @@ proptest! {
         let state = MarketState { gauges: vec![30_000_000], ..MarketState::flat(base_fee) };
         let next = market.update(&state, &held);
         prop_assert_eq!(next.base_fee_wei, base_fee);
-        let excess = sim_model::chain::fee_market::blob::BlobParent {
+        let excess = BlobParent {
             excess_gas: 30_000_000, used_gas: held.blob_gas, base_fee_wei: base_fee,
         };
         prop_assert_eq!(next.gauges, vec![market.next_excess(excess)]);
@@ -280,7 +280,7 @@ fn build(fees: &FeeMarketPlan, log: &TransactionLog, prices: &MarketState) -> Bu
         pool.insert(log, ix).unwrap();
     }
     let source = PoolView { log, pool: &pool, visible: &|_| true, address: &person };
-    let terms = Terms { market: fees.market(), prices };
+    let terms = FeeTerms { market: fees.market(), prices };
     engine().build(RULES, &header(BASE_FEE).to_env(), &genesis(), source, terms).unwrap()
 }
 
@@ -363,7 +363,7 @@ proptest! {
             let declares = fees.market().keyed_by() == Some(KeyedBy::AccessList);
             let (log, prices) = (log_of(&offers, declares), prices());
             let built = build(&fees, &log, &prices);
-            let terms = Terms { market: fees.market(), prices: &prices };
+            let terms = FeeTerms { market: fees.market(), prices: &prices };
             let env = header(BASE_FEE).to_env();
             let list = built.transactions.clone();
             let again = engine().repeat(RULES, &env, &genesis(), &log, list, terms);
@@ -404,7 +404,7 @@ fn a_metered_block_holds_more_gas_than_its_limit_where_the_work_differs() {
     let log = log_of(&offers, false);
     let plain = build(&FeeMarketPlan::default(), &log, &MarketState::flat(BASE_FEE));
     let metered =
-        build(&FeeMarketPlan::Resources(Resources { base: BASE }), &log, &MarketState::flat(BASE_FEE));
+        build(&FeeMarketPlan::Resources(ResourceMarket { base: BASE }), &log, &MarketState::flat(BASE_FEE));
     assert!(plain.used.gas <= LIMIT);
     assert!(metered.used.gas > plain.used.gas, "{} {}", metered.used.gas, plain.used.gas);
     assert!(metered.used.by_resource.iter().all(|gas| *gas <= LIMIT));

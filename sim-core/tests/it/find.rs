@@ -2,7 +2,7 @@
 
 use sim_core::sweep::find::figures::binding;
 use sim_core::sweep::find::{
-    Answer, Asked, Extras, FindError, Open, Progress, Question, Tried, answer, kept, page,
+    Asked, CellAnswer, Extras, FindError, Open, Progress, Question, Tried, answer, kept, page, sentence,
 };
 use sim_core::{Changes, Model, Simulation, summarise};
 use sim_model::records::record::Resource;
@@ -28,7 +28,7 @@ fn answers(
     scenario: &str,
     asked: &Asked,
     jobs: usize,
-) -> Result<(Vec<Answer>, usize), FindError> {
+) -> Result<(Vec<CellAnswer>, usize), FindError> {
     let file = dir.join("scenario.ron");
     fs::write(&file, scenario).expect("written");
     let question = Question::read(&file, asked)?;
@@ -40,7 +40,7 @@ fn answers(
     Ok((answers, progress.made.into_inner()))
 }
 
-fn values(answers: &[Answer]) -> Vec<f64> {
+fn values(answers: &[CellAnswer]) -> Vec<f64> {
     answers.iter().map(|answer| answer.limit.as_ref().expect("a limit").ends().0).collect()
 }
 
@@ -56,7 +56,7 @@ fn the_sentence_gives_the_bound_as_it_was_typed() {
     let asked = asked("interventions.0.change.of.share", "arrived_p50 ≤ 600.4 ms", &[]);
     let (results, _) = answers(dir.path(), SOME_SLOW, &asked, 1).expect("an answer");
     let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
-    let said = sim_core::sweep::find::sentence::of_limits(&question, &results);
+    let said = sentence::of_limits(&question, &results);
     assert!(said.starts_with("The highest ") && said.contains(" a block is at most 600.4 ms is "), "{said}");
     let size = self::asked("consensus.payload", "arrived_p50 <= 1 s", &[]);
     let size = Question::read(&dir.path().join("scenario.ron"), &size).expect("a question");
@@ -73,7 +73,7 @@ fn the_sentence_names_what_scales_with_the_key_and_the_arms_in_which_the_conditi
     let asked = asked("chain.gas_limit=5 Mgas..30 Mgas", "tx_per_second <= 15 tx/s", &[]);
     let (results, _) = answers(dir.path(), scenario, &asked, 1).expect("an answer");
     let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
-    let said = sim_core::sweep::find::sentence::of_limits(&question, &results);
+    let said = sentence::of_limits(&question, &results);
     let end = "in 1 of the 2 searches the conditions hold with every value that was tried; the search scales workload.rate with it";
     assert!(said.contains(end), "{said}");
 }
@@ -201,7 +201,7 @@ fn where_nothing_else_binds_the_limit_is_work_over_speed_and_bytes_over_bandwidt
     let question = asked("chain.gas_limit", "verified_p95 <= 500 ms", &["execution.speed=0.01x,0.02x,0.04x"]);
     let (of_speed, _) = answers(folder.path(), &slow, &question, 2).expect("limits");
     assert_doubles(&values(&of_speed), "execution");
-    let binds = |answers: &[Answer]| {
+    let binds = |answers: &[CellAnswer]| {
         answers.iter().map(|answer| binding(answer.limit.as_ref().expect("a limit"))).collect::<Vec<_>>()
     };
     assert_eq!(binds(&of_speed), ["execution"; 3]);
@@ -232,7 +232,7 @@ fn what_binds_at_a_limit_also_binds_the_blocks_of_a_run_there() {
     let both = results.iter().map(|answer| {
         let limit = answer.limit.as_ref().expect("a limit");
         let mut simulation =
-            Simulation::of(question.at(&answer.cell, limit).expect("a plan")).expect("sound");
+            Simulation::of(question.at(&answer.cell, limit).expect("a model")).expect("sound");
         simulation.run().expect("it runs");
         let (leader, _) = verdict(&simulation.finish()).leader().expect("blocks");
         (kept::resource(limit), leader)
@@ -323,7 +323,7 @@ const NOISY: &str = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm_up:
     "slow": (share: 1, up: "20 Mbit/s", down: "50 Mbit/s", cores: 1) }),
   network: (topology: RandomRegular(degree: 4), gossip: Flood), consensus: Broadcast(payload: "500 kB", interval: "60 s"))"#;
 
-fn noisy(dir: &Path, range: &str, seed: u64, replications: u32) -> Answer {
+fn noisy(dir: &Path, range: &str, seed: u64, replications: u32) -> CellAnswer {
     let mut asked = asked(&format!("consensus.payload={range}"), "arrived_p50 <= 1 s", &[]);
     (asked.replications, asked.changes.seed) = (replications, Some(seed));
     answers(dir, NOISY, &asked, 2).expect("an answer").0.remove(0)
@@ -384,9 +384,9 @@ fn metric_of(question: &Question, model: Model) -> Option<f64> {
 }
 
 /// Its mean over whole runs of all seeds.
-fn mean_at(question: &Question, answer: &Answer, value: u64) -> f64 {
+fn mean_at(question: &Question, answer: &CellAnswer, value: u64) -> f64 {
     let models =
-        (0..question.replications).map(|n| question.plan(&answer.cell, value, None, n).expect("a plan"));
+        (0..question.replications).map(|n| question.model(&answer.cell, value, None, n).expect("a model"));
     models.map(|model| metric_of(question, model).expect("a number")).sum::<f64>()
         / f64::from(question.replications)
 }
@@ -462,7 +462,7 @@ fn the_interval_rests_on_values_that_enclose_the_limit_whichever_seed_is_left_ou
     // With two seeds, leaving one out leaves the other.
     for replication in 0..2 {
         let holds = |value: u64| {
-            let model = question.plan(&result.cell, value, None, replication).expect("a plan");
+            let model = question.model(&result.cell, value, None, replication).expect("a model");
             question.until[0].holds(metric_of(&question, model))
         };
         assert!(holds(whole[0]) && !holds(whole[whole.len() - 1]), "seed {replication}: {whole:?}");

@@ -202,7 +202,7 @@ fn a_log_of_the_fork_choice_changes_nothing() {
         "chain.blob_pool=None",
     ];
     let digest = |is_logged: bool| {
-        let mut simulation = Simulation::of(mainnet(&set).expect("it is sound").base).expect("a sound plan");
+        let mut simulation = Simulation::of(mainnet(&set).expect("it is sound").base).expect("a sound model");
         is_logged.then(|| simulation.log_fork_choice(3));
         simulation.run().expect("it runs");
         assert_eq!(simulation.fork_choice_log(3).len() > 10, is_logged);
@@ -260,7 +260,7 @@ fn the_attestations_of_online_validators_survive_an_outage_of_most_of_their_peer
         // These are 71 nodes.
         r#"interventions=[(at: "1 s", change: Kill(Stake(share: "40 %")))]"#,
     ]);
-    let mut simulation = Simulation::of(scenario.expect("valid").base).expect("a sound plan");
+    let mut simulation = Simulation::of(scenario.expect("valid").base).expect("a sound model");
     simulation.run().expect("it runs");
     assert_within(metric(&simulation.finish(), "participation_share"), 0.55, 0.62);
 }

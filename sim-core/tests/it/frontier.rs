@@ -40,7 +40,7 @@ fn parse(text: &str, table: &str, set: &[&str]) -> Result<Scenario, String> {
     Scenario::parse(text, &path, &Library::of(&path), &changes(set)).map_err(|error| error.to_string())
 }
 
-fn plan(set: &[&str]) -> Model {
+fn model_of(set: &[&str]) -> Model {
     parse(BASE, &table(), set).expect("a scenario").base
 }
 
@@ -51,7 +51,7 @@ fn limits(model: &Model) -> [u64; 3] {
 }
 
 fn run(model: Model) -> ArmSummary {
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("it runs");
     summarise(&simulation.finish())
 }
@@ -71,14 +71,14 @@ fn each_rule_uses_up_the_deadline() {
         (&["execution.speed=3", "chain.frontier.rule=Gas"], [270, 4, 6]),
     ];
     for (set, expected) in cases {
-        assert_eq!(limits(&plan(set)), expected, "{set:?}");
+        assert_eq!(limits(&model_of(set)), expected, "{set:?}");
     }
-    assert_eq!(plan(&["chain.blobs=None"]).chains[0].gas_limit, 120_000_000);
+    assert_eq!(model_of(&["chain.blobs=None"]).chains[0].gas_limit, 120_000_000);
 }
 
 #[test]
 fn probes_and_levers_move_the_limits() {
-    let base = plan(&["chain.frontier.rule=Gas"]);
+    let base = model_of(&["chain.frontier.rule=Gas"]);
     let mut probed: Vec<u64> = first_probes(&base).iter().map(|probe| limits(probe)[0]).collect();
     probed.retain(|mgas| *mgas != 90);
     probed.sort_unstable();
@@ -86,13 +86,13 @@ fn probes_and_levers_move_the_limits() {
     for ((_, lever), key) in LEVERS.iter().zip(["execution.speed=1.1", "network.bandwidth=1.1"]) {
         let mut varied = base.clone();
         lever(&mut varied).expect("it applies");
-        assert!(varied == plan(&["chain.frontier.rule=Gas", key]), "{key}");
+        assert!(varied == model_of(&["chain.frontier.rule=Gas", key]), "{key}");
     }
 }
 
 #[test]
 fn probes_of_a_delay_keep_the_limits() {
-    let base = plan(&["chain.frontier.rule=Gas"]);
+    let base = model_of(&["chain.frontier.rule=Gas"]);
     let runs = [metrics::Values::from_fn(|_| Value::Number(1.0))];
     for (metric, most) in [("verified_p95_ms", 90), ("gas_per_second", 180)] {
         let first =
@@ -109,8 +109,8 @@ fn a_plan_with_a_frontier_is_written_back() {
         &["chain.frontier.rule=Blobs"],
         &["chain.blobs=None", "rollups=[Fleet()]"],
     ] {
-        let text = written::file(&plan(set));
-        assert!(parse(&text, &table(), &[]).expect(&text).base == plan(set), "{text}");
+        let text = written::file(&model_of(set));
+        assert!(parse(&text, &table(), &[]).expect(&text).base == model_of(set), "{text}");
     }
 }
 
@@ -196,7 +196,7 @@ fn faster_validators_make_the_blobs_of_rollups_cheaper() {
             r#"economy=(demand: (rate: "20 tx/s", accounts: 100, mix: {"transfer": 1}), equilibrium: Solve(two_starts: false))"#,
             r#"rollups=[Fleet(count: 8, proof: Off, followers: 0, batch: (max_delay: "12 s", max_blobs: 1, max_blob_fee: "1 eth"))]"#,
         ];
-        number(&run(plan(&set)), "equilibrium_blob_fee_gwei")
+        number(&run(model_of(&set)), "equilibrium_blob_fee_gwei")
     };
     let [slow, fast] = ["execution.speed=1", "execution.speed=2"].map(blob_fee_gwei);
     assert!((fast / 0.001 - 1.0).abs() < 0.01 && slow > 1.0, "{slow} and {fast} gwei");
@@ -225,7 +225,10 @@ fn the_studys_scenario_takes_todays_blobs_from_the_built_in_table() {
 
 #[test]
 fn other_keys_are_judged_by_the_moved_limits() {
-    assert_eq!(plan(&["chain.blobs.others=12"]).chains[0].blobs.as_ref().map(|blobs| blobs.others), Some(12));
+    assert_eq!(
+        model_of(&["chain.blobs.others=12"]).chains[0].blobs.as_ref().map(|blobs| blobs.others),
+        Some(12)
+    );
     let warnings = |set: &[&str]| format!("{:?}", parse(BASE, &table(), set).expect("a scenario").warnings);
     assert!(warnings(&[]).contains("moves it to 12"));
     assert!(!warnings(&["chain.frontier.share=0.5"]).contains("moves it"));

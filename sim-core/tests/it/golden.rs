@@ -11,7 +11,7 @@ use crate::figure_layout;
 use sim_core::{Changes, Library, Monitor, RunRecord, Scenario, cost, run_models, summarise};
 use sim_model::consensus::params::ConsensusPlan;
 use sim_report::figures;
-use sim_report::outcome::{Outcome, metric_of, values_of};
+use sim_report::outcome::{OutcomeTable, metric_of, values_of};
 use sim_scenario::presets;
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -201,7 +201,7 @@ fn run_and_compare(run: &str, scenario: &Scenario, is_whole: bool) -> (Vec<RunRe
     let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
     let moves = key_metrics::differences(run, metric, &arms, is_whole);
     let values: Vec<_> = arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
-    let figures = figures::about(&records, &Outcome::about(metric, &[scenario.base.seed], &values));
+    let figures = figures::about(&records, &OutcomeTable::about(metric, &[scenario.base.seed], &values));
     let faults: Vec<String> =
         figures.iter().flat_map(|figure| figure_layout::faults(figure.name, &figure.svg)).collect();
     assert!(faults.is_empty(), "{}", faults.join("\n"));

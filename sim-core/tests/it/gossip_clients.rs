@@ -3,7 +3,7 @@
 use crate::net_transport::resolved;
 use sim_core::{RunRecord, Simulation};
 use sim_model::net::message::MessageKind;
-use sim_model::records::record::Part;
+use sim_model::records::record::{NodeRecord, Part};
 
 const GO: &str = r#"network.connections.clients={"go-libp2p": 1}"#;
 const RUST: &str = r#"network.connections.clients={"rust-libp2p": 1}"#;
@@ -58,9 +58,7 @@ fn rust_drops_the_copies_that_its_transport_has_not_accepted() {
     let sent = |clients: &str, transport: &str, gossip: &str| {
         let transport = format!("network.connections.transport={transport}");
         let record = run(&[clients, "network.protocols.Block=Chunks(chunks: 16)", &transport, gossip]);
-        let total = |bytes: fn(&sim_model::records::record::NodeRecord) -> u64| {
-            record.nodes.iter().map(bytes).sum::<u64>()
-        };
+        let total = |bytes: fn(&NodeRecord) -> u64| record.nodes.iter().map(bytes).sum::<u64>();
         let sent = total(|node| node.sent_bytes[MessageKind::Block as usize]);
         assert_eq!(sent, total(|node| node.received_bytes[MessageKind::Block as usize]));
         record.mesh.unwrap().cancelled

@@ -24,7 +24,7 @@ fn parse(text: &str, set: &[&str]) -> Scenario {
 }
 
 fn run(model: &Model) -> RunRecord {
-    let mut simulation = Simulation::of(model.clone()).expect("a sound plan");
+    let mut simulation = Simulation::of(model.clone()).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }

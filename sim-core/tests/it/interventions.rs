@@ -3,7 +3,7 @@
 
 use crate::common;
 
-use common::{broadcast, gossipsub, plan};
+use common::{broadcast, gossipsub, small_model};
 use sim_core::{Change, Changes, Intervention, Library, Model, RunRecord, Scenario, SimTime, Simulation};
 use sim_engine::simulation::ApplyError;
 use sim_model::consensus::params::{ConsensusPlan, SlotsPlan};
@@ -12,7 +12,7 @@ use sim_model::gossip::params::{ForwardRule, GossipPlan};
 use sim_model::net::connections::ConnectionsPlan;
 use sim_model::net::message::MessageKind;
 use sim_model::net::params::{LinkDiscipline, Scope, Selector, ShareOf};
-use sim_model::records::record::Part;
+use sim_model::records::record::{NodeBlockRecord, Part, TransactionRecord};
 use sim_model::workload::params::{Delivery, WorkloadPlan};
 use sim_scenario::save;
 use std::collections::BTreeMap;
@@ -26,7 +26,7 @@ fn finish(mut simulation: Simulation) -> RunRecord {
 }
 
 fn run(model: Model) -> RunRecord {
-    finish(Simulation::of(model).expect("the plan is sound"))
+    finish(Simulation::of(model).expect("the model is sound"))
 }
 
 fn region(model: &Model, name: &str) -> Scope {
@@ -36,14 +36,14 @@ fn region(model: &Model, name: &str) -> Scope {
 
 /// Models that take different code paths, with full blocks on heavily loaded links.
 fn varied() -> Vec<Model> {
-    let mut flood = plan(40);
+    let mut flood = small_model(40);
     flood.network.gossip = GossipPlan::Flood;
-    let mut cautious = plan(40);
+    let mut cautious = small_model(40);
     cautious.network.forward = ForwardRule::AfterExecution;
     cautious.chains[0].execution.speed_ppm = 300_000;
-    let mut slow = plan(50);
+    let mut slow = small_model(50);
     slow.network.bandwidth_scale_ppm = 150_000;
-    let mut gossiped = plan(40);
+    let mut gossiped = small_model(40);
     if let WorkloadPlan::Users(users) = &mut gossiped.chains[0].workload {
         users.delivery = Delivery::Gossip;
     }
@@ -58,7 +58,7 @@ fn varied() -> Vec<Model> {
     };
     let mut both_ends = slow.clone();
     both_ends.network.links = LinkDiscipline::MaxMin;
-    vec![plan(50), flood, cautious, slow, gossiped, shared, both_ends]
+    vec![small_model(50), flood, cautious, slow, gossiped, shared, both_ends]
 }
 
 /// One change of each kind, most of them while messages and executions are in flight.
@@ -116,7 +116,7 @@ fn live(model: &Model) -> Simulation {
 
 #[test]
 fn a_live_run_is_replayed_from_its_list_whatever_the_partitions() {
-    for (number, model) in varied().into_iter().enumerate().take(crate::common::sample(1, usize::MAX)) {
+    for (number, model) in varied().into_iter().enumerate().take(common::sample(1, usize::MAX)) {
         let untouched = run(model.clone()).digest;
         let mut simulation = live(&model);
         let saved = simulation.checkpoint();
@@ -128,12 +128,12 @@ fn a_live_run_is_replayed_from_its_list_whatever_the_partitions() {
         while !simulation.is_finished() {
             simulation.run_until(SimTime::MAX, 20_000).unwrap();
         }
-        assert_eq!(simulation.digest(), digest, "plan {number}: restored");
+        assert_eq!(simulation.digest(), digest, "model {number}: restored");
         let outcome = simulation.finish().digest;
-        assert_ne!(outcome, untouched, "plan {number}");
+        assert_ne!(outcome, untouched, "model {number}");
         for partitions in [1, 2, 3] {
             listed.run.partitions = partitions;
-            assert_eq!(run(listed.clone()).digest, outcome, "plan {number}: {partitions} partitions");
+            assert_eq!(run(listed.clone()).digest, outcome, "model {number}: {partitions} partitions");
         }
     }
 }
@@ -148,7 +148,7 @@ fn a_list_is_saved_into_a_scenario_file_and_read_back() {
             .unwrap_or_else(|e| panic!("{e}"))
     };
     let simulation = live(&load(text, Vec::new()).base);
-    let list = sim_scenario::save::interventions(simulation.model());
+    let list = save::interventions(simulation.model());
     let made = simulation.model().clone();
     let digest = finish(simulation).digest;
     let by_option = load(text, vec![format!("interventions={list}")]);
@@ -219,16 +219,16 @@ fn the_parts_of_every_time_still_add_up_to_the_nanosecond() {
         for at in &record.node_blocks {
             let block = &record.blocks[at.block as usize];
             let Some(event_ns) = at.verified_ns.or(at.arrived_ns) else { continue };
-            assert_eq!(at.to_verified.total_ns(), event_ns - block.slot_start_ns, "plan {number}: {at:?}");
+            assert_eq!(at.to_verified.total_ns(), event_ns - block.slot_start_ns, "model {number}: {at:?}");
             offline += u64::from(at.to_verified.get(Part::Offline) > 0);
             if let Some(final_ns) = at.final_ns {
                 let to_final = at.to_final.expect("small networks are tracked");
-                assert_eq!(to_final.total_ns(), final_ns - block.slot_start_ns, "plan {number}: {at:?}");
+                assert_eq!(to_final.total_ns(), final_ns - block.slot_start_ns, "model {number}: {at:?}");
                 finals += 1;
             }
         }
-        assert!(finals > 100, "plan {number}: only {finals} finalities");
-        assert!(offline > 0, "plan {number}: nobody waited for being down");
+        assert!(finals > 100, "model {number}: only {finals} finalities");
+        assert!(offline > 0, "model {number}: nobody waited for being down");
     }
 }
 
@@ -269,7 +269,7 @@ fn every_byte_sent_is_received_or_lost() {
 #[test]
 fn nodes_that_were_down_catch_up_and_their_votes_are_missed() {
     for gossip in [gossipsub(), GossipPlan::Flood] {
-        let mut model = plan(60);
+        let mut model = small_model(60);
         model.network.gossip = gossip;
         let scope = region(&model, "us-east-1");
         let Scope::Region(index) = scope else { unreachable!() };
@@ -312,7 +312,7 @@ fn nodes_that_were_down_catch_up_and_their_votes_are_missed() {
 
 #[test]
 fn a_long_outage_outlasts_the_blocks_that_are_kept_open() {
-    let mut model = plan(40);
+    let mut model = small_model(40);
     model.run.blocks = 40;
     model.chains[0].workload = WorkloadPlan::Empty;
     model.chains[0].consensus = match model.chains[0].consensus.clone() {
@@ -332,7 +332,7 @@ fn a_long_outage_outlasts_the_blocks_that_are_kept_open() {
 
 #[test]
 fn each_change_does_what_it_says() {
-    let base = || plan(50);
+    let base = || small_model(50);
     let with = |changes: &[(u64, Change)]| {
         let mut model = base();
         let made = changes.iter().map(|(ms, change)| Intervention { at_ns: ms * MS, change: change.clone() });
@@ -341,7 +341,7 @@ fn each_change_does_what_it_says() {
     };
     let plain = run(base());
     let mean = |record: &RunRecord, part: Part, slots: std::ops::Range<u32>| {
-        let inside = |n: &&sim_model::records::record::NodeBlockRecord| {
+        let inside = |n: &&NodeBlockRecord| {
             slots.contains(&record.blocks[n.block as usize].slot) && n.verified_ns.is_some()
         };
         let times: Vec<u64> =
@@ -361,9 +361,7 @@ fn each_change_does_what_it_says() {
     let far = with(&[(7_900, Change::Latency { factor_ppm: 2_000_000 })]);
     // Straight from the proposer, the same copy takes twice as long, but for rounding and what drifts while it waits.
     let straight = |record: &RunRecord| {
-        let of_slot_4 = |n: &&sim_model::records::record::NodeBlockRecord| {
-            n.hops == 1 && record.blocks[n.block as usize].slot == 4
-        };
+        let of_slot_4 = |n: &&NodeBlockRecord| n.hops == 1 && record.blocks[n.block as usize].slot == 4;
         let times = record.node_blocks.iter().filter(of_slot_4);
         times.map(|n| (n.node, n.to_verified.get(Part::Propagation))).collect::<BTreeMap<u32, u64>>()
     };
@@ -401,9 +399,7 @@ fn each_change_does_what_it_says() {
         assert!(block.gas_used <= limit);
     }
     let sent = |record: &RunRecord, from_ms: u64, to_ms: u64| {
-        let inside = |t: &&sim_model::records::record::TransactionRecord| {
-            (from_ms * MS..to_ms * MS).contains(&t.submitted_ns)
-        };
+        let inside = |t: &&TransactionRecord| (from_ms * MS..to_ms * MS).contains(&t.submitted_ns);
         record.transactions.iter().filter(inside).count() as f64
     };
     let busy = with(&[(5_037, Change::Load { factor_ppm: 3_000_000 })]);
@@ -436,7 +432,7 @@ fn undoing_all_rate_and_latency_changes_leaves_the_later_blocks_as_they_were_in_
 
 #[test]
 fn lists_and_changes_that_make_no_sense_are_refused() {
-    let sound = plan(40);
+    let sound = small_model(40);
     let mut simulation = Simulation::of(sound.clone()).unwrap();
     let refused = |simulation: &mut Simulation, change: Change| match simulation.apply(change.clone()) {
         Err(ApplyError::Change(error)) => error.to_string(),

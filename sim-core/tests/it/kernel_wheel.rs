@@ -2,9 +2,10 @@
 
 #![allow(clippy::disallowed_types, reason = "a test may compare with anything")]
 
+use crate::common;
 use proptest::prelude::*;
 use sim_core::SimTime;
-use sim_engine::kernel::event::{Event, EventKey, Kind, Moment};
+use sim_engine::kernel::event::{Event, EventKey, EventKind, Moment};
 use sim_engine::kernel::wheel::Wheel;
 use sim_model::kernel::{NodeId, Purpose, SimDuration, draw};
 use std::cmp::Reverse;
@@ -62,7 +63,7 @@ impl Pair {
         let source = if delay.is_zero() { node } else { source };
         // Sequences fall while time rises: insertion order must not help.
         let sequence = u64::MAX - self.sequence;
-        let kind = Kind::new((scramble >> 16) as u8 % 3, (scramble >> 24) as u8 % 2);
+        let kind = EventKind::new((scramble >> 16) as u8 % 3, (scramble >> 24) as u8 % 2);
         let payload = scramble as u32;
         let e = Event::after(self.now, delay, kind, node, source, sequence, payload);
         self.sequence += 1;
@@ -143,7 +144,7 @@ fn steps() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: crate::common::sample(64, 512), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: common::sample(64, 512), ..ProptestConfig::default() })]
 
     #[test]
     fn any_schedule_pops_in_the_order_of_the_reference(
@@ -165,7 +166,7 @@ proptest! {
                 },
                 Step::CancelUnknown { delay } => {
                     let time = pair.now.time.saturating_add(SimDuration(delay));
-                    let unknown = Event::at(Moment::at(time), Kind::new(9, 9), NodeId(9), NodeId(9), 0, 0);
+                    let unknown = Event::at(Moment::at(time), EventKind::new(9, 9), NodeId(9), NodeId(9), 0, 0);
                     pair.cancel(unknown.key());
                 }
                 Step::Clone => pair = pair.clone(),
@@ -243,7 +244,7 @@ fn the_far_future_is_reached_and_the_queue_reused_after_it() {
         (0..round * 7).for_each(|i| pair.push_after(bits(i) % 10_000_000, bits(i)));
         pair.drain();
     }
-    let end = Event::at(Moment::at(SimTime::MAX), Kind::default(), NodeId(0), NodeId(0), 0, 0);
+    let end = Event::at(Moment::at(SimTime::MAX), EventKind::default(), NodeId(0), NodeId(0), 0, 0);
     pair.wheel.push(end);
     assert!(pair.wheel.pop_before(SimTime::MAX).is_none());
     assert_eq!(pair.wheel.next_time(), Some(SimTime::MAX));

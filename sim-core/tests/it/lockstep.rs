@@ -2,7 +2,7 @@
 
 use crate::common;
 
-use common::plan;
+use common::small_model;
 use sim_core::{Change, Intervention, Model, Monitor, Resources, SimTime, Simulation, run_models};
 use sim_engine::simulation::lockstep::Lockstep;
 use sim_model::chain::fee_market::cap::AccountCap;
@@ -12,8 +12,8 @@ use sim_model::workload::params::WorkloadPlan;
 use std::num::NonZeroUsize;
 
 /// A base and arms that share its contents, one with an outage, and one that does not.
-fn plans() -> Vec<Model> {
-    let mut base = plan(40);
+fn arms() -> Vec<Model> {
+    let mut base = small_model(40);
     base.interventions = vec![
         Intervention { at_ns: 3_700_000_000, change: Change::Kill { of: Scope::Region(0) } },
         Intervention { at_ns: 7_100_000_000, change: Change::Restore { of: Scope::Region(0) } },
@@ -30,7 +30,7 @@ fn plans() -> Vec<Model> {
 
 #[test]
 fn a_run_side_by_side_has_the_digest_it_has_in_an_experiment() {
-    let models = plans();
+    let models = arms();
     let monitor = Monitor::new(models.len());
     let records = run_models(&models, NonZeroUsize::MIN, &monitor).unwrap();
     let mut together = Lockstep::new(models, &Resources::default()).unwrap();
@@ -52,7 +52,7 @@ fn a_run_side_by_side_has_the_digest_it_has_in_an_experiment() {
 
 #[test]
 fn the_first_difference_is_found_to_the_nanosecond_and_the_node() {
-    let mut models = plans();
+    let mut models = arms();
     models.truncate(2);
     // A change without effect, then one with an effect.
     models[1] = Model { name: "later".into(), ..models[0].clone() };
@@ -85,7 +85,7 @@ fn the_first_difference_is_found_to_the_nanosecond_and_the_node() {
 
 #[test]
 fn equal_runs_do_not_part() {
-    let base = plan(30);
+    let base = small_model(30);
     let twin = Model { name: "twin".into(), ..base.clone() };
     let mut together = Lockstep::new(vec![base, twin], &Resources::default()).unwrap();
     let end = together.end();
@@ -95,8 +95,8 @@ fn equal_runs_do_not_part() {
 
 #[test]
 fn a_run_that_takes_transactions_from_an_earlier_one_is_the_run_it_would_be_alone() {
-    let mut base = plan(40);
-    let WorkloadPlan::Users(users) = &mut base.chains[0].workload else { panic!("a plan with users") };
+    let mut base = small_model(40);
+    let WorkloadPlan::Users(users) = &mut base.chains[0].workload else { panic!("a model with users") };
     // Bodies are shared in groups of two thousand.
     (users.rate_milli_tps, users.compute_iterations) = (600_000, 5);
     let run = |model: &Model, resources: &Resources| {

@@ -4,6 +4,7 @@ use crate::beacon_support::{MS, assert_within, mainnet, measured, run};
 use crate::common::test_data;
 use crate::common::uniform::{run_text, warnings_of};
 use sim_core::{RunRecord, Scenario, Simulation};
+use sim_model::records::record::BlockRecord;
 use sim_report::bottleneck::Bottleneck;
 use sim_report::metrics;
 
@@ -15,9 +16,8 @@ const CLEAN: &str = "published_ms,blobs,relay\n1500,3,0\n250.5,0,\n2000,7,1\n";
 
 /// By measured slot: when its block was published, ms.
 fn published_ms(record: &RunRecord) -> Vec<(u32, f64)> {
-    let slot_and_ms = |block: &sim_model::records::record::BlockRecord| {
-        (block.slot, (block.published_ns - block.slot_start_ns) as f64 / 1e6)
-    };
+    let slot_and_ms =
+        |block: &BlockRecord| (block.slot, (block.published_ns - block.slot_start_ns) as f64 / 1e6);
     measured(record).into_iter().map(|(block, _)| slot_and_ms(block)).collect()
 }
 

@@ -39,7 +39,7 @@ fn simulation(keys: &str, set: &[&str]) -> Simulation {
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     let text = format!("(version: 1, seed: 1, {keys})");
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &changes);
-    Simulation::of(scenario.unwrap_or_else(|error| panic!("{error}")).base).expect("a sound plan")
+    Simulation::of(scenario.unwrap_or_else(|error| panic!("{error}")).base).expect("a sound model")
 }
 
 fn stopped_at(mut simulation: Simulation, ns: u64) -> RunRecord {

@@ -1,7 +1,8 @@
 //! The registry of metrics, and the page of the manual that is written from it.
 
+use sim_core::Scenario;
 use sim_model::model::metrics::{Better, Unit};
-use sim_report::metrics::{self, Kind, REGISTRY, Scope};
+use sim_report::metrics::{self, Kind, MetricScope, REGISTRY};
 use std::collections::BTreeSet;
 
 const INTRODUCTION: &str = "# Metrics
@@ -12,7 +13,7 @@ arm in `summary.json` has them under `metrics`. `lightcone explain NAME` prints 
 A scenario can also [define its own](user-metrics.md).
 ";
 
-fn table(heading: &str, scope: Scope) -> String {
+fn table(heading: &str, scope: MetricScope) -> String {
     let rows = REGISTRY.iter().filter(|metric| metric.scope == scope).map(|metric| {
         let better = match metric.better {
             Better::Less => "lower",
@@ -29,9 +30,12 @@ fn table(heading: &str, scope: Scope) -> String {
 
 #[test]
 fn the_manual_lists_every_metric_with_its_unit_and_meaning() {
-    let page =
-        [INTRODUCTION, &table("Chains and their network", Scope::Chain), &table("Rollups", Scope::Fleet)]
-            .concat();
+    let page = [
+        INTRODUCTION,
+        &table("Chains and their network", MetricScope::Chain),
+        &table("Rollups", MetricScope::Fleet),
+    ]
+    .concat();
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/metrics.md");
     if std::env::var_os("LIGHTCONE_BLESS").is_some() {
         std::fs::write(file, &page).expect("the page can be written");
@@ -73,8 +77,7 @@ fn the_kind_of_a_defined_metric_follows_its_definition_and_not_its_name() {
         (name: "final_gas_p95", table: "blocks", statistic: Mean, value: "gas_used"),
         (name: "slow", table: "node_blocks", statistic: Percentile("99 %"), value: "final_ns"),
     ])"#;
-    let scenario =
-        sim_core::Scenario::parse(text, "a.ron".as_ref(), &Default::default(), &Default::default());
+    let scenario = Scenario::parse(text, "a.ron".as_ref(), &Default::default(), &Default::default());
     let all = metrics::of_model(&scenario.expect("a scenario").base);
     let defined = all[REGISTRY.len()..].iter().map(|metric| (metric.kind, metric.needs_finality));
     assert_eq!(defined.collect::<Vec<_>>(), [(Kind::Level, false), (Kind::Tail, true)]);

@@ -3,7 +3,7 @@
 use sim_core::SimTime;
 use sim_engine::kernel::event::Moment;
 use sim_engine::net::LatencyModel;
-use sim_engine::net::fabric::{Delivery, Direct, Fabric, LinkRates};
+use sim_engine::net::fabric::{Delivered, Direct, Fabric, LinkRates};
 use sim_engine::net::message::class;
 use sim_engine::net::topology::Topology;
 use sim_model::kernel::ids::NodeId;
@@ -44,7 +44,7 @@ fn run(fabric: &mut Fabric, until_ns: u64) -> Vec<Direct> {
         match event.class() {
             class::ARRIVE => fabric.arrive(event),
             _ => match fabric.deliver(event) {
-                Delivery::Direct(index) => delivered.push(*fabric.direct(index)),
+                Delivered::Direct(index) => delivered.push(*fabric.direct(index)),
                 other => panic!("{other:?}"),
             },
         }

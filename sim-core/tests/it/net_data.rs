@@ -105,7 +105,6 @@ fn our_own_table_obeys_every_rule() {
     assert_eq!(table.regions.len(), 16);
     check_table(&table, &TableRules::OWN)
         .expect("symmetric, small diagonal, no ping times, slower than light");
-    assert_eq!(latency_caveat("aws-2026").expect("embedded"), None);
 }
 
 /// Defect 1: SimBlock, Gervais and JABS use ping times as one-way delays.
@@ -120,13 +119,13 @@ fn one_way_is_half_a_round_trip_and_ping_sized_tables_are_flagged() {
         let rules = TableRules { diagonal_max_ns: ONE_WAY_MAX_NS, ..TableRules::OWN };
         assert!(matches!(check_table(&table, &rules), Err(TableError::PingSized { .. })), "{name}");
         assert!(table.source.contains("Defect kept on purpose"), "{name}: {}", table.source);
-        assert!(latency_caveat(name).expect("embedded").expect("flagged").contains("round-trip"));
+        assert!(table.source.contains("round-trip"));
     }
     // ethshadow is one-way and better, but still half as much again as measured.
     let ethshadow = latency_table("ethshadow").expect("embedded");
     assert_eq!(one_way_ms(&ethshadow, "na_east", "europe"), 70.0);
     assert!(matches!(check_table(&ethshadow, &TableRules::OWN), Err(TableError::Asymmetric { .. })));
-    assert!(latency_caveat("ethshadow").expect("embedded").expect("flagged").contains("195 ms"));
+    assert!(ethshadow.source.contains("195 ms"));
 }
 
 /// Defect 2: a matrix of 91 x 91 against 86 names.
@@ -217,7 +216,7 @@ fn a_table_of_coordinates_gets_its_mix_by_nearness() {
     };
     let regions =
         [place("Berlin", 52_500, 13_400), place("Chicago", 41_900, -87_600), place("Osaka", 34_700, 135_500)];
-    let table = latency_from_coordinates("three", &regions, ROUTE_INFLATION_PPM, 500_000).expect("sound");
+    let table = LatencyTable { regions: regions.to_vec(), ..uniform_table("three", 500_000) };
     let mix = region_mix("bitcoin-2019", &table).expect("embedded");
     assert_eq!(mix.iter().map(|m| m.0).collect::<Vec<_>>(), [0, 1, 2]);
     assert!(mix[0].1 > mix[1].1 && mix[1].1 > mix[2].1, "{mix:?}");

@@ -10,7 +10,7 @@ const MB: u64 = 1_000_000;
 pub fn run(text: &str) -> RunRecord {
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let mut simulation =
-        Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }

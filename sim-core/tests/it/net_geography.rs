@@ -6,7 +6,6 @@ use common::draw;
 use proptest::prelude::*;
 use sim_model::net::geography::*;
 use sim_model::net::params::{LatencyTable, Region};
-use sim_scenario::data::latency_table;
 
 fn region(name: &str, latitude_mdeg: i32, longitude_mdeg: i32) -> Region {
     Region { name: name.to_owned(), latitude_mdeg, longitude_mdeg }
@@ -94,32 +93,6 @@ fn each_rule_has_a_table_that_breaks_it() {
         let unit = broken(&|t| t.one_way_ns[0][1] = ns);
         assert!(matches!(unit, TableError::AbsurdUnit { .. }), "{unit}");
     }
-}
-
-#[test]
-fn latencies_from_coordinates_are_inflated_light() {
-    let regions = [seoul(), tokyo()];
-    let table = latency_from_coordinates("k", &regions, 2_000_000, 300_000).expect("sound");
-    assert_eq!(table.one_way_ns[0][0], 300_000);
-    assert_eq!(table.one_way_ns[0][1], 2 * fibre_time_ns(great_circle_m(&seoul(), &tokyo())));
-    let error = latency_from_coordinates("k", &regions, 900_000, 0).expect_err("faster than light");
-    assert_eq!(error, TableError::RouteInflation { ppm: 900_000 });
-    assert!(latency_from_coordinates("k", &[], 1_000_000, 0).is_err());
-}
-
-#[test]
-fn the_stated_route_inflation_is_the_median_of_our_table() {
-    let table = latency_table("aws-2026").expect("embedded");
-    let mut ratios = Vec::new();
-    for (i, a) in table.regions.iter().enumerate() {
-        for (j, b) in table.regions.iter().enumerate().skip(i + 1) {
-            ratios.push(table.one_way_ns[i][j] * 1_000_000 / fibre_time_ns(great_circle_m(a, b)));
-        }
-    }
-    ratios.sort_unstable();
-    let median = (ratios[ratios.len() / 2 - 1] + ratios[ratios.len() / 2]) / 2;
-    // Stated to two digits after the point.
-    assert!(median.abs_diff(ROUTE_INFLATION_PPM) <= 10_000, "median {median}");
 }
 
 #[test]

@@ -2,9 +2,9 @@
 
 use proptest::prelude::*;
 use sim_engine::kernel::event::Moment;
-use sim_engine::net::downlink::{Downlink, Earlier};
+use sim_engine::net::downlink::{Downlink, IdleGaps};
 use sim_engine::net::fabric::{Fabric, LinkRates};
-use sim_engine::net::links::{LatencyError, LatencyModel, LinkState, Slot};
+use sim_engine::net::links::{LatencyError, LatencyModel, LinkInterval, LinkState};
 use sim_engine::net::topology::Topology;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::math;
@@ -22,8 +22,8 @@ const NO_JITTER: JitterPlan = JitterPlan { p90_ppm: 1_000_000, floor_ppm: 1_000_
 fn a_link_that_is_too_slow_or_dead_never_finishes_and_never_wraps() {
     for bps in [0, 1] {
         let mut link = LinkState::default();
-        assert_eq!(link.enqueue(5, u64::MAX, bps), Slot { start_ns: 5, finish_ns: u64::MAX });
-        assert_eq!(link.enqueue(6, 1, 1_000), Slot { start_ns: u64::MAX, finish_ns: u64::MAX });
+        assert_eq!(link.enqueue(5, u64::MAX, bps), LinkInterval { start_ns: 5, finish_ns: u64::MAX });
+        assert_eq!(link.enqueue(6, 1, 1_000), LinkInterval { start_ns: u64::MAX, finish_ns: u64::MAX });
     }
 }
 
@@ -31,8 +31,8 @@ fn a_link_that_is_too_slow_or_dead_never_finishes_and_never_wraps() {
 #[test]
 fn eight_copies_leave_one_after_the_other_whatever_the_latency() {
     let mut uplink = LinkState::default();
-    let copies: Vec<Slot> = (0..8).map(|_| uplink.enqueue(1_000, 145_000, 25_000_000)).collect();
-    assert_eq!(copies[0], Slot { start_ns: 1_000, finish_ns: 46_401_000 });
+    let copies: Vec<LinkInterval> = (0..8).map(|_| uplink.enqueue(1_000, 145_000, 25_000_000)).collect();
+    assert_eq!(copies[0], LinkInterval { start_ns: 1_000, finish_ns: 46_401_000 });
     assert_eq!(copies[7].queued_ns(1_000), 7 * 46_400_000);
     // Eight transfers and no propagation: the path's latency does not occupy the link.
     assert_eq!(uplink.free_at_ns, 1_000 + 8 * 46_400_000);
@@ -236,7 +236,7 @@ proptest! {
     fn a_downlink_keeps_order_and_never_carries_more_than_its_rate(
         messages in prop::collection::vec((0u64..3_000, 1u64..5_000, 1u64..2_000), 1..80)
     ) {
-        let (mut line, mut earlier) = (Downlink::default(), Earlier::default());
+        let (mut line, mut earlier) = (Downlink::default(), IdleGaps::default());
         let (mut arrived, mut last, mut taken) = (5_000, 0, Vec::new());
         for (gap, spread, work) in messages {
             arrived += gap;
@@ -304,7 +304,7 @@ fn arrivals(seed: u64, small_ns: u64) -> Vec<[u64; 3]> {
 #[test]
 fn large_messages_wait_as_if_the_downlink_remembered_all_its_idle_times() {
     for (seed, small_ns) in [(1, 5_000), (2, 10_000), (3, 20_000)] {
-        let (mut line, mut earlier) = (Downlink::default(), Earlier::default());
+        let (mut line, mut earlier) = (Downlink::default(), IdleGaps::default());
         let mut whole = Whole::default();
         let (mut waits, mut off, mut count) = (0.0, 0.0, 0.0);
         for [last, first, work] in arrivals(seed, small_ns) {

@@ -3,7 +3,7 @@
 use sim_core::SimTime;
 use sim_engine::kernel::event::Moment;
 use sim_engine::net::LatencyModel;
-use sim_engine::net::fabric::{Delivery, Direct, Fabric, LinkRates};
+use sim_engine::net::fabric::{Delivered, Direct, Fabric, LinkRates};
 use sim_engine::net::message::class;
 use sim_engine::net::topology::Topology;
 use sim_model::kernel::ids::NodeId;
@@ -57,7 +57,7 @@ pub fn run(fabric: &mut Fabric, until_ms: u64) -> Vec<Direct> {
             class::ARRIVE => fabric.arrive(event),
             class::STREAM => fabric.stream(event),
             _ => match fabric.deliver(event) {
-                Delivery::Direct(index) => delivered.push(*fabric.direct(index)),
+                Delivered::Direct(index) => delivered.push(*fabric.direct(index)),
                 other => panic!("{other:?}"),
             },
         }

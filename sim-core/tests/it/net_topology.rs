@@ -6,6 +6,7 @@ use common::draw;
 use proptest::prelude::*;
 use sim_engine::net::topology::stats::{clustering, diameter, stats};
 use sim_engine::net::topology::{Topology, TopologyError};
+use sim_model::kernel::math;
 use sim_model::net::params::TopologyPlan;
 
 fn regular(nodes: u32, degree: u32, seed: u64) -> Result<Topology, TopologyError> {
@@ -107,7 +108,7 @@ fn erdos_renyi_degrees_are_binomial() {
     assert!((measured - mean).abs() < 0.16, "mean {measured}");
     assert!((variance - mean).abs() < 0.64, "variance {variance}");
     // Chi-squared over the degrees 8..=24 against Poisson(16); 17 classes, 1 in 1,000 exceeds 41.
-    let mut probability = sim_model::kernel::math::exp(-mean);
+    let mut probability = math::exp(-mean);
     let mut chi = 0.0;
     for k in 0..=24 {
         if k > 0 {

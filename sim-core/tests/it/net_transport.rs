@@ -3,6 +3,7 @@
 use crate::net_streams::{MS, fabric_with, run, send};
 use sim_core::{Changes, Library, Model, Scenario, ScenarioError, SimTime, Simulation};
 use sim_engine::net::fabric::Fabric;
+use sim_model::model::NetworkModel;
 use sim_model::net::connections::{ConnectionsPlan, Stack};
 use sim_model::net::params::{LinkDiscipline, TopologyPlan, TransportPlan};
 use sim_model::records::record::Part;
@@ -118,7 +119,7 @@ fn a_small_message_waits_in_the_buffer_that_a_stream_fills() {
     assert!((70..=110).contains(&busy) && idle == 10, "{busy}, {idle}");
 }
 
-fn plan(set: &[&str]) -> Result<Model, ScenarioError> {
+fn model_of(set: &[&str]) -> Result<Model, ScenarioError> {
     let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 3, warm_up: 1), nodes: (count: 40),
         network: (connections: (transport: Quic, loss: 0.001)), chain: (gas_limit: "20 Mgas"), workload: Fill(Calldata))"#;
     Ok(resolved(text, set)?.base)
@@ -129,7 +130,7 @@ pub fn resolved(text: &str, set: &[&str]) -> Result<Scenario, ScenarioError> {
     Scenario::parse(text, Path::new("own.ron"), &Library::default(), &changes)
 }
 
-fn preset(set: &[&str]) -> sim_model::model::NetworkModel {
+fn preset(set: &[&str]) -> NetworkModel {
     resolved(r#"(version: 1, base: "ethereum-2026")"#, set).unwrap().model().network
 }
 
@@ -239,7 +240,7 @@ fn what_a_transport_cannot_work_with_is_refused() {
         (&[r#"network.connections.slow_start="1 s""#], "its own slow start"),
         (&["network.connections.transport=None", r#"network.connections.buffer="1 s""#], "no effect"),
     ] {
-        let error = plan(set).unwrap_err().to_string();
+        let error = model_of(set).unwrap_err().to_string();
         assert!(error.contains(cause), "{error}");
     }
 }
@@ -249,10 +250,10 @@ fn runs_end_with_exact_parts_and_repeat_from_a_checkpoint() {
     let interventions = r#"interventions=[(at: "24100 ms", change: Bandwidth(factor: 0.3)), (at: "24300 ms", change: Kill(Node(3))),
         (at: "24400 ms", change: Latency(2)), (at: "26 s", change: Restore(Node(3)))]"#;
     for set in [interventions, "network.connections.loss=0.2"] {
-        let mut simulation = Simulation::of(plan(&[set]).unwrap()).unwrap();
+        let mut simulation = Simulation::of(model_of(&[set]).unwrap()).unwrap();
         simulation.run_until(SimTime(24_200 * MS), u64::MAX).unwrap();
         let checkpoint = simulation.checkpoint();
-        let mut again = Simulation::of(plan(&[set]).unwrap()).unwrap();
+        let mut again = Simulation::of(model_of(&[set]).unwrap()).unwrap();
         again.restore(&checkpoint);
         let [record, again] = [simulation, again].map(|mut simulation| {
             simulation.run().unwrap();

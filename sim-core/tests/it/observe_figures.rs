@@ -1,9 +1,9 @@
 //! Figures and the report, on made-up runs. The report is left in the target folder's `tmp` to look at.
 
-use crate::observe_support;
+use crate::{figure_layout, observe_support};
 use sim_core::{RunRecord, WriteOptions, analyse, folder, write_results};
 use sim_report::figures::{self, Figure};
-use sim_report::plot::table::Cell;
+use sim_report::plot::table::DataCell;
 
 use observe_support::{Shape, arms, meta, run};
 use std::path::Path;
@@ -107,7 +107,7 @@ fn what_is_drawn_is_what_the_table_says() {
     assert_eq!(breakdown.svg.matches("</rect>").count(), breakdown.table.rows.len() * parts);
     for row in &breakdown.table.rows {
         let numbers: Vec<f64> =
-            row.iter().filter_map(|c| if let Cell::Num(v) = c { Some(*v) } else { None }).collect();
+            row.iter().filter_map(|c| if let DataCell::Num(v) = c { Some(*v) } else { None }).collect();
         let (total, parts) = numbers.split_last().unwrap();
         assert!((parts.iter().sum::<f64>() - total).abs() < 1e-9, "parts add up to the total");
     }
@@ -163,7 +163,7 @@ fn the_report_begins_with_the_changes_and_links_the_figures_that_it_leaves_out()
         figures::chosen(&records, &analysis.table, &all).iter().map(|figure| figure.name).collect();
     assert_eq!((&shown[..2], shown.len()), (&["changes", "time-breakdown"][..], 8));
     let p95 = |arm: usize| analysis.arms[arm].to_verified.p95_ns.unwrap() as f64;
-    let Cell::Num(drawn) = all[0].table.rows[0][1] else { panic!("the first arm has a change") };
+    let DataCell::Num(drawn) = all[0].table.rows[0][1] else { panic!("the first arm has a change") };
     assert!((drawn - 100.0 * (p95(1) / p95(0) - 1.0)).abs() < 1e-9, "{drawn}");
     let page = folder::html(&records, &analysis, &meta(), &all);
     assert_eq!(page.matches("<figure>").count(), 8);
@@ -200,7 +200,7 @@ fn crowded_figures_stay_whole() {
     assert_eq!(figures.len(), 9);
     for figure in figures::about(&records, &analyse(&records).table) {
         assert_well_formed(figure.name, &figure.svg);
-        assert_eq!(crate::figure_layout::faults(figure.name, &figure.svg), [""; 0]);
+        assert_eq!(figure_layout::faults(figure.name, &figure.svg), [""; 0]);
     }
     let options = WriteOptions { overwrite: true, ..WriteOptions::default() };
     write_results(&dir, &records, &analyse(&records), &meta(), &options).unwrap();

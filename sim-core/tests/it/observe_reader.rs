@@ -1,8 +1,8 @@
 //! Result folders are read back as they were written, or not at all.
 
-use crate::common;
 use crate::fleet_support;
 use crate::observe_support;
+use crate::{common, streaming};
 
 use observe_support::{Shape, arms, meta, run};
 use sim_core::reader::{self, ReadError};
@@ -88,7 +88,7 @@ fn made_up_records_come_back_as_they_were() {
 
 #[test]
 fn records_of_real_runs_come_back_as_they_were() {
-    let mut base = common::plan(40);
+    let mut base = common::small_model(40);
     base.interventions = vec![
         Intervention { at_ns: 3_700_000_000, change: Change::Kill { of: Scope::Region(0) } },
         Intervention { at_ns: 7_100_000_000, change: Change::Restore { of: Scope::Region(0) } },
@@ -136,7 +136,7 @@ fn rollups_and_bridges_come_back_with_the_same_answer_and_figures() {
 #[test]
 fn folders_of_the_first_release_open_whole() {
     let in_repository = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../headless/tests/release/result");
-    let external = |name| Some((name, crate::common::test_data(&format!("compat/results/{name}"))?));
+    let external = |name| Some((name, common::test_data(&format!("compat/results/{name}"))?));
     for (name, folder) in
         ["quickstart", "bridges"].into_iter().filter_map(external).chain([("small", in_repository)])
     {
@@ -257,7 +257,7 @@ fn only_columns_that_a_release_lacks_have_defaults_and_a_bad_cell_is_named() {
 #[test]
 fn a_scan_visits_the_cells_of_the_file_and_streamed_transactions_too() {
     let dir = tempfile::tempdir().unwrap();
-    let mut simulation = Simulation::of(crate::streaming::small(&["run.blocks=100"])).unwrap();
+    let mut simulation = Simulation::of(streaming::small(&["run.blocks=100"])).unwrap();
     simulation.stream_to(dir.path(), true);
     simulation.run().unwrap();
     let records = [simulation.finish()];

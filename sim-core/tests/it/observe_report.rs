@@ -10,11 +10,11 @@ use sim_report::figures;
 use sim_report::plot::plain::plain;
 use sim_report::report::{Report, key_figures, page};
 use sim_report::warnings::RunWarningKind;
-use sim_scenario::{presets, reader};
+use sim_scenario::{presets, reader, written};
 use std::fs;
 
 fn whole(records: &[RunRecord], report: &Report) -> String {
-    page(records, &analyse(records), report, &figures::all(records), sim_scenario::written::file)
+    page(records, &analyse(records), report, &figures::all(records), written::file)
 }
 
 #[test]

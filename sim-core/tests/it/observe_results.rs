@@ -8,6 +8,7 @@ use parquet::record::{Field, Row};
 use sim_core::folder::{check_destination, place_results};
 use sim_core::{RunRecord, WriteOptions, analyse, read_results, write_results};
 use sim_model::records::record::{Breakdown, Part, Resource};
+use sim_model::records::rows::to_verified_ns;
 use sim_model::records::verdict;
 use sim_report::{Earlier, OutputError, Placed, check_place, measure, tables};
 use std::fs;
@@ -39,7 +40,7 @@ fn the_documented_schema_is_the_written_one() {
 fn made_up_parts_add_up_to_the_nanosecond() {
     for record in arms() {
         for (nb, block) in measure::measured_node_blocks(&record) {
-            let total = sim_model::records::rows::to_verified_ns(&record, nb, block).unwrap();
+            let total = to_verified_ns(&record, nb, block).unwrap();
             assert_eq!(total, nb.to_verified.total_ns());
             assert_eq!(nb.final_ns.unwrap() - block.slot_start_ns, nb.to_final.unwrap().total_ns());
         }

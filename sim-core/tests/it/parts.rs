@@ -18,7 +18,7 @@ const MEGABYTE: &str = "Broadcast(payload: \"1 MB\", interval: \"20 s\")";
 
 fn run(network: &str, nodes: u32) -> RunRecord {
     let scenario = parse(network, nodes, MEGABYTE).unwrap_or_else(|e| panic!("{e}"));
-    let mut simulation = Simulation::of(scenario.base).expect("a sound plan");
+    let mut simulation = Simulation::of(scenario.base).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -52,7 +52,7 @@ fn a_node_decodes_one_item_after_the_other() {
     let last_ms = |decode: &str| {
         let network = format!("topology: FullMesh, bandwidth: \"100x\", gossip: Coded(decode: \"{decode}\")");
         let scenario = parse(&network, 10, "Broadcast(payload: \"1 MB\", interval: \"2 s\")").unwrap();
-        let mut simulation = Simulation::of(scenario.base).expect("a sound plan");
+        let mut simulation = Simulation::of(scenario.base).expect("a sound model");
         simulation.run().expect("it runs");
         last_ms(&simulation.finish())
     };
@@ -69,7 +69,7 @@ fn chunks_that_wait_long_for_a_slow_line_are_not_forgotten() {
     let gossip = "topology: RandomRegular(degree: 10), gossip: Chunks(), bandwidth: \"0.1x\"";
     let consensus = "Broadcast(payload: \"2 MB\", interval: \"60 s\")";
     let scenario = parse(gossip, 60, consensus).unwrap_or_else(|e| panic!("{e}"));
-    let mut simulation = Simulation::of(scenario.base).expect("a sound plan");
+    let mut simulation = Simulation::of(scenario.base).expect("a sound model");
     simulation.run().expect("it runs");
     for ms in last_ms(&simulation.finish()) {
         assert!(ms > 10_000, "{ms}");
@@ -134,7 +134,7 @@ fn a_large_payload_is_faster_in_parts() {
         );
         let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
         let mut simulation =
-            Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+            Simulation::of(scenario.unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
         simulation.run().expect("it runs");
         let record = simulation.finish();
         let last = record.blocks.iter().map(|block| block.arrival_quantiles_ns[2].expect("it came"));

@@ -1,6 +1,7 @@
 //! The shipped questions about the path of a block, against the calculations of `docs/block-path.md`.
 
 use crate::common::uniform::{measured, median_ms};
+use crate::fleet_support;
 use sim_core::{Changes, RunRecord, Scenario};
 use sim_model::records::record::BlockRecord;
 
@@ -10,7 +11,7 @@ fn runs<const N: usize>(name: &str, set: &[&str]) -> [RunRecord; N] {
     let changes = Changes { set, ..Changes::default() };
     let scenario = Scenario::load_with(name, &changes).expect("it is shipped");
     let mut models = scenario.plans();
-    std::array::from_fn(|_| crate::fleet_support::run(models.next().expect("an arm").clone()))
+    std::array::from_fn(|_| fleet_support::run(models.next().expect("an arm").clone()))
 }
 
 /// For each node that received a measured block: the block, and the execution that was left then, ns.

@@ -1,7 +1,8 @@
 //! Blocks in two parts: what follows from each deadline.
 
 use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
-use sim_model::records::record::BlockRecord;
+use sim_model::net::message::MessageKind;
+use sim_model::records::record::{BlockRecord, NodeRecord};
 use std::path::Path;
 
 fn scenario(text: &str) -> Result<Scenario, String> {
@@ -17,7 +18,7 @@ fn run(execution: &str, payload: &str, workload: &str) -> RunRecord {
          payload: Later({payload})), workload: {workload})"
     );
     let mut simulation =
-        Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -27,7 +28,7 @@ fn empty(record: &RunRecord) -> usize {
 }
 
 fn timely(record: &RunRecord) -> f64 {
-    let sum = |f: fn(&sim_model::records::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
+    let sum = |f: fn(&NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
     sum(|n| n.votes_timely) as f64 / sum(|n| n.votes_due) as f64
 }
 
@@ -108,7 +109,7 @@ fn who_was_down_when_a_payload_came_fetches_it() {
                 chain: (gas_limit: \"30 Mgas\"), workload: Fill(Transfers), interventions: [(at: \"50 s\", change: \
                 Kill(Region(\"eu-central-1\"))), (at: \"53 s\", change: Restore(Region(\"eu-central-1\")))])";
     let mut simulation =
-        Simulation::of(scenario(text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(scenario(text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     let last = record.blocks.len() as u32 - 1;
@@ -126,7 +127,7 @@ fn an_access_list_that_travels_apart_is_waited_for() {
              Slots(aggregate_by: \"6 s\", payload: Later({list})), workload: Fill(Transfers))"
         );
         let mut simulation =
-            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
         simulation.run().expect("it runs");
         let record = simulation.finish();
         for row in record.node_blocks.iter().filter(|row| row.verified_ns.is_some()) {
@@ -154,9 +155,9 @@ fn inclusion_lists_cost_their_bytes() {
              Flood, topology: RandomRegular(degree: 4)), workload: Empty, consensus: Slots(aggregate_by: \"6 s\"{lists}))"
         );
         let mut simulation =
-            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
         simulation.run().expect("it runs");
-        let kind = sim_model::net::message::MessageKind::Transactions as usize;
+        let kind = MessageKind::Transactions as usize;
         simulation.finish().nodes.iter().map(|n| n.sent_bytes[kind]).sum::<u64>()
     };
     // Each of 40 nodes sends it to its other three neighbours, and its publisher to four.
@@ -175,7 +176,7 @@ fn rollups_post_to_a_chain_whose_payloads_may_be_missing() {
              \"op-like\", count: 3, demand: (rate: \"4 tx/s\"), batch: (max_delay: \"24 s\"))])"
         );
         let mut simulation =
-            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+            Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
         simulation.run().expect("everything is accounted for");
         simulation.finish()
     };

@@ -10,7 +10,7 @@ fn run(text: &str) -> RunRecord {
     let text = format!("(version: 1, seed: 3, {text})");
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let model = scenario.unwrap_or_else(|error| panic!("{text}: {error}")).base;
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -109,7 +109,7 @@ fn two_thirds_of_the_stake_may_be_few_nodes() {
                 File(\"edges.txt\"), gossip: Flood, links: Fifo, jitter: Off, connections: ()), workload: Fill(Calldata))";
     std::fs::write(&file, text).expect("written");
     let model = Scenario::load(&file).unwrap_or_else(|error| panic!("{error}")).base;
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("it runs");
     let limit = physics(&simulation.finish()).expect("a bound");
     let ratio = limit.ratio().expect("lines take time");

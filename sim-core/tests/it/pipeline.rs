@@ -2,25 +2,25 @@
 
 use crate::common;
 
-use common::plan;
+use common::small_model;
 use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
 use sim_model::execution::params::Pipeline;
 use sim_model::net::message::MessageKind;
-use sim_model::records::record::{BlockRecord, NodeBlockRecord};
+use sim_model::records::record::{BlockRecord, NodeBlockRecord, NodeRecord};
 use std::path::Path;
 
 const SLOT_NS: u64 = 2_000_000_000;
 const DEFERRED: Pipeline = Pipeline::Deferred { blocks: 3 };
 
 fn run(model: Model) -> RunRecord {
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
 
 /// A chain whose blocks take nodes about the given share of a slot to execute.
 fn busy(share_of_slot: f64, pipeline: Pipeline) -> Model {
-    let mut model = plan(40);
+    let mut model = small_model(40);
     model.run.blocks = 12;
     let chain = &mut model.chains[0];
     chain.execution.pipeline = pipeline;
@@ -30,7 +30,7 @@ fn busy(share_of_slot: f64, pipeline: Pipeline) -> Model {
 }
 
 fn missed(record: &RunRecord) -> f64 {
-    let sum = |f: fn(&sim_model::records::record::NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
+    let sum = |f: fn(&NodeRecord) -> u64| record.nodes.iter().map(f).sum::<u64>();
     1.0 - sum(|n| n.votes_timely) as f64 / sum(|n| n.votes_due) as f64
 }
 

@@ -13,7 +13,7 @@ fn scenario(set: &[&str]) -> Scenario {
 }
 
 fn run(set: &[&str]) -> RunRecord {
-    let mut simulation = Simulation::of(scenario(set).base).expect("a sound plan");
+    let mut simulation = Simulation::of(scenario(set).base).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }

@@ -1,7 +1,9 @@
 //! Rollups on an L1 whose blocks follow no clock.
 
 use crate::common::assert_partition_invariant;
-use crate::common::uniform::{from_the_start, median_ms, number, parse, run, scenario, warnings_of};
+use crate::common::uniform::{
+    from_the_start, median_ms, number, parse, run, run_text, scenario, warnings_of,
+};
 use sim_core::{RunRecord, summarise};
 
 const FLEET: &str = r#"rollups=[Fleet(block: "250 ms", followers: 0, derivers: 1, proof: On(latency: "1 s", window: "0 s"),
@@ -132,7 +134,7 @@ fn a_based_rollup_has_batches_after_timeouts_and_while_miners_are_ahead_of_the_p
     let text = r#"(version: 1, seed: 5, run: (blocks: 40, warm_up: 0), network: (topology: FullMesh), workload: Empty,
         nodes: (count: 10, hardware: "datacenter", stake: Equal), chain: (slot: "1 s"), consensus: Voting(),
         rollups: [Fleet(sequencing: Based(lead: "100 ms"), proof: Off, demand: (rate: "20 tx/s", accounts: 400, mix: { "transfer": 1 }))])"#;
-    let run = |set: &[&str]| crate::common::uniform::run_text(text, set);
+    let run = |set: &[&str]| run_text(text, set);
     let record = run(&[&from_the_start(["Behave(of: Nodes(share: 0.2), proposes: false)"])]);
     let posted: Vec<u32> = record.rollups.batches.iter().filter_map(|batch| batch.slot).collect();
     // These follow the views of absent leaders.

@@ -1,10 +1,11 @@
 //! Bridges between rollups and their users: what each waits for, conservation of tokens, that every
 //! cross-rollup operation has an outcome, and valid settings.
 
+use crate::common;
 use crate::common::assert_partition_invariant;
 use proptest::prelude::*;
 use sim_core::{Changes, Library, Model, RunRecord, Scenario, SimTime, Simulation};
-use sim_model::records::record::{CrossingRecord, Outcome, Stage, TripRecord};
+use sim_model::records::record::{CrossingRecord, Outcome, RollupTxRecord, Stage, TripRecord};
 use std::path::Path;
 
 const SECOND: u64 = 1_000_000_000;
@@ -21,7 +22,7 @@ fn parse(run: &str, fleet: &str) -> Result<Model, String> {
 
 /// Runs a model; in these tests every block that counts is followed by a full audit of all tokens.
 fn run(model: Model) -> RunRecord {
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("everything is accounted for");
     simulation.finish()
 }
@@ -107,7 +108,7 @@ fn a_fast_attestation_waits_for_its_confirmations_and_keeps_its_fee() {
 fn labels(
     record: &RunRecord,
     crossing: &CrossingRecord,
-    get: fn(&sim_model::records::record::RollupTxRecord) -> Option<u64>,
+    get: fn(&RollupTxRecord) -> Option<u64>,
 ) -> Option<u64> {
     let same = record
         .rollups
@@ -292,7 +293,7 @@ fn any_policy() -> impl Strategy<Value = String> {
 
 proptest! {
     // Each case is a whole run; every block in it is accounted for.
-    #![proptest_config(ProptestConfig { cases: crate::common::sample(3, 14), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: common::sample(3, 14), ..ProptestConfig::default() })]
     #[test]
     fn over_random_fleets_and_bridges_nothing_is_made_or_lost_and_every_journey_is_accounted_for(
         bridge in any_bridge(), policies in prop::collection::vec((any_policy(), 1_u64..3, 5_u64..90, 0_u64..20), 1..3),

@@ -2,6 +2,7 @@
 
 use crate::rollup_metrics::{assert_near, parse, run};
 use sim_core::RunRecord;
+use sim_model::kernel::math;
 use sim_model::records::record::RollupTxRecord;
 
 /// Swaps of a millionth of all liquidity, which is worth 1,000 ETH, on rollups with four fifths and one fifth of it.
@@ -26,7 +27,7 @@ fn mean(record: &RunRecord, quantity: impl Fn(&RollupTxRecord) -> Option<f64>) -
 fn without_congestion_shares_are_the_logit_of_the_slippage() {
     for (choice, chooses) in [("", 1.0), (", share: 0.5", 0.5)] {
         let (_, summary) = run(&format!(r#"{TWO_POOLS}, choice: (scale: "2 gwei"{choice})"#), &SWAPS);
-        let logit = 1.0 / (1.0 + sim_model::kernel::math::exp(-SLIPPAGE_GWEI / 2.0));
+        let logit = 1.0 / (1.0 + math::exp(-SLIPPAGE_GWEI / 2.0));
         assert_near(&summary, "largest_rollup_share", chooses * logit + (1.0 - chooses) * 0.5, 0.04);
     }
 }
@@ -47,7 +48,7 @@ fn with_congestion_the_fee_of_the_deep_rollup_rises_to_the_slippage_that_it_save
     let fee_gwei = |rollup| {
         mean(&record, |tx| Some(tx.paid.filter(|_| tx.rollup == rollup)?.base_fee_wei as f64)) * gas / 1e9
     };
-    let expected = SLIPPAGE_GWEI - 0.3 * sim_model::kernel::math::ln(share / (1.0 - share));
+    let expected = SLIPPAGE_GWEI - 0.3 * math::ln(share / (1.0 - share));
     let premium = fee_gwei(0) - fee_gwei(1);
     assert!((premium / expected - 1.0).abs() < 0.15, "{premium} gwei, not {expected}");
 }

@@ -5,6 +5,7 @@
 
 use proptest::prelude::*;
 use sim_core::{Changes, Library, RunRecord, Scenario, SimTime, Simulation};
+use sim_report::rollups;
 use std::path::Path;
 
 fn simulation(fleet: &str) -> Result<Simulation, String> {
@@ -106,7 +107,7 @@ fn a_report_says_after_how_many_blocks_everything_was_accounted_for() {
     let audit = record.rollups.conservation[0];
     assert_eq!(audit.chain, 1);
     assert!(audit.burnt_wei > 0 && audit.tips_wei > 0);
-    let lines = sim_report::rollups::lines(&record);
+    let lines = rollups::lines(&record);
     let line = lines.iter().find(|line| line.contains("conservation checked exactly")).expect("it is said");
     assert!(line.contains(&format!("{} wei burnt", audit.burnt_wei)), "{line}");
 }

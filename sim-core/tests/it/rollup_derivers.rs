@@ -4,9 +4,10 @@
 use crate::common::assert_partition_invariant;
 use sim_core::{Change, Changes, Intervention, Library, Model, RunRecord, Scenario, Simulation};
 use sim_engine::net::links::LinkRates;
+use sim_engine::net::message::CONTROL_BYTES;
 use sim_model::net::params::Scope;
 use sim_model::records::record::DerivationRecord;
-use sim_report::derivation;
+use sim_report::{derivation, figures, rollups};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -24,7 +25,7 @@ fn parse(fleet: &str, set: &[&str]) -> Result<Model, String> {
 }
 
 fn simulate(model: Model) -> RunRecord {
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -97,9 +98,9 @@ fn every_node_that_derives_goes_through_the_sequencer_s_states_and_never_before_
     assert!(posted.clone().count() > 500);
     assert!(posted.filter(|tx| tx.derived_ns.len() == 3).count() > 500);
     // A report has it, and its figure.
-    let lines = sim_report::rollups::lines(&record);
+    let lines = rollups::lines(&record);
     assert!(lines.iter().any(|line| line.contains("derived from the L1 at 3 nodes per rollup, after soft")));
-    let figure = sim_report::figures::rollups::labels(std::slice::from_ref(&record)).expect("a figure");
+    let figure = figures::rollups::labels(std::slice::from_ref(&record)).expect("a figure");
     assert!(figure.svg.contains(">derived<"));
 }
 
@@ -132,7 +133,7 @@ fn on_a_quiet_network_blobs_take_two_ways_and_their_transfer_and_calldata_nothin
     let blobs: BTreeMap<u32, u64> =
         record.rollups.batches.iter().map(|batch| (batch.number, batch.blobs.into())).collect();
     // For a request (a header and 56 bytes) and the answer (a header and the blobs), over the slower link.
-    let control = sim_engine::net::message::CONTROL_BYTES;
+    let control = CONTROL_BYTES;
     let fetch_ns = |blobs: u64| {
         let transfers = [control + 56, control + blobs * 131_072].map(|bytes| rates.transfer_ns(bytes));
         2 * way_ns + transfers.iter().map(|[up, down]| up.max(down)).sum::<u64>()
@@ -209,7 +210,7 @@ fn what_a_lost_block_of_the_l1_held_is_not_derived_from_it() {
     let lost = record.rollups.derivations.iter().filter(|work| !work.canonical && work.derived_ns.is_some());
     assert!(lost.count() > 0, "some work was in vain");
     check(&record, 3, false);
-    let lines = sim_report::rollups::lines(&record);
+    let lines = rollups::lines(&record);
     assert!(
         lines.iter().any(|line| line.contains("derived from the L1 at 3 nodes per rollup, after posted"))
     );

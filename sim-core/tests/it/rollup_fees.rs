@@ -22,7 +22,7 @@ fn fees(fleet: &str) -> FeesPlan {
 /// Gas and base fee of the blocks of the only rollup, in order; the fleet has reference prices, so that payments are kept.
 fn blocks(fleet: &str) -> Vec<(u64, u64)> {
     let mut simulation =
-        Simulation::of(parse(fleet).unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
+        Simulation::of(parse(fleet).unwrap_or_else(|e| panic!("{e}"))).expect("a sound model");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     let mut blocks: BTreeMap<u64, (u64, u64)> = BTreeMap::new();

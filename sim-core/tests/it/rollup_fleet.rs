@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 /// A small network with a fleet; `rollups` is the fleet's text, `set` changes the scenario.
-fn plan(rollups: &str, set: &[&str]) -> Model {
+fn model_of(rollups: &str, set: &[&str]) -> Model {
     let text = format!(
         "(version: 1, seed: 11, run: (blocks: 12, warm_up: 1), nodes: (count: 24, hardware: \"attester\"), \
          network: (topology: RandomRegular(degree: 8)), chain: (slot: \"12 s\"), workload: Empty, \
@@ -21,7 +21,7 @@ fn plan(rollups: &str, set: &[&str]) -> Model {
 }
 
 fn run(model: Model) -> RunRecord {
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -34,7 +34,7 @@ const QUICK: &str = "Fleet(count: 6, preset: \"zk-realtime\", shares: Zipf(1.0),
 fn every_transaction_ends_in_exactly_one_fate_and_none_is_lost() {
     let fleet = "Fleet(count: 3, preset: \"arbitrum-like\", demand: (rate: \"60 tx/s\"), sequencers: 1, \
                  gas_limit: \"150000 gas\", queue: 40, timeout: \"4 s\", batch: (max_delay: \"20 s\", compression: 4))";
-    let record = run(plan(fleet, &[]));
+    let record = run(model_of(fleet, &[]));
     let fleet = &record.rollups.fleets[0];
     let dropped: u64 = fleet.dropped.iter().sum();
     assert!(fleet.submitted > 5_000 && fleet.included > 1_000, "{fleet:?}");
@@ -52,7 +52,7 @@ fn every_transaction_ends_in_exactly_one_fate_and_none_is_lost() {
 
 #[test]
 fn labels_come_in_their_order() {
-    let record = run(plan(QUICK, &[]));
+    let record = run(model_of(QUICK, &[]));
     let (mut posted, mut proven) = (0, 0);
     for tx in record.rollups.transactions.iter().filter(|t| t.fate == Fate::Included) {
         let times =
@@ -74,7 +74,7 @@ fn blocks_never_hold_more_than_the_most_blobs_and_prices_follow_the_rule() {
     // Ten times the demand the L1 can take: blocks are full.
     let fleet = "Fleet(count: 40, preset: \"op-like\", demand: (rate: \"40 tx/s\"), sequencers: 4, \
                  batch: (max_delay: \"5 s\", compression: 1, max_blob_fee: \"50 gwei\"), proof: Off)";
-    let record = run(plan(fleet, &["chain.blobs=(target: 2, max: 3, excess: 100000000)"]));
+    let record = run(model_of(fleet, &["chain.blobs=(target: 2, max: 3, excess: 100000000)"]));
     let blobs = &record.rollups.blob_blocks;
     assert!(blobs.iter().all(|b| b.blobs <= 3 && b.max == 3));
     assert!(blobs.iter().filter(|b| b.blobs == 3).count() > 5, "{blobs:?}");
@@ -98,7 +98,7 @@ fn blocks_never_hold_more_than_the_most_blobs_and_prices_follow_the_rule() {
 
 #[test]
 fn little_s_law_holds_at_the_sequencers() {
-    let record = run(plan(QUICK, &[]));
+    let record = run(model_of(QUICK, &[]));
     let fleet = &record.rollups.fleets[0];
     // Sum of times in the queue, those still there counted to the end.
     let inside = record.rollups.transactions.iter().filter_map(|tx| {
@@ -117,8 +117,8 @@ fn little_s_law_holds_at_the_sequencers() {
 
 #[test]
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_after_a_restore() {
-    let whole = assert_partition_invariant(plan(QUICK, &[]));
-    let mut simulation = Simulation::of(whole.model.clone()).expect("a sound plan");
+    let whole = assert_partition_invariant(model_of(QUICK, &[]));
+    let mut simulation = Simulation::of(whole.model.clone()).expect("a sound model");
     simulation.run_until(sim_core::SimTime(60_000_000_000), u64::MAX).expect("it runs");
     let saved = simulation.checkpoint();
     simulation.run().expect("it runs");
@@ -129,12 +129,12 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_after_a_res
 
 #[test]
 fn a_change_of_load_takes_hold_and_an_outage_loses_no_count() {
-    let mut simulation = Simulation::of(plan(QUICK, &[])).expect("a sound plan");
+    let mut simulation = Simulation::of(model_of(QUICK, &[])).expect("a sound model");
     simulation.run_until(sim_core::SimTime(50_000_000_000), u64::MAX).expect("it runs");
     simulation.apply(Change::Load { factor_ppm: 3_000_000 }).expect("a sound change");
     simulation.run().expect("it runs");
     let record = simulation.finish();
-    let base = run(plan(QUICK, &[]));
+    let base = run(model_of(QUICK, &[]));
     let sent = |r: &RunRecord, from_s: u64, to_s: u64| {
         let inside = |ns: u64| (from_s * 1_000_000_000..to_s * 1_000_000_000).contains(&ns);
         r.rollups.transactions.iter().filter(|t| inside(t.submitted_ns)).count() as f64
@@ -143,7 +143,7 @@ fn a_change_of_load_takes_hold_and_an_outage_loses_no_count() {
     let ratio = sent(&record, 50, 150) / sent(&base, 50, 150);
     // About 1,200 and 3,600 Poisson arrivals: three standard errors of the ratio are 0.3.
     assert!((2.7..3.3).contains(&ratio), "{ratio}");
-    let replayed = run(Model { interventions: record.model.interventions.clone(), ..plan(QUICK, &[]) });
+    let replayed = run(Model { interventions: record.model.interventions.clone(), ..model_of(QUICK, &[]) });
     assert_eq!(replayed.digest, record.digest);
 }
 
@@ -156,7 +156,7 @@ fn shared_blobs_carry_more_rollups_through_the_same_bound() {
         )
     };
     let small = ["chain.blobs=(target: 1, max: 2)"];
-    let posted = |sharing| run(plan(&fleet(sharing), &small)).rollups.fleets[0].posted_something;
+    let posted = |sharing| run(model_of(&fleet(sharing), &small)).rollups.fleets[0].posted_something;
     let (alone, shared) = (posted(false), posted(true));
     // Two blobs per slot, 15 slots: at most 30 rollups alone; together they fit into a few blobs.
     assert!(alone <= 30 && shared == 60, "{alone} {shared}");
@@ -167,8 +167,8 @@ fn idle_rollups_cost_four_bytes_and_nothing_happens_to_them() {
     let fleet = |count: u32| {
         format!("Fleet(count: {count}, shares: Equal, demand: (rate: \"1 tx/s\"), sequencers: 1, proof: Off)")
     };
-    let few = run(plan(&fleet(1_000), &[]));
-    let many = run(plan(&fleet(1_000_000), &[]));
+    let few = run(model_of(&fleet(1_000), &[]));
+    let many = run(model_of(&fleet(1_000_000), &[]));
     let [a, b] = [&few, &many].map(|r| &r.rollups.fleets[0]);
     assert!(b.active < 300 && b.rollups == 1_000_000);
     assert_eq!(a.submitted, b.submitted);
@@ -182,8 +182,8 @@ fn calldata_is_used_where_it_is_cheaper() {
     let fleet = "Fleet(preset: \"op-like\", demand: (rate: \"1 tx/s\"), batch: (max_delay: \"20 s\", \
                  compression: 5, data: Cheaper(\"100 kB\"), max_blob_fee: \"1 eth\"), proof: Off)";
     // Blob gas at e^40 wei: a blob costs far more than a few kilobytes of calldata.
-    let dear = run(plan(fleet, &["chain.blobs=(schedule: \"bpo2\", excess: 467000000)"]));
-    let cheap = run(plan(fleet, &[]));
+    let dear = run(model_of(fleet, &["chain.blobs=(schedule: \"bpo2\", excess: 467000000)"]));
+    let cheap = run(model_of(fleet, &[]));
     assert!(dear.rollups.batches.iter().any(|b| b.slot.is_some()));
     assert!(dear.rollups.batches.iter().all(|b| b.blobs == 0));
     assert!(cheap.rollups.batches.iter().all(|b| b.blobs == 1));
@@ -193,7 +193,7 @@ fn calldata_is_used_where_it_is_cheaper() {
 fn overloaded_sequencers_execute_for_at_most_the_whole_run() {
     for sequencing in ["sequencers: 1", "sequencing: Shared(atomic: Inclusion)"] {
         let fleet = format!(r#"Fleet(count: 8, preset: "op-like", demand: (rate: "20 tx/s"), {sequencing})"#);
-        let mut model = plan(&fleet, &["run.blocks=4"]);
+        let mut model = model_of(&fleet, &["run.blocks=4"]);
         model.rollups[0].execution.speed_ppm = 500;
         let record = run(model);
         let share = record.rollups.fleets[0].execution_ns as f64 / record.end_ns as f64;

@@ -1,5 +1,7 @@
 //! Batches are priced by their L1's own base fees and gas rules.
 
+use crate::common::uniform;
+use crate::fleet_support;
 use sim_core::{Changes, Scenario, analyse};
 use sim_scenario::WarningKind;
 use std::path::Path;
@@ -39,7 +41,7 @@ fn batches(workload: &str, set: &[&str]) -> (Vec<(u32, u128)>, bool) {
                 demand: (rate: "2 tx/s", accounts: 100, mix: {{ "transfer": 1 }}))])"#
     );
     let (scenario, _folder) = beside_blocks(&text, set);
-    let record = crate::fleet_support::run(scenario.base);
+    let record = fleet_support::run(scenario.base);
     let posted = record.rollups.batches.iter().filter_map(|batch| Some((batch.slot?, batch.cost_wei)));
     let posted = posted.collect();
     (
@@ -79,7 +81,7 @@ fn an_economy_beside_recorded_blocks_expects_their_mean_base_fee() {
             .collect();
         assert_eq!(kinds, [WarningKind::Other], "{key}");
     }
-    let metrics = sim_core::summarise(&crate::fleet_support::run(scenario.base)).metrics.metrics;
+    let metrics = sim_core::summarise(&fleet_support::run(scenario.base)).metrics.metrics;
     // EIP-7918: a sixteenth of 3.5 gwei, up to one step of the price.
     let fee_gwei = metrics["equilibrium_blob_fee_gwei"].expect("an equilibrium");
     assert!((fee_gwei / (3.5 / 16.0) - 1.0).abs() < 0.001, "{fee_gwei}");
@@ -116,8 +118,8 @@ fn batches_take_the_gas_of_their_l1s_fork() {
                 rollups: [Fleet(preset: "op-like", followers: 0, proof: Off, batch: (max_delay: "4 s", data: {data}, tip: "1 wei"),
                     demand: (rate: "2 tx/s", accounts: 100, mix: {{ "transfer": 1 }}))])"#
         );
-        let scenario = crate::common::uniform::parse(&text, &[]).unwrap_or_else(|error| panic!("{error}"));
-        let batches = crate::fleet_support::run(scenario.base).rollups.batches;
+        let scenario = uniform::parse(&text, &[]).unwrap_or_else(|error| panic!("{error}"));
+        let batches = fleet_support::run(scenario.base).rollups.batches;
         let posted = batches.iter().filter(|batch| batch.slot.is_some());
         let posted: Vec<_> =
             posted.map(|batch| ((batch.cost_wei / GWEI) as u64, batch.compressed_bytes)).collect();

@@ -5,11 +5,12 @@ use parallel_evm::U256;
 use parallel_evm::contracts::{amm, erc20};
 use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
 use sim_engine::execution::state::WorldState;
-use sim_engine::workload::economy::Economy;
+use sim_engine::workload::economy::WorkloadContracts;
 use sim_model::records::record::Fate;
 use sim_model::rollup::params::SharesPlan;
 use sim_model::rollup::shares::Shares;
 use sim_model::workload::economy::RESERVE;
+use sim_model::workload::params::TxKind;
 use std::path::Path;
 
 fn parse(fleet: &str) -> Result<Model, String> {
@@ -23,7 +24,7 @@ fn parse(fleet: &str) -> Result<Model, String> {
 }
 
 fn run(model: Model) -> RunRecord {
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -70,7 +71,7 @@ fn plain_transfers_have_no_trade_and_neither_has_a_fleet_whose_sizes_are_not_giv
     let record = run(parse(&fleet(2, "Equal")).unwrap());
     let mix = &record.model.rollups[0].demand.mix;
     for tx in record.rollups.transactions.iter().filter(|tx| tx.fate == Fate::Included) {
-        let swap = mix[tx.kind as usize].0 == sim_model::workload::params::TxKind::Swap;
+        let swap = mix[tx.kind as usize].0 == TxKind::Swap;
         assert_eq!(tx.trade.is_some(), swap);
     }
     let plain = run(parse("count: 2, demand: (rate: \"20 tx/s\"), sequencers: 1, proof: Off").unwrap());
@@ -86,7 +87,7 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions_and_other_share
 }
 
 /// Units of a token that the users and pools of a state hold, and its supply.
-fn tokens(economy: &Economy, state: &WorldState, token: usize) -> (U256, U256) {
+fn tokens(economy: &WorkloadContracts, state: &WorldState, token: usize) -> (U256, U256) {
     let token = economy.tokens()[token];
     let people = (0..economy.people()).map(|person| economy.person(person));
     let holders = people.chain(economy.pools().iter().copied());
@@ -97,7 +98,7 @@ fn tokens(economy: &Economy, state: &WorldState, token: usize) -> (U256, U256) {
 #[test]
 fn the_pools_of_all_chains_hold_one_chain_s_liquidity_to_the_unit_and_supplies_are_what_is_held() {
     let model = parse(&fleet(9, "Zipf(0.7)")).unwrap();
-    let (economy, genesis) = Economy::new(&model.rollups[0].demand).unwrap();
+    let (economy, genesis) = WorkloadContracts::new(&model.rollups[0].demand).unwrap();
     let shares = Shares::new(&SharesPlan::Zipf { exponent_ppm: 700_000 }, 9).unwrap();
     let chains: Vec<WorldState> = (0..9)
         .map(|rollup| economy.with_reserves(&genesis, shares.part(rollup, U256::from(RESERVE))))

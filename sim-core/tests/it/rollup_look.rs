@@ -1,13 +1,13 @@
 //! What the GUI sees of running rollups agrees with the final record.
 
 use sim_core::{Changes, Library, Model, Observer, Scenario, SimTime, Simulation, Snapshot};
-use sim_engine::rollup::look::{Step, TxView};
-use sim_engine::rollup::samples::Sample;
+use sim_engine::rollup::look::{TxEvent, TxView};
+use sim_engine::rollup::samples::FleetSample;
 use sim_engine::simulation::snapshot::{FleetDetail, FleetRequest, Followed, Request};
 use sim_model::records::record::{Fate, Part};
 use std::path::Path;
 
-fn plan() -> Model {
+fn base_model() -> Model {
     let text = r#"(
       version: 1, seed: 5, run: (blocks: 14, warm_up: 1), nodes: (count: 24, hardware: "attester"),
       network: (topology: RandomRegular(degree: 8)), chain: (slot: "12 s"), workload: Empty,
@@ -31,13 +31,13 @@ fn look(simulation: &Simulation, tx: Option<u32>) -> FleetDetail {
     *snapshot.fleet.expect("there is a fleet")
 }
 
-fn time(tx: &TxView, is: impl Fn(&Step) -> bool) -> Option<u64> {
+fn time(tx: &TxView, is: impl Fn(&TxEvent) -> bool) -> Option<u64> {
     tx.steps.iter().find(|step| is(&step.what)).map(|step| step.at_ns)
 }
 
 #[test]
 fn every_transaction_is_followed_as_it_is_recorded() {
-    let mut simulation = Simulation::of(plan()).expect("a sound plan");
+    let mut simulation = Simulation::of(base_model()).expect("a sound model");
     simulation.run().expect("it runs");
     let detail = look(&simulation, None);
     let view = &detail.view;
@@ -46,13 +46,13 @@ fn every_transaction_is_followed_as_it_is_recorded() {
         .map(|tx| {
             assert!(tx.steps.is_sorted_by_key(|step| step.at_ns), "{tx:?}");
             let times = [
-                time(&tx, |s| *s == Step::HandedIn),
-                time(&tx, |s| *s == Step::Received),
-                time(&tx, |s| *s == Step::Executed),
-                time(&tx, |s| *s == Step::Confirmed),
-                time(&tx, |s| matches!(s, Step::Posted { .. })),
-                time(&tx, |s| *s == Step::Settled),
-                time(&tx, |s| *s == Step::Proven),
+                time(&tx, |s| *s == TxEvent::HandedIn),
+                time(&tx, |s| *s == TxEvent::Received),
+                time(&tx, |s| *s == TxEvent::Executed),
+                time(&tx, |s| *s == TxEvent::Confirmed),
+                time(&tx, |s| matches!(s, TxEvent::Posted { .. })),
+                time(&tx, |s| *s == TxEvent::Settled),
+                time(&tx, |s| *s == TxEvent::Proven),
             ];
             (tx.rollup, tx.region, times)
         })
@@ -87,8 +87,8 @@ fn every_transaction_is_followed_as_it_is_recorded() {
 
 #[test]
 fn samples_are_the_same_however_the_run_is_cut_and_dispersion_begins_with_the_first_swaps() {
-    let samples = |step_ns: u64| -> Vec<Sample> {
-        let mut simulation = Simulation::of(plan()).expect("a sound plan");
+    let samples = |step_ns: u64| -> Vec<FleetSample> {
+        let mut simulation = Simulation::of(base_model()).expect("a sound model");
         while !simulation.is_finished() {
             simulation.run_until(SimTime(simulation.now().0 + step_ns), u64::MAX).expect("it runs");
             look(&simulation, Some(3));
@@ -108,7 +108,7 @@ fn samples_are_the_same_however_the_run_is_cut_and_dispersion_begins_with_the_fi
 
 #[test]
 fn a_fleet_or_transaction_that_is_not_there_is_not_described() {
-    let simulation = Simulation::of(plan()).expect("a sound plan");
+    let simulation = Simulation::of(base_model()).expect("a sound model");
     assert_eq!(look(&simulation, Some(0)).view.followed, None);
     let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
     let request = Request { fleet: Some(FleetRequest { index: 7, follow: None }), ..Request::default() };
@@ -118,7 +118,7 @@ fn a_fleet_or_transaction_that_is_not_there_is_not_described() {
 
 #[test]
 fn the_way_of_a_block_with_blobs_adds_up_at_every_node_while_it_is_under_way_and_after() {
-    let mut simulation = Simulation::of(plan()).expect("a sound plan");
+    let mut simulation = Simulation::of(base_model()).expect("a sound model");
     let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
     let (mut whole, mut waited) = (0, 0);
     while !simulation.is_finished() {

@@ -1,8 +1,8 @@
 //! The metrics of rollups, and what `find` makes of them, against closed forms.
 
 use sim_core::sweep::find::optimum::{Optimum, optimise};
-use sim_core::sweep::find::{self, Answer, Asked, Extras, Open, Progress, Question, page};
-use sim_core::sweep::{RunOptions, Store, sensitivity};
+use sim_core::sweep::find::{self, Asked, CellAnswer, Extras, Open, Progress, Question, page};
+use sim_core::sweep::{RunOptions, Store, Sweep, SweepChanges, sensitivity};
 use sim_core::{ArmSummary, Changes, Library, RunRecord, Scenario, Simulation, summarise};
 use sim_model::records::warnings::RunWarning;
 use sim_report::metrics::{self, Missing, Value};
@@ -36,7 +36,7 @@ pub fn parse(fleet: &str, set: &[&str]) -> Result<Scenario, String> {
 
 pub fn run(fleet: &str, set: &[&str]) -> (RunRecord, ArmSummary) {
     let mut simulation =
-        Simulation::of(parse(fleet, set).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(parse(fleet, set).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
     simulation.run().expect("it runs");
     let record = simulation.finish();
     let summary = summarise(&record);
@@ -90,7 +90,7 @@ fn ask(
     Ok((dir, store, asked, question))
 }
 
-pub fn limit(fleet: &str, field: &str, until: &str, set: &[&str]) -> Answer {
+pub fn limit(fleet: &str, field: &str, until: &str, set: &[&str]) -> CellAnswer {
     let (_dir, store, asked, question) =
         ask(fleet, field, &[until], &Extras::default(), set).expect("a question");
     let mut answers =
@@ -191,7 +191,7 @@ fn a_search_over_the_number_gives_every_rollup_a_sequencer() {
         let asked = ask(fleet, "rollups.0.count=4..16", &["soft_p95 <= 4 s"], &Extras::default(), &[]);
         let (.., question) = asked.expect("a question");
         [9, 16].map(|count| {
-            question.plan(&question.cells()[0], count, None, 0).expect("a plan").rollups[0].sequencers
+            question.model(&question.cells()[0], count, None, 0).expect("a model").rollups[0].sequencers
         })
     };
     assert_eq!(sequencers(""), [9, 12], "there are twelve nodes");
@@ -311,7 +311,8 @@ fn sweeps_and_sensitivity_are_about_the_rollups() {
         ask("execution: (speed: 0.5)", "execution.speed=1..2", &["soft_p95 <= 4 s"], &Extras::default(), &[])
             .expect("a question");
     let asked = sensitivity::Asked { metric: None, changes: Changes::default(), replications: 2 };
-    let question = sensitivity::Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
+    let question =
+        sensitivity::SensitivityQuestion::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
     assert_eq!(question.subject(), "soft p95");
     assert_eq!(question.variations[0].plan.rollups[0].execution.speed_ppm, 550_000);
     let sweep = |rest: &str| {
@@ -320,8 +321,7 @@ fn sweeps_and_sensitivity_are_about_the_rollups() {
             r#"(version: 2, scenario: "scenario.ron", axes: [(path: "rollups.0.count", values: [1, 2])], {rest})"#
         );
         std::fs::write(&file, text).expect("written");
-        sim_core::sweep::Sweep::load(&file, &sim_core::sweep::SweepChanges::default())
-            .map_err(|error| error.to_string())
+        Sweep::load(&file, &SweepChanges::default()).map_err(|error| error.to_string())
     };
     assert_eq!(&sweep("").expect("a sweep").drawn[0], metrics::SOFT_P95_MS);
     assert!(sweep(r#"metrics: ["spam_share"]"#).is_err_and(|problem| problem.contains("has no searchers")));

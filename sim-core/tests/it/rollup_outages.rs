@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 const SECOND: u64 = 1_000_000_000;
 
-fn plan() -> Model {
+fn base_model() -> Model {
     let fleet = "preset: \"op-like\", count: 2, sequencers: 1, followers: 0, proof: Off, \
                  demand: (rate: \"20 tx/s\", accounts: 400), batch: (max_delay: \"20 s\", compression: 1)";
     fleet_support::parse(16, fleet).unwrap_or_else(|error| panic!("{error}"))
@@ -26,7 +26,7 @@ fn within(record: &RunRecord, from_s: u64, to_s: u64) -> impl Iterator<Item = &R
 
 #[test]
 fn after_an_outage_of_the_sequencer_every_transaction_is_included_once() {
-    let record = run(with_outage(plan(), [sequencer(&plan())], [30_000, 60_000]));
+    let record = run(with_outage(base_model(), [sequencer(&base_model())], [30_000, 60_000]));
     let fleet = &record.rollups.fleets[0];
     assert_eq!(fleet.dropped.iter().sum::<u64>(), 0, "{fleet:?}");
     // The longest wait until the next attempt is as long as the outage; the last ones are in flight at the end.
@@ -57,9 +57,9 @@ fn after_an_outage_of_the_sequencer_every_transaction_is_included_once() {
 
 #[test]
 fn an_rpc_node_that_was_down_hears_of_what_was_executed_meanwhile() {
-    let sequencer = sequencer(&plan());
-    let rpc_nodes = (0..plan().nodes.count).filter(|node| *node != sequencer);
-    let record = run(with_outage(plan(), rpc_nodes, [30_500, 42_000]));
+    let sequencer = sequencer(&base_model());
+    let rpc_nodes = (0..base_model().nodes.count).filter(|node| *node != sequencer);
+    let record = run(with_outage(base_model(), rpc_nodes, [30_500, 42_000]));
     let before: Vec<_> = within(&record, 29, 30).filter(|tx| tx.executed_ns.is_some()).collect();
     let untold = before.iter().filter(|tx| tx.soft_ns.is_some_and(|ns| ns > 42 * SECOND)).count();
     assert!(untold > 0, "some answers were lost: {before:?}");
@@ -87,6 +87,6 @@ fn a_journey_that_can_never_end_is_overdue_and_counts_as_failed() {
 
 #[test]
 fn nothing_is_sent_again_where_everything_is_answered() {
-    let record = run(plan());
+    let record = run(base_model());
     assert_eq!(record.rollups.fleets[0].sent_again, 0);
 }

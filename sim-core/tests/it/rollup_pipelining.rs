@@ -1,6 +1,7 @@
 //! Several batches of a rollup in flight: the blob limit in closed form, and nonce order across reorganisations.
 
 use crate::common::assert_partition_invariant;
+use crate::fleet_support;
 use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation, summarise};
 use sim_model::chain::blob::BLOB_PAYLOAD_BYTES;
 use std::path::Path;
@@ -19,7 +20,7 @@ fn parse(rate: u32, batch: &str, set: &[&str]) -> Result<Model, String> {
 }
 
 fn run(model: Result<Model, String>) -> RunRecord {
-    let mut simulation = Simulation::of(model.unwrap_or_else(|e| panic!("{e}"))).expect("a sound plan");
+    let mut simulation = Simulation::of(model.unwrap_or_else(|e| panic!("{e}"))).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }
@@ -83,7 +84,7 @@ fn calldata_and_shared_blobs_do_not_wait_for_the_batch_before() {
 #[test]
 fn blob_gas_starts_at_a_sixteenth_of_the_base_fee() {
     let first_wei = |set: &[&str]| {
-        let blobs = parse(1, "", set).expect("a plan").chains.remove(0).blobs.expect("blobs");
+        let blobs = parse(1, "", set).expect("a model").chains.remove(0).blobs.expect("blobs");
         blobs.market.fee_wei(blobs.initial_excess)
     };
     assert!((62_500_000..62_500_100).contains(&first_wei(&[])));
@@ -98,7 +99,7 @@ fn blob_gas_starts_at_a_sixteenth_of_the_base_fee() {
 #[test]
 fn the_base_preset_posts_at_the_measured_cadence() {
     let fleet = r#"preset: "base-like", proof: Off, followers: 0, demand: (rate: "113 tx/s")"#;
-    let record = run(crate::fleet_support::parse(21, fleet));
+    let record = run(fleet_support::parse(21, fleet));
     let batches = &record.rollups.batches;
     assert!(batches.len() >= 3, "{batches:?}");
     let interval_s = (batches[2].closed_ns - batches[0].closed_ns) as f64 / 2e9;

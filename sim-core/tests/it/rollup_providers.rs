@@ -103,7 +103,7 @@ fn assert_books_balance(record: RunRecord) {
     let theirs = (moved + books.pools_units) as f64 / RESERVE as f64 * 1e3;
     let surplus_eth = summary.party(Party::Provider).surplus_eth;
     assert!((surplus_eth - theirs).abs() < 1e-9 && theirs < 0.0, "{surplus_eth} {theirs}");
-    let net: f64 = welfare::ledger(&summary).iter().map(welfare::Entry::net_eth).sum();
+    let net: f64 = welfare::ledger(&summary).iter().map(welfare::LedgerEntry::net_eth).sum();
     assert!(net.abs() < 1e-9, "what everybody ends up with sums to zero: {net}");
 }
 

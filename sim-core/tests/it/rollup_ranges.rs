@@ -9,12 +9,12 @@ use parallel_evm::U256;
 use parallel_evm::contracts::erc20;
 use parallel_evm::contracts::ranges::{Around, Market};
 use sim_core::{Model, RunRecord};
-use sim_engine::workload::economy::Economy;
+use sim_engine::workload::economy::WorkloadContracts;
 use sim_model::kernel::math;
 use sim_model::records::record::{Fate, Party, RollupTxRecord};
 use sim_model::rollup::liquidity::record::Trade;
 use sim_model::workload::economy::RESERVE;
-use sim_model::workload::params::PoolsPlan;
+use sim_model::workload::params::{PoolsPlan, TxKind};
 use sim_report::markets;
 use std::collections::BTreeMap;
 
@@ -186,7 +186,7 @@ fn what_traders_gain_concentrated_pools_lose_and_tokens_are_conserved() {
 #[test]
 fn pools_of_all_rollups_hold_the_liquidity_there_is_and_supplies_are_what_is_held() {
     let model = parse(&fleet("Concentrated(range: 0.1)", "", "0.001", "4")).unwrap();
-    let (economy, genesis) = Economy::new(&model.rollups[0].demand).unwrap();
+    let (economy, genesis) = WorkloadContracts::new(&model.rollups[0].demand).unwrap();
     for reserve in [RESERVE, RESERVE / 7, RESERVE / 1_000_000, 0] {
         let state = economy.with_reserves(&genesis, U256::from(reserve));
         for token in economy.tokens() {
@@ -202,7 +202,7 @@ fn pools_of_all_rollups_hold_the_liquidity_there_is_and_supplies_are_what_is_hel
         let held = market.holdings(-16, 16, around.liquidity, true).unwrap();
         assert!(held.iter().all(|units| *units <= U256::from(reserve)), "{held:?}");
     }
-    let most = economy.gas_limit(sim_model::workload::params::TxKind::Swap);
+    let most = economy.gas_limit(TxKind::Swap);
     assert!(economy.usual_swap_gas() < most && most < 1_000_000, "{} {most}", economy.usual_swap_gas());
 }
 

@@ -25,7 +25,7 @@ fn fleet(sequencing: &str, more: &str) -> String {
     )
 }
 
-fn plan(sequencing: &str, more: &str) -> Model {
+fn model_of(sequencing: &str, more: &str) -> Model {
     parse(15, &fleet(sequencing, more)).unwrap_or_else(|error| panic!("{error}"))
 }
 
@@ -70,7 +70,7 @@ fn reverted(tx: &&RollupTxRecord) -> bool {
 
 #[test]
 fn with_inclusion_a_bundle_is_whole_or_absent_and_its_parts_revert_one_by_one() {
-    let record = run(plan(INCLUSION, ""));
+    let record = run(model_of(INCLUSION, ""));
     assert!(whole_or_absent(&record) > 150);
     assert!(outcomes(&record, Outcome::Done) > 10 && outcomes(&record, Outcome::Partial) > 10);
     for trip in record.rollups.trips.iter().filter(|trip| trip.outcome == Some(Outcome::Partial)) {
@@ -82,7 +82,7 @@ fn with_inclusion_a_bundle_is_whole_or_absent_and_its_parts_revert_one_by_one() 
 
 #[test]
 fn with_execution_nothing_of_a_bundle_reverts_and_those_that_would_pay_nothing() {
-    let record = run(plan(EXECUTION, ""));
+    let record = run(model_of(EXECUTION, ""));
     assert!(whole_or_absent(&record) > 10);
     assert_eq!(outcomes(&record, Outcome::Partial), 0);
     let parts: Vec<_> = bundles(&record).into_values().flatten().collect();
@@ -98,7 +98,7 @@ fn with_execution_nothing_of_a_bundle_reverts_and_those_that_would_pay_nothing()
         parts.iter().filter(|t| t.fate == Fate::Dropped(4)).count() as u64
     );
     // The same users, sent separately: re-execution costs time.
-    let inclusion = run(plan(INCLUSION, ""));
+    let inclusion = run(model_of(INCLUSION, ""));
     let per_block =
         |r: &RunRecord| r.rollups.fleets[0].execution_ns as f64 / r.rollups.fleets[0].blocks as f64;
     assert!(per_block(&record) > per_block(&inclusion), "{} {}", per_block(&record), per_block(&inclusion));
@@ -106,7 +106,7 @@ fn with_execution_nothing_of_a_bundle_reverts_and_those_that_would_pay_nothing()
 
 #[test]
 fn with_sequencers_of_their_own_parts_go_by_themselves_and_some_trades_are_done_in_part() {
-    let record = run(plan("Own", ""));
+    let record = run(model_of("Own", ""));
     assert!(bundles(&record).is_empty());
     let [done, partial] = [Outcome::Done, Outcome::Partial].map(|outcome| outcomes(&record, outcome));
     assert!(done > 10 && partial > 10, "{done} {partial}");
@@ -120,7 +120,7 @@ fn with_sequencers_of_their_own_parts_go_by_themselves_and_some_trades_are_done_
 #[test]
 fn on_crowded_rollups_bundles_wait_for_room_in_all_of_their_blocks_and_expire_whole() {
     for sequencing in [INCLUSION, EXECUTION] {
-        let record = run(plan(sequencing, ", shares: Zipf(1.5), gas_limit: \"450000 gas\""));
+        let record = run(model_of(sequencing, ", shares: Zipf(1.5), gas_limit: \"450000 gas\""));
         let included = whole_or_absent(&record);
         let expired = bundles(&record).values().filter(|parts| parts[0].fate == Fate::Dropped(1)).count();
         assert!(included > 10 && expired > 5, "{sequencing}: {included} {expired}");
@@ -136,9 +136,9 @@ fn on_crowded_rollups_bundles_wait_for_room_in_all_of_their_blocks_and_expire_wh
 
 #[test]
 fn an_outage_of_the_sequencer_halves_no_bundle_and_loses_none() {
-    let node = sequencer(&plan(INCLUSION, ""));
+    let node = sequencer(&model_of(INCLUSION, ""));
     for at_ms in [40_000, 41_300, 42_001, 43_700] {
-        let record = run(with_outage(plan(INCLUSION, ""), [node], [at_ms, at_ms + 9_000]));
+        let record = run(with_outage(model_of(INCLUSION, ""), [node], [at_ms, at_ms + 9_000]));
         assert!(whole_or_absent(&record) > 100);
         let range = 0..120 * SECOND;
         let early = record.rollups.transactions.iter().filter(|tx| range.contains(&tx.submitted_ns));
@@ -151,7 +151,7 @@ fn an_outage_of_the_sequencer_halves_no_bundle_and_loses_none() {
 
 #[test]
 fn all_rollups_have_their_blocks_at_the_same_time() {
-    let record = run(plan(INCLUSION, ""));
+    let record = run(model_of(INCLUSION, ""));
     let times = |rollup: Option<u32>| -> BTreeSet<u64> {
         let is_selected = |tx: &&RollupTxRecord| rollup.is_none_or(|rollup| tx.rollup == rollup);
         record.rollups.transactions.iter().filter(is_selected).filter_map(|tx| tx.executed_ns).collect()
@@ -167,8 +167,8 @@ fn all_rollups_have_their_blocks_at_the_same_time() {
 
 #[test]
 fn partitions_change_nothing_and_neither_does_a_checkpoint() {
-    let whole = assert_partition_invariant(plan(EXECUTION, ""));
-    let mut simulation = Simulation::of(whole.model.clone()).expect("a sound plan");
+    let whole = assert_partition_invariant(model_of(EXECUTION, ""));
+    let mut simulation = Simulation::of(whole.model.clone()).expect("a sound model");
     simulation.run_until(sim_core::SimTime(61_000_000_000), u64::MAX).expect("it runs");
     let saved = simulation.checkpoint();
     simulation.run().expect("it runs");

@@ -1,6 +1,6 @@
 //! The end of a run, stalls and outages, on small networks whose numbers can be worked out by hand.
 
-use sim_core::sweep::find::{self, Answer, Progress};
+use sim_core::sweep::find::{self, CellAnswer, Progress};
 use sim_core::sweep::sensitivity;
 use sim_core::{
     ArmSummary, Changes, Monitor, RunRecord, Scenario, SimTime, Simulation, analyse, run_models, summarise,
@@ -62,7 +62,7 @@ impl File {
         summarise(&self.runs(set)[0])
     }
 
-    fn find(&self, field: &str, until: &str) -> (find::Question, Answer, PathBuf) {
+    fn find(&self, field: &str, until: &str) -> (find::Question, CellAnswer, PathBuf) {
         let (field, until) = (field.to_owned(), vec![until.to_owned()]);
         let asked =
             find::Asked { field, until, replications: 3, precision_ppm: 50_000, ..find::Asked::default() };
@@ -200,7 +200,7 @@ fn half_of_the_stake_cannot_finalise_by_voting_twice() {
 #[test]
 fn what_the_end_of_a_run_cuts_off_is_censored_and_not_stale() {
     let file = File::new(&format!("run: (blocks: 10, warm_up: 0), {FOUR_NODES}"));
-    let mut simulation = Simulation::of(file.scenario(&[]).base).expect("a plan");
+    let mut simulation = Simulation::of(file.scenario(&[]).base).expect("a model");
     // The block of view 4 is in flight.
     simulation.run_until(SimTime(4_020_000_000), u64::MAX).expect("it runs");
     let record = simulation.finish();
@@ -243,7 +243,7 @@ fn sensitivity_says_why_a_metric_has_no_value() {
         replications: 2,
         changes: Changes::default(),
     };
-    let question = sensitivity::Question::read(&file.path, &asked).expect("a question");
+    let question = sensitivity::SensitivityQuestion::read(&file.path, &asked).expect("a question");
     let store = find::page::open(&file.folder.path().join("runs")).expect("a folder");
     let error = sensitivity::answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0)
         .expect_err("no value");
@@ -362,14 +362,14 @@ fn replications_beyond_the_limit_are_refused_and_half_of_two_nodes_is_one() {
         ..find::Asked::default()
     };
     let errors = [
-        sensitivity::Question::read(&file.path, &asked(u32::MAX)).err(),
+        sensitivity::SensitivityQuestion::read(&file.path, &asked(u32::MAX)).err(),
         find::Question::read(&file.path, &search).err(),
     ];
     for error in errors {
         assert!(error.expect("refused").to_string().contains("allowed: 2 to 10000"));
     }
     assert_eq!(
-        sensitivity::Question::read(&file.path, &asked(2)).expect("a question").untried[0].0,
+        sensitivity::SensitivityQuestion::read(&file.path, &asked(2)).expect("a question").untried[0].0,
         "1 node"
     );
 }

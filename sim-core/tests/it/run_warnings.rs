@@ -7,6 +7,7 @@ use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgres
 use sim_core::{
     Changes, ReportMeta, Scenario, Simulation, WriteOptions, analyse, read_results, write_results,
 };
+use sim_report::metrics::FINAL_P95_MS;
 use sim_report::warnings::RunWarningKind;
 use std::fs;
 use std::num::NonZeroUsize;
@@ -48,7 +49,7 @@ fn assert_warns_of_reverts(report: &Path) {
 #[test]
 fn a_stored_result_has_the_kinds_of_the_fresh_one() {
     let (folder, file) = scenario();
-    let mut simulation = Simulation::of(Scenario::load(&file).expect("a scenario").base).expect("a plan");
+    let mut simulation = Simulation::of(Scenario::load(&file).expect("a scenario").base).expect("a model");
     simulation.run().expect("it runs");
     let (records, out) = ([simulation.finish()], folder.path().join("out"));
     let analysis = analyse(&records);
@@ -113,7 +114,7 @@ fn a_sweep_has_the_warnings_of_its_runs() {
 fn a_sensitivity_analysis_has_the_warnings_of_its_runs() {
     let (folder, file) = scenario();
     let asked = sensitivity::Asked { replications: 2, ..sensitivity::Asked::default() };
-    let question = sensitivity::Question::read(&file, &asked).expect("a question");
+    let question = sensitivity::SensitivityQuestion::read(&file, &asked).expect("a question");
     let store = find::page::open(&folder.path().join("out")).expect("a folder");
     let result =
         sensitivity::answer_with(&question, &store, &options(), &find::Progress::default()).expect("it runs");
@@ -140,7 +141,7 @@ fn a_comparison_has_the_warnings_of_both_sides() {
 
     let mut lacking = comparison.clone();
     let values = &mut lacking.pairs[1].runs[1].metrics;
-    *values = values.clone().with(sim_report::metrics::FINAL_P95_MS, None.into());
+    *values = values.clone().with(FINAL_P95_MS, None.into());
     let warnings = lacking.warnings(&store, [&a, &b]);
     let missing = warnings.iter().find(|warning| warning.kind == RunWarningKind::MissingValues);
     assert!(

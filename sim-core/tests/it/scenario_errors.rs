@@ -324,6 +324,7 @@ fn parameters_without_effect_are_warned_about() {
 
 mod mutations {
     use super::*;
+    use crate::common;
     use proptest::prelude::*;
 
     const TEXTS: [&str; 6] = [
@@ -390,7 +391,7 @@ mod mutations {
     }
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: crate::common::sample(100, 1_500), failure_persistence: None, ..ProptestConfig::default() })]
+        #![proptest_config(ProptestConfig { cases: common::sample(100, 1_500), failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
         fn a_mutated_scenario_is_read_or_refused_and_never_panics(

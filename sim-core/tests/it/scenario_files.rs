@@ -4,9 +4,11 @@ use sim_core::{Changes, Library, Scenario};
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::execution::params::Algorithm;
 use sim_model::gossip::params::GossipPlan;
+use sim_model::model::notes::Notes;
 use sim_model::model::run::RunPlan;
 use sim_model::workload::params::{TxKind, WorkloadPlan};
 use sim_scenario::presets;
+use sim_scenario::shipped::Shipped;
 use std::path::{Path, PathBuf};
 
 fn shipped() -> PathBuf {
@@ -54,9 +56,9 @@ fn every_shipped_scenario_resolves_without_a_warning_and_asks_a_question() {
 
 #[test]
 fn a_shipped_question_quotes_only_arms_and_its_answer_is_no_mere_reference() {
-    for shipped in sim_scenario::shipped::Shipped::all() {
+    for shipped in Shipped::all() {
         let scenario = load(&format!("{}.ron", shipped.name));
-        let notes = sim_model::model::notes::Notes::of(&scenario.comment.join("\n"));
+        let notes = Notes::of(&scenario.comment.join("\n"));
         for name in notes.question.split('"').skip(1).step_by(2) {
             assert!(scenario.arms.iter().any(|arm| arm.name == name), "{}: {name}", shipped.name);
         }
@@ -123,7 +125,7 @@ fn the_name_of_a_preset_runs_it_unless_a_scenario_has_that_name() {
     for preset in presets::all() {
         let scenario = Scenario::load(preset.name).expect(preset.name);
         assert!(
-            sim_scenario::shipped::Shipped::named(preset.name).is_some()
+            Shipped::named(preset.name).is_some()
                 || scenario.preset == preset.name && scenario.arms.is_empty()
         );
     }

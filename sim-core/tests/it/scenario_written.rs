@@ -2,7 +2,7 @@
 
 use sim_core::explain::{self, number_kind};
 use sim_core::{Changes, Library, Model, Scenario, ScenarioError};
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_scenario::describe::differences;
 use sim_scenario::reader::read;
 use sim_scenario::settings::different_settings;
@@ -30,7 +30,7 @@ fn assert_repeats(model: &Model, whose: &str) {
 }
 
 #[test]
-fn a_plan_written_out_as_a_file_asks_for_the_same_run() {
+fn a_model_written_out_as_a_file_asks_for_the_same_run() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
     let mut files: Vec<PathBuf> =
         std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
@@ -48,7 +48,7 @@ fn a_plan_written_out_as_a_file_asks_for_the_same_run() {
             models += 1;
         }
     }
-    assert!(models > 50, "{models} plans");
+    assert!(models > 50, "{models} models");
 }
 
 /// A chain's keys, in two versions, so that mutually exclusive choices are in different ones.
@@ -137,7 +137,7 @@ const NETWORKS: [&str; 11] = [
      part: \"1 kB\", fan_out: 20, repair: \"200 ms\", decode: \"1 ms\"), protocols: { \"Votes\": Flood })",
     "nodes: (count: 100), network: (redundant: Counted, connections: (transport: Quic, buffer: \"50 ms\", warm: \"1 MB\", class_loss: { \"home-staker\": 0.002 }, \
      clients: { \"rust-libp2p\": 1 }, validation: \"20 ms\", tcp: 0.3), gossip: Chunks(push: 2, timeout: \"1 s\"))",
-    "nodes: (count: 100), network: (sharing_tolerance: 0.1, connections: (transport: Quic, cold: true), gossip: Chunks(chunks: 64, needed: 32, over: Flood))",
+    "nodes: (count: 100), network: (connections: (transport: Quic, cold: true), gossip: Chunks(chunks: 64, needed: 32, over: Flood))",
     "nodes: (count: 100), network: (gossip: Columns(columns: 64, custody: 32, over: Flood))",
     "nodes: (count: 100), network: (gossip: Announce(push: Chosen(3), timeout: \"10 s\", compact: true, sketch: 0.1, lacking: 0.2, missing: \
      0.3))",
@@ -212,7 +212,7 @@ const SECTIONS: [&str; 8] = [
      equilibrium: Solve(blocks: 4, funds: true, iterations: 6, liquidity: true, tolerance: 0.02, two_starts: true), closing: true, fit_appeal: true)"#,
 ];
 
-/// Scenarios in which every key is given somewhere.
+/// Scenarios in which every group of keys is given somewhere.
 fn scenarios() -> Vec<String> {
     let mut texts = Vec::new();
     for network in NETWORKS {
@@ -244,11 +244,11 @@ const FIXED: [(&str, &str); 27] = [
     ("chain.publication.slots", "needs a file"),
     ("chain.blob_pool.blobs", "needs a file"),
     ("chain.demand", "needs a file"),
-    ("run.replications", "makes further plans"),
+    ("run.replications", "makes further models"),
     ("network.protocols", "is written as `network.gossip`, and tried there"),
     ("version", "says how the rest is read"),
     ("base", "is gone once the preset is filled in"),
-    ("compare", "makes further plans"),
+    ("compare", "makes further models"),
     ("answer", "is no part of a run"),
     ("workload.application", "needs files, and is written back in `application.rs`"),
     ("rollups.demand.application", "is written as `workload.application`"),
@@ -330,16 +330,16 @@ fn locate<'t>(node: &'t Node, key: &str, path: &str) -> Option<(String, &'t Node
         return Some((path.trim_start_matches('.').to_owned(), node));
     }
     let (first, rest) = key.split_once('.').unwrap_or((key, ""));
-    if !matches!(node.value, Value::List(_))
+    if !matches!(node.value, TreeValue::List(_))
         && let Some(located) = node.get(first).and_then(|next| locate(next, rest, &format!("{path}.{first}")))
     {
         return Some(located);
     }
     match &node.value {
-        Value::List(items) => {
+        TreeValue::List(items) => {
             items.iter().enumerate().find_map(|(n, item)| locate(item, key, &format!("{path}.{n}")))
         }
-        Value::Map(entries) if path.ends_with("hardware") => {
+        TreeValue::Map(entries) if path.ends_with("hardware") => {
             entries.iter().find_map(|entry| locate(&entry.value, key, &format!("{path}.{}", entry.key)))
         }
         _ => None,
@@ -347,23 +347,47 @@ fn locate<'t>(node: &'t Node, key: &str, path: &str) -> Option<(String, &'t Node
 }
 
 /// Other values for a key, as one types them.
-fn others(key: &str, node: &Node) -> Vec<String> {
+fn others(key: &str, written: Option<&Node>) -> Vec<String> {
     let last = key.rsplit('.').next().unwrap_or(key);
     let mut values: Vec<String> =
         OTHERS.iter().filter(|(name, _)| *name == last).map(|(_, value)| (*value).to_owned()).collect();
-    if let Some(kind) = number_kind(key)
-        && let Ok(value) = kind.parse(node)
-    {
-        values.extend(
-            [value * 2, value / 2, value + 1, value.saturating_sub(1)].map(|value| kind.format(value)),
-        );
+    if let Some(kind) = number_kind(key) {
+        let numbers = match written.map(|node| kind.parse(node)) {
+            Some(Ok(value)) => vec![value * 2, value / 2, value + 1, value.saturating_sub(1)],
+            Some(Err(_)) => Vec::new(),
+            None => (0..13).map(|exponent| 10_u64.pow(exponent)).collect(),
+        };
+        values.extend(numbers.into_iter().map(|value| kind.format(value)));
     }
-    if let Value::Bool(flag) = node.value {
-        values.push((!flag).to_string());
+    match written.map(|node| &node.value) {
+        Some(TreeValue::Bool(flag)) => values.push((!flag).to_string()),
+        Some(_) => {}
+        None => values.extend(["true", "false"].map(str::to_owned)),
     }
     let choices = explain::explain(key).map(|explanation| explanation.choices).unwrap_or_default();
     values.extend(choices.into_iter().map(|(name, _)| name).filter(|name| !name.contains('(')));
     values
+}
+
+/// The scenarios in which a key is tried, each with the key's path there and the values. These are the ones that give the key, or else
+/// those that give its group, so that a new key needs no entry here.
+fn trials(key: &str, trees: &[Node]) -> Vec<(usize, String, Vec<String>)> {
+    let places = |key: &str| -> Vec<(usize, (String, &Node))> {
+        trees.iter().enumerate().filter_map(|(index, tree)| Some((index, locate(tree, key, "")?))).collect()
+    };
+    let given = places(key);
+    match key.rsplit_once('.').filter(|_| given.is_empty()) {
+        None => {
+            given.into_iter().map(|(index, (path, node))| (index, path, others(key, Some(node)))).collect()
+        }
+        Some((group, name)) => {
+            let trial = |(index, (path, node)): (usize, (String, &Node))| {
+                let item = if matches!(node.value, TreeValue::List(_)) { ".0" } else { "" };
+                (index, format!("{path}{item}.{name}"), others(key, None))
+            };
+            places(group).into_iter().take(3).map(trial).collect()
+        }
+    }
 }
 
 /// The suffixes of internal names.
@@ -384,6 +408,7 @@ fn every_key_is_told_by_its_name_with_its_value_as_written() {
     let texts = scenarios();
     let models: Vec<Model> = texts.iter().map(|text| base(text)).collect();
     models.iter().zip(&texts).for_each(|(model, text)| assert_repeats(model, text));
+    let trees: Vec<Node> = texts.iter().map(|text| read(text, 0).expect("well-formed")).collect();
     let fixed = |key: &str| {
         let key = key.strip_prefix("chains.").unwrap_or(key);
         // The conditions of `Where` depend on each other, and are written back in `selectors.rs`.
@@ -397,10 +422,9 @@ fn every_key_is_told_by_its_name_with_its_value_as_written() {
     let (mut wrong, mut missed, mut tried) = (Vec::new(), Vec::new(), 0);
     for key in explain::keys().into_iter().filter(|key| !fixed(key)) {
         let mut told = false;
-        for (text, model) in texts.iter().zip(&models) {
-            let tree = read(text, 0).expect("well-formed");
-            let Some((path, node)) = locate(&tree, &key, "") else { continue };
-            for value in others(&key, node) {
+        for (index, path, values) in trials(&key, &trees) {
+            let (text, model) = (&texts[index], &models[index]);
+            for value in values {
                 let Ok(other) = load(text, &[format!("{path}={value}")]) else { continue };
                 let changes = different_settings(model, &other.base);
                 if changes.is_empty() {

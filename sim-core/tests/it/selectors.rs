@@ -6,6 +6,7 @@ use sim_engine::simulation::experiment::same_contents;
 use sim_model::model::population::Population;
 use sim_model::net::params::Scope;
 use sim_model::records::record::Part;
+use sim_scenario::save;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -31,7 +32,7 @@ fn killed(seed: u64, selector: &str) -> (BTreeSet<usize>, RunRecord) {
     let record = run(&scenario(seed, &format!("Kill({selector})"), &format!("Restore({selector})")));
     assert!(missed(&record, record.blocks.len() - 1).is_empty(), "{selector}");
     assert_eq!(
-        sim_scenario::save::change(&record.model.interventions[0].change, &record.model),
+        save::change(&record.model.interventions[0].change, &record.model),
         format!("Kill({selector})")
     );
     (missed(&record, 0), record)
@@ -165,10 +166,7 @@ fn a_share_of_the_stake_spares_services_unless_it_names_them() {
     let with_services = r#"Where(stake_share: "80 %", services: true)"#;
     let released = model(with_services);
     assert_eq!(released.interventions[0].change.scope(), Some(Scope::Stake { share_ppm: 800_000 }));
-    assert_eq!(
-        sim_scenario::save::change(&released.interventions[0].change, &released),
-        format!("Kill({with_services})")
-    );
+    assert_eq!(save::change(&released.interventions[0].change, &released), format!("Kill({with_services})"));
     assert_eq!(selected(&released), nodes("Nodes(share: 0.8)"));
 }
 

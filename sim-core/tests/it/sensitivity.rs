@@ -3,8 +3,8 @@
 use sim_core::Changes;
 use sim_core::sweep::find::Progress;
 use sim_core::sweep::find::page::open;
-use sim_core::sweep::sensitivity::variations::Kind;
-use sim_core::sweep::sensitivity::{Asked, Question, Sensitivity, answer, is_clear, page};
+use sim_core::sweep::sensitivity::variations::VariationKind;
+use sim_core::sweep::sensitivity::{Asked, Sensitivity, SensitivityQuestion, answer, is_clear, page};
 use sim_model::records::record::Resource;
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -20,16 +20,16 @@ const WORK: &str = "run: (blocks: 5, warm_up: 1), nodes: (count: 24, stake: Equa
      \"one\": (up: \"10 Gbit/s\", down: \"10 Gbit/s\", cores: 4, speed: 0.05) }), chain: (slot: \"12 s\", gas_limit: \"15 Mgas\"), \
      network: (connections: (), jitter: Off), workload: Fill(Transfers), answer: \"p95_verified\"";
 
-fn question(dir: &Path, text: &str, metric: Option<&str>) -> Result<Question, String> {
+fn question(dir: &Path, text: &str, metric: Option<&str>) -> Result<SensitivityQuestion, String> {
     let file = dir.join("mine.ron");
     std::fs::write(&file, format!("(version: 1, host: None, seed: 3, {text})"))
         .expect("a folder to write to");
     let metric = metric.map(str::to_owned);
     let asked = Asked { metric, changes: Changes::default(), replications: 2 };
-    Question::read(&file, &asked).map_err(|error| error.to_string())
+    SensitivityQuestion::read(&file, &asked).map_err(|error| error.to_string())
 }
 
-fn analysed(text: &str, metric: Option<&str>) -> (Question, Sensitivity) {
+fn analysed(text: &str, metric: Option<&str>) -> (SensitivityQuestion, Sensitivity) {
     let dir = tempfile::tempdir().expect("a folder");
     let question = question(dir.path(), text, metric).unwrap_or_else(|error| panic!("{error}"));
     let store = open(&dir.path().join("out")).expect("a new folder");
@@ -45,7 +45,7 @@ fn analysed(text: &str, metric: Option<&str>) -> (Question, Sensitivity) {
 }
 
 /// By how much a variation moves the metric, as a share of the base; `None` if it is not significant.
-fn moved(question: &Question, sensitivity: &Sensitivity, name: &str) -> Option<f64> {
+fn moved(question: &SensitivityQuestion, sensitivity: &Sensitivity, name: &str) -> Option<f64> {
     let effect =
         sensitivity.effects.iter().find(|effect| question.variations[effect.variation].name.contains(name));
     let change = effect.unwrap_or_else(|| panic!("nothing is called {name}")).change.expect("it was reached");
@@ -84,13 +84,13 @@ fn a_tenth_more_of_what_binds_buys_a_tenth() {
 fn doubts_have_a_source_and_levers_have_none() {
     let dir = tempfile::tempdir().expect("a folder");
     let asked = question(dir.path(), "nodes: (count: 100)", Some("p95_final")).expect("a sound question");
-    assert!(asked.variations.iter().all(|v| v.source.is_empty() == (v.kind == Kind::Lever)));
+    assert!(asked.variations.iter().all(|v| v.source.is_empty() == (v.kind == VariationKind::Lever)));
     let count_of = |kind| asked.variations.iter().filter(|v| v.kind == kind).count();
     assert!(
-        count_of(Kind::Lever) >= 6 && count_of(Kind::Doubt) == 8,
+        count_of(VariationKind::Lever) >= 6 && count_of(VariationKind::Doubt) == 8,
         "{} {}",
-        count_of(Kind::Lever),
-        count_of(Kind::Doubt)
+        count_of(VariationKind::Lever),
+        count_of(VariationKind::Doubt)
     );
 }
 
@@ -101,7 +101,7 @@ fn hosts_are_in_doubt_unless_they_are_ideal() {
         let file = dir.path().join("mine.ron");
         std::fs::write(&file, format!("(version: 1, {host} nodes: (count: 100))")).expect("a file");
         let asked = Asked { metric: None, changes: Changes::default(), replications: 2 };
-        let variations = Question::read(&file, &asked).expect("a sound question").variations;
+        let variations = SensitivityQuestion::read(&file, &asked).expect("a sound question").variations;
         let hosts = variations.iter().filter(|variation| variation.subject == "hosts");
         Vec::from_iter(
             hosts

@@ -1,7 +1,7 @@
 //! The shapes that the shipped sweeps show, asserted on small versions of the same files: 80 nodes, four blocks, two
 //! replications. The results of the whole grids are in `docs/studies/quickstart.md`.
 
-use sim_core::sweep::grid::Grid;
+use sim_core::sweep::grid::{Field, Grid};
 use sim_core::sweep::{Merged, RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, merge, run};
 use sim_report::metrics;
 use std::num::NonZeroUsize;
@@ -45,7 +45,7 @@ impl Swept {
     fn grid(&self, metric: &str) -> Vec<Vec<f64>> {
         let metric = metrics::find(metric).expect("a metric");
         let fields = Grid::new(&self.sweep, &self.merged, metric).fields;
-        let mean = |field: sim_core::sweep::grid::Field| field.mean().expect("every point has it");
+        let mean = |field: Field| field.mean().expect("every point has it");
         fields.into_iter().map(|row| row.into_iter().map(mean).collect()).collect()
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::common::assert_partition_invariant;
 use crate::common::uniform::{from_the_start, measured, median_ms, run, scenario};
-use sim_core::RunRecord;
+use sim_core::{RunRecord, Simulation};
 use sim_model::records::record::NodeBlockRecord;
 
 const FULL: [&str; 6] = [
@@ -184,7 +184,7 @@ fn what_cannot_work_is_refused_with_its_place() {
         assert!(error.contains(cause), "{error}");
     }
     let model = scenario(&[r#"chain.sidecars=[(size: "2 B - 1 B * slot")]"#]).unwrap().base;
-    let error = sim_core::Simulation::of(model).unwrap().run().map(drop).unwrap_err().to_string();
+    let error = Simulation::of(model).unwrap().run().map(drop).unwrap_err().to_string();
     assert!(error.contains("slot 3: `2 B - 1 B * slot` is negative"), "{error}");
 }
 

@@ -2,7 +2,7 @@
 
 use crate::common;
 
-use common::{broadcast, chain, gossipsub, plan};
+use common::{broadcast, chain, gossipsub, small_model};
 use sim_core::{Model, Monitor, Resources, RunRecord, SimTime, Simulation, run_models};
 use sim_engine::chain::transaction::TxId;
 use sim_model::gossip::params::{ForwardRule, GossipPlan, GossipsubPlan};
@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
 
 fn run_with(model: Model, resources: &Resources) -> RunRecord {
-    let mut simulation = Simulation::with_resources(model, resources).expect("the plan is sound");
+    let mut simulation = Simulation::with_resources(model, resources).expect("the model is sound");
     simulation.run().expect("the run ends");
     simulation.finish()
 }
@@ -29,7 +29,7 @@ fn run(model: Model) -> RunRecord {
 /// makes it final; one of a node with a very slow link comes after the next slot has begun, and one of the two
 /// becomes stale: mostly the late one, sometimes the one that all nodes had executed in time.
 fn forking() -> Model {
-    let mut model = plan(40);
+    let mut model = small_model(40);
     model.seed = 5;
     model.run.blocks = 18;
     // Blocks have room for what was lost, and only one proposer at a time has it.
@@ -49,7 +49,7 @@ fn forking() -> Model {
 
 #[test]
 fn a_block_that_everybody_votes_for_in_time_has_all_stake() {
-    let mut model = plan(40);
+    let mut model = small_model(40);
     model.nodes.hardware = vec![(data::hardware_class("attester").unwrap(), 1)];
     let record = run(model);
     let missed = record.nodes.iter().filter(|node| node.votes_timely < node.votes_due).count();
@@ -61,16 +61,16 @@ fn a_block_that_everybody_votes_for_in_time_has_all_stake() {
 
 /// Models that take different code paths.
 fn varied() -> Vec<Model> {
-    let mut flood = plan(40);
+    let mut flood = small_model(40);
     flood.network.gossip = GossipPlan::Flood;
-    let mut cautious = plan(40);
+    let mut cautious = small_model(40);
     cautious.network.forward = ForwardRule::AfterExecution;
     cautious.network.topology = TopologyPlan::ErdosRenyi { mean_degree_milli: 14_000 };
-    let mut gossiped = plan(40);
+    let mut gossiped = small_model(40);
     if let WorkloadPlan::Users(users) = &mut gossiped.chains[0].workload {
         users.delivery = Delivery::Gossip;
     }
-    let mut shared = plan(50);
+    let mut shared = small_model(50);
     shared.network.links = LinkDiscipline::FairShare;
     shared.network.bandwidth_scale_ppm = 300_000;
     let mut both_ends = forking();
@@ -83,18 +83,19 @@ fn varied() -> Vec<Model> {
         background_bps: 200_000,
     };
     let connections = both_ends.network.connections;
-    let mut held_up = plan(40);
+    let mut held_up = small_model(40);
     held_up.network.connections = connections;
     let mut lossy = shared.clone();
     lossy.network.connections = connections;
-    let mut models = vec![plan(60), flood, cautious, forking(), gossiped, shared, both_ends, held_up, lossy];
+    let mut models =
+        vec![small_model(60), flood, cautious, forking(), gossiped, shared, both_ends, held_up, lossy];
     models.iter_mut().for_each(common::shorten_calls);
     models
 }
 
 #[test]
 fn a_small_chain_becomes_final_everywhere() {
-    let record = run(plan(60));
+    let record = run(small_model(60));
     assert_eq!(record.blocks.len(), 7);
     for block in &record.blocks {
         assert!(block.canonical, "{block:?}");
@@ -118,14 +119,14 @@ fn the_parts_of_every_time_add_up_to_the_nanosecond() {
         for at in &record.node_blocks {
             let block = &record.blocks[at.block as usize];
             let Some(event_ns) = at.verified_ns.or(at.arrived_ns) else { continue };
-            assert_eq!(at.to_verified.total_ns(), event_ns - block.slot_start_ns, "plan {number}: {at:?}");
+            assert_eq!(at.to_verified.total_ns(), event_ns - block.slot_start_ns, "model {number}: {at:?}");
             if let Some(final_ns) = at.final_ns {
                 let to_final = at.to_final.expect("small networks are tracked");
-                assert_eq!(to_final.total_ns(), final_ns - block.slot_start_ns, "plan {number}: {at:?}");
+                assert_eq!(to_final.total_ns(), final_ns - block.slot_start_ns, "model {number}: {at:?}");
                 finals += 1;
             }
         }
-        assert!(finals > 100, "plan {number}: only {finals} finalities");
+        assert!(finals > 100, "model {number}: only {finals} finalities");
     }
 }
 
@@ -144,21 +145,21 @@ fn the_number_of_partitions_does_not_change_a_result() {
 
 #[test]
 fn repeating_threads_and_observation_do_not_change_a_result() {
-    let digest = run(plan(40)).digest;
-    assert_eq!(run(plan(40)).digest, digest);
+    let digest = run(small_model(40)).digest;
+    assert_eq!(run(small_model(40)).digest, digest);
     let threads = Resources { execution_threads: NonZeroUsize::new(2).unwrap(), ..Resources::default() };
-    assert_eq!(run_with(plan(40), &threads).digest, digest);
+    assert_eq!(run_with(small_model(40), &threads).digest, digest);
     let blind = Resources { causes: false, ..Resources::default() };
     let (seen, unseen) = (run(broadcast(100, 8, 50_000)), run_with(broadcast(100, 8, 50_000), &blind));
     assert_eq!(seen.digest, unseen.digest);
-    let mut other = plan(40);
+    let mut other = small_model(40);
     other.seed += 1;
     assert_ne!(run(other).digest, digest);
 }
 
 #[test]
 fn a_restored_checkpoint_goes_on_as_if_nothing_had_happened() {
-    for model in varied().into_iter().take(crate::common::sample(1, usize::MAX)) {
+    for model in varied().into_iter().take(common::sample(1, usize::MAX)) {
         let undisturbed = run(model.clone()).digest;
         let mut simulation = Simulation::of(model).unwrap();
         simulation.run_until(SimTime::from_millis(4_321), u64::MAX).unwrap();
@@ -178,7 +179,7 @@ fn a_restored_checkpoint_goes_on_as_if_nothing_had_happened() {
 
 #[test]
 fn every_byte_sent_is_received() {
-    let mut quiet = plan(50);
+    let mut quiet = small_model(50);
     quiet.chains[0].workload = WorkloadPlan::Empty;
     quiet.network.gossip = GossipPlan::Flood;
     let mut lazy = broadcast(80, 12, 40_000);
@@ -251,8 +252,8 @@ fn a_dense_mesh_hardly_repeats_a_slow_message() {
 
 #[test]
 fn late_blocks_lose_votes() {
-    let fast = run(plan(50));
-    let mut slow = plan(50);
+    let fast = run(small_model(50));
+    let mut slow = small_model(50);
     slow.network.bandwidth_scale_ppm = 40_000;
     let slow = run(slow);
     let share = |record: &RunRecord| {
@@ -334,8 +335,8 @@ fn finality_passes_over_a_fork() {
 
 #[test]
 fn two_chains_share_the_nodes_and_the_network() {
-    let alone = run(plan(40));
-    let mut both = plan(40);
+    let alone = run(small_model(40));
+    let mut both = small_model(40);
     both.chains.push(chain("second"));
     let both = run(both);
     for number in 0..2 {
@@ -353,7 +354,7 @@ fn two_chains_share_the_nodes_and_the_network() {
 
 #[test]
 fn arms_run_paired_and_apart_from_each_other() {
-    let base = plan(40);
+    let base = small_model(40);
     let mut faster = base.clone();
     faster.name = "faster".into();
     faster.chains[0].execution.speed_ppm *= 10;

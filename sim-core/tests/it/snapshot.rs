@@ -2,7 +2,7 @@
 
 use crate::common;
 
-use common::{broadcast, plan};
+use common::{broadcast, small_model};
 use sim_core::{Change, Model, Observer, SimTime, Simulation, Snapshot};
 use sim_engine::simulation::snapshot::{BlockKey, Leg, MESSAGES_MAX, NO_SENDER, Request};
 use sim_model::consensus::params::ConsensusPlan;
@@ -11,11 +11,11 @@ use sim_model::net::params::Scope;
 
 /// Models that take different code paths.
 fn varied() -> Vec<Model> {
-    let mut cautious = plan(40);
+    let mut cautious = small_model(40);
     cautious.network.forward = ForwardRule::AfterExecution;
-    let mut slow = plan(50);
+    let mut slow = small_model(50);
     slow.network.bandwidth_scale_ppm = 150_000;
-    let mut models = vec![plan(60), cautious, slow, broadcast(80, 8, 50_000)];
+    let mut models = vec![small_model(60), cautious, slow, broadcast(80, 8, 50_000)];
     models.iter_mut().for_each(common::shorten_calls);
     models
 }
@@ -130,7 +130,7 @@ fn the_way_of_a_block_has_no_gaps_and_ends_when_the_node_has_executed_it() {
 
 #[test]
 fn many_nodes_are_listed_in_part() {
-    let mut simulation = Simulation::of(plan(60)).unwrap();
+    let mut simulation = Simulation::of(small_model(60)).unwrap();
     simulation.run_until(SimTime::from_millis(5_000), u64::MAX).unwrap();
     let request = Request { states_max: 25, ..Request::default() };
     let snapshot = taken(&simulation, &mut Observer::default(), &request);
@@ -144,7 +144,7 @@ fn many_nodes_are_listed_in_part() {
 
 /// A model whose links are congested, with a change of rates half way.
 fn crowded() -> Simulation {
-    let mut slow = plan(50);
+    let mut slow = small_model(50);
     slow.network.bandwidth_scale_ppm = 100_000;
     let mut simulation = Simulation::of(slow).unwrap();
     simulation.run_until(SimTime::from_millis(6_100), u64::MAX).unwrap();

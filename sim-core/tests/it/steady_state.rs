@@ -2,7 +2,9 @@
 
 use crate::common::uniform::summary_of;
 use sim_core::Changes;
-use sim_core::sweep::find::{Answer, Asked, Doubt, Extras, Note, Progress, Question, answer, page};
+use sim_core::sweep::find::{
+    Asked, CellAnswer, Doubt, Extras, Note, Progress, Question, answer, page, sentence,
+};
 use sim_report::warnings::RunWarningKind;
 use std::num::NonZeroUsize;
 
@@ -83,7 +85,7 @@ fn a_backlog_behind_offers_below_the_base_fee_names_them() {
     );
 }
 
-fn search(range: &str, longer_by: u32) -> Answer {
+fn search(range: &str, longer_by: u32) -> CellAnswer {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("line.ron");
     std::fs::write(&file, LINE).expect("written");
@@ -101,7 +103,7 @@ fn search(range: &str, longer_by: u32) -> Answer {
     let store = page::open(&folder.path().join("find")).expect("a folder");
     let mut answers =
         answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0).expect("an answer");
-    let sentence = sim_core::sweep::find::sentence::of_limits(&question, &answers);
+    let sentence = sentence::of_limits(&question, &answers);
     assert!(sentence.ends_with("read the caveats before quoting this."), "{sentence}");
     answers.remove(0)
 }

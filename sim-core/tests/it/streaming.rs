@@ -23,7 +23,7 @@ pub fn small(more: &[&str]) -> Model {
 }
 
 fn run(model: &Model, resources: &Resources, folder: Option<&Path>) -> Simulation {
-    let mut simulation = Simulation::with_resources(model.clone(), resources).expect("a sound plan");
+    let mut simulation = Simulation::with_resources(model.clone(), resources).expect("a sound model");
     folder.into_iter().for_each(|folder| simulation.stream_to(folder, true));
     simulation.run().expect("it runs");
     simulation
@@ -68,7 +68,7 @@ fn a_base_and_an_arm_with_its_blocks_give_the_same_records_when_they_stream() {
 #[test]
 fn a_folder_that_takes_no_file_fails_the_run_with_its_name() {
     let folder = tempfile::tempdir().expect("a folder");
-    let mut simulation = Simulation::of(small(&[])).expect("a sound plan");
+    let mut simulation = Simulation::of(small(&[])).expect("a sound model");
     simulation.stream_to(&folder.path().join("gone"), false);
     let message = simulation.run().expect_err("nothing can be written").to_string();
     assert!(message.contains("cannot write a temporary file in") && message.contains("gone"), "{message}");
@@ -109,7 +109,7 @@ fn a_watched_run_shows_the_same_when_it_streams_and_after_going_back() {
     for (model, every) in models {
         let folder = tempfile::tempdir().expect("a folder");
         let mut runs = [true, false].map(|streams| {
-            let mut run = Simulation::of(model.clone()).expect("a sound plan");
+            let mut run = Simulation::of(model.clone()).expect("a sound model");
             run.observe_every(every);
             if streams {
                 run.stream_watched_to(folder.path()).expect("a temporary file");
@@ -145,7 +145,7 @@ fn a_watched_run_shows_the_same_when_it_streams_and_after_going_back() {
 #[test]
 fn a_run_that_cannot_be_watched_on_disk_stays_in_memory() {
     let folder = tempfile::tempdir().expect("a folder");
-    let mut simulation = Simulation::of(small(&["run.blocks=30"])).expect("a sound plan");
+    let mut simulation = Simulation::of(small(&["run.blocks=30"])).expect("a sound model");
     simulation.stream_watched_to(&folder.path().join("gone")).expect_err("nothing can be written");
     simulation.run().expect("it runs");
     assert!(simulation.finish().streamed.is_empty());

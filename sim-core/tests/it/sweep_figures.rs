@@ -1,10 +1,12 @@
 //! What a sweep's figures compare: like with like, whatever was left out. Runs are made up, so that what is true is
 //! known.
 
-use sim_core::sweep::figures::{self, Figure};
+use crate::figure_layout;
+use sim_core::sweep;
+use sim_core::sweep::figures::{self, SweepFigure};
 use sim_core::sweep::grid::Grid;
 use sim_core::sweep::merge::PointRuns;
-use sim_core::sweep::store::{ENGINE, Outcome, RunFile};
+use sim_core::sweep::store::{ENGINE, RunFile, RunOutcome};
 use sim_core::sweep::{Merged, Store, Sweep, SweepChanges, effects, report};
 use sim_report::inference::Intervals;
 use sim_report::metrics;
@@ -40,8 +42,8 @@ fn made_up(sweep: &Sweep, value: impl Fn(&[&str], u32) -> Option<Option<f64>>) -
             at.values.iter().map(|v| v.as_ref().map_or("-", |v| v.label.as_str())).collect();
         let run = |number: Option<f64>| {
             let numbers = metrics::Values::default().with(metric, number.into());
-            let done = Outcome::Done { digest: String::new(), metrics: numbers, warnings: Vec::new() };
-            let failed = || Outcome::Failed { error: "made to fail".to_owned() };
+            let done = RunOutcome::Done { digest: String::new(), metrics: numbers, warnings: Vec::new() };
+            let failed = || RunOutcome::Failed { error: "made to fail".to_owned() };
             RunFile {
                 key: String::new(),
                 engine: ENGINE.to_owned(),
@@ -62,7 +64,7 @@ fn means(sweep: &Sweep, merged: &Merged) -> Vec<Option<f64>> {
     grid.fields.iter().flatten().map(|field| field.mean()).collect()
 }
 
-fn figure(sweep: &Sweep, merged: &Merged, name: &str) -> Figure {
+fn figure(sweep: &Sweep, merged: &Merged, name: &str) -> SweepFigure {
     let mut all = figures::all(sweep, merged);
     let names: Vec<String> = all.iter().map(|f| f.name.clone()).collect();
     let at =
@@ -71,7 +73,7 @@ fn figure(sweep: &Sweep, merged: &Merged, name: &str) -> Figure {
 }
 
 /// A column of a figure's table.
-fn column(figure: &Figure, name: &str) -> Vec<String> {
+fn column(figure: &SweepFigure, name: &str) -> Vec<String> {
     let csv = figure.table.csv();
     let mut lines = csv.lines().map(|line| line.split(',').map(str::to_owned).collect::<Vec<_>>());
     let head = lines.next().expect("a head");
@@ -145,7 +147,7 @@ fn main_effects_of_a_drawn_design_stand_in_the_order_of_their_values() {
     );
     let merged = made_up(&sweep, |_, r| (r < 1).then_some(Some(1.0)));
     let metric = metrics::find(METRIC).expect("a metric");
-    let main_effects = effects::main_effects(&sweep, &merged, metric, &mut Intervals::new(0.95));
+    let main_effects = effects::bounded_effects(&sweep, &merged, metric, &mut Intervals::new(0.95));
     let of_axis = |axis: usize| -> Vec<f64> {
         let levels = main_effects.iter().filter(|e| e.axis == axis);
         levels.map(|e| e.level.trim_end_matches('x').parse().expect("a number")).collect()
@@ -214,7 +216,7 @@ fn text_from_the_sweep_file_and_from_failed_runs_stays_text_in_the_page() {
     let mut sweep = cube("");
     let mut merged =
         made_up(&sweep, |labels, replication| (replication == 0).then(|| labels[0].parse().ok()));
-    merged.points[0].runs[0].outcome = Outcome::Failed { error: text.to_owned() };
+    merged.points[0].runs[0].outcome = RunOutcome::Failed { error: text.to_owned() };
     sweep.name = text.to_owned();
     sweep.comment = vec![text.to_owned(); 2];
     sweep.axes[0].name = text.to_owned();
@@ -237,20 +239,20 @@ fn the_sentence_names_the_strongest_effects_first_and_says_which_are_not_signifi
         ))
     });
     assert_eq!(
-        sim_core::sweep::sentence(&sweep, &merged, metric),
+        sweep::sentence(&sweep, &merged, metric),
         "The p95 time to receive a block ranges from 90.0 ms to 150 ms over all 8 points: network.latency from 1x to 2x changes it by \
          +50 %, network.bandwidth from 1x to 2x changes it by -10 % and nodes.count has no significant effect."
     );
     for figure in figures::all(&sweep, &merged) {
-        assert_eq!(crate::figure_layout::faults(&figure.name, &figure.svg), [""; 0]);
+        assert_eq!(figure_layout::faults(&figure.name, &figure.svg), [""; 0]);
     }
     let listed = cube(r#"design: List([[20, "1x", "1x"], [30, "2x", "2x"]]),"#);
     let both = made_up(&listed, |at, r| (r < 2).then_some(Some(if at[2] == "2x" { 150.0 } else { 100.0 })));
-    let said = sim_core::sweep::sentence(&listed, &both, metric);
+    let said = sweep::sentence(&listed, &both, metric);
     assert!(said.ends_with("so no effect belongs to one axis alone."), "{said}");
     let constant = made_up(&sweep, |at, r| (r < 2).then_some((at != ["20", "1x", "1x"]).then_some(5.0)));
     assert_eq!(
-        sim_core::sweep::sentence(&sweep, &constant, metric),
+        sweep::sentence(&sweep, &constant, metric),
         "The p95 time to receive a block is 5.00 ms at the 7 of 8 points at which it has a value."
     );
 }
@@ -271,21 +273,20 @@ fn a_sweep_is_about_its_scenarios_answer_unless_it_names_its_metrics() {
     let about = |sweep: &Sweep, lacking: &str| {
         let mut merged = made_up(sweep, |_, r| (r < 1).then_some(Some(0.0)));
         for (nodes, point) in [20.0, 30.0].into_iter().zip(&mut merged.points) {
-            let Outcome::Done { metrics: values, .. } = &mut point.runs[0].outcome else {
+            let RunOutcome::Done { metrics: values, .. } = &mut point.runs[0].outcome else {
                 panic!("no run fails")
             };
             *values =
                 metrics::Values::from_fn(|metric| Some(nodes).filter(|_| metric.name() != lacking).into());
         }
-        sim_core::sweep::main_metric(sweep, &merged)
-            .and_then(|metric| Some(metrics::find(metric.name())?.name()))
+        sweep::main_metric(sweep, &merged).and_then(|metric| Some(metrics::find(metric.name())?.name()))
     };
     let answer = r#"answer: "arrived_p99_ms","#;
     let (usual, asked) = (read("", ""), read(answer, ""));
     assert_eq!(about(&asked, "events"), Some("arrived_p99_ms"));
     assert_eq!(about(&asked, "arrived_p99_ms"), about(&usual, "events"));
     let only = made_up(&asked, |_, r| (r < 1).then_some(Some(1.0)));
-    let said = sim_core::sweep::sentence(&asked, &only, metrics::find(METRIC).expect("a metric"));
+    let said = sweep::sentence(&asked, &only, metrics::find(METRIC).expect("a metric"));
     assert!(said.starts_with("The p99 ") && said.contains("no value at any point. The p95 "), "{said}");
     assert_eq!(asked.drawn[..usual.drawn.len()], usual.drawn, "released columns keep their places");
     assert_eq!(about(&read(answer, &format!(r#"metrics: ["{METRIC}"],"#)), "events"), Some(METRIC));
@@ -298,18 +299,18 @@ fn a_metric_that_only_some_points_have_is_not_taken_for_constant() {
     sweep.drawn = vec![constant.clone(), partial.clone()];
     let mut merged = made_up(&sweep, |at, r| (r < 1).then_some(Some(if at[0] == "20" { 5.0 } else { 0.0 })));
     for run in merged.points.iter_mut().flat_map(|point| &mut point.runs) {
-        let Outcome::Done { metrics, .. } = &mut run.outcome else { panic!("no run fails") };
+        let RunOutcome::Done { metrics, .. } = &mut run.outcome else { panic!("no run fails") };
         let positive = metrics.number(partial).filter(|value| *value > 0.0);
         *metrics = metrics.clone().with(constant, 1.0.into()).with(partial, positive.into());
     }
-    assert_eq!(sim_core::sweep::main_metric(&sweep, &merged), Some(partial));
+    assert_eq!(sweep::main_metric(&sweep, &merged), Some(partial));
 }
 
 #[test]
 fn an_average_hides_neither_opposite_effects_nor_a_value_at_which_the_metric_is_lost() {
     let (sweep, metric) = (cube(""), metrics::find(METRIC).expect("a metric"));
     let said = |value: &dyn Fn(&[&str]) -> Option<f64>| {
-        sim_core::sweep::sentence(&sweep, &made_up(&sweep, |at, r| (r < 2).then(|| value(at))), metric)
+        sweep::sentence(&sweep, &made_up(&sweep, |at, r| (r < 2).then(|| value(at))), metric)
     };
     // More nodes save 50 of 100 ms at the lower bandwidth, and add 50 to 1,000 ms at the higher.
     let crossing = said(&|at| {

@@ -1,9 +1,11 @@
 //! Tables, digests and sentences mean what they say.
 
-use crate::common::uniform::{from_the_start, number, parse, summary_of, warnings_of};
+use crate::common::uniform::{from_the_start, number, parse, run_text, summary_of, warnings_of};
 use sim_core::Monitor;
 use sim_core::sweep::replicated::{self, Probing};
+use sim_report::answer::outage::down_and_behind;
 use sim_report::metrics::Missing;
+use sim_report::report::warnings;
 use std::num::NonZeroUsize;
 
 fn with_metrics(keys: &str, metrics: &[(&str, &str, &str)]) -> String {
@@ -167,7 +169,7 @@ fn remarks_are_those_that_the_answer_does_not_rest_on() {
         );
         let scenario = parse(&text, &[]).unwrap();
         let runs = replicated::run(&scenario, Probing::Never, NonZeroUsize::MIN, &Monitor::new(2)).unwrap();
-        let parts = sim_report::report::warnings::with_remarks(&runs.analysis).map(|lines| lines.concat());
+        let parts = warnings::with_remarks(&runs.analysis).map(|lines| lines.concat());
         move |words: &str| parts.each_ref().map(|part| part.contains(words))
     };
     let (of_tail, of_median) = (told("verified_p95_ms", 1), told("verified_p50_ms", 16));
@@ -180,7 +182,7 @@ fn a_node_that_fails_again_before_it_has_caught_up_counts_once() {
     let changes = [(20_000, "Kill"), (40_000, "Restore"), (40_001, "Kill"), (52_000, "Restore")]
         .map(|(ms, change)| format!(r#"(at: "{ms} ms", change: {change}(Node(3)))"#));
     let text = format!("(version: 1, {SMALL}, workload: Empty, interventions: [{}])", changes.join(", "));
-    let steps = sim_report::answer::outage::down_and_behind(&crate::common::uniform::run_text(&text, &[]));
+    let steps = down_and_behind(&run_text(&text, &[]));
     let counts: Vec<[u32; 2]> = steps.iter().map(|(_, counts)| *counts).collect();
     assert_eq!(counts, [[1, 0], [0, 1], [1, 0], [0, 1], [0, 0]], "{steps:?}");
 }

@@ -15,7 +15,7 @@ fn parse(text: &str) -> Result<Scenario, String> {
 
 fn run(text: &str) -> RunRecord {
     let mut simulation =
-        Simulation::of(parse(text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound plan");
+        Simulation::of(parse(text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }

@@ -1,10 +1,11 @@
 //! Venues of every kind, with the classes, bridges and markets above them, against closed forms.
 
 use crate::common::uniform::{number, parse, run_text};
-use sim_core::{RunRecord, summarise};
+use sim_core::{RunRecord, Simulation, summarise};
 use sim_model::kernel::math;
 use sim_model::records::record::{ActionTotals, Party, Stage};
 use sim_report::economy::{self, VenueView};
+use sim_report::saturation;
 
 /// Two rollups with blocks of 500 ms, on an L1 with slots of 2 s in one region. A second of waiting costs exactly 1 gwei.
 const BASE: &str = r#"(version: 1, host: None, seed: 5, run: (blocks: 10, warm_up: 0), network: (topology: FullMesh), workload: Empty,
@@ -109,10 +110,7 @@ fn a_local_price_holds_a_hot_callee_at_its_target_and_spares_its_neighbours_on_e
         );
         let record = run(&[set, &[SOLVE, &class, "economy.demand.instances=1"]].concat());
         let (hot, neighbours) = (of_class(&record, 1, chain), of_class(&record, 0, chain));
-        assert!(
-            sim_report::saturation::of(&summarise(&record)).is_some(),
-            "{name}: a local price is congestion"
-        );
+        assert!(saturation::of(&summarise(&record)).is_some(), "{name}: a local price is congestion");
         // 2 Mgas/s are 58 token transfers of 34,500 gas.
         assert_near(hot.served as f64 / 18.0, 58.0, 0.1);
         assert_near(hot.gas_wei / hot.served as f64, clearing_wei(58.0 / 240.0), 0.15);
@@ -475,7 +473,7 @@ fn relayers_pay_out_no_more_than_they_hold() {
         &[&set[..], &[SOLVE, "economy.equilibrium.funds=false", &format!("economy.bridges=[({bridge})]")]]
             .concat(),
     );
-    let error = sim_core::Simulation::of(solved.unwrap().base).err().expect("no equilibrium").to_string();
+    let error = Simulation::of(solved.unwrap().base).err().expect("no equilibrium").to_string();
     assert!(error.contains("relayers would run out"), "{error}");
 }
 
@@ -746,7 +744,7 @@ fn a_backlog_that_the_solver_does_not_expect_is_a_result_with_a_warning() {
                 .any(|warning| warning.message.contains("this is no steady state")),
             has_backlog
         );
-        let simulation = sim_core::Simulation::of(record.model).expect("it has run");
+        let simulation = Simulation::of(record.model).expect("it has run");
         assert_eq!(simulation.iteration().map(|iteration| iteration.has_backlog), Some(has_backlog));
     }
 }

@@ -5,6 +5,7 @@
 
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
+use crate::nets;
 use anyhow::{Context, Result};
 use sim_core::{Changes, Library, RunRecord, Scenario};
 use sim_model::kernel::stats;
@@ -97,7 +98,7 @@ pub(super) fn run(nodes: u32, blocks: u32, seed: u64, set: &[&str]) -> Result<Ru
             chain: (epochs: (until_final: false)))"#
     );
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
-    crate::nets::run(Scenario::parse(&text, Path::new("mainnet.ron"), &Library::default(), &changes)?.base)
+    nets::run(Scenario::parse(&text, Path::new("mainnet.ron"), &Library::default(), &changes)?.base)
 }
 
 pub(super) fn metric(record: &RunRecord, name: &str) -> Result<f64> {

@@ -199,7 +199,7 @@ fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> 
     let pools = std::iter::once((machine(pool_bps, pool_bps), 1));
     let hardware: Vec<(HardwareClass, u64)> = pools.chain(lines).collect();
     study.hardware = hardware;
-    let mut model = study.plan()?;
+    let mut model = study.model()?;
     let random = |node: u32, k: u64| draw(SEED, Purpose::PLACEMENT, 1 << 40 | u64::from(node), k);
     let regions: Vec<u16> = (0..nodes)
         .map(|node| match POOL_REGIONS.get(node as usize) {
@@ -373,7 +373,7 @@ fn compact(effort: Effort) -> Result<Finding> {
             timeout_ns: 600_000_000_000,
             compact,
         });
-        let mut model = study.plan()?;
+        let mut model = study.model()?;
         let region = |node: u32| pick(&REGIONS_2019, draw(SEED, Purpose::PLACEMENT, node.into(), 0)) as u16;
         let regions: Vec<u16> = (0..study.nodes).map(region).collect();
         model.nodes.placed = Some(PlacedPlan {

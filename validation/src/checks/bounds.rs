@@ -171,7 +171,7 @@ fn never_beaten(effort: Effort) -> Result<Finding> {
     let (mut compared, mut unfinished) = (0, 0);
     let mut points = Vec::new();
     for seed in 1..=networks {
-        let mut model = random_study(seed)?.plan()?;
+        let mut model = random_study(seed)?.model()?;
         let links = [LinkDiscipline::Fifo, LinkDiscipline::FairShare, LinkDiscipline::MaxMin];
         model.network.links = links[(seed % 3) as usize];
         let run_margins = margins(&nets::run(model)?)?;

@@ -5,7 +5,7 @@ use crate::check::{Check, Effort, Expected, Finding, Row};
 use crate::pools::{Pools, Swap, float};
 use anyhow::{Context, Result};
 use parallel_evm::U256;
-use sim_engine::rollup::liquidity::route::{self, Costs};
+use sim_engine::rollup::liquidity::route::{self, RouteCosts};
 use sim_engine::rollup::liquidity::{Reserves, arbitrage};
 use sim_model::kernel::math;
 use sim_model::kernel::random::{Purpose, draw, exponential_duration, uniform_below};
@@ -130,7 +130,7 @@ fn split(_: Effort) -> Result<Finding> {
 }
 
 /// Executes the parts of a route. Returns the total output.
-fn executed(pools: &[Reserves], parts: &[U256], costs: Costs) -> Result<U256> {
+fn executed(pools: &[Reserves], parts: &[U256], costs: RouteCosts) -> Result<U256> {
     let swaps = parts.iter().enumerate().filter(|(_, part)| !part.is_zero());
     let swaps: Vec<Swap> =
         swaps.map(|(pool, part)| sale(pool, route::arriving(pool, *part, costs))).collect();
@@ -154,9 +154,9 @@ fn routing(_: Effort) -> Result<Finding> {
     for n in 1..=64_u64 {
         let (amount, pools) =
             (million() / U256::from(100) * U256::from(n), vec![equal(million()); n as usize]);
-        let split = route::split(amount, true, &pools, Costs::default()).context("a route")?;
+        let split = route::split(amount, true, &pools, RouteCosts::default()).context("a route")?;
         let whole = equal(million() * U256::from(n)).quote(true, amount).context("a quote")?;
-        let out = executed(&pools, &split.parts, Costs::default())?;
+        let out = executed(&pools, &split.parts, RouteCosts::default())?;
         worst = worst.max((float(whole) - float(out)) / n as f64);
     }
     finding.rows.push(Row::new(
@@ -166,7 +166,7 @@ fn routing(_: Effort) -> Result<Finding> {
         "units",
         "n = 1 to 64, two engines",
     ));
-    let (pools, costs) = (unequal(), Costs { bridge_ppb: 500_000, ..Costs::default() });
+    let (pools, costs) = (unequal(), RouteCosts { bridge_ppb: 500_000, ..RouteCosts::default() });
     for share in [1_000_u64, 50, 5] {
         let amount = million() / U256::from(share);
         let split = route::split(amount, true, &pools, costs).context("a route")?;
@@ -213,8 +213,10 @@ fn routing(_: Effort) -> Result<Finding> {
         [(1_000, 1_000, 0), (1_000, 1_000, 1_000_000), (2_000, 400, 0), (1_000, 16_000, 0)]
     {
         let amount = million() * U256::from(share_ppm) / U256::from(1_000_000);
-        let costs =
-            Costs { chain_out: million() * U256::from(cost_ppb) / U256::from(1_000_000_000), bridge_ppb };
+        let costs = RouteCosts {
+            chain_out: million() * U256::from(cost_ppb) / U256::from(1_000_000_000),
+            bridge_ppb,
+        };
         let mut best = (U256::ZERO, 0);
         for m in 1..=64_usize {
             let split = route::split(amount, true, &pools[..m], costs).context("a route")?;

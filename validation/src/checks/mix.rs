@@ -8,7 +8,7 @@ use sim_engine::chain::{transaction, wire};
 use sim_engine::execution::block_time::BlockTimer;
 use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
 use sim_engine::execution::state::WorldState;
-use sim_engine::workload::economy::Economy;
+use sim_engine::workload::economy::WorkloadContracts;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use sim_model::model::ChainModel;
 use sim_model::workload::economy::RULES;
@@ -51,7 +51,7 @@ pub(super) fn chain(set: &[String]) -> Result<ChainModel> {
 /// Blocks of the mix.
 pub(super) struct Mix {
     kind: TxKind,
-    economy: Economy,
+    economy: WorkloadContracts,
     pub genesis: WorldState,
 }
 
@@ -62,7 +62,8 @@ impl Mix {
 
     /// The same for another kind of transaction, with changes to the scenario.
     pub fn of(kind: TxKind, set: &[String]) -> Result<Self> {
-        let (economy, genesis) = Economy::new(chain(set)?.workload.users().context("it has users")?)?;
+        let (economy, genesis) =
+            WorkloadContracts::new(chain(set)?.workload.users().context("it has users")?)?;
         Ok(Self { kind, economy, genesis })
     }
 

@@ -65,7 +65,7 @@ fn cluster(effort: Effort) -> Result<Finding> {
         timeout_ns: 60_000_000_000,
         compact: None,
     });
-    let mut model = study.plan()?;
+    let mut model = study.model()?;
     let region = |name: &str| Region { name: name.to_owned(), latitude_mdeg: 0, longitude_mdeg: 0 };
     model.network.latency = LatencyTable {
         name: "the cluster".to_owned(),

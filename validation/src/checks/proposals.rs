@@ -100,7 +100,7 @@ fn coding(effort: Effort) -> Result<Vec<Row>> {
     let ideal = |gossip: GossipPlan| {
         let mut study = study(nodes, 70, 1_000_000, messages, vec![(machine(ENDLESS_BPS, ENDLESS_BPS), 1)]);
         (study.gossip, study.latency_scale_ppm) = (gossip, 700_000);
-        let mut model = study.plan()?;
+        let mut model = study.model()?;
         // Every connection has 20 MB/s of its own, at a round trip of 140 ms.
         (model.network.links, model.network.connections.window_bytes) = (LinkDiscipline::MaxMin, 2_800_000);
         Ok::<_, anyhow::Error>(simulated_ms(&run(model)?)?[1])

@@ -11,7 +11,7 @@ use anyhow::Result;
 use sim_core::SimTime;
 use sim_engine::kernel::event::Moment;
 use sim_engine::net::LatencyModel;
-use sim_engine::net::fabric::{Delivery, Fabric, LinkRates};
+use sim_engine::net::fabric::{Delivered, Fabric, LinkRates};
 use sim_engine::net::message::{class, timer};
 use sim_engine::net::topology::Topology;
 use sim_model::kernel::ids::NodeId;
@@ -118,7 +118,7 @@ fn watch(link: Link, percent: u64, messages: u64, seed: u64) -> Result<Measureme
             }
             class::ARRIVE => fabric.arrive(event),
             _ => {
-                let Delivery::Direct(index) = fabric.deliver(event) else { continue };
+                let Delivered::Direct(index) = fabric.deliver(event) else { continue };
                 let message = *fabric.direct(index);
                 fabric.free_direct(index);
                 if let Some(w) = window(message.enqueued_ns) {

@@ -102,7 +102,7 @@ pub(crate) const CRAWLED: World = World {
 
 /// The model of a study whose nodes are in these regions.
 pub(super) fn there(world: &World, study: &Study) -> Result<Model> {
-    Ok(moved(world, study.plan()?))
+    Ok(moved(world, study.model()?))
 }
 
 /// A model with the regions and latencies of a world.

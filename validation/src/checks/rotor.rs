@@ -41,7 +41,7 @@ fn by_stake(effort: Effort) -> Result<Finding> {
         repair_ns: 0,
         decode_ns_a_mb: 0,
     });
-    let mut model = study.plan()?;
+    let mut model = study.model()?;
     model.nodes.region_weights = data::region_mix("solana-2025", &model.network.latency)?;
     let record = run(model)?;
 

@@ -10,7 +10,7 @@ use sim_core::{Resources, Simulation};
 use sim_engine::gossip::Dissemination;
 use sim_engine::kernel::event::{Event, Moment};
 use sim_engine::net::fabric::Fabric;
-use sim_engine::net::items::{Item, Slot};
+use sim_engine::net::items::{Item, ItemHandle};
 use sim_engine::net::message::timer;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::math;
@@ -44,7 +44,7 @@ struct Push {
 }
 
 impl Push {
-    fn tell(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn tell(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let item = fabric.item(slot);
         let round = now.time.0 / ROUND_NS;
         if now.time.0 >= item.published_ns + ROUNDS * ROUND_NS {
@@ -59,7 +59,7 @@ impl Push {
         self.wait(fabric, now, node, slot);
     }
 
-    fn wait(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn wait(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let next = (now.time.0 / ROUND_NS + 1) * ROUND_NS;
         fabric.timer(now, SimDuration(next - now.time.0), node, timer::GOSSIP, slot.0);
     }
@@ -68,19 +68,19 @@ impl Push {
 impl Dissemination for Push {
     fn start(&mut self, _: &mut Fabric) {}
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         self.tell(fabric, now, node, slot);
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, _: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, _: NodeId) {
         self.wait(fabric, now, node, slot);
     }
 
     fn timer(&mut self, fabric: &mut Fabric, event: &Event) {
-        self.tell(fabric, event.moment(), event.destination(), Slot(event.payload));
+        self.tell(fabric, event.moment(), event.destination(), ItemHandle(event.payload));
     }
 
-    fn keeps(&self, now_ns: u64, _: Slot, item: &Item) -> bool {
+    fn keeps(&self, now_ns: u64, _: ItemHandle, item: &Item) -> bool {
         now_ns <= item.published_ns + (ROUNDS + 2) * ROUND_NS
     }
 }
@@ -92,7 +92,7 @@ fn rounds(nodes: u32, payloads: u32, seed: u64) -> Result<Vec<f64>> {
     study.payloads = payloads;
     study.seed = seed;
     let mut simulation =
-        Simulation::with_dissemination(study.plan()?, &Resources::default(), |_| Push { nodes })?;
+        Simulation::with_dissemination(study.model()?, &Resources::default(), |_| Push { nodes })?;
     simulation.run()?;
     let record = simulation.finish();
     let mut rounds = Vec::new();

@@ -1,6 +1,7 @@
 //! Searchers, welfare and half-lives on rollups; the market with liquidity in ranges.
 
 use crate::check::{Check, Effort, Expected, Finding, Row};
+use crate::pools;
 use anyhow::{Context, Result};
 use parallel_evm::contracts::{amm, erc20, ranges};
 use parallel_evm::{Address, Block, BlockEnv, Bytes, Executor, MemoryState, SpecId, TxEnv, TxKind, U256};
@@ -238,7 +239,7 @@ fn quotes(_: Effort) -> Result<Finding> {
             let calls =
                 [ranges::add(lower, upper, U256::from(liquidity)), amm::swap(true, amount, U256::ZERO)];
             let out = execute(&calls)?[1];
-            Ok(1.0 - crate::pools::float(out) / (crate::pools::float(amount) * 0.997))
+            Ok(1.0 - pools::float(out) / (pools::float(amount) * 0.997))
         };
         let ratio = slipped(-1_000, 1_000, depth)? / slipped(-half, half, (depth as f64 * deeper) as u128)?;
         let expected = Expected::Near { value: deeper, tolerance: 0.01 * deeper };

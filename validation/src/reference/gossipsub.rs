@@ -103,7 +103,7 @@ impl Case {
     ///
     /// # Errors
     /// The case is not a valid scenario.
-    pub fn plan(&self, set: &[&str]) -> Result<Model> {
+    pub fn model(&self, set: &[&str]) -> Result<Model> {
         let changes =
             Changes { set: set.iter().map(|change| (*change).to_owned()).collect(), ..Changes::default() };
         Ok(Scenario::parse(&self.text(), Path::new("case.ron"), &Library::default(), &changes)?.base)

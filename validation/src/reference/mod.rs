@@ -95,7 +95,7 @@ impl Case {
     ///
     /// # Errors
     /// The case is not a valid scenario.
-    pub fn plan(&self, set: &[&str]) -> Result<Model> {
+    pub fn model(&self, set: &[&str]) -> Result<Model> {
         let Self {
             graph: (nodes, degree),
             kilobytes,

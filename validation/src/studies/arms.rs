@@ -4,12 +4,12 @@ use super::{Files, Lab, markdown, serious};
 use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 use sim_core::sweep::replicated::{self, Probing};
-use sim_core::sweep::sensitivity::variations::{Kind, Variations};
-use sim_core::{Changes, Model, Monitor, Scenario};
+use sim_core::sweep::sensitivity::variations::{VariationKind, Variations};
+use sim_core::{Changes, ExperimentError, Model, Monitor, Scenario, SetupError};
 use sim_model::records::warnings::RunWarning;
 use sim_report::figures;
 use sim_report::metrics::{self, Metric};
-use sim_report::outcome::{Outcome, Values};
+use sim_report::outcome::{OutcomeTable, Values};
 use sim_scenario::tree::Sources;
 use std::collections::BTreeMap;
 
@@ -89,7 +89,7 @@ impl Stored {
     /// The runs without probes; `None` if the economy has no equilibrium with one of the seeds.
     pub fn in_equilibrium(lab: &Lab, scenario: &Scenario) -> Result<Option<Self>> {
         match Self::of(lab, scenario, Probing::Never) {
-            Err(error) if format!("{error:#}").contains("no equilibrium was found") => {
+            Err(error) if error.downcast_ref().is_some_and(lacks_equilibrium) => {
                 eprintln!("{error:#}");
                 Ok(None)
             }
@@ -105,10 +105,17 @@ impl Stored {
         }
     }
 
-    fn outcome(&self, scenario: &Scenario, metrics: &[Metric]) -> Outcome {
+    fn outcome(&self, scenario: &Scenario, metrics: &[Metric]) -> OutcomeTable {
         let arms = scenario.plans().map(|model| model.name.clone()).zip(self.runs.clone());
-        Outcome::of(&Vec::from_iter(metrics), &self.seeds, &arms.collect::<Vec<_>>())
+        OutcomeTable::of(&Vec::from_iter(metrics), &self.seeds, &arms.collect::<Vec<_>>())
     }
+}
+
+/// Whether the solver gave up on an arm, or on the base that it continues from.
+fn lacks_equilibrium(error: &ExperimentError) -> bool {
+    let ExperimentError::Setup { error, .. } = error else { return false };
+    let cause = if let SetupError::InBase(cause) = &**error { cause } else { error };
+    matches!(**cause, SetupError::NoEquilibrium(_))
 }
 
 /// Metrics by their names, including those that the scenario defines.
@@ -119,7 +126,7 @@ fn named(scenario: &Scenario, names: &[String]) -> Result<Vec<Metric>> {
 }
 
 /// The cells of a table, with its headings in words.
-fn cells(outcome: &Outcome) -> Vec<Vec<String>> {
+fn cells(outcome: &OutcomeTable) -> Vec<Vec<String>> {
     let mut rows = outcome.cells();
     rows[0] = outcome.headings();
     rows
@@ -198,7 +205,7 @@ impl Arms {
         template.change_from_outside(&Changes { set: self.set.clone(), ..Changes::default() })?;
         let uncertain = Variations::of(&template, base).all.into_iter();
         let uncertain = uncertain.filter(|variation| {
-            variation.kind == Kind::Doubt && variation.plan.nodes.count == base.nodes.count
+            variation.kind == VariationKind::Doubt && variation.plan.nodes.count == base.nodes.count
         });
         arms.extend(uncertain.map(|variation| Model { name: variation.name, ..variation.plan }));
         scenario.arms = arms;

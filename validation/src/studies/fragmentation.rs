@@ -35,7 +35,10 @@ pub(super) enum Fragmentation {
 impl Fragmentation {
     pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         let case = Case { today: shorter.to_vec(), ..Case::default() };
-        matches!(self, Self::Maps).then(|| case.plan(lab, Point::new(1.0, 3.0, 3.0), 1)).into_iter().collect()
+        matches!(self, Self::Maps)
+            .then(|| case.model(lab, Point::new(1.0, 3.0, 3.0), 1))
+            .into_iter()
+            .collect()
     }
 
     pub fn part(&self, lab: &Lab, files: &mut Files) -> Result<String> {

@@ -63,14 +63,14 @@ fn written(ratios: &Figures) -> String {
 
 /// A case in the reference, with a change to its job.
 fn real(lab: &Lab, case: &Case, change: impl Fn(&mut Job)) -> Result<(Figures, f64)> {
-    let mut job = case.job(&simulate(&case.plan(&[])?)?)?;
+    let mut job = case.job(&simulate(&case.model(&[])?)?)?;
     change(&mut job);
     let outcome = run(&job, &lab.runs)?;
     Ok((case.real(&job, &outcome)?, outcome.mesh_degree))
 }
 
 fn simulated(case: &Case, set: &[&str]) -> Result<Figures> {
-    case.simulated(&simulate(&case.plan(set)?)?)
+    case.simulated(&simulate(&case.model(set)?)?)
 }
 
 /// Maps cases on two threads. Only one thread begins with the first cases, whose reference takes up to 12 GB.
@@ -136,7 +136,7 @@ impl Study for Gossipsub {
     }
 
     fn samples(&self, _: &Lab) -> Result<Vec<Model>> {
-        grid().iter().map(|case| case.plan(&[])).collect()
+        grid().iter().map(|case| case.model(&[])).collect()
     }
 
     fn run(&self, lab: &Lab) -> Result<Results> {

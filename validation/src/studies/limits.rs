@@ -3,7 +3,7 @@
 use super::{Files, Lab, markdown, serious};
 use anyhow::{Result, ensure};
 use serde::Deserialize;
-use sim_core::sweep::find::{self, Answer, Asked, Extras, Note, Open, Progress, Question, figures, page};
+use sim_core::sweep::find::{self, Asked, CellAnswer, Extras, Note, Open, Progress, Question, figures, page};
 use sim_core::sweep::{RunOptions, network_models};
 use sim_core::{Changes, Model, Scenario};
 use sim_model::records::warnings::RunWarning;
@@ -78,14 +78,14 @@ impl Limits {
             || vec!["limit".to_owned()],
             |axis| axis.values.iter().map(|value| format!("`{}` {}", axis.name, value.label)).collect(),
         );
-        let text = |answer: &Answer| match &answer.limit {
+        let text = |answer: &CellAnswer| match &answer.limit {
             Ok(limit) => format!("{}; {}", figures::in_words(&question, limit), limit.bottleneck_name()),
             Err(Open::Everywhere(tried)) => {
                 format!("no limit up to {}", question.written(tried.greatest as f64))
             }
             Err(open) => figures::open_in_words(&question, open),
         };
-        let row = |answers: &[Answer]| {
+        let row = |answers: &[CellAnswer]| {
             let mut cell = answers[0].cell.clone();
             cell.values.pop();
             [question.place(&cell)].into_iter().chain(answers.iter().map(text)).collect()
@@ -93,7 +93,7 @@ impl Limits {
         let headings = [vec!["arm".to_owned()], columns].concat();
         let rows = [headings].into_iter().chain(answers.chunks(question.row_length()).map(row));
         let changes: String = self.set.iter().map(|change| format!(" with `{change}`")).collect();
-        let of_answer = |answer: &Answer| {
+        let of_answer = |answer: &CellAnswer| {
             let doubts =
                 answer.notes.iter().filter(|note| matches!(note, Note::Lengthened(..) | Note::TooShort(..)));
             let doubts = doubts.map(|note| RunWarning::new(RunWarningKind::Other, note.to_string()));

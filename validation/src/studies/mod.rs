@@ -29,7 +29,9 @@ pub use hashes::edits;
 
 use anyhow::{Context, Result, anyhow};
 use sim_core::{Model, Monitor, run_models};
+use sim_model::records::warnings::RunWarning;
 use sim_report::inference::{Interval, Intervals};
+use sim_report::metrics::REGISTRY;
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -156,8 +158,7 @@ fn fingerprint(study: &dyn Study, lab: &Lab) -> Result<String> {
     for record in run_models(&models, lab.jobs, &Monitor::new(models.len()))? {
         let metrics = sim_core::summarise(&record).metrics.metrics;
         // A new metric at the end of the registry must not make every page stale.
-        let numbers: Vec<_> =
-            sim_report::metrics::REGISTRY.iter().take(METRICS).map(|metric| metrics[metric.name()]).collect();
+        let numbers: Vec<_> = REGISTRY.iter().take(METRICS).map(|metric| metrics[metric.name()]).collect();
         text += &format!("{} {numbers:?}\n", record.digest);
     }
     Ok(hashes::hash(&text))
@@ -185,7 +186,7 @@ pub(crate) fn table(headings: &[&str], rows: impl IntoIterator<Item = Vec<String
 }
 
 /// The serious warnings of some runs, as a list that follows a table; empty if there are none.
-fn serious(warnings: &[sim_model::records::warnings::RunWarning]) -> String {
+fn serious(warnings: &[RunWarning]) -> String {
     let items =
         warnings.iter().filter(|warning| warning.kind.is_serious()).map(|warning| format!("\n- {warning}"));
     let items: String = items.collect();

@@ -4,11 +4,11 @@ use super::{Files, Lab, markdown, serious};
 use anyhow::{Context, Result, anyhow, ensure};
 use serde::Deserialize;
 use sim_core::Model;
-use sim_core::sweep::figures;
 use sim_core::sweep::load::{Sweep, SweepChanges};
 use sim_core::sweep::merge::{PointRuns, merge};
 use sim_core::sweep::run::{RunOptions, SweepProgress, run};
 use sim_core::sweep::store::Store;
+use sim_core::sweep::{figures, warnings};
 use sim_report::inference::Intervals;
 use sim_report::metrics::{self, Metric};
 
@@ -36,7 +36,7 @@ impl Swept {
     /// The first and the last point.
     pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
         let sweep = self.load(lab, shorter)?;
-        Ok(vec![sweep.plan(0, 0)?, sweep.plan(sweep.points.len() - 1, 0)?])
+        Ok(vec![sweep.model(0, 0)?, sweep.model(sweep.points.len() - 1, 0)?])
     }
 
     /// A column for each value of the last axis, and a row for each metric and value of the other axes.
@@ -94,7 +94,7 @@ impl Swept {
             markdown(rows),
             self.seeds,
             self.sweep,
-            serious(&sim_core::sweep::warnings::of_sweep(&sweep, &merged)),
+            serious(&warnings::of_sweep(&sweep, &merged)),
         ))
     }
 }

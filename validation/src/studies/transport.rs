@@ -86,7 +86,7 @@ fn written(ratios: &[f64; 2]) -> String {
 fn variations(lab: &Lab) -> Result<String> {
     let mut rows = Vec::new();
     for case in [Case::flood(Links::Mixed, 100, 0.001, 201), Case::flood(Links::Mixed, 1_000, 0.001, 202)] {
-        let record = simulate(&case.plan(&[])?)?;
+        let record = simulate(&case.model(&[])?)?;
         let times = |buffer_ms: u64, reno: bool, seed: u64| {
             let (network, load) = Case { buffer_ms, ..case }.packets(&record)?;
             stored_ms(lab, &Network { reno, ..network }, &load, seed)
@@ -108,7 +108,7 @@ fn variations(lab: &Lab) -> Result<String> {
 fn cold_starts(lab: &Lab) -> Result<String> {
     let mut rows = Vec::new();
     for case in grid().into_iter().filter(Case::is_burst) {
-        let (network, load) = case.packets(&simulate(&case.plan(&[])?)?)?;
+        let (network, load) = case.packets(&simulate(&case.model(&[])?)?)?;
         let warm = stored_ms(lab, &network, &load, case.seed)?;
         let cold = Load { publishers: load.publishers[load.primers..].to_vec(), primers: 0, ..load };
         rows.push(vec![name(&case), written(&ratios(stored_ms(lab, &network, &cold, case.seed)?, warm))]);
@@ -124,7 +124,7 @@ impl Study for Transport {
     }
 
     fn samples(&self, _: &Lab) -> Result<Vec<Model>> {
-        grid().iter().map(|case| case.plan(&[])).collect()
+        grid().iter().map(|case| case.model(&[])).collect()
     }
 
     fn run(&self, lab: &Lab) -> Result<Results> {
@@ -133,7 +133,7 @@ impl Study for Transport {
         for first in grid() {
             let mut row = vec![name(&first)];
             for (graph, case) in [first, held_out(first)].into_iter().enumerate() {
-                let (record, fixed) = (simulate(&case.plan(&[])?)?, simulate(&case.plan(&FIXED_WINDOW)?)?);
+                let (record, fixed) = (simulate(&case.model(&[])?)?, simulate(&case.model(&FIXED_WINDOW)?)?);
                 let (network, load) = case.packets(&record)?;
                 let reference = stored_ms(lab, &network, &load, case.seed)?;
                 let [modelled, fixed] =

@@ -167,7 +167,7 @@ impl Case {
             .map_err(|error| error.to_string())
     }
 
-    pub fn plan(&self, folder: &Path) -> Result<Model, String> {
+    pub fn model(&self, folder: &Path) -> Result<Model, String> {
         self.scenario(folder).map(|scenario| scenario.base)
     }
 }

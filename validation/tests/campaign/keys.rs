@@ -12,7 +12,7 @@ mod values;
 use super::case::{Case, is_within, split_mix};
 use schema::{Key, Type};
 use sim_core::{Changes, Library, Resources, Scenario, ScenarioError};
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_scenario::tree::Sources;
 use sim_scenario::{Template, Warning, WarningKind, reader, written};
 use std::cell::LazyCell;
@@ -116,7 +116,7 @@ impl<'a> Bench<'a> {
         let template = LazyCell::new(|| self.template());
         let is_written = |change: &String| {
             let node = change.split('=').next().and_then(|path| template.value(path, &[]).ok()?);
-            node.is_some_and(|node| matches!(node.value, Value::Variant(_, Some(_))))
+            node.is_some_and(|node| matches!(node.value, TreeValue::Variant(_, Some(_))))
         };
         let mut key = key.clone();
         key.setup.retain(|change| !is_written(change));
@@ -235,7 +235,7 @@ fn is_examined(case: &Case) -> bool {
 
 fn keys_of(case: &Case, folder: &Path) -> Vec<Key> {
     let text = reader::read(&case.text(), 0).expect("a scenario");
-    schema::keys(&text, &written::written(&case.plan(folder).expect("a scenario")))
+    schema::keys(&text, &written::written(&case.model(folder).expect("a scenario")))
 }
 
 /// The keys that each case examines, and the names of all keys of these cases. The count of examinations restarts every
@@ -297,7 +297,7 @@ fn a_key_changes_the_results_or_draws_a_warning_that_is_true() {
                 Bench { text: case.text(), slot_ms: case.slot_ms(), folder: folder.path(), resources },
                 &sampled[&case.number],
             );
-            let mut baseline = Trace::new(case.plan(folder.path())?, resources);
+            let mut baseline = Trace::new(case.model(folder.path())?, resources);
             // Its L1 has no room for the batches, whatever a key says. The relations check the reason.
             if case.has("congested") && case.has("equilibrium") && baseline.is_refused() {
                 return Ok(Vec::new());
@@ -321,12 +321,12 @@ fn a_key_changes_the_results_or_draws_a_warning_that_is_true() {
 fn leaves(path: &str, node: &Node) -> Vec<String> {
     let below = |key: &str, node: &Node| leaves(format!("{path}.{key}").trim_start_matches('.'), node);
     match &node.value {
-        Value::Map(entries) => entries.iter().flat_map(|entry| below(&entry.key, &entry.value)).collect(),
-        Value::List(items) => {
+        TreeValue::Map(entries) => entries.iter().flat_map(|entry| below(&entry.key, &entry.value)).collect(),
+        TreeValue::List(items) => {
             (0..).zip(items).flat_map(|(index, item)| below(&index.to_string(), item)).collect()
         }
-        Value::Variant(_, Some(inner)) => leaves(path, inner),
-        Value::Null => Vec::new(),
+        TreeValue::Variant(_, Some(inner)) => leaves(path, inner),
+        TreeValue::Null => Vec::new(),
         _ => vec![path.to_owned()],
     }
 }

@@ -109,7 +109,7 @@ fn check_all<Name: Ord + Send>(
 fn models_are_stored_without_loss() {
     let folder = folder();
     for case in numbers().map(|number| numbered(number, folder.path())).chain(regressions::cases()) {
-        let model = case.plan(folder.path()).expect("a valid scenario");
+        let model = case.model(folder.path()).expect("a valid scenario");
         let stored = serde_json::to_string(&model).expect("plain data");
         assert!(
             serde_json::from_str::<sim_core::Model>(&stored).is_ok_and(|read| read == model),

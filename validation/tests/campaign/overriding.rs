@@ -3,7 +3,7 @@
 use super::{check_all, folder, is_thorough, numbered, numbers};
 use sim_core::explain::number_kind;
 use sim_core::{Changes, Library, Model, Scenario};
-use sim_model::keys::tree::{Node, Span, Value};
+use sim_model::keys::tree::{Node, Span, TreeValue};
 use sim_scenario::settings::different_settings;
 use sim_scenario::{presets, reader, written};
 use std::path::Path;
@@ -31,7 +31,7 @@ impl Setting {
 
     fn collect(self, settings: &mut Vec<Self>) {
         let (mut group, mut choices) = (&self.value, Vec::new());
-        while let Value::Variant(name, Some(fields)) = &group.value {
+        while let TreeValue::Variant(name, Some(fields)) = &group.value {
             choices.push(name.clone());
             group = fields;
         }
@@ -50,7 +50,7 @@ impl Setting {
     }
 
     fn ron(&self) -> String {
-        if self.value.value == Value::Null {
+        if self.value.value == TreeValue::Null {
             "None".to_owned()
         } else {
             self.value.to_ron().replace(": ()", ": None")
@@ -72,7 +72,7 @@ impl Setting {
     /// The same key with another value, if it is a number or a flag.
     fn changed(&self) -> Option<Self> {
         let value = match self.value.value {
-            Value::Bool(flag) => Node::new(Value::Bool(!flag), Span::default()),
+            TreeValue::Bool(flag) => Node::new(TreeValue::Bool(!flag), Span::default()),
             _ => {
                 let kind = number_kind(&self.keys.join("."))?;
                 let number = kind.parse(&self.value).ok()?;
@@ -119,7 +119,7 @@ fn a_file_that_restates_its_preset_changes_nothing() {
         let plain = load(preset.scenario().text).expect("a valid preset");
         let mut whole = reader::read(preset.text, 0).expect("well-formed");
         let singly = Setting::all(&whole).into_iter().chain(in_effect(&plain));
-        let base = Node::new(Value::Text(preset.name.to_owned()), Span::default());
+        let base = Node::new(TreeValue::Text(preset.name.to_owned()), Span::default());
         sim_scenario::merge::set(&mut whole, "base", Span::default(), base).expect("a key");
         for text in singly.map(|setting| setting.file(preset.name, false)).chain([whole.to_ron()]) {
             differences.extend(difference(&text, Some(&plain), load(&text).as_ref()));

@@ -3,7 +3,7 @@
 use super::case::Case;
 use super::features;
 use serde::Deserialize;
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_scenario::{merge, reader};
 
 /// An entry of `regressions.ron`: the fields of a [`Case`], and its scenario.
@@ -38,7 +38,7 @@ impl Stored {
         for entry in after.entries() {
             if before.get(&entry.key).map(Node::to_ron) != Some(entry.value.to_ron()) {
                 merge::take(&mut tree, &entry.key);
-                let Value::Map(entries) = &mut tree.value else { unreachable!("a scenario is a group") };
+                let TreeValue::Map(entries) = &mut tree.value else { unreachable!("a scenario is a group") };
                 entries.push(entry.clone());
             }
         }
@@ -75,8 +75,8 @@ fn a_stored_scenario_outlives_the_generator_and_can_be_varied() {
     let stored = case.stored.as_mut().expect("its text");
     // As if the generator had written another seed when the case was stored.
     stored.text = stored.text.replace(&format!("seed: {}", case.number), "seed: 77");
-    let mut model = case.plan(folder.path()).expect("a scenario");
+    let mut model = case.model(folder.path()).expect("a scenario");
     assert_eq!(model.seed, 77);
     model.run.blocks += 5;
-    assert_eq!(Case { blocks: case.blocks + 5, ..case }.plan(folder.path()), Ok(model));
+    assert_eq!(Case { blocks: case.blocks + 5, ..case }.model(folder.path()), Ok(model));
 }

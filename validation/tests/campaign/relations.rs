@@ -85,7 +85,7 @@ fn measured(record: &RunRecord) -> impl Iterator<Item = &BlockRecord> {
 
 impl<'a> Trial<'a> {
     fn of(case: &'a Case, folder: &'a Path, resources: &'a Resources) -> Result<Self, String> {
-        let simulation = simulate(case.plan(folder)?, resources)?;
+        let simulation = simulate(case.model(folder)?, resources)?;
         let mut snapshot = Snapshot::default();
         simulation.snapshot(&mut Observer::default(), &Request::default(), &mut snapshot);
         let record = simulation.finish();
@@ -101,7 +101,7 @@ impl<'a> Trial<'a> {
     }
 
     fn run(&self, case: &Case) -> Result<RunRecord, String> {
-        Ok(simulate(case.plan(self.folder)?, self.resources)?.finish())
+        Ok(simulate(case.model(self.folder)?, self.resources)?.finish())
     }
 
     fn consensus(&self) -> &ConsensusPlan {

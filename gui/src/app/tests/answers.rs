@@ -3,7 +3,10 @@
 use super::experiments::{TINY, click, enter, form_of, start_page};
 use super::sweep::until_shown;
 use super::*;
-use crate::files::shipped;
+use crate::export::FOLDER;
+use crate::files::{check, shipped};
+use crate::format;
+use crate::results::Folder;
 
 /// Saves a screenshot into the folder `LIGHTCONE_SCREENSHOTS`, if that is set.
 pub(super) fn screenshot(window: &mut Harness<'_, App>, name: &str) {
@@ -22,7 +25,7 @@ fn run(window: &mut Harness<'_, App>) {
 }
 
 /// Steps until a scenario has its answer, however long its runs take.
-fn answered<'w>(window: &'w mut Harness<'_, App>) -> &'w crate::results::Folder {
+fn answered<'w>(window: &'w mut Harness<'_, App>) -> &'w Folder {
     until(window, "it starts", |app| app.results.busy().is_some() || !app.results.folders.is_empty());
     while window.state().results.busy().is_some() {
         window.step();
@@ -34,7 +37,7 @@ fn answered<'w>(window: &'w mut Harness<'_, App>) -> &'w crate::results::Folder 
 }
 
 /// The scenario's metric by arm, with the first seed.
-fn main_metric(folder: &crate::results::Folder) -> Vec<f64> {
+fn main_metric(folder: &Folder) -> Vec<f64> {
     let metric = &folder.summary.table.metrics[0];
     folder.summary.runs.iter().map(|run| run.value(metric).expect("it has a value")).collect()
 }
@@ -47,7 +50,7 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
     let shares = |window: &mut Harness<'_, App>, speed_ppm: u64| {
         until(window, "the venues are shown", |app| {
             let is_new =
-                app.session.plan().is_some_and(|model| model.rollups[1].execution.speed_ppm == speed_ppm);
+                app.session.model().is_some_and(|model| model.rollups[1].execution.speed_ppm == speed_ppm);
             is_new
                 && app
                     .session
@@ -73,8 +76,8 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
     let after = shares(&mut window, 200_000);
     assert!(after[0] > before[0] + 0.05 && after[1] > before[1] + 0.05, "from {before:?} to {after:?}");
     at_end(&mut window);
-    let [from, to] = [before[1], after[1]].map(crate::format::percent);
-    window.get_by_label_contains(&crate::format::prose(&format!("goes from {from} to {to}.")));
+    let [from, to] = [before[1], after[1]].map(format::percent);
+    window.get_by_label_contains(&format::prose(&format!("goes from {from} to {to}.")));
     screenshot(&mut window, "3-faster");
     click(&mut window, "Add as an arm");
     until_shown(&mut window, "Key settings");
@@ -85,7 +88,7 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
     assert!((base - before[1]).abs() < 1e-6 && (last - after[1]).abs() < 1e-6, "{shares:?}");
     click(&mut window, "Export the figure");
     screenshot(&mut window, "5-answer");
-    let exported = std::fs::read_dir(folder.path().join(crate::export::FOLDER)).expect("exported").flatten();
+    let exported = std::fs::read_dir(folder.path().join(FOLDER)).expect("exported").flatten();
     let svg = exported
         .map(|entry| entry.path())
         .find(|path| path.extension().is_some_and(|extension| extension == "svg"));
@@ -170,15 +173,14 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
         let context = window.ctx.clone();
         let folder = Path::new(&outputs).join(listed.name);
         let manifest = sim_core::reader::read_manifest(&folder).expect("the command's results");
-        let scenario =
-            crate::files::check::check(listed.text, Path::new(listed.name)).scenario.expect("it is sound");
+        let scenario = check::check(listed.text, Path::new(listed.name)).scenario.expect("it is sound");
         assert!(
             scenario.plans().eq(manifest.arms.iter().map(|arm| &arm.model)),
             "{}: other plans",
             listed.name
         );
         if seconds(&printed) <= REPEATED_S {
-            crate::command::Command::AnswerShipped(position).run(window.state_mut(), &context);
+            Command::AnswerShipped(position).run(window.state_mut(), &context);
         } else {
             window.state_mut().open_results(&folder, &context);
         }
@@ -187,7 +189,7 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
         for said in [&answer.sentence, &answer.bottleneck] {
             assert!(words(&printed).contains(&words(said)), "{}: {said}\n{printed}", listed.name);
         }
-        window.get_by_label(&crate::format::advice(&answer.sentence));
+        window.get_by_label(&format::advice(&answer.sentence));
         assert_eq!(
             window.query_by_label(&answer.bottleneck).is_some(),
             answer.has_bottleneck,
@@ -201,7 +203,7 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
                 listed.name
             );
             let is_shown = |cell: &String| {
-                cell.is_empty() || window.query_all_by_label(&crate::format::line(cell, 80)).next().is_some()
+                cell.is_empty() || window.query_all_by_label(&format::line(cell, 80)).next().is_some()
             };
             // The GUI has the headings in words.
             assert!(n == 0 || row.iter().all(is_shown), "{}: {row:?}", listed.name);

@@ -84,7 +84,7 @@ fn a_name_shows_that_run_in_the_other_panels_and_numbers_have_differences() {
     window.get_by_label("Show half bandwidth").click();
     window.run_steps(3);
     let session = &window.state().session;
-    assert_eq!(session.plan().expect("it is open").name, "half bandwidth");
+    assert_eq!(session.model().expect("it is open").name, "half bandwidth");
     assert_eq!(session.snapshot().digest, session.snapshot_of(2).digest);
     assert_ne!(session.snapshot().digest, session.snapshot_of(0).digest);
     for label in
@@ -92,7 +92,7 @@ fn a_name_shows_that_run_in_the_other_panels_and_numbers_have_differences() {
     {
         window.get_by_label(label);
     }
-    let model = session.plan().expect("it is open");
+    let model = session.model().expect("it is open");
     let network = crate::compare::rows(&[session.snapshot_of(0), session.snapshot_of(2)], &[model, model]);
     let change = network[0].cells[1].change.expect("both have blocks");
     assert!(change > 0.1, "half the bandwidth makes the network slower: {change}");
@@ -145,8 +145,8 @@ fn after_the_comparison_everything_is_as_it_was_and_undo_still_works() {
         app.session.frame.arms.len() == 1 && app.session.is_ready() && app.session.frame.busy.is_none()
     });
     let lanes = &window.state().session.comparison.as_ref().expect("it runs").lanes;
-    assert_eq!(lanes[1].plan.interventions.len(), 1);
-    assert!(lanes[0].plan.interventions.is_empty() && lanes[1].paired);
+    assert_eq!(lanes[1].model.interventions.len(), 1);
+    assert!(lanes[0].model.interventions.is_empty() && lanes[1].paired);
     window.run_steps(3);
     window.get_by_label("End the comparison").click();
     until(&mut window, "it is as it was", |app| {

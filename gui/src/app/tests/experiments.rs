@@ -3,11 +3,14 @@
 use super::sweep::{has, until_shown};
 use super::*;
 use crate::experiments::State;
+use crate::files::Intent;
+use crate::form::rows;
 use crate::results::outcome::View;
 use sim_core::sweep::RunOptions;
 use sim_core::sweep::find::{self, Asked, Progress, Question, page};
-use sim_core::sweep::network_models::{Scope, add_ranges};
+use sim_core::sweep::network_models::{RangeScope, add_ranges};
 use sim_core::{Changes, Scenario};
+use sim_report::metrics::ARRIVED_P95_MS;
 use std::num::NonZeroUsize;
 use std::sync::atomic::Ordering;
 use tempfile::TempDir;
@@ -123,7 +126,8 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     let progress = Progress::default();
     let options = RunOptions::new(NonZeroUsize::MIN, &|| 0.0);
     let mut answers = find::answer_with(&question, &store, &options, &progress).expect("it runs");
-    add_ranges(&question, &mut answers, Scope::Tails, &store, &options, &progress, None).expect("it runs");
+    add_ranges(&question, &mut answers, RangeScope::Tails, &store, &options, &progress, None)
+        .expect("it runs");
     assert_eq!(progress.made.load(Ordering::Relaxed), 0);
     let needed = answers[0].limit.as_ref().expect("a limit").ends().0;
     assert!(needed > 1.0 && has(&window, &format!("4 s is {needed}")), "{needed}");
@@ -151,7 +155,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     click(&mut window, "Watch the scenario at this limit");
     let app = window.state();
     assert_eq!(app.pages.shown, Page::Live);
-    assert_eq!(f64::from(app.session.plan().expect("it runs").rollups[0].count), needed);
+    assert_eq!(f64::from(app.session.model().expect("it runs").rollups[0].count), needed);
 }
 
 #[test]
@@ -210,9 +214,8 @@ fn the_question_is_typed_into_the_form_and_rollups_have_their_names() {
     window.key_press_modifiers(Modifiers::COMMAND, Key::S);
     window.run_steps(2);
     assert!(text(&window).contains("Is it kept?"), "saving takes what is still being typed");
-    let rows =
-        crate::form::rows::of(r#"(version: 1, rollups: [Fleet(), Fleet(name: "new")])"#).expect("rows");
-    assert_eq!(crate::form::rows::named(&rows, "rollups.1.block"), "rollups.1.block (new)");
+    let rows = rows::of(r#"(version: 1, rollups: [Fleet(), Fleet(name: "new")])"#).expect("rows");
+    assert_eq!(rows::named(&rows, "rollups.1.block"), "rollups.1.block (new)");
 }
 
 #[test]
@@ -256,7 +259,7 @@ fn a_value_that_is_still_being_typed_is_part_of_the_experiment() {
     click(&mut window, "Start");
     let View::Comparison(cells) = finished(&mut window) else { panic!("it is a comparison") };
     assert_eq!(cells[0][1..3], ["network.bandwidth = 1x", "network.bandwidth = 2x"]);
-    let arrived = sim_report::metrics::ARRIVED_P95_MS.label();
+    let arrived = ARRIVED_P95_MS.label();
     let row = cells.iter().find(|row| row[0] == arrived).expect("payloads arrive");
     assert!(row[3].starts_with('-'), "{row:?}");
     until_shown(&mut window, "Figure: ");
@@ -287,8 +290,8 @@ fn every_kind_of_experiment_is_cancelled_and_resumed() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let (reference, results) = (folder.path().join("tiny.ron"), folder.path().join("results"));
     let source = Source { text: TINY.to_owned(), reference, results };
-    let rows = crate::form::rows::of(TINY).expect("it can be read");
-    let row = crate::form::rows::find(&rows, "network.bandwidth").expect("a row");
+    let rows = rows::of(TINY).expect("it can be read");
+    let row = rows::find(&rows, "network.bandwidth").expect("a row");
     for kind in Kind::ALL {
         let setup =
             Setup { seeds: 2, range: ["1x", "2x"].map(str::to_owned), ..Setup::new(kind, row, TINY, &rows) };
@@ -324,9 +327,7 @@ fn a_click_on_the_map_of_the_study_runs_that_cell() {
 
     // A cell takes long to solve, so a small scenario stands in for it.
     let text = r#"(version: 1, nodes: (count: 80), workload: Empty, compare: [("faster", { "execution.speed": 2 })])"#;
-    window
-        .state_mut()
-        .request(crate::files::Intent::Comparison { name: "small".to_owned(), text: text.to_owned() });
+    window.state_mut().request(Intent::Comparison { name: "small".to_owned(), text: text.to_owned() });
     until(&mut window, "its arm runs beside it", |app| app.session.frame.arms.len() == 1);
 }
 

@@ -1,9 +1,10 @@
 //! Opening, editing, saving, and what happens when something goes wrong.
 
 use super::*;
-use crate::change::Intervention;
+use crate::change::{Algorithm, Intervention};
 use eframe::egui::{DroppedFile, Event, ViewportCommand, ViewportEvent, ViewportId};
 use sim_core::Scenario;
+use sim_scenario::presets::STARTER;
 use std::path::Path;
 
 fn text_of(path: &Path) -> String {
@@ -67,7 +68,7 @@ fn a_run_that_was_changed_is_saved_and_replays_from_the_file_to_the_same_digest(
         Change::Latency { factor_ppm: 1_230_000 },
         Change::ExecutionSpeed { factor_ppm: 4_000_000 },
         Change::Cores { cores: 3 },
-        Change::Algorithm(crate::change::Algorithm::Serial),
+        Change::Algorithm(Algorithm::Serial),
         Change::GasLimit { gas: 7_000_000 },
         Change::Load { factor_ppm: 3_000_000 },
         Change::Kill { of: Scope::Region(6) },
@@ -144,7 +145,7 @@ fn a_broken_file_is_shown_with_its_problem_at_the_line_and_can_be_mended_and_run
     until(&mut window, "it is open", |app| app.files.document.text().contains("cuont"));
     window.run_steps(3);
     // The previous run continues.
-    assert_eq!(window.state().session.plan().expect("a plan").nodes.count, 60);
+    assert_eq!(window.state().session.model().expect("a plan").nodes.count, 60);
     let before = now_ns(window.state());
     until(&mut window, "it goes on", |app| now_ns(app) > before);
     window.get_by_label("line 5");
@@ -157,7 +158,7 @@ fn a_broken_file_is_shown_with_its_problem_at_the_line_and_can_be_mended_and_run
         app.files.checked().is_some_and(|checked| checked.problems.is_empty())
     });
     window.key_press_modifiers(Modifiers::COMMAND, Key::Enter);
-    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|model| model.nodes.count == 40));
+    until(&mut window, "it runs", |app| app.session.model().is_some_and(|model| model.nodes.count == 40));
     window.run_steps(2);
     window.get_by_label("running");
 }
@@ -240,7 +241,7 @@ fn a_dropped_scenario_opens_after_the_question_about_unsaved_work() {
     assert!(window.query_by_label("Save the changes to first.ron?").is_some());
     assert!(window.state().files.document.text().contains("seed: 4"));
     window.get_by_label("Don't save").click();
-    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|model| model.nodes.count == 30));
+    until(&mut window, "it runs", |app| app.session.model().is_some_and(|model| model.nodes.count == 30));
     assert_eq!(window.state().files.document.path.as_deref(), Some(&*other));
     assert_eq!(window.state().settings.recent[0], other);
     assert!(text_of(&file("first.ron", SMALL)).contains("seed: 3"));
@@ -338,7 +339,7 @@ fn a_new_scenario_is_saved_where_the_dialog_says_and_replaces_nothing_unasked() 
     enter(&mut window, &free);
     let saved = free.with_extension("ron");
     until(&mut window, "it is saved", |app| app.files.document.path.as_deref() == Some(&*saved));
-    assert_eq!(text_of(&saved), sim_scenario::presets::STARTER);
+    assert_eq!(text_of(&saved), STARTER);
     assert_eq!(text_of(&taken), "somebody else's");
 }
 
@@ -385,7 +386,7 @@ fn unsaved_work_of_a_window_that_is_gone_is_offered_and_goes_on() {
     until(&mut window, "it is there", |app| app.files.document.text() == mine);
     assert!(window.state().files.document.is_dirty());
     assert_eq!(window.state().files.document.name(), "lost.ron");
-    until(&mut window, "it runs", |app| app.session.plan().is_some_and(|model| model.seed == 4));
+    until(&mut window, "it runs", |app| app.session.model().is_some_and(|model| model.seed == 4));
     // After saving, no recovery file is left.
     window.key_press_modifiers(Modifiers::COMMAND, Key::S);
     until(&mut window, "it is saved", |app| !app.files.document.is_dirty());

@@ -37,7 +37,7 @@ fn a_mined_chain_skips_its_idle_hours_and_has_neither_stake_nor_votes() {
     let mut window = window("mined.ron", MINED);
     until(&mut window, "it plays", |app| app.session.is_ready() && app.session.frame.playing);
     // Even at this speed, blocks that are an hour apart would take three minutes each.
-    window.state_mut().session.set_speed(crate::worker::Speed::Times(20.0));
+    window.state_mut().session.set_speed(Speed::Times(20.0));
     until(&mut window, "the run is over", |app| !app.session.digests().is_empty());
     until_shown(&mut window, "Stale blocks: 0 of 3");
     window.get_by_label("Stale blocks: 0 of 3").hover();
@@ -48,7 +48,7 @@ fn a_mined_chain_skips_its_idle_hours_and_has_neither_stake_nor_votes() {
     }
     let session = &window.state().session;
     let mut alone =
-        Simulation::of((**session.plan().expect("it is open")).clone()).expect("the plan is sound");
+        Simulation::of((**session.model().expect("it is open")).clone()).expect("the plan is sound");
     alone.run().expect("it runs");
     assert_eq!(alone.finish().digest, session.digests()[0]);
 }

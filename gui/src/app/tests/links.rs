@@ -1,7 +1,9 @@
 //! Links, and the messages that carry a run from a Web Worker to a page.
 
 use super::experiments::start_page;
+use super::rollups::ROLLUPS;
 use super::*;
+use crate::change::Model;
 use crate::wire;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -48,7 +50,7 @@ fn assert_survives<T: Serialize + DeserializeOwned + std::fmt::Debug>(message: &
 fn frames_summaries_and_answers_survive_their_encoding() {
     let (mut window, _home) = start_page();
     let changed = r#"interventions: [(at: "20 s", change: Load(2))], workload: Empty"#;
-    window.state_mut().open_link(&url(&super::rollups::ROLLUPS.replace("workload: Empty", changed)));
+    window.state_mut().open_link(&url(&ROLLUPS.replace("workload: Empty", changed)));
     until(&mut window, "it has its digest", |app| !app.session.digests().is_empty());
     let selection = &mut window.state_mut().session.selection;
     (selection.node, selection.link, selection.nodes) = (Some(1), Some([1, 2]), [1, 2].into());
@@ -61,8 +63,8 @@ fn frames_summaries_and_answers_survive_their_encoding() {
     assert_survives(&*session.frame);
     assert_survives(session.whole().expect("it is added up"));
     assert_survives(session.placement().expect("it is set up"));
-    let model: &crate::change::Model = session.plan().expect("it is open");
-    assert_eq!(wire::read_request::<crate::change::Model>(&wire::request(model)), *model);
+    let model: &Model = session.model().expect("it is open");
+    assert_eq!(wire::read_request::<Model>(&wire::request(model)), *model);
 
     let context = window.ctx.clone();
     window.state_mut().answer(&context);

@@ -1,6 +1,7 @@
 //! Result folders, by the names that screen readers see.
 
 use super::*;
+use crate::results::pair::Pair;
 use sim_core::{Monitor, ReportMeta, Scenario, WriteOptions, analyse, run_models, write_results};
 use std::num::NonZeroUsize;
 
@@ -66,7 +67,7 @@ fn two_folders_are_compared_under_their_names() {
     super::sweep::until_shown(&mut window, "network.latency");
     super::sweep::until_shown(&mut window, "Figure: Distribution of the time");
     let folders = &window.state().results.folders;
-    let same = crate::results::pair::Pair::of([(&folders[0], 1), (&folders[1], 1)]);
+    let same = Pair::of([(&folders[0], 1), (&folders[1], 1)]);
     assert!(same.inputs.is_empty() && same.names.contains(&"other.results: double latency".to_owned()));
     window.get_by_label("Export the overlaid figure").scroll_to_me();
     super::answers::screenshot(&mut window, "two-runs");

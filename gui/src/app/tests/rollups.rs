@@ -1,7 +1,8 @@
 //! The panel of rollups: chains, blobs, fees, and one transaction step by step.
 
 use super::*;
-use sim_engine::rollup::look::{Followed, Step};
+use sim_engine::rollup::look::{Followed, TxEvent};
+use sim_report::metrics::ROLLUP_SERVED_SHARE;
 
 pub(super) const ROLLUPS: &str = r#"// Question: what do rollups look like?
 (
@@ -53,7 +54,7 @@ fn rollups_are_looked_at_and_a_transaction_is_followed_back_and_forth() {
         fleet.view.followed.clone()
     };
     let followed = tx(window.state()).expect("it is followed");
-    assert!(followed.steps.iter().any(|s| matches!(s.what, Step::Posted { .. })), "{followed:?}");
+    assert!(followed.steps.iter().any(|s| matches!(s.what, TxEvent::Posted { .. })), "{followed:?}");
     window.get_by_label("A transaction step by step");
     let now = now_ns(window.state());
     let before = followed.steps.iter().rev().find(|s| s.at_ns + 1 < now).expect("it was handed in").at_ns + 1;
@@ -138,17 +139,17 @@ fn a_trade_on_another_rollup_is_followed_over_its_bridge() {
     window.get_by_label("A transaction step by step");
     let fleet = window.state().session.snapshot().fleet.clone().expect("there are rollups");
     let trip = fleet.view.followed_trip.clone().expect("it is followed");
-    let what: Vec<Step> = trip.steps.iter().map(|step| step.what).collect();
+    let what: Vec<TxEvent> = trip.steps.iter().map(|step| step.what).collect();
     assert_eq!(
-        what.iter().filter(|s| !matches!(s, Step::Ready { .. })).copied().collect::<Vec<_>>(),
+        what.iter().filter(|s| !matches!(s, TxEvent::Ready { .. })).copied().collect::<Vec<_>>(),
         [
-            Step::SetOut,
-            Step::Sent { from: 0, to: 1 },
-            Step::Landed { to: 1 },
-            Step::Traded { rollup: 1 },
-            Step::Sent { from: 1, to: 0 },
-            Step::Landed { to: 0 },
-            Step::Over,
+            TxEvent::SetOut,
+            TxEvent::Sent { from: 0, to: 1 },
+            TxEvent::Landed { to: 1 },
+            TxEvent::Traded { rollup: 1 },
+            TxEvent::Sent { from: 1, to: 0 },
+            TxEvent::Landed { to: 0 },
+            TxEvent::Over,
         ]
     );
     assert!(fleet.view.trips.iter().any(|listed| listed.number > 0), "others are listed");
@@ -167,7 +168,7 @@ fn the_headline_names_the_bottleneck_of_the_rollups_and_not_that_of_the_l1() {
     window.get_by_label("Saturated: execution at the sequencers");
     assert_eq!(window.query_all_by_label_contains("Largest part of the delay").count(), 0);
     window.get_by_label("Saturated: execution at the sequencers").hover();
-    super::sweep::until_shown(&mut window, &sim_report::metrics::ROLLUP_SERVED_SHARE.label());
+    super::sweep::until_shown(&mut window, &ROLLUP_SERVED_SHARE.label());
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use super::results::open;
 use super::*;
 use sim_core::Changes;
-use sim_core::sweep::store::{Found, Outcome};
+use sim_core::sweep::store::{RunLookup, RunOutcome};
 use sim_core::sweep::{RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, run};
 use std::num::NonZeroUsize;
 
@@ -78,8 +78,8 @@ fn a_dropped_sweep_opens_with_its_failed_runs_and_their_reasons() {
         std::fs::read_dir(folder.join("runs")).expect("runs").flatten().next().expect("an engine").path();
     let file = std::fs::read_dir(runs).expect("files").flatten().next().expect("a run").path();
     let key = file.file_stem().expect("a name").to_string_lossy().into_owned();
-    let Found::Run(mut run) = store.find(&key).expect("readable") else { panic!("it was just made") };
-    run.outcome = Outcome::Failed { error: "the graph falls apart".to_owned() };
+    let RunLookup::Run(mut run) = store.find(&key).expect("readable") else { panic!("it was just made") };
+    run.outcome = RunOutcome::Failed { error: "the graph falls apart".to_owned() };
     store.keep(&run).expect("written");
     let mut window = window("drop-sweep.ron", SMALL);
     paused(&mut window);

@@ -1,6 +1,8 @@
 //! Checks what the GUI reports against the run itself, especially where a chain breaks.
 
 use super::*;
+use crate::format;
+use crate::notice::Grade;
 use crate::worker::Act;
 use egui_kittest::kittest::NodeT;
 use sim_core::{Scenario, analyse};
@@ -24,7 +26,7 @@ fn has(window: &Harness<'_, App>, label: &str) -> bool {
 /// Runs to the end, until the whole run is analysed.
 fn finished(window: &mut Harness<'_, App>) {
     until(window, "it is ready", |app| app.session.is_ready());
-    window.state_mut().session.set_speed(crate::worker::Speed::Unlimited);
+    window.state_mut().session.set_speed(Speed::Unlimited);
     until(window, "the whole run is added up", |app| {
         app.session.whole().is_some_and(|whole| whole.finished) && app.session.frame.busy.is_none()
     });
@@ -48,7 +50,7 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
     assert_eq!((&answer.headline, &answer.detail), (&analysis.answer.headline, &analysis.answer.detail));
     assert_eq!(whole.summary.runs[0].gas_per_second, report.gas_per_second);
     // The same from what is drawn, block by block.
-    let (snapshot, model) = (session.snapshot(), session.plan().expect("it is open"));
+    let (snapshot, model) = (session.snapshot(), session.model().expect("it is open"));
     let rate =
         SlotClock::of(snapshot, model).and_then(|clock| clock.measured_rate()).expect("slots are over");
     assert_eq!((rate.gas, rate.transactions), (report.gas_per_second, report.transactions_per_second));
@@ -59,7 +61,7 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
         assert_eq!(on_chain, block.canonical, "slot {}", block.slot);
     }
     // It is reported and plotted.
-    for label in [crate::format::prose(&analysis.sentence("")).as_str(), "gas, whole run"] {
+    for label in [format::prose(&analysis.sentence("")).as_str(), "gas, whole run"] {
         assert!(has(&window, label), "{label}");
     }
     window.get_by_label(
@@ -165,7 +167,7 @@ fn blocks_that_were_computed_stay_on_the_timeline_after_going_back() {
 fn a_change_after_the_end_is_offered_earlier() {
     let mut window = window("late.ron", SMALL);
     finished(&mut window);
-    assert!(!window.state().notices.list().iter().any(|n| n.grade == crate::notice::Grade::Error));
+    assert!(!window.state().notices.list().iter().any(|n| n.grade == Grade::Error));
     turn(&mut window, "Bandwidth", 0.8);
     until(&mut window, "it is offered", |app| app.session.too_late.is_some());
     window.run_steps(3);
@@ -217,8 +219,7 @@ fn notices_cover_nothing_and_errors_go_when_they_are_mended() {
     let above = panel(&window);
     let broken = file("to-be-mended.ron", &SMALL.replace("count: 60", "cuont: 40"));
     super::files::drop_on(&mut window, &broken);
-    let errors =
-        |app: &App| app.notices.list().iter().filter(|n| n.grade == crate::notice::Grade::Error).count();
+    let errors = |app: &App| app.notices.list().iter().filter(|n| n.grade == Grade::Error).count();
     until(&mut window, "it is told", |app| errors(app) == 1);
     window.run_steps(4);
     assert_eq!(panel(&window), above);
@@ -372,7 +373,7 @@ fn the_bottleneck_is_the_one_that_the_command_line_measures() {
     let session = &mut window.state_mut().session;
     session.is_probing = true;
     session.start(scenario, true);
-    session.set_speed(crate::worker::Speed::Unlimited);
+    session.set_speed(Speed::Unlimited);
     until(&mut window, "it is probed", |app| {
         app.session.bottleneck().is_some() && app.session.whole().is_some_and(|whole| whole.finished)
     });
@@ -393,6 +394,6 @@ fn missed_payloads_are_marked_and_left_out_of_the_throughput() {
     let share = report.value("empty_share").expect("blocks were measured");
     assert!(marked > 0 && marked as f64 == share * 8.0, "{marked}, {share}");
     let rate =
-        SlotClock::of(snapshot, session.plan().expect("it is open")).and_then(|clock| clock.measured_rate());
+        SlotClock::of(snapshot, session.model().expect("it is open")).and_then(|clock| clock.measured_rate());
     assert_eq!(rate.expect("slots are over").gas, report.gas_per_second);
 }

@@ -39,7 +39,7 @@ fn the_nodes_that_are_listed_as_late_are_those_whose_votes_were_missed() {
     );
     window.state_mut().reveal("graph");
     let app = window.state();
-    let mut exported = app.layout.documents(&app.session, crate::export::Form::Svg).into_iter();
+    let mut exported = app.layout.documents(&app.session, Form::Svg).into_iter();
     let (_, cone) = exported.find(|(name, _)| name == "light-cone.svg").expect("the cone is exported");
     assert_eq!(String::from_utf8(cone).expect("text").matches(": late vote</title>").count(), late);
     window.state_mut().reveal("inspector");

@@ -16,8 +16,18 @@ pub fn height(lanes: usize) -> f32 {
     (lanes as f32 * LANE).min(HEIGHT_MAX)
 }
 
-/// What the lanes depend on: the run and how far it is known, the range of time, the place and the theme.
-pub type Key = ([u64; 4], [u64; 2], Rect, bool);
+/// What the lanes depend on.
+#[derive(Clone, Copy, PartialEq)]
+pub struct Key {
+    /// Identifies the run by its generation, epoch and lane.
+    pub run: [u64; 3],
+    /// How far the run is known.
+    pub known_ns: u64,
+    /// The range of time that is shown.
+    pub range_ns: [u64; 2],
+    pub rect: Rect,
+    pub is_dark: bool,
+}
 
 /// The lanes as they were drawn last.
 #[derive(Default)]
@@ -55,12 +65,8 @@ pub fn names(painter: &Painter, tokens: &Tokens, venues: &Venues, rect: Rect) {
     }
 }
 
-fn mesh(
-    tokens: &Tokens,
-    venues: &Venues,
-    ([.., known_ns], [from_ns, to_ns], rect, _): Key,
-    x: &impl Fn(u64) -> f32,
-) -> Mesh {
+fn mesh(tokens: &Tokens, venues: &Venues, key: Key, x: &impl Fn(u64) -> f32) -> Mesh {
+    let Key { known_ns, range_ns: [from_ns, to_ns], rect, .. } = key;
     let (mut mesh, high) = (Mesh::default(), rect.height() / venues.list.len() as f32);
     for (at, venue) in venues.list.iter().enumerate() {
         let y = |share: f32| rect.top() + (at as f32 + share) * high;

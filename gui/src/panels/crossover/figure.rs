@@ -6,7 +6,7 @@ use crate::session::Session;
 use sim_model::records::record::Resource;
 use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
 use sim_report::plot::svg::{Anchor, TextStyle};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme as paper;
 
 impl Exportable for Crossover {
@@ -28,13 +28,13 @@ impl Exportable for Crossover {
         for dot in dots(session.snapshot()).iter().rev() {
             let Some(block) = blocks.iter().find(|b| b.key == dot.key) else { continue };
             table.push(vec![
-                Cell::Int(block.height.into()),
-                Cell::Int(block.key.slot.into()),
-                Cell::Num(dot.network_ms),
-                Cell::Num(dot.execution_ms),
-                Cell::Num(dot.network_ms / dot.execution_ms),
-                Cell::Num(block.size_bytes as f64 / 1e3),
-                Cell::Num(block.gas_used as f64 / 1e6),
+                DataCell::Int(block.height.into()),
+                DataCell::Int(block.key.slot.into()),
+                DataCell::Num(dot.network_ms),
+                DataCell::Num(dot.execution_ms),
+                DataCell::Num(dot.network_ms / dot.execution_ms),
+                DataCell::Num(block.size_bytes as f64 / 1e3),
+                DataCell::Num(block.gas_used as f64 / 1e6),
             ]);
         }
         Some(table)

@@ -61,11 +61,12 @@ pub fn coloured(text: &str, font: &FontId, t: &Tokens) -> LayoutJob {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::theme::DARK;
 
     #[test]
     fn every_token_has_its_kind_and_nothing_of_the_text_is_lost() {
         let text = "// é\n(rate: 1.5, mix: { \"a\": r\"b\" }, on: true, go: Slots(x: [ /* ) */ ]) \u{1f600}";
-        let job = coloured(text, &FontId::monospace(12.0), &crate::theme::DARK);
+        let job = coloured(text, &FontId::monospace(12.0), &DARK);
         assert_eq!(job.text, text);
         let kinds: Vec<(&str, Kind)> =
             tokens(text).map(|(_, p)| (p, kind(p))).filter(|(_, k)| *k != Kind::Blank).collect();
@@ -83,10 +84,7 @@ mod tests {
         }
         // Incomplete input, as while typing a scenario.
         for end in (0..text.len()).filter(|i| text.is_char_boundary(*i)) {
-            assert_eq!(
-                coloured(&text[..end], &FontId::monospace(12.0), &crate::theme::DARK).text,
-                text[..end]
-            );
+            assert_eq!(coloured(&text[..end], &FontId::monospace(12.0), &DARK).text, text[..end]);
         }
     }
 }

@@ -11,7 +11,7 @@ use eframe::egui::Vec2;
 use sim_engine::simulation::snapshot::NO_SENDER;
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::svg::{Anchor, TextStyle};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme as paper;
 use std::f32::consts::TAU;
 
@@ -21,7 +21,7 @@ impl Exportable for Graph {
     }
 
     fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (model, placement, block) = (session.plan()?, session.placement()?, session.block()?);
+        let (model, placement, block) = (session.model()?, session.placement()?, session.block()?);
         let snapshot = session.snapshot();
         let ways = Ways::new(snapshot, session.shown_ns());
         let mut table = DataTable::new([
@@ -38,22 +38,23 @@ impl Exportable for Graph {
                 continue;
             }
             let hops = ways.as_ref().filter(|w| w.holds(node)).map(|w| w.depth[node as usize]);
-            let sender = if state.sender == NO_SENDER { Cell::Empty } else { Cell::Int(state.sender.into()) };
+            let sender =
+                if state.sender == NO_SENDER { DataCell::Empty } else { DataCell::Int(state.sender.into()) };
             let selected = session.selection.nodes.contains(&node);
             table.push(vec![
-                Cell::Int(node.into()),
-                Cell::Text(region_name(model, placement.regions[node as usize].into())),
-                Cell::Num(state.arrived_ns.saturating_sub(block.published_ns) as f64 / 1e6),
+                DataCell::Int(node.into()),
+                DataCell::Text(region_name(model, placement.regions[node as usize].into())),
+                DataCell::Num(state.arrived_ns.saturating_sub(block.published_ns) as f64 / 1e6),
                 sender,
-                hops.map_or(Cell::Empty, |h| Cell::Int(h.into())),
-                Cell::Text(if selected { "yes" } else { "" }.to_owned()),
+                hops.map_or(DataCell::Empty, |h| DataCell::Int(h.into())),
+                DataCell::Text(if selected { "yes" } else { "" }.to_owned()),
             ]);
         }
         Some(table)
     }
 
     fn drawing(&self, session: &Session) -> Option<String> {
-        let (model, placement, block) = (session.plan()?, session.placement()?, session.block()?);
+        let (model, placement, block) = (session.model()?, session.placement()?, session.block()?);
         let directions = Directions::new(model, placement, 0);
         let snapshot = session.snapshot();
         let shown_ns = session.shown_ns();

@@ -7,7 +7,7 @@ use crate::session::late::Deadline;
 use crate::theme::size;
 use eframe::egui::{Button, CollapsingHeader, Grid, RichText, Ui};
 use sim_engine::simulation::snapshot::BlockSummary;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
     let tokens = cx.tokens;
@@ -151,9 +151,14 @@ pub fn numbers(block: &BlockSummary) -> DataTable {
         DataTable::new(["share of the nodes (%)", "received (ms)", "executed (ms)", "final (ms)"]);
     let since = block.published_ns.saturating_sub(block.slot_start_ns);
     for (at, share) in [50, 90, 95, 100].into_iter().enumerate() {
-        let ms = |ns: Option<u64>| Cell::maybe(ns.map(|ns| ns as f64 / 1e6));
+        let ms = |ns: Option<u64>| DataCell::maybe(ns.map(|ns| ns as f64 / 1e6));
         let network = block.network_ns[at].map(|ns| ns + since);
-        table.push(vec![Cell::Int(share), ms(network), ms(block.executed_ns[at]), ms(block.final_ns[at])]);
+        table.push(vec![
+            DataCell::Int(share),
+            ms(network),
+            ms(block.executed_ns[at]),
+            ms(block.final_ns[at]),
+        ]);
     }
     table
 }

@@ -8,7 +8,7 @@ use crate::theme::{Tokens, size};
 use eframe::egui::{Grid, Rect, RichText, Role, Sense, Ui, WidgetInfo, vec2};
 use sim_core::Model;
 use sim_engine::simulation::snapshot::{CauseKind, GroupDetail, Spent};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use std::collections::BTreeMap;
 
 pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
@@ -155,21 +155,25 @@ pub fn numbers(groups: &[GroupDetail; 2], spent: &[(&str, Spent)]) -> DataTable 
     let mut table = DataTable::new(["", "selected", "others"]);
     let both = groups.each_ref().map(counts);
     for (at, name) in names.into_iter().enumerate() {
-        let cell = |side: usize| Cell::Int(both[side][at].into());
-        table.push(vec![Cell::Text(name.to_owned()), cell(0), cell(1)]);
+        let cell = |side: usize| DataCell::Int(both[side][at].into());
+        table.push(vec![DataCell::Text(name.to_owned()), cell(0), cell(1)]);
     }
-    let ms = |ns: Option<u64>| Cell::maybe(ns.map(|ns| ns as f64 / 1e6));
+    let ms = |ns: Option<u64>| DataCell::maybe(ns.map(|ns| ns as f64 / 1e6));
     for (at, share) in ["50 %", "90 %", "95 %", "100 %"].into_iter().enumerate() {
         for (what, times) in [
             ("arrived", groups.each_ref().map(|g| g.arrived_ns[at])),
             ("executed", groups.each_ref().map(|g| g.executed_ns[at])),
         ] {
-            table.push(vec![Cell::Text(format!("{what} at {share} (ms)")), ms(times[0]), ms(times[1])]);
+            table.push(vec![DataCell::Text(format!("{what} at {share} (ms)")), ms(times[0]), ms(times[1])]);
         }
     }
     for kind in CauseKind::ALL {
         let mean = |name| ms(spent.iter().find(|group| group.0 == name).map(|group| group.1.of(kind)));
-        table.push(vec![Cell::Text(format!("{}, mean (ms)", kind.name())), mean("selected"), mean("others")]);
+        table.push(vec![
+            DataCell::Text(format!("{}, mean (ms)", kind.name())),
+            mean("selected"),
+            mean("others"),
+        ]);
     }
     table
 }

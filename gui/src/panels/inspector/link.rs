@@ -7,8 +7,8 @@ use crate::session::Ends;
 use crate::theme::Tokens;
 use eframe::egui::{Grid, RichText, Ui};
 use sim_core::Model;
-use sim_engine::simulation::snapshot::{Leg, LinkDetail, Message};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_engine::simulation::snapshot::{Leg, LinkDetail, LinkMessage};
+use sim_report::plot::table::{DataCell, DataTable};
 
 /// Messages listed in the panel; the table beside it has all.
 const LISTED: usize = 14;
@@ -99,7 +99,7 @@ fn messages(ui: &mut Ui, tokens: &Tokens, detail: &LinkDetail, now_ns: u64) {
     }
 }
 
-fn leg(message: &Message) -> &'static str {
+fn leg(message: &LinkMessage) -> &'static str {
     match message.leg {
         Leg::UplinkQueue => "queued at the uplink",
         Leg::Uplink => "being sent",
@@ -117,13 +117,13 @@ pub fn numbers(detail: &LinkDetail, now_ns: u64) -> DataTable {
         let [a, b] = detail.ends;
         let (from, to) = if message.direction == 0 { (a, b) } else { (b, a) };
         table.push(vec![
-            Cell::Int(from.into()),
-            Cell::Int(to.into()),
-            Cell::Text(message.kind.name().to_owned()),
-            Cell::Int(message.bytes),
-            Cell::Text(leg(message).to_owned()),
-            Cell::maybe(message.until_ns.map(|ns| ns.saturating_sub(now_ns) as f64 / 1e6)),
-            Cell::Text(if message.shown_block { "yes" } else { "" }.to_owned()),
+            DataCell::Int(from.into()),
+            DataCell::Int(to.into()),
+            DataCell::Text(message.kind.name().to_owned()),
+            DataCell::Int(message.bytes),
+            DataCell::Text(leg(message).to_owned()),
+            DataCell::maybe(message.until_ns.map(|ns| ns.saturating_sub(now_ns) as f64 / 1e6)),
+            DataCell::Text(if message.shown_block { "yes" } else { "" }.to_owned()),
         ]);
     }
     table

@@ -11,7 +11,7 @@ const ROW: f32 = 11.0;
 
 pub fn show(ui: &mut Ui, session: &Session, tokens: &Tokens, block: &BlockSummary) {
     let consensus =
-        session.plan().and_then(|model| model.chains.first()).map(|chain| chain.consensus.clone());
+        session.model().and_then(|model| model.chains.first()).map(|chain| chain.consensus.clone());
     let Some((consensus, slot_ns)) =
         consensus.and_then(|consensus| Some((consensus.clone(), consensus.slot_ns()?)))
     else {

@@ -1,17 +1,17 @@
 //! A chain of causes, one row per step, on one time axis. The steps have no gaps: they add up to the nanosecond.
 
-use crate::format;
 use crate::theme::Tokens;
+use crate::{format, theme};
 use eframe::egui::{Align2, FontId, Rect, RichText, Role, Sense, Stroke, Ui, WidgetInfo, pos2, vec2};
-use sim_engine::simulation::snapshot::{BlockSummary, Cause, Step};
+use sim_engine::simulation::snapshot::{BlockSummary, Cause, CauseStep};
 use sim_model::records::record::Part;
-use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::bars::{Piece, StackedBar, stacked_rows};
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme as paper;
 
 /// The chain of causes, one row per step, on one time axis.
-pub fn show(ui: &mut Ui, tokens: &Tokens, way: &[(Cause, Step)], block: &BlockSummary) {
+pub fn show(ui: &mut Ui, tokens: &Tokens, way: &[(Cause, CauseStep)], block: &BlockSummary) {
     const ROW: f32 = 16.0;
     const LABEL: f32 = 118.0;
     let (Some((_, first)), Some((_, last))) = (way.first(), way.last()) else { return };
@@ -88,15 +88,15 @@ fn short_name(cause: Cause) -> &'static str {
 }
 
 /// The steps as a table.
-pub fn numbers(way: &[(Cause, Step)], slot_start_ns: u64) -> DataTable {
+pub fn numbers(way: &[(Cause, CauseStep)], slot_start_ns: u64) -> DataTable {
     let mut table = DataTable::new(["node", "part", "resource", "from (ms)", "to (ms)", "took (ms)"]);
-    let ms = |ns: u64| Cell::Num(ns as f64 / 1e6);
+    let ms = |ns: u64| DataCell::Num(ns as f64 / 1e6);
     for (cause, step) in way {
         let took_ns = step.end_ns - step.start_ns;
         table.push(vec![
-            Cell::Int(step.node.into()),
-            Cell::Text(cause.name().to_owned()),
-            Cell::Text(cause.kind().name().to_owned()),
+            DataCell::Int(step.node.into()),
+            DataCell::Text(cause.name().to_owned()),
+            DataCell::Text(cause.kind().name().to_owned()),
             ms(step.start_ns.saturating_sub(slot_start_ns)),
             ms(step.end_ns.saturating_sub(slot_start_ns)),
             ms(took_ns),
@@ -106,7 +106,7 @@ pub fn numbers(way: &[(Cause, Step)], slot_start_ns: u64) -> DataTable {
 }
 
 /// The steps as a drawing.
-pub fn drawing(way: &[(Cause, Step)], block: &BlockSummary, node: u32) -> Option<String> {
+pub fn drawing(way: &[(Cause, CauseStep)], block: &BlockSummary, node: u32) -> Option<String> {
     let ((_, first), (_, last)) = (way.first()?, way.last()?);
     let total = format::duration(last.end_ns - first.start_ns);
     let mut canvas = Canvas::column(
@@ -114,20 +114,20 @@ pub fn drawing(way: &[(Cause, Step)], block: &BlockSummary, node: u32) -> Option
         &format!("{total} from the start of slot {}", block.key.slot),
     );
     let ms = |ns: u64| ns as f64 / 1e6;
-    let row = |(cause, step): &(Cause, Step)| {
+    let row = |(cause, step): &(Cause, CauseStep)| {
         let took = format::duration(step.end_ns - step.start_ns);
         let piece = |value: f64, colour: &'static str| Piece { value, colour, tip: cause.name().to_owned() };
-        Row {
+        StackedBar {
             label: format!("{} · {}", step.node, short_name(*cause)),
             pieces: vec![
                 piece(ms(step.start_ns - first.start_ns), paper::BACKGROUND),
-                piece(ms(step.end_ns - step.start_ns), crate::theme::cause_on_paper(*cause)),
+                piece(ms(step.end_ns - step.start_ns), theme::cause_on_paper(*cause)),
             ],
             end: took,
             group_start: false,
         }
     };
-    let rows: Vec<Row> = way.iter().map(row).collect();
+    let rows: Vec<StackedBar> = way.iter().map(row).collect();
     stacked_rows(&mut canvas, &rows, "time since the start of the slot (ms)");
     Some(canvas.finish(8.0, "A waterfall of the delays on a block's path to a node."))
 }

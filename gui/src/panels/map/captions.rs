@@ -6,14 +6,9 @@ use crate::map::Places;
 use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Align2, FontId, Painter, Pos2, Rect, pos2, vec2};
+use sim_model::net::params::Region;
 
-pub fn region_names(
-    painter: &Painter,
-    regions: &[sim_model::net::params::Region],
-    tokens: &Tokens,
-    places: &Places,
-    rect: Rect,
-) {
+pub fn region_names(painter: &Painter, regions: &[Region], tokens: &Tokens, places: &Places, rect: Rect) {
     let font = FontId::proportional(10.5);
     let mut taken: Vec<Rect> = places
         .regions

@@ -7,8 +7,8 @@ use crate::format;
 use crate::session::Session;
 use sim_engine::simulation::snapshot::NO_SENDER;
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::map::{Place, colour_bar, draw};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::map::{MapMarker, colour_bar, draw};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme as paper;
 
 impl Exportable for Map {
@@ -17,7 +17,7 @@ impl Exportable for Map {
     }
 
     fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (model, placement, block) = (session.plan()?, session.placement()?, session.block()?);
+        let (model, placement, block) = (session.model()?, session.placement()?, session.block()?);
         let mut table = DataTable::new([
             "node",
             "region",
@@ -31,32 +31,33 @@ impl Exportable for Map {
             "selected",
         ]);
         let since =
-            |ns: u64| Cell::maybe((ns > 0).then(|| ns.saturating_sub(block.slot_start_ns) as f64 / 1e6));
+            |ns: u64| DataCell::maybe((ns > 0).then(|| ns.saturating_sub(block.slot_start_ns) as f64 / 1e6));
         let snapshot = session.snapshot();
         for (index, state) in snapshot.states.iter().enumerate() {
             let node = index as u32 * snapshot.states_every;
             let class = usize::from(placement.classes[node as usize]);
             let stage = if state.down { "down" } else { Stage::of(state, session.shown_ns()).0.name() };
-            let sender = if state.sender == NO_SENDER { Cell::Empty } else { Cell::Int(state.sender.into()) };
+            let sender =
+                if state.sender == NO_SENDER { DataCell::Empty } else { DataCell::Int(state.sender.into()) };
             let selected = session.selection.nodes.contains(&node);
             table.push(vec![
-                Cell::Int(node.into()),
-                Cell::Text(region_name(model, placement.regions[node as usize].into())),
-                Cell::Text(class_name(model, class)),
-                Cell::Text(stage.to_owned()),
+                DataCell::Int(node.into()),
+                DataCell::Text(region_name(model, placement.regions[node as usize].into())),
+                DataCell::Text(class_name(model, class)),
+                DataCell::Text(stage.to_owned()),
                 sender,
                 since(state.arrived_ns),
                 since(state.executed_ns),
                 since(state.voted_ns),
                 since(state.final_ns),
-                Cell::Text(if selected { "yes" } else { "" }.to_owned()),
+                DataCell::Text(if selected { "yes" } else { "" }.to_owned()),
             ]);
         }
         Some(table)
     }
 
     fn drawing(&self, session: &Session) -> Option<String> {
-        let (model, block) = (session.plan()?, session.block()?);
+        let (model, block) = (session.model()?, session.block()?);
         let snapshot = session.snapshot();
         let since = format::duration(session.shown_ns().saturating_sub(block.slot_start_ns));
         let executes = snapshot.regions.iter().any(|r| r.executed > 0);
@@ -75,7 +76,7 @@ impl Exportable for Map {
         for (region, progress) in regions.filter(|(_, progress)| progress.nodes > 0) {
             let done = if executes { progress.executed } else { progress.arrived };
             let share = f64::from(done) / f64::from(progress.nodes);
-            places.push(Place {
+            places.push(MapMarker {
                 name: format::name(&region.name),
                 note: format!(
                     "{}, {}",

@@ -6,7 +6,7 @@ use crate::format;
 use crate::map::dot_radius;
 use crate::session::{Ends, Session};
 use eframe::egui::{Painter, PointerButton, Pos2, Rect, Response, Stroke, StrokeKind, Ui};
-use sim_engine::simulation::snapshot::{LinkDetail, Load, NO_SENDER};
+use sim_engine::simulation::snapshot::{LinkDetail, MessageTotals, NO_SENDER};
 
 /// How near to a link the pointer must be, points.
 const NEAR: f32 = 5.0;
@@ -91,7 +91,7 @@ pub fn to_segment(point: Pos2, a: Pos2, b: Pos2) -> f32 {
 
 /// A node's description and its stage.
 pub fn tip(ui: &mut Ui, session: &Session, node: u32) {
-    let (Some(model), Some(placement)) = (session.plan(), session.placement()) else { return };
+    let (Some(model), Some(placement)) = (session.model(), session.placement()) else { return };
     let region = placement.regions.get(node as usize).map_or(0, |r| usize::from(*r));
     let class = placement.classes.get(node as usize).map_or(0, |c| usize::from(*c));
     let hardware = class_name(model, class);
@@ -114,7 +114,7 @@ pub fn tip(ui: &mut Ui, session: &Session, node: u32) {
 pub fn link_tip(ui: &mut Ui, session: &Session, ends: Ends) {
     let [a, b] = ends;
     ui.strong(format!("Link {a} - {b}"));
-    let (Some(model), Some(placement)) = (session.plan(), session.placement()) else { return };
+    let (Some(model), Some(placement)) = (session.model(), session.placement()) else { return };
     let region = |node: u32| {
         let region = placement.regions.get(node as usize).map_or(0, |r| usize::from(*r));
         region_name(model, region)
@@ -146,8 +146,8 @@ fn on_it(detail: &LinkDetail) -> String {
 }
 
 /// All kinds together.
-pub fn total(loads: &[Load]) -> Load {
-    loads.iter().fold(Load::default(), |sum, l| Load {
+pub fn total(loads: &[MessageTotals]) -> MessageTotals {
+    loads.iter().fold(MessageTotals::default(), |sum, l| MessageTotals {
         messages: sum.messages + l.messages,
         bytes: sum.bytes + l.bytes,
     })

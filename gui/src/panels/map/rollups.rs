@@ -40,7 +40,7 @@ pub fn draw(
     projection: &Projection,
     venues: &Venues,
 ) {
-    let (Some(model), Some(placement)) = (session.plan(), session.placement()) else { return };
+    let (Some(model), Some(placement)) = (session.model(), session.placement()) else { return };
     let region = |index: usize| {
         let site = &model.network.latency.regions[index];
         let disc = places.regions.iter().find(|disc| disc.0 == index).map(|disc| disc.1);

@@ -1,17 +1,17 @@
 //! One node in the middle, its peers around it: those of its mesh near, the others further out, west on the left.
 
 use super::{Cx, Surface};
-use crate::change::region_name;
+use crate::change::{Levels, region_name};
 use crate::format;
 use crate::paint::{Dots, Strokes};
 use crate::panels::map::{Stage, link_tip, tip, to_segment};
 use crate::session::Session;
 use crate::theme::{self, size};
 use eframe::egui::{Align2, FontId, Pos2, Rect, Stroke, Ui, Vec2, pos2, vec2};
-use sim_engine::simulation::snapshot::{LinkLoad, Load};
+use sim_engine::simulation::snapshot::{LinkLoad, MessageTotals};
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::svg::{Anchor, TextStyle};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme as paper;
 use std::f32::consts::TAU;
 
@@ -34,12 +34,11 @@ struct Peer {
 
 /// The peers of a node, from west to east.
 fn peers(session: &Session, node: u32) -> Vec<Peer> {
-    let (Some(placement), Some(model)) = (session.placement(), session.plan()) else { return Vec::new() };
+    let (Some(placement), Some(model)) = (session.placement(), session.model()) else { return Vec::new() };
     let detail = session.snapshot().node.as_deref().filter(|d| d.node == node);
     let table = &model.network.latency;
     let own_region = placement.regions.get(node as usize).map_or(0, |r| usize::from(*r));
-    let levels =
-        crate::change::Levels::at(model, &session.frame.interventions, session.snapshot().now_ns).latency_ppm;
+    let levels = Levels::at(model, &session.frame.interventions, session.snapshot().now_ns).latency_ppm;
     let scaled = |ns: u64| {
         let scale = u128::from(model.network.latency_scale_ppm) * u128::from(levels) / 1_000_000;
         (u128::from(ns) * scale / 1_000_000) as u64
@@ -189,7 +188,7 @@ fn point(
 }
 
 pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
-    let model = session.plan()?;
+    let model = session.model()?;
     let mut table = DataTable::new([
         "peer",
         "region",
@@ -201,7 +200,7 @@ pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
         "outgoing (kB)",
         "incoming (kB)",
     ]);
-    let kb = |load: Load| Cell::Num(load.bytes as f64 / 1e3);
+    let kb = |load: MessageTotals| DataCell::Num(load.bytes as f64 / 1e3);
     for peer in peers(session, node) {
         let block = match (peer.came, peer.went) {
             (true, _) => "sent it here",
@@ -209,12 +208,12 @@ pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
             _ => "",
         };
         table.push(vec![
-            Cell::Int(peer.node.into()),
-            Cell::Text(region_name(model, peer.region)),
-            Cell::Num(peer.latency_ns as f64 / 1e6),
-            Cell::Text(if peer.mesh { "yes" } else { "no" }.to_owned()),
-            Cell::Text(block.to_owned()),
-            Cell::Int(peer.load.waiting.messages.into()),
+            DataCell::Int(peer.node.into()),
+            DataCell::Text(region_name(model, peer.region)),
+            DataCell::Num(peer.latency_ns as f64 / 1e6),
+            DataCell::Text(if peer.mesh { "yes" } else { "no" }.to_owned()),
+            DataCell::Text(block.to_owned()),
+            DataCell::Int(peer.load.waiting.messages.into()),
             kb(peer.load.waiting),
             kb(peer.load.going),
             kb(peer.load.coming),
@@ -224,7 +223,7 @@ pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
 }
 
 pub fn drawing(session: &Session, node: u32) -> Option<String> {
-    let model = session.plan()?;
+    let model = session.model()?;
     let mut canvas = Canvas::column(
         &format!("Node {node} and its peers"),
         "Near: peers in its mesh; blue: sent the block here; green: received it from here. A node's colour is the block's stage there.",

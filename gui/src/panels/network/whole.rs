@@ -12,7 +12,7 @@ use sim_core::Model;
 use sim_engine::simulation::Placement;
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::svg::{Anchor, TextStyle};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme as paper;
 use std::collections::BTreeMap;
 use std::f32::consts::TAU;
@@ -144,7 +144,7 @@ impl Whole {
 
     fn by_region(&self, ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, reach: f32) {
         let (tokens, centre) = (cx.tokens, surface.rect.center());
-        let Some(model) = cx.session.plan().cloned() else { return };
+        let Some(model) = cx.session.model().cloned() else { return };
         let painter = ui.painter_at(surface.rect);
         let place = |at: usize| centre + self.region(at).0 * reach * 0.86;
         let radius = |at: usize| self.region(at).1 * reach;
@@ -221,17 +221,17 @@ impl Whole {
     }
 
     pub fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let model = session.plan()?;
+        let model = session.model()?;
         let mut table = DataTable::new(["region", "other region", "links", "latency (ms)"]);
         for ((a, b), count) in &self.links {
             let (from, to) = (self.regions[*a].0, self.regions[*b].0);
             let one_way = model.network.latency.one_way_ns[from][to];
             let scaled = u128::from(one_way) * u128::from(model.network.latency_scale_ppm) / 1_000_000;
             table.push(vec![
-                Cell::Text(region_name(model, from)),
-                Cell::Text(region_name(model, to)),
-                Cell::Int((*count).into()),
-                Cell::Num(scaled as f64 / 1e6),
+                DataCell::Text(region_name(model, from)),
+                DataCell::Text(region_name(model, to)),
+                DataCell::Int((*count).into()),
+                DataCell::Num(scaled as f64 / 1e6),
             ]);
         }
         Some(table)

@@ -4,7 +4,7 @@ use super::{Curve, charts};
 use crate::panels::parts::draw_bars;
 use sim_engine::simulation::snapshot::Cause;
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 
 /// Every point of every plot, one per row; `None` without any.
 pub fn numbers(curves: &[Curve], gas_unit: &'static str) -> Option<DataTable> {
@@ -16,14 +16,14 @@ pub fn numbers(curves: &[Curve], gas_unit: &'static str) -> Option<DataTable> {
     ];
     for (plot, chart) in plots.into_iter().zip(charts(curves, gas_unit)) {
         for mut row in chart.table().rows {
-            row.insert(1, Cell::Text(plot.to_owned()));
+            row.insert(1, DataCell::Text(plot.to_owned()));
             table.push(row);
         }
     }
     for (run, spent) in curves.iter().filter_map(|run| Some((run, run.spent?))) {
         for (index, part) in Cause::ORDER.into_iter().enumerate().filter(|(_, part)| spent.get(*part) > 0) {
-            let names = [run.name.clone(), format!("mean time (ms): {}", part.name())].map(Cell::Text);
-            table.push([names, [index as f64, spent.get(part) as f64 / 1e6].map(Cell::Num)].concat());
+            let names = [run.name.clone(), format!("mean time (ms): {}", part.name())].map(DataCell::Text);
+            table.push([names, [index as f64, spent.get(part) as f64 / 1e6].map(DataCell::Num)].concat());
         }
     }
     (!table.rows.is_empty()).then_some(table)
@@ -51,6 +51,7 @@ pub fn drawing(curves: &[Curve], gas_unit: &'static str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use sim_engine::simulation::snapshot::Spent;
     use sim_model::records::record::{Breakdown, Part};
 
     fn curve(name: &str, lane: usize) -> Curve {
@@ -62,7 +63,7 @@ mod tests {
             crossover: vec![[2.0, 1.0]],
             waits: vec![[1.0, 50.0], [2.0, 100.0]],
             gas: vec![[1.0, 10.0]],
-            spent: Some(sim_engine::simulation::snapshot::Spent::new(spent, 0)),
+            spent: Some(Spent::new(spent, 0)),
         }
     }
 

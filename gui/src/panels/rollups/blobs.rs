@@ -9,7 +9,7 @@ use eframe::egui::{Label, RichText, Ui};
 use sim_model::records::record::Resource;
 use sim_model::rollup::record::BlobBlockRecord;
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{Axis, Chart, Colour, Mark, Rule, Series};
 
 /// No more blobs fit into the block.
@@ -78,14 +78,14 @@ pub fn numbers(blocks: &[BlobBlockRecord]) -> DataTable {
     ]);
     for block in blocks {
         table.push(vec![
-            Cell::Int(block.slot.into()),
-            Cell::Int(block.proposer.into()),
-            Cell::Int(block.blobs.into()),
-            Cell::Int(block.target.into()),
-            Cell::Int(block.max.into()),
-            Cell::Num(block.blob_fee_wei as f64 / 1e9),
-            Cell::Int(block.offers.into()),
-            Cell::Int(block.eligible.into()),
+            DataCell::Int(block.slot.into()),
+            DataCell::Int(block.proposer.into()),
+            DataCell::Int(block.blobs.into()),
+            DataCell::Int(block.target.into()),
+            DataCell::Int(block.max.into()),
+            DataCell::Num(block.blob_fee_wei as f64 / 1e9),
+            DataCell::Int(block.offers.into()),
+            DataCell::Int(block.eligible.into()),
         ]);
     }
     table

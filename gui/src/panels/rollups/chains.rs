@@ -7,9 +7,9 @@ use eframe::egui::{Grid, Rect, RichText, ScrollArea, Sense, Ui, vec2};
 use sim_engine::rollup::look::RollupView;
 use sim_engine::simulation::snapshot::FleetView;
 use sim_model::records::record::Resource;
-use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::bars::{Piece, StackedBar, stacked_rows};
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme as paper;
 
 /// The columns: names and what they mean.
@@ -95,14 +95,14 @@ pub fn numbers(view: &FleetView) -> DataTable {
     ]);
     for rollup in &view.busiest {
         table.push(vec![
-            Cell::Int(rollup.number.into()),
-            Cell::Int(rollup.gas_used),
-            Cell::Int(rollup.blocks),
-            Cell::Num(rollup.base_fee_wei as f64 / 1e9),
-            Cell::Int(rollup.waiting),
-            Cell::Num(rollup.unposted_bytes as f64 / 1e3),
-            Cell::Int(rollup.batches.into()),
-            Cell::maybe(rollup.price),
+            DataCell::Int(rollup.number.into()),
+            DataCell::Int(rollup.gas_used),
+            DataCell::Int(rollup.blocks),
+            DataCell::Num(rollup.base_fee_wei as f64 / 1e9),
+            DataCell::Int(rollup.waiting),
+            DataCell::Num(rollup.unposted_bytes as f64 / 1e3),
+            DataCell::Int(rollup.batches.into()),
+            DataCell::maybe(rollup.price),
         ]);
     }
     table
@@ -117,7 +117,7 @@ pub fn drawing(view: &FleetView) -> Option<String> {
         format::count(view.active)
     );
     let mut canvas = Canvas::column(&format!("Gas by rollup: {}", format::name(&view.name)), &subtitle);
-    let row = |rollup: &RollupView| Row {
+    let row = |rollup: &RollupView| StackedBar {
         label: format!("rollup {}", rollup.number),
         pieces: vec![Piece {
             value: rollup.gas_used as f64 / 1e6,
@@ -127,7 +127,7 @@ pub fn drawing(view: &FleetView) -> Option<String> {
         end: gwei(rollup.base_fee_wei),
         group_start: false,
     };
-    let rows: Vec<Row> = view.busiest.iter().take(24).map(row).collect();
+    let rows: Vec<StackedBar> = view.busiest.iter().take(24).map(row).collect();
     stacked_rows(&mut canvas, &rows, "gas used (Mgas); at the end of each bar: the base fee");
     Some(canvas.finish(8.0, "Gas used by the busiest rollups of a fleet."))
 }

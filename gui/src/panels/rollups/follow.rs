@@ -7,13 +7,13 @@ use crate::theme::{Tokens, size};
 use eframe::egui::{
     Align2, FontId, Rect, RichText, Role, ScrollArea, Sense, Stroke, StrokeKind, Ui, WidgetInfo, pos2, vec2,
 };
-use sim_engine::rollup::look::{Step, TripView, TxStep, TxView};
+use sim_engine::rollup::look::{TripView, TxEvent, TxStep, TxView};
 use sim_engine::simulation::snapshot::{FleetView, Followed};
 use sim_model::records::record::{DROP_REASONS, Fate, Resource};
 use sim_model::rollup::bridge::record::{OUTCOMES, Outcome};
-use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::bars::{Piece, StackedBar, stacked_rows};
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme as paper;
 use sim_report::tables::transactions::kind_name;
 
@@ -140,14 +140,14 @@ fn list(ui: &mut Ui, cx: &mut Cx<'_>, view: &FleetView) {
 fn state(tx: &TxView) -> &'static str {
     match (tx.fate, tx.steps.last().map(|step| step.what)) {
         (Fate::Dropped(_), _) => "dropped",
-        (_, None | Some(Step::HandedIn)) => "in flight",
-        (_, Some(Step::Received)) => "queued",
-        (_, Some(Step::Executed)) => "executed",
-        (_, Some(Step::Confirmed)) => "confirmed",
-        (_, Some(Step::Batched { .. })) => "in a batch",
-        (_, Some(Step::Posted { .. })) => "posted",
-        (_, Some(Step::Settled)) => "final on the L1",
-        (_, Some(Step::Proven)) => "proven",
+        (_, None | Some(TxEvent::HandedIn)) => "in flight",
+        (_, Some(TxEvent::Received)) => "queued",
+        (_, Some(TxEvent::Executed)) => "executed",
+        (_, Some(TxEvent::Confirmed)) => "confirmed",
+        (_, Some(TxEvent::Batched { .. })) => "in a batch",
+        (_, Some(TxEvent::Posted { .. })) => "posted",
+        (_, Some(TxEvent::Settled)) => "final on the L1",
+        (_, Some(TxEvent::Proven)) => "proven",
         (_, Some(_)) => "in flight",
     }
 }
@@ -155,23 +155,23 @@ fn state(tx: &TxView) -> &'static str {
 /// What a step was, in words.
 fn words(step: &TxStep) -> String {
     match step.what {
-        Step::HandedIn => "submitted".to_owned(),
-        Step::Received => "received by the sequencer".to_owned(),
-        Step::Executed => "executed in a block".to_owned(),
-        Step::Confirmed => "confirmed by the sequencer".to_owned(),
-        Step::Batched { batch, transactions, bytes } => {
+        TxEvent::HandedIn => "submitted".to_owned(),
+        TxEvent::Received => "received by the sequencer".to_owned(),
+        TxEvent::Executed => "executed in a block".to_owned(),
+        TxEvent::Confirmed => "confirmed by the sequencer".to_owned(),
+        TxEvent::Batched { batch, transactions, bytes } => {
             format!("in batch {batch}: {transactions} txs, {}", format::bytes(bytes))
         }
-        Step::Posted { slot } => format!("posted to the L1, slot {slot}"),
-        Step::Settled => "final on the L1".to_owned(),
-        Step::Proven => "proven, challenge window over".to_owned(),
-        Step::SetOut => "transfer started".to_owned(),
-        Step::Sent { from, to } => format!("sent from rollup {from} to {to}"),
-        Step::Ready { to } => format!("can be claimed on rollup {to}"),
-        Step::Landed { to } => format!("arrived on rollup {to}"),
-        Step::Returned { from } => format!("returned to rollup {from}"),
-        Step::Traded { rollup } => format!("traded on rollup {rollup}"),
-        Step::Over => "transfer completed".to_owned(),
+        TxEvent::Posted { slot } => format!("posted to the L1, slot {slot}"),
+        TxEvent::Settled => "final on the L1".to_owned(),
+        TxEvent::Proven => "proven, challenge window over".to_owned(),
+        TxEvent::SetOut => "transfer started".to_owned(),
+        TxEvent::Sent { from, to } => format!("sent from rollup {from} to {to}"),
+        TxEvent::Ready { to } => format!("can be claimed on rollup {to}"),
+        TxEvent::Landed { to } => format!("arrived on rollup {to}"),
+        TxEvent::Returned { from } => format!("returned to rollup {from}"),
+        TxEvent::Traded { rollup } => format!("traded on rollup {rollup}"),
+        TxEvent::Over => "transfer completed".to_owned(),
     }
 }
 
@@ -182,12 +182,12 @@ fn next(tx: &TxView) -> Option<String> {
         return Some(format!("dropped: {reason}"));
     }
     let text = match tx.steps.last()?.what {
-        Step::HandedIn => "in flight to the sequencer",
-        Step::Received => "waiting for a block",
-        Step::Executed | Step::Confirmed => "waiting for its batch",
-        Step::Batched { .. } => "waiting for the L1",
-        Step::Posted { .. } => "waiting for finality on the L1",
-        Step::Settled => "waiting for a proof, if any",
+        TxEvent::HandedIn => "in flight to the sequencer",
+        TxEvent::Received => "waiting for a block",
+        TxEvent::Executed | TxEvent::Confirmed => "waiting for its batch",
+        TxEvent::Batched { .. } => "waiting for the L1",
+        TxEvent::Posted { .. } => "waiting for finality on the L1",
+        TxEvent::Settled => "waiting for a proof, if any",
         _ => return None,
     };
     Some(text.to_owned())
@@ -284,21 +284,21 @@ fn go(cx: &mut Cx<'_>, step: &TxStep) {
     cx.session.fit_selection();
 }
 
-fn colour(tokens: &Tokens, what: Step) -> eframe::egui::Color32 {
+fn colour(tokens: &Tokens, what: TxEvent) -> eframe::egui::Color32 {
     match what {
-        Step::HandedIn | Step::Received => tokens.resource(Resource::Latency),
-        Step::Executed => tokens.resource(Resource::Protocol),
-        Step::Confirmed => tokens.resource(Resource::Latency),
-        Step::Batched { .. } => tokens.resource(Resource::Protocol),
-        Step::Posted { .. } => tokens.resource(Resource::Uplink),
-        Step::Settled => tokens.voted,
-        Step::Proven => tokens.finalised,
-        Step::SetOut => tokens.faint,
-        Step::Sent { .. } | Step::Traded { .. } => tokens.executed,
-        Step::Ready { .. } => tokens.resource(Resource::Protocol),
-        Step::Landed { .. } => tokens.accent,
-        Step::Returned { .. } => tokens.warning,
-        Step::Over => tokens.finalised,
+        TxEvent::HandedIn | TxEvent::Received => tokens.resource(Resource::Latency),
+        TxEvent::Executed => tokens.resource(Resource::Protocol),
+        TxEvent::Confirmed => tokens.resource(Resource::Latency),
+        TxEvent::Batched { .. } => tokens.resource(Resource::Protocol),
+        TxEvent::Posted { .. } => tokens.resource(Resource::Uplink),
+        TxEvent::Settled => tokens.voted,
+        TxEvent::Proven => tokens.finalised,
+        TxEvent::SetOut => tokens.faint,
+        TxEvent::Sent { .. } | TxEvent::Traded { .. } => tokens.executed,
+        TxEvent::Ready { .. } => tokens.resource(Resource::Protocol),
+        TxEvent::Landed { .. } => tokens.accent,
+        TxEvent::Returned { .. } => tokens.warning,
+        TxEvent::Over => tokens.finalised,
     }
 }
 
@@ -339,11 +339,11 @@ pub fn numbers(tx: &Story) -> DataTable {
     let mut before_ns = start_ns;
     for step in &tx.steps {
         table.push(vec![
-            Cell::Text(words(step)),
-            Cell::Int(step.node.into()),
-            Cell::Num(step.at_ns as f64 / 1e9),
-            Cell::Num((step.at_ns - start_ns) as f64 / 1e9),
-            Cell::Num((step.at_ns - before_ns) as f64 / 1e9),
+            DataCell::Text(words(step)),
+            DataCell::Int(step.node.into()),
+            DataCell::Num(step.at_ns as f64 / 1e9),
+            DataCell::Num((step.at_ns - start_ns) as f64 / 1e9),
+            DataCell::Num((step.at_ns - before_ns) as f64 / 1e9),
         ]);
         before_ns = step.at_ns;
     }
@@ -362,9 +362,9 @@ pub fn drawing(tx: &Story) -> Option<String> {
             tip: format::duration(took_ns),
         };
         let end = format!("{} (+{})", format::duration(took_ns), format::duration(step.at_ns - start_ns));
-        Row { label: words(step), pieces: vec![piece], end, group_start: false }
+        StackedBar { label: words(step), pieces: vec![piece], end, group_start: false }
     });
-    let rows: Vec<Row> = rows.collect();
+    let rows: Vec<StackedBar> = rows.collect();
     stacked_rows(&mut canvas, &rows, "time since the previous step (s)");
     Some(canvas.finish(8.0, "The steps of a transaction on a rollup and how long each took."))
 }

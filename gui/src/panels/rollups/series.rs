@@ -1,18 +1,19 @@
 //! A fleet over time: base fees, price gaps and queues.
 
 use crate::chart::ChartView;
+use crate::format;
 use crate::panels::nothing;
 use crate::theme::Tokens;
 use eframe::egui::{RichText, Ui};
 use egui_plot::Corner;
-use sim_engine::rollup::samples::Sample;
+use sim_engine::rollup::samples::FleetSample;
 use sim_engine::simulation::snapshot::FleetView;
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{Axis, Chart, Series};
 
 /// A curve: its name, its value of a sample.
-type Curve = (&'static str, fn(&Sample) -> Option<f64>);
+type Curve = (&'static str, fn(&FleetSample) -> Option<f64>);
 
 /// A plot: its title with the unit, its curves.
 struct Figure {
@@ -74,8 +75,8 @@ pub fn numbers(view: &FleetView) -> DataTable {
     let mut table =
         DataTable::new(["time (s)".to_owned(), "rollups used".to_owned()].into_iter().chain(names));
     for sample in &view.samples {
-        let values = curves().map(|(_, (_, value))| Cell::maybe(value(sample)));
-        let first = [Cell::Num(sample.at_ns as f64 / 1e9), Cell::Int(sample.active.into())];
+        let values = curves().map(|(_, (_, value))| DataCell::maybe(value(sample)));
+        let first = [DataCell::Num(sample.at_ns as f64 / 1e9), DataCell::Int(sample.active.into())];
         table.push(first.into_iter().chain(values).collect());
     }
     table
@@ -83,10 +84,8 @@ pub fn numbers(view: &FleetView) -> DataTable {
 
 pub fn drawing(view: &FleetView) -> Option<String> {
     view.samples.last()?;
-    let mut canvas = Canvas::column(
-        &format!("{} over time", crate::format::name(&view.name)),
-        "Over all rollups used so far",
-    );
+    let mut canvas =
+        Canvas::column(&format!("{} over time", format::name(&view.name)), "Over all rollups used so far");
     for chart in charts(view) {
         canvas.legend(&chart.legend());
         chart.draw(&mut canvas, 150.0);

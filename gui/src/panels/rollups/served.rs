@@ -10,9 +10,9 @@ use crate::theme::{Tokens, size};
 use eframe::egui::{
     Color32, Label, Rect, RichText, Role, ScrollArea, Sense, Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
-use sim_report::plot::bars::{Piece, Row, stacked_rows};
+use sim_report::plot::bars::{Piece, StackedBar, stacked_rows};
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{Axis, Chart, Series, theme as paper};
 
 /// The minimum height of a plot with its legend, points.
@@ -227,18 +227,25 @@ pub fn numbers(session: &Session) -> Option<DataTable> {
     let mut table = DataTable::new(names);
     for (title, unit, curves) in plots(fleet) {
         for curve in curves {
-            let text = |text: &str| Cell::Text(text.to_owned());
-            let [p50, p95, p99] = curve.percentiles.map(Cell::maybe);
-            let counts = [Cell::Int(curve.of), Cell::Int(curve.missing)];
+            let text = |text: &str| DataCell::Text(text.to_owned());
+            let [p50, p95, p99] = curve.percentiles.map(DataCell::maybe);
+            let counts = [DataCell::Int(curve.of), DataCell::Int(curve.missing)];
             let row = vec![text(title), text(&curve.name), text(unit.name()), p50, p95, p99];
             table.push(row.into_iter().chain(counts).collect());
         }
     }
     for transfers in &fleet.journeys {
         for (name, many) in &transfers.outcomes {
-            let text = |text: String| Cell::Text(text);
-            let mut row = vec![text(format!("transfers: {name}")), text(transfers.name.clone()), Cell::Empty];
-            row.extend([Cell::Empty, Cell::Empty, Cell::Empty, Cell::Int(*many), Cell::Empty]);
+            let text = |text: String| DataCell::Text(text);
+            let mut row =
+                vec![text(format!("transfers: {name}")), text(transfers.name.clone()), DataCell::Empty];
+            row.extend([
+                DataCell::Empty,
+                DataCell::Empty,
+                DataCell::Empty,
+                DataCell::Int(*many),
+                DataCell::Empty,
+            ]);
             table.push(row);
         }
     }
@@ -261,13 +268,13 @@ pub fn drawing(session: &Session) -> Option<String> {
         colour: paper::series_colour(at),
         tip: format!("{name}: {}", format::count(*many)),
     };
-    let row = |transfers: &Journeys| Row {
+    let row = |transfers: &Journeys| StackedBar {
         label: transfers.name.clone(),
         pieces: transfers.outcomes.iter().enumerate().map(piece).collect(),
         end: transfers.failed.map_or(String::new(), |share| format!("{} failed", format::percent(share))),
         group_start: false,
     };
-    let rows: Vec<Row> = fleet.journeys.iter().map(row).collect();
+    let rows: Vec<StackedBar> = fleet.journeys.iter().map(row).collect();
     if !rows.is_empty() {
         stacked_rows(&mut canvas, &rows, "cross-rollup transfers by outcome");
     }

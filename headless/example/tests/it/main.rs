@@ -25,7 +25,7 @@ fn register() {
     ONCE.call_once(|| example_extensions::register().expect("the names are free"));
 }
 
-fn plan(text: &str, set: &[&str]) -> Result<Model, String> {
+fn resolved(text: &str, set: &[&str]) -> Result<Model, String> {
     register();
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     let scenario = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &changes);
@@ -34,7 +34,7 @@ fn plan(text: &str, set: &[&str]) -> Result<Model, String> {
 
 fn run(text: &str, set: &[&str]) -> ArmSummary {
     let mut simulation =
-        Simulation::of(plan(text, set).unwrap_or_else(|error| panic!("{error}"))).expect("a plan");
+        Simulation::of(resolved(text, set).unwrap_or_else(|error| panic!("{error}"))).expect("a plan");
     simulation.run().expect("it runs");
     summarise(&simulation.finish())
 }
@@ -120,13 +120,13 @@ fn a_hot_account_saves_reads_of_cold_state() {
 #[test]
 fn a_plan_with_extensions_is_written_as_a_scenario_that_gives_it_again() {
     let set = [r#"network.protocols.Block=PushPull(wait: "7 ms")"#, "workload=HotAccount(share: 0.25)"];
-    let first = plan(&text(r#"Minimmit(vote: "1 kB")"#, ""), &set).expect("a plan");
-    assert_eq!(plan(&written::file(&first), &[]), Ok(first));
+    let first = resolved(&text(r#"Minimmit(vote: "1 kB")"#, ""), &set).expect("a plan");
+    assert_eq!(resolved(&written::file(&first), &[]), Ok(first));
 }
 
 #[test]
 fn bad_input_gets_one_clear_message() {
-    let error = |consensus: &str| plan(&text(consensus, ""), &[]).expect_err("refused");
+    let error = |consensus: &str| resolved(&text(consensus, ""), &[]).expect_err("refused");
     for (consensus, expected) in [
         ("Kudzu()", "the program that registers it"),
         ("Simplx()", "did you mean `Simplex`?"),

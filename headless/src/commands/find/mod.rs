@@ -10,7 +10,7 @@ use sim_core::sweep::find::figures::{answer_in_words, asked, open_in_words};
 use sim_core::sweep::find::kept::Kept;
 use sim_core::sweep::find::optimum::optimise;
 use sim_core::sweep::find::{Note, Open, Question, Reading, answer_with, page, sentence};
-use sim_core::sweep::network_models::{self, Scope};
+use sim_core::sweep::network_models::{self, RangeScope};
 use sim_model::keys::units::Factor;
 use sim_report::warnings::RunWarningKind;
 use std::io::Write;
@@ -33,7 +33,7 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     let finished = runs.make(Unit::Limits, out, |store, options, progress| {
         let mut answers = answer_with(&question, store, options, progress)?;
         if !task.extras.skips_ranges {
-            let scope = if task.network_models { Scope::All } else { Scope::Tails };
+            let scope = if task.network_models { RangeScope::All } else { RangeScope::Tails };
             network_models::add_ranges(&question, &mut answers, scope, store, options, progress, None)?;
         }
         Ok(answers)

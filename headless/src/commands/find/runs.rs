@@ -112,7 +112,7 @@ impl QuestionRuns {
         size: String,
         out: &mut dyn Write,
     ) -> Result<(), Failure> {
-        let scenario = shipped::find(shipped::Kind::Scenario, file)?;
+        let scenario = shipped::find(shipped::FileKind::Scenario, file)?;
         let name = format!("{}-{}", question[0], file.file_stem().unwrap_or_default().display());
         question.push(if scenario.is_shipped {
             file.display().to_string()
@@ -144,6 +144,7 @@ pub fn failure(error: FindError) -> Failure {
         FindError::Run(_) => {
             Failure::Failed(format!("{error}. The failure is stored; `--retry-failed` runs it again"))
         }
+        FindError::Cancelled => Failure::Failed(error.to_string()),
         FindError::NoNumber(_) | FindError::Missing(..) | FindError::Undefined(_) => {
             Failure::BadInput(error.to_string())
         }

@@ -104,7 +104,7 @@ pub fn affordable(sweep: &Sweep) -> Result<u64, Failure> {
 fn seconds(sweep: &Sweep) -> Result<f64, Failure> {
     let mut seconds = 0.0;
     for (point, first) in contents::repeated(sweep)?.into_iter().enumerate() {
-        let model = sweep.plan(point, 0)?;
+        let model = sweep.model(point, 0)?;
         seconds += match first {
             None => cpu_s(&model, false),
             Some(first) if first == point => cpu_s(&model, false) + cpu_s(&model, true),

@@ -3,6 +3,8 @@
 use super::{Bench, SCENARIO, SWEEP, made_and_found};
 use sim_core::sweep::{Store, Sweep, SweepChanges, merge};
 use sim_report::inference::Intervals;
+use sim_report::metrics::ARRIVED_P95_MS;
+use sim_report::tables::reader;
 use std::fs;
 
 #[test]
@@ -125,7 +127,7 @@ fn a_sweep_of_version_1_resolves_a_fifth_less_latency_with_three_seeds() {
     bench.fine("run", "out", &[]);
     let sweep = Sweep::load(&bench.path("sweep.ron"), &SweepChanges::default()).unwrap();
     let merged = merge(&sweep, &[Store::open(&bench.path("out")).unwrap()]).unwrap();
-    let metric = sim_report::metrics::ARRIVED_P95_MS;
+    let metric = ARRIVED_P95_MS;
     let [base, nearer] = [0, 1].map(|point| merged.points[point].values(metric));
     let gains: Vec<f64> = base.iter().zip(nearer).map(|(base, nearer)| base - nearer).collect();
     assert!(Intervals::new(0.95).of(&gains).unwrap().low().unwrap() > 0.0, "{gains:?}");
@@ -152,7 +154,7 @@ fn one_replication_has_no_intervals_and_says_so() {
 /// Share of a column that is null.
 fn nulls(bench: &Bench, table: &str, column: &str) -> f64 {
     let (mut all, mut null) = (0, 0);
-    sim_report::tables::reader::read(&bench.path(table), |group| {
+    reader::read(&bench.path(table), |group| {
         let values = group.reals(column)?;
         (all, null) = (all + values.len(), null + values.iter().filter(|value| value.is_none()).count());
         Ok(())

@@ -1,6 +1,7 @@
 //! Sweep folders: ownership, the inputs they started with, and concurrent calls.
 
 use super::{Bench, SCENARIO, SWEEP, made_and_found};
+use sim_core::sweep::store::ENGINE;
 use std::fs;
 use std::process::{Command, Stdio};
 use std::time::Duration;
@@ -122,10 +123,7 @@ fn two_calls_on_one_folder_share_the_runs_and_each_ends_with_all_of_them() {
         made += computed;
     }
     assert_eq!(made, 24, "none is made twice, none is lost");
-    assert!(
-        !bench.path("shared/claims").join(sim_core::sweep::store::ENGINE).exists(),
-        "nothing is left behind"
-    );
+    assert!(!bench.path("shared/claims").join(ENGINE).exists(), "nothing is left behind");
     bench.fine("run", "alone", &long);
     for out in ["shared", "alone"] {
         bench.fine("merge", out, &long[..4]);
@@ -171,13 +169,13 @@ fn a_folder_goes_on_with_the_random_numbers_that_it_was_begun_with() {
 
 /// Makes a folder's runs those of another engine, as the first release wrote them; `renamed`: it named them otherwise.
 fn age(bench: &Bench, out: &str, engine: &str, renamed: bool) {
-    use sim_core::sweep::store::{Found, Store};
+    use sim_core::sweep::store::{RunLookup, Store};
     let store = Store::open(&bench.path(out)).unwrap();
     let folder = bench.path(out).join("runs").join(engine);
     fs::create_dir_all(&folder).unwrap();
     for (n, file) in bench.run_files(out).into_iter().enumerate() {
         let key = file.file_stem().unwrap().to_string_lossy().into_owned();
-        let Found::Run(mut run) = store.find(&key).unwrap() else { panic!("it was just made") };
+        let RunLookup::Run(mut run) = store.find(&key).unwrap() else { panic!("it was just made") };
         fs::remove_file(file).unwrap();
         run.engine = engine.to_owned();
         run.key = if renamed { format!("{n:032x}") } else { key };
@@ -212,7 +210,7 @@ fn runs_of_an_older_engine_are_looked_at_merged_and_reported_with_its_name() {
             bench.fine("run", "out", &["--shard", "1/8"]).contains(&format!("24 runs of the engine {OLD}"))
         );
         assert!(bench.fine("merge", "out", &[]).contains(OLD));
-        let current_engine = &sim_core::sweep::store::ENGINE[..6];
+        let current_engine = &ENGINE[..6];
         assert!(bench.refused("merge", "out", &["--engine", current_engine]).contains("21 runs are missing"));
         assert!(
             bench

@@ -4,6 +4,7 @@ mod files;
 mod folders;
 mod runs;
 
+use sim_report::tables::reader;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -69,7 +70,7 @@ impl Bench {
     /// The number of seeds among a folder's merged runs.
     fn distinct_seeds(&self, out: &str) -> usize {
         let mut seeds = BTreeSet::new();
-        sim_report::tables::reader::read(&self.path(out).join("runs.parquet"), |group| {
+        reader::read(&self.path(out).join("runs.parquet"), |group| {
             seeds.extend(group.whole("seed")?);
             Ok(())
         })

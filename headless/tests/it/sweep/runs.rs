@@ -179,14 +179,14 @@ fn a_sweep_over_the_network_executes_each_distinct_block_once() {
 
 #[test]
 fn different_results_of_one_run_are_refused_and_nothing_is_merged() {
-    use sim_core::sweep::store::{Found, Outcome, Store};
+    use sim_core::sweep::store::{RunLookup, RunOutcome, Store};
     let bench = Bench::new(SWEEP);
     bench.fine("run", "a", &[]);
     bench.fine("run", "b", &["--shard", "1/8"]);
     let store = Store::open(&bench.path("b")).unwrap();
     let key = bench.run_files("b")[0].file_stem().unwrap().to_string_lossy().into_owned();
-    let Found::Run(mut run) = store.find(&key).unwrap() else { panic!("it was just made") };
-    let Outcome::Done { digest, .. } = &mut run.outcome else { panic!("it went well") };
+    let RunLookup::Run(mut run) = store.find(&key).unwrap() else { panic!("it was just made") };
+    let RunOutcome::Done { digest, .. } = &mut run.outcome else { panic!("it went well") };
     *digest = "0".repeat(32);
     store.keep(&run).unwrap();
     let from = bench.path("b").display().to_string();

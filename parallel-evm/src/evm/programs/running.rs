@@ -4,8 +4,8 @@ use super::super::{Ctx, PlainEvm};
 use crate::{
     WorkClass,
     wasm::{
-        CODE_READ_GAS, CallKind, EVM_INK, INK_PER_GAS, Machine, Request, STORE_RESERVE_GAS, cached_read_gas,
-        cached_write_gas, part, reserve_gas, write_ink,
+        CODE_READ_GAS, CallKind, EVM_INK, INK_PER_GAS, Machine, Request, STORE_RESERVE_GAS, Span,
+        cached_read_gas, cached_write_gas, reserve_gas, write_ink,
     },
 };
 use revm::{
@@ -210,9 +210,9 @@ impl Running {
     }
 
     /// Copies a range of the program's memory to where opcodes read it.
-    fn lend(&self, part: (u32, u32), frame_env: &mut FrameEnv<'_, '_>) -> Result<U256, End> {
-        frame_env.write_memory(self.machine.bytes(part).ok_or(InstructionResult::InvalidOperandOOG)?);
-        Ok(U256::from(part.1))
+    fn lend(&self, span: Span, frame_env: &mut FrameEnv<'_, '_>) -> Result<U256, End> {
+        frame_env.write_memory(self.machine.bytes(span).ok_or(InstructionResult::InvalidOperandOOG)?);
+        Ok(U256::from(span.length))
     }
 
     /// Writes the program's changed slots to the state.
@@ -309,13 +309,14 @@ impl Running {
                 };
                 return waits(created, Answer::Create { into, length_into });
             }
-            Request::Log { data: (at, length), topics } => {
+            Request::Log { data: Span { at, length }, topics } => {
                 let mut operands = vec![zero, U256::from(length - topics * 32)];
                 for topic in 0..topics {
-                    let bytes = self.machine.bytes((at.saturating_add(topic * 32), 32));
+                    let bytes = self.machine.bytes(Span { at: at.saturating_add(topic * 32), length: 32 });
                     operands.push(U256::from_be_slice(bytes.ok_or(InstructionResult::InvalidOperandOOG)?));
                 }
-                self.lend((at.saturating_add(topics * 32), length - topics * 32), frame_env)?;
+                let data = Span { at: at.saturating_add(topics * 32), length: length - topics * 32 };
+                self.lend(data, frame_env)?;
                 frame_env.opcode(opcode::LOG0 + topics as u8, &operands)?;
             }
             Request::Balance { account, into } => {
@@ -323,10 +324,10 @@ impl Running {
                 self.write_word(into, balance)?;
             }
             Request::CodeSize { account } => result = Some(self.code(account, frame_env)?.len() as i32),
-            Request::Code { account, part: wanted, into } => {
+            Request::Code { account, part, into } => {
                 let code = self.code(account, frame_env)?;
                 self.pay(write_ink(code.len() as u32), frame_env)?;
-                let copied = part(&code, wanted);
+                let copied = part.clipped(&code);
                 self.write(into, copied)?;
                 result = Some(copied.len() as i32);
             }

@@ -1,6 +1,6 @@
 //! The coverage of the random blocks, measured from receipts and reports rather than the generator's intent.
 
-use super::random::{Kind, RandomBlock};
+use super::random::{Kind, RandomBlock, SPECS};
 use parallel_evm::{BlockOutput, Location, Receipt, TxEnv, TxReport, WorkClass};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,7 +48,7 @@ impl Coverage {
         if count < 1_000 {
             return;
         }
-        assert_eq!(self.forks.len(), super::random::SPECS.len(), "{self:#?}");
+        assert_eq!(self.forks.len(), SPECS.len(), "{self:#?}");
         assert!(self.invalid > count / 20, "hardly any block was invalid as drawn: {self:#?}");
         assert!(self.aborts > count / 8 && self.waits > count / 100, "too little went wrong: {self:#?}");
         for kind in Kind::ALL {

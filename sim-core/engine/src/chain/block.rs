@@ -129,7 +129,7 @@ impl Body {
 
 /// A block. Immutable once proposed; shared by all nodes that have it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Block {
+pub struct ProposedBlock {
     /// Its header.
     pub header: BlockHeader,
     /// Its body.

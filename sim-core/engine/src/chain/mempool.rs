@@ -121,7 +121,7 @@ pub struct Inserted {
 
 /// The pool's summary of a pending transaction, which avoids reading its body.
 #[derive(Clone, Copy, Debug)]
-pub struct Pending {
+pub struct PendingTx {
     /// Its handle.
     pub ix: TxIx,
     /// Its max fee per gas, wei.
@@ -134,7 +134,7 @@ pub struct Pending {
     id: TxId,
 }
 
-impl Pending {
+impl PendingTx {
     /// Its effective tip at a base fee, wei per gas; `None` if it cannot pay that.
     pub(crate) fn tip(&self, base_fee: u64) -> Option<u64> {
         effective_tip(self.max_fee, self.max_priority_fee, base_fee)
@@ -174,7 +174,7 @@ impl ByFee {
         }
     }
 
-    fn first(&mut self, queues: &[Vec<Pending>]) -> Option<&FeeKey> {
+    fn first(&mut self, queues: &[Vec<PendingTx>]) -> Option<&FeeKey> {
         let all =
             (0..).zip(queues).flat_map(|(sender, queue)| queue.iter().map(move |one| one.fee_key(sender)));
         self.ordered.get_or_insert_with(|| all.collect()).first()
@@ -185,7 +185,7 @@ impl ByFee {
 #[derive(Clone, Debug)]
 pub struct Mempool {
     /// By sender number; each queue in the order of nonces.
-    queues: Vec<Vec<Pending>>,
+    queues: Vec<Vec<PendingTx>>,
     by_fee: ByFee,
     capacity: usize,
     dropped: u64,
@@ -223,7 +223,7 @@ impl Mempool {
             return Err(Rejection::TipAboveFee);
         }
         let sender = transaction.sender;
-        let new = Pending {
+        let new = PendingTx {
             nonce: transaction.nonce,
             max_fee: transaction.max_fee_per_gas,
             max_priority_fee: transaction.max_priority_fee_per_gas,
@@ -261,24 +261,6 @@ impl Mempool {
         }
         self.dropped += inserted.evicted.len() as u64;
         Ok(inserted)
-    }
-
-    /// Removes transactions that can never be included again: nonces below the sender's next one in a final state.
-    /// Returns their number.
-    pub fn prune(&mut self, mut next_nonce: impl FnMut(u32) -> u64) -> usize {
-        let before = self.by_fee.len();
-        for (sender, queue) in self.queues.iter_mut().enumerate() {
-            if queue.is_empty() {
-                continue;
-            }
-            let sender = sender as u32;
-            let next = next_nonce(sender);
-            let stale = queue.partition_point(|pending| pending.nonce < next);
-            for pending in queue.drain(..stale) {
-                self.by_fee.remove(&pending.fee_key(sender));
-            }
-        }
-        before - self.by_fee.len()
     }
 
     /// Removes the given transactions where they are still pending, for example because they are in a final
@@ -325,8 +307,8 @@ impl Mempool {
     pub fn select_with(
         &self,
         gas_limit: u64,
-        tip: impl Fn(&Pending) -> Option<u64>,
-        admit: impl FnMut(&Pending) -> bool,
+        tip: impl Fn(&PendingTx) -> Option<u64>,
+        admit: impl FnMut(&PendingTx) -> bool,
         visible: impl Fn(TxIx) -> bool,
         next_nonce: impl Fn(u32) -> u64,
     ) -> Vec<TxIx> {
@@ -340,7 +322,7 @@ impl Mempool {
 
     /// The senders with a visible transaction that offers at least `least_wei` per gas.
     pub(crate) fn senders(&self, least_wei: u64, visible: impl Fn(TxIx) -> bool) -> Vec<u32> {
-        let counts = |pending: &Pending| pending.max_fee >= least_wei && visible(pending.ix);
+        let counts = |pending: &PendingTx| pending.max_fee >= least_wei && visible(pending.ix);
         // Search backwards: the latest transaction is most likely to be visible.
         (0..)
             .zip(&self.queues)
@@ -354,8 +336,8 @@ impl Mempool {
         &self,
         senders: impl Iterator<Item = u32>,
         gas_limit: u64,
-        tip: impl Fn(&Pending) -> Option<u64>,
-        mut admit: impl FnMut(&Pending) -> bool,
+        tip: impl Fn(&PendingTx) -> Option<u64>,
+        mut admit: impl FnMut(&PendingTx) -> bool,
         visible: impl Fn(TxIx) -> bool,
         next_nonce: impl Fn(u32) -> u64,
     ) -> Vec<TxIx> {
@@ -374,7 +356,7 @@ impl Mempool {
         // looked up when its turn may have come.
         let bounds = senders.filter_map(|sender| {
             // Visibility costs more to check than a tip, and matters only for the best one.
-            let better = |best: Option<u64>, pending: &Pending| {
+            let better = |best: Option<u64>, pending: &PendingTx| {
                 let tip = tip(pending).filter(|tip| best.is_none_or(|best| *tip > best));
                 tip.filter(|_| visible(pending.ix)).or(best)
             };

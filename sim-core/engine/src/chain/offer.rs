@@ -6,6 +6,7 @@
 //! limit of its own; the price of blob gas is burned, so proposers choose by the tip on gas).
 
 use sim_model::chain::fee_market::blob::GAS_PER_BLOB;
+use sim_model::chain::fork::Fork;
 use sim_model::chain::transaction::effective_tip;
 use sim_model::kernel::ids::NodeId;
 
@@ -64,8 +65,7 @@ impl Offer {
 /// Gas of a transaction under Osaka by what it carries: 21,000, and for calldata the floor price of EIP-7623 (10 gas per token; a
 /// zero byte is one token, any other four).
 pub fn calldata_gas(data: &[u8]) -> u64 {
-    sim_model::chain::fork::Fork::Osaka
-        .data_gas(data.len() as u64, data.iter().filter(|byte| **byte == 0).count() as u64)
+    Fork::Osaka.data_gas(data.len() as u64, data.iter().filter(|byte| **byte == 0).count() as u64)
 }
 
 #[cfg(test)]

@@ -13,31 +13,32 @@ use crate::execution::host::ChainTimer;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::consensus::measurement::{Ending, Measurement};
 use sim_model::consensus::params::BroadcastPlan;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw, exponential_duration};
 use sim_model::kernel::time::SimDuration;
 use sim_model::net::message::MessageKind;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 /// One published payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Payload {
+pub struct BroadcastPayload {
     /// The node that published it.
     pub producer: NodeId,
     /// The time of publication, ns.
     pub published_ns: u64,
     /// Its item, while it is open.
-    pub item: Option<Slot>,
+    pub item: Option<ItemHandle>,
     /// The producer did not have the previous payload yet.
     pub uninformed: bool,
 }
 
 /// One chain's instance of the protocol.
 #[derive(Clone)]
-pub struct Broadcast {
+pub struct BroadcastProtocol {
     /// Number of the chain.
     pub chain: u32,
     /// Parameters.
@@ -45,7 +46,7 @@ pub struct Broadcast {
     /// The times and producers of the publications, in order.
     times: Vec<(u64, NodeId)>,
     /// The published payloads, in order.
-    pub payloads: Vec<Payload>,
+    pub payloads: Vec<BroadcastPayload>,
     /// Payloads at the start that are not measured.
     pub warm_up: u32,
     last_measured: u32,
@@ -55,15 +56,15 @@ pub struct Broadcast {
     items: Vec<u32>,
 }
 
-impl Broadcast {
-    /// An instance that has not started. `tracked`: keep first arrivals with their causes.
+impl BroadcastProtocol {
+    /// An instance that has not started. Slots count from 1. If it is `tracked`, it keeps first arrivals with their causes.
     pub fn new(
         chain: u32,
         plan: BroadcastPlan,
         schedule: &Schedule,
         seed: u64,
         nodes: u32,
-        (warm_up, blocks): (u32, u32),
+        measured: RangeInclusive<u32>,
         tracked: bool,
     ) -> Self {
         let mut broadcast = Self {
@@ -71,14 +72,14 @@ impl Broadcast {
             plan,
             times: Vec::new(),
             payloads: Vec::new(),
-            warm_up,
-            last_measured: warm_up + blocks,
+            warm_up: measured.start() - 1,
+            last_measured: *measured.end(),
             schedule: Arc::new(schedule.clone()),
             seed,
             tracked,
             items: vec![0; nodes as usize],
         };
-        (0..warm_up + blocks).for_each(|_| broadcast.plan_next(0));
+        (0..*measured.end()).for_each(|_| broadcast.plan_next(0));
         broadcast
     }
 
@@ -170,10 +171,10 @@ impl Broadcast {
         let item =
             host.fabric.create_item(now, node, sequence, kind, self.chain, number, bytes, self.tracked);
         // Payloads of producers that were down leave a gap.
-        let nothing = Payload { producer: node, published_ns: 0, item: None, uninformed: false };
+        let nothing = BroadcastPayload { producer: node, published_ns: 0, item: None, uninformed: false };
         self.payloads.resize(self.payloads.len().max(number as usize + 1), nothing);
         self.payloads[number as usize] =
-            Payload { producer: node, published_ns: now.time.0, item: Some(item), uninformed };
+            BroadcastPayload { producer: node, published_ns: now.time.0, item: Some(item), uninformed };
         host.publish(now, node, item);
     }
 }

@@ -1,6 +1,6 @@
 //! A chain of blocks at its nodes: the logic that all consensus protocols share.
 //!
-//! [`Chain`] owns the parts and routes timers, messages and items to them. A part has private state, acts through a `Context`,
+//! [`Chain`] owns the parts and routes timers, messages and items to them. A part has private state, acts through a `ChainContext`,
 //! and returns what concerns the others. The order of these calls is part of the result, because it is the order of a node's
 //! timers and messages. `blocks` leads a block through the parts, and `progress` reads the state of all nodes for results.
 //!
@@ -30,17 +30,17 @@ mod validators;
 mod voting;
 mod writing;
 
-pub(super) use context::{Context, Next, cx};
+pub(super) use context::{ChainContext, Next, cx};
 pub(crate) use progress::Activity;
-pub(super) use rpc_nodes::Outlook;
+pub(super) use rpc_nodes::ChainOutlook;
 pub use voting::Duty;
 
 use super::ledger::{GENESIS, Ledger};
 use super::protocols::Protocol;
-use super::slots::SlotsState;
 use super::slots::epochs::Epochs;
+use super::slots::{SlotsState, inclusion};
 use super::votes::{Aggregate, Vote};
-use super::{Consensus, Host, PassOn, RunError};
+use super::{Consensus, Host, PassOn, RunError, l1};
 use crate::chain::offer::Offer;
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
@@ -48,17 +48,17 @@ use crate::execution::host::{ChainTimer, SlotTimer, Timer};
 use crate::gossip::Dissemination;
 use crate::kernel::event::{Event, Moment};
 use crate::net::fabric::Fabric;
-use crate::net::items::{Item, Slot};
+use crate::net::items::{Item, ItemHandle};
 use crate::workload::opaque::Opaque;
-use crate::workload::{Pricing, Source, Standpoint};
+use crate::workload::{BlockSource, Pricing, Standpoint};
 use batches::Batches;
 use blob_pool::BlobPool;
 use builders::Builders;
 use catch_up::CatchUp;
-use context::Core;
+use context::ChainCore;
 use executing::Execution;
 use nodes::Nodes;
-use offers::{Notice, Offers, Room};
+use offers::{L1Fees, Notice, OfferRoom, Offers};
 use payload::{PAYLOAD, Payloads};
 use publication::Publication;
 use sidecars::{SIDECAR, Sidecar, Sidecars};
@@ -97,7 +97,7 @@ pub struct Chain {
     /// Blocks and what nodes know of them.
     pub ledger: Ledger,
     /// The source of the blocks' contents.
-    pub source: Source,
+    pub source: BlockSource,
     /// All votes; in a streaming run, the recent ones.
     pub votes: Vec<Vote>,
     /// All aggregates.
@@ -106,7 +106,7 @@ pub struct Chain {
     pub duty: Vec<Duty>,
     /// Blobs and other parties' transactions, where the chain takes them.
     pub offers: Option<Box<Offers>>,
-    pub(super) core: Core,
+    pub(super) core: ChainCore,
     catch_up: CatchUp,
     pub(super) payloads: Option<Box<Payloads>>,
     pub(crate) publication: Publication,
@@ -126,7 +126,7 @@ pub struct Chain {
 }
 
 impl Chain {
-    /// A chain that has not started, with slot-based consensus.
+    /// A chain that has not started, with slot-based consensus. The slots before the `measured` ones are its warm-up.
     #[allow(clippy::too_many_arguments, reason = "the parts of a chain, assembled in one place")]
     pub fn new(
         chain: u32,
@@ -134,14 +134,15 @@ impl Chain {
         forward: ForwardRule,
         schedule: Schedule,
         ledger: Ledger,
-        source: Source,
+        source: BlockSource,
         nodes: u32,
-        (warm_up, blocks): (u32, u32),
+        measured: RangeInclusive<u32>,
     ) -> Self {
-        let core = Core {
+        let last_slot = *measured.end();
+        let core = ChainCore {
             nodes: Nodes::new(nodes),
             execution: Execution::new(Pipeline::BeforeVoting, forward),
-            voting: Voting::new(nodes, warm_up + 1..=warm_up + blocks),
+            voting: Voting::new(nodes, measured),
             slices: Slices::default(),
             sidecars: Sidecars::default(),
             validators: Default::default(),
@@ -153,7 +154,7 @@ impl Chain {
         Self {
             chain,
             plan,
-            last_slot: warm_up + blocks,
+            last_slot,
             schedule,
             ledger,
             source,
@@ -352,7 +353,7 @@ impl Chain {
 
     /// As [`Chain::set_gas_limit`], for the blocks of the `selected` proposers; for all, if none is left out.
     pub(crate) fn set_gas_limit_of(&mut self, selected: &[bool], gas_limit: u64) {
-        let Core { gas_limit: common, gas_limits, .. } = &mut self.core;
+        let ChainCore { gas_limit: common, gas_limits, .. } = &mut self.core;
         if selected.contains(&false) {
             let nodes = (0..).map(NodeId).zip(selected).filter(|(_, is_selected)| **is_selected);
             gas_limits.extend(nodes.map(|(node, _)| (node, gas_limit)));
@@ -392,17 +393,18 @@ impl Chain {
     pub(crate) fn retime(
         &mut self,
         fabric: &mut Fabric,
-        at: (NodeId, SimTime),
+        node: NodeId,
+        now: SimTime,
         ix: BlockIx,
         is_build: bool,
     ) -> u64 {
-        let (node, class) = (at.0, fabric.cost_class(at.0));
+        let class = fabric.cost_class(node);
         let usual_ns =
             self.core.validators.duration_ns(ix, node, class, self.ledger.get(ix).durations_ns[class], 0);
         let ns = if is_build {
             usual_ns
         } else {
-            self.core.execution.on_host_ns(fabric, node, at.1, self.ledger.id(ix), usual_ns)
+            self.core.execution.on_host_ns(fabric, node, now, self.ledger.id(ix), usual_ns)
         };
         self.core.execution.retime(ix, node, SimDuration(ns), ns == usual_ns);
         ns
@@ -431,7 +433,7 @@ impl Chain {
     pub fn on_bundle<D: Dissemination>(&mut self, host: &mut Host<'_, D>, now: Moment, node: NodeId) {
         let sequence = self.core.nodes.next_item(node, self.chain);
         let (mut head, mut root) = (self.head_at(node, now), self.root(node));
-        let turn = Outlook(self).turn(host.fabric, now.time.0, node, head);
+        let turn = ChainOutlook(self).turn(host.fabric, now.time.0, node, head);
         if self.payloads.is_some() {
             [head, root] = payload::known_states(&self.ledger, node, head, root);
         }
@@ -471,7 +473,7 @@ impl Chain {
             Timer::Chain(timer) => self.on_chain_timer(host, now, node, timer, number),
             Timer::Slot(_) | Timer::View(_) | Timer::Mining(_) => {
                 self.call_protocol(|protocol, chain| {
-                    protocol.timer(chain, host, now, node, (timer.code(), number))
+                    protocol.timer(chain, host, now, node, timer.code(), number)
                 })?;
                 if timer == Timer::Slot(SlotTimer::Epoch) {
                     self.take_waiting(host, now, node);
@@ -540,7 +542,8 @@ impl Chain {
         now: Moment,
         node: NodeId,
         kind: MessageKind,
-        (content, message): (u32, u32),
+        content: u32,
+        message: u32,
     ) {
         match kind {
             MessageKind::Vote => {
@@ -577,9 +580,9 @@ impl Chain {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        slot: Slot,
+        item: ItemHandle,
     ) -> PassOn {
-        let &Item { kind, content, topic, .. } = host.fabric.item(slot);
+        let &Item { kind, content, topic, .. } = host.fabric.item(item);
         let ix = payload::block_of(content);
         let pass_on = match (kind, &mut self.slots.epochs) {
             (MessageKind::Vote | MessageKind::Aggregate, Some(epochs)) => {
@@ -614,17 +617,17 @@ impl Chain {
                 self.core.execution.forwarding(PassOn::Later)
             }
             (MessageKind::Transactions, _) if topic == Topic::InclusionList => {
-                let is_stored = super::slots::inclusion::is_before_freeze(&self.plan, content, now.time);
+                let is_stored = inclusion::is_before_freeze(&self.plan, content, now.time);
                 self.source
                     .users_mut()
                     .filter(|_| is_stored)
                     .into_iter()
-                    .for_each(|users| users.store_list((content, slot), node));
+                    .for_each(|users| users.store_list(content, item, node));
                 PassOn::Now
             }
             (MessageKind::Blob, _) => {
                 let cx = cx!(self, host, now, node);
-                let pass_on = self.offers.as_mut().map_or(PassOn::Now, |market| market.on_part(cx, ix, slot));
+                let pass_on = self.offers.as_mut().map_or(PassOn::Now, |market| market.on_part(cx, ix, item));
                 self.on_blobs(host, now, node, ix);
                 pass_on
             }
@@ -656,9 +659,8 @@ impl Chain {
         self.source.on_transactions(number);
     }
 
-    /// Prices a block on `parent` would have: (base fee, price of blob gas), wei; `None` where the chain takes no
-    /// offers.
-    pub fn next_prices(&self, parent: BlockIx) -> Option<(u64, u128)> {
+    /// The fees of a block on `parent`; `None` if the chain takes no offers.
+    pub fn next_prices(&self, parent: BlockIx) -> Option<L1Fees> {
         Some(self.offers.as_ref()?.next_prices(&self.ledger, parent))
     }
 
@@ -675,7 +677,7 @@ impl Chain {
         if offers.is_empty() || slot == 0 || has_clock && slot > self.last_slot {
             return;
         }
-        let head = if has_clock { self.head_at(node, now) } else { super::l1::executed_head(self, node) };
+        let head = if has_clock { self.head_at(node, now) } else { l1::executed_head(self, node) };
         // The next miner may be offline, and the one after it may find a block before the node offers again.
         let proposers = if matches!(self.protocol, Some(Protocol::Nakamoto(_))) { 3 } else { 1 };
         for (slot, offers) in (slot..).zip(std::iter::repeat_n(offers, proposers)) {
@@ -698,7 +700,7 @@ impl Chain {
         self.advance(host, now, node, next);
     }
 
-    fn room(&self, slot: u32, proposer: NodeId) -> Room {
+    fn room(&self, slot: u32, proposer: NodeId) -> OfferRoom {
         let other_blobs = match (&self.blob_pool, &self.offers) {
             (Some(pool), _) => pool.blobs_in(&self.schedule, slot),
             (None, market) => {
@@ -706,7 +708,7 @@ impl Chain {
             }
         };
         let gas_limit = self.core.gas_limits.get(&proposer).copied().unwrap_or(self.core.gas_limit);
-        Room { gas_limit, other_blobs }
+        OfferRoom { gas_limit, other_blobs }
     }
 
     /// Takes the notices of the last event.

@@ -1,8 +1,8 @@
 //! Rollups' view of the chain that they post to, whatever its protocol.
 
 use super::Host;
-use super::chain::offers::Offers;
-use super::chain::{Chain, Outlook};
+use super::chain::offers::{L1Fees, Offers};
+use super::chain::{Chain, ChainOutlook};
 use super::ledger::Ledger;
 use crate::chain::offer::Offer;
 use crate::chain::tree::BlockIx;
@@ -46,7 +46,7 @@ pub trait L1View {
     }
 
     /// What gas and blob gas would cost in a block on `parent`, wei.
-    fn next_prices(&self, parent: BlockIx) -> Option<(u64, u128)>;
+    fn next_prices(&self, parent: BlockIx) -> Option<L1Fees>;
 
     /// A node offers transactions to the proposer of a slot.
     fn announce<D: Dissemination>(
@@ -84,14 +84,14 @@ impl L1View for Chain {
         bytes: u64,
         margin_percent: u64,
     ) -> Option<u32> {
-        Outlook(self).reachable_slot(fabric, now.time.0, node, bytes, margin_percent)
+        ChainOutlook(self).reachable_slot(fabric, now.time.0, node, bytes, margin_percent)
     }
 
     fn time_until_ns(&self, fabric: &Fabric, now: Moment, node: NodeId, slot: u32) -> Option<u64> {
-        Outlook(self).time_until_ns(fabric, now.time.0, node, slot)
+        ChainOutlook(self).time_until_ns(fabric, now.time.0, node, slot)
     }
 
-    fn next_prices(&self, parent: BlockIx) -> Option<(u64, u128)> {
+    fn next_prices(&self, parent: BlockIx) -> Option<L1Fees> {
         Self::next_prices(self, parent)
     }
 

@@ -4,11 +4,11 @@
 //! handlers touch only the node's own views.
 
 use super::chain::payload::Payload;
-use crate::chain::block::{Block, BlockId};
+use crate::chain::block::{BlockId, ProposedBlock};
 use crate::chain::tree::{BlockIx, BlockTree};
 use crate::execution::host::RunError;
 use crate::execution::trace::BlockTrace;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::chain::fee_market::FeeRecord;
 use sim_model::consensus::formula::Formula;
 use sim_model::execution::record::ExecutionRecord;
@@ -40,7 +40,7 @@ pub type Durations = Vec<u64>;
 #[derive(Clone, Debug)]
 pub struct LedgerBlock {
     /// The block.
-    pub block: Block,
+    pub block: ProposedBlock,
     /// Number of transactions.
     pub transactions: u32,
     /// Size of its access list, part of the block's size, bytes.
@@ -64,7 +64,7 @@ pub struct LedgerBlock {
     /// The node that publishes it: its proposer, or a relay.
     pub publisher: NodeId,
     /// Its item on the network, while it is open.
-    pub item: Option<Slot>,
+    pub item: Option<ItemHandle>,
     /// The block from whose state it starts: its parent, unless that one's payload was missing.
     pub built_on: BlockIx,
     /// Its payload, if that follows the consensus block.
@@ -83,7 +83,7 @@ pub struct LedgerBlock {
 
 impl LedgerBlock {
     /// The item that carries its transactions: the block, or its payload.
-    pub fn contents(&self) -> Option<Slot> {
+    pub fn contents(&self) -> Option<ItemHandle> {
         self.payload.and_then(|payload| payload.item).or(self.item)
     }
 
@@ -115,7 +115,7 @@ pub const GENESIS: BlockIx = BlockIx(0);
 
 impl Ledger {
     /// A chain that consists of its genesis block, which every node has and has finalised.
-    pub fn new(genesis: Block, nodes: u32) -> Self {
+    pub fn new(genesis: ProposedBlock, nodes: u32) -> Self {
         let tree = BlockTree::new(genesis.header.id);
         let known = View { verified_ns: 1, final_ns: 1, ..View::default() };
         let blocks = vec![LedgerBlock {

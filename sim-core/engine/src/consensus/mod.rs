@@ -95,7 +95,7 @@ pub trait Consensus: Clone + Send + 'static {
     /// Before the first event: sets the protocol's first timers.
     fn start<D: Dissemination>(&mut self, chain: &mut Chain, host: &mut Host<'_, D>);
 
-    /// A timer of the protocol fires: its code, and the number that it was set with.
+    /// A timer of the protocol fires, with the `number` that it was set with.
     ///
     /// # Errors
     /// [`RunError`]: a block cannot be built.
@@ -105,7 +105,8 @@ pub trait Consensus: Clone + Send + 'static {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        timer: (u8, u32),
+        code: u8,
+        number: u32,
     ) -> Result<(), RunError>;
 
     /// The node has a block and everything that must come before it: it may vote for it and build on it.

@@ -73,7 +73,7 @@ impl Block {
 }
 
 /// An action that a handler requests. It takes effect when the handler returns.
-pub(super) enum Effect<T, M> {
+pub(super) enum NodeEffect<T, M> {
     Timer {
         delay_ns: u64,
         timer: T,
@@ -100,7 +100,7 @@ pub struct NodeContext<'a, T, M> {
     pub(super) id: NodeId,
     pub(super) now_ns: u64,
     pub(super) seed: u64,
-    pub(super) effects: Vec<Effect<T, M>>,
+    pub(super) effects: Vec<NodeEffect<T, M>>,
 }
 
 impl<T, M> NodeContext<'_, T, M> {
@@ -147,17 +147,17 @@ impl<T, M> NodeContext<'_, T, M> {
 
     /// Calls [`ConsensusProtocol::on_timer`] after a delay. A timer cannot be cancelled: ignore it when it fires.
     pub fn set_timer(&mut self, delay_ns: u64, timer: T) {
-        self.effects.push(Effect::Timer { delay_ns, timer });
+        self.effects.push(NodeEffect::Timer { delay_ns, timer });
     }
 
     /// Sends a message of this size directly to a node, over both nodes' links. A message to the node itself is free.
     pub fn send(&mut self, to: NodeId, bytes: u64, message: M) {
-        self.effects.push(Effect::Send { to: Some(to), bytes, message });
+        self.effects.push(NodeEffect::Send { to: Some(to), bytes, message });
     }
 
     /// Sends a message directly to every node, this one included.
     pub fn broadcast(&mut self, bytes: u64, message: M) {
-        self.effects.push(Effect::Send { to: None, bytes, message });
+        self.effects.push(NodeEffect::Send { to: None, bytes, message });
     }
 
     /// Builds and publishes a block as soon as the node has the parent's state and `chain.slot` has passed since the
@@ -167,16 +167,16 @@ impl<T, M> NodeContext<'_, T, M> {
     /// If the parent is not of an earlier view.
     pub fn propose(&mut self, view: u32, parent: Block) {
         assert!(parent.view < view, "a block of view {view} cannot follow one of view {}", parent.view);
-        self.effects.push(Effect::Chain(Decision::Propose { view, parent }));
+        self.effects.push(NodeEffect::Chain(Decision::Propose { view, parent }));
     }
 
     /// Records that the node votes for a block, for `missed_votes_share`. It sends nothing.
     pub fn record_vote(&mut self, block: Block) {
-        self.effects.push(Effect::Chain(Decision::Vote(block)));
+        self.effects.push(NodeEffect::Chain(Decision::Vote(block)));
     }
 
     /// Makes a block and its ancestors final at this node, as soon as it has them.
     pub fn finalise(&mut self, block: Block) {
-        self.effects.push(Effect::Chain(Decision::Finalise(block)));
+        self.effects.push(NodeEffect::Chain(Decision::Finalise(block)));
     }
 }

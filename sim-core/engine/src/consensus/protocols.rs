@@ -7,7 +7,7 @@ mod external;
 pub mod nakamoto;
 
 pub use backups::Backups;
-pub use external::External;
+pub use external::ExternalConsensus;
 
 use super::chain::Chain;
 use super::slots::Slotted;
@@ -31,7 +31,7 @@ pub enum Protocol {
     /// See [`nakamoto`].
     Nakamoto(Nakamoto),
     /// A protocol from outside the crate.
-    External(External),
+    External(ExternalConsensus),
     /// `Voting` with backups.
     Backups(Box<Backups>),
 }
@@ -84,9 +84,10 @@ impl Consensus for Protocol {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        timer: (u8, u32),
+        code: u8,
+        number: u32,
     ) -> Result<(), RunError> {
-        dispatch!(self, protocol => protocol.timer(chain, host, now, node, timer))
+        dispatch!(self, protocol => protocol.timer(chain, host, now, node, code, number))
     }
 
     fn accepted<D: Dissemination>(

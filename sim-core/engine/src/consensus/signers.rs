@@ -80,7 +80,7 @@ pub(super) struct Ballot {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Entry {
+pub(super) struct AggregateEntry {
     pub ballot: Ballot,
     pub signers: Signers,
     /// The other aggregates with this ballot that share a signer with it.
@@ -88,7 +88,7 @@ pub(super) struct Entry {
     counted_by: Bits,
 }
 
-impl Entry {
+impl AggregateEntry {
     pub fn is_counted_by(&self, node: NodeId) -> bool {
         self.counted_by.contains(node.0)
     }
@@ -98,7 +98,7 @@ impl Entry {
 #[derive(Clone, Debug, Default)]
 pub(super) struct AggregatePool {
     first: u32,
-    entries: VecDeque<Entry>,
+    entries: VecDeque<AggregateEntry>,
 }
 
 impl AggregatePool {
@@ -112,21 +112,25 @@ impl AggregatePool {
                 overlapping.push(other);
             }
         }
-        self.entries.push_back(Entry { ballot, signers, overlapping, counted_by: Bits::default() });
+        self.entries.push_back(AggregateEntry { ballot, signers, overlapping, counted_by: Bits::default() });
         number
     }
 
     /// An aggregate; `None` if it was forgotten.
-    pub fn get(&self, number: u32) -> Option<&Entry> {
+    pub fn get(&self, number: u32) -> Option<&AggregateEntry> {
         self.entries.get(number.checked_sub(self.first)? as usize)
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = (u32, &Entry)> {
+    pub fn iter(&self) -> impl Iterator<Item = (u32, &AggregateEntry)> {
         (self.first..).zip(&self.entries)
     }
 
     /// The aggregates of some slots that a node has counted.
-    pub fn counted_by(&self, node: NodeId, slots: Range<u32>) -> impl Iterator<Item = (u32, &Entry)> {
+    pub fn counted_by(
+        &self,
+        node: NodeId,
+        slots: Range<u32>,
+    ) -> impl Iterator<Item = (u32, &AggregateEntry)> {
         let skipped = self.entries.partition_point(|entry| entry.ballot.slot + DELAY_SLOTS_MAX < slots.start);
         let rest = (self.first + skipped as u32..).zip(self.entries.range(skipped..));
         rest.filter(move |(_, entry)| slots.contains(&entry.ballot.slot) && entry.is_counted_by(node))
@@ -148,7 +152,7 @@ impl AggregatePool {
             return entry.signers.weight;
         }
         let others = entry.overlapping.iter().filter_map(|other| self.get(*other));
-        let counted: Vec<&Entry> = others.filter(|other| other.is_counted_by(node)).collect();
+        let counted: Vec<&AggregateEntry> = others.filter(|other| other.is_counted_by(node)).collect();
         let is_new = |signer: &u32| !counted.iter().any(|other| other.signers.contains(*signer));
         entry.signers.iter().filter(is_new).map(weight_of).sum()
     }

@@ -50,8 +50,8 @@ use crate::chain::tree::BlockIx;
 use crate::execution::host::{SlotTimer, Timer};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
-use aggregation::Draft;
-use fork_choice::Head;
+use aggregation::PendingAggregate;
+use fork_choice::ForkChoiceHead;
 use sim_model::execution::params::Pipeline;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::time::{SimDuration, SimTime};
@@ -89,10 +89,11 @@ impl Consensus for Slotted {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        (timer, number): (u8, u32),
+        code: u8,
+        number: u32,
     ) -> Result<(), RunError> {
         const SET: &str = "only that part sets the timer";
-        let Timer::Slot(timer) = Timer::decode(timer) else { unreachable!("timer {timer} is not a slot's") };
+        let Timer::Slot(timer) = Timer::decode(code) else { unreachable!("timer {code} is not a slot's") };
         let (cx, epochs) = (cx!(chain, host, now, node), chain.slots.epochs.as_mut());
         match timer {
             SlotTimer::Start => chain.on_slot(host, now, node)?,
@@ -103,17 +104,13 @@ impl Consensus for Slotted {
                 if let Some(item) = inclusion::publish(cx, number) {
                     let (head, censors) = (chain.core.nodes.head(node), chain.behaviour(node).censored_ppm);
                     if let Some(users) = chain.source.users_mut() {
-                        users.fill_list(
-                            host.fabric,
-                            (number, item),
-                            (head, &chain.ledger.get(head).block.header),
-                            censors,
-                        );
+                        let header = &chain.ledger.get(head).block.header;
+                        users.fill_list(host.fabric, number, item, head, header, censors);
                     }
                 }
             }
             SlotTimer::LateVote => {
-                let head = Head { block: BlockIx(number >> 1), is_full: number & 1 == 1 };
+                let head = ForkChoiceHead { block: BlockIx(number >> 1), is_full: number & 1 == 1 };
                 chain.cast(host, now, node, head, chain.slot_at(now));
             }
             SlotTimer::Epoch => {
@@ -294,7 +291,7 @@ impl Slots {
             && !self.is_ready(parent, node);
         self.slots.set_late_proposal(node, waits.then_some(slot));
         if !waits {
-            self.build(host, now, node, (slot, u64::from(slot) * self.plan.slot_ns), [parent, built_on])?;
+            self.build(host, now, node, slot, u64::from(slot) * self.plan.slot_ns, [parent, built_on])?;
         }
         Ok(())
     }
@@ -342,7 +339,7 @@ impl Slots {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        head: Head,
+        head: ForkChoiceHead,
         slot: u32,
     ) {
         let late = SimDuration(self.behaviour(node).vote_delay_ns);
@@ -368,7 +365,7 @@ impl Slots {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        Head { block, is_full }: Head,
+        ForkChoiceHead { block, is_full }: ForkChoiceHead,
         slot: u32,
     ) {
         let is_full = is_full && self.payloads.is_some() && self.ledger.id(block).slot < slot;
@@ -377,7 +374,7 @@ impl Slots {
         self.note_vote(Vote { voter: node, slot, block, is_full, cast_ns: now.time.0, message: None });
         let cx = cx!(self, host, now, node);
         if let Some(epochs) = &mut self.slots.epochs {
-            return epochs.attest(cx, (block, is_full), slot);
+            return epochs.attest(cx, slot, block, is_full);
         }
         let committee = cx.schedule.committee(node, slot);
         let mut drawn = (0..AGGREGATORS).map(|rank| cx.schedule.nth_aggregator(slot, committee, rank));
@@ -451,7 +448,7 @@ impl Slots {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        draft: Draft,
+        draft: PendingAggregate,
     ) {
         let number = self.aggregates.len() as u32;
         self.aggregates.push(self.slots.aggregation.publish(cx!(self, host, now, node), number, draft));

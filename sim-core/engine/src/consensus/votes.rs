@@ -1,7 +1,7 @@
 //! Votes and aggregates of one chain: shared logs of immutable entries, written by their creators.
 
 use crate::chain::tree::BlockIx;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::kernel::ids::NodeId;
 
 /// One node's vote in one slot.
@@ -23,7 +23,7 @@ pub struct Vote {
 
 /// The reason why an aggregator published.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Trigger {
+pub enum AggregateTrigger {
     /// This vote completed two thirds of the committee.
     Quorum(u32),
     /// The deadline.
@@ -44,7 +44,7 @@ pub struct Aggregate {
     /// When it was published, ns.
     pub published_ns: u64,
     /// The reason why it was published then.
-    pub trigger: Trigger,
+    pub trigger: AggregateTrigger,
     /// Its item, while it is live and its arrivals are kept.
-    pub item: Option<Slot>,
+    pub item: Option<ItemHandle>,
 }

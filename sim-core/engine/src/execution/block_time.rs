@@ -23,7 +23,7 @@
 mod trie;
 
 use super::trace::{BlockTrace, TxTrace};
-use super::virtual_cores::{self, BlockWork, Schedule, bounds, listed};
+use super::virtual_cores::{self, BlockWork, CoreSchedule, bounds, listed};
 use parallel_evm::{Location, WorkClass};
 use sim_model::execution::machine::{Machine, stretch};
 use sim_model::execution::params::{Algorithm, ExecutionPlan};
@@ -47,7 +47,7 @@ pub struct BlockTimer {
 }
 
 /// A [`BlockTime`] with what its stages consist of.
-pub(crate) struct Timed {
+pub(crate) struct StagedBlockTime {
     time: BlockTime,
     /// The parts of the schedule and of the root that are reads and the fixed cost, ps.
     reads_ps: u64,
@@ -56,7 +56,7 @@ pub(crate) struct Timed {
     state: Option<(Counts, [u64; 3])>,
 }
 
-impl Timed {
+impl StagedBlockTime {
     fn of(time: BlockTime, reads_ps: u64) -> Self {
         Self { time, reads_ps, fixed_ps: 0, state: None }
     }
@@ -81,7 +81,7 @@ fn at_speed_ns(ps: u64, speed_ppm: u64) -> u64 {
 }
 
 /// The part of a schedule that is the EVM: that of the transactions' work which is no first read, ps.
-fn evm_ps(trace: &BlockTrace, work: &BlockWork, rates: &Rates, schedule: &Schedule) -> u64 {
+fn evm_ps(trace: &BlockTrace, work: &BlockWork, rates: &Rates, schedule: &CoreSchedule) -> u64 {
     let reads_ps: u128 = trace.transactions.iter().map(|tx| u128::from(rates.reads_ps(&tx.work))).sum();
     let part_ps = (u128::from(schedule.total_ps) * reads_ps).checked_div(work.total_ps().into());
     schedule.total_ps.saturating_sub(part_ps.unwrap_or(0) as u64)
@@ -122,7 +122,7 @@ pub struct BlockTime {
     /// Recovering all senders' keys.
     pub recovery_ps: u64,
     /// The transactions.
-    pub schedule: Schedule,
+    pub schedule: CoreSchedule,
     /// State root and database commit.
     pub state_root_ps: u64,
 }
@@ -148,7 +148,13 @@ fn cores_used(algorithm: Algorithm, cores: u32) -> u32 {
 }
 
 /// The schedule of a block. With an access list, the transactions that use the most gas start first.
-fn replay(trace: &BlockTrace, work: &BlockWork, algorithm: Algorithm, cores: u32, rates: &Rates) -> Schedule {
+fn replay(
+    trace: &BlockTrace,
+    work: &BlockWork,
+    algorithm: Algorithm,
+    cores: u32,
+    rates: &Rates,
+) -> CoreSchedule {
     let mut schedule = if algorithm == Algorithm::AccessList {
         let mut order: Vec<usize> = (0..work.transactions.len()).collect();
         order.sort_by_key(|tx| std::cmp::Reverse(trace.transactions[*tx].gas_used));
@@ -242,7 +248,7 @@ impl BlockTimer {
         self.timed(trace, cores).time
     }
 
-    pub(crate) fn timed(&self, trace: &BlockTrace, cores: u32) -> Timed {
+    pub(crate) fn timed(&self, trace: &BlockTrace, cores: u32) -> StagedBlockTime {
         self.time_of(trace, &trace.work(&self.rates), self.algorithm, cores)
     }
 
@@ -285,7 +291,13 @@ impl BlockTimer {
         self.time(trace, machine.cores).duration_ns(machine.speed_ppm)
     }
 
-    fn time_of(&self, trace: &BlockTrace, work: &BlockWork, algorithm: Algorithm, cores: u32) -> Timed {
+    fn time_of(
+        &self,
+        trace: &BlockTrace,
+        work: &BlockWork,
+        algorithm: Algorithm,
+        cores: u32,
+    ) -> StagedBlockTime {
         let mut timed = match (&self.trie, &self.client) {
             (Some(trie), _) => self.counted(trie, trace, work, algorithm, cores.max(1)),
             (None, Some(client)) if cores > 1 => self.overlapped(client, trace, work, algorithm, cores),
@@ -314,7 +326,7 @@ impl BlockTimer {
         work: &BlockWork,
         algorithm: Algorithm,
         cores: u32,
-    ) -> Timed {
+    ) -> StagedBlockTime {
         let (workers, costs) = (cores_used(algorithm, cores), &self.rates.costs);
         let mut schedule = replay(trace, work, algorithm, workers, &self.rates);
         let (counts, evm_ps) = (trie.count(&trace.keys()), schedule.total_ps);
@@ -339,7 +351,7 @@ impl BlockTimer {
             (trie.cpu_ps(&counts, all.busy_ps), end_ps.saturating_sub(ends_ps(&counts.in_memory())[2]));
         let state =
             Some((counts, [trie.background_ps(&counts, all.busy_ps, cores, costs), cpu_ps as u64, disk_ps]));
-        Timed { state, ..Timed::of(time, scheduled_ps - evm_ps) }
+        StagedBlockTime { state, ..StagedBlockTime::of(time, scheduled_ps - evm_ps) }
     }
 
     /// Times a client on several cores. Each stage gets the time by which it delays the block.
@@ -350,7 +362,7 @@ impl BlockTimer {
         work: &BlockWork,
         algorithm: Algorithm,
         cores: u32,
-    ) -> Timed {
+    ) -> StagedBlockTime {
         let prefetched_work = (algorithm != Algorithm::Serial || self.prefetch.is_some())
             .then(|| trace.work(&client.reads.rates));
         let (work, rates) =
@@ -368,10 +380,19 @@ impl BlockTimer {
             Algorithm::Serial | Algorithm::BlockStm => executed_ps.max(waits_ps) + hashing_ps,
         };
         let recovery_ps = executed_ps - schedule.total_ps;
-        Timed::of(BlockTime { recovery_ps, schedule, state_root_ps: end_ps - executed_ps }, reads_ps)
+        StagedBlockTime::of(
+            BlockTime { recovery_ps, schedule, state_root_ps: end_ps - executed_ps },
+            reads_ps,
+        )
     }
 
-    fn in_stages(&self, trace: &BlockTrace, work: &BlockWork, algorithm: Algorithm, cores: u32) -> Timed {
+    fn in_stages(
+        &self,
+        trace: &BlockTrace,
+        work: &BlockWork,
+        algorithm: Algorithm,
+        cores: u32,
+    ) -> StagedBlockTime {
         let cores = cores_used(algorithm, cores);
         let senders = trace.transactions.len() as u64;
         let busy = senders.min(u64::from(cores)).max(1);
@@ -393,7 +414,7 @@ impl BlockTimer {
             schedule,
             state_root_ps: self.state_root_ps(trace.touched_keys, algorithm, cores),
         };
-        Timed::of(time, reads_ps)
+        StagedBlockTime::of(time, reads_ps)
     }
 
     /// The state root runs on one core, unless the access list gives the post-state: then each core takes a part of the trie.

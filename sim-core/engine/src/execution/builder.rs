@@ -8,7 +8,7 @@
 
 use super::disk::BlockFolder;
 use super::identity::content_key;
-use super::journal::{Entry, Journal};
+use super::journal::{Journal, JournalEntry};
 use super::state::WorldState;
 use super::trace::BlockTrace;
 use crate::chain::wire;
@@ -92,7 +92,7 @@ struct CacheInner {
     /// Blocks and pieces that are being executed.
     in_progress: SortedSet<B256>,
     /// The pieces of unfinished blocks that builders have executed, by content.
-    pieces: SortedMap<B256, Arc<Piece>>,
+    pieces: SortedMap<B256, Arc<ExecutedPiece>>,
     pieces_order: VecDeque<B256>,
     blocks: SortedMap<B256, Arc<ExecutedBlock>>,
     order: VecDeque<B256>,
@@ -154,19 +154,19 @@ impl ExecutionCache {
 
     /// Waits until no other thread executes this block, and claims it until the guard is dropped. Arms of a comparison reach the same blocks at
     /// about the same time.
-    fn claim(&self, key: B256) -> Claim<'_> {
+    fn claim(&self, key: B256) -> ExecutionClaim<'_> {
         let mut inner = self.lock();
         while !inner.in_progress.insert(key) {
             inner = self.done.wait(inner).unwrap_or_else(PoisonError::into_inner);
         }
-        Claim { cache: self, key }
+        ExecutionClaim { cache: self, key }
     }
 
-    fn piece(&self, key: &B256) -> Option<Arc<Piece>> {
+    fn piece(&self, key: &B256) -> Option<Arc<ExecutedPiece>> {
         self.lock().pieces.get(key).cloned()
     }
 
-    fn keep_piece(&self, key: B256, piece: Piece) {
+    fn keep_piece(&self, key: B256, piece: ExecutedPiece) {
         let mut inner = self.lock();
         if self.capacity == 0 || inner.pieces.insert(key, Arc::new(piece)).is_some() {
             return;
@@ -196,7 +196,7 @@ impl ExecutionCache {
 
 /// The result of executing a piece of a block: enough to continue building from there.
 #[derive(Debug)]
-pub(super) struct Piece {
+pub(super) struct ExecutedPiece {
     /// The state after it.
     pub(super) state: WorldState,
     /// The gas of each transaction.
@@ -240,12 +240,12 @@ pub(crate) struct ListBytes {
 const PIECES_PER_BLOCK: usize = 3;
 
 /// The right to execute a block.
-pub(super) struct Claim<'c> {
+pub(super) struct ExecutionClaim<'c> {
     cache: &'c ExecutionCache,
     key: B256,
 }
 
-impl Drop for Claim<'_> {
+impl Drop for ExecutionClaim<'_> {
     fn drop(&mut self) {
         self.cache.lock().in_progress.remove(&self.key);
         self.cache.done.notify_all();
@@ -420,7 +420,7 @@ impl BlockExecutor {
     }
 
     /// The cached piece with this key, or else the claim to execute it.
-    pub(super) fn piece(&self, key: B256) -> Result<Arc<Piece>, Claim<'_>> {
+    pub(super) fn piece(&self, key: B256) -> Result<Arc<ExecutedPiece>, ExecutionClaim<'_>> {
         if let Some(piece) = self.cache.piece(&key) {
             return Ok(piece);
         }
@@ -429,7 +429,7 @@ impl BlockExecutor {
     }
 
     /// Caches a piece.
-    pub(super) fn keep_piece(&self, key: B256, piece: Piece) {
+    pub(super) fn keep_piece(&self, key: B256, piece: ExecutedPiece) {
         self.cache.keep_piece(key, piece);
     }
 
@@ -473,7 +473,7 @@ impl BlockExecutor {
         self.cache.keep(key, &executed);
         if let Some(journal) = &self.journal {
             let (block, parent, executed) = (block.clone(), parent.clone(), Arc::clone(&executed));
-            journal.add(key, Entry { block, parent, executor: self.executor, executed });
+            journal.add(key, JournalEntry { block, parent, executor: self.executor, executed });
         }
         Ok(executed)
     }

@@ -15,12 +15,12 @@ pub(super) struct Commuting {
     /// The dependencies that remain or are added: the transaction and the number of what it reads.
     pub waits: Vec<(u32, u32)>,
     /// What the numbers beyond the shared locations stand for.
-    pub versions: Vec<Version>,
+    pub versions: Vec<AccountVersion>,
 }
 
 /// A balance, nonce or code as one transaction has left it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Version {
+pub(super) struct AccountVersion {
     pub writer: u32,
     address: Address,
     field: Field,
@@ -33,7 +33,7 @@ enum Field {
     Code,
 }
 
-impl Version {
+impl AccountVersion {
     pub fn location(&self) -> Location {
         match self.field {
             Field::Nonce => Location::Nonce(self.address),
@@ -94,10 +94,10 @@ impl Commuting {
         let has_nonce_readers = reports.iter().any(reads_nonce);
         let mut balances: SortedMap<Address, History> = SortedMap::new();
         // The latest code of accounts, and the nonces of senders.
-        let mut changed: SortedMap<Location, Version> = SortedMap::new();
-        let mut numbers: SortedMap<Version, u32> = SortedMap::new();
+        let mut changed: SortedMap<Location, AccountVersion> = SortedMap::new();
+        let mut numbers: SortedMap<AccountVersion, u32> = SortedMap::new();
         for ((tx, report), sender) in (0..).zip(reports).zip(senders) {
-            let mut wait = |commuting: &mut Self, version: Version| {
+            let mut wait = |commuting: &mut Self, version: AccountVersion| {
                 let number = *numbers.entry(version).or_insert_with(|| {
                     commuting.versions.push(version);
                     (shared.len() + commuting.versions.len() - 1) as u32
@@ -121,7 +121,7 @@ impl Commuting {
                         commuting.waits.push((tx, shared_number as u32))
                     }
                     (Some(writer), _) => {
-                        wait(&mut commuting, Version { writer, address, field: Field::Balance })
+                        wait(&mut commuting, AccountVersion { writer, address, field: Field::Balance })
                     }
                 }
                 if usage.changes() {
@@ -150,13 +150,13 @@ impl Commuting {
                 if let Location::Code(address) = *write
                     && (!clears || report.writes.contains(&Location::Nonce(address)))
                 {
-                    changed.insert(*write, Version { writer: tx, address, field: Field::Code });
+                    changed.insert(*write, AccountVersion { writer: tx, address, field: Field::Code });
                 }
             }
             if has_nonce_readers {
                 changed.insert(
                     Location::Nonce(*sender),
-                    Version { writer: tx, address: *sender, field: Field::Nonce },
+                    AccountVersion { writer: tx, address: *sender, field: Field::Nonce },
                 );
             }
         }

@@ -11,10 +11,10 @@
 //! **Source** go-ethereum's `miner` (fill by tip, drop what turns out invalid). **Checked against** serial
 //! execution of the finished list; conservation of ether under every market (`tests/it/fee_markets.rs`).
 
-use super::builder::{BlockExecutor, ExecutedBlock, GasUse, Piece};
+use super::builder::{BlockExecutor, ExecutedBlock, ExecutedPiece, GasUse};
 use super::identity::content_key;
 use super::state::WorldState;
-use crate::chain::mempool::{Mempool, Pending, TransactionLog, TxIx};
+use crate::chain::mempool::{Mempool, PendingTx, TransactionLog, TxIx};
 use crate::chain::nonces::Nonces;
 use parallel_evm::{
     Address, B256, Block, BlockEnv, BlockGas, BlockOutput, ExecuteError, InvalidReason, InvalidTransaction,
@@ -112,7 +112,7 @@ pub struct PoolView<'a> {
 
 /// A chain's fee market and the prices it has in the block.
 #[derive(Clone, Copy)]
-pub struct Terms<'a> {
+pub struct FeeTerms<'a> {
     /// The market.
     pub market: &'a dyn FeeMarket,
     /// The prices.
@@ -120,7 +120,7 @@ pub struct Terms<'a> {
 }
 
 /// The state that a block is built on.
-pub(crate) struct Parent<'a> {
+pub(crate) struct ParentState<'a> {
     pub state: &'a WorldState,
     /// The senders' next nonces in it, which spare looking them up.
     pub nonces: Option<&'a Nonces>,
@@ -147,12 +147,12 @@ impl BlockExecutor {
         env: &BlockEnv,
         parent: &WorldState,
         source: PoolView<'_>,
-        terms: Terms<'_>,
+        terms: FeeTerms<'_>,
     ) -> Result<BuiltBlock, ExecuteError> {
         self.build_with_nonces(
             rules,
             env,
-            Parent { state: parent, nonces: None },
+            ParentState { state: parent, nonces: None },
             source,
             terms,
             Room::UNLIMITED,
@@ -164,9 +164,9 @@ impl BlockExecutor {
         &self,
         rules: Rules,
         env: &BlockEnv,
-        parent: Parent<'_>,
+        parent: ParentState<'_>,
         source: PoolView<'_>,
-        terms: Terms<'_>,
+        terms: FeeTerms<'_>,
         room: Room,
     ) -> Result<BuiltBlock, ExecuteError> {
         let mut draft = Draft::new(rules, env, parent.state, source.log, terms);
@@ -199,7 +199,7 @@ impl BlockExecutor {
         parent: &WorldState,
         log: &TransactionLog,
         transactions: Vec<TxIx>,
-        terms: Terms<'_>,
+        terms: FeeTerms<'_>,
     ) -> Option<BuiltBlock> {
         self.repeat_within(rules, env, parent, TransactionList { log, transactions }, terms, Room::UNLIMITED)
     }
@@ -211,7 +211,7 @@ impl BlockExecutor {
         env: &BlockEnv,
         parent: &WorldState,
         TransactionList { log, transactions }: TransactionList<'_>,
-        terms: Terms<'_>,
+        terms: FeeTerms<'_>,
         mut room: Room,
     ) -> Option<BuiltBlock> {
         if terms.market.keyed_by() == Some(KeyedBy::WriteSet) {
@@ -249,7 +249,7 @@ struct Draft<'a> {
     rules: Rules,
     env: &'a BlockEnv,
     log: &'a TransactionLog,
-    terms: Terms<'a>,
+    terms: FeeTerms<'a>,
     keyed_by: Option<KeyedBy>,
     /// The state after all accepted transactions.
     state: WorldState,
@@ -305,7 +305,7 @@ impl<'a> Draft<'a> {
         env: &'a BlockEnv,
         parent: &WorldState,
         log: &'a TransactionLog,
-        terms: Terms<'a>,
+        terms: FeeTerms<'a>,
     ) -> Self {
         debug_assert_eq!(env.basefee, terms.prices.base_fee_wei, "one base fee");
         Self {
@@ -364,7 +364,7 @@ impl<'a> Draft<'a> {
     fn ask(&self, source: PoolView<'_>, senders: &[u32]) -> Vec<Offer> {
         let market = self.terms.market;
         let mut room = self.room;
-        let mut fits = |pending: &Pending| room.take(self.log.get(pending.ix).wire_size_bytes()).is_ok();
+        let mut fits = |pending: &PendingTx| room.take(self.log.get(pending.ix).wire_size_bytes()).is_ok();
         let gas_left = self.env.gas_limit.saturating_sub(market.metered(&self.used));
         let mut reserved = self.used.clone();
         let visible = |ix: TxIx| !self.excluded.contains(&ix) && (source.visible)(ix);
@@ -374,14 +374,14 @@ impl<'a> Draft<'a> {
         };
         let senders = senders.iter().copied();
         let chosen = if self.keyed_by.is_none() {
-            let tip = |pending: &Pending| pending.tip(self.terms.prices.base_fee_wei);
+            let tip = |pending: &PendingTx| pending.tip(self.terms.prices.base_fee_wei);
             source.pool.select_among(senders, gas_left, tip, fits, visible, next_nonce)
         } else {
-            let tip = |pending: &Pending| {
+            let tip = |pending: &PendingTx| {
                 let quote = self.quote(&self.keys_before(pending.ix));
                 quote.tip_wei(pending.max_fee, pending.max_priority_fee)
             };
-            let admit = |pending: &Pending| {
+            let admit = |pending: &PendingTx| {
                 let keys = self.keys_before(pending.ix);
                 let ask = Ask { gas: pending.gas_limit, keys: &keys, blob_gas: 0 };
                 let admitted = market.admit(&reserved, &ask) && fits(pending);
@@ -436,7 +436,7 @@ impl<'a> Draft<'a> {
         // Nothing was left out.
         if self.state.id() == key {
             let used = self.pieces.last().into_iter().flat_map(gas_uses).collect();
-            engine.keep_piece(key, Piece { state: self.state.clone(), used });
+            engine.keep_piece(key, ExecutedPiece { state: self.state.clone(), used });
         }
         Ok(())
     }

@@ -12,7 +12,7 @@ use petgraph::unionfind::UnionFind;
 
 /// One measurement: `sum(units * price)` should be `time`.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Row {
+pub struct FitRow {
     /// Units of each class.
     pub units: Vec<f64>,
     /// Measured time, in the unit of the prices. Above zero.
@@ -24,7 +24,7 @@ pub struct Row {
 /// The result of [`solve`].
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
-pub struct Solution {
+pub struct FittedCosts {
     /// The price of each class.
     pub prices: Vec<f64>,
     /// Whether the prices meet the KKT conditions up to rounding, which proves them optimal. If not, as when an input is
@@ -39,21 +39,24 @@ const INVOLVED: f64 = 1.0 / 6.0;
 /// Prices `x >= 0` that minimise `sum(weight (units x / time - 1)^2) + prior_weight sum((x / prior - 1)^2)`.
 ///
 /// A class whose prior is 0 is held at 0.
-pub fn fit(rows: &[Row], prior: &[f64], prior_weight: f64) -> Vec<f64> {
+pub fn fit(rows: &[FitRow], prior: &[f64], prior_weight: f64) -> Vec<f64> {
     fit_above(rows, prior, prior_weight, 0.0)
 }
 
 /// Like [`fit`], with no price below `least` times its prior. Otherwise, of two classes that always occur together, the one that explains the times
 /// slightly better would take the whole cost.
-pub fn fit_above(rows: &[Row], prior: &[f64], prior_weight: f64, least: f64) -> Vec<f64> {
+pub fn fit_above(rows: &[FitRow], prior: &[f64], prior_weight: f64, least: f64) -> Vec<f64> {
     solve(rows, prior, prior_weight, least).prices
 }
 
 /// The same as [`fit_above`], and whether the solver converged.
-pub fn solve(rows: &[Row], prior: &[f64], prior_weight: f64, least: f64) -> Solution {
+pub fn solve(rows: &[FitRow], prior: &[f64], prior_weight: f64, least: f64) -> FittedCosts {
     let (a, b) = system(rows, prior, prior_weight);
     let (factors, converged) = nnls::solve(&a, &b, least);
-    Solution { prices: factors.iter().zip(prior).map(|(factor, prior)| factor * prior).collect(), converged }
+    FittedCosts {
+        prices: factors.iter().zip(prior).map(|(factor, prior)| factor * prior).collect(),
+        converged,
+    }
 }
 
 /// The classes whose prices the rows do not determine, as groups of ascending indices. The rows cannot separate the
@@ -62,7 +65,7 @@ pub fn solve(rows: &[Row], prior: &[f64], prior_weight: f64, least: f64) -> Solu
 /// A combination of prices is undetermined if the prior weighs at least as much in it as the rows do: it is a right singular
 /// vector of the weighted rows, in units of the prior, with a singular value of at most `sqrt(prior_weight)`. The lower
 /// bound plays no part. Classes whose prior is 0 are left out, and nothing is returned if an input is not finite.
-pub fn undetermined(rows: &[Row], prior: &[f64], prior_weight: f64) -> Vec<Vec<usize>> {
+pub fn undetermined(rows: &[FitRow], prior: &[f64], prior_weight: f64) -> Vec<Vec<usize>> {
     let (a, _) = system(rows, prior, prior_weight);
     let noise = f64::EPSILON * a.nrows() as f64 * a.norm();
     if a.is_empty() || !noise.is_finite() {
@@ -89,7 +92,7 @@ pub fn undetermined(rows: &[Row], prior: &[f64], prior_weight: f64) -> Vec<Vec<u
 
 /// `a` and `b` such that `|a y - b|^2` is the objective of [`fit`] at the prices `prior * y`: the measurements, then one
 /// row per class for the prior.
-fn system(rows: &[Row], prior: &[f64], prior_weight: f64) -> (DMatrix<f64>, DVector<f64>) {
+fn system(rows: &[FitRow], prior: &[f64], prior_weight: f64) -> (DMatrix<f64>, DVector<f64>) {
     let weights = rows.iter().map(|row| row.weight).chain(prior.iter().map(|_| prior_weight));
     let b = DVector::from_vec(weights.map(f64::sqrt).collect());
     let a = DMatrix::from_fn(b.len(), prior.len(), |i, j| match rows.get(i) {
@@ -105,8 +108,8 @@ mod tests {
     use super::*;
     use sim_model::kernel::random::{DrawRng, Purpose, unit_f64};
 
-    fn row(units: &[f64], time: f64) -> Row {
-        Row { units: units.to_vec(), time, weight: 1.0 }
+    fn row(units: &[f64], time: f64) -> FitRow {
+        FitRow { units: units.to_vec(), time, weight: 1.0 }
     }
 
     #[test]
@@ -141,7 +144,7 @@ mod tests {
     #[test]
     fn one_class_has_the_price_of_the_closed_form() {
         // With s = units * prior / time, the price is prior * (sum(w s) + prior_weight) / (sum(w s^2) + prior_weight).
-        let rows = [row(&[1.0], 2.0), Row { weight: 3.0, ..row(&[4.0], 4.0) }];
+        let rows = [row(&[1.0], 2.0), FitRow { weight: 3.0, ..row(&[4.0], 4.0) }];
         let expected = 4.0 * (2.0 + 3.0 * 4.0 + 0.5) / (4.0 + 3.0 * 16.0 + 0.5);
         assert!((fit(&rows, &[4.0], 0.5)[0] - expected).abs() < 1e-12);
     }
@@ -160,12 +163,12 @@ mod tests {
         let prices = fit(&rows, &[1.0, 2.0], 1e-12);
         assert!((prices[0] - 3.0).abs() < 1e-8 && (prices[1] - 6.0).abs() < 1e-8, "{prices:?}");
         // Without a prior, only their sum is determined.
-        let Solution { prices, converged } = solve(&rows, &[1.0, 2.0], 0.0, 0.0);
+        let FittedCosts { prices, converged } = solve(&rows, &[1.0, 2.0], 0.0, 0.0);
         assert!(converged && (2.0 * prices[0] + prices[1] - 12.0).abs() < 1e-12, "{prices:?}");
     }
 
     /// Up to 24 classes, whose priors span six orders of magnitude. Some are exact or near multiples of the one before.
-    fn random_problem(seed: u64) -> (Vec<Row>, Vec<f64>) {
+    fn random_problem(seed: u64) -> (Vec<FitRow>, Vec<f64>) {
         let mut rng = DrawRng::new(seed, Purpose::STATISTICS, 0);
         let (classes, count) = (1 + rng.below(24) as usize, rng.below(40));
         let prior: Vec<f64> = (0..classes).map(|_| f64::from(1 << rng.below(20))).collect();
@@ -180,7 +183,7 @@ mod tests {
                     None => (uniform() - 0.3).max(0.0) * 1e3 / prior[j],
                 };
             }
-            Row { units, time: 1e2 + 1e4 * uniform(), weight: 0.01 + uniform() }
+            FitRow { units, time: 1e2 + 1e4 * uniform(), weight: 0.01 + uniform() }
         };
         ((0..count).map(random_row).collect(), prior)
     }
@@ -192,9 +195,10 @@ mod tests {
             let (rows, prior) = random_problem(seed);
             let (prior_weight, least) =
                 ([0.0, 1e-12, 1e-3][seed as usize % 3], [0.0, 0.1][seed as usize % 2]);
-            let Solution { prices, converged } = solve(&rows, &prior, prior_weight, least);
+            let FittedCosts { prices, converged } = solve(&rows, &prior, prior_weight, least);
             assert!(converged, "seed {seed}");
-            let ratio = |row: &Row| row.units.iter().zip(&prices).map(|(u, p)| u * p).sum::<f64>() / row.time;
+            let ratio =
+                |row: &FitRow| row.units.iter().zip(&prices).map(|(u, p)| u * p).sum::<f64>() / row.time;
             let factors: Vec<f64> = prices.iter().zip(&prior).map(|(price, prior)| price / prior).collect();
             let size = rows
                 .iter()
@@ -226,11 +230,11 @@ mod tests {
             let rows = [bad];
             assert_eq!(
                 solve(&rows, &[2.0, 3.0], 0.1, 0.0),
-                Solution { prices: vec![0.0, 0.0], converged: false }
+                FittedCosts { prices: vec![0.0, 0.0], converged: false }
             );
             assert!(undetermined(&rows, &[2.0, 3.0], 0.1).is_empty());
         }
-        assert_eq!(solve(&[], &[], 0.1, 0.0), Solution { prices: vec![], converged: true });
+        assert_eq!(solve(&[], &[], 0.1, 0.0), FittedCosts { prices: vec![], converged: true });
     }
 
     #[test]

@@ -6,15 +6,15 @@ pub(crate) use timer::{ChainTimer, FleetTimer, MiningTimer, Resumption, SlotTime
 
 use super::pipeline::CpuState;
 use crate::gossip::Dissemination;
-use crate::kernel::event::{Kind, Moment};
+use crate::kernel::event::{EventKind, Moment};
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::net::message::class;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::time::SimDuration;
 use thiserror::Error;
 
-/// The subject of a timer: (chain, a number that the chain assigns).
+/// The subject of a timer: a chain and a number that it assigns, or an item and its sender.
 pub type Task = (u32, u32);
 
 /// The resources that a protocol uses: the network, the dissemination protocol and the nodes' cores.
@@ -69,7 +69,7 @@ impl Tasks {
     ) {
         debug_assert!(timer.has_task() || task.1 == 0, "{timer:?} carries no number");
         let payload = if timer.has_task() { self.insert(task) } else { task.0 };
-        fabric.self_event(now, delay, Kind::new(class::TIMER, timer.code()), node, payload);
+        fabric.self_event(now, delay, EventKind::new(class::TIMER, timer.code()), node, payload);
     }
 
     /// The task that was given to [`Tasks::set_timer`], from the payload of the event.
@@ -94,12 +94,18 @@ impl<D: Dissemination> Host<'_, D> {
     /// Sets a timer of a task at a node, by one of the [network's codes](crate::net::message::timer).
     pub fn task_timer(&mut self, now: Moment, delay_ns: u64, node: NodeId, timer: u8, task: Task) {
         let payload = self.tasks.insert(task);
-        self.fabric.self_event(now, SimDuration(delay_ns), Kind::new(class::TIMER, timer), node, payload);
+        self.fabric.self_event(
+            now,
+            SimDuration(delay_ns),
+            EventKind::new(class::TIMER, timer),
+            node,
+            payload,
+        );
     }
 
     /// Starts to propagate an item that its producer has just created.
-    pub fn publish(&mut self, now: Moment, node: NodeId, slot: Slot) {
-        self.gossip.publish(self.fabric, now, node, slot);
+    pub fn publish(&mut self, now: Moment, node: NodeId, item: ItemHandle) {
+        self.gossip.publish(self.fabric, now, node, item);
     }
 }
 

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// An executed block with its parent state and executor.
 #[derive(Debug)]
-pub(crate) struct Entry {
+pub(crate) struct JournalEntry {
     pub block: Block,
     pub parent: WorldState,
     pub executor: Executor,
@@ -17,15 +17,15 @@ pub(crate) struct Entry {
 
 /// Executed blocks by the identity of the state that they lead to.
 #[derive(Debug, Default)]
-pub(crate) struct Journal(Mutex<SortedMap<B256, Arc<Entry>>>);
+pub(crate) struct Journal(Mutex<SortedMap<B256, Arc<JournalEntry>>>);
 
 impl Journal {
-    pub(super) fn add(&self, state: B256, entry: Entry) {
+    pub(super) fn add(&self, state: B256, entry: JournalEntry) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(state, Arc::new(entry));
     }
 
     /// The blocks from the genesis to a state.
-    pub fn leading_to(&self, state: &WorldState) -> Vec<Arc<Entry>> {
+    pub fn leading_to(&self, state: &WorldState) -> Vec<Arc<JournalEntry>> {
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let ancestors = std::iter::successors(all.get(&state.id()), |entry| all.get(&entry.parent.id()));
         let mut entries: Vec<_> = ancestors.cloned().collect();

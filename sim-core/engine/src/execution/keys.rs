@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 /// Counts of a block's distinct keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Keys {
+pub(super) struct DistinctKeys {
     pub read: u64,
     /// The maximum number of keys that one transaction is the first to read.
     pub most_read: u64,
@@ -29,7 +29,7 @@ pub(super) fn fingerprint(location: &Location) -> (u64, u64) {
     ([0, 8, 12].map(word).into_iter().fold(0x1319_8a2e_0370_7344, mix), slot)
 }
 
-impl Keys {
+impl DistinctKeys {
     pub fn of(reports: &[TxReport]) -> Self {
         let [mut reads, mut writes]: [Vec<(u64, u64)>; 2] = Default::default();
         for (tx, report) in (0..).zip(reports) {
@@ -96,13 +96,13 @@ mod tests {
             balances: Vec::new(),
         };
         let (code, balance) = (Location::Code(account(1)), Location::Balance(account(1)));
-        let keys = Keys::of(&[
+        let keys = DistinctKeys::of(&[
             report(&[balance, code, slot(2, 0)], &[balance, Location::Nonce(account(1)), slot(2, 0)]),
             report(&[code, slot(2, 0), slot(2, 1), slot(3, 0), slot(4, 0)], &[slot(2, 0), slot(2, 1)]),
             report(&[slot(3, 0)], &[slot(3, 0), slot(4, 0)]),
         ]);
         let expected =
-            Keys { read: 5, most_read: 3, changed_accounts: 4, changed_slots: vec![(1, 2), (2, 1)] };
+            DistinctKeys { read: 5, most_read: 3, changed_accounts: 4, changed_slots: vec![(1, 2), (2, 1)] };
         assert_eq!((keys.changed(), keys), (8, expected));
     }
 }

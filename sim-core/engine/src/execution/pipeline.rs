@@ -35,13 +35,6 @@ impl CpuState {
         (start, end)
     }
 
-    /// Accepts work at `now_ns` that was ready at `since_ns` and was done on idle cores meanwhile. It ends now at the
-    /// earliest.
-    pub fn run_since(&mut self, since_ns: u64, now_ns: u64, duration_ns: u64) -> (u64, u64) {
-        let (start, end) = self.run(since_ns, duration_ns);
-        (start, end.max(now_ns))
-    }
-
     /// How long work that becomes ready at `now_ns` would wait, ns.
     pub fn backlog_ns(&self, now_ns: u64) -> u64 {
         self.free_at_ns.saturating_sub(now_ns)
@@ -74,15 +67,6 @@ mod tests {
         let mut cpu = CpuState::default();
         cpu.run(0, 50);
         assert_eq!(cpu.run(10, 0), (50, 50));
-    }
-
-    #[test]
-    fn work_done_ahead_needs_idle_cores() {
-        let mut cpu = CpuState::default();
-        assert_eq!(cpu.run(0, 50), (0, 50));
-        assert_eq!(cpu.run_since(20, 100, 30), (50, 100));
-        assert_eq!(cpu.run_since(150, 200, 90), (150, 240));
-        assert_eq!(cpu.run(200, 1), (240, 241));
     }
 
     #[test]

@@ -21,14 +21,14 @@ struct Piece {
 }
 
 #[derive(Debug)]
-pub(crate) struct Series {
+pub(crate) struct TxSeries {
     /// The rules, the environment and the transactions that have been executed.
     executed: Block,
     genesis: WorldState,
     pieces: Vec<Piece>,
 }
 
-impl Series {
+impl TxSeries {
     /// `empty` gives the rules and the environment. Its gas limit must have room for all transactions.
     pub fn new(empty: Block, genesis: WorldState) -> Self {
         Self { executed: empty, genesis, pieces: Vec::new() }

@@ -8,7 +8,7 @@
 //! **Parameters** none. **Source** the reports of `parallel-evm`. **Checked against** hand-made reports below.
 
 use super::commuting::Commuting;
-use super::keys::{Keys, fingerprint};
+use super::keys::{DistinctKeys, fingerprint};
 use super::virtual_cores::{BlockWork, TxWork};
 use hashbrown::HashTable;
 use parallel_evm::{Address, Block, Location, PreState, TxReport, WorkClass, WorkVector};
@@ -63,7 +63,7 @@ pub struct BlockTrace {
 /// accounts, and only plain transfers commute.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Accesses {
-    keys: Option<Keys>,
+    keys: Option<DistinctKeys>,
     commuting: Option<Commuting>,
 }
 
@@ -134,7 +134,7 @@ impl BlockTrace {
         });
         let transactions = transactions.collect();
         let commuting = Commuting::of(reports, senders, &shared, before);
-        let accesses = Accesses { keys: Some(Keys::of(reports)), commuting: Some(commuting) };
+        let accesses = Accesses { keys: Some(DistinctKeys::of(reports)), commuting: Some(commuting) };
         Self { transactions, locations: shared.len() as u32, touched_keys, shared, growth: None, accesses }
     }
 
@@ -190,8 +190,11 @@ impl BlockTrace {
         self.shared.get(number as usize).copied().unwrap_or_else(version)
     }
 
-    pub(super) fn keys(&self) -> Keys {
-        self.accesses.keys.clone().unwrap_or(Keys { changed_accounts: self.touched_keys, ..Keys::default() })
+    pub(super) fn keys(&self) -> DistinctKeys {
+        self.accesses
+            .keys
+            .clone()
+            .unwrap_or(DistinctKeys { changed_accounts: self.touched_keys, ..DistinctKeys::default() })
     }
 
     /// The first `count` transactions alone, for their schedule.
@@ -220,7 +223,7 @@ impl BlockTrace {
 
     /// Its changes without the transactions, as in a state diff.
     pub(crate) fn changes(&self) -> Self {
-        let keys = Some(Keys { read: 0, most_read: 0, ..self.keys() });
+        let keys = Some(DistinctKeys { read: 0, most_read: 0, ..self.keys() });
         Self {
             touched_keys: self.touched_keys,
             accesses: Accesses { keys, commuting: None },

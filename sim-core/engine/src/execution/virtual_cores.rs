@@ -70,7 +70,7 @@ impl BlockWork {
 
 /// The replay of a block on virtual cores.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Schedule {
+pub struct CoreSchedule {
     /// From the first dispatch to the last commit, ps.
     pub total_ps: u64,
     /// Time during which cores worked, summed over cores, ps.
@@ -89,7 +89,7 @@ pub struct Schedule {
     pub finish_ps: Vec<u64>,
 }
 
-impl Schedule {
+impl CoreSchedule {
     /// Busy share of `cores` cores, parts per million.
     pub fn utilisation_ppm(&self, cores: u32) -> u64 {
         let capacity = u128::from(self.total_ps) * u128::from(cores);
@@ -101,7 +101,7 @@ impl Schedule {
 }
 
 /// Replays a block under an algorithm on `cores` cores (at least one).
-pub fn replay(work: &BlockWork, algorithm: Algorithm, cores: u32, costs: &Costs) -> Schedule {
+pub fn replay(work: &BlockWork, algorithm: Algorithm, cores: u32, costs: &Costs) -> CoreSchedule {
     match algorithm {
         Algorithm::Serial => serial(work, costs),
         Algorithm::BlockStm => block_stm::replay(work, cores, costs),
@@ -111,10 +111,10 @@ pub fn replay(work: &BlockWork, algorithm: Algorithm, cores: u32, costs: &Costs)
 
 /// One transaction after the other on one core: the sum of durations, at the speed of a single busy core. A
 /// serial executor has no versioned memory and writes as it goes, so nothing is added.
-pub fn serial(work: &BlockWork, costs: &Costs) -> Schedule {
+pub fn serial(work: &BlockWork, costs: &Costs) -> CoreSchedule {
     let efficiency = costs.efficiency_ppm(1);
     let mut at_ps = 0;
-    let mut schedule = Schedule::default();
+    let mut schedule = CoreSchedule::default();
     for tx in &work.transactions {
         schedule.start_ps.push(at_ps);
         at_ps += stretch(tx.duration_ps, efficiency);
@@ -124,14 +124,24 @@ pub fn serial(work: &BlockWork, costs: &Costs) -> Schedule {
     schedule
 }
 
+/// A read of a location that an earlier transaction of the block writes. Reads are ordered by the work before them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ContendedRead {
+    /// The transaction's work before the read.
+    pub prefix_ps: u64,
+    pub location: u32,
+    /// The number of earlier transactions that write the location.
+    earlier: u32,
+}
+
 /// For each transaction, its reads of what earlier transactions of the block write: the only reads that a
 /// schedule can get wrong. All other reads are of the pre-state.
 #[derive(Clone, Debug)]
 pub(crate) struct Conflicts {
     /// Writers of each location in block order.
     writers: Vec<Vec<u32>>,
-    /// By transaction: (work before the read in ps, location, number of earlier writers), in that order.
-    reads: Vec<Vec<(u64, u32, u32)>>,
+    /// By transaction, sorted.
+    reads: Vec<Vec<ContendedRead>>,
 }
 
 impl Conflicts {
@@ -139,12 +149,13 @@ impl Conflicts {
         let mut writers: Vec<Vec<u32>> = vec![Vec::new(); work.locations as usize];
         let mut reads = Vec::with_capacity(work.transactions.len());
         for (tx, tx_work) in work.transactions.iter().enumerate() {
-            let mut contended: Vec<(u64, u32, u32)> = tx_work
+            let mut contended: Vec<ContendedRead> = tx_work
                 .reads
                 .iter()
                 .filter_map(|&(location, prefix_ps)| {
                     let earlier = writers[location as usize].len() as u32;
-                    (earlier > 0).then_some((prefix_ps.min(tx_work.duration_ps), location, earlier))
+                    let prefix_ps = prefix_ps.min(tx_work.duration_ps);
+                    (earlier > 0).then_some(ContendedRead { prefix_ps, location, earlier })
                 })
                 .collect();
             contended.sort_unstable();
@@ -157,20 +168,20 @@ impl Conflicts {
     }
 
     /// Contended reads of a transaction by the work done before them.
-    pub(crate) fn reads(&self, tx: u32) -> &[(u64, u32, u32)] {
+    pub(crate) fn reads(&self, tx: u32) -> &[ContendedRead] {
         &self.reads[tx as usize]
     }
 
     /// The earlier writers that a contended read chooses from, in block order. Never empty.
-    pub(crate) fn earlier_writers(&self, read: (u64, u32, u32)) -> &[u32] {
-        &self.writers[read.1 as usize][..read.2 as usize]
+    pub(crate) fn earlier_writers(&self, read: ContendedRead) -> &[u32] {
+        &self.writers[read.location as usize][..read.earlier as usize]
     }
 
     /// In block order, what a transaction must see: (last earlier writer, work before the read in ps).
     pub(crate) fn dependencies(&self, tx: u32) -> impl Iterator<Item = (u32, u64)> + '_ {
         self.reads(tx).iter().map(|read| {
             let last = self.earlier_writers(*read).last().expect("a contended read has an earlier writer");
-            (*last, read.0)
+            (*last, read.prefix_ps)
         })
     }
 }

@@ -21,7 +21,7 @@ use super::Dissemination;
 use crate::kernel::event::{Event, Moment};
 use crate::net::Topology;
 use crate::net::fabric::{Cut, Fabric, Rebuild};
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::net::message::wire;
 use sim_model::gossip::params::{AnnouncePlan, Unasked};
 use sim_model::kernel::ids::NodeId;
@@ -88,7 +88,7 @@ impl Announce {
         Self { plan, topology, chosen, choices, propagations: Vec::new() }
     }
 
-    fn propagation(&mut self, fabric: &Fabric, slot: Slot) -> &mut Propagation {
+    fn propagation(&mut self, fabric: &Fabric, slot: ItemHandle) -> &mut Propagation {
         if self.propagations.len() <= slot.index() {
             self.propagations.resize(slot.index() + 1, Propagation::default());
         }
@@ -107,12 +107,12 @@ impl Announce {
     }
 
     /// The message that neighbours are sent: a compact block's first part, or the whole item.
-    fn body(fabric: &Fabric, slot: Slot) -> Slot {
+    fn body(fabric: &Fabric, slot: ItemHandle) -> ItemHandle {
         fabric.parts_of(slot).first().copied().unwrap_or(slot)
     }
 
     /// Announces or pushes an item to a node's neighbours.
-    fn announce(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn announce(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if let Some(peers) = fabric.confined_peers(node, slot) {
             return fabric.send_body(now, node, &peers, slot, from, false);
         }
@@ -141,7 +141,7 @@ impl Announce {
     }
 
     /// A neighbour that delivered a block first replaces the node's oldest choice.
-    fn choose(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId, slot: Slot) {
+    fn choose(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId, slot: ItemHandle) {
         let choices = &mut self.choices[node.index()];
         if choices.is_empty() || self.topology.edge(node.0, peer.0).is_none() {
             return;
@@ -154,7 +154,7 @@ impl Announce {
         }
     }
 
-    fn ask(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId, slot: Slot) {
+    fn ask(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, peer: NodeId, slot: ItemHandle) {
         let propagation = self.propagation(fabric, slot);
         (propagation.asked[node.index()], propagation.asked_ns[node.index()]) = (peer.0, now.time.0);
         fabric.send_item_control(now, node, peer, REQUEST, slot);
@@ -162,7 +162,7 @@ impl Announce {
     }
 
     /// Whether the node has neither the item nor its compact form.
-    fn wants(fabric: &Fabric, node: NodeId, slot: Slot) -> bool {
+    fn wants(fabric: &Fabric, node: NodeId, slot: ItemHandle) -> bool {
         !fabric.has(node, slot) && !fabric.has(node, Self::body(fabric, slot))
     }
 }
@@ -187,7 +187,7 @@ impl Propagation {
 impl Dissemination for Announce {
     fn start(&mut self, _: &mut Fabric) {}
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let (topic, bytes, subnet) = {
             let item = fabric.item(slot);
             (item.topic, item.bytes, item.subnet)
@@ -213,14 +213,14 @@ impl Dissemination for Announce {
         self.announce(fabric, now, node, slot, NOBODY);
     }
 
-    fn received(&mut self, fabric: &mut Fabric, _: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn received(&mut self, fabric: &mut Fabric, _: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         let whole = fabric.item(slot).part_of.map_or(slot, |(whole, _)| whole);
         if let Some(edge) = self.topology.edge(node.0, from.0) {
             self.propagation(fabric, whole).note(edge as usize);
         }
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         // A part is of no use to others before the node has the whole.
         if fabric.item(slot).part_of.is_none() {
             self.announce(fabric, now, node, slot, from);
@@ -235,7 +235,7 @@ impl Dissemination for Announce {
         fabric: &mut Fabric,
         now: Moment,
         node: NodeId,
-        part: Slot,
+        part: ItemHandle,
         from: NodeId,
         _: bool,
     ) -> bool {
@@ -254,7 +254,7 @@ impl Dissemination for Announce {
 
     fn control(&mut self, fabric: &mut Fabric, event: &Event) {
         let (now, node, peer, slot) =
-            (event.moment(), event.destination(), event.source, Slot(event.payload));
+            (event.moment(), event.destination(), event.source, ItemHandle(event.payload));
         if event.aux() == REQUEST {
             let (has, body) = match fabric.item(slot).part_of {
                 Some((whole, _)) => (fabric.has(node, whole), slot),
@@ -277,7 +277,7 @@ impl Dissemination for Announce {
         }
     }
 
-    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let whole = fabric.item(slot).part_of.map_or(slot, |(whole, _)| whole);
         let has = fabric.has(node, whole)
             || fabric.has(node, slot)

@@ -13,7 +13,7 @@
 
 use crate::kernel::event::Moment;
 use crate::net::fabric::{Cut, Fabric, Rebuild};
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::gossip::params::ChunksPlan;
 use sim_model::kernel::ids::NodeId;
 use sim_model::net::connections::PACKET_BYTES;
@@ -22,7 +22,13 @@ use sim_model::net::connections::PACKET_BYTES;
 const HASH_BYTES: u64 = 32;
 
 /// The chunks of an item that `node` publishes; the item itself where it is too small.
-pub fn cut(plan: &ChunksPlan, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) -> Vec<Slot> {
+pub fn cut(
+    plan: &ChunksPlan,
+    fabric: &mut Fabric,
+    now: Moment,
+    node: NodeId,
+    slot: ItemHandle,
+) -> Vec<ItemHandle> {
     let bytes = fabric.item(slot).bytes;
     // The number of data chunks: at most one per packet.
     let data = bytes.div_ceil(PACKET_BYTES).clamp(1, plan.needed.into());

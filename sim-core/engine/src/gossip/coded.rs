@@ -29,7 +29,7 @@ mod relays;
 use super::Dissemination;
 use crate::kernel::event::{Event, Moment};
 use crate::net::fabric::{Cut, Fabric, Rebuild};
-use crate::net::items::{Item, Slot};
+use crate::net::items::{Item, ItemHandle};
 use crate::net::message::wire;
 use relays::{Relays, Tree};
 use sim_model::gossip::params::CodedPlan;
@@ -81,7 +81,7 @@ impl Coded {
     }
 
     /// Sends an item of a subnet to the node's peers there, uncoded.
-    fn push(fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, except: NodeId) {
+    fn push(fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, except: NodeId) {
         if let Some(peers) = fabric.confined_peers(node, slot) {
             fabric.send_body(now, node, &peers, slot, except, false);
         }
@@ -93,7 +93,7 @@ impl Coded {
     }
 
     /// Whether `peer` has a part from `node`, or will have it.
-    fn has_sent(&self, fabric: &Fabric, [node, peer]: [NodeId; 2], part: Slot) -> bool {
+    fn has_sent(&self, fabric: &Fabric, [node, peer]: [NodeId; 2], part: ItemHandle) -> bool {
         let (sent, item) = (&self.sent[part.index()], fabric.item(part));
         let as_publisher = node.0 == item.id.producer && peer.0 == sent.relay;
         let as_relay = node.0 == sent.relay && self.fan_out(fabric).is_none() && fabric.has(node, part);
@@ -131,7 +131,7 @@ impl Coded {
 impl Dissemination for Coded {
     fn start(&mut self, _: &mut Fabric) {}
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         if fabric.item(slot).subnet.is_some() {
             return Self::push(fabric, now, node, slot, node);
         }
@@ -165,14 +165,14 @@ impl Dissemination for Coded {
         }
     }
 
-    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, _: NodeId) {
+    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, _: NodeId) {
         let Some((whole, _)) = fabric.item(slot).part_of.filter(|_| self.plan.repair_ns > 0) else { return };
         if fabric.parts_there(node, whole) == 1 {
             fabric.look_after(now, SimDuration(self.plan.repair_ns), node, whole);
         }
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if fabric.item(slot).part_of.is_none() {
             return Self::push(fabric, now, node, slot, from);
         }
@@ -186,7 +186,7 @@ impl Dissemination for Coded {
         }
     }
 
-    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let item = fabric.item(slot);
         let lacking = fabric.parts_lacking(node, slot);
         if fabric.has(node, slot) || lacking.is_empty() || now.time.0 > item.published_ns + KEPT_NS {
@@ -196,12 +196,13 @@ impl Dissemination for Coded {
         let peer = self.relays.at(node, random, 0, 1);
         let parts = fabric.parts_of(slot).to_vec();
         for (set, lacks) in lacking {
-            let is_wanted = |part: &&Slot| {
+            let is_wanted = |part: &&ItemHandle| {
                 let known = fabric.items().live_item(**part).and_then(|item| item.part_of);
                 known.is_some_and(|(whole, _)| whole == slot) && !fabric.has(node, **part)
             };
             let set = parts.get(set.start as usize..set.end as usize).unwrap_or_default();
-            let wanted: Vec<Slot> = set.iter().filter(is_wanted).take(lacks as usize).copied().collect();
+            let wanted: Vec<ItemHandle> =
+                set.iter().filter(is_wanted).take(lacks as usize).copied().collect();
             for part in wanted {
                 fabric.send_item_control(now, node, peer, REPAIR, part);
             }
@@ -210,7 +211,7 @@ impl Dissemination for Coded {
     }
 
     fn control(&mut self, fabric: &mut Fabric, event: &Event) {
-        let (node, part) = (event.destination(), Slot(event.payload));
+        let (node, part) = (event.destination(), ItemHandle(event.payload));
         let whole = fabric.item(part).part_of.map(|(whole, _)| whole);
         let ends = [node, event.source];
         if whole.is_some_and(|whole| fabric.has(node, whole)) && !self.has_sent(fabric, ends, part) {
@@ -219,7 +220,7 @@ impl Dissemination for Coded {
         }
     }
 
-    fn keeps(&self, now_ns: u64, _: Slot, item: &Item) -> bool {
+    fn keeps(&self, now_ns: u64, _: ItemHandle, item: &Item) -> bool {
         item.part_of.is_some() && self.plan.repair_ns > 0 && now_ns < item.published_ns + KEPT_NS
     }
 }

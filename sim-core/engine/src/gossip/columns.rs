@@ -13,7 +13,7 @@
 
 use crate::kernel::event::Moment;
 use crate::net::fabric::{Cut, Fabric, Rebuild};
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::gossip::params::ColumnsPlan;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
@@ -21,14 +21,14 @@ use std::sync::Arc;
 
 /// The columns that each node keeps.
 #[derive(Clone)]
-pub struct Columns {
+pub struct CustodyColumns {
     first_subnet: u32,
     count: u32,
     /// By node: the number of columns needed.
     needed: Arc<[u32]>,
 }
 
-impl Columns {
+impl CustodyColumns {
     /// The last subnets of the fabric are those of the columns.
     pub fn new(plan: &ColumnsPlan, fabric: &Fabric) -> Self {
         let subnets = fabric.subnets();
@@ -42,7 +42,7 @@ impl Columns {
     }
 
     /// The columns of an item that `node` publishes.
-    pub fn cut(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) -> Vec<Slot> {
+    pub fn cut(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) -> Vec<ItemHandle> {
         let part_bytes = (2 * fabric.item(slot).bytes).div_ceil(self.count.into()).max(1);
         let rebuild = Rebuild::ByNode(Arc::clone(&self.needed));
         let cut =

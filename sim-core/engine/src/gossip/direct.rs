@@ -12,26 +12,26 @@
 use super::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 
 /// The protocol. It has no state beyond who has what.
 #[derive(Clone, Debug, Default)]
-pub struct Direct;
+pub struct DirectSend;
 
-impl Direct {
-    fn push(fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, except: NodeId) -> bool {
+impl DirectSend {
+    fn push(fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, except: NodeId) -> bool {
         let Some(peers) = fabric.confined_peers(node, slot) else { return false };
         fabric.send_body(now, node, &peers, slot, except, false);
         true
     }
 }
 
-impl Dissemination for Direct {
+impl Dissemination for DirectSend {
     fn start(&mut self, _: &mut Fabric) {}
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         if Self::push(fabric, now, node, slot, node) {
             return;
         }
@@ -42,7 +42,7 @@ impl Dissemination for Direct {
         fabric.send_body(now, node, &everybody, slot, node, false);
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         Self::push(fabric, now, node, slot, from);
     }
 }

@@ -10,8 +10,8 @@ use crate::gossip::Dissemination;
 use crate::gossip::gossipsub::mesh::Mesh;
 use crate::kernel::event::{Event, Moment};
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
-use context::{AtNode, Control, Fault, Mail, set_member};
+use crate::net::items::ItemHandle;
+use context::{AtNode, Control, InvalidAction, Mail, set_member};
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -36,7 +36,7 @@ trait Peers: Send + Sync {
         fabric: &mut Fabric,
         now: Moment,
         node: NodeId,
-        slot: Slot,
+        slot: ItemHandle,
         mesh: &mut Vec<NodeId>,
         input: Input,
     ) -> bool;
@@ -55,7 +55,7 @@ struct Propagation<P: DisseminationProtocol> {
 #[derive(Clone)]
 struct Typed<P: DisseminationProtocol> {
     nodes: Vec<P>,
-    items: SortedMap<Slot, Propagation<P>>,
+    items: SortedMap<ItemHandle, Propagation<P>>,
 }
 
 impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
@@ -68,7 +68,7 @@ impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
         fabric: &mut Fabric,
         now: Moment,
         node: NodeId,
-        slot: Slot,
+        slot: ItemHandle,
         mesh: &mut Vec<NodeId>,
         input: Input,
     ) -> bool {
@@ -99,7 +99,7 @@ impl<P: DisseminationProtocol + Clone> Peers for Typed<P> {
                 }
             }
             Input::Message { from, wire_type } => {
-                match item.mail.take((from, node), wire_type).expect("a message arrives once") {
+                match item.mail.take(from, node, wire_type).expect("a message arrives once") {
                     Control::Own(message) => peer.on_message(&mut item, from, message),
                     Control::Meshed(is_member) => drop(set_member(item.mesh, from, is_member)),
                 }
@@ -128,7 +128,7 @@ impl Clone for Instances {
 
 /// A protocol from outside the crate at all nodes.
 #[derive(Clone)]
-pub(crate) struct External {
+pub(crate) struct ExternalGossip {
     name: &'static str,
     instances: Instances,
     /// By node, in the order of the peers' numbers.
@@ -138,7 +138,7 @@ pub(crate) struct External {
     fault: Option<String>,
 }
 
-impl External {
+impl ExternalGossip {
     /// Every node starts as a copy of `peer`.
     pub fn new<P: DisseminationProtocol + Clone>(name: &'static str, peer: P, nodes: u32) -> Self {
         let typed = Typed { nodes: vec![peer; nodes as usize], items: SortedMap::new() };
@@ -146,14 +146,21 @@ impl External {
         Self { name, instances, meshes: vec![Vec::new(); nodes as usize], may_relay: false, fault: None }
     }
 
-    fn handle(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, input: Input) -> bool {
+    fn handle(
+        &mut self,
+        fabric: &mut Fabric,
+        now: Moment,
+        node: NodeId,
+        slot: ItemHandle,
+        input: Input,
+    ) -> bool {
         if self.fault.is_some() {
             return false;
         }
         let handler =
             || self.instances.0.handle(fabric, now, node, slot, &mut self.meshes[node.index()], input);
         catch_unwind(AssertUnwindSafe(handler)).unwrap_or_else(|payload| {
-            let Fault(problem) = *payload.downcast().unwrap_or_else(|other| resume_unwind(other));
+            let InvalidAction(problem) = *payload.downcast().unwrap_or_else(|other| resume_unwind(other));
             self.fault = Some(format!("the extension {}: node {} {problem}", self.name, node.0));
             false
         })
@@ -161,11 +168,11 @@ impl External {
 }
 
 /// Whether the extension handles an item. Columns are flooded within their subnet, as under the built-in protocols without a mesh.
-fn is_for_extension(fabric: &Fabric, slot: Slot) -> bool {
+fn is_for_extension(fabric: &Fabric, slot: ItemHandle) -> bool {
     fabric.item(slot).subnet.is_none() && fabric.item(slot).part_of.is_none()
 }
 
-impl Dissemination for External {
+impl Dissemination for ExternalGossip {
     fn start(&mut self, fabric: &mut Fabric) {
         let (mut mesh, degree) =
             (Mesh::new(fabric.topology(), fabric.seed()), self.instances.0.mesh_degree());
@@ -177,23 +184,23 @@ impl Dissemination for External {
         }
     }
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         self.forward(fabric, now, node, slot, node);
     }
 
-    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if is_for_extension(fabric, slot) {
             self.handle(fabric, now, node, slot, Input::Received { from });
         }
     }
 
-    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if is_for_extension(fabric, slot) {
             self.handle(fabric, now, node, slot, Input::Duplicate { from });
         }
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if let Some(peers) = fabric.confined_peers(node, slot) {
             return fabric.send_body(now, node, &peers, slot, from, false);
         }
@@ -209,7 +216,7 @@ impl Dissemination for External {
         fabric: &mut Fabric,
         now: Moment,
         node: NodeId,
-        part: Slot,
+        part: ItemHandle,
         from: NodeId,
         is_enough: bool,
     ) -> bool {
@@ -225,10 +232,10 @@ impl Dissemination for External {
 
     fn control(&mut self, fabric: &mut Fabric, event: &Event) {
         let input = Input::Message { from: event.source, wire_type: event.aux() };
-        self.handle(fabric, event.moment(), event.destination(), Slot(event.payload), input);
+        self.handle(fabric, event.moment(), event.destination(), ItemHandle(event.payload), input);
     }
 
-    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         self.handle(fabric, now, node, slot, Input::Timer);
     }
 

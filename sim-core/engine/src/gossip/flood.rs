@@ -14,7 +14,7 @@ use super::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::Topology;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use std::sync::Arc;
@@ -32,7 +32,7 @@ impl Flood {
     }
 
     #[inline]
-    fn send(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, except: NodeId) {
+    fn send(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, except: NodeId) {
         let confined = fabric.confined_peers(node, slot);
         let neighbours = confined.as_deref().unwrap_or_else(|| self.topology.neighbours(node.0));
         let item = fabric.item(slot).id.to_bits();
@@ -53,12 +53,12 @@ const NOBODY: NodeId = NodeId(u32::MAX);
 impl Dissemination for Flood {
     fn start(&mut self, _: &mut Fabric) {}
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         self.send(fabric, now, node, slot, NOBODY);
     }
 
     #[inline]
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         self.send(fabric, now, node, slot, from);
     }
 }

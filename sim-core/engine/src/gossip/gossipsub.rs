@@ -38,16 +38,16 @@ mod node;
 mod pull;
 
 use super::Dissemination;
-use crate::kernel::event::{Event, Kind, Moment};
-use crate::kernel::prefetch::{Step, prefetch, prefetch_all, prefetch_wide};
+use crate::kernel::event::{Event, EventKind, Moment};
+use crate::kernel::prefetch::{PrefetchPass, prefetch, prefetch_all, prefetch_wide};
 use crate::kernel::wheel::sort_keys;
 use crate::net::Topology;
 use crate::net::fabric::{Fabric, Queueing, Redundancy, Sending};
-use crate::net::items::{Item, Slot};
+use crate::net::items::{Item, ItemHandle};
 use crate::net::message::{class, timer, wire};
 use clients::Client;
 use mesh::Mesh;
-use node::{Held, Node, Queued, Unwanted, Waiting};
+use node::{CachedMessage, DeferredSends, GossipNode, Queued, Unwanted};
 use sim_model::gossip::params::{GossipsubPlan, MeshRecord, Pushing};
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw};
@@ -86,12 +86,12 @@ pub struct Gossipsub {
     /// By topic: the rule for chunks that are pushed to few peers.
     pushing: [Option<Pushing>; Topic::COUNT],
     topology: Arc<Topology>,
-    nodes: Vec<Node>,
-    waiting: Vec<Waiting>,
+    nodes: Vec<GossipNode>,
+    waiting: Vec<DeferredSends>,
     mesh: Mesh,
     /// By node, peer and slot: the generation of the item that the peer requested, and how often it did.
-    requests: SortedMap<(NodeId, NodeId, Slot), (u32, u32)>,
-    scratch: Vec<Slot>,
+    requests: SortedMap<(NodeId, NodeId, ItemHandle), (u32, u32)>,
+    scratch: Vec<ItemHandle>,
     /// Scratch: receivers with their sort keys, and without.
     turns: Vec<u64>,
     targets: Vec<u32>,
@@ -106,7 +106,10 @@ impl Gossipsub {
         let (clients, by_node) = clients::of(&plan, fabric);
         let node = |(node, client): (u64, u32)| {
             let heartbeat_ns = clients[client as usize].plan.heartbeat_ns;
-            Node::new(1 + draw(fabric.seed(), Purpose::GOSSIP, node, u64::MAX) % heartbeat_ns, client as u8)
+            GossipNode::new(
+                1 + draw(fabric.seed(), Purpose::GOSSIP, node, u64::MAX) % heartbeat_ns,
+                client as u8,
+            )
         };
         let degree = (0..fabric.node_count()).map(|node| topology.degree(node)).min().unwrap_or(0);
         Self {
@@ -114,7 +117,7 @@ impl Gossipsub {
             repairs: clients.iter().all(|client| client.plan.lazy > 0 && client.plan.mesh_high < degree),
             clients,
             pushing: [None; Topic::COUNT],
-            waiting: vec![Waiting::default(); fabric.node_count() as usize],
+            waiting: vec![DeferredSends::default(); fabric.node_count() as usize],
             mesh: Mesh::new(&topology, fabric.seed()),
             plan,
             topology,
@@ -142,7 +145,7 @@ impl Gossipsub {
     }
 
     /// A node's waiting state, for adding to it.
-    fn waiting(&mut self, node: NodeId) -> &mut Waiting {
+    fn waiting(&mut self, node: NodeId) -> &mut DeferredSends {
         self.nodes[node.index()].waits = true;
         &mut self.waiting[node.index()]
     }
@@ -163,21 +166,21 @@ impl Gossipsub {
         }
     }
 
-    fn remember(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn remember(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let &Item { generation, subnet: None, .. } = fabric.item(slot) else { return };
         let (beat, lazy) = (self.next_beat(node, now), self.client(node).plan.lazy);
         let state = &mut self.nodes[node.index()];
         if lazy == 0 {
             state.forget(beat, self.plan.history_length);
         }
-        state.history.push_back(Held::new(slot, generation, beat));
+        state.history.push_back(CachedMessage::new(slot, generation, beat));
         if lazy > 0 {
             self.wake(fabric, now, node);
         }
     }
 
     /// A peer has an item, or does not want it: no copy of it starts towards that peer any more.
-    fn note_unwanted(&mut self, fabric: &Fabric, now: Moment, node: NodeId, peer: u32, slot: Slot) {
+    fn note_unwanted(&mut self, fabric: &Fabric, now: Moment, node: NodeId, peer: u32, slot: ItemHandle) {
         let generation = fabric.item(slot).generation;
         let waiting = &mut self.waiting[node.index()];
         if !fabric.has(node, slot) || waiting.held.contains(&(slot, generation)) {
@@ -191,18 +194,18 @@ impl Gossipsub {
     }
 
     /// Whether a node has declined further copies of an item, and has not forwarded it yet.
-    fn is_held(&self, fabric: &Fabric, node: NodeId, slot: Slot) -> bool {
+    fn is_held(&self, fabric: &Fabric, node: NodeId, slot: ItemHandle) -> bool {
         self.nodes[node.index()].waits
             && self.waiting[node.index()].held.contains(&(slot, fabric.item(slot).generation))
     }
 
     /// Forgets a node's offers of an item. Returns the peers that it has asked for it.
-    fn take_offers(&mut self, node: NodeId, item: (Slot, u32)) -> Vec<u32> {
+    fn take_offers(&mut self, node: NodeId, slot: ItemHandle, generation: u32) -> Vec<u32> {
         if !self.nodes[node.index()].has_offers {
             return Vec::new();
         }
         let offers = &mut self.waiting[node.index()].offers;
-        let taken = offers.extract_if(.., |offer| (offer.slot, offer.generation) == item);
+        let taken = offers.extract_if(.., |offer| (offer.slot, offer.generation) == (slot, generation));
         let asked = taken.filter(|offer| offer.asked_ns.is_some()).map(|offer| offer.peer).collect();
         self.nodes[node.index()].has_offers = !offers.is_empty();
         asked
@@ -210,13 +213,20 @@ impl Gossipsub {
 
     /// A node that got an item `from` a peer asks for it no more, and sends IDONTWANT to the others.
     #[inline]
-    fn decline_copies(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn decline_copies(
+        &mut self,
+        fabric: &mut Fabric,
+        now: Moment,
+        node: NodeId,
+        slot: ItemHandle,
+        from: NodeId,
+    ) {
         let (generation, bytes) = (fabric.item(slot).generation, message_bytes(fabric.item(slot)));
         let is_library = self.client(node).is_library;
         if self.plan.idontwant && bytes > PACKET_BYTES {
             self.waiting(node).held.push((slot, generation));
         }
-        let asked = self.take_offers(node, (slot, generation));
+        let asked = self.take_offers(node, slot, generation);
         if self.plan.idontwant && bytes >= self.plan.idontwant_threshold_bytes {
             let mut peers = std::mem::take(&mut self.targets);
             peers.clear();
@@ -230,7 +240,7 @@ impl Gossipsub {
             }
             peers.retain(|peer| *peer != from.0);
             if let Some(redundancy) = fabric.redundancy() {
-                self.count_idontwants(redundancy, node, &mut peers, (slot, generation));
+                self.count_idontwants(redundancy, node, &mut peers, slot, generation);
             }
             for peer in &peers {
                 let is_urgent = is_library
@@ -247,15 +257,16 @@ impl Gossipsub {
         mut redundancy: Redundancy<'_>,
         node: NodeId,
         peers: &mut Vec<u32>,
-        item: (Slot, u32),
+        slot: ItemHandle,
+        generation: u32,
     ) {
         redundancy.prefetch(peers);
         peers.iter().for_each(|peer| prefetch(&self.nodes, *peer as usize));
-        let is_validated = redundancy.is_validated(item.0);
+        let is_validated = redundancy.is_validated(slot);
         peers.retain(|peer| {
             let peer = NodeId(*peer);
-            let is_needed = !redundancy.is_holding(peer, item.0)
-                || is_validated && self.waiting[peer.index()].held.contains(&item)
+            let is_needed = !redundancy.is_holding(peer, slot)
+                || is_validated && self.waiting[peer.index()].held.contains(&(slot, generation))
                 || self.client(peer).withdraws
                     && redundancy.has_queued(peer, node, self.client(peer).buffer_bytes(peer.0, node.0));
             if !is_needed {
@@ -266,7 +277,7 @@ impl Gossipsub {
     }
 
     /// Sets `targets` to the receivers of an item that came `from` a peer, in sending order.
-    fn choose(&mut self, fabric: &Fabric, node: NodeId, slot: Slot, from: NodeId, all: bool) {
+    fn choose(&mut self, fabric: &Fabric, node: NodeId, slot: ItemHandle, from: NodeId, all: bool) {
         let content = fabric.item(slot).id.to_bits();
         let seed = fabric.seed();
         // The mesh is shuffled for each item.
@@ -302,7 +313,7 @@ impl Gossipsub {
         fabric: &mut Fabric,
         now: Moment,
         node: NodeId,
-        slot: Slot,
+        slot: ItemHandle,
         from: NodeId,
         is_own: bool,
     ) {
@@ -331,7 +342,7 @@ impl Gossipsub {
     }
 
     /// Pushes an item to `targets`.
-    fn push(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, is_own: bool) {
+    fn push(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, is_own: bool) {
         let generation = fabric.item(slot).generation;
         let state = &self.nodes[node.index()];
         let client @ &Client { is_library, queue_max, expiry_ns, .. } =
@@ -384,7 +395,7 @@ impl Gossipsub {
         if !queue.is_empty() {
             self.nodes[node.index()].pumping = true;
             let wait = fabric.uplink_free(node).since(now.time);
-            fabric.self_event(now, wait, Kind::new(class::UPLINK, 0), node, 0);
+            fabric.self_event(now, wait, EventKind::new(class::UPLINK, 0), node, 0);
         }
     }
 
@@ -455,17 +466,17 @@ impl Dissemination for Gossipsub {
     }
 
     #[inline(always)]
-    fn prefetch_step(&self, node: NodeId, may_send: bool, step: Step) {
+    fn prefetch_step(&self, node: NodeId, may_send: bool, step: PrefetchPass) {
         match step {
-            Step::First => {
+            PrefetchPass::First => {
                 prefetch(&self.nodes, node.index());
                 prefetch_wide(&self.waiting, node.index());
                 if may_send {
                     self.mesh.prefetch(node.0);
                 }
             }
-            Step::Second => {
-                let Waiting { held, unwanted, .. } = &self.waiting[node.index()];
+            PrefetchPass::Second => {
+                let DeferredSends { held, unwanted, .. } = &self.waiting[node.index()];
                 prefetch_all(held);
                 prefetch_all(unwanted);
                 if may_send {
@@ -473,18 +484,18 @@ impl Dissemination for Gossipsub {
                     prefetch_all(if newer.is_empty() { older } else { newer });
                 }
             }
-            Step::Third | Step::Fourth => {}
+            PrefetchPass::Third | PrefetchPass::Fourth => {}
         }
     }
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         fabric.redundancy().iter_mut().for_each(|redundancy| redundancy.ignore_duplicates(slot));
         self.remember(fabric, now, node, slot);
         self.select(fabric, now, node, slot, NOBODY, true);
         self.push(fabric, now, node, slot, true);
     }
 
-    fn publish_parts(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, parts: &[Slot]) {
+    fn publish_parts(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, parts: &[ItemHandle]) {
         let is_pulled = parts.first().is_some_and(|part| self.pushing(fabric, *part).is_some());
         if !is_pulled && (parts.len() == 1 || !self.client(node).batches) {
             return parts.iter().for_each(|part| self.publish(fabric, now, node, *part));
@@ -503,7 +514,7 @@ impl Dissemination for Gossipsub {
         }
     }
 
-    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         // Gossipsub v1.2 sends IDONTWANT before a message is validated.
         if self.plan.idontwant
             && message_bytes(fabric.item(slot)) > PACKET_BYTES
@@ -513,24 +524,24 @@ impl Dissemination for Gossipsub {
         }
     }
 
-    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if !self.client(node).is_library && fabric.forwards(node) {
             self.remember(fabric, now, node, slot);
         }
         if !self.is_held(fabric, node, slot) {
             self.decline_copies(fabric, now, node, slot, from);
         } else if self.nodes[node.index()].has_offers {
-            self.take_offers(node, (slot, fabric.item(slot).generation));
+            self.take_offers(node, slot, fabric.item(slot).generation);
         }
     }
 
-    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if self.plan.idontwant && message_bytes(fabric.item(slot)) > PACKET_BYTES {
             self.note_unwanted(fabric, now, node, from.0, slot);
         }
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if self.client(node).is_library {
             self.remember(fabric, now, node, slot);
         }
@@ -542,7 +553,7 @@ impl Dissemination for Gossipsub {
         let (now, node, peer) = (event.moment(), event.destination(), event.source);
         match event.aux() {
             IDONTWANT => {
-                let slot = Slot(event.payload);
+                let slot = ItemHandle(event.payload);
                 self.note_unwanted(fabric, now, node, peer.0, slot);
                 let client = self.client(node);
                 let (withdraws, buffer_bytes) = (client.withdraws, client.buffer_bytes(node.0, peer.0));
@@ -550,7 +561,7 @@ impl Dissemination for Gossipsub {
                     self.tally.cancelled += 1;
                 }
             }
-            HAVE => self.on_have(fabric, now, [node, peer], Slot(event.payload)),
+            HAVE => self.on_have(fabric, now, [node, peer], ItemHandle(event.payload)),
             IHAVE | IWANT => {
                 fabric.take_list(event.payload, &mut self.scratch);
                 if event.aux() == IHAVE {
@@ -571,7 +582,7 @@ impl Dissemination for Gossipsub {
         }
     }
 
-    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         self.ask_another(fabric, now, node, slot);
     }
 
@@ -588,7 +599,7 @@ impl Dissemination for Gossipsub {
         Some(self.tally)
     }
 
-    fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, Slot)) {
+    fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, ItemHandle)) {
         let queue = self.waiting[node.index()].queue.iter();
         queue.filter(|q| fabric.items().is_current(q.slot, q.generation)).for_each(|q| f(q.to, q.slot));
     }
@@ -597,7 +608,7 @@ impl Dissemination for Gossipsub {
         self.mesh.peers(node.0).iter().for_each(|peer| f(*peer));
     }
 
-    fn keeps(&self, now_ns: u64, _: Slot, item: &Item) -> bool {
+    fn keeps(&self, now_ns: u64, _: ItemHandle, item: &Item) -> bool {
         let heartbeat_ns = self.clients.iter().map(|client| client.plan.heartbeat_ns).max().unwrap_or(0);
         let window = heartbeat_ns * u64::from(self.plan.history_length + 1);
         item.published_ns + window > now_ns

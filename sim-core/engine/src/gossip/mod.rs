@@ -33,9 +33,9 @@ pub mod proposals;
 pub mod protocols;
 
 use crate::kernel::event::{Event, Moment};
-use crate::kernel::prefetch::Step;
+use crate::kernel::prefetch::PrefetchPass;
 use crate::net::fabric::Fabric;
-use crate::net::items::{Item, Slot};
+use crate::net::items::{Item, ItemHandle};
 use sim_model::gossip::params::MeshRecord;
 use sim_model::kernel::ids::NodeId;
 
@@ -53,41 +53,41 @@ pub trait Dissemination: Clone + Send + 'static {
     /// An event at `node` is due soon, at which it `may_send`. A large run calls this once for each step, instead of
     /// [`Dissemination::prefetch`], and only for nodes of the overlay. Never base a result on it.
     #[inline]
-    fn prefetch_step(&self, node: NodeId, may_send: bool, step: Step) {
-        if may_send && step == Step::First {
+    fn prefetch_step(&self, node: NodeId, may_send: bool, step: PrefetchPass) {
+        if may_send && step == PrefetchPass::First {
             self.prefetch(node);
         }
     }
 
     /// `node` made `slot` and begins to propagate it.
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot);
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle);
 
     /// `node` has cut an item into `parts` and begins to propagate them.
-    fn publish_parts(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, parts: &[Slot]) {
+    fn publish_parts(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, parts: &[ItemHandle]) {
         parts.iter().for_each(|part| self.publish(fabric, now, node, *part));
     }
 
     /// `node` knows which item it got from `from`, but its host still has to work on it. [`Dissemination::received`] follows, unless the
     /// node goes down first. Hosts that need no time for an item do not call this.
     #[inline]
-    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         let _ = (fabric, now, node, slot, from);
     }
 
     /// The first copy of `slot` is complete at `node`; it came from `from`. Nothing is forwarded yet.
     #[inline]
-    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         let _ = (fabric, now, node, slot, from);
     }
 
     /// Another copy of `slot` arrived at `node` from `from`.
     #[inline]
-    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         let _ = (fabric, now, node, slot, from);
     }
 
     /// `node` may forward `slot`, which came from `from`.
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId);
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId);
 
     /// `node` has received a part of a chunked item ([`Fabric::cut`]); parts are received and forwarded like items. `is_enough`: this
     /// part suffices for reassembly. Returns whether the node has the whole.
@@ -97,7 +97,7 @@ pub trait Dissemination: Clone + Send + 'static {
         fabric: &mut Fabric,
         now: Moment,
         node: NodeId,
-        part: Slot,
+        part: ItemHandle,
         from: NodeId,
         is_enough: bool,
     ) -> bool {
@@ -106,7 +106,7 @@ pub trait Dissemination: Clone + Send + 'static {
     }
 
     /// A timer set by [`Fabric::look_after`] has fired.
-    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let _ = (fabric, now, node, slot);
     }
 
@@ -132,7 +132,7 @@ pub trait Dissemination: Clone + Send + 'static {
 
     /// Visits the bodies that `node` wants to send and holds back until its uplink is free: receiver and item,
     /// in their order.
-    fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, Slot)) {
+    fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, ItemHandle)) {
         let _ = (fabric, node, f);
     }
 
@@ -147,7 +147,7 @@ pub trait Dissemination: Clone + Send + 'static {
     }
 
     /// Whether the protocol may still need to send `item`, which must then be kept.
-    fn keeps(&self, now_ns: u64, slot: Slot, item: &Item) -> bool {
+    fn keeps(&self, now_ns: u64, slot: ItemHandle, item: &Item) -> bool {
         let _ = (now_ns, slot, item);
         false
     }

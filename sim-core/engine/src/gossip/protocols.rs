@@ -3,13 +3,13 @@
 
 use super::announce::Announce;
 use super::coded::Coded;
-use super::columns::Columns;
-use super::direct::Direct;
-use super::external::External;
+use super::columns::CustodyColumns;
+use super::direct::DirectSend;
+use super::external::ExternalGossip;
 use super::flood::Flood;
 use super::gossipsub::Gossipsub;
-use super::{Dissemination, Event, Fabric, Item, Moment, Slot, chunks};
-use crate::kernel::prefetch::Step;
+use super::{Dissemination, Event, Fabric, Item, ItemHandle, Moment, chunks};
+use crate::kernel::prefetch::PrefetchPass;
 use crate::net::message::wire;
 use sim_model::gossip::params::{ChunksPlan, GossipPlan, MeshRecord};
 use sim_model::kernel::ExtensionPlan;
@@ -22,16 +22,16 @@ enum Protocol {
     Flood(Flood),
     Gossipsub(Box<Gossipsub>),
     Coded(Box<Coded>),
-    Direct(Direct),
+    Direct(DirectSend),
     Announce(Box<Announce>),
-    External(External),
+    External(ExternalGossip),
 }
 
 /// Splits items before a protocol carries the parts.
 #[derive(Clone)]
 enum Cutter {
     Chunks(ChunksPlan),
-    Columns(Columns),
+    Columns(CustodyColumns),
 }
 
 macro_rules! dispatch {
@@ -48,7 +48,7 @@ macro_rules! dispatch {
 }
 
 impl Protocol {
-    fn new(plan: &GossipPlan, fabric: &Fabric, externals: &[(ExtensionPlan, External)]) -> Self {
+    fn new(plan: &GossipPlan, fabric: &Fabric, externals: &[(ExtensionPlan, ExternalGossip)]) -> Self {
         match plan.carrier() {
             GossipPlan::External(extension) => {
                 let made = externals.iter().find(|(plan, _)| plan == extension);
@@ -65,7 +65,7 @@ impl Protocol {
             GossipPlan::Direct
             | GossipPlan::Chunks(_)
             | GossipPlan::Segments(..)
-            | GossipPlan::Columns(_) => Self::Direct(Direct),
+            | GossipPlan::Columns(_) => Self::Direct(DirectSend),
         }
     }
 }
@@ -76,12 +76,12 @@ impl Cutter {
             GossipPlan::Chunks(chunks) | GossipPlan::Segments(chunks, _) => {
                 Some(Self::Chunks(chunks.clone()))
             }
-            GossipPlan::Columns(columns) => Some(Self::Columns(Columns::new(columns, fabric))),
+            GossipPlan::Columns(columns) => Some(Self::Columns(CustodyColumns::new(columns, fabric))),
             _ => None,
         }
     }
 
-    fn cut(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) -> Vec<Slot> {
+    fn cut(&self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) -> Vec<ItemHandle> {
         match self {
             Self::Chunks(plan) => chunks::cut(plan, fabric, now, node, slot),
             Self::Columns(columns) => columns.cut(fabric, now, node, slot),
@@ -115,7 +115,7 @@ impl ByTopic {
         main: &GossipPlan,
         by_topic: &[(Topic, GossipPlan)],
         fabric: &Fabric,
-        externals: &[(ExtensionPlan, External)],
+        externals: &[(ExtensionPlan, ExternalGossip)],
     ) -> Self {
         let mut plans = vec![main.carrier()];
         let mut protocol_indices = [0; Topic::COUNT];
@@ -152,12 +152,12 @@ impl ByTopic {
         &self.protocols[usize::from(self.protocol_indices[topic as usize])]
     }
 
-    fn at_mut(&mut self, fabric: &Fabric, slot: Slot) -> &mut Protocol {
+    fn at_mut(&mut self, fabric: &Fabric, slot: ItemHandle) -> &mut Protocol {
         &mut self.protocols[usize::from(self.protocol_indices[fabric.item(slot).topic as usize])]
     }
 
     /// Whether the item is split, so that only its parts are forwarded.
-    fn is_cut(&self, fabric: &Fabric, slot: Slot) -> bool {
+    fn is_cut(&self, fabric: &Fabric, slot: ItemHandle) -> bool {
         let item = fabric.item(slot);
         item.parts > 0 && self.cutters[item.topic as usize].is_some()
     }
@@ -180,11 +180,11 @@ impl Dissemination for ByTopic {
         dispatch!(self.meshed(), inner => inner.prefetch(node));
     }
 
-    fn prefetch_step(&self, node: NodeId, may_send: bool, step: Step) {
+    fn prefetch_step(&self, node: NodeId, may_send: bool, step: PrefetchPass) {
         dispatch!(self.meshed(), inner => inner.prefetch_step(node, may_send, step));
     }
 
-    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn publish(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let item = fabric.item(slot);
         let parts = match &self.cutters[item.topic as usize] {
             // A node that derived the item locally need not send it: its parts arrive anyway.
@@ -195,24 +195,24 @@ impl Dissemination for ByTopic {
         dispatch!(self.at_mut(fabric, slot), inner => inner.publish_parts(fabric, now, node, &parts));
     }
 
-    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn identified(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if !self.is_cut(fabric, slot) {
             dispatch!(self.at_mut(fabric, slot), inner => inner.identified(fabric, now, node, slot, from));
         }
     }
 
-    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn received(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if self.is_cut(fabric, slot) {
             return;
         }
         dispatch!(self.at_mut(fabric, slot), inner => inner.received(fabric, now, node, slot, from));
     }
 
-    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn duplicate(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         dispatch!(self.at_mut(fabric, slot), inner => inner.duplicate(fabric, now, node, slot, from));
     }
 
-    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
+    fn forward(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle, from: NodeId) {
         if self.is_cut(fabric, slot) {
             return;
         }
@@ -224,20 +224,21 @@ impl Dissemination for ByTopic {
         fabric: &mut Fabric,
         now: Moment,
         node: NodeId,
-        part: Slot,
+        part: ItemHandle,
         from: NodeId,
         is_enough: bool,
     ) -> bool {
         dispatch!(self.at_mut(fabric, part), inner => inner.part(fabric, now, node, part, from, is_enough))
     }
 
-    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    fn look_after(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         dispatch!(self.at_mut(fabric, slot), inner => inner.look_after(fabric, now, node, slot));
     }
 
     fn control(&mut self, fabric: &mut Fabric, event: &Event) {
         let names_item = (wire::ITEM_CONTROL..wire::LIST).contains(&event.aux());
-        let protocol = if names_item { self.at_mut(fabric, Slot(event.payload)) } else { self.meshed_mut() };
+        let protocol =
+            if names_item { self.at_mut(fabric, ItemHandle(event.payload)) } else { self.meshed_mut() };
         dispatch!(protocol, inner => inner.control(fabric, event));
     }
 
@@ -253,7 +254,7 @@ impl Dissemination for ByTopic {
         dispatch!(self.meshed(), inner => inner.mesh())
     }
 
-    fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, Slot)) {
+    fn waiting(&self, fabric: &Fabric, node: NodeId, f: &mut dyn FnMut(u32, ItemHandle)) {
         dispatch!(self.meshed(), inner => inner.waiting(fabric, node, f));
     }
 
@@ -265,7 +266,7 @@ impl Dissemination for ByTopic {
         self.protocols.iter().find_map(|protocol| dispatch!(protocol, inner => inner.fault()))
     }
 
-    fn keeps(&self, now_ns: u64, slot: Slot, item: &Item) -> bool {
+    fn keeps(&self, now_ns: u64, slot: ItemHandle, item: &Item) -> bool {
         dispatch!(self.at(item.topic), inner => inner.keeps(now_ns, slot, item))
     }
 }

@@ -45,14 +45,14 @@ impl Moment {
 
 /// An event's kind, as used in the order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Kind {
+pub struct EventKind {
     /// Rank among events of the same moment; 0 is reserved for interventions. The dispatcher matches on it.
     pub class: u8,
     /// Free for the class (a port, a stage, a chain's local number); ranks after the class.
     pub aux: u8,
 }
 
-impl Kind {
+impl EventKind {
     /// Class and aux together.
     #[inline]
     pub const fn new(class: u8, aux: u8) -> Self {
@@ -83,7 +83,7 @@ impl Event {
     #[inline]
     pub fn at(
         moment: Moment,
-        kind: Kind,
+        kind: EventKind,
         destination: NodeId,
         source: NodeId,
         sequence: u64,
@@ -104,7 +104,7 @@ impl Event {
     pub fn after(
         cause: Moment,
         delay: SimDuration,
-        kind: Kind,
+        kind: EventKind,
         destination: NodeId,
         source: NodeId,
         sequence: u64,
@@ -221,14 +221,14 @@ impl Timed for Event {
 mod tests {
     use super::*;
 
-    fn event(t: u64, microstep: u16, kind: Kind, dst: u32, src: u32, sequence: u64) -> Event {
+    fn event(t: u64, microstep: u16, kind: EventKind, dst: u32, src: u32, sequence: u64) -> Event {
         let moment = Moment { time: SimTime(t), microstep };
         Event::at(moment, kind, NodeId(dst), NodeId(src), sequence, 0)
     }
 
     #[test]
     fn order_is_time_microstep_class_aux_destination_source_sequence() {
-        let (low, high) = (Kind::new(0, 9), Kind::new(1, 0));
+        let (low, high) = (EventKind::new(0, 9), EventKind::new(1, 0));
         let ascending = [
             event(1, 9, high, 9, 9, 9),
             event(2, 0, high, 9, 9, 9),
@@ -237,7 +237,7 @@ mod tests {
             event(2, 1, high, 1, 0, 9),
             event(2, 1, high, 1, 1, 0),
             event(2, 1, high, 1, 1, 1),
-            event(2, 1, Kind::new(1, 1), 0, 0, 0),
+            event(2, 1, EventKind::new(1, 1), 0, 0, 0),
             event(2, u16::MAX, low, 0, 0, 0),
         ];
         assert!(ascending.windows(2).all(|w| w[0].key() < w[1].key()));
@@ -246,7 +246,7 @@ mod tests {
 
     #[test]
     fn fields_survive_packing() {
-        let e = event(7, 513, Kind::new(250, 3), u32::MAX, 5, 1 << 40);
+        let e = event(7, 513, EventKind::new(250, 3), u32::MAX, 5, 1 << 40);
         assert_eq!((e.microstep(), e.class(), e.aux(), e.destination()), (513, 250, 3, NodeId(u32::MAX)));
         assert_eq!(e.moment(), Moment { time: SimTime(7), microstep: 513 });
         assert_eq!(format!("{e:?}"), "7 ns+513 class 250.3 n5 -> n4294967295 #1099511627776 payload 0");
@@ -258,7 +258,7 @@ mod tests {
         assert_eq!(cause.after(SimDuration::ZERO), Moment { time: SimTime(10), microstep: 5 });
         assert_eq!(cause.after(SimDuration(3)), Moment::at(SimTime(13)));
         let node = NodeId(2);
-        let echo = Event::after(cause, SimDuration::ZERO, Kind::default(), node, node, 0, 0);
+        let echo = Event::after(cause, SimDuration::ZERO, EventKind::default(), node, node, 0, 0);
         assert_eq!(echo.moment(), cause.after(SimDuration::ZERO));
     }
 

@@ -47,7 +47,7 @@ fn hint(address: *const u8) {
 
 /// One of the passes over the next events. Each may read what the one before has prefetched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub enum PrefetchPass {
     /// Data indexed by a node's number or an event's payload.
     First,
     /// Data that the first pass points to.

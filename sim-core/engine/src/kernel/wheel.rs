@@ -23,7 +23,7 @@ mod tuning;
 
 use super::event::{Event, EventKey};
 use late::{Earliest, precedes};
-use pool::{Chain, Pool};
+use pool::{ChunkChain, ChunkPool};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::time::SimTime;
 pub(crate) use sort::sort_keys;
@@ -87,12 +87,12 @@ pub struct Wheel<E: Timed = Event> {
     /// Bit l: level l is occupied.
     levels: u32,
     occupied: [[u64; BUCKETS / 64]; LEVELS],
-    buckets: Box<[Chain; LEVELS * BUCKETS]>,
-    pool: Pool<E>,
+    buckets: Box<[ChunkChain; LEVELS * BUCKETS]>,
+    pool: ChunkPool<E>,
     /// Events pushed at or before the open tick since it was opened.
     late: BinaryHeap<Earliest<E>>,
     /// Chunks of the open bucket, kept until it is consumed.
-    open_chain: Chain,
+    open_chain: ChunkChain,
     /// Earliest time on the levels if known, else 0: a push only ever lowers it.
     least_on_levels: u64,
     stored: usize,
@@ -122,10 +122,10 @@ impl<E: Timed> Wheel<E> {
             shift: tuning::INITIAL_SHIFT,
             levels: 0,
             occupied: [[0; BUCKETS / 64]; LEVELS],
-            buckets: Box::new([Chain::EMPTY; LEVELS * BUCKETS]),
-            pool: Pool::new(),
+            buckets: Box::new([ChunkChain::EMPTY; LEVELS * BUCKETS]),
+            pool: ChunkPool::new(),
             late: BinaryHeap::new(),
-            open_chain: Chain::EMPTY,
+            open_chain: ChunkChain::EMPTY,
             least_on_levels: 0,
             stored: 0,
             arriving: E::default(),
@@ -450,7 +450,7 @@ impl<E: Timed> Wheel<E> {
                 self.levels &= !(1 << level);
             }
             let bucket = &mut self.buckets[(level as usize % LEVELS) * BUCKETS + digit];
-            let mut chain = std::mem::replace(bucket, Chain::EMPTY);
+            let mut chain = std::mem::replace(bucket, ChunkChain::EMPTY);
             if level == 0 {
                 self.open_chain = chain;
             } else {
@@ -489,7 +489,7 @@ impl<E: Timed> Wheel<E> {
     }
 
     /// Moves the events of a bucket of a higher level to the levels below, or to the open bucket.
-    fn spread(&mut self, chain: &mut Chain) {
+    fn spread(&mut self, chain: &mut ChunkChain) {
         while let Some((first, count)) = self.pool.detach(chain) {
             for slot in first..first + count {
                 let event = *self.pool.get(slot);
@@ -547,8 +547,8 @@ impl<E: Timed> Wheel<E> {
     /// Reinserts every event with a new tick length.
     #[cold]
     fn rebuild(&mut self, shift: u32) {
-        let mut chains: Vec<Chain> = self.buckets.iter().copied().filter(|c| !c.is_empty()).collect();
-        self.buckets.fill(Chain::EMPTY);
+        let mut chains: Vec<ChunkChain> = self.buckets.iter().copied().filter(|c| !c.is_empty()).collect();
+        self.buckets.fill(ChunkChain::EMPTY);
         self.occupied = [[0; BUCKETS / 64]; LEVELS];
         self.levels = 0;
         self.least_on_levels = 0;
@@ -608,7 +608,7 @@ impl Wheel<Event> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kernel::event::{Kind, Moment};
+    use crate::kernel::event::{EventKind, Moment};
     use proptest::prelude::*;
     use sim_model::kernel::NodeId;
 
@@ -619,7 +619,7 @@ mod tests {
             let (mut wheel, mut list) = (Wheel::new(), Vec::new());
             for (sequence, (bits, random, action)) in (0..).zip(steps) {
                 let time = SimTime(wheel.now().0 + random % (1 << bits));
-                wheel.push(Event::at(Moment::at(time), Kind::new(1, 0), NodeId(0), NodeId(0), sequence, 0));
+                wheel.push(Event::at(Moment::at(time), EventKind::new(1, 0), NodeId(0), NodeId(0), sequence, 0));
                 list.push((time, sequence));
                 list.sort_unstable();
                 let shown = |event: Event| (event.time, event.sequence);

@@ -1,9 +1,9 @@
 //! Sends copies of an item's body to several nodes: the inner loop of dissemination.
 
-use super::items::Slot;
+use super::items::ItemHandle;
 use super::latency::LatenciesFrom;
 use super::message::class;
-use crate::kernel::event::{Event, Kind, Moment};
+use crate::kernel::event::{Event, EventKind, Moment};
 use crate::net::fabric::NEXT;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw};
@@ -29,7 +29,7 @@ pub(super) struct Bodies<'a> {
     pub(super) from: NodeId,
     pub(super) targets: &'a [u32],
     pub(super) except: NodeId,
-    pub(super) slot: Slot,
+    pub(super) slot: ItemHandle,
     pub(super) aux: u8,
     pub(super) up_ns: u64,
     /// `up_ns` as part of a sequence.
@@ -40,11 +40,10 @@ pub(super) struct Bodies<'a> {
 }
 
 impl Bodies<'_> {
-    /// Pushes an arrival for each target: from (uplink free, sequence) to (uplink free, sequence).
+    /// Pushes an arrival for each target. Takes and returns when the uplink is `free`, ns, and the sender's `sequence`.
     #[inline(always)]
-    pub(super) fn send(&self, start: (u64, u64), mut push: impl FnMut(Event)) -> (u64, u64) {
-        let (mut free, mut sequence) = start;
-        let kind = Kind::new(class::ARRIVE, self.aux);
+    pub(super) fn send(&self, mut free: u64, mut sequence: u64, mut push: impl FnMut(Event)) -> (u64, u64) {
+        let kind = EventKind::new(class::ARRIVE, self.aux);
         for &to in self.targets {
             if to == self.except.0 {
                 continue;

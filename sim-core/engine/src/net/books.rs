@@ -64,12 +64,12 @@ const AHEAD: usize = 8;
 
 /// The totals of all nodes.
 #[derive(Clone)]
-pub(super) struct Books {
+pub(super) struct TrafficCounters {
     totals: Vec<Traffic>,
     journal: Vec<Entry>,
 }
 
-impl Books {
+impl TrafficCounters {
     pub(super) fn new(nodes: usize) -> Self {
         Self { totals: vec![Traffic::default(); nodes], journal: Vec::with_capacity(JOURNAL) }
     }
@@ -120,7 +120,7 @@ impl Books {
         self.journal.reserve_exact(JOURNAL);
     }
 
-    /// A node's totals. For many nodes call [`Books::post`] first.
+    /// A node's totals. For many nodes call [`TrafficCounters::post`] first.
     pub(super) fn total(&self, node: usize) -> Traffic {
         let mut total = self.totals[node];
         self.journal.iter().filter(|e| e.node as usize == node).for_each(|e| e.post(&mut total));

@@ -14,7 +14,7 @@
 //!
 //! **Checked against.** Rounds counted by hand (below); the effect of each on measured networks: `docs/validation.md`.
 
-use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
+use crate::kernel::prefetch::{PrefetchPass, prefetch, prefetch_all};
 use sim_model::kernel::math;
 use sim_model::kernel::sorted::SortedMap;
 use sim_model::net::connections::{ConnectionsPlan, FIRST_WINDOW, PACKET_BYTES, repair_ns};
@@ -31,7 +31,7 @@ struct Held {
 
 /// The state of connections that have any effect.
 #[derive(Clone)]
-pub(super) struct Connections {
+pub(super) struct ConnectionStates {
     pub(super) plan: ConnectionsPlan,
     pub(super) transport: Option<TransportPlan>,
     /// By node: the loss on its access link, parts per million. It is empty if no link has any.
@@ -42,7 +42,7 @@ pub(super) struct Connections {
     used: SortedMap<(u32, u32), u64>,
 }
 
-impl Connections {
+impl ConnectionStates {
     pub(super) fn new(plan: ConnectionsPlan, nodes: usize) -> Self {
         let held = vec![Vec::new(); nodes];
         Self { plan, transport: None, link_loss_ppm: Vec::new(), held, used: SortedMap::new() }
@@ -58,11 +58,11 @@ impl Connections {
 
     /// Prefetches for a node about to send.
     #[inline(always)]
-    pub(super) fn prefetch(&self, node: usize, step: Step) {
+    pub(super) fn prefetch(&self, node: usize, step: PrefetchPass) {
         match step {
-            Step::First => prefetch(&self.held, node),
-            Step::Second => prefetch_all(&self.held[node]),
-            Step::Third | Step::Fourth => {}
+            PrefetchPass::First => prefetch(&self.held, node),
+            PrefetchPass::Second => prefetch_all(&self.held[node]),
+            PrefetchPass::Third | PrefetchPass::Fourth => {}
         }
     }
 
@@ -72,31 +72,31 @@ impl Connections {
     }
 
     /// The mean of [`ConnectionsPlan::lost_ns`] between two nodes.
-    pub(super) fn mean_lost_ns(&self, ends: (u32, u32), bytes: u64, round_trip_ns: u64) -> u64 {
-        let (loss, packets) = (self.loss_ppm(ends) as f64 / 1e6, bytes.div_ceil(PACKET_BYTES).max(1));
+    pub(super) fn mean_lost_ns(&self, from: u32, to: u32, bytes: u64, round_trip_ns: u64) -> u64 {
+        let (loss, packets) = (self.loss_ppm(from, to) as f64 / 1e6, bytes.div_ceil(PACKET_BYTES).max(1));
         let hit = if loss < 1.0 { 1.0 - math::exp(math::ln(1.0 - loss) * packets as f64) } else { 1.0 };
         (hit * repair_ns(packets, round_trip_ns) as f64) as u64
     }
 
     /// The loss between two nodes, parts per million.
     #[inline]
-    pub(super) fn loss_ppm(&self, (from, to): (u32, u32)) -> u64 {
+    pub(super) fn loss_ppm(&self, from: u32, to: u32) -> u64 {
         let of_link = |node: u32| self.link_loss_ppm.get(node as usize).copied().map_or(0, u64::from);
         self.plan.loss_ppm + of_link(from) + of_link(to)
     }
 
     /// Whether a message that begins now starts slowly; notes that the connection is used.
     #[inline]
-    pub(super) fn starts_slowly(&mut self, ends: (u32, u32), bytes: u64, now_ns: u64) -> bool {
+    pub(super) fn starts_slowly(&mut self, from: u32, to: u32, bytes: u64, now_ns: u64) -> bool {
         if self.plan.slow_start_ns == 0 || bytes <= FIRST_WINDOW * PACKET_BYTES {
             return false;
         }
-        let before = self.used.insert(ends, now_ns);
+        let before = self.used.insert((from, to), now_ns);
         before.is_none_or(|before| now_ns - before.min(now_ns) > self.plan.slow_start_ns)
     }
 
     /// Until when earlier messages use up a connection's windows, ns.
-    pub(super) fn windows_free_ns(&self, (from, to): (u32, u32)) -> u64 {
+    pub(super) fn windows_free_ns(&self, from: u32, to: u32) -> u64 {
         self.held[from as usize].iter().find(|held| held.to == to).map_or(0, |held| held.windows_ns)
     }
 
@@ -110,17 +110,18 @@ impl Connections {
     #[inline]
     pub(super) fn leave(
         &mut self,
-        ends: (u32, u32),
+        from: u32,
+        to: u32,
         [start_ns, finish_ns]: [u64; 2],
         [least_ns, lost_ns]: [u64; 2],
     ) -> u64 {
-        let held = &mut self.held[ends.0 as usize];
+        let held = &mut self.held[from as usize];
         let windows_ns = start_ns.saturating_add(least_ns);
         if lost_ns == 0 && held.is_empty() && windows_ns <= finish_ns {
             return finish_ns;
         }
         held.retain(|connection| connection.until_ns >= start_ns);
-        if let Some(connection) = held.iter_mut().find(|connection| connection.to == ends.1) {
+        if let Some(connection) = held.iter_mut().find(|connection| connection.to == to) {
             connection.windows_ns = connection.windows_ns.max(start_ns).saturating_add(least_ns);
             let ready_ns = finish_ns.max(connection.windows_ns).saturating_add(lost_ns);
             connection.until_ns = ready_ns.max(connection.until_ns.saturating_add(1));
@@ -128,7 +129,7 @@ impl Connections {
         }
         let until_ns = finish_ns.max(windows_ns).saturating_add(lost_ns);
         if until_ns > finish_ns {
-            held.push(Held { to: ends.1, windows_ns, until_ns });
+            held.push(Held { to, windows_ns, until_ns });
         }
         until_ns
     }
@@ -171,31 +172,31 @@ mod tests {
 
     #[test]
     fn what_follows_a_loss_on_its_connection_waits_for_it() {
-        let mut connections = Connections::new(ConnectionsPlan::default(), 2);
-        assert_eq!(connections.leave((1, 2), [0, 100], [0, 50]), 150);
-        assert_eq!(connections.leave((1, 3), [0, 110], [0, 0]), 110);
-        assert_eq!(connections.leave((1, 2), [0, 120], [0, 0]), 151);
-        assert_eq!(connections.leave((1, 2), [0, 130], [0, 0]), 152);
-        assert_eq!(connections.leave((1, 2), [160, 200], [0, 0]), 200);
+        let mut connections = ConnectionStates::new(ConnectionsPlan::default(), 2);
+        assert_eq!(connections.leave(1, 2, [0, 100], [0, 50]), 150);
+        assert_eq!(connections.leave(1, 3, [0, 110], [0, 0]), 110);
+        assert_eq!(connections.leave(1, 2, [0, 120], [0, 0]), 151);
+        assert_eq!(connections.leave(1, 2, [0, 130], [0, 0]), 152);
+        assert_eq!(connections.leave(1, 2, [160, 200], [0, 0]), 200);
         assert!(connections.held[1].is_empty());
     }
 
     #[test]
     fn messages_on_a_connection_share_its_windows() {
-        let mut connections = Connections::new(ConnectionsPlan::default(), 2);
+        let mut connections = ConnectionStates::new(ConnectionsPlan::default(), 2);
         // Each needs 1,000 for its windows and 10 on the link.
-        assert_eq!(connections.leave((1, 2), [0, 10], [1_000, 0]), 1_000);
-        assert_eq!(connections.leave((1, 2), [10, 20], [1_000, 0]), 2_000);
-        assert_eq!(connections.leave((1, 3), [20, 30], [1_000, 0]), 1_020);
+        assert_eq!(connections.leave(1, 2, [0, 10], [1_000, 0]), 1_000);
+        assert_eq!(connections.leave(1, 2, [10, 20], [1_000, 0]), 2_000);
+        assert_eq!(connections.leave(1, 3, [20, 30], [1_000, 0]), 1_020);
         // A packet on the same connection does not overtake them.
-        assert_eq!(connections.leave((1, 2), [30, 31], [0, 0]), 2_001);
+        assert_eq!(connections.leave(1, 2, [30, 31], [0, 0]), 2_001);
     }
 
     #[test]
     fn a_connection_starts_slowly_when_it_was_idle() {
         let mut connections =
-            Connections::new(ConnectionsPlan { slow_start_ns: 1_000, ..Default::default() }, 2);
-        let mut slow = |bytes, now| connections.starts_slowly((0, 1), bytes, now);
+            ConnectionStates::new(ConnectionsPlan { slow_start_ns: 1_000, ..Default::default() }, 2);
+        let mut slow = |bytes, now| connections.starts_slowly(0, 1, bytes, now);
         assert!(!slow(1_000, 0) && slow(100_000, 10) && !slow(100_000, 900) && slow(100_000, 2_000));
     }
 }

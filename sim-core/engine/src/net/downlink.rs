@@ -6,7 +6,7 @@
 //!
 //! **Leaves out.** Messages that have not fully arrived take no bandwidth from those that have. Only [`IDLE_TIMES`] idle periods before
 //! the current work are kept. Beyond that, the two with the least work between them, relative to its age, are merged; comparatively
-//! short work never separates them. Links shared at both ends ([`crate::scenario::plan::LinkDiscipline::MaxMin`](sim_model::net::params::LinkDiscipline::MaxMin)) do not need this
+//! short work never separates them. Links shared at both ends ([`MaxMin`](sim_model::net::params::LinkDiscipline::MaxMin)) do not need this
 //! arithmetic for large messages.
 //!
 //! **Checked against.** Times worked out by hand below; all idle times kept, never more than the rate, and first in first
@@ -20,7 +20,7 @@ pub const IDLE_TIMES: usize = 5;
 pub struct Downlink {
     /// All that has arrived is complete from this moment on, ns.
     free_ns: u64,
-    /// The latest idle time, ns; what does not fit here is in [`Earlier`].
+    /// The latest idle time, ns; what does not fit here is in [`IdleGaps`].
     idle_ns: u32,
     /// The work since then, up to `free_ns`, ns.
     worked_ns: u32,
@@ -29,9 +29,9 @@ pub struct Downlink {
 /// Idle times of a link before its latest, [from, until) in ns, oldest first; empty ones come first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(align(64))]
-pub struct Earlier([[u64; 2]; IDLE_TIMES - 1]);
+pub struct IdleGaps([[u64; 2]; IDLE_TIMES - 1]);
 
-impl Earlier {
+impl IdleGaps {
     /// Appends the latest idle period.
     fn push(&mut self, latest: [u64; 2]) {
         let periods = &mut self.0;
@@ -87,7 +87,7 @@ impl Downlink {
     /// Receives a message whose bits arrived from `first_ns` to `last_ns` and occupy the link for `work_ns`. Returns when it
     /// is complete, ns. Calls come in the order of `last_ns`.
     #[inline(always)]
-    pub fn take_in(&mut self, earlier: &mut Earlier, first_ns: u64, last_ns: u64, work_ns: u64) -> u64 {
+    pub fn take_in(&mut self, earlier: &mut IdleGaps, first_ns: u64, last_ns: u64, work_ns: u64) -> u64 {
         if first_ns >= self.free_ns {
             let idle_ns = first_ns - self.free_ns;
             let joined_ns = u64::from(self.idle_ns) + idle_ns;
@@ -114,7 +114,7 @@ impl Downlink {
 
     /// Sets the latest idle time and the end of the work that follows it.
     #[inline(always)]
-    fn set(&mut self, earlier: &mut Earlier, [from_ns, until_ns]: [u64; 2], free_ns: u64) {
+    fn set(&mut self, earlier: &mut IdleGaps, [from_ns, until_ns]: [u64; 2], free_ns: u64) {
         *self = Self { free_ns, idle_ns: short(until_ns - from_ns), worked_ns: short(free_ns - until_ns) };
         if self.idle_ns == u32::MAX || self.worked_ns == u32::MAX {
             self.spill(earlier, [from_ns, until_ns]);
@@ -124,7 +124,7 @@ impl Downlink {
     /// Moves idle time that 32 bits cannot describe to `earlier`: a transfer of many seconds may have used it.
     #[cold]
     #[inline(never)]
-    fn spill(&mut self, earlier: &mut Earlier, [from_ns, until_ns]: [u64; 2]) {
+    fn spill(&mut self, earlier: &mut IdleGaps, [from_ns, until_ns]: [u64; 2]) {
         self.idle_ns = if self.worked_ns == u32::MAX { 0 } else { u32::MAX / 2 };
         let until_ns = until_ns - u64::from(self.idle_ns);
         if from_ns < until_ns {
@@ -134,7 +134,7 @@ impl Downlink {
 
     #[cold]
     #[inline(never)]
-    fn set_aside(&mut self, earlier: &mut Earlier) {
+    fn set_aside(&mut self, earlier: &mut IdleGaps) {
         let latest = self.latest();
         if latest[0] < latest[1] {
             earlier.push(latest);
@@ -142,7 +142,7 @@ impl Downlink {
     }
 
     #[inline(never)]
-    fn queue(&mut self, earlier: &mut Earlier, first_ns: u64, work_ns: u64) {
+    fn queue(&mut self, earlier: &mut IdleGaps, first_ns: u64, work_ns: u64) {
         let [mut from_ns, until_ns] = self.latest();
         // It ends at least 1 ns after earlier work, which preserves the order.
         let wanted_ns = work_ns.saturating_sub(1);
@@ -163,7 +163,7 @@ impl Downlink {
     /// idle times so far, oldest first, because they had another rate.
     pub(super) fn change(
         &mut self,
-        earlier: &mut Earlier,
+        earlier: &mut IdleGaps,
         at_ns: u64,
         stretched: impl Fn(u64) -> u64,
     ) -> Vec<[u64; 2]> {
@@ -195,7 +195,7 @@ fn short(ns: u64) -> u32 {
 mod tests {
     use super::*;
 
-    type Line = (Downlink, Earlier);
+    type Line = (Downlink, IdleGaps);
 
     fn take(line: &mut Line, first_ns: u64, last_ns: u64, work_ns: u64) -> u64 {
         line.0.take_in(&mut line.1, first_ns, last_ns, work_ns)

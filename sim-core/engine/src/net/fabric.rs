@@ -54,12 +54,12 @@ pub(crate) use windows::Stacks;
 pub(crate) use send::{DirectMessage, Sending};
 
 use self::changes::GrossRates;
-use super::books::Books;
 pub use super::books::Traffic;
-use super::connections::Connections;
-use super::downlink::{Downlink, Earlier};
+use super::books::TrafficCounters;
+use super::connections::ConnectionStates;
+use super::downlink::{Downlink, IdleGaps};
 use super::hosts::Hosts;
-use super::items::{Arrival, INLINE_SLOTS, Item, Items, Slot};
+use super::items::{Arrival, INLINE_SLOTS, Item, ItemHandle, Items};
 pub use super::links::LinkRates;
 use super::links::transfer_ns;
 pub use super::message::Direct;
@@ -67,8 +67,8 @@ use super::message::{CONTROL_BYTES, ID_BYTES, class, timer, wire};
 use super::scheduler::Scheduler;
 use super::subnets::Subnets;
 use super::{LatencyModel, Topology};
-use crate::kernel::event::{Event, Kind, Moment};
-use crate::kernel::prefetch::{Step, prefetch};
+use crate::kernel::event::{Event, EventKind, Moment};
+use crate::kernel::prefetch::{PrefetchPass, prefetch};
 use fair_share::FairShare;
 use max_min::MaxMin;
 use sim_model::kernel::digest::NodeDigest;
@@ -114,7 +114,7 @@ const _: () = assert!(size_of::<HotNode>() == 64);
 impl HotNode {
     /// Counts received bytes; runs of one kind stay in the hot cache line.
     #[inline(always)]
-    fn receive(&mut self, books: &mut Books, node: usize, kind: MessageKind, bytes: u64) {
+    fn receive(&mut self, books: &mut TrafficCounters, node: usize, kind: MessageKind, bytes: u64) {
         if self.run_kind != kind as u8 {
             books.received(node, self.run_kind, self.run_bytes);
             self.run_kind = kind as u8;
@@ -126,11 +126,11 @@ impl HotNode {
 
 /// What a delivered message was.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
+pub enum Delivered {
     /// The first complete copy of an item at this node.
-    First(Slot),
+    First(ItemHandle),
     /// Another copy.
-    Duplicate(Slot),
+    Duplicate(ItemHandle),
     /// A message straight to this node.
     Direct(u32),
     /// One of the dissemination protocol's own messages.
@@ -144,11 +144,11 @@ pub struct Fabric {
     pub scheduler: Scheduler,
     nodes: Vec<HotNode>,
     /// The state of the nodes' downlinks outside their hot cache lines.
-    idle: Vec<Earlier>,
+    idle: Vec<IdleGaps>,
     /// The row of `latency` for each node, apart from the rest: it is read for every neighbour of a sender. It is the node's
     /// region, unless the node has a latency factor of its own.
     regions: Vec<u16>,
-    books: Books,
+    books: TrafficCounters,
     topology: Arc<Topology>,
     latency: Arc<LatencyModel>,
     rates: Vec<LinkRates>,
@@ -162,7 +162,7 @@ pub struct Fabric {
     /// Outgoing streams, if they share links.
     sharing: Option<Sharing>,
     /// What connections add, if anything.
-    connections: Option<Box<Connections>>,
+    connections: Option<Box<ConnectionStates>>,
     /// The links before background traffic takes its part, if there is any.
     gross: Option<Arc<GrossRates>>,
     /// With congestion control, by item, sender and receiver: the time that a copy's windows took and what loss added, ns. It is
@@ -189,11 +189,11 @@ pub struct Fabric {
     /// Scratch: to whom it goes.
     targets: Vec<u32>,
     /// What interventions have done so far; absent until the first.
-    changes: Option<Box<changes::Changes>>,
+    changes: Option<Box<changes::NetworkChanges>>,
     /// By node: its earlier rates, oldest first, while transfers from that time are in flight.
     history: SortedMap<u32, Vec<history::Period>>,
     /// Items that are sent in chunks.
-    parts: parts::Parts,
+    parts: parts::ChunkedItems,
     /// Stake by node.
     stakes: Arc<[u64]>,
     /// By hardware class; empty: every class is a machine of its own, without a client.
@@ -222,7 +222,7 @@ enum Sharing {
 /// A list of items named by a control message, with the generation of each slot.
 #[derive(Clone, Default)]
 struct List {
-    items: Vec<(Slot, u32)>,
+    items: Vec<(ItemHandle, u32)>,
     round: u64,
     under_way: u32,
 }
@@ -243,9 +243,9 @@ impl Fabric {
         Self {
             scheduler: Scheduler::new(node_count, partitions, lookahead_ns),
             nodes: nodes.collect(),
-            idle: vec![Earlier::default(); placement.len()],
+            idle: vec![IdleGaps::default(); placement.len()],
             regions: placement.iter().map(|&(region, _)| region).collect(),
-            books: Books::new(placement.len()),
+            books: TrafficCounters::new(placement.len()),
             topology,
             latency,
             items: Items::new(node_count, rates.len()),
@@ -272,7 +272,7 @@ impl Fabric {
             targets: Vec::new(),
             changes: None,
             history: SortedMap::new(),
-            parts: parts::Parts::default(),
+            parts: parts::ChunkedItems::default(),
             stakes: vec![1; placement.len()].into(),
             labels: Arc::default(),
             roles: Arc::default(),
@@ -386,7 +386,7 @@ impl Fabric {
         connections: ConnectionsPlan,
     ) -> Self {
         self.held_back = transport.map(|_| SortedMap::new());
-        let mut all = Connections::new(connections, self.nodes.len());
+        let mut all = ConnectionStates::new(connections, self.nodes.len());
         all.transport = transport;
         for loss in transport.iter().flat_map(|transport| transport.class_loss).flatten() {
             all.set_link_loss(&self.select(Scope::Hardware(loss.class.into())), loss.loss_ppm);
@@ -401,7 +401,8 @@ impl Fabric {
                 self.scheduler = Scheduler::new(self.node_count, 1, self.latency.least_ns());
                 let rates = self.nodes.iter().map(|node| self.rates[node.class as usize]);
                 let rates = rates.map(|link| [link.up_bps, link.down_bps]);
-                let windows = |transport| windows::Windows::new(transport, self.seed, self.nodes.len());
+                let windows =
+                    |transport| windows::ConnectionWindows::new(transport, self.seed, self.nodes.len());
                 Some(Sharing::Ends(Box::new(MaxMin::new(rates).with_windows(transport.map(windows)))))
             }
         };
@@ -414,7 +415,7 @@ impl Fabric {
     }
 
     /// The time for validating a block that grows with its size, ns. Other items take none.
-    pub(crate) fn validation_ns(&self, slot: Slot) -> u64 {
+    pub(crate) fn validation_ns(&self, slot: ItemHandle) -> u64 {
         let (item, per_mb_ns) =
             (self.item(slot), self.transport().map_or(0, |transport| transport.validation_ns_per_mb));
         if per_mb_ns == 0 || item.kind != MessageKind::Block {
@@ -489,7 +490,7 @@ impl Fabric {
 
     /// A live item.
     #[inline(always)]
-    pub fn item(&self, slot: Slot) -> &Item {
+    pub fn item(&self, slot: ItemHandle) -> &Item {
         self.items.get(slot)
     }
 
@@ -499,7 +500,7 @@ impl Fabric {
     }
 
     /// Takes a tracked item's arrivals out of the store.
-    pub fn take_arrivals(&mut self, slot: Slot) -> Vec<Arrival> {
+    pub fn take_arrivals(&mut self, slot: ItemHandle) -> Vec<Arrival> {
         self.items.take_arrivals(slot)
     }
 
@@ -511,19 +512,26 @@ impl Fabric {
     /// Schedules an event of a node for itself, `delay` from `now`.
     #[inline]
     pub fn timer(&mut self, now: Moment, delay: SimDuration, node: NodeId, owner: u8, payload: u32) {
-        self.self_event(now, delay, Kind::new(class::TIMER, owner), node, payload);
+        self.self_event(now, delay, EventKind::new(class::TIMER, owner), node, payload);
     }
 
     /// The dissemination protocol will look after an item at a node in a while
     /// ([`Dissemination::look_after`](crate::gossip::Dissemination::look_after)); it stays live until then.
-    pub fn look_after(&mut self, now: Moment, delay: SimDuration, node: NodeId, slot: Slot) {
+    pub fn look_after(&mut self, now: Moment, delay: SimDuration, node: NodeId, slot: ItemHandle) {
         self.hold(slot);
         self.timer(now, delay, node, timer::ITEM, slot.0);
     }
 
     /// Schedules an event of a node for itself.
     #[inline]
-    pub fn self_event(&mut self, now: Moment, delay: SimDuration, kind: Kind, node: NodeId, payload: u32) {
+    pub fn self_event(
+        &mut self,
+        now: Moment,
+        delay: SimDuration,
+        kind: EventKind,
+        node: NodeId,
+        payload: u32,
+    ) {
         let sequence = self.next_sequence(node);
         self.scheduler.push(Event::after(now, delay, kind, node, node, sequence, payload));
     }
@@ -547,7 +555,7 @@ impl Fabric {
         content: u32,
         bytes: u64,
         tracked: bool,
-    ) -> Slot {
+    ) -> ItemHandle {
         let id = ItemId::new(producer.0, sequence);
         let rates = &self.rates;
         let transfer = |class: usize| rates[class].transfer_ns(bytes);
@@ -563,7 +571,7 @@ impl Fabric {
 
     /// Whether a node has an item.
     #[inline(always)]
-    pub fn has(&self, node: NodeId, slot: Slot) -> bool {
+    pub fn has(&self, node: NodeId, slot: ItemHandle) -> bool {
         if slot.0 < INLINE_SLOTS {
             self.nodes[node.index()].seen >> slot.0 & 1 == 1
         } else {
@@ -572,7 +580,7 @@ impl Fabric {
     }
 
     #[inline(always)]
-    fn mark_seen(&mut self, node: NodeId, slot: Slot) -> bool {
+    fn mark_seen(&mut self, node: NodeId, slot: ItemHandle) -> bool {
         if slot.0 < INLINE_SLOTS {
             let seen = &mut self.nodes[node.index()].seen;
             let mask = 1 << slot.0;
@@ -608,12 +616,12 @@ impl Fabric {
     }
 
     /// Keeps an item live until [`Fabric::release`].
-    pub fn hold(&mut self, slot: Slot) {
+    pub fn hold(&mut self, slot: ItemHandle) {
         self.items.get_mut(slot).in_flight += 1;
     }
 
     /// Undoes one [`Fabric::hold`].
-    pub fn release(&mut self, slot: Slot) {
+    pub fn release(&mut self, slot: ItemHandle) {
         self.items.get_mut(slot).in_flight -= 1;
     }
 
@@ -630,7 +638,7 @@ impl Fabric {
 
     /// Notes that a node forwards an item from now on (for protocols that choose targets later).
     #[inline]
-    pub fn note_forwarded(&mut self, node: NodeId, slot: Slot, now: Moment) {
+    pub fn note_forwarded(&mut self, node: NodeId, slot: ItemHandle, now: Moment) {
         self.items.note_forwarded(slot, node.index(), now.time.0);
         if self.parts.has_landed() {
             self.note_way(node, slot);
@@ -654,16 +662,16 @@ impl Fabric {
     }
 
     /// Forgets items published before `before_ns` that are no longer in flight and that `keep` does not retain.
-    pub fn retire(&mut self, before_ns: u64, keep: impl Fn(Slot, &Item) -> bool) {
+    pub fn retire(&mut self, before_ns: u64, keep: impl Fn(ItemHandle, &Item) -> bool) {
         self.write_off(before_ns);
         self.forget_history(before_ns);
         let items = &self.items;
-        let is_old = |slot: Slot| {
+        let is_old = |slot: ItemHandle| {
             let item = items.get(slot);
             item.published_ns < before_ns && item.in_flight == 0 && item.parts == 0 && !keep(slot, item)
         };
         let old = items.live().filter(|slot| is_old(*slot) && !self.is_still_sent(*slot, &is_old));
-        let old: Vec<Slot> = old.collect();
+        let old: Vec<ItemHandle> = old.collect();
         let mut inline = 0;
         for slot in old {
             if slot.0 < INLINE_SLOTS {
@@ -708,7 +716,7 @@ impl Fabric {
     pub fn look_ahead(&self, expect: impl Fn(NodeId)) {
         for event in self.scheduler.upcoming(AHEAD) {
             if self.brings_news(event) {
-                self.items.prefetch_arrival(Slot(event.payload), event.destination().index());
+                self.items.prefetch_arrival(ItemHandle(event.payload), event.destination().index());
                 expect(event.destination());
             }
         }
@@ -718,7 +726,7 @@ impl Fabric {
     fn brings_news(&self, event: &Event) -> bool {
         matches!(event.class(), class::ARRIVE | class::DELIVER)
             && event.aux() < wire::DIRECT
-            && !self.has(event.destination(), Slot(event.payload))
+            && !self.has(event.destination(), ItemHandle(event.payload))
     }
 
     /// Whether [`Fabric::step_ahead`] pays, in place of [`Fabric::look_ahead`].
@@ -729,7 +737,7 @@ impl Fabric {
     /// Takes all steps for the next batch of events, if one is due. `expect` does so for the dissemination protocol, and is told
     /// whether the event's node may send. Call it after each event.
     #[inline(always)]
-    pub(crate) fn step_ahead(&mut self, expect: impl Fn(NodeId, bool, Step)) {
+    pub(crate) fn step_ahead(&mut self, expect: impl Fn(NodeId, bool, PrefetchPass)) {
         if self.scheduler.starts_batch() {
             look_ahead::step_through_batch(self, expect);
         }
@@ -762,7 +770,7 @@ impl Fabric {
 
     /// Bytes held by nodes, items and queues.
     pub fn heap_bytes(&self) -> usize {
-        self.nodes.capacity() * (size_of::<HotNode>() + size_of::<Earlier>())
+        self.nodes.capacity() * (size_of::<HotNode>() + size_of::<IdleGaps>())
             + self.subnets.as_ref().map_or(0, |subnets| subnets.heap_bytes())
             + self.books.heap_bytes()
             + self.regions.capacity() * 2

@@ -12,9 +12,9 @@ use sim_model::net::message::{MessageKind, Topic};
 
 /// Handle of a live item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Slot(pub u32);
+pub struct ItemHandle(pub u32);
 
-impl Slot {
+impl ItemHandle {
     /// The handle as an index.
     #[inline(always)]
     pub fn index(self) -> usize {
@@ -50,7 +50,7 @@ pub struct Item {
     /// Nodes that are to have it in the end.
     pub audience: u32,
     /// The item of which it is a part, and its index among the parts.
-    pub part_of: Option<(Slot, u32)>,
+    pub part_of: Option<(ItemHandle, u32)>,
     /// Its copies need no connection: they leave a node one after the other, and wait for no receiver.
     pub is_datagram: bool,
     /// The number of its parts ([`Cut`](crate::net::fabric::parts::Cut)) that are still live.
@@ -170,7 +170,7 @@ impl Items {
         published_ns: u64,
         tracked: bool,
         transfer_ns: impl Fn(usize) -> [u64; 2],
-    ) -> Slot {
+    ) -> ItemHandle {
         let item = Item {
             id,
             kind,
@@ -218,7 +218,7 @@ impl Items {
                 self.widen(word + 1);
             }
         }
-        Slot(slot)
+        ItemHandle(slot)
     }
 
     /// Widens the overflow bits to at least `words` words per node.
@@ -238,41 +238,41 @@ impl Items {
 
     /// A live item.
     #[inline(always)]
-    pub fn get(&self, slot: Slot) -> &Item {
+    pub fn get(&self, slot: ItemHandle) -> &Item {
         &self.items[slot.index()]
     }
 
     /// A live item, to change its counters.
     #[inline(always)]
-    pub(super) fn get_mut(&mut self, slot: Slot) -> &mut Item {
+    pub(super) fn get_mut(&mut self, slot: ItemHandle) -> &mut Item {
         &mut self.items[slot.index()]
     }
 
     /// Whether the slot still holds the item of `generation`.
-    pub fn is_current(&self, slot: Slot, generation: u32) -> bool {
+    pub fn is_current(&self, slot: ItemHandle, generation: u32) -> bool {
         let item = &self.items[slot.index()];
         item.live && item.generation == generation
     }
 
     /// The item in a slot, if there is one now.
-    pub fn live_item(&self, slot: Slot) -> Option<&Item> {
+    pub fn live_item(&self, slot: ItemHandle) -> Option<&Item> {
         self.items.get(slot.index()).filter(|item| item.live)
     }
 
     /// Transfer time over an uplink of `class`, ns.
     #[inline(always)]
-    pub fn up_ns(&self, slot: Slot, class: usize) -> u64 {
+    pub fn up_ns(&self, slot: ItemHandle, class: usize) -> u64 {
         self.transfer_ns[slot.index() * self.classes + class][0]
     }
 
     /// Transfer time over a downlink of `class`, ns.
     #[inline(always)]
-    pub fn down_ns(&self, slot: Slot, class: usize) -> u64 {
+    pub fn down_ns(&self, slot: ItemHandle, class: usize) -> u64 {
         self.transfer_ns[slot.index() * self.classes + class][1]
     }
 
     /// Gives an item that nobody has sent yet another size.
-    pub(super) fn resize(&mut self, slot: Slot, bytes: u64, transfer_ns: impl Fn(usize) -> [u64; 2]) {
+    pub(super) fn resize(&mut self, slot: ItemHandle, bytes: u64, transfer_ns: impl Fn(usize) -> [u64; 2]) {
         self.items[slot.index()].bytes = bytes;
         for class in 0..self.classes {
             self.transfer_ns[slot.index() * self.classes + class] = transfer_ns(class);
@@ -299,13 +299,13 @@ impl Items {
 
     /// Prefetches the record of an item's first arrival at a node.
     #[inline(always)]
-    pub(super) fn prefetch_arrival(&self, slot: Slot, node: usize) {
+    pub(super) fn prefetch_arrival(&self, slot: ItemHandle, node: usize) {
         prefetch(&self.arrivals[slot.index()], node);
     }
 
     /// Whether a node has an item whose bit does not fit the hot cache line.
     #[inline]
-    pub(super) fn overflow_seen(&self, node: usize, slot: Slot) -> bool {
+    pub(super) fn overflow_seen(&self, node: usize, slot: ItemHandle) -> bool {
         let bit = slot.0 - INLINE_SLOTS;
         self.overflow_word(node, bit / 64) >> (bit % 64) & 1 == 1
     }
@@ -318,7 +318,7 @@ impl Items {
 
     /// Sets such a bit; true if it was clear.
     #[inline]
-    pub(super) fn overflow_mark(&mut self, node: usize, slot: Slot) -> bool {
+    pub(super) fn overflow_mark(&mut self, node: usize, slot: ItemHandle) -> bool {
         let bit = slot.0 - INLINE_SLOTS;
         let word = &mut self.overflow[node * self.overflow_words + (bit / 64) as usize];
         let mask = 1 << (bit % 64);
@@ -329,26 +329,26 @@ impl Items {
 
     /// First arrivals of the item are kept.
     #[inline(always)]
-    pub(super) fn is_tracked(&self, slot: Slot) -> bool {
+    pub(super) fn is_tracked(&self, slot: ItemHandle) -> bool {
         !self.arrivals[slot.index()].is_empty()
     }
 
     /// First arrivals of a tracked item by node; empty if it is not tracked.
     #[inline(always)]
-    pub fn arrivals(&self, slot: Slot) -> &[Arrival] {
+    pub fn arrivals(&self, slot: ItemHandle) -> &[Arrival] {
         &self.arrivals[slot.index()]
     }
 
     /// Notes the first copy that reached a node.
     #[inline]
-    pub(super) fn note_arrival(&mut self, slot: Slot, node: usize, first_copy: Arrival) {
+    pub(super) fn note_arrival(&mut self, slot: ItemHandle, node: usize, first_copy: Arrival) {
         if let Some(arrival) = self.arrivals[slot.index()].get_mut(node) {
             *arrival = first_copy;
         }
     }
 
     /// Forgets a first copy that was not complete when it was lost.
-    pub(super) fn forget_arrival(&mut self, slot: Slot, node: usize, from: NodeId) {
+    pub(super) fn forget_arrival(&mut self, slot: ItemHandle, node: usize, from: NodeId) {
         if let Some(arrival) = self.arrivals[slot.index()].get_mut(node)
             && arrival.delivered_ns == 0
             && arrival.from() == from
@@ -359,14 +359,14 @@ impl Items {
 
     /// Notes that the first copy is complete.
     #[inline(always)]
-    pub(super) fn note_delivered(&mut self, slot: Slot, node: usize, at_ns: u64, down_start_ns: u64) {
+    pub(super) fn note_delivered(&mut self, slot: ItemHandle, node: usize, at_ns: u64, down_start_ns: u64) {
         if let Some(arrival) = self.arrivals[slot.index()].get_mut(node) {
             (arrival.delivered_ns, arrival.down_start_ns) = (at_ns, down_start_ns);
         }
     }
 
     /// Notes that a node has reassembled an item, whose last part it had noted.
-    pub(super) fn note_whole(&mut self, slot: Slot, node: usize, at_ns: u64) {
+    pub(super) fn note_whole(&mut self, slot: ItemHandle, node: usize, at_ns: u64) {
         if let Some(arrival) = self.arrivals[slot.index()].get_mut(node) {
             arrival.delivered_ns = at_ns;
         }
@@ -374,7 +374,7 @@ impl Items {
 
     /// Notes that a node began to forward an item (or published it).
     #[inline(always)]
-    pub(super) fn note_forwarded(&mut self, slot: Slot, node: usize, at_ns: u64) {
+    pub(super) fn note_forwarded(&mut self, slot: ItemHandle, node: usize, at_ns: u64) {
         if let Some(arrival) = self.arrivals[slot.index()].get_mut(node)
             && arrival.forwarded_ns == 0
         {
@@ -384,17 +384,17 @@ impl Items {
 
     /// No copy of this tracked item has reached the node's downlink yet.
     #[inline(always)]
-    pub(super) fn wants_arrival(&self, slot: Slot, node: usize) -> bool {
+    pub(super) fn wants_arrival(&self, slot: ItemHandle, node: usize) -> bool {
         self.arrivals[slot.index()].get(node).is_some_and(|a| a.arrive_ns == 0)
     }
 
     /// All live slots.
-    pub fn live(&self) -> impl Iterator<Item = Slot> + '_ {
-        (0..self.items.len() as u32).map(Slot).filter(|s| self.items[s.index()].live)
+    pub fn live(&self) -> impl Iterator<Item = ItemHandle> + '_ {
+        (0..self.items.len() as u32).map(ItemHandle).filter(|s| self.items[s.index()].live)
     }
 
     /// Takes a tracked item's arrivals out (the item stays live, untracked from now on).
-    pub fn take_arrivals(&mut self, slot: Slot) -> Vec<Arrival> {
+    pub fn take_arrivals(&mut self, slot: ItemHandle) -> Vec<Arrival> {
         std::mem::take(&mut self.arrivals[slot.index()])
     }
 
@@ -407,7 +407,7 @@ impl Items {
     }
 
     /// Forgets an item: its slot and seen bits become free. The caller clears the inline bits.
-    pub(super) fn retire(&mut self, slot: Slot) {
+    pub(super) fn retire(&mut self, slot: ItemHandle) {
         let item = &mut self.items[slot.index()];
         assert!(item.live && item.in_flight == 0, "retired an item that is still under way");
         item.live = false;

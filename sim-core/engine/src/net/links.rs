@@ -42,14 +42,14 @@ pub(super) fn transfer_ns(bytes: u64, bps: u64) -> u64 {
 
 /// When a message occupies a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Slot {
+pub struct LinkInterval {
     /// First bit, ns.
     pub start_ns: u64,
     /// Last bit, ns.
     pub finish_ns: u64,
 }
 
-impl Slot {
+impl LinkInterval {
     /// Time in the queue, ns.
     pub fn queued_ns(&self, now_ns: u64) -> u64 {
         self.start_ns - now_ns
@@ -76,13 +76,13 @@ impl LinkState {
     /// come in the order in which messages queue; `bps` is the rate for the whole transfer; at a rate of zero it
     /// never finishes (`u64::MAX`).
     #[inline]
-    pub fn enqueue(&mut self, now_ns: u64, bytes: u64, bps: u64) -> Slot {
+    pub fn enqueue(&mut self, now_ns: u64, bytes: u64, bps: u64) -> LinkInterval {
         let start_ns = now_ns.max(self.free_at_ns);
         let finish_ns = start_ns.saturating_add(transfer_time(bytes, bps).0);
         debug_assert!(start_ns == now_ns || start_ns == self.free_at_ns, "idle while something waits");
         debug_assert!(finish_ns >= self.free_at_ns, "slots overlap");
         self.free_at_ns = finish_ns;
-        Slot { start_ns, finish_ns }
+        LinkInterval { start_ns, finish_ns }
     }
 
     /// Work still queued at `now_ns`, ns of link time.

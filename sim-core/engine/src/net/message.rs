@@ -63,8 +63,6 @@ impl Direct {
 
 /// Event classes: their rank among events of the same moment, and what the dispatcher matches on.
 pub mod class {
-    /// A change from outside (rates, faults). Always first.
-    pub const INTERVENTION: u8 = 0;
     /// A timer; `aux` names its owner (see [`super::timer`]).
     pub const TIMER: u8 = 1;
     /// A message's last bit reached the receiver; `aux` is its wire type.

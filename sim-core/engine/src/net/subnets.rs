@@ -12,7 +12,7 @@
 //! **Checked against.** Degrees and connectedness, below.
 
 use super::Topology;
-use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
+use crate::kernel::prefetch::{PrefetchPass, prefetch, prefetch_all};
 use petgraph::unionfind::UnionFind;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use std::borrow::Cow;
@@ -90,17 +90,17 @@ impl Subnets {
 
     /// Prefetches a member's peers.
     #[inline(always)]
-    pub(super) fn prefetch(&self, node: u32, subnet: u32, step: Step) {
+    pub(super) fn prefetch(&self, node: u32, subnet: u32, step: PrefetchPass) {
         let place = subnet as usize * self.nodes as usize + node as usize;
         match step {
-            Step::First => {
+            PrefetchPass::First => {
                 prefetch(&self.starts, place);
                 prefetch(&self.joined, node as usize * self.words);
             }
-            Step::Second => {
+            PrefetchPass::Second => {
                 prefetch_all(&self.peers[self.starts[place] as usize..self.starts[place + 1] as usize])
             }
-            Step::Third | Step::Fourth => {}
+            PrefetchPass::Third | PrefetchPass::Fourth => {}
         }
     }
 

@@ -42,7 +42,7 @@ pub(super) fn is_small(bytes: u64) -> bool {
 
 /// What a window depends on.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Path {
+pub(super) struct PathConditions {
     pub stack: Stack,
     /// The time for which a link's buffer holds packets, ns.
     pub buffer_ns: f64,
@@ -52,7 +52,7 @@ pub(super) struct Path {
     pub loss: f64,
 }
 
-impl Path {
+impl PathConditions {
     /// The round trip when the bottleneck's buffer is full, ns.
     pub fn longest_ns(&self) -> f64 {
         self.round_trip_ns + self.buffer_ns
@@ -71,7 +71,7 @@ impl Path {
 
 /// A part of a message during which the window counts as constant.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) struct Stage {
+pub(super) struct WindowStage {
     pub bytes: f64,
     /// The fastest that they can be sent, bytes per ns.
     pub rate: f64,
@@ -107,7 +107,7 @@ pub(super) struct Window {
 impl Window {
     /// A connection that has carried messages of this size at up to `rate` bytes per ns for a long time. `until_loss_bytes`: see
     /// [`Window::sent`].
-    pub fn warm(path: &Path, message_bytes: f64, rate: f64, until_loss_bytes: f64) -> Self {
+    pub fn warm(path: &PathConditions, message_bytes: f64, rate: f64, until_loss_bytes: f64) -> Self {
         let stack = path.stack;
         // A window regrows quickly after idle time, so it reaches about what is sent between two losses.
         let limit = (PACKET / path.loss).min(rate * path.longest_ns());
@@ -133,7 +133,7 @@ impl Window {
     }
 
     /// The next stage of a message of which `left_bytes` remain.
-    pub fn stage(&mut self, path: &Path, now_ns: f64, left_bytes: f64) -> Stage {
+    pub fn stage(&mut self, path: &PathConditions, now_ns: f64, left_bytes: f64) -> WindowStage {
         let (round_trip_ns, idle_ns) = (path.round_trip_ns, now_ns - self.used_ns);
         let mut burst_bytes = 0.0;
         if idle_ns > 0.0 {
@@ -153,12 +153,12 @@ impl Window {
             // No acknowledgement is needed, so only the pacer holds it back.
             rate *= PACING * bytes / (bytes - burst_bytes).max(0.0);
         }
-        Stage { bytes, rate, window_bytes, is_last }
+        WindowStage { bytes, rate, window_bytes, is_last }
     }
 
     /// How much sooner than at one window per round trip the pacer has sent the next `bytes` of this step, ns. Acknowledgements come
     /// as their packets were sent, so each round trip begins with a burst and ends with a gap.
-    fn lead_ns(&self, path: &Path, bytes: f64) -> f64 {
+    fn lead_ns(&self, path: &PathConditions, bytes: f64) -> f64 {
         let in_round_bytes = self.step_window_bytes - (self.step_bytes - bytes) % self.step_window_bytes;
         let window_bytes = (self.bytes + self.growth * bytes).min(self.receive_bytes);
         let paced = (in_round_bytes - path.burst_bytes(window_bytes)).max(0.0) / (PACING * window_bytes);
@@ -166,7 +166,7 @@ impl Window {
     }
 
     /// Acknowledgements free the window while the sender is idle.
-    fn rest(&mut self, path: &Path, idle_ns: f64) {
+    fn rest(&mut self, path: &PathConditions, idle_ns: f64) {
         // The last acknowledgement counts as a whole. Otherwise the window would approach a message's size without ever holding it.
         self.bytes += 2.0 * self.growth * ACKNOWLEDGED_BYTES;
         if path.stack == Stack::Tcp {
@@ -187,7 +187,7 @@ impl Window {
     }
 
     /// The sender has used up its window, and continues as acknowledgements arrive.
-    fn next_step(&mut self, path: &Path, now_ns: f64) {
+    fn next_step(&mut self, path: &PathConditions, now_ns: f64) {
         if self.receive_bytes < self.bytes {
             self.receive_bytes = (2.0 * self.receive_bytes).min(path.stack.receive_bytes()[1]);
         }
@@ -225,8 +225,8 @@ impl Window {
     /// A stage has taken `took_ns`. `draw` gives the bytes from one random loss to the next. Returns whether a buffer overflowed.
     pub fn sent(
         &mut self,
-        path: &Path,
-        stage: &Stage,
+        path: &PathConditions,
+        stage: &WindowStage,
         now_ns: f64,
         took_ns: f64,
         mut draw: impl FnMut() -> f64,

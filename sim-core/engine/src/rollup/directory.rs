@@ -1,10 +1,10 @@
 //! How users and bridges address venues: by number, whether these are the rollups of one fleet or the venues of an economy.
 
-use super::bridge::accounts::Accounts;
+use super::bridge::accounts::BridgeAccounts;
 use super::liquidity::markets::Markets;
 use super::venue::Rollups;
-use super::venue::context::{Context, Machines, Submit};
-use super::venue::core::{Config, Core};
+use super::venue::context::{AnyHost, FleetContext, Submit};
+use super::venue::core::{Config, FleetCore};
 use super::venue::rpc::{Tx, TxRequest};
 use crate::execution::host::FleetTimer;
 use crate::kernel::event::Moment;
@@ -14,29 +14,29 @@ use std::sync::Arc;
 
 /// The venues of a fleet, with the markets and the accounts of bridges on them.
 #[derive(Clone)]
-pub(crate) struct Site {
+pub(crate) struct FleetSite {
     pub rollups: Rollups,
     pub markets: Markets,
-    pub accounts: Accounts,
+    pub accounts: BridgeAccounts,
 }
 
 /// Sites by the position of their fleet. That of the L1 comes last.
 pub(crate) trait Sites {
-    fn site(&self, fleet: usize) -> &Site;
+    fn site(&self, fleet: usize) -> &FleetSite;
 }
 
 pub(crate) trait SitesMut: Sites {
-    fn site_mut(&mut self, fleet: usize) -> &mut Site;
+    fn site_mut(&mut self, fleet: usize) -> &mut FleetSite;
 }
 
-impl Sites for Site {
-    fn site(&self, _: usize) -> &Site {
+impl Sites for FleetSite {
+    fn site(&self, _: usize) -> &FleetSite {
         self
     }
 }
 
-impl SitesMut for Site {
-    fn site_mut(&mut self, _: usize) -> &mut Site {
+impl SitesMut for FleetSite {
+    fn site_mut(&mut self, _: usize) -> &mut FleetSite {
         self
     }
 }
@@ -89,7 +89,7 @@ pub(crate) struct Lookup<'a, S> {
 }
 
 /// A read-only view of venues.
-pub(crate) type View<'a> = Lookup<'a, &'a dyn Sites>;
+pub(crate) type VenuesView<'a> = Lookup<'a, &'a dyn Sites>;
 
 impl<S: Deref<Target: Sites>> Lookup<'_, S> {
     pub fn count(&self) -> u32 {
@@ -101,7 +101,7 @@ impl<S: Deref<Target: Sites>> Lookup<'_, S> {
         self.directory.locate(venue).1
     }
 
-    pub fn site(&self, venue: u32) -> &Site {
+    pub fn site(&self, venue: u32) -> &FleetSite {
         self.sites.site(self.directory.locate(venue).0)
     }
 
@@ -112,7 +112,7 @@ impl<S: Deref<Target: Sites>> Lookup<'_, S> {
         std::iter::successors(Some(0), next)
     }
 
-    pub fn core(&self, venue: u32) -> &Core {
+    pub fn core(&self, venue: u32) -> &FleetCore {
         &self.site(venue).rollups.core
     }
 
@@ -133,7 +133,7 @@ impl<S: Deref<Target: Sites>> Lookup<'_, S> {
 /// Venues during an event.
 pub(crate) struct Venues<'a> {
     lookup: Lookup<'a, &'a mut dyn SitesMut>,
-    machines: &'a mut dyn Machines,
+    machines: &'a mut dyn AnyHost,
     now: Moment,
     pub now_ns: u64,
 }
@@ -150,26 +150,26 @@ impl<'a> Venues<'a> {
     pub fn new(
         sites: &'a mut dyn SitesMut,
         directory: &'a Directory,
-        machines: &'a mut dyn Machines,
+        machines: &'a mut dyn AnyHost,
         now: Moment,
     ) -> Self {
         Self { lookup: Lookup { sites, directory }, machines, now, now_ns: now.time.0 }
     }
 
-    pub fn view(&self) -> View<'_> {
+    pub fn view(&self) -> VenuesView<'_> {
         Lookup { sites: &*self.lookup.sites, directory: self.lookup.directory }
     }
 
     /// The site of a venue, with the machines and the current moment.
-    pub fn open(&mut self, venue: u32) -> (&mut Site, &mut dyn Machines, Moment) {
+    pub fn open(&mut self, venue: u32) -> (&mut FleetSite, &mut dyn AnyHost, Moment) {
         let fleet = self.lookup.directory.locate(venue).0;
         (self.lookup.sites.deref_mut().site_mut(fleet), self.machines, self.now)
     }
 
     /// The context in which a venue publishes.
-    pub fn context(&mut self, venue: u32) -> Context<'_> {
+    pub fn context(&mut self, venue: u32) -> FleetContext<'_> {
         let (site, machines, now) = self.open(venue);
-        Context::new(&mut site.rollups.core, machines, now)
+        FleetContext::new(&mut site.rollups.core, machines, now)
     }
 
     /// Sets a timer of users or bridges.
@@ -185,15 +185,18 @@ impl<'a> Venues<'a> {
 
     /// Sends a transaction. Returns false if it was refused at once; every other reply comes with a later event.
     pub fn submit(&mut self, tx: TxRef) -> bool {
-        let (Site { rollups, .. }, machines, now) = self.open(tx.venue);
-        rollups.sequencing.submit(&mut Context::new(&mut rollups.core, machines, now), tx.handle).is_empty()
+        let (FleetSite { rollups, .. }, machines, now) = self.open(tx.venue);
+        rollups
+            .sequencing
+            .submit(&mut FleetContext::new(&mut rollups.core, machines, now), tx.handle)
+            .is_empty()
     }
 
     /// Submits a bundle to a shared sequencer, which includes all or none by the deadline.
     pub fn submit_bundle(&mut self, txs: &[TxRef], deadline_ns: u64) -> bool {
-        let (Site { rollups, .. }, machines, now) = self.open(txs[0].venue);
+        let (FleetSite { rollups, .. }, machines, now) = self.open(txs[0].venue);
         let (cx, handles) =
-            (&mut Context::new(&mut rollups.core, machines, now), txs.iter().map(|tx| tx.handle));
+            (&mut FleetContext::new(&mut rollups.core, machines, now), txs.iter().map(|tx| tx.handle));
         rollups.sequencing.submit_bundle(cx, handles.collect(), deadline_ns).is_empty()
     }
 }

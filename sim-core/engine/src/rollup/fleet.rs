@@ -1,6 +1,6 @@
 //! A fleet: many rollups of one kind as one entry of the event loop.
 //!
-//! [`Fleet`] routes timers, messages and notices of the L1 to its venues and their markets, and notifies the users and bridges above
+//! [`RollupFleet`] routes timers, messages and notices of the L1 to its venues and their markets, and notifies the users and bridges above
 //! them: its own at once, and an economy's after the event. The order of these calls is part of the result, because it is the order
 //! of a node's timers and messages.
 //!
@@ -21,20 +21,22 @@ mod snapshot;
 mod streaming;
 mod l1;
 
-use super::bridge::accounts::Accounts;
-use super::directory::{Directory, Site, Venues, View};
+pub(crate) use report::RecordPeriod;
+
+use super::bridge::accounts::BridgeAccounts;
+use super::directory::{Directory, FleetSite, Venues, VenuesView};
 use super::liquidity::markets::Markets;
 use super::look::{FleetMachines, FleetView, Followed};
 use super::samples::Samples;
-use super::users::{Demand, Event};
-use super::venue::batcher::{Batcher, Offers};
-use super::venue::context::{Context, Held, Machines, Port};
-use super::venue::core::{Config, Core, NewBlock, VenueStart, beneficiary};
-use super::venue::derive::{Block, Derivation};
+use super::users::{Demand, FleetEvent};
+use super::venue::batcher::{Batcher, HostOffers};
+use super::venue::context::{AnyHost, DelayedMessage, FleetContext, Port};
+use super::venue::core::{Config, FleetCore, NewBlock, VenueStart, beneficiary};
+use super::venue::derive::{Derivation, L2Block};
 use super::venue::followers::Followers;
 use super::venue::labels::Labels;
 use super::venue::replies::SequencerReply;
-use super::venue::rpc::{RpcNode, Samplers};
+use super::venue::rpc::{RpcNode, TxSamplers};
 use super::venue::sequencing::Sequencing;
 use super::venue::{Rollups, conservation};
 use crate::chain::schedule::Schedule;
@@ -45,7 +47,7 @@ use crate::execution::state::WorldState;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::workload::Pricing;
-use crate::workload::economy::Economy;
+use crate::workload::economy::WorkloadContracts;
 use sim_model::chain::fork::Fork;
 use sim_model::consensus::behaviour::Behaviour;
 use sim_model::kernel::ids::NodeId;
@@ -66,7 +68,7 @@ pub struct FleetSetup {
     /// Root seed.
     pub seed: u64,
     /// Accounts and contracts.
-    pub economy: Arc<Economy>,
+    pub economy: Arc<WorkloadContracts>,
     /// The state every rollup starts from.
     pub genesis: WorldState,
     /// Executes blocks.
@@ -105,15 +107,15 @@ pub(crate) struct Membership {
 
 /// A fleet of rollups.
 #[derive(Clone)]
-pub struct Fleet {
+pub struct RollupFleet {
     /// Number among the simulation's chains.
     pub chain: u32,
     /// Chain number of its L1.
     pub l1: u32,
-    pub(crate) site: Site,
+    pub(crate) site: FleetSite,
     /// `None` for the venues of an economy, which takes their `events`.
     demand: Option<Demand>,
-    pub(crate) events: Vec<Event>,
+    pub(crate) events: Vec<FleetEvent>,
     /// The first violation of conservation that its bridges have found.
     failure: Option<RunError>,
     last_slot: u32,
@@ -121,7 +123,7 @@ pub struct Fleet {
     taken: streaming::Taken,
 }
 
-impl Fleet {
+impl RollupFleet {
     /// Its machines, given the region of each node.
     pub(crate) fn machines(&self, region: impl Fn(u32) -> usize) -> FleetMachines {
         snapshot::machines(self, region)
@@ -144,7 +146,7 @@ impl Fleet {
         let shares = Shares::new(&model.shares, model.count)?;
         let liquidity =
             model.liquidity.as_ref().map(|shares| Shares::new(shares, model.count)).transpose()?;
-        let samplers = Samplers::new(&model.demand, &economy)?;
+        let samplers = TxSamplers::new(&model.demand, &economy)?;
         let (l1, hosts) = (model.l1, setup.sequencers);
         let is_closed = membership.is_none();
         let closed = || Membership {
@@ -176,8 +178,8 @@ impl Fleet {
         let mut account = config.economy.people();
         let mut add_agents = |party, sites: Vec<(NodeId, u32)>| {
             let first = rpc_nodes.len();
-            for site in sites {
-                rpc_nodes.push(RpcNode::of_agent(&config, party, site, account));
+            for (node, region) in sites {
+                rpc_nodes.push(RpcNode::of_agent(&config, party, node, region, account));
                 account += 1;
             }
             first
@@ -185,9 +187,11 @@ impl Fleet {
         let arbitrageurs = add_agents(Party::Arbitrageur, setup.arbitrageurs);
         let searchers = add_agents(Party::Searcher, setup.searchers);
         let providers = add_agents(Party::Provider, setup.providers);
-        let accounts = Accounts::new(
-            (&mut config, &mut rpc_nodes),
-            (&bridges, &travellers),
+        let accounts = BridgeAccounts::new(
+            &mut config,
+            &mut rpc_nodes,
+            &bridges,
+            &travellers,
             setup.gateways.len(),
             &setup.bridges,
         );
@@ -198,9 +202,9 @@ impl Fleet {
             batcher: Batcher::new(&config),
             derivation: Derivation::default(),
             labels,
-            core: Core::new(config, last_ns, rpc_nodes, setup.executor, setup.pricing),
+            core: FleetCore::new(config, last_ns, rpc_nodes, setup.executor, setup.pricing),
         };
-        let site = Site { rollups, markets, accounts };
+        let site = FleetSite { rollups, markets, accounts };
         Ok(Self {
             chain,
             l1,
@@ -227,7 +231,7 @@ impl Fleet {
     /// Lets its own users and bridges act, if it has some.
     fn with_demand(
         &mut self,
-        host: &mut dyn Machines,
+        host: &mut dyn AnyHost,
         now: Moment,
         act: impl FnOnce(&mut Demand, &mut Venues<'_>),
     ) {
@@ -238,15 +242,15 @@ impl Fleet {
     }
 
     /// Reads its own users and bridges, if it has some.
-    fn of_demand<T>(&self, read: impl FnOnce(&Demand, &View<'_>) -> T) -> Option<T> {
+    fn of_demand<T>(&self, read: impl FnOnce(&Demand, &VenuesView<'_>) -> T) -> Option<T> {
         Some(read(
             self.demand.as_ref()?,
-            &View { sites: &self.site, directory: &Directory::Closed(self.model().count) },
+            &VenuesView { sites: &self.site, directory: &Directory::Closed(self.model().count) },
         ))
     }
 
     /// Notifies the users and bridges above it.
-    fn emit(&mut self, host: &mut dyn Machines, now: Moment, event: Event) {
+    fn emit(&mut self, host: &mut dyn AnyHost, now: Moment, event: FleetEvent) {
         let directory = Directory::Closed(self.model().count);
         let Some(demand) = &mut self.demand else { return self.events.push(event) };
         if let Err(error) = demand.handle(&mut Venues::new(&mut self.site, &directory, host, now), 0, event) {
@@ -258,8 +262,8 @@ impl Fleet {
     pub fn start<D: Dissemination>(&mut self, host: &mut Host<'_, D>) {
         let now = Moment::default();
         self.with_demand(host, now, |demand, venues| demand.population.start(venues));
-        self.site.markets.start(&mut Context::new(&mut self.site.rollups.core, host, now));
-        let cx = &mut Context::new(&mut self.site.rollups.core, host, now);
+        self.site.markets.start(&mut FleetContext::new(&mut self.site.rollups.core, host, now));
+        let cx = &mut FleetContext::new(&mut self.site.rollups.core, host, now);
         if let Some(based) = self.site.rollups.sequencing.based() {
             based.start(cx);
         }
@@ -294,9 +298,9 @@ impl Fleet {
         timer: FleetTimer,
         number: u32,
     ) -> Result<(), RunError> {
-        let Site { rollups: Rollups { core, sequencing, batcher, derivation, .. }, markets, .. } =
+        let FleetSite { rollups: Rollups { core, sequencing, batcher, derivation, .. }, markets, .. } =
             &mut self.site;
-        let (cx, index) = (&mut Context::new(core, host, now), number as usize);
+        let (cx, index) = (&mut FleetContext::new(core, host, now), number as usize);
         let mut offers = None;
         match (timer, sequencing.based_mut()) {
             (
@@ -306,7 +310,7 @@ impl Fleet {
                 | FleetTimer::Trip
                 | FleetTimer::Crossing,
                 _,
-            ) => self.emit(host, now, Event::Timer(timer, number)),
+            ) => self.emit(host, now, FleetEvent::Timer(timer, number)),
             (FleetTimer::Resend, _) => sequencing.on_resend(cx, l1, index),
             (FleetTimer::Sequence, _) => {
                 let mut refused = Vec::new();
@@ -331,16 +335,16 @@ impl Fleet {
             (FleetTimer::Searcher, _) => markets.on_probe_due(cx, sequencing, number),
             (FleetTimer::Certified, _) => batcher.on_certified(cx.config(), number),
             (FleetTimer::Late, _) => match cx.core.held.take(number) {
-                Held { from, to, content, .. } if from == to => {
+                DelayedMessage { from, to, content, .. } if from == to => {
                     self.on_message(host, now, to, MessageKind::Block, content)
                 }
-                Held { from, to, bytes, content, round } => {
+                DelayedMessage { from, to, bytes, content, round } => {
                     cx.send(from, to, MessageKind::Block, bytes, content, round)
                 }
             },
             (FleetTimer::Based | FleetTimer::Built, None) => unreachable!("only based rollups set {timer:?}"),
         }
-        if let Some(Offers { node, slot, offers }) = offers {
+        if let Some(HostOffers { node, slot, offers }) = offers {
             l1.announce(host, now, node, slot, offers);
         }
         self.site.rollups.derivation.add_batches(&self.site.rollups.batcher);
@@ -348,62 +352,62 @@ impl Fleet {
     }
 
     /// The senders of transactions learn that these are confirmed or refused.
-    fn on_replies(&mut self, host: &mut dyn Machines, now: Moment, txs: Vec<u32>, is_refused: bool) {
+    fn on_replies(&mut self, host: &mut dyn AnyHost, now: Moment, txs: Vec<u32>, is_refused: bool) {
         for handle in txs {
-            self.site.markets.on_reply(&Context::new(&mut self.site.rollups.core, host, now), handle);
-            self.emit(host, now, Event::Reply { handle, is_refused });
+            self.site.markets.on_reply(&FleetContext::new(&mut self.site.rollups.core, host, now), handle);
+            self.emit(host, now, FleetEvent::Reply { handle, is_refused });
         }
     }
 
     /// The result of a block is known.
-    fn on_executed(&mut self, host: &mut dyn Machines, now: Moment, block: NewBlock) {
-        self.site.markets.on_executed(&Context::new(&mut self.site.rollups.core, host, now), &block);
-        self.emit(host, now, Event::Executed(Box::new(block)));
+    fn on_executed(&mut self, host: &mut dyn AnyHost, now: Moment, block: NewBlock) {
+        self.site.markets.on_executed(&FleetContext::new(&mut self.site.rollups.core, host, now), &block);
+        self.emit(host, now, FleetEvent::Executed(Box::new(block)));
     }
 
     /// Notifies bridges, senders and traders of a venue's new head. No other block has had the `new` ones among its transactions.
-    fn announce(&mut self, host: &mut dyn Machines, now: Moment, place: usize, txs: &[u32], new: Vec<u32>) {
+    fn announce(&mut self, host: &mut dyn AnyHost, now: Moment, place: usize, txs: &[u32], new: Vec<u32>) {
         let rollup = self.site.rollups.core.active[place].number;
-        self.emit(host, now, Event::Sealed { rollup, txs: new });
+        self.emit(host, now, FleetEvent::Sealed { rollup, txs: new });
         for reply in SequencerReply::by_rpc_node(&self.site.rollups.core, txs, false) {
             let local = self.site.rollups.sequencing.confirm(
-                &mut Context::new(&mut self.site.rollups.core, host, now),
+                &mut FleetContext::new(&mut self.site.rollups.core, host, now),
                 place,
                 reply,
             );
             self.on_replies(host, now, local, false);
         }
-        let Site { rollups, markets, .. } = &mut self.site;
+        let FleetSite { rollups, markets, .. } = &mut self.site;
         let pools = markets.on_sealed(
-            &mut Context::new(&mut rollups.core, host, now),
+            &mut FleetContext::new(&mut rollups.core, host, now),
             &mut rollups.sequencing,
             place,
             txs,
         );
         if !pools.is_empty() {
-            self.emit(host, now, Event::Traded { rollup, pools });
+            self.emit(host, now, FleetEvent::Traded { rollup, pools });
         }
     }
 
     /// The execution time of blocks has passed: each becomes its rollup's head, and every part learns of it.
-    fn on_sealed(&mut self, host: &mut dyn Machines, now: Moment, number: u32) {
+    fn on_sealed(&mut self, host: &mut dyn AnyHost, now: Moment, number: u32) {
         for place in self.site.rollups.sequencing.finished(number) {
             let Some(block) = self
                 .site
                 .rollups
                 .sequencing
-                .seal(&mut Context::new(&mut self.site.rollups.core, host, now), place)
+                .seal(&mut FleetContext::new(&mut self.site.rollups.core, host, now), place)
             else {
                 continue;
             };
             self.announce(host, now, place, &block.txs, block.txs.clone());
             self.site.rollups.followers.on_sealed(
-                &mut Context::new(&mut self.site.rollups.core, host, now),
+                &mut FleetContext::new(&mut self.site.rollups.core, host, now),
                 place,
                 &block,
             );
-            self.emit(host, now, Event::Quoted(self.site.rollups.core.active[place].number));
-            let cx = &mut Context::new(&mut self.site.rollups.core, host, now);
+            self.emit(host, now, FleetEvent::Quoted(self.site.rollups.core.active[place].number));
+            let cx = &mut FleetContext::new(&mut self.site.rollups.core, host, now);
             if cx.config().plan.derivers > 0 {
                 let head = &cx.core.active[place];
                 let (rollup, height, state) = (head.number, head.totals.blocks, head.state.id());
@@ -411,12 +415,12 @@ impl Fleet {
                     block.txs.clone(),
                     block.stages.iter().map(|stages| stages.pace_ns(cx.core.pricing.backlog())).collect(),
                 );
-                self.site.rollups.derivation.add_block(Block { rollup, txs, durations, height, state });
+                self.site.rollups.derivation.add_block(L2Block { rollup, txs, durations, height, state });
             }
             self.site.rollups.batcher.on_sealed(cx, place, &block);
             self.site.rollups.sequencing.await_block(cx, place);
         }
-        self.site.rollups.sequencing.end_tick(&mut Context::new(&mut self.site.rollups.core, host, now));
+        self.site.rollups.sequencing.end_tick(&mut FleetContext::new(&mut self.site.rollups.core, host, now));
     }
 
     /// A message of the fleet is complete at a node.
@@ -433,27 +437,29 @@ impl Fleet {
 
     fn receive(
         &mut self,
-        host: &mut dyn Machines,
+        host: &mut dyn AnyHost,
         now: Moment,
         node: NodeId,
         kind: MessageKind,
         content: u32,
     ) {
-        let Site {
-            rollups: Rollups { core, sequencing, followers, batcher, derivation, .. }, markets, ..
+        let FleetSite {
+            rollups: Rollups { core, sequencing, followers, batcher, derivation, .. },
+            markets,
+            ..
         } = &mut self.site;
-        let cx = &mut Context::new(core, host, now);
+        let cx = &mut FleetContext::new(core, host, now);
         match (kind, Port::of(content)) {
             (MessageKind::Transactions, _) => sequencing.on_transactions(cx, content),
             (MessageKind::Blob, _) => derivation.on_blobs(cx, batcher, node, content),
             (_, Port::Followers) => {
                 if let Some(block) = followers.on_block(cx, node, content) {
-                    self.emit(host, now, Event::Unverified(block));
+                    self.emit(host, now, FleetEvent::Unverified(block));
                 }
             }
             (_, Port::Markets) => markets.on_message(cx, sequencing, content),
             (_, Port::Bridges | Port::Quotes | Port::Travellers) => {
-                self.emit(host, now, Event::Message(content))
+                self.emit(host, now, FleetEvent::Message(content))
             }
             (_, Port::RpcNodes) => {
                 let reply = sequencing.on_reply(cx, content);
@@ -486,7 +492,7 @@ impl Fleet {
         self.set_load_at(at_ns, |_| true, factor_ppm);
     }
 
-    /// As [`Fleet::set_load`], for the users of some RPC nodes.
+    /// As [`RollupFleet::set_load`], for the users of some RPC nodes.
     pub(crate) fn set_load_at(&mut self, at_ns: u64, is_selected: impl Fn(NodeId) -> bool, factor_ppm: u64) {
         if let Some(demand) = &mut self.demand {
             demand.population.set_load(at_ns, is_selected, factor_ppm);
@@ -503,7 +509,7 @@ impl Fleet {
     /// # Errors
     /// If funds have appeared since genesis, or are missing without having been burnt.
     pub fn audit(&mut self) -> Result<(), RunError> {
-        let Core { config, active, auditor, .. } = &mut self.site.rollups.core;
+        let FleetCore { config, active, auditor, .. } = &mut self.site.rollups.core;
         active.iter().try_for_each(|r| auditor.check_state(config, r.number, &r.state, r.burnt_wei))?;
         self.of_demand(|demand, venues| demand.bridges.audit(venues)).unwrap_or(Ok(()))
     }
@@ -516,13 +522,8 @@ impl Fleet {
 
     /// Takes out the settled transactions of users, for a run that streams them.
     pub(crate) fn take_settled(&mut self, now_ns: u64, lot: Option<usize>, take: impl FnMut(usize, Settled)) {
-        self.taken.more(
-            (&mut self.site.rollups.core, &mut self.site.markets),
-            self.site.rollups.labels.rpc_nodes(),
-            now_ns,
-            lot,
-            take,
-        );
+        let users = self.site.rollups.labels.rpc_nodes();
+        self.taken.more(&mut self.site.rollups.core, &mut self.site.markets, users, now_ns, lot, take);
     }
 
     /// Rollups that were sent something.

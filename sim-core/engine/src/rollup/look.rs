@@ -3,7 +3,7 @@
 //! Taking a snapshot changes nothing. **Leaves out** which L1 blocks become canonical, which is known only at the end.
 //! **Checked against** the record of the finished run in `tests/it/rollup_look.rs`.
 
-pub use super::samples::Sample;
+pub use super::samples::FleetSample;
 use super::venue::core::follower_machines;
 use serde::{Deserialize, Serialize};
 use sim_model::rollup::bridge::record::Outcome;
@@ -43,7 +43,7 @@ pub struct FleetView {
     /// The rollups that used the most gas, in descending order.
     pub busiest: Vec<RollupView>,
     /// The fleet over time, oldest first.
-    pub samples: Vec<Sample>,
+    pub samples: Vec<FleetSample>,
     /// The latest transactions of users, newest first.
     pub recent: Vec<TxView>,
     /// The latest cross-rollup operations, newest first.
@@ -143,7 +143,7 @@ pub struct TxView {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TxStep {
     /// The event.
-    pub what: Step,
+    pub what: TxEvent,
     /// Its time, ns. A proof's window may end in the future.
     pub at_ns: u64,
     /// The node where it happened.
@@ -152,7 +152,7 @@ pub struct TxStep {
 
 /// What can happen to a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Step {
+pub enum TxEvent {
     /// Submitted to the user's RPC node.
     HandedIn,
     /// At the sequencer.

@@ -10,7 +10,7 @@
 //! **Checked against** the fleet's own totals in `tests/it/rollup_look.rs`.
 
 use super::venue::batcher;
-use super::venue::core::Core;
+use super::venue::core::FleetCore;
 use super::venue::sequencing::Sequencing;
 use serde::{Deserialize, Serialize};
 use sim_model::kernel::math;
@@ -22,7 +22,7 @@ pub const ROLLUPS_MAX: usize = 256;
 
 /// The state of a fleet at an instant.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Sample {
+pub struct FleetSample {
     /// The time, ns.
     pub at_ns: u64,
     /// Rollups that have received a transaction so far.
@@ -41,7 +41,7 @@ pub struct Sample {
 /// The samples of a fleet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Samples {
-    taken: Vec<Sample>,
+    taken: Vec<FleetSample>,
     /// The interval between samples, ns; 0 before the first.
     step_ns: u64,
     next_ns: u64,
@@ -49,12 +49,12 @@ pub(super) struct Samples {
 
 impl Samples {
     /// Oldest first.
-    pub fn taken(&self) -> &[Sample] {
+    pub fn taken(&self) -> &[FleetSample] {
         &self.taken
     }
 
     /// Takes a sample if one is due.
-    pub fn take(&mut self, core: &Core, sequencing: &Sequencing, now_ns: u64) {
+    pub fn take(&mut self, core: &FleetCore, sequencing: &Sequencing, now_ns: u64) {
         if now_ns < self.next_ns {
             return;
         }
@@ -67,7 +67,7 @@ impl Samples {
         let fee = |at: usize| fees.get(at).copied().unwrap_or(0);
         let prices: Vec<f64> =
             seen().filter_map(|place| core.log_price(place)).filter(|p| p.is_finite()).collect();
-        self.push(Sample {
+        self.push(FleetSample {
             at_ns: now_ns,
             active: core.active.len() as u32,
             base_fee_wei: [fee(0), fee(fees.len() / 2), fee(fees.len().saturating_sub(1))],
@@ -77,7 +77,7 @@ impl Samples {
         });
     }
 
-    fn push(&mut self, sample: Sample) {
+    fn push(&mut self, sample: FleetSample) {
         self.taken.push(sample);
         if self.taken.len() >= SAMPLES_MAX {
             let mut odd = false;
@@ -108,7 +108,7 @@ mod tests {
         let mut samples = Samples { step_ns: 10, ..Samples::default() };
         for at_ns in (0..).step_by(10).take(50_000) {
             if at_ns >= samples.next_ns {
-                samples.push(Sample { at_ns, ..Sample::default() });
+                samples.push(FleetSample { at_ns, ..FleetSample::default() });
             }
             assert!(samples.taken.len() < SAMPLES_MAX);
         }

@@ -15,12 +15,12 @@ pub(crate) mod population;
 pub(crate) mod quotes;
 pub mod travellers;
 
-use self::population::Population;
+use self::population::UserPopulation;
 use self::travellers::Trips;
 use super::bridge::canonical::Posted;
-use super::bridge::transfers::{Owner, Step};
+use super::bridge::transfers::{BridgeStep, Owner};
 use super::bridge::{Bridges, News};
-use super::directory::{Directory, Site, TxRef, Venues, View};
+use super::directory::{Directory, FleetSite, TxRef, Venues, VenuesView};
 use super::venue::context::Port;
 use super::venue::core::NewBlock;
 use super::venue::followers::Unverified;
@@ -31,7 +31,7 @@ use sim_model::rollup::record::RollupsRecord;
 
 /// An event that a fleet reports to the users and bridges above it.
 #[derive(Clone)]
-pub(crate) enum Event {
+pub(crate) enum FleetEvent {
     /// One of their timers or messages.
     Timer(FleetTimer, u32),
     Message(u32),
@@ -68,17 +68,17 @@ pub(crate) enum Event {
 /// The users and bridges above some venues.
 #[derive(Clone)]
 pub(crate) struct Demand {
-    pub population: Population,
+    pub population: UserPopulation,
     pub bridges: Bridges,
 }
 
 impl Demand {
     /// The users and bridges of a fleet with a demand of its own.
-    pub fn closed(site: &Site) -> Self {
+    pub fn closed(site: &FleetSite) -> Self {
         let plan = &site.rollups.core.config.plan;
-        let venues = &View { sites: site, directory: &Directory::Closed(plan.count) };
+        let venues = &VenuesView { sites: site, directory: &Directory::Closed(plan.count) };
         Self {
-            population: Population::closed(venues),
+            population: UserPopulation::closed(venues),
             bridges: Bridges::new(venues, &plan.bridges, Vec::new()),
         }
     }
@@ -87,40 +87,40 @@ impl Demand {
     ///
     /// # Errors
     /// When tokens are not accounted for.
-    pub fn handle(&mut self, venues: &mut Venues<'_>, first: u32, event: Event) -> Result<(), RunError> {
+    pub fn handle(&mut self, venues: &mut Venues<'_>, first: u32, event: FleetEvent) -> Result<(), RunError> {
         let Self { population, bridges } = self;
         match (event, &mut population.trips) {
-            (Event::Timer(FleetTimer::Crossing, number), _) => bridges.on_timer(venues, number),
-            (Event::Timer(timer, number), _) => population.on_timer(venues, bridges, timer, number),
-            (Event::Message(content), travellers) => match (Port::of(content), travellers) {
+            (FleetEvent::Timer(FleetTimer::Crossing, number), _) => bridges.on_timer(venues, number),
+            (FleetEvent::Timer(timer, number), _) => population.on_timer(venues, bridges, timer, number),
+            (FleetEvent::Message(content), travellers) => match (Port::of(content), travellers) {
                 (Port::Bridges, _) => bridges.on_message(venues, content),
                 (Port::Travellers, Some(travellers)) => travellers.on_message(content),
                 _ => population.quotes.on_message(venues.now_ns, content),
             },
-            (Event::Executed(block), travellers) => {
+            (FleetEvent::Executed(block), travellers) => {
                 let venue = first + block.parent.rollup;
                 bridges.on_executed(venue, &block);
                 travellers
                     .iter_mut()
                     .for_each(|travellers| travellers.on_executed(&bridges.transfers, venue, &block));
             }
-            (Event::Sealed { rollup, txs }, _) => bridges.on_sealed(venues, first + rollup, &txs)?,
-            (Event::Traded { rollup, pools }, Some(travellers)) => {
+            (FleetEvent::Sealed { rollup, txs }, _) => bridges.on_sealed(venues, first + rollup, &txs)?,
+            (FleetEvent::Traded { rollup, pools }, Some(travellers)) => {
                 travellers.publish_pools(venues, first + rollup, &pools)
             }
-            (Event::Traded { .. }, None) => {}
-            (Event::Quoted(rollup), _) => population.quotes.on_block(venues, first + rollup),
-            (Event::Reply { handle, is_refused }, _) => {
+            (FleetEvent::Traded { .. }, None) => {}
+            (FleetEvent::Quoted(rollup), _) => population.quotes.on_block(venues, first + rollup),
+            (FleetEvent::Reply { handle, is_refused }, _) => {
                 let tx = TxRef { venue: first + venues.core(first).txs[handle as usize].rollup, handle };
                 bridges.on_reply(venues, tx, is_refused);
-                population.actions.on_reply((venues, &population.quotes), tx);
+                population.actions.on_reply(venues, &population.quotes, tx);
             }
-            (Event::Posted { rollup, posted }, _) => bridges.on_posted(venues, first + rollup, posted),
-            (Event::Claimed { post, node }, _) => bridges.on_claimed(venues, (first, post), node),
-            (Event::Unverified(block), _) => bridges.verify(venues, first + block.rollup, &block),
+            (FleetEvent::Posted { rollup, posted }, _) => bridges.on_posted(venues, first + rollup, posted),
+            (FleetEvent::Claimed { post, node }, _) => bridges.on_claimed(venues, (first, post), node),
+            (FleetEvent::Unverified(block), _) => bridges.verify(venues, first + block.rollup, &block),
         }
         std::mem::take(&mut self.bridges.news).into_iter().for_each(|news| self.notify_user(venues, news));
-        if let Population { trips: Some(trips), actions, .. } = &mut self.population {
+        if let UserPopulation { trips: Some(trips), actions, .. } = &mut self.population {
             trips
                 .ended
                 .drain(..)
@@ -131,12 +131,14 @@ impl Demand {
 
     /// Passes a bridge's news to the user whom it concerns.
     fn notify_user(&mut self, venues: &mut Venues<'_>, news: News) {
-        let (transfers, Population { actions, quotes, trips, .. }) =
+        let (transfers, UserPopulation { actions, quotes, trips, .. }) =
             (&mut self.bridges.transfers, &mut self.population);
         let (owner, number) = match news {
-            News::Confirmed(Step::Swap(leg)) | News::Refused(_, Step::Swap(leg)) => (Owner::Leg(leg), 0),
-            News::Confirmed(Step::Transfer(_, number))
-            | News::Refused(_, Step::Transfer(_, number))
+            News::Confirmed(BridgeStep::Swap(leg)) | News::Refused(_, BridgeStep::Swap(leg)) => {
+                (Owner::Leg(leg), 0)
+            }
+            News::Confirmed(BridgeStep::Transfer(_, number))
+            | News::Refused(_, BridgeStep::Transfer(_, number))
             | News::Arrived(number)
             | News::Failed(number) => (transfers[number].owner, number),
         };
@@ -145,15 +147,15 @@ impl Demand {
                 let travellers = trips.as_mut().expect("only travellers have legs");
                 let ((trip, share), swap) = travellers.leg(leg);
                 match news {
-                    News::Confirmed(Step::Swap(_)) => {
+                    News::Confirmed(BridgeStep::Swap(_)) => {
                         swap.into_iter()
-                            .for_each(|tx| actions.on_leg_swapped((venues, quotes), trip, share, tx));
+                            .for_each(|tx| actions.on_leg_swapped(venues, quotes, trip, share, tx));
                         travellers.on_swapped(venues, transfers, leg)
                     }
                     News::Confirmed(_) => {}
                     News::Refused(tx, _) => travellers.on_refused(venues, transfers, tx),
                     News::Arrived(_) => {
-                        actions.on_leg_arrived((venues, quotes), trip, share, &transfers[number]);
+                        actions.on_leg_arrived(venues, quotes, trip, share, &transfers[number]);
                         travellers.on_transfer_arrived(venues, transfers, number, leg)
                     }
                     News::Failed(_) => travellers.on_transfer_failed(venues, &transfers[number], leg),
@@ -174,7 +176,7 @@ impl Demand {
     /// Adds the records of bridges and travellers under a chain number. The run ends at `end_ns`.
     pub fn record(
         &self,
-        venues: &View<'_>,
+        venues: &VenuesView<'_>,
         chain: u32,
         paid_wei: &dyn Fn((u32, u32)) -> Option<u128>,
         end_ns: u64,

@@ -41,7 +41,8 @@ pub(crate) mod targets;
 pub(crate) mod throttle;
 pub(crate) mod unbatched;
 
-use self::core::Core;
+use self::core::FleetCore;
+use crate::consensus::chain::offers::L1Fees;
 use parallel_evm::Address;
 use sim_model::chain::fee_market::MarketState;
 use std::collections::BTreeMap;
@@ -49,7 +50,7 @@ use std::collections::BTreeMap;
 /// The venues of one fleet.
 #[derive(Clone)]
 pub(crate) struct Rollups {
-    pub core: Core,
+    pub core: FleetCore,
     pub sequencing: sequencing::Sequencing,
     pub followers: followers::Followers,
     pub batcher: batcher::Batcher,
@@ -59,7 +60,7 @@ pub(crate) struct Rollups {
 
 /// What a transaction that reaches a venue now would pay and wait.
 #[derive(Clone, Debug)]
-pub(crate) struct Quote {
+pub(crate) struct VenueQuote {
     pub prices: MarketState,
     pub gas_limit: u64,
     /// The wait on an idle venue, what execution adds to it, and what a backlog adds.
@@ -69,7 +70,7 @@ pub(crate) struct Quote {
     /// Under a cap: the wait that each key's backlog adds.
     pub queues_s: BTreeMap<Address, f64>,
     /// The base fee and the blob fee, once its batcher has polled the L1.
-    pub l1_prices_wei: Option<(u64, u128)>,
+    pub l1_fees: Option<L1Fees>,
     /// What its latest batch paid per transaction, where that is what its users pay.
     pub batch_wei: u128,
 }
@@ -84,22 +85,22 @@ impl Rollups {
     }
 
     /// The machine from which `sustain` takes a rollup's gas limit.
-    pub fn slowest(&self, number: u32) -> Option<sustain::Machine> {
+    pub fn slowest(&self, number: u32) -> Option<sustain::LimitingResource> {
         self.sequencing.sequencer(self.core.place(number))?.slowest()
     }
 
     /// The quote of a rollup. One that `follows_block` has the prices of the next block, although that has not begun.
-    pub fn quote(&self, number: u32, now_ns: u64, follows_block: bool) -> Quote {
+    pub fn quote(&self, number: u32, now_ns: u64, follows_block: bool) -> VenueQuote {
         let (core, config, place) = (&self.core, &self.core.config, self.core.place(number));
         let (rules, head) = (&config.plan.rules, core.active.get(place));
-        let mut quote = Quote {
+        let mut quote = VenueQuote {
             prices: config.first_prices(number),
             gas_limit: head.map_or(rules.gas_limit, |head| head.gas_limit),
             idle_s: if rules.on_demand { 0.0 } else { self.interval_ns(number) as f64 / 2e9 },
             execution_s: core.behaviour(config.sequencer(number)).publication_delay_ns as f64 / 1e9,
             queue_s: config.start_of(number).map_or(0.0, |start| start.queue_s),
             queues_s: BTreeMap::new(),
-            l1_prices_wei: self.batcher.l1_prices_wei(config.host_of(number)),
+            l1_fees: self.batcher.l1_fees(config.host_of(number)),
             batch_wei: head.map_or(0, |head| head.data_fee_wei),
         };
         if let Some(carrier) = &core.carrier {

@@ -6,18 +6,18 @@
 use super::packed_rows::PackedRows;
 use super::snapshot::{NO_SENDER, NodeState};
 use super::world::ChainState;
-use crate::chain::block::Body;
+use crate::chain::block::{BlockId, Body};
 use crate::chain::tree::BlockIx;
-use crate::consensus::broadcast::Broadcast;
+use crate::consensus::broadcast::BroadcastProtocol;
 use crate::consensus::chain::Activity;
 use crate::consensus::ledger::View;
 use crate::consensus::slots::Slots;
-use crate::consensus::votes::{Aggregate, Trigger};
+use crate::consensus::votes::{Aggregate, AggregateTrigger};
 use crate::execution::pipeline::CpuState;
 use crate::net::fabric::Fabric;
 use crate::net::items::Arrival;
 use crate::simulation::causes::{Checked, Holding, Spread, add_direct, follow};
-use crate::workload::Source;
+use crate::workload::BlockSource;
 use sim_model::consensus::measurement::Ending;
 use sim_model::gossip::params::ForwardRule;
 use sim_model::kernel::cold_sort::ColdSort;
@@ -45,23 +45,23 @@ const AFTER_GENESIS: usize = 1;
 /// Records of closed blocks.
 #[derive(Clone, Default)]
 pub struct Archive {
-    /// Blocks by (chain, slot, proposer).
-    pub blocks: SortedMap<(u32, u32, u32), BlockRecord>,
+    /// The closed blocks.
+    pub blocks: SortedMap<BlockId, BlockRecord>,
     /// Their execution times at the median node, ns. Interventions change the nodes' speeds afterwards.
-    pub execution_ns: SortedMap<(u32, u32, u32), u64>,
+    pub execution_ns: SortedMap<BlockId, u64>,
     /// Blocks at observed nodes.
-    pub node_blocks: SortedMap<(u32, u32, u32), Arc<Vec<NodeBlockRecord>>>,
+    pub node_blocks: SortedMap<BlockId, Arc<Vec<NodeBlockRecord>>>,
     /// The same for the blocks that a streaming run has moved to `file`.
-    packed: SortedMap<(u32, u32, u32), PackedRows>,
+    packed: SortedMap<BlockId, PackedRows>,
     file: Option<SpoolFile>,
     /// Every k-th node is observed.
     pub observed_every: u32,
     /// Blocks at all nodes, unless all are observed.
-    pub tallies: SortedMap<(u32, u32, u32), Arc<BlockTally>>,
+    pub tallies: SortedMap<BlockId, Arc<BlockTally>>,
     /// With tallies: blocks at every k-th node from node 0, which are the nodes that a snapshot lists.
-    listed: SortedMap<(u32, u32, u32), Arc<[NodeState]>>,
+    listed: SortedMap<BlockId, Arc<[NodeState]>>,
     /// The same in `file`, if a streaming run is watched.
-    packed_listed: SortedMap<(u32, u32, u32), Segment>,
+    packed_listed: SortedMap<BlockId, Segment>,
     tallier: Option<Arc<Tallier>>,
     /// By chain: what may still have to be closed.
     open: SortedMap<u32, Open>,
@@ -105,7 +105,7 @@ impl Archive {
     }
 
     /// A closed block at every `observed_every`-th node, from node 0.
-    pub fn states(&self, key: (u32, u32, u32)) -> Vec<NodeState> {
+    pub fn states(&self, key: BlockId) -> Vec<NodeState> {
         match (self.listed.get(&key), self.packed_listed.get(&key).zip(self.file.as_ref())) {
             (Some(states), _) => states.to_vec(),
             (None, Some((segment, file))) => file.read_values(*segment),
@@ -114,7 +114,7 @@ impl Archive {
     }
 
     /// A closed block at its observed nodes.
-    pub fn rows(&self, key: (u32, u32, u32)) -> Option<Cow<'_, [NodeBlockRecord]>> {
+    pub fn rows(&self, key: BlockId) -> Option<Cow<'_, [NodeBlockRecord]>> {
         let packed = || Some(self.packed.get(&key)?.rows(self.file.as_ref()?).collect());
         self.node_blocks.get(&key).map(|rows| Cow::Borrowed(&rows[..])).or_else(packed)
     }
@@ -133,7 +133,7 @@ impl Archive {
     }
 
     /// The rows of all blocks in order. `late` gives their `late_ns` by block and node.
-    pub fn into_rows(mut self, late: &SortedMap<((u32, u32, u32), u32), u64>) -> Vec<NodeBlockRecord> {
+    pub fn into_rows(mut self, late: &SortedMap<(BlockId, u32), u64>) -> Vec<NodeBlockRecord> {
         let held = self.node_blocks.values().map(|rows| rows.len());
         let mut all = Vec::with_capacity(self.packed.values().map(PackedRows::len).chain(held).sum());
         let keys: SortedSet<_> = self.packed.keys().chain(self.node_blocks.keys()).copied().collect();
@@ -166,7 +166,7 @@ impl Archive {
         row: impl Fn(usize) -> NodeBlockRecord,
         fabric: &Fabric,
     ) {
-        let key = (block.chain, block.slot, block.proposer);
+        let key = block_id(&block);
         if let Some(tallier) = &self.tallier {
             let listed = (0..nodes).step_by(self.observed_every as usize);
             self.listed.insert(key, listed.map(|node| state(&row(node))).collect());
@@ -260,7 +260,7 @@ impl Archive {
         let record = chain.record(ix);
         let (slot, nodes) = (record.slot, trace.arrivals.len());
         let execution_ns = median_duration_ns(&slots.ledger.get(ix).durations_ns, fabric);
-        self.execution_ns.insert((record.chain, slot, record.proposer), execution_ns);
+        self.execution_ns.insert(block_id(&record), execution_ns);
         let row = |node: usize| NodeBlockRecord {
             censored: awaiting.get(node) == Some(&true),
             ..chain.node_record(ix, &trace, node)
@@ -327,7 +327,7 @@ impl Archive {
 
     fn close_payload(
         &mut self,
-        broadcast: &mut Broadcast,
+        broadcast: &mut BroadcastProtocol,
         number: usize,
         fabric: &mut Fabric,
         ending: Ending,
@@ -552,7 +552,7 @@ impl<'a> BlockReader<'a> {
     /// The block is a recorded one with a header that it can match.
     fn has_header(&self, ix: BlockIx) -> bool {
         match (&self.slots.source, &self.slots.ledger.get(ix).block.body) {
-            (Source::Recorded(recorded), Body::Recorded(number)) => recorded.has_header(*number),
+            (BlockSource::Recorded(recorded), Body::Recorded(number)) => recorded.has_header(*number),
             _ => false,
         }
     }
@@ -729,10 +729,10 @@ impl Finals<'_> {
         let item = aggregate.item?;
         let mut base = Breakdown::default();
         match aggregate.trigger {
-            Trigger::Deadline => {
+            AggregateTrigger::Deadline => {
                 base.add(Part::Aggregation, aggregate.published_ns - reader.slot_start_ns(aggregate.block));
             }
-            Trigger::Quorum(vote) => {
+            AggregateTrigger::Quorum(vote) => {
                 let vote = slots.vote_of(vote)?;
                 let voter = vote.voter.index();
                 base = self.trace(vote.block).accepted(voter)?;
@@ -773,4 +773,9 @@ pub(super) fn median_duration_ns(by_class_ns: &[u64], fabric: &Fabric) -> u64 {
         2 * faster_nodes >= fabric.node_count()
     });
     median.map_or(0, |(ns, _)| ns)
+}
+
+/// The identity of a recorded block.
+pub(super) fn block_id(block: &BlockRecord) -> BlockId {
+    BlockId { chain: block.chain, slot: block.slot, proposer: block.proposer }
 }

@@ -7,12 +7,13 @@ mod fleets;
 mod path;
 
 use super::archive::Archive;
+use super::meter::Meter;
 use super::timeline::Timeline;
 use super::world::{ChainState, Horizon, Levers, World, WorldParts};
-use super::{Resources, SetupError, registry};
-use crate::chain::block::{Block, BlockHeader, BlockId, Body};
+use super::{Resources, SetupError, block_limits, graph, registry, worst};
+use crate::chain::block::{BlockHeader, BlockId, Body, ProposedBlock};
 use crate::chain::schedule::Schedule;
-use crate::consensus::broadcast::Broadcast;
+use crate::consensus::broadcast::BroadcastProtocol;
 use crate::consensus::chain::Chain;
 use crate::consensus::chain::offers::Offers;
 use crate::consensus::chain::payload::Payloads;
@@ -24,12 +25,12 @@ use crate::net::fabric::{Fabric, LinkRates};
 use crate::net::links::LatencyModel;
 use crate::workload::application::Deployed;
 use crate::workload::economy::EconomyPlan;
-use crate::workload::external::External;
+use crate::workload::external::ExternalWorkload;
 use crate::workload::fill::Fill;
 use crate::workload::opaque::Opaque;
 use crate::workload::recorded::Recorded;
-use crate::workload::users::{Users, UsersSetup};
-use crate::workload::{Pricing, Source};
+use crate::workload::users::{UsersSetup, UsersWorkload};
+use crate::workload::{BlockSource, Pricing};
 use parallel_evm::{Engine, Executor};
 use sim_model::chain::account::{AccountKind, address};
 use sim_model::chain::fee_market::FeeMarketPlan;
@@ -57,11 +58,11 @@ pub fn assemble<D: Dissemination>(
     resources: &Resources,
     protocol: impl FnOnce(&Fabric) -> D,
 ) -> Result<World<D>, SetupError> {
-    model.check().map_err(SetupError::Plan)?;
+    model.check().map_err(SetupError::Invalid)?;
     let count = model.nodes.count;
-    let machines = Machines::place(model, place(model)?).map_err(SetupError::Plan)?;
+    let machines = Machines::place(model, place(model)?).map_err(SetupError::Invalid)?;
     let placement = &machines.placement[..count as usize];
-    let topology = super::graph::build(model)?;
+    let topology = graph::build(model)?;
     let latency =
         LatencyModel::new(&model.network.latency, model.network.latency_scale_ppm, &model.network.jitter)?;
     let mut network = model.network.clone();
@@ -151,7 +152,7 @@ pub fn assemble<D: Dissemination>(
         economy,
         forward_check_ns: check_ns,
         horizon: Horizon::new(model, SimTime(end)),
-        meter: super::meter::Meter::new(model),
+        meter: Meter::new(model),
         archive,
         stakes,
         levers: Levers::new(model),
@@ -190,25 +191,33 @@ impl Builder<'_> {
     fn chain(&self, index: u32, chain: &ChainModel) -> Result<(ChainState, u64), SetupError> {
         let model = self.model;
         let count = model.nodes.count;
-        let run = model.slots_of(chain);
+        let (warm_up, blocks) = model.slots_of(chain);
+        let last_slot = warm_up + blocks;
+        let measured = warm_up + 1..=last_slot;
         match &chain.consensus {
             ConsensusPlan::Broadcast(broadcast) => {
                 let schedule = Schedule::new(model.seed, index, self.stakes, 1);
                 let causes = self.resources.causes;
-                let state =
-                    Broadcast::new(index, broadcast.clone(), &schedule, model.seed, count, run, causes);
+                let state = BroadcastProtocol::new(
+                    index,
+                    broadcast.clone(),
+                    &schedule,
+                    model.seed,
+                    count,
+                    measured,
+                    causes,
+                );
                 let end = state.last_ns() + broadcast.drain_ns();
                 Ok((ChainState::Broadcast(Box::new(state)), end))
             }
             consensus => {
                 let clock = consensus.clock();
                 let schedule = Schedule::new(model.seed, index, self.stakes, clock.committees);
-                let schedule = self.with_proposers(chain, schedule.measured_from(run.0 + 1))?;
+                let schedule = self.with_proposers(chain, schedule.measured_from(warm_up + 1))?;
                 let replayed = chain.beacon.as_ref().and_then(|beacon| beacon.replayed());
                 let schedule = schedule.replaying(replayed.map_or(&[], |replay| &replay.rows));
                 let rules = chain.voting.clone().unwrap_or_default();
                 let schedule = schedule.with_windows(rules.window, rules.rotates);
-                let last_slot = run.0 + run.1;
                 let end = consensus.interval_ns() * u64::from(last_slot) + consensus.drain_ns();
                 let mut source = self.source(index, chain, clock.slot_ns, last_slot, &schedule)?;
                 source.set_room(chain.block_limits().room());
@@ -221,12 +230,12 @@ impl Builder<'_> {
                 });
                 let protocol = match consensus {
                     ConsensusPlan::External(external) => Protocol::External(
-                        registry::consensus(&external.extension, count).map_err(SetupError::Plan)?,
+                        registry::consensus(&external.extension, count).map_err(SetupError::Invalid)?,
                     ),
                     ConsensusPlan::Bft(bft) => Protocol::voting(bft.clone(), rules),
                     built_in => Protocol::new(built_in).unwrap_or_default(),
                 };
-                let mut state = Chain::new(index, clock, forward, schedule, ledger, source, count, run)
+                let mut state = Chain::new(index, clock, forward, schedule, ledger, source, count, measured)
                     .with_pipeline(chain.execution.pipeline)
                     .with_payloads(payloads)
                     .with_protocol(protocol);
@@ -245,8 +254,8 @@ impl Builder<'_> {
                 self.add_beacon(chain, &mut state);
                 self.add_building(chain, &mut state);
                 let [.., provers] = &self.machines.services[index as usize];
-                path::add(model, chain, provers, &mut state).map_err(SetupError::Plan)?;
-                if super::block_limits::has_message_limit(model, chain) {
+                path::add(model, chain, provers, &mut state).map_err(SetupError::Invalid)?;
+                if block_limits::has_message_limit(model, chain) {
                     state.cap_payloads();
                 }
                 Ok((ChainState::Blocks(Box::new(state)), end))
@@ -285,40 +294,43 @@ impl Builder<'_> {
         slot_ns: u64,
         last_slot: u32,
         schedule: &Schedule,
-    ) -> Result<Source, SetupError> {
+    ) -> Result<BlockSource, SetupError> {
         let pricing = pricing(&self.model.nodes, &chain.execution, &chain.used_state())?;
         let engine = Executor::new(self.engine()).with_programs(chain.has_programs());
         let executor = BlockExecutor::new(engine, Arc::clone(&self.resources.executions));
         let executor = executor.with_access_lists(chain.has_access_lists()).with_fork(chain.limits.fork);
         match &chain.workload {
-            WorkloadPlan::Empty | WorkloadPlan::Opaque(_) => Ok(Source::Empty(Box::new(pricing))),
+            WorkloadPlan::Empty | WorkloadPlan::Opaque(_) => Ok(BlockSource::Empty(Box::new(pricing))),
             WorkloadPlan::External(extension) => {
-                let workload = registry::workload(extension).map_err(SetupError::Plan)?;
-                let source =
-                    External::new(workload, self.model.seed, chain.initial_base_fee_wei, executor, pricing);
-                Ok(Source::External(Box::new(source)))
+                let workload = registry::workload(extension).map_err(SetupError::Invalid)?;
+                let source = ExternalWorkload::new(
+                    workload,
+                    self.model.seed,
+                    chain.initial_base_fee_wei,
+                    executor,
+                    pricing,
+                );
+                Ok(BlockSource::External(Box::new(source)))
             }
             WorkloadPlan::Fill(fill) => {
                 let kind = match fill {
-                    FillPlan::Worst => {
-                        super::worst::search(self.model, chain, self.resources, &executor, &pricing)?
-                    }
+                    FillPlan::Worst => worst::search(self.model, chain, self.resources, &executor, &pricing)?,
                     kind => *kind,
                 };
                 let fill = Fill::new(kind, chain.initial_base_fee_wei, executor, pricing);
                 let fill = fill.with_seed(self.model.seed ^ u64::from(index) << 32);
-                Ok(Source::Fill(Box::new(fill.sharing(&self.resources.recorded))))
+                Ok(BlockSource::Fill(Box::new(fill.sharing(&self.resources.recorded))))
             }
             WorkloadPlan::Blocks(blocks) | WorkloadPlan::Fused(blocks) if blocks.files.is_empty() => {
-                Err(SetupError::Plan(format!("chain `{}`: no recorded blocks to propose", chain.name)))
+                Err(SetupError::Invalid(format!("chain `{}`: no recorded blocks to propose", chain.name)))
             }
             WorkloadPlan::Fused(blocks) => {
                 let fused = self.resources.recorded.fused(&blocks.files, &executor, pricing)?;
                 if fused.is_empty() {
                     let problem = format!("chain `{}`: the recorded blocks hold no transactions", chain.name);
-                    return Err(SetupError::Plan(problem));
+                    return Err(SetupError::Invalid(problem));
                 }
-                Ok(Source::Fused(Box::new(fused)))
+                Ok(BlockSource::Fused(Box::new(fused)))
             }
             WorkloadPlan::Blocks(blocks) => {
                 let shared = &self.resources.recorded;
@@ -326,14 +338,14 @@ impl Builder<'_> {
                 if let Some((name, kind, amount)) = recorded.first_beyond(chain.block_limits()) {
                     let (key, value) = chain.limit_setting(kind);
                     let unit = if kind == LimitKind::Size { "bytes" } else { "transactions" };
-                    return Err(SetupError::Plan(format!(
+                    return Err(SetupError::Invalid(format!(
                         "chain `{}`: the recorded block {name} has {} {unit}, and `{key}` is {value}; raise that \
                          limit, or use `Fused` to pack the transactions into valid blocks",
                         chain.name,
                         thousands(amount)
                     )));
                 }
-                Ok(Source::Recorded(Box::new(recorded)))
+                Ok(BlockSource::Recorded(Box::new(recorded)))
             }
             WorkloadPlan::Users(users) => {
                 let whole = economy_plan(users, chain.site(), chain.application.as_ref())?;
@@ -359,7 +371,9 @@ impl Builder<'_> {
                 };
                 let precedent = self.resources.economies.precedent(&whole, setup.seed);
                 let demand = chain.beacon.as_ref().and_then(|beacon| beacon.demand.as_ref());
-                Ok(Source::Users(Box::new(Users::new(setup).with_precedent(precedent).with_demand(demand))))
+                Ok(BlockSource::Users(Box::new(
+                    UsersWorkload::new(setup).with_precedent(precedent).with_demand(demand),
+                )))
             }
         }
     }
@@ -372,16 +386,16 @@ fn economy_plan(
     application: Option<&ApplicationPlan>,
 ) -> Result<EconomyPlan, SetupError> {
     if application.is_none() && users.mix.iter().any(|(kind, _)| *kind == TxKind::Application) {
-        return Err(SetupError::Plan(
+        return Err(SetupError::Invalid(
             "the mix has calls of an application, and the plan has none".to_owned(),
         ));
     }
     let application = application.map(|application| Deployed::of(application, users, site)).transpose();
-    let application = application.map_err(|error| SetupError::Plan(error.to_string()))?;
+    let application = application.map_err(|error| SetupError::Invalid(error.to_string()))?;
     Ok(EconomyPlan { users: users.clone(), fork: site.fork, fee: Default::default(), application })
 }
 
-fn genesis_block(index: u32, chain: &ChainModel) -> Block {
+fn genesis_block(index: u32, chain: &ChainModel) -> ProposedBlock {
     let header = BlockHeader {
         id: BlockId::genesis(index),
         parent: None,
@@ -393,7 +407,7 @@ fn genesis_block(index: u32, chain: &ChainModel) -> Block {
         gas_used: chain.gas_limit / 2,
         base_fee_wei: first_base_fee_wei(chain),
     };
-    Block { header, body: Body::Transactions(Vec::new()), size_bytes: 0 }
+    ProposedBlock { header, body: Body::Transactions(Vec::new()), size_bytes: 0 }
 }
 
 /// The base fee that users see before the first block.

@@ -1,7 +1,7 @@
 //! Counts what exceeded or reached a limit of blocks other than gas, which only their builder knows.
 
 use super::world::ChainState;
-use crate::workload::Source;
+use crate::workload::BlockSource;
 use sim_model::chain::limits::{LimitKind, MESSAGE_BYTES_MAX, PlainBytes};
 use sim_model::consensus::path::SidecarContents;
 use sim_model::gossip::params::GossipPlan;
@@ -27,7 +27,7 @@ pub(super) fn count(chains: &[ChainState], record: &mut RunRecord) {
         let measurement = &mut record.measurements[index];
         measurement.oversized = messages.max().map(|bytes_max| OversizedBlocks { blocks, bytes_max });
         (measurement.size_limited, measurement.transaction_limited) = (size, transactions);
-        if let Source::Users(users) = &chain.source {
+        if let BlockSource::Users(users) = &chain.source {
             measurement.refused_transactions = users.refused();
         }
     }

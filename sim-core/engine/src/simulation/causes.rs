@@ -11,7 +11,7 @@
 //! chunk, its path to a node is that of the chunk that completed it; reassembly counts as a check.
 
 use crate::net::fabric::{Direct, Fabric, Ways};
-use crate::net::items::{Arrival, Slot};
+use crate::net::items::{Arrival, ItemHandle};
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
 use sim_model::records::record::{Breakdown, Part};
@@ -40,18 +40,18 @@ impl Holding for Checked {
     }
 }
 
-/// Follows an item in `slot`, whose first arrivals are `arrivals`, from its producer to every node.
+/// Follows an item, whose first arrivals are `arrivals`, from its producer to every node.
 /// `at_producer` is what came before publication.
 pub fn follow(
     fabric: &Fabric,
-    slot: Slot,
+    item: ItemHandle,
     arrivals: &[Arrival],
     producer: NodeId,
     at_producer: Breakdown,
     holding: &impl Holding,
 ) -> Spread {
-    if let Some(ways) = fabric.ways(slot) {
-        return InParts { fabric, slot, ways, arrivals }.follow(producer, at_producer);
+    if let Some(ways) = fabric.ways(item) {
+        return InParts { fabric, item, ways, arrivals }.follow(producer, at_producer);
     }
     let mut spread = Spread { arrived: vec![None; arrivals.len()], hops: vec![0; arrivals.len()] };
     spread.arrived[producer.index()] = Some(at_producer);
@@ -70,7 +70,7 @@ pub fn follow(
             ns => ns.min(arrival.up_start_ns),
         };
         holding.explain(from, sender.delivered_ns, relayed_ns, &mut breakdown);
-        add_hop(fabric, slot, node, arrival, relayed_ns, &mut breakdown);
+        add_hop(fabric, item, node, arrival, relayed_ns, &mut breakdown);
         spread.arrived[node.index()] = Some(breakdown);
         spread.hops[node.index()] = spread.hops[from.index()] + 1;
     }
@@ -80,13 +80,13 @@ pub fn follow(
 /// Adds the hop of a copy to a node, from the moment its sender forwarded it.
 fn add_hop(
     fabric: &Fabric,
-    slot: Slot,
+    item: ItemHandle,
     node: NodeId,
     arrival: &Arrival,
     relayed_ns: u64,
     breakdown: &mut Breakdown,
 ) {
-    let legs = fabric.legs(slot, node, arrival);
+    let legs = fabric.legs(item, node, arrival);
     let mut down_ns = fabric.down_ns(arrival.from(), relayed_ns, legs.up_start_ns);
     let mut waited = Part::QueueUp;
     if arrival.pulled() {
@@ -104,7 +104,7 @@ fn add_hop(
     breakdown.add(Part::Congestion, congestion_ns);
     breakdown.add(Part::Propagation, arrival.arrive_ns - sent_ns - congestion_ns);
     breakdown.add(Part::QueueDown, legs.down_start_ns - arrival.arrive_ns);
-    let host_ns = fabric.host_wait_ns(slot, node, arrival);
+    let host_ns = fabric.host_wait_ns(item, node, arrival);
     breakdown.add(Part::SerialisationDown, arrival.delivered_ns - legs.down_start_ns - host_ns);
     breakdown.add(Part::Host, host_ns);
 }
@@ -112,7 +112,7 @@ fn add_hop(
 /// An item whose parts nodes forward before they have the whole.
 struct InParts<'a> {
     fabric: &'a Fabric,
-    slot: Slot,
+    item: ItemHandle,
     ways: &'a Ways,
     arrivals: &'a [Arrival],
 }
@@ -159,7 +159,7 @@ impl InParts<'_> {
                 place = (part.filter(|_| had.is_some()), from.0);
             };
             while let Some((place, arrival, had_ns)) = climb.pop() {
-                add_hop(self.fabric, self.slot, NodeId(place.1), arrival, had_ns, &mut breakdown);
+                add_hop(self.fabric, self.item, NodeId(place.1), arrival, had_ns, &mut breakdown);
                 hops += 1;
                 if place.0.is_none() {
                     let whole_ns = self.arrivals[place.1 as usize].delivered_ns;

@@ -9,7 +9,7 @@ pub(super) use groups::groups;
 pub(super) use links::link;
 
 use super::archive;
-use super::snapshot::{NodeDetail, Request, Snapshot, Step};
+use super::snapshot::{CauseStep, NodeDetail, Request, Snapshot};
 use super::world::{ChainState, World};
 use crate::chain::tree::BlockIx;
 use crate::gossip::Dissemination;
@@ -86,7 +86,7 @@ pub(super) fn describe<D: Dissemination>(
     if let (Some(last), true) = (detail.way.last(), detail.state.voted_ns > 0) {
         let (part, start_ns, end_ns) = (Part::VoteWait, last.end_ns, detail.state.voted_ns);
         if end_ns > start_ns {
-            detail.way.push(Step { node, part, start_ns, end_ns });
+            detail.way.push(CauseStep { node, part, start_ns, end_ns });
         }
     }
     detail
@@ -98,7 +98,7 @@ fn way<D: Dissemination>(
     request: &Request,
     snapshot: &Snapshot,
     node: u32,
-) -> Option<Vec<Step>> {
+) -> Option<Vec<CauseStep>> {
     let at = snapshot.focus?;
     let block = &snapshot.blocks[at];
     let records = records(world, request, snapshot)?;
@@ -136,7 +136,7 @@ fn way<D: Dissemination>(
     let mut steps = Vec::new();
     let mut push = |node: u32, part: Part, ns: u64| {
         if ns > 0 {
-            steps.push(Step { node, part, start_ns: clock_ns, end_ns: clock_ns + ns });
+            steps.push(CauseStep { node, part, start_ns: clock_ns, end_ns: clock_ns + ns });
             clock_ns += ns;
         }
     };
@@ -173,8 +173,7 @@ fn records<'a, D: Dissemination>(
             Some(Cow::Owned(archive::so_far(slots, &world.fabric, BlockIx(at as u32 + 1))))
         }
         ChainState::Blocks(_) | ChainState::Broadcast(_) | ChainState::Fleet(_) => {
-            let key = (request.chain, block.key.slot, block.key.proposer);
-            world.archive.rows(key)
+            world.archive.rows(block.key.id(request.chain))
         }
     }
 }

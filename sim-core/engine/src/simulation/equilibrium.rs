@@ -30,7 +30,7 @@ use sim_model::rollup::economy::record::{
     DISTINCT, EquilibriumRecord, Iteration, OtherShares, SecondStart, Solution, departs,
 };
 use sim_model::rollup::economy::state::{Start, State};
-use sim_model::rollup::economy::venue::{Group, Venue};
+use sim_model::rollup::economy::venue::{UserCohort, Venue};
 
 /// A run goes on this long after its users have stopped, so that their last transactions are confirmed, ns.
 const DRAIN_NS: u64 = 5_000_000_000;
@@ -40,8 +40,6 @@ const SLOT_MIN_NS: u64 = 12_000_000_000;
 const EVENTS_PER_POLL: u64 = 1_000;
 /// The share of the largest venue in a concentrated start.
 const CONCENTRATED: f64 = 0.95;
-const NOT_FOUND: &str = "no equilibrium was found";
-const CANCELLED: &str = "the search for its equilibrium was cancelled";
 
 /// A callback that receives the iteration so far, and returns whether to continue.
 pub(super) type GoOn<'a> = &'a mut dyn FnMut(&Iteration) -> bool;
@@ -141,13 +139,13 @@ impl<'a> Search<'a> {
         if model.economy.iter().any(|economy| 2 * economy.quote_ns > measured_ns) {
             let problem = "the runs towards an equilibrium are too short for two quotes of each venue; lower `economy.quotes` or raise \
                        `economy.equilibrium.blocks`";
-            return Err(SetupError::Plan(problem.to_owned()));
+            return Err(SetupError::Invalid(problem.to_owned()));
         }
         let resources = Resources { pinned: None, causes: false, ..resources.clone() };
         let given = State::given(&venues, model.chains[0].initial_base_fee_wei);
         let mut iteration =
             Iteration { venues: venues.iter().map(Venue::name).collect(), ..Iteration::default() };
-        iteration.push(given.step(&[Group { class: 0, region: 0, weight: 1.0 }]));
+        iteration.push(given.step(&[UserCohort { class: 0, region: 0, weight: 1.0 }]));
         Ok(Some(Self { model, resources, settings, given, iteration, is_main: true, go_on }))
     }
 
@@ -194,10 +192,10 @@ impl<'a> Search<'a> {
         let l1 = &model.chains[0];
         let end = SimTime(l1.consensus.interval_ns() * u64::from(model.last_slot_of(l1)) + DRAIN_NS);
         let mut simulation = Simulation::with_resources(model, &self.resources)?;
-        let failed = |error| SetupError::Plan(format!("a run towards the equilibrium failed: {error}"));
+        let failed = |error| SetupError::Invalid(format!("a run towards the equilibrium failed: {error}"));
         while !simulation.run_until(end, EVENTS_PER_POLL).map_err(failed)? {
             if !(self.go_on)(&self.iteration) {
-                return Err(SetupError::Plan(CANCELLED.to_owned()));
+                return Err(SetupError::Cancelled);
             }
         }
         self.iteration.runs += 1;
@@ -330,7 +328,7 @@ impl<'a> Search<'a> {
 }
 
 fn not_found(why: &str) -> SetupError {
-    SetupError::Plan(format!("{NOT_FOUND}: {why}"))
+    SetupError::NoEquilibrium(why.to_owned())
 }
 
 fn unmeasured(seen: &Observed) -> Option<String> {

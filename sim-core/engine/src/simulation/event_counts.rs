@@ -3,6 +3,7 @@
 use crate::kernel::event::Event;
 use crate::net::message::{class, timer, wire};
 use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::sorted::SortedMap;
 
 /// Events by class, and by the type of message or the owner of the timer.
 #[derive(Clone, Debug)]
@@ -22,7 +23,7 @@ impl EventCounts {
 
     /// The kinds that occurred, the most frequent first.
     pub fn named(&self) -> Vec<(&'static str, u64)> {
-        let mut named = sim_model::kernel::sorted::SortedMap::new();
+        let mut named = SortedMap::new();
         for (class, counts) in (0..).zip(self.0.iter()) {
             for (aux, count) in (0..).zip(counts).filter(|(_, count)| **count > 0) {
                 *named.entry(name(class, aux)).or_default() += count;

@@ -5,6 +5,7 @@
 
 use super::previews::Previews;
 use super::{Resources, RunError, SetupError, Simulation, is_long};
+use crate::workload::users::Pinned;
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::kernel::threads::in_parallel;
 use sim_model::kernel::time::SimTime;
@@ -47,7 +48,7 @@ pub enum ExperimentError {
 
 /// The progress of a run, readable from another thread.
 #[derive(Debug, Default)]
-pub struct Progress {
+pub struct RunProgress {
     /// Simulated time reached, ns.
     pub now_ns: AtomicU64,
     /// Simulated end, ns; 0 before the run has started.
@@ -62,7 +63,7 @@ pub struct Progress {
 #[derive(Debug)]
 pub struct Monitor {
     /// Progress by arm, the base first.
-    pub runs: Vec<Progress>,
+    pub runs: Vec<RunProgress>,
     /// Set this to cancel.
     pub cancel: AtomicBool,
 }
@@ -70,7 +71,7 @@ pub struct Monitor {
 impl Monitor {
     /// Creates a monitor for `runs` runs.
     pub fn new(runs: usize) -> Self {
-        Self { runs: (0..runs).map(|_| Progress::default()).collect(), cancel: AtomicBool::new(false) }
+        Self { runs: (0..runs).map(|_| RunProgress::default()).collect(), cancel: AtomicBool::new(false) }
     }
 }
 
@@ -98,7 +99,6 @@ const SLICE_NS: u64 = 200_000_000;
 
 /// Whether two models produce the same transactions, so that the contents of blocks can be shared.
 pub fn same_contents(a: &Model, b: &Model) -> bool {
-    let (a, b) = (a, b);
     let chains = a.chains.len() == b.chains.len()
         && a.chains.iter().zip(&b.chains).all(|(x, y)| {
             x.workload == y.workload
@@ -220,7 +220,7 @@ pub fn run_models(
 pub struct Base {
     model: Model,
     /// The contents of its blocks, if it has users.
-    contents: Option<Arc<Vec<Arc<crate::workload::users::Pinned>>>>,
+    contents: Option<Arc<Vec<Arc<Pinned>>>>,
     resources: Resources,
     spool: Option<PathBuf>,
     rollup_spool: Option<PathBuf>,
@@ -236,28 +236,31 @@ impl Base {
         threads: NonZeroUsize,
         monitor: &Monitor,
     ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::hosted(model, (&threads.into(), &Resources::default()), true, &monitor.runs[0], &monitor.cancel)
+        Self::hosted(model, &threads.into(), &Resources::default(), true, &monitor.runs[0], &monitor.cancel)
     }
 
     /// Runs a base. If it `is_repeated`, it keeps what its arms need. Where partial results are wanted, a cancelled run is cut short,
-    /// which leaves [`Progress::done`] unset. It takes from `shared` what does not depend on the seed: genesis states and
+    /// which leaves [`RunProgress::done`] unset. It takes from `shared` what does not depend on the seed: genesis states and
     /// recorded blocks.
     pub fn hosted(
         model: &Model,
-        (hosting, shared): (&Hosting, &Resources),
+        hosting: &Hosting,
+        shared: &Resources,
         is_repeated: bool,
-        progress: &Progress,
+        progress: &RunProgress,
         cancel: &AtomicBool,
     ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::previewed(model, (hosting, shared), is_repeated, (progress, cancel), None)
+        Self::previewed(model, hosting, shared, is_repeated, progress, cancel, None)
     }
 
     /// Like [`Base::hosted`]. `preview` is given the records of a few [beginnings](Previews) of the run.
     pub fn previewed(
         model: &Model,
-        (hosting, shared): (&Hosting, &Resources),
+        hosting: &Hosting,
+        shared: &Resources,
         is_repeated: bool,
-        (progress, cancel): (&Progress, &AtomicBool),
+        progress: &RunProgress,
+        cancel: &AtomicBool,
         preview: Option<&dyn Fn(&RunRecord)>,
     ) -> Result<(RunRecord, Self), ExperimentError> {
         let resources = Resources {
@@ -325,14 +328,14 @@ impl Base {
         cancel: &AtomicBool,
         keep: impl Fn(RunRecord) -> T + Sync,
     ) -> Result<Vec<T>, ExperimentError> {
-        let job = |index: usize| self.arm(&arms[index], &Progress::default(), cancel).map(&keep);
+        let job = |index: usize| self.arm(&arms[index], &RunProgress::default(), cancel).map(&keep);
         in_parallel(arms.len(), threads, job).into_iter().collect()
     }
 
     fn arm(
         &self,
         arm: &Model,
-        progress: &Progress,
+        progress: &RunProgress,
         cancel: &AtomicBool,
     ) -> Result<RunRecord, ExperimentError> {
         let pinned = self.contents.clone().filter(|_| same_contents(&self.model, arm));
@@ -362,7 +365,7 @@ fn set_up(model: &Model, resources: &Resources) -> Result<Simulation, Experiment
 /// Runs a simulation to its end, unless it is cancelled. `look` is called between slices.
 fn advance(
     simulation: &mut Simulation,
-    progress: &Progress,
+    progress: &RunProgress,
     cancel: &AtomicBool,
     look: &mut dyn FnMut(&Simulation),
 ) -> Result<(), ExperimentError> {

@@ -2,7 +2,7 @@
 
 use super::{SetupError, Simulation};
 use crate::execution::host::RunError;
-use crate::execution::journal::Entry;
+use crate::execution::journal::JournalEntry;
 use crate::execution::state::WorldState;
 use alloy_primitives::{KECCAK256_EMPTY, U64};
 use parallel_evm::{AccountInfo, Address, B256, Bytecode, PreState, Receipt, StateError, TxEnv, U256};
@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub const FORMAT: &str = "lightcone-transactions/1";
 
 /// The canonical blocks of a chain, or those of each rollup of a fleet with its number.
-pub(super) type Journals = Vec<(Option<u32>, Vec<Arc<Entry>>)>;
+pub(super) type Journals = Vec<(Option<u32>, Vec<Arc<JournalEntry>>)>;
 
 /// A run cannot be exported.
 #[derive(Debug, thiserror::Error)]
@@ -56,7 +56,7 @@ pub fn transactions(model: Model) -> Result<Value, ExportError> {
     Ok(json!({ "format": FORMAT, "digest": simulation.finish().digest, "chains": chains }))
 }
 
-fn chain(name: &str, rollup: Option<u32>, entries: &[Arc<Entry>]) -> Value {
+fn chain(name: &str, rollup: Option<u32>, entries: &[Arc<JournalEntry>]) -> Value {
     let first = &entries[0].block;
     json!({
         "name": name,
@@ -74,7 +74,7 @@ fn chain(name: &str, rollup: Option<u32>, entries: &[Arc<Entry>]) -> Value {
     })
 }
 
-fn block(entry: &Entry) -> Value {
+fn block(entry: &JournalEntry) -> Value {
     let (env, receipts) = (&entry.block.env, &entry.executed.output.receipts);
     json!({
         "number": env.number,
@@ -109,7 +109,7 @@ fn receipt(receipt: &Receipt) -> Value {
 }
 
 /// The genesis, as far as the blocks read it.
-fn alloc(entries: &[Arc<Entry>]) -> Map<String, Value> {
+fn alloc(entries: &[Arc<JournalEntry>]) -> Map<String, Value> {
     let (genesis, read) = (&entries[0].parent, Mutex::default());
     for entry in entries {
         let state = ReadRecorder { state: &entry.parent, read: &read };

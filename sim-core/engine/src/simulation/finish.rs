@@ -1,20 +1,23 @@
 //! Builds the record of a finished world.
 
-use super::archive::Archive;
+use super::archive::{Archive, block_id};
+use super::export::Journals;
 use super::past::Past;
 use super::snapshot::{Request, Snapshot};
 use super::streaming::{RollupStreaming, Streaming};
 use super::timeline::Timeline;
 use super::world::{ChainState, World};
-use super::{FleetMachines, Observer, Placement, Run};
+use super::{FleetMachines, Observer, Placement, Run, block_limits, digest, meter, observer};
+use crate::chain::block::BlockId;
 use crate::chain::tree::BlockIx;
 use crate::consensus::RunError;
 use crate::consensus::chain::Chain;
 use crate::gossip::Dissemination;
 use crate::net::topology::stats::stats;
 use crate::rollup::economy::observed::Observed;
+use crate::rollup::fleet::RecordPeriod;
 use crate::rollup::venue::labels;
-use crate::workload::Source;
+use crate::workload::BlockSource;
 use crate::workload::users::Pinned;
 use sim_model::consensus::measurement::{Ending, Measurement};
 use sim_model::execution::params::Algorithm;
@@ -80,7 +83,7 @@ impl<D: Dissemination> Run for World<D> {
     }
 
     fn checkpoint_bytes(&self) -> usize {
-        super::observer::checkpoint_bytes(self)
+        observer::checkpoint_bytes(self)
     }
 
     fn trail(&self) -> &DigestTrail {
@@ -96,7 +99,7 @@ impl<D: Dissemination> Run for World<D> {
     fn contents(&self) -> Vec<Arc<Pinned>> {
         let contents = self.chains.iter().map(|chain| match chain {
             ChainState::Blocks(slots) => match &slots.source {
-                Source::Users(users) => Arc::new(users.contents().clone()),
+                BlockSource::Users(users) => Arc::new(users.contents().clone()),
                 _ => Arc::default(),
             },
             ChainState::Broadcast(_) | ChainState::Fleet(_) => Arc::default(),
@@ -107,7 +110,7 @@ impl<D: Dissemination> Run for World<D> {
     fn pin(&mut self, contents: &[Arc<Pinned>]) {
         for (chain, contents) in self.chains.iter_mut().zip(contents) {
             if let ChainState::Blocks(slots) = chain
-                && let Source::Users(users) = &mut slots.source
+                && let BlockSource::Users(users) = &mut slots.source
             {
                 users.pin(Arc::clone(contents));
             }
@@ -191,10 +194,10 @@ impl<D: Dissemination> Run for World<D> {
         }
     }
 
-    fn journals(&self) -> Vec<super::export::Journals> {
+    fn journals(&self) -> Vec<Journals> {
         let journals_of = |chain: &ChainState| match chain {
             ChainState::Blocks(chain) => {
-                let (Source::Users(users), blocks) = (&chain.source, chain.canonical_now()) else {
+                let (BlockSource::Users(users), blocks) = (&chain.source, chain.canonical_now()) else {
                     return Vec::new();
                 };
                 let counted = blocks.iter().zip(chain.with_contents(&blocks)).filter(|(_, counts)| *counts);
@@ -259,7 +262,7 @@ impl<D: Dissemination> Run for World<D> {
                 record.slots.extend(chain.take_slot_records(canonical, record.end_ns));
             }
         }
-        record.digest = super::digest::of_outcome(&self, &record).to_string();
+        record.digest = digest::of_outcome(&self, &record).to_string();
         carried_blobs(&self, &mut record);
         if is_early {
             record = record.cut_short();
@@ -267,7 +270,7 @@ impl<D: Dissemination> Run for World<D> {
         record.applications = applications(&self, &canonical, &record);
         votes(&self, &mut record);
         votes_of_halted_views(&self, &mut record);
-        super::block_limits::count(&self.chains, &mut record);
+        block_limits::count(&self.chains, &mut record);
         for chain in &self.chains {
             if let ChainState::Blocks(blocks) = chain {
                 record.measurements[blocks.chain as usize].has_split = blocks.has_conflicting_finality();
@@ -305,13 +308,11 @@ fn warnings_of_world<D: Dissemination>(world: &World<D>, record: &RunRecord) -> 
     found
 }
 
-type Key = (u32, u32, u32);
-
 /// Lets other runs of the same users reuse the transactions of this one.
 fn set_precedents<D: Dissemination>(world: &World<D>) {
     for chain in &world.chains {
         if let ChainState::Blocks(chain) = chain
-            && let Source::Users(users) = &chain.source
+            && let BlockSource::Users(users) = &chain.source
         {
             users.set_precedent();
         }
@@ -350,14 +351,14 @@ fn falls_behind<D: Dissemination>(world: &World<D>, record: &RunRecord) -> bool 
 fn has_lost_demand<D: Dissemination>(world: &World<D>) -> bool {
     let has_lost = |chain: &ChainState| match chain {
         ChainState::Blocks(chain) => matches!(&chain.source,
-            crate::workload::Source::Users(users) if users.rpc_nodes().any(|node| world.fabric.was_down(node))),
+            BlockSource::Users(users) if users.rpc_nodes().any(|node| world.fabric.was_down(node))),
         ChainState::Broadcast(_) | ChainState::Fleet(_) => false,
     };
     world.chains.iter().any(has_lost)
 }
 
 fn nodes<D: Dissemination>(world: &mut World<D>) -> Vec<NodeRecord> {
-    let totals = super::meter::totals(&world.fabric, &world.cpus, world.now().0);
+    let totals = meter::totals(&world.fabric, &world.cpus, world.now().0);
     if world.now() == world.end() {
         world.meter.close(&totals);
     }
@@ -392,34 +393,33 @@ fn nodes<D: Dissemination>(world: &mut World<D>) -> Vec<NodeRecord> {
 
 /// Fills in the blocks, in the order of (chain, slot, proposer), with parents and canonical marks.
 fn blocks<D: Dissemination>(world: &mut World<D>, winning: &[Vec<BlockIx>], record: &mut RunRecord) {
-    let position: SortedMap<Key, u32> =
+    let position: SortedMap<BlockId, u32> =
         world.archive.blocks.keys().enumerate().map(|(i, key)| (*key, i as u32)).collect();
-    let mut canonical: SortedSet<Key> = SortedSet::new();
-    let mut parents: SortedMap<Key, Key> = SortedMap::new();
-    let [mut empty, mut uncles, mut undecided]: [SortedSet<Key>; 3] = Default::default();
+    let mut canonical: SortedSet<BlockId> = SortedSet::new();
+    let mut parents: SortedMap<BlockId, BlockId> = SortedMap::new();
+    let [mut empty, mut uncles, mut undecided]: [SortedSet<BlockId>; 3] = Default::default();
     for (chain, best) in world.chains.iter().zip(winning) {
         let ChainState::Blocks(slots) = chain else { continue };
-        let key = |id: crate::chain::block::BlockId| (id.chain, id.slot, id.proposer);
-        canonical.extend(best.iter().map(|ix| key(slots.ledger.id(*ix))));
-        uncles.extend(slots.uncles(best).into_iter().map(|ix| key(slots.ledger.id(ix))));
+        canonical.extend(best.iter().map(|ix| slots.ledger.id(*ix)));
+        uncles.extend(slots.uncles(best).into_iter().map(|ix| slots.ledger.id(ix)));
         // A stalled chain has lost its forks. In other chains they could still have won.
         let has_stalled = record.measurements[slots.chain as usize].ending == Ending::Stalled;
         let base = if has_stalled { best[best.len() - 1] } else { slots.decided() };
         let later = slots.ledger.handles().skip(base.index() + 1);
         let open = later.filter(|ix| slots.ledger.tree.is_ancestor(base, *ix));
-        undecided.extend(open.map(|ix| key(slots.ledger.id(ix))).filter(|key| !canonical.contains(key)));
+        undecided.extend(open.map(|ix| slots.ledger.id(ix)).filter(|key| !canonical.contains(key)));
         for (ix, held_ns) in slots.writing().held_ns() {
-            let block = world.archive.blocks.get_mut(&key(slots.ledger.id(ix)));
+            let block = world.archive.blocks.get_mut(&slots.ledger.id(ix));
             block
                 .into_iter()
                 .flat_map(|block| &mut block.execution.stages)
                 .for_each(|stages| stages.writing_ns = held_ns);
         }
         let counts = slots.with_contents(best);
-        empty.extend(best.iter().zip(counts).filter(|(_, c)| !c).map(|(ix, _)| key(slots.ledger.id(*ix))));
+        empty.extend(best.iter().zip(counts).filter(|(_, c)| !c).map(|(ix, _)| slots.ledger.id(*ix)));
         for ix in slots.ledger.handles().skip(1) {
             let parent = slots.ledger.tree.parent(ix).expect("not the genesis");
-            parents.insert(key(slots.ledger.id(ix)), key(slots.ledger.id(parent)));
+            parents.insert(slots.ledger.id(ix), slots.ledger.id(parent));
         }
     }
     let blocks = std::mem::take(&mut world.archive.blocks).into_iter();
@@ -442,30 +442,26 @@ fn blocks<D: Dissemination>(world: &mut World<D>, winning: &[Vec<BlockIx>], reco
 }
 
 /// By block and node: when an execution finished after its block was closed, ns.
-fn executed_late<D: Dissemination>(world: &World<D>) -> SortedMap<(Key, u32), u64> {
+fn executed_late<D: Dissemination>(world: &World<D>) -> SortedMap<(BlockId, u32), u64> {
     let mut late = SortedMap::new();
     for chain in &world.chains {
         let ChainState::Blocks(slots) = chain else { continue };
-        late.extend(slots.executed_late().iter().map(|(ix, node, ns)| {
-            let id = slots.ledger.id(*ix);
-            (((id.chain, id.slot, id.proposer), node.0), *ns)
-        }));
+        late.extend(slots.executed_late().iter().map(|(ix, node, ns)| ((slots.ledger.id(*ix), node.0), *ns)));
     }
     late
 }
 
 /// Counts all votes: a block is closed, and enters the digest, before the last ones are in.
 fn votes<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
-    let mut voted: SortedMap<Key, u64> = SortedMap::new();
+    let mut voted: SortedMap<BlockId, u64> = SortedMap::new();
     for chain in &world.chains {
         let ChainState::Blocks(slots) = chain else { continue };
         for (ix, stake) in slots.ledger.handles().zip(slots.voted_stake()) {
-            let id = slots.ledger.id(ix);
-            voted.insert((id.chain, id.slot, id.proposer), stake);
+            voted.insert(slots.ledger.id(ix), stake);
         }
     }
     for block in &mut record.blocks {
-        let stake = voted.get(&(block.chain, block.slot, block.proposer));
+        let stake = voted.get(&block_id(block));
         block.votes_stake = stake.copied().unwrap_or(block.votes_stake);
     }
 }
@@ -489,14 +485,13 @@ fn votes_of_halted_views<D: Dissemination>(world: &World<D>, record: &mut RunRec
 }
 
 fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], record: &mut RunRecord) {
-    let position: SortedMap<(u32, u32, u32), u32> =
-        record.blocks.iter().enumerate().map(|(i, b)| ((b.chain, b.slot, b.proposer), i as u32)).collect();
+    let position: SortedMap<BlockId, u32> =
+        record.blocks.iter().enumerate().map(|(i, b)| (block_id(b), i as u32)).collect();
     if let Some(streaming) = world.streaming.take() {
         let positions = world.chains.iter().map(|chain| {
             let ChainState::Blocks(chain) = chain else { return Vec::new() };
             let ids = chain.ledger.handles().map(|ix| chain.ledger.id(ix));
-            ids.map(|id| position.get(&(id.chain, id.slot, id.proposer)).copied().unwrap_or(u32::MAX))
-                .collect()
+            ids.map(|id| position.get(&id).copied().unwrap_or(u32::MAX)).collect()
         });
         record.streamed = streaming.spool.with_positions(positions.collect());
     }
@@ -509,9 +504,7 @@ fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx
                 let seen = sample.seen.iter().find(|(ix, _)| counted.contains(ix));
                 let [included_ns, final_ns] =
                     seen.map_or([0; 2], |(_, times)| *times).map(|ns| (ns > 0).then_some(ns));
-                let block = seen
-                    .map(|(ix, _)| slots.ledger.id(*ix))
-                    .map(|id| position[&(id.chain, id.slot, id.proposer)]);
+                let block = seen.map(|(ix, _)| position[&slots.ledger.id(*ix)]);
                 TransactionRecord {
                     chain: number as u32,
                     region: world.fabric.region(sample.author) as u32,
@@ -526,7 +519,7 @@ fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx
                 }
             }));
         }
-        let Source::Users(users) = &slots.source else { continue };
+        let BlockSource::Users(users) = &slots.source else { continue };
         record.transactions.reserve_exact(users.fates().count());
         // By transaction: its block, or the genesis for none, and its place there. Zeros take no memory until they are written.
         let mut included = vec![[0; 2]; users.submitted()];
@@ -541,10 +534,7 @@ fn transactions<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx
             let included = (block > 0).then_some((BlockIx(block), n));
             let paid = included.and_then(|(ix, n)| users.paid(ix, n as usize));
             let [included_ns, final_ns] = included.map_or([None; 2], |(ix, _)| users.user_saw(ix, fate));
-            let block = included.map(|(ix, _)| {
-                let id = slots.ledger.id(ix);
-                position[&(id.chain, id.slot, id.proposer)]
-            });
+            let block = included.map(|(ix, _)| position[&slots.ledger.id(ix)]);
             TransactionRecord {
                 chain: number as u32,
                 region: fate.region,
@@ -569,7 +559,7 @@ fn applications<D: Dissemination>(
 ) -> Vec<ApplicationRecord> {
     let application_of = |(chain, winning): (&ChainState, &Vec<BlockIx>)| match chain {
         ChainState::Blocks(slots) => {
-            let Source::Users(users) = &slots.source else { return None };
+            let BlockSource::Users(users) = &slots.source else { return None };
             let counted = record
                 .blocks
                 .iter()
@@ -593,7 +583,7 @@ fn applications<D: Dissemination>(
 /// Whether a chain's blocks wait for slots that its clients would prefetch in ordinary blocks.
 fn defeats_prefetching(chain: &ChainState, record: &RunRecord) -> bool {
     let ChainState::Blocks(slots) = chain else { return false };
-    let Source::Fill(source) = &slots.source else { return false };
+    let BlockSource::Fill(source) = &slots.source else { return false };
     let execution = &record.model.chains[slots.chain as usize].execution;
     let blocks = record.blocks.iter().filter(|block| block.chain == slots.chain);
     matches!(source.plan().work(), FillPlan::Storage | FillPlan::Writes | FillPlan::Overwrites)
@@ -605,7 +595,7 @@ fn defeats_prefetching(chain: &ChainState, record: &RunRecord) -> bool {
 /// What `Fill(Worst)` chose.
 fn worst_block(chain: &ChainState, model: &Model) -> Option<String> {
     let ChainState::Blocks(slots) = chain else { return None };
-    let Source::Fill(source) = &slots.source else { return None };
+    let BlockSource::Fill(source) = &slots.source else { return None };
     let chain_model = Some(&model.chains[slots.chain as usize])
         .filter(|chain| chain.workload == WorkloadPlan::Fill(FillPlan::Worst))?;
     let is_average = match source.plan().work() {
@@ -668,13 +658,8 @@ fn rollups<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], r
                 .unwrap_or_default()
         };
         posted.extend(world.economy.as_ref().map(|_| (fleet.chain, fleet.posted_slots(&**l1, canonical))));
-        let outcomes = fleet.record_streamed(
-            &**l1,
-            canonical,
-            (end_ns, window_ns),
-            &mut record.rollups,
-            (rest, &awaited_at),
-        );
+        let period = RecordPeriod { end_ns, measured: window_ns };
+        let outcomes = fleet.record(&**l1, canonical, period, &mut record.rollups, rest, &awaited_at);
         spool.outcomes.extend(is_streamed.then_some(outcomes));
     }
     record.streamed.rollups = spool;
@@ -690,19 +675,19 @@ fn rollups<D: Dissemination>(world: &mut World<D>, canonical: &[Vec<BlockIx>], r
 
 /// Keeps the blobs that blocks carried. The blob market also knows those of abandoned blocks, and of withheld and missed payloads.
 fn carried_blobs<D: Dissemination>(world: &World<D>, record: &mut RunRecord) {
-    let mut published: SortedSet<Key> = SortedSet::new();
+    let mut published: SortedSet<BlockId> = SortedSet::new();
     for chain in &world.chains {
         let ChainState::Blocks(chain) = chain else { continue };
         for block in chain.ledger.handles().map(|ix| chain.ledger.get(ix)) {
             let id = block.block.header.id;
             if block.payload.map_or(block.published_ns, |payload| payload.published_ns) > 0 {
-                published.insert((id.chain, id.slot, id.proposer));
+                published.insert(id);
             }
         }
     }
     record.rollups.blob_blocks.retain_mut(|block| {
-        let key = (block.chain, block.slot, block.proposer);
-        let Ok(at) = record.blocks.binary_search_by_key(&key, |b| (b.chain, b.slot, b.proposer)) else {
+        let key = BlockId { chain: block.chain, slot: block.slot, proposer: block.proposer };
+        let Ok(at) = record.blocks.binary_search_by_key(&key, block_id) else {
             return false;
         };
         let blobs = if published.contains(&key) { block.blobs } else { 0 };

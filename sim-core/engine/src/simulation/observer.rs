@@ -4,24 +4,28 @@
 //! snapshots; what is open is counted again. The summary of a closed block comes from the archive alone, so it does not depend
 //! on which earlier snapshots were taken. A snapshot of 10,000 nodes costs about a millisecond.
 
-use super::archive;
+use super::archive::{self, Archive};
+use super::detail;
 use super::past::{Past, votes_from, votes_in};
 use super::snapshot::{
-    BlockKey, BlockSummary, Confirmation, Imports, NO_SENDER, NodeState, Progress, Request, SlotVotes,
-    Snapshot, Standing,
+    BlockKey, BlockProgress, BlockSummary, Confirmation, EpochState, Imports, NO_SENDER, NodeState, Request,
+    SlotVotes, Snapshot, Standing,
 };
 use super::voted_stake::VotedStake;
 use super::world::{ChainState, World};
+use crate::chain::block::BlockId;
 use crate::chain::tree::BlockIx;
-use crate::consensus::broadcast::Broadcast;
+use crate::consensus::broadcast::{BroadcastPayload, BroadcastProtocol};
 use crate::consensus::slots::Slots;
+use crate::consensus::votes::{Aggregate, Vote};
 use crate::gossip::Dissemination;
 use crate::net::fabric::Fabric;
-use crate::workload::Source;
+use crate::workload::BlockSource;
+use sim_model::consensus::slot_record::SlotRecord;
 use sim_model::kernel::digest::DigestFold;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
-use sim_model::records::record::{BlockRecord, NodeBlockRecord};
+use sim_model::records::record::{BlockRecord, Breakdown, NodeBlockRecord};
 use sim_model::records::verdict::closing_position;
 use std::sync::Arc;
 
@@ -54,7 +58,7 @@ pub struct Observer {
 #[derive(Clone, Copy)]
 struct Closing {
     node: u32,
-    spent: sim_model::records::record::Breakdown,
+    spent: Breakdown,
 }
 
 impl Observer {
@@ -103,17 +107,17 @@ impl Observer {
         into.confirmation = Arc::clone(&self.confirmation);
         into.votes = Arc::clone(&self.votes);
         if let Some(node) = request.node.filter(|n| *n < nodes) {
-            into.node = Some(Box::new(super::detail::describe(world, request, into, node)));
+            into.node = Some(Box::new(detail::describe(world, request, into, node)));
         }
         if let Some(request) = request.fleet {
-            into.fleet = super::detail::fleet(&world.chains, request).map(Box::new);
+            into.fleet = detail::fleet(&world.chains, request).map(Box::new);
         }
         let inside = |ends: &[u32; 2]| ends[0] != ends[1] && ends.iter().all(|n| *n < nodes);
         if let Some(ends) = request.link.filter(inside) {
-            into.link = Some(Box::new(super::detail::link(world, request, into, ends)));
+            into.link = Some(Box::new(detail::link(world, request, into, ends)));
         }
         if let Some(group) = request.group.as_ref().filter(|g| !g.is_empty()) {
-            into.groups = super::detail::groups(world, request, into, group).map(Box::new);
+            into.groups = detail::groups(world, request, into, group).map(Box::new);
         }
         into.imports = Imports::of(into, |node, slot| import_ns(world, request.chain, node, slot));
     }
@@ -133,11 +137,7 @@ impl Observer {
         into.epoch = slots.epochs().map(|epochs| {
             let slot = ((into.now_ns / slots.plan.slot_ns) as u32).min(slots.last_slot);
             let [since_justification, since_finality] = epochs.lag(&slots.ledger.tree, slots.decided(), slot);
-            super::snapshot::EpochState {
-                epoch: slot / epochs.plan.slots,
-                since_justification,
-                since_finality,
-            }
+            EpochState { epoch: slot / epochs.plan.slots, since_justification, since_finality }
         });
         let (standings, missed) = standings(slots);
         for ix in slots.ledger.handles().skip(1) {
@@ -186,7 +186,7 @@ impl Observer {
         let block = slots.ledger.get(ix);
         let key = into.blocks[ix.index() - 1].key;
         if block.closed {
-            from_archive(&world.archive, (request.chain, key.slot, key.proposer), request, into);
+            from_archive(&world.archive, key.id(request.chain), request, into);
         } else {
             let every = into.nodes.div_ceil(request.states_max.max(1)).max(1);
             into.states_every = every;
@@ -256,7 +256,7 @@ impl Observer {
     fn broadcast<D: Dissemination>(
         &mut self,
         world: &World<D>,
-        broadcast: &Broadcast,
+        broadcast: &BroadcastProtocol,
         request: &Request,
         into: &mut Snapshot,
     ) {
@@ -288,7 +288,7 @@ impl Observer {
                     summary.progress.arrived = world.fabric.item(item).holders;
                 }
                 None => {
-                    let id = (broadcast.chain, key.slot, key.proposer);
+                    let id = key.id(broadcast.chain);
                     if let Some(record) = world.archive.blocks.get(&id) {
                         summary.network_ns = record.arrival_quantiles_ns;
                         summary.progress.arrived = into.nodes;
@@ -329,7 +329,7 @@ impl Observer {
                 }
             }
             None => {
-                from_archive(&world.archive, (request.chain, key.slot, key.proposer), request, into);
+                from_archive(&world.archive, key.id(request.chain), request, into);
             }
         }
         count_regions(world, into);
@@ -341,9 +341,7 @@ impl Observer {
         let nodes = world.fabric.node_count();
         let key = BlockKey { slot: header.id.slot, proposer: header.id.proposer };
         let record = slots.slot_record(key.slot);
-        let node = |role: fn(&sim_model::consensus::slot_record::SlotRecord) -> Option<u64>| {
-            record.and_then(role).map(|node| node as u32)
-        };
+        let node = |role: fn(&SlotRecord) -> Option<u64>| record.and_then(role).map(|node| node as u32);
         let mut summary = BlockSummary {
             key,
             height: header.height,
@@ -379,7 +377,7 @@ impl Observer {
         summary.progress.nodes = nodes;
         summary.progress.finalised = block.final_nodes;
         if block.closed {
-            let id = (slots.chain, key.slot, key.proposer);
+            let id = key.id(slots.chain);
             if let Some(record) = world.archive.blocks.get(&id) {
                 from_record(&mut summary, record);
             }
@@ -420,7 +418,7 @@ impl Observer {
         let block = slots.ledger.get(ix);
         let counts =
             block.final_nodes > 0 && summary.standing == Standing::Canonical && !summary.missed_payload;
-        let (Source::Users(users), true) = (&slots.source, counts) else { return };
+        let (BlockSource::Users(users), true) = (&slots.source, counts) else { return };
         for fate in block.block.body.transactions().iter().filter_map(|tx| users.held_fate(*tx)) {
             Arc::make_mut(&mut self.confirmation).add(
                 fate.region,
@@ -464,18 +462,16 @@ pub(super) fn checkpoint_bytes<D: Dissemination>(world: &World<D>) -> usize {
                     + block.execution.work.len() * 8
             });
             let users = match &slots.source {
-                Source::Users(users) => users.checkpoint_bytes(),
+                BlockSource::Users(users) => users.checkpoint_bytes(),
                 _ => 0,
             };
             blocks.sum::<usize>()
-                + slots.votes.len() * size_of::<crate::consensus::votes::Vote>()
-                + slots.aggregates.len() * size_of::<crate::consensus::votes::Aggregate>()
+                + slots.votes.len() * size_of::<Vote>()
+                + slots.aggregates.len() * size_of::<Aggregate>()
                 + slots.duty.len() * 80
                 + users
         }
-        ChainState::Broadcast(broadcast) => {
-            broadcast.payloads.len() * size_of::<crate::consensus::broadcast::Payload>()
-        }
+        ChainState::Broadcast(broadcast) => broadcast.payloads.len() * size_of::<BroadcastPayload>(),
         ChainState::Fleet(fleet) => fleet.heap_bytes(),
     });
     world.fabric.heap_bytes()
@@ -519,13 +515,8 @@ fn listed(states: &mut [NodeState], every: u32, node: u32) -> Option<&mut NodeSt
 }
 
 /// States of a closed block.
-fn from_archive(
-    archive: &super::archive::Archive,
-    key: (u32, u32, u32),
-    request: &Request,
-    into: &mut Snapshot,
-) {
-    let states = archive.states(key);
+fn from_archive(archive: &Archive, id: BlockId, request: &Request, into: &mut Snapshot) {
+    let states = archive.states(id);
     let further = (states.len() as u32).div_ceil(request.states_max.max(1)).max(1);
     into.states_every = archive.observed_every * further;
     into.states.extend(states.into_iter().step_by(further as usize));
@@ -588,7 +579,7 @@ fn count_regions<D: Dissemination>(world: &World<D>, into: &mut Snapshot) {
         state.down = world.fabric.is_down(node);
         let region = world.fabric.region(node);
         if into.regions.len() <= region {
-            into.regions.resize(region + 1, Progress::default());
+            into.regions.resize(region + 1, BlockProgress::default());
         }
         let count = &mut into.regions[region];
         count.nodes += 1;

@@ -4,8 +4,8 @@
 //! names an entry with its version.
 
 use crate::consensus::node::ConsensusProtocol;
-use crate::consensus::protocols::External as ExternalConsensus;
-use crate::gossip::external::{DisseminationProtocol, External as ExternalGossip};
+use crate::consensus::protocols::ExternalConsensus;
+use crate::gossip::external::{DisseminationProtocol, ExternalGossip};
 use crate::gossip::proposals::mesh::MeshGossip;
 use crate::gossip::proposals::rlnc::Coder;
 use crate::workload::external::Workload;

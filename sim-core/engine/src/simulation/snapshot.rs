@@ -19,10 +19,12 @@ pub use causes::{Cause, CauseKind, Imports, Spent};
 pub use delay::RecentDelay;
 pub use health::{RECENT_SLOTS, RecentHealth, SlotClock, SlotState, Throughput, slot_states};
 
+use crate::chain::block::BlockId;
 pub use crate::net::fabric::Leg;
 pub use crate::rollup::look::{FleetView, Followed};
 use serde::{Deserialize, Serialize};
 use sim_model::kernel::digest::Digest;
+use sim_model::kernel::math::nearest_rank;
 use sim_model::net::message::MessageKind;
 use sim_model::records::record::{Breakdown, Part};
 use sim_model::rollup::record::BlobBlockRecord;
@@ -71,6 +73,13 @@ pub struct BlockKey {
     pub proposer: u32,
 }
 
+impl BlockKey {
+    /// Its identity on a chain.
+    pub(super) fn id(self, chain: u32) -> BlockId {
+        BlockId { chain, slot: self.slot, proposer: self.proposer }
+    }
+}
+
 /// A simulation at one instant.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Snapshot {
@@ -101,7 +110,7 @@ pub struct Snapshot {
     /// Number of chunks of that block while it is open; 0 if it is sent whole.
     pub parts: u32,
     /// That block by region, counted over the listed nodes.
-    pub regions: Vec<Progress>,
+    pub regions: Vec<BlockProgress>,
     /// All blocks so far, in the order of building, without the genesis.
     pub blocks: Vec<Arc<BlockSummary>>,
     /// The times that consensus clients need to import these blocks.
@@ -195,7 +204,7 @@ pub enum Standing {
 
 /// How many nodes a block has reached.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Progress {
+pub struct BlockProgress {
     /// Nodes counted.
     pub nodes: u32,
     /// Nodes that have received the block.
@@ -254,7 +263,7 @@ pub struct BlockSummary {
     /// From the slot's start until it is final at 50 %, 90 %, 95 % and 100 %.
     pub final_ns: [Option<u64>; 4],
     /// Node counts by stage.
-    pub progress: Progress,
+    pub progress: BlockProgress,
     /// Stake that has voted for it so far, counted as in the table `blocks`.
     pub votes_stake: u64,
     /// All stake.
@@ -288,9 +297,9 @@ impl BlockSummary {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Confirmation {
     /// Until their RPC node had executed the including block, by user region.
-    pub included: Vec<Histogram>,
+    pub included: Vec<DurationHistogram>,
     /// Until that block was final there, by region of the user.
-    pub finalised: Vec<Histogram>,
+    pub finalised: Vec<DurationHistogram>,
 }
 
 impl Confirmation {
@@ -347,7 +356,7 @@ pub struct NodeDetail {
     /// The state of the shown block at this node.
     pub state: NodeState,
     /// The gapless causal chain from the slot's start that brought the block here.
-    pub way: Vec<Step>,
+    pub way: Vec<CauseStep>,
     /// Queues at its links, by kind of message.
     pub queues: Queues,
     /// Queued and in-flight messages by peer; idle peers are omitted.
@@ -371,14 +380,14 @@ pub struct PartsWith {
 
 /// A count of messages and bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Load {
+pub struct MessageTotals {
     /// Number of messages.
     pub messages: u32,
     /// Total size, bytes.
     pub bytes: u64,
 }
 
-impl Load {
+impl MessageTotals {
     /// Counts one message.
     pub fn add(&mut self, bytes: u64) {
         self.messages += 1;
@@ -390,9 +399,9 @@ impl Load {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Queues {
     /// At the uplink, including messages that the dissemination protocol holds back.
-    pub uplink: [Load; MessageKind::COUNT],
+    pub uplink: [MessageTotals; MessageKind::COUNT],
     /// At the downlink.
-    pub downlink: [Load; MessageKind::COUNT],
+    pub downlink: [MessageTotals; MessageKind::COUNT],
 }
 
 /// A node's traffic with one peer.
@@ -401,11 +410,11 @@ pub struct LinkLoad {
     /// The peer.
     pub peer: u32,
     /// Queued for the peer at this node's uplink.
-    pub waiting: Load,
+    pub waiting: MessageTotals,
     /// In flight to the peer.
-    pub going: Load,
+    pub going: MessageTotals,
     /// In flight from the peer.
-    pub coming: Load,
+    pub coming: MessageTotals,
 }
 
 /// A link between two nodes, described in full.
@@ -426,9 +435,9 @@ pub struct LinkDetail {
     /// Each end's queues, for all of its peers.
     pub queues: [Queues; 2],
     /// Queued at the sender's uplink or in flight on this link, by direction and kind.
-    pub load: [[Load; MessageKind::COUNT]; 2],
+    pub load: [[MessageTotals; MessageKind::COUNT]; 2],
     /// The individual messages, earliest first; at most [`MESSAGES_MAX`].
-    pub messages: Vec<Message>,
+    pub messages: Vec<LinkMessage>,
 }
 
 /// Maximum number of messages listed per link.
@@ -436,7 +445,7 @@ pub const MESSAGES_MAX: usize = 200;
 
 /// A message on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Message {
+pub struct LinkMessage {
     /// 0: from the link's first end to its second; 1: back.
     pub direction: u8,
     /// Its kind.
@@ -457,7 +466,7 @@ pub struct GroupDetail {
     /// Number of nodes; for a closed block, only the recorded ones.
     pub nodes: u32,
     /// Node counts by stage.
-    pub progress: Progress,
+    pub progress: BlockProgress,
     /// From the slot's start until 50 %, 90 %, 95 % and 100 % of them have it.
     pub arrived_ns: [Option<u64>; 4],
     /// Like `arrived_ns`, until they have executed it.
@@ -472,7 +481,7 @@ pub struct GroupDetail {
 
 /// One step of a causal chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Step {
+pub struct CauseStep {
     /// Its node; for propagation, the receiver.
     pub node: u32,
     /// Its cause.
@@ -485,12 +494,12 @@ pub struct Step {
 
 /// Counts of durations in bins of at most 3.2 % width: 32 bins for each doubling, exact below 32 ns.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Histogram {
+pub struct DurationHistogram {
     counts: Vec<u32>,
     total: u64,
 }
 
-impl Histogram {
+impl DurationHistogram {
     /// Counts a duration.
     pub fn add(&mut self, ns: u64) {
         let bin = bin_of(ns);
@@ -519,7 +528,7 @@ impl Histogram {
 
     /// The percentile at `permille` by nearest rank, rounded up to its bin's end, ns; `None` if empty.
     pub fn percentile(&self, permille: u32) -> Option<u64> {
-        let rank = sim_model::kernel::math::nearest_rank(self.total, permille);
+        let rank = nearest_rank(self.total, permille);
         let mut below = 0;
         let reached = |count: &u32| {
             below += u64::from(*count);
@@ -569,7 +578,7 @@ mod tests {
 
     #[test]
     fn percentiles_are_by_nearest_rank() {
-        let mut histogram = Histogram::default();
+        let mut histogram = DurationHistogram::default();
         assert_eq!(histogram.percentile(500), None);
         (1..=20).for_each(|ns| histogram.add(ns));
         assert_eq!(histogram.percentile(500), Some(10));

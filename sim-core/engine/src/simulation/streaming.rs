@@ -9,9 +9,9 @@ use crate::chain::tree::BlockIx;
 use crate::consensus::RunError;
 use crate::consensus::chain::Chain;
 use crate::net::fabric::Fabric;
-use crate::rollup::fleet::Fleet;
-use crate::workload::Source;
-use crate::workload::users::Inclusion;
+use crate::rollup::fleet::RollupFleet;
+use crate::workload::BlockSource;
+use crate::workload::users::TxInclusion;
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
 use sim_model::model::Model;
 use sim_model::records::record::TransactionRecord;
@@ -86,7 +86,7 @@ impl RollupStreaming {
     }
 
     /// Moves the settled transactions of a fleet to disk.
-    pub fn sweep(&mut self, fleet: &mut Fleet, now_ns: u64) -> Result<(), RunError> {
+    pub fn sweep(&mut self, fleet: &mut RollupFleet, now_ns: u64) -> Result<(), RunError> {
         let (chain, mut failure) = (fleet.chain, None);
         fleet.take_settled(now_ns, self.lot, |rpc_node, tx| {
             failure = failure.take().or_else(|| self.spool.append(chain, rpc_node, &tx).err());
@@ -98,7 +98,7 @@ impl RollupStreaming {
 
 /// The latest block whose state is part of every state that can still be built on; `None` for a chain without users.
 fn common_base(chain: &Chain) -> Option<BlockIx> {
-    let Source::Users(users) = &chain.source else { return None };
+    let BlockSource::Users(users) = &chain.source else { return None };
     let mut tips: SortedSet<BlockIx> = users.live_states().chain([chain.latest_final()]).collect();
     loop {
         let latest = tips.pop_last()?;
@@ -120,7 +120,7 @@ fn settle(chain: &mut Chain, first: BlockIx, base: BlockIx, fabric: &Fabric) -> 
         let body = &mut ledger.get_mut(ix).block.body;
         let Some(settled) = users.settle(ix, body.transactions(), &awaited) else { continue };
         *body = Body::Transactions(Vec::new());
-        rows.extend(settled.into_iter().map(|Inclusion { fate, seen_ns, paid }| TransactionRecord {
+        rows.extend(settled.into_iter().map(|TxInclusion { fate, seen_ns, paid }| TransactionRecord {
             chain: chain.chain,
             region: fate.region,
             kind: fate.kind,

@@ -23,12 +23,13 @@ pub(super) use fleets::FleetsOf;
 pub use horizon::Horizon;
 pub use interventions::Levers;
 
+use super::archive::Archive;
 use super::event_counts::EventCounts;
 use super::meter::Meter;
 use super::past::Past;
 use super::streaming::{RollupStreaming, Streaming};
 use super::timeline::Timeline;
-use crate::consensus::broadcast::Broadcast;
+use crate::consensus::broadcast::BroadcastProtocol;
 use crate::consensus::chain::Chain;
 use crate::consensus::chain::payload::PAYLOAD;
 use crate::consensus::{Host, PassOn, RunError, Tasks};
@@ -36,11 +37,11 @@ use crate::execution::host::Timer;
 use crate::execution::pipeline::CpuState;
 use crate::gossip::Dissemination;
 use crate::kernel::event::{Event, Moment};
-use crate::net::fabric::{Delivery, Fabric, Handling};
-use crate::net::items::{Item, Slot};
+use crate::net::fabric::{Delivered, Fabric, Handling};
+use crate::net::items::{Item, ItemHandle};
 use crate::net::message::{class, timer};
 use crate::rollup::economy::running::RunningEconomy;
-use crate::rollup::fleet::Fleet;
+use crate::rollup::fleet::RollupFleet;
 use sim_model::consensus::measurement::Ending;
 use sim_model::kernel::digest::{DigestTrail, NodeDigest};
 use sim_model::kernel::ids::NodeId;
@@ -60,9 +61,9 @@ pub enum ChainState {
     /// Nodes agree on blocks.
     Blocks(Box<Chain>),
     /// Runs `Broadcast`.
-    Broadcast(Box<Broadcast>),
+    Broadcast(Box<BroadcastProtocol>),
     /// Rollups of one kind on one of the chains before it.
-    Fleet(Box<Fleet>),
+    Fleet(Box<RollupFleet>),
 }
 
 /// A running simulation.
@@ -75,7 +76,7 @@ pub struct World<D> {
     pub(super) chains: Vec<ChainState>,
     pub(super) economy: Option<Box<RunningEconomy>>,
     /// Stands for the L1, if that is a venue of the economy.
-    l1_venue: Option<Box<Fleet>>,
+    l1_venue: Option<Box<RollupFleet>>,
     /// An error of an event that cannot return one.
     failure: Option<RunError>,
     forward_check_ns: u64,
@@ -87,7 +88,7 @@ pub struct World<D> {
     pub(super) events: u64,
     pub(super) by_kind: EventCounts,
     pub(super) trail: DigestTrail,
-    pub(super) archive: super::archive::Archive,
+    pub(super) archive: Archive,
     pub(super) streaming: Option<Streaming>,
     pub(super) rollup_streaming: Option<RollupStreaming>,
     pub(super) stakes: std::sync::Arc<[u64]>,
@@ -103,12 +104,12 @@ pub(super) struct WorldParts<D> {
     pub fabric: Fabric,
     pub gossip: D,
     pub chains: Vec<ChainState>,
-    pub l1_venue: Option<Box<Fleet>>,
+    pub l1_venue: Option<Box<RollupFleet>>,
     pub economy: Option<Box<RunningEconomy>>,
     pub forward_check_ns: u64,
     pub horizon: Horizon,
     pub meter: Meter,
-    pub archive: super::archive::Archive,
+    pub archive: Archive,
     pub stakes: std::sync::Arc<[u64]>,
     pub levers: Levers,
     pub timeline: Timeline,
@@ -292,10 +293,10 @@ impl<D: Dissemination> World<D> {
 
     #[inline(never)]
     fn identify(&mut self, event: &Event) {
-        let (now, node, slot) = (event.moment(), event.destination(), Slot(event.payload));
+        let (now, node, item) = (event.moment(), event.destination(), ItemHandle(event.payload));
         // A node may have rebuilt the item meanwhile.
-        if !self.fabric.has(node, slot) {
-            self.gossip.identified(&mut self.fabric, now, node, slot, event.source);
+        if !self.fabric.has(node, item) {
+            self.gossip.identified(&mut self.fabric, now, node, item, event.source);
         }
     }
 
@@ -310,41 +311,41 @@ impl<D: Dissemination> World<D> {
     fn complete(&mut self, event: Event) {
         let (now, node, from) = (event.moment(), event.destination(), event.source);
         match self.fabric.deliver(event) {
-            Delivery::First(slot) if self.fabric.item(slot).part_of.is_some() => self.part(event, slot),
-            Delivery::First(slot) => self.first(now, node, slot, from),
-            Delivery::Duplicate(slot) => self.gossip.duplicate(&mut self.fabric, now, node, slot, from),
-            Delivery::Direct(index) => self.on_direct(event, index),
-            Delivery::Control => self.gossip.control(&mut self.fabric, &{ event }),
+            Delivered::First(item) if self.fabric.item(item).part_of.is_some() => self.part(event, item),
+            Delivered::First(item) => self.first(now, node, item, from),
+            Delivered::Duplicate(item) => self.gossip.duplicate(&mut self.fabric, now, node, item, from),
+            Delivered::Direct(index) => self.on_direct(event, index),
+            Delivered::Control => self.gossip.control(&mut self.fabric, &{ event }),
         }
     }
 
     /// The first copy of an item is complete at a node.
     #[inline]
-    fn first(&mut self, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
-        self.gossip.received(&mut self.fabric, now, node, slot, from);
-        let pass_on = match (self.on_item(now, node, slot), self.fabric.validation_ns(slot)) {
+    fn first(&mut self, now: Moment, node: NodeId, item: ItemHandle, from: NodeId) {
+        self.gossip.received(&mut self.fabric, now, node, item, from);
+        let pass_on = match (self.on_item(now, node, item), self.fabric.validation_ns(item)) {
             (PassOn::Now, validation_ns @ 1..) => PassOn::After(validation_ns),
             (PassOn::After(ns), validation_ns) => PassOn::After(ns + validation_ns),
             (pass_on, _) => pass_on,
         };
         match pass_on {
-            PassOn::Now => self.gossip.forward(&mut self.fabric, now, node, slot, from),
+            PassOn::Now => self.gossip.forward(&mut self.fabric, now, node, item, from),
             PassOn::After(ns) => {
-                self.fabric.hold(slot);
+                self.fabric.hold(item);
                 let mut host = host!(self);
-                host.task_timer(now, ns, node, timer::FORWARD, (slot.0, from.0));
+                host.task_timer(now, ns, node, timer::FORWARD, (item.0, from.0));
             }
             PassOn::Later => {}
         }
     }
 
     #[inline]
-    fn on_item(&mut self, now: Moment, node: NodeId, slot: Slot) -> PassOn {
-        let chain = self.fabric.item(slot).chain as usize;
+    fn on_item(&mut self, now: Moment, node: NodeId, item: ItemHandle) -> PassOn {
+        let chain = self.fabric.item(item).chain as usize;
         match &mut self.chains[chain] {
             ChainState::Blocks(slots) => {
                 let mut host = host!(self);
-                let pass_on = slots.on_item(&mut host, now, node, slot);
+                let pass_on = slots.on_item(&mut host, now, node, item);
                 self.notify_fleets(now, chain);
                 pass_on
             }
@@ -357,7 +358,7 @@ impl<D: Dissemination> World<D> {
 
     /// The first copy of a chunk of an item is complete at a node, which forwards it at once.
     #[inline(never)]
-    fn part(&mut self, event: Event, part: Slot) {
+    fn part(&mut self, event: Event, part: ItemHandle) {
         let (now, node, from) = (event.moment(), event.destination(), event.source);
         let is_enough = self.fabric.land(&event, part);
         self.gossip.received(&mut self.fabric, now, node, part, from);
@@ -370,16 +371,16 @@ impl<D: Dissemination> World<D> {
             self.gossip.forward(&mut self.fabric, now, node, part, from);
         }
         if self.gossip.part(&mut self.fabric, now, node, part, from, is_enough)
-            && let Some((slot, _)) = self.fabric.item(part).part_of
-            && !self.fabric.has(node, slot)
+            && let Some((item, _)) = self.fabric.item(part).part_of
+            && !self.fabric.has(node, item)
         {
             match self.fabric.note_last_part(node, part) {
-                0 => self.whole(now, node, slot, from),
+                0 => self.whole(now, node, item, from),
                 decode_ns => {
-                    self.fabric.hold(slot);
+                    self.fabric.hold(item);
                     let delay_ns = self.fabric.decode(now, node, decode_ns);
                     let mut host = host!(self);
-                    host.task_timer(now, delay_ns, node, timer::WHOLE, (slot.0, from.0));
+                    host.task_timer(now, delay_ns, node, timer::WHOLE, (item.0, from.0));
                 }
             }
         }
@@ -387,9 +388,9 @@ impl<D: Dissemination> World<D> {
     }
 
     /// A node has reassembled an item, whose last chunk came from `from`.
-    fn whole(&mut self, now: Moment, node: NodeId, slot: Slot, from: NodeId) {
-        if self.fabric.put_together(now, node, slot) {
-            self.first(now, node, slot, from);
+    fn whole(&mut self, now: Moment, node: NodeId, item: ItemHandle, from: NodeId) {
+        if self.fabric.put_together(now, node, item) {
+            self.first(now, node, item, from);
         }
     }
 
@@ -406,7 +407,7 @@ impl<D: Dissemination> World<D> {
         let mut host = host!(self);
         let (now, node, content) = (event.moment(), event.destination(), message.content);
         let vote = message.kind == MessageKind::Vote && content & PAYLOAD == 0;
-        slots.on_message(&mut host, now, node, message.kind, (content, index));
+        slots.on_message(&mut host, now, node, message.kind, content, index);
         if !(vote && slots.keeps_messages()) {
             self.fabric.free_direct(index);
         }
@@ -421,19 +422,19 @@ impl<D: Dissemination> World<D> {
         match event.aux() {
             timer::GOSSIP => self.gossip.timer(&mut self.fabric, &event),
             timer::FORWARD => {
-                let (slot, from) = self.tasks.take(event.payload);
-                self.fabric.release(Slot(slot));
-                self.gossip.forward(&mut self.fabric, now, node, Slot(slot), NodeId(from));
+                let (item, from) = self.tasks.take(event.payload);
+                self.fabric.release(ItemHandle(item));
+                self.gossip.forward(&mut self.fabric, now, node, ItemHandle(item), NodeId(from));
             }
             timer::ITEM => {
-                let slot = Slot(event.payload);
-                self.fabric.release(slot);
-                self.gossip.look_after(&mut self.fabric, now, node, slot);
+                let item = ItemHandle(event.payload);
+                self.fabric.release(item);
+                self.gossip.look_after(&mut self.fabric, now, node, item);
             }
             timer::WHOLE => {
-                let (slot, from) = self.tasks.take(event.payload);
-                self.fabric.release(Slot(slot));
-                self.whole(now, node, Slot(slot), NodeId(from));
+                let (item, from) = self.tasks.take(event.payload);
+                self.fabric.release(ItemHandle(item));
+                self.whole(now, node, ItemHandle(item), NodeId(from));
             }
             timer::HOST => self.empty_inbox(now, node),
             code => return self.chain_timer(&event, Timer::decode(code)),
@@ -482,14 +483,15 @@ impl<D: Dissemination> World<D> {
         }
         let (gossip, chains) = (&self.gossip, &self.chains);
         let items = self.fabric.items();
-        let in_parts = items.live().filter(|slot| items.get(*slot).parts > 0);
-        let wanted: SortedSet<Slot> = in_parts.filter(|slot| needed(chains, items.get(*slot))).collect();
-        let keep = |slot: Slot, item: &Item| {
+        let in_parts = items.live().filter(|handle| items.get(*handle).parts > 0);
+        let wanted: SortedSet<ItemHandle> =
+            in_parts.filter(|handle| needed(chains, items.get(*handle))).collect();
+        let keep = |handle: ItemHandle, item: &Item| {
             let is_needed = match item.part_of {
                 Some((whole, _)) => item.holders < item.audience && wanted.contains(&whole),
                 None => needed(chains, item),
             };
-            is_needed || gossip.keeps(now_ns, slot, item)
+            is_needed || gossip.keeps(now_ns, handle, item)
         };
         self.fabric.retire(now_ns.saturating_sub(RETENTION_NS), keep);
         self.next_barrier = SimTime(self.next_barrier.0 + BARRIER_NS);

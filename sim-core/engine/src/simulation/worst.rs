@@ -100,8 +100,9 @@ fn trial(
     };
     let resources = Resources { pinned: None, causes: true, ..resources.clone() };
     let mut simulation = Simulation::with_resources(trial, &resources)?;
-    let failed =
-        |error| SetupError::Plan(format!("the trial of blocks full of {} failed: {error}", kind.contents()));
+    let failed = |error| {
+        SetupError::Invalid(format!("the trial of blocks full of {} failed: {error}", kind.contents()))
+    };
     simulation.run().map_err(failed)?;
     let latencies = Latencies { record: &simulation.finish(), chain: None };
     Ok(latencies.until(Milestone::Verified).p95_ns.unwrap_or(u64::MAX))

@@ -23,5 +23,5 @@ mod wallets;
 
 pub use deployed::Deployed;
 pub(crate) use environment::{Environment, NextBlock};
-pub(crate) use usage::{Included, Usage};
-pub(crate) use wallets::{Outlook, Skipped, Wallets};
+pub(crate) use usage::{Included, UsageSums};
+pub(crate) use wallets::{Skipped, WalletOutlook, Wallets};

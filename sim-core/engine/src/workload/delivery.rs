@@ -16,7 +16,7 @@
 
 use crate::chain::mempool::TxIx;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
 use std::collections::VecDeque;
@@ -25,7 +25,7 @@ use std::collections::VecDeque;
 #[derive(Clone, Debug)]
 enum Bundle {
     /// Gossiped: known to the nodes that have the item. A freed item has reached every node.
-    Item { slot: Slot, generation: u32 },
+    Item { item: ItemHandle, generation: u32 },
     /// Sent to proposers: known to those it has reached.
     Direct(Vec<TxIx>),
 }
@@ -52,9 +52,9 @@ impl Deliveries {
     }
 
     /// Records a gossiped bundle.
-    pub fn gossiped(&mut self, slot: Slot, generation: u32) {
+    pub fn gossiped(&mut self, item: ItemHandle, generation: u32) {
         self.gossips = true;
-        self.bundles.push_back(Bundle::Item { slot, generation });
+        self.bundles.push_back(Bundle::Item { item, generation });
     }
 
     /// Records a bundle for proposers.
@@ -86,7 +86,7 @@ impl Deliveries {
         let posted = self.messages.front().map_or(u32::MAX, |(_, bundle)| *bundle);
         let is_old = |bundle: &mut Bundle| match *bundle {
             Bundle::Direct(_) => true,
-            Bundle::Item { slot, generation } => !fabric.items().is_current(slot, generation),
+            Bundle::Item { item, generation } => !fabric.items().is_current(item, generation),
         };
         while self.first_bundle < posted && self.bundles.pop_front_if(is_old).is_some() {
             self.first_bundle += 1;
@@ -130,8 +130,8 @@ impl Deliveries {
             {
                 None => true,
                 Some(Bundle::Direct(_)) => false,
-                Some(&Bundle::Item { slot, generation }) => {
-                    !fabric.items().is_current(slot, generation) || fabric.has(proposer, slot)
+                Some(&Bundle::Item { item, generation }) => {
+                    !fabric.items().is_current(item, generation) || fabric.has(proposer, item)
                 }
             };
             ix.index().checked_sub(oldest).is_some_and(|index| received[index])

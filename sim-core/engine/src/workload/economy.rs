@@ -10,6 +10,7 @@ use super::application::{Deployed, Environment};
 use super::mainnet::Mainnet;
 use super::users::SharedPrecedent;
 use crate::execution::state::{Genesis, WorldState};
+use crate::workload::mainnet::rollup::mean_gas;
 use alloy_primitives::keccak256;
 use parallel_evm::contracts::ranges::{self, Around};
 use parallel_evm::contracts::{amm, compute, cycle, erc20, nft, openamm, programs, rangecycle};
@@ -36,7 +37,7 @@ pub(super) const GAS_MARGIN_PERCENT: u64 = 15;
 
 /// The contracts and what calls to them need.
 #[derive(Clone, Debug)]
-pub struct Economy {
+pub struct WorkloadContracts {
     people: Vec<Address>,
     tokens: Vec<Address>,
     pools: Vec<Address>,
@@ -88,7 +89,7 @@ impl EconomyPlan {
 /// Economies already built: arms of a comparison mostly share one.
 #[derive(Debug, Default)]
 pub struct Economies(
-    Mutex<Vec<(EconomyPlan, Arc<Economy>, WorldState)>>,
+    Mutex<Vec<(EconomyPlan, Arc<WorkloadContracts>, WorldState)>>,
     /// The precedent of the last plan and seed only, because it holds all transactions of a run.
     Mutex<Option<(EconomyPlan, u64, SharedPrecedent)>>,
 );
@@ -104,18 +105,21 @@ impl Economies {
     /// The economy of a plan and its genesis state.
     ///
     /// # Errors
-    /// As [`Economy::new`].
-    pub fn get(&self, plan: &UsersPlan) -> Result<(Arc<Economy>, WorldState), ExecuteError> {
+    /// As [`WorkloadContracts::new`].
+    pub fn get(&self, plan: &UsersPlan) -> Result<(Arc<WorkloadContracts>, WorldState), ExecuteError> {
         self.get_for(&EconomyPlan::plain(plan))
     }
 
-    pub(crate) fn get_for(&self, plan: &EconomyPlan) -> Result<(Arc<Economy>, WorldState), ExecuteError> {
+    pub(crate) fn get_for(
+        &self,
+        plan: &EconomyPlan,
+    ) -> Result<(Arc<WorkloadContracts>, WorldState), ExecuteError> {
         // A panic elsewhere cannot leave a half-written entry: pushing is the last step.
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, economy, genesis)) = known.iter().find(|(p, _, _)| p == plan) {
             return Ok((Arc::clone(economy), genesis.clone()));
         }
-        let (economy, genesis) = Economy::of(plan)?;
+        let (economy, genesis) = WorkloadContracts::of(plan)?;
         let economy = Arc::new(economy);
         known.push((plan.clone(), Arc::clone(&economy), genesis.clone()));
         Ok((economy, genesis))
@@ -124,7 +128,7 @@ impl Economies {
 
 /// The target and contents of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Call {
+pub struct ContractCall {
     /// Callee.
     pub to: Address,
     /// Wei sent along.
@@ -137,14 +141,14 @@ pub struct Call {
     pub touches: Vec<Address>,
 }
 
-impl Call {
+impl ContractCall {
     /// The access list of a wallet that declares what it touches.
     pub(crate) fn declared(&self) -> Vec<Address> {
         self.touches.iter().copied().filter(|address| *address != self.to).collect()
     }
 }
 
-impl Economy {
+impl WorkloadContracts {
     /// The economy of a plan and its genesis state.
     ///
     /// # Errors
@@ -295,7 +299,7 @@ impl Economy {
     pub fn gas_limit(&self, kind: TxKind) -> u64 {
         match kind {
             TxKind::Mainnet => mainnet::mean_gas(self.fork),
-            TxKind::Rollup => crate::workload::mainnet::rollup::mean_gas(self.fork),
+            TxKind::Rollup => mean_gas(self.fork),
             TxKind::Application => self.application.as_ref().map_or(0, |deployed| deployed.mean_gas_limit()),
             _ => self.gas_limits[kind as usize],
         }
@@ -477,11 +481,11 @@ impl Economy {
     ///
     /// # Panics
     /// If `kind` is a mix that the economy's plan does not have.
-    pub fn call(&self, kind: TxKind, instance: usize, other: u32, random: u64) -> Call {
+    pub fn call(&self, kind: TxKind, instance: usize, other: u32, random: u64) -> ContractCall {
         self.call_by(0, kind, instance, other, random)
     }
 
-    /// As [`Economy::call`], for the user `sender`.
+    /// As [`WorkloadContracts::call`], for the user `sender`.
     pub(crate) fn call_by(
         &self,
         sender: u32,
@@ -489,7 +493,7 @@ impl Economy {
         instance: usize,
         other: u32,
         random: u64,
-    ) -> Call {
+    ) -> ContractCall {
         let amount = U256::from(1 + random % 1_000_000);
         let (to, value, input) = match kind {
             TxKind::Mainnet | TxKind::Rollup => {
@@ -526,7 +530,7 @@ impl Economy {
             TxKind::Swap => std::iter::once(to).chain(self.pair(instance)).collect(),
             _ => vec![to],
         };
-        Call { to, value, input, gas_limit: self.gas_limits[kind as usize], touches }
+        ContractCall { to, value, input, gas_limit: self.gas_limits[kind as usize], touches }
     }
 
     /// How much a swap sells.
@@ -596,7 +600,8 @@ impl Economy {
             let amount = around.market().amount_to_at(self.fee, zero_for_one, end).unwrap_or_default();
             let input = amm::swap(zero_for_one, amount, U256::ZERO);
             let to = self.pools[0];
-            let call = Call { to, value: U256::ZERO, input, gas_limit: SAMPLE_GAS, touches: Vec::new() };
+            let call =
+                ContractCall { to, value: U256::ZERO, input, gas_limit: SAMPLE_GAS, touches: Vec::new() };
             worst = worst.max(self.sample(genesis, &call)?);
         }
         let limit = &mut self.gas_limits[TxKind::Swap as usize];
@@ -610,7 +615,7 @@ impl Economy {
     fn estimate_probes(&mut self, genesis: &WorldState) -> Result<(), ExecuteError> {
         let input = cycle::probe(&self.ring(), U256::ZERO);
         let to = self.searcher(0);
-        let call = Call { to, value: U256::ZERO, input, gas_limit: SAMPLE_GAS, touches: Vec::new() };
+        let call = ContractCall { to, value: U256::ZERO, input, gas_limit: SAMPLE_GAS, touches: Vec::new() };
         let idle = self.sample(genesis, &call)?;
         if !self.pools_plan().is_constant() {
             let [most, usual] = [self.gas_limits[TxKind::Swap as usize], self.usual_swap_gas]
@@ -646,18 +651,24 @@ impl Economy {
         for (place, input) in
             [true, false].map(|add| self.provision(add, amount, [amount; 2])).into_iter().enumerate()
         {
-            let call = Call { to, value: U256::ZERO, input, gas_limit: SAMPLE_GAS, touches: Vec::new() };
+            let call =
+                ContractCall { to, value: U256::ZERO, input, gas_limit: SAMPLE_GAS, touches: Vec::new() };
             let gas = self.sample_by(self.provider(0), genesis, &call)?;
             self.provide_gas[place] = gas + gas * GAS_MARGIN_PERCENT / 100;
         }
         Ok(())
     }
 
-    fn sample(&self, genesis: &impl PreState, call: &Call) -> Result<u64, ExecuteError> {
+    fn sample(&self, genesis: &impl PreState, call: &ContractCall) -> Result<u64, ExecuteError> {
         self.sample_by(self.person(0), genesis, call)
     }
 
-    fn sample_by(&self, caller: Address, genesis: &impl PreState, call: &Call) -> Result<u64, ExecuteError> {
+    fn sample_by(
+        &self,
+        caller: Address,
+        genesis: &impl PreState,
+        call: &ContractCall,
+    ) -> Result<u64, ExecuteError> {
         let gas_limit = 1 << 40;
         let transaction = TxEnv {
             caller,

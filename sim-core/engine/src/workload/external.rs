@@ -1,7 +1,7 @@
 //! Workloads from outside this crate: their interface, and the source of blocks that runs one.
 
-use super::recorded::Entry;
-use super::{BuildRequest, Draft, Pricing};
+use super::recorded::ReplayedBlock;
+use super::{BuildRequest, DraftBlock, Pricing};
 use crate::chain::block::{BlockHeader, EPOCH_S};
 use crate::execution::builder::BlockExecutor;
 use crate::execution::host::RunError;
@@ -53,7 +53,7 @@ impl BlockContext {
 
 /// The source of one chain's blocks.
 #[derive(Clone)]
-pub struct External {
+pub struct ExternalWorkload {
     workload: Arc<dyn Workload>,
     seed: u64,
     pub(super) base_fee_wei: u64,
@@ -62,7 +62,7 @@ pub struct External {
     pub(super) limiter: Limiter,
 }
 
-impl External {
+impl ExternalWorkload {
     pub(crate) fn new(
         workload: Arc<dyn Workload>,
         seed: u64,
@@ -73,7 +73,11 @@ impl External {
         Self { workload, seed, base_fee_wei, executor, pricing, limiter: Limiter::new(BlockLimits::ETHEREUM) }
     }
 
-    pub(super) fn build(&mut self, request: &BuildRequest, parent: &BlockHeader) -> Result<Draft, RunError> {
+    pub(super) fn build(
+        &mut self,
+        request: &BuildRequest,
+        parent: &BlockHeader,
+    ) -> Result<DraftBlock, RunError> {
         let (&BuildRequest { chain, slot, gas_limit, .. }, base_fee_wei) = (request, self.base_fee_wei);
         let context = BlockContext {
             slot,
@@ -93,9 +97,9 @@ impl External {
             basefee: base_fee_wei,
             ..BlockEnv::default()
         };
-        let entry = Entry::fitting("", env, self.limiter.room, transactions, &state, &self.executor)
+        let entry = ReplayedBlock::fitting("", env, self.limiter.room, transactions, &state, &self.executor)
             .map_err(|error| RunError::Execution { chain, slot, reason: error.to_string() })?;
         self.limiter.note(slot, request.proposer.0, entry.reached, entry.plain_bytes);
-        Ok(Draft { recorded: None, ..entry.draft(0, request, parent, &self.pricing) })
+        Ok(DraftBlock { recorded: None, ..entry.draft(0, request, parent, &self.pricing) })
     }
 }

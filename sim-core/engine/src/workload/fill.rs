@@ -20,9 +20,9 @@ mod kept;
 
 pub(super) use kept::KeptSeries;
 
-use super::recorded::{Entry, RecordedBlocks, Variants};
-use super::{BuildRequest, Draft, Pricing};
-use crate::chain::block::BlockHeader;
+use super::recorded::{RecordedBlocks, ReplayedBlock, Variants};
+use super::{BuildRequest, DraftBlock, Pricing};
+use crate::chain::block::{BlockHeader, EPOCH_S};
 use crate::execution::builder::BlockExecutor;
 use crate::execution::host::RunError;
 use alloy_primitives::keccak256;
@@ -32,8 +32,8 @@ use sim_model::chain::limits::{BlockLimits, Limiter, Room};
 use sim_model::execution::stages::Stages;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use sim_model::workload::economy;
-use sim_model::workload::fill::layout::Layout;
-use sim_model::workload::fill::{called, fork_of, transaction, variants};
+use sim_model::workload::fill::layout::FillLayout;
+use sim_model::workload::fill::{called, codes, fork_of, transaction, variants};
 use sim_model::workload::params::{FillPlan, FillWork};
 use std::sync::Arc;
 
@@ -90,7 +90,7 @@ impl Fill {
     ///
     /// # Errors
     /// Returns an error if the executor refuses the block, which would be a bug here.
-    pub fn build(&mut self, request: &BuildRequest, parent: &BlockHeader) -> Result<Draft, RunError> {
+    pub fn build(&mut self, request: &BuildRequest, parent: &BlockHeader) -> Result<DraftBlock, RunError> {
         let space = (request.gas_limit, self.limiter.room);
         let blocks = match self.latest.take() {
             Some((made_for, blocks)) if made_for == space => blocks,
@@ -108,7 +108,7 @@ impl Fill {
             reason: error.to_string(),
         })?;
         self.limiter.note(request.slot, request.proposer.0, entry.reached, entry.plain_bytes);
-        Ok(Draft { recorded: None, ..entry.draft(0, request, parent, &self.pricing) })
+        Ok(DraftBlock { recorded: None, ..entry.draft(0, request, parent, &self.pricing) })
     }
 
     /// Makes a block and discards it, so that the caller can measure how long that takes.
@@ -120,7 +120,7 @@ impl Fill {
     /// sample, by repeating its transactions.
     pub(crate) fn extrapolate(&self, gas_limit: u64, room: Room) -> Result<(u64, Vec<Stages>), ExecuteError> {
         let sample = self.make(gas_limit.min(SAMPLE_GAS), 0)?;
-        let layout = Layout::new(
+        let layout = FillLayout::new(
             self.plan,
             self.executor.fork(),
             gas_limit.min(EXTRAPOLATED_GAS_MAX),
@@ -134,10 +134,10 @@ impl Fill {
         Ok((size_bytes, self.pricing.stages(&trace)))
     }
 
-    fn make(&self, gas_limit: u64, variant: u64) -> Result<Entry, ExecuteError> {
+    fn make(&self, gas_limit: u64, variant: u64) -> Result<ReplayedBlock, ExecuteError> {
         let env = BlockEnv {
             number: U256::from(1),
-            timestamp: U256::from(crate::chain::block::EPOCH_S),
+            timestamp: U256::from(EPOCH_S),
             gas_limit,
             basefee: self.base_fee_wei,
             ..BlockEnv::default()
@@ -147,11 +147,11 @@ impl Fill {
             return calls::make(self.plan, seed, env, self.limiter.room, &self.executor, &self.shared.series);
         }
         let (plan, fork) = (self.plan, fork_of(self.plan, self.executor.fork()));
-        let layout = Layout::new(plan, fork, gas_limit, self.limiter.room, self.base_fee_wei);
+        let layout = FillLayout::new(plan, fork, gas_limit, self.limiter.room, self.base_fee_wei);
         let transactions = transactions(plan, fork, &layout, self.base_fee_wei);
         let state = pre_state(plan, fork, &transactions);
         let block = Block { spec: fork.spec(), chain_id: economy::RULES.chain_id, env, transactions };
-        let mut entry = Entry::made(self.plan.name(), &block, &state, &self.executor)?;
+        let mut entry = ReplayedBlock::made(self.plan.name(), &block, &state, &self.executor)?;
         entry.reached = layout.reached;
         if let FillPlan::CalldataAt { .. } = self.plan {
             // It was executed under Osaka's rules, which charge less.
@@ -167,8 +167,8 @@ pub fn most_gas(plan: FillPlan, gas_limit: u64) -> u64 {
     if plan.is_mix() && layout.reached.is_none() { gas_limit } else { layout.gas() }
 }
 
-fn ethereum_layout(plan: FillPlan, gas_limit: u64) -> Layout {
-    Layout::new(plan, Fork::Osaka, gas_limit, plan.limits(BlockLimits::ETHEREUM).room(), 0)
+fn ethereum_layout(plan: FillPlan, gas_limit: u64) -> FillLayout {
+    FillLayout::new(plan, Fork::Osaka, gas_limit, plan.limits(BlockLimits::ETHEREUM).room(), 0)
 }
 
 /// The first slot that the transaction at position `number` accesses. It is odd, so that multiples of it stay distinct.
@@ -179,7 +179,7 @@ fn first_slot(number: u64) -> U256 {
 /// The accounts, contract and storage that a block needs.
 fn pre_state(plan: FillPlan, fork: Fork, transactions: &[TxEnv]) -> MemoryState {
     let mut state = MemoryState::new();
-    if let Some(code) = sim_model::workload::fill::codes::code(plan, fork) {
+    if let Some(code) = codes::code(plan, fork) {
         state.insert_contract(called(plan), Bytecode::new_raw(code.into()));
     }
     for (number, transaction) in (0..).zip(transactions) {
@@ -188,9 +188,8 @@ fn pre_state(plan: FillPlan, fork: Fork, transactions: &[TxEnv]) -> MemoryState 
         }
         state.insert_balance(transaction.caller, U256::from(u128::MAX));
         if plan.work() == FillPlan::Overwrites {
-            let count =
-                transaction.gas_limit / u64::from(sim_model::workload::fill::codes::overwrite_gas(fork));
-            for slot in sim_model::workload::fill::codes::slots(first_slot(number)).take(count as usize) {
+            let count = transaction.gas_limit / u64::from(codes::overwrite_gas(fork));
+            for slot in codes::slots(first_slot(number)).take(count as usize) {
                 state.insert_storage(called(plan), slot, U256::ONE);
             }
         }
@@ -199,13 +198,13 @@ fn pre_state(plan: FillPlan, fork: Fork, transactions: &[TxEnv]) -> MemoryState 
 }
 
 /// The transactions of a layout.
-fn transactions(plan: FillPlan, fork: Fork, layout: &Layout, base_fee_wei: u64) -> Vec<TxEnv> {
+fn transactions(plan: FillPlan, fork: Fork, layout: &FillLayout, base_fee_wei: u64) -> Vec<TxEnv> {
     let mut transactions = Vec::with_capacity(layout.transactions() as usize);
     for series in layout.series.iter().flat_map(|series| std::iter::repeat_n(series, series.count as usize)) {
         let number = transactions.len() as u64;
-        let mut data = match sim_model::workload::fill::codes::takes_slot(plan) {
+        let mut data = match codes::takes_slot(plan) {
             true => first_slot(number).to_be_bytes::<32>().to_vec(),
-            false => sim_model::workload::fill::codes::input(plan).to_vec(),
+            false => codes::input(plan).to_vec(),
         };
         data.extend(noise(number, series.noise_bytes, series.zero_bytes));
         transactions.push(transaction(plan, fork, number, series.gas, data, base_fee_wei));
@@ -235,13 +234,13 @@ mod tests {
     use sim_model::execution::machine::Machine;
     use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
     use sim_model::execution::profile;
-    use sim_model::workload::fill::CALL_GAS_MIN;
+    use sim_model::workload::fill::{CALL_GAS_MIN, precompiles};
 
-    fn made(plan: FillPlan, gas_limit: u64) -> Entry {
+    fn made(plan: FillPlan, gas_limit: u64) -> ReplayedBlock {
         made_under(Fork::Osaka, plan, gas_limit)
     }
 
-    fn made_under(fork: Fork, plan: FillPlan, gas_limit: u64) -> Entry {
+    fn made_under(fork: Fork, plan: FillPlan, gas_limit: u64) -> ReplayedBlock {
         fill(fork, plan).make(gas_limit, 0).expect("it is executed")
     }
 
@@ -297,7 +296,7 @@ mod tests {
         }
     }
 
-    fn count(entry: &Entry, class: WorkClass) -> u64 {
+    fn count(entry: &ReplayedBlock, class: WorkClass) -> u64 {
         entry.trace.transactions.iter().map(|tx| u64::from(tx.work.get(class))).sum()
     }
 
@@ -344,7 +343,7 @@ mod tests {
     #[test]
     fn the_size_limit_ends_the_calldata_and_not_the_work() {
         let (plan, fork) = (FillPlan::CalldataWith(FillWork::Storage), Fork::Amsterdam);
-        let layout = Layout::new(plan, fork, 1_000_000_000, BlockLimits::ETHEREUM.room(), 7);
+        let layout = FillLayout::new(plan, fork, 1_000_000_000, BlockLimits::ETHEREUM.room(), 7);
         assert!(layout.gas() > 999_000_000 && layout.reached.is_none(), "{layout:?}");
         assert!((8_200_000..8 << 20).contains(&layout.bytes()), "{layout:?}");
     }
@@ -362,7 +361,7 @@ mod tests {
             // A precompile that rejects its input consumes all gas, which leaves none for a second call.
             let by_call = match precompile {
                 Precompile::Sha256 | Precompile::Ripemd160 | Precompile::Identity => 32,
-                _ => u64::from(sim_model::workload::fill::precompiles::gas(*precompile)),
+                _ => u64::from(precompiles::gas(*precompile)),
             };
             assert!(
                 calls >= 20 && units == calls * by_call,

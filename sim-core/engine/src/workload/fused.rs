@@ -12,8 +12,8 @@
 //! **Parameters.** The files ([`BlocksPlan`](sim_model::workload::params::BlocksPlan)) and the chain's gas limit. **Checked against** a recorded
 //! block by itself, and conflicts by hand, below.
 
-use super::recorded::{Entry, HEADER_BYTES, RecordedError, with_lengths};
-use super::{BuildRequest, Draft, Pricing};
+use super::recorded::{HEADER_BYTES, RecordedError, ReplayedBlock, with_lengths};
+use super::{BuildRequest, DraftBlock, Pricing};
 use crate::chain::block::BlockHeader;
 use crate::chain::wire;
 use crate::execution::builder::{BlockExecutor, ListBytes};
@@ -35,7 +35,7 @@ const CACHED_MAX: usize = 4 * VARIANTS as usize;
 /// The workload of one chain.
 #[derive(Clone, Debug)]
 pub struct Fused {
-    parts: Arc<Parts>,
+    parts: Arc<RecordedParts>,
     pub(super) pricing: Pricing,
     pub(super) limiter: Limiter,
     next: u32,
@@ -43,13 +43,13 @@ pub struct Fused {
 
 /// The transactions of some recorded blocks, in their order.
 #[derive(Debug)]
-pub(super) struct Parts {
+pub(super) struct RecordedParts {
     transactions: Vec<Part>,
     base_fee_wei: u64,
     /// The locations that more than one block touches.
     common: SortedSet<Location>,
     /// Cached blocks by gas limit, room and variant.
-    cache: Mutex<SortedMap<(u64, Room, u32), Arc<Entry>>>,
+    cache: Mutex<SortedMap<(u64, Room, u32), Arc<ReplayedBlock>>>,
 }
 
 #[derive(Debug)]
@@ -63,7 +63,7 @@ struct Part {
     access_list: ListBytes,
 }
 
-impl Parts {
+impl RecordedParts {
     /// Reads and executes the blocks.
     pub(super) fn load(files: &[String], executor: &BlockExecutor) -> Result<Self, RecordedError> {
         let (mut transactions, mut base_fee_wei) = (Vec::new(), 0);
@@ -86,7 +86,7 @@ impl Parts {
         Ok(Self { transactions, base_fee_wei, common, cache: Mutex::default() })
     }
 
-    fn get(&self, gas_limit: u64, room: Room, variant: u32) -> Arc<Entry> {
+    fn get(&self, gas_limit: u64, room: Room, variant: u32) -> Arc<ReplayedBlock> {
         let key = (gas_limit, room, variant);
         let known = || self.cache.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(entry) = known().get(&key) {
@@ -102,7 +102,7 @@ impl Parts {
     }
 
     /// As many transactions as there is gas and room for, from the variant's first one on.
-    fn make(&self, gas_limit: u64, room: Room, variant: u32) -> Entry {
+    fn make(&self, gas_limit: u64, room: Room, variant: u32) -> ReplayedBlock {
         let count = self.transactions.len();
         let first = count * variant as usize / VARIANTS as usize;
         let (mut reports, mut senders, mut bytes) = (Vec::new(), Vec::new(), Vec::new());
@@ -143,7 +143,7 @@ impl Parts {
         }
         let packed = u128::from(wire::compressed_len(&bytes)) * u128::from(plain_bytes);
         let packed = (packed / (bytes.len() as u128).max(1)) as u64;
-        Entry {
+        ReplayedBlock {
             name: "fused".to_owned(),
             transactions: reports.len() as u32,
             gas_used: gas,
@@ -241,7 +241,7 @@ pub fn volume(files: &[String], executor: &BlockExecutor) -> Result<Volume, Reco
 
 impl Fused {
     /// Blocks made from some parts.
-    pub(super) fn new(parts: Arc<Parts>, pricing: Pricing) -> Self {
+    pub(super) fn new(parts: Arc<RecordedParts>, pricing: Pricing) -> Self {
         Self { parts, pricing, limiter: Limiter::new(BlockLimits::ETHEREUM), next: 0 }
     }
 
@@ -263,11 +263,11 @@ impl Fused {
     ///
     /// # Errors
     /// None at present: everything was executed when it was loaded.
-    pub fn build(&mut self, request: &BuildRequest, parent: &BlockHeader) -> Result<Draft, RunError> {
+    pub fn build(&mut self, request: &BuildRequest, parent: &BlockHeader) -> Result<DraftBlock, RunError> {
         let entry = self.parts.get(request.gas_limit, self.limiter.room, self.next % VARIANTS);
         self.next += 1;
         self.limiter.note(request.slot, request.proposer.0, entry.reached, entry.plain_bytes);
-        Ok(Draft { recorded: None, ..entry.draft(0, request, parent, &self.pricing) })
+        Ok(DraftBlock { recorded: None, ..entry.draft(0, request, parent, &self.pricing) })
     }
 }
 
@@ -292,16 +292,16 @@ mod tests {
         Part { report, sender: account(sender), gas_limit: 200_000, bytes: vec![sender; 100], access_list }
     }
 
-    fn parts(common: &[Location]) -> Parts {
+    fn parts(common: &[Location]) -> RecordedParts {
         // The first two conflict on a slot.
         let transactions = vec![part(1, 100), part(2, 100), part(3, 101)];
         let common = common.iter().copied().collect();
-        Parts { transactions, base_fee_wei: 7, common, cache: Mutex::default() }
+        RecordedParts { transactions, base_fee_wei: 7, common, cache: Mutex::default() }
     }
 
     #[test]
     fn copies_conflict_only_where_different_blocks_do() {
-        let conflicts = |entry: &Entry| {
+        let conflicts = |entry: &ReplayedBlock| {
             let by_transaction = entry.trace.transactions.iter().map(|tx| tx.writes.clone());
             by_transaction.collect::<Vec<_>>()
         };

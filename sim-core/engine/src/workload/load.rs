@@ -10,11 +10,11 @@ const UNIT: u64 = 1_000_000;
 
 /// Factors on the rate, by the moment from which each holds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Load {
+pub struct RateFactors {
     changes: Vec<(u64, u64)>,
 }
 
-impl Load {
+impl RateFactors {
     /// From `at_ns` on the factor is `factor_ppm`. Times must not decrease between calls.
     pub fn set(&mut self, at_ns: u64, factor_ppm: u64) {
         self.changes.push((at_ns, factor_ppm.max(1)));
@@ -37,7 +37,7 @@ impl Load {
     }
 
     /// Where a gap that would end at `end_ns` ends when the factor becomes `factor_ppm` at `at_ns`, before
-    /// it. Call it before [`Load::set`].
+    /// it. Call it before [`RateFactors::set`].
     pub fn rescaled(&self, at_ns: u64, end_ns: u64, factor_ppm: u64) -> u64 {
         let old = self.changes.last().map_or(UNIT, |(_, factor)| *factor);
         at_ns.saturating_add(times(end_ns - at_ns, old, factor_ppm.max(1)))
@@ -58,13 +58,13 @@ mod tests {
 
     #[test]
     fn without_changes_a_gap_is_a_gap() {
-        assert_eq!(Load::default().after(70, 30), 100);
-        assert_eq!(Load::default().after(70, u64::MAX), u64::MAX);
+        assert_eq!(RateFactors::default().after(70, 30), 100);
+        assert_eq!(RateFactors::default().after(70, u64::MAX), u64::MAX);
     }
 
     #[test]
     fn a_gap_is_stretched_by_the_rates_it_passes_through() {
-        let mut load = Load::default();
+        let mut load = RateFactors::default();
         load.set(100, 2 * UNIT);
         load.set(200, UNIT / 2);
         assert_eq!(load.after(0, 50), 50);
@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn a_change_scales_the_rest_of_the_gap_it_falls_into() {
-        let mut load = Load::default();
+        let mut load = RateFactors::default();
         let end = load.after(0, 300);
         let moved = load.rescaled(100, end, 4 * UNIT);
         assert_eq!(moved, 150);

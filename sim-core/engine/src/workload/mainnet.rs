@@ -9,7 +9,7 @@
 
 pub(crate) mod rollup;
 
-use super::economy::Call;
+use super::economy::ContractCall;
 use crate::execution::state::Genesis;
 use parallel_evm::contracts::protocol::{self, Step};
 use parallel_evm::{Address, Bytes, ExecuteError, U256};
@@ -63,9 +63,9 @@ fn units(step: &Step) -> [u64; 6] {
 }
 
 /// A plain transfer of an amount that 64 random bits determine.
-fn transfer(to: Address, bits: u64) -> Call {
+fn transfer(to: Address, bits: u64) -> ContractCall {
     let value = U256::from(1 + bits % 1_000_000_000_000_000);
-    Call { to, value, input: Bytes::new(), gas_limit: 21_000, touches: Vec::new() }
+    ContractCall { to, value, input: Bytes::new(), gas_limit: 21_000, touches: Vec::new() }
 }
 
 /// A whole number with an exponential distribution.
@@ -93,14 +93,14 @@ impl Mainnet {
     /// Measures the gas of each kind of work with `sample`, which gives the gas that a call needs.
     pub fn estimate_gas(
         &mut self,
-        sample: impl Fn(&Call) -> Result<u64, ExecuteError>,
+        sample: impl Fn(&ContractCall) -> Result<u64, ExecuteError>,
     ) -> Result<(), ExecuteError> {
         const ITERATIONS: u16 = 64;
         let (to, empty) =
             (self.instances[0], Step { to: self.instances[1], seed: u64::MAX, ..Step::default() });
         let gas = |steps: &[Step]| {
             let input = protocol::route(steps, &[]);
-            sample(&Call { to, value: U256::ZERO, input, gas_limit: 0, touches: Vec::new() })
+            sample(&ContractCall { to, value: U256::ZERO, input, gas_limit: 0, touches: Vec::new() })
         };
         let (none, one) = (gas(&[])?, gas(&[empty])?);
         // Amsterdam's calldata floor would hide the gas of a step that does little.
@@ -121,7 +121,7 @@ impl Mainnet {
     }
 
     /// The transaction that `random` determines. `payee` chooses a user by 64 random bits.
-    pub fn call(&self, random: u64, payee: impl Fn(u64) -> Address) -> Call {
+    pub fn call(&self, random: u64, payee: impl Fn(u64) -> Address) -> ContractCall {
         let mut rng = DrawRng::new(random, Purpose::CONTENT, 5 << 32);
         let mut bits = || rng.next_draw();
         if chance(bits(), TRANSFER_SHARE) {
@@ -173,7 +173,13 @@ impl Mainnet {
         let mut touches: Vec<Address> = steps.iter().map(|step| step.to).chain([to]).collect();
         touches.sort_unstable();
         touches.dedup();
-        Call { to, value: U256::ZERO, gas_limit: self.gas_limit(&steps, &input, words), input, touches }
+        ContractCall {
+            to,
+            value: U256::ZERO,
+            gas_limit: self.gas_limit(&steps, &input, words),
+            input,
+            touches,
+        }
     }
 
     fn gas_limit(&self, steps: &[Step], input: &[u8], payload_words: u64) -> u64 {

@@ -33,7 +33,7 @@ pub(crate) mod opaque;
 pub mod recorded;
 pub mod users;
 
-use crate::chain::block::{Block, BlockHeader, BlockId, Body, wire_size_bytes};
+use crate::chain::block::{BlockHeader, BlockId, Body, ProposedBlock, wire_size_bytes};
 use crate::chain::tree::BlockIx;
 use crate::execution::block_time::BlockTimer;
 use crate::execution::host::{Host, RunError};
@@ -55,7 +55,7 @@ use sim_model::execution::state_model::StateModel;
 use sim_model::kernel::ids::NodeId;
 use sim_model::net::params::HardwareClass;
 use std::sync::Arc;
-use users::Users;
+use users::UsersWorkload;
 
 /// A request to a source for a slot's block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,9 +86,9 @@ pub struct Standpoint {
 }
 
 /// A built block.
-pub struct Draft {
+pub struct DraftBlock {
     /// The block.
-    pub block: Block,
+    pub block: ProposedBlock,
     /// Number of transactions.
     pub transactions: u32,
     /// Name and verdict of a recorded block.
@@ -246,9 +246,9 @@ impl Pricing {
 
 /// Where blocks' contents come from.
 #[derive(Clone)]
-pub enum Source {
+pub enum BlockSource {
     /// Users' transactions.
-    Users(Box<Users>),
+    Users(Box<UsersWorkload>),
     /// Recorded blocks.
     Recorded(Box<Recorded>),
     /// Empty blocks.
@@ -258,10 +258,10 @@ pub enum Source {
     /// Full blocks of recorded transactions.
     Fused(Box<fused::Fused>),
     /// A workload from outside the crate.
-    External(Box<external::External>),
+    External(Box<external::ExternalWorkload>),
 }
 
-impl Source {
+impl BlockSource {
     /// Sets the first timers.
     pub fn start<D: Dissemination>(&mut self, host: &mut Host<'_, D>, chain: u32) {
         if let Self::Users(users) = self {
@@ -311,7 +311,7 @@ impl Source {
         request: &BuildRequest,
         parent: &BlockHeader,
         fabric: &Fabric,
-    ) -> Result<Draft, RunError> {
+    ) -> Result<DraftBlock, RunError> {
         match self {
             Self::Users(users) => users.build(request, parent, fabric),
             Self::Recorded(recorded) => recorded.build(request, parent),
@@ -321,10 +321,10 @@ impl Source {
             Self::Empty(pricing) => {
                 let header = next_header(request, parent, base_fee_after(parent));
                 let size_bytes = wire_size_bytes(&header, []);
-                let block = Block { header, body: Body::Transactions(Vec::new()), size_bytes };
+                let block = ProposedBlock { header, body: Body::Transactions(Vec::new()), size_bytes };
                 let trace = Arc::new(BlockTrace::default());
                 let (durations_ns, execution) = pricing.price(&trace);
-                Ok(Draft {
+                Ok(DraftBlock {
                     block,
                     transactions: 0,
                     recorded: None,
@@ -386,7 +386,7 @@ impl Source {
     }
 
     /// The users, if there are any.
-    pub fn users_mut(&mut self) -> Option<&mut Users> {
+    pub fn users_mut(&mut self) -> Option<&mut UsersWorkload> {
         match self {
             Self::Users(users) => Some(users),
             _ => None,

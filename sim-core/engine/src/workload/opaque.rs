@@ -36,7 +36,7 @@ struct Pending {
 
 /// A recorded transaction.
 #[derive(Clone)]
-pub(crate) struct Sample {
+pub(crate) struct RecordedTx {
     pub author: NodeId,
     pub submitted_ns: u64,
     /// The closed blocks that hold it, with the times at which its author had each and held it final, ns; 0: never.
@@ -55,7 +55,7 @@ pub(crate) struct Opaque {
     /// The batches of each open block.
     ordered: SortedMap<BlockIx, Vec<u32>>,
     /// In the order of their batches, which depends on the partitions.
-    samples: Vec<Sample>,
+    samples: Vec<RecordedTx>,
 }
 
 impl Opaque {
@@ -89,8 +89,8 @@ impl Opaque {
     }
 
     /// The recorded transactions, by validator and time.
-    pub fn samples(&self) -> Vec<&Sample> {
-        let mut samples: Vec<&Sample> = self.samples.iter().collect();
+    pub fn samples(&self) -> Vec<&RecordedTx> {
+        let mut samples: Vec<&RecordedTx> = self.samples.iter().collect();
         samples.cold_sort_by_key(|sample| (sample.author, sample.submitted_ns));
         samples
     }
@@ -125,7 +125,7 @@ impl Opaque {
             self.samples.extend((0..passed(per_sample * ONE)).map(|nth| {
                 let counter = now_ns + (first - first_sample) as u64 + nth;
                 let lot = draw(self.seed, Purpose::WORKLOAD, SAMPLE ^ u64::from(author.0) << 32, counter);
-                Sample {
+                RecordedTx {
                     author,
                     submitted_ns: now_ns - uniform_below(lot, self.plan.bundle_ns),
                     seen: Vec::new(),
@@ -183,7 +183,7 @@ impl Opaque {
         self.ordered.insert(ix, numbers);
     }
 
-    /// A block is closed. `times` are as in [`Source::confirm`](super::Source::confirm). Returns the batches that it has finalised.
+    /// A block is closed. `times` are as in [`BlockSource::confirm`](super::BlockSource::confirm). Returns the batches that it has finalised.
     pub fn confirm(&mut self, ix: BlockIx, is_final: bool, times: impl Fn(NodeId) -> [u64; 2]) -> Vec<u32> {
         let mut numbers = self.ordered.remove(&ix).unwrap_or_default();
         for batch in numbers.iter().filter_map(|number| self.pending.get(number)) {

@@ -7,9 +7,9 @@
 //! **Parameters.** The files ([`BlocksPlan`](sim_model::workload::params::BlocksPlan)).
 
 use super::fill::KeptSeries;
-use super::fused::{Fused, Parts};
-use super::{BuildRequest, Draft, Pricing, next_header};
-use crate::chain::block::{Block, BlockHeader, Body};
+use super::fused::{Fused, RecordedParts};
+use super::{BuildRequest, DraftBlock, Pricing, next_header};
+use crate::chain::block::{BlockHeader, Body, ProposedBlock};
 use crate::chain::wire;
 use crate::execution::builder::{BlockExecutor, ExecutedBlock};
 use crate::execution::host::RunError;
@@ -48,7 +48,7 @@ pub enum RecordedError {
 
 /// One recorded block, executed.
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct ReplayedBlock {
     pub(super) name: String,
     pub(super) transactions: u32,
     pub(super) gas_used: u64,
@@ -66,15 +66,15 @@ pub(super) struct Entry {
 
 /// Full blocks that are proposed in turn. Each is made when it is first needed, and threads wait only for the one that they need.
 #[derive(Debug)]
-pub(super) struct Variants(Vec<Mutex<Option<Arc<Entry>>>>);
+pub(super) struct Variants(Vec<Mutex<Option<Arc<ReplayedBlock>>>>);
 
 impl Variants {
     /// The block of a slot. `make` gets its position.
     pub(super) fn of_slot(
         &self,
         slot: u32,
-        make: impl FnOnce(u64) -> Result<Entry, ExecuteError>,
-    ) -> Result<Arc<Entry>, ExecuteError> {
+        make: impl FnOnce(u64) -> Result<ReplayedBlock, ExecuteError>,
+    ) -> Result<Arc<ReplayedBlock>, ExecuteError> {
         let position = slot as usize % self.0.len();
         let mut made = self.0[position].lock().unwrap_or_else(PoisonError::into_inner);
         let entry = match made.take() {
@@ -88,15 +88,15 @@ impl Variants {
 /// Recorded blocks already read and executed, by file: arms of a comparison mostly share all of them.
 #[derive(Debug, Default)]
 pub struct RecordedBlocks {
-    whole: Mutex<SortedMap<String, Arc<Entry>>>,
-    parts: Mutex<SortedMap<String, Arc<Parts>>>,
+    whole: Mutex<SortedMap<String, Arc<ReplayedBlock>>>,
+    parts: Mutex<SortedMap<String, Arc<RecordedParts>>>,
     full: Mutex<SortedMap<String, Arc<Variants>>>,
     pub(super) series: KeptSeries,
 }
 
 impl RecordedBlocks {
-    fn get(&self, file: &str, executor: &BlockExecutor) -> Result<Arc<Entry>, RecordedError> {
-        once(&self.whole, file.to_owned(), executor, || Entry::load(Path::new(file), executor))
+    fn get(&self, file: &str, executor: &BlockExecutor) -> Result<Arc<ReplayedBlock>, RecordedError> {
+        once(&self.whole, file.to_owned(), executor, || ReplayedBlock::load(Path::new(file), executor))
     }
 
     /// The full blocks of a name, which all runs share.
@@ -110,8 +110,8 @@ impl RecordedBlocks {
     }
 
     /// The transactions of some files.
-    fn parts(&self, files: &[String], executor: &BlockExecutor) -> Result<Arc<Parts>, RecordedError> {
-        once(&self.parts, files.join("\n"), executor, || Parts::load(files, executor))
+    fn parts(&self, files: &[String], executor: &BlockExecutor) -> Result<Arc<RecordedParts>, RecordedError> {
+        once(&self.parts, files.join("\n"), executor, || RecordedParts::load(files, executor))
     }
 
     /// Blocks put together from these files.
@@ -150,7 +150,7 @@ fn once<T, E>(
 /// The workload of one chain.
 #[derive(Clone, Debug)]
 pub struct Recorded {
-    entries: Arc<[Arc<Entry>]>,
+    entries: Arc<[Arc<ReplayedBlock>]>,
     pub(super) pricing: Pricing,
     next: usize,
 }
@@ -202,7 +202,7 @@ impl Recorded {
     ///
     /// # Errors
     /// None at present: everything was executed when it was loaded.
-    pub fn build(&mut self, request: &BuildRequest, parent: &BlockHeader) -> Result<Draft, RunError> {
+    pub fn build(&mut self, request: &BuildRequest, parent: &BlockHeader) -> Result<DraftBlock, RunError> {
         let number = self.next % self.entries.len();
         self.next += 1;
         Ok(self.entries[number].draft(number as u32, request, parent, &self.pricing))
@@ -216,7 +216,7 @@ pub(super) fn with_lengths(loaded: &LoadedBlock) -> impl Iterator<Item = (&TxEnv
         .map(|(transaction, len)| (transaction, if *len > 0 { *len } else { signed_len(transaction) as u32 }))
 }
 
-impl Entry {
+impl ReplayedBlock {
     /// The block as a proposal on `parent`.
     pub(super) fn draft(
         &self,
@@ -224,14 +224,14 @@ impl Entry {
         request: &BuildRequest,
         parent: &BlockHeader,
         pricing: &Pricing,
-    ) -> Draft {
+    ) -> DraftBlock {
         let mut header = next_header(request, parent, self.base_fee_wei);
         header.gas_limit = self.gas_limit;
         header.gas_used = self.gas_used;
         let (durations_ns, execution) = pricing.price(&self.trace);
-        Draft {
+        DraftBlock {
             access_list_bytes: self.access_list_bytes,
-            block: Block { header, body: Body::Recorded(number), size_bytes: self.size_bytes },
+            block: ProposedBlock { header, body: Body::Recorded(number), size_bytes: self.size_bytes },
             transactions: self.transactions,
             recorded: Some((self.name.clone(), self.verified)),
             durations_ns,

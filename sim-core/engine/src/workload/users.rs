@@ -23,13 +23,13 @@ pub(crate) mod censorship;
 pub(crate) mod guests;
 mod precedent;
 
-pub use arrivals::Fate;
-pub(crate) use building::Inclusion;
+pub use arrivals::UserTxStatus;
+pub(crate) use building::TxInclusion;
 pub(crate) use precedent::SharedPrecedent;
 
-use super::application::{Usage, Wallets};
+use super::application::{UsageSums, Wallets};
 use super::delivery::Deliveries;
-use super::economy::Economy;
+use super::economy::WorkloadContracts;
 use super::{Pricing, Standpoint};
 use crate::chain::log::Log;
 use crate::chain::mempool::{Mempool, TransactionLog, TxIx};
@@ -45,7 +45,7 @@ use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::fabric::DirectMessage;
 use crate::net::message::Channel;
-use arrivals::{Hot, Rpc, Samplers, Waiting};
+use arrivals::{Hot, Rpc, UserSamplers, WaitingTx};
 use precedent::BundleSizes;
 use sim_model::chain::fee_market::{Ask, BlockUse, FeeMarketPlan, KeyedBy, MarketState, Quote};
 use sim_model::chain::limits::{BlockLimits, Limiter, Room};
@@ -68,22 +68,29 @@ const PINNED_SLOTS: u32 = 16;
 /// Contents of blocks by slot, taken from another run.
 pub type Pinned = BTreeMap<u32, Arc<[TxId]>>;
 
+/// Transactions that an RPC node sends in one message.
+struct OutgoingBundle {
+    transactions: Vec<TxIx>,
+    /// The size of the message.
+    bytes: u64,
+}
+
 /// The workload of one chain.
 #[derive(Clone)]
-pub struct Users {
+pub struct UsersWorkload {
     plan: UsersPlan,
     seed: u64,
-    economy: Arc<Economy>,
+    economy: Arc<WorkloadContracts>,
     executor: BlockExecutor,
     pub(super) pricing: Pricing,
-    samplers: Arc<Samplers>,
+    samplers: Arc<UserSamplers>,
     rpcs: Vec<Rpc>,
     rpc_of_node: BTreeMap<NodeId, usize>,
     /// By account: transactions sent. RPC nodes share accounts where there are few.
     sent: Vec<u64>,
     log: TransactionLog,
     pool: Mempool,
-    fates: Log<Fate>,
+    fates: Log<UserTxStatus>,
     deliveries: Deliveries,
     schedule: Schedule,
     slot_ns: u64,
@@ -103,9 +110,9 @@ pub struct Users {
     /// The wallets of the application's users.
     wallets: Option<Wallets>,
     /// By block: what the application's calls used.
-    usage: BTreeMap<BlockIx, Arc<Usage>>,
+    usage: BTreeMap<BlockIx, Arc<UsageSums>>,
     /// The usage of the last draft.
-    drafted_usage: Option<Usage>,
+    drafted_usage: Option<UsageSums>,
     /// By block: when each RPC node had executed it and when it was final there.
     seen: BTreeMap<BlockIx, Vec<[u64; 2]>>,
     /// Closed blocks whose transactions have left the pool.
@@ -141,7 +148,7 @@ pub struct Users {
     /// The application whose demand bursts.
     hot: Option<Hot>,
     /// The turn of the RPC node that closes a bundle, if it does not follow from the clock.
-    turn: Option<Turn>,
+    turn: Option<ProgressEstimate>,
     /// The oldest block on whose state a node may still build.
     oldest: BlockIx,
     precedent: SharedPrecedent,
@@ -152,7 +159,7 @@ pub struct Users {
 
 /// An RPC node's estimate of its chain's progress.
 #[derive(Clone, Copy)]
-pub(crate) struct Turn {
+pub(crate) struct ProgressEstimate {
     /// The last slot whose proposer it can no longer reach in time.
     pub slot: u32,
     /// This many further proposers may be out of reach too. They get its bundles, but do not count as the leaders ahead.
@@ -187,14 +194,14 @@ struct PostState {
     market: Arc<MarketState>,
 }
 
-/// The inputs of [`Users`].
+/// The inputs of [`UsersWorkload`].
 pub struct UsersSetup {
     /// Parameters.
     pub plan: UsersPlan,
     /// Root seed and chain number.
     pub seed: u64,
     /// Accounts and contracts.
-    pub economy: Arc<Economy>,
+    pub economy: Arc<WorkloadContracts>,
     /// The state they start from.
     pub genesis: WorldState,
     /// Executes blocks.
@@ -219,11 +226,11 @@ pub struct UsersSetup {
     pub pinned: Option<Arc<Pinned>>,
 }
 
-impl Users {
+impl UsersWorkload {
     /// A workload that has not started.
     pub fn new(setup: UsersSetup) -> Self {
         let UsersSetup { plan, seed, economy, genesis, executor, pricing, rpcs, pinned, .. } = setup;
-        let samplers = Samplers::new(&plan, economy.instances());
+        let samplers = UserSamplers::new(&plan, economy.instances());
         let rpcs = arrivals::rpcs(&plan, seed, &samplers, rpcs);
         let hot = plan.burst.as_ref().map(|burst| {
             let instance = burst.instance as usize;
@@ -329,7 +336,7 @@ impl Users {
         at: Standpoint,
     ) {
         let rpc = self.rpc_of_node[&node];
-        let Turn { slot, doubtful, is_last } =
+        let ProgressEstimate { slot, doubtful, is_last } =
             self.turn.take().unwrap_or(self.turn_of((now.time.0 / self.slot_ns) as u32));
         // A backlog ends with the run. Other transactions are forwarded until a block has them, at the price that users last saw.
         let has_backlog = self.states.get(&at.head).is_some_and(PostState::has_backlog);
@@ -355,7 +362,7 @@ impl Users {
                 now,
                 rpc,
                 chain,
-                (leftovers, bytes),
+                OutgoingBundle { transactions: leftovers, bytes },
                 known_slot.max(slot) + 1..=ahead_slot,
             );
         }
@@ -385,9 +392,10 @@ impl Users {
                         .map(|i| TxIx(i as u32))
                         .filter(|ix| !self.is_too_large(*ix))
                         .collect();
-                    let waiting = new.iter().map(|ix| Waiting::new(*ix, self.log.get(*ix)));
+                    let waiting = new.iter().map(|ix| WaitingTx::new(*ix, self.log.get(*ix)));
                     self.rpcs[rpc].pending.extend(waiting);
-                    self.send_to_proposers(host, now, rpc, chain, (new, bytes), slot + 1..=ahead_slot);
+                    let bundle = OutgoingBundle { transactions: new, bytes };
+                    self.send_to_proposers(host, now, rpc, chain, bundle, slot + 1..=ahead_slot);
                 }
             }
         }
@@ -417,7 +425,7 @@ impl Users {
         let keys = |ix: TxIx| keyed_by.map_or_else(Vec::new, |keyed_by| log.get(ix).expected_keys(keyed_by));
         // Without keys, the surcharge is the same for all transactions.
         let surcharge_for_all_wei = keyed_by.is_none().then(|| market.quote(&prices, &[]).surcharge_wei);
-        let tip = |offer: &Waiting| {
+        let tip = |offer: &WaitingTx| {
             let surcharge_wei =
                 surcharge_for_all_wei.unwrap_or_else(|| market.quote(&prices, &keys(offer.ix)).surcharge_wei);
             let quote = Quote { base_fee_wei: at.base_fee_wei, surcharge_wei, ..Quote::default() };
@@ -427,7 +435,7 @@ impl Users {
         let [head, root] = [at.head, at.root].map(|ix| self.states.get(&ix).map(|after| &after.nonces));
         let next = |nonces: Option<&Nonces>, sender: u32| nonces.map_or(0, |nonces| nonces.get(sender));
         // The arrivals since the last slot are sorted separately, which leaves two runs to merge.
-        let order = |offer: &Waiting| (offer.sender, offer.nonce, offer.ix);
+        let order = |offer: &WaitingTx| (offer.sender, offer.nonce, offer.ix);
         let sorted = pending.chunk_by(|a, b| order(a) < order(b)).next().map_or(0, <[_]>::len);
         pending[sorted..].sort_unstable_by_key(order);
         pending.sort_by_key(order);
@@ -485,7 +493,7 @@ impl Users {
         now: Moment,
         rpc: usize,
         chain: u32,
-        (transactions, bytes): (Vec<TxIx>, u64),
+        OutgoingBundle { transactions, bytes }: OutgoingBundle,
         slots: std::ops::RangeInclusive<u32>,
     ) {
         let Some(&first) = transactions.first() else { return };
@@ -525,18 +533,13 @@ impl Users {
         self.oldest = oldest;
     }
 
-    /// Sets the slot of the next bundle, if it does not follow from the clock.
-    pub fn set_slot(&mut self, slot: u32) {
-        self.set_turn(self.turn_of(slot));
-    }
-
-    /// Like [`Self::set_slot`], if the end of the run does not follow from that slot.
-    pub(crate) fn set_turn(&mut self, turn: Turn) {
+    /// Sets the estimate of the chain's progress by which RPC nodes address their bundles and users stop.
+    pub(crate) fn set_turn(&mut self, turn: ProgressEstimate) {
         self.turn = Some(turn);
     }
 
-    fn turn_of(&self, slot: u32) -> Turn {
-        Turn { slot, doubtful: 0, is_last: slot >= self.last_slot }
+    fn turn_of(&self, slot: u32) -> ProgressEstimate {
+        ProgressEstimate { slot, doubtful: 0, is_last: slot >= self.last_slot }
     }
 
     /// Sets the gas limit of future blocks, which bounds what is sent to their proposers.

@@ -84,7 +84,7 @@ pub enum FeeMarketPlan {
     /// Combines `Cap` and `Local`.
     CapAndLocal(cap_and_local::CapAndLocal),
     /// One base fee that follows the scarcest of four resources; the gas limit applies to each separately (EIP-8011).
-    Resources(resources::Resources),
+    Resources(resources::ResourceMarket),
 }
 
 impl Default for FeeMarketPlan {

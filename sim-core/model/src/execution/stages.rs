@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// A stage in the execution of a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stage {
+pub enum ExecutionStage {
     /// Recovering the senders.
     Recovery,
     /// Reading state.
@@ -19,7 +19,7 @@ pub enum Stage {
     Writing,
 }
 
-impl Stage {
+impl ExecutionStage {
     /// The number of stages.
     pub const COUNT: usize = 6;
     /// All stages, in order.
@@ -94,8 +94,8 @@ impl Stages {
         "disk_ns",
     ];
 
-    /// In the order of [`Stage::ALL`].
-    pub fn times_ns(&self) -> [u64; Stage::COUNT] {
+    /// In the order of [`ExecutionStage::ALL`].
+    pub fn times_ns(&self) -> [u64; ExecutionStage::COUNT] {
         [self.recovery_ns, self.reads_ns, self.evm_ns, self.root_ns, self.fixed_ns, self.writing_ns]
     }
 
@@ -115,7 +115,7 @@ impl Stages {
     }
 
     /// The inverse of [`Self::times_ns`] and [`Self::counts`].
-    pub fn of(times_ns: [u64; Stage::COUNT], counts: Option<[u64; COUNTS]>) -> Self {
+    pub fn of(times_ns: [u64; ExecutionStage::COUNT], counts: Option<[u64; COUNTS]>) -> Self {
         let [recovery_ns, reads_ns, evm_ns, root_ns, fixed_ns, writing_ns] = times_ns;
         let state = counts.map(
             |[
@@ -144,7 +144,10 @@ impl Stages {
     }
 
     /// Builds the stages from the cells of a table; `None` if a time is missing.
-    pub fn of_cells(times_ns: [Option<u64>; Stage::COUNT], counts: [Option<u64>; COUNTS]) -> Option<Self> {
+    pub fn of_cells(
+        times_ns: [Option<u64>; ExecutionStage::COUNT],
+        counts: [Option<u64>; COUNTS],
+    ) -> Option<Self> {
         fn all<const N: usize>(cells: [Option<u64>; N]) -> Option<[u64; N]> {
             (!cells.contains(&None)).then(|| cells.map(Option::unwrap_or_default))
         }
@@ -198,7 +201,7 @@ impl Stretch {
 /// A sum of the stages of blocks.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StageSum {
-    times_ns: Sum<{ Stage::COUNT }>,
+    times_ns: Sum<{ ExecutionStage::COUNT }>,
     counts: Sum<COUNTS>,
 }
 

@@ -93,7 +93,7 @@ pub struct StateModel {
 
 /// A [`StateModel`] with the defaults filled in.
 #[derive(Clone, Copy, Debug)]
-pub struct Store {
+pub struct ResolvedStateModel {
     /// The number of accounts and storage slots.
     pub keys: u64,
     /// The share of the keys that are accounts, parts per million.
@@ -116,8 +116,8 @@ pub struct Store {
 
 impl StateModel {
     /// The values in effect.
-    pub fn store(&self) -> Store {
-        Store {
+    pub fn store(&self) -> ResolvedStateModel {
+        ResolvedStateModel {
             keys: self.keys().max(1),
             account_ppm: self.account_ppm().min(1_000_000),
             contracts: self.contracts().max(1),

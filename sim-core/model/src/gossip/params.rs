@@ -1,5 +1,6 @@
 //! Parameters of dissemination, as a model carries them, and its statistics in the record: plain data.
 
+use crate::kernel::ExtensionPlan;
 use crate::keys::Settings;
 use crate::net::message::Topic;
 use serde::{Deserialize, Serialize};
@@ -23,7 +24,7 @@ pub enum GossipPlan {
     /// Cut into columns, of which nodes keep some.
     Columns(ColumnsPlan),
     /// A protocol from outside the crate.
-    External(crate::kernel::ExtensionPlan),
+    External(ExtensionPlan),
     /// Chunks over gossipsub, each pushed to a few mesh peers and pulled by the others.
     Segments(ChunksPlan, Pushing),
 }

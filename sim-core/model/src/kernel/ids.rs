@@ -19,16 +19,6 @@ macro_rules! dense_id {
             pub const fn index(self) -> usize {
                 self.0 as usize
             }
-
-            /// The identity of array position `index`.
-            ///
-            /// # Panics
-            /// If `index` does not fit 32 bits.
-            #[inline]
-            pub const fn from_index(index: usize) -> Self {
-                assert!(index <= u32::MAX as usize, "more than 2^32 identities");
-                Self(index as u32)
-            }
         }
 
         impl fmt::Display for $name {
@@ -74,12 +64,6 @@ impl ItemId {
     pub const fn to_bits(self) -> u64 {
         (self.producer as u64) << 32 | self.sequence as u64
     }
-
-    /// Inverse of [`ItemId::to_bits`].
-    #[inline]
-    pub const fn from_bits(bits: u64) -> Self {
-        Self { producer: (bits >> 32) as u32, sequence: bits as u32 }
-    }
 }
 
 impl fmt::Display for ItemId {
@@ -96,13 +80,12 @@ mod tests {
     fn item_bits_keep_the_order_and_round_trip() {
         let items = [ItemId::new(0, 7), ItemId::new(1, 0), ItemId::new(1, u32::MAX), ItemId::new(2, 3)];
         assert!(items.windows(2).all(|w| w[0] < w[1] && w[0].to_bits() < w[1].to_bits()));
-        assert!(items.iter().all(|&i| ItemId::from_bits(i.to_bits()) == i));
     }
 
     #[test]
     fn identities_print_with_their_kind() {
         assert_eq!(NodeId(7).to_string(), "n7");
-        assert_eq!(ChainId::from_index(2).to_string(), "c2");
+        assert_eq!(ChainId(2).to_string(), "c2");
         assert_eq!(ItemId::new(4, 9).to_string(), "4/9");
     }
 }

@@ -93,8 +93,6 @@ impl SimTime {
 impl SimDuration {
     /// No time at all.
     pub const ZERO: Self = Self(0);
-    /// One nanosecond: the minimum delay between two nodes.
-    pub const TICK: Self = Self(1);
     /// "Never", as a duration.
     pub const MAX: Self = Self(u64::MAX);
 
@@ -175,16 +173,6 @@ impl SimDuration {
     #[inline]
     pub const fn saturating_mul(self, n: u64) -> Self {
         Self(self.0.saturating_mul(n))
-    }
-
-    /// `self * numerator / denominator` through 128 bits, rounded **up**; `MAX` if it does not fit.
-    ///
-    /// # Panics
-    /// If `denominator` is zero.
-    #[inline]
-    pub const fn scale_up(self, numerator: u64, denominator: u64) -> Self {
-        let exact = (self.0 as u128 * numerator as u128).div_ceil(denominator as u128);
-        if exact > u64::MAX as u128 { Self::MAX } else { Self(exact as u64) }
     }
 }
 
@@ -435,10 +423,8 @@ mod tests {
 
     #[test]
     fn saturation_and_checks_hold_at_the_end_of_time() {
-        assert_eq!(SimTime::MAX.saturating_add(SimDuration::TICK), SimTime::MAX);
-        assert_eq!(SimTime::MAX.checked_add(SimDuration::TICK), None);
+        assert_eq!(SimTime::MAX.saturating_add(SimDuration(1)), SimTime::MAX);
+        assert_eq!(SimTime::MAX.checked_add(SimDuration(1)), None);
         assert_eq!(SimTime(3).saturating_since(SimTime(5)), SimDuration::ZERO);
-        assert_eq!(SimDuration(10).scale_up(1, 3), SimDuration(4));
-        assert_eq!(SimDuration::MAX.scale_up(2, 1), SimDuration::MAX);
     }
 }

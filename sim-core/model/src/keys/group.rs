@@ -1,15 +1,15 @@
 //! Small pieces of a tree, as a file would have them.
 
-use super::tree::{Entry, Node, Span, Value};
+use super::tree::{MapEntry, Node, Span, TreeValue};
 use super::units::Real;
 use super::{NumberKind, Settings};
 use std::fmt::Display;
 
 /// A builder for a group of fields.
 #[derive(Default)]
-pub struct Group(Vec<Entry>);
+pub struct GroupBuilder(Vec<MapEntry>);
 
-impl Group {
+impl GroupBuilder {
     /// The keys of a part of the model.
     pub fn of(settings: &impl Settings) -> Self {
         Self::default().and(Some(settings.written()))
@@ -17,7 +17,7 @@ impl Group {
 
     /// Adds the fields of another group.
     pub fn and(mut self, group: Option<Node>) -> Self {
-        if let Some(Node { value: Value::Map(entries), .. }) = group {
+        if let Some(Node { value: TreeValue::Map(entries), .. }) = group {
             self.0.extend(entries);
         }
         self
@@ -41,9 +41,9 @@ impl Group {
 
     /// Removes the fields, at any depth, that `inherited` has with the same value.
     pub fn differing_from(self, inherited: &Node) -> Self {
-        self.0.into_iter().fold(Self::default(), |group, Entry { key, value, .. }| {
+        self.0.into_iter().fold(Self::default(), |group, MapEntry { key, value, .. }| {
             match (value.value, inherited.get(&key)) {
-                (Value::Map(fields), Some(inherited)) => {
+                (TreeValue::Map(fields), Some(inherited)) => {
                     group.nested(&key, Self(fields).differing_from(inherited))
                 }
                 (value, Some(inherited)) if value == inherited.value => group,
@@ -64,7 +64,7 @@ impl Group {
 
     /// Adds a field.
     pub fn with(mut self, key: &str, value: Node) -> Self {
-        self.0.push(Entry { key: key.to_owned(), span: Span::default(), value });
+        self.0.push(MapEntry { key: key.to_owned(), span: Span::default(), value });
         self
     }
 
@@ -83,7 +83,7 @@ impl Group {
 
     /// `(field: value, ...)`.
     pub fn node(self) -> Node {
-        node(Value::Map(self.0))
+        node(TreeValue::Map(self.0))
     }
 
     /// `Name(field: value, ...)`.
@@ -92,18 +92,18 @@ impl Group {
     }
 }
 
-fn node(value: Value) -> Node {
+fn node(value: TreeValue) -> Node {
     Node::new(value, Span::default())
 }
 
 /// `{ "name": value, ... }`.
 pub fn names(entries: impl Iterator<Item = (String, Node)>) -> Node {
-    node(Value::Map(entries.map(|(key, value)| Entry { key, span: Span::default(), value }).collect()))
+    node(TreeValue::Map(entries.map(|(key, value)| MapEntry { key, span: Span::default(), value }).collect()))
 }
 
 /// `[value, ...]`.
 pub fn list(items: Vec<Node>) -> Node {
-    node(Value::List(items))
+    node(TreeValue::List(items))
 }
 
 /// A list of whole numbers.
@@ -113,35 +113,35 @@ pub fn numbers<'a, N: Copy + Into<u64> + 'a>(numbers: impl IntoIterator<Item = &
 
 /// A text in quotes.
 pub fn text(text: &str) -> Node {
-    node(Value::Text(text.to_owned()))
+    node(TreeValue::Text(text.to_owned()))
 }
 
 /// A quantity with its unit.
 pub fn quantity(value: impl Display) -> Node {
-    node(Value::Text(value.to_string()))
+    node(TreeValue::Text(value.to_string()))
 }
 
 /// A number without a unit, given in millionths.
 pub fn real(ppm: u64) -> Node {
-    node(Value::Number(Real(ppm).to_string()))
+    node(TreeValue::Number(Real(ppm).to_string()))
 }
 
 /// A whole number.
 pub fn whole(number: impl Into<u64>) -> Node {
-    node(Value::Number(number.into().to_string()))
+    node(TreeValue::Number(number.into().to_string()))
 }
 
 /// `true` or `false`.
 pub fn flag(flag: bool) -> Node {
-    node(Value::Bool(flag))
+    node(TreeValue::Bool(flag))
 }
 
 /// `Name`.
 pub fn choice(name: &str) -> Node {
-    node(Value::Variant(name.to_owned(), None))
+    node(TreeValue::Variant(name.to_owned(), None))
 }
 
 /// `Name(value)`.
 pub fn with(name: &str, value: Node) -> Node {
-    node(Value::Variant(name.to_owned(), Some(Box::new(value))))
+    node(TreeValue::Variant(name.to_owned(), Some(Box::new(value))))
 }

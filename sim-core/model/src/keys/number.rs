@@ -1,7 +1,7 @@
 //! The numbers that keys take: whole numbers, and quantities with a unit.
 
 use super::Refusal;
-use super::tree::{Node, Span, Value};
+use super::tree::{Node, Span, TreeValue};
 use super::units::Dimension;
 
 /// A type in which a number is written.
@@ -54,10 +54,10 @@ impl NumberKind {
     /// A description of the problem.
     pub fn parse(self, node: &Node) -> Result<u64, String> {
         match (self, &node.value) {
-            (Self::Quantity(dimension), Value::Text(text) | Value::Number(text)) => {
+            (Self::Quantity(dimension), TreeValue::Text(text) | TreeValue::Number(text)) => {
                 dimension.parse(text).map_err(|e| e.to_string())
             }
-            (Self::Whole, Value::Number(text) | Value::Text(text)) => {
+            (Self::Whole, TreeValue::Number(text) | TreeValue::Text(text)) => {
                 text.parse().map_err(|_| format!("found {}, expected a whole number", node.describe()))
             }
             _ => Err(format!("found {}, expected a number", node.describe())),
@@ -101,7 +101,7 @@ impl NumberKind {
     pub fn written(self, value: u64) -> Node {
         let text = self.format(value);
         let has_unit = text.ends_with(|last: char| !last.is_ascii_digit());
-        Node::new(if has_unit { Value::Text(text) } else { Value::Number(text) }, Span::default())
+        Node::new(if has_unit { TreeValue::Text(text) } else { TreeValue::Number(text) }, Span::default())
     }
 
     /// Writes a value in smallest units so that reading it back gives the same.
@@ -115,8 +115,8 @@ impl NumberKind {
     /// A value in smallest units as if it had been written at `span`.
     pub fn node(self, value: u64, span: Span) -> Node {
         match self {
-            Self::Quantity(_) => Node::new(Value::Text(self.format(value)), span),
-            Self::Whole => Node::new(Value::Number(value.to_string()), span),
+            Self::Quantity(_) => Node::new(TreeValue::Text(self.format(value)), span),
+            Self::Whole => Node::new(TreeValue::Number(value.to_string()), span),
         }
     }
 

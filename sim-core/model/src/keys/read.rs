@@ -1,7 +1,7 @@
 //! Reads groups and choices by their tables.
 
 use super::Number;
-use super::table::{Declared, Table};
+use super::table::{Declared, KeyTable};
 use serde::de::{
     Deserialize, DeserializeSeed, Deserializer, EnumAccess, Error, MapAccess, VariantAccess, Visitor,
 };
@@ -88,7 +88,7 @@ type ReadKey<'r, A, E> = &'r mut dyn FnMut(&str, &mut A) -> Result<(), E>;
 
 /// It is not generic over the group, so that it is compiled once.
 fn read_keys<'de, A: MapAccess<'de>>(
-    table: &'static Table,
+    table: &'static KeyTable,
     map: &mut A,
     read: ReadKey<'_, A, A::Error>,
 ) -> Result<(), A::Error> {
@@ -121,7 +121,7 @@ impl<'de, T: ReadChoice> Visitor<'de> for ChoiceVisitor<T> {
 
 /// Reads a name that a table has.
 struct Name {
-    table: &'static Table,
+    table: &'static KeyTable,
     is_choice: bool,
 }
 

@@ -6,6 +6,9 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Map, Value, json};
 use std::marker::PhantomData;
 
+/// The keyword with which the schema marks a quantity that may be written as an expression.
+pub const TAKES_EXPRESSIONS: &str = "x-expression";
+
 type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
 
 /// The schema of a type, or a reference to it.
@@ -16,12 +19,12 @@ pub fn schema_of<T: JsonSchema>(generator: &mut SchemaGenerator) -> Schema {
 /// A type of the file format.
 pub trait Declared {
     /// Its keys or its choices.
-    fn table() -> &'static Table;
+    fn table() -> &'static KeyTable;
 }
 
 /// The keys of a group, or the alternatives of a choice.
 #[derive(Debug)]
-pub struct Table {
+pub struct KeyTable {
     pub(super) type_name: &'static str,
     help: &'static str,
     /// The keys, in the order of their declaration.
@@ -36,6 +39,7 @@ pub struct Key {
     /// Its name in a scenario.
     pub name: &'static str,
     pub(super) is_required: bool,
+    takes_expressions: bool,
     help: String,
     /// `None` for an alternative that takes nothing in parentheses.
     schema: Option<SchemaOf>,
@@ -52,7 +56,8 @@ impl Key {
 
     /// An alternative of a choice.
     pub fn choice(name: &'static str, help: &'static str, schema: Option<SchemaOf>) -> Self {
-        Self { name, is_required: false, help: help.to_owned(), schema, default: None, range: None }
+        let (help, default, range) = (help.to_owned(), None, None);
+        Self { name, is_required: false, takes_expressions: false, help, schema, default, range }
     }
 
     /// Adds the default and the range of a number, as its declaration states them.
@@ -60,6 +65,12 @@ impl Key {
     pub fn number(self, kind: NumberKind, default: Option<&str>, range: Option<[&str; 2]>) -> Self {
         let default = default.map(|text| kind.stated(text));
         Self { default, range: range.map(|ends| ends.map(|text| kind.stated(text))), ..self }
+    }
+
+    /// The same key where an expression may stand for its quantity.
+    #[must_use]
+    pub fn formula(self) -> Self {
+        Self { takes_expressions: true, ..self }
     }
 
     /// The same key where it changes the value that `group` gives.
@@ -88,7 +99,7 @@ impl Key {
     }
 }
 
-impl Table {
+impl KeyTable {
     /// The table of the type with this name.
     pub fn new(type_name: &'static str, help: &'static str, keys: Vec<Key>) -> Self {
         Self { type_name, help, names: keys.iter().map(|key| key.name).collect(), keys }
@@ -103,7 +114,10 @@ impl Table {
     pub fn group_schema(&self, generator: &mut SchemaGenerator) -> Schema {
         let mut properties = Map::new();
         for key in &self.keys {
-            let schema = key.schema.map(|schema_of| schema_of(generator)).unwrap_or_default();
+            let mut schema = key.schema.map(|schema_of| schema_of(generator)).unwrap_or_default();
+            if key.takes_expressions {
+                schema.insert(TAKES_EXPRESSIONS.to_owned(), json!(true));
+            }
             properties.insert(key.name.to_owned(), described(schema, &key.help).to_value());
         }
         let required: Vec<_> = self.keys.iter().filter(|key| key.is_required).map(|key| key.name).collect();

@@ -18,14 +18,14 @@ pub struct Span {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Node {
     /// The value.
-    pub value: Value,
+    pub value: TreeValue,
     /// Where it was written.
     pub span: Span,
 }
 
 /// What can be written.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Value {
+pub enum TreeValue {
     /// `()`, `None` of JSON (`null`).
     Null,
     /// `true`, `false`.
@@ -37,14 +37,14 @@ pub enum Value {
     /// `[..]`, or a tuple.
     List(Vec<Node>),
     /// `{..}`, or `(field: ..)`.
-    Map(Vec<Entry>),
+    Map(Vec<MapEntry>),
     /// `Name` or `Name(..)`.
     Variant(String, Option<Box<Node>>),
 }
 
 /// One entry of a map.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Entry {
+pub struct MapEntry {
     /// Key or field name.
     pub key: String,
     /// Where the key was written.
@@ -55,31 +55,31 @@ pub struct Entry {
 
 impl Node {
     /// A value with a place.
-    pub fn new(value: Value, span: Span) -> Self {
+    pub fn new(value: TreeValue, span: Span) -> Self {
         Self { value, span }
     }
 
     /// The entry of a map, looking through an enum's name.
     pub fn get(&self, key: &str) -> Option<&Node> {
         match &self.value {
-            Value::Map(entries) => {
+            TreeValue::Map(entries) => {
                 entries.iter().find(|e| e.key == key).map(|e| &e.value).or_else(|| match entries.as_slice() {
                     // JSON's form of an enum: {"Gossipsub": {..}}.
                     [only] if starts_upper(&only.key) => only.value.get(key),
                     _ => None,
                 })
             }
-            Value::Variant(name, Some(inner)) if name == key => Some(inner),
-            Value::Variant(_, Some(inner)) => inner.get(key),
-            Value::List(items) => key.parse::<usize>().ok().and_then(|i| items.get(i)),
+            TreeValue::Variant(name, Some(inner)) if name == key => Some(inner),
+            TreeValue::Variant(_, Some(inner)) => inner.get(key),
+            TreeValue::List(items) => key.parse::<usize>().ok().and_then(|i| items.get(i)),
             _ => None,
         }
     }
 
     /// The entries of a map, or nothing.
-    pub fn entries(&self) -> &[Entry] {
+    pub fn entries(&self) -> &[MapEntry] {
         match &self.value {
-            Value::Map(entries) => entries,
+            TreeValue::Map(entries) => entries,
             _ => &[],
         }
     }
@@ -106,21 +106,21 @@ impl Node {
     /// A description of this kind of value, for messages.
     pub fn describe(&self) -> String {
         match &self.value {
-            Value::Null => "nothing".into(),
-            Value::Bool(b) => format!("`{b}`"),
-            Value::Number(n) => format!("the number {n}"),
-            Value::Text(t) => format!("the text \"{}\"", shorten(t)),
-            Value::List(_) => "a list".into(),
-            Value::Map(_) => "a group of fields".into(),
-            Value::Variant(name, _) => format!("`{}`", shorten(name)),
+            TreeValue::Null => "nothing".into(),
+            TreeValue::Bool(b) => format!("`{b}`"),
+            TreeValue::Number(n) => format!("the number {n}"),
+            TreeValue::Text(t) => format!("the text \"{}\"", shorten(t)),
+            TreeValue::List(_) => "a list".into(),
+            TreeValue::Map(_) => "a group of fields".into(),
+            TreeValue::Variant(name, _) => format!("`{}`", shorten(name)),
         }
     }
 
     /// The text of a string, or the name of an enum value without payload.
     pub fn as_text(&self) -> Option<&str> {
         match &self.value {
-            Value::Text(t) => Some(t),
-            Value::Variant(name, None) => Some(name),
+            TreeValue::Text(t) => Some(t),
+            TreeValue::Variant(name, None) => Some(name),
             _ => None,
         }
     }
@@ -129,14 +129,14 @@ impl Node {
     pub fn to_ron(&self) -> String {
         let list = |items: &[Node]| items.iter().map(Node::to_ron).collect::<Vec<_>>().join(", ");
         match &self.value {
-            Value::Null => "()".into(),
-            Value::Bool(b) => b.to_string(),
-            Value::Number(n) => n.clone(),
-            Value::Text(t) => format!("{t:?}"),
-            Value::List(items) => format!("[{}]", list(items)),
-            Value::Map(entries) => {
+            TreeValue::Null => "()".into(),
+            TreeValue::Bool(b) => b.to_string(),
+            TreeValue::Number(n) => n.clone(),
+            TreeValue::Text(t) => format!("{t:?}"),
+            TreeValue::List(items) => format!("[{}]", list(items)),
+            TreeValue::Map(entries) => {
                 let names = entries.iter().all(|e| is_identifier(&e.key));
-                let field = |e: &Entry| {
+                let field = |e: &MapEntry| {
                     let key = if names { e.key.clone() } else { format!("{:?}", e.key) };
                     format!("{key}: {}", e.value.to_ron())
                 };
@@ -144,9 +144,9 @@ impl Node {
                 let (open, close) = if names { ("(", ")") } else { ("{", "}") };
                 format!("{open}{}{close}", fields.join(", "))
             }
-            Value::Variant(name, None) => name.clone(),
-            Value::Variant(name, Some(inner)) => match &inner.value {
-                Value::Map(entries) if entries.iter().all(|e| is_identifier(&e.key)) => {
+            TreeValue::Variant(name, None) => name.clone(),
+            TreeValue::Variant(name, Some(inner)) => match &inner.value {
+                TreeValue::Map(entries) if entries.iter().all(|e| is_identifier(&e.key)) => {
                     format!("{name}{}", inner.to_ron())
                 }
                 _ => format!("{name}({})", inner.to_ron()),

@@ -14,6 +14,7 @@ use crate::consensus::voting_rules::VotingRules;
 use crate::execution::params::{Algorithm, ExecutionPlan};
 use crate::execution::state_model::StateModel;
 use crate::keys::units::Size;
+use crate::model::contradictions;
 use crate::net::params::Scope;
 use crate::workload::application::{ApplicationPlan, Site};
 use crate::workload::params::WorkloadPlan;
@@ -81,13 +82,13 @@ impl ChainModel {
             "`beacon` needs the consensus `Slots`"
         } else if self.application.is_some() && self.workload.users().is_none() {
             "`application` needs the workload `Users`"
-        } else if let Some((_, why)) = crate::model::contradictions::building_contradiction(self) {
+        } else if let Some((_, why)) = contradictions::building_contradiction(self) {
             why
         } else if let Some(rules) = &self.voting {
             let ConsensusPlan::Bft(bft) = &self.consensus else {
                 return Err(format!("chain `{}`: `voting` needs the consensus `Bft`", self.name));
             };
-            let Some((_, why)) = crate::model::contradictions::voting_contradiction(rules, bft) else {
+            let Some((_, why)) = contradictions::voting_contradiction(rules, bft) else {
                 return Ok(());
             };
             why
@@ -243,7 +244,7 @@ pub fn mean_other_blobs(chain: &ChainModel) -> f64 {
     let replayed = replayed.map(|replay| {
         replay.rows.iter().filter_map(|row| row.blobs).map(f64::from).sum::<f64>() / replay.rows.len() as f64
     });
-    let mean_under = |rules: &crate::chain::blob::BlobPlan| {
+    let mean_under = |rules: &BlobPlan| {
         let mean = replayed.or(drawn.map(|distribution| distribution.mean() / 1e6));
         mean.map_or(rules.others.into(), |mean| mean.min(rules.max_blobs().into()))
     };

@@ -110,14 +110,14 @@ impl Churn {
     }
 
     /// The outages of a node from `from_ns` on. The process starts in its steady state.
-    pub(crate) fn outages(self, seed: u64, node: u32, from_ns: u64) -> Outages {
-        Outages { churn: self, seed: seed ^ from_ns, node, since_ns: from_ns, count: 0 }
+    pub(crate) fn outages(self, seed: u64, node: u32, from_ns: u64) -> OutageSchedule {
+        OutageSchedule { churn: self, seed: seed ^ from_ns, node, since_ns: from_ns, count: 0 }
     }
 }
 
 /// The start and the end of each outage of one node, ns.
 #[derive(Clone)]
-pub(crate) struct Outages {
+pub(crate) struct OutageSchedule {
     churn: Churn,
     seed: u64,
     node: u32,
@@ -126,7 +126,7 @@ pub(crate) struct Outages {
     count: u64,
 }
 
-impl Iterator for Outages {
+impl Iterator for OutageSchedule {
     type Item = [u64; 2];
 
     fn next(&mut self) -> Option<[u64; 2]> {

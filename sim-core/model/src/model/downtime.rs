@@ -8,11 +8,11 @@
 //! | another `Restore`, or `Restore(All)` | takes its nodes out of every `Kill` |
 //! | `Churn` | replaces the churn of its nodes, including an outage in progress |
 
-use super::churn::Outages;
+use super::churn::OutageSchedule;
 use super::population::Population;
 use crate::kernel::sorted::{SortedMap, SortedSet};
 use crate::model::Model;
-use crate::model::intervention::Change;
+use crate::model::intervention::{Change, Intervention};
 use crate::net::params::{Scope, Selector};
 use std::cell::LazyCell;
 
@@ -22,7 +22,7 @@ struct Churning {
     /// The start and the end of the outage that is in progress or comes next, ns.
     outage: [u64; 2],
     is_down: bool,
-    later: Outages,
+    later: OutageSchedule,
 }
 
 impl Churning {
@@ -120,7 +120,7 @@ impl Downtime {
 }
 
 /// The number of outages that the churn of a model is expected to cause until its planned end.
-pub fn expected_outages(model: &Model, changes: &[crate::model::intervention::Intervention]) -> f64 {
+pub fn expected_outages(model: &Model, changes: &[Intervention]) -> f64 {
     let (population, end_ns) =
         (LazyCell::new(|| Population::of(model)), model.end_ns().unwrap_or_else(|| model.latest_end_ns()));
     // By node: when a later churn takes over, ns.

@@ -12,7 +12,7 @@ use crate::consensus::params::SlotsPlan;
 use crate::execution::params::{Algorithm, Pipeline};
 use crate::execution::profile::has_fixed_cost;
 use crate::keys::units::{BitRate, Duration, Factor, GasAmount, Share, TxRate};
-use crate::model::Model;
+use crate::model::{Model, contradictions};
 use crate::net::params::{Scope, Selector};
 use crate::workload::params::WorkloadPlan;
 use serde::{Deserialize, Serialize};
@@ -360,7 +360,7 @@ impl Change {
                 "a partition needs two sides, and `All` leaves no node for the other",
             )),
             Self::Behave { ref behaviour, of: scope } => {
-                crate::model::contradictions::behaviour_contradiction(behaviour, scope, model)
+                contradictions::behaviour_contradiction(behaviour, scope, model)
                     .map_or(Ok(()), |(_, why)| Err(ChangeError::Contradiction(why)))
             }
             Self::Algorithm(_)

@@ -7,7 +7,7 @@ pub mod expression;
 
 use crate::kernel::expression::Expression;
 use crate::keys::units::Share;
-use columns::{Column, Columns};
+use columns::{ColumnDefinition, Columns};
 use expression::{Problem, Type};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -99,7 +99,7 @@ pub struct MetricDefinition {
 }
 
 /// The parsed and checked expressions of a definition.
-pub struct Formula {
+pub struct MetricFormula {
     /// The columns that they read.
     pub columns: Columns,
     /// The value of a row.
@@ -110,7 +110,7 @@ pub struct Formula {
     pub weight: Option<Expression>,
 }
 
-impl Formula {
+impl MetricFormula {
     /// The expressions with their keys.
     pub fn expressions(&self) -> impl Iterator<Item = (&'static str, &Expression)> {
         [("value", Some(&self.value)), ("filter", self.filter.as_ref()), ("weight", self.weight.as_ref())]
@@ -121,7 +121,7 @@ impl Formula {
     /// Whether it reads a time of finality.
     pub fn needs_finality(&self) -> bool {
         let is_of_finality =
-            |column: &Column| column.name.starts_with("final_") || column.name == "proven_ns";
+            |column: &ColumnDefinition| column.name.starts_with("final_") || column.name == "proven_ns";
         let mut compared = self.expressions().flat_map(|(_, expression)| expression.compared_texts());
         self.columns.used.iter().any(is_of_finality)
             || compared.any(|(column, text)| (self.columns.used[column].name, text) == ("milestone", "final"))
@@ -130,7 +130,7 @@ impl Formula {
 
 impl MetricDefinition {
     /// Parses its expressions and checks them against its table. An error names the key that is wrong.
-    pub fn formula(&self) -> Result<Formula, (&'static str, Problem)> {
+    pub fn formula(&self) -> Result<MetricFormula, (&'static str, Problem)> {
         let mut columns = Columns::of(&self.table).map_err(|problem| ("table", problem))?;
         let mut parse = |key: &'static str, text: &str, expected: Type| {
             Expression::parse(text, expected, &mut columns).map_err(|problem| (key, problem))
@@ -156,7 +156,7 @@ impl MetricDefinition {
             (_, Unit::BitsPerSecond, Some("byte")) => {
                 refuse("value", "the value is in bytes, but the metric is in bit/s; multiply it by 8")
             }
-            _ => Ok(Formula { columns, value, filter, weight }),
+            _ => Ok(MetricFormula { columns, value, filter, weight }),
         }
     }
 

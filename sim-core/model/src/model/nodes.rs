@@ -1,6 +1,7 @@
 //! The nodes as the simulation reads them.
 
 use crate::execution::params::{ClientPlan, CostProfile};
+use crate::execution::profile;
 use crate::model::run::{PlacedPlan, StakePlan};
 use crate::net::params::HardwareClass;
 use serde::{Deserialize, Serialize};
@@ -41,7 +42,7 @@ impl NodesModel {
 
     /// Whether some of them run a client that overlaps the stages of a block, if this is the profile of their chain.
     pub fn run_clients(&self, profile: &CostProfile) -> bool {
-        self.runs(profile, crate::execution::profile::is_client)
+        self.runs(profile, profile::is_client)
     }
 
     /// Whether the cost profile of some of them has a property, if this is the profile of their chain.

@@ -3,7 +3,7 @@
 use super::placement::{Machines, place};
 use crate::consensus::path::Validation;
 use crate::kernel::sorted::{SortedMap, SortedSet};
-use crate::keys::group::{Group, choice, flag, quantity, text, whole, with};
+use crate::keys::group::{GroupBuilder, choice, flag, quantity, text, whole, with};
 use crate::keys::tree::Node;
 use crate::keys::units::Share;
 use crate::model::intervention::Change;
@@ -192,7 +192,8 @@ pub fn written_scope(scope: Scope, model: &Model) -> Node {
     let hardware = |class: usize| text(model.nodes.hardware.get(class).map_or("?", |(class, _)| &class.name));
     let client =
         |client: usize| text(model.nodes.clients.get(client).map_or("?", |(client, _)| &client.name));
-    let share = |name: &str, ppm: u64| Group::default().with("share", quantity(Share(ppm))).choice(name);
+    let share =
+        |name: &str, ppm: u64| GroupBuilder::default().with("share", quantity(Share(ppm))).choice(name);
     let selector = Selector::from(scope);
     match (Scope::from(selector), selector.share) {
         (Scope::All, _) => choice("All"),
@@ -208,7 +209,7 @@ pub fn written_scope(scope: Scope, model: &Model) -> Node {
             let key = if matches!(part, Some((ShareOf::Nodes, _))) { "node_share" } else { "stake_share" };
             let with_services =
                 matches!(part, Some((ShareOf::StakeWithServices, _))) && selector.role.is_none();
-            Group::default()
+            GroupBuilder::default()
                 .maybe("region", selector.region.map(region))
                 .maybe("hardware", selector.hardware.map(hardware))
                 .maybe("client", selector.client.map(client))

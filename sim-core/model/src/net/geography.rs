@@ -1,10 +1,9 @@
 //! Places, distances and the checks every latency table passes before it is used.
 //!
-//! **Captures.** Great-circle distances, the light-in-fibre bound on one-way latencies, latencies made from
-//! coordinates, placement of nodes in regions by exact proportions.
+//! **Captures.** Great-circle distances, the light-in-fibre bound on one-way latencies, and the placement of nodes in regions by
+//! exact proportions.
 //!
-//! **Leaves out.** Real cable routes (one inflation factor stands for all of them), places inside a region
-//! (every node of a region sits at the region's coordinates).
+//! **Leaves out.** Real cable routes, and places inside a region (every node of a region sits at the region's coordinates).
 //!
 //! **Parameters.** [`FIBRE_NS_PER_M`], the Earth as a sphere of [`EARTH_RADIUS_M`], [`TableRules`].
 //!
@@ -24,9 +23,6 @@ use thiserror::Error;
 pub const FIBRE_NS_PER_M: u64 = 5;
 /// Mean radius of the Earth, metres.
 pub const EARTH_RADIUS_M: f64 = 6_371_008.8;
-/// Median of measured one-way latency over the fibre time of the great circle in `aws-2026`, parts per
-/// million: a route inflation to use where only coordinates are known.
-pub const ROUTE_INFLATION_PPM: u64 = 1_750_000;
 /// No one-way latency between two places on Earth is longer than this, ns; above it the unit is wrong.
 pub const ONE_WAY_MAX_NS: u64 = 1_000_000_000;
 /// No one-way latency between two different regions is shorter than this, ns; below it the unit is wrong.
@@ -160,12 +156,6 @@ pub enum TableError {
         ns: u64,
         /// Upper limit for the shortest route, ns.
         max_ns: u64,
-    },
-    /// A route inflation below 1 (faster than light) or above 10.
-    #[error("route inflation of {ppm} parts per million is outside 1_000_000 to 10_000_000")]
-    RouteInflation {
-        /// The value, parts per million.
-        ppm: u64,
     },
 }
 
@@ -315,45 +305,6 @@ pub fn great_circle_m(a: &Region, b: &Region) -> u64 {
 /// Time light in fibre needs for a distance in metres, ns.
 pub fn fibre_time_ns(distance_m: u64) -> u64 {
     distance_m * FIBRE_NS_PER_M
-}
-
-/// A latency table made from coordinates: great circle at the speed of light in fibre, times
-/// `route_inflation_ppm` (parts per million, 1 to 10 times; [`ROUTE_INFLATION_PPM`] is a measured median);
-/// never below `local_ns`, which is also the latency inside a region.
-///
-/// # Errors
-/// An inflation out of range, or any rule of [`check_table`] that the result breaks (no region, two of the
-/// same name, coordinates off Earth).
-pub fn latency_from_coordinates(
-    name: &str,
-    regions: &[Region],
-    route_inflation_ppm: u64,
-    local_ns: u64,
-) -> Result<LatencyTable, TableError> {
-    if !(1_000_000..=10_000_000).contains(&route_inflation_ppm) {
-        return Err(TableError::RouteInflation { ppm: route_inflation_ppm });
-    }
-    let one_way = |i: usize, j: usize| {
-        if i == j {
-            return local_ns;
-        }
-        let fibre_ns = fibre_time_ns(great_circle_m(&regions[i], &regions[j]));
-        (fibre_ns * route_inflation_ppm).div_ceil(1_000_000).max(local_ns)
-    };
-    let n = regions.len();
-    let table = LatencyTable {
-        name: name.to_owned(),
-        source: format!(
-            "great circle at 200,000 km/s times {}.{:06}, at least {local_ns} ns",
-            route_inflation_ppm / 1_000_000,
-            route_inflation_ppm % 1_000_000
-        ),
-        regions: regions.to_vec(),
-        one_way_ns: (0..n).map(|i| (0..n).map(|j| one_way(i, j)).collect()).collect(),
-    };
-    let rules = TableRules { symmetric: true, diagonal_max_ns: ONE_WAY_MAX_NS, atlantic_max_ns: None };
-    check_table(&table, &rules)?;
-    Ok(table)
 }
 
 /// A table of one region in which every pair of nodes is `one_way_ns` apart, for closed forms.

@@ -120,7 +120,7 @@ fn has_bound(model: &Model, block: &BlockRecord) -> bool {
 }
 
 /// Where a node is, what it runs on, and its stake.
-pub(crate) struct Site {
+pub(crate) struct NodeProfile {
     region: u32,
     class: u32,
     pub stake: u64,
@@ -129,7 +129,7 @@ pub(crate) struct Site {
 /// What all blocks of a run share.
 pub(crate) struct Network {
     pub model: Model,
-    pub nodes: Vec<Site>,
+    pub nodes: Vec<NodeProfile>,
     /// Minimum latency between regions, ns.
     light_ns: Vec<Vec<u64>>,
     /// All uplinks together, bit/s.
@@ -139,12 +139,12 @@ pub(crate) struct Network {
 impl Network {
     /// The network of nodes with these regions, hardware classes and stakes.
     pub fn new(model: Model, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Self {
-        let site = |(region, class, stake): (usize, usize, u64)| Site {
+        let site = |(region, class, stake): (usize, usize, u64)| NodeProfile {
             region: region as u32,
             class: class as u32,
             stake,
         };
-        let nodes: Vec<Site> = nodes.map(site).collect();
+        let nodes: Vec<NodeProfile> = nodes.map(site).collect();
         let regions = &model.network.latency.regions;
         let scaled = |ns: u64| {
             let part =

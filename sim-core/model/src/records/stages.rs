@@ -2,7 +2,7 @@
 
 use super::format::{duration, percent};
 use super::record::{BlockRecord, RunRecord};
-use crate::execution::stages::{Stage, StageSum, Stages};
+use crate::execution::stages::{ExecutionStage, StageSum, Stages};
 use crate::kernel::cold_sort::ColdSort;
 
 /// The stages that a sentence names have at least this share.
@@ -20,7 +20,7 @@ pub fn of_chains(record: &RunRecord, is_chosen: &dyn Fn(u32) -> bool) -> Option<
 }
 
 /// A role of a fleet that executes blocks.
-pub struct Role<'a> {
+pub struct RoleStages<'a> {
     /// The name of the fleet.
     pub fleet: &'a str,
     /// The name of the role.
@@ -30,11 +30,11 @@ pub struct Role<'a> {
 }
 
 /// The roles of all fleets that execute blocks.
-pub fn of_fleets(record: &RunRecord) -> impl DoubleEndedIterator<Item = Role<'_>> {
+pub fn of_fleets(record: &RunRecord) -> impl DoubleEndedIterator<Item = RoleStages<'_>> {
     record.rollups.fleets.iter().flat_map(|fleet| {
         let roles =
             [("sequencers", fleet.sequencer_stages), ("followers", fleet.follower_stages)].into_iter();
-        roles.filter_map(|(name, stages)| Some(Role { fleet: &fleet.name, name, stages: stages? }))
+        roles.filter_map(|(name, stages)| Some(RoleStages { fleet: &fleet.name, name, stages: stages? }))
     })
 }
 
@@ -44,10 +44,10 @@ pub fn of_slowest_role(record: &RunRecord) -> Option<Stages> {
 }
 
 /// The time of a block, and its largest stages with their shares; `None` if it takes no time.
-pub fn in_words(times_ns: [f64; Stage::COUNT]) -> Option<(String, Vec<String>)> {
+pub fn in_words(times_ns: [f64; ExecutionStage::COUNT]) -> Option<(String, Vec<String>)> {
     let total_ns = Some(times_ns.iter().sum::<f64>()).filter(|ns| *ns > 0.0)?;
-    let mut shares: Vec<(Stage, f64)> =
-        Stage::ALL.into_iter().zip(times_ns.map(|ns| ns / total_ns)).collect();
+    let mut shares: Vec<(ExecutionStage, f64)> =
+        ExecutionStage::ALL.into_iter().zip(times_ns.map(|ns| ns / total_ns)).collect();
     shares.cold_sort_by(|a, b| b.1.total_cmp(&a.1));
     let named = shares.iter().filter(|(_, share)| *share >= NAMED);
     let named: Vec<String> =
@@ -56,7 +56,7 @@ pub fn in_words(times_ns: [f64; Stage::COUNT]) -> Option<(String, Vec<String>)> 
 }
 
 /// A further sentence, with its leading space, if the disk takes much of that time.
-pub fn disk_in_words(times_ns: [f64; Stage::COUNT], disk_ns: f64) -> Option<String> {
+pub fn disk_in_words(times_ns: [f64; ExecutionStage::COUNT], disk_ns: f64) -> Option<String> {
     let share = disk_ns / times_ns.iter().sum::<f64>();
     (share >= 2.0 * NAMED).then(|| {
         format!(

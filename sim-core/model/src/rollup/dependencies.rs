@@ -8,7 +8,7 @@ use crate::kernel::cold_sort::ColdSort;
 use crate::kernel::sorted::SortedMap;
 
 /// When something was posted and when it was final, ns; `None` if it was not.
-pub(crate) type Times = [Option<u64>; 2];
+pub(crate) type SettlementTimes = [Option<u64>; 2];
 
 /// A venue, and a position among its transactions.
 type Position = (u32, u32);
@@ -28,11 +28,11 @@ pub struct Dependency {
 
 /// By block with a dependency: when one node saw all its dependencies posted, and final.
 #[derive(Clone, Debug, Default)]
-pub struct Awaited(SortedMap<Position, Times>);
+pub struct Awaited(SortedMap<Position, SettlementTimes>);
 
 impl Awaited {
     /// `of_batch` gives the times of the batch with a transaction, by venue and handle.
-    pub fn new(dependencies: &[Dependency], of_batch: impl Fn(u32, u32) -> Times) -> Self {
+    pub fn new(dependencies: &[Dependency], of_batch: impl Fn(u32, u32) -> SettlementTimes) -> Self {
         let (mut awaited, mut dependencies) = (Self::default(), dependencies.to_vec());
         // A source is sealed before its destination, so its own dependencies are known by then.
         dependencies.cold_sort_by_key(|dependency| (dependency.sealed_ns, dependency.block));
@@ -54,7 +54,7 @@ impl Awaited {
     }
 
     /// The times of the transaction at a position, given those of its batch.
-    pub fn delay(&self, position: Position, times: Times) -> Times {
+    pub fn delay(&self, position: Position, times: SettlementTimes) -> SettlementTimes {
         match self.0.range((position.0, 0)..=position).next_back() {
             Some((_, awaited)) => [0, 1].map(|stage| Some(times[stage]?.max(awaited[stage]?))),
             None => times,

@@ -12,7 +12,7 @@ use crate::chain::blob::BLOB_PAYLOAD_BYTES;
 use crate::chain::fee_market::FeeMarketPlan;
 use crate::chain::fee_market::cap::AccountCap;
 use crate::chain::fee_market::cap_and_local::CapAndLocal;
-use crate::chain::fee_market::resources::Resources;
+use crate::chain::fee_market::resources::ResourceMarket;
 use crate::chain::fee_market::windows::Windows;
 use crate::chain::fork::Fork;
 use crate::execution::params::ExecutionPlan;
@@ -20,7 +20,7 @@ use crate::execution::state_model::StateModel;
 use crate::kernel::sorted::SortedSet;
 use crate::net::params::MachinesPlan;
 use crate::rollup::params::Metering;
-use crate::workload::application::{ApplicationPlan, Site, Stack};
+use crate::workload::application::{ApplicationPlan, ChainSoftware, Site};
 use crate::workload::params::UsersPlan;
 use parallel_evm::contracts::amm::Fee;
 use serde::{Deserialize, Serialize};
@@ -212,7 +212,7 @@ impl FleetModel {
 
     /// Whether an offer below the base fee is refused, instead of waiting for the fee to fall.
     pub fn refuses_underpriced(&self) -> bool {
-        presets::stack(&self.preset) == Stack::Nitro
+        presets::stack(&self.preset) == ChainSoftware::Nitro
     }
 
     /// Whether its users' transactions can move to disk. Based rollups and derivers refer to them until the end of a run.
@@ -274,7 +274,7 @@ impl FleetModel {
         match (self.rules.fees.clone(), self.metering) {
             (FeesPlan::Eip1559(base), None) => FeeMarketPlan::Eip1559(base),
             (FeesPlan::Eip1559(base), Some(Metering::Resources)) => {
-                FeeMarketPlan::Resources(Resources { base })
+                FeeMarketPlan::Resources(ResourceMarket { base })
             }
             (FeesPlan::Eip1559(base), Some(Metering::Cap { keyed_by, cap_ppm })) => {
                 FeeMarketPlan::Cap(AccountCap { keyed_by, cap_ppm, base })

@@ -1,7 +1,7 @@
 //! Known designs of rollups, with the sources of their parameters: `sim-core/data/rollups/presets.ron`.
 
 use super::params::{BatcherPlan, ProofPlan, RulesPlan};
-use crate::workload::application::Stack;
+use crate::workload::application::ChainSoftware;
 use serde::Deserialize;
 use std::sync::LazyLock;
 
@@ -46,11 +46,11 @@ pub(crate) fn limits(name: &str) -> Limits {
 }
 
 /// The software of a design, which decides what contracts see of their chain.
-pub(crate) fn stack(name: &str) -> Stack {
+pub(crate) fn stack(name: &str) -> ChainSoftware {
     match name {
-        "op-like" | "base-like" => Stack::Op,
-        "arbitrum-like" => Stack::Nitro,
-        _ => Stack::Ethereum,
+        "op-like" | "base-like" => ChainSoftware::Op,
+        "arbitrum-like" => ChainSoftware::Nitro,
+        _ => ChainSoftware::Ethereum,
     }
 }
 

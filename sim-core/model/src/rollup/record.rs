@@ -2,9 +2,10 @@
 
 use super::bridge::record::{BridgeRecord, CrossingRecord, InventoryRecord, TripRecord};
 use super::economy::record::{DemandRecord, EquilibriumRecord, VenueRecord};
+use crate::execution::growth::StateGrowth;
 use crate::execution::stages::Stages;
 use crate::rollup::liquidity::record::{Books, Moved, Trade};
-use crate::rollup::venue::paid::Paid;
+use crate::rollup::venue::paid::RollupPaid;
 use parallel_evm::B256;
 use serde::{Deserialize, Serialize};
 
@@ -94,7 +95,7 @@ pub struct FleetRecord {
     /// Likewise those that no batch could hold.
     pub too_large_for_batch: u64,
     /// What the blocks of the measured L1 slots have added to the states of all rollups.
-    pub growth: Option<crate::execution::growth::StateGrowth>,
+    pub growth: Option<StateGrowth>,
     /// The duration of those slots, ns.
     pub growth_ns: u64,
     /// The mean block that a sequencer executed in those slots, by stage.
@@ -179,7 +180,7 @@ pub struct RollupTxRecord {
     /// Who sent it.
     pub party: Party,
     /// What it paid for gas, where it is in a block.
-    pub paid: Option<Paid>,
+    pub paid: Option<RollupPaid>,
     /// The result of an executed swap, where the sizes of swaps are given.
     pub trade: Option<Trade>,
     /// The swaps of a searcher's probe, if it traded.

@@ -4,7 +4,7 @@ use super::dependencies::Awaited;
 use super::record::{Fate, Party, RollupTxRecord};
 use crate::kernel::sorted::SortedMap;
 use crate::rollup::liquidity::record::Trade;
-use crate::rollup::venue::paid::Paid;
+use crate::rollup::venue::paid::RollupPaid;
 use serde::{Deserialize, Serialize};
 
 /// The absent handle or position.
@@ -35,7 +35,7 @@ pub struct Settled {
     /// Its position among its rollup's transactions.
     pub position: u32,
     /// What it paid, if it was executed.
-    pub paid: Option<Paid>,
+    pub paid: Option<RollupPaid>,
     /// Its swap, if it made one.
     pub trade: Option<Box<Trade>>,
 }

@@ -70,7 +70,7 @@ impl ApplicationPlan {
     }
 
     /// The broadcasts of its set-up.
-    pub fn broadcasts(&self) -> impl Iterator<Item = &BroadcastPlan> {
+    pub fn broadcasts(&self) -> impl Iterator<Item = &SetupBroadcastPlan> {
         self.setup.iter().filter_map(|step| step.broadcast.as_ref())
     }
 
@@ -143,7 +143,7 @@ pub enum CodePlan {
 
 /// The transactions of a Foundry script.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BroadcastPlan {
+pub struct SetupBroadcastPlan {
     /// The file that they were read from.
     pub file: String,
     /// In order.
@@ -205,7 +205,7 @@ pub struct CallPlan {
     pub deploy: Option<String>,
     /// The transactions that a step replays in place of a call.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub broadcast: Option<BroadcastPlan>,
+    pub broadcast: Option<SetupBroadcastPlan>,
 }
 
 /// An error in an application.
@@ -227,7 +227,7 @@ impl ApplicationError {
 
 /// The software that a chain runs, as far as contracts can observe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stack {
+pub enum ChainSoftware {
     /// Ethereum.
     Ethereum,
     /// The OP Stack.
@@ -248,13 +248,13 @@ pub struct Site {
     /// The users' median tip, wei per gas.
     pub tip_wei: u64,
     /// Whose system contracts it has.
-    pub stack: Stack,
+    pub stack: ChainSoftware,
 }
 
 impl Site {
     /// The site of an L1.
     pub fn of_chain(fork: Fork, base_fee_wei: u64) -> Self {
-        Self { fork, is_fleet: false, base_fee_wei, tip_wei: TIP_MEDIAN_WEI, stack: Stack::Ethereum }
+        Self { fork, is_fleet: false, base_fee_wei, tip_wei: TIP_MEDIAN_WEI, stack: ChainSoftware::Ethereum }
     }
 
     /// The maximum gas of a transaction. Under Amsterdam, only its execution gas is capped (EIP-7825, EIP-8037).

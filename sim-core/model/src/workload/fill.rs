@@ -4,10 +4,11 @@ pub mod codes;
 pub mod layout;
 pub mod precompiles;
 
+use super::mainnet::MEAN_WIRE_BYTES;
 use crate::chain::account::{AccountKind, address};
 use crate::chain::fork::Fork;
 use crate::workload::economy;
-use crate::workload::fill::layout::Layout;
+use crate::workload::fill::layout::FillLayout;
 use crate::workload::params::FillPlan;
 use parallel_evm::{TxEnv, TxKind, U256};
 
@@ -29,12 +30,12 @@ pub fn variants(plan: FillPlan, gas_limit: u64) -> u32 {
 }
 
 /// The approximate size of a full block on the wire, bytes.
-pub fn wire_bytes(plan: FillPlan, layout: &Layout) -> u64 {
+pub fn wire_bytes(plan: FillPlan, layout: &FillLayout) -> u64 {
     match plan {
         FillPlan::Calldata | FillPlan::CalldataAt { .. } | FillPlan::CalldataWith(_) | FillPlan::Worst => {
             layout.bytes()
         }
-        FillPlan::Mainnet => layout.transactions() * super::mainnet::MEAN_WIRE_BYTES,
+        FillPlan::Mainnet => layout.transactions() * MEAN_WIRE_BYTES,
         // Inputs repeat, so compression leaves little more than signatures and addresses.
         _ => layout.transactions() * 105,
     }

@@ -1,7 +1,7 @@
 //! Parameters of workloads: plain data, as a model carries them.
 
 use crate::chain::limits::{BlockLimits, Room};
-use crate::kernel::math;
+use crate::kernel::{ExtensionPlan, math};
 use crate::keys::tree::Node;
 use crate::keys::{Refusal, Settings, group};
 use parallel_evm::Precompile;
@@ -24,7 +24,7 @@ pub enum WorkloadPlan {
     /// Full blocks assembled from the transactions of recorded blocks.
     Fused(BlocksPlan),
     /// A workload from outside the crate.
-    External(crate::kernel::ExtensionPlan),
+    External(ExtensionPlan),
     /// Transactions that are only bytes, in batches from every validator.
     Opaque(OpaquePlan),
 }

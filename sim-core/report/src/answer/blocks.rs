@@ -1,11 +1,11 @@
 //! Blocks of a chain: what limits them ([`verdict`](sim_model::records::verdict)), and how much sooner nodes have them in an arm.
 
 use super::facts::{Statement, percent};
-use super::{Run, Subject, bounds};
+use super::{Reported, Run, Subject, bounds};
 use crate::measure::ArmSummary;
 use sim_model::consensus::voting_rules::TWO_THIRDS_PPM;
 use sim_model::kernel::stats::relative_change;
-use sim_model::model::Model;
+use sim_model::model::{ChainModel, Model};
 use sim_model::records::format;
 use sim_model::records::record::{BlockRecord, Resource};
 use sim_model::records::rows::counts;
@@ -128,7 +128,7 @@ impl Subject for Blocks {
 
     /// With rollups, the blocks of an L1 without users of its own are not of interest.
     fn asked(&self, model: &Model) -> bool {
-        let carries = |chain: &sim_model::model::ChainModel| {
+        let carries = |chain: &ChainModel| {
             !matches!(chain.workload, WorkloadPlan::Empty) || !chain.consensus.executes()
         };
         model.rollups.is_empty() || model.chains.iter().any(carries)
@@ -158,10 +158,11 @@ impl Subject for Blocks {
         }]
     }
 
-    fn changes(&self, base: (&Run<'_>, &[Statement]), arm: (&Run<'_>, &[Statement])) -> Vec<String> {
-        let (change, votes) = (change_text(base.0.summary, arm.0.summary), votes_text(base.0, arm.0));
-        let change = if base.0.summary.chains.len() > 1 { format!("all chains {change}") } else { change };
-        vec![format!("{change}{votes}{}", moved_text(base.0, arm.0))]
+    fn changes(&self, base: Reported<'_>, arm: Reported<'_>) -> Vec<String> {
+        let (base, arm) = (base.run, arm.run);
+        let (change, votes) = (change_text(base.summary, arm.summary), votes_text(base, arm));
+        let change = if base.summary.chains.len() > 1 { format!("all chains {change}") } else { change };
+        vec![format!("{change}{votes}{}", moved_text(base, arm))]
     }
 
     fn how(&self, run: &Run<'_>) -> Option<String> {

@@ -2,7 +2,7 @@
 
 use super::facts::Statement;
 use super::{Run, Subject};
-use sim_model::execution::stages::Stage;
+use sim_model::execution::stages::ExecutionStage;
 use sim_model::model::Model;
 use sim_model::records::format::{count, percent, three_digits};
 use sim_model::records::record::RunRecord;
@@ -19,7 +19,8 @@ fn larger_stage(record: &RunRecord, name: &str) -> Option<String> {
     };
     let of_fleet = || of_fleets(record).find(|role| role.fleet == name).map(|role| role.stages);
     let stages = of_chains(record, &has_name).or_else(of_fleet)?;
-    let (stage, time_ns) = Stage::ALL.into_iter().zip(stages.times_ns()).max_by_key(|(_, ns)| *ns)?;
+    let (stage, time_ns) =
+        ExecutionStage::ALL.into_iter().zip(stages.times_ns()).max_by_key(|(_, ns)| *ns)?;
     let share = percent(time_ns as f64 / stages.total_ns() as f64);
     (time_ns > stages.evm_ns)
         .then(|| format!(". The largest stage of a block is \"{}\", with {share} of its time", stage.label()))

@@ -1,7 +1,7 @@
 //! Each chain on its own: where a run has several, or where views take longer than `chain.slot`.
 
 use super::facts::Statement;
-use super::{Run, Subject};
+use super::{Reported, Run, Subject};
 use crate::measure::{ChainSummary, overrun_ns};
 use sim_model::kernel::stats::{Distribution, relative_change};
 use sim_model::model::{ChainModel, Model};
@@ -62,11 +62,8 @@ impl Subject for Chains {
         run.summary.chains.iter().zip(&run.record.model.chains).filter_map(sentence).collect()
     }
 
-    fn changes(
-        &self,
-        (base, _): (&Run<'_>, &[Statement]),
-        (arm, _): (&Run<'_>, &[Statement]),
-    ) -> Vec<String> {
+    fn changes(&self, base: Reported<'_>, arm: Reported<'_>) -> Vec<String> {
+        let (base, arm) = (base.run, arm.run);
         let compared = |(chain, chain_model): (&ChainSummary, &ChainModel)| {
             let before = base.summary.chains.iter().find(|base_chain| base_chain.name == chain.name)?;
             if base.summary.chains.len() == 1 {

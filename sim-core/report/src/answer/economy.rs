@@ -1,7 +1,7 @@
 //! An economy: where its users and its liquidity are, what an action costs, and whether that is an equilibrium.
 
 use super::facts::Statement;
-use super::{Run, Subject};
+use super::{Reported, Run, Subject};
 use crate::drift::price;
 use crate::economy::{self, EconomySummary, VenueView, effective_number};
 use crate::metrics::ECONOMY_COST_GWEI;
@@ -212,11 +212,8 @@ impl Subject for Economy {
         sentences.into_iter().flatten().collect()
     }
 
-    fn changes(
-        &self,
-        (base, _): (&Run<'_>, &[Statement]),
-        (arm, _): (&Run<'_>, &[Statement]),
-    ) -> Vec<String> {
+    fn changes(&self, base: Reported<'_>, arm: Reported<'_>) -> Vec<String> {
+        let (base, arm) = (base.run, arm.run);
         let figures = |run: &Run<'_>| {
             let summary = EconomySummary::of(run.record)?;
             let limit =

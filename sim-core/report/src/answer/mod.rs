@@ -66,6 +66,15 @@ impl<'a> Run<'a> {
     }
 }
 
+/// A run with its statements on one subject.
+#[derive(Clone, Copy)]
+pub struct Reported<'a> {
+    /// The run.
+    pub run: &'a Run<'a>,
+    /// The result of [`Subject::tell`].
+    pub statements: &'a [Statement],
+}
+
 /// Something that scenarios ask about.
 pub trait Subject: Sync {
     /// Its name, as in `summary.json`.
@@ -84,8 +93,8 @@ pub trait Subject: Sync {
     }
 
     /// An arm's differences from the base, the most important first.
-    fn changes(&self, base: (&Run<'_>, &[Statement]), arm: (&Run<'_>, &[Statement])) -> Vec<String> {
-        differences(base.1, arm.1)
+    fn changes(&self, base: Reported<'_>, arm: Reported<'_>) -> Vec<String> {
+        differences(base.statements, arm.statements)
     }
 
     /// The definition and the sample size of the numbers, as a sentence.
@@ -227,7 +236,10 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
     };
     let arms = (1..).zip(others).map(|(n, arm)| {
         let changes = |(subject, by_run): &(&dyn Subject, Vec<Vec<Statement>>)| {
-            subject.changes((base, &by_run[0]), (arm, &by_run[n]))
+            subject.changes(
+                Reported { run: base, statements: &by_run[0] },
+                Reported { run: arm, statements: &by_run[n] },
+            )
         };
         let has_stalled = arm.summary.chains.iter().any(|chain| chain.measurement.ending == Ending::Stalled);
         let trouble =

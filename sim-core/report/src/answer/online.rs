@@ -1,7 +1,7 @@
 //! The times of blocks at the nodes that were online, in runs with outages.
 
 use super::facts::{Statement, list, time};
-use super::{Run, Subject};
+use super::{Reported, Run, Subject};
 use crate::metrics::{self, Metric, Missing, Value};
 use sim_model::model::Model;
 
@@ -55,7 +55,8 @@ impl Subject for Online {
         sentence.into_iter().collect()
     }
 
-    fn changes(&self, _: (&Run<'_>, &[Statement]), (arm, _): (&Run<'_>, &[Statement])) -> Vec<String> {
+    fn changes(&self, _: Reported<'_>, arm: Reported<'_>) -> Vec<String> {
+        let arm = arm.run;
         let clause =
             |(milestone, [_, p95]): &Milestone| Some(format!("{milestone} p95 {}", percentile(arm, p95)?));
         let clauses: Vec<String> = milestones(arm).iter().filter_map(clause).collect();

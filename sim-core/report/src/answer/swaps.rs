@@ -1,7 +1,7 @@
 //! Swaps: what users lose by them, and up to which size an arm is cheaper.
 
 use super::facts::{Fact, Statement, differences, ether, percent};
-use super::{Run, Subject};
+use super::{Reported, Run, Subject};
 use crate::trades;
 use sim_model::kernel::stats::{Sample, ratio};
 use sim_model::model::{FleetModel, Model};
@@ -61,15 +61,15 @@ impl Subject for Swaps {
         statements.collect()
     }
 
-    fn changes(&self, base: (&Run<'_>, &[Statement]), arm: (&Run<'_>, &[Statement])) -> Vec<String> {
-        let size = trades::cheaper_up_to_eth(base.0.record, arm.0.record).map(|eth| {
-            let worth = trades::worth_eth(arm.0.record).unwrap_or(0.0);
+    fn changes(&self, base: Reported<'_>, arm: Reported<'_>) -> Vec<String> {
+        let size = trades::cheaper_up_to_eth(base.run.record, arm.run.record).map(|eth| {
+            let worth = trades::worth_eth(arm.run.record).unwrap_or(0.0);
             let is_smaller = |(trade, _): &trades::Swap| trade.size_ppb as f64 / 1e9 * worth <= eth;
-            let smaller = trades::swaps(arm.0.record).filter(is_smaller).count() as u64;
-            let part = percent(ratio(smaller, trades::swaps(arm.0.record).count() as u64));
+            let smaller = trades::swaps(arm.run.record).filter(is_smaller).count() as u64;
+            let part = percent(ratio(smaller, trades::swaps(arm.run.record).count() as u64));
             format!("cheaper for swaps up to {} ({part} of them)", ether(eth * 1e18))
         });
-        size.into_iter().chain(differences(base.1, arm.1)).collect()
+        size.into_iter().chain(differences(base.statements, arm.statements)).collect()
     }
 
     fn how(&self, run: &Run<'_>) -> Option<String> {

@@ -1,7 +1,7 @@
 //! Which probes need further seeds. A probe that gains far less than another with the first seed cannot be named as the
 //! bottleneck, provided that the other one keeps its lead with all seeds.
 
-use super::{COMPARABLE, Effect, NEAR, Probe, effects};
+use super::{COMPARABLE, NEAR, Probe, ProbeEffect, effects};
 use crate::metrics::Metric;
 use crate::outcome::Values;
 
@@ -11,7 +11,7 @@ const BEHIND: f64 = 0.5;
 /// A first probe's gain with one seed; `None` if it or the base has no value.
 fn gain(metric: &Metric, base: &[Values], probe: &Probe, seed: usize) -> Option<f64> {
     let run = probe.runs.get(seed).filter(|_| probe.factor == NEAR.0)?;
-    let alone = Probe { runs: vec![run.clone()], plan: probe.plan.clone(), levers: Vec::new(), ..*probe };
+    let alone = Probe { runs: vec![run.clone()], model: probe.model.clone(), levers: Vec::new(), ..*probe };
     let effect = effects(metric, &base[seed..=seed], &[alone]).pop()?;
     effect.estimate.difference.map(|_| effect.gain)
 }
@@ -39,7 +39,7 @@ fn is_steady(values: &[f64]) -> bool {
 /// The positions of the probes that were left behind and need the other seeds after all: the leader's effect is not
 /// significant, it or the base varies much between seeds, or with some seed it is not clearly larger than theirs.
 pub fn reopened(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<usize> {
-    let is_shown = |effect: &Effect| effect.helps() && !effect.is_unresolved;
+    let is_shown = |effect: &ProbeEffect| effect.helps() && !effect.is_unresolved;
     let of_base: Option<Vec<f64>> = base.iter().map(|run| run.number(metric)).collect();
     let least = leader(metric, base, probes)
         .filter(|_| of_base.is_some_and(|values| is_steady(&values)))

@@ -1,13 +1,13 @@
 //! The breakdown of the mean time from slot start to verified.
 
 use super::Figure;
-use super::grid::{self, Grid};
+use super::grid::{self, PanelGrid};
 use crate::measure::mean_breakdown;
-use crate::plot::bars::{Piece, Row, stacked_rows};
+use crate::plot::bars::{Piece, StackedBar, stacked_rows};
 use crate::plot::canvas::{Canvas, LegendItem, PANEL_LEFT, Panel, Swatch};
 use crate::plot::scale::{Scale, TimeUnit};
 use crate::plot::svg::{Anchor, TextStyle};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::theme;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::records::format;
@@ -105,7 +105,7 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
     let rows = all.iter().map(Vec::len).max().unwrap_or(0);
     let x = Scale::from_zero(most);
     let names = grid::names(records);
-    let grid = Grid::with_columns(
+    let grid = PanelGrid::with_columns(
         &mut canvas,
         names,
         2,
@@ -210,9 +210,9 @@ fn table<'a>(
     let columns = parts.iter().map(|p| format!("{} ({})", p.name(), unit.name));
     let mut table = DataTable::new(heads.chain(columns).chain([format!("total ({})", unit.name)]));
     for bar in bars {
-        let mut cells: Vec<Cell> = bar.names.iter().cloned().map(Cell::Text).collect();
-        cells.extend(parts.iter().map(|&p| Cell::Num(bar.mean[p as usize] / unit.ns as f64)));
-        cells.push(Cell::Num(bar.total() / unit.ns as f64));
+        let mut cells: Vec<DataCell> = bar.names.iter().cloned().map(DataCell::Text).collect();
+        cells.extend(parts.iter().map(|&p| DataCell::Num(bar.mean[p as usize] / unit.ns as f64)));
+        cells.push(DataCell::Num(bar.total() / unit.ns as f64));
         table.push(cells);
     }
     table
@@ -242,7 +242,7 @@ fn figure(
             colour: theme::part_colour(part),
             tip: format!("{}: {}", part.name(), format::duration(bar.mean[part as usize] as u64)),
         };
-        Row {
+        StackedBar {
             label: bar.label.clone(),
             pieces: parts.iter().map(piece).collect(),
             end: format::duration(bar.total() as u64),
@@ -251,7 +251,7 @@ fn figure(
     };
     let mut canvas = Canvas::column(title, subtitle);
     canvas.legend(&part_legend(&parts));
-    stacked_rows(&mut canvas, &bars.iter().map(row).collect::<Vec<Row>>(), &unit_text(unit));
+    stacked_rows(&mut canvas, &bars.iter().map(row).collect::<Vec<StackedBar>>(), &unit_text(unit));
     Some(Figure {
         name,
         title: title.to_owned(),

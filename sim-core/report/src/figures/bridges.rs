@@ -2,11 +2,11 @@
 //! travellers has a panel.
 
 use super::Figure;
-use super::grid::{self, Grid};
+use super::grid::{self, PanelGrid};
 use crate::bridges::{self, TravellersSummary};
 use crate::plot::canvas::Canvas;
 use crate::plot::scale::Scale;
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{Axis, Chart, Series};
 use sim_model::records::record::{InventoryRecord, OUTCOMES, RunRecord};
 
@@ -22,19 +22,21 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
     let seconds = |ns: u64| ns as f64 / 1e9;
     for (n, travellers) in &all {
         let mut row = vec![
-            Cell::Text(records[*n].model.name.clone()),
-            Cell::Text(travellers.name.clone()),
-            Cell::Text(travellers.bridge.clone().unwrap_or_else(|| "-".to_owned())),
-            Cell::Int(travellers.started),
-            Cell::Int(travellers.under_way),
+            DataCell::Text(records[*n].model.name.clone()),
+            DataCell::Text(travellers.name.clone()),
+            DataCell::Text(travellers.bridge.clone().unwrap_or_else(|| "-".to_owned())),
+            DataCell::Int(travellers.started),
+            DataCell::Int(travellers.under_way),
         ];
-        row.extend([500, 950, 990].map(|p| Cell::maybe(travellers.completion.percentile(p).map(seconds))));
-        row.extend(travellers.outcomes.map(Cell::Int));
+        row.extend(
+            [500, 950, 990].map(|p| DataCell::maybe(travellers.completion.percentile(p).map(seconds))),
+        );
+        row.extend(travellers.outcomes.map(DataCell::Int));
         row.extend(
             [travellers.failure_rate(), travellers.loss, travellers.bridge_fees, travellers.hops]
-                .map(Cell::maybe),
+                .map(DataCell::maybe),
         );
-        row.extend([travellers.through, travellers.gas_eth].map(Cell::maybe));
+        row.extend([travellers.through, travellers.gas_eth].map(DataCell::maybe));
         table.push(row);
     }
     // Journeys that need no transfer take no time; they begin every curve at the left edge.
@@ -52,7 +54,7 @@ pub fn journeys(records: &[RunRecord]) -> Option<Figure> {
     canvas.legend(&grid::legend(records));
     let x = Scale::log_around([seconds(least.max(1)), seconds(most.max(2))].into_iter());
     let height = if kinds.len() > 1 { 240.0 } else { 200.0 };
-    let grid = Grid::new(&mut canvas, kinds.clone(), height, x, Scale::Linear { low: 0.0, high: 100.0 });
+    let grid = PanelGrid::new(&mut canvas, kinds.clone(), height, x, Scale::Linear { low: 0.0, high: 100.0 });
     grid.axes(&mut canvas.svg, "journeys (%)", "time (s)");
     for (panel, kind) in grid.panels.iter().zip(&kinds) {
         for (n, travellers) in all.iter().rev().filter(|(_, travellers)| travellers.name == *kind) {
@@ -95,11 +97,11 @@ pub fn inventories(records: &[RunRecord]) -> Option<Figure> {
                 run.rollups.inventories.iter().filter(is_of_bridge).copied().collect();
             for sample in &samples {
                 table.push(vec![
-                    Cell::Text(run.model.name.clone()),
-                    Cell::Text(bridge.name.clone()),
-                    Cell::Num(sample.at_ns as f64 / 1e9),
-                    Cell::Num(sample.idle),
-                    Cell::Num(sample.owed),
+                    DataCell::Text(run.model.name.clone()),
+                    DataCell::Text(bridge.name.clone()),
+                    DataCell::Num(sample.at_ns as f64 / 1e9),
+                    DataCell::Num(sample.idle),
+                    DataCell::Num(sample.owed),
                 ]);
             }
             if !samples.is_empty() {

@@ -4,7 +4,7 @@ use super::{Figure, grid};
 use crate::burst::{self, BurstSummary, INCLUSION_SLOTS};
 use crate::plot::canvas::Canvas;
 use crate::plot::scale::Scale;
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{Axis, Chart, Series};
 use sim_model::kernel::stats::Sample;
 use sim_model::records::record::RunRecord;
@@ -47,23 +47,23 @@ fn table(arms: &[(&RunRecord, BurstSummary)]) -> DataTable {
         "isolation index",
         "utilisation in the burst",
     ]);
-    let gwei = |wei: Option<u64>| Cell::maybe(wei.map(|wei| wei as f64 / 1e9));
-    let seconds = |ns: Option<u64>| Cell::maybe(ns.map(|ns| ns as f64 / 1e9));
+    let gwei = |wei: Option<u64>| DataCell::maybe(wei.map(|wei| wei as f64 / 1e9));
+    let seconds = |ns: Option<u64>| DataCell::maybe(ns.map(|ns| ns as f64 / 1e9));
     for (record, summary) in arms {
         for group in summary.groups.iter().filter(|g| g.before.submitted + g.burst.submitted > 0) {
             table.push(vec![
-                Cell::Text(record.model.name.clone()),
-                Cell::Text(group.group.to_owned()),
-                Cell::Int(group.burst.submitted),
-                Cell::Num(group.before.inclusion),
-                Cell::Num(group.burst.inclusion),
+                DataCell::Text(record.model.name.clone()),
+                DataCell::Text(group.group.to_owned()),
+                DataCell::Int(group.burst.submitted),
+                DataCell::Num(group.before.inclusion),
+                DataCell::Num(group.burst.inclusion),
                 gwei(group.before.median_price_wei),
                 gwei(group.burst.median_price_wei),
-                Cell::maybe(group.spill_over),
+                DataCell::maybe(group.spill_over),
                 seconds(group.before.median_delay_ns),
                 seconds(group.burst.median_delay_ns),
-                Cell::maybe(summary.isolation),
-                Cell::Num(summary.utilisation[1]),
+                DataCell::maybe(summary.isolation),
+                DataCell::Num(summary.utilisation[1]),
             ]);
         }
     }

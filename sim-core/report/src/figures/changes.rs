@@ -1,12 +1,12 @@
 //! What each arm changes in the scenario's metric, paired by seed.
 
 use super::Figure;
-use crate::outcome::{Change, Outcome};
-use crate::plot::bars::Rows;
+use crate::outcome::{ChangeFromBase, OutcomeTable};
+use crate::plot::bars::RowPanel;
 use crate::plot::canvas::Canvas;
 use crate::plot::scale::Scale;
 use crate::plot::svg::{Anchor, TextStyle};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::theme;
 use sim_model::model::metrics::Unit;
 use sim_model::records::format::Scaled;
@@ -18,9 +18,10 @@ const REACH: f64 = 1.5;
 const ROUNDING: f64 = 0.0005;
 
 /// The figure of a table's first metric; `None` if no arm can be compared with the base.
-pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
+pub(super) fn figure(outcome: &OutcomeTable) -> Option<Figure> {
     let (metric, (base, arms)) = (outcome.main_metric()?, outcome.arms.split_first()?);
-    let changes: Vec<Option<Change>> = arms.iter().map(|row| row.estimates[0].change(metric)).collect();
+    let changes: Vec<Option<ChangeFromBase>> =
+        arms.iter().map(|row| row.estimates[0].change(metric)).collect();
     let known = || changes.iter().flatten();
     let extent = |[low, high]: [f64; 2], value: f64| [low.min(value), high.max(value)];
     let [least, most] = known().map(|change| change.size).fold([0.0; 2], extent);
@@ -44,7 +45,7 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
         Canvas::column(&title, &format!("Against {} in the base{intervals}", base.estimates[0].text(metric)));
     let labels: Vec<String> = arms.iter().map(|row| row.arm.clone()).collect();
     let scale = Scale::Linear { low: low - margin, high: high + margin };
-    let rows = Rows::new(&mut canvas, &labels, 36.0, scale, &unit.axis("change from the base"));
+    let rows = RowPanel::new(&mut canvas, &labels, 36.0, scale, &unit.axis("change from the base"));
     rows.rule(&mut canvas.svg, 0.0, theme::AXIS);
     let mut table =
         DataTable::new(["arm".to_owned(), unit.axis("change"), "low".to_owned(), "high".to_owned()]);
@@ -58,7 +59,10 @@ pub(super) fn figure(outcome: &Outcome) -> Option<Figure> {
             .map(|end| Some(end? / unit.size));
         let size = change.as_ref().map(|change| change.size / unit.size);
         table.push(
-            [Cell::Text(row.arm.clone())].into_iter().chain([size, low, high].map(Cell::maybe)).collect(),
+            [DataCell::Text(row.arm.clone())]
+                .into_iter()
+                .chain([size, low, high].map(DataCell::maybe))
+                .collect(),
         );
         let (text, baseline) = match change {
             Some(change) if change.is_relative && change.size.abs() < ROUNDING => (unit.text(0.0), y - 4.0),

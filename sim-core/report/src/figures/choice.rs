@@ -1,8 +1,8 @@
 //! Which figures a report shows. The folder `plots` has all of them.
 
 use super::{Figure, arms, changes, is_aside};
-use crate::outcome::Outcome;
-use crate::plot::table::Cell;
+use crate::outcome::OutcomeTable;
+use crate::plot::table::DataCell;
 use crate::report::FIGURES_MAX;
 use sim_model::records::record::RunRecord;
 
@@ -21,7 +21,7 @@ const OF_CHAIN: [&str; 9] = [
 
 /// The figures worth showing, in their order: at most eight, and none that is empty, constant or about an L1 that only carries
 /// rollups.
-pub fn chosen<'a>(records: &[RunRecord], outcome: &Outcome, figures: &'a [Figure]) -> Vec<&'a Figure> {
+pub fn chosen<'a>(records: &[RunRecord], outcome: &OutcomeTable, figures: &'a [Figure]) -> Vec<&'a Figure> {
     let of_main_metric = outcome.main_metric().and_then(|metric| metric.figure);
     let has_changes = figures.iter().any(|figure| figure.name == changes::NAME && !is_flat(figure));
     let is_off_subject = |figure: &Figure| match figure.name {
@@ -40,15 +40,15 @@ fn is_flat(figure: &Figure) -> bool {
         table.rows.iter().filter_map(move |row| row.get(at?))
     };
     let is_constant = |name: &str| column(name).all(|cell| Some(cell) == column(name).next());
-    let is_zero = |cell: &Cell| !matches!(cell, Cell::Num(value) if *value != 0.0);
+    let is_zero = |cell: &DataCell| !matches!(cell, DataCell::Num(value) if *value != 0.0);
     match figure.name {
         "blobs" => {
             ["blobs", "price of blob gas (wei)"].into_iter().all(is_constant)
-                || column("blobs").all(|cell| *cell == Cell::Int(0))
+                || column("blobs").all(|cell| *cell == DataCell::Int(0))
         }
         "gas" => ["gas used (Mgas)", "base fee (gwei)"].into_iter().all(is_constant),
         "block-space" => {
-            column("share of gas").filter(|cell| !is_zero(cell)).all(|cell| *cell == Cell::Num(1.0))
+            column("share of gas").filter(|cell| !is_zero(cell)).all(|cell| *cell == DataCell::Num(1.0))
         }
         _ => table.rows.iter().flatten().all(is_zero),
     }

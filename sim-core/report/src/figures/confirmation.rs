@@ -4,7 +4,7 @@ use super::Figure;
 use super::grid::{legend, whose};
 use crate::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::plot::scale::{Scale, TimeUnit};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{Series, theme};
 use sim_model::kernel::stats::Sample;
 use sim_model::records::record::{RunRecord, TransactionRecord};
@@ -59,8 +59,8 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new(std::iter::once("share of transactions (%)".to_owned()).chain(columns));
     for share in 0..=100_u32 {
         let values = listed.iter().flat_map(|curve| &curve.waits);
-        let values = values.map(|s| Cell::maybe(s.percentile(share * 10).map(|ns| unit.of(ns))));
-        table.push(std::iter::once(Cell::Int(share.into())).chain(values).collect());
+        let values = values.map(|s| DataCell::maybe(s.percentile(share * 10).map(|ns| unit.of(ns))));
+        table.push(std::iter::once(DataCell::Int(share.into())).chain(values).collect());
     }
 
     let whose = whose(records, "Every run");

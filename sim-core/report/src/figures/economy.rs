@@ -2,9 +2,9 @@
 
 use super::Figure;
 use crate::economy::{self, VenueView};
-use crate::plot::bars::{Piece, Row, stacked_rows};
+use crate::plot::bars::{Piece, StackedBar, stacked_rows};
 use crate::plot::canvas::{Canvas, LegendItem, Swatch};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{Axis, Chart, Series, theme};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
@@ -60,12 +60,16 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
             }
             let numbers =
                 [record.funds_share, record.liquidity_share, record.base_fee_wei / 1e9, record.queue_s]
-                    .map(Cell::Num);
-            let head = [Cell::Text(run.model.name.clone()), Cell::Text(name), Cell::maybe(venue.share())];
+                    .map(DataCell::Num);
+            let head = [
+                DataCell::Text(run.model.name.clone()),
+                DataCell::Text(name),
+                DataCell::maybe(venue.share()),
+            ];
             table.push(
                 head.into_iter()
                     .chain(numbers)
-                    .chain([Cell::Text(venue.bottleneck().name().to_owned())])
+                    .chain([DataCell::Text(venue.bottleneck().name().to_owned())])
                     .collect(),
             );
         }
@@ -76,7 +80,7 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
         {
             let effective = economy::effective_number(pieces.iter().map(|piece| piece.value));
             let end = effective.map_or(String::new(), |number| format!("{} effective", three_digits(number)));
-            rows.push(Row {
+            rows.push(StackedBar {
                 label: format!("{what}: {}", run.model.name),
                 pieces,
                 end,
@@ -117,8 +121,12 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
             }
             let parts_gwei = [all.gas_wei, all.data_wei, all.impact_wei, all.bridge_wei, all.waiting_wei]
                 .map(|wei| wei / 1e9 / all.served as f64);
-            let head = [Cell::Text(run.model.name.clone()), Cell::Text(name.clone()), Cell::Int(all.served)];
-            table.push(head.into_iter().chain(parts_gwei.map(Cell::Num)).collect());
+            let head = [
+                DataCell::Text(run.model.name.clone()),
+                DataCell::Text(name.clone()),
+                DataCell::Int(all.served),
+            ];
+            table.push(head.into_iter().chain(parts_gwei.map(DataCell::Num)).collect());
             let piece = |(n, value): (usize, f64)| Piece {
                 value,
                 colour: theme::series_colour(n),
@@ -128,7 +136,7 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
                 parts_gwei.into_iter().enumerate().map(piece).collect(),
                 three_digits(parts_gwei.iter().sum()),
             );
-            rows.extend(std::ptr::eq(run, drawn).then(|| Row {
+            rows.extend(std::ptr::eq(run, drawn).then(|| StackedBar {
                 label: name.clone(),
                 pieces,
                 end,

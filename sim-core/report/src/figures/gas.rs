@@ -1,10 +1,10 @@
 //! Gas and the base fee, slot by slot: one panel of gas per run, and one of all base fees.
 
 use super::Figure;
-use super::grid::{Grid, legend, names, whose};
+use super::grid::{PanelGrid, legend, names, whose};
 use crate::plot::canvas::{Canvas, LegendItem, Swatch};
 use crate::plot::scale::Scale;
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{Axis, Chart, Series, line, theme};
 use sim_model::records::record::{BlockRecord, RunRecord};
 
@@ -43,13 +43,13 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     for (run, blocks) in records.iter().zip(&runs) {
         for b in blocks {
             table.push(vec![
-                Cell::Text(run.model.name.clone()),
-                Cell::Int(b.slot.into()),
-                Cell::Text(if b.measured { "yes" } else { "no" }.to_owned()),
-                Cell::Num(mgas(b.gas_used)),
-                Cell::Num(mgas(b.gas_limit)),
-                Cell::Num(gwei(b.base_fee_wei)),
-                Cell::Int(b.transactions.into()),
+                DataCell::Text(run.model.name.clone()),
+                DataCell::Int(b.slot.into()),
+                DataCell::Text(if b.measured { "yes" } else { "no" }.to_owned()),
+                DataCell::Num(mgas(b.gas_used)),
+                DataCell::Num(mgas(b.gas_limit)),
+                DataCell::Num(gwei(b.base_fee_wei)),
+                DataCell::Int(b.transactions.into()),
             ]);
         }
     }
@@ -69,7 +69,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     canvas.legend(&above);
     let x = Scale::Linear { low: f64::from(first) - 0.7, high: f64::from(last) + 0.7 };
     let most = all().map(|b| mgas(b.gas_used.max(b.gas_limit))).fold(0.0, f64::max);
-    let grid = Grid::new(&mut canvas, names(records), 170.0, x, Scale::from_zero(most));
+    let grid = PanelGrid::new(&mut canvas, names(records), 170.0, x, Scale::from_zero(most));
     grid.axes(&mut canvas.svg, "gas in the block (Mgas)", "slot");
     for (panel, blocks) in grid.panels.iter().zip(&runs) {
         let width = (panel.width / (f64::from(last - first) + 1.4) * 0.72).min(26.0);

@@ -19,7 +19,7 @@ pub(super) const NAME: TextStyle = TextStyle::NOTE.bold().colour(theme::INK);
 const NARROWEST: f64 = 200.0;
 
 /// Panels in rows.
-pub struct Grid {
+pub struct PanelGrid {
     /// In row-major order.
     pub panels: Vec<Panel>,
     names: Vec<String>,
@@ -34,7 +34,7 @@ pub fn columns(panels: usize) -> usize {
     }
 }
 
-impl Grid {
+impl PanelGrid {
     /// Allocates a panel for every name below everything drawn. A single panel has the height `alone`, several have half of that.
     pub fn new(canvas: &mut Canvas, names: Vec<String>, alone: f64, x: Scale, y: Scale) -> Self {
         let columns = columns(names.len()).min((canvas.svg.inner_width() / NARROWEST) as usize);

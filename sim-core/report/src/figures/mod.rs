@@ -27,7 +27,7 @@ pub use choice::chosen;
 
 use super::answer::Subject;
 use super::answer::blocks::Blocks;
-use super::outcome::Outcome;
+use super::outcome::OutcomeTable;
 use super::plot::table::DataTable;
 use sim_model::records::record::RunRecord;
 
@@ -93,7 +93,7 @@ pub fn all(records: &[RunRecord]) -> Vec<Figure> {
 
 /// [All figures](all), led by the one that shows the first metric of an answer's table. Those show the first seed, so the
 /// arms' changes and their values, with confidence intervals, come before them.
-pub fn about(records: &[RunRecord], outcome: &Outcome) -> Vec<Figure> {
+pub fn about(records: &[RunRecord], outcome: &OutcomeTable) -> Vec<Figure> {
     let mut figures = all(records);
     let wanted = outcome.main_metric().and_then(|metric| metric.figure);
     let wanted_at = figures.iter().position(|figure| Some(figure.name) == wanted);

@@ -3,7 +3,7 @@
 use super::{Figure, grid};
 use crate::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::plot::scale::{Scale, TimeUnit};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{line, theme};
 use sim_model::kernel::stats::Sample;
 use sim_model::records::latency::timed_node_blocks;
@@ -40,8 +40,8 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new(std::iter::once("share of nodes (%)".to_owned()).chain(names));
     for share in 0..=100 {
         let values =
-            curves.iter().map(|(_, _, s)| Cell::maybe(s.percentile(share * 10).map(|ns| unit.of(ns))));
-        table.push(std::iter::once(Cell::Int(share.into())).chain(values).collect());
+            curves.iter().map(|(_, _, s)| DataCell::maybe(s.percentile(share * 10).map(|ns| unit.of(ns))));
+        table.push(std::iter::once(DataCell::Int(share.into())).chain(values).collect());
     }
 
     // With so many runs that colours repeat, dashes distinguish runs and each stage needs a panel of its own.
@@ -76,8 +76,8 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         panel.draw_x(&mut canvas.svg, &format!("time since the start of the slot ({})", unit.name));
         for (c, (n, stage, _)) in drawn() {
             let end = panel.x.ends().1;
-            let point = |row: &Vec<Cell>| match (&row[0], &row[c + 1]) {
-                (Cell::Int(share), Cell::Num(time)) if *time <= end => Some((*time, *share as f64)),
+            let point = |row: &Vec<DataCell>| match (&row[0], &row[c + 1]) {
+                (DataCell::Int(share), DataCell::Num(time)) if *time <= end => Some((*time, *share as f64)),
                 _ => None,
             };
             let points: Vec<_> = table.rows.iter().map(point).collect();

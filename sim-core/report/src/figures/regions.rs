@@ -4,10 +4,10 @@
 use super::Figure;
 use super::grid::{NAME, whose};
 use crate::plot::canvas::Canvas;
-use crate::plot::map::{self, Place};
+use crate::plot::map::{self, MapMarker};
 use crate::plot::scale::TimeUnit;
 use crate::plot::svg::Svg;
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::theme;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math::sqrt;
@@ -64,11 +64,11 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let others =
         records.iter().skip(1).map(|run| format!("{}: median arrival ({})", run.model.name, unit.name));
     let mut table = DataTable::new(heads.into_iter().chain(times).chain(others));
-    let cell = |ns: Option<u64>| Cell::maybe(ns.map(|ns| unit.of(ns)));
+    let cell = |ns: Option<u64>| DataCell::maybe(ns.map(|ns| unit.of(ns)));
     for region in &runs[0] {
-        let [north, east] = region.at.map(Cell::Num);
-        let counts = [region.nodes, region.arrivals.len()].map(Cell::Int);
-        let mut row = vec![Cell::Text(region.name.clone()), north, east];
+        let [north, east] = region.at.map(DataCell::Num);
+        let counts = [region.nodes, region.arrivals.len()].map(DataCell::Int);
+        let mut row = vec![DataCell::Text(region.name.clone()), north, east];
         row.extend(counts);
         row.extend([500, 950].map(|p| cell(region.arrivals.percentile(p))));
         let there = |run: &Vec<Region>| cell(run.iter().find(|r| r.name == region.name).and_then(median));
@@ -78,7 +78,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
 
     let largest = runs.iter().flatten().map(|region| region.nodes).max().unwrap_or(1).max(1) as f64;
     let share = |ns: u64| (ns - least) as f64 / (most - least).max(1) as f64;
-    let place = |region: &Region| Place {
+    let place = |region: &Region| MapMarker {
         name: region.name.clone(),
         note: format!(
             "{} · {} nodes",
@@ -90,8 +90,8 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         radius: 3.0 + 7.0 * sqrt(region.nodes as f64 / largest),
         colour: median(region).map_or_else(|| theme::GRID.to_owned(), |ns| theme::sequential(share(ns))),
     };
-    let places = |run: &Vec<Region>| -> Vec<Place> {
-        let mut places: Vec<Place> = run.iter().map(place).collect();
+    let places = |run: &Vec<Region>| -> Vec<MapMarker> {
+        let mut places: Vec<MapMarker> = run.iter().map(place).collect();
         // Large circles first, so that small ones stay visible.
         places.cold_sort_by(|a, b| b.radius.total_cmp(&a.radius));
         places
@@ -138,7 +138,7 @@ fn small_height(width: f64) -> f64 {
 }
 
 /// A small map without names; those are shown on hovering.
-fn small(svg: &mut Svg, (left, top): (f64, f64), width: f64, places: &[Place]) {
+fn small(svg: &mut Svg, (left, top): (f64, f64), width: f64, places: &[MapMarker]) {
     let scale = width / 360.0;
     let height = small_height(width);
     svg.rect((left, top, width, height), theme::SHADE, "");

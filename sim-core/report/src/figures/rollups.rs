@@ -1,12 +1,12 @@
 //! Rollups: what users wait for, blobs and their price, and what the number of rollups changes.
 
 use super::Figure;
-use super::grid::{self, Grid};
+use super::grid::{self, PanelGrid};
 use crate::derivation;
 use crate::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::plot::scale::Scale;
 use crate::plot::svg::{Anchor, TextStyle};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{Axis, Chart, Rule, Series, theme};
 use crate::rollups::{self, LABELS};
 use sim_model::kernel::cold_sort::ColdSort;
@@ -43,9 +43,9 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
     let seconds = |ns: u64| ns as f64 / 1e9;
     for (_, run, fleet, labels) in &all {
         for (label, sample) in labels {
-            let [p50, p95, p99] = [500, 950, 990].map(|p| Cell::maybe(sample.percentile(p).map(seconds)));
-            let counts = [Cell::Int(sample.len()), Cell::Int(sample.missing())];
-            let names = [run.model.name.as_str(), fleet, label].map(|name| Cell::Text(name.to_owned()));
+            let [p50, p95, p99] = [500, 950, 990].map(|p| DataCell::maybe(sample.percentile(p).map(seconds)));
+            let counts = [DataCell::Int(sample.len()), DataCell::Int(sample.missing())];
+            let names = [run.model.name.as_str(), fleet, label].map(|name| DataCell::Text(name.to_owned()));
             table.push(names.into_iter().chain([p50, p95, p99]).chain(counts).collect());
         }
     }
@@ -64,7 +64,7 @@ pub fn labels(records: &[RunRecord]) -> Option<Figure> {
     let shortest = samples().filter_map(|s| s.values().first().copied()).min().unwrap_or(1);
     let x = Scale::log_around([seconds(shortest.max(1)), seconds(longest)].into_iter());
     let names = all.iter().map(|(name, ..)| name.clone()).collect();
-    let grid = Grid::new(&mut canvas, names, 220.0, x, Scale::Linear { low: 0.0, high: 100.0 });
+    let grid = PanelGrid::new(&mut canvas, names, 220.0, x, Scale::Linear { low: 0.0, high: 100.0 });
     grid.axes(&mut canvas.svg, "transactions (%)", "time since submission (s)");
     for (panel, (.., labels)) in grid.panels.iter().zip(&all) {
         for (n, (_, sample)) in labels.iter().enumerate() {
@@ -101,11 +101,11 @@ pub fn blobs(records: &[RunRecord]) -> Option<Figure> {
     for (run, blocks) in &arms {
         for b in blocks {
             table.push(vec![
-                Cell::Text(run.model.name.clone()),
-                Cell::Int(b.slot.into()),
-                Cell::Int(b.blobs.into()),
-                Cell::Num(b.blob_fee_wei as f64),
-                Cell::Int(b.excess),
+                DataCell::Text(run.model.name.clone()),
+                DataCell::Int(b.slot.into()),
+                DataCell::Int(b.blobs.into()),
+                DataCell::Num(b.blob_fee_wei as f64),
+                DataCell::Int(b.excess),
             ]);
         }
     }
@@ -163,20 +163,20 @@ pub fn scale(records: &[RunRecord]) -> Option<Figure> {
         let cost_wei: f64 = fleets.iter().map(|f| f.data_cost_wei).sum();
         let (executed, on_l1) = (sum(&|f| f.fleet.included), sum(&|f| f.posted_transactions));
         table.push(vec![
-            Cell::Text(run.model.name.clone()),
-            Cell::Int(total),
-            Cell::Int(used),
-            Cell::Int(posted),
-            Cell::Int(sum(&|f| f.fleet.waiting_to_post)),
-            Cell::Int(executed),
-            Cell::Int(on_l1),
-            Cell::maybe((on_l1 > 0).then(|| cost_wei / 1e9 / on_l1 as f64)),
-            Cell::Num(data.blob_bytes_per_s),
-            Cell::Num(data.payload_bytes_per_s),
-            Cell::Int(data.bound_bytes_per_s[0]),
-            Cell::Int(data.bound_bytes_per_s[1]),
-            Cell::Int(run.events),
-            Cell::Int(sum(&|f| f.fleet.heap_bytes)),
+            DataCell::Text(run.model.name.clone()),
+            DataCell::Int(total),
+            DataCell::Int(used),
+            DataCell::Int(posted),
+            DataCell::Int(sum(&|f| f.fleet.waiting_to_post)),
+            DataCell::Int(executed),
+            DataCell::Int(on_l1),
+            DataCell::maybe((on_l1 > 0).then(|| cost_wei / 1e9 / on_l1 as f64)),
+            DataCell::Num(data.blob_bytes_per_s),
+            DataCell::Num(data.payload_bytes_per_s),
+            DataCell::Int(data.bound_bytes_per_s[0]),
+            DataCell::Int(data.bound_bytes_per_s[1]),
+            DataCell::Int(run.events),
+            DataCell::Int(sum(&|f| f.fleet.heap_bytes)),
         ]);
         points.push((total as f64, [used, posted], on_l1 as f64 / (executed as f64).max(1.0)));
         names.push((total, run.model.name.as_str()));

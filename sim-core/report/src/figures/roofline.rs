@@ -4,7 +4,7 @@ use super::Figure;
 use crate::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::plot::scale::Scale;
 use crate::plot::svg::{Anchor, TextStyle};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{line, theme};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::stats::{Sample, percentile};
@@ -48,12 +48,12 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     ]);
     for d in &dots {
         table.push(vec![
-            Cell::Text(records[d.arm].model.name.clone()),
-            Cell::Int(d.slot.into()),
-            Cell::Num(d.intensity),
-            Cell::Num(d.reference),
-            Cell::maybe(d.network),
-            Cell::maybe(d.pace),
+            DataCell::Text(records[d.arm].model.name.clone()),
+            DataCell::Int(d.slot.into()),
+            DataCell::Num(d.intensity),
+            DataCell::Num(d.reference),
+            DataCell::maybe(d.network),
+            DataCell::maybe(d.pace),
         ]);
     }
 

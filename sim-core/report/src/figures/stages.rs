@@ -1,17 +1,18 @@
 //! The stages of a block's execution, on the nodes of each chain and on the machines of rollups.
 
 use super::Figure;
-use crate::plot::bars::{Piece, Row, stacked_rows};
+use crate::metrics::STAGES_FIGURE;
+use crate::plot::bars::{Piece, StackedBar, stacked_rows};
 use crate::plot::canvas::{Canvas, LegendItem, Swatch};
 use crate::plot::scale::TimeUnit;
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::theme;
-use sim_model::execution::stages::{Stage, Stages};
+use sim_model::execution::stages::{ExecutionStage, Stages};
 use sim_model::records::format::duration;
 use sim_model::records::record::RunRecord;
 use sim_model::records::stages::{of_chains, of_fleets};
 
-const NAME: &str = crate::metrics::STAGES_FIGURE;
+const NAME: &str = STAGES_FIGURE;
 const TITLE: &str = "The stages of execution";
 
 /// The machines of a run that execute transactions, with their mean blocks.
@@ -36,7 +37,7 @@ pub(super) fn is_asked(run: &RunRecord) -> bool {
     !run.applications.is_empty() || machines(run).iter().any(|(_, stages)| stages.state.is_some())
 }
 
-fn colour(stage: Stage) -> &'static str {
+fn colour(stage: ExecutionStage) -> &'static str {
     theme::series_colour(stage as usize + 1)
 }
 
@@ -46,7 +47,7 @@ pub(super) fn figure(records: &[RunRecord]) -> Option<Figure> {
         records.iter().map(|run| (&run.model.name, machines(run))).collect();
     let all = || runs.iter().flat_map(|(_, machines)| machines).map(|(_, stages)| stages);
     let unit = TimeUnit::for_max(all().map(Stages::total_ns).max().filter(|ns| *ns > 0)?);
-    let shown: Vec<Stage> = Stage::ALL
+    let shown: Vec<ExecutionStage> = ExecutionStage::ALL
         .into_iter()
         .filter(|stage| all().any(|stages| stages.times_ns()[*stage as usize] > 0))
         .collect();
@@ -59,15 +60,18 @@ pub(super) fn figure(records: &[RunRecord]) -> Option<Figure> {
     let (mut rows, scaled) = (Vec::new(), |ns: u64| ns as f64 / unit.ns as f64);
     for (arm, machines) in &runs {
         for (place, (name, stages)) in machines.iter().enumerate() {
-            let time_ns = |stage: &Stage| stages.times_ns()[*stage as usize];
-            let times = shown.iter().map(time_ns).chain([stages.total_ns()]).map(|ns| Cell::Num(scaled(ns)));
-            table.push([*arm, name].map(|text| Cell::Text(text.clone())).into_iter().chain(times).collect());
-            let piece = |stage: &Stage| Piece {
+            let time_ns = |stage: &ExecutionStage| stages.times_ns()[*stage as usize];
+            let times =
+                shown.iter().map(time_ns).chain([stages.total_ns()]).map(|ns| DataCell::Num(scaled(ns)));
+            table.push(
+                [*arm, name].map(|text| DataCell::Text(text.clone())).into_iter().chain(times).collect(),
+            );
+            let piece = |stage: &ExecutionStage| Piece {
                 value: scaled(time_ns(stage)),
                 colour: colour(*stage),
                 tip: format!("{}: {}", stage.label(), duration(time_ns(stage))),
             };
-            rows.push(Row {
+            rows.push(StackedBar {
                 label: if place == 0 { format!("{arm} · {name}") } else { name.clone() },
                 pieces: shown.iter().map(piece).collect(),
                 end: duration(stages.total_ns()),

@@ -1,11 +1,11 @@
 //! What happened in each slot, from its start to finality: one panel per run.
 
 use super::Figure;
-use super::grid::{Grid, names, whose};
+use super::grid::{PanelGrid, names, whose};
 use crate::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::plot::scale::{Scale, TimeUnit};
 use crate::plot::svg::{Anchor, Svg, TextStyle};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::theme;
 use sim_model::records::format;
 use sim_model::records::record::{BlockRecord, RunRecord};
@@ -67,12 +67,12 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         format!("verified by 95 % ({})", unit.name),
         format!("final at 95 % ({})", unit.name),
     ]);
-    let yes = |value: bool| Cell::Text(if value { "yes" } else { "no" }.to_owned());
+    let yes = |value: bool| DataCell::Text(if value { "yes" } else { "no" }.to_owned());
     for (run, blocks) in &runs {
         for b in blocks {
-            let name = Cell::Text(run.model.name.clone());
-            let mut row = vec![name, Cell::Int(b.slot.into()), yes(b.canonical), yes(b.measured)];
-            row.extend(times(b).map(|t| Cell::maybe(t.map(|ns| unit.of(ns)))));
+            let name = DataCell::Text(run.model.name.clone());
+            let mut row = vec![name, DataCell::Int(b.slot.into()), yes(b.canonical), yes(b.measured)];
+            row.extend(times(b).map(|t| DataCell::maybe(t.map(|ns| unit.of(ns)))));
             table.push(row);
         }
     }
@@ -97,7 +97,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     }
     canvas.legend(&legend);
     let x = Scale::Linear { low: f64::from(first) - 0.7, high: f64::from(last) + 0.7 };
-    let grid = Grid::new(&mut canvas, names(records), 220.0, x, Scale::from_zero(unit.of(shown)));
+    let grid = PanelGrid::new(&mut canvas, names(records), 220.0, x, Scale::from_zero(unit.of(shown)));
     grid.axes(&mut canvas.svg, &format!("time since the start of the slot ({})", unit.name), "slot");
     for (panel, (run, blocks)) in grid.panels.iter().zip(&runs) {
         let limits = limits(run, longest);

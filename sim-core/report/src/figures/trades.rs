@@ -5,7 +5,7 @@ use crate::dispersion::{self, Dispersion};
 use crate::markets;
 use crate::plot::canvas::Canvas;
 use crate::plot::scale::Scale;
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{Axis, Chart, Series};
 use crate::trades::{LEAST, begins, bins};
 use sim_model::kernel::stats::Sample;
@@ -36,15 +36,15 @@ pub fn costs(records: &[RunRecord]) -> Option<Figure> {
             let all = share(all.percentile(500));
             let (size, cost) = (share(sizes.percentile(500)), share(costs.percentile(500)));
             table.push(vec![
-                Cell::Text(run.model.name.clone()),
-                Cell::maybe(parts.map(|parts| parts as f64 / 1e3)),
-                Cell::Num(begins(bin)),
-                Cell::Int(costs.len()),
-                Cell::Int(costs.missing()),
-                Cell::maybe(size),
-                Cell::maybe(cost),
-                Cell::maybe(share(costs.percentile(950))),
-                Cell::maybe(all),
+                DataCell::Text(run.model.name.clone()),
+                DataCell::maybe(parts.map(|parts| parts as f64 / 1e3)),
+                DataCell::Num(begins(bin)),
+                DataCell::Int(costs.len()),
+                DataCell::Int(costs.missing()),
+                DataCell::maybe(size),
+                DataCell::maybe(cost),
+                DataCell::maybe(share(costs.percentile(950))),
+                DataCell::maybe(all),
             ]);
             let enough = costs.len() >= LEAST;
             points.extend(size.zip(cost).filter(|_| enough));
@@ -111,25 +111,25 @@ pub fn mispricing(records: &[RunRecord]) -> Option<Figure> {
     for (n, name, run, fleet) in grid::fleets(records) {
         let Some(market) = markets::summarise(run, fleet) else { continue };
         let share = |permille| market.mispricing.percentile(permille).map(|ppb| ppb as f64 / 1e9);
-        let over = |part: f64, whole: f64| Cell::maybe((whole > 0.0).then(|| part / whole));
+        let over = |part: f64, whole: f64| DataCell::maybe((whole > 0.0).then(|| part / whole));
         let apart = dispersion::summarise(run, fleet);
         let half_life = |get: fn(&Dispersion) -> Option<u64>| {
-            Cell::maybe(apart.as_ref().and_then(get).map(|ns| ns as f64 / 1e9))
+            DataCell::maybe(apart.as_ref().and_then(get).map(|ns| ns as f64 / 1e9))
         };
         table.push(vec![
-            Cell::Text(run.model.name.clone()),
-            Cell::maybe(fleet.liquidity_parts_milli.map(|parts| parts as f64 / 1e3)),
-            Cell::maybe(share(500)),
-            Cell::maybe(share(950)),
-            Cell::Int(market.sent),
-            Cell::Int(market.done),
-            Cell::Int(market.reverted),
-            Cell::Num(market.gas_share),
+            DataCell::Text(run.model.name.clone()),
+            DataCell::maybe(fleet.liquidity_parts_milli.map(|parts| parts as f64 / 1e3)),
+            DataCell::maybe(share(500)),
+            DataCell::maybe(share(950)),
+            DataCell::Int(market.sent),
+            DataCell::Int(market.done),
+            DataCell::Int(market.reverted),
+            DataCell::Num(market.gas_share),
             over(market.gained, market.sold),
             over(market.people_lost, market.people_sold),
             half_life(|prices| prices.mispricing_half_life_ns),
             half_life(|prices| prices.distance_half_life_ns),
-            Cell::Text(fleet.name.clone()),
+            DataCell::Text(fleet.name.clone()),
         ]);
         arms.push((n, name, market.mispricing));
     }

@@ -6,7 +6,7 @@ use crate::plot::bars::grouped_columns;
 use crate::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use crate::plot::scale::Scale;
 use crate::plot::svg::{Anchor, TextStyle};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::theme;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::records::record::{NodeRecord, RunRecord};
@@ -94,8 +94,8 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let mut table = DataTable::new(["grouped by".to_owned(), "group".to_owned()].into_iter().chain(arms));
     for Groups { by, groups, .. } in &all {
         for (label, shares) in groups {
-            let mut row = vec![Cell::Text((*by).to_owned()), Cell::Text(label.clone())];
-            row.extend(shares.iter().map(|&s| Cell::maybe(s)));
+            let mut row = vec![DataCell::Text((*by).to_owned()), DataCell::Text(label.clone())];
+            row.extend(shares.iter().map(|&s| DataCell::maybe(s)));
             table.push(row);
         }
     }

@@ -2,9 +2,9 @@
 
 use super::{Figure, grid};
 use crate::dispersion::{self, Dispersion};
-use crate::plot::bars::{self, Piece, Row};
+use crate::plot::bars::{self, Piece, StackedBar};
 use crate::plot::canvas::{Canvas, LegendItem, Swatch};
-use crate::plot::table::{Cell, DataTable};
+use crate::plot::table::{DataCell, DataTable};
 use crate::plot::{Axis, Chart, Series, theme};
 use crate::welfare::{self, Welfare};
 use sim_model::records::format::percent;
@@ -25,23 +25,23 @@ pub fn block_space(records: &[RunRecord]) -> Option<Figure> {
         "fees (ETH)",
         "net (ETH)",
     ]);
-    let mut bars: Vec<Row> = Vec::new();
+    let mut bars: Vec<StackedBar> = Vec::new();
     for (_, name, run, fleet) in grid::fleets(records) {
         let Some(welfare) = welfare::summarise(run, fleet) else { continue };
         for entry in welfare::ledger(&welfare) {
-            let int = |value: Option<u64>| value.map_or(Cell::maybe(None), Cell::Int);
+            let int = |value: Option<u64>| value.map_or(DataCell::maybe(None), DataCell::Int);
             table.push(vec![
-                Cell::Text(run.model.name.clone()),
-                Cell::Text(fleet.name.clone()),
-                Cell::Text(entry.name.to_owned()),
+                DataCell::Text(run.model.name.clone()),
+                DataCell::Text(fleet.name.clone()),
+                DataCell::Text(entry.name.to_owned()),
                 int(entry.sent.map(|s| s.included)),
                 int(entry.sent.map(|s| s.idle)),
                 int(entry.sent.map(|s| s.reverted)),
-                Cell::maybe(entry.gas_share),
-                Cell::maybe(entry.fee_share),
-                Cell::Num(entry.surplus_eth),
-                Cell::Num(entry.fees_eth),
-                Cell::Num(entry.net_eth()),
+                DataCell::maybe(entry.gas_share),
+                DataCell::maybe(entry.fee_share),
+                DataCell::Num(entry.surplus_eth),
+                DataCell::Num(entry.fees_eth),
+                DataCell::Num(entry.net_eth()),
             ]);
         }
         bars.extend(pair(&name, &welfare));
@@ -71,8 +71,8 @@ pub fn block_space(records: &[RunRecord]) -> Option<Figure> {
     })
 }
 
-fn pair(name: &str, welfare: &Welfare) -> [Row; 2] {
-    let row = |what: &str, share: &dyn Fn(Party) -> f64, group_start: bool| Row {
+fn pair(name: &str, welfare: &Welfare) -> [StackedBar; 2] {
+    let row = |what: &str, share: &dyn Fn(Party) -> f64, group_start: bool| StackedBar {
         label: format!("{name}: {what}"),
         pieces: Party::ALL
             .iter()
@@ -101,17 +101,18 @@ pub fn dispersion(records: &[RunRecord]) -> Option<Figure> {
         let Some(prices) = dispersion::summarise(run, fleet) else { continue };
         for point in prices.points.iter().step_by(EVERY) {
             table.push(vec![
-                Cell::Text(run.model.name.clone()),
-                Cell::Num(point.at_ns as f64 / 1e9),
-                Cell::Num(point.mispricing),
-                Cell::Num(point.distance),
-                Cell::Text(fleet.name.clone()),
+                DataCell::Text(run.model.name.clone()),
+                DataCell::Num(point.at_ns as f64 / 1e9),
+                DataCell::Num(point.mispricing),
+                DataCell::Num(point.distance),
+                DataCell::Text(fleet.name.clone()),
             ]);
         }
         arms.push((n, name, prices, fleet.rollups > 1));
     }
     let several = arms.iter().any(|(.., several)| *several);
-    let value = |point: &dispersion::Point| if several { point.distance } else { point.mispricing };
+    let value =
+        |point: &dispersion::DispersionSample| if several { point.distance } else { point.mispricing };
     let subtitle = if several {
         "Root mean square distance of pools' prices from the mean of all rollups"
     } else {

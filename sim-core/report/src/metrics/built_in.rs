@@ -16,8 +16,8 @@ use super::reading::{
     block_interval, burst, calls, included_share, of_application, of_blocks, of_disk, of_growth, of_stage,
     of_usage, published,
 };
-use super::{Kind, Metric, Missing, STAGES_FIGURE, Scope, Value};
-use sim_model::execution::stages::Stage;
+use super::{Kind, Metric, MetricScope, Missing, STAGES_FIGURE, Value};
+use sim_model::execution::stages::ExecutionStage;
 use sim_model::model::metrics::Better::{Less, More, Neither};
 use sim_model::model::metrics::Unit::{self, BitsPerSecond, GasPerSecond, Gwei, Number, PerSecond};
 use sim_model::records::latency::Milestone;
@@ -270,24 +270,24 @@ metrics! {
     MEAN_CONGESTION_CONTROL_MS = cause("mean congestion control delay", Part::Congestion);
     CALL_GAS = level(Number, "gas per call").better(Less).key().needs(Application)
         .means("mean gas that a call of the scenario's own contracts pays for, on the first chain with an application")
-        .reads(|run| of_application(run, Scope::Chain, ApplicationRecord::gas_per_call));
+        .reads(|run| of_application(run, MetricScope::Chain, ApplicationRecord::gas_per_call));
     CALL_REVERT_SHARE = share("share of reverted calls").per_block(CALLS_MEASURED).better(Less).key()
         .needs(Application)
         .means("share of those calls that reverted")
-        .reads(|run| of_application(run, Scope::Chain, ApplicationRecord::revert_share));
+        .reads(|run| of_application(run, MetricScope::Chain, ApplicationRecord::revert_share));
     CALL_PARALLELISM = level(Number, "parallelism").better(More).key().needs(Application)
         .means("serial execution time of the transactions in those blocks over their critical path")
-        .reads(|run| of_application(run, Scope::Chain, ApplicationRecord::parallelism));
+        .reads(|run| of_application(run, MetricScope::Chain, ApplicationRecord::parallelism));
     ROLLUP_CALL_GAS = level(Number, "gas per call on rollups").better(Less).key().needs(RollupApplication)
         .means("mean gas that a call of the scenario's own contracts pays for, on the first fleet with an application")
-        .reads(|run| of_application(run, Scope::Fleet, ApplicationRecord::gas_per_call));
+        .reads(|run| of_application(run, MetricScope::Fleet, ApplicationRecord::gas_per_call));
     ROLLUP_CALL_REVERT_SHARE = share("share of reverted calls on rollups").per_block(ROLLUP_CALLS_MEASURED)
         .better(Less).key().needs(RollupApplication)
         .means("share of those calls that reverted")
-        .reads(|run| of_application(run, Scope::Fleet, ApplicationRecord::revert_share));
+        .reads(|run| of_application(run, MetricScope::Fleet, ApplicationRecord::revert_share));
     ROLLUP_CALL_PARALLELISM = level(Number, "parallelism on rollups").better(More).key().needs(RollupApplication)
         .means("serial execution time of the transactions in those blocks over their critical path")
-        .reads(|run| of_application(run, Scope::Fleet, ApplicationRecord::parallelism));
+        .reads(|run| of_application(run, MetricScope::Fleet, ApplicationRecord::parallelism));
     PUBLISHED_P50_MS = time("median time to publication").percentile(50).better(Neither)
         .means("median time from slot start until the block is published")
         .reads(|run| published(run, 500));
@@ -348,7 +348,7 @@ metrics! {
         .reads(|run| (run.user_included.samples as f64).into());
     CALLS_MEASURED = level(Number, "number of measured calls")
         .means("number of calls over which `call_gas` and `call_revert_share` are taken")
-        .reads(|run| of_application(run, Scope::Chain, calls));
+        .reads(|run| of_application(run, MetricScope::Chain, calls));
     ROLLUP_BLOCKS_BUILT = level(Number, "number of rollup blocks").needs(Rollups)
         .means("number of rollup blocks over which `rollup_full_blocks_share` and `rollup_throttled_share` are taken")
         .reads_rollups(|rollups| rollups.blocks.into());
@@ -357,7 +357,7 @@ metrics! {
         .reads_rollups(|rollups| (rollups.soft.samples as f64).into());
     ROLLUP_CALLS_MEASURED = level(Number, "number of measured calls on rollups").needs(Rollups)
         .means("number of calls over which `rollup_call_gas` and `rollup_call_revert_share` are taken")
-        .reads(|run| of_application(run, Scope::Fleet, calls));
+        .reads(|run| of_application(run, MetricScope::Fleet, calls));
     JOURNEYS_ENDED = level(Number, "number of ended cross-rollup operations").needs(Travellers).figure("journeys")
         .means("number of measured cross-rollup operations (journeys) that ended")
         .reads_rollups(|rollups| rollups.journeys_ended.into());
@@ -479,16 +479,16 @@ metrics! {
         .reads(|run| Some(run.chains.iter().map(|chain| chain.turns as f64).sum::<f64>()).into());
     BLOCK_EXECUTION_MS = time("time to execute a block").figure(STAGES_FIGURE)
         .means("mean time to execute a measured canonical block on an ideal host of the first hardware class, over its clients by their shares, with the wait for earlier writes")
-        .reads(|run| of_stage(run, Scope::Chain, None));
-    STAGE_RECOVERY_MS = stage("sender recovery", Stage::Recovery).means("recovering the senders");
-    STAGE_READS_MS = stage("state reads", Stage::Reads).means("reading accounts and slots");
-    STAGE_EVM_MS = stage("the EVM", Stage::Evm).means("running the transactions, with their conflicts");
-    STAGE_ROOT_MS = stage("the state root", Stage::Root).means("the state root");
-    STAGE_FIXED_MS = stage("the client's fixed cost", Stage::Fixed).means("the client's fixed cost");
-    STAGE_WRITING_MS = stage("waiting for writes", Stage::Writing).means("waiting until earlier blocks are written");
+        .reads(|run| of_stage(run, MetricScope::Chain, None));
+    STAGE_RECOVERY_MS = stage("sender recovery", ExecutionStage::Recovery).means("recovering the senders");
+    STAGE_READS_MS = stage("state reads", ExecutionStage::Reads).means("reading accounts and slots");
+    STAGE_EVM_MS = stage("the EVM", ExecutionStage::Evm).means("running the transactions, with their conflicts");
+    STAGE_ROOT_MS = stage("the state root", ExecutionStage::Root).means("the state root");
+    STAGE_FIXED_MS = stage("the client's fixed cost", ExecutionStage::Fixed).means("the client's fixed cost");
+    STAGE_WRITING_MS = stage("waiting for writes", ExecutionStage::Writing).means("waiting until earlier blocks are written");
     ROLLUP_BLOCK_EXECUTION_MS = time("time to execute a rollup block").needs(Rollups).figure(STAGES_FIGURE)
         .means("mean time to execute a rollup block on the sequencers or on the followers, whichever take longest in any fleet, with the wait for earlier writes")
-        .reads(|run| of_stage(run, Scope::Fleet, None));
+        .reads(|run| of_stage(run, MetricScope::Fleet, None));
     ROLLUP_STAGE_RECOVERY_MS = on_rollups(STAGE_RECOVERY_MS);
     ROLLUP_STAGE_READS_MS = on_rollups(STAGE_READS_MS);
     ROLLUP_STAGE_EVM_MS = on_rollups(STAGE_EVM_MS);
@@ -497,10 +497,10 @@ metrics! {
     ROLLUP_STAGE_WRITING_MS = on_rollups(STAGE_WRITING_MS);
     DISK_WAIT_MS = time("time by which the disk delays a block")
         .means("what `block_execution_ms` would lose if no key or trie node were read from the disk")
-        .reads(|run| of_disk(run, Scope::Chain));
+        .reads(|run| of_disk(run, MetricScope::Chain));
     ROLLUP_DISK_WAIT_MS = time("time by which the disk delays a rollup block").needs(Rollups)
         .means("what `rollup_block_execution_ms` would lose if no key or trie node were read from the disk")
-        .reads(|run| of_disk(run, Scope::Fleet));
+        .reads(|run| of_disk(run, MetricScope::Fleet));
     L1_CONGESTION_SHARE = share("share of users' costs from a congested L1").better(Less).needs(Rollups)
         .means("share of `economy_cost_gwei` that is gas fees and queueing on the L1, if it is a venue and congested")
         .reads_economy(|economy| economy.congestion_shares[5].into());

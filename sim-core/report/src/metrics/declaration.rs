@@ -1,12 +1,12 @@
 //! The functions with which `built_in.rs` declares metrics: one for each kind and each family, and methods for the rest.
 
 use super::needs::Needs;
-use super::{BLOCKS_DECOMPOSED, Kind, Metric, Prominence, Scope, Source, Trials, Value};
+use super::{BLOCKS_DECOMPOSED, Kind, Metric, MetricScope, Prominence, Source, Trials, Value};
 use crate::economy::EconomySummary;
 use crate::measure::ArmSummary;
 use crate::rollup_summary::RollupSummary;
 use crate::slots::SlotSummary;
-use sim_model::execution::stages::Stage;
+use sim_model::execution::stages::ExecutionStage;
 use sim_model::kernel::stats::Distribution;
 use sim_model::model::metrics::{Better, Unit};
 use sim_model::records::latency::Milestone;
@@ -50,7 +50,7 @@ pub(super) const fn metric(kind: Kind, unit: Unit, label: &'static str) -> Metri
         kind,
         unit,
         better: Better::Neither,
-        scope: Scope::Chain,
+        scope: MetricScope::Chain,
         prominence: Prominence::Detail,
         name: "",
         position: 0,
@@ -114,7 +114,7 @@ pub(super) const fn bound_by(resource: Resource) -> Metric {
 }
 
 /// The time of a stage in the execution of a chain's mean block.
-pub(super) const fn stage(label: &'static str, stage: Stage) -> Metric {
+pub(super) const fn stage(label: &'static str, stage: ExecutionStage) -> Metric {
     time(label).figure(STAGES_FIGURE).sourced(Source::Stage(stage))
 }
 

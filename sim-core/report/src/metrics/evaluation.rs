@@ -2,13 +2,13 @@
 
 use crate::tables::scan::Cell;
 use sim_model::kernel::expression::{Cells, Datum};
-use sim_model::model::metrics::columns::Column;
+use sim_model::model::metrics::columns::ColumnDefinition;
 use sim_model::model::metrics::expression::Type;
 
 /// The cells of a row, in the order of `columns`.
 #[derive(Clone, Copy)]
-pub(super) struct Row<'a> {
-    pub columns: &'a [Column],
+pub(super) struct ExpressionRow<'a> {
+    pub columns: &'a [ColumnDefinition],
     pub cells: &'a [&'a Cell],
     /// If set, the times that are null take these values, by column, instead of infinity.
     pub earliest_ns: Option<&'a [f64]>,
@@ -16,7 +16,7 @@ pub(super) struct Row<'a> {
     pub keeps_nulls: bool,
 }
 
-impl<'a> Cells<'a> for Row<'a> {
+impl<'a> Cells<'a> for ExpressionRow<'a> {
     fn cell(self, index: usize) -> Datum<'a> {
         let column = &self.columns[index];
         match self.cells[index] {

@@ -1,6 +1,6 @@
 //! What a scenario must have for a metric to have a value.
 
-use super::{Metric, Scope};
+use super::{Metric, MetricScope};
 use sim_model::consensus::beacon::BeaconPlan;
 use sim_model::execution::params::Algorithm;
 use sim_model::model::metrics::MetricDefinition;
@@ -78,8 +78,8 @@ impl Needs {
         }
     }
 
-    pub(super) const fn scope(self) -> Scope {
-        if self as u8 >= Self::Rollups as u8 { Scope::Fleet } else { Scope::Chain }
+    pub(super) const fn scope(self) -> MetricScope {
+        if self as u8 >= Self::Rollups as u8 { MetricScope::Fleet } else { MetricScope::Chain }
     }
 
     /// Whether one of the models has it.
@@ -91,7 +91,7 @@ impl Needs {
         let fleet = |has: fn(&FleetModel) -> bool| models.iter().flat_map(|model| &model.rollups).any(has);
         let mut economies = models.iter().flat_map(|model| &model.economy);
         match self {
-            _ if models.is_empty() => self.scope() == Scope::Chain,
+            _ if models.is_empty() => self.scope() == MetricScope::Chain,
             Self::Nothing => true,
             Self::Users => chain(|chain| chain.workload.has_users()),
             Self::Burst => chain(|chain| chain.workload.users().is_some_and(|users| users.burst.is_some())),
@@ -164,7 +164,7 @@ impl Metric {
     /// Refuses it, with the reason, if none of these models can give it a value.
     pub fn check_applies<'m>(&self, models: impl IntoIterator<Item = &'m Model>) -> Result<(), String> {
         let models = Vec::from_iter(models);
-        let of_scope = if self.needs.scope() == Scope::Fleet { Needs::Rollups } else { Needs::Nothing };
+        let of_scope = if self.needs.scope() == MetricScope::Fleet { Needs::Rollups } else { Needs::Nothing };
         match [of_scope, self.needs].into_iter().find(|needs| !needs.is_met(&models)) {
             Some(unmet) => {
                 Err(format!("`{self}` has no value, because the scenario has no {}", unmet.advice()))

@@ -5,12 +5,12 @@ use crate::rollup_summary::executed_parts;
 use crate::tables::scan::Cell;
 use crate::tables::snake;
 use crate::welfare;
-use sim_model::model::metrics::columns::{ALL, Column};
+use sim_model::model::metrics::columns::{ALL, ColumnDefinition};
 use sim_model::model::metrics::expression::Type;
-use sim_model::model::metrics::{Formula, MetricDefinition, Statistic};
+use sim_model::model::metrics::{MetricDefinition, MetricFormula, Statistic};
 use sim_model::records::record::{DROP_REASONS, Fate, FleetRecord, Party, RollupTxRecord, RunRecord};
 use sim_model::records::usage;
-use sim_model::rollup::venue::paid::Paid;
+use sim_model::rollup::venue::paid::RollupPaid;
 use sim_model::workload::economy::RESERVE;
 
 /// The tables whose rows are totals of rollups, with the warm-up.
@@ -46,7 +46,7 @@ impl Covered {
     /// A total includes the warm-up, and the run has not recorded when it arose.
     pub fn new(
         definition: &MetricDefinition,
-        formula: &Formula,
+        formula: &MetricFormula,
         record: &RunRecord,
         has_time: bool,
     ) -> Result<Self, (&'static str, String)> {
@@ -116,7 +116,7 @@ fn span_ns([from_ns, to_ns]: [u64; 2]) -> u64 {
     to_ns.saturating_sub(from_ns)
 }
 
-fn includes_warm_up(Column { table, name, .. }: &Column) -> String {
+fn includes_warm_up(ColumnDefinition { table, name, .. }: &ColumnDefinition) -> String {
     format!(
         "`{name}` of `{table}` covers the whole run, so it has no rate in the measured time; use a table whose rows have a \
          time, such as `rollup_transactions`, `batches` or `crossings`, or set `whole_run: true`"
@@ -126,9 +126,9 @@ fn includes_warm_up(Column { table, name, .. }: &Column) -> String {
 /// The columns to read in place of those that a metric names. A `Rate` takes the nodes' counters in the measured time.
 pub(super) fn columns_to_read(
     definition: &MetricDefinition,
-    named: &[Column],
+    named: &[ColumnDefinition],
     record: &RunRecord,
-) -> Vec<Column> {
+) -> Vec<ColumnDefinition> {
     let is_replaced = definition.table == "nodes" && is_measured_rate(definition, record);
     named.iter().map(|column| if is_replaced { measured_twin(column) } else { *column }).collect()
 }
@@ -138,15 +138,15 @@ fn is_measured_rate(definition: &MetricDefinition, record: &RunRecord) -> bool {
 }
 
 /// The column that counts the same in the measured time, or else the column itself.
-fn measured_twin(column: &Column) -> Column {
-    let is_twin = |other: &&Column| {
+fn measured_twin(column: &ColumnDefinition) -> ColumnDefinition {
+    let is_twin = |other: &&ColumnDefinition| {
         other.table == column.table && other.name.strip_prefix("measured_") == Some(column.name)
     };
     *ALL.iter().find(is_twin).unwrap_or(column)
 }
 
 /// A column of `rollups` or `welfare` in the measured time, by row; `None` unless it follows from transactions and batches.
-fn measured_totals(column: &Column, record: &RunRecord) -> Option<Vec<f64>> {
+fn measured_totals(column: &ColumnDefinition, record: &RunRecord) -> Option<Vec<f64>> {
     let mut totals = Vec::new();
     for fleet in &record.rollups.fleets {
         let measured = MeasuredFleet { record, fleet, window_ns: record.planned_window_ns(0) };
@@ -182,7 +182,7 @@ impl MeasuredFleet<'_> {
     }
 
     /// A sum over the executed transactions of a party, or of all.
-    fn executed(&self, party: Option<Party>, amount: impl Fn(&RollupTxRecord, Paid) -> f64) -> f64 {
+    fn executed(&self, party: Option<Party>, amount: impl Fn(&RollupTxRecord, RollupPaid) -> f64) -> f64 {
         let parts = executed_parts(self.record, self.fleet, self.window_ns);
         let of_party = parts.filter(|(tx, _)| party.is_none_or(|party| tx.party == party));
         of_party.filter_map(|(tx, part)| Some(part * amount(&tx, tx.paid?))).sum()
@@ -196,7 +196,7 @@ impl MeasuredFleet<'_> {
 
     /// A column of `rollups`.
     fn total(&self, column: &str) -> Option<f64> {
-        let gas_times = |price_wei: fn(Paid) -> u64| {
+        let gas_times = |price_wei: fn(RollupPaid) -> u64| {
             self.executed(None, |_, paid| paid.gas as f64 * price_wei(paid) as f64)
         };
         Some(match column {

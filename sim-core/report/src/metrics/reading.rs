@@ -1,10 +1,10 @@
 //! Reads the value of a metric from the summary of a run.
 
 use super::values::value_among;
-use super::{Metric, Missing, Scope, Source, Value};
+use super::{Metric, MetricScope, Missing, Source, Value};
 use crate::burst::GroupFaring;
 use crate::measure::ArmSummary;
-use sim_model::execution::stages::Stage;
+use sim_model::execution::stages::ExecutionStage;
 use sim_model::kernel::math::nearest_rank;
 use sim_model::kernel::stats::Distribution;
 use sim_model::records::latency::Milestone;
@@ -108,8 +108,8 @@ fn mean_part(summary: &ArmSummary, part: Part) -> Value {
 }
 
 /// A stage of the mean block on the chains or on rollups, or all stages.
-pub(super) fn of_stage(summary: &ArmSummary, scope: Scope, stage: Option<Stage>) -> Value {
-    let stages = summary.metrics.stages[usize::from(scope == Scope::Fleet)];
+pub(super) fn of_stage(summary: &ArmSummary, scope: MetricScope, stage: Option<ExecutionStage>) -> Value {
+    let stages = summary.metrics.stages[usize::from(scope == MetricScope::Fleet)];
     stages
         .map(|stages| {
             stage.map_or_else(|| stages.total_ns(), |stage| stages.times_ns()[stage as usize]) as f64 / 1e6
@@ -117,18 +117,18 @@ pub(super) fn of_stage(summary: &ArmSummary, scope: Scope, stage: Option<Stage>)
         .into()
 }
 
-pub(super) fn of_disk(summary: &ArmSummary, scope: Scope) -> Value {
-    let stages = summary.metrics.stages[usize::from(scope == Scope::Fleet)];
+pub(super) fn of_disk(summary: &ArmSummary, scope: MetricScope) -> Value {
+    let stages = summary.metrics.stages[usize::from(scope == MetricScope::Fleet)];
     stages.and_then(|stages| stages.state).map(|state| state.disk_ns as f64 / 1e6).into()
 }
 
 /// A figure of the first application on a chain, or on rollups. It has none if no call was included.
 pub(super) fn of_application(
     summary: &ArmSummary,
-    scope: Scope,
+    scope: MetricScope,
     read: fn(&ApplicationRecord) -> Option<f64>,
 ) -> Value {
-    let is_fleet = scope == Scope::Fleet;
+    let is_fleet = scope == MetricScope::Fleet;
     // Calls that only later blocks took would be in a longer run.
     let come_later = !is_fleet && summary.user_included.samples > summary.user_included.missing;
     let missing = || if come_later { Value::Missing(Missing::Censored) } else { without_blocks(summary) };

@@ -1,16 +1,16 @@
 //! Computes a defined metric from the rows of its table: which rows count, what they see of their block and node, and
 //! whether their missing times are censored. `docs/user-metrics.md` states the rules.
 
-use super::evaluation::Row;
+use super::evaluation::ExpressionRow;
 use super::rates::{Covered, columns_to_read};
 use super::statistic::{Accumulator, Term};
-use super::{Measured, Metric, Missing, Value};
+use super::{DefinedValue, Metric, Missing, Value};
 use crate::tables::scan::{Cell, Table};
 use crate::warnings::RunWarningKind;
 use sim_model::kernel::expression::{Cells as _, Datum, Expression};
 use sim_model::kernel::sorted::SortedSet;
-use sim_model::model::metrics::columns::{Column, JOINED};
-use sim_model::model::metrics::{Formula, MetricDefinition, Statistic};
+use sim_model::model::metrics::columns::{ColumnDefinition, JOINED};
+use sim_model::model::metrics::{MetricDefinition, MetricFormula, Statistic};
 use sim_model::model::{ChainModel, Model};
 use sim_model::records::format::count;
 use sim_model::records::latency::stops_early;
@@ -23,7 +23,7 @@ const MOMENTS: &str = "accepted arrived derived derived_first derived_last ended
                        posted proven published ready received sent settled soft two_thirds_accepted verified";
 
 /// The metrics that a run's model defines, and the warnings about them.
-pub(crate) fn measure(record: &RunRecord) -> (Vec<Measured>, Vec<RunWarning>) {
+pub(crate) fn measure(record: &RunRecord) -> (Vec<DefinedValue>, Vec<RunWarning>) {
     let (mut measured, mut warnings) = (Vec::new(), Vec::new());
     let model = record.model.clone();
     for (index, definition) in model.metrics.iter().enumerate() {
@@ -71,7 +71,7 @@ pub(crate) fn measure(record: &RunRecord) -> (Vec<Measured>, Vec<RunWarning>) {
                 format!("No row adds to `{name}`, so its interval cannot tell how much a rare one would.");
             warn(RunWarningKind::SmallSample, message);
         }
-        measured.push(Measured { metric: Metric::defined(definition), value, sample_size });
+        measured.push(DefinedValue { metric: Metric::defined(definition), value, sample_size });
     }
     (measured, warnings)
 }
@@ -122,7 +122,7 @@ fn transactions_per_row(record: &RunRecord, model: &Model) -> Vec<u64> {
 /// The number of a metric's rows that can be independent: one per turn of a leader, or per block of a rollup.
 fn independent_rows(
     definition: &MetricDefinition,
-    formula: &Formula,
+    formula: &MetricFormula,
     record: &RunRecord,
     model: &Model,
 ) -> f64 {
@@ -130,8 +130,9 @@ fn independent_rows(
         let warm_up = if definition.whole_run { model.run.warm_up } else { 0 };
         f64::from((record.measurement(index).slots() + warm_up).div_ceil(chain.slots_per_turn()))
     };
-    let waits_for_l1 =
-        |column: &Column| ["posted_ns", "final_ns", "proven_ns", "derived_ns"].contains(&column.name);
+    let waits_for_l1 = |column: &ColumnDefinition| {
+        ["posted_ns", "final_ns", "proven_ns", "derived_ns"].contains(&column.name)
+    };
     match definition.table.as_str() {
         "rollup_transactions" | "trips" | "crossings" if !formula.columns.used.iter().any(waits_for_l1) => {
             record.rollups.fleets.iter().map(|fleet| fleet.blocks as f64).sum()
@@ -183,11 +184,12 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
     let mut formula = definition.formula().map_err(|(key, problem)| (key, problem.text))?;
     let context = Context::new(definition, &mut formula, record, model)?;
     let columns = &formula.columns.used;
-    let is_moment =
-        |column: &Column| MOMENTS.split(' ').any(|name| column.name.strip_suffix("_ns") == Some(name));
+    let is_moment = |column: &ColumnDefinition| {
+        MOMENTS.split(' ').any(|name| column.name.strip_suffix("_ns") == Some(name))
+    };
     let earliest_ns = |cells: &[&Cell]| -> Vec<f64> {
         let start_ns = integer(cells, context.slot_start).unwrap_or(record.end_ns);
-        let earliest = |column: &Column| match column {
+        let earliest = |column: &ColumnDefinition| match column {
             _ if is_moment(column) => record.end_ns,
             _ if counts_from_slot_start(column) => record.end_ns.saturating_sub(start_ns),
             _ => 0,
@@ -207,14 +209,16 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
             return Ok(());
         }
         has_rows = true;
-        let row = Row { columns, cells, earliest_ns: None, keeps_nulls: false };
+        let row = ExpressionRow { columns, cells, earliest_ns: None, keeps_nulls: false };
         let place = |(key, problem): Fault| {
             (key, format!("in row {} of `{}`, {problem}", rows - 1, definition.table))
         };
         let late = term(&formula, row).map_err(place)?;
         let is_open = cells.contains(&&Cell::Null) && context.may_be_censored(cells);
         // A censored time lies between the end of the run and never. The row is decided if both give the same.
-        if is_open && term(&formula, Row { earliest_ns: Some(&earliest_ns(cells)), ..row }).ok() != Some(late)
+        if is_open
+            && term(&formula, ExpressionRow { earliest_ns: Some(&earliest_ns(cells)), ..row }).ok()
+                != Some(late)
         {
             // Where a run does not wait for finality, its censored times are the recent ones and not the long ones.
             let ranks_last =
@@ -230,14 +234,20 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
                 .any(|(column, cell)| (is_awaited(column) || is_of_arrival(column)) && **cell == Cell::Null)
         };
         if let Some(filter) = formula.filter.as_ref().filter(|_| late.is_none() && has_unreached()) {
-            let passes = |row: Row<'_>| row.evaluate(filter) == Ok(Datum::Bool(true));
+            let passes = |row: ExpressionRow<'_>| row.evaluate(filter) == Ok(Datum::Bool(true));
             let zero = Cell::Integer(0);
-            let filled = |(column, cell): (&Column, &&'_ Cell)| is_of_arrival(column) && **cell == Cell::Null;
+            let filled = |(column, cell): (&ColumnDefinition, &&'_ Cell)| {
+                is_of_arrival(column) && **cell == Cell::Null
+            };
             let reached: Vec<&Cell> =
                 columns.iter().zip(cells).map(|pair| if filled(pair) { &zero } else { *pair.1 }).collect();
             filtered.dropped += u64::from(
                 !passes(row)
-                    && passes(Row { cells: &reached, earliest_ns: Some(&earliest_ns(cells)), ..row }),
+                    && passes(ExpressionRow {
+                        cells: &reached,
+                        earliest_ns: Some(&earliest_ns(cells)),
+                        ..row
+                    }),
             );
         }
         if let Some((value, weight)) = late {
@@ -273,17 +283,17 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
 }
 
 /// Whether a column holds a time that a row is expected to reach.
-fn is_awaited(column: &Column) -> bool {
+fn is_awaited(column: &ColumnDefinition) -> bool {
     column.unit == "ns" && !["next_down_ns", "late_ns"].contains(&column.name)
 }
 
 /// Whether a column other than a time is null until a transaction is included or a block arrives.
-fn is_of_arrival(column: &Column) -> bool {
+fn is_of_arrival(column: &ColumnDefinition) -> bool {
     [("transactions", "block"), ("node_blocks", "hops")].contains(&(column.table, column.name))
 }
 
 /// Whether a column holds the time from the slot's start until nodes reached a milestone.
-fn counts_from_slot_start(column: &Column) -> bool {
+fn counts_from_slot_start(column: &ColumnDefinition) -> bool {
     let is_quantile =
         ["_p50_ns", "_p90_ns", "_p95_ns", "_p100_ns"].iter().any(|end| column.name.ends_with(end));
     (column.table, is_quantile) == ("blocks", true)
@@ -291,10 +301,10 @@ fn counts_from_slot_start(column: &Column) -> bool {
 }
 
 /// The value and the weight of a row; `None` if it does not count.
-fn term(formula: &Formula, row: Row<'_>) -> Result<Option<(f64, f64)>, Fault> {
+fn term(formula: &MetricFormula, row: ExpressionRow<'_>) -> Result<Option<(f64, f64)>, Fault> {
     let number = |key: &'static str, expression: Option<&Expression>| match expression
         .map_or(Ok(Datum::Number(1.0)), |expression| {
-            Row { keeps_nulls: key == "filter", ..row }.evaluate(expression)
+            ExpressionRow { keeps_nulls: key == "filter", ..row }.evaluate(expression)
         }) {
         Ok(Datum::Number(number)) => Ok(number),
         Ok(Datum::Null(column)) => Err((
@@ -321,7 +331,7 @@ fn term(formula: &Formula, row: Row<'_>) -> Result<Option<(f64, f64)>, Fault> {
 /// Visits the rows of a table with the cells of `columns`, some of which may be those of the row's block or node.
 fn scan(
     table: &'static str,
-    columns: &[Column],
+    columns: &[ColumnDefinition],
     record: &RunRecord,
     mut visit: impl FnMut(&[&Cell]) -> Result<(), Fault>,
 ) -> Result<(), Fault> {
@@ -379,7 +389,7 @@ impl<'a> Context<'a> {
     /// Adds the columns that it needs to those of the formula.
     fn new(
         definition: &MetricDefinition,
-        formula: &mut Formula,
+        formula: &mut MetricFormula,
         record: &'a RunRecord,
         model: &'a Model,
     ) -> Result<Self, Fault> {

@@ -13,12 +13,12 @@ use std::collections::BTreeMap;
 pub struct Values {
     /// In the order of [`REGISTRY`].
     built_in: Vec<Value>,
-    defined: Vec<Measured>,
+    defined: Vec<DefinedValue>,
 }
 
 /// A defined metric in one run.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Measured {
+pub(crate) struct DefinedValue {
     pub metric: Metric,
     pub value: Value,
     /// The number of independent observations behind the value.
@@ -68,7 +68,7 @@ impl Values {
     }
 }
 
-pub(super) fn value_among(defined: &[Measured], metric: &Metric) -> Value {
+pub(super) fn value_among(defined: &[DefinedValue], metric: &Metric) -> Value {
     let measured = defined.iter().find(|measured| measured.metric == *metric);
     measured.map_or(Value::Missing(Missing::NotApplicable), |measured| measured.value)
 }
@@ -118,7 +118,7 @@ impl From<NamedValues> for Values {
         };
         let measured = |(definition, sample_size): &(MetricDefinition, f64)| {
             let metric = Metric::defined(definition);
-            Measured { value: value(&metric), metric, sample_size: *sample_size }
+            DefinedValue { value: value(&metric), metric, sample_size: *sample_size }
         };
         Self { defined: named.defined.iter().map(measured).collect(), ..Self::from_fn(value) }
     }

@@ -19,7 +19,7 @@ pub struct Piece {
 
 /// A horizontal stacked bar.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Row {
+pub struct StackedBar {
     /// Name, left of the bar.
     pub label: String,
     /// Pieces from left to right.
@@ -40,14 +40,14 @@ pub fn label_width<'a>(canvas: &Canvas, labels: impl Iterator<Item = &'a String>
 }
 
 /// Draws horizontal stacked bars below everything on the page.
-pub fn stacked_rows(canvas: &mut Canvas, rows: &[Row], axis: &str) {
+pub fn stacked_rows(canvas: &mut Canvas, rows: &[StackedBar], axis: &str) {
     const BAR: f64 = 20.0;
     const STEP: f64 = 26.0;
     const GAP: f64 = 10.0;
     let names = label_width(canvas, rows.iter().map(|row| &row.label));
-    let step = |row: &Row| STEP.max(ROW_LABEL.extra_height(&row.label, names) + 18.0);
+    let step = |row: &StackedBar| STEP.max(ROW_LABEL.extra_height(&row.label, names) + 18.0);
     let ends = rows.iter().map(|r| theme::text_width(&r.end, theme::TEXT_SIZE)).fold(20.0, f64::max);
-    let total = |r: &Row| r.pieces.iter().map(|p| p.value).sum::<f64>();
+    let total = |r: &StackedBar| r.pieces.iter().map(|p| p.value).sum::<f64>();
     let most = rows.iter().map(total).fold(0.0, f64::max);
     let groups = rows.iter().skip(1).filter(|r| r.group_start).count() as f64;
     let (left, right) = (canvas.svg.edges().0 + names + 10.0, canvas.svg.edges().1);
@@ -86,13 +86,13 @@ pub fn stacked_rows(canvas: &mut Canvas, rows: &[Row], axis: &str) {
 }
 
 /// A panel with a labelled row for each item and one horizontal axis, as for differences with their confidence intervals.
-pub struct Rows {
+pub struct RowPanel {
     /// The plotting area, right of the labels.
     pub panel: Panel,
     step: f64,
 }
 
-impl Rows {
+impl RowPanel {
     /// Draws the labels and the axis below everything on the canvas. `step` is the minimum height of a row.
     pub fn new(canvas: &mut Canvas, labels: &[String], step: f64, x: Scale, axis: &str) -> Self {
         let width = label_width(canvas, labels.iter());

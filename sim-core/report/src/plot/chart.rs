@@ -4,7 +4,7 @@
 use super::canvas::{Canvas, LegendItem, Panel, Swatch};
 use super::scale::Scale;
 use super::svg::Svg;
-use super::table::{Cell, DataTable};
+use super::table::{DataCell, DataTable};
 use super::{line, theme};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::stats::Sample;
@@ -318,7 +318,7 @@ impl Chart {
         let mut table = DataTable::new(["series".to_owned(), self.x.title(), self.y.title()]);
         for series in self.series.iter().filter(|series| series.listed) {
             for &[x, y] in series.points.iter().flatten() {
-                table.push(vec![Cell::Text(series.name.clone()), Cell::Num(x), Cell::Num(y)]);
+                table.push(vec![DataCell::Text(series.name.clone()), DataCell::Num(x), DataCell::Num(y)]);
             }
         }
         table

@@ -6,7 +6,7 @@ use super::theme;
 
 /// A circle on the map.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Place {
+pub struct MapMarker {
     /// Name beside it.
     pub name: String,
     /// Second, fainter line.
@@ -26,7 +26,7 @@ const SOUTH: f64 = -60.0;
 
 /// Draws the map below everything on the page. Places keep their given order in drawing; names are placed
 /// greedily: right, left, above, below, then further out with a leader line. A name without room is left to its tooltip.
-pub fn draw(canvas: &mut Canvas, places: &[Place]) {
+pub fn draw(canvas: &mut Canvas, places: &[MapMarker]) {
     let (left, top) = (canvas.svg.edges().0, canvas.top + 12.0);
     let width = canvas.svg.inner_width();
     let scale = width / 360.0;

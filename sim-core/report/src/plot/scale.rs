@@ -1,6 +1,7 @@
 //! Scales from data to positions, and their ticks.
 
 use sim_model::kernel::math::log10;
+use sim_model::records::format;
 use sim_model::records::format::three_digits;
 
 /// 10 to an integer power, by multiplication.
@@ -138,7 +139,7 @@ impl Scale {
 
 fn log_label(at: f64) -> String {
     if at >= 10_000.0 {
-        let text = sim_model::records::format::prefixed(at);
+        let text = format::prefixed(at);
         return text.replace(".00", "").replace(".0", "");
     }
     if at >= 1.0 {

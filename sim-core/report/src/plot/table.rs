@@ -6,7 +6,7 @@ use sim_model::records::format::{render, three_digits, visible};
 
 /// A value in a table.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Cell {
+pub enum DataCell {
     /// A name.
     Text(String),
     /// A count.
@@ -17,7 +17,7 @@ pub enum Cell {
     Empty,
 }
 
-impl Cell {
+impl DataCell {
     /// A quantity that may be missing.
     pub fn maybe(value: Option<f64>) -> Self {
         value.map_or(Self::Empty, Self::Num)
@@ -46,7 +46,7 @@ pub struct DataTable {
     /// Column names, lower case, the unit last.
     pub columns: Vec<String>,
     /// Rows, each as long as `columns`.
-    pub rows: Vec<Vec<Cell>>,
+    pub rows: Vec<Vec<DataCell>>,
 }
 
 impl DataTable {
@@ -56,7 +56,7 @@ impl DataTable {
     }
 
     /// Adds a row.
-    pub fn push(&mut self, row: Vec<Cell>) {
+    pub fn push(&mut self, row: Vec<DataCell>) {
         debug_assert_eq!(row.len(), self.columns.len(), "a row has a cell for every column");
         self.rows.push(row);
     }
@@ -64,8 +64,8 @@ impl DataTable {
     /// As CSV (RFC 4180 quoting, `\n` line ends); texts as [`csv_text`] writes them.
     pub fn csv(&self) -> String {
         let mut text = self.columns.iter().map(|name| csv_text(name)).collect::<Vec<_>>().join(",") + "\n";
-        let cell = |cell: &Cell| match cell {
-            Cell::Text(name) => csv_text(name),
+        let cell = |cell: &DataCell| match cell {
+            DataCell::Text(name) => csv_text(name),
             number => number.plain(),
         };
         for row in &self.rows {
@@ -87,8 +87,8 @@ impl DataTable {
                 tbody { @for row in &self.rows {
                     tr { @for cell in row {
                         @match cell {
-                            Cell::Text(name) => { td.name { (name) } }
-                            Cell::Num(value) => { td { (three_digits(*value)) } }
+                            DataCell::Text(name) => { td.name { (name) } }
+                            DataCell::Num(value) => { td { (three_digits(*value)) } }
                             other => { td { (other.plain()) } }
                         }
                     } }
@@ -129,9 +129,9 @@ mod tests {
     #[test]
     fn csv_quotes_what_needs_it() {
         let mut table = DataTable::new(["arm", "time_ms"]);
-        table.push(vec![Cell::Text("a,\"b\"".to_owned()), Cell::Num(1.5)]);
-        table.push(vec![Cell::Text("c".to_owned()), Cell::Empty]);
-        table.push(vec![Cell::Text("d".to_owned()), Cell::Num(-0.000_000_123_456)]);
+        table.push(vec![DataCell::Text("a,\"b\"".to_owned()), DataCell::Num(1.5)]);
+        table.push(vec![DataCell::Text("c".to_owned()), DataCell::Empty]);
+        table.push(vec![DataCell::Text("d".to_owned()), DataCell::Num(-0.000_000_123_456)]);
         assert_eq!(table.csv(), "arm,time_ms\n\"a,\"\"b\"\"\",1.5\nc,\nd,-1.2346e-7\n");
     }
 
@@ -168,7 +168,7 @@ mod tests {
         ];
         assert_eq!(cells, expected);
         let mut table = DataTable::new(["=arm"]);
-        table.push(vec![Cell::Num(-3.5)]);
+        table.push(vec![DataCell::Num(-3.5)]);
         assert_eq!(table.csv(), "'=arm\n-3.5\n");
     }
 }

@@ -2,7 +2,7 @@
 
 use super::columns::columns;
 use super::snake;
-use sim_model::execution::stages::{COUNTS, Stage};
+use sim_model::execution::stages::{COUNTS, ExecutionStage};
 use sim_model::records::outages::Outages;
 use sim_model::records::record::{
     BlockRecord, Breakdown, ExecutionRecord, FeeRecord, NodeBlockRecord, Part, RunRecord, Stages, StateGrowth,
@@ -29,8 +29,8 @@ pub(super) fn growth_columns() -> [String; 5] {
 }
 
 /// The columns of the times of [`Stages`], and of their counts.
-pub(super) fn stage_columns(prefix: &str) -> [String; Stage::COUNT] {
-    Stage::ALL.map(|stage| format!("{prefix}{}_ns", stage.key()))
+pub(super) fn stage_columns(prefix: &str) -> [String; ExecutionStage::COUNT] {
+    ExecutionStage::ALL.map(|stage| format!("{prefix}{}_ns", stage.key()))
 }
 
 pub(super) fn work_columns(prefix: &str) -> [String; COUNTS] {

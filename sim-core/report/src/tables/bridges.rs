@@ -2,7 +2,7 @@
 
 use super::cells::named;
 use super::columns::columns;
-use super::rollups::{FLEET, Row, fleet_chain, fleet_name};
+use super::rollups::{FLEET, RecordRow, fleet_chain, fleet_name};
 use sim_model::records::record::{
     BridgeRecord, CrossingRecord, InventoryRecord, OUTCOMES, Outcome, RunRecord, Stage, TripRecord,
 };
@@ -32,7 +32,7 @@ named!(Stage, Stage::ALL, Stage::name);
 
 columns! {
     /// Columns of `trips.parquet`.
-    pub fn trip_columns for |r: &Row<'a, TripRecord>| {
+    pub fn trip_columns for |r: &RecordRow<'a, TripRecord>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         let travellers = groups(r.run, r.record.chain).nth(r.record.travellers as usize),
             "-", "name of the group of cross-rollup users";
@@ -66,7 +66,7 @@ columns! {
 
 columns! {
     /// Columns of `crossings.parquet`.
-    pub fn crossing_columns for |r: &Row<'a, CrossingRecord>| {
+    pub fn crossing_columns for |r: &RecordRow<'a, CrossingRecord>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         let bridge = bridges(r.run, r.record.chain).nth(r.record.bridge as usize),
             "-", "name of the bridge";
@@ -96,7 +96,7 @@ columns! {
 
 columns! {
     /// Columns of `bridges.parquet`.
-    pub fn bridge_columns for |r: &Row<'a, BridgeRecord>| {
+    pub fn bridge_columns for |r: &RecordRow<'a, BridgeRecord>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         field name as "bridge", "-", "name of the bridge";
         field kind, "-", "how it works";
@@ -114,7 +114,7 @@ columns! {
 
 columns! {
     /// Columns of `inventories.parquet`.
-    pub fn inventory_columns for |r: &Row<'a, InventoryRecord>| {
+    pub fn inventory_columns for |r: &RecordRow<'a, InventoryRecord>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         let bridge = bridges(r.run, r.record.chain).nth(r.record.bridge as usize),
             "-", "name of the bridge";

@@ -5,7 +5,7 @@ use super::scan::Cell;
 use sim_model::records::record::RunRecord;
 
 /// Adds a row to the run that it belongs to.
-pub(super) type ReadRow = fn(&mut Cells<'_>, &mut RunRecord) -> Result<(), Fault>;
+pub(super) type ReadRow = fn(&mut CellReader<'_>, &mut RunRecord) -> Result<(), Fault>;
 
 /// Why a row cannot be read. All but the last are about the column that was read last.
 pub(super) enum Fault {
@@ -33,32 +33,32 @@ impl From<Cell> for Fault {
 /// The cells of one row, which are read in the order of the table's columns.
 ///
 /// The closures that its methods take are never called. They let the compiler infer the type that was written.
-pub(super) struct Cells<'a> {
+pub(super) struct CellReader<'a> {
     /// The cell of a column; `None` if the file lacks the column.
     pub cell: &'a dyn Fn(usize) -> Option<Cell>,
     /// The column that was read last.
     pub column: usize,
 }
 
-impl Cells<'_> {
+impl CellReader<'_> {
     pub fn skip(&mut self) {
         self.column += 1;
     }
 
-    fn take<T: Value>(&mut self) -> Result<T, Fault> {
+    fn take<T: CellValue>(&mut self) -> Result<T, Fault> {
         self.skip();
         T::load((self.cell)(self.column).ok_or(Fault::Missing)?)
     }
 
-    pub fn value<R, T: Value>(&mut self, _: impl Fn(&R) -> T) -> Result<T, Fault> {
+    pub fn value<R, T: CellValue>(&mut self, _: impl Fn(&R) -> T) -> Result<T, Fault> {
         self.take()
     }
 
     pub fn scaled<R, T: Integer, const PER: u128>(&mut self, _: impl Fn(&R) -> T) -> Result<T, Fault> {
-        Ok(self.take::<Scaled<T, PER>>()?.0)
+        Ok(self.take::<ScaledInteger<T, PER>>()?.0)
     }
 
-    pub fn array<R, T: Value + Copy + Default, const N: usize>(
+    pub fn array<R, T: CellValue + Copy + Default, const N: usize>(
         &mut self,
         _: impl Fn(&R, usize) -> T,
         _: impl Fn() -> [String; N],
@@ -99,7 +99,7 @@ stored! {
 }
 
 /// A value that one cell holds.
-pub(super) trait Value: Sized {
+pub(super) trait CellValue: Sized {
     type Stored: Stored;
 
     fn store(self) -> Self::Stored;
@@ -109,7 +109,7 @@ pub(super) trait Value: Sized {
 
 macro_rules! values {
     ($($type:ty, $stored:ty, |$variant:ident($value:ident)| $load:expr;)*) => {$(
-        impl Value for $type {
+        impl CellValue for $type {
             type Stored = $stored;
 
             fn store(self) -> $stored {
@@ -132,7 +132,7 @@ values! {
     String, Option<String>, |Text(value)| Ok(value);
 }
 
-impl<T: Value> Value for Option<T> {
+impl<T: CellValue> CellValue for Option<T> {
     type Stored = <T::Stored as Stored>::Nullable;
 
     #[inline]
@@ -169,7 +169,7 @@ macro_rules! named {
 
 pub(super) use named;
 
-impl<T: Named> Value for T {
+impl<T: Named> CellValue for T {
     type Stored = Option<String>;
 
     fn store(self) -> Option<String> {
@@ -183,9 +183,9 @@ impl<T: Named> Value for T {
 }
 
 /// An integer that is stored as a floating point number, divided by `PER`.
-pub(super) struct Scaled<T, const PER: u128>(pub T);
+pub(super) struct ScaledInteger<T, const PER: u128>(pub T);
 
-impl<T: Integer, const PER: u128> Value for Scaled<T, PER> {
+impl<T: Integer, const PER: u128> CellValue for ScaledInteger<T, PER> {
     type Stored = Option<f64>;
 
     fn store(self) -> Option<f64> {

@@ -3,7 +3,7 @@
 /// Defines a function that returns a table's columns, and optionally one that reads a row back into its run.
 ///
 /// A row has the fields `run` and `record`. The first column is always `arm`. Every other one is an entry
-/// `WHAT, unit, meaning;`, whose type in the file follows from its [`Value`](super::cells::Value). `WHAT` is one of these:
+/// `WHAT, unit, meaning;`, whose type in the file follows from its [`CellValue`](super::cells::CellValue). `WHAT` is one of these:
 ///
 /// | entry | written from | read into |
 /// |---|---|---|
@@ -28,7 +28,7 @@ macro_rules! columns {
     ) => {
         $(#[$doc])*
         $vis fn $columns<'a>() -> Vec<$crate::tables::Column<$row>> {
-            use $crate::tables::{Get, cells::{Stored, Value}, column};
+            use $crate::tables::{Get, cells::{Stored, CellValue}, column};
             let arm = Get::OptText(|row: &$row| Some(row.run.model.name.clone()));
             let mut columns = vec![column("arm", "-", "arm of the comparison", arm)];
             $(columns!(
@@ -51,14 +51,14 @@ macro_rules! columns {
 
     (@write $columns:ident, $row:ty, $unit:expr, $meaning:expr, $get:expr, [$names:expr] $ignored:tt) => {
         $columns.extend($names.iter().enumerate().map(|(n, name)| {
-            column(name, $unit, $meaning, Get::Nth(|row: &$row, n| Value::store($get(row, n)).into(), n))
+            column(name, $unit, $meaning, Get::Nth(|row: &$row, n| CellValue::store($get(row, n)).into(), n))
         }))
     };
     (@write $columns:ident, $row:ty, $unit:expr, $meaning:expr, $get:expr, ($name:expr $(, $ignored:expr)?) $(per $per:expr)?) => {
         $columns.push(column($name, $unit, $meaning, Stored::get(|row: &$row| {
             let value = $get(row);
-            $(let value = $crate::tables::cells::Scaled::<_, { $per as u128 }>(value);)?
-            Value::store(value)
+            $(let value = $crate::tables::cells::ScaledInteger::<_, { $per as u128 }>(value);)?
+            CellValue::store(value)
         })))
     };
 
@@ -67,7 +67,7 @@ macro_rules! columns {
         // The types of the variables are inferred from the expressions that write them, whose rows borrow for `'a`.
         #[allow(clippy::extra_unused_lifetimes)]
         pub(super) fn $read<'a>(
-            cells: &mut $crate::tables::cells::Cells<'_>,
+            cells: &mut $crate::tables::cells::CellReader<'_>,
             $run: &mut sim_model::records::record::RunRecord,
         ) -> Result<(), $crate::tables::cells::Fault> {
             $(columns!(@read cells, $entry);)*

@@ -2,7 +2,7 @@
 
 use super::cells::named;
 use super::columns::columns;
-use super::rollups::{FLEET, Row, fleet_chain, fleet_name};
+use super::rollups::{FLEET, RecordRow, fleet_chain, fleet_name};
 use crate::economy::{self, VenueView};
 use sim_model::records::record::{ActionTotals, DemandRecord, EquilibriumRecord, SecondStart, VenueRecord};
 
@@ -10,13 +10,13 @@ const VENUE: &str = "name of the venue: that of its fleet, followed by `/` and t
 
 named!(SecondStart, SecondStart::ALL.iter().copied(), SecondStart::name);
 
-fn view<'a>(row: &Row<'a, VenueRecord>) -> VenueView<'a> {
+fn view<'a>(row: &RecordRow<'a, VenueRecord>) -> VenueView<'a> {
     VenueView::new(row.run, row.record)
 }
 
 columns! {
     /// Columns of `venues.parquet`.
-    pub fn venue_columns for |r: &Row<'a, VenueRecord>| {
+    pub fn venue_columns for |r: &RecordRow<'a, VenueRecord>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         field rollup, "-", "rollup of the fleet";
         derived venue = view(r).name(), "-", VENUE;
@@ -49,7 +49,7 @@ columns! {
 
 columns! {
     /// Columns of `demand.parquet`.
-    pub fn demand_columns for |r: &Row<'a, DemandRecord>| {
+    pub fn demand_columns for |r: &RecordRow<'a, DemandRecord>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         field rollup, "-", "rollup of the fleet";
         derived venue = economy::name(r.run, r.record.chain, r.record.rollup), "-", VENUE;
@@ -86,7 +86,7 @@ columns! {
 
 columns! {
     /// Columns of `equilibria.parquet`.
-    pub fn equilibrium_columns for |r: &Row<'a, EquilibriumRecord>| {
+    pub fn equilibrium_columns for |r: &RecordRow<'a, EquilibriumRecord>| {
         field runs, "-", "runs that the solver made, from both starts";
         field residual, "-", "how far the state would move under the measurements of its own run";
         field blob_fee_wei, "wei", "price of blob gas";

@@ -1,6 +1,6 @@
 //! The Parquet format, with the low-level column writer and reader of the crate `parquet`.
 
-use super::reader::{Group, TableError, Values};
+use super::reader::{ColumnValues, RowBatch, TableReadError};
 use super::{Column, Get};
 use parquet::basic::{Compression, LogicalType, Repetition, Type as PhysicalType};
 use parquet::column::reader::{ColumnReader, ColumnReaderImpl};
@@ -130,8 +130,8 @@ fn values_out<D: DataType, W: Write + Send>(
 /// Reads a file one row group at a time. The crate `parquet` may panic on a damaged file, which is an error here.
 pub(super) fn read_groups(
     file: File,
-    take: &mut dyn FnMut(&mut Group) -> Result<(), TableError>,
-) -> Result<(), TableError> {
+    take: &mut dyn FnMut(&mut RowBatch) -> Result<(), TableReadError>,
+) -> Result<(), TableReadError> {
     let guarded = catch_unwind(AssertUnwindSafe(|| {
         let reader = SerializedFileReader::new(file)?;
         let mut first = 0;
@@ -142,11 +142,11 @@ pub(super) fn read_groups(
         }
         Ok(())
     }));
-    let damaged = || TableError::Parquet(ParquetError::General("the reader gave up".to_owned()));
+    let damaged = || TableReadError::Parquet(ParquetError::General("the reader gave up".to_owned()));
     guarded.unwrap_or_else(|_| Err(damaged()))
 }
 
-fn group(reader: &dyn RowGroupReader, first: usize) -> Result<Group, TableError> {
+fn group(reader: &dyn RowGroupReader, first: usize) -> Result<RowBatch, TableReadError> {
     let rows = usize::try_from(reader.metadata().num_rows())
         .map_err(|_| ParquetError::General("a negative number of rows".to_owned()))?;
     let mut columns = BTreeMap::new();
@@ -154,18 +154,18 @@ fn group(reader: &dyn RowGroupReader, first: usize) -> Result<Group, TableError>
         let name = reader.metadata().column(index).column_descr().name().to_owned();
         let values = match reader.get_column_reader(index)? {
             ColumnReader::Int64ColumnReader(column) => {
-                Values::U64(cells(column, rows, |v| Ok(v.cast_unsigned()))?)
+                ColumnValues::U64(cells(column, rows, |v| Ok(v.cast_unsigned()))?)
             }
-            ColumnReader::DoubleColumnReader(column) => Values::F64(cells(column, rows, Ok)?),
-            ColumnReader::BoolColumnReader(column) => Values::Bool(cells(column, rows, Ok)?),
+            ColumnReader::DoubleColumnReader(column) => ColumnValues::F64(cells(column, rows, Ok)?),
+            ColumnReader::BoolColumnReader(column) => ColumnValues::Bool(cells(column, rows, Ok)?),
             ColumnReader::ByteArrayColumnReader(column) => {
-                Values::Text(cells(column, rows, |v| Ok(v.as_utf8()?.to_owned()))?)
+                ColumnValues::Text(cells(column, rows, |v| Ok(v.as_utf8()?.to_owned()))?)
             }
-            _ => Values::Other,
+            _ => ColumnValues::Other,
         };
         columns.insert(name, values);
     }
-    Ok(Group { first, rows, columns })
+    Ok(RowBatch { first, rows, columns })
 }
 
 /// All cells of a column.
@@ -173,7 +173,7 @@ fn cells<D: DataType, T>(
     mut column: ColumnReaderImpl<D>,
     rows: usize,
     make: impl Fn(D::T) -> Result<T, ParquetError>,
-) -> Result<Vec<Option<T>>, TableError> {
+) -> Result<Vec<Option<T>>, TableReadError> {
     let (mut levels, mut values) = (Vec::new(), Vec::new());
     let mut read = 0;
     while read < rows {

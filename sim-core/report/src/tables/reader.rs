@@ -3,7 +3,7 @@
 //! Reads what [`super::writer`] writes. Columns that are not asked for are skipped; one that is missing or has
 //! another type is an error.
 
-use super::cells::{Cells, Fault};
+use super::cells::{CellReader, Fault};
 use super::scan::{Cell, Table};
 use crate::tables::parquet_files::{ParquetError, read_groups};
 use sim_model::records::record::RunRecord;
@@ -14,7 +14,7 @@ use thiserror::Error;
 
 /// A table cannot be read.
 #[derive(Debug, Error)]
-pub enum TableError {
+pub enum TableReadError {
     /// The file cannot be opened.
     #[error(transparent)]
     Io(#[from] std::io::Error),
@@ -41,7 +41,7 @@ pub enum TableError {
 
 /// Values of a column, null where there is none.
 #[cfg_attr(not(feature = "parquet"), allow(dead_code))]
-pub enum Values {
+pub enum ColumnValues {
     /// Whole numbers.
     U64(Vec<Option<u64>>),
     /// Real numbers.
@@ -54,7 +54,7 @@ pub enum Values {
     Other,
 }
 
-impl Values {
+impl ColumnValues {
     fn cell(&self, row: usize) -> Cell {
         let cell = match self {
             Self::U64(values) => values[row].map(Cell::Integer),
@@ -68,34 +68,34 @@ impl Values {
 }
 
 /// Some rows of a table.
-pub struct Group {
+pub struct RowBatch {
     /// Row in the file of the first of them.
     pub first: usize,
     /// Their number.
     pub rows: usize,
-    pub(super) columns: BTreeMap<String, Values>,
+    pub(super) columns: BTreeMap<String, ColumnValues>,
 }
 
-impl Group {
-    fn column(&self, name: &str) -> Result<&Values, TableError> {
+impl RowBatch {
+    fn column(&self, name: &str) -> Result<&ColumnValues, TableReadError> {
         self.columns.get(name).ok_or_else(|| Self::missing(name))
     }
 
-    fn missing(name: &str) -> TableError {
-        TableError::Column { column: name.to_owned(), problem: "is missing" }
+    fn missing(name: &str) -> TableReadError {
+        TableReadError::Column { column: name.to_owned(), problem: "is missing" }
     }
 
-    fn wrong(name: &str) -> TableError {
-        TableError::Column { column: name.to_owned(), problem: "has another type" }
+    fn wrong(name: &str) -> TableReadError {
+        TableReadError::Column { column: name.to_owned(), problem: "has another type" }
     }
 
     /// A column of whole numbers that may be null.
     ///
     /// # Errors
     /// There is no such column.
-    pub fn numbers(&self, name: &str) -> Result<&[Option<u64>], TableError> {
+    pub fn numbers(&self, name: &str) -> Result<&[Option<u64>], TableReadError> {
         match self.column(name)? {
-            Values::U64(values) => Ok(values),
+            ColumnValues::U64(values) => Ok(values),
             _ => Err(Self::wrong(name)),
         }
     }
@@ -104,17 +104,17 @@ impl Group {
     ///
     /// # Errors
     /// There is no such column, or a value is null.
-    pub fn whole(&self, name: &str) -> Result<Vec<u64>, TableError> {
+    pub fn whole(&self, name: &str) -> Result<Vec<u64>, TableReadError> {
         self.all(name, self.numbers(name)?.iter().copied())
     }
 
     /// A column of numbers that may be null.
     ///
     /// # Errors
-    /// As [`Group::numbers`].
-    pub fn reals(&self, name: &str) -> Result<&[Option<f64>], TableError> {
+    /// As [`RowBatch::numbers`].
+    pub fn reals(&self, name: &str) -> Result<&[Option<f64>], TableReadError> {
         match self.column(name)? {
-            Values::F64(values) => Ok(values),
+            ColumnValues::F64(values) => Ok(values),
             _ => Err(Self::wrong(name)),
         }
     }
@@ -125,17 +125,17 @@ impl Group {
     }
 
     /// Adds a column, unless there is one of this name.
-    pub fn add(&mut self, name: &str, values: Values) {
+    pub fn add(&mut self, name: &str, values: ColumnValues) {
         self.columns.entry(name.to_owned()).or_insert(values);
     }
 
     /// A column of booleans that may be null.
     ///
     /// # Errors
-    /// As [`Group::numbers`].
-    pub fn maybe_truths(&self, name: &str) -> Result<&[Option<bool>], TableError> {
+    /// As [`RowBatch::numbers`].
+    pub fn maybe_truths(&self, name: &str) -> Result<&[Option<bool>], TableReadError> {
         match self.column(name)? {
-            Values::Bool(values) => Ok(values),
+            ColumnValues::Bool(values) => Ok(values),
             _ => Err(Self::wrong(name)),
         }
     }
@@ -143,15 +143,15 @@ impl Group {
     /// A column of texts that may be null.
     ///
     /// # Errors
-    /// As [`Group::numbers`].
-    pub fn texts(&self, name: &str) -> Result<&[Option<String>], TableError> {
+    /// As [`RowBatch::numbers`].
+    pub fn texts(&self, name: &str) -> Result<&[Option<String>], TableReadError> {
         match self.column(name)? {
-            Values::Text(values) => Ok(values),
+            ColumnValues::Text(values) => Ok(values),
             _ => Err(Self::wrong(name)),
         }
     }
 
-    fn all<T>(&self, name: &str, values: impl Iterator<Item = Option<T>>) -> Result<Vec<T>, TableError> {
+    fn all<T>(&self, name: &str, values: impl Iterator<Item = Option<T>>) -> Result<Vec<T>, TableReadError> {
         let at = |(row, value): (usize, Option<T>)| {
             value.ok_or_else(|| self.value(row, format!("`{name}` has no value")))
         };
@@ -159,16 +159,19 @@ impl Group {
     }
 
     /// The error for an invalid value in a row.
-    pub fn value(&self, row: usize, problem: impl Into<String>) -> TableError {
-        TableError::Value { row: self.first + row, problem: problem.into() }
+    pub fn value(&self, row: usize, problem: impl Into<String>) -> TableReadError {
+        TableReadError::Value { row: self.first + row, problem: problem.into() }
     }
 }
 
 /// Reads a file, group by group in its order.
 ///
 /// # Errors
-/// [`TableError`], or the error of `take`.
-pub fn read(path: &Path, mut take: impl FnMut(&Group) -> Result<(), TableError>) -> Result<(), TableError> {
+/// [`TableReadError`], or the error of `take`.
+pub fn read(
+    path: &Path,
+    mut take: impl FnMut(&RowBatch) -> Result<(), TableReadError>,
+) -> Result<(), TableReadError> {
     read_groups(File::open(path)?, &mut |group| take(group))
 }
 
@@ -178,28 +181,28 @@ pub fn read_into(
     path: &Path,
     table: Table,
     runs: &mut [RunRecord],
-    upgrade: &dyn Fn(&mut Group),
-) -> Result<(), TableError> {
+    upgrade: &dyn Fn(&mut RowBatch),
+) -> Result<(), TableReadError> {
     let Some(read_row) = table.read else { return Ok(()) };
     let columns = table.columns();
     let arms: BTreeMap<String, usize> = runs.iter().map(|run| run.model.name.clone()).zip(0..).collect();
     read_groups(File::open(path)?, &mut |group| {
         upgrade(group);
         let values: Vec<_> = columns.iter().map(|column| group.columns.get(&column.name)).collect();
-        if let Some(at) = values.iter().position(|values| matches!(values, Some(Values::Other))) {
-            return Err(Group::wrong(&columns[at].name));
+        if let Some(at) = values.iter().position(|values| matches!(values, Some(ColumnValues::Other))) {
+            return Err(RowBatch::wrong(&columns[at].name));
         }
         for (row, arm) in group.texts("arm")?.iter().enumerate() {
             let arm = arm.as_deref().unwrap_or("");
             let run = arms
                 .get(arm)
                 .ok_or_else(|| group.value(row, format!("arm `{arm}` is not in the manifest")))?;
-            let mut cells = Cells { cell: &|column| Some(values[column]?.cell(row)), column: 0 };
+            let mut cells = CellReader { cell: &|column| Some(values[column]?.cell(row)), column: 0 };
             read_row(&mut cells, &mut runs[*run]).map_err(|fault| {
                 let name = &columns[cells.column].name;
                 match fault {
-                    Fault::Missing => Group::missing(name),
-                    Fault::WrongType => Group::wrong(name),
+                    Fault::Missing => RowBatch::missing(name),
+                    Fault::WrongType => RowBatch::wrong(name),
                     Fault::Null => group.value(row, format!("`{name}` has no value")),
                     Fault::Invalid(value) => group.value(row, format!("`{name}` cannot be {value}")),
                     Fault::Row(problem) => group.value(row, problem),

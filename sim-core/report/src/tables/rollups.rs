@@ -11,12 +11,12 @@ use sim_model::records::record::{
     RollupsRecord, RunRecord, Stages, StateGrowth,
 };
 use sim_model::rollup::liquidity::record::{Books, Moved, Trade};
-use sim_model::rollup::venue::paid::Paid;
+use sim_model::rollup::venue::paid::RollupPaid;
 use sim_model::workload::economy::RESERVE;
 use std::borrow::Cow;
 
 /// A record and the run it belongs to.
-pub struct Row<'a, T> {
+pub struct RecordRow<'a, T> {
     pub(super) run: &'a RunRecord,
     pub(super) record: &'a T,
 }
@@ -25,19 +25,23 @@ pub struct Row<'a, T> {
 pub fn rows<'a, T: 'a>(
     records: &'a [RunRecord],
     records_of: fn(&RollupsRecord) -> &Vec<T>,
-) -> impl Iterator<Item = Row<'a, T>> {
-    records.iter().flat_map(move |run| records_of(&run.rollups).iter().map(move |record| Row { run, record }))
+) -> impl Iterator<Item = RecordRow<'a, T>> {
+    records
+        .iter()
+        .flat_map(move |run| records_of(&run.rollups).iter().map(move |record| RecordRow { run, record }))
 }
 
 /// A transaction and the run it belongs to.
-pub struct TransactionRow<'a> {
+pub struct RollupTransactionRow<'a> {
     run: &'a RunRecord,
     record: Cow<'a, RollupTxRecord>,
 }
 
 /// The transactions of all arms, also those that were streamed.
-pub fn transaction_rows(records: &[RunRecord]) -> impl Iterator<Item = TransactionRow<'_>> {
-    records.iter().flat_map(|run| run.rollup_transactions().map(move |record| TransactionRow { run, record }))
+pub fn transaction_rows(records: &[RunRecord]) -> impl Iterator<Item = RollupTransactionRow<'_>> {
+    records
+        .iter()
+        .flat_map(|run| run.rollup_transactions().map(move |record| RollupTransactionRow { run, record }))
 }
 
 pub(super) const FLEET: &str = "name of the fleet";
@@ -64,7 +68,7 @@ fn wei(eth: Option<f64>) -> u128 {
 
 columns! {
     /// Columns of `rollups.parquet`.
-    pub fn fleet_columns for |r: &Row<'a, FleetRecord>| {
+    pub fn fleet_columns for |r: &RecordRow<'a, FleetRecord>| {
         let fleet = r.record.name.clone(), "-", FLEET;
         field rollups, "-", "rollups there are";
         field active, "-", "rollups sent at least one transaction; only these were simulated";
@@ -191,7 +195,7 @@ fn spaced(times_ns: &[u64]) -> Option<String> {
 
 columns! {
     /// Columns of `rollup_transactions.parquet`.
-    pub fn transaction_columns for |r: &TransactionRow<'a>| {
+    pub fn transaction_columns for |r: &RollupTransactionRow<'a>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         field rollup, "-", "number of the rollup in its fleet";
         field bundle, "-", "names the bundle it is part of in its fleet; null: it was sent by itself";
@@ -266,7 +270,7 @@ columns! {
                 None => Vec::new(),
             },
             paid: gas.and_then(|gas| {
-                Some(Paid { gas, base_fee_wei: base_fee_wei?, tip_wei: tip_wei?, success: success? })
+                Some(RollupPaid { gas, base_fee_wei: base_fee_wei?, tip_wei: tip_wei?, success: success? })
             }),
             trade: trade_size.and_then(|size_ppb| Some(Trade {
                 size_ppb,
@@ -296,7 +300,7 @@ columns! {
 
 columns! {
     /// Columns of `batches.parquet`.
-    pub fn batch_columns for |r: &Row<'a, BatchRecord>| {
+    pub fn batch_columns for |r: &RecordRow<'a, BatchRecord>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         field rollup, "-", "number of the rollup in its fleet";
         field number, "-", "the rollup's own count";
@@ -320,7 +324,7 @@ columns! {
 
 columns! {
     /// Columns of `derivations.parquet`.
-    pub fn derivation_columns for |r: &Row<'a, DerivationRecord>| {
+    pub fn derivation_columns for |r: &RecordRow<'a, DerivationRecord>| {
         let fleet = fleet_name(r.run, r.record.chain), "-", FLEET;
         field rollup, "-", "number of the rollup in its fleet";
         field number, "-", "the rollup's own count of batches";
@@ -356,7 +360,7 @@ fn blob_limits(run: &RunRecord, chain: u32) -> Result<(u32, u32), &'static str> 
 
 columns! {
     /// Columns of `blobs.parquet`.
-    pub fn blob_columns for |r: &Row<'a, BlobBlockRecord>| {
+    pub fn blob_columns for |r: &RecordRow<'a, BlobBlockRecord>| {
         field chain, "-", "chain index";
         field slot, "-", "slot";
         field proposer, "-", "proposer";

@@ -58,7 +58,7 @@ pub struct ColumnInfo {
 pub struct Table {
     pub(super) file: &'static str,
     pub(super) row: &'static str,
-    pub(super) open: for<'a> fn(&'a [RunRecord]) -> Box<dyn Rows + 'a>,
+    pub(super) open: for<'a> fn(&'a [RunRecord]) -> Box<dyn RowCursor + 'a>,
     /// `None` if the table follows from the others.
     pub(super) read: Option<ReadRow>,
 }
@@ -119,7 +119,7 @@ impl Table {
 }
 
 /// The rows of a table, whatever their type.
-pub(super) trait Rows {
+pub(super) trait RowCursor {
     fn columns(&self) -> Vec<ColumnInfo>;
 
     /// Replaces `cells` with the chosen cells of the next row. Returns false after the last row.
@@ -129,7 +129,7 @@ pub(super) trait Rows {
 /// Columns and the rows that they describe.
 pub(super) struct Source<R, I>(pub Vec<Column<R>>, pub I);
 
-impl<R, I: Iterator<Item = R>> Rows for Source<R, I> {
+impl<R, I: Iterator<Item = R>> RowCursor for Source<R, I> {
     fn columns(&self) -> Vec<ColumnInfo> {
         self.0.iter().map(Column::info).collect()
     }

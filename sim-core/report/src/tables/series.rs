@@ -6,7 +6,7 @@ use sim_model::records::record::{BlockRecord, RunRecord};
 use sim_model::workload::params::WorkloadPlan;
 
 /// A slot of a chain: its block on the canonical chain, and what was waiting then.
-pub struct SlotRow<'a> {
+pub struct ChainSlotRow<'a> {
     run: &'a RunRecord,
     record: &'a BlockRecord,
     /// User transactions submitted before and not included until the slot's start.
@@ -14,11 +14,11 @@ pub struct SlotRow<'a> {
 }
 
 /// All slots with a canonical block of all arms.
-pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = SlotRow<'_>> {
+pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = ChainSlotRow<'_>> {
     records.iter().flat_map(|run| {
         let waiting = waiting_by_block(run);
         let pairs = run.blocks.iter().zip(waiting);
-        pairs.filter(|(b, _)| b.canonical).map(move |(record, waiting)| SlotRow { run, record, waiting })
+        pairs.filter(|(b, _)| b.canonical).map(move |(record, waiting)| ChainSlotRow { run, record, waiting })
     })
 }
 
@@ -55,7 +55,7 @@ pub fn waiting_by_block(run: &RunRecord) -> Vec<Option<u64>> {
 
 columns! {
     /// Columns of `series.parquet`.
-    pub fn columns for |r: &SlotRow<'a>| {
+    pub fn columns for |r: &ChainSlotRow<'a>| {
         field chain, "-", "chain index";
         field slot, "-", "slot";
         field measured, "-", "outside the warm-up";

@@ -4,19 +4,21 @@ use super::columns::columns;
 use sim_model::records::record::{RunRecord, Sighting, SlotRecord};
 
 /// A subnet's columns in a slot.
-pub(super) struct Row<'a> {
+pub(super) struct SightingRow<'a> {
     run: &'a RunRecord,
     record: &'a SlotRecord,
     subnet: usize,
 }
 
-pub(super) fn rows(records: &[RunRecord]) -> impl Iterator<Item = Row<'_>> {
+pub(super) fn rows(records: &[RunRecord]) -> impl Iterator<Item = SightingRow<'_>> {
     let slots = records.iter().flat_map(|run| run.slots.iter().map(move |record| (run, record)));
-    slots.flat_map(|(run, record)| (0..record.sightings.len()).map(move |subnet| Row { run, record, subnet }))
+    slots.flat_map(|(run, record)| {
+        (0..record.sightings.len()).map(move |subnet| SightingRow { run, record, subnet })
+    })
 }
 
 columns! {
-    pub(super) fn columns for |r: &Row<'a>| {
+    pub(super) fn columns for |r: &SightingRow<'a>| {
         let chain = r.record.chain, "-", "chain index";
         let slot = r.record.slot, "-", "slot";
         derived measured = r.run.measurement(r.record.chain as usize).contains(r.record.slot),

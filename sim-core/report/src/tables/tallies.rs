@@ -9,28 +9,28 @@ use sim_model::records::record::{Breakdown, Resource, RunRecord};
 use sim_model::records::tally::{Bin, BlockTally};
 
 /// A tally, or one of its bins, with its run and the number of its block.
-pub(super) struct Row<'a, T> {
+pub(super) struct TallyRow<'a, T> {
     run: &'a RunRecord,
     block: u64,
     record: &'a T,
 }
 
-pub(super) fn total_rows(records: &[RunRecord]) -> impl Iterator<Item = Row<'_, BlockTally>> {
+pub(super) fn total_rows(records: &[RunRecord]) -> impl Iterator<Item = TallyRow<'_, BlockTally>> {
     records.iter().flat_map(|run| {
-        (0..).zip(&run.streamed.tallies).map(move |(block, record)| Row { run, block, record })
+        (0..).zip(&run.streamed.tallies).map(move |(block, record)| TallyRow { run, block, record })
     })
 }
 
-pub(super) fn histogram_rows(records: &[RunRecord]) -> impl Iterator<Item = Row<'_, Bin>> {
-    total_rows(records).flat_map(|Row { run, block, record }| {
-        record.bins.iter().map(move |record| Row { run, block, record })
+pub(super) fn histogram_rows(records: &[RunRecord]) -> impl Iterator<Item = TallyRow<'_, Bin>> {
+    total_rows(records).flat_map(|TallyRow { run, block, record }| {
+        record.bins.iter().map(move |record| TallyRow { run, block, record })
     })
 }
 
 named!(Milestone, Milestone::ALL, Milestone::name);
 
 columns! {
-    pub(super) fn histogram_columns for |r: &Row<'a, Bin>| {
+    pub(super) fn histogram_columns for |r: &TallyRow<'a, Bin>| {
         let block = r.block, "-", "number of the block in its arm";
         let milestone = r.record.milestone, "-", "arrived, accepted, verified or final, as in `node_blocks`";
         let online = r.record.is_online, "-", "the nodes were up from the slot's start until then";
@@ -55,7 +55,7 @@ fn complete([a, b, c, d, e]: [Option<u64>; 5]) -> Option<[u64; 5]> {
 }
 
 columns! {
-    pub(super) fn total_columns for |r: &Row<'a, BlockTally>| {
+    pub(super) fn total_columns for |r: &TallyRow<'a, BlockTally>| {
         derived block = r.block, "-", "number of the block in its arm";
         let verified[n in parts("verified")] = r.record.verified_parts.0[n],
             "ns", "this part of the time to verified, summed over the nodes that got there";

@@ -1,22 +1,22 @@
 //! `welfare.parquet`.
 
 use super::{Column, Get, column};
-use crate::welfare::{Entry, PartySummary, ledger, summarise};
+use crate::welfare::{LedgerEntry, PartySummary, ledger, summarise};
 use sim_model::records::record::RunRecord;
 
 /// An entry of a fleet's ledger.
-pub struct Row {
+pub struct LedgerRow {
     arm: String,
     fleet: String,
-    entry: Entry,
+    entry: LedgerEntry,
 }
 
 /// All entries of all arms.
-pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = Row> + '_ {
+pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = LedgerRow> + '_ {
     records.iter().flat_map(|run| {
         run.rollups.fleets.iter().flat_map(move |fleet| {
             let entries = summarise(run, fleet).map_or_else(Vec::new, |welfare| ledger(&welfare));
-            entries.into_iter().map(move |entry| Row {
+            entries.into_iter().map(move |entry| LedgerRow {
                 arm: run.model.name.clone(),
                 fleet: fleet.name.clone(),
                 entry,
@@ -26,12 +26,12 @@ pub fn rows(records: &[RunRecord]) -> impl Iterator<Item = Row> + '_ {
 }
 
 /// Columns of `welfare.parquet`.
-pub fn columns() -> Vec<Column<Row>> {
-    fn sent(get: fn(&PartySummary) -> u64, row: &Row) -> Option<u64> {
+pub fn columns() -> Vec<Column<LedgerRow>> {
+    fn sent(get: fn(&PartySummary) -> u64, row: &LedgerRow) -> Option<u64> {
         row.entry.sent.as_ref().map(get)
     }
     vec![
-        column("arm", "-", "arm of the comparison", Get::OptText(|r: &Row| Some(r.arm.clone()))),
+        column("arm", "-", "arm of the comparison", Get::OptText(|r: &LedgerRow| Some(r.arm.clone()))),
         column("fleet", "-", "name of the fleet", Get::OptText(|r| Some(r.fleet.clone()))),
         column(
             "party",

@@ -1,7 +1,7 @@
 //! What replaces the Parquet format if the feature `parquet` is left out: tables can be scanned, but their files are refused.
 
 use super::Column;
-use super::reader::{Group, TableError};
+use super::reader::{RowBatch, TableReadError};
 use std::fs::File;
 use std::io::{self, Write};
 
@@ -31,7 +31,7 @@ pub fn write<R, I: Iterator<Item = R>>(
 
 pub(super) fn read_groups(
     _: File,
-    _: &mut dyn FnMut(&mut Group) -> Result<(), TableError>,
-) -> Result<(), TableError> {
+    _: &mut dyn FnMut(&mut RowBatch) -> Result<(), TableReadError>,
+) -> Result<(), TableReadError> {
     Err(refusal().into())
 }

@@ -1,13 +1,14 @@
 //! How much the largest block of a chain holds, from the model alone.
 
+use sim_model::consensus::formula::Facts;
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::execution::params::Algorithm;
 use sim_model::model::intervention::Change;
 use sim_model::model::{ChainModel, Model};
 use sim_model::workload::fill;
-use sim_model::workload::fill::layout::Layout;
+use sim_model::workload::fill::layout::FillLayout;
 use sim_model::workload::params::{FillPlan, UsersPlan, WorkloadPlan};
-use sim_model::workload::volume::Volume;
+use sim_model::workload::volume::{VARIANTS, Volume};
 
 /// A mean transaction of recorded mainnet blocks.
 const RECORDED: Volume =
@@ -52,7 +53,7 @@ pub fn largest_block(model: &Model, chain: &ChainModel) -> Volume {
 }
 
 /// Roughly what an expression sees of such a block: an access takes 30 B of an access list, and a unit of gas 1 ns.
-pub(crate) fn facts(chain: &ChainModel, block: Volume) -> sim_model::consensus::formula::Facts {
+pub(crate) fn facts(chain: &ChainModel, block: Volume) -> Facts {
     let [bytes, count, gas, keys] =
         [block.wire_bytes, block.transactions, block.gas, block.accesses].map(|amount| amount.ceil() as u64);
     let list_bytes = if chain.has_access_lists() { (30 * keys).min(bytes / 2) } else { 0 };
@@ -81,7 +82,8 @@ pub(super) fn block_after(model: &Model, chain: &ChainModel, span_ns: f64) -> Vo
             if sent.transactions < full.transactions { sent } else { full }
         }
         WorkloadPlan::Fill(kind) => {
-            let layout = Layout::new(*kind, chain.limits.fork, gas_limit, room, chain.initial_base_fee_wei);
+            let layout =
+                FillLayout::new(*kind, chain.limits.fork, gas_limit, room, chain.initial_base_fee_wei);
             let (transactions, gas) = (layout.transactions() as f64, layout.gas() as f64);
             let slots = match kind.work() {
                 FillPlan::Storage | FillPlan::Worst => gas / 2_200.0,
@@ -105,7 +107,7 @@ pub(crate) fn full_blocks_made(model: &Model, chain: &ChainModel) -> f64 {
         _ if !chain.consensus.executes() => return 0.0,
         WorkloadPlan::Fill(kind) => fill::variants(kind, peak_gas_limit(model, chain)),
         WorkloadPlan::External(_) => return blocks,
-        WorkloadPlan::Fused(_) => sim_model::workload::volume::VARIANTS,
+        WorkloadPlan::Fused(_) => VARIANTS,
         _ => return 0.0,
     };
     // Batches of rollups leave a different amount of gas in every block.

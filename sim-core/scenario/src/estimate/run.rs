@@ -1,9 +1,9 @@
 //! The cost model of one run: its events, transactions, memory and CPU time.
 //!
-//! What is large and simple is counted. What depends on the details of protocols comes from [`Trials`].
+//! What is large and simple is counted. What depends on the details of protocols comes from [`CostSource`].
 
 use super::memory::Memory;
-use super::trials::{Guesses, Sample, Trials};
+use super::trials::{BlockSample, CostSource, Guesses};
 use super::{beacon, contents, degree, load_factor, messages_bytes, parts, people, rollups, views};
 use sim_model::gossip::params::GossipPlan;
 use sim_model::kernel::math;
@@ -64,7 +64,7 @@ pub fn guessed(model: &Model, shared: bool) -> Totals {
 }
 
 /// The cost of a run. If it is `shared`, it repeats blocks that another run has executed.
-pub fn totals<T: Trials>(model: &Model, shared: bool, trials: &mut T) -> Result<Totals, T::Error> {
+pub fn totals<T: CostSource>(model: &Model, shared: bool, trials: &mut T) -> Result<Totals, T::Error> {
     let nodes = f64::from(model.nodes.count);
     let end_ns = end_ns(model);
     let (mut events, mut work_ns, mut transactions) = (0.0, 0.0, 0.0);
@@ -155,7 +155,13 @@ pub fn totals<T: Trials>(model: &Model, shared: bool, trials: &mut T) -> Result<
 }
 
 /// Adds the cost of building and proposing the blocks of `Fill` and `Fused`. Runs with the same blocks build them once.
-fn add_full_blocks(totals: &mut Totals, model: &Model, chain: &ChainModel, sample: &Sample, shared: bool) {
+fn add_full_blocks(
+    totals: &mut Totals,
+    model: &Model,
+    chain: &ChainModel,
+    sample: &BlockSample,
+    shared: bool,
+) {
     /// A state access while building a large block, beyond its time in a sample, ns on the reference machine.
     const ACCESS_NS: f64 = 600.0;
     /// A transaction of `Fill(Calls)` and of `Fill(Mainnet)`. A sample would mostly measure account creation.

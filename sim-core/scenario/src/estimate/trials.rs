@@ -32,7 +32,7 @@ pub struct Fleets {
 }
 
 /// A full block of `Fill` or `Fused`.
-pub struct Sample {
+pub struct BlockSample {
     /// What the block holds.
     pub block: Volume,
     /// The time to execute it on this machine, ns, if that was measured.
@@ -40,7 +40,7 @@ pub struct Sample {
 }
 
 /// The source of the figures from which a run's cost is computed: guesses, or measurements of pieces.
-pub trait Trials {
+pub trait CostSource {
     /// Why a figure cannot be had.
     type Error;
 
@@ -51,13 +51,13 @@ pub trait Trials {
     fn fleets(&mut self, model: &Model, rhythm: &Rhythm) -> Result<Fleets, Self::Error>;
 
     /// A full block of a chain.
-    fn full_block(&mut self, model: &Model, chain: &ChainModel) -> Result<Sample, Self::Error>;
+    fn full_block(&mut self, model: &Model, chain: &ChainModel) -> Result<BlockSample, Self::Error>;
 }
 
 /// Closed forms in place of trials.
 pub(super) struct Guesses;
 
-impl Trials for Guesses {
+impl CostSource for Guesses {
     type Error = Infallible;
 
     fn rhythm(&mut self, model: &Model, chain: &ChainModel) -> Result<Rhythm, Infallible> {
@@ -100,7 +100,7 @@ impl Trials for Guesses {
         Ok(Fleets { span_ns, events, transactions })
     }
 
-    fn full_block(&mut self, model: &Model, chain: &ChainModel) -> Result<Sample, Infallible> {
-        Ok(Sample { block: contents::largest_block(model, chain), executing_ns: None })
+    fn full_block(&mut self, model: &Model, chain: &ChainModel) -> Result<BlockSample, Infallible> {
+        Ok(BlockSample { block: contents::largest_block(model, chain), executing_ns: None })
     }
 }

@@ -1,6 +1,6 @@
 //! Compiled contracts: the JSON artifacts of Foundry, Hardhat, Truffle and solc, and WASM modules.
 
-use super::{Library, Missing, TABLE_MAX_BYTES};
+use super::{Library, LoadError, TABLE_MAX_BYTES};
 use alloy_json_abi::JsonAbi;
 use alloy_primitives::{Bytes, U256, hex};
 use serde::Deserialize;
@@ -41,13 +41,13 @@ pub(crate) struct Artifact {
 }
 
 /// A JSON file.
-pub(super) fn json(library: &Library, name: &str) -> Result<Value, Missing> {
+pub(super) fn json(library: &Library, name: &str) -> Result<Value, LoadError> {
     serde_json::from_str(&library.text_up_to(name, TABLE_MAX_BYTES)?)
-        .map_err(|error| Missing::new(format!("`{name}` is not JSON: {error}")))
+        .map_err(|error| LoadError::new(format!("`{name}` is not JSON: {error}")))
 }
 
 impl Artifact {
-    pub fn read(library: &Library, name: &str) -> Result<Self, Missing> {
+    pub fn read(library: &Library, name: &str) -> Result<Self, LoadError> {
         let ending = name.rsplit('.').next().unwrap_or("").to_ascii_lowercase();
         if ending == "wasm" {
             let module = library.read(name, MODULE_MAX_BYTES, Ok)?;
@@ -55,9 +55,9 @@ impl Artifact {
         }
         if ["sol", "vy", "rs"].contains(&ending.as_str()) {
             let help = "compile it, and name the JSON file in `out/` (Foundry) or `artifacts/` (Hardhat), or the `.wasm` file";
-            return Err(Missing::new(format!("`{name}` is source code")).help(help));
+            return Err(LoadError::new(format!("`{name}` is source code")).help(help));
         }
-        from_json(&json(library, name)?).map_err(|problem| Missing::new(format!("`{name}` {problem}")))
+        from_json(&json(library, name)?).map_err(|problem| LoadError::new(format!("`{name}` {problem}")))
     }
 }
 

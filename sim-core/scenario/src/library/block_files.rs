@@ -1,12 +1,12 @@
 //! Which files a workload of recorded blocks names, and in which order.
 
-use super::{DATA_VARIABLE, Library, Missing};
+use super::{DATA_VARIABLE, Library, LoadError};
 use sim_model::model::limits;
 use std::path::{Path, PathBuf};
 
 impl Library {
     /// The files that a path, folder or pattern matches, in the order of the numbers in their names.
-    pub fn block_files(&self, written: &str) -> Result<Vec<String>, Missing> {
+    pub fn block_files(&self, written: &str) -> Result<Vec<String>, LoadError> {
         let path = self.expand(written)?;
         let name = path.file_name().map(|n| n.to_string_lossy().into_owned()).unwrap_or_default();
         let files = if name.contains(['*', '?']) {
@@ -17,15 +17,15 @@ impl Library {
             vec![path.clone()]
         };
         if files.is_empty() {
-            return Err(Missing::new(format!("`{written}` matches no file")).or_data_help(written));
+            return Err(LoadError::new(format!("`{written}` matches no file")).or_data_help(written));
         }
         for file in &files {
             let length = std::fs::metadata(file).and_then(|m| std::fs::File::open(file).map(|_| m.len()));
             match length {
-                Ok(0) => return Err(Missing::new(format!("the file {} is empty", file.display()))),
+                Ok(0) => return Err(LoadError::new(format!("the file {} is empty", file.display()))),
                 Ok(_) => {}
                 Err(e) => {
-                    return Err(Missing::new(format!(
+                    return Err(LoadError::new(format!(
                         "cannot read the file {}: {}",
                         file.display(),
                         plain(&e)
@@ -45,7 +45,7 @@ impl Library {
     }
 }
 
-impl Missing {
+impl LoadError {
     /// Adds advice on getting recorded data, if the path refers to that.
     pub(super) fn or_data_help(mut self, written: &str) -> Self {
         if written.contains(DATA_VARIABLE) {
@@ -67,10 +67,10 @@ fn plain(error: &std::io::Error) -> String {
     }
 }
 
-fn listing(folder: &Path, keep: impl Fn(&str) -> bool) -> Result<Vec<PathBuf>, Missing> {
+fn listing(folder: &Path, keep: impl Fn(&str) -> bool) -> Result<Vec<PathBuf>, LoadError> {
     let shown = if folder.as_os_str().is_empty() { Path::new(".") } else { folder };
     let unreadable = |e: std::io::Error| {
-        Missing::new(format!("cannot read the folder {}: {}", shown.display(), plain(&e)))
+        LoadError::new(format!("cannot read the folder {}: {}", shown.display(), plain(&e)))
     };
     let mut names = Vec::new();
     for entry in std::fs::read_dir(shown).map_err(unreadable)? {
@@ -80,7 +80,7 @@ fn listing(folder: &Path, keep: impl Fn(&str) -> bool) -> Result<Vec<PathBuf>, M
         }
     }
     if names.len() > limits::BLOCK_FILES_MAX {
-        return Err(Missing::new(format!("{} files; at most {}", names.len(), limits::BLOCK_FILES_MAX)));
+        return Err(LoadError::new(format!("{} files; at most {}", names.len(), limits::BLOCK_FILES_MAX)));
     }
     names.sort_by_cached_key(|name| natural_key(name));
     Ok(names.into_iter().map(|name| folder.join(name)).collect())

@@ -1,7 +1,7 @@
 //! Foundry's broadcast files, `broadcast/SCRIPT/CHAIN/run-latest.json`: the transactions that a script has sent.
 
 use super::artifacts::json;
-use super::{Library, Missing};
+use super::{Library, LoadError};
 use alloy_eips::eip7702;
 use alloy_primitives::{Address, Bytes, U64, U256};
 use k256::ecdsa::{RecoveryId, Signature, VerifyingKey};
@@ -98,14 +98,14 @@ impl Authorization {
 }
 
 impl Broadcast {
-    pub fn read(library: &Library, name: &str) -> Result<Self, Missing> {
+    pub fn read(library: &Library, name: &str) -> Result<Self, LoadError> {
         let root = json(library, name)?;
         if root.get("deployments").is_some() {
-            return Err(Missing::new(format!("`{name}` is a broadcast to several chains"))
+            return Err(LoadError::new(format!("`{name}` is a broadcast to several chains"))
                 .help("name the file of one chain"));
         }
         let file = File::deserialize(root).map_err(|error| {
-            Missing::new(format!("`{name}` is not a broadcast file of Foundry: {error}"))
+            LoadError::new(format!("`{name}` is not a broadcast file of Foundry: {error}"))
                 .help("name `broadcast/SCRIPT/CHAIN/run-latest.json`")
         })?;
         let (mut transactions, mut contracts) = (Vec::new(), Vec::new());
@@ -119,7 +119,7 @@ impl Broadcast {
                 Some((account, authorization.address))
             };
             let delegations = authorization_list.iter().flatten().map(delegated).collect::<Option<_>>().ok_or_else(|| {
-                Missing::new(format!(
+                LoadError::new(format!(
                     "`{name}`: an authorisation (EIP-7702) of transaction {number} has an invalid signature or nonce, or is for another chain"
                 ))
             })?;

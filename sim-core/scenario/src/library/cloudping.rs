@@ -6,10 +6,10 @@
 
 use super::columns::has;
 use super::sheet::Sheet;
-use super::table::{Cell, ParseError, error_at};
+use super::table::{ParseError, TextCell, error_at};
 use crate::reader;
 use sim_model::kernel::cold_sort::ColdSort;
-use sim_model::keys::tree::{Entry, Node, Span, Value};
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
 
 pub(super) fn is_json(text: &str) -> bool {
     let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//"));
@@ -26,9 +26,9 @@ pub(super) fn read(text: &str) -> Result<Sheet<'_>, ParseError> {
         reader::read(text, 0).map_err(|e| error(e.span, format!("this is not valid JSON: {}", e.problem)))?;
     let data = field(&root, "data").ok();
     let mut pairs: Vec<(&str, &str, &Node)> = Vec::new();
-    if let Value::List(sources) = &root.value {
+    if let TreeValue::List(sources) = &root.value {
         for source in sources {
-            let Value::List(targets) = &field(source, "averages")?.value else {
+            let TreeValue::List(targets) = &field(source, "averages")?.value else {
                 return Err(unexpected(source));
             };
             let from = string(field(source, "region")?)?;
@@ -69,21 +69,21 @@ pub(super) fn read(text: &str) -> Result<Sheet<'_>, ParseError> {
             at += bytes;
         }
         let number = match &latency.value {
-            Value::Number(number) | Value::Text(number) => number,
-            Value::Null => "null",
+            TreeValue::Number(number) | TreeValue::Text(number) => number,
+            TreeValue::Null => "null",
             _ => return Err(unexpected(latency)),
         };
-        rows.push([from, to, number].map(|cell| Cell { text: cell.to_owned().into(), at }).to_vec());
+        rows.push([from, to, number].map(|cell| TextCell { text: cell.to_owned().into(), at }).to_vec());
     }
     // The order of keys means nothing in JSON, so it must not decide the order of the regions.
     rows.cold_sort_by(|a, b| (&a[0].text, &a[1].text).cmp(&(&b[0].text, &b[1].text)));
     // cloudping measures round trips; a bare matrix may come from anywhere.
-    let latency = if data.is_some() || matches!(root.value, Value::List(_)) { "rtt ms" } else { "ms" };
+    let latency = if data.is_some() || matches!(root.value, TreeValue::List(_)) { "rtt ms" } else { "ms" };
     Ok(Sheet::of(text, ["from", "to", latency].map(str::to_owned).to_vec(), rows))
 }
 
-fn entries(node: &Node) -> Result<&[Entry], ParseError> {
-    if let Value::Map(entries) = &node.value { Ok(entries) } else { Err(unexpected(node)) }
+fn entries(node: &Node) -> Result<&[MapEntry], ParseError> {
+    if let TreeValue::Map(entries) = &node.value { Ok(entries) } else { Err(unexpected(node)) }
 }
 
 fn field<'a>(node: &'a Node, key: &str) -> Result<&'a Node, ParseError> {
@@ -95,7 +95,7 @@ fn field<'a>(node: &'a Node, key: &str) -> Result<&'a Node, ParseError> {
 }
 
 fn string(node: &Node) -> Result<&str, ParseError> {
-    if let Value::Text(text) = &node.value { Ok(text) } else { Err(unexpected(node)) }
+    if let TreeValue::Text(text) = &node.value { Ok(text) } else { Err(unexpected(node)) }
 }
 
 fn unexpected(node: &Node) -> ParseError {

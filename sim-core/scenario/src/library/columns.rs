@@ -6,7 +6,7 @@ use super::table::heading::words;
 use super::table::number::excerpt;
 
 /// A quantity that a column can hold. Lists of words are separated by spaces.
-pub(super) struct Role {
+pub(super) struct ColumnRole {
     /// What messages call it.
     pub what: &'static str,
     /// Words that name it, in groups of synonyms. A later group counts only if no heading has a word of an earlier one.
@@ -65,7 +65,7 @@ pub(super) fn terms(heading: &str) -> Vec<String> {
     joined.split_whitespace().map(str::to_owned).flat_map(split).collect()
 }
 
-impl Role {
+impl ColumnRole {
     /// The exact heading.
     fn name(&self) -> &'static str {
         self.names[0].split(' ').next().unwrap_or_default()
@@ -97,7 +97,11 @@ impl Sheet<'_> {
     ///
     /// # Errors
     /// Several headings fit and none is exact.
-    pub fn find(&self, role: &Role, admits: impl Fn(usize) -> bool) -> Result<Option<usize>, ParseError> {
+    pub fn find(
+        &self,
+        role: &ColumnRole,
+        admits: impl Fn(usize) -> bool,
+    ) -> Result<Option<usize>, ParseError> {
         let mut candidates: Vec<(Fit, usize)> = Vec::new();
         for names in role.names {
             let columns = (0..self.headings.len()).filter(|column| admits(*column));
@@ -142,7 +146,7 @@ impl Sheet<'_> {
     }
 
     /// As [`Sheet::find`] among all columns, and records the choice.
-    pub fn take(&mut self, role: &Role) -> Result<Option<usize>, ParseError> {
+    pub fn take(&mut self, role: &ColumnRole) -> Result<Option<usize>, ParseError> {
         let column = self.find(role, |_| true)?;
         column.map(|column| self.take_as(column, role)).transpose()
     }
@@ -151,7 +155,7 @@ impl Sheet<'_> {
     ///
     /// # Errors
     /// It is read for something else already.
-    pub fn take_as(&mut self, column: usize, role: &Role) -> Result<usize, ParseError> {
+    pub fn take_as(&mut self, column: usize, role: &ColumnRole) -> Result<usize, ParseError> {
         let (heading, what) = (self.quoted([column]), role.what);
         if let Some(other) = self.taken.insert(column, what.to_owned()) {
             let problem = format!(

@@ -6,8 +6,8 @@ pub(super) mod unit;
 use super::columns::{has, terms};
 use super::sheet::Sheet;
 use super::table::ParseError;
-use super::{Library, Missing, duration, is_file_name};
-use layout::{CDF, Layout, PERCENTILE, SHARE, has_percentile_labels};
+use super::{Library, LoadError, duration, is_file_name};
+use layout::{CDF, DistributionColumns, PERCENTILE, SHARE, has_percentile_labels};
 use sim_model::consensus::beacon::PublicationTime;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::random::Empirical;
@@ -68,7 +68,7 @@ pub(crate) fn distribution(
     library: &Library,
     name: &str,
     quantity: Quantity,
-) -> Result<ReadDistribution, Missing> {
+) -> Result<ReadDistribution, LoadError> {
     let (file, column) = name.rsplit_once('#').filter(|(file, _)| is_file_name(file)).unwrap_or((name, ""));
     let read = if name == MAINNET {
         let (text, column) = quantity.of_mainnet();
@@ -76,11 +76,10 @@ pub(crate) fn distribution(
     } else if is_file_name(file) {
         read(name, &library.text(file)?, column, quantity)
     } else {
-        return Err(
-            Missing::name("distribution", name, vec![MAINNET]).help("or name a file, such as \"times.csv\"")
-        );
+        return Err(LoadError::name("distribution", name, vec![MAINNET])
+            .help("or name a file, such as \"times.csv\""));
     };
-    read.map_err(|error| Missing::in_file(file, &error))
+    read.map_err(|error| LoadError::in_file(file, &error))
 }
 
 /// A column of times in a built-in table of percentiles.
@@ -132,7 +131,8 @@ fn of_sheet(
     if sheet.rows.is_empty() {
         return Err(sheet.error(None, "the table has no values"));
     }
-    let Layout { value, cumulative, weight } = Layout::find(&sheet, wanted, quantity)?;
+    let DistributionColumns { value, cumulative, weight } =
+        DistributionColumns::find(&sheet, wanted, quantity)?;
     sheet.taken.extend(cumulative.map(|column| (column, "cumulative probability".to_owned())));
     sheet.taken.extend(weight.map(|column| (column, "weight".to_owned())));
     let values = values(&mut sheet, value, quantity)?;

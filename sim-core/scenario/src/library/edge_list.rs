@@ -7,12 +7,12 @@ use super::columns::has;
 use super::graph::summary;
 use super::table::heading::{self, plain};
 use super::table::number::{Numbers, as_digits, excerpt, is_word};
-use super::table::{Cell, ParseError, Rows, error_at, has_only_words, width};
+use super::table::{ParseError, RowReader, TextCell, error_at, has_only_words, width};
 
 /// Reads an edge list edge by edge, because it may be too long to hold as a table.
 pub(super) struct EdgeList<'t> {
-    rows: Rows<'t>,
-    cells: Vec<Cell<'t>>,
+    rows: RowReader<'t>,
+    cells: Vec<TextCell<'t>>,
     numbers: Numbers,
     /// Empty if the file has none that name the ends.
     headings: Vec<String>,
@@ -28,7 +28,7 @@ impl<'t> EdgeList<'t> {
             let problem = format!("this is {other}; export an edge list: one edge per line, two nodes each");
             return Err(error_at(text, text.len() - text.trim_start().len(), problem));
         }
-        let mut rows = Rows::new(text);
+        let mut rows = RowReader::new(text);
         // networkx writes attributes in braces, with commas and blanks of their own.
         rows.remark_marks = &['#', '{'];
         let numbers = Numbers::new(rows.separator);
@@ -96,7 +96,7 @@ impl<'t> EdgeList<'t> {
     }
 
     /// The cells with the ends of the next edge.
-    pub fn next_edge(&mut self) -> Result<Option<[Cell<'t>; 2]>, ParseError> {
+    pub fn next_edge(&mut self) -> Result<Option<[TextCell<'t>; 2]>, ParseError> {
         if !self.next_plain_pair() && !self.rows.next_row(&mut self.cells)? {
             return Ok(None);
         }
@@ -109,7 +109,7 @@ impl<'t> EdgeList<'t> {
             return Err(refuse(format!("the lines above have {expected} values, and this one has {count}")));
         }
         let is_weight =
-            |cell: &Cell<'_>| cell.text.chars().all(|c| c.is_ascii_digit() || ".,-+eE".contains(c));
+            |cell: &TextCell<'_>| cell.text.chars().all(|c| c.is_ascii_digit() || ".,-+eE".contains(c));
         if self.headings.is_empty() && count > 2 && (count > 3 || !is_weight(&cells[2])) {
             let problem = "expected two nodes and perhaps a weight; a table with more columns needs a heading \
                            with `Source` and `Target`";
@@ -130,13 +130,13 @@ impl<'t> EdgeList<'t> {
         let mut number = || fields.next().filter(|field| field.bytes().all(|byte| byte.is_ascii_digit()));
         let (Some(a), Some(b), None) = (number(), number(), fields.next()) else { return false };
         self.cells.clear();
-        self.cells.extend([a, b].map(|text| Cell { text: text.into(), at: self.rows.at }));
+        self.cells.extend([a, b].map(|text| TextCell { text: text.into(), at: self.rows.at }));
         self.rows.at += line.len();
         true
     }
 
     /// The node number in a cell.
-    pub fn node_number(&mut self, Cell { text, at }: &Cell<'_>) -> Result<u32, ParseError> {
+    pub fn node_number(&mut self, TextCell { text, at }: &TextCell<'_>) -> Result<u32, ParseError> {
         let refuse = |problem: String| error_at(self.rows.text, *at, problem);
         let is_numeric = |c: char| !c.is_alphabetic() || matches!(c, 'e' | 'E');
         if !text.starts_with(|c: char| c.is_ascii_digit() || c == '+') || !text.chars().all(is_numeric) {
@@ -158,7 +158,7 @@ impl<'t> EdgeList<'t> {
     }
 }
 
-fn texts(row: &[Cell<'_>]) -> Vec<String> {
+fn texts(row: &[TextCell<'_>]) -> Vec<String> {
     row[..width(row)].iter().map(|cell| cell.text.to_string()).collect()
 }
 

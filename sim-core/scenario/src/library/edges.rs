@@ -5,7 +5,7 @@ use super::graph::Graph;
 use super::node_ids::{IdColumn, NodeIds};
 use super::table::number::excerpt;
 use super::table::{ParseError, error_at};
-use super::{Library, Missing};
+use super::{Library, LoadError};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::model::limits;
 use std::collections::BTreeMap;
@@ -37,12 +37,12 @@ struct Table<'a> {
 
 impl Library {
     /// Edges of a graph over nodes that are numbered from 0, each once and in order.
-    pub fn edges(&self, name: &str, nodes: u64) -> Result<Vec<(u32, u32)>, Missing> {
+    pub fn edges(&self, name: &str, nodes: u64) -> Result<Vec<(u32, u32)>, LoadError> {
         self.edges_from(name, nodes, 0)
     }
 
     /// As [`Library::edges`], for a file whose nodes are numbered from `first`.
-    pub fn edges_from(&self, name: &str, nodes: u64, first: u64) -> Result<Vec<(u32, u32)>, Missing> {
+    pub fn edges_from(&self, name: &str, nodes: u64, first: u64) -> Result<Vec<(u32, u32)>, LoadError> {
         self.connections(name, nodes, first, None).map(|connections| connections.edges)
     }
 
@@ -53,14 +53,14 @@ impl Library {
         nodes: u64,
         first: u64,
         table: Option<&str>,
-    ) -> Result<Connections, Missing> {
+    ) -> Result<Connections, LoadError> {
         let text = self.text_up_to(name, EDGES_MAX_BYTES)?;
-        let in_file = |error: ParseError| Missing::in_file(name, &error);
+        let in_file = |error: ParseError| LoadError::in_file(name, &error);
         let table = table.map(|file| self.node_ids(file).map(|ids| Table { file, ids })).transpose()?;
         if let Some(graph) = Graph::read(&text).map_err(in_file)? {
             if first != 0 {
                 let problem = format!("`first_node` is for edge lists; {name} declares its nodes");
-                return Err(Missing::new(problem).help(format!("write `topology: File({name:?})`")));
+                return Err(LoadError::new(problem).help(format!("write `topology: File({name:?})`")));
             }
             return identified(graph, nodes, table.as_ref()).map_err(in_file);
         }
@@ -104,13 +104,13 @@ impl Library {
         nodes: u64,
         table: Option<&str>,
         edges: &[(u32, u32)],
-    ) -> Result<String, Missing> {
+    ) -> Result<String, LoadError> {
         if let Some(same) = self.connections(name, nodes, 0, table).ok().filter(|read| read.edges == edges) {
             return Ok(same.summary);
         }
         // The scenario gave `first_node`, which the model does not keep.
         let text = self.text_up_to(name, EDGES_MAX_BYTES)?;
-        let list = EdgeList::of_numbers(&text).map_err(|error| Missing::in_file(name, &error))?;
+        let list = EdgeList::of_numbers(&text).map_err(|error| LoadError::in_file(name, &error))?;
         Ok(format!("{}; nodes are counted from `first_node`", list.summary()))
     }
 }
@@ -128,7 +128,7 @@ fn each_numbered_edge(
 }
 
 /// An edge list with node numbers.
-fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connections, Missing> {
+fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connections, LoadError> {
     let mut edges: Vec<(u32, u32)> = Vec::new();
     let (mut beyond, mut least, mut most) = (None, u64::MAX, 0);
     let take = |(a, b): (u32, u32), at| {
@@ -147,9 +147,9 @@ fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connection
         edges.push((a.min(b), a.max(b)));
         Ok(())
     };
-    let columns = each_numbered_edge(text, take).map_err(|error| Missing::in_file(name, &error))?;
+    let columns = each_numbered_edge(text, take).map_err(|error| LoadError::in_file(name, &error))?;
     if edges.is_empty() {
-        return Err(Missing::new(format!("`{name}` holds no connection")));
+        return Err(LoadError::new(format!("`{name}` holds no connection")));
     }
     // Such a file must count from 1: node 0 would be isolated.
     let from_one = first == 0 && least == 1 && most <= nodes;
@@ -158,7 +158,7 @@ fn numbered(name: &str, text: &str, nodes: u64, first: u64) -> Result<Connection
             Some((_, node)) => format!("node {node} does not exist: there are {nodes}, from {first}"),
             None => "node 0 has no connection".to_owned(),
         };
-        let missing = Missing::in_file(name, &error_at(text, beyond.map_or(0, |(at, _)| at), problem));
+        let missing = LoadError::in_file(name, &error_at(text, beyond.map_or(0, |(at, _)| at), problem));
         let way_out = format!(
             "the file seems to count from 1: write `topology: EdgeList(file: {name:?}, first_node: 1)`"
         );

@@ -4,7 +4,7 @@ use super::columns::terms;
 use super::sheet::Sheet;
 use super::table::ParseError;
 use super::table::number::excerpt;
-use super::{Library, Missing};
+use super::{Library, LoadError};
 use sim_model::keys::units::{Dimension, Factor, GasAmount, Real};
 use sim_model::model::frontier::{Curve, Point, described};
 use sim_model::model::limits::{BLOBS_MAX, GAS_LIMIT, SCALE_PPM};
@@ -23,16 +23,16 @@ const BLOBS: &[&str] = &["chain blobs others", "blobs", "blobs per block"];
 const GAS: &[&str] = &["limit gas", "gas limit", "chain gas limit", "gas limit mgas", "limit mgas"];
 
 #[derive(Debug, PartialEq)]
-pub(crate) struct Table {
+pub(crate) struct FrontierTable {
     /// One for every combination of its speeds and bandwidths.
     pub curves: Vec<Curve>,
     /// The number of limits that their search marks as unreliable.
     pub doubtful: usize,
 }
 
-pub(crate) fn read(library: &Library, file: &str) -> Result<Table, Missing> {
+pub(crate) fn read(library: &Library, file: &str) -> Result<FrontierTable, LoadError> {
     let table = if file == "mainnet" { parse(MAINNET) } else { parse(&library.text(file)?) };
-    table.map_err(|error| Missing::in_file(file, &error))
+    table.map_err(|error| LoadError::in_file(file, &error))
 }
 
 /// The column with the first of these headings that the table has.
@@ -51,7 +51,8 @@ fn column(sheet: &Sheet<'_>, names: &[&str]) -> Result<Option<usize>, ParseError
 /// A quantity with its unit, or a plain number times `scale`.
 fn quantity(
     sheet: &mut Sheet<'_>,
-    (row, column): (usize, usize),
+    row: usize,
+    column: usize,
     dimension: &Dimension,
     scale: f64,
     (low, high): (u64, u64),
@@ -75,7 +76,7 @@ fn quantity(
     Err(sheet.error(Some(&cell), problem))
 }
 
-fn parse(text: &str) -> Result<Table, ParseError> {
+fn parse(text: &str) -> Result<FrontierTable, ParseError> {
     let mut sheet = Sheet::read(text)?;
     sheet.check_widths()?;
     let expected = "expected the `limits.csv` of `lightcone find chain.gas_limit`, or the headings `speed, bandwidth, blobs, gas_limit`";
@@ -92,7 +93,7 @@ fn parse(text: &str) -> Result<Table, ParseError> {
     for row in 0..sheet.rows.len() {
         let mut factor = |axis: Option<usize>| {
             axis.map_or(Ok(1_000_000), |axis| {
-                quantity(&mut sheet, (row, axis), Factor::DIMENSION, 1e6, SCALE_PPM)
+                quantity(&mut sheet, row, axis, Factor::DIMENSION, 1e6, SCALE_PPM)
             })
         };
         let at = [factor(axes[0])?, factor(axes[1])?];
@@ -115,9 +116,9 @@ fn parse(text: &str) -> Result<Table, ParseError> {
             note.is_some_and(|cell| cell.text.to_lowercase().contains(&DO_NOT_QUOTE.to_lowercase())),
         );
         let count =
-            |blobs| quantity(&mut sheet, (row, blobs), Real::DIMENSION, 1e6, (0, BLOBS_MAX * 1_000_000));
+            |blobs| quantity(&mut sheet, row, blobs, Real::DIMENSION, 1e6, (0, BLOBS_MAX * 1_000_000));
         let milli_blobs = blobs.map_or(Ok(0), count)? / 1_000;
-        let gas = quantity(&mut sheet, (row, gas), GasAmount::DIMENSION, gas_scale, GAS_LIMIT)?;
+        let gas = quantity(&mut sheet, row, gas, GasAmount::DIMENSION, gas_scale, GAS_LIMIT)?;
         let points = &mut curves[index].points;
         let Err(place) = points.binary_search_by_key(&milli_blobs, |point| point.milli_blobs) else {
             let hint = if blobs.is_none() { "; `find --show blobs_per_block` adds their column" } else { "" };
@@ -135,7 +136,7 @@ fn parse(text: &str) -> Result<Table, ParseError> {
             Err(sheet
                 .heading_error(format!("no row has {}; every speed needs every bandwidth", described(at))))
         }
-        None => Ok(Table { curves, doubtful }),
+        None => Ok(FrontierTable { curves, doubtful }),
     }
 }
 
@@ -153,7 +154,8 @@ mod tests {
         ];
         let points =
             vec![Point { milli_blobs: 0, gas: 90_000_000 }, Point { milli_blobs: 20_000, gas: 30_500_000 }];
-        let expected = Ok(Table { curves: vec![Curve { at: [500_000, 1_000_000], points }], doubtful: 0 });
+        let expected =
+            Ok(FrontierTable { curves: vec![Curve { at: [500_000, 1_000_000], points }], doubtful: 0 });
         texts.into_iter().for_each(|text| assert_eq!(parse(text), expected, "{text}"));
     }
 

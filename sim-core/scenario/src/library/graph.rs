@@ -7,7 +7,7 @@ use super::edge_list::EdgeList;
 use super::node_ids::canonical;
 use super::sheet::Sheet;
 use super::table::number::excerpt;
-use super::table::{Cell, ParseError, error_at};
+use super::table::{ParseError, TextCell, error_at};
 use sim_model::model::limits;
 use std::collections::BTreeMap;
 
@@ -32,8 +32,8 @@ pub(super) struct Graph<'t> {
 
 /// A node as a file declares it.
 struct Node<'t> {
-    id: Cell<'t>,
-    attributes: Vec<(String, Cell<'t>)>,
+    id: TextCell<'t>,
+    attributes: Vec<(String, TextCell<'t>)>,
 }
 
 impl<'t> Graph<'t> {
@@ -66,7 +66,7 @@ impl<'t> Graph<'t> {
             let [source, target] = ends.each_ref().map(|cell| {
                 let (id, next) = (canonical(&cell.text), row_of.len() as u32);
                 *row_of.entry(id.to_owned()).or_insert_with(|| {
-                    graph.nodes.rows.push(vec![Cell { text: id.to_owned().into(), at: cell.at }]);
+                    graph.nodes.rows.push(vec![TextCell { text: id.to_owned().into(), at: cell.at }]);
                     next
                 })
             });
@@ -79,7 +79,7 @@ impl<'t> Graph<'t> {
     fn declared(
         text: &'t str,
         nodes: Vec<Node<'t>>,
-        edges: &[[Cell<'_>; 2]],
+        edges: &[[TextCell<'_>; 2]],
         summary: String,
     ) -> Result<Self, ParseError> {
         let mut row_of: BTreeMap<String, u32> = BTreeMap::new();
@@ -95,11 +95,11 @@ impl<'t> Graph<'t> {
                 let column = known.unwrap_or(headings.len());
                 headings.extend(known.is_none().then_some(name));
                 check_size(text, rows.len(), headings.len())?;
-                cells.resize(cells.len().max(column + 1), Cell { text: "".into(), at });
+                cells.resize(cells.len().max(column + 1), TextCell { text: "".into(), at });
                 // A repeated attribute is a list, which no column that we read accepts.
                 cells[column] = match &cells[column] {
                     before if before.is_empty() => value,
-                    before => Cell {
+                    before => TextCell {
                         text: format!("{} | {}", excerpt(&before.text), value.text).into(),
                         at: value.at,
                     },
@@ -112,7 +112,7 @@ impl<'t> Graph<'t> {
         }
         let mut graph =
             Self { nodes: Sheet::of(text, headings, rows), edges: Vec::new(), self_loop: None, summary };
-        let row = |end: &Cell<'_>| {
+        let row = |end: &TextCell<'_>| {
             let unknown = || format!("the edge refers to `{}`, but no node has that id", excerpt(&end.text));
             row_of.get(&*end.text).copied().ok_or_else(|| error_at(text, end.at, unknown()))
         };
@@ -122,7 +122,7 @@ impl<'t> Graph<'t> {
         Ok(graph)
     }
 
-    fn connect(&mut self, a: u32, b: u32, source: &Cell<'_>) {
+    fn connect(&mut self, a: u32, b: u32, source: &TextCell<'_>) {
         if a == b && self.self_loop.is_none() {
             let problem = format!("node {} is connected with itself", excerpt(&source.text));
             self.self_loop = Some(self.nodes.error(Some(source), problem));

@@ -1,30 +1,31 @@
 //! Machines from a file: a list in the form of the built-in classes, or a table with one class in each row.
 
-use super::columns::{RATE_UNITS, Role, has, terms};
+use super::columns::{ColumnRole, RATE_UNITS, has, terms};
 use super::sheet::Sheet;
-use super::table::{Cell, ParseError};
-use super::{Library, Missing, is_ron};
+use super::table::{ParseError, TextCell};
+use super::{Library, LoadError, is_ron};
 use crate::data::{self, DataError};
+use sim_model::keys::tree;
 use sim_model::keys::units::{BitRate, Factor};
 use sim_model::model::limits;
 use sim_model::net::params::HardwareClass;
 use std::ops::RangeInclusive;
 
-const NAME: Role = Role {
+const NAME: ColumnRole = ColumnRole {
     what: "name",
     names: &["name", "class", "type", "node", "machine", "hardware"],
     qualifiers: "class type machine hardware",
     vetoes: "count share weight cores speed",
 };
-const SHARE: Role = Role {
+const SHARE: ColumnRole = ColumnRole {
     what: "share",
     names: &["share", "weight", "count", "nodes", "percent"],
     qualifiers: "of nodes",
     vetoes: "core cores cpu cpus",
 };
 
-const fn link(what: &'static str, names: &'static [&'static str]) -> Role {
-    Role {
+const fn link(what: &'static str, names: &'static [&'static str]) -> ColumnRole {
+    ColumnRole {
         what,
         names,
         qualifiers: "bandwidth bw speed rate link line net network internet connection capacity",
@@ -32,16 +33,16 @@ const fn link(what: &'static str, names: &'static [&'static str]) -> Role {
     }
 }
 
-const UP: Role = link("uplink", &["up uplink upload upstream egress"]);
-const DOWN: Role = link("downlink", &["down downlink download downstream ingress"]);
-const BANDWIDTH: Role = link("bandwidth", &["bandwidth bw speed kbps mbps gbps"]);
-const CORES: Role = Role {
+const UP: ColumnRole = link("uplink", &["up uplink upload upstream egress"]);
+const DOWN: ColumnRole = link("downlink", &["down downlink download downstream ingress"]);
+const BANDWIDTH: ColumnRole = link("bandwidth", &["bandwidth bw speed kbps mbps gbps"]);
+const CORES: ColumnRole = ColumnRole {
     what: "cores",
     names: &["cores", "cpus vcpus vcpu"],
     qualifiers: "cpu num number of n count",
     vetoes: "gpu",
 };
-const SPEED: Role = Role {
+const SPEED: ColumnRole = ColumnRole {
     what: "CPU speed",
     names: &["speed"],
     qualifiers: "cpu core processor relative factor x",
@@ -105,7 +106,7 @@ const RATES: [(&str, f64); 10] = [
 
 impl Library {
     /// All classes of a file with their relative shares, which are equal without a column of shares.
-    pub fn hardware_mix(&self, file: &str) -> Result<Vec<(HardwareClass, u64)>, Missing> {
+    pub fn hardware_mix(&self, file: &str) -> Result<Vec<(HardwareClass, u64)>, LoadError> {
         self.read_hardware(file, &mut Vec::new())
     }
 
@@ -114,44 +115,44 @@ impl Library {
         &self,
         file: &str,
         warnings: &mut Vec<String>,
-    ) -> Result<Vec<(HardwareClass, u64)>, Missing> {
+    ) -> Result<Vec<(HardwareClass, u64)>, LoadError> {
         let text = self.text(file)?;
         let classes = if is_ron(file) {
             let classes = data::read_hardware(file, &text).map_err(|error| match error {
-                DataError::Malformed { message, .. } => Missing::new(format!("{file}:{message}")),
-                other => Missing::new(other.to_string()),
+                DataError::Malformed { message, .. } => LoadError::new(format!("{file}:{message}")),
+                other => LoadError::new(other.to_string()),
             })?;
             classes.into_iter().map(|class| (class, 1)).collect()
         } else {
-            read(file, &text, warnings).map_err(|error| Missing::in_file(file, &error))?
+            read(file, &text, warnings).map_err(|error| LoadError::in_file(file, &error))?
         };
         for (index, (class, _)) in classes.iter().enumerate() {
             if let Some(problem) = problem_of(class) {
-                return Err(Missing::new(format!("{file}: class `{}`: {problem}", class.name)));
+                return Err(LoadError::new(format!("{file}: class `{}`: {problem}", class.name)));
             }
             if classes[..index].iter().any(|(other, _)| other.name == class.name) {
-                return Err(Missing::new(format!("{file}: two classes are called `{}`", class.name)));
+                return Err(LoadError::new(format!("{file}: two classes are called `{}`", class.name)));
             }
         }
         if classes.iter().all(|(_, share)| *share == 0) {
-            return Err(Missing::new(format!("{file}: no class has a share above 0")));
+            return Err(LoadError::new(format!("{file}: no class has a share above 0")));
         }
         Ok(classes)
     }
 
     /// One class of a file.
-    pub(super) fn class_of_file(&self, file: &str, name: &str) -> Result<HardwareClass, Missing> {
+    pub(super) fn class_of_file(&self, file: &str, name: &str) -> Result<HardwareClass, LoadError> {
         let classes = self.hardware_mix(file)?;
         let names = classes.iter().map(|(class, _)| class.name.clone()).collect();
         if name.is_empty() {
             let problem =
                 format!("which class of {file}? Name it behind a `#`, as in `{file}#{}`", classes[0].0.name);
-            return Err(Missing { allowed: names, ..Missing::new(problem) });
+            return Err(LoadError { allowed: names, ..LoadError::new(problem) });
         }
         let named = classes.into_iter().find(|(class, _)| class.name == name);
-        named.map(|(class, _)| class).ok_or_else(|| Missing {
+        named.map(|(class, _)| class).ok_or_else(|| LoadError {
             allowed: names,
-            ..Missing::new(format!("{file} has no class `{}`", sim_model::keys::tree::shorten(name)))
+            ..LoadError::new(format!("{file} has no class `{}`", tree::shorten(name)))
         })
     }
 }
@@ -226,7 +227,7 @@ fn read(file: &str, text: &str, warnings: &mut Vec<String>) -> Result<Vec<(Hardw
 /// A number of whole units of which `unit` are 1.
 pub(super) fn whole(
     sheet: &mut Sheet<'_>,
-    cell: &Cell<'_>,
+    cell: &TextCell<'_>,
     unit: f64,
     allowed: RangeInclusive<f64>,
 ) -> Result<u64, ParseError> {

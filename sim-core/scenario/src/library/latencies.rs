@@ -4,16 +4,16 @@
 //! (`from,to,ms`), or cloudping's JSON.
 //! The values do not show whether they are round trips or one-way delays: the scenario specifies it.
 
-use super::measured::Measured;
+use super::measured::MeasuredLatencies;
 use super::one_way::one_way;
-use super::{Library, Missing, is_file_name, is_ron, known};
+use super::{Library, LoadError, is_file_name, is_ron, known};
 use crate::data::{self, DataError};
 use crate::sections::network::LatencySpec;
 use sim_model::net::params::LatencyTable;
 
 /// A latency table, with the data that region mixes need and notes for the user.
 #[derive(Clone, Debug)]
-pub struct Latencies {
+pub struct LatencyData {
     /// The table.
     pub table: LatencyTable,
     /// Areas of the world that each region serves.
@@ -24,7 +24,7 @@ pub struct Latencies {
     pub notes: Vec<String>,
 }
 
-impl Latencies {
+impl LatencyData {
     /// A table whose regions serve what is nearest to them.
     pub(super) fn of(table: LatencyTable) -> Result<Self, DataError> {
         let served = data::served_areas(&table)?;
@@ -47,7 +47,7 @@ impl Latencies {
 
 impl Library {
     /// The latencies that `network.latency` names; see [`LatencySpec`].
-    pub fn latencies(&self, written: &LatencySpec) -> Result<Latencies, Missing> {
+    pub fn latencies(&self, written: &LatencySpec) -> Result<LatencyData, LoadError> {
         let (name, round_trips) = match written.clone() {
             LatencySpec::Table(name) if is_ron(&name) => return self.latencies_as_ours(&name),
             LatencySpec::Table(name) if is_file_name(&name) => {
@@ -55,12 +55,12 @@ impl Library {
                 let problem =
                     format!("are the numbers in {name} round trips, as ping shows them, or one-way delays?");
                 let help = format!("write `latency: RoundTrip({name:?})` or `latency: OneWay({name:?})`");
-                return Err(Missing::new(problem).help(help));
+                return Err(LoadError::new(problem).help(help));
             }
             LatencySpec::Table(name) => {
                 let table =
                     known("latency table", &name, data::latency_table_names(), data::latency_table(&name))?;
-                return Latencies::of(table).map_err(|e| Missing::new(e.to_string()));
+                return LatencyData::of(table).map_err(|e| LoadError::new(e.to_string()));
             }
             LatencySpec::RoundTrip(name) => (name, true),
             LatencySpec::OneWay(name) => (name, false),
@@ -68,21 +68,22 @@ impl Library {
         if is_ron(&name) {
             let help = format!("write `latency: {name:?}`");
             return Err(
-                Missing::new(format!("{name} already specifies the type of its latencies")).help(help)
+                LoadError::new(format!("{name} already specifies the type of its latencies")).help(help)
             );
         }
         let text = self.text(&name)?;
-        let measured = Measured::read(&name, &text).map_err(|error| Missing::in_file(&name, &error))?;
+        let measured =
+            MeasuredLatencies::read(&name, &text).map_err(|error| LoadError::in_file(&name, &error))?;
         one_way(&measured, &name, round_trips)
     }
 
     /// A table in the form of the built-in ones.
-    fn latencies_as_ours(&self, name: &str) -> Result<Latencies, Missing> {
+    fn latencies_as_ours(&self, name: &str) -> Result<LatencyData, LoadError> {
         let text = self.text(name)?;
         let (table, served) = data::read_latency_table(name, &text).map_err(|error| match error {
-            DataError::Malformed { message, .. } => Missing::new(format!("{name}:{message}")),
-            other => Missing::new(format!("`{name}`: {other}")),
+            DataError::Malformed { message, .. } => LoadError::new(format!("{name}:{message}")),
+            other => LoadError::new(format!("`{name}`: {other}")),
         })?;
-        Ok(Latencies { table, served, unplaced: None, notes: Vec::new() })
+        Ok(LatencyData { table, served, unplaced: None, notes: Vec::new() })
     }
 }

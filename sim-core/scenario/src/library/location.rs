@@ -1,18 +1,18 @@
 //! Maps the location in a row to regions of the latency table.
 
-use super::Latencies;
-use super::columns::{Role, has};
+use super::LatencyData;
+use super::columns::{ColumnRole, has};
 use super::sheet::Sheet;
 use super::table::heading::plain;
 use super::table::number::excerpt;
-use super::table::{Cell, ParseError};
+use super::table::{ParseError, TextCell};
 use crate::data::{self, AREAS, Country, Mix, MixEntry, nearest_area};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::keys::closest;
 use std::collections::{BTreeMap, BTreeSet};
 
-const fn named(what: &'static str, names: &'static [&'static str]) -> Role {
-    Role {
+const fn named(what: &'static str, names: &'static [&'static str]) -> ColumnRole {
+    ColumnRole {
         what,
         names,
         qualifiers: "name code id iso iso2 iso3 alpha alpha2 alpha3 2 3 geo ip aws gcp cloud",
@@ -20,12 +20,12 @@ const fn named(what: &'static str, names: &'static [&'static str]) -> Role {
     }
 }
 
-const fn degrees(what: &'static str, names: &'static [&'static str]) -> Role {
-    Role { what, names, qualifiers: "geo ip location", vetoes: "ms us ns rtt p50 p90 p99 name" }
+const fn degrees(what: &'static str, names: &'static [&'static str]) -> ColumnRole {
+    ColumnRole { what, names, qualifiers: "geo ip location", vetoes: "ms us ns rtt p50 p90 p99 name" }
 }
 
-pub(super) const LATITUDE: Role = degrees("latitude", &["latitude lat"]);
-pub(super) const LONGITUDE: Role = degrees("longitude", &["longitude lon lng long"]);
+pub(super) const LATITUDE: ColumnRole = degrees("latitude", &["latitude lat"]);
+pub(super) const LONGITUDE: ColumnRole = degrees("longitude", &["longitude lon lng long"]);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Kind {
@@ -36,7 +36,7 @@ enum Kind {
     Continent,
 }
 
-const NAMES: [(Kind, Role); 7] = [
+const NAMES: [(Kind, ColumnRole); 7] = [
     (Kind::Any, named("region", &["region"])),
     (Kind::Any, named("location", &["location"])),
     (Kind::Any, named("area", &["area"])),
@@ -98,10 +98,10 @@ pub(super) enum By {
 /// Thousandths of a degree north and east.
 type Point = (i32, i32);
 /// The cells of a row that name a place.
-type Names<'a> = [(&'a Column, &'a Cell<'a>)];
+type Names<'a> = [(&'a Column, &'a TextCell<'a>)];
 
 struct Locator<'a> {
-    latencies: &'a Latencies,
+    latencies: &'a LatencyData,
     /// The country of each region of the latency table.
     countries: Vec<Option<&'static str>>,
 }
@@ -111,7 +111,7 @@ struct Locator<'a> {
 pub(super) fn locate(
     sheet: &mut Sheet<'_>,
     also: Option<usize>,
-    latencies: &Latencies,
+    latencies: &LatencyData,
 ) -> Result<Vec<Option<Location>>, ParseError> {
     let columns = name_columns(sheet, also)?;
     let degrees = match (sheet.find(&LATITUDE, |_| true)?, sheet.find(&LONGITUDE, |_| true)?) {
@@ -230,7 +230,7 @@ fn is_only_continent(name: &str) -> bool {
 }
 
 impl<'a> Locator<'a> {
-    fn new(latencies: &'a Latencies) -> Self {
+    fn new(latencies: &'a LatencyData) -> Self {
         let regions = &latencies.table.regions;
         let by_continent = regions.iter().any(|region| is_only_continent(&region.name));
         let countries = regions.iter().map(|region| {
@@ -242,7 +242,7 @@ impl<'a> Locator<'a> {
     }
 
     /// A row's cell in a column, unless it stands for a missing value.
-    fn name<'s>(&self, sheet: &'s Sheet<'s>, row: usize, column: &Column) -> Option<&'s Cell<'s>> {
+    fn name<'s>(&self, sheet: &'s Sheet<'s>, row: usize, column: &Column) -> Option<&'s TextCell<'s>> {
         let cell = sheet.rows[row].get(column.index)?;
         let can_be_code = match column.kind {
             Kind::City => false,

@@ -1,10 +1,10 @@
 //! Measured latencies: a matrix with the regions' names in the first row and column, or pairs.
 
 use super::cloudping;
-use super::columns::Role;
+use super::columns::ColumnRole;
 use super::location::{LATITUDE, LONGITUDE};
 use super::sheet::Sheet;
-use super::table::{Cell, ParseError, error_at, heading, width};
+use super::table::{ParseError, TextCell, error_at, heading, width};
 use sim_model::keys::closest;
 use sim_model::net::geography::ONE_WAY_MAX_NS;
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ const REGIONS_MAX: usize = 1_000;
 const NOTHING: [&str; 11] =
     ["", "-", "\u{2013}", "\u{2014}", "*", "na", "n/a", "nan", "null", "none", "timeout"];
 
-const LATENCY: Role = Role {
+const LATENCY: ColumnRole = ColumnRole {
     what: "latency",
     names: &["latency rtt ping delay ms us median p50", "time"],
     qualifiers: "round trip one way avg average mean",
@@ -23,23 +23,23 @@ const LATENCY: Role = Role {
 };
 
 /// A measurement: nanoseconds, and its byte offset in the text.
-pub(super) type Value = (u64, usize);
+pub(super) type LocatedLatency = (u64, usize);
 
 /// What a file holds, as it is written.
-pub(super) struct Measured<'t> {
+pub(super) struct MeasuredLatencies<'t> {
     pub text: &'t str,
     pub names: Vec<String>,
     /// Thousandths of a degree north and east, if the file gives them.
     pub places: Vec<Option<(i32, i32)>>,
     /// By row and column.
-    pub values: Vec<Vec<Option<Value>>>,
+    pub values: Vec<Vec<Option<LocatedLatency>>>,
     /// The words in the heading of the values.
     pub said: Vec<String>,
     /// What was assumed or ignored.
     pub warnings: Vec<String>,
 }
 
-impl<'t> Measured<'t> {
+impl<'t> MeasuredLatencies<'t> {
     pub fn read(file: &str, text: &'t str) -> Result<Self, ParseError> {
         if cloudping::is_json(text) {
             return pairs(file, cloudping::read(text)?, 0, 1);
@@ -50,7 +50,7 @@ impl<'t> Measured<'t> {
                 "expected a first row with the regions' names, as in `,London,Tokyo`, or with `from,to,ms`";
             return Err(sheet.error(None, problem));
         }
-        let named = |row: &Vec<Cell<'_>>, column: usize| {
+        let named = |row: &Vec<TextCell<'_>>, column: usize| {
             row.get(column).is_some_and(|cell| !cell.is_empty() && cell.text.parse::<f64>().is_err())
         };
         // A matrix may have such headings too, but with numbers below them.
@@ -68,7 +68,7 @@ impl<'t> Measured<'t> {
     }
 }
 
-fn matrix(mut sheet: Sheet<'_>) -> Result<Measured<'_>, ParseError> {
+fn matrix(mut sheet: Sheet<'_>) -> Result<MeasuredLatencies<'_>, ParseError> {
     if sheet.rows.len() > REGIONS_MAX {
         return Err(too_many(&sheet));
     }
@@ -89,7 +89,7 @@ fn matrix(mut sheet: Sheet<'_>) -> Result<Measured<'_>, ParseError> {
     let names: Vec<String> = columns.iter().map(|column| sheet.headings[*column].clone()).collect();
     check_names(&sheet, &names)?;
     let corner = if no_corner { String::new() } else { first };
-    let mut measured = Measured::empty(sheet.text, names, heading::words(&corner));
+    let mut measured = MeasuredLatencies::empty(sheet.text, names, heading::words(&corner));
     let unit = unit(&measured.said);
     // Lower triangles omit what the rows above give for the other direction.
     let triangle =
@@ -125,7 +125,12 @@ fn matrix(mut sheet: Sheet<'_>) -> Result<Measured<'_>, ParseError> {
     Ok(measured)
 }
 
-fn pairs<'t>(file: &str, mut sheet: Sheet<'t>, from: usize, to: usize) -> Result<Measured<'t>, ParseError> {
+fn pairs<'t>(
+    file: &str,
+    mut sheet: Sheet<'t>,
+    from: usize,
+    to: usize,
+) -> Result<MeasuredLatencies<'t>, ParseError> {
     sheet.check_widths()?;
     let number = |column: &usize| {
         let cell = sheet.rows[0].get(*column);
@@ -159,7 +164,7 @@ fn pairs<'t>(file: &str, mut sheet: Sheet<'t>, from: usize, to: usize) -> Result
         let cell = sheet.cell(row, column)?;
         measurements.push((ends, value(&mut sheet, &cell, unit)?));
     }
-    let mut measured = Measured::empty(sheet.text, names, said);
+    let mut measured = MeasuredLatencies::empty(sheet.text, names, said);
     sheet.taken.extend(
         [(from, "source"), (to, "destination"), (column, "latency")].map(|(c, what)| (c, what.to_owned())),
     );
@@ -199,7 +204,7 @@ fn same_name(a: &str, b: &str) -> bool {
     heading::plain(a) == heading::plain(b)
 }
 
-fn region_of_row(sheet: &Sheet<'_>, names: &[String], cell: &Cell<'_>) -> Result<usize, ParseError> {
+fn region_of_row(sheet: &Sheet<'_>, names: &[String], cell: &TextCell<'_>) -> Result<usize, ParseError> {
     let exact = names.iter().position(|name| *name == cell.text);
     exact.or_else(|| names.iter().position(|name| same_name(name, &cell.text))).ok_or_else(|| {
         let meant =
@@ -224,14 +229,18 @@ fn unit(words: &[String]) -> f64 {
 }
 
 /// The value of a cell, ns; a unit after the number overrides that of the heading.
-fn value(sheet: &mut Sheet<'_>, cell: &Cell<'_>, unit: f64) -> Result<Option<Value>, ParseError> {
+fn value(
+    sheet: &mut Sheet<'_>,
+    cell: &TextCell<'_>,
+    unit: f64,
+) -> Result<Option<LocatedLatency>, ParseError> {
     if NOTHING.contains(&cell.text.to_lowercase().as_str()) {
         return Ok(None);
     }
     let units = [("ms", 1e6), ("us", 1e3), ("\u{b5}s", 1e3), ("\u{3bc}s", 1e3), ("ns", 1.0), ("s", 1e9)];
     let suffix = units.into_iter().find_map(|(name, ns)| Some((cell.text.strip_suffix(name)?, ns)));
     let (number, unit) = suffix.unwrap_or((&cell.text, unit));
-    let number = Cell { text: number.trim_end().into(), at: cell.at };
+    let number = TextCell { text: number.trim_end().into(), at: cell.at };
     // `ping` prints milliseconds with three decimals.
     let ns = if unit >= 1e6 { sheet.small_number(&number) } else { sheet.number(&number) }? * unit;
     if !(0.0..=2.0 * ONE_WAY_MAX_NS as f64).contains(&ns) {

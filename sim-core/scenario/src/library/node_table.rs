@@ -1,6 +1,6 @@
 //! A whole network from a table: one node in each row, as crawlers and other simulators export it.
 
-use super::columns::{Role, has};
+use super::columns::{ColumnRole, has};
 use super::graph::{GRAPH_MAX_BYTES, Graph};
 use super::hardware::{MachineColumns, rate, whole};
 use super::location::{By, Location, locate};
@@ -8,11 +8,11 @@ use super::node_ids::NodeIds;
 use super::sheet::Sheet;
 use super::table::heading::plain;
 use super::table::{ParseError, error_at};
-use super::{Latencies, Library, Missing, TABLE_MAX_BYTES, is_ron};
+use super::{LatencyData, Library, LoadError, TABLE_MAX_BYTES, is_ron};
 use sim_model::kernel::cold_sort::ColdSort;
 use std::collections::BTreeMap;
 
-const STAKE: Role = Role {
+const STAKE: ColumnRole = ColumnRole {
     what: "stake",
     names: &[
         "stake",
@@ -28,7 +28,7 @@ const ROWS_MAX: usize = 1_000_000;
 
 /// A node's machine as a table gives it; missing values come from the scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Machine {
+pub struct MachineRow {
     /// Uplink, bit/s.
     pub up_bps: Option<u64>,
     /// Downlink, bit/s.
@@ -47,7 +47,7 @@ pub struct NodeTable {
     /// Region of the latency table, by node.
     pub regions: Vec<u16>,
     /// Machines, by node.
-    pub machines: Vec<Machine>,
+    pub machines: Vec<MachineRow>,
     /// Stakes, by node.
     pub stakes: Vec<u64>,
 }
@@ -62,11 +62,11 @@ pub(crate) struct ReadNodes {
 
 impl Library {
     /// The nodes that a file lists: a table, or the nodes of a GraphML or GML file with their attributes.
-    pub fn node_table(&self, file: &str, latencies: &Latencies) -> Result<NodeTable, Missing> {
+    pub fn node_table(&self, file: &str, latencies: &LatencyData) -> Result<NodeTable, LoadError> {
         self.read_nodes(file, latencies).map(|read| read.table)
     }
 
-    pub(crate) fn read_nodes(&self, file: &str, latencies: &Latencies) -> Result<ReadNodes, Missing> {
+    pub(crate) fn read_nodes(&self, file: &str, latencies: &LatencyData) -> Result<ReadNodes, LoadError> {
         self.with_node_sheet(file, |sheet| {
             let table = read(sheet, latencies)?;
             let absent = [
@@ -86,7 +86,7 @@ impl Library {
     }
 
     /// The numbers and names by which a topology can refer to the nodes of a table.
-    pub(super) fn node_ids(&self, file: &str) -> Result<NodeIds, Missing> {
+    pub(super) fn node_ids(&self, file: &str) -> Result<NodeIds, LoadError> {
         self.with_node_sheet(file, NodeIds::read)
     }
 
@@ -94,12 +94,12 @@ impl Library {
         &self,
         file: &str,
         read: impl FnOnce(&mut Sheet<'_>) -> Result<T, ParseError>,
-    ) -> Result<T, Missing> {
+    ) -> Result<T, LoadError> {
         if is_ron(file) {
-            return Err(Missing::new("a table of nodes is a CSV, GraphML or GML file"));
+            return Err(LoadError::new("a table of nodes is a CSV, GraphML or GML file"));
         }
         let text = self.text_up_to(file, GRAPH_MAX_BYTES)?;
-        sheet(&text).and_then(|mut sheet| read(&mut sheet)).map_err(|error| Missing::in_file(file, &error))
+        sheet(&text).and_then(|mut sheet| read(&mut sheet)).map_err(|error| LoadError::in_file(file, &error))
     }
 }
 
@@ -130,7 +130,7 @@ fn sheet(text: &str) -> Result<Sheet<'_>, ParseError> {
     Ok(sheet)
 }
 
-fn read(sheet: &mut Sheet<'_>, latencies: &Latencies) -> Result<NodeTable, ParseError> {
+fn read(sheet: &mut Sheet<'_>, latencies: &LatencyData) -> Result<NodeTable, ParseError> {
     let order = NodeIds::read(sheet)?.rows;
     let ids = sheet.taken.len();
     let MachineColumns { up, down, cores, speed } = MachineColumns::take(sheet)?;
@@ -146,10 +146,10 @@ fn read(sheet: &mut Sheet<'_>, latencies: &Latencies) -> Result<NodeTable, Parse
     }
     let mut table = NodeTable { count: order.len(), regions, ..NodeTable::default() };
     for &row in &order {
-        let mut machine = Machine {
+        let mut machine = MachineRow {
             up_bps: up.map(|column| rate(sheet, row, column)).transpose()?,
             down_bps: down.map(|column| rate(sheet, row, column)).transpose()?,
-            ..Machine::default()
+            ..MachineRow::default()
         };
         if let Some(column) = cores {
             let cell = sheet.cell(row, column)?;
@@ -160,7 +160,7 @@ fn read(sheet: &mut Sheet<'_>, latencies: &Latencies) -> Result<NodeTable, Parse
             let cell = sheet.cell(row, column)?;
             machine.speed_ppm = Some(whole(sheet, &cell, 1e6, 1e3..=1e9)?);
         }
-        if machine != Machine::default() {
+        if machine != MachineRow::default() {
             table.machines.push(machine);
         }
     }

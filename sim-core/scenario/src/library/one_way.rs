@@ -1,9 +1,9 @@
 //! From measurements to a table of one-way latencies: halves round trips, fills gaps that other values determine,
 //! refuses impossible values, and warns of unusual ones.
 
-use super::measured::{Measured, Value};
+use super::measured::{LocatedLatency, MeasuredLatencies};
 use super::table::error_at;
-use super::{Latencies, Missing};
+use super::{LatencyData, LoadError};
 use crate::data::{self, nearest_area};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::keys::units::Duration;
@@ -31,7 +31,11 @@ pub(crate) fn measured_round_trips(table: &LatencyTable) -> Option<bool> {
 }
 
 /// The one-way latencies of a file, which holds round trips or one-way delays.
-pub(super) fn one_way(measured: &Measured<'_>, file: &str, round_trips: bool) -> Result<Latencies, Missing> {
+pub(super) fn one_way(
+    measured: &MeasuredLatencies<'_>,
+    file: &str,
+    round_trips: bool,
+) -> Result<LatencyData, LoadError> {
     let count = measured.names.len();
     let place = |i: usize| measured.places[i].or_else(|| data::place(&measured.names[i]));
     let places: Vec<Option<(i32, i32)>> = (0..count).map(place).collect();
@@ -81,7 +85,7 @@ pub(super) fn one_way(measured: &Measured<'_>, file: &str, round_trips: bool) ->
         _ => format!("; {mirrored} of {} are those of the other direction", count * (count - 1)),
     };
     let area = |place: &Option<(i32, i32)>| place.map(|(north, east)| nearest_area(north, east).to_owned());
-    Ok(Latencies {
+    Ok(LatencyData {
         served: places.iter().map(|place| area(place).into_iter().collect()).collect(),
         unplaced: places.iter().position(Option::is_none).map(|i| measured.names[i].clone()),
         notes,
@@ -104,7 +108,7 @@ fn inside_a_region_ns() -> u64 {
 
 /// The file being read, and how the scenario declares it.
 struct File<'a> {
-    measured: &'a Measured<'a>,
+    measured: &'a MeasuredLatencies<'a>,
     file: &'a str,
     round_trips: bool,
     places: &'a [Option<(i32, i32)>],
@@ -113,7 +117,7 @@ struct File<'a> {
 
 impl File<'_> {
     /// A measurement as one-way latency.
-    fn value(&self, i: usize, j: usize) -> Option<Value> {
+    fn value(&self, i: usize, j: usize) -> Option<LocatedLatency> {
         self.measured.values[i][j].map(|(ns, at)| (if self.round_trips { ns / 2 } else { ns }, at))
     }
 
@@ -126,15 +130,15 @@ impl File<'_> {
     }
 
     /// The latency between two different regions, if it is possible.
-    fn between(&self, i: usize, j: usize, value: Option<Value>) -> Result<u64, Missing> {
+    fn between(&self, i: usize, j: usize, value: Option<LocatedLatency>) -> Result<u64, LoadError> {
         let (from, to) = (&self.regions[i].name, &self.regions[j].name);
         let Some((ns, at)) = value else {
             let problem = format!("{}: nothing was measured between `{from}` and `{to}`", self.file);
-            return Err(Missing::new(problem));
+            return Err(LoadError::new(problem));
         };
         let refuse = |why: String| {
             let problem = format!("`{from}` to `{to}` in {} one way{why}", Duration(ns));
-            Missing::in_file(self.file, &error_at(self.measured.text, at, problem))
+            LoadError::in_file(self.file, &error_at(self.measured.text, at, problem))
         };
         if !(ONE_WAY_MIN_NS..=ONE_WAY_MAX_NS).contains(&ns) {
             let (least, most) = (Duration(ONE_WAY_MIN_NS), Duration(ONE_WAY_MAX_NS));

@@ -1,13 +1,13 @@
 //! Where the nodes are: a built-in mix, one in the same form, or a table of regions and shares.
 
-use super::columns::Role;
+use super::columns::ColumnRole;
 use super::location::{By, LATITUDE, LONGITUDE, locate};
 use super::sheet::Sheet;
-use super::table::{Cell, ParseError};
-use super::{Latencies, Library, Missing, is_file_name, is_ron, known};
+use super::table::{ParseError, TextCell};
+use super::{LatencyData, Library, LoadError, is_file_name, is_ron, known};
 use crate::data::{self, DataError, Mix, MixEntry, WEIGHT_UNIT};
 
-const SHARE: Role = Role {
+const SHARE: ColumnRole = ColumnRole {
     what: "share",
     names: &["share", "weight", "count", "nodes", "number", "percent", "pct", "stake", "peers", "validators"],
     qualifiers: "of nodes stake",
@@ -16,7 +16,11 @@ const SHARE: Role = Role {
 
 impl Library {
     /// A region mix, built in or from a file, as weights of the table's regions.
-    pub fn region_weights(&self, name: &str, latencies: &Latencies) -> Result<Vec<(usize, u64)>, Missing> {
+    pub fn region_weights(
+        &self,
+        name: &str,
+        latencies: &LatencyData,
+    ) -> Result<Vec<(usize, u64)>, LoadError> {
         self.read_regions(name, latencies, &mut Vec::new())
     }
 
@@ -24,9 +28,9 @@ impl Library {
     pub(crate) fn read_regions(
         &self,
         name: &str,
-        latencies: &Latencies,
+        latencies: &LatencyData,
         warnings: &mut Vec<String>,
-    ) -> Result<Vec<(usize, u64)>, Missing> {
+    ) -> Result<Vec<(usize, u64)>, LoadError> {
         let table = &latencies.table;
         if !is_file_name(name) {
             let by_area = || {
@@ -43,13 +47,13 @@ impl Library {
         }
         let text = self.text(name)?;
         let in_file = |error: DataError| match error {
-            DataError::Malformed { message, .. } => Missing::new(format!("{name}:{message}")),
-            other => Missing::new(format!("{name}: {other}")),
+            DataError::Malformed { message, .. } => LoadError::new(format!("{name}:{message}")),
+            other => LoadError::new(format!("{name}: {other}")),
         };
         let mix = if is_ron(name) {
             data::read_mix(name, &text).map_err(in_file)?
         } else {
-            read(name, &text, latencies, warnings).map_err(|error| Missing::in_file(name, &error))?
+            read(name, &text, latencies, warnings).map_err(|error| LoadError::in_file(name, &error))?
         };
         let served = match latencies.served() {
             Err(region) if mix.entries.iter().any(|entry| entry.region.is_none()) => {
@@ -59,18 +63,18 @@ impl Library {
         };
         let weights = data::weights_of(&mix, table, served).map_err(in_file)?;
         if weights.is_empty() {
-            return Err(Missing::new(format!("{name}: no region has a share above 0")));
+            return Err(LoadError::new(format!("{name}: no region has a share above 0")));
         }
         Ok(weights)
     }
 }
 
 /// A mix by areas of the world needs to know where the regions are.
-fn unplaced(mix: &str, table: &str, region: &str) -> Missing {
+fn unplaced(mix: &str, table: &str, region: &str) -> LoadError {
     let problem = format!(
         "the region mix `{mix}` goes by parts of the world, and where `{region}` of {table} is, is not known"
     );
-    Missing::new(problem).help(
+    LoadError::new(problem).help(
         "write `nodes: (regions: \"even\")` or shares by region, or add the columns `latitude` and `longitude` to the table",
     )
 }
@@ -79,7 +83,7 @@ fn unplaced(mix: &str, table: &str, region: &str) -> Missing {
 fn read(
     name: &str,
     text: &str,
-    latencies: &Latencies,
+    latencies: &LatencyData,
     warnings: &mut Vec<String>,
 ) -> Result<Mix, ParseError> {
     let mut sheet = Sheet::read(text)?;
@@ -90,7 +94,7 @@ fn read(
     sheet.check_widths()?;
     let place = (sheet.find(&LATITUDE, |_| true)?, sheet.find(&LONGITUDE, |_| true)?);
     let is_number =
-        |cell: Option<&Cell<'_>>| cell.is_some_and(|c| c.text.starts_with(|c: char| c.is_ascii_digit()));
+        |cell: Option<&TextCell<'_>>| cell.is_some_and(|c| c.text.starts_with(|c: char| c.is_ascii_digit()));
     let is_share = |column: usize| {
         sheet.headings.get(column).is_some_and(|heading| SHARE.is_named_by(heading))
             && sheet.has_numbers(column)

@@ -3,8 +3,8 @@
 use super::columns::{has, terms};
 use super::sheet::Sheet;
 use super::table::number::{excerpt, thousands_mark, without_thousands};
-use super::table::{Cell, ParseError};
-use super::{Library, Missing, is_file_name};
+use super::table::{ParseError, TextCell};
+use super::{Library, LoadError, is_file_name};
 
 /// Words of a heading that make its column the time, with their units, s.
 const UNITS: [(&str, f64); 5] = [
@@ -37,7 +37,7 @@ const POSITION: &str = "block slot number num no nr id";
 
 /// A time series, with how its table was understood.
 #[derive(Debug, PartialEq)]
-pub(crate) struct Series {
+pub(crate) struct TimeSeries {
     /// The times since the earliest row, ns, each with its factor on the users' rate.
     pub rows: Vec<(u64, f64)>,
     /// The columns that were read, and those that were not.
@@ -49,16 +49,16 @@ pub(crate) struct Series {
 }
 
 /// The series of a file, or of `FILE#COLUMN`.
-pub(crate) fn read(library: &Library, name: &str) -> Result<Series, Missing> {
+pub(crate) fn read(library: &Library, name: &str) -> Result<TimeSeries, LoadError> {
     let (file, column) = name.rsplit_once('#').filter(|(file, _)| is_file_name(file)).unwrap_or((name, ""));
-    parse(&library.text(file)?, column).map_err(|error| Missing::in_file(file, &error))
+    parse(&library.text(file)?, column).map_err(|error| LoadError::in_file(file, &error))
 }
 
 fn says(sheet: &Sheet<'_>, column: usize, list: &str) -> bool {
     terms(&sheet.headings[column]).iter().any(|word| has(list, word))
 }
 
-fn parse(text: &str, wanted: &str) -> Result<Series, ParseError> {
+fn parse(text: &str, wanted: &str) -> Result<TimeSeries, ParseError> {
     let mut sheet = Sheet::read(text)?;
     sheet.allow_numbers_in_headings();
     sheet.check_widths()?;
@@ -104,7 +104,7 @@ fn parse(text: &str, wanted: &str) -> Result<Series, ParseError> {
     sheet.taken.extend([(time, "time".to_owned()), (rate, "rate".to_owned())]);
     // Unix times have no more precision than microseconds.
     let since_ns = |s: f64| (((s - rows[0].0) * 1e6).round() as u64).saturating_mul(1_000);
-    Ok(Series {
+    Ok(TimeSeries {
         rows: rows.iter().map(|(s, value)| (since_ns(*s), value / whole)).collect(),
         summary: sheet.summary(),
         has_uneven_counts: is_uneven && !is_rate,
@@ -195,7 +195,7 @@ fn times(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<f64>, ParseError> {
 }
 
 fn rates(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<f64>, ParseError> {
-    let cells: Vec<Cell<'_>> =
+    let cells: Vec<TextCell<'_>> =
         (0..sheet.rows.len()).map(|row| sheet.cell(row, column)).collect::<Result<_, _>>()?;
     let grouping = cells.iter().find_map(|cell| thousands_mark(&cell.text));
     let mut all = Vec::new();
@@ -218,7 +218,7 @@ fn rates(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<f64>, ParseError> {
 }
 
 /// A number in the unit of its heading, a time of day, or an ISO date with an optional time.
-fn seconds(sheet: &mut Sheet<'_>, cell: &Cell<'_>, unit_s: Option<f64>) -> Result<f64, ParseError> {
+fn seconds(sheet: &mut Sheet<'_>, cell: &TextCell<'_>, unit_s: Option<f64>) -> Result<f64, ParseError> {
     let (text, offset_s) =
         without_offset(cell.text.trim().trim_end_matches("UTC").trim_end_matches(['Z', ' ']));
     if text.contains([':', '/']) || text.matches(['-', '.']).count() >= 2 {
@@ -343,7 +343,7 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn no_text_panics(rows in "([-0-9:. TZe%,;]{0,24}\n){0,4}") {
-            if let Ok(Series { rows: series, .. }) = parse(&format!("time_s,rate\n{rows}"), "") {
+            if let Ok(TimeSeries { rows: series, .. }) = parse(&format!("time_s,rate\n{rows}"), "") {
                 proptest::prop_assert!(series[0].0 == 0 && series.is_sorted_by_key(|row| row.0));
             }
         }

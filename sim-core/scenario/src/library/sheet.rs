@@ -2,7 +2,7 @@
 
 use super::columns::has;
 use super::table::number::{Numbers, excerpt, is_grouped, is_word};
-use super::table::{Cell, ParseError, Rows, error_at, has_only_words, width};
+use super::table::{ParseError, RowReader, TextCell, error_at, has_only_words, width};
 use super::weights::integer_weights;
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ pub(super) struct Sheet<'t> {
     /// Names of the columns; none if the first row holds values already.
     pub headings: Vec<String>,
     /// The rows below, as long as they were written; each has a cell that is not empty.
-    pub rows: Vec<Vec<Cell<'t>>>,
+    pub rows: Vec<Vec<TextCell<'t>>>,
     /// What each column was read as.
     pub taken: BTreeMap<usize, String>,
     /// What was assumed in reading it.
@@ -31,7 +31,7 @@ pub(super) struct Sheet<'t> {
 
 impl<'t> Sheet<'t> {
     /// A table made from another format.
-    pub fn of(text: &'t str, headings: Vec<String>, rows: Vec<Vec<Cell<'t>>>) -> Self {
+    pub fn of(text: &'t str, headings: Vec<String>, rows: Vec<Vec<TextCell<'t>>>) -> Self {
         let separator = ',';
         let numbers = Numbers::new(separator);
         Self {
@@ -59,15 +59,15 @@ impl<'t> Sheet<'t> {
         if text.trim_start().starts_with(['(', '<']) {
             return Err(error_at(text, 0, "expected a table: one row a line, cells separated by commas"));
         }
-        let mut reader = Rows::new(text);
+        let mut reader = RowReader::new(text);
         let separator = reader.separator;
         let numbers = Numbers::new(separator);
-        let (mut rows, mut row): (Vec<Vec<Cell<'t>>>, _) = (Vec::new(), Vec::new());
+        let (mut rows, mut row): (Vec<Vec<TextCell<'t>>>, _) = (Vec::new(), Vec::new());
         while reader.next_row(&mut row)? {
             rows.push(row.clone());
         }
         // A title is above the headings and has fewer cells.
-        let is_title = |pair: &&[Vec<Cell<'_>>]| {
+        let is_title = |pair: &&[Vec<TextCell<'_>>]| {
             has_only_words(&pair[0]) && has_only_words(&pair[1]) && width(&pair[0]) < width(&pair[1])
         };
         let titles = rows.windows(2).take_while(is_title).count();
@@ -88,7 +88,7 @@ impl<'t> Sheet<'t> {
     /// Takes the first row for the headings if it begins with words, even if later ones are labels such as `95%`.
     pub fn allow_numbers_in_headings(&mut self) {
         let begins_with_words =
-            |row: &Vec<Cell<'_>>| row.len() > 2 && row[..2].iter().all(|cell| is_word(&cell.text));
+            |row: &Vec<TextCell<'_>>| row.len() > 2 && row[..2].iter().all(|cell| is_word(&cell.text));
         if self.headings.is_empty() && self.rows.first().is_some_and(begins_with_words) {
             let row = self.rows.remove(0);
             self.headings_at = row[0].at;
@@ -97,7 +97,7 @@ impl<'t> Sheet<'t> {
     }
 
     /// An error about a cell, or about the table if there is none.
-    pub fn error(&self, cell: Option<&Cell<'_>>, problem: impl Into<String>) -> ParseError {
+    pub fn error(&self, cell: Option<&TextCell<'_>>, problem: impl Into<String>) -> ParseError {
         error_at(self.text, cell.map_or(0, |cell| cell.at), problem)
     }
 
@@ -138,12 +138,12 @@ impl<'t> Sheet<'t> {
     }
 
     /// A cell, unless it is empty or stands for a missing value.
-    pub fn value(&self, row: usize, column: usize) -> Option<&Cell<'t>> {
+    pub fn value(&self, row: usize, column: usize) -> Option<&TextCell<'t>> {
         self.rows[row].get(column).filter(|cell| !cell.is_empty() && !has(MISSING, &cell.text.to_lowercase()))
     }
 
     /// A required cell of a row.
-    pub fn cell(&self, row: usize, column: usize) -> Result<Cell<'t>, ParseError> {
+    pub fn cell(&self, row: usize, column: usize) -> Result<TextCell<'t>, ParseError> {
         let cells = &self.rows[row];
         cells.get(column).filter(|cell| !cell.is_empty()).cloned().ok_or_else(|| {
             let heading = self.headings.get(column).map_or_else(String::new, |name| format!(" (`{name}`)"));
@@ -154,7 +154,7 @@ impl<'t> Sheet<'t> {
     }
 
     /// The number in a cell; a trailing percent sign is ignored.
-    pub fn number(&mut self, cell: &Cell<'_>) -> Result<f64, ParseError> {
+    pub fn number(&mut self, cell: &TextCell<'_>) -> Result<f64, ParseError> {
         let number = self.small_number(cell)?;
         if self.points_may_group && is_grouped(&cell.text, '.') {
             let (text, thousands) = (&cell.text, cell.text.replace('.', ""));
@@ -166,7 +166,7 @@ impl<'t> Sheet<'t> {
     }
 
     /// As [`Sheet::number`], for a quantity that never reaches the thousands.
-    pub fn small_number(&mut self, cell: &Cell<'_>) -> Result<f64, ParseError> {
+    pub fn small_number(&mut self, cell: &TextCell<'_>) -> Result<f64, ParseError> {
         let text = cell.text.trim_end_matches(['%', ' ', '\u{a0}']);
         self.numbers.read(text).map_err(|problem| error_at(self.text, cell.at, problem))
     }

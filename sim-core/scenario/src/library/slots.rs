@@ -1,32 +1,33 @@
 //! Measured slots: mainnet's joint distribution, and tables with a row for each slot.
 
-use super::columns::{Role, has, terms};
+use super::columns::{ColumnRole, has, terms};
 use super::distribution::{MAINNET, Quantity, distribution, percentiles_of, unit, with_quoted_heading};
 use super::sheet::Sheet;
 use super::table::ParseError;
 use super::table::number::excerpt;
-use super::{Library, Missing, is_file_name};
+use super::{Library, LoadError, is_file_name};
 use sim_model::chain::schedule::ReplayedSlot;
 use sim_model::consensus::measured_slots::{DrawnSlots, RouteTimes};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::keys::thousands;
 use std::sync::LazyLock;
 
-const SLOT: Role = Role { what: "slot", names: &["slot"], qualifiers: "number no id", vetoes: "ms s" };
-const BLOBS: Role = Role {
+const SLOT: ColumnRole =
+    ColumnRole { what: "slot", names: &["slot"], qualifiers: "number no id", vetoes: "ms s" };
+const BLOBS: ColumnRole = ColumnRole {
     what: "number of blobs",
     names: &["blobs blob"],
     qualifiers: "count n num number of block",
     vetoes: "ms s kb mb",
 };
-const RELAY: Role = Role {
+const RELAY: ColumnRole = ColumnRole {
     what: "relay",
     names: &["relay relays relayed mevboost boost"],
     qualifiers: "name id is mev via",
     vetoes: "ms s",
 };
-const MISSED: Role =
-    Role { what: "mark of a missed slot", names: &["missed"], qualifiers: "is slot", vetoes: "" };
+const MISSED: ColumnRole =
+    ColumnRole { what: "mark of a missed slot", names: &["missed"], qualifiers: "is slot", vetoes: "" };
 const YES: &str = "1 true t yes y x wahr vrai verdadero";
 const NO: &str = "0 false f no n falsch faux falso";
 /// What stands for a local block among the names of relays.
@@ -71,15 +72,15 @@ pub(crate) struct ReadSlots {
 }
 
 /// The slots of a file, or of `FILE#COLUMN` with the column of the times.
-pub(crate) fn slots(library: &Library, name: &str) -> Result<ReadSlots, Missing> {
+pub(crate) fn slots(library: &Library, name: &str) -> Result<ReadSlots, LoadError> {
     let (file, column) = name.rsplit_once('#').filter(|(file, _)| is_file_name(file)).unwrap_or((name, ""));
     if !is_file_name(file) {
-        return Err(Missing::name("table of slots", name, vec![MAINNET])
+        return Err(LoadError::name("table of slots", name, vec![MAINNET])
             .help("or name a file, such as \"slots.csv\""));
     }
     let text = library.text(file)?;
     read(with_quoted_heading(&text).as_deref().unwrap_or(&text), column)
-        .map_err(|error| Missing::in_file(file, &error))
+        .map_err(|error| LoadError::in_file(file, &error))
 }
 
 fn read(text: &str, wanted: &str) -> Result<ReadSlots, ParseError> {
@@ -91,7 +92,7 @@ fn read(text: &str, wanted: &str) -> Result<ReadSlots, ParseError> {
     }
     let time = time_column(&sheet, wanted)?;
     sheet.taken.insert(time, "publication time".to_owned());
-    let mut take = |role: &Role| {
+    let mut take = |role: &ColumnRole| {
         let column =
             sheet.find(role, |column| column != time && role.is_named_by(&sheet.headings[column]))?;
         column.map(|column| sheet.take_as(column, role)).transpose()

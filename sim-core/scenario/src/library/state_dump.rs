@@ -1,7 +1,7 @@
 //! Initial states: a genesis file, anvil's state dump, a fork, or the accounts alone, as forge's `vm.dumpState` writes them.
 
 use super::artifacts::json;
-use super::{Library, Missing, TABLE_MAX_BYTES};
+use super::{Library, LoadError, TABLE_MAX_BYTES};
 use alloy_primitives::{Address, B256, U256, hex};
 use flate2::read::GzDecoder;
 use serde_json::Value;
@@ -22,8 +22,8 @@ pub(crate) struct StateDump {
 }
 
 impl StateDump {
-    pub fn read(library: &Library, name: &str) -> Result<Self, Missing> {
-        Self::of(&json(library, name)?).map_err(|problem| Missing::new(format!("`{name}` {problem}")))
+    pub fn read(library: &Library, name: &str) -> Result<Self, LoadError> {
+        Self::of(&json(library, name)?).map_err(|problem| LoadError::new(format!("`{name}` {problem}")))
     }
 
     fn of(root: &Value) -> Result<Self, String> {

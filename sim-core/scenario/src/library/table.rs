@@ -36,30 +36,30 @@ pub fn error_at(text: &str, at: usize, problem: impl Into<String>) -> ParseError
 
 /// A cell without its quotes and the blanks around it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cell<'t> {
+pub struct TextCell<'t> {
     pub text: Cow<'t, str>,
     /// The byte offset at which it begins.
     pub at: usize,
 }
 
-impl Cell<'_> {
+impl TextCell<'_> {
     pub fn is_empty(&self) -> bool {
         self.text.is_empty()
     }
 }
 
 /// The number of cells up to the last that holds anything.
-pub fn width(row: &[Cell<'_>]) -> usize {
+pub fn width(row: &[TextCell<'_>]) -> usize {
     row.iter().rposition(|cell| !cell.is_empty()).map_or(0, |last| last + 1)
 }
 
 /// Whether a row may be a title or the headings.
-pub fn has_only_words(row: &[Cell<'_>]) -> bool {
+pub fn has_only_words(row: &[TextCell<'_>]) -> bool {
     row.iter().all(|cell| cell.is_empty() || number::is_word(&cell.text))
 }
 
 /// Reads a table row by row.
-pub struct Rows<'t> {
+pub struct RowReader<'t> {
     pub text: &'t str,
     /// The byte offset of what is read next.
     pub at: usize,
@@ -72,7 +72,7 @@ pub struct Rows<'t> {
     parser: Reader,
 }
 
-impl<'t> Rows<'t> {
+impl<'t> RowReader<'t> {
     pub fn new(text: &'t str) -> Self {
         // Excel's `sep=` line is not a row, but names the separator.
         let first_line = text.split_inclusive('\n').next().unwrap_or_default();
@@ -102,7 +102,7 @@ impl<'t> Rows<'t> {
     }
 
     /// Reads the next row that holds anything into `cells`, and returns `false` at the end of the text.
-    pub fn next_row(&mut self, cells: &mut Vec<Cell<'t>>) -> Result<bool, ParseError> {
+    pub fn next_row(&mut self, cells: &mut Vec<TextCell<'t>>) -> Result<bool, ParseError> {
         cells.clear();
         while let Some(line) = self.peek_line() {
             let start = self.at;
@@ -119,7 +119,7 @@ impl<'t> Rows<'t> {
     }
 
     /// Reads a cell from the text before `end`, and returns whether the row goes on.
-    fn next_cell(&mut self, end: usize, cells: &mut Vec<Cell<'t>>) -> Result<bool, ParseError> {
+    fn next_cell(&mut self, end: usize, cells: &mut Vec<TextCell<'t>>) -> Result<bool, ParseError> {
         // The parser would take a quote after a blank for part of the cell.
         let is_padding = |c: char| c.is_whitespace() && c != '\n' && (c, self.separator) != ('\t', '\t');
         let at = end - self.text[self.at..end].trim_start_matches(is_padding).len();
@@ -127,7 +127,7 @@ impl<'t> Rows<'t> {
         // Attributes as networkx writes them hold commas and quotes of their own.
         if self.text[at..end].starts_with('{') {
             let attributes = self.text[at..end].lines().next().unwrap_or_default();
-            cells.push(Cell { text: attributes.trim_end().into(), at });
+            cells.push(TextCell { text: attributes.trim_end().into(), at });
             self.at += attributes.len();
             return Ok(false);
         }
@@ -151,9 +151,9 @@ impl<'t> Rows<'t> {
             if !source.ends_with('"') || source.matches('"').count() != 2 + 2 * text.matches('"').count() {
                 return Err(error_at(self.text, at, "this quote is never closed at the end of its cell"));
             }
-            cells.push(Cell { text: text.trim().to_owned().into(), at });
+            cells.push(TextCell { text: text.trim().to_owned().into(), at });
         } else if self.separator != ' ' || !source.is_empty() {
-            cells.push(Cell { text: source.into(), at });
+            cells.push(TextCell { text: source.into(), at });
         }
         Ok(!is_last)
     }

@@ -1,9 +1,6 @@
 //! `workload.application` and `rollups.demand.application`: the keys, and how they are resolved and written back.
 
-mod call;
 mod linking;
-
-pub use call::CallSpec;
 
 use crate::error::ScenarioError;
 use crate::library::{Artifact, Broadcast, StateDump, artifact_beside};
@@ -12,18 +9,18 @@ use crate::warnings::if_minor;
 use alloy_dyn_abi::DynSolType;
 use alloy_json_abi::{Function, JsonAbi};
 use alloy_primitives::Address;
-use call::Call;
 use linking::Linker;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de};
-use sim_model::keys::group::{Group, flag, quantity, text, whole};
+use sim_model::keys::group::{GroupBuilder, flag, quantity, text, whole};
 use sim_model::keys::thousands;
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::GasAmount;
 use sim_model::model::limits;
 use sim_model::workload::application::cheats::{ADDRESS as VM_ADDRESS, CHEATS, VM};
 use sim_model::workload::application::{
-    ApplicationPlan, BroadcastPlan, CallPlan, CodePlan, ContractPlan, KEYWORDS, NUMBER_MAX, RECEIVE, Site,
+    ApplicationPlan, CallPlan, CodePlan, ContractPlan, KEYWORDS, NUMBER_MAX, RECEIVE, SetupBroadcastPlan,
+    Site,
 };
 use sim_model::workload::params::UsersPlan;
 use std::collections::BTreeMap;
@@ -110,6 +107,43 @@ pub struct SetupSpec {
     pub broadcast: Option<String>,
 }
 
+/// A call that users send.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CallSpec {
+    /// The name or address of the contract.
+    pub to: String,
+    /// The function: "transfer(address,uint256)", "transfer" if the ABI has one of that name, or "receive" for a payment without calldata.
+    pub call: String,
+    /// Its arguments: literals, contract names, "sender", "user", "user(number)", "new", "deployer", "index", "random", "random(length)",
+    /// "uniform(low, high)", "zipf(count, exponent)", "log_normal(median, p90)", "one_of(a, b)", and lists of these.
+    #[serde(default)]
+    pub args: Vec<ArgumentSpec>,
+    /// Ether sent with it, written like an argument. Default: 0.
+    #[serde(default)]
+    pub value: Option<ArgumentSpec>,
+    /// Its relative frequency. Allowed: 0 to 1,000,000,000,000. Default: 1.
+    #[serde(default)]
+    pub weight: Option<u64>,
+    /// Its gas limit. Allowed: 21000 to 16777216 gas, or to 1073741824 under Amsterdam. Default: estimated for each call, plus 15 %.
+    #[serde(default)]
+    pub gas: Option<GasAmount>,
+    /// Whether reverts are intended. Otherwise they give a warning, or an error if most calls revert. Default: false.
+    #[serde(default)]
+    pub may_revert: Option<bool>,
+    /// Whether the function is a generator: it runs outside simulated time and returns `(address to, uint256 value, bytes data)`, the
+    /// transaction that the user sends. Without `args`, it gets the sender for addresses and random values otherwise. Default: false.
+    #[serde(default)]
+    pub generator: Option<bool>,
+    /// Whether the generator sees the effects of its user's pending transactions, as it must for nonces. Write false if it reads ids
+    /// that depend on the order of other users' transactions. Default: true.
+    #[serde(default)]
+    pub pending: Option<bool>,
+    /// The only user who sends it, such as "user(0)" for a keeper or an oracle. Default: any user.
+    #[serde(default)]
+    pub from: Option<String>,
+}
+
 /// An argument: a text, a whole number, true or false, or a list of these.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(transparent)]
@@ -158,7 +192,8 @@ pub(super) fn resolve(
     section: &str,
     spec: &ApplicationSpec,
     users: &UsersPlan,
-    (gas_limit, site): (u64, Site),
+    gas_limit: u64,
+    site: Site,
 ) -> Result<ApplicationPlan, ScenarioError> {
     context.between(&format!("{section}.accounts"), users.accounts.into(), (2, ACCOUNTS_MAX), thousands)?;
     let mut resolver =
@@ -179,7 +214,7 @@ pub(super) fn resolve(
         let step = resolver.step(&format!("setup.{number}"), step_spec, spec, &mut application)?;
         application.setup.push(step);
     }
-    for (number, call_spec) in spec.calls.iter().cloned().map(Call::from).enumerate() {
+    for (number, call_spec) in spec.calls.iter().enumerate() {
         let key = format!("calls.{number}");
         let path = |field: &str| resolver.path(&format!("{key}.{field}"));
         let gas = |gas: GasAmount| context.between(&path("gas"), gas.0, (21_000, site.gas_max()), GasAmount);
@@ -202,8 +237,10 @@ pub(super) fn resolve(
             may_revert: call_spec.may_revert.unwrap_or(false),
             ..resolver.call(
                 &key,
-                (&call_spec.to, &call_spec.call),
-                (&call_spec.args, call_spec.value.as_ref()),
+                &call_spec.to,
+                &call_spec.call,
+                &call_spec.args,
+                call_spec.value.as_ref(),
                 call_spec.generator,
             )?
         });
@@ -316,8 +353,10 @@ impl Resolver<'_> {
             (None, None) if !step_spec.to.is_empty() && !step_spec.call.is_empty() => {
                 let call = self.call(
                     key,
-                    (&step_spec.to, &step_spec.call),
-                    (&step_spec.args, step_spec.value.as_ref()),
+                    &step_spec.to,
+                    &step_spec.call,
+                    &step_spec.args,
+                    step_spec.value.as_ref(),
                     step_spec.generator,
                 )?;
                 if let Some(name) = &step_spec.returns {
@@ -362,7 +401,7 @@ impl Resolver<'_> {
         file: &str,
         spec: &ApplicationSpec,
         application: &mut ApplicationPlan,
-    ) -> Result<BroadcastPlan, ScenarioError> {
+    ) -> Result<SetupBroadcastPlan, ScenarioError> {
         let library = self.context.library;
         let read =
             Broadcast::read(library, file).map_err(|m| self.context.missing(&self.path(key), file, m))?;
@@ -396,7 +435,7 @@ impl Resolver<'_> {
                 artifact.as_ref(),
             )?);
         }
-        Ok(BroadcastPlan { file: file.to_owned(), transactions: read.transactions, contracts })
+        Ok(SetupBroadcastPlan { file: file.to_owned(), transactions: read.transactions, contracts })
     }
 
     fn declared(
@@ -503,8 +542,10 @@ impl Resolver<'_> {
     fn call(
         &self,
         key: &str,
-        (to, function): (&str, &str),
-        (arguments, value): (&[ArgumentSpec], Option<&ArgumentSpec>),
+        to: &str,
+        function: &str,
+        arguments: &[ArgumentSpec],
+        value: Option<&ArgumentSpec>,
         generator: Option<bool>,
     ) -> Result<CallPlan, ScenarioError> {
         let is_generator = generator.unwrap_or(false);
@@ -584,14 +625,14 @@ impl Resolver<'_> {
     }
 }
 
-fn written_arguments(group: Group, call: &CallPlan) -> Group {
+fn written_arguments(group: GroupBuilder, call: &CallPlan) -> GroupBuilder {
     let arguments = call.arguments.iter().map(|argument| text(argument)).collect();
     group.listed("args", arguments).maybe("value", call.value.as_deref().map(text))
 }
 
 pub(super) fn written(application: &ApplicationPlan) -> Node {
     let contract = |contract: &ContractPlan| {
-        let group = Group::default()
+        let group = GroupBuilder::default()
             .with("name", text(&contract.name))
             .maybe("artifact", contract.artifact.as_deref().map(text))
             .maybe("library", contract.library.as_deref().map(text));
@@ -605,13 +646,13 @@ pub(super) fn written(application: &ApplicationPlan) -> Node {
     };
     let call = |call: &CallPlan| {
         written_arguments(
-            Group::default().with("to", text(&call.to)).with("call", text(&call.signature)),
+            GroupBuilder::default().with("to", text(&call.to)).with("call", text(&call.signature)),
             call,
         )
         .maybe("generator", call.is_generator.then(|| flag(true)))
     };
     let setup = |step: &CallPlan| {
-        (if step.to.is_empty() { Group::default() } else { call(step) })
+        (if step.to.is_empty() { GroupBuilder::default() } else { call(step) })
             .maybe("deploy", step.deploy.as_deref().map(text))
             .maybe("broadcast", step.broadcast.as_ref().map(|broadcast| text(&broadcast.file)))
             .maybe("from", step.from.as_deref().map(text))
@@ -628,7 +669,7 @@ pub(super) fn written(application: &ApplicationPlan) -> Node {
             .maybe("pending", user_call.ignores_pending.then(|| flag(false)))
             .node()
     };
-    Group::default()
+    GroupBuilder::default()
         .maybe("state", application.state_file.as_deref().map(text))
         .listed("contracts", application.contracts.iter().map(contract).collect())
         .listed("setup", application.setup.iter().map(setup).collect())

@@ -9,7 +9,7 @@ pub use data_columns::DataColumnsSpec;
 pub(crate) use writing::{described, written};
 
 use super::chain::{ChainRulesSpec, Surroundings};
-use super::rollups::{MachinesSpec, Section};
+use super::rollups::{MachinesSpec, SectionResolver};
 use crate::error::ScenarioError;
 use crate::library::{MAINNET, Quantity, distribution, duration, mainnet_slots};
 use crate::resolve::Context;
@@ -418,7 +418,7 @@ fn relays(
     slots: &SlotsPlan,
     around: &mut Surroundings<'_>,
 ) -> Result<RelaysPlan, ScenarioError> {
-    let (section, nodes) = (Section { context, section: "chain.relays" }, around.nodes.count);
+    let (section, nodes) = (SectionResolver { context, section: "chain.relays" }, around.nodes.count);
     if let Some(payload) = &slots.payload {
         for key in ["chain.relays.count", "chain.relays.relay", "chain.relays.cutoff"] {
             if_written(context, key, "under ePBS, builders publish their payloads themselves");
@@ -440,7 +440,7 @@ fn relays(
         {
             role_spec.hardware = Some("datacenter".to_owned());
         }
-        section.machines((chain, role), &role_spec, around.nodes, around.latency)
+        section.machines(chain, role, &role_spec, around.nodes, around.latency)
     };
     let mut keys = spec.keys.clone();
     keys.count = has_relays.then(|| keys.count.unwrap_or(usual_count(spec.relay.as_ref(), nodes)));
@@ -606,9 +606,9 @@ fn proofs(
     let proofs: ProofsPlan = context.settings("chain.proofs", &keys)?;
     context.count_within("chain.proofs.provers", proofs.provers, 1..=nodes.min(256))?;
     let (section, prover) =
-        (Section { context, section: "chain.proofs" }, spec.prover.clone().unwrap_or_default());
+        (SectionResolver { context, section: "chain.proofs" }, spec.prover.clone().unwrap_or_default());
     Ok(ProofsPlan {
-        prover: section.machines((chain, "prover"), &prover, around.nodes, around.latency)?,
+        prover: section.machines(chain, "prover", &prover, around.nodes, around.latency)?,
         ..proofs
     })
 }

@@ -1,20 +1,21 @@
 //! The keys of [`super::beacon`] that the rest of a model leaves with little or no effect.
 
 use super::execution::Executor;
+use super::rollups::machines;
 use crate::resolve::Context;
-use crate::warnings::{Subject, if_minor, if_written};
+use crate::warnings::{CheckedChain, if_minor, if_written};
 use sim_model::chain::blob::{BlobPlan, COLUMNS, Sampling};
 use sim_model::consensus::beacon::{AttestationsPlan, EpochsPlan, PublicationTime};
 use sim_model::execution::profile::has_fixed_cost;
 use sim_model::workload::params::WorkloadPlan;
 
-pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
-    let Subject { plan: model, chain, .. } = subject;
+pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
+    let CheckedChain { model, chain, .. } = subject;
     let Some(beacon) = chain.beacon.as_ref() else { return };
     let executor = Executor::of_chain(subject);
     let paths = ["chain.relays.builder", "chain.relays.relay", "chain.proofs.prover"];
     for (path, (count, machines)) in paths.into_iter().zip(beacon.services()) {
-        super::rollups::machines::unused_regions(context, path, &machines, count);
+        machines::unused_regions(context, path, &machines, count);
         // These machines also import blocks and verify attestations.
         let has_other_work =
             beacon.epochs.is_some() || model.nodes.runs(&chain.execution.profile, has_fixed_cost);

@@ -2,13 +2,13 @@
 
 use crate::error::ScenarioError;
 use crate::resolve::Context;
-use crate::warnings::{Subject, if_minor, if_unreached};
+use crate::warnings::{CheckedChain, if_minor, if_unreached};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{self, MapAccess};
 use sim_model::chain::blob::{BlobPlan, COLUMNS, Sampling};
 use sim_model::chain::fee_market::blob::{BlobMarket, SCHEDULES};
-use sim_model::keys::group::{Group, text, whole};
+use sim_model::keys::group::{GroupBuilder, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Size};
 use sim_model::keys::{Keys, Settings, SpecOf, thousands};
@@ -152,7 +152,7 @@ pub(crate) fn check(
     Ok(())
 }
 
-pub(super) fn warnings(context: &Context<'_>, Subject { chain, fleets, .. }: Subject<'_>) {
+pub(super) fn warnings(context: &Context<'_>, CheckedChain { chain, fleets, .. }: CheckedChain<'_>) {
     let Some(blobs) = &chain.blobs else { return };
     let pool = chain.beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref());
     let has_others = blobs.others > 0 || pool.is_some_and(|pool| pool.blobs.is_some());
@@ -203,7 +203,7 @@ pub(crate) fn written(blobs: &BlobPlan, base_fee_wei: u64, with_others: bool) ->
         Sampling::Full => 0,
         Sampling::Columns(columns) => columns,
     };
-    Group::default()
+    GroupBuilder::default()
         .maybe("schedule", schedule.map(text))
         .and(Some(blobs.written()))
         .only_if("target", !named)

@@ -7,7 +7,7 @@ use crate::library::duration;
 use crate::resolve::Context;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_model::keys::group::{Group, choice, flag, numbers, quantity, real, text, whole};
+use sim_model::keys::group::{GroupBuilder, choice, flag, numbers, quantity, real, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, Real, TxRate};
 use sim_model::keys::{Settings, thousands};
@@ -604,7 +604,7 @@ impl ListEntry<'_> {
 }
 
 pub(super) fn written_bridge(bridge: &BridgePlan) -> Node {
-    let group = Group::default()
+    let group = GroupBuilder::default()
         .with("name", text(&bridge.name))
         .maybe("between", bridge.between.as_ref().map(numbers));
     match &bridge.kind {
@@ -635,28 +635,28 @@ pub(super) fn written_bridge(bridge: &BridgePlan) -> Node {
 pub(super) fn written_policy(policy: PolicyPlan, bridge: Node) -> Node {
     match policy {
         PolicyPlan::Local => choice("Local"),
-        PolicyPlan::Route { chains, back, hop_cost_ppb, .. } => Group::default()
+        PolicyPlan::Route { chains, back, hop_cost_ppb, .. } => GroupBuilder::default()
             .with("chains", whole(chains))
             .with("bridge", bridge)
             .with("back", flag(back))
             .with("hop_cost_ppb", whole(hop_cost_ppb))
             .choice("Route"),
-        PolicyPlan::Together { chains, hop_cost_ppb } => Group::default()
+        PolicyPlan::Together { chains, hop_cost_ppb } => GroupBuilder::default()
             .with("chains", whole(chains))
             .with("hop_cost_ppb", whole(hop_cost_ppb))
             .choice("Together"),
         PolicyPlan::Bridge { back, .. } => {
-            Group::default().with("bridge", bridge).with("back", flag(back)).choice("Bridge")
+            GroupBuilder::default().with("bridge", bridge).with("back", flag(back)).choice("Bridge")
         }
         PolicyPlan::Remote { back, .. } => {
-            Group::default().with("bridge", bridge).with("back", flag(back)).choice("Remote")
+            GroupBuilder::default().with("bridge", bridge).with("back", flag(back)).choice("Remote")
         }
-        PolicyPlan::Move { .. } => Group::default().with("bridge", bridge).choice("Move"),
+        PolicyPlan::Move { .. } => GroupBuilder::default().with("bridge", bridge).choice("Move"),
     }
 }
 
 pub(super) fn written_travellers(travellers: &TravellersPlan, bridge: Node) -> Node {
-    Group::default()
+    GroupBuilder::default()
         .with("name", text(&travellers.name))
         .with("rate", quantity(TxRate(travellers.rate_milli_tps)))
         .maybe("until", travellers.until_ns.map(|ns| quantity(Duration(ns))))

@@ -9,7 +9,7 @@ use sim_model::consensus::params::{ConsensusPlan, SlotsPlan};
 use sim_model::execution::params::Pipeline;
 use sim_model::gossip::params::ForwardRule;
 use sim_model::keys::Settings;
-use sim_model::keys::group::Group;
+use sim_model::keys::group::GroupBuilder;
 use sim_model::keys::units::Duration;
 use sim_model::model::contradictions::building_contradiction;
 use sim_model::model::{ChainModel, Model};
@@ -116,7 +116,7 @@ pub(crate) fn check(context: &Context<'_>, model: &Model) -> Result<(), Scenario
 }
 
 /// Every key is written, because a further chain would inherit the first one's.
-pub(super) fn written(group: Group, model: &Model, building: &BuildingPlan) -> Group {
+pub(super) fn written(group: GroupBuilder, model: &Model, building: &BuildingPlan) -> GroupBuilder {
     let is_used = model.chains.iter().any(|chain| chain.building != BuildingPlan::default());
     group.and(is_used.then(|| building.written()))
 }

@@ -13,7 +13,7 @@ use crate::consensus::{self, ConsensusSpec};
 use crate::error::ScenarioError;
 use crate::merge;
 use crate::resolve::Context;
-use crate::warnings::{Subject, broadcasts, if_minor, if_unreached, if_written};
+use crate::warnings::{CheckedChain, broadcasts, if_minor, if_unreached, if_written};
 use sim_model::chain::fee_market::{Eip1559, FeeMarketPlan, FeeMarketSpec};
 use sim_model::chain::fork::Fork;
 use sim_model::chain::limits::{BlockLimits, GasCounted};
@@ -22,7 +22,7 @@ use sim_model::consensus::building::BuildingPlan;
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::execution::params::{Algorithm, Pipeline};
 use sim_model::execution::profile::follows_trie;
-use sim_model::keys::group::{Group, choice, quantity};
+use sim_model::keys::group::{GroupBuilder, choice, quantity};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, GasAmount, Price, Size};
 use sim_model::keys::{Keys, Settings, SpecOf, thousands};
@@ -190,7 +190,7 @@ pub(crate) fn resolve(
 }
 
 /// Adds a chain's sections.
-pub(crate) fn written(group: Group, chain: &ChainModel, whole: &Model) -> Group {
+pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, whole: &Model) -> GroupBuilder {
     let mut execution = execution::written(&chain.execution, &chain.state);
     // A hit rate that is written applies to the rollups too. If theirs differs or is derived, all are defaults.
     let is_l1 = whole.chains.first().is_some_and(|first| first.name == chain.name);
@@ -233,7 +233,7 @@ pub(crate) fn written(group: Group, chain: &ChainModel, whole: &Model) -> Group 
         )
 }
 
-fn written_rules(chain: &ChainModel) -> Group {
+fn written_rules(chain: &ChainModel) -> GroupBuilder {
     // A blobpool takes its blobs from a distribution unless their number is written, even if that is 0.
     let is_fixed = chain
         .beacon
@@ -275,7 +275,7 @@ pub(crate) fn described(chain: &ChainModel) -> String {
 }
 
 /// Adds the warnings about the keys of one chain, including those that it inherits.
-pub(crate) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
+pub(crate) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
     let chain = subject.chain;
     let idle = |keys: &[&str], why: &str| keys.iter().for_each(|key| if_written(context, key, why));
     if broadcasts(chain) {
@@ -311,7 +311,7 @@ pub(crate) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
         }
     } else if matches!(chain.execution.pipeline, Pipeline::Deferred { .. })
         && !subject
-            .plan
+            .model
             .interventions
             .iter()
             .any(|made| matches!(made.change.unscoped(), Change::Pipeline(_)))
@@ -411,7 +411,7 @@ pub(crate) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
     if chain.block_limits() != chain.limits {
         idle(&["chain.size_limit"], "the `block` of `CalldataAt` takes its place");
     }
-    fork_warnings(context, chain, !subject.plan.rollups.is_empty());
+    fork_warnings(context, chain, !subject.model.rollups.is_empty());
     blobs::warnings(context, subject);
     execution::warnings(context, subject);
     workload::warnings(context, subject);

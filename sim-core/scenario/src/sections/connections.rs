@@ -7,7 +7,7 @@ use crate::error::ScenarioError;
 use crate::resolve::Context;
 use crate::warnings::{has_written, if_written};
 use sim_model::gossip::params::ForwardRule;
-use sim_model::keys::group::{Group, choice, names, real, whole};
+use sim_model::keys::group::{GroupBuilder, choice, names, real, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{BitRate, Duration, Real, Share, Size};
 use sim_model::keys::{Declared, Keys, Settings, below, thousands};
@@ -210,7 +210,7 @@ fn shares(mix: ClientMix) -> impl Iterator<Item = (&'static str, u32)> {
 }
 
 pub(super) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
-    let (connections, group) = (&network.connections, Group::of(&network.connections));
+    let (connections, group) = (&network.connections, GroupBuilder::of(&network.connections));
     let Some(transport) = network.transport else {
         // Otherwise these would be the stand-ins for the default preset's transport.
         let is_ideal = *connections == ConnectionsPlan::default();

@@ -12,7 +12,7 @@ use self::bridging::apart;
 use super::application;
 use super::chain::ChainSpec;
 use super::markets::{self, MarketSpec, PoolsSpec, ProvidersSpec, SearchersSpec};
-use super::rollups::{CostsSpec, FleetSpec, RollupsSpec, Section};
+use super::rollups::{CostsSpec, FleetSpec, RollupsSpec, SectionResolver};
 use super::workload::{self, KINDS, UsersSpec, WorkloadSpec};
 use crate::describe::kind_name;
 use crate::error::ScenarioError;
@@ -20,7 +20,7 @@ use crate::resolve::Context;
 use crate::warnings::{has_written, if_minor, if_written};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_model::keys::group::{Group, choice, flag, list, names, quantity, real, text, whole};
+use sim_model::keys::group::{GroupBuilder, choice, flag, list, names, quantity, real, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, Price, Real, Share, TxRate};
 use sim_model::model::limits::{PRICE_MAX_WEI, SCALE_PPM};
@@ -185,7 +185,7 @@ pub struct VenueSpec {
 
 /// Refuses the keys of a fleet that contradict whether it is a venue.
 pub(super) fn check_keys(
-    section: &Section<'_>,
+    section: &SectionResolver<'_>,
     spec: &FleetSpec,
     is_venue: bool,
 ) -> Result<(), ScenarioError> {
@@ -294,14 +294,15 @@ pub(crate) fn prepare_l1(
 
 /// Gives each member its shares, and the contracts and the market of all. Returns the L1's part.
 fn join(
-    keys: &Section<'_>,
+    keys: &SectionResolver<'_>,
     spec: &EconomySpec,
     specs: &[RollupsSpec],
     members: &[Member],
     mut common: UsersPlan,
     model: &mut Model,
 ) -> Result<Option<L1VenueModel>, ScenarioError> {
-    let (context, of_market) = (keys.context, Section { context: keys.context, section: "economy.market" });
+    let (context, of_market) =
+        (keys.context, SectionResolver { context: keys.context, section: "economy.market" });
     let EconomyMarketSpec { worth_eth, volatility, step, arbitrageurs, searchers, providers, .. } =
         spec.market;
     let (worth_eth, arbitrageurs) = (
@@ -331,9 +332,11 @@ fn join(
     } else {
         users.clone()
     };
-    let application = |blocks| {
+    let application = |gas_limit, site| {
         let given = spec.demand.as_ref().and_then(|demand| demand.application.as_ref());
-        given.map(|given| application::resolve(context, "economy.demand", given, &common, blocks)).transpose()
+        given
+            .map(|given| application::resolve(context, "economy.demand", given, &common, gas_limit, site))
+            .transpose()
     };
     let mut l1 = None;
     for ((member, users_ppm), liquidity_ppm) in members.iter().zip(users).zip(liquidity) {
@@ -376,7 +379,7 @@ fn join(
             (fleet.demand, fleet.market, fleet.pool_fee_bp) = (demand, market.clone(), pool_fee_bp);
             fleet.arbitrageur_regions =
                 keys.arbitrageur_regions(&as_fleet, &fleet.demand, &model.network.latency)?;
-            fleet.application = application((fleet.rules.gas_limit, fleet.site()))?;
+            fleet.application = application(fleet.rules.gas_limit, fleet.site())?;
             continue;
         }
         let (chain, tip) = (&mut model.chains[0], spec.l1.and_then(|l1| l1.tip));
@@ -384,7 +387,7 @@ fn join(
         // The economy sends the burst, so the chain only needs its accounts.
         demand.accounts += demand.burst.take().map_or(0, |burst| burst.accounts);
         (chain.workload, chain.application) =
-            (WorkloadPlan::Users(demand), application((chain.gas_limit, chain.site()))?);
+            (WorkloadPlan::Users(demand), application(chain.gas_limit, chain.site())?);
         let tip_wei = context.between(
             "economy.l1.tip",
             tip.map_or(GWEI / 1_000, |tip| tip.0),
@@ -403,7 +406,8 @@ pub(crate) fn resolve(
     specs: &[RollupsSpec],
     model: &mut Model,
 ) -> Result<(), ScenarioError> {
-    let (keys, members) = (Section { context, section: "economy" }, members(context, spec, specs, model)?);
+    let (keys, members) =
+        (SectionResolver { context, section: "economy" }, members(context, spec, specs, model)?);
     let (demand, plain, classes) = demand(&keys, spec, &members, model)?;
     let substitution = spec.substitution.map_or(5_000_000, |elasticity| elasticity.0);
     model.economy = Some(EconomyModel {
@@ -462,7 +466,7 @@ pub(crate) fn resolve(
 }
 
 fn share(
-    keys: &Section<'_>,
+    keys: &SectionResolver<'_>,
     field: &str,
     value: Option<Share>,
     default_ppm: u64,
@@ -472,7 +476,7 @@ fn share(
 
 /// The keys `value` and `waiting`.
 fn amounts(
-    keys: &Section<'_>,
+    keys: &SectionResolver<'_>,
     specs: [AmountSpec; 2],
     defaults: [LogNormalWei; 2],
 ) -> Result<[LogNormalWei; 2], ScenarioError> {
@@ -500,7 +504,7 @@ fn amounts(
 
 /// The demand of all users together, the class of `economy.demand`, and the further ones.
 fn demand(
-    keys: &Section<'_>,
+    keys: &SectionResolver<'_>,
     spec: &EconomySpec,
     members: &[Member],
     model: &Model,
@@ -513,7 +517,11 @@ fn demand(
     let defaults = [(100_000, 10), (500, 5)]
         .map(|(gwei, p90)| LogNormalWei { median_wei: gwei * GWEI, p90_ppm: p90 * WHOLE_PPM });
     let [value, waiting] = amounts(keys, [spec.value, spec.waiting], defaults)?;
-    let mix = classes::partial_mix(&Section { context, section: "economy.demand" }, all.mix.as_ref(), &all)?;
+    let mix = classes::partial_mix(
+        &SectionResolver { context, section: "economy.demand" },
+        all.mix.as_ref(),
+        &all,
+    )?;
     let plain = ClassModel::plain(
         all.keys.rate.map_or(if further.is_empty() { 100_000 } else { 0 }, |rate| rate.0),
         mix,
@@ -629,7 +637,10 @@ fn located(
     spec.located.iter().flatten().map(place).collect()
 }
 
-fn equilibrium(keys: &Section<'_>, spec: &EconomySpec) -> Result<Option<EquilibriumModel>, ScenarioError> {
+fn equilibrium(
+    keys: &SectionResolver<'_>,
+    spec: &EconomySpec,
+) -> Result<Option<EquilibriumModel>, ScenarioError> {
     let Some(EquilibriumSpec::Solve { funds, liquidity, two_starts, tolerance, iterations, blocks }) =
         spec.equilibrium
     else {
@@ -654,7 +665,7 @@ fn equilibrium(keys: &Section<'_>, spec: &EconomySpec) -> Result<Option<Equilibr
 }
 
 pub(super) fn written_venue(venue: VenueModel) -> Node {
-    Group::default()
+    GroupBuilder::default()
         .with("users", quantity(Share(venue.users_ppm)))
         .with("liquidity", quantity(Share(venue.liquidity_ppm)))
         .with("fixed_cost", quantity(Price(venue.fixed_wei_per_day)))
@@ -669,7 +680,7 @@ fn with_first(model: &Model) -> Option<(&EconomyModel, &FleetModel)> {
 }
 
 fn written_amount(amount: LogNormalWei) -> Node {
-    Group::default()
+    GroupBuilder::default()
         .with("median", quantity(Price(amount.median_wei)))
         .with("p90", quantity(Factor(amount.p90_ppm)))
         .node()
@@ -688,7 +699,7 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
         classes::written(class, class.home.as_ref().map(name), travel, &model.network.latency)
     };
     let l1 = |l1: L1VenueModel| {
-        Group::default()
+        GroupBuilder::default()
             .with("users", quantity(Share(l1.users_ppm)))
             .with("liquidity", quantity(Share(l1.liquidity_ppm)))
             .with("tip", quantity(Price(l1.tip_wei)))
@@ -699,7 +710,7 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
         .l1_venue()
         .and_then(|l1| Some(l1.demand.trade?.pools))
         .filter(|pools| *pools != PoolsPlan::Constant);
-    let mut market = Group::default();
+    let mut market = GroupBuilder::default();
     if let Some(first_market) = &first.market {
         market = market
             .maybe("worth_eth", first_market.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))))
@@ -711,7 +722,7 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
         market = markets::with_agents(market, first);
     }
     let solve = |equilibrium: EquilibriumModel| {
-        Group::default()
+        GroupBuilder::default()
             .with("funds", flag(equilibrium.moves_funds))
             .with("liquidity", flag(equilibrium.moves_liquidity))
             .with("two_starts", flag(equilibrium.has_two_starts))
@@ -721,7 +732,7 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
             .choice("Solve")
     };
     let located = economy.located.iter().map(|(kind, fleet)| (kind_name(*kind).to_owned(), name(fleet)));
-    let group = Group::default()
+    let group = GroupBuilder::default()
         .with("demand", workload::written_users(&demand, first.application.as_ref()).node())
         .with("value", written_amount(economy.value))
         .with("waiting", written_amount(economy.waiting))

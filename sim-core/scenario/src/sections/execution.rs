@@ -3,7 +3,7 @@
 use super::state;
 use crate::error::ScenarioError;
 use crate::resolve::Context;
-use crate::warnings::{Subject, if_minor, if_written};
+use crate::warnings::{CheckedChain, if_minor, if_written};
 use sim_model::consensus::params::SlotsPlan;
 use sim_model::execution::params::{
     Algorithm, CLIENT_CACHED_PPM, ClientPlan, CostProfile, ExecutionKeys, ExecutionPlan, Pipeline,
@@ -12,7 +12,7 @@ use sim_model::execution::profile::{
     always_waits, follows_trie, has_fixed_cost, is_client, latest, latest_per_key,
 };
 use sim_model::execution::state_model::{KEY_BYTES, StateKeys, StateModel};
-use sim_model::keys::group::{Group, text};
+use sim_model::keys::group::{GroupBuilder, text};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::Factor;
 use sim_model::keys::{Declared, Keys, Settings, below};
@@ -110,7 +110,10 @@ pub(crate) fn check(
 }
 
 pub(crate) fn written(execution: &ExecutionPlan, state: &StateModel) -> Node {
-    Group::of(execution).with("profile", text(&execution.profile.name)).and(Some(state.written())).node()
+    GroupBuilder::of(execution)
+        .with("profile", text(&execution.profile.name))
+        .and(Some(state.written()))
+        .node()
 }
 
 pub(crate) fn described(model: &Model, chain: &ChainModel) -> String {
@@ -151,8 +154,8 @@ pub(super) fn cost_keys() -> impl Iterator<Item = String> {
 }
 
 /// Warns about the keys of a chain whose blocks have no transaction to execute. Clients still have a fixed cost for every block.
-pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, why: &str) {
-    let (model, executor) = (subject.plan, Executor::of_chain(subject));
+pub(super) fn without_transactions(context: &Context<'_>, subject: CheckedChain<'_>, why: &str) {
+    let (model, executor) = (subject.model, Executor::of_chain(subject));
     let is_costly = model.chains.iter().any(|chain| has_fixed_cost(&chain.execution.profile));
     let shares_cores = executor.has(has_fixed_cost) && model.host.any(HostRule::charges);
     let is_needed = |key: &str| match key {
@@ -188,8 +191,8 @@ pub(super) fn without_transactions(context: &Context<'_>, subject: Subject<'_>, 
     );
 }
 
-pub(super) fn warnings(context: &Context<'_>, subject: Subject<'_>) {
-    let Subject { plan: model, chain, fleets } = subject;
+pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
+    let CheckedChain { model, chain, fleets } = subject;
     let executor = Executor::of_chain(subject);
     if subject.is_empty() {
         without_transactions(context, subject, "blocks are empty");
@@ -288,7 +291,7 @@ pub(super) struct Executor<'a> {
 }
 
 impl<'a> Executor<'a> {
-    pub fn of_chain(Subject { plan: model, chain, .. }: Subject<'a>) -> Self {
+    pub fn of_chain(CheckedChain { model, chain, .. }: CheckedChain<'a>) -> Self {
         Self::new(model, chain)
     }
 

@@ -3,9 +3,9 @@
 use crate::error::ScenarioError;
 use crate::resolve::Context;
 use sim_model::chain::fee_market::eip1559::Eip1559;
-use sim_model::chain::fee_market::windows::WindowsSpec;
+use sim_model::chain::fee_market::windows::{Target, WindowsSpec};
 use sim_model::chain::fee_market::{FeeMarketPlan, FeeMarketSpec, KeyedBy};
-use sim_model::keys::group::Group;
+use sim_model::keys::group::GroupBuilder;
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{GasAmount, Price, Real};
 use sim_model::keys::{Settings, below};
@@ -87,9 +87,11 @@ fn check_targets(context: &Context<'_>, path: &str, spec: &WindowsSpec) -> Resul
 /// A rollup's fee market, given its preset's market and its minimum base fee.
 pub(crate) fn rollup(
     context: &Context<'_>,
-    (path, floor_path): (&str, &str),
+    path: &str,
+    floor_path: &str,
     spec: Option<&FeeMarketSpec>,
-    (preset, floor_wei): (&FeesPlan, u64),
+    preset: &FeesPlan,
+    floor_wei: u64,
 ) -> Result<(FeesPlan, Option<Metering>), ScenarioError> {
     let base = if let FeesPlan::Eip1559(market) = preset { *market } else { Eip1559::MAINNET };
     let (fees, metering) = match spec {
@@ -109,7 +111,7 @@ pub(crate) fn rollup(
 
 pub(super) fn written_for_rollup(market: &FeeMarketPlan) -> Node {
     match market {
-        FeeMarketPlan::Windows(market) => Group::of(market).without("floor").choice("Windows"),
+        FeeMarketPlan::Windows(market) => GroupBuilder::of(market).without("floor").choice("Windows"),
         _ => market.written(),
     }
 }
@@ -125,9 +127,7 @@ pub(crate) fn described(market: &FeeMarketPlan) -> String {
             format!("EIP-1559, target 1/{} of the limit, denominator {}", m.elasticity, m.change_denominator)
         }
         FeeMarketPlan::Windows(m) => {
-            let target = |t: &sim_model::chain::fee_market::windows::Target| {
-                format!("{}/s over {} s", GasAmount(t.gas_per_s), t.window_s)
-            };
+            let target = |t: &Target| format!("{}/s over {} s", GasAmount(t.gas_per_s), t.window_s);
             let targets: Vec<String> = m.targets.iter().map(target).collect();
             format!("at least {}, targets of {}", Price(m.floor_wei), targets.join(", "))
         }

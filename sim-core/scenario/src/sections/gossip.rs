@@ -15,7 +15,7 @@ use sim_model::gossip::params::{
     CompactKeys, GossipPlan, GossipsubSpec, PushingKeys, Unasked,
 };
 use sim_model::kernel::math;
-use sim_model::keys::group::{Group, choice, flag, names, whole, with};
+use sim_model::keys::group::{GroupBuilder, choice, flag, names, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Real, Size};
 use sim_model::keys::{Declared, Keys, Settings, below, thousands};
@@ -339,11 +339,11 @@ fn written_over(carrier: &GossipPlan) -> Node {
 }
 
 pub(crate) fn written(protocol: &GossipPlan) -> Node {
-    let of_chunks = |chunks: &ChunksPlan| Group::of(chunks).with("over", written_over(&chunks.over));
+    let of_chunks = |chunks: &ChunksPlan| GroupBuilder::of(chunks).with("over", written_over(&chunks.over));
     match protocol {
         GossipPlan::Flood => choice("Flood"),
         GossipPlan::Direct => choice("Direct"),
-        GossipPlan::Coded(coded) => Group::of(coded).choice("Coded"),
+        GossipPlan::Coded(coded) => GroupBuilder::of(coded).choice("Coded"),
         GossipPlan::External(extension) => crate::extensions::written(extension),
         GossipPlan::Announce(announce) => {
             let push = match announce.push {
@@ -351,7 +351,7 @@ pub(crate) fn written(protocol: &GossipPlan) -> Node {
                 Unasked::Chosen(0) => choice("Nobody"),
                 Unasked::Chosen(many) => with("Chosen", whole(many)),
             };
-            Group::of(announce)
+            GroupBuilder::of(announce)
                 .with("push", push)
                 .with("compact", flag(announce.compact.is_some()))
                 .choice("Announce")
@@ -361,9 +361,9 @@ pub(crate) fn written(protocol: &GossipPlan) -> Node {
             of_chunks(chunks).and(Some(pushing.written())).choice("Chunks")
         }
         GossipPlan::Columns(layout) => {
-            Group::of(layout).with("over", written_over(&layout.over)).choice("Columns")
+            GroupBuilder::of(layout).with("over", written_over(&layout.over)).choice("Columns")
         }
-        GossipPlan::Gossipsub(gossipsub) => Group::of(gossipsub).choice("Gossipsub"),
+        GossipPlan::Gossipsub(gossipsub) => GroupBuilder::of(gossipsub).choice("Gossipsub"),
     }
 }
 

@@ -5,8 +5,8 @@ use crate::error::ScenarioError;
 use crate::resolve::Context;
 use crate::warnings::{broadcasts, has_written, if_minor, if_written};
 use sim_model::execution::profile::has_fixed_cost;
-use sim_model::keys::group::Group;
-use sim_model::keys::tree::{Entry, Node, Span, Value};
+use sim_model::keys::group::GroupBuilder;
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
 use sim_model::keys::units::{Duration, Factor};
 use sim_model::keys::{Declared, Keys, Settings};
 use sim_model::model::population::{Population, written_scope};
@@ -222,7 +222,7 @@ fn report_overridden(context: &Context<'_>, host: &HostModel) {
         for (at, (_, rule)) in
             later.filter(|(_, (later_scope, _))| [Scope::All, earlier_scope].contains(later_scope))
         {
-            for Entry { key, .. } in rule.written().entries() {
+            for MapEntry { key, .. } in rule.written().entries() {
                 if_written(context, &format!("{path}.{key}"), &format!("`host.classes.{at}` overrides it"));
             }
         }
@@ -232,13 +232,13 @@ fn report_overridden(context: &Context<'_>, host: &HostModel) {
 /// The values that differ from those of an ideal machine, and those that a preset would otherwise give.
 pub(crate) fn written(model: &Model) -> Node {
     if model.host == HostModel::default() {
-        return Node::new(Value::Null, Span::default());
+        return Node::new(TreeValue::Null, Span::default());
     }
     let classes = model.host.classes.iter().map(|(scope, rule)| {
-        Group::default().with("of", written_scope(*scope, model)).and(Some(rule.written())).node()
+        GroupBuilder::default().with("of", written_scope(*scope, model)).and(Some(rule.written())).node()
     });
     let (all, ideal) = (model.host.all, HostRule::default());
-    let all = Group::of(&HostChanges::from(all))
+    let all = GroupBuilder::of(&HostChanges::from(all))
         .only_if("pause_p90", all.pause_p90_ppm != ideal.pause_p90_ppm)
         .only_if("pause_every", all.pause_every_ns != ideal.pause_every_ns)
         .only_if("per_message", all.per_message_ns != ideal.per_message_ns);

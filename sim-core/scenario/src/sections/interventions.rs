@@ -8,7 +8,7 @@ pub use selector::{ScopeSpec, SelectorSpec};
 
 use super::execution::is_parallel;
 use crate::error::ScenarioError;
-use crate::library::series::{self, Series};
+use crate::library::series::{self, TimeSeries};
 use crate::resolve::Context;
 use crate::warnings::{Message, WarningKind, if_written, outages};
 use schemars::JsonSchema;
@@ -16,7 +16,7 @@ use serde::Deserialize;
 use sim_model::execution::params::{Algorithm, PipelineSpec};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::keys::Settings;
-use sim_model::keys::group::{Group, choice, quantity, whole, with};
+use sim_model::keys::group::{GroupBuilder, choice, quantity, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, GasAmount};
 use sim_model::model::churn::TimesSpec;
@@ -197,7 +197,7 @@ fn loads(
     from_ns: u64,
     model: &Model,
 ) -> Result<Vec<Intervention>, ScenarioError> {
-    let Series { rows, summary, had_choice, has_uneven_counts } =
+    let TimeSeries { rows, summary, had_choice, has_uneven_counts } =
         series::read(context.library, file).map_err(|missing| context.missing(path, file, missing))?;
     let (kind, help) = if had_choice {
         (WarningKind::Other, "; `FILE#COLUMN` names the rate")
@@ -307,14 +307,14 @@ fn change(
 
 pub(crate) fn written(made: &Intervention, model: &Model) -> Node {
     let change = written_change(&made.change, model);
-    Group::default().with("at", quantity(Duration(made.at_ns))).with("change", change).node()
+    GroupBuilder::default().with("at", quantity(Duration(made.at_ns))).with("change", change).node()
 }
 
 pub(crate) fn written_change(change: &Change, model: &Model) -> Node {
     let written_scope = |scope: Scope| written_scope(scope, model);
     let factor = |name: &str, ppm: u64| with(name, quantity(Factor(ppm)));
     match *change {
-        Change::Bandwidth { of: scope, factor_ppm } => Group::default()
+        Change::Bandwidth { of: scope, factor_ppm } => GroupBuilder::default()
             .with("factor", quantity(Factor(factor_ppm)))
             .with("of", written_scope(scope))
             .choice("Bandwidth"),
@@ -331,15 +331,16 @@ pub(crate) fn written_change(change: &Change, model: &Model) -> Node {
         Change::Restore { of: scope } => with("Restore", written_scope(scope)),
         Change::Partition { of: scope } => with("Partition", written_scope(scope)),
         Change::Heal => choice("Heal"),
-        Change::Behave { of: scope, ref behaviour } => {
-            Group::default().with("of", written_scope(scope)).and(Some(behaviour.written())).choice("Behave")
-        }
-        Change::Churn { of: scope, ref churn } => Group::default()
+        Change::Behave { of: scope, ref behaviour } => GroupBuilder::default()
+            .with("of", written_scope(scope))
+            .and(Some(behaviour.written()))
+            .choice("Behave"),
+        Change::Churn { of: scope, ref churn } => GroupBuilder::default()
             .with("of", written_scope(scope))
             .with("online", churn.online.written())
             .with("offline", churn.offline.written())
             .choice("Churn"),
-        Change::Only { of: scope, ref change } => Group::default()
+        Change::Only { of: scope, ref change } => GroupBuilder::default()
             .with("of", written_scope(scope))
             .with("change", written_change(change, model))
             .choice("Only"),

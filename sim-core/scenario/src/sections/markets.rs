@@ -1,12 +1,12 @@
 //! `pools` and `market` of a fleet of rollups: the keys, and how they are resolved, written back, described and warned about.
 
-use super::rollups::{FleetSpec, Section};
+use super::rollups::{FleetSpec, SectionResolver};
 use crate::error::ScenarioError;
 use crate::library::duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_model::kernel::math;
-use sim_model::keys::group::{Group, choice, quantity, real, text, whole};
+use sim_model::keys::group::{GroupBuilder, choice, quantity, real, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Price, Real, Share};
 use sim_model::keys::{Settings, thousands};
@@ -94,7 +94,7 @@ pub struct SearchersSpec {
     pub margin: Option<Real>,
 }
 
-impl Section<'_> {
+impl SectionResolver<'_> {
     /// The kind of the pools, which is set at `path`, and who cannot use them.
     pub(crate) fn pools(
         &self,
@@ -329,7 +329,7 @@ pub(super) fn written_pools(pools: PoolsPlan) -> Node {
     let rounded = |step: u64| reach_ppm.saturating_add(step / 2) / step * step;
     let same = |ppm: &u64| *ppm > 0 && PoolsPlan::concentrated(*ppm as f64 / 1e6) == pools;
     let range = [1_000_000, 100_000, 10_000, 1_000, 100, 10].map(rounded).into_iter().find(same);
-    Group::default().with("range", real(range.unwrap_or(reach_ppm))).choice("Concentrated")
+    GroupBuilder::default().with("range", real(range.unwrap_or(reach_ppm))).choice("Concentrated")
 }
 
 pub(super) fn daily_volatility_ppm(price: PricePlan) -> u64 {
@@ -341,11 +341,11 @@ pub(super) fn written_fee(fleet: &FleetModel) -> Option<Node> {
 }
 
 /// Adds the keys of a market's searchers and providers.
-pub(super) fn with_agents(group: Group, fleet: &FleetModel) -> Group {
+pub(super) fn with_agents(group: GroupBuilder, fleet: &FleetModel) -> GroupBuilder {
     let Some(market) = &fleet.market else { return group };
     let number = |count: fn(&TradePlan) -> u32| whole(fleet.demand.trade.as_ref().map_or(0, count));
     let searchers = market.searchers.map(|searchers| {
-        Group::default()
+        GroupBuilder::default()
             .with("count", number(|trade| trade.searchers))
             .with("tip", quantity(Price(searchers.tip_wei)))
             .with("window", quantity(Duration(searchers.window_ns)))
@@ -353,7 +353,7 @@ pub(super) fn with_agents(group: Group, fleet: &FleetModel) -> Group {
             .node()
     });
     let providers = market.providers.map(|providers| {
-        Group::default()
+        GroupBuilder::default()
             .with("count", number(|trade| trade.providers))
             .with("window", quantity(Duration(providers.window_ns)))
             .with("leave", real(providers.leave_ppb / PPB))
@@ -366,11 +366,11 @@ pub(super) fn written_regions(fleet: &FleetModel, latency: &LatencyTable) -> Vec
     fleet.arbitrageur_regions.iter().map(|region| text(&latency.regions[usize::from(*region)].name)).collect()
 }
 
-pub(super) fn written_market(market: &MarketPlan, trade: Option<&TradePlan>) -> Group {
+pub(super) fn written_market(market: &MarketPlan, trade: Option<&TradePlan>) -> GroupBuilder {
     let PricePlan { jumps_milli_per_day, jump_ppm, .. } = market.price;
     // A trade's cost is given either directly or by `worth_eth`.
     let cost = market.worth_milli_eth.is_none().then(|| whole(market.cost_ppb));
-    Group::default()
+    GroupBuilder::default()
         .with("volatility", real(daily_volatility_ppm(market.price)))
         .with("jumps", real(jumps_milli_per_day.saturating_mul(1_000)))
         .with("jump", real(jump_ppm))

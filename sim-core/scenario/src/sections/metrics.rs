@@ -9,9 +9,9 @@ use crate::tree::Sources;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_model::keys::closest;
-use sim_model::keys::group::{Group, choice, flag, quantity, text, with};
+use sim_model::keys::group::{GroupBuilder, choice, flag, quantity, text, with};
 use sim_model::keys::tree::{Node, shorten};
-use sim_model::model::metrics::columns::Column;
+use sim_model::model::metrics::columns::ColumnDefinition;
 use sim_model::model::metrics::{Better, MetricDefinition, Statistic, Unit};
 use sim_model::model::{Model, limits};
 use sim_model::rollup::bridge::record::{OUTCOMES, Stage};
@@ -147,7 +147,7 @@ pub fn check_unchanged(change: &Override, sources: &Sources) -> Result<(), Scena
 
 /// Warns of a name in an expression that the scenario does not have, since no row can equal it.
 pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
-    let names_of = |column: Column| -> Option<Vec<String>> {
+    let names_of = |column: ColumnDefinition| -> Option<Vec<String>> {
         let nodes = &model.nodes;
         let owned = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
         Some(match column.name {
@@ -234,7 +234,7 @@ pub(crate) fn written(definition: &MetricDefinition) -> Node {
         Statistic::Percentile(share) => with("Percentile", quantity(share)),
         other => choice(&format!("{other:?}")),
     };
-    Group::default()
+    GroupBuilder::default()
         .with("name", text(&definition.name))
         .with("table", text(&definition.table))
         .with("statistic", statistic)

@@ -4,13 +4,13 @@ use super::connections::{self, ConnectionsSpec};
 use super::gossip::{self, GossipSpec, ProtocolsSpec};
 use crate::data;
 use crate::error::ScenarioError;
-use crate::library::Latencies;
+use crate::library::LatencyData;
 use crate::resolve::Context;
 use crate::warnings::{broadcasts, if_minor, if_written};
 use schemars::JsonSchema;
 use serde::de;
 use sim_model::gossip::params::{ForwardRule, GossipPlan};
-use sim_model::keys::group::{Group, choice, quantity, real, text, whole, with};
+use sim_model::keys::group::{GroupBuilder, choice, quantity, real, text, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, Real, Share};
 use sim_model::keys::{Keys, SpecOf, thousands};
@@ -137,7 +137,7 @@ pub enum TopologySpec {
 }
 
 /// The latencies, to whose regions those of the nodes refer.
-pub(crate) fn latency(context: &Context<'_>, spec: &NetworkSpec) -> Result<Latencies, ScenarioError> {
+pub(crate) fn latency(context: &Context<'_>, spec: &NetworkSpec) -> Result<LatencyData, ScenarioError> {
     let path = "network.latency";
     let latency = context.given(path, spec.latency.as_ref())?;
     let (LatencySpec::Table(name) | LatencySpec::RoundTrip(name) | LatencySpec::OneWay(name)) = latency;
@@ -151,7 +151,7 @@ pub(crate) fn latency(context: &Context<'_>, spec: &NetworkSpec) -> Result<Laten
 pub(crate) fn resolve(
     context: &Context<'_>,
     spec: &NetworkSpec,
-    latency: Latencies,
+    latency: LatencyData,
     nodes: &NodesModel,
 ) -> Result<NetworkModel, ScenarioError> {
     let mut network: NetworkModel = context.settings("network", &spec.keys)?;
@@ -308,15 +308,15 @@ fn written_latency(table: &LatencyTable) -> Node {
 pub(crate) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
     let topology = match &network.topology {
         TopologyPlan::RandomRegular { degree } => {
-            Group::default().with("degree", whole(*degree)).choice("RandomRegular")
+            GroupBuilder::default().with("degree", whole(*degree)).choice("RandomRegular")
         }
         TopologyPlan::ErdosRenyi { mean_degree_milli } => {
-            Group::default().with("mean_degree", real(mean_degree_milli * 1_000)).choice("ErdosRenyi")
+            GroupBuilder::default().with("mean_degree", real(mean_degree_milli * 1_000)).choice("ErdosRenyi")
         }
         TopologyPlan::FullMesh => choice("FullMesh"),
         TopologyPlan::Given { name, .. } => with("File", text(name)),
     };
-    Group::of(network)
+    GroupBuilder::of(network)
         .with("latency", written_latency(&network.latency))
         .with("jitter", written_jitter(&network.jitter))
         .with("redundant", choice(if network.counts_redundant { "Counted" } else { "Simulated" }))
@@ -338,7 +338,7 @@ fn written_jitter(jitter: &JitterPlan) -> Node {
     if *jitter == data::default_jitter() {
         return choice("Measured");
     }
-    Group::default()
+    GroupBuilder::default()
         .with("p90", quantity(Factor(jitter.p90_ppm)))
         .with("floor", quantity(Factor(jitter.floor_ppm)))
         .with("cap", quantity(Factor(jitter.cap_ppm)))

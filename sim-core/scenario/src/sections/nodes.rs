@@ -2,7 +2,7 @@
 
 use crate::data;
 use crate::error::ScenarioError;
-use crate::library::{Latencies, Machine, NodeTable, integer_weights, is_file_name};
+use crate::library::{LatencyData, MachineRow, NodeTable, integer_weights, is_file_name};
 use crate::resolve::Context;
 use crate::warnings::{broadcasts, if_minor, if_written};
 use schemars::JsonSchema;
@@ -12,7 +12,7 @@ use sim_model::execution::params::ClientPlan;
 use sim_model::execution::profile::{follows_trie, latest_per_key};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::random::{Purpose, draw};
-use sim_model::keys::group::{Group, choice, names, numbers, real, text, whole, with};
+use sim_model::keys::group::{GroupBuilder, choice, names, numbers, real, text, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{BitRate, Factor, Real};
 use sim_model::keys::{Declared, Keys, Settings, thousands};
@@ -180,7 +180,7 @@ const MACHINES_MAX: usize = 20_000;
 pub(crate) fn resolve(
     context: &Context<'_>,
     spec: &NodesSpec,
-    latency: &Latencies,
+    latency: &LatencyData,
     profile: Option<&str>,
 ) -> Result<NodesModel, ScenarioError> {
     let path = "nodes.from";
@@ -342,7 +342,7 @@ fn machines(
     context: &Context<'_>,
     nodes: &NodesModel,
     placed: &PlacedPlan,
-    given: &[Machine],
+    given: &[MachineRow],
 ) -> Result<Vec<u32>, ScenarioError> {
     let draw_classes = |weights: &[u64], count: usize, entity: u64| {
         let draws = |k: u64| draw(0, Purpose::PLACEMENT, entity, k);
@@ -367,7 +367,7 @@ fn machines(
 /// A machine of a table; omitted values come from `default_class`.
 fn machine_of(
     context: &Context<'_>,
-    machine: &Machine,
+    machine: &MachineRow,
     default_class: &HardwareClass,
     file: &str,
 ) -> Result<HardwareClass, ScenarioError> {
@@ -391,7 +391,7 @@ fn machine_of(
 fn regions(
     context: &Context<'_>,
     spec: Option<&RegionsSpec>,
-    latency: &Latencies,
+    latency: &LatencyData,
 ) -> Result<Vec<(usize, u64)>, ScenarioError> {
     let path = "nodes.regions";
     match context.given(path, spec)? {
@@ -439,7 +439,7 @@ type RegionShares = (usize, Vec<u64>);
 fn hardware(
     context: &Context<'_>,
     spec: Option<&HardwareMixSpec>,
-    latency: &Latencies,
+    latency: &LatencyData,
 ) -> Result<(Mix, Vec<RegionShares>), ScenarioError> {
     let path = "nodes.hardware";
     let shares = match context.given(path, spec)? {
@@ -625,7 +625,7 @@ pub(crate) fn written(nodes: &NodesModel, latency: &LatencyTable) -> Node {
             with("ByHardware", names(shares.iter().map(|(class, share)| (class.clone(), whole(*share)))))
         }
     };
-    Group::default()
+    GroupBuilder::default()
         .with("count", whole(nodes.count))
         .maybe("from", placed.map(|placed| text(&placed.file)))
         .maybe("regions", (!from_table).then_some(regions))
@@ -645,7 +645,7 @@ fn written_hardware(class: &HardwareClass, share: u64) -> Node {
     if is_known(class) {
         return whole(share);
     }
-    Group::default().with("share", whole(share)).and(Some(class.written())).node()
+    GroupBuilder::default().with("share", whole(share)).and(Some(class.written())).node()
 }
 
 /// Whether the class is one that `list` shows, unchanged.

@@ -16,6 +16,7 @@ pub use posting::ReplicationSpec;
 pub(crate) use posting::measured_fees;
 pub(crate) use warnings::warnings;
 
+use super::blobs::SCHEDULE;
 use super::bridges::{self, BridgeSpec, TravellersSpec};
 use super::economy::{self, VenueSpec};
 use super::fees;
@@ -27,7 +28,7 @@ use crate::resolve::Context;
 use sim_model::chain::fee_market::FeeMarketSpec;
 use sim_model::chain::fork::Fork;
 use sim_model::execution::profile::follows_trie;
-use sim_model::keys::group::{Group, choice, flag, numbers, quantity, real, text, whole, with};
+use sim_model::keys::group::{GroupBuilder, choice, flag, numbers, quantity, real, text, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Price, Real, Share, Size, TxRate};
 use sim_model::keys::{Keys, Settings, thousands};
@@ -200,7 +201,8 @@ pub enum ProofSpec {
 
 pub(crate) fn resolve(
     context: &Context<'_>,
-    (specs, has_economy): (&[RollupsSpec], bool),
+    specs: &[RollupsSpec],
+    has_economy: bool,
     nodes: &mut NodesModel,
     latency: &LatencyTable,
     chains: &mut [ChainModel],
@@ -216,13 +218,13 @@ pub(crate) fn resolve(
     }
     let assumes_blobs = main.blobs.is_none();
     if assumes_blobs {
-        main.blobs = super::blobs::at_reserve(super::blobs::SCHEDULE, main.initial_base_fee_wei);
+        main.blobs = super::blobs::at_reserve(SCHEDULE, main.initial_base_fee_wei);
     }
     let mut names: BTreeSet<String> = chains.iter().map(|chain| chain.name.clone()).collect();
     let mut fleets = Vec::new();
     for (index, RollupsSpec::Fleet(spec)) in specs.iter().enumerate() {
         let section = format!("rollups.{index}");
-        let keys = Section { context, section: &section };
+        let keys = SectionResolver { context, section: &section };
         let mut fleet = keys.fleet(spec, has_economy && spec.demand.is_none(), nodes, &chains[0])?;
         if !names.insert(fleet.name.clone()) {
             let problem = format!("two chains or fleets are called `{}`", fleet.name);
@@ -240,12 +242,12 @@ pub(crate) fn resolve(
     Ok(fleets)
 }
 
-pub(super) struct Section<'a> {
+pub(super) struct SectionResolver<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) section: &'a str,
 }
 
-impl Section<'_> {
+impl SectionResolver<'_> {
     pub(crate) fn path(&self, field: &str) -> String {
         format!("{}.{field}", self.section)
     }
@@ -279,9 +281,14 @@ impl Section<'_> {
         let count = spec.count.unwrap_or(1) as u32;
         let most = limits::SEQUENCERS_MAX.min(u64::from(count)).min(u64::from(nodes.count));
         let rules = self.rules(spec, &preset, l1)?;
-        let (paths, defaults) =
-            ((&*self.path("fees"), &*self.path("base_fee")), (&rules.fees, rules.base_fee_min_wei));
-        let (fees, metering) = fees::rollup(self.context, paths, spec.fees.as_ref(), defaults)?;
+        let (fees, metering) = fees::rollup(
+            self.context,
+            &self.path("fees"),
+            &self.path("base_fee"),
+            spec.fees.as_ref(),
+            &rules.fees,
+            rules.base_fee_min_wei,
+        )?;
         let rules = RulesPlan { fees, ..rules };
         let shared = matches!(rules.sequencing, SequencingPlan::Shared { .. });
         if shared && spec.sequencers.is_some_and(|many| many > 1) {
@@ -565,7 +572,7 @@ pub(crate) fn written(fleet: &FleetModel, scenario: &Model) -> Node {
         let at = policy.bridge().and_then(|at| fleet.bridges.get(at as usize));
         at.map_or_else(|| text("?"), |bridge| text(&bridge.name))
     };
-    let group = Group::default()
+    let group = GroupBuilder::default()
         .with("name", text(&fleet.name))
         .with("count", whole(fleet.count))
         .with("preset", text(&fleet.preset))
@@ -607,7 +614,10 @@ pub(crate) fn written(fleet: &FleetModel, scenario: &Model) -> Node {
         fleet,
     )
     .with("batch", written_batch(fleet))
-    .with("proof", fleet.proof.as_ref().map_or_else(|| choice("Off"), |proof| Group::of(proof).choice("On")))
+    .with(
+        "proof",
+        fleet.proof.as_ref().map_or_else(|| choice("Off"), |proof| GroupBuilder::of(proof).choice("On")),
+    )
     .maybe("execution", written_execution(fleet, l1));
     options::written(group, fleet, &scenario.network.latency).choice("Fleet")
 }
@@ -620,7 +630,7 @@ fn written_shares(shares: &SharesPlan) -> Node {
     }
 }
 
-fn written_rules(group: Group, rules: &RulesPlan, fees: Node, based: bool) -> Group {
+fn written_rules(group: GroupBuilder, rules: &RulesPlan, fees: Node, based: bool) -> GroupBuilder {
     let of_sequencer = ["block", "flashblock", "on_demand", "order", "queue", "timeout"];
     of_sequencer
         .into_iter()
@@ -630,7 +640,7 @@ fn written_rules(group: Group, rules: &RulesPlan, fees: Node, based: bool) -> Gr
 
 fn written_batch(fleet: &FleetModel) -> Node {
     let (batcher, in_flight, based) = (&fleet.batcher, fleet.in_flight, fleet.is_based());
-    Group::of(batcher)
+    GroupBuilder::of(batcher)
         .with("exact", flag(fleet.compresses_all))
         .with("throttle_at", quantity(Size(batcher.throttle.map_or(0, |throttle| throttle.backlog_bytes))))
         .maybe("throttle_block", batcher.throttle.map(|throttle| quantity(Size(throttle.block_bytes))))

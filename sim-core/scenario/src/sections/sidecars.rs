@@ -14,7 +14,7 @@ use sim_model::consensus::path::{
 };
 use sim_model::execution::params::Pipeline;
 use sim_model::execution::profile::follows_trie;
-use sim_model::keys::group::{Group, list, text};
+use sim_model::keys::group::{GroupBuilder, list, text};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::Duration;
 use sim_model::keys::{Keys, SpecOf};
@@ -324,7 +324,7 @@ pub(super) fn written(path: &PathModel) -> Node {
                 STEPS.iter().find(|named_step| named_step.1 == step).map_or("", |named_step| named_step.0)
             }
         };
-        Group::of(sidecar).with("after", text(after)).node()
+        GroupBuilder::of(sidecar).with("after", text(after)).node()
     };
     list(path.sidecars.iter().map(sidecar).collect())
 }

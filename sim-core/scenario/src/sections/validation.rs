@@ -7,7 +7,7 @@ use crate::resolve::Context;
 use crate::warnings::{WarningKind, if_written};
 use sim_model::consensus::path::{SidecarContents, Validation};
 use sim_model::gossip::params::GossipPlan;
-use sim_model::keys::group::{Group, list};
+use sim_model::keys::group::{GroupBuilder, list};
 use sim_model::keys::tree::Node;
 use sim_model::keys::{Keys, Settings};
 use sim_model::model::population::{Population, validation_classes, written_scope};
@@ -113,7 +113,7 @@ fn check(context: &Context<'_>, model: &Model, chain: &ChainModel) -> Result<(),
 
 pub(super) fn written(classes: &[(Scope, Validation)], model: &Model) -> Node {
     let class = |(scope, by): &(Scope, Validation)| {
-        Group::default().with("of", written_scope(*scope, model)).with("by", by.written()).node()
+        GroupBuilder::default().with("of", written_scope(*scope, model)).with("by", by.written()).node()
     };
     list(classes.iter().map(class).collect())
 }

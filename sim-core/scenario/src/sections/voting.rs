@@ -5,7 +5,7 @@ use crate::resolve::Context;
 use crate::warnings::if_written;
 use sim_model::consensus::params::BftPlan;
 use sim_model::consensus::voting_rules::{Optimistic, TWO_THIRDS_PPM, VotesTo, VotingRules};
-use sim_model::keys::group::{Group, flag};
+use sim_model::keys::group::{GroupBuilder, flag};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Share};
 use sim_model::keys::{Keys, Settings, SpecOf};
@@ -70,7 +70,7 @@ pub(crate) fn resolve(
 }
 
 pub(crate) fn written(rules: &VotingRules, bft: &BftPlan) -> Node {
-    Group::of(rules)
+    GroupBuilder::of(rules)
         .only_if("verify_cores", rules.verify_ns > 0)
         .and(Some(bft.written()))
         .with("recovers", flag(bft.recovers))

@@ -5,7 +5,7 @@ use crate::describe::kind_name;
 use crate::error::ScenarioError;
 use crate::library::duration;
 use crate::resolve::Context;
-use crate::warnings::{Subject, if_minor, if_written};
+use crate::warnings::{CheckedChain, if_minor, if_written};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{self, SeqAccess};
@@ -13,8 +13,8 @@ use sim_model::chain::fee_market::FeeMarketPlan;
 use sim_model::chain::fork::Fork;
 use sim_model::chain::limits::BlockLimits;
 use sim_model::kernel::cold_sort::ColdSort;
-use sim_model::keys::group::{Group, choice, list, names, real, text, whole, with};
-use sim_model::keys::tree::Node;
+use sim_model::keys::group::{GroupBuilder, choice, list, names, real, text, whole, with};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_model::keys::units::{Duration, Price, Real, Size, TxRate};
 use sim_model::keys::{Keys, Settings, SpecOf, thousands};
 use sim_model::model::{ChainModel, limits};
@@ -132,9 +132,15 @@ pub(crate) fn resolve(
         WorkloadSpec::Users(spec) => {
             let users = users(context, "workload", spec)?;
             if let Some(application_spec) = &spec.application {
-                let block = (gas_limit, Site::of_chain(block_limits.fork, base_fee_wei));
-                application =
-                    Some(application::resolve(context, "workload", application_spec, &users, block)?);
+                let site = Site::of_chain(block_limits.fork, base_fee_wei);
+                application = Some(application::resolve(
+                    context,
+                    "workload",
+                    application_spec,
+                    &users,
+                    gas_limit,
+                    site,
+                )?);
             }
             Ok(WorkloadPlan::Users(users))
         }
@@ -312,7 +318,7 @@ fn burst(
 pub(crate) fn written(workload: &WorkloadPlan, application: Option<&ApplicationPlan>) -> Node {
     match workload {
         WorkloadPlan::Empty => choice("Empty"),
-        WorkloadPlan::Opaque(opaque) => Group::of(opaque).choice("Opaque"),
+        WorkloadPlan::Opaque(opaque) => GroupBuilder::of(opaque).choice("Opaque"),
         WorkloadPlan::Fill(kind) => with("Fill", kind.written()),
         WorkloadPlan::Users(users) => written_users(users, application).choice("Users"),
         WorkloadPlan::Blocks(blocks) => with("Blocks", written_files(blocks)),
@@ -329,9 +335,9 @@ fn written_files(blocks: &BlocksPlan) -> Node {
 }
 
 /// The keys of the users who send transactions.
-pub(super) fn written_users(users: &UsersPlan, application: Option<&ApplicationPlan>) -> Group {
+pub(super) fn written_users(users: &UsersPlan, application: Option<&ApplicationPlan>) -> GroupBuilder {
     let hot_spot = if users.zipf_ppm == 0 { choice("Uniform") } else { with("Zipf", real(users.zipf_ppm)) };
-    Group::of(users)
+    GroupBuilder::of(users)
         .with("hot_spot", hot_spot)
         .with(
             "mix",
@@ -343,7 +349,7 @@ pub(super) fn written_users(users: &UsersPlan, application: Option<&ApplicationP
 }
 
 fn written_burst(burst: &BurstPlan) -> Node {
-    Group::default()
+    GroupBuilder::default()
         .with("app", text(&format!("{}/{}", kind_name(burst.kind), burst.instance)))
         .and(Some(burst.written()))
         .node()
@@ -396,16 +402,13 @@ pub(super) fn in_wasm(kinds: &[TxKind]) -> String {
     if names.is_empty() { String::new() } else { format!("; in WASM: {}", names.join(", ")) }
 }
 
-pub(super) fn warnings(context: &Context<'_>, Subject { plan: model, chain, .. }: Subject<'_>) {
+pub(super) fn warnings(context: &Context<'_>, CheckedChain { model, chain, .. }: CheckedChain<'_>) {
     let Some(users) = chain.workload.users() else { return };
     users_warnings(context, "workload", users, false);
     if users.mix.iter().all(|(kind, _)| *kind == TxKind::Transfer) && chain.limits.fork == Fork::Osaka {
         if_minor(context, "chain.gas_counted", "a transfer uses its whole gas limit, so both are the same");
     }
-    let is_venue = context
-        .tree
-        .find("economy.l1")
-        .is_some_and(|node| !matches!(node.value, sim_model::keys::tree::Value::Null));
+    let is_venue = context.tree.find("economy.l1").is_some_and(|node| !matches!(node.value, TreeValue::Null));
     let bundle = if is_venue { "economy.demand.bundle" } else { "workload.bundle" };
     let is_default = context.tree.find(bundle).is_none();
     if users.delivery == Delivery::Gossip && is_default && users.bundle_ns >= chain.consensus.interval_ns() {

@@ -16,7 +16,7 @@ use sim_model::model::Model;
 const NAMED_MAX: usize = 3;
 
 /// The base or an arm, resolved.
-pub struct Run {
+pub struct ResolvedArm {
     /// Its model.
     pub model: Model,
     /// The values from which that was resolved.
@@ -26,7 +26,7 @@ pub struct Run {
 }
 
 /// The warnings of the base and its arms, each given once.
-pub fn of_all(base: &Run, arms: &[Run]) -> Vec<Warning> {
+pub fn of_all(base: &ResolvedArm, arms: &[ResolvedArm]) -> Vec<Warning> {
     let runs = || std::iter::once(base).chain(arms);
     // Two runs may give different reasons why one value has no effect.
     let is_same = |a: &Warning, b: &Warning| {
@@ -41,18 +41,18 @@ pub fn of_all(base: &Run, arms: &[Run]) -> Vec<Warning> {
         }
         seen.push(warning);
         // Values remember where they were written, so an arm's equals the base's only if the arm leaves it alone.
-        let shares = |run: &Run| run.tree.nearest(&warning.path) == first.tree.nearest(&warning.path);
+        let shares = |run: &ResolvedArm| run.tree.nearest(&warning.path) == first.tree.nearest(&warning.path);
         // The base's value is also what an arm that changes this very key is compared with.
         let group = warning.path.rsplit_once('.').map_or("", |(group, _)| group);
-        let varies = |run: &Run| {
+        let varies = |run: &ResolvedArm| {
             std::ptr::eq(first, base) && run.tree.nearest(group).span == base.tree.nearest(group).span
         };
-        let uses = |run: &Run| shares(run) || varies(run);
-        let is_needed = |run: &Run| uses(run) && !denies(&run.warnings, &warning.path);
+        let uses = |run: &ResolvedArm| shares(run) || varies(run);
+        let is_needed = |run: &ResolvedArm| uses(run) && !denies(&run.warnings, &warning.path);
         if warning.kind == WarningKind::NoEffect && runs().any(is_needed) {
             continue;
         }
-        let holds = |run: &Run| run.warnings.iter().any(|other| is_same(other, warning));
+        let holds = |run: &ResolvedArm| run.warnings.iter().any(|other| is_same(other, warning));
         let names: Vec<&str> =
             arms.iter().filter(|arm| holds(arm)).map(|arm| arm.model.name.as_str()).collect();
         let mut named = warning.clone();

@@ -2,7 +2,7 @@
 
 use super::written;
 use crate::{merge, presets, reader};
-use sim_model::keys::tree::{Entry, Node, Value};
+use sim_model::keys::tree::{MapEntry, Node, TreeValue};
 use sim_model::model::Model;
 
 /// Longest line that is not broken, characters.
@@ -11,8 +11,8 @@ const WIDTH: usize = 110;
 const NAMED: [&str; 3] = ["regions", "hardware", "mix"];
 
 /// Whether the keys are user-chosen names, or need quotes.
-fn is_named(key: &str, entries: &[Entry]) -> bool {
-    let is_plain = |entry: &Entry| entry.key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+fn is_named(key: &str, entries: &[MapEntry]) -> bool {
+    let is_plain = |entry: &MapEntry| entry.key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     NAMED.contains(&key) || !entries.iter().all(is_plain)
 }
 
@@ -28,7 +28,7 @@ pub fn file_without(model: &Model, paths: &[&str]) -> String {
     disinherit(&mut tree);
     // An intervention needs all of its keys.
     paths.iter().filter(|path| !path.starts_with("interventions.")).for_each(|path| remove(&mut tree, path));
-    let Value::Map(entries) = tree.value else { return String::new() };
+    let TreeValue::Map(entries) = tree.value else { return String::new() };
     let mut text = "(\n  version: 1,\n".to_owned();
     if model.inherits_appeal() {
         text +=
@@ -45,9 +45,9 @@ fn disinherit(tree: &mut Node) {
     let preset = presets::named(presets::DEFAULT).and_then(|preset| reader::read(preset.text, 0).ok());
     let (preset, first_chain) = (preset.expect("the default preset is well-formed"), tree.clone());
     disinherit_groups(tree, &preset);
-    let Value::Map(sections) = &mut tree.value else { return };
+    let TreeValue::Map(sections) = &mut tree.value else { return };
     for section in sections.iter_mut().filter(|section| section.key == "chains") {
-        if let Value::List(chains) = &mut section.value.value {
+        if let TreeValue::List(chains) = &mut section.value.value {
             chains.iter_mut().for_each(|chain| disinherit_groups(chain, &first_chain));
         }
     }
@@ -55,10 +55,10 @@ fn disinherit(tree: &mut Node) {
 
 /// Does so within groups and choices. Each section writes its own keys as far as they are needed.
 fn disinherit_groups(scenario: &mut Node, base: &Node) {
-    let Value::Map(sections) = &mut scenario.value else { return };
-    for Entry { key, value, .. } in sections {
+    let TreeValue::Map(sections) = &mut scenario.value else { return };
+    for MapEntry { key, value, .. } in sections {
         let Some(inherited) = base.get(key) else { continue };
-        let Value::Map(fields) = &mut value.value else {
+        let TreeValue::Map(fields) = &mut value.value else {
             merge::disinherit(value, inherited, key);
             continue;
         };
@@ -73,14 +73,14 @@ fn disinherit_groups(scenario: &mut Node, base: &Node) {
 
 fn remove(node: &mut Node, path: &str) {
     match (&mut node.value, path.split_once('.')) {
-        (Value::Variant(_, Some(inner)), _) => remove(inner, path),
-        (Value::List(items), Some((index, rest))) => {
+        (TreeValue::Variant(_, Some(inner)), _) => remove(inner, path),
+        (TreeValue::List(items), Some((index, rest))) => {
             if let Some(item) = index.parse().ok().and_then(|index: usize| items.get_mut(index)) {
                 remove(item, rest);
             }
         }
-        (Value::Map(entries), None) => entries.retain(|entry| entry.key != path),
-        (Value::Map(entries), Some((key, rest))) => {
+        (TreeValue::Map(entries), None) => entries.retain(|entry| entry.key != path),
+        (TreeValue::Map(entries), Some((key, rest))) => {
             entries
                 .iter_mut()
                 .filter(|entry| entry.key == key)
@@ -102,7 +102,7 @@ fn pretty(key: &str, node: &Node, indent: usize) -> String {
         format!("{open}\n{items}{}{close}", " ".repeat(indent))
     };
     match &node.value {
-        Value::Map(entries) => {
+        TreeValue::Map(entries) => {
             let named = is_named(key, entries);
             let item = |key: &str, value: &Node| {
                 let shown = if named { format!("{key:?}") } else { key.to_owned() };
@@ -111,10 +111,10 @@ fn pretty(key: &str, node: &Node, indent: usize) -> String {
             let items = entries.iter().map(|entry| item(&entry.key, &entry.value)).collect();
             if named { broken("{", items, "}") } else { broken("(", items, ")") }
         }
-        Value::List(items) if items.iter().any(|item| !matches!(item.value, Value::Number(_))) => {
+        TreeValue::List(items) if items.iter().any(|item| !matches!(item.value, TreeValue::Number(_))) => {
             broken("[", items.iter().map(|item| pretty("", item, indent + 2)).collect(), "]")
         }
-        Value::Variant(name, Some(inner)) if matches!(inner.value, Value::Map(_)) => {
+        TreeValue::Variant(name, Some(inner)) if matches!(inner.value, TreeValue::Map(_)) => {
             let inner = pretty("", inner, indent);
             if inner.starts_with('(') { format!("{name}{inner}") } else { format!("{name}({inner})") }
         }
@@ -123,24 +123,24 @@ fn pretty(key: &str, node: &Node, indent: usize) -> String {
 }
 
 fn line(key: &str, node: &Node) -> String {
-    let fields = |entries: &[Entry], named: bool| {
-        let field = |entry: &Entry| {
+    let fields = |entries: &[MapEntry], named: bool| {
+        let field = |entry: &MapEntry| {
             let shown = if named { format!("{:?}", entry.key) } else { entry.key.clone() };
             format!("{shown}: {}", line(&entry.key, &entry.value))
         };
         entries.iter().map(field).collect::<Vec<_>>().join(", ")
     };
     match &node.value {
-        Value::Map(entries) if is_named(key, entries) => format!("{{ {} }}", fields(entries, true)),
-        Value::Map(entries) => format!("({})", fields(entries, false)),
-        Value::List(items) => {
+        TreeValue::Map(entries) if is_named(key, entries) => format!("{{ {} }}", fields(entries, true)),
+        TreeValue::Map(entries) => format!("({})", fields(entries, false)),
+        TreeValue::List(items) => {
             format!("[{}]", items.iter().map(|item| line("", item)).collect::<Vec<_>>().join(", "))
         }
-        Value::Variant(name, Some(inner)) => match &inner.value {
-            Value::Map(entries) if !is_named("", entries) => format!("{name}{}", line("", inner)),
+        TreeValue::Variant(name, Some(inner)) => match &inner.value {
+            TreeValue::Map(entries) if !is_named("", entries) => format!("{name}{}", line("", inner)),
             _ => format!("{name}({})", line("", inner)),
         },
-        Value::Null => "None".to_owned(),
+        TreeValue::Null => "None".to_owned(),
         _ => node.to_ron(),
     }
 }

@@ -1,6 +1,6 @@
 //! Adds the columns that a table did not have yet when it was written.
 
-use sim_report::tables::reader::{Group, Values};
+use sim_report::tables::reader::{ColumnValues, RowBatch};
 
 /// The value of an absent column in every row.
 #[derive(Clone, Copy)]
@@ -78,7 +78,7 @@ const ADDED: &[(&str, Fill, &str, &str)] = &[
     ("equilibria", Fill::Null, "", "jump backlog_s"),
 ];
 
-pub(in crate::migrate) fn upgrade(table: &str, group: &mut Group) {
+pub(in crate::migrate) fn upgrade(table: &str, group: &mut RowBatch) {
     for (_, fill, prefix, names) in ADDED.iter().filter(|(name, ..)| *name == table) {
         for name in names.split(' ') {
             group.add(&format!("{prefix}{name}"), fill.column(group.rows));
@@ -88,7 +88,7 @@ pub(in crate::migrate) fn upgrade(table: &str, group: &mut Group) {
         // A node could vote once it had verified the block.
         "node_blocks" => {
             if let Ok(verified_ns) = group.numbers("verified_ns") {
-                group.add("accepted_ns", Values::U64(verified_ns.to_vec()));
+                group.add("accepted_ns", ColumnValues::U64(verified_ns.to_vec()));
             }
         }
         // Only the first and the last time were kept.
@@ -100,7 +100,10 @@ pub(in crate::migrate) fn upgrade(table: &str, group: &mut Group) {
                     let times: Vec<String> = first_ns.iter().chain(last_ns).map(u64::to_string).collect();
                     (!times.is_empty()).then(|| times.join(" "))
                 };
-                group.add("derived_ns", Values::Text(first_ns.iter().zip(last_ns).map(spaced).collect()));
+                group.add(
+                    "derived_ns",
+                    ColumnValues::Text(first_ns.iter().zip(last_ns).map(spaced).collect()),
+                );
             }
         }
         _ => {}
@@ -108,13 +111,13 @@ pub(in crate::migrate) fn upgrade(table: &str, group: &mut Group) {
 }
 
 impl Fill {
-    fn column(self, rows: usize) -> Values {
+    fn column(self, rows: usize) -> ColumnValues {
         match self {
-            Self::Null => Values::U64(vec![None; rows]),
-            Self::Zero => Values::U64(vec![Some(0); rows]),
-            Self::False => Values::Bool(vec![Some(false); rows]),
-            Self::Real(value) => Values::F64(vec![Some(value); rows]),
-            Self::Text(text) => Values::Text(vec![Some(text.to_owned()); rows]),
+            Self::Null => ColumnValues::U64(vec![None; rows]),
+            Self::Zero => ColumnValues::U64(vec![Some(0); rows]),
+            Self::False => ColumnValues::Bool(vec![Some(false); rows]),
+            Self::Real(value) => ColumnValues::F64(vec![Some(value); rows]),
+            Self::Text(text) => ColumnValues::Text(vec![Some(text.to_owned()); rows]),
         }
     }
 }

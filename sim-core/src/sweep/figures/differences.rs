@@ -1,6 +1,6 @@
 //! Each point's difference in a metric from the first point of the design.
 
-use super::{Figure, unit_of, with_intervals};
+use super::{SweepFigure, unit_of, with_intervals};
 use crate::sweep::effects::difference;
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
@@ -8,9 +8,9 @@ use crate::sweep::spec::RandomNumbers;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_report::inference::{Difference, Intervals};
 use sim_report::metrics::Metric;
-use sim_report::plot::bars::Rows;
+use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::Canvas;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme;
 use sim_report::precision::Bounds;
 
@@ -18,7 +18,12 @@ use sim_report::precision::Bounds;
 const DRAWN: usize = 40;
 
 /// Differences with the first point and their intervals, point by point.
-pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Intervals) -> Option<Figure> {
+pub fn figure(
+    sweep: &Sweep,
+    merged: &Merged,
+    metric: &Metric,
+    intervals: &mut Intervals,
+) -> Option<SweepFigure> {
     let (first, others) = merged.points.split_first()?;
     let all: Vec<(usize, Difference)> = others
         .iter()
@@ -56,7 +61,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut I
     let labels: Vec<String> = drawn.iter().map(|(point, _)| short(sweep, *point)).collect();
     let unit = unit_of(metric, drawn.iter().flat_map(|(_, d)| ends(d)));
     let scaled = |d: &Difference| ends(d).map(|end| end / unit.size);
-    let rows = Rows::around_zero(
+    let rows = RowPanel::around_zero(
         &mut canvas,
         &labels,
         drawn.iter().flat_map(|(_, d)| scaled(d)),
@@ -78,16 +83,16 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut I
     for (point, d) in &all {
         let i = bounds(d);
         table.push(vec![
-            Cell::Int(*point as u64),
-            Cell::Text(sweep.points[*point].describe(&sweep.axes)),
-            Cell::Num(i.mean),
-            Cell::maybe(i.low()),
-            Cell::maybe(i.high()),
-            Cell::Int(i.n as u64),
-            Cell::maybe(d.effect),
+            DataCell::Int(*point as u64),
+            DataCell::Text(sweep.points[*point].describe(&sweep.axes)),
+            DataCell::Num(i.mean),
+            DataCell::maybe(i.low()),
+            DataCell::maybe(i.high()),
+            DataCell::Int(i.n as u64),
+            DataCell::maybe(d.effect),
         ]);
     }
-    Some(Figure {
+    Some(SweepFigure {
         name: format!("differences-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,

@@ -1,6 +1,6 @@
 //! A metric over the first two axes, as a map with contour lines.
 
-use super::{Figure, named, unit_of};
+use super::{SweepFigure, named, unit_of};
 use crate::sweep::grid::{Grid, NAMES_MAX};
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
@@ -11,7 +11,7 @@ use sim_report::plot::canvas::Canvas;
 use sim_report::plot::map::colour_bar;
 use sim_report::plot::scale::Scale;
 use sim_report::plot::svg::{Anchor, Svg, TextStyle};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{contour, theme};
 use sim_report::precision::Bounds;
 
@@ -19,7 +19,7 @@ use sim_report::precision::Bounds;
 const LOGARITHMIC_FROM: f64 = 20.0;
 
 /// Mean of a metric over the first two axes; `None` where they do not span a grid.
-pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
+pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<SweepFigure> {
     let [up, across, ..] = &sweep.axes[..] else { return None };
     let (grid, bounds) = Grid::with_bounds(sweep, merged, metric);
     let (rows, columns, (least, most)) = (&grid.rows, &grid.columns, grid.ends()?);
@@ -117,20 +117,23 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figur
     let mut table =
         DataTable::new([&up.name, &across.name, &named(metric), "low", "high", "replications", "points"]);
     for ((row, column), estimate) in cells().zip(&bounds) {
-        let names = [&rows[row], &columns[column]].map(|name| Cell::Text(name.clone()));
+        let names = [&rows[row], &columns[column]].map(|name| DataCell::Text(name.clone()));
         let values = estimate
             .map_or([None; 3], |estimate| [Some(estimate.mean), estimate.low(), estimate.high()])
-            .map(Cell::maybe);
-        let points = Cell::Int(grid.fields[row][column].points.len() as u64);
+            .map(DataCell::maybe);
+        let points = DataCell::Int(grid.fields[row][column].points.len() as u64);
         table.push(
             names
                 .into_iter()
                 .chain(values)
-                .chain([estimate.map_or(Cell::Empty, |estimate| Cell::Int(estimate.n as u64)), points])
+                .chain([
+                    estimate.map_or(DataCell::Empty, |estimate| DataCell::Int(estimate.n as u64)),
+                    points,
+                ])
                 .collect(),
         );
     }
-    Some(Figure {
+    Some(SweepFigure {
         name: format!("heat-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,

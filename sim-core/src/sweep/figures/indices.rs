@@ -1,19 +1,19 @@
 //! First and total Sobol indices of a metric, axis by axis.
 
-use super::Figure;
+use super::SweepFigure;
 use crate::sweep::effects::sobol_indices;
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
 use sim_report::metrics::Metric;
-use sim_report::plot::bars::Rows;
+use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
 use sim_report::plot::scale::Scale;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme;
 
 /// Both indices of every axis with their intervals; `None` for designs that are not made for them, and where a point has
 /// no value.
-pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
+pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<SweepFigure> {
     let indices = sobol_indices(sweep, merged, metric);
     if indices.is_empty() {
         return None;
@@ -30,7 +30,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure>
     let (low, high) = ends.fold((0.0_f64, 1.0_f64), |(l, h), (a, b)| (l.min(a), h.max(b)));
     let scale = Scale::Linear { low: low - 0.02, high: high + 0.02 };
     let labels: Vec<String> = indices.iter().map(|i| sweep.axes[i.axis].name.clone()).collect();
-    let rows = Rows::new(&mut canvas, &labels, 40.0, scale, "share of the variance");
+    let rows = RowPanel::new(&mut canvas, &labels, 40.0, scale, "share of the variance");
     for share in [0.0, 1.0] {
         rows.rule(&mut canvas.svg, share, theme::GRID);
     }
@@ -40,10 +40,10 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure>
         rows.estimate(&mut canvas.svg, rows.middle(n) - 7.0, i.first, Some(i.first_interval), first);
         rows.estimate(&mut canvas.svg, rows.middle(n) + 7.0, i.total, Some(i.total_interval), total);
         let (f, t) = (i.first_interval, i.total_interval);
-        let numbers = [i.first, f.0, f.1, i.total, t.0, t.1].map(Cell::Num);
-        table.push([Cell::Text(sweep.axes[i.axis].name.clone())].into_iter().chain(numbers).collect());
+        let numbers = [i.first, f.0, f.1, i.total, t.0, t.1].map(DataCell::Num);
+        table.push([DataCell::Text(sweep.axes[i.axis].name.clone())].into_iter().chain(numbers).collect());
     }
-    Some(Figure {
+    Some(SweepFigure {
         name: format!("indices-{}", metric.name()),
         svg: canvas.finish(8.0, &title),
         title,

@@ -7,11 +7,18 @@ use super::border::Border;
 
 /// The conditions at a step.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Sample {
+pub(super) struct ConditionSample {
     pub holds: bool,
     /// The logarithm of the largest ratio by which a metric is beyond its bound. It is negative where the conditions hold, and
     /// `None` where a metric is missing or not positive.
     pub excess: Option<f64>,
+}
+
+/// A step that has been evaluated.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct SampledStep {
+    pub step: i32,
+    pub sample: ConditionSample,
 }
 
 /// How the conditions change along the steps.
@@ -25,13 +32,13 @@ pub(super) struct Trend {
 
 impl Trend {
     /// The trend between a step that holds and one that fails.
-    pub fn between(holds: (i32, Sample), fails: (i32, Sample)) -> Self {
-        Self { is_greatest: holds.0 < fails.0, slope: slope(holds, fails) }
+    pub fn between(holds: SampledStep, fails: SampledStep) -> Self {
+        Self { is_greatest: holds.step < fails.step, slope: slope(holds, fails) }
     }
 }
 
-fn slope(inner: (i32, Sample), outer: (i32, Sample)) -> Option<f64> {
-    let slope = (outer.1.excess? - inner.1.excess?) / f64::from((outer.0 - inner.0).abs());
+fn slope(inner: SampledStep, outer: SampledStep) -> Option<f64> {
+    let slope = (outer.sample.excess? - inner.sample.excess?) / f64::from((outer.step - inner.step).abs());
     (slope > 0.0).then_some(slope)
 }
 
@@ -51,15 +58,15 @@ impl Approach {
     pub fn border<E>(
         &self,
         from: &[i32],
-        mut sample: impl FnMut(i32) -> Result<Sample, E>,
+        mut sample: impl FnMut(i32) -> Result<ConditionSample, E>,
     ) -> Result<Option<Border>, E> {
         let outwards = if self.trend.is_greatest { 1 } else { -1 };
         let mut pending: Vec<i32> = from.iter().map(|step| (*step).clamp(self.first, self.last)).collect();
         let (mut holds, mut fails) = (None, None);
         let (mut trend, mut moves, mut gaps) = (self.trend.slope, 0, Vec::new());
         while let Some(step) = pending.pop() {
-            let now = (step, sample(step)?);
-            let measured = match now.1.holds {
+            let now = SampledStep { step, sample: sample(step)? };
+            let measured = match now.sample.holds {
                 true => holds.replace(now).and_then(|before| slope(before, now)),
                 false => fails.replace(now).and_then(|before| slope(now, before)),
             };
@@ -68,22 +75,22 @@ impl Approach {
                 continue;
             }
             let next = if let Some((holds, fails)) = holds.zip(fails) {
-                let gap = (fails.0 - holds.0).abs();
+                let gap = (fails.step - holds.step).abs();
                 if gap == 1 {
-                    return Ok(Some(Border { holds: holds.0, fails: fails.0 }));
+                    return Ok(Some(Border { holds: holds.step, fails: fails.step }));
                 }
                 // Interpolation creeps along a metric that jumps.
                 let is_slow = gaps.iter().rev().nth(1).is_some_and(|earlier| 2 * gap > *earlier);
                 gaps.push(gap);
-                let distance = steps_to_bound(holds.1, slope(holds, fails).filter(|_| !is_slow));
-                holds.0 + outwards * distance.unwrap_or(gap / 2).clamp(1, gap - 1)
+                let distance = steps_to_bound(holds.sample, slope(holds, fails).filter(|_| !is_slow));
+                holds.step + outwards * distance.unwrap_or(gap / 2).clamp(1, gap - 1)
             } else {
                 let doubled = |distance: i32, times: u32| distance.saturating_mul(1 << times.min(20));
-                let distance = steps_to_bound(now.1, trend)
+                let distance = steps_to_bound(now.sample, trend)
                     .unwrap_or(doubled((self.octave / 8).max(1), moves))
                     .clamp(doubled(1, moves.saturating_sub(1)), doubled(self.octave, moves));
                 moves += 1;
-                let direction = if now.1.holds { outwards } else { -outwards };
+                let direction = if now.sample.holds { outwards } else { -outwards };
                 step.saturating_add(direction * distance).clamp(self.first, self.last)
             };
             pending.extend((next != step).then_some(next));
@@ -92,7 +99,7 @@ impl Approach {
     }
 }
 
-fn steps_to_bound(from: Sample, slope: Option<f64>) -> Option<i32> {
+fn steps_to_bound(from: ConditionSample, slope: Option<f64>) -> Option<i32> {
     Some((from.excess?.abs() / slope?).round() as i32)
 }
 
@@ -112,7 +119,7 @@ mod tests {
             assert!((-100..=100).contains(&step) && !asked.contains(&step), "{step} after {asked:?}");
             asked.push(step);
             let (holds, excess) = excess(step);
-            Ok::<_, Infallible>(Sample { holds, excess })
+            Ok::<_, Infallible>(ConditionSample { holds, excess })
         });
         (border, asked.len())
     }

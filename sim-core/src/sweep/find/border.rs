@@ -15,7 +15,7 @@ pub struct Border {
 
 /// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Found {
+pub enum SearchOutcome {
     /// One border.
     Border(Border),
     /// It holds at every step asked.
@@ -51,7 +51,7 @@ impl Line {
 ///
 /// # Errors
 /// Those of `holds`.
-pub fn search<E>(line: Line, holds: impl FnMut(i32) -> Result<bool, E>) -> Result<Found, E> {
+pub fn search<E>(line: Line, holds: impl FnMut(i32) -> Result<bool, E>) -> Result<SearchOutcome, E> {
     search_from(line, line.quarters(), holds)
 }
 
@@ -60,7 +60,7 @@ pub(super) fn search_from<E>(
     line: Line,
     scan: [i32; 5],
     mut holds: impl FnMut(i32) -> Result<bool, E>,
-) -> Result<Found, E> {
+) -> Result<SearchOutcome, E> {
     let mut border = match enclose(line, scan, &mut holds)? {
         Ok(gap) => gap,
         Err(outcome) => return Ok(outcome),
@@ -69,7 +69,7 @@ pub(super) fn search_from<E>(
         let middle = (border.holds + border.fails).div_euclid(2);
         if holds(middle)? { border.holds = middle } else { border.fails = middle }
     }
-    Ok(Found::Border(border))
+    Ok(SearchOutcome::Border(border))
 }
 
 /// The first half of [`search_from`]: two steps with the border anywhere between them, or why there are none.
@@ -77,7 +77,7 @@ pub(super) fn enclose<E>(
     line: Line,
     scan: [i32; 5],
     mut holds: impl FnMut(i32) -> Result<bool, E>,
-) -> Result<Result<Border, Found>, E> {
+) -> Result<Result<Border, SearchOutcome>, E> {
     let mut known = BTreeMap::new();
     let mut ask = |known: &mut BTreeMap<i32, bool>, step: i32| -> Result<bool, E> {
         if let Some(answer) = known.get(&step) {
@@ -101,7 +101,7 @@ pub(super) fn enclose<E>(
                     break;
                 }
                 if (up, down) == (line.last, line.first) {
-                    return Ok(Err(if there { Found::Everywhere } else { Found::Nowhere }));
+                    return Ok(Err(if there { SearchOutcome::Everywhere } else { SearchOutcome::Nowhere }));
                 }
                 distance = distance.saturating_mul(2);
             }
@@ -117,11 +117,11 @@ pub(super) fn enclose<E>(
         steps.windows(2).filter(|pair| pair[0].1 != pair[1].1).map(|pair| (pair[0].0, pair[1].0)).collect()
     };
     Ok(match changes[..] {
-        [] if known.values().all(|answer| *answer) => Err(Found::Everywhere),
-        [] => Err(Found::Nowhere),
+        [] if known.values().all(|answer| *answer) => Err(SearchOutcome::Everywhere),
+        [] => Err(SearchOutcome::Nowhere),
         [(low, high)] if known[&low] => Ok(Border { holds: low, fails: high }),
         [(low, high)] => Ok(Border { holds: high, fails: low }),
-        _ => Err(Found::Several(known)),
+        _ => Err(SearchOutcome::Several(known)),
     })
 }
 
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
     use std::convert::Infallible;
 
-    fn found(line: Line, holds: impl Fn(i32) -> bool) -> (Found, usize) {
+    fn found(line: Line, holds: impl Fn(i32) -> bool) -> (SearchOutcome, usize) {
         let mut asked = Vec::new();
         let outcome = search(line, |step| {
             assert!((line.first..=line.last).contains(&step) && !asked.contains(&step), "{step}");
@@ -146,10 +146,18 @@ mod tests {
             for start in (-40..=40).step_by(7).map(Some).chain([None]) {
                 let line = Line { first: -40, last: 40, start, stride: 3 };
                 let (up, asked) = found(line, |step| step < border);
-                assert_eq!(up, Found::Border(Border { holds: border - 1, fails: border }), "{start:?}");
+                assert_eq!(
+                    up,
+                    SearchOutcome::Border(Border { holds: border - 1, fails: border }),
+                    "{start:?}"
+                );
                 assert!(asked <= 16, "{asked} steps from {start:?} to {border}");
                 let (down, _) = found(line, |step| step >= border);
-                assert_eq!(down, Found::Border(Border { holds: border, fails: border - 1 }), "{start:?}");
+                assert_eq!(
+                    down,
+                    SearchOutcome::Border(Border { holds: border, fails: border - 1 }),
+                    "{start:?}"
+                );
             }
         }
     }
@@ -158,11 +166,11 @@ mod tests {
     fn no_border_and_several_are_told() {
         for start in [None, Some(3)] {
             let line = Line { first: 0, last: 100, start, stride: 1 };
-            assert_eq!(found(line, |_| true).0, Found::Everywhere);
-            assert_eq!(found(line, |_| false).0, Found::Nowhere);
+            assert_eq!(found(line, |_| true).0, SearchOutcome::Everywhere);
+            assert_eq!(found(line, |_| false).0, SearchOutcome::Nowhere);
         }
         let line = Line { first: 0, last: 100, start: None, stride: 1 };
-        assert!(matches!(found(line, |step| (20..80).contains(&step)).0, Found::Several(_)));
+        assert!(matches!(found(line, |step| (20..80).contains(&step)).0, SearchOutcome::Several(_)));
     }
 
     #[test]

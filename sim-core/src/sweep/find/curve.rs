@@ -1,6 +1,6 @@
 //! The values of a search's conditions at the steps that were run, and the border and confidence interval that follow from them.
 
-use super::border::{Border, Found};
+use super::border::{Border, SearchOutcome};
 use super::condition::Condition;
 use super::question::{Ground, Question};
 use super::{
@@ -22,7 +22,7 @@ const JUMP: f64 = 2.0;
 const WITHOUT: usize = 3;
 
 /// The conditions' metrics at all evaluated steps.
-pub(super) struct Curve<'a> {
+pub(super) struct MetricCurve<'a> {
     pub question: &'a Question,
     pub ground: &'a Ground,
     /// All metrics, by step and seed.
@@ -31,7 +31,7 @@ pub(super) struct Curve<'a> {
     pub previews: SortedMap<i32, Runset>,
 }
 
-impl<'a> Curve<'a> {
+impl<'a> MetricCurve<'a> {
     pub fn new(question: &'a Question, ground: &'a Ground) -> Self {
         Self { question, ground, steps: SortedMap::new(), previews: SortedMap::new() }
     }
@@ -215,17 +215,17 @@ impl<'a> Curve<'a> {
         }
     }
 
-    pub fn open(&self, located: Found, beyond: Vec<String>) -> Open {
+    pub fn open(&self, located: SearchOutcome, beyond: Vec<String>) -> Open {
         let value = |step: &i32| self.question.value(self.ground, *step);
         let ends = self.steps.keys().next().zip(self.steps.keys().next_back());
         let (least, greatest) = ends.map_or((0, 0), |(first, last)| (value(first), value(last)));
         let tried = Tried { least, greatest, count: self.steps.len(), beyond };
         match located {
-            Found::Everywhere => Open::Everywhere(tried),
-            Found::Several(answers) => {
+            SearchOutcome::Everywhere => Open::Everywhere(tried),
+            SearchOutcome::Several(answers) => {
                 Open::Several(answers.iter().map(|(step, holds)| (value(step), *holds)).collect())
             }
-            Found::Nowhere | Found::Border(_) => Open::Nowhere(tried),
+            SearchOutcome::Nowhere | SearchOutcome::Border(_) => Open::Nowhere(tried),
         }
     }
 }

@@ -2,18 +2,18 @@
 
 use super::figures::{axis, column_unit, with_unit};
 use super::question::Question;
-use super::{Answer, Reading};
-use crate::sweep::figures::{Figure, estimate};
+use super::{CellAnswer, Reading};
+use crate::sweep::figures::{SweepFigure, estimate};
 use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use sim_report::plot::scale::Scale;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{line, theme};
 
 /// The most searches that are drawn. The table has all of them.
 const DRAWN: usize = 6;
 
 /// The figure of the condition at this position in `until`.
-pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) -> Figure {
+pub(super) fn figure(question: &Question, answers: &[CellAnswer], condition: usize) -> SweepFigure {
     let (bound, metric) = (question.until[condition].limit, &question.until[condition].metric);
     let title = format!("The {} against {}", metric.label(), question.path);
     let mut canvas = Canvas::column(
@@ -21,7 +21,7 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
         &format!("Mean over {} seeds, with 95 % confidence intervals", question.replications),
     );
     let drawn = &answers[..answers.len().min(DRAWN)];
-    let item = |(n, answer): (usize, &Answer)| {
+    let item = |(n, answer): (usize, &CellAnswer)| {
         LegendItem::new(
             question.place(&answer.cell),
             theme::series_colour(n),
@@ -64,7 +64,7 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
     } else {
         String::new()
     };
-    Figure {
+    SweepFigure {
         name: format!("metric-{}", condition + 1),
         see: format!("The limit is where a curve crosses the dashed bound. Gaps mark values at which the metric is missing, and an arrowhead marks an interval that goes on.{more}").into(),
         svg: canvas.finish(8.0, &title),
@@ -73,14 +73,14 @@ pub(super) fn figure(question: &Question, answers: &[Answer], condition: usize) 
     }
 }
 
-fn table(question: &Question, answers: &[Answer], condition: usize) -> DataTable {
+fn table(question: &Question, answers: &[CellAnswer], condition: usize) -> DataTable {
     let (unit, scale) = column_unit(question);
     let columns = ["search".to_owned(), format!("value{unit}")];
     let mut table =
         DataTable::new(columns.into_iter().chain(Reading::columns(&question.until[condition].metric)));
     for answer in answers {
         for (value, readings) in answer.tried.chunk_by(|a, b| a.0 == b.0).map(|same| &same[0]) {
-            let cells = [Cell::Text(question.place(&answer.cell)), Cell::Num(*value as f64 / scale)];
+            let cells = [DataCell::Text(question.place(&answer.cell)), DataCell::Num(*value as f64 / scale)];
             table.push(cells.into_iter().chain(readings[condition].cells()).collect());
         }
     }

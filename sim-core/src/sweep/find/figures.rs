@@ -1,20 +1,22 @@
 //! Tables and figures of limits: a map for two axes, a line chart for one, and a list of arms for none.
 
 use super::question::{Push, Question};
-use super::{Answer, Limit, Note, Open, Reading, Tried};
-use crate::sweep::axis::Axis;
-use crate::sweep::figures::Figure;
+use super::{CellAnswer, Limit, Note, Open, Reading, Tried};
+use crate::sweep::axis::SweepAxis;
+use crate::sweep::figures::SweepFigure;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math;
 use sim_model::records::record::Resource;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
-use sim_report::plot::bars::{ROW_LABEL, Rows, label_width};
+use sim_report::bottleneck::UNRESOLVED;
+use sim_report::plot::bars::{ROW_LABEL, RowPanel, label_width};
 use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use sim_report::plot::scale::Scale;
 use sim_report::plot::svg::{Anchor, TextStyle};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{line, theme};
 use sim_report::warnings::RunWarningKind;
+use sim_scenario::overrides::Arm;
 
 /// Height of a row of a map or a list.
 const ROW: f64 = 44.0;
@@ -23,7 +25,7 @@ const ROW: f64 = 44.0;
 pub fn binding(limit: &Limit) -> &'static str {
     let other = match limit.of_rollups {
         Some(RollupBottleneck::Nothing) => "none",
-        _ if limit.is_unresolved() => sim_report::bottleneck::UNRESOLVED,
+        _ if limit.is_unresolved() => UNRESOLVED,
         _ => "protocol",
     };
     limit.binds().map_or(other, Push::name)
@@ -95,7 +97,7 @@ pub(super) fn column_unit(question: &Question) -> (String, f64) {
 }
 
 /// A table with one row per answer. Values are in the smallest unit, which the column names state.
-pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
+pub fn table(question: &Question, answers: &[CellAnswer]) -> DataTable {
     let (unit, scale) = column_unit(question);
     let mut columns = vec!["arm".to_owned()];
     columns.extend(question.along.iter().map(|axis| axis.name.clone()));
@@ -107,30 +109,32 @@ pub fn table(question: &Question, answers: &[Answer]) -> DataTable {
     columns.push(BOTTLENECK.to_owned());
     let mut table = DataTable::new(columns);
     for answer in answers {
-        let mut row = vec![Cell::Text(question.arms[answer.cell.arm].name.clone())];
-        row.extend(answer.cell.values.iter().map(|value| Cell::Text(value.label.clone())));
+        let mut row = vec![DataCell::Text(question.arms[answer.cell.arm].name.clone())];
+        row.extend(answer.cell.values.iter().map(|value| DataCell::Text(value.label.clone())));
         match &answer.limit {
             Ok(limit) => {
                 let (value, low, high) = question.ends(limit);
-                row.extend([Some(value), low, high].map(|v| Cell::maybe(v.map(|v| v / scale))));
-                row.push(Cell::Text(binding(limit).to_owned()));
-                row.push(Cell::Text(question.until[limit.condition].text.clone()));
-                row.extend(limit.gains.map(|gain| Cell::maybe(gain.map(|gain| gain * 100.0))));
-                row.push(Cell::Empty);
+                row.extend([Some(value), low, high].map(|v| DataCell::maybe(v.map(|v| v / scale))));
+                row.push(DataCell::Text(binding(limit).to_owned()));
+                row.push(DataCell::Text(question.until[limit.condition].text.clone()));
+                row.extend(limit.gains.map(|gain| DataCell::maybe(gain.map(|gain| gain * 100.0))));
+                row.push(DataCell::Empty);
             }
             Err(open) => {
-                row.extend(vec![Cell::Empty; 5 + Push::ALL.len()]);
-                row.push(Cell::Text(open_in_words(question, open)));
+                row.extend(vec![DataCell::Empty; 5 + Push::ALL.len()]);
+                row.push(DataCell::Text(open_in_words(question, open)));
             }
         }
         row.push(if answer.notes.is_empty() {
-            Cell::Empty
+            DataCell::Empty
         } else {
-            Cell::Text(answer.notes.iter().map(Note::to_string).collect::<Vec<_>>().join(" "))
+            DataCell::Text(answer.notes.iter().map(Note::to_string).collect::<Vec<_>>().join(" "))
         });
         row.extend(answer.limit.iter().flat_map(|limit| &limit.shown).flat_map(Reading::cells));
-        row.resize(table.columns.len() - 1, Cell::Empty);
-        row.push(answer.limit.as_ref().map_or(Cell::Empty, |limit| Cell::Text(limit.bottleneck_name())));
+        row.resize(table.columns.len() - 1, DataCell::Empty);
+        row.push(
+            answer.limit.as_ref().map_or(DataCell::Empty, |limit| DataCell::Text(limit.bottleneck_name())),
+        );
         table.push(row);
     }
     table
@@ -148,7 +152,7 @@ pub fn asked(question: &Question) -> String {
 }
 
 /// The figure of the answers.
-pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
+pub fn figure(question: &Question, answers: &[CellAnswer]) -> SweepFigure {
     let title = match answers.iter().find_map(|answer| answer.limit.as_ref().ok()) {
         Some(Limit { is_greatest: true, .. }) => format!("Maximum {}", asked(question)),
         Some(_) => format!("Minimum {}", asked(question)),
@@ -167,7 +171,7 @@ pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
             .map(|(name, resource)| LegendItem::new(name, theme::resource_colour(resource), Swatch::Square)),
     );
     // Names have no place on an axis of numbers.
-    let numbers = |axis: &Axis| axis.values.iter().all(|value| axis.size(value).is_some());
+    let numbers = |axis: &SweepAxis| axis.values.iter().all(|value| axis.size(value).is_some());
     match question.along.as_slice() {
         [axis] if numbers(axis) => lines(question, answers, &mut canvas),
         [] | [_] => list(question, answers, &mut canvas),
@@ -180,7 +184,7 @@ pub fn figure(question: &Question, answers: &[Answer]) -> Figure {
         }
         _ => String::new(),
     };
-    Figure {
+    SweepFigure {
         name: "limits".to_owned(),
         see: (match question.along.len() {
             2 => "Colours show the bottleneck. A thick border, if there is one, marks where the bottleneck changes.",
@@ -215,7 +219,7 @@ pub(super) fn with_unit(name: &str, unit: &str) -> String {
 }
 
 /// Draws one row per arm.
-fn list(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
+fn list(question: &Question, answers: &[CellAnswer], canvas: &mut Canvas) {
     let limits = || answers.iter().filter_map(|answer| answer.limit.as_ref().ok());
     let ends = limits().flat_map(|limit| {
         let (value, low, high) = question.ends(limit);
@@ -224,14 +228,14 @@ fn list(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
     let least = limits().map(|limit| limit.ends().0).fold(f64::MAX, f64::min);
     let (unit, scale) = question.unit_for(least);
     let x = axis(&unit, ends.map(|value| value / scale));
-    let name = |answer: &Answer| {
+    let name = |answer: &CellAnswer| {
         let values = answer.cell.values.iter().map(|value| value.label.as_str());
         std::iter::once(question.arms[answer.cell.arm].name.as_str())
             .chain(values)
             .collect::<Vec<_>>()
             .join(", ")
     };
-    let rows = Rows::new(
+    let rows = RowPanel::new(
         canvas,
         &answers.iter().map(name).collect::<Vec<_>>(),
         ROW,
@@ -268,15 +272,15 @@ fn list(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
 }
 
 /// A line for each arm.
-fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
+fn lines(question: &Question, answers: &[CellAnswer], canvas: &mut Canvas) {
     let axis = &question.along[0];
     let limits = || answers.iter().filter_map(|answer| answer.limit.as_ref().ok());
     let least = limits().map(|limit| limit.ends().0).fold(f64::MAX, f64::min);
     let (unit, scale) = question.unit_for(least);
-    let size = |n: usize, answer: &Answer| axis.size(&answer.cell.values[0]).unwrap_or(n as f64 + 1.0);
+    let size = |n: usize, answer: &CellAnswer| axis.size(&answer.cell.values[0]).unwrap_or(n as f64 + 1.0);
     let row = question.row_length();
     if question.arms.len() > 1 {
-        let arm = |(n, arm): (usize, &sim_scenario::overrides::Arm)| {
+        let arm = |(n, arm): (usize, &Arm)| {
             LegendItem::new(&arm.name, theme::series_colour(n), Swatch::Line(theme::series_dash(n)))
         };
         canvas.legend(&question.arms.iter().enumerate().map(arm).collect::<Vec<_>>());
@@ -296,7 +300,7 @@ fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
         if axis.unit.is_empty() { axis.name.clone() } else { format!("{} ({})", axis.name, axis.unit) };
     panel.draw_x(&mut canvas.svg, &along);
     for (arm, answers) in answers.chunks(row).enumerate() {
-        let point = |(n, answer): (usize, &Answer)| {
+        let point = |(n, answer): (usize, &CellAnswer)| {
             let limit = answer.limit.as_ref().ok()?;
             Some((size(n, answer), limit.ends().0 / scale))
         };
@@ -320,7 +324,7 @@ fn lines(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
 }
 
 /// Draws a map for each arm, with the first axis vertical and the second horizontal.
-fn maps(question: &Question, answers: &[Answer], canvas: &mut Canvas) {
+fn maps(question: &Question, answers: &[CellAnswer], canvas: &mut Canvas) {
     let [up, right] = [&question.along[0], &question.along[1]];
     let (rows, columns) = (up.values.len(), right.values.len());
     let names = label_width(canvas, up.values.iter().map(|value| &value.label));
@@ -407,7 +411,7 @@ pub(super) fn caveat(notes: &[Note]) -> &'static str {
 }
 
 /// Describes a cell's result, without its notes.
-pub fn answer_in_words(question: &Question, answer: &Answer) -> String {
+pub fn answer_in_words(question: &Question, answer: &CellAnswer) -> String {
     let result = match &answer.limit {
         Ok(limit) if limit.of_rollups == Some(RollupBottleneck::Nothing) => "1 is enough".to_owned(),
         Ok(limit) => format!(

@@ -3,8 +3,8 @@
 use super::approach::{Approach, Trend};
 use super::border::Border;
 use super::locate::sample;
-use super::question::{Cell, Push};
-use super::{Curve, FindError, Runset, Search, mean};
+use super::question::{Push, SearchCell};
+use super::{FindError, MetricCurve, Runset, Search, mean};
 use sim_model::kernel::math;
 use sim_report::metrics::Value;
 
@@ -12,14 +12,14 @@ use sim_report::metrics::Value;
 /// of the resource as there can be.
 pub(super) fn gain(
     search: &Search<'_>,
-    cell: &Cell,
-    curve: &Curve<'_>,
+    cell: &SearchCell,
+    curve: &MetricCurve<'_>,
     border: Border,
     trend: Trend,
     push: Push,
 ) -> Result<Option<f64>, FindError> {
     let (question, ground) = (curve.question, curve.ground);
-    let mut pushed = Curve::new(question, ground);
+    let mut pushed = MetricCurve::new(question, ground);
     let approach = Approach { first: ground.first, last: ground.last, octave: question.octave(), trend };
     let pushed_border = approach.border(&[border.fails], |step| {
         // A border that stays between the same two steps needs runs at only one of them.
@@ -41,7 +41,7 @@ pub(super) fn gain(
 
 /// The conditions' metrics at the step that holds, if the resource changes them by the same factor as in the runs `beyond` the
 /// border. `None` unless all have such a factor and the conditions then still hold.
-fn scaled_to_holds(curve: &Curve<'_>, border: Border, beyond: &Runset) -> Option<Runset> {
+fn scaled_to_holds(curve: &MetricCurve<'_>, border: Border, beyond: &Runset) -> Option<Runset> {
     let mut values = curve.steps[&border.holds][0].clone();
     for condition in &curve.question.until {
         let before = curve.mean(border.fails, condition, None).filter(|mean| *mean > 0.0)?;

@@ -1,11 +1,11 @@
 //! Answers as they are stored next to their page for later display: the result of each cell, and the scenario at each limit.
 
 use super::figures::{asked, bottleneck_in_words, caveat, in_words, open_in_words};
-use super::question::{Cell, Push, Question};
+use super::question::{Push, Question, SearchCell};
 use super::steady::Length;
-use super::{Answer, FindError, Limit, Note, Reading};
-use crate::sweep::inputs;
+use super::{CellAnswer, FindError, Limit, Note, Reading};
 use crate::sweep::store::{io_error, write_whole};
+use crate::sweep::{inputs, warnings};
 use crate::{Scenario, migrate};
 use serde::{Deserialize, Serialize};
 use sim_model::kernel::cold_sort::ColdSort;
@@ -68,8 +68,8 @@ pub fn resource(limit: &Limit) -> Resource {
 }
 
 /// The limit or optimum of a cell.
-pub(super) struct Found<'a> {
-    pub cell: &'a Cell,
+pub(super) struct CellResult<'a> {
+    pub cell: &'a SearchCell,
     /// In smallest units.
     pub value: Option<u64>,
     pub told: String,
@@ -78,8 +78,8 @@ pub(super) struct Found<'a> {
     pub notes: &'a [Note],
 }
 
-impl<'a> Found<'a> {
-    pub fn of(question: &Question, answer: &'a Answer) -> Self {
+impl<'a> CellResult<'a> {
+    pub fn of(question: &Question, answer: &'a CellAnswer) -> Self {
         let told = match &answer.limit {
             Ok(limit) => format!("{}; {}", in_words(question, limit), bottleneck_in_words(limit)),
             Err(open) => open_in_words(question, open),
@@ -108,14 +108,14 @@ pub(super) fn write<'a>(
     dir: &Path,
     question: &Question,
     sentence: String,
-    answers: impl Iterator<Item = Found<'a>>,
+    answers: impl Iterator<Item = CellResult<'a>>,
 ) -> Result<Vec<Place>, FindError> {
     let scenarios = dir.join("scenarios");
     fs::create_dir_all(&scenarios).map_err(io_error("create", &scenarios))?;
     let of_question =
         question.warnings().into_iter().map(|text| RunWarning::new(RunWarningKind::Other, text));
     let (mut places, mut warnings): (_, Vec<_>) = (Vec::new(), of_question.collect());
-    for (n, Found { cell, value, mut told, shown, binds, notes }) in answers.enumerate() {
+    for (n, CellResult { cell, value, mut told, shown, binds, notes }) in answers.enumerate() {
         shown.iter().for_each(|reading| told += &format!("; {reading}"));
         for note in notes.iter().filter(|note| note.is_caveat()) {
             told += &format!(". {}", note.to_string().trim_end_matches('.'));
@@ -130,7 +130,7 @@ pub(super) fn write<'a>(
             unwritten: None,
         };
         if let Some((Ok(model), value)) = value
-            .map(|value| question.with_length(Length::in_notes(notes)).plan(cell, value, None, 0))
+            .map(|value| question.with_length(Length::in_notes(notes)).model(cell, value, None, 0))
             .zip(place.limit.clone())
         {
             let name = format!("scenarios/{n}.ron");
@@ -161,7 +161,7 @@ pub(super) fn write<'a>(
         places.push(place);
     }
     warnings.cold_sort_by_key(|warning| warning.kind);
-    crate::sweep::warnings::write(dir, &warnings)?;
+    warnings::write(dir, &warnings)?;
     let kept = Kept {
         format: FORMAT.to_owned(),
         question: asked(question),

@@ -5,10 +5,10 @@
 //!
 //! Must never be true: that a preview's result is reported, or enters a limit or its interval. Previews only choose the values to run.
 
-use super::approach::{Approach, Sample, Trend};
-use super::border::{self, Border, Found, Line};
-use super::question::{Cell, Question};
-use super::{Curve, FindError, Runset, Search, mean, missing};
+use super::approach::{Approach, ConditionSample, SampledStep, Trend};
+use super::border::{self, Border, Line, SearchOutcome};
+use super::question::{Question, SearchCell};
+use super::{FindError, MetricCurve, Runset, Search, mean, missing};
 use sim_model::kernel::math;
 use sim_model::model::metrics::Unit;
 use sim_model::model::{ChainModel, Model};
@@ -32,13 +32,13 @@ pub(super) struct Previous {
 }
 
 /// The conditions in these runs.
-pub(super) fn sample(question: &Question, runs: &Runset) -> Sample {
+pub(super) fn sample(question: &Question, runs: &Runset) -> ConditionSample {
     let means = || question.until.iter().map(|condition| (condition, mean(runs, &condition.metric, None)));
     let excess = means().try_fold(f64::MIN, |most, (condition, mean)| {
         let ratio = mean.filter(|mean| *mean > 0.0 && condition.limit > 0.0)? / condition.limit;
         Some(most.max(if condition.is_most { math::ln(ratio) } else { -math::ln(ratio) }))
     });
-    Sample { holds: means().all(|(condition, mean)| condition.holds(mean)), excess }
+    ConditionSample { holds: means().all(|(condition, mean)| condition.holds(mean)), excess }
 }
 
 /// The beginning of a run, if it costs at most half as much and nothing in the model needs the rest.
@@ -70,20 +70,23 @@ fn shortened(question: &Question, model: &Model) -> Option<Model> {
 /// The search of one cell.
 pub(super) struct Locator<'a, 'c> {
     pub search: &'a Search<'a>,
-    pub cell: &'a Cell,
-    pub curve: &'a mut Curve<'c>,
+    pub cell: &'a SearchCell,
+    pub curve: &'a mut MetricCurve<'c>,
 }
 
 impl Locator<'_, '_> {
     /// What whole runs of all seeds show, and the trend if there is a border.
-    pub fn locate(&mut self, previous: Option<Previous>) -> Result<(Found, Option<Trend>), FindError> {
+    pub fn locate(
+        &mut self,
+        previous: Option<Previous>,
+    ) -> Result<(SearchOutcome, Option<Trend>), FindError> {
         let (question, ground) = (self.search.question, self.curve.ground);
         let (first, last, octave) = (ground.first, ground.last, question.octave());
         let near = previous.map(|previous| question.nearest(ground, previous.value));
         if let Some((near, trend)) = near.zip(previous.and_then(|previous| previous.trend))
             && let Some(border) = self.approach(Approach { first, last, octave, trend }, &[near])?
         {
-            return Ok((Found::Border(border), Some(trend)));
+            return Ok((SearchOutcome::Border(border), Some(trend)));
         }
         let line = Line { first, last, start: near.or(ground.ends.is_none().then_some(0)), stride: octave };
         let scan = question.even_steps(ground).unwrap_or_else(|| line.quarters());
@@ -95,18 +98,21 @@ impl Locator<'_, '_> {
         })?;
         match enclosed {
             Ok(Border { holds, fails }) => {
-                let trend = Trend::between((holds, self.preview(holds)?), (fails, self.preview(fails)?));
+                let trend = Trend::between(
+                    SampledStep { step: holds, sample: self.preview(holds)? },
+                    SampledStep { step: fails, sample: self.preview(fails)? },
+                );
                 // A border elsewhere in a range contradicts a preview, so there may be several.
                 let (first, last) =
                     if is_scanned { (holds.min(fails), holds.max(fails)) } else { (first, last) };
                 if let Some(border) =
                     self.approach(Approach { first, last, octave, trend }, &[holds, fails])?
                 {
-                    return Ok((Found::Border(border), Some(trend)));
+                    return Ok((SearchOutcome::Border(border), Some(trend)));
                 }
             }
-            Err(uniform @ (Found::Everywhere | Found::Nowhere)) if !is_scanned => {
-                if self.is_uniform(uniform == Found::Everywhere)? {
+            Err(uniform @ (SearchOutcome::Everywhere | SearchOutcome::Nowhere)) if !is_scanned => {
+                if self.is_uniform(uniform == SearchOutcome::Everywhere)? {
                     return Ok((uniform, None));
                 }
             }
@@ -127,7 +133,7 @@ impl Locator<'_, '_> {
 
     /// Whether all seeds agree with previews that all have one outcome: at both ends, and where it was closest to changing.
     fn is_uniform(&mut self, holds: bool) -> Result<bool, FindError> {
-        let Curve { question, ground, previews, .. } = &*self.curve;
+        let MetricCurve { question, ground, previews, .. } = &*self.curve;
         let margins =
             previews.iter().filter_map(|(step, runs)| Some((*step, sample(question, runs).excess?.abs())));
         let closest = margins.min_by(|a, b| a.1.total_cmp(&b.1)).map(|(step, _)| step);
@@ -138,18 +144,26 @@ impl Locator<'_, '_> {
     }
 
     /// The search with all seeds at every step, for when previews find no single border or have misled.
-    fn without_previews(&mut self, line: Line, scan: [i32; 5]) -> Result<(Found, Option<Trend>), FindError> {
+    fn without_previews(
+        &mut self,
+        line: Line,
+        scan: [i32; 5],
+    ) -> Result<(SearchOutcome, Option<Trend>), FindError> {
         let located = border::search_from(line, scan, |step| self.whole(step).map(|sample| sample.holds))?;
         let outcomes = || self.curve.steps.keys().map(|step| (*step, self.curve.holds(*step, None)));
         Ok(match located {
-            Found::Border(Border { holds, fails }) => {
-                (located, Some(Trend::between((holds, self.whole(holds)?), (fails, self.whole(fails)?))))
+            SearchOutcome::Border(Border { holds, fails }) => {
+                let trend = Trend::between(
+                    SampledStep { step: holds, sample: self.whole(holds)? },
+                    SampledStep { step: fails, sample: self.whole(fails)? },
+                );
+                (located, Some(trend))
             }
             // The steps that previews led to count as well.
-            Found::Everywhere | Found::Nowhere
-                if outcomes().any(|outcome| outcome.1 != (located == Found::Everywhere)) =>
+            SearchOutcome::Everywhere | SearchOutcome::Nowhere
+                if outcomes().any(|outcome| outcome.1 != (located == SearchOutcome::Everywhere)) =>
             {
-                (Found::Several(outcomes().collect()), None)
+                (SearchOutcome::Several(outcomes().collect()), None)
             }
             located => (located, None),
         })
@@ -174,7 +188,7 @@ impl Locator<'_, '_> {
     }
 
     /// The conditions in whole runs of all seeds.
-    fn whole(&mut self, step: i32) -> Result<Sample, FindError> {
+    fn whole(&mut self, step: i32) -> Result<ConditionSample, FindError> {
         let question = self.search.question;
         if !self.curve.steps.contains_key(&step) {
             let runs = self.search.runs_at(self.cell, question.value(self.curve.ground, step), None)?;
@@ -188,12 +202,12 @@ impl Locator<'_, '_> {
     }
 
     /// The conditions in the cheapest run that has a value for them, or in those of all seeds if they have been made.
-    fn preview(&mut self, step: i32) -> Result<Sample, FindError> {
+    fn preview(&mut self, step: i32) -> Result<ConditionSample, FindError> {
         let question = self.search.question;
         if let Some(runs) = self.curve.steps.get(&step).or_else(|| self.curve.previews.get(&step)) {
             return Ok(sample(question, runs));
         }
-        let model = question.plan(self.cell, question.value(self.curve.ground, step), None, 0)?;
+        let model = question.model(self.cell, question.value(self.curve.ground, step), None, 0)?;
         let lacks =
             |runs: &Runset, reason| question.deciding().any(|metric| missing(runs, metric) == Some(reason));
         let runs = match shortened(question, &model).map(|short| self.search.measure(vec![short])) {

@@ -41,14 +41,14 @@ pub use reading::Reading;
 
 use super::run::{RunOptions, Shard};
 use super::run_file::StoredRun;
-use super::runner::{Call, Runner};
+use super::runner::{Runner, RunnerInputs};
 use super::store::{Store, StoreError};
-use crate::sweep::store::Outcome;
-use border::{Border, Found};
+use crate::sweep::store::RunOutcome;
+use border::{Border, SearchOutcome};
 use condition::Condition;
-use curve::Curve;
+use curve::MetricCurve;
 use locate::{Locator, Previous};
-use question::{Cell, Push};
+use question::{Push, SearchCell};
 use sim_model::kernel::{math, stats};
 use sim_model::model::Model;
 use sim_model::model::metrics::Unit;
@@ -84,6 +84,9 @@ pub enum FindError {
     /// A run failed.
     #[error("a run failed: {0}")]
     Run(String),
+    /// The caller stopped the search.
+    #[error("cancelled")]
+    Cancelled,
     /// No run has a value for a condition's metric.
     #[error("`{0}`: no run of this scenario has a value for this metric")]
     NoNumber(String),
@@ -184,9 +187,9 @@ impl Limit {
 
 /// The result for one cell.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Answer {
+pub struct CellAnswer {
     /// The cell.
-    pub cell: Cell,
+    pub cell: SearchCell,
     /// The limit, or why none was found.
     pub limit: Result<Limit, Open>,
     /// What to read before quoting it, including the warnings of the runs at the limit.
@@ -195,7 +198,7 @@ pub struct Answer {
     pub tried: Vec<(u64, Vec<Reading>)>,
 }
 
-impl Answer {
+impl CellAnswer {
     /// Its notes without the warnings that only describe its runs.
     pub fn caveats(&self) -> impl Iterator<Item = &Note> {
         self.notes.iter().filter(|note| note.is_caveat())
@@ -223,8 +226,8 @@ impl Progress {
         options: &'a RunOptions<'a>,
         name: &'a str,
         comment: &'a [String],
-    ) -> Call<'a> {
-        Call { store, options, made: &self.made, found: &self.found, name, comment, pair_steps: None }
+    ) -> RunnerInputs<'a> {
+        RunnerInputs { store, options, made: &self.made, found: &self.found, name, comment, pair_steps: None }
     }
 }
 
@@ -238,7 +241,7 @@ pub fn answer(
     jobs: NonZeroUsize,
     progress: &Progress,
     clock_s: &(dyn Fn() -> f64 + Sync),
-) -> Result<Vec<Answer>, FindError> {
+) -> Result<Vec<CellAnswer>, FindError> {
     answer_with(question, store, &RunOptions::new(jobs, clock_s), progress)
 }
 
@@ -254,7 +257,7 @@ pub fn answer_with(
     store: &Store,
     options: &RunOptions<'_>,
     progress: &Progress,
-) -> Result<Vec<Answer>, FindError> {
+) -> Result<Vec<CellAnswer>, FindError> {
     search_rows(question, store, options, progress, |search, cells| search.row(cells))
 }
 
@@ -269,10 +272,11 @@ pub fn answer_until_cancelled(
     options: &RunOptions<'_>,
     progress: &Progress,
     cancel: &AtomicBool,
-) -> Result<Option<Vec<Answer>>, FindError> {
-    let of_row = |search: &Search<'_>, cells: &[Cell]| Search { cancel: Some(cancel), ..*search }.row(cells);
+) -> Result<Option<Vec<CellAnswer>>, FindError> {
+    let of_row =
+        |search: &Search<'_>, cells: &[SearchCell]| Search { cancel: Some(cancel), ..*search }.row(cells);
     match search_rows(question, store, options, progress, of_row) {
-        Err(FindError::Run(why)) if why == CANCELLED => Ok(None),
+        Err(FindError::Cancelled) => Ok(None),
         answers => answers.map(Some),
     }
 }
@@ -280,17 +284,17 @@ pub fn answer_until_cancelled(
 /// Searches the cells of `earlier` answers again, each from its earlier limit.
 pub(super) fn answer_again(
     question: &Question,
-    earlier: &[&Answer],
+    earlier: &[&CellAnswer],
     store: &Store,
     options: &RunOptions<'_>,
     progress: &Progress,
     cancel: Option<&AtomicBool>,
-) -> Result<Vec<Answer>, FindError> {
+) -> Result<Vec<CellAnswer>, FindError> {
     progress.wanted.fetch_add(earlier.len(), Ordering::Relaxed);
     progress.call(store, options, &question.path, &question.comment).run(|runner| {
         let search = Search { question, runner, progress, cancel };
         let again = |at: usize| {
-            let Answer { cell, limit, .. } = earlier[at];
+            let CellAnswer { cell, limit, .. } = earlier[at];
             let mut before =
                 limit.as_ref().ok().map(|limit| Previous { value: limit.ends().0 as u64, trend: None });
             let answer = search.steady_answer(cell, &mut before);
@@ -301,19 +305,16 @@ pub(super) fn answer_again(
     })
 }
 
-/// Ends the searches of a cancelled call as a failed run would.
-const CANCELLED: &str = "cancelled";
-
 /// Applies `of_row` to the rows of cells that belong to a shard.
 fn search_rows<T: Send>(
     question: &Question,
     store: &Store,
     options: &RunOptions<'_>,
     progress: &Progress,
-    of_row: impl Fn(&Search<'_>, &[Cell]) -> Result<Vec<T>, FindError> + Sync,
+    of_row: impl Fn(&Search<'_>, &[SearchCell]) -> Result<Vec<T>, FindError> + Sync,
 ) -> Result<Vec<T>, FindError> {
     let cells = question.cells();
-    let rows: Vec<&[Cell]> = cells.chunks(question.row_length()).collect();
+    let rows: Vec<&[SearchCell]> = cells.chunks(question.row_length()).collect();
     let shards = options.shard.of.min(rows.len());
     let shard = Shard { index: (options.shard.index - 1) % shards + 1, of: shards };
     let chosen: Vec<usize> = (0..rows.len()).filter(|row| shard.holds(*row)).collect();
@@ -337,8 +338,8 @@ pub(in crate::sweep) fn measure(
 ) -> Result<Runset, FindError> {
     let values = |stored: &StoredRun| {
         let values = match &stored.run.outcome {
-            Outcome::Done { metrics, .. } => metrics,
-            Outcome::Failed { error } => return Err(FindError::Run(error.clone())),
+            RunOutcome::Done { metrics, .. } => metrics,
+            RunOutcome::Failed { error } => return Err(FindError::Run(error.clone())),
         };
         if deciding.iter().all(|metric| values.get(metric) != Value::Missing(Missing::Undefined)) {
             return Ok(values.clone());
@@ -361,12 +362,12 @@ struct Search<'a> {
 impl Search<'_> {
     fn measure(&self, models: Vec<Model>) -> Result<Runset, FindError> {
         if self.cancel.is_some_and(|cancel| cancel.load(Ordering::Relaxed)) {
-            return Err(FindError::Run(CANCELLED.to_owned()));
+            return Err(FindError::Cancelled);
         }
         measure(self.runner, models, &self.question.deciding().collect::<Vec<_>>())
     }
 
-    fn row(&self, cells: &[Cell]) -> Result<Vec<Answer>, FindError> {
+    fn row(&self, cells: &[SearchCell]) -> Result<Vec<CellAnswer>, FindError> {
         let mut before = None;
         let mut answers = Vec::with_capacity(cells.len());
         for cell in cells {
@@ -377,7 +378,11 @@ impl Search<'_> {
     }
 
     /// A cell's answer from runs that are as long as it needs, or as the budget allows.
-    fn steady_answer(&self, cell: &Cell, before: &mut Option<Previous>) -> Result<Answer, FindError> {
+    fn steady_answer(
+        &self,
+        cell: &SearchCell,
+        before: &mut Option<Previous>,
+    ) -> Result<CellAnswer, FindError> {
         let (mut first, mut lengthened): (Option<Length>, Option<(Length, Doubt)>) = (None, None);
         loop {
             let question = &self.question.with_length(lengthened.map(|(length, _)| length));
@@ -391,7 +396,7 @@ impl Search<'_> {
             let Findings { notes, tried, beyond } = findings;
             let mut notes: Vec<Note> = notes.into_iter().map(Note::Remark).collect();
             if let Some((doubt, value)) = search.doubt(cell, &limit, &beyond) {
-                let model = question.plan(cell, value, None, 0)?;
+                let model = question.model(cell, value, None, 0)?;
                 let (length, longer_by) =
                     (Length::of(&model), question.longer_by.unwrap_or(steady::LONGER_BY));
                 let longer = length.lengthened(doubt, *first.get_or_insert(length), longer_by);
@@ -407,12 +412,12 @@ impl Search<'_> {
                 Err(_) => tried.iter().map(|(value, _)| *value).collect(),
             };
             search.add_warnings(cell, decisive.into_iter(), &mut notes);
-            return Ok(Answer { cell: cell.clone(), limit, notes, tried });
+            return Ok(CellAnswer { cell: cell.clone(), limit, notes, tried });
         }
     }
 
     /// Adds the warnings of the stored runs with these values to an answer's notes, the serious ones before all others.
-    fn add_warnings(&self, cell: &Cell, values: impl Iterator<Item = u64>, notes: &mut Vec<Note>) {
+    fn add_warnings(&self, cell: &SearchCell, values: impl Iterator<Item = u64>, notes: &mut Vec<Note>) {
         let (question, mut runs) = (self.question, Vec::new());
         for value in values {
             let Ok((model, of_scenario)) = question.resolve(cell, value, None) else { continue };
@@ -436,25 +441,25 @@ impl Search<'_> {
     /// The limit of a cell; the search begins near the value `before` it, if there is one.
     fn cell(
         &self,
-        cell: &Cell,
+        cell: &SearchCell,
         before: &mut Option<Previous>,
         Findings { notes, tried, beyond: runs_beyond }: &mut Findings,
     ) -> Result<Result<Limit, Open>, FindError> {
         let question = self.question;
         let (ground, beyond) = question.ground(cell)?;
-        let mut curve = Curve::new(question, &ground);
+        let mut curve = MetricCurve::new(question, &ground);
         let mut locator = Locator { search: self, cell, curve: &mut curve };
         let (located, trend) = locator.locate(*before)?;
         locator.curve.check_numbers()?;
-        let border = if let Found::Border(border) = located { Some(border) } else { None };
+        let border = if let SearchOutcome::Border(border) = located { Some(border) } else { None };
         // A logarithm cannot say where between zero and the first step the limit lies, or how far it moves.
         let is_zero = |step| question.value(&ground, step) == 0;
         let is_beside_zero = border.is_some_and(|border| is_zero(border.holds) || is_zero(border.fails));
         border.filter(|_| !is_beside_zero).map(|border| locator.widen(border)).transpose()?;
         *tried = curve.readings();
         notes.extend(self.l1_notes(cell, ground.from)?);
-        notes.extend(curve.missing_values(|value| question.plan(cell, value, None, 0).ok()));
-        if located == Found::Nowhere
+        notes.extend(curve.missing_values(|value| question.model(cell, value, None, 0).ok()));
+        if located == SearchOutcome::Nowhere
             && question.deciding().any(Metric::describes_rollups)
             && let Some((step, runs)) = curve.steps.last_key_value()
         {
@@ -462,8 +467,10 @@ impl Search<'_> {
             notes.push(format!("With {greatest}, {}.", reading::cause(runs)));
         }
         let border = match located {
-            Found::Border(border) => border,
-            Found::Everywhere if question.counts_rollups() && question.value(&ground, ground.first) == 1 => {
+            SearchOutcome::Border(border) => border,
+            SearchOutcome::Everywhere
+                if question.counts_rollups() && question.value(&ground, ground.first) == 1 =>
+            {
                 *before = Some(Previous { value: 1, trend: None });
                 let most = question.value(&ground, ground.last);
                 notes.push(format!("The conditions hold with every value that was tried, up to {most}."));
@@ -508,7 +515,7 @@ impl Search<'_> {
         let is_selected = selected.is_some();
         let Confirmed { value, runs, slack } = selected.unwrap_or(confirmed);
         if question.until.iter().all(|until| until.metric != *metrics::BLOCK_INTERVAL_MS) {
-            notes.extend(overrun(&question.plan(cell, value, None, 0)?, &runs));
+            notes.extend(overrun(&question.model(cell, value, None, 0)?, &runs));
         }
         let missing_beyond = missing(failing, metric);
         let mut log = curve.interval(border, math::ln(value as f64), slack);
@@ -534,7 +541,7 @@ impl Search<'_> {
     /// The bottleneck of a metric at a value whose `runs` fail the conditions.
     fn bottleneck(
         &self,
-        cell: &Cell,
+        cell: &SearchCell,
         value: u64,
         runs: &Runset,
         metric: &Metric,
@@ -546,7 +553,7 @@ impl Search<'_> {
             let all = models.iter().flat_map(|model| seeds.clone().map(|n| seeded(model, n)));
             Ok::<_, FindError>(self.measure(all.collect())?.chunks(seeds.len()).map(<[_]>::to_vec).collect())
         };
-        let base = question.plan(cell, value, None, 0)?;
+        let base = question.model(cell, value, None, 0)?;
         Ok(Bottleneck::measured(metric, runs, &bottleneck::probe_screened(&base, metric, runs, run)?))
     }
 
@@ -554,7 +561,7 @@ impl Search<'_> {
     /// that makes them hold when it is doubled, or else a limit of the protocol.
     fn rollup_bottleneck(
         &self,
-        cell: &Cell,
+        cell: &SearchCell,
         value: u64,
         runs: &Runset,
         notes: &mut Vec<String>,
@@ -598,8 +605,8 @@ impl Search<'_> {
     }
 
     /// A note for each metric of the L1 that decides a question about a scenario with rollups.
-    fn l1_notes(&self, cell: &Cell, value: u64) -> Result<Vec<String>, FindError> {
-        let has_rollups = !self.question.plan(cell, value, None, 0)?.rollups.is_empty();
+    fn l1_notes(&self, cell: &SearchCell, value: u64) -> Result<Vec<String>, FindError> {
+        let has_rollups = !self.question.model(cell, value, None, 0)?.rollups.is_empty();
         let of_l1 = self.question.deciding().filter(|metric| has_rollups && !metric.describes_rollups());
         Ok(of_l1.map(|metric| format!("`{}` describes the L1, not its rollups.", metric.name())).collect())
     }
@@ -608,8 +615,8 @@ impl Search<'_> {
     /// of a step or of noise in the metric, or between two integers.
     fn confirmed(
         &self,
-        cell: &Cell,
-        curve: &Curve<'_>,
+        cell: &SearchCell,
+        curve: &MetricCurve<'_>,
         border: Border,
         log: f64,
     ) -> Result<Confirmed, FindError> {
@@ -648,7 +655,7 @@ impl Search<'_> {
     /// `fails`. There is none if many nodes lie between them.
     fn as_selected(
         &self,
-        cell: &Cell,
+        cell: &SearchCell,
         [mut holds, mut fails]: [u64; 2],
         notes: &mut Vec<String>,
     ) -> Result<Option<Confirmed>, FindError> {
@@ -656,7 +663,7 @@ impl Search<'_> {
         // The share that a value selects, in ppm, and the number of its nodes.
         let selected = |value: u64| {
             let of_seed = |replication| {
-                let model = question.plan(cell, value, None, replication).ok()?;
+                let model = question.model(cell, value, None, replication).ok()?;
                 let mut scopes = model.interventions.iter().filter_map(|made| made.change.scope());
                 let scope =
                     scopes.find(|scope| Selector::from(*scope).share.is_some_and(|(_, ppm)| ppm == value))?;
@@ -708,8 +715,8 @@ impl Search<'_> {
         }))
     }
 
-    fn runs_at(&self, cell: &Cell, value: u64, push: Option<Push>) -> Result<Runset, FindError> {
-        let model_for = |replication| self.question.plan(cell, value, push, replication);
+    fn runs_at(&self, cell: &SearchCell, value: u64, push: Option<Push>) -> Result<Runset, FindError> {
+        let model_for = |replication| self.question.model(cell, value, push, replication);
         self.measure((0..self.question.replications).map(model_for).collect::<Result<_, _>>()?)
     }
 }

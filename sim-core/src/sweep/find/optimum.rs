@@ -4,7 +4,7 @@
 //! halved until its neighbours differ from it by the precision. All values share their seeds, so they are compared in pairs.
 //! **Leaves out** a second optimum that lies between two of the first values.
 
-use super::question::{Cell, Goal, Question};
+use super::question::{Goal, Question, SearchCell};
 use super::reading::{Reading, cause, exhausted};
 use super::{FindError, Note, Progress, Runset, Search, mean, search_rows};
 use crate::sweep::tables::CONFIDENCE;
@@ -21,7 +21,7 @@ const COARSE: usize = 7;
 /// A value that was tried.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
-pub struct Candidate {
+pub struct TriedValue {
     /// The field's value, in smallest units.
     pub value: u64,
     /// The metric to optimise.
@@ -39,9 +39,9 @@ pub struct Candidate {
 #[non_exhaustive]
 pub struct Optimum {
     /// The cell.
-    pub cell: Cell,
+    pub cell: SearchCell,
     /// All values that were tried, ascending.
-    pub candidates: Vec<Candidate>,
+    pub candidates: Vec<TriedValue>,
     /// The position of the best among them, or why there is none.
     pub best: Result<usize, String>,
     /// What to read before quoting it, including the warnings of its runs.
@@ -50,7 +50,7 @@ pub struct Optimum {
 
 impl Optimum {
     /// The best value that was tried.
-    pub fn winner(&self) -> Option<&Candidate> {
+    pub fn winner(&self) -> Option<&TriedValue> {
         self.candidates.get(*self.best.as_ref().ok()?)
     }
 
@@ -99,7 +99,7 @@ pub fn optimise(
 ) -> Result<Vec<Optimum>, FindError> {
     let goal = question.goal.as_ref().expect("a question with a goal");
     search_rows(question, store, options, progress, |search, cells| {
-        let of_cell = |cell: &Cell| {
+        let of_cell = |cell: &SearchCell| {
             let result = match optimum(search, cell, goal) {
                 Err(FindError::Scenario(error)) => Ok(Optimum {
                     cell: cell.clone(),
@@ -116,7 +116,7 @@ pub fn optimise(
     })
 }
 
-fn optimum(search: &Search<'_>, cell: &Cell, goal: &Goal) -> Result<Optimum, FindError> {
+fn optimum(search: &Search<'_>, cell: &SearchCell, goal: &Goal) -> Result<Optimum, FindError> {
     let question = search.question;
     let (ground, _) = question.ground(cell)?;
     let mut values: Vec<u64> =
@@ -154,7 +154,7 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: &Goal) -> Result<Optimum, Fin
                 (Observation::of_runs(metric, &tried[&best])?, Observation::of_runs(metric, runs)?);
             Pairs { metric, before: &before, after: &after }.difference(&mut Intervals::new(CONFIDENCE))
         });
-        Candidate {
+        TriedValue {
             value: *value,
             goal: Reading::of(runs, &goal.metric),
             shown: question.shown.iter().map(|metric| Reading::of(runs, metric)).collect(),
@@ -164,13 +164,13 @@ fn optimum(search: &Search<'_>, cell: &Cell, goal: &Goal) -> Result<Optimum, Fin
             }),
         }
     };
-    let candidates: Vec<Candidate> = tried.iter().map(candidate).collect();
+    let candidates: Vec<TriedValue> = tried.iter().map(candidate).collect();
     let mut notes = search.l1_notes(cell, values[0])?;
     notes.extend(excluded(question, &candidates));
     if best.is_some_and(|best| [values.first(), values.last()].contains(&Some(&best))) {
         notes.push("The best value is an end of the range, so a better one may lie beyond it.".to_owned());
     }
-    let is_missing_beside = |pair: &[Candidate]| {
+    let is_missing_beside = |pair: &[TriedValue]| {
         pair.iter().any(|candidate| Some(candidate.value) == best)
             && pair.iter().any(|candidate| candidate.goal.value.is_err())
     };
@@ -207,7 +207,7 @@ fn middle(values: &[u64], a: u64, b: u64) -> Option<u64> {
 }
 
 /// Notes on the values that were left out, by reason.
-fn excluded(question: &Question, candidates: &[Candidate]) -> Vec<String> {
+fn excluded(question: &Question, candidates: &[TriedValue]) -> Vec<String> {
     let mut by_reason: SortedMap<String, Vec<String>> = SortedMap::new();
     for candidate in candidates.iter().filter(|candidate| !candidate.is_feasible) {
         let reason = match candidate.goal.value {

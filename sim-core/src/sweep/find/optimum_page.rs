@@ -1,17 +1,17 @@
 //! The folder of an optimum: the answer, the metric against the value, and its tables.
 
-use super::kept::{self, Found};
-use super::optimum::{Candidate, Optimum};
+use super::kept::{self, CellResult};
+use super::optimum::{Optimum, TriedValue};
 use super::page::{self, method, sections};
-use super::question::{Asked, Cell as Place, Question};
+use super::question::{Asked, Question, SearchCell};
 use super::reading::Reading;
 use super::{FindError, figures};
 use crate::sweep::Store;
-use crate::sweep::figures::{Figure, write_files};
+use crate::sweep::figures::{SweepFigure, write_files};
 use maud::html;
 use sim_report::metrics::Metric;
 use sim_report::plot::scale::Scale;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 use sim_report::report::{document, file_link};
 use std::path::{Path, PathBuf};
@@ -48,7 +48,7 @@ fn fill(
     write_files(dir, &figures, plain)?;
     page::write_table(dir, "values", &figures[0].table, question)?;
     page::write_table(dir, "limits", &best_table(question, optima), question)?;
-    let findings = optima.iter().map(|optimum| Found {
+    let findings = optima.iter().map(|optimum| CellResult {
         cell: &optimum.cell,
         value: optimum.winner().map(|best| best.value),
         told: optimum.in_words(question),
@@ -88,11 +88,11 @@ fn table_with(question: &Question, columns: impl IntoIterator<Item = String>) ->
 
 fn row(
     question: &Question,
-    place: &Place,
-    cells: impl IntoIterator<Item = Cell>,
-    candidate: Option<&Candidate>,
-) -> Vec<Cell> {
-    let mut row: Vec<Cell> = names(question, place).map(Cell::Text).chain(cells).collect();
+    place: &SearchCell,
+    cells: impl IntoIterator<Item = DataCell>,
+    candidate: Option<&TriedValue>,
+) -> Vec<DataCell> {
+    let mut row: Vec<DataCell> = names(question, place).map(DataCell::Text).chain(cells).collect();
     let width = row.len() + 3 * (1 + question.shown.len());
     row.extend(
         candidate
@@ -100,11 +100,11 @@ fn row(
             .flat_map(|candidate| [&candidate.goal].into_iter().chain(&candidate.shown))
             .flat_map(Reading::cells),
     );
-    row.resize(width, Cell::Empty);
+    row.resize(width, DataCell::Empty);
     row
 }
 
-fn names(question: &Question, place: &Place) -> impl Iterator<Item = String> {
+fn names(question: &Question, place: &SearchCell) -> impl Iterator<Item = String> {
     std::iter::once(question.arms[place.arm].name.clone())
         .chain(place.values.iter().map(|value| value.label.clone()))
 }
@@ -117,7 +117,7 @@ fn best_table(question: &Question, optima: &[Optimum]) -> DataTable {
     for optimum in optima {
         let [low, high] = optimum.plausible().map_or([None; 2], |ends| ends.map(Some));
         let values = [optimum.winner().map(|best| best.value), low, high]
-            .map(|value| Cell::maybe(value.map(|value| value as f64 / scale)));
+            .map(|value| DataCell::maybe(value.map(|value| value as f64 / scale)));
         let notes: Vec<String> = optimum
             .best
             .clone()
@@ -128,7 +128,7 @@ fn best_table(question: &Question, optima: &[Optimum]) -> DataTable {
         table.push(row(
             question,
             &optimum.cell,
-            values.into_iter().chain([Cell::Text(notes.join(" "))]),
+            values.into_iter().chain([DataCell::Text(notes.join(" "))]),
             optimum.winner(),
         ));
     }
@@ -136,7 +136,7 @@ fn best_table(question: &Question, optima: &[Optimum]) -> DataTable {
 }
 
 /// The metric against the value, with all that were tried in its table.
-fn figure(question: &Question, optima: &[Optimum]) -> Figure {
+fn figure(question: &Question, optima: &[Optimum]) -> SweepFigure {
     let (unit, scale) = figures::column_unit(question);
     let mut table = table_with(question, [format!("value{unit}"), "feasible".to_owned()]);
     let least = optima
@@ -154,10 +154,10 @@ fn figure(question: &Question, optima: &[Optimum]) -> Figure {
     let (y_unit, mut series) = (metric.scaled(means.fold(0.0, f64::max)), Vec::new());
     for (n, optimum) in optima.iter().enumerate() {
         let feasible = || optimum.candidates.iter().filter(|candidate| candidate.is_feasible);
-        let point = |candidate: &Candidate| {
+        let point = |candidate: &TriedValue| {
             Some([candidate.value as f64 / axis_scale, candidate.goal.value.ok()?.mean / y_unit.size])
         };
-        let bar = |candidate: &Candidate| {
+        let bar = |candidate: &TriedValue| {
             let ends = candidate.goal.bounds.map_or([None; 2], |interval| [interval.low(), interval.high()]);
             let [low, high] = ends.map(|end| Some([candidate.value as f64 / axis_scale, end? / y_unit.size]));
             [low, high, None]
@@ -167,7 +167,8 @@ fn figure(question: &Question, optima: &[Optimum]) -> Figure {
         series.push(Series::line(n, feasible().flat_map(bar)).size(1.0));
         series.push(Series::new(Mark::Dots, Colour::Nth(n), optimum.winner().map(point)).size(6.0));
         for candidate in &optimum.candidates {
-            let cells = [Cell::Num(candidate.value as f64 / scale), Cell::Int(candidate.is_feasible.into())];
+            let cells =
+                [DataCell::Num(candidate.value as f64 / scale), DataCell::Int(candidate.is_feasible.into())];
             table.push(row(question, &optimum.cell, cells, Some(candidate)));
         }
     }
@@ -183,5 +184,5 @@ fn figure(question: &Question, optima: &[Optimum]) -> Figure {
     let x = if least == 0 { Axis::fixed(x, "", Scale::spanning(tried)) } else { Axis::log(x, "") };
     let svg = Chart::new(x, y, series).svg(&title, &subtitle, 220.0);
     let see = "The dot is the best value. Values at which a condition fails, or the metric has no value, are only in the table.";
-    Figure { name: "optimum".to_owned(), title, see: see.into(), svg, table }
+    SweepFigure { name: "optimum".to_owned(), title, see: see.into(), svg, table }
 }

@@ -7,15 +7,15 @@
 
 use super::figures::{BOTTLENECK, NOTES, WORDS, answer_in_words, figure, table};
 use super::question::{Asked, Question};
-use super::{Answer, FindError, curve_figure, kept, sentence};
-use crate::sweep::figures::{Figure, write_files};
+use super::{CellAnswer, FindError, curve_figure, kept, sentence};
+use crate::sweep::figures::{SweepFigure, write_files};
 use crate::sweep::inputs;
 use crate::sweep::store::{ENGINE, Store, StoreError, has_format, hash, io_error, write_whole};
 use maud::{Markup, html};
 use serde_json::json;
 use sim_model::records::format::prose;
 use sim_report::place::write_folder;
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::report::{document, file_link, section};
 use sim_report::tables::{Get, column, writer};
 use sim_scenario::library::InputFiles;
@@ -62,17 +62,17 @@ pub fn write(
     store: &Store,
     question: &Question,
     asked: &Asked,
-    answers: &[Answer],
+    answers: &[CellAnswer],
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, FindError> {
     let curves =
         (0..question.until.len()).map(|condition| curve_figure::figure(question, answers, condition));
-    let figures: Vec<Figure> = [figure(question, answers)].into_iter().chain(curves).collect();
+    let figures: Vec<SweepFigure> = [figure(question, answers)].into_iter().chain(curves).collect();
     write_answer(&folder(store, question, asked), &question.input_files(), |dir| {
         write_files(dir, &figures, plain)?;
         write_table(dir, "limits", &table(question, answers), question)?;
-        let places = answers.iter().map(|answer| kept::Found::of(question, answer));
+        let places = answers.iter().map(|answer| kept::CellResult::of(question, answer));
         kept::write(dir, question, sentence::of_limits(question, answers), places)?;
         write_question(dir, question, asked, command)?;
         Ok(html(question, answers, &figures, command))
@@ -145,17 +145,18 @@ pub(super) fn write_question(
 
 /// A table's texts and numbers as columns of a Parquet file.
 fn parquet(table: &DataTable, axes: usize) -> io::Result<Vec<u8>> {
-    type Row = Vec<Cell>;
+    type Row = Vec<DataCell>;
     // Column types do not depend on the results.
     let is_text = |n: usize| {
         let name = table.columns[n].as_str();
         n <= axes || [NOTES, BOTTLENECK].contains(&name) || WORDS.contains(&name)
     };
-    let text = |row: &Row, n: usize| if let Cell::Text(text) = &row[n] { Some(text.clone()) } else { None };
+    let text =
+        |row: &Row, n: usize| if let DataCell::Text(text) = &row[n] { Some(text.clone()) } else { None };
     let number = |row: &Row, n: usize| match row[n] {
-        Cell::Num(value) => Some(value),
-        Cell::Int(value) => Some(value as f64),
-        Cell::Text(_) | Cell::Empty => None,
+        DataCell::Num(value) => Some(value),
+        DataCell::Int(value) => Some(value as f64),
+        DataCell::Text(_) | DataCell::Empty => None,
     };
     let columns: Vec<_> = table
         .columns
@@ -171,7 +172,7 @@ fn parquet(table: &DataTable, axes: usize) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn html(question: &Question, answers: &[Answer], figures: &[Figure], command: &str) -> String {
+fn html(question: &Question, answers: &[CellAnswer], figures: &[SweepFigure], command: &str) -> String {
     let detail = format!(
         "{} runs per value near the limit, with the same seeds for all. The limit lies between two values that differ by the requested \
          precision, where linear interpolation of the metric crosses its bound. Parentheses hold a 95 % confidence interval.",
@@ -209,7 +210,7 @@ pub(super) fn method(detail: &str, seed: u64, command: &str) -> Markup {
 }
 
 /// The figures of an answer, each with the seeds in its caption.
-pub(in crate::sweep) fn sections(figures: &[Figure], replications: u32, seed: u64) -> Markup {
+pub(in crate::sweep) fn sections(figures: &[SweepFigure], replications: u32, seed: u64) -> Markup {
     let version = env!("CARGO_PKG_VERSION");
     section::numbered(figures, &format!("Lightcone {version}. {replications} seeds from {seed}."))
 }

@@ -3,22 +3,23 @@
 use super::condition::Condition;
 use super::steady::Length;
 use crate::explain::{self, NumberKind};
-use crate::sweep::axis::{Axis, AxisValue, rounded};
-use crate::sweep::inputs;
+use crate::sweep::axis::{AxisValue, SweepAxis, rounded};
 use crate::sweep::load::REPLICATIONS_MAX;
 use crate::sweep::network_models::Assumption;
 use crate::sweep::spec::AxisSpec;
+use crate::sweep::{inputs, load};
 use sim_model::kernel::{encode, math};
-use sim_model::keys::tree::{Node, Span, Value};
+use sim_model::keys::tree::{Node, Span, TreeValue};
 use sim_model::keys::units::{Duration, Factor};
 use sim_model::model::changes::Changes;
 use sim_model::model::limits::{FLEETS_MAX, SEQUENCERS_MAX};
 use sim_model::model::metrics::Statistic;
 use sim_model::model::{Model, frontier};
+use sim_model::records::format;
 use sim_model::records::warnings::RunWarning;
 use sim_model::rollup::params::SequencingPlan;
 use sim_report::metrics::{self, Metric};
-use sim_scenario::error::Place;
+use sim_scenario::error::SourceLocation;
 use sim_scenario::library::InputFiles;
 use sim_scenario::overrides::{Arm, Override};
 use sim_scenario::tree::{SourceKind, Sources};
@@ -104,7 +105,7 @@ pub struct Question {
     /// The conditions.
     pub until: Vec<Condition>,
     /// The axes along which the limit is searched.
-    pub along: Vec<Axis>,
+    pub along: Vec<SweepAxis>,
     /// The base scenario and its arms.
     pub arms: Vec<Arm>,
     /// Runs per value.
@@ -134,7 +135,7 @@ pub struct Question {
 
 /// An arm with a value on every axis. Each cell has its own limit.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Cell {
+pub struct SearchCell {
     /// Position of the arm.
     pub arm: usize,
     /// A value of every axis.
@@ -157,7 +158,7 @@ impl Question {
     pub fn read_with(scenario: &Path, asked: &Asked, extras: &Extras) -> Result<Self, ScenarioError> {
         let mut sources = Sources::default();
         let refuse = |option: &str, problem: String| {
-            Err(ScenarioError::new(Place::whole(option.to_owned()), "", problem))
+            Err(ScenarioError::new(SourceLocation::whole(option.to_owned()), "", problem))
         };
         check_replications(asked.replications)?;
         if !(1_000..=1_000_000).contains(&asked.precision_ppm) {
@@ -170,7 +171,7 @@ impl Question {
         if asked.along.len() > ALONG_MAX {
             return refuse("--along", format!("{} axes; at most {ALONG_MAX}", asked.along.len()));
         }
-        let along: Vec<Axis> =
+        let along: Vec<SweepAxis> =
             asked.along.iter().map(|text| axis("--along", text, &mut sources)).collect::<Result<_, _>>()?;
         let (path, range) = match asked.field.split_once('=') {
             None => (asked.field.trim().to_owned(), None),
@@ -195,8 +196,9 @@ impl Question {
             }
         }
         let named = |option: &str, name: &String| {
-            metrics::named(name, &defined)
-                .map_err(|problem| ScenarioError::new(Place::whole(format!("{option} {name}")), "", problem))
+            metrics::named(name, &defined).map_err(|problem| {
+                ScenarioError::new(SourceLocation::whole(format!("{option} {name}")), "", problem)
+            })
         };
         let shown = extras.show.iter().map(|name| named("--show", name)).collect::<Result<Vec<_>, _>>()?;
         let goal = match (&extras.minimize, &extras.maximize) {
@@ -295,14 +297,14 @@ impl Question {
     fn check_metrics(&mut self) -> Result<(), ScenarioError> {
         let is_about_rollups = self.deciding().chain(&self.shown).any(Metric::describes_rollups);
         // The field itself may be what a metric needs, as with the number of followers.
-        let at_end = |cell: &Cell| self.plan(cell, self.range?.1, None, 0).ok();
-        let model_of = |cell: &Cell| {
+        let at_end = |cell: &SearchCell| self.model(cell, self.range?.1, None, 0).ok();
+        let model_of = |cell: &SearchCell| {
             at_end(cell).or_else(|| Some(self.template.resolve("", &self.changes(cell)).ok()?.0))
         };
         let models: Vec<Model> = self.cells().iter().filter_map(model_of).collect();
 
         for metric in self.deciding().chain(&self.shown) {
-            let place = Place::whole(metric.to_string());
+            let place = SourceLocation::whole(metric.to_string());
             metric.check_applies(&models).map_err(|problem| ScenarioError::new(place, "", problem))?;
         }
         if self.shown.is_empty() && is_about_rollups {
@@ -316,7 +318,7 @@ impl Question {
 
     /// Warnings to show before running, about conditions on block shares that the run has too few blocks to resolve.
     pub fn warnings(&self) -> Vec<String> {
-        let model_of = |cell: &Cell| Some(self.template.resolve("", &self.changes(cell)).ok()?.0);
+        let model_of = |cell: &SearchCell| Some(self.template.resolve("", &self.changes(cell)).ok()?.0);
         let is_of_blocks = |condition: &&Condition| {
             let metric = &condition.metric;
             [metrics::STALE_SHARE, metrics::UNCLE_SHARE, metrics::EMPTY_SHARE].contains(&metric)
@@ -334,7 +336,7 @@ impl Question {
                 format!(
                     "`{}` cannot be resolved with {blocks} blocks, because one block is {} of a run. Use `--set run.blocks={needed}` or more.",
                     condition.text,
-                    sim_model::records::format::percent(1.0 / f64::from(blocks)),
+                    format::percent(1.0 / f64::from(blocks)),
                 )
             })
         };
@@ -342,14 +344,14 @@ impl Question {
     }
 
     /// Describes a cell by its arm and axis values.
-    pub fn place(&self, cell: &Cell) -> String {
+    pub fn place(&self, cell: &SearchCell) -> String {
         let along =
             self.along.iter().zip(&cell.values).map(|(axis, value)| format!("{} {}", axis.name, value.label));
         [self.arms[cell.arm].name.clone()].into_iter().chain(along).collect::<Vec<_>>().join(", ")
     }
 
     /// All cells, arm by arm; the last axis varies fastest.
-    pub fn cells(&self) -> Vec<Cell> {
+    pub fn cells(&self) -> Vec<SearchCell> {
         let mut combinations: Vec<Vec<AxisValue>> = vec![Vec::new()];
         for axis in &self.along {
             let longer = |values: &Vec<AxisValue>| {
@@ -358,7 +360,8 @@ impl Question {
             };
             combinations = combinations.iter().flat_map(longer).collect();
         }
-        let of_arm = |arm: usize| combinations.iter().map(move |values| Cell { arm, values: values.clone() });
+        let of_arm =
+            |arm: usize| combinations.iter().map(move |values| SearchCell { arm, values: values.clone() });
         (0..self.arms.len()).flat_map(of_arm).collect()
     }
 
@@ -368,7 +371,7 @@ impl Question {
     }
 
     /// The overrides that a cell applies to the scenario.
-    fn changes(&self, cell: &Cell) -> Vec<Override> {
+    fn changes(&self, cell: &SearchCell) -> Vec<Override> {
         let along = cell.values.iter().flat_map(|value| value.changes.iter().cloned());
         self.arms[cell.arm].changes.iter().cloned().chain(along).collect()
     }
@@ -385,21 +388,21 @@ impl Question {
     ///
     /// # Errors
     /// The scenario rejects an end of the range, or there is neither a range nor a value in the scenario.
-    pub fn ground(&self, cell: &Cell) -> Result<(Ground, Vec<String>), ScenarioError> {
+    pub fn ground(&self, cell: &SearchCell) -> Result<(Ground, Vec<String>), ScenarioError> {
         if let Some((first, last)) = self.range {
             let from =
                 if first == 0 { rounded((last / ZERO_STEP) as f64, self.kind, 1).max(1) } else { first };
             let steps = (math::ln(last as f64 / from as f64) / math::ln(self.ratio)).ceil() as i32;
-            self.plan(cell, last, None, 0)?;
+            self.model(cell, last, None, 0)?;
             let ground = Ground { from, first: 0, last: steps, ends: Some((from, last)) };
-            return match self.plan(cell, first, None, 0) {
+            return match self.model(cell, first, None, 0) {
                 Ok(_) if first == 0 => {
                     Ok((Ground { first: -1, ends: Some((0, last)), ..ground }, Vec::new()))
                 }
                 Ok(_) => Ok((ground, Vec::new())),
                 // A rate or a size cannot be zero, but the user means "from very little".
                 Err(error) if first == 0 => {
-                    self.plan(cell, from, None, 0).map(|_| (ground, vec![error.details().problem.clone()]))
+                    self.model(cell, from, None, 0).map(|_| (ground, vec![error.details().problem.clone()]))
                 }
                 Err(error) => Err(error),
             };
@@ -407,13 +410,13 @@ impl Question {
         let configured = self.number(self.number_path(), &self.changes(cell))?.or_else(|| self.usual());
         let Some(from) = configured.filter(|number| *number > 0) else {
             let problem = "the scenario does not set it to a number: give a range to search";
-            let error = ScenarioError::new(Place::whole(self.path.clone()), "", problem);
+            let error = ScenarioError::new(SourceLocation::whole(self.path.clone()), "", problem);
             return Err(error.help(format!(
                 "write '{0}=LOW..HIGH'; `lightcone explain {0}` gives the default",
                 self.path
             )));
         };
-        self.plan(cell, from, None, 0)?;
+        self.model(cell, from, None, 0)?;
         let steps = (math::ln(REACH) / math::ln(self.ratio)).ceil() as i32;
         let mut ground = Ground { from, first: -steps, last: steps, ends: None };
         let mut beyond = Vec::new();
@@ -423,7 +426,7 @@ impl Question {
             let mut distance = self.octave();
             while allowed < steps && refused.is_none_or(|refused| refused - allowed > 1) {
                 let next = refused.map_or((allowed + distance).min(steps), |refused| (allowed + refused) / 2);
-                match self.plan(cell, self.value(&ground, sign * next), None, 0) {
+                match self.model(cell, self.value(&ground, sign * next), None, 0) {
                     Ok(_) => allowed = next,
                     Err(error) => {
                         if refused.is_none() {
@@ -551,9 +554,9 @@ impl Question {
     ///
     /// # Errors
     /// The value is invalid for the scenario, or has no effect in it.
-    pub fn plan(
+    pub fn model(
         &self,
-        cell: &Cell,
+        cell: &SearchCell,
         value: u64,
         more: Option<Push>,
         replication: u32,
@@ -561,10 +564,10 @@ impl Question {
         self.plan_with(cell, value, more.map(|push| (push, Push::FACTOR)), replication)
     }
 
-    /// Like [`Question::plan`], with a resource improved by a given factor.
+    /// Like [`Question::model`], with a resource improved by a given factor.
     pub(super) fn plan_with(
         &self,
-        cell: &Cell,
+        cell: &SearchCell,
         value: u64,
         more: Option<(Push, f64)>,
         replication: u32,
@@ -575,7 +578,7 @@ impl Question {
     /// The model of [`Question::plan_with`] before it has its seed, and the scenario's warnings about it.
     pub(super) fn resolve(
         &self,
-        cell: &Cell,
+        cell: &SearchCell,
         value: u64,
         more: Option<(Push, f64)>,
     ) -> Result<(Model, Vec<RunWarning>), ScenarioError> {
@@ -631,11 +634,15 @@ impl Question {
         if frontier::replaced_keys(&model.clone()).any(|key| key == self.path) {
             let problem =
                 "`chain.frontier` moves it; search `chain.frontier.share`, or set `chain.frontier=None`";
-            return Err(ScenarioError::new(Place::whole(self.path.clone()), "", problem.to_owned()));
+            return Err(ScenarioError::new(SourceLocation::whole(self.path.clone()), "", problem.to_owned()));
         }
         let idle = |w: &&Warning| w.path == self.path && REFUSALS.contains(&w.kind);
         if let Some(idle) = warnings.iter().find(idle) {
-            return Err(ScenarioError::new(Place::whole(self.path.clone()), "", idle.message.clone()));
+            return Err(ScenarioError::new(
+                SourceLocation::whole(self.path.clone()),
+                "",
+                idle.message.clone(),
+            ));
         }
         // The user has not written the settings that follow the parameter.
         let follows = |path: &String| {
@@ -646,7 +653,7 @@ impl Question {
     }
 
     /// The settings of a cell that scale with the searched key.
-    pub(super) fn scaled_paths(&self, cell: &Cell) -> Vec<String> {
+    pub(super) fn scaled_paths(&self, cell: &SearchCell) -> Vec<String> {
         let changes = self.changes(cell);
         let is_positive = |path: &str| matches!(self.number(path, &changes), Ok(Some(1..)));
         let mut paths = self.companions(&changes).unwrap_or_default();
@@ -656,22 +663,23 @@ impl Question {
 
     /// The seed that all values share in a replication.
     pub(super) fn seed_of(&self, replication: u32) -> u64 {
-        crate::sweep::load::replication_seed(self.seed, 0, replication)
+        load::replication_seed(self.seed, 0, replication)
     }
 
     /// The model of a cell at its limit.
     ///
     /// # Errors
-    /// As [`Question::plan`].
-    pub fn at(&self, cell: &Cell, limit: &super::Limit) -> Result<Model, ScenarioError> {
-        let model = self.plan(cell, limit.ends().0 as u64, None, 0)?;
+    /// As [`Question::model`].
+    pub fn at(&self, cell: &SearchCell, limit: &super::Limit) -> Result<Model, ScenarioError> {
+        let model = self.model(cell, limit.ends().0 as u64, None, 0)?;
         Ok(Model { name: "base".to_owned(), ..model })
     }
 
     /// The value of a limit and the ends of its confidence interval, which stops at 100 % if the parameter is a share.
     pub fn ends(&self, limit: &super::Limit) -> (f64, Option<f64>, Option<f64>) {
         let (value, low, high) = limit.ends();
-        let is_allowed = |value: u64| self.cells().iter().any(|cell| self.plan(cell, value, None, 0).is_ok());
+        let is_allowed =
+            |value: u64| self.cells().iter().any(|cell| self.model(cell, value, None, 0).is_ok());
         let is_beyond_all = |whole: &u64| {
             high > Some(*whole as f64)
                 && value <= *whole as f64
@@ -738,14 +746,14 @@ pub(in crate::sweep) fn check_replications(replications: u32) -> Result<(), Scen
         ),
         _ => format!("{replications} replications; allowed: 2 to {REPLICATIONS_MAX}"),
     };
-    Err(ScenarioError::new(Place::whole(format!("--replications {replications}")), "", problem))
+    Err(ScenarioError::new(SourceLocation::whole(format!("--replications {replications}")), "", problem))
 }
 
 /// Collects the paths of all leaf values in a group.
 fn fields(node: &Node, path: &str, paths: &mut Vec<String>) {
     match &node.value {
-        Value::Variant(_, Some(inner)) => fields(inner, path, paths),
-        Value::Map(entries) => {
+        TreeValue::Variant(_, Some(inner)) => fields(inner, path, paths),
+        TreeValue::Map(entries) => {
             entries.iter().for_each(|entry| fields(&entry.value, &format!("{path}.{}", entry.key), paths));
         }
         _ => paths.push(path.to_owned()),
@@ -802,7 +810,7 @@ impl Push {
 }
 
 /// Reads `path=from..to`, `path=from..to/steps` or `path=a,b,c`.
-fn axis(option: &str, text: &str, sources: &mut Sources) -> Result<Axis, ScenarioError> {
+fn axis(option: &str, text: &str, sources: &mut Sources) -> Result<SweepAxis, ScenarioError> {
     let label = format!("{option} {text}");
     let source = sources.add(SourceKind::Argument, label, text);
     let span = Span { source, line: 1, column: 1 };
@@ -817,7 +825,7 @@ fn axis(option: &str, text: &str, sources: &mut Sources) -> Result<Axis, Scenari
     };
     // A word or a number is parsed as such; anything else is a string.
     let value = |text: &str| match reader::read(text.trim(), source) {
-        Ok(Node { value: Value::Number(_) | Value::Variant(_, None), .. }) => text.trim().to_owned(),
+        Ok(Node { value: TreeValue::Number(_) | TreeValue::Variant(_, None), .. }) => text.trim().to_owned(),
         _ => format!("{:?}", text.trim()),
     };
     let written = match values.split_once("..") {
@@ -841,7 +849,7 @@ fn axis(option: &str, text: &str, sources: &mut Sources) -> Result<Axis, Scenari
         .map_err(|error| ScenarioError::at(sources, span, "", error.problem))?;
     let spec: AxisSpec = de::from_node(&node, sources, "")?;
     // The user's input has no `axes`.
-    Axis::read(0, &spec, &node, sources).map_err(|error| {
+    SweepAxis::read(0, &spec, &node, sources).map_err(|error| {
         let details = error.details();
         let told = ScenarioError::new(details.place.clone(), "", details.problem.clone());
         if let Some(help) = &details.help { told.help(help.clone()) } else { told }

@@ -5,7 +5,7 @@ use crate::sweep::tables::CONFIDENCE;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::inference::{Interval, Intervals};
 use sim_report::metrics::{Metric, Missing, Values};
-use sim_report::plot::table::Cell;
+use sim_report::plot::table::DataCell;
 use sim_report::precision::{Bounds, Observation};
 use sim_report::saturation;
 use std::fmt;
@@ -36,10 +36,10 @@ impl Reading {
     }
 
     /// The mean and the ends of its interval.
-    pub(super) fn cells(&self) -> [Cell; 3] {
+    pub(super) fn cells(&self) -> [DataCell; 3] {
         self.bounds
             .map_or([None; 3], |bounds| [Some(bounds.mean), bounds.low(), bounds.high()])
-            .map(Cell::maybe)
+            .map(DataCell::maybe)
     }
 }
 

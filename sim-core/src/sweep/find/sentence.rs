@@ -1,16 +1,17 @@
 //! The answer of a search in one sentence.
 
+use super::condition::Condition;
 use super::figures::{caveat, in_words, open_in_words};
 use super::optimum::Optimum;
-use super::question::{Cell, Question};
-use super::{Answer, Limit, Note, Open};
+use super::question::{Question, SearchCell};
+use super::{CellAnswer, Limit, Note, Open};
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::answer::facts::{capital, list};
 use sim_report::bottleneck::NONE;
 
 /// The conditions of a question in words.
 fn conditions(question: &Question) -> String {
-    let condition = |condition: &super::condition::Condition| {
+    let condition = |condition: &Condition| {
         let (metric, side) = (&condition.metric, if condition.is_most { "most" } else { "least" });
         // As it was typed, because a rounded bound would be another question.
         let bound = condition.text.rsplit(['=', '<', '>', '≤', '≥']).next().unwrap_or_default().trim();
@@ -20,9 +21,9 @@ fn conditions(question: &Question) -> String {
 }
 
 /// The limit with its interval and its bottleneck, or the lowest and the highest of several limits.
-pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
+pub fn of_limits(question: &Question, answers: &[CellAnswer]) -> String {
     let subject = format!("{} with which {}", question.path, conditions(question));
-    let limits: Vec<(&Answer, &Limit)> =
+    let limits: Vec<(&CellAnswer, &Limit)> =
         answers.iter().filter_map(|answer| Some((answer, answer.limit.as_ref().ok()?))).collect();
     let Some((_, limit)) = limits.first() else {
         let why =
@@ -51,7 +52,7 @@ pub fn of_limits(question: &Question, answers: &[Answer]) -> String {
 }
 
 /// A clause on the searches that found no limit. Those in which the conditions always hold are the best ones, not the worst.
-fn without_limit(answers: &[Answer]) -> String {
+fn without_limit(answers: &[CellAnswer]) -> String {
     let open = || answers.iter().filter_map(|answer| answer.limit.as_ref().err());
     let always = open().filter(|reason| matches!(reason, Open::Everywhere(_))).count();
     let holding = match always {
@@ -69,7 +70,7 @@ fn found_none(count: usize, searches: usize) -> String {
 }
 
 /// A clause on the settings that the search has scaled with its key in some of these cells.
-fn scaled<'a>(question: &Question, cells: impl Iterator<Item = &'a Cell>) -> String {
+fn scaled<'a>(question: &Question, cells: impl Iterator<Item = &'a SearchCell>) -> String {
     let paths = cells.map(|cell| question.scaled_paths(cell)).max_by_key(Vec::len).unwrap_or_default();
     if paths.is_empty() { String::new() } else { format!("; the search scales {} with it", list(&paths)) }
 }
@@ -110,7 +111,7 @@ pub fn of_optima(question: &Question, optima: &[Optimum]) -> String {
 }
 
 /// The range of the values that searches found, each given with its cell and in words.
-fn among(question: &Question, values: Vec<(f64, &Cell, String)>) -> String {
+fn among(question: &Question, values: Vec<(f64, &SearchCell, String)>) -> String {
     let low = values.iter().min_by(|a, b| a.0.total_cmp(&b.0));
     let high = values.iter().rev().max_by(|a, b| a.0.total_cmp(&b.0));
     let [low, high] = [low, high].map(|extreme| {

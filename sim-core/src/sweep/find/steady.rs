@@ -1,8 +1,8 @@
 //! Whether a limit rests on runs that are long enough, and how to lengthen them if it does not.
 
 use super::condition::Condition;
-use super::question::{Cell, Question};
-use super::{Answer, Limit, Note, Open, Runset, Search};
+use super::question::{Question, SearchCell};
+use super::{CellAnswer, Limit, Note, Open, Runset, Search};
 use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::warnings;
 use sim_model::kernel::stats::quantile;
@@ -46,7 +46,7 @@ impl Doubt {
     }
 }
 
-impl Answer {
+impl CellAnswer {
     /// Whether its runs remained too short.
     pub(crate) fn is_in_doubt(&self) -> bool {
         self.notes.iter().any(|note| matches!(note, Note::TooShort(..)))
@@ -117,7 +117,7 @@ impl Search<'_> {
     /// Why the runs are too short for an outcome, and at which value, given the runs just `beyond` a limit.
     pub(super) fn doubt(
         &self,
-        cell: &Cell,
+        cell: &SearchCell,
         outcome: &Result<Limit, Open>,
         beyond: &Runset,
     ) -> Option<(Doubt, u64)> {
@@ -127,7 +127,7 @@ impl Search<'_> {
                 if self.drifts(cell, value) {
                     return Some((Doubt::Drift, value));
                 }
-                let blocks = self.question.plan(cell, value, None, 0).ok()?.run.blocks;
+                let blocks = self.question.model(cell, value, None, 0).ok()?.run.blocks;
                 is_decided_by_one_block(&self.question.until[limit.condition], beyond, blocks)
                     .then_some((Doubt::OneBlock, value))
             }
@@ -140,9 +140,9 @@ impl Search<'_> {
     }
 
     /// Whether a stored run with this value is not in a steady state.
-    fn drifts(&self, cell: &Cell, value: u64) -> bool {
+    fn drifts(&self, cell: &SearchCell, value: u64) -> bool {
         (0..self.question.replications)
-            .filter_map(|replication| self.question.plan(cell, value, None, replication).ok())
+            .filter_map(|replication| self.question.model(cell, value, None, replication).ok())
             .filter_map(|model| warnings::stored(self.runner.store(), "", &model, None))
             .any(|(_, warnings)| warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift))
     }

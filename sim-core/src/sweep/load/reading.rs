@@ -1,40 +1,40 @@
 //! What the fields of a sweep file mean: axes, constraints, the design's rows.
 
 use super::{AXES_MAX, DRAWN, DRAWN_OF_ROLLUPS, Design, POINTS_MAX, REPLICATIONS_MAX, Replications};
-use crate::sweep::axis::{Axis, AxisValue};
+use crate::sweep::axis::{AxisValue, SweepAxis};
 use crate::sweep::constraint::Constraint;
 use crate::sweep::design;
 use crate::sweep::spec::{DesignSpec, ReplicationsSpec, SweepSpec};
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_report::metrics::{self, Metric};
 use sim_scenario::Template;
 use sim_scenario::error::ScenarioError;
 
 /// A value for each axis; `None` leaves the scenario's own.
-pub(super) type Row = Vec<Option<AxisValue>>;
+pub(super) type AxisValues = Vec<Option<AxisValue>>;
 
 /// A file being read.
-pub(super) struct Reading<'a> {
+pub(super) struct SweepReader<'a> {
     pub(super) root: &'a Node,
     pub(super) spec: &'a SweepSpec,
     pub(super) template: &'a Template,
 }
 
-impl Reading<'_> {
+impl SweepReader<'_> {
     pub(super) fn at(&self, path: &str, problem: impl Into<String>) -> ScenarioError {
         ScenarioError::at(self.template.sources(), self.root.nearest(path).span, path, problem)
     }
 
-    pub(super) fn axes(&self) -> Result<Vec<Axis>, ScenarioError> {
-        let Some(Value::List(nodes)) = self.root.get("axes").map(|n| &n.value) else {
+    pub(super) fn axes(&self) -> Result<Vec<SweepAxis>, ScenarioError> {
+        let Some(TreeValue::List(nodes)) = self.root.get("axes").map(|n| &n.value) else {
             return Err(self.at("axes", "a list of axes is missing"));
         };
         if nodes.is_empty() || nodes.len() > AXES_MAX {
             return Err(self.at("axes", format!("{} axes; allowed: 1 to {AXES_MAX}", nodes.len())));
         }
-        let mut axes: Vec<Axis> = Vec::new();
+        let mut axes: Vec<SweepAxis> = Vec::new();
         for (index, (spec, node)) in self.spec.axes.iter().zip(nodes).enumerate() {
-            let axis = Axis::read(index, spec, node, self.template.sources())?;
+            let axis = SweepAxis::read(index, spec, node, self.template.sources())?;
             if axes.iter().any(|other| other.name == axis.name) {
                 return Err(self.at(&format!("axes.{index}"), format!("two axes are called `{}`", axis.name)));
             }
@@ -43,7 +43,7 @@ impl Reading<'_> {
         Ok(axes)
     }
 
-    pub(super) fn constraints(&self, axes: &[Axis]) -> Result<Vec<Constraint>, ScenarioError> {
+    pub(super) fn constraints(&self, axes: &[SweepAxis]) -> Result<Vec<Constraint>, ScenarioError> {
         let read = |(index, spec)| {
             let path = format!("constraints.{index}");
             let node = self.root.nearest(&path);
@@ -57,7 +57,7 @@ impl Reading<'_> {
     }
 
     /// Refuses an axis with the name of a metric, because both are columns of one table.
-    pub(super) fn check_columns(&self, axes: &[Axis]) -> Result<(), ScenarioError> {
+    pub(super) fn check_columns(&self, axes: &[SweepAxis]) -> Result<(), ScenarioError> {
         let defined = self.template.metrics()?;
         match axes.iter().find(|axis| defined.iter().any(|metric| metric.name == axis.name)) {
             Some(axis) => {
@@ -123,11 +123,11 @@ impl Reading<'_> {
     }
 
     /// The design's rows.
-    pub(super) fn rows(&self, axes: &[Axis]) -> Result<(Design, Vec<Row>), ScenarioError> {
+    pub(super) fn rows(&self, axes: &[SweepAxis]) -> Result<(Design, Vec<AxisValues>), ScenarioError> {
         let n = axes.len();
         let seed = self.spec.seed.unwrap_or(0);
         let bounded = |points: u64| self.check_points(points).map(|()| points);
-        let placed = |shares: Vec<Vec<f64>>| -> Vec<Row> {
+        let placed = |shares: Vec<Vec<f64>>| -> Vec<AxisValues> {
             let row =
                 |row: Vec<f64>| axes.iter().zip(row).map(|(axis, share)| Some(axis.at(share))).collect();
             shares.into_iter().map(row).collect()
@@ -158,20 +158,20 @@ impl Reading<'_> {
         })
     }
 
-    fn listed(&self, axes: &[Axis]) -> Result<Vec<Row>, ScenarioError> {
+    fn listed(&self, axes: &[SweepAxis]) -> Result<Vec<AxisValues>, ScenarioError> {
         let list = match self.root.get("design").map(|n| &n.value) {
-            Some(Value::Variant(_, Some(inner))) => inner.as_ref(),
+            Some(TreeValue::Variant(_, Some(inner))) => inner.as_ref(),
             _ => self.root.nearest("design"),
         };
         let refuse = |node: &Node, problem: String| {
             Err(ScenarioError::at(self.template.sources(), node.span, "design", problem))
         };
-        let Value::List(items) = &list.value else {
+        let TreeValue::List(items) = &list.value else {
             return refuse(list, format!("found {}, expected a list of points", list.describe()));
         };
         let mut rows = Vec::new();
         for item in items {
-            let Value::List(values) = &item.value else {
+            let TreeValue::List(values) = &item.value else {
                 return refuse(item, format!("found {}, expected a list of values", item.describe()));
             };
             if values.len() != axes.len() {
@@ -222,7 +222,7 @@ impl Reading<'_> {
 }
 
 /// Every combination; the last axis varies fastest.
-fn grid(axes: &[Axis], points: u64) -> Vec<Row> {
+fn grid(axes: &[SweepAxis], points: u64) -> Vec<AxisValues> {
     let row = |mut index: u64| {
         let mut row: Vec<Option<AxisValue>> = axes
             .iter()
@@ -241,7 +241,7 @@ fn grid(axes: &[Axis], points: u64) -> Vec<Row> {
 }
 
 /// The scenario as it is, then every value by itself.
-fn one_at_a_time(axes: &[Axis]) -> Vec<Row> {
+fn one_at_a_time(axes: &[SweepAxis]) -> Vec<AxisValues> {
     let alone = |n: usize, value: &AxisValue| {
         let mut row = vec![None; axes.len()];
         row[n] = Some(value.clone());

@@ -34,14 +34,14 @@ use sim_report::outcome::metric_of;
 use sim_report::precision::{Bounds, Observation, Pairs, range};
 use sim_report::report::warnings::{Warned, of_runs};
 use sim_scenario::ScenarioError;
-use sim_scenario::error::Place;
+use sim_scenario::error::SourceLocation;
 use sim_scenario::library::InputFiles;
 use sim_scenario::tree::Sources;
 use sim_scenario::warnings::is_note;
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::atomic::Ordering;
-use variations::{Kind, LEVERS, Variation, Variations};
+use variations::{LEVERS, Variation, VariationKind, Variations};
 
 /// An unparsed question, as given on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,7 +56,7 @@ pub struct Asked {
 
 /// A parsed and validated question.
 #[derive(Clone, Debug)]
-pub struct Question {
+pub struct SensitivityQuestion {
     /// The metric.
     pub metric: Metric,
     /// Runs per variation.
@@ -75,14 +75,15 @@ pub struct Question {
     input_files: InputFiles,
 }
 
-impl Question {
+impl SensitivityQuestion {
     /// Parses a question about the base of a scenario file or a built-in scenario.
     ///
     /// # Errors
     /// Any problem in the question or the scenario, with its location.
     pub fn read(scenario: &Path, asked: &Asked) -> Result<Self, ScenarioError> {
-        let refuse =
-            |option: String, problem: String| Err(ScenarioError::new(Place::whole(option), "", problem));
+        let refuse = |option: String, problem: String| {
+            Err(ScenarioError::new(SourceLocation::whole(option), "", problem))
+        };
         check_replications(asked.replications)?;
         if let Some(arm) = asked.changes.vs.first() {
             let problem = "this command analyses one scenario: change it with `--set`".to_owned();
@@ -198,7 +199,7 @@ pub struct Sensitivity {
 impl Sensitivity {
     /// The metric's plausible range, assuming independent uncertainties. It combines the seed noise with each uncertain
     /// parameter's largest effect in each direction.
-    pub fn range(&self, question: &Question) -> (f64, f64) {
+    pub fn range(&self, question: &SensitivityQuestion) -> (f64, f64) {
         let seeds = self.base.half.unwrap_or(0.0);
         let mut squares = [seeds * seeds; 2];
         let moved: Vec<(&str, f64)> = self
@@ -221,17 +222,23 @@ impl Sensitivity {
     }
 
     /// Whether a run had no value when an uncertain parameter was varied.
-    pub fn is_open(&self, question: &Question) -> bool {
+    pub fn is_open(&self, question: &SensitivityQuestion) -> bool {
         self.doubts(question).any(|(_, effect)| effect.change.is_none())
     }
 
-    fn doubts<'a>(&'a self, question: &'a Question) -> impl Iterator<Item = (&'a Variation, &'a Effect)> {
+    fn doubts<'a>(
+        &'a self,
+        question: &'a SensitivityQuestion,
+    ) -> impl Iterator<Item = (&'a Variation, &'a Effect)> {
         let all = self.effects.iter().map(|effect| (&question.variations[effect.variation], effect));
-        all.filter(|(variation, _)| variation.kind == Kind::Doubt)
+        all.filter(|(variation, _)| variation.kind == VariationKind::Doubt)
     }
 
     /// The variations of uncertain parameters under which another resource dominates the delay.
-    pub fn flips<'a>(&'a self, question: &'a Question) -> impl Iterator<Item = (&'a Variation, Resource)> {
+    pub fn flips<'a>(
+        &'a self,
+        question: &'a SensitivityQuestion,
+    ) -> impl Iterator<Item = (&'a Variation, Resource)> {
         let others = self.doubts(question).filter(|(_, effect)| effect.binds != self.binds);
         others.filter_map(|(variation, effect)| Some((variation, effect.binds?)))
     }
@@ -242,7 +249,7 @@ impl Sensitivity {
 /// # Errors
 /// A run failed, the folder cannot be used, or no run has the metric.
 pub fn answer(
-    question: &Question,
+    question: &SensitivityQuestion,
     store: &Store,
     jobs: NonZeroUsize,
     progress: &Progress,
@@ -257,7 +264,7 @@ pub fn answer(
 /// # Errors
 /// As [`answer`].
 pub fn answer_with(
-    question: &Question,
+    question: &SensitivityQuestion,
     store: &Store,
     options: &RunOptions<'_>,
     progress: &Progress,
@@ -298,7 +305,7 @@ pub fn answer_with(
 
 /// `numbers` holds the runs of the base, then of each variation, then of each pair.
 fn evaluate(
-    question: &Question,
+    question: &SensitivityQuestion,
     pairs: &[([usize; 2], Model)],
     numbers: &[Values],
 ) -> Result<Sensitivity, FindError> {
@@ -340,7 +347,7 @@ fn evaluate(
         })
         .collect();
     let lever = |lever: usize| {
-        let is_it = |v: &Variation| v.kind == Kind::Lever && v.subject == LEVERS[lever].0;
+        let is_it = |v: &Variation| v.kind == VariationKind::Lever && v.subject == LEVERS[lever].0;
         question.variations.iter().position(is_it).and_then(|n| values(n + 1))
     };
     let mut together = Vec::new();

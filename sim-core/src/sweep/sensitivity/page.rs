@@ -1,8 +1,9 @@
 //! The results as text, and as a page with figures and tables.
 
-use super::variations::{Kind, Variation};
-use super::{Asked, Effect, Pair, Question, Sensitivity, is_clear};
-use crate::sweep::figures::{Figure, named, write_files};
+use super::variations::{Variation, VariationKind};
+use super::{Asked, Effect, Pair, Sensitivity, SensitivityQuestion, is_clear};
+use crate::sweep::figures::{SweepFigure, named, write_files};
+use crate::sweep::find;
 use crate::sweep::find::FindError;
 use crate::sweep::find::page::{introduction, sections, write_answer};
 use crate::sweep::store::{Store, hash};
@@ -11,18 +12,20 @@ use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::encode;
 use sim_model::model::metrics::Unit;
 use sim_model::records::format::three_digits;
+use sim_model::records::record::Resource;
 use sim_report::answer::facts::capital;
 use sim_report::inference::Interval;
 use sim_report::metrics;
-use sim_report::plot::bars::Rows;
+use sim_report::metrics::Missing;
+use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
-use sim_report::plot::table::{Cell, DataTable};
+use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme;
 use sim_report::precision::{Bounds, range};
 use sim_report::report::{document, warnings};
 use std::path::PathBuf;
 
-impl Question {
+impl SensitivityQuestion {
     /// The metric's name in words, without its unit.
     pub fn subject(&self) -> String {
         self.metric.short_name()
@@ -34,7 +37,7 @@ impl Question {
 }
 
 /// An unsigned amount of the metric: in points for a share, otherwise relative to the base unless that is zero.
-fn amount(question: &Question, base: f64, value: f64) -> String {
+fn amount(question: &SensitivityQuestion, base: f64, value: f64) -> String {
     let (value, part) = (value.abs(), (value / base).abs());
     let metric = &question.metric;
     match metric.kind == metrics::Kind::Share || metric.definition().is_some() && metric.unit == Unit::Share {
@@ -46,7 +49,7 @@ fn amount(question: &Question, base: f64, value: f64) -> String {
 }
 
 /// As `amount`, with its sign; 0 if it rounds to zero.
-fn signed(question: &Question, base: f64, value: f64) -> String {
+fn signed(question: &SensitivityQuestion, base: f64, value: f64) -> String {
     let written = amount(question, base, value);
     if written == amount(question, base, 0.0) {
         return "0".to_owned();
@@ -55,7 +58,7 @@ fn signed(question: &Question, base: f64, value: f64) -> String {
 }
 
 /// A difference with its interval.
-fn difference(question: &Question, base: f64, interval: &Interval) -> String {
+fn difference(question: &SensitivityQuestion, base: f64, interval: &Interval) -> String {
     let bounds = change_bounds(question, base, interval);
     let [low, high] = bounds.ends.unwrap_or([bounds.mean; 2]);
     if [bounds.mean, low, high].into_iter().all(|end| signed(question, base, end) == "0") {
@@ -69,7 +72,7 @@ fn difference(question: &Question, base: f64, interval: &Interval) -> String {
 }
 
 /// All results, line by line.
-pub fn lines(question: &Question, sensitivity: &Sensitivity) -> Vec<String> {
+pub fn lines(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Vec<String> {
     let base = sensitivity.base.mean;
     let written = |value: f64| question.metric.format(value);
     let mut lines = vec![
@@ -88,9 +91,10 @@ pub fn lines(question: &Question, sensitivity: &Sensitivity) -> Vec<String> {
         });
         format!("  {}: {told}{other}", question.of(effect).name)
     };
-    let effects_of =
-        |kind: Kind| sensitivity.effects.iter().filter(move |effect| question.of(effect).kind == kind);
-    lines.extend(sorted(effects_of(Kind::Lever)).into_iter().map(line));
+    let effects_of = |kind: VariationKind| {
+        sensitivity.effects.iter().filter(move |effect| question.of(effect).kind == kind)
+    };
+    lines.extend(sorted(effects_of(VariationKind::Lever)).into_iter().map(line));
     for pair in sensitivity.pairs.iter().filter(|pair| pair.matters()) {
         lines.push(format!("  {}", in_words(question, base, pair)));
     }
@@ -102,11 +106,11 @@ pub fn lines(question: &Question, sensitivity: &Sensitivity) -> Vec<String> {
             lines.extend(half.map(|half| format!("  other seeds: ± {}", amount(question, base, half))))
         }
     }
-    lines.extend(effects_of(Kind::Doubt).map(line));
+    lines.extend(effects_of(VariationKind::Doubt).map(line));
     lines.extend(question.untried.iter().map(|(name, why)| format!("  {name}: not tried, because {why}")));
     let (low, high) = sensitivity.range(question);
-    let never = match effects_of(Kind::Doubt).filter_map(|effect| effect.missing).max() {
-        Some(sim_report::metrics::Missing::Failed) => ", or never",
+    let never = match effects_of(VariationKind::Doubt).filter_map(|effect| effect.missing).max() {
+        Some(Missing::Failed) => ", or never",
         Some(_) => ", or not measured because the run ended first",
         None => "",
     };
@@ -120,21 +124,21 @@ pub fn lines(question: &Question, sensitivity: &Sensitivity) -> Vec<String> {
 }
 
 /// A change of the metric, cut to what is possible from the base.
-fn change_bounds(question: &Question, base: f64, change: &Interval) -> Bounds {
+fn change_bounds(question: &SensitivityQuestion, base: f64, change: &Interval) -> Bounds {
     Bounds::from(*change).within(range(&question.metric).map(|end| end - base))
 }
 
-fn base_bounds(question: &Question, sensitivity: &Sensitivity) -> Bounds {
+fn base_bounds(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Bounds {
     Bounds::from(sensitivity.base).within(range(&question.metric))
 }
 
 /// Why a variation has no difference.
 fn without_value(effect: &Effect) -> &'static str {
-    effect.missing.map_or("", |reason| crate::sweep::find::missing_in_words(reason).trim_start_matches("is "))
+    effect.missing.map_or("", |reason| find::missing_in_words(reason).trim_start_matches("is "))
 }
 
 /// The bottleneck and its possible alternatives, in words.
-fn bottleneck_in_words(question: &Question, sensitivity: &Sensitivity) -> String {
+fn bottleneck_in_words(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> String {
     let Some(binds) = sensitivity.binds else {
         return "No resource is clearly the largest part of the delay.".to_owned();
     };
@@ -149,7 +153,7 @@ fn bottleneck_in_words(question: &Question, sensitivity: &Sensitivity) -> String
     format!("The largest part of the delay is {}, but it could be {}.", binds.name(), others.join(", "))
 }
 
-fn in_words(question: &Question, base: f64, pair: &Pair) -> String {
+fn in_words(question: &SensitivityQuestion, base: f64, pair: &Pair) -> String {
     let [a, b] = pair.names();
     let both = difference(question, base, &pair.change);
     let alone = signed(question, base, pair.change.mean - pair.beyond.mean);
@@ -165,17 +169,17 @@ fn sorted<'a>(effects: impl Iterator<Item = &'a Effect>) -> Vec<&'a Effect> {
 }
 
 /// The effects of one kind of variation, a row each, around the base.
-fn tornado(question: &Question, sensitivity: &Sensitivity, kind: Kind) -> Figure {
+fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: VariationKind) -> SweepFigure {
     let of_kind = sensitivity.effects.iter().filter(|effect| question.of(effect).kind == kind);
-    let rows = if kind == Kind::Lever { sorted(of_kind) } else { of_kind.collect() };
+    let rows = if kind == VariationKind::Lever { sorted(of_kind) } else { of_kind.collect() };
     let (name, title, see) = match kind {
-        Kind::Lever => (
+        VariationKind::Lever => (
             "levers",
             format!("Sensitivity of {}", question.subject()),
             "A longer bar means a larger effect. Grey bars are not significant. Cores and mesh neighbours change in whole \
              steps, which are larger than 10 %.",
         ),
-        Kind::Doubt => (
+        VariationKind::Doubt => (
             "doubts",
             format!("Uncertainty of {}", question.subject()),
             "If a bar is long, better data on that uncertain parameter would narrow the result. If a row of the table names a \
@@ -192,7 +196,7 @@ fn tornado(question: &Question, sensitivity: &Sensitivity, kind: Kind) -> Figure
     let ends = |change: &Interval| bounds(change).ends.unwrap_or([change.mean; 2]);
     let all = rows.iter().filter_map(|effect| effect.change.as_ref()).flat_map(ends);
     let labels: Vec<String> = rows.iter().map(|effect| question.of(effect).name.clone()).collect();
-    let plot = Rows::around_zero(
+    let plot = RowPanel::around_zero(
         &mut canvas,
         &labels,
         all,
@@ -210,18 +214,18 @@ fn tornado(question: &Question, sensitivity: &Sensitivity, kind: Kind) -> Figure
         "bottleneck",
         "why so far",
     ]);
-    let bottleneck = |binds: Option<sim_model::records::record::Resource>| {
-        binds.map_or(Cell::Empty, |binds| Cell::Text(binds.name().to_owned()))
+    let bottleneck = |binds: Option<Resource>| {
+        binds.map_or(DataCell::Empty, |binds| DataCell::Text(binds.name().to_owned()))
     };
     let base = base_bounds(question, sensitivity);
     table.push(vec![
-        Cell::Text("none: the base's own value".to_owned()),
-        Cell::Num(base.mean),
-        Cell::maybe(base.low()),
-        Cell::maybe(base.high()),
-        Cell::Num(1.0),
+        DataCell::Text("none: the base's own value".to_owned()),
+        DataCell::Num(base.mean),
+        DataCell::maybe(base.low()),
+        DataCell::maybe(base.high()),
+        DataCell::Num(1.0),
         bottleneck(sensitivity.binds),
-        Cell::Empty,
+        DataCell::Empty,
     ]);
     for (n, effect) in rows.iter().enumerate() {
         let y = plot.middle(n);
@@ -235,18 +239,22 @@ fn tornado(question: &Question, sensitivity: &Sensitivity, kind: Kind) -> Figure
             canvas.svg.line((panel.px(low), y), (panel.px(high), y), theme::INK, 1.2, "");
         }
         table.push(vec![
-            Cell::Text(variation.name.clone()),
-            Cell::maybe(effect.change.map(|change| change.mean)),
-            Cell::maybe(effect.change.and_then(|change| bounds(&change).low())),
-            Cell::maybe(effect.change.and_then(|change| bounds(&change).high())),
-            Cell::maybe(
+            DataCell::Text(variation.name.clone()),
+            DataCell::maybe(effect.change.map(|change| change.mean)),
+            DataCell::maybe(effect.change.and_then(|change| bounds(&change).low())),
+            DataCell::maybe(effect.change.and_then(|change| bounds(&change).high())),
+            DataCell::maybe(
                 effect.change.map(|change| change.mean / base.mean).filter(|share| share.is_finite()),
             ),
             bottleneck(effect.binds),
-            if variation.source.is_empty() { Cell::Empty } else { Cell::Text(variation.source.to_owned()) },
+            if variation.source.is_empty() {
+                DataCell::Empty
+            } else {
+                DataCell::Text(variation.source.to_owned())
+            },
         ]);
     }
-    Figure { name: name.to_owned(), svg: canvas.finish(8.0, &title), title, see: see.into(), table }
+    SweepFigure { name: name.to_owned(), svg: canvas.finish(8.0, &title), title, see: see.into(), table }
 }
 
 /// Writes the page; returns its path.
@@ -255,7 +263,7 @@ fn tornado(question: &Question, sensitivity: &Sensitivity, kind: Kind) -> Figure
 /// The folder cannot be written.
 pub fn write(
     store: &Store,
-    question: &Question,
+    question: &SensitivityQuestion,
     asked: &Asked,
     sensitivity: &Sensitivity,
     command: &str,
@@ -264,7 +272,8 @@ pub fn write(
     let told = format!("{asked:?} {}", encode::json(&question.base).unwrap_or_default());
     let metric = question.metric.name();
     let dir = store.dir.join("answers").join(format!("sensitivity-{metric}-{}", &hash(told.as_bytes())[..8]));
-    let figures = [Kind::Lever, Kind::Doubt].map(|kind| tornado(question, sensitivity, kind));
+    let figures =
+        [VariationKind::Lever, VariationKind::Doubt].map(|kind| tornado(question, sensitivity, kind));
     let title = format!("Sensitivity and uncertainty of {}", question.subject());
     let asked_for = question.comment.iter().find(|line| line.starts_with("Question:"));
     let detail = format!(

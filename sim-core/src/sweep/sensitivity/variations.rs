@@ -9,7 +9,7 @@ use sim_scenario::Template;
 
 /// Why something is varied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Kind {
+pub enum VariationKind {
     /// A design parameter, changed by 10 %.
     Lever,
     /// An uncertain parameter, varied within the range of its sources.
@@ -22,7 +22,7 @@ pub struct Variation {
     /// What is changed: `execution speed +10 %`.
     pub name: String,
     /// Why it is varied.
-    pub kind: Kind,
+    pub kind: VariationKind,
     /// Variations of one subject are not added up: `execution`.
     pub subject: &'static str,
     /// The reason for this range; empty for levers.
@@ -129,12 +129,13 @@ impl Variations {
         let vary = |kind, subject, source, change: Change| {
             let mut model = base.clone();
             let name = change(&mut model)?;
-            if kind == Kind::Lever {
+            if kind == VariationKind::Lever {
                 model.continue_from(base);
             }
             Some(Variation { name, kind, subject, source, plan: model })
         };
-        let levers = LEVERS.iter().filter_map(|(subject, change)| vary(Kind::Lever, subject, "", *change));
+        let levers =
+            LEVERS.iter().filter_map(|(subject, change)| vary(VariationKind::Lever, subject, "", *change));
         let mut variations = Self { all: levers.collect(), untried: Vec::new() };
         let count = u64::from(base.nodes.count);
         // Pairing neighbours needs an even number.
@@ -147,8 +148,9 @@ impl Variations {
                 &format!("nodes.count={count}"),
             );
         }
-        let doubts =
-            DOUBTS.iter().filter_map(|(subject, source, change)| vary(Kind::Doubt, subject, source, *change));
+        let doubts = DOUBTS
+            .iter()
+            .filter_map(|(subject, source, change)| vary(VariationKind::Doubt, subject, source, *change));
         variations.all.extend(doubts);
         for table in TABLES.into_iter().filter(|table| *table != base.network.latency.name).take(1) {
             let change = format!("network.latency={table:?}");
@@ -175,7 +177,7 @@ impl Variations {
         let mut template = template.clone();
         match template.set(&name, change).and_then(|()| template.resolve("base", &[])) {
             Ok((model, _)) => {
-                self.all.push(Variation { name, kind: Kind::Doubt, subject, source, plan: model })
+                self.all.push(Variation { name, kind: VariationKind::Doubt, subject, source, plan: model })
             }
             Err(error) => self.untried.push((name, error.details().problem.clone())),
         }

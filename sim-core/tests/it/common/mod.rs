@@ -7,7 +7,7 @@ pub use partitions::assert_partition_invariant;
 
 use sim_core::Model;
 use sim_model::consensus::params::{BroadcastPlan, ConsensusPlan, SlotsPlan};
-use sim_model::execution::params::{Algorithm, ExecutionPlan, Pipeline};
+use sim_model::execution::params::{Algorithm, CostProfile, ExecutionPlan, Pipeline};
 use sim_model::execution::profile;
 use sim_model::gossip::params::{ForwardRule, GossipPlan, GossipsubPlan};
 use sim_model::model::run::{RunPlan, StakePlan};
@@ -40,7 +40,7 @@ pub fn own_blocks() -> PathBuf {
 }
 
 /// A small network of `nodes` nodes with users.
-pub fn plan(nodes: u32) -> Model {
+pub fn small_model(nodes: u32) -> Model {
     let latency = data::latency_table("aws-2026").unwrap();
     let region_weights = data::region_mix("ethereum-2026", &latency).unwrap();
     Model {
@@ -173,7 +173,7 @@ pub fn chain(name: &str) -> ChainModel {
 
 /// A network study without a chain.
 pub fn broadcast(nodes: u32, degree: u32, bytes: u64) -> Model {
-    let mut model = plan(nodes);
+    let mut model = small_model(nodes);
     model.network.topology = TopologyPlan::RandomRegular { degree };
     model.network.gossip = GossipPlan::Flood;
     model.network.forward = ForwardRule::AfterHeaderCheck { check_ns: 0 };
@@ -197,7 +197,7 @@ pub fn draw(seed: u64) -> impl Fn(u64) -> u64 {
 }
 
 /// A client's costs for a machine that runs the stages of a block in sequence, with this cost per transaction.
-pub fn staged(client: &str, transaction_ps: u64) -> sim_model::execution::params::CostProfile {
+pub fn staged(client: &str, transaction_ps: u64) -> CostProfile {
     let mut costs = profile::named(client).unwrap();
     costs.unit_ps.remove(profile::CLIENT_BLOCK);
     costs.unit_ps.insert("transaction".to_owned(), transaction_ps);

@@ -19,7 +19,7 @@ pub fn assert_partition_invariant(mut model: Model) -> RunRecord {
     let [one, others @ ..] = [1, 2, 3].map(|partitions| {
         model.run.partitions = partitions;
         assert_eq!(partitions_in_effect(&model, &resources), partitions as usize);
-        let mut simulation = Simulation::with_resources(model.clone(), &resources).expect("a valid plan");
+        let mut simulation = Simulation::with_resources(model.clone(), &resources).expect("a valid model");
         simulation.run().expect("the run succeeds");
         simulation.finish()
     });
@@ -44,6 +44,6 @@ fn partitions_in_effect(model: &Model, resources: &Resources) -> usize {
         partitions = fabric.scheduler.partitions();
         Flood::new(fabric)
     })
-    .expect("a valid plan");
+    .expect("a valid model");
     partitions
 }

@@ -22,7 +22,7 @@ pub fn scenario(set: &[&str]) -> Result<Scenario, String> {
 
 pub fn run_text(text: &str, set: &[&str]) -> RunRecord {
     let model = parse(text, set).unwrap_or_else(|error| panic!("{set:?}: {error}")).base;
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().unwrap_or_else(|error| panic!("{set:?}: {error}"));
     simulation.finish()
 }

@@ -16,7 +16,7 @@ pub fn parse(blocks: u32, fleet: &str) -> Result<Model, String> {
 
 /// The record of a run to its end.
 pub fn run(model: Model) -> RunRecord {
-    let mut simulation = Simulation::of(model).expect("a sound plan");
+    let mut simulation = Simulation::of(model).expect("a sound model");
     simulation.run().expect("it runs");
     simulation.finish()
 }

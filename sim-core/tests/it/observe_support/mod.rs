@@ -118,7 +118,7 @@ pub fn run(shape: &Shape) -> RunRecord {
         applications: Vec::new(),
         slots: Vec::new(),
         measurements: vec![measurement],
-        model: plan(shape),
+        model: model_of(shape),
         digest: format!("{:016x}", draw(shape.uplink, shape.execution, shape.latency)),
         end_ns: u64::from(total_slots) * SLOT_NS + SLOT_NS,
         events: 1_234_567,
@@ -311,7 +311,7 @@ fn transactions(shape: &Shape, blocks: &[BlockRecord]) -> Vec<TransactionRecord>
     transactions
 }
 
-fn plan(shape: &Shape) -> Model {
+fn model_of(shape: &Shape) -> Model {
     let regions = REGIONS
         .iter()
         .map(|&(name, latitude_mdeg, longitude_mdeg)| Region {

@@ -1,13 +1,13 @@
 //! Which node sequences, and models in which nodes are down for a while.
 
 use sim_core::{Change, Intervention, Model, Observer, SimTime, Simulation, Snapshot};
-use sim_engine::rollup::look::Step;
+use sim_engine::rollup::look::TxEvent;
 use sim_engine::simulation::snapshot::{FleetRequest, Followed, Request};
 use sim_model::net::params::Scope;
 
 /// The node that receives the first transactions of a model's only fleet.
 pub fn sequencer(model: &Model) -> u32 {
-    let mut simulation = Simulation::of(model.clone()).expect("a sound plan");
+    let mut simulation = Simulation::of(model.clone()).expect("a sound model");
     simulation.run_until(SimTime(20_000_000_000), u64::MAX).expect("it runs");
     let received = |tx: u32| {
         let (mut observer, mut snapshot) = (Observer::default(), Snapshot::default());
@@ -15,7 +15,7 @@ pub fn sequencer(model: &Model) -> u32 {
         let request = Request { fleet: Some(FleetRequest { index: 0, follow }), ..Request::default() };
         simulation.snapshot(&mut observer, &request, &mut snapshot);
         let tx = snapshot.fleet.expect("there is a fleet").view.followed?;
-        tx.steps.iter().find(|step| step.what == Step::Received).map(|step| step.node)
+        tx.steps.iter().find(|step| step.what == TxEvent::Received).map(|step| step.node)
     };
     (0..40).find_map(received).expect("something was received")
 }

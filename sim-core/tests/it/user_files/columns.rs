@@ -77,7 +77,7 @@ fn the_other_tables_follow_the_same_rules() {
     let desk = Desk::new();
     desk.put("m.csv", "class,Upload speed (Mbps),down_mbps,cores,share,share_2020\nhome,25,50,4,3,1\n");
     let lines = "nodes: (hardware: \"m.csv\")";
-    let (class, share) = &desk.plan(lines).nodes.hardware[0];
+    let (class, share) = &desk.model(lines).nodes.hardware[0];
     assert_eq!((class.up_bps, class.speed_ppm, *share), (25_000_000, 1_000_000, 3));
     assert_says(&desk.network(lines).expect("machines").warnings, "ignored: `share_2020`");
     let pings = desk.round_trips("from,to,latency,jitter_ms\nx,y,20,3\n").expect("pairs");

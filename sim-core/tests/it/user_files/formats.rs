@@ -29,8 +29,8 @@ fn every_table_can_be_gzipped() {
         let desk = Desk::new();
         // In two members, as `cat a.gz b.gz` leaves it.
         desk.put("t.csv", table).put("t.csv.gz", [gzip(&table[..4]), gzip(&table[4..])].concat());
-        let zipped = format!("{:?}", desk.plan(&lines.replace(".csv", ".csv.gz")));
-        assert_eq!(zipped.replace(".gz", ""), format!("{:?}", desk.plan(lines)));
+        let zipped = format!("{:?}", desk.model(&lines.replace(".csv", ".csv.gz")));
+        assert_eq!(zipped.replace(".gz", ""), format!("{:?}", desk.model(lines)));
     }
 }
 

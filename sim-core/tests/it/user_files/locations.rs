@@ -18,7 +18,7 @@ fn countries_are_read_as_regions_too() {
     assert_eq!(network("node,region\n0,Germany\n1,JP\n", "").regions, [FRANKFURT, TOKYO]);
     assert_refused("region\nQqq\nJP\n", "", "country or part of the world. Add the columns");
     let mix =
-        |table| Desk::new().put("mix.csv", table).plan("nodes: (regions: \"mix.csv\")").nodes.region_weights;
+        |table| Desk::new().put("mix.csv", table).model("nodes: (regions: \"mix.csv\")").nodes.region_weights;
     assert_eq!(mix("country,share\nUS,4\nDE,1\n"), mix("Ashburn,2\nBoardman,2\nFrankfurt,1\n"));
 }
 

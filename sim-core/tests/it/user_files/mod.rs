@@ -37,7 +37,7 @@ impl Desk {
         Scenario::load_with(self.0.path().join("scenario.ron"), &changes).map_err(|e| e.to_string())
     }
 
-    fn plan(&self, lines: &str) -> Model {
+    fn model(&self, lines: &str) -> Model {
         self.load(lines, &[]).unwrap_or_else(|e| panic!("{e}")).base
     }
 
@@ -104,7 +104,7 @@ fn non_breaking_spaces_separate_cells_and_a_dictionary_is_one_cell() {
     assert_eq!(desk.edges("0\u{a0}1\n1\u{a0}2\n", 3), Ok(vec![(0, 1), (1, 2)]));
     let nodes = "index,region,attributes\n0,us-east-1,{\"a\": 1, \"b\": 2}\n1,eu-central-1,{}\n";
     let model =
-        desk.put("nodes.csv", nodes).plan(r#"nodes: (from: "nodes.csv"), network: (topology: FullMesh)"#);
+        desk.put("nodes.csv", nodes).model(r#"nodes: (from: "nodes.csv"), network: (topology: FullMesh)"#);
     assert_eq!(model.nodes.count, 2);
 }
 
@@ -161,7 +161,7 @@ fn a_list_that_counts_from_one_is_told_how_to_say_so() {
         "EdgeList(file: \"edges\", first_node: 1)",
         "{\"EdgeList\": {\"file\": \"edges\", \"first_node\": 1}}",
     ] {
-        let model = desk.plan(&format!("nodes: (count: 4), network: (topology: {topology})"));
+        let model = desk.model(&format!("nodes: (count: 4), network: (topology: {topology})"));
         let edges = vec![(0, 1), (1, 2), (2, 3)];
         assert_eq!(model.network.topology, TopologyPlan::Given { name: "edges".to_owned(), edges });
     }

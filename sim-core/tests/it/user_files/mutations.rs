@@ -4,6 +4,7 @@ use super::Desk;
 use super::formats::{CLOUDPING, gzip};
 use super::graphs::NAMED;
 use super::network::{assert_says, network};
+use crate::common;
 use sim_model::kernel::random::{Purpose, draw};
 
 const TABLE: &str = "index,peer_id,city,country,lat,lon,up_mbps,stake,stake_percent,agent\n\
@@ -59,7 +60,7 @@ fn a_damaged_file_gives_a_valid_network_or_an_error_that_names_it() {
     ] {
         let name = if lines.contains(".gz") { "mutant.csv.gz" } else { "mutant.csv" };
         let (mut read, mut refused) = (0, 0);
-        for seed in 0..crate::common::sample(150, 500) {
+        for seed in 0..common::sample(150, 500) {
             match desk.put(name, mutate(original, seed)).network(lines) {
                 Ok(network) => {
                     let count = network.regions.len().max(3) as u32;

@@ -56,12 +56,12 @@ fn a_table_of_nodes_is_the_same_however_it_was_saved() {
 fn what_a_table_does_not_say_is_the_scenarios() {
     let desk = Desk::new();
     let nodes = read(&desk, "region,up_mbps\nLondon,100\nTokyo,200\n").unwrap_or_else(|e| panic!("{e}"));
-    let [(home, _)] = &desk.plan("nodes: (count: 30, hardware: \"home-staker\")").nodes.hardware[..] else {
+    let [(home, _)] = &desk.model("nodes: (count: 30, hardware: \"home-staker\")").nodes.hardware[..] else {
         panic!("one class")
     };
     let inherited = (home.down_bps / 1_000_000, home.cores);
     assert_eq!(machines(&nodes), [(100, inherited.0, inherited.1), (200, inherited.0, inherited.1)]);
-    assert_eq!(nodes.stake, desk.plan("nodes: (count: 30)").nodes.stake);
+    assert_eq!(nodes.stake, desk.model("nodes: (count: 30)").nodes.stake);
 }
 
 #[test]

@@ -167,29 +167,29 @@ fn built_in_tables_saved_as_files_give_the_same_plans() {
         desk.put("mine.ron", std::fs::read(path).expect("readable"));
         for regions in ["even", "ethereum-2026"] {
             let with_table = |table: &str| {
-                desk.plan(&format!("nodes: (regions: \"{regions}\"), network: (latency: \"{table}\")"))
+                desk.model(&format!("nodes: (regions: \"{regions}\"), network: (latency: \"{table}\")"))
             };
             assert_eq!(with_table("mine.ron"), with_table(&name), "{name}, {regions}");
         }
     }
     for (name, path) in shipped("network/mix") {
         desk.put("mine.ron", std::fs::read(path).expect("readable"));
-        let with_mix = |mix: &str| desk.plan(&format!("nodes: (regions: \"{mix}\")"));
+        let with_mix = |mix: &str| desk.model(&format!("nodes: (regions: \"{mix}\")"));
         assert_eq!(with_mix("mine.ron"), with_mix(&name), "{name}");
     }
     for (name, path) in shipped("profiles") {
         desk.put("mine.ron", std::fs::read(path).expect("readable"));
-        let with_profile = |profile: &str| desk.plan(&format!("execution: (profile: \"{profile}\")"));
+        let with_profile = |profile: &str| desk.model(&format!("execution: (profile: \"{profile}\")"));
         assert_eq!(with_profile("mine.ron"), with_profile(&name), "{name}");
     }
     let hardware = Path::new(env!("CARGO_MANIFEST_DIR")).join("data/network/hardware.ron");
     desk.put("mine.ron", std::fs::read(hardware).expect("readable"));
-    let NodesModel { hardware, .. } = desk.plan("nodes: (hardware: \"mine.ron\")").nodes;
+    let NodesModel { hardware, .. } = desk.model("nodes: (hardware: \"mine.ron\")").nodes;
     assert_eq!(hardware.len(), data::hardware_class_names().len());
     for (class, share) in hardware {
         assert_eq!((data::hardware_class(&class.name), share), (Ok(class), 1));
     }
-    let with_class = |class: &str| desk.plan(&format!("nodes: (hardware: \"{class}\")"));
+    let with_class = |class: &str| desk.model(&format!("nodes: (hardware: \"{class}\")"));
     assert_eq!(with_class("mine.ron#laggy"), with_class("laggy"));
 }
 
@@ -201,7 +201,7 @@ fn region_mixes_and_machines_are_read_from_tables() {
         desk.load("nodes: (regions: \"mix.csv\")", &[]).map(|scenario| scenario.base.nodes.region_weights)
     };
     let inline =
-        desk.plan("nodes: (regions: { \"eu-central-1\": 60, \"us-east-1\": 40 })").nodes.region_weights;
+        desk.model("nodes: (regions: { \"eu-central-1\": 60, \"us-east-1\": 40 })").nodes.region_weights;
     for mix in [
         "eu-central-1,60\nus-east-1,40\n",
         "region;share\neu-central-1;60\nus-east-1;40\n",
@@ -279,6 +279,6 @@ fn a_mix_of_parts_of_the_world_needs_to_know_where_the_regions_are() {
     );
     desk.put("pings.csv", ",alpha,beta,lat,lon\nalpha,1,90,50.1,8.7\nbeta,90,1,39.0,-77.5\n");
     let model =
-        desk.plan("nodes: (regions: \"ethereum-2026\"), network: (latency: RoundTrip(\"pings.csv\"))");
+        desk.model("nodes: (regions: \"ethereum-2026\"), network: (latency: RoundTrip(\"pings.csv\"))");
     assert_eq!(model.nodes.region_weights.len(), 2);
 }

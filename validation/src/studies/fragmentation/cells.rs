@@ -66,7 +66,7 @@ fn frontier_table(lab: &Lab, variant: &str, seed: u64) -> Result<String> {
 }
 
 impl Case {
-    pub fn plan(&self, lab: &Lab, point: Point, seed: u64) -> Result<Model> {
+    pub fn model(&self, lab: &Lab, point: Point, seed: u64) -> Result<Model> {
         let mut set =
             [&[format!("seed={seed}"), frontier_table(lab, frontier::TODAY, seed)?], &self.today[..]]
                 .concat();
@@ -100,7 +100,7 @@ impl Case {
 
     pub fn cells(&self, lab: &Lab, points: &[Point]) -> Result<Vec<Cell>> {
         solve(lab, points, |point, seed| {
-            self.plan(lab, *point, seed).with_context(|| format!("{} {point:?}", self.name))
+            self.model(lab, *point, seed).with_context(|| format!("{} {point:?}", self.name))
         })
     }
 }

@@ -3,6 +3,7 @@
 use super::cells::{Case, DEMANDS, Point, marked, regime};
 use super::maps::{Maps, Network};
 use super::tables::corners;
+use crate::studies;
 use crate::studies::frontier::SEEDS;
 use crate::studies::{Lab, serious};
 use anyhow::Result;
@@ -91,7 +92,7 @@ pub(super) fn table(lab: &Lab) -> Result<String> {
     let jobs: Vec<_> =
         jobs.filter_map(|(point, slots)| Some((point, slots, maps.at(point).seeds().first()?))).collect();
     let runs = lab.each(&jobs, |(point, slots, _)| {
-        let mut model = Case::default().plan(lab, *point, SEEDS[0])?;
+        let mut model = Case::default().model(lab, *point, SEEDS[0])?;
         model.run.blocks = slots.unwrap_or(model.run.blocks);
         lab.stored(&("full run", &model), || marked(run(&model)))
     })?;
@@ -131,5 +132,5 @@ pub(super) fn table(lab: &Lab) -> Result<String> {
         "bottleneck",
         "departure, points",
     ];
-    Ok(crate::studies::table(&headings, rows) + &notes + &serious(&of_runs(&warnings)))
+    Ok(studies::table(&headings, rows) + &notes + &serious(&of_runs(&warnings)))
 }

@@ -1,6 +1,7 @@
 //! Today's effective number of rollups, divided among its causes by their Shapley values.
 
 use super::cells::{Case, Solved, load, solve};
+use crate::studies;
 use crate::studies::frontier::SEEDS;
 use crate::studies::{Lab, with_interval};
 use anyhow::Result;
@@ -36,10 +37,8 @@ pub(super) fn table(lab: &Lab, causes: &[Case]) -> Result<String> {
         let sustained: Vec<f64> = by_seed.iter().map(|values| shapley(values, at)).collect();
         vec![cause.name.clone(), with_interval(&sustained), text(1 << at), text(all ^ 1 << at)]
     });
-    let table = crate::studies::table(
-        &["cause", "rollups that it sustains", "rollups without it", "with it alone"],
-        rows,
-    );
+    let table =
+        studies::table(&["cause", "rollups that it sustains", "rollups without it", "with it alone"], rows);
     let failed =
         cells.iter().filter_map(|cell| Some(format!(" In one combination, {}.", cell.0.as_ref().err()?)));
     Ok(format!(

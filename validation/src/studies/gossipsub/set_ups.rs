@@ -50,7 +50,7 @@ impl SetUp {
             format!("nodes.hardware={{{}}}", Vec::from_iter(self.links.iter().map(class)).join(", "));
         let (peers, case) = (format!("network.topology.degree={}", self.peers), &self.case);
         let record =
-            |set: &[&str]| simulate(&moved(self.world, case.plan(&[&[&*hardware, &*peers], set].concat())?));
+            |set: &[&str]| simulate(&moved(self.world, case.model(&[&[&*hardware, &*peers], set].concat())?));
         let base = record(&[])?;
         let real = |reno: bool| {
             let mut job: Job = case.job(&base)?;

@@ -2,7 +2,7 @@
 
 use serde_json::Value as Json;
 use sim_core::explain::{self, NumberKind};
-use sim_model::keys::tree::{Node, Value};
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_model::keys::units::Dimension;
 use std::sync::LazyLock;
 
@@ -125,7 +125,7 @@ fn walk(schema: &'static Json, key: &Key, text: &Node, keys: &mut Vec<Key>) {
         add(Type::Name(r#"{ "@": 1 }"#));
     } else if schema["items"]["type"] == "string" {
         add(Type::Name(r#"["@"]"#));
-    } else if let Some(whole @ Node { value: Value::List(items), .. }) = &key.value {
+    } else if let Some(whole @ Node { value: TreeValue::List(items), .. }) = &key.value {
         // A further chain can replace a list that it inherits only as a whole.
         let mut key = key.clone();
         if !key.is_set && key.path.starts_with("chains.") && key.path.contains(".chain.") {
@@ -139,7 +139,7 @@ fn walk(schema: &'static Json, key: &Key, text: &Node, keys: &mut Vec<Key>) {
 
 /// Adds the keys inside a choice, if the model has made it.
 fn choice(name: &str, payload: &'static Json, key: &Key, text: &Node, keys: &mut Vec<Key>) {
-    let Some(whole @ Node { value: Value::Variant(made, Some(inner)), .. }) = &key.value else { return };
+    let Some(whole @ Node { value: TreeValue::Variant(made, Some(inner)), .. }) = &key.value else { return };
     if made != name {
         return;
     }

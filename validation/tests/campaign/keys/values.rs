@@ -3,7 +3,7 @@
 use super::schema::{Key, Type};
 use sim_core::ScenarioError;
 use sim_core::explain::NumberKind;
-use sim_model::keys::tree::{Node, Span, Value};
+use sim_model::keys::tree::{Node, Span, TreeValue};
 
 /// A name that nothing has. Its refusal lists the names that exist.
 const UNKNOWN: &str = "Zzz";
@@ -63,9 +63,9 @@ pub fn extremes(key: &Key, accepts: Accepts<'_>) -> Vec<String> {
 /// Whether a value is this name, or a list or map of only this name.
 fn is_only(value: Option<&Node>, name: &str) -> bool {
     match value.map(|node| &node.value) {
-        Some(Value::Text(text)) => text == name,
-        Some(Value::List(items)) => matches!(&items[..], [item] if is_only(Some(item), name)),
-        Some(Value::Map(entries)) => matches!(&entries[..], [entry] if entry.key == name),
+        Some(TreeValue::Text(text)) => text == name,
+        Some(TreeValue::List(items)) => matches!(&items[..], [item] if is_only(Some(item), name)),
+        Some(TreeValue::Map(entries)) => matches!(&entries[..], [entry] if entry.key == name),
         _ => false,
     }
 }

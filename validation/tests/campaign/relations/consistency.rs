@@ -189,7 +189,7 @@ fn streaming_changes_nothing(trial: &Trial<'_>) -> Checked {
     }
     // Transactions stay in memory for 64 blocks after theirs is closed.
     let case = Case { blocks: 100, ..trial.case.clone() };
-    let model = case.plan(trial.folder)?;
+    let model = case.model(trial.folder)?;
     let kept = simulate(model.clone(), trial.resources)?;
     // With the details of an early block, which has been freed.
     let shown = |run: &Simulation| {
@@ -264,7 +264,7 @@ fn a_limit_satisfies_its_condition(trial: &Trial<'_>) -> Checked {
     let (condition, mut sum) = (&question.until[0], 0.0);
     for replication in 0..2 {
         let model = question
-            .plan(&answer.cell, limit.ends().0 as u64, None, replication)
+            .model(&answer.cell, limit.ends().0 as u64, None, replication)
             .map_err(|error| error.to_string())?;
         sum += condition
             .metric

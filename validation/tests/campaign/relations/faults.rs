@@ -1,5 +1,6 @@
 //! How a further intervention changes a run.
 
+use super::tables::Tables;
 use super::{Checked, Relation, Trial};
 use crate::case::Case;
 use crate::features::BEHAVIOURS;
@@ -81,7 +82,7 @@ fn a_later_churn_replaces_an_earlier_one(trial: &Trial<'_>) -> Checked {
         let record = trial.run(&trial.case.and(at_ms, rare).and(at_ms, "Restore(All)"))?;
         let home = tempfile::tempdir().expect("a folder");
         super::tables::write(home.path(), &record);
-        let tables = super::tables::Tables::read(home.path());
+        let tables = Tables::read(home.path());
         let mut outages = tables.all("node_blocks").iter().filter_map(|row| row.get("next_down_ns"));
         Ok(outages.find(|down_ns| *down_ns > at_ms as f64 * 1e6))
     };

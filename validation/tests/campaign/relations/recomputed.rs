@@ -34,7 +34,7 @@ pub(super) fn metrics_follow_from_the_tables(trial: &Trial<'_>) -> Checked {
     let mode = Mode { is_streamed: turn % 9 == 1, stop, is_sampled: turn % 2 == 1 };
     // Transactions stay in memory for 64 blocks after theirs is closed.
     let blocks = if mode.is_streamed { 100 } else { trial.case.blocks };
-    let model = Case { blocks, ..trial.case.clone() }.plan(trial.folder)?;
+    let model = Case { blocks, ..trial.case.clone() }.model(trial.folder)?;
     check(&model, mode, trial.resources).map(|_| true).map_err(|problem| format!("{mode:?}: {problem}"))
 }
 

@@ -74,7 +74,7 @@ impl Tables {
                 |columns: &[(&String, _)]| columns.iter().map(|(name, _)| (*name).clone()).zip(0..).collect();
             let (columns, mut rows) =
                 (Rc::new(Columns { numbers: places(&numbers), texts: places(&texts) }), Vec::new());
-            let take = |group: &reader::Group| {
+            let take = |group: &reader::RowBatch| {
                 for at in 0..group.rows {
                     let mut row = Row {
                         columns: columns.clone(),

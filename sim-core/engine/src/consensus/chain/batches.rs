@@ -10,7 +10,7 @@
 //!
 //! **Source.** Aptos' Quorum Store (AIP-26 and AIP-106). **Checked against** message delays in closed form in `tests/it/batches.rs`.
 
-use super::Context;
+use super::ChainContext;
 use crate::chain::tree::BlockIx;
 use crate::consensus::signers::{Bits, Signers};
 use crate::execution::host::ChainTimer;
@@ -79,7 +79,11 @@ impl Batches {
     }
 
     /// The node has closed a batch, if it has got any transactions. It also repeats its uncertified ones.
-    pub(super) fn disseminate(&mut self, cx: &mut Context<'_>, new: impl IntoIterator<Item = (u32, u64)>) {
+    pub(super) fn disseminate(
+        &mut self,
+        cx: &mut ChainContext<'_>,
+        new: impl IntoIterator<Item = (u32, u64)>,
+    ) {
         let (author, now) = (cx.node, cx.now.time);
         let pause = |batch: &Batch| (batch.sent - batch.created).clamp(RETRY + RETRY, PAUSE_MAX);
         let (live, uncertified) = (&self.live, self.uncertified.entry(author).or_default());
@@ -111,7 +115,7 @@ impl Batches {
     }
 
     /// A batch has arrived `from` its author, or from a node that was asked for it.
-    pub(super) fn on_data(&mut self, cx: &mut Context<'_>, from: NodeId, number: u32) {
+    pub(super) fn on_data(&mut self, cx: &mut ChainContext<'_>, from: NodeId, number: u32) {
         let Some(batch) = self.live.get_mut(&number) else { return };
         batch.holders.insert(cx.node.0);
         let signs = cx.schedule.stake(cx.node) > 0 && cx.core.nodes.behaviour(cx.node).votes();
@@ -127,7 +131,7 @@ impl Batches {
     }
 
     /// A signature has reached the author, or the certificate another node.
-    pub(super) fn on_signature(&mut self, cx: &mut Context<'_>, from: NodeId, number: u32) {
+    pub(super) fn on_signature(&mut self, cx: &mut ChainContext<'_>, from: NodeId, number: u32) {
         let bytes = self.certificate_bytes(cx.core.nodes.count());
         let Some(batch) = self.live.get_mut(&number).filter(|_| self.order.is_some()) else { return };
         if batch.author != cx.node {
@@ -196,7 +200,7 @@ impl Batches {
     }
 
     /// The node requests a block's missing batches: first from the leader, and later from a node drawn by stake.
-    pub(super) fn request(&self, cx: &mut Context<'_>, ix: BlockIx, is_first: bool) {
+    pub(super) fn request(&self, cx: &mut ChainContext<'_>, ix: BlockIx, is_first: bool) {
         let lot = cx.schedule.choice(PEER, (cx.now.time.0 / RETRY.0) as u32, cx.node.0);
         let drawn = cx.schedule.holder(uniform_below(lot, cx.schedule.total_stake()));
         let peer = if is_first || drawn == cx.node { NodeId(cx.ledger.id(ix).proposer) } else { drawn };
@@ -208,7 +212,7 @@ impl Batches {
         }
     }
 
-    pub(super) fn on_request(&self, cx: &mut Context<'_>, from: NodeId, content: u32) {
+    pub(super) fn on_request(&self, cx: &mut ChainContext<'_>, from: NodeId, content: u32) {
         let number = content & !TAG;
         if let Some(batch) = self.live.get(&number).filter(|batch| batch.holders.contains(cx.node.0)) {
             cx.send(from, MessageKind::Transactions, batch.bytes, number, batch.created.0 >> 10);
@@ -241,7 +245,7 @@ impl Batches {
 }
 
 /// All other nodes, starting after this one, so that none is always served first.
-fn others(cx: &Context<'_>) -> impl Iterator<Item = NodeId> + use<> {
+fn others(cx: &ChainContext<'_>) -> impl Iterator<Item = NodeId> + use<> {
     let (node, count) = (cx.node.0, cx.core.nodes.count() as u32);
     (1..count).map(move |offset| NodeId((node + offset) % count))
 }

@@ -18,7 +18,7 @@
 //! **Checked against** bytes by hand in `tests/it/blob_pool.rs`.
 
 use super::offers::Offers;
-use super::{Context, Next, ROUTED};
+use super::{ChainContext, Next, ROUTED};
 use crate::chain::schedule::{Schedule, Varying};
 use crate::chain::tree::BlockIx;
 use crate::execution::host::ChainTimer;
@@ -202,7 +202,7 @@ impl BlobPool {
     }
 
     /// The node publishes the blobs of a block. Returns how many of them its columns omit.
-    pub(super) fn open(&mut self, cx: &Context<'_>, ix: BlockIx) -> u32 {
+    pub(super) fn open(&mut self, cx: &ChainContext<'_>, ix: BlockIx) -> u32 {
         let omitted = self.omitted(cx.schedule, cx.ledger.id(ix).slot);
         if omitted > 0 {
             self.cells.entry(ix).or_default().holders.insert(cx.node);
@@ -224,7 +224,7 @@ impl BlobPool {
     /// `is_new`, overdue ones are submitted at once.
     pub(in crate::consensus) fn schedule(
         &self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         slot: u32,
         planned: SimDuration,
         is_new: bool,
@@ -243,14 +243,19 @@ impl BlobPool {
     }
 
     /// The nodes at which a transaction is submitted, each if those before it are down: the senders, and then all nodes.
-    fn senders_of(&self, cx: &Context<'_>, slot: u32, number: u32) -> impl Iterator<Item = NodeId> + use<'_> {
+    fn senders_of(
+        &self,
+        cx: &ChainContext<'_>,
+        slot: u32,
+        number: u32,
+    ) -> impl Iterator<Item = NodeId> + use<'_> {
         let first = uniform_below(cx.schedule.choice(SENDER, slot, number), self.senders.len() as u64);
         let (before, after) = self.senders.split_at(first as usize);
         after.iter().chain(before).copied().chain(cx.core.nodes.ids())
     }
 
     /// A transaction is submitted at the node.
-    pub(super) fn submit(&mut self, cx: &mut Context<'_>, number: u32) {
+    pub(super) fn submit(&mut self, cx: &mut ChainContext<'_>, number: u32) {
         let find =
             |slot: u32| Some((slot, self.public(cx.schedule, slot).find(|(other, _)| *other == number)?.1));
         let Some((slot, blobs)) = find(cx.slot()).or_else(|| find(cx.slot() + 1)) else { return };
@@ -261,7 +266,7 @@ impl BlobPool {
     }
 
     /// Whether a node fetches a transaction's whole blobs. Nodes that may include it always do.
-    fn is_provider(&self, cx: &Context<'_>, market: &Offers, node: NodeId, number: u32) -> bool {
+    fn is_provider(&self, cx: &ChainContext<'_>, market: &Offers, node: NodeId, number: u32) -> bool {
         let random = draw(cx.fabric.seed(), Purpose::SUBNET, 1 << 62 | u64::from(node.0), number.into());
         uniform_below(random, 1_000_000) < self.plan.providers_ppm
             || market.columns_of(cx.fabric, node) * 2 >= COLUMNS
@@ -273,14 +278,14 @@ impl BlobPool {
     }
 
     /// A transaction, unless the node has executed the block that includes it, or a later one is its head.
-    fn pending(&mut self, cx: &Context<'_>, number: u32) -> Option<&mut Transaction> {
+    fn pending(&mut self, cx: &ChainContext<'_>, number: u32) -> Option<&mut Transaction> {
         let head = cx.core.nodes.head(cx.node);
         let slot = cx.ledger.id(head).slot + u32::from(cx.ledger.is_verified(head, cx.node));
         self.transactions.get_mut(&number).filter(|transaction| transaction.slot >= slot)
     }
 
     /// The node has fetched its part of a transaction. If it has the whole blobs, it announces them.
-    fn obtain(&mut self, cx: &mut Context<'_>, number: u32, is_whole: bool) {
+    fn obtain(&mut self, cx: &mut ChainContext<'_>, number: u32, is_whole: bool) {
         let Some(Transaction { nodes, heard, .. }) = self.pending(cx, number) else { return };
         if std::mem::replace(&mut nodes[cx.node.index()].has, true) || !is_whole {
             return;
@@ -306,7 +311,7 @@ impl BlobPool {
     }
 
     /// The node asks the latest announcer for a transaction that it lacks: for the first time, or after a timeout.
-    pub(super) fn request(&mut self, cx: &mut Context<'_>, number: u32) {
+    pub(super) fn request(&mut self, cx: &mut ChainContext<'_>, number: u32) {
         let Some(transaction) = self.pending(cx, number) else { return };
         let fetch = &mut transaction.nodes[cx.node.index()];
         if fetch.has || fetch.requests == REQUESTS_MAX {
@@ -322,7 +327,7 @@ impl BlobPool {
     /// Handles a blobpool message that the node has fully received.
     pub(super) fn on_message(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         market: &Offers,
         from: NodeId,
         content: u32,
@@ -366,7 +371,7 @@ impl BlobPool {
     }
 
     /// The node has received a block and looks for its blobs. Returns whether its pool has all that the block's columns carry.
-    pub(super) fn look_up(&mut self, cx: &mut Context<'_>, market: &Offers, ix: BlockIx) -> bool {
+    pub(super) fn look_up(&mut self, cx: &mut ChainContext<'_>, market: &Offers, ix: BlockIx) -> bool {
         let (node, slot, block) = (cx.node, cx.ledger.id(ix).slot, cx.ledger.get(ix));
         // The sender of a block's last chunk may lack the block itself, and two such nodes would wait for each other.
         let whole = block.contents().filter(|item| cx.fabric.item(*item).parts <= 1);
@@ -397,7 +402,7 @@ impl BlobPool {
     }
 
     /// The node has the cells that a block's columns omit.
-    pub(super) fn on_cells(&mut self, cx: &mut Context<'_>, ix: BlockIx) -> Option<Next> {
+    pub(super) fn on_cells(&mut self, cx: &mut ChainContext<'_>, ix: BlockIx) -> Option<Next> {
         let cells = self.cells.get_mut(&ix)?;
         cells.holders.insert(cx.node);
         cells.serve(cx, ix);
@@ -407,7 +412,7 @@ impl BlobPool {
 
 impl Cells {
     /// The node answers the requests for these cells, if it has them.
-    fn serve(&mut self, cx: &mut Context<'_>, ix: BlockIx) {
+    fn serve(&mut self, cx: &mut ChainContext<'_>, ix: BlockIx) {
         if self.holders.contains(&cx.node) {
             for (_, to) in self.waiting.remove_range((cx.node, NodeId(0))..=(cx.node, NodeId(u32::MAX))) {
                 if let Some(bytes) = self.asked.remove(&to) {
@@ -418,7 +423,7 @@ impl Cells {
     }
 }
 
-fn send(cx: &mut Context<'_>, to: NodeId, kind: u32, number: u32, bytes: u64) {
+fn send(cx: &mut ChainContext<'_>, to: NodeId, kind: u32, number: u32, bytes: u64) {
     let content = TAG | kind << ROUTED.trailing_ones() | number;
     // A block's handle depends on the partitions, and its slot does not.
     let identity = if kind >= CELL_REQUEST { cx.ledger.id(BlockIx(number)).slot } else { number };

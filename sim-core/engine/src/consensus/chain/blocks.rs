@@ -3,11 +3,11 @@
 //! Each step calls the parts that it concerns. This file has no state of its own.
 
 use super::executing::{begin_wait, end_wait, execute};
-use super::offers::Contents;
+use super::offers::IncludedOffers;
 use super::payload::{PAYLOAD, block_of};
 use super::sidecars::Sidecars;
 use super::slices::Slices;
-use super::writing::Turn;
+use super::writing::CoreTurn;
 use super::{Chain, Next, cx};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::LedgerBlock;
@@ -16,7 +16,7 @@ use crate::execution::host::ChainTimer;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::fabric::Fabric;
-use crate::workload::{BuildRequest, Source};
+use crate::workload::{BlockSource, BuildRequest};
 use sim_model::consensus::path::{AwaitedBy, Trigger};
 use sim_model::execution::params::Pipeline;
 use sim_model::gossip::params::ForwardRule;
@@ -75,7 +75,7 @@ impl Chain {
 
     /// The same for the state after `built_on`.
     pub(in crate::consensus) fn will_build_on(&self, built_on: BlockIx, node: NodeId) -> bool {
-        let is_obsolete = matches!(&self.source, Source::Users(users) if !users.has_state(built_on));
+        let is_obsolete = matches!(&self.source, BlockSource::Users(users) if !users.has_state(built_on));
         self.behaviour(node).proposes() && !is_obsolete
     }
 
@@ -89,10 +89,11 @@ impl Chain {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        (slot, slot_start_ns): (u32, u64),
+        slot: u32,
+        slot_start_ns: u64,
         parent: BlockIx,
     ) -> Result<BlockIx, RunError> {
-        self.build(host, now, node, (slot, slot_start_ns), [parent, self.execution_parent(node, parent)])
+        self.build(host, now, node, slot, slot_start_ns, [parent, self.execution_parent(node, parent)])
     }
 
     /// A leader that streams begins its slot. Returns for how long it takes transactions before it proposes, if any can still come.
@@ -105,7 +106,7 @@ impl Chain {
         parent: BlockIx,
     ) -> Option<SimDuration> {
         let has_senders =
-            matches!(self.source, Source::Users(_)) || self.opaque.is_some() || self.offers.is_some();
+            matches!(self.source, BlockSource::Users(_)) || self.opaque.is_some() || self.offers.is_some();
         let span = Some(self.publication.stream).filter(|span| has_senders && !span.is_zero())?;
         // A builder's block does not grow any more.
         if self.publication.builders.are_wanted(&self.schedule, slot, node)
@@ -161,7 +162,8 @@ impl Chain {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        (slot, slot_start_ns): (u32, u64),
+        slot: u32,
+        slot_start_ns: u64,
         [parent, built_on]: [BlockIx; 2],
     ) -> Result<BlockIx, RunError> {
         let route = self.route(host.fabric, now, node, slot, parent);
@@ -174,7 +176,7 @@ impl Chain {
         // No offer has reached a backup.
         let inbox = if is_backup { 0 } else { slot };
         let contents = self.offers.as_mut().map(|market| market.choose(&self.ledger, inbox, built_on, room));
-        let gas_limit = room.gas_limit - contents.as_ref().map_or(0, Contents::gas);
+        let gas_limit = room.gas_limit - contents.as_ref().map_or(0, IncludedOffers::gas);
         let request = BuildRequest {
             chain: self.chain,
             slot,
@@ -188,7 +190,7 @@ impl Chain {
         if let Some(contents) = &contents {
             contents.add_to(&mut draft, room.gas_limit);
         }
-        if let (Source::Empty(_), Some(market)) = (&self.source, &self.offers) {
+        if let (BlockSource::Empty(_), Some(market)) = (&self.source, &self.offers) {
             let header = &mut draft.block.header;
             header.base_fee_wei =
                 market.custom_base_fee_wei(&self.ledger, built_on).unwrap_or(header.base_fee_wei);
@@ -220,7 +222,7 @@ impl Chain {
             } else {
                 let since = self.building_since(now, node, built_on, SimTime(slot_start_ns));
                 let class = host.fabric.cost_class(node);
-                let turn = Turn {
+                let turn = CoreTurn {
                     ix,
                     node,
                     class,
@@ -272,7 +274,7 @@ impl Chain {
         route
             .into_iter()
             .for_each(|route| self.publication.send_by(ix, route, self.core.validators.has_state(node)));
-        if let Source::Users(users) = &self.source {
+        if let BlockSource::Users(users) = &self.source {
             self.slots.unsatisfied.extend(
                 users.unsatisfied(ix, &self.ledger.get(ix).block.header, host.fabric).map(|node| (ix, node)),
             );

@@ -18,7 +18,7 @@
 //! interface: `BeaconBlocksByRoot`, `MAX_REQUEST_BLOCKS_DENEB` = 128; 32-byte roots. The list of known blocks is
 //! Bitcoin's block locator, written out.
 
-use super::Context;
+use super::ChainContext;
 use super::payload::{PAYLOAD, Payloads, block_of};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::Ledger;
@@ -69,7 +69,7 @@ pub(super) struct Fetched {
 
 impl CatchUp {
     /// The node has `ix` but not its parent. Unless it has asked recently, it asks the sender of `ix`.
-    pub fn on_gap(&mut self, cx: &mut Context<'_>, payloads: Option<&Payloads>, ix: BlockIx) {
+    pub fn on_gap(&mut self, cx: &mut ChainContext<'_>, payloads: Option<&Payloads>, ix: BlockIx) {
         let Some(item) = cx.ledger.get(ix).item else { return };
         let pause = if cx.has_clock() { SimDuration(cx.plan.slot_ns) } else { RETRY };
         let lately = self.asked.get(&cx.node).is_some_and(|at| cx.now.time < *at + pause);
@@ -81,7 +81,7 @@ impl CatchUp {
     }
 
     /// Asks `peer` for a block and its ancestors, as far as the node lacks them.
-    pub fn fetch(&mut self, cx: &mut Context<'_>, peer: NodeId, ix: BlockIx) {
+    pub fn fetch(&mut self, cx: &mut ChainContext<'_>, peer: NodeId, ix: BlockIx) {
         if !cx.ledger.is_accepted(ix, cx.node) {
             self.ask(cx, None, peer, ix, true);
         }
@@ -90,7 +90,7 @@ impl CatchUp {
     /// Asks `peer` for the ancestors of `descendant` that the node lacks, and for that block if it `is_wanted`; false if it lacks none.
     fn ask(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         payloads: Option<&Payloads>,
         peer: NodeId,
         descendant: BlockIx,
@@ -127,7 +127,7 @@ impl CatchUp {
     }
 
     /// Whether the node holds a block, executed or not.
-    fn has_block(&self, cx: &Context<'_>, ix: BlockIx) -> bool {
+    fn has_block(&self, cx: &ChainContext<'_>, ix: BlockIx) -> bool {
         cx.ledger.is_accepted(ix, cx.node)
             || cx.ledger.get(ix).item.is_some_and(|item| cx.fabric.has(cx.node, item))
                 && (cx.plan.payload.is_some() || !cx.core.slices.lacks(ix, cx.node))
@@ -136,7 +136,7 @@ impl CatchUp {
     }
 
     /// Whether the node holds a block's later payload, executed or not.
-    fn has_payload(&self, cx: &Context<'_>, payloads: Option<&Payloads>, ix: BlockIx) -> bool {
+    fn has_payload(&self, cx: &ChainContext<'_>, payloads: Option<&Payloads>, ix: BlockIx) -> bool {
         let item = cx.ledger.get(ix).payload.and_then(|payload| payload.item);
         cx.ledger.is_verified(ix, cx.node)
             || item.is_some_and(|item| cx.fabric.has(cx.node, item)) && !cx.core.slices.lacks(ix, cx.node)
@@ -144,13 +144,19 @@ impl CatchUp {
             || payloads.is_some_and(|payloads| payloads.waiting(cx.node).contains(&ix))
     }
 
-    fn holds(&self, cx: &Context<'_>, payloads: Option<&Payloads>, ix: BlockIx, with_payload: bool) -> bool {
+    fn holds(
+        &self,
+        cx: &ChainContext<'_>,
+        payloads: Option<&Payloads>,
+        ix: BlockIx,
+        with_payload: bool,
+    ) -> bool {
         self.has_block(cx, ix) && (!with_payload || self.has_payload(cx, payloads, ix))
     }
 
     /// A request reached a peer, which sends the blocks that it has. If it lacks some, it returns the request, and the node
     /// that asked turns to the proposer.
-    pub fn on_request(&mut self, cx: &mut Context<'_>, payloads: Option<&Payloads>, number: u32) {
+    pub fn on_request(&mut self, cx: &mut ChainContext<'_>, payloads: Option<&Payloads>, number: u32) {
         let Request { node: to, descendant, wanted } = self.requests[number as usize].clone();
         let proposer = NodeId(cx.ledger.id(descendant).proposer);
         if cx.node == to {
@@ -175,7 +181,7 @@ impl CatchUp {
     }
 
     /// The node has received an answer. `content` is the block, marked with [`PAYLOAD`] if its payload comes with it.
-    pub fn on_answer(&mut self, cx: &Context<'_>, payloads: Option<&Payloads>, content: u32) -> Fetched {
+    pub fn on_answer(&mut self, cx: &ChainContext<'_>, payloads: Option<&Payloads>, content: u32) -> Fetched {
         let ix = block_of(content);
         let block = !self.has_block(cx, ix);
         let payload = content & PAYLOAD != 0 && !self.has_payload(cx, payloads, ix);

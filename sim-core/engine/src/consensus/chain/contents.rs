@@ -3,13 +3,14 @@
 //! This file has no state of its own.
 
 use super::{Chain, Next, cx};
+use crate::chain::block::wire_size_bytes;
 use crate::chain::tree::BlockIx;
 use crate::consensus::{Consensus, Host};
 use crate::execution::host::ChainTimer;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::fabric::Fabric;
-use crate::workload::{Draft, Source};
+use crate::workload::{BlockSource, DraftBlock};
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::time::SimDuration;
 use sim_model::net::message::MessageKind;
@@ -56,7 +57,7 @@ impl Chain {
     /// Puts opaque transactions into a draft, and replaces its transactions by references where the chain orders batches.
     pub(super) fn order(
         &self,
-        draft: &mut Draft,
+        draft: &mut DraftBlock,
         leader: NodeId,
         parent: BlockIx,
         out_of_reach: &[u32],
@@ -69,12 +70,12 @@ impl Chain {
                     (transactions as u32, transactions * opaque.plan.size_bytes);
                 numbers
             }
-            (None, Source::Users(users)) => users.bundles_of(&draft.block.body),
+            (None, BlockSource::Users(users)) => users.bundles_of(&draft.block.body),
             (None, _) => Vec::new(),
         };
         let references = batches.references(leader, self.core.nodes.count(), &numbers);
         let (bytes, needed) = references.unwrap_or((contents_bytes, Vec::new()));
-        draft.block.size_bytes = crate::chain::block::wire_size_bytes(&draft.block.header, []) + bytes;
+        draft.block.size_bytes = wire_size_bytes(&draft.block.header, []) + bytes;
         Some(Ordered { numbers, needed })
     }
 

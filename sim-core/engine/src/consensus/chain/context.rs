@@ -6,9 +6,9 @@ use super::executing::Execution;
 use super::nodes::Nodes;
 use super::sidecars::Sidecars;
 use super::slices::Slices;
-use super::validators::Validators;
+use super::validators::ValidationClasses;
 use super::voting::Voting;
-use super::writing::{Turn, Writing};
+use super::writing::{CoreTurn, Writing};
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::Ledger;
@@ -19,7 +19,7 @@ use crate::execution::trace::BlockTrace;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::fabric::{DirectMessage, Fabric};
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::net::message::Channel;
 use crate::workload::Pricing;
 use sim_model::consensus::params::SlotsPlan;
@@ -30,10 +30,10 @@ use sim_model::kernel::sorted::SortedMap;
 use sim_model::kernel::time::{SimDuration, SimTime};
 use sim_model::net::message::MessageKind;
 
-/// The [`Context`] of a chain. A macro borrows only the shared fields, so that a part can be borrowed at the same time.
+/// The [`ChainContext`] of a chain. A macro borrows only the shared fields, so that a part can be borrowed at the same time.
 macro_rules! cx {
     ($chain:expr, $host:expr, $now:expr, $node:expr) => {
-        &mut $crate::consensus::chain::Context::new(
+        &mut $crate::consensus::chain::ChainContext::new(
             $chain.chain,
             &$chain.plan,
             &$chain.schedule,
@@ -49,13 +49,13 @@ pub(in crate::consensus) use cx;
 
 /// The state that every chain has, and that all its parts may use.
 #[derive(Clone)]
-pub(in crate::consensus) struct Core {
+pub(in crate::consensus) struct ChainCore {
     pub nodes: Nodes,
     pub execution: Execution,
     pub voting: Voting,
     pub slices: Slices,
     pub sidecars: Sidecars,
-    pub validators: Validators,
+    pub validators: ValidationClasses,
     pub writing: Writing,
     /// The gas limit of future blocks.
     pub gas_limit: u64,
@@ -72,7 +72,7 @@ pub struct Validator {
     pub validation: Validation,
 }
 
-impl Core {
+impl ChainCore {
     /// Looks up a node's class of validation.
     pub fn validator(&self, node: NodeId) -> Validator {
         Validator { node, validation: self.validators.of(node) }
@@ -109,21 +109,21 @@ pub(in crate::consensus) enum Next {
 
 /// A type-erased [`Dissemination`].
 trait Publisher {
-    fn publish_item(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, item: Slot);
+    fn publish_item(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, item: ItemHandle);
 }
 
 impl<D: Dissemination> Publisher for D {
-    fn publish_item(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, item: Slot) {
+    fn publish_item(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, item: ItemHandle) {
         self.publish(fabric, now, node, item);
     }
 }
 
 /// The context of one event.
-pub(in crate::consensus) struct Context<'a> {
+pub(in crate::consensus) struct ChainContext<'a> {
     pub plan: &'a SlotsPlan,
     pub schedule: &'a Schedule,
     pub ledger: &'a mut Ledger,
-    pub core: &'a mut Core,
+    pub core: &'a mut ChainCore,
     pub fabric: &'a mut Fabric,
     pub now: Moment,
     pub node: NodeId,
@@ -133,7 +133,7 @@ pub(in crate::consensus) struct Context<'a> {
     tasks: &'a mut Tasks,
 }
 
-impl<'a> Context<'a> {
+impl<'a> ChainContext<'a> {
     #[allow(
         clippy::too_many_arguments,
         reason = "only `cx!` calls it, with fields that it borrows separately"
@@ -143,7 +143,7 @@ impl<'a> Context<'a> {
         plan: &'a SlotsPlan,
         schedule: &'a Schedule,
         ledger: &'a mut Ledger,
-        core: &'a mut Core,
+        core: &'a mut ChainCore,
         host: &'a mut Host<'_, D>,
         now: Moment,
         node: NodeId,
@@ -198,7 +198,7 @@ impl<'a> Context<'a> {
         if !self.core.validators.has_state(node) {
             return SimTime(self.cpu().run(ready.0, duration_ns).1).max(self.now.time);
         }
-        let turn = Turn {
+        let turn = CoreTurn {
             ix,
             node,
             class: self.fabric.cost_class(node),
@@ -236,12 +236,18 @@ impl<'a> Context<'a> {
     }
 
     /// Creates an item at the node. The first arrivals of a tracked item are recorded.
-    pub fn create_item(&mut self, kind: MessageKind, content: u32, bytes: u64, is_tracked: bool) -> Slot {
+    pub fn create_item(
+        &mut self,
+        kind: MessageKind,
+        content: u32,
+        bytes: u64,
+        is_tracked: bool,
+    ) -> ItemHandle {
         let sequence = self.core.nodes.next_item(self.node, self.chain);
         self.fabric.create_item(self.now, self.node, sequence, kind, self.chain, content, bytes, is_tracked)
     }
 
-    pub fn publish(&mut self, item: Slot) {
+    pub fn publish(&mut self, item: ItemHandle) {
         self.gossip.publish_item(self.fabric, self.now, self.node, item);
     }
 }

@@ -19,7 +19,7 @@
 //!
 //! **Checked against.** Times worked out by hand, and the sum of the parts of each time, in `tests/it/pipeline.rs`.
 
-use super::Context;
+use super::ChainContext;
 use crate::chain::block::BlockId;
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{GENESIS, Ledger};
@@ -165,13 +165,13 @@ impl Execution {
 }
 
 /// The time for which the node's cores have been idle so far, ns.
-fn idle_ns(cx: &mut Context<'_>) -> u64 {
+fn idle_ns(cx: &mut ChainContext<'_>) -> u64 {
     let (now_ns, cpu) = (cx.now.time.0, *cx.cpu());
     (now_ns + cpu.backlog_ns(now_ns)).saturating_sub(cpu.busy_ns)
 }
 
 /// A block has to wait for its ancestors.
-pub(super) fn begin_wait(cx: &mut Context<'_>, ix: BlockIx) {
+pub(super) fn begin_wait(cx: &mut ChainContext<'_>, ix: BlockIx) {
     if !cx.ledger.get(ix).closed {
         let idle_ns = idle_ns(cx);
         let first = Wait { since_ns: cx.now.time.0, ..Wait::default() };
@@ -180,7 +180,7 @@ pub(super) fn begin_wait(cx: &mut Context<'_>, ix: BlockIx) {
 }
 
 /// Ends a block's wait, if it had one.
-pub(super) fn end_wait(cx: &mut Context<'_>, ix: BlockIx) {
+pub(super) fn end_wait(cx: &mut ChainContext<'_>, ix: BlockIx) {
     let idle_ns = idle_ns(cx);
     if let Some(wait) = cx.core.execution.waits.get_mut(&(ix, cx.node)) {
         wait.idle_ns += wait.began_at_idle_ns.take().map_or(0, |before_ns| idle_ns.saturating_sub(before_ns));
@@ -188,7 +188,7 @@ pub(super) fn end_wait(cx: &mut Context<'_>, ix: BlockIx) {
 }
 
 /// Queues a block at the node's CPU.
-pub(super) fn execute(cx: &mut Context<'_>, ix: BlockIx) {
+pub(super) fn execute(cx: &mut ChainContext<'_>, ix: BlockIx) {
     end_wait(cx, ix);
     let (now, node, whole_ns) = (cx.now.time, cx.node, cx.execution_time(ix).0);
     let (block, core) = (cx.ledger.get(ix), &*cx.core);

@@ -15,14 +15,14 @@
 mod blobs;
 pub(crate) mod verification;
 
-use super::{Context, Next};
+use super::{ChainContext, Next};
 use crate::chain::block::Body;
 use crate::chain::offer::{Offer, OfferId};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{GENESIS, Ledger};
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::net::message::CONTROL_BYTES;
-use crate::workload::Draft;
+use crate::workload::DraftBlock;
 use sim_model::chain::blob::BlobPlan;
 use sim_model::chain::fee_market::Eip1559;
 use sim_model::kernel::cold_sort::ColdSort;
@@ -36,9 +36,18 @@ use verification::Verification;
 /// An offer in an announcement or request, bytes: hash, size, type and fees.
 pub const OFFER_BYTES: u64 = 56;
 
+/// The prices of gas in one block of an L1.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct L1Fees {
+    /// The base fee per gas.
+    pub base_fee_wei: u64,
+    /// The base fee per blob gas.
+    pub blob_fee_wei: u128,
+}
+
 /// Other parties' transactions in a block, and its price of blob gas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Contents {
+pub struct IncludedOffers {
     /// The transactions, in order.
     pub offers: Vec<Offer>,
     /// Blobs.
@@ -50,17 +59,17 @@ pub struct Contents {
     /// Offers whose bodies had arrived and that covered the prices.
     pub eligible: u32,
     /// Parts of the blobs on the network, with the generations of their slots.
-    items: Vec<(Slot, u32)>,
+    items: Vec<(ItemHandle, u32)>,
 }
 
-impl Contents {
+impl IncludedOffers {
     /// Gas of the transactions.
     pub fn gas(&self) -> u64 {
         self.offers.iter().map(|offer| offer.gas).sum()
     }
 
     /// Adds the transactions to a draft made for the gas they leave.
-    pub(super) fn add_to(&self, draft: &mut Draft, gas_limit: u64) {
+    pub(super) fn add_to(&self, draft: &mut DraftBlock, gas_limit: u64) {
         let header = &mut draft.block.header;
         header.gas_limit = gas_limit;
         header.gas_used += self.gas();
@@ -122,7 +131,7 @@ enum Message {
 
 /// The room for offers in a block.
 #[derive(Clone, Copy)]
-pub(super) struct Room {
+pub(super) struct OfferRoom {
     pub gas_limit: u64,
     /// The blobs of parties that are not simulated.
     pub other_blobs: u32,
@@ -138,7 +147,7 @@ pub struct Offers {
     inboxes: SortedMap<u32, SortedMap<OfferId, KnownOffer>>,
     /// The slots whose offers have been chosen.
     chosen: SortedSet<u32>,
-    contents: SortedMap<BlockIx, Contents>,
+    contents: SortedMap<BlockIx, IncludedOffers>,
     notices: Vec<Notice>,
     /// Whether proposers build batches of their own, for which they wait as for users.
     pub(crate) has_based: bool,
@@ -167,7 +176,7 @@ impl Offers {
     /// A market without offers.
     pub fn new(plan: BlobPlan) -> Self {
         let (excess, blob_fee_wei) = (plan.initial_excess, plan.market.fee_wei(plan.initial_excess));
-        let genesis = Contents { excess, blob_fee_wei, ..Contents::default() };
+        let genesis = IncludedOffers { excess, blob_fee_wei, ..IncludedOffers::default() };
         Self {
             plan,
             messages: Vec::new(),
@@ -201,11 +210,11 @@ impl Offers {
 
     /// The base fee after a parent, unless it is that of Ethereum's parameters, by which empty blocks are priced.
     pub(super) fn custom_base_fee_wei(&self, ledger: &Ledger, parent: BlockIx) -> Option<u64> {
-        (self.gas_market != Eip1559::MAINNET).then(|| self.next_prices(ledger, parent).0)
+        (self.gas_market != Eip1559::MAINNET).then(|| self.next_prices(ledger, parent).base_fee_wei)
     }
 
     /// The offers and blobs in a block.
-    pub fn contents(&self, ix: BlockIx) -> &Contents {
+    pub fn contents(&self, ix: BlockIx) -> &IncludedOffers {
         &self.contents[&ix]
     }
 
@@ -225,10 +234,10 @@ impl Offers {
         &self,
         ledger: &Ledger,
         parent: BlockIx,
-        room: Room,
+        room: OfferRoom,
         offers: impl Iterator<Item = Offer>,
     ) -> (Vec<Offer>, u32) {
-        let (base_fee_wei, blob_fee_wei) = self.next_prices(ledger, parent);
+        let L1Fees { base_fee_wei, blob_fee_wei } = self.next_prices(ledger, parent);
         // By account: the next nonce, and the lowest tip before it, since no transaction overtakes an earlier one.
         let mut accounts = SortedMap::new();
         let priced = offers.filter_map(|offer| {
@@ -271,23 +280,23 @@ impl Offers {
         self.plan.next_excess(before.excess, before.blobs, ledger.get(parent).block.header.base_fee_wei)
     }
 
-    /// The base fee and the price of blob gas in a block on `parent`, wei.
-    pub(super) fn next_prices(&self, ledger: &Ledger, parent: BlockIx) -> (u64, u128) {
+    /// The fees of a block on `parent`.
+    pub(super) fn next_prices(&self, ledger: &Ledger, parent: BlockIx) -> L1Fees {
         let (header, fees) = (&ledger.get(parent).block.header, &ledger.get(parent).fees);
         // Where gas limits count, the market meters more than is used.
         let gas = header.gas_used.max(fees.metered_gas + self.contents(parent).gas());
-        let base_fee = match (&self.given_fees_wei[..], &ledger.get(parent).block.body) {
+        let base_fee_wei = match (&self.given_fees_wei[..], &ledger.get(parent).block.body) {
             ([], _) => self.gas_market.next_base_fee(header.base_fee_wei, gas, header.gas_limit),
             (given, Body::Recorded(number)) => given[(*number as usize + 1) % given.len()],
             (given, _) => given[0],
         };
-        (base_fee, self.plan.market.fee_wei(self.next_excess(ledger, parent)))
+        L1Fees { base_fee_wei, blob_fee_wei: self.plan.market.fee_wei(self.next_excess(ledger, parent)) }
     }
 
     /// The node offers transactions to the proposer of a slot. None of them is in a block up to `head`.
     pub(super) fn announce(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         slot: u32,
         head: BlockIx,
         offers: Vec<Offer>,
@@ -297,7 +306,7 @@ impl Offers {
     }
 
     /// Sends a message. One to the node itself is handled at once.
-    fn send(&mut self, cx: &mut Context<'_>, to: NodeId, message: Message, bytes: u64) -> Option<Next> {
+    fn send(&mut self, cx: &mut ChainContext<'_>, to: NodeId, message: Message, bytes: u64) -> Option<Next> {
         let in_slot = |slot: u32| cx.now.time.0 ^ u64::from(slot) << 20;
         let round = match &message {
             Message::Announcement { slot, .. } | Message::Request { slot, .. } => in_slot(*slot),
@@ -316,7 +325,7 @@ impl Offers {
     }
 
     /// Handles a message about offers or columns that the node has fully received.
-    pub(super) fn on_message(&mut self, cx: &mut Context<'_>, number: u32) -> Option<Next> {
+    pub(super) fn on_message(&mut self, cx: &mut ChainContext<'_>, number: u32) -> Option<Next> {
         let empty = Message::Body { slot: 0, id: (0, 0, 0) };
         match std::mem::replace(&mut self.messages[number as usize], empty) {
             // The block has been built.
@@ -356,7 +365,7 @@ impl Offers {
     }
 
     /// The proposer of a slot asks for the bodies that it would include on `head` and does not have.
-    pub(super) fn request(&mut self, cx: &mut Context<'_>, slot: u32, head: BlockIx, room: Room) {
+    pub(super) fn request(&mut self, cx: &mut ChainContext<'_>, slot: u32, head: BlockIx, room: OfferRoom) {
         let offers = self.inboxes[&slot].values().map(|known| known.offer);
         // Without a clock, several blocks may come between its head and its own, so it cannot tell which nonces it will need.
         let wanted =
@@ -375,7 +384,13 @@ impl Offers {
     }
 
     /// Chooses the offers of a slot's block on the state after `parent`.
-    pub(super) fn choose(&mut self, ledger: &Ledger, slot: u32, parent: BlockIx, room: Room) -> Contents {
+    pub(super) fn choose(
+        &mut self,
+        ledger: &Ledger,
+        slot: u32,
+        parent: BlockIx,
+        room: OfferRoom,
+    ) -> IncludedOffers {
         let inbox = self.inboxes.remove(&slot).unwrap_or_default();
         self.chosen.insert(slot);
         let is_new = |known: &&KnownOffer| {
@@ -387,7 +402,7 @@ impl Offers {
         let (offers, eligible) = self.best(ledger, parent, room, available);
         let blobs = room.other_blobs + offers.iter().map(|offer| offer.blobs).sum::<u32>();
         let excess = self.next_excess(ledger, parent);
-        Contents {
+        IncludedOffers {
             offers,
             blobs,
             excess,
@@ -398,7 +413,7 @@ impl Offers {
     }
 
     /// Stores the contents of a block that has got its handle.
-    pub(super) fn keep(&mut self, ix: BlockIx, contents: Contents) {
+    pub(super) fn keep(&mut self, ix: BlockIx, contents: IncludedOffers) {
         self.contents.insert(ix, contents);
     }
 

@@ -17,17 +17,17 @@
 //!
 //! **Checked against.** Deadlines and what follows from missing them, in `tests/it/payload.rs`.
 
-use super::context::Core;
+use super::context::ChainCore;
 use super::sidecars::Sidecars;
 use super::slices::Slices;
 use super::voting::DeadlineChanges;
-use super::{Context, Next};
+use super::{ChainContext, Next};
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
 use crate::consensus::RunError;
 use crate::consensus::ledger::{GENESIS, Ledger};
 use crate::execution::host::{ChainTimer, SlotTimer};
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::chain::limits::PlainBytes;
 use sim_model::consensus::formula::Formula;
 use sim_model::consensus::params::{PayloadPlan, SlotsPlan};
@@ -58,11 +58,11 @@ pub struct Payload {
     /// When it was revealed, ns; 0: not yet, or never.
     pub published_ns: u64,
     /// Its item on the network, while the block is open.
-    pub item: Option<Slot>,
+    pub item: Option<ItemHandle>,
     /// Whether the builder withholds it.
     pub withheld: bool,
     /// Its access list, where that is sent separately: the item and the generation of its slot.
-    pub access_list: Option<(Slot, u32)>,
+    pub access_list: Option<(ItemHandle, u32)>,
 }
 
 /// The vote of a committee member on a payload.
@@ -76,7 +76,7 @@ struct PayloadVote {
 
 /// The seats of a committee that have voted no and yes on a payload, and on its blobs.
 #[derive(Clone, Copy, Debug, Default)]
-pub(in crate::consensus) struct Verdict {
+pub(in crate::consensus) struct PayloadTally {
     pub is_present: [u32; 2],
     pub is_available: [u32; 2],
 }
@@ -97,8 +97,8 @@ pub struct Payloads {
     committees: SortedMap<u32, SortedMap<NodeId, u32>>,
     votes: Vec<PayloadVote>,
     /// By open block: the votes on its payload that have reached the next proposer, and those on its parent's that it carries.
-    received: SortedMap<BlockIx, Verdict>,
-    carried: SortedMap<BlockIx, Verdict>,
+    received: SortedMap<BlockIx, PayloadTally>,
+    carried: SortedMap<BlockIx, PayloadTally>,
     /// The closed blocks whose payloads the committee had denied.
     denied: SortedSet<BlockIx>,
     /// When a payload is revealed and when it is due after its slot's start, where that depends on it, and their values by open block.
@@ -165,7 +165,12 @@ impl Payloads {
     }
 
     /// The votes on the payload of a block's parent, as a node with that block knows them.
-    pub(in crate::consensus) fn known_verdict(&self, ledger: &Ledger, node: NodeId, ix: BlockIx) -> Verdict {
+    pub(in crate::consensus) fn known_verdict(
+        &self,
+        ledger: &Ledger,
+        node: NodeId,
+        ix: BlockIx,
+    ) -> PayloadTally {
         let carried = self.carried.get(&ix);
         let is_own =
             ledger.id(ix).proposer == node.0 && ledger.id(ledger.parent(ix)).slot + 1 == ledger.id(ix).slot;
@@ -182,7 +187,7 @@ impl Payloads {
     pub(super) fn commission(
         &self,
         schedule: &Schedule,
-        core: &Core,
+        core: &ChainCore,
         slot: u32,
         builder: NodeId,
         bytes: Option<PlainBytes>,
@@ -198,7 +203,7 @@ impl Payloads {
     }
 
     /// The node has accepted a block. If it has built the payload, it sets the timer to reveal it.
-    pub(super) fn on_accepted(&self, cx: &mut Context<'_>, ix: BlockIx) {
+    pub(super) fn on_accepted(&self, cx: &mut ChainContext<'_>, ix: BlockIx) {
         Sidecars::trigger(cx, ix, Trigger::Block);
         let is_own = |payload: &Payload| payload.builder == cx.node && payload.published_ns == 0;
         let Some(payload) = cx.ledger.get(ix).payload.filter(is_own) else { return };
@@ -215,7 +220,7 @@ impl Payloads {
     }
 
     /// The builder reveals a payload, unless its block `has_lost`, or nobody waits for it any more.
-    pub(super) fn reveal(&self, cx: &mut Context<'_>, ix: BlockIx, has_lost: bool) -> Option<Next> {
+    pub(super) fn reveal(&self, cx: &mut ChainContext<'_>, ix: BlockIx, has_lost: bool) -> Option<Next> {
         if has_lost || cx.now.time > cx.ledger.slot_start(ix) + SimDuration(cx.plan.slot_ns) {
             withhold(cx.ledger, ix);
             return None;
@@ -259,7 +264,12 @@ impl Payloads {
     }
 
     /// At the deadline, a member of the committee notes its head, on whose payload it votes later.
-    pub(in crate::consensus) fn on_deadline(&mut self, cx: &mut Context<'_>, head: BlockIx, last_slot: u32) {
+    pub(in crate::consensus) fn on_deadline(
+        &mut self,
+        cx: &mut ChainContext<'_>,
+        head: BlockIx,
+        last_slot: u32,
+    ) {
         let (node, slot) = (cx.node, cx.slot());
         let deadline = cx.slot_start(slot) + self.due(slot);
         // An outage has moved its timer.
@@ -295,12 +305,12 @@ impl Payloads {
     }
 
     /// Whether the node had all of a payload by its deadline, and the sidecars by theirs. An intervention's deadline holds for all payloads.
-    fn was_timely(&self, cx: &Context<'_>, ix: BlockIx) -> bool {
+    fn was_timely(&self, cx: &ChainContext<'_>, ix: BlockIx) -> bool {
         let deadline = self.due.at(cx.ledger.id(ix).slot).or_else(|| self.times.get(&ix)?[1]);
         let due = cx.ledger.slot_start(ix) + deadline.unwrap_or(SimDuration(self.plan.due_ns));
         let in_time = |ns: &u64| (1..=due.0).contains(ns);
         // Every node has the payload of a closed block.
-        let has = |item: Slot| in_time(&cx.fabric.items().arrivals(item)[cx.node.index()].delivered_ns);
+        let has = |item: ItemHandle| in_time(&cx.fabric.items().arrivals(item)[cx.node.index()].delivered_ns);
         cx.ledger
             .get(ix)
             .payload
@@ -317,7 +327,7 @@ impl Payloads {
     /// A member sends its vote to the next proposer. The blobs had time until now. Returns whether it is that proposer itself.
     pub(in crate::consensus) fn send_vote(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         number: u32,
         has_blobs: bool,
     ) -> bool {
@@ -334,7 +344,7 @@ impl Payloads {
     }
 
     /// A member's vote reached the next proposer. Returns its block, and all votes on that so far.
-    pub(in crate::consensus) fn on_vote(&mut self, number: u32) -> (BlockIx, Verdict) {
+    pub(in crate::consensus) fn on_vote(&mut self, number: u32) -> (BlockIx, PayloadTally) {
         let PayloadVote { block, seats, is_present, is_available } = self.votes[number as usize];
         let verdict = self.received.entry(block).or_default();
         verdict.is_present[usize::from(is_present)] += seats;

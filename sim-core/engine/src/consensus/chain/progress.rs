@@ -521,7 +521,7 @@ impl Chain {
         };
         slot < self.last_measured_slot() + slots
             && !(keeps_time && self.finality_has_stalled(slot, EXTRA_SLOTS))
-            && super::Outlook(self).has_waiting_users()
+            && super::ChainOutlook(self).has_waiting_users()
     }
 
     /// Notifies the protocol of the run's new end.

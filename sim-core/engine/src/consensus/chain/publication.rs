@@ -25,7 +25,7 @@
 use super::blob_pool::OtherBlobs;
 use super::builders::{Builders, Publisher};
 use super::offers::Offers;
-use super::{Context, Next, ROUTED};
+use super::{ChainContext, Next, ROUTED};
 use crate::chain::schedule::{Schedule, Varying};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::Ledger;
@@ -175,7 +175,7 @@ impl Publication {
     /// When the proposer signs a block with this many blobs, after its slot's start.
     fn signing(
         &self,
-        cx: &Context<'_>,
+        cx: &ChainContext<'_>,
         clients: Option<&Attestations>,
         ix: BlockIx,
         blobs: u32,
@@ -210,7 +210,7 @@ impl Publication {
     /// The proposer has built a block, or has chosen a builder for it.
     pub(super) fn on_built(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         market: Option<&Offers>,
         clients: Option<&Attestations>,
         ix: BlockIx,
@@ -244,14 +244,14 @@ impl Publication {
     /// The time to sign a block has come. A proposer that was down until after its slot publishes nothing.
     pub(super) fn on_sign(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         market: Option<&Offers>,
         ix: BlockIx,
     ) -> Option<Next> {
         if !cx.has_clock() || cx.slot() == cx.ledger.id(ix).slot { self.sign(cx, market, ix) } else { None }
     }
 
-    fn sign(&mut self, cx: &mut Context<'_>, market: Option<&Offers>, ix: BlockIx) -> Option<Next> {
+    fn sign(&mut self, cx: &mut ChainContext<'_>, market: Option<&Offers>, ix: BlockIx) -> Option<Next> {
         if let Some(record) = cx.core.record(cx.ledger.id(ix).slot) {
             record.signed_ns = Some((cx.now.time - cx.ledger.slot_start(ix)).0);
         }
@@ -261,7 +261,7 @@ impl Publication {
 
     fn send(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         market: Option<&Offers>,
         to: NodeId,
         step: Step,
@@ -281,7 +281,7 @@ impl Publication {
     /// Handles a message on a block's route that its builder or relay has fully received.
     pub(super) fn on_message(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         market: Option<&Offers>,
         content: u32,
     ) -> Option<Next> {
@@ -307,7 +307,7 @@ impl Publication {
         }
     }
 
-    fn on_submission(&mut self, cx: &mut Context<'_>, ix: BlockIx) -> Option<Next> {
+    fn on_submission(&mut self, cx: &mut ChainContext<'_>, ix: BlockIx) -> Option<Next> {
         if self.routes.get(&ix)?.is_executed {
             let (now_ns, duration) = (cx.now.time.0, cx.execution_time(ix));
             let (_, end_ns) = cx.cpu().run(now_ns, duration.0);
@@ -318,14 +318,14 @@ impl Publication {
     }
 
     /// The relay has the signature, or the block.
-    pub(super) fn count(&mut self, cx: &mut Context<'_>, ix: BlockIx) -> Option<Next> {
+    pub(super) fn count(&mut self, cx: &mut ChainContext<'_>, ix: BlockIx) -> Option<Next> {
         let route = self.routes.get_mut(&ix)?;
         route.received += 1;
         if route.received == 2 { self.relay(cx, ix) } else { None }
     }
 
     /// Whether the node can take a block's parent into account. If not, it tries again until the end of the next slot.
-    fn has_parent(&mut self, cx: &mut Context<'_>, retry: ChainTimer, ix: BlockIx) -> bool {
+    fn has_parent(&mut self, cx: &mut ChainContext<'_>, retry: ChainTimer, ix: BlockIx) -> bool {
         if cx.core.execution.is_ready(cx.ledger, cx.ledger.get(ix).built_on, cx.node) {
             return true;
         }
@@ -347,7 +347,7 @@ impl Publication {
     /// A builder sends a block and its blobs to its relay as soon as it has built it.
     pub(super) fn submit(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         market: Option<&Offers>,
         ix: BlockIx,
     ) -> Option<Next> {
@@ -368,7 +368,7 @@ impl Publication {
     }
 
     /// A relay has a block and its signature.
-    pub(super) fn relay(&mut self, cx: &mut Context<'_>, ix: BlockIx) -> Option<Next> {
+    pub(super) fn relay(&mut self, cx: &mut ChainContext<'_>, ix: BlockIx) -> Option<Next> {
         (self.routes.contains_key(&ix) && self.has_parent(cx, ChainTimer::Relay, ix)).then(|| {
             // Behind a relay, building is part of the wait for the leader.
             let passes = self.builders.bids().map_or(0, |_| 1 + u64::from(self.routes[&ix].is_executed));
@@ -395,7 +395,7 @@ pub(super) fn are_pushed(bids: BidsPlan, fabric: &Fabric) -> bool {
 }
 
 /// Whether the builder had the parent's state so long ago that it could execute the block and send it to this node.
-fn has_bid_arrived(cx: &Context<'_>, builder: NodeId, ix: BlockIx) -> bool {
+fn has_bid_arrived(cx: &ChainContext<'_>, builder: NodeId, ix: BlockIx) -> bool {
     let block = cx.ledger.get(ix);
     let needed_ns = block.durations_ns[cx.fabric.cost_class(builder)]
         + bid_latency_ns(cx.fabric, [builder, cx.node], block.block.size_bytes);
@@ -404,7 +404,7 @@ fn has_bid_arrived(cx: &Context<'_>, builder: NodeId, ix: BlockIx) -> bool {
 }
 
 /// The delay that two thirds of the stake do not exceed.
-fn for_two_thirds(cx: &Context<'_>, delay: impl Fn(NodeId) -> SimDuration) -> SimDuration {
+fn for_two_thirds(cx: &ChainContext<'_>, delay: impl Fn(NodeId) -> SimDuration) -> SimDuration {
     let voters = cx.core.nodes.ids().filter(|node| cx.schedule.stake(*node) > 0);
     let mut delays: Vec<_> = voters.map(|node| (delay(node), cx.schedule.stake(node))).collect();
     delays.sort_unstable();

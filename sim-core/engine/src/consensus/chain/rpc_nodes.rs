@@ -7,8 +7,8 @@ use crate::consensus::Consensus;
 use crate::consensus::ledger::GENESIS;
 use crate::consensus::protocols::Protocol;
 use crate::net::fabric::Fabric;
-use crate::workload::Source;
-use crate::workload::users::{BACKLOG_BLOCKS, Turn};
+use crate::workload::BlockSource;
+use crate::workload::users::{BACKLOG_BLOCKS, ProgressEstimate};
 use sim_model::kernel::ids::NodeId;
 
 /// The number of recent block intervals from which a node estimates the next ones.
@@ -25,20 +25,30 @@ const BID_CUTOFF_NS: u64 = 35_000_000;
 
 /// What RPC nodes and leaders can infer from a chain's state.
 #[derive(Clone, Copy)]
-pub(crate) struct Outlook<'a>(pub &'a Chain);
+pub(crate) struct ChainOutlook<'a>(pub &'a Chain);
 
-impl Outlook<'_> {
+impl ChainOutlook<'_> {
     /// A node's estimate of the chain's progress; `None` where the slot clock determines it.
-    pub(super) fn turn(&self, fabric: &Fabric, now_ns: u64, node: NodeId, head: BlockIx) -> Option<Turn> {
+    pub(super) fn turn(
+        &self,
+        fabric: &Fabric,
+        now_ns: u64,
+        node: NodeId,
+        head: BlockIx,
+    ) -> Option<ProgressEstimate> {
         let (protocol, latest) = (self.0.protocol.as_ref()?, self.0.ledger.id(head).slot);
         let view = protocol.slot(node)?;
         if matches!(protocol, Protocol::Nakamoto(_)) {
-            return Some(Turn { slot: view, doubtful: 0, is_last: view >= self.0.last_slot });
+            return Some(ProgressEstimate { slot: view, doubtful: 0, is_last: view >= self.0.last_slot });
         }
         let slot =
             if view > latest + 1 { view - 1 } else { self.last_out_of_reach(fabric, now_ns, node, head) };
         let doubtful = (latest + self.doubtful(fabric, now_ns, node, head)).saturating_sub(slot);
-        Some(Turn { slot, doubtful, is_last: latest >= self.0.last_slot || view > self.0.last_slot })
+        Some(ProgressEstimate {
+            slot,
+            doubtful,
+            is_last: latest >= self.0.last_slot || view > self.0.last_slot,
+        })
     }
 
     /// Whether blocks are published at times that no pace predicts.
@@ -121,7 +131,7 @@ impl Outlook<'_> {
             (self.0.protocol.as_ref()?, &self.0.ledger, self.0.core.nodes.head(node));
         // Miners renew their templates all the time. Only the one that wins is simulated, so its time is known here.
         if let Protocol::Nakamoto(mining) = protocol {
-            return mining.found_ns((fabric.seed(), self.0.chain), slot).checked_sub(now_ns);
+            return mining.found_ns(fabric.seed(), self.0.chain, slot).checked_sub(now_ns);
         }
         let (view, latest) = (protocol.slot(node)?, ledger.id(head).slot);
         let interval_ns = self.recent_intervals_ns(head).min().unwrap_or(0).max(self.0.plan.slot_ns);
@@ -185,7 +195,7 @@ impl Outlook<'_> {
                     recent.map(|ix| self.0.ledger.get(ix).transactions.into()).min().unwrap_or(0);
                 opaque.is_awaited(&self.0.ledger.tree, before_ns, transactions, settled)
             }
-            (None, Source::Users(users)) => {
+            (None, BlockSource::Users(users)) => {
                 users.is_awaited(before_ns, last, self.0.plan.inclusion_lists.is_some(), settled)
             }
             (None, _) => false,
@@ -217,7 +227,7 @@ impl Outlook<'_> {
     ) -> u64 {
         let Some(bids) = self.0.publication.builders.bids() else { return 0 };
         let has_based = self.0.offers.as_ref().is_some_and(|offers| offers.has_based);
-        if !has_based && self.0.opaque.is_none() && !matches!(self.0.source, Source::Users(_)) {
+        if !has_based && self.0.opaque.is_none() && !matches!(self.0.source, BlockSource::Users(_)) {
             return u64::MAX;
         }
         let block = self.0.ledger.get(parent);

@@ -14,7 +14,7 @@
 use super::context::Validator;
 use super::payload::ACCESS_LIST;
 use super::progress::OPEN_SLOTS_MAX;
-use super::{Context, Next};
+use super::{ChainContext, Next};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{Ledger, LedgerBlock};
 use crate::consensus::{PassOn, RunError};
@@ -117,7 +117,7 @@ impl Sidecars {
     }
 
     /// A block has been built.
-    pub fn open(cx: &mut Context<'_>, ix: BlockIx) -> Result<(), RunError> {
+    pub fn open(cx: &mut ChainContext<'_>, ix: BlockIx) -> Result<(), RunError> {
         let (block, slot, start) = (cx.ledger.get(ix), cx.ledger.id(ix).slot, cx.ledger.slot_start(ix));
         let nodes = cx.core.nodes.count();
         let instance = |(position, kind): (u32, &Sidecar)| {
@@ -170,7 +170,7 @@ impl Sidecars {
     }
 
     /// A trigger has occurred for a block, so the node begins the sidecars that it sends after it.
-    pub fn trigger(cx: &mut Context<'_>, ix: BlockIx, trigger: Trigger) {
+    pub fn trigger(cx: &mut ChainContext<'_>, ix: BlockIx, trigger: Trigger) {
         for position in 0..cx.core.sidecars.kinds.len() as u32 {
             let (number, node) = (SIDECAR | position << BLOCK_BITS | ix.0, cx.node);
             let Some(instance) =
@@ -198,7 +198,7 @@ impl Sidecars {
     }
 
     /// A sender publishes its message.
-    pub fn send(cx: &mut Context<'_>, number: u32) {
+    pub fn send(cx: &mut ChainContext<'_>, number: u32) {
         let Some(&mut Instance { bytes, rule, .. }) = cx.core.sidecars.instance(number) else { return };
         let item = cx.create_item(MessageKind::Block, number, bytes, false);
         cx.fabric.file_under(item, rule.topic.on_the_wire());
@@ -211,7 +211,7 @@ impl Sidecars {
     }
 
     /// The node has received a message, and verifies it.
-    pub fn on_item(cx: &mut Context<'_>, number: u32) -> (PassOn, Option<Next>) {
+    pub fn on_item(cx: &mut ChainContext<'_>, number: u32) -> (PassOn, Option<Next>) {
         match cx.core.sidecars.instance(number).map(|instance| instance.verify) {
             None | Some(SimDuration::ZERO) => (PassOn::Now, Self::count(cx, number)),
             Some(verify) => {
@@ -222,7 +222,7 @@ impl Sidecars {
     }
 
     /// The node has made or verified a message.
-    pub fn count(cx: &mut Context<'_>, number: u32) -> Option<Next> {
+    pub fn count(cx: &mut ChainContext<'_>, number: u32) -> Option<Next> {
         let ((ix, position), instance) = (decode(number), cx.core.sidecars.instance(number)?);
         instance.verified[cx.node.index()] += 1;
         if instance.verified[cx.node.index()] != instance.rule.needed {
@@ -244,7 +244,7 @@ impl Sidecars {
     }
 
     /// The node has a sidecar. Returns whether that is new.
-    fn note(cx: &mut Context<'_>, ix: BlockIx, position: usize) -> bool {
+    fn note(cx: &mut ChainContext<'_>, ix: BlockIx, position: usize) -> bool {
         let Some(open) = cx.core.sidecars.open.get_mut(&ix) else { return false };
         let complete = &mut open.instances[position].complete[cx.node.index()];
         let is_new = complete.is_none();

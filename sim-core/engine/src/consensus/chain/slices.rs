@@ -12,11 +12,11 @@
 //! **Source.** Solana's entries, Alpenglow's slices (its white paper, section 2.1) and EIP-8101. **Checked against** times worked out by
 //! hand in `tests/it/building.rs`.
 
-use super::Context;
+use super::ChainContext;
 use crate::chain::tree::BlockIx;
 use crate::execution::host::ChainTimer;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
 use sim_model::kernel::time::SimTime;
@@ -36,7 +36,7 @@ struct Stream {
     count: usize,
     slice_bytes: u64,
     /// The published slices before the last.
-    items: Vec<Slot>,
+    items: Vec<ItemHandle>,
     /// By node and slice, ns; 0: not yet.
     arrived_ns: Vec<u64>,
 }
@@ -60,7 +60,7 @@ pub(crate) struct Slices {
 impl Slices {
     /// The node opens a stream in a slot, for a block of the size of `like`. If it builds during a span, it sends slices meanwhile.
     pub(super) fn open(
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         slot: u32,
         like: BlockIx,
         span_ns: Option<[u64; 2]>,
@@ -89,7 +89,7 @@ impl Slices {
     }
 
     /// The node has chosen the contents of a block, whose stream it may have opened before.
-    pub(super) fn begin(cx: &mut Context<'_>, ix: BlockIx, span_ns: Option<[u64; 2]>) {
+    pub(super) fn begin(cx: &mut ChainContext<'_>, ix: BlockIx, span_ns: Option<[u64; 2]>) {
         let slot = cx.ledger.id(ix).slot;
         let opened = cx.core.slices.streams.iter().rev().find(|(_, stream)| {
             (stream.slot, stream.proposer) == (slot, cx.node) && stream.opened == cx.ledger.slot_start(ix)
@@ -102,7 +102,7 @@ impl Slices {
     }
 
     /// Publishes the next slice before the last, if there is one.
-    pub(super) fn publish_next(cx: &mut Context<'_>, number: u32) -> Option<()> {
+    pub(super) fn publish_next(cx: &mut ChainContext<'_>, number: u32) -> Option<()> {
         let stream =
             cx.core.slices.streams.get(&number).filter(|stream| stream.items.len() + 1 < stream.count)?;
         let content = SLICE | (stream.items.len() as u32) << STREAM_BITS | number;
@@ -115,7 +115,7 @@ impl Slices {
     }
 
     /// Publishes all slices but the last, and returns the size of that one, bytes.
-    pub(super) fn finish(cx: &mut Context<'_>, ix: BlockIx) -> u64 {
+    pub(super) fn finish(cx: &mut ChainContext<'_>, ix: BlockIx) -> u64 {
         let bytes = cx.core.sidecars.contents_bytes(cx.ledger.get(ix));
         let Some(&number) = cx.core.slices.numbers.get(&ix) else { return bytes };
         while Self::publish_next(cx, number).is_some() {}
@@ -172,12 +172,12 @@ impl Slices {
     }
 
     /// The published slices of an open block before its last.
-    pub fn items(&self, ix: BlockIx) -> &[Slot] {
+    pub fn items(&self, ix: BlockIx) -> &[ItemHandle] {
         self.numbers.get(&ix).map_or(&[], |number| &self.streams[number].items)
     }
 
     /// The slice that completed a block at a node, unless that was its last.
-    pub fn straggler(&self, ix: BlockIx, node: NodeId) -> Option<Slot> {
+    pub fn straggler(&self, ix: BlockIx, node: NodeId) -> Option<ItemHandle> {
         let (position, _) = self.arrived_ns(ix, node).iter().enumerate().max_by_key(|(_, ns)| **ns)?;
         self.items(ix).get(position).copied().filter(|_| !self.lacks(ix, node))
     }

@@ -15,14 +15,14 @@ use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
 
 #[derive(Clone, Debug, Default)]
-pub(in crate::consensus) struct Validators {
+pub(in crate::consensus) struct ValidationClasses {
     /// By node; empty if all execute.
     pub classes: Vec<Validation>,
     /// By open block and cost class: the part of execution that waits for state, ns.
     reading_ns: SortedMap<BlockIx, Vec<u64>>,
 }
 
-impl Validators {
+impl ValidationClasses {
     pub fn of(&self, node: NodeId) -> Validation {
         self.classes.get(node.index()).copied().unwrap_or_default()
     }

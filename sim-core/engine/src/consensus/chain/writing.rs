@@ -38,7 +38,7 @@ impl BlockWrite {
 
 /// A block's turn on a node's cores.
 #[derive(Clone, Copy)]
-pub(super) struct Turn {
+pub(super) struct CoreTurn {
     pub ix: BlockIx,
     pub node: NodeId,
     pub class: usize,
@@ -49,7 +49,7 @@ pub(super) struct Turn {
 }
 
 /// When a block was executed.
-pub(super) struct Span {
+pub(super) struct ExecutionSpan {
     pub start_ns: u64,
     pub end_ns: u64,
     /// Whether it began late because of earlier writes.
@@ -66,10 +66,10 @@ impl Writing {
     }
 
     /// Queues a block on the cores and then for writing.
-    pub(super) fn run(&mut self, cpu: &mut CpuState, turn: Turn) -> Span {
+    pub(super) fn run(&mut self, cpu: &mut CpuState, turn: CoreTurn) -> ExecutionSpan {
         let Some(block) = self.blocks.get_mut(&turn.ix) else {
             let (start_ns, end_ns) = cpu.run(turn.ready_ns, turn.duration_ns);
-            return Span { start_ns, end_ns, was_held: false };
+            return ExecutionSpan { start_ns, end_ns, was_held: false };
         };
         let backlog = self.nodes.entry(turn.node).or_default();
         self.classes.insert(turn.class);
@@ -79,7 +79,7 @@ impl Writing {
         let held_ns = held_ns.min(start_ns.saturating_sub(turn.due_ns));
         block.held_ns = block.held_ns.saturating_add(held_ns);
         backlog.write(end_ns, block.duration_ns(turn.class));
-        Span { start_ns, end_ns, was_held: held_ns > 0 }
+        ExecutionSpan { start_ns, end_ns, was_held: held_ns > 0 }
     }
 
     /// A node that goes down comes back with an empty queue.

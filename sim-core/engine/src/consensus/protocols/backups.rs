@@ -14,7 +14,7 @@
 
 use super::bft::{At, VoteCores};
 use crate::chain::tree::BlockIx;
-use crate::consensus::chain::{Chain, Outlook};
+use crate::consensus::chain::{Chain, ChainOutlook};
 use crate::consensus::ledger::GENESIS;
 use crate::consensus::votes::Vote;
 use crate::consensus::{Consensus, Host, RunError};
@@ -125,7 +125,7 @@ impl Backups {
         let delay_ns = self.delays_ns.as_ref()?.1.get(&at.node)? + missed_ns;
         let due_ns = at.chain.ledger.slot_start(head).0 + self.plan.pace_ns + delay_ns;
         if is_leader && delay_ns == 0 {
-            let lead_ns = Outlook(at.chain).lead_ns(at.host.fabric, at.node, slot, head, due_ns);
+            let lead_ns = ChainOutlook(at.chain).lead_ns(at.host.fabric, at.node, slot, head, due_ns);
             return Some([due_ns.saturating_sub(lead_ns), due_ns]);
         }
         // A node that catches up does not mistake every old block for an outage.
@@ -153,7 +153,7 @@ impl Backups {
             Some([start_ns, _]) if start_ns > now_ns => self.wake(at),
             Some([_, due_ns]) => {
                 self.nodes[node.index()].signed.insert(slot);
-                at.chain.propose(at.host, at.now, node, (slot, due_ns.max(now_ns)), parent)?;
+                at.chain.propose(at.host, at.now, node, slot, due_ns.max(now_ns), parent)?;
                 self.weights.push(
                     self.weights[parent.index()] + 1 + u64::from(at.chain.schedule.proposer(slot) == node),
                 );
@@ -305,10 +305,11 @@ impl Consensus for Backups {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        (timer, number): (u8, u32),
+        code: u8,
+        number: u32,
     ) -> Result<(), RunError> {
         let at = &mut At { chain, host, now, node };
-        match Timer::decode(timer) {
+        match Timer::decode(code) {
             Timer::View(ViewTimer::Turn) => return self.propose(at, BlockIx(number)),
             Timer::View(ViewTimer::Timeout) => self.on_timeout(at, number),
             Timer::View(ViewTimer::Verified) => self.receive(at, number),

@@ -16,7 +16,7 @@
 mod replica;
 
 use crate::chain::tree::BlockIx;
-use crate::consensus::chain::{Chain, Outlook};
+use crate::consensus::chain::{Chain, ChainOutlook};
 use crate::consensus::ledger::GENESIS;
 use crate::consensus::votes::Vote;
 use crate::consensus::{Consensus, Host, RunError};
@@ -24,7 +24,7 @@ use crate::execution::host::{Timer, ViewTimer};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::message::CONTROL_BYTES;
-use replica::{Link, Message, Replica, Setting, Step, To, Turn};
+use replica::{BftMessage, ProposalLink, Replica, ReplicaAction, Setting, To, ViewProof};
 use sim_model::consensus::params::BftPlan;
 use sim_model::consensus::voting_rules::{Optimistic, Quorums, VotesTo, VotingRules};
 use sim_model::kernel::ids::NodeId;
@@ -40,13 +40,13 @@ const GROWTH_MAX: u64 = 8;
 #[derive(Clone, Copy)]
 struct Envelope {
     from: NodeId,
-    message: Message,
+    message: BftMessage,
 }
 
 /// A view that a node is to lead.
 #[derive(Clone, Copy)]
 struct Lead {
-    turn: Turn,
+    turn: ViewProof,
     is_optimistic: bool,
     /// The block to build on, and how many of the view's blocks exist.
     tip: BlockIx,
@@ -85,7 +85,7 @@ pub struct Bft {
     replicas: Vec<Replica>,
     nodes: Vec<Node>,
     /// By view: its proposal, and the block that gets the votes.
-    links: SortedMap<u32, Link>,
+    links: SortedMap<u32, ProposalLink>,
     blocks: SortedMap<u32, BlockIx>,
     envelopes: Vec<Envelope>,
 }
@@ -149,7 +149,7 @@ impl Bft {
         chain: &Chain,
         node: NodeId,
         decide: impl FnOnce(&mut Replica, &mut Setting<'_>),
-    ) -> Vec<Step> {
+    ) -> Vec<ReplicaAction> {
         let (mut steps, every) = (Vec::new(), self.rules.every);
         let mut setting = Setting {
             rules: &self.rules,
@@ -164,33 +164,40 @@ impl Bft {
     }
 
     #[inline]
-    fn receive(&mut self, chain: &Chain, node: NodeId, Envelope { from, message }: Envelope) -> Vec<Step> {
-        let sender = (from, chain.schedule.stake(from));
-        self.call_replica(chain, node, |replica, setting| replica.on_message(setting, sender, message))
+    fn receive(
+        &mut self,
+        chain: &Chain,
+        node: NodeId,
+        Envelope { from, message }: Envelope,
+    ) -> Vec<ReplicaAction> {
+        let stake = chain.schedule.stake(from);
+        self.call_replica(chain, node, |replica, setting| replica.on_message(setting, from, stake, message))
     }
 
     /// Takes a node's steps, and those that follow at once.
-    fn act<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, steps: Vec<Step>) {
+    fn act<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, steps: Vec<ReplicaAction>) {
         let mut steps = VecDeque::from(steps);
         while let Some(step) = steps.pop_front() {
             match step {
-                Step::Wait(view) => {
+                ReplicaAction::Wait(view) => {
                     let timeout_ns = self.timeout_ns(at.node);
                     self.nodes[at.node.index()].deadline_ns = at.now.time.0.saturating_add(timeout_ns);
                     at.timer(timeout_ns, ViewTimer::Timeout, view);
                 }
-                Step::Lead { turn, is_optimistic } => self.lead(at, turn, is_optimistic),
-                Step::Vote { view, is_needed } => steps.extend(self.vote(at, view, is_needed)),
-                Step::Send(message @ Message::Vote { .. }, to) => steps.extend(self.cast(at, message, to)),
-                Step::Send(message, to) => steps.extend(self.send(at, message, to)),
+                ReplicaAction::Lead { turn, is_optimistic } => self.lead(at, turn, is_optimistic),
+                ReplicaAction::Vote { view, is_needed } => steps.extend(self.vote(at, view, is_needed)),
+                ReplicaAction::Send(message @ BftMessage::Vote { .. }, to) => {
+                    steps.extend(self.cast(at, message, to))
+                }
+                ReplicaAction::Send(message, to) => steps.extend(self.send(at, message, to)),
                 // Here only the next block makes a certificate public.
-                Step::Certified(_)
+                ReplicaAction::Certified(_)
                     if self.rules.votes_to == VotesTo::NextLeader && !self.rules.broadcasts_certificates => {}
-                Step::Certified(view) => self
+                ReplicaAction::Certified(view) => self
                     .blocks_of(at.chain, view)
                     .into_iter()
                     .for_each(|ix| at.chain.certify(at.node, ix, at.now)),
-                Step::Final(view) => self.finalise(at, self.blocks[&view]),
+                ReplicaAction::Final(view) => self.finalise(at, self.blocks[&view]),
             }
         }
     }
@@ -231,7 +238,12 @@ impl Bft {
     // --- messages --------------------------------------------------------------------------------------
 
     /// Casts a node's first vote in a view, or holds it until its time has come.
-    fn vote<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, view: u32, is_needed: bool) -> Vec<Step> {
+    fn vote<D: Dissemination>(
+        &mut self,
+        at: &mut At<'_, '_, D>,
+        view: u32,
+        is_needed: bool,
+    ) -> Vec<ReplicaAction> {
         if !at.chain.will_vote(at.node) {
             return Vec::new();
         }
@@ -260,15 +272,20 @@ impl Bft {
         self.release(at, view)
     }
 
-    fn release<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, view: u32) -> Vec<Step> {
+    fn release<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, view: u32) -> Vec<ReplicaAction> {
         let state = &mut self.nodes[at.node.index()];
         (state.held, state.votes_ns) =
             (None, at.now.time.0 + self.plan.pace_ns * u64::from(self.rules.every));
-        self.cast(at, Message::Vote { view, round: 1 }, To::Collectors(view))
+        self.cast(at, BftMessage::Vote { view, round: 1 }, To::Collectors(view))
     }
 
     /// Sends a vote, after the delay of the node's behaviour.
-    fn cast<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, message: Message, to: To) -> Vec<Step> {
+    fn cast<D: Dissemination>(
+        &mut self,
+        at: &mut At<'_, '_, D>,
+        message: BftMessage,
+        to: To,
+    ) -> Vec<ReplicaAction> {
         match at.chain.behaviour(at.node).vote_delay_ns {
             _ if !at.chain.will_vote(at.node) => Vec::new(),
             // A repeated vote is late already.
@@ -282,17 +299,22 @@ impl Bft {
     }
 
     /// Returns the steps that follow if the node is among the receivers.
-    fn send<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, message: Message, to: To) -> Vec<Step> {
+    fn send<D: Dissemination>(
+        &mut self,
+        at: &mut At<'_, '_, D>,
+        message: BftMessage,
+        to: To,
+    ) -> Vec<ReplicaAction> {
         let (view, tag, size) = match message {
-            Message::Vote { view, round } => (view, u64::from(round) - 1, 1),
+            BftMessage::Vote { view, round } => (view, u64::from(round) - 1, 1),
             // It names the highest certificate and the latest vote.
-            Message::Skip { view, .. } => (view, 3, if self.rules.is_pipelined { 3 } else { 1 }),
-            Message::Fallback { view } => (view, 4, 1),
-            Message::Decided { view } => (view, 5, 1),
-            Message::Turn(turn) => (turn.view, 6, 1),
-            Message::Certificate { view, round } => (view, 6 + u64::from(round), 1),
+            BftMessage::Skip { view, .. } => (view, 3, if self.rules.is_pipelined { 3 } else { 1 }),
+            BftMessage::Fallback { view } => (view, 4, 1),
+            BftMessage::Decided { view } => (view, 5, 1),
+            BftMessage::Turn(turn) => (turn.view, 6, 1),
+            BftMessage::Certificate { view, round } => (view, 6 + u64::from(round), 1),
         };
-        let is_vote = matches!(message, Message::Skip { .. } | Message::Fallback { .. });
+        let is_vote = matches!(message, BftMessage::Skip { .. } | BftMessage::Fallback { .. });
         if at.chain.schedule.stake(at.node) == 0 || !is_vote && !at.chain.will_vote(at.node) && to != To::All
         {
             return Vec::new();
@@ -337,7 +359,7 @@ impl Bft {
 
     // --- leading ---------------------------------------------------------------------------------------
 
-    fn lead<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, turn: Turn, is_optimistic: bool) {
+    fn lead<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, turn: ViewProof, is_optimistic: bool) {
         let is_leader = self.leader(at.chain, turn.view) == at.node;
         let state = &mut self.nodes[at.node.index()];
         if is_leader && turn.view > state.led && state.lead.is_none_or(|lead| lead.turn.view <= turn.view) {
@@ -375,8 +397,13 @@ impl Bft {
     fn wake<D: Dissemination>(&self, at: &mut At<'_, '_, D>) {
         let Some(lead) = &self.nodes[at.node.index()].lead else { return };
         if let Some(due_ns) = self.due_ns(at.chain, at.node, lead) {
-            let lead_ns =
-                Outlook(at.chain).lead_ns(at.host.fabric, at.node, self.next_slot(lead), lead.tip, due_ns);
+            let lead_ns = ChainOutlook(at.chain).lead_ns(
+                at.host.fabric,
+                at.node,
+                self.next_slot(lead),
+                lead.tip,
+                due_ns,
+            );
             let delay_ns = due_ns.saturating_sub(lead_ns).saturating_sub(at.now.time.0);
             at.timer(delay_ns, ViewTimer::Turn, lead.turn.view);
         }
@@ -390,7 +417,7 @@ impl Bft {
         };
         let Some(due_ns) = self.due_ns(at.chain, node, &lead) else { return Ok(()) };
         let lead_ns =
-            Outlook(at.chain).lead_ns(at.host.fabric, node, self.next_slot(&lead), lead.tip, due_ns);
+            ChainOutlook(at.chain).lead_ns(at.host.fabric, node, self.next_slot(&lead), lead.tip, due_ns);
         if due_ns.saturating_sub(lead_ns) > now_ns {
             // An intervention may have shortened a bid's latency since the timer was set.
             if lead_ns > 0 {
@@ -422,23 +449,25 @@ impl Bft {
         }
         self.nodes[node.index()].led = view;
         if let Some(earlier) = turn.again {
-            let Link { parent, origin, .. } = self.links[&earlier];
-            self.links
-                .insert(view, Link { parent, origin, turn: Some(Turn { parent, again: None, ..turn }) });
+            let ProposalLink { parent, origin, .. } = self.links[&earlier];
+            self.links.insert(
+                view,
+                ProposalLink { parent, origin, turn: Some(ViewProof { parent, again: None, ..turn }) },
+            );
             self.blocks.insert(view, self.blocks[&earlier]);
             at.chain.spread(at.host, at.now, node, view, CONTROL_BYTES + 2 * self.plan.vote_bytes);
             self.consider(at, view);
             return Ok(());
         }
-        let slot = (self.next_slot(&lead), stream_ns.map_or(due_ns.max(now_ns), |[start_ns, _]| start_ns));
-        let block = at.chain.propose(at.host, at.now, node, slot, tip)?;
+        let slot_start_ns = stream_ns.map_or(due_ns.max(now_ns), |[start_ns, _]| start_ns);
+        let block = at.chain.propose(at.host, at.now, node, self.next_slot(&lead), slot_start_ns, tip)?;
         if made + 1 < self.rules.every {
             self.nodes[node.index()].lead =
                 Some(Lead { tip: block, made: made + 1, stream_ns: None, ..lead });
         } else {
             self.links.insert(
                 view,
-                Link { parent: turn.parent, origin: view, turn: (!is_optimistic).then_some(turn) },
+                ProposalLink { parent: turn.parent, origin: view, turn: (!is_optimistic).then_some(turn) },
             );
             self.blocks.insert(view, block);
         }
@@ -470,9 +499,10 @@ impl Consensus for Bft {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        (timer, number): (u8, u32),
+        code: u8,
+        number: u32,
     ) -> Result<(), RunError> {
-        let Timer::View(timer) = Timer::decode(timer) else { unreachable!("timer {timer} is not a view's") };
+        let Timer::View(timer) = Timer::decode(code) else { unreachable!("timer {code} is not a view's") };
         let at = &mut At { chain, host, now, node };
         let steps = match timer {
             ViewTimer::Turn => return self.propose(at, number),
@@ -489,7 +519,7 @@ impl Consensus for Bft {
                 _ => Vec::new(),
             },
             ViewTimer::Late => match self.envelopes[number as usize].message {
-                message @ Message::Vote { view, .. } => self.send(at, message, To::Collectors(view)),
+                message @ BftMessage::Vote { view, .. } => self.send(at, message, To::Collectors(view)),
                 _ => unreachable!("only votes are late"),
             },
         };

@@ -4,7 +4,7 @@
 
 use crate::chain::tree::BlockIx;
 use crate::consensus::chain::Chain;
-use crate::consensus::node::{Block, ConsensusProtocol, Decision, Effect, NodeContext};
+use crate::consensus::node::{Block, ConsensusProtocol, Decision, NodeContext, NodeEffect};
 use crate::consensus::votes::Vote;
 use crate::consensus::{Consensus, Host, RunError};
 use crate::execution::host::{Timer, ViewTimer};
@@ -29,7 +29,7 @@ enum Input {
 /// The instances of a protocol at all nodes.
 trait Replicas: Send + Sync {
     /// Effects hold the numbers of timers and messages.
-    fn handle(&mut self, node: NodeContext<'_, (), ()>, input: Input) -> Vec<Effect<u32, u32>>;
+    fn handle(&mut self, node: NodeContext<'_, (), ()>, input: Input) -> Vec<NodeEffect<u32, u32>>;
     fn view(&self, node: NodeId) -> u32;
     fn clone_box(&self) -> Box<dyn Replicas>;
 }
@@ -44,7 +44,7 @@ struct Typed<P: ConsensusProtocol> {
 }
 
 impl<P: ConsensusProtocol + Clone> Replicas for Typed<P> {
-    fn handle(&mut self, node: NodeContext<'_, (), ()>, input: Input) -> Vec<Effect<u32, u32>> {
+    fn handle(&mut self, node: NodeContext<'_, (), ()>, input: Input) -> Vec<NodeEffect<u32, u32>> {
         let NodeContext { chain, id, now_ns, seed, .. } = node;
         let mut node = NodeContext { chain, id, now_ns, seed, effects: Vec::new() };
         let replica = &mut self.nodes[id.index()];
@@ -68,16 +68,16 @@ impl<P: ConsensusProtocol + Clone> Replicas for Typed<P> {
             self.last_number = self.last_number.wrapping_add(1);
             let number = self.last_number;
             match effect {
-                Effect::Timer { delay_ns, timer } => {
+                NodeEffect::Timer { delay_ns, timer } => {
                     self.timers.insert(number, timer);
-                    Effect::Timer { delay_ns, timer: number }
+                    NodeEffect::Timer { delay_ns, timer: number }
                 }
-                Effect::Send { to, bytes, message } => {
+                NodeEffect::Send { to, bytes, message } => {
                     self.messages
                         .insert(number, (id, message, if to.is_some() { 1 } else { self.nodes.len() }));
-                    Effect::Send { to, bytes, message: number }
+                    NodeEffect::Send { to, bytes, message: number }
                 }
-                Effect::Chain(decision) => Effect::Chain(decision),
+                NodeEffect::Chain(decision) => NodeEffect::Chain(decision),
             }
         };
         node.effects.into_iter().map(numbered).collect()
@@ -107,19 +107,19 @@ struct Pending {
 }
 
 /// One chain's instance of a protocol from outside the crate.
-pub struct External {
+pub struct ExternalConsensus {
     /// The public types that hold this are unwind safe, and must stay so.
     replicas: AssertUnwindSafe<Box<dyn Replicas>>,
     pending: Vec<Pending>,
 }
 
-impl Clone for External {
+impl Clone for ExternalConsensus {
     fn clone(&self) -> Self {
         Self { replicas: AssertUnwindSafe(self.replicas.clone_box()), pending: self.pending.clone() }
     }
 }
 
-impl External {
+impl ExternalConsensus {
     /// Every node starts as a copy of `replica`.
     pub(crate) fn new<P: ConsensusProtocol + Clone>(replica: P, nodes: u32) -> Self {
         let replicas = vec![replica; nodes as usize];
@@ -146,14 +146,14 @@ impl External {
                 NodeContext { chain, id, now_ns: now.time.0, seed: host.fabric.seed(), effects: Vec::new() };
             for effect in self.replicas.handle(node, input) {
                 match effect {
-                    Effect::Timer { delay_ns, timer } => host.set_timer(
+                    NodeEffect::Timer { delay_ns, timer } => host.set_timer(
                         now,
                         SimDuration(delay_ns),
                         id,
                         ViewTimer::Timeout,
                         (chain.chain, timer),
                     ),
-                    Effect::Send { to, bytes, message } => {
+                    NodeEffect::Send { to, bytes, message } => {
                         // A broadcast starts after the sender, so that no node is always served first.
                         let (first, count) = to.map_or((id.0, self.pending.len() as u32), |to| (to.0, 1));
                         let round = &mut self.pending[id.index()].sent;
@@ -176,7 +176,7 @@ impl External {
                             }
                         }
                     }
-                    Effect::Chain(decision) => self.decide(chain, host, now, id, decision),
+                    NodeEffect::Chain(decision) => self.decide(chain, host, now, id, decision),
                 }
             }
         }
@@ -238,7 +238,7 @@ impl External {
     }
 }
 
-impl Consensus for External {
+impl Consensus for ExternalConsensus {
     fn start<D: Dissemination>(&mut self, chain: &mut Chain, host: &mut Host<'_, D>) {
         for node in (0..host.fabric.node_count()).map(NodeId) {
             self.handle(chain, host, Moment::default(), node, Input::Start);
@@ -251,9 +251,10 @@ impl Consensus for External {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        (timer, number): (u8, u32),
+        code: u8,
+        number: u32,
     ) -> Result<(), RunError> {
-        let Timer::View(timer) = Timer::decode(timer) else { unreachable!("timer {timer} is not a view's") };
+        let Timer::View(timer) = Timer::decode(code) else { unreachable!("timer {code} is not a view's") };
         match timer {
             ViewTimer::Timeout => self.handle(chain, host, now, node, Input::Timer(number)),
             ViewTimer::Verified | ViewTimer::Paced | ViewTimer::Late => {
@@ -270,7 +271,7 @@ impl Consensus for External {
                     && !chain.misses(view)
                 {
                     pending.last_proposed_view = view;
-                    chain.propose(host, now, node, (view, now.time.0), parent)?;
+                    chain.propose(host, now, node, view, now.time.0, parent)?;
                 }
             }
         }

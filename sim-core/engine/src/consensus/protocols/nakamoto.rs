@@ -50,7 +50,7 @@ impl Nakamoto {
     }
 
     /// When a block of a chain is found with this seed, ns. It need not be scheduled yet.
-    pub(crate) fn found_ns(&self, (seed, chain): (u64, u32), slot: u32) -> u64 {
+    pub(crate) fn found_ns(&self, seed: u64, chain: u32, slot: u32) -> u64 {
         let gap_ns = |slot: u32| {
             let random = draw(seed, Purpose::PROPOSER, u64::from(chain) << 40 | 1 << 39, slot.into());
             exponential_duration(random, SimDuration(self.plan.interval_ns)).0
@@ -60,9 +60,9 @@ impl Nakamoto {
     }
 
     /// The number of blocks that are found until a time.
-    pub(crate) fn found_by(mut self, chain: (u64, u32), until_ns: u64) -> u32 {
+    pub(crate) fn found_by(mut self, seed: u64, chain: u32, until_ns: u64) -> u32 {
         while self.times.last().is_none_or(|at| at.0 <= until_ns) {
-            self.times.push(SimTime(self.found_ns(chain, self.times.len() as u32 + 1)));
+            self.times.push(SimTime(self.found_ns(seed, chain, self.times.len() as u32 + 1)));
         }
         self.times.len() as u32 - 1
     }
@@ -70,7 +70,7 @@ impl Nakamoto {
     /// Draws when the next block is found, and sets its miner's timer.
     fn schedule_next<D: Dissemination>(&mut self, chain: &Chain, host: &mut Host<'_, D>, now: Moment) {
         let slot = self.times.len() as u32 + 1;
-        let at = SimTime(self.found_ns((host.fabric.seed(), chain.chain), slot));
+        let at = SimTime(self.found_ns(host.fabric.seed(), chain.chain, slot));
         self.times.push(at);
         let miner = chain.schedule.proposer(slot);
         host.set_timer(now, at - now.time, miner, MiningTimer::Mined, (chain.chain, slot));
@@ -117,7 +117,8 @@ impl Consensus for Nakamoto {
         host: &mut Host<'_, D>,
         now: Moment,
         node: NodeId,
-        (_, slot): (u8, u32),
+        _: u8,
+        slot: u32,
     ) -> Result<(), RunError> {
         let longest = chain.head(node);
         // A block that a node would have found while it was down is not found by any other.
@@ -131,7 +132,7 @@ impl Consensus for Nakamoto {
             return Ok(());
         }
         let stale = if self.plan.uncles > 0 { self.nameable(chain, node, longest) } else { Vec::new() };
-        let block = chain.propose(host, now, node, (slot, now.time.0), longest)?;
+        let block = chain.propose(host, now, node, slot, now.time.0, longest)?;
         if !stale.is_empty() {
             self.named.insert(block, stale);
         }

@@ -2,10 +2,10 @@
 
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
-use crate::consensus::chain::{Context, TRACKED_NODES_MAX};
+use crate::consensus::chain::{ChainContext, TRACKED_NODES_MAX};
 use crate::consensus::ledger::{GENESIS, Ledger, View};
 use crate::consensus::signers::{AggregatePool, Ballot, Signers};
-use crate::consensus::votes::{Aggregate, Trigger, Vote};
+use crate::consensus::votes::{Aggregate, AggregateTrigger, Vote};
 use crate::execution::host::SlotTimer;
 use sim_model::consensus::voting_rules::two_thirds;
 use sim_model::kernel::ids::NodeId;
@@ -31,10 +31,10 @@ struct Collected {
 }
 
 /// An aggregate that is to be published.
-pub(super) struct Draft {
+pub(super) struct PendingAggregate {
     ballot: Ballot,
     signers: Signers,
-    trigger: Trigger,
+    trigger: AggregateTrigger,
 }
 
 /// The state of the aggregators.
@@ -51,7 +51,12 @@ pub struct Aggregation {
 
 impl Aggregation {
     /// A vote reached its aggregator. Returns the aggregate if the vote completes two thirds of the committee.
-    pub(super) fn collect(&mut self, cx: &mut Context<'_>, number: u32, vote: Vote) -> Option<Draft> {
+    pub(super) fn collect(
+        &mut self,
+        cx: &mut ChainContext<'_>,
+        number: u32,
+        vote: Vote,
+    ) -> Option<PendingAggregate> {
         let (Vote { voter, slot, block, is_full, .. }, schedule) = (vote, cx.schedule);
         let deadline = cx.slot_start(slot) + SimDuration(cx.plan.aggregate_by_ns);
         if cx.now.time > deadline {
@@ -77,21 +82,21 @@ impl Aggregation {
             stakes
         });
         let quorum = two_thirds(stakes[committee as usize]);
-        (before < quorum && all.weight() >= quorum).then(|| Draft {
+        (before < quorum && all.weight() >= quorum).then(|| PendingAggregate {
             ballot,
             signers: std::mem::take(unpublished),
-            trigger: Trigger::Quorum(number),
+            trigger: AggregateTrigger::Quorum(number),
         })
     }
 
     /// An aggregator's deadline has come. Returns aggregates of the votes that it has not published.
-    pub(super) fn close(&mut self, node: NodeId, number: u32) -> Vec<Draft> {
+    pub(super) fn close(&mut self, node: NodeId, number: u32) -> Vec<PendingAggregate> {
         let Some((slot, collection)) = self.collections.remove(&(node, number)) else { return Vec::new() };
         self.committee_stake.retain(|other, _| *other >= slot);
-        let draft = |(ballot, votes): (Ballot, Collected)| Draft {
+        let draft = |(ballot, votes): (Ballot, Collected)| PendingAggregate {
             ballot,
             signers: votes.unpublished,
-            trigger: Trigger::Deadline,
+            trigger: AggregateTrigger::Deadline,
         };
         collection.into_iter().map(draft).filter(|draft| draft.signers.weight() > 0).collect()
     }
@@ -102,8 +107,13 @@ impl Aggregation {
     }
 
     /// The node publishes an aggregate under the chain's next number.
-    pub(super) fn publish(&mut self, cx: &mut Context<'_>, number: u32, draft: Draft) -> Aggregate {
-        let Draft { ballot: ballot @ Ballot { slot, block, .. }, signers, trigger } = draft;
+    pub(super) fn publish(
+        &mut self,
+        cx: &mut ChainContext<'_>,
+        number: u32,
+        draft: PendingAggregate,
+    ) -> Aggregate {
+        let PendingAggregate { ballot: ballot @ Ballot { slot, block, .. }, signers, trigger } = draft;
         let (stake, nodes) = (signers.weight(), cx.core.nodes.count());
         let inserted = self.pool.insert(ballot, signers);
         debug_assert_eq!(inserted, number);

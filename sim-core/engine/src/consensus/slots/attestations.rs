@@ -23,13 +23,13 @@ use super::validators::{Validators, part};
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
 use crate::consensus::PassOn;
-use crate::consensus::chain::Context;
+use crate::consensus::chain::ChainContext;
 use crate::consensus::signers::{AggregatePool, Ballot, Signers};
 use crate::consensus::verifiers::Verifiers;
 use crate::execution::host::SlotTimer;
 use crate::kernel::event::Moment;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::consensus::beacon::{AttestationsPlan, EpochsPlan, Layout};
 use sim_model::consensus::params::SlotsPlan;
 use sim_model::consensus::slot_record::{SlotRecord, percentiles};
@@ -219,7 +219,7 @@ impl Attestations {
     }
 
     /// The validators of the node that are due in `slot` get the data that they attest to.
-    pub(super) fn attest(&mut self, cx: &mut Context<'_>, slot: u32, data: Data) {
+    pub(super) fn attest(&mut self, cx: &mut ChainContext<'_>, slot: u32, data: Data) {
         let round = self.round(cx.schedule, cx.fabric, slot);
         let messages = round.messages_of(cx.node);
         if messages.is_empty() {
@@ -233,7 +233,7 @@ impl Attestations {
     }
 
     /// The node publishes its attestations of `slot`.
-    pub(super) fn on_signed(&mut self, cx: &mut Context<'_>, slot: u32) {
+    pub(super) fn on_signed(&mut self, cx: &mut ChainContext<'_>, slot: u32) {
         let (layout, node) = (self.layout, cx.node);
         let Some(round) = self.rounds.get(&slot) else { return };
         let (messages, rotation) = (round.messages_of(node), round.rotation);
@@ -247,7 +247,7 @@ impl Attestations {
     }
 
     /// At the attestation deadline, a node that is to aggregate sets its timers.
-    pub(super) fn schedule_aggregates(&mut self, cx: &mut Context<'_>, slot: u32) {
+    pub(super) fn schedule_aggregates(&mut self, cx: &mut ChainContext<'_>, slot: u32) {
         let (Layout { aggregators, aggregate_messages, .. }, node) = (self.layout, cx.node);
         let drawn = &self.round(cx.schedule, cx.fabric, slot).aggregators;
         let at = cx.slot_start(slot) + SimDuration(cx.plan.aggregate_by_ns);
@@ -260,7 +260,7 @@ impl Attestations {
     }
 
     /// An aggregator combines the attestations that it has verified.
-    pub(super) fn aggregate(&mut self, cx: &mut Context<'_>, number: u32) {
+    pub(super) fn aggregate(&mut self, cx: &mut ChainContext<'_>, number: u32) {
         let ((slot, position), layout) = (self.decode(cx.now, number), self.layout);
         let Some(round) = self.rounds.get_mut(&slot) else { return };
         let Some(collected) = round.collected.get(&(position / layout.aggregators, cx.node)) else { return };
@@ -294,7 +294,7 @@ impl Attestations {
     }
 
     /// An aggregate is ready.
-    pub(super) fn publish(&mut self, cx: &mut Context<'_>, number: u32) {
+    pub(super) fn publish(&mut self, cx: &mut ChainContext<'_>, number: u32) {
         let (slot, position) = self.decode(cx.now, number);
         let Some(round) = self.rounds.get_mut(&slot) else { return };
         round.aggregated.push(cx.now.time);
@@ -312,7 +312,7 @@ impl Attestations {
     /// The node has received attestations or aggregates, and verifies them.
     pub(in crate::consensus) fn on_item(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         kind: MessageKind,
         number: u32,
     ) -> PassOn {
@@ -344,7 +344,7 @@ impl Attestations {
     }
 
     /// The node counts an aggregate that it has verified.
-    pub(super) fn count(&mut self, cx: &mut Context<'_>, number: u32, verified: SimTime) {
+    pub(super) fn count(&mut self, cx: &mut ChainContext<'_>, number: u32, verified: SimTime) {
         let ((slot, position), layout, node) = (self.decode(cx.now, number), self.layout, cx.node);
         let Some(round) = self.rounds.get_mut(&slot) else { return };
         // Gossip takes the attestations of two epochs.
@@ -382,7 +382,7 @@ impl Attestations {
 }
 
 /// Creates a message that stands for `count` real ones of `bytes` each.
-fn create(cx: &mut Context<'_>, kind: MessageKind, number: u32, count: u64, bytes: u64) -> Slot {
+fn create(cx: &mut ChainContext<'_>, kind: MessageKind, number: u32, count: u64, bytes: u64) -> ItemHandle {
     let item = cx.create_item(kind, number, count * bytes, false);
     if count > 1 && bytes <= PACKET_BYTES {
         cx.fabric.send_as_packets(item);

@@ -46,13 +46,13 @@ impl Balances {
 
 /// The first block of an epoch, or the last one before it. Epochs before the run are negative.
 #[derive(Clone, Debug)]
-pub(super) struct Checkpoint {
+pub(super) struct EpochCheckpoint {
     pub epoch: i64,
     pub block: BlockIx,
     pub balances: Balances,
 }
 
-impl Checkpoint {
+impl EpochCheckpoint {
     pub fn id(&self) -> (i64, BlockIx) {
         (self.epoch, self.block)
     }
@@ -61,8 +61,8 @@ impl Checkpoint {
 /// A justified checkpoint and a finalised one.
 #[derive(Clone, Debug)]
 pub(super) struct Checkpoints {
-    pub justified: Checkpoint,
-    pub finalised: Checkpoint,
+    pub justified: EpochCheckpoint,
+    pub finalised: EpochCheckpoint,
 }
 
 impl Checkpoints {
@@ -87,7 +87,7 @@ struct Account {
 
 /// The state after a block.
 #[derive(Clone, Debug)]
-pub(super) struct State {
+pub(super) struct CasperState {
     pub epoch: i64,
     pub checkpoints: Checkpoints,
     /// By slot of this epoch and the previous one: the messages that blocks have included with the right target.
@@ -96,17 +96,17 @@ pub(super) struct State {
     previous_balances: Balances,
     /// Bit i: the epoch `epoch - 1 - i` is justified.
     bits: u8,
-    previous_justified: Checkpoint,
+    previous_justified: EpochCheckpoint,
     /// By group; `None` until the first leak.
     accounts: Option<Arc<[Account]>>,
 }
 
-impl State {
+impl CasperState {
     /// The genesis of a chain that has been healthy.
     pub fn genesis(validators: &Validators) -> Self {
         let total_gwei = validators.count() * u64::from(DEPOSIT_ETH) * GWEI_PER_ETH;
         let balances = Balances { eth: None, total_gwei };
-        let before = |epoch: i64| Checkpoint { epoch, block: GENESIS, balances: balances.clone() };
+        let before = |epoch: i64| EpochCheckpoint { epoch, block: GENESIS, balances: balances.clone() };
         Self {
             epoch: 0,
             checkpoints: Checkpoints { justified: before(-1), finalised: before(-2) },
@@ -142,7 +142,7 @@ impl State {
             if target_epoch < 0 || gwei.max(GWEI_PER_ETH) * 3 >= self.balances.total_gwei * 2 {
                 let block = tree.ancestor_at_slot(block, validators.first_slot(target_epoch));
                 self.checkpoints.justified =
-                    Checkpoint { epoch: target_epoch, block, balances: balances.clone() };
+                    EpochCheckpoint { epoch: target_epoch, block, balances: balances.clone() };
                 self.bits |= bit;
             }
         }

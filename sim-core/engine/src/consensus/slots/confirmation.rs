@@ -10,9 +10,9 @@
 //! **Parameters.** [`EpochsPlan::adversary_ppm`](sim_model::consensus::beacon::EpochsPlan::adversary_ppm). **Source.** Consensus
 //! specification 1.7.0a13, phase 0: fast confirmation; arXiv 2405.00549. **Checked against** it in `validation/specification`.
 
-use super::casper::Checkpoint;
+use super::casper::EpochCheckpoint;
 use super::epochs::Epochs;
-use super::fork_choice::{ForkChoice, Knowledge, Store};
+use super::fork_choice::{ForkChoice, ForkChoiceStore, Knowledge};
 use super::messages::{Latest, Weights};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::{GENESIS, Ledger};
@@ -32,9 +32,9 @@ struct Memory {
     /// `None`: a block from before the run.
     confirmed: Option<BlockIx>,
     /// The justified checkpoints that all honest nodes had seen when the previous epoch began, and when this one did.
-    observed: [Checkpoint; 2],
+    observed: [EpochCheckpoint; 2],
     /// The one that they will have seen when the next begins.
-    upcoming: Checkpoint,
+    upcoming: EpochCheckpoint,
     /// The head at the start of the last slot in which the rule ran.
     last_head: BlockIx,
 }
@@ -108,7 +108,7 @@ impl Confirmations {
 }
 
 /// The block of a checkpoint, unless that is from before the run.
-fn block_of(checkpoint: &Checkpoint) -> Option<BlockIx> {
+fn block_of(checkpoint: &EpochCheckpoint) -> Option<BlockIx> {
     (checkpoint.epoch >= 0).then_some(checkpoint.block)
 }
 
@@ -117,7 +117,7 @@ struct Rule<'a> {
     known: &'a Knowledge<'a>,
     epochs: &'a Epochs,
     fork_choice: &'a mut ForkChoice,
-    store: Store,
+    store: ForkChoiceStore,
     head: BlockIx,
     epoch: i64,
     is_epoch_start: bool,
@@ -132,7 +132,7 @@ impl Rule<'_> {
         self.epochs.validators().epoch(self.slot_of(ix))
     }
 
-    fn unrealised(&self, ix: BlockIx) -> &Checkpoint {
+    fn unrealised(&self, ix: BlockIx) -> &EpochCheckpoint {
         &self.epochs.contents(ix).unrealised.justified
     }
 
@@ -174,7 +174,7 @@ impl Rule<'_> {
     }
 
     /// `compute_safety_threshold`.
-    fn threshold_gwei(&self, ix: BlockIx, weights: &Checkpoint, latest: &Latest) -> u64 {
+    fn threshold_gwei(&self, ix: BlockIx, weights: &EpochCheckpoint, latest: &Latest) -> u64 {
         let (validators, parent) = (self.epochs.validators(), self.known.ledger.parent(ix));
         let (total_gwei, now, empty) =
             (weights.balances.total_gwei, self.store.slot, self.slot_of(parent) + 1..self.slot_of(ix));
@@ -194,7 +194,7 @@ impl Rule<'_> {
     }
 
     /// The beginning of a path in which every block is safe (`is_one_confirmed`).
-    fn safe_part<'p>(&mut self, path: &'p [BlockIx], weights: &Checkpoint) -> &'p [BlockIx] {
+    fn safe_part<'p>(&mut self, path: &'p [BlockIx], weights: &EpochCheckpoint) -> &'p [BlockIx] {
         let Some(parent) = path.first().map(|first| self.known.ledger.parent(*first)) else { return path };
         let latest = self.fork_choice.latest(self.known, self.slot_of(parent), Some(weights));
         let support = Weights::of(self.known.ledger, parent, &latest, None);
@@ -203,7 +203,7 @@ impl Rule<'_> {
     }
 
     /// `is_confirmed_chain_safe`.
-    fn is_still_safe(&mut self, confirmed: BlockIx, [previous, current]: &[Checkpoint; 2]) -> bool {
+    fn is_still_safe(&mut self, confirmed: BlockIx, [previous, current]: &[EpochCheckpoint; 2]) -> bool {
         let (tree, validators) = (&self.known.ledger.tree, self.epochs.validators());
         if tree.ancestor_at_slot(confirmed, validators.first_slot(current.epoch)) != current.block {
             return false;
@@ -226,7 +226,7 @@ impl Rule<'_> {
         let (tree, first_slot) = (&self.known.ledger.tree, self.epochs.validators().first_slot(self.epoch));
         let balances = self.epochs.state_in(tree, self.head, self.epoch).balances;
         let (total_gwei, target) =
-            (balances.total_gwei, Checkpoint { epoch: self.epoch, block: self.target(), balances });
+            (balances.total_gwei, EpochCheckpoint { epoch: self.epoch, block: self.target(), balances });
         let latest = self.fork_choice.latest(self.known, first_slot, Some(&target));
         let for_target = latest
             .iter()
@@ -239,7 +239,7 @@ impl Rule<'_> {
 
     /// `will_no_conflicting_checkpoint_be_justified`.
     fn has_no_rival_target(&mut self) -> bool {
-        let is_justified = |store: &Store| {
+        let is_justified = |store: &ForkChoiceStore| {
             store
                 .finality
                 .iter()
@@ -252,7 +252,7 @@ impl Rule<'_> {
     }
 
     /// `find_latest_confirmed_descendant`.
-    fn advance(&mut self, mut confirmed: BlockIx, last_head: BlockIx, weights: &Checkpoint) -> BlockIx {
+    fn advance(&mut self, mut confirmed: BlockIx, last_head: BlockIx, weights: &EpochCheckpoint) -> BlockIx {
         let (epoch, tree) = (self.epoch, &self.known.ledger.tree);
         let [is_head_recent, was_recent] =
             [self.head, last_head].map(|ix| self.unrealised(ix).epoch + 1 >= epoch);

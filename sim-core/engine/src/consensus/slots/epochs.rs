@@ -11,10 +11,10 @@
 //! blocks become final, in `tests/it/epochs.rs`, and against the specification in `validation/specification`.
 
 use super::attestations::Attestations;
-use super::casper::{Checkpoints, State};
+use super::casper::{CasperState, Checkpoints};
 use super::validators::Validators;
 use crate::chain::tree::{BlockIx, BlockTree};
-use crate::consensus::chain::Context;
+use crate::consensus::chain::ChainContext;
 use crate::consensus::ledger::GENESIS;
 use crate::consensus::signers::{Ballot, Signers};
 use crate::execution::host::SlotTimer;
@@ -26,8 +26,8 @@ use std::sync::Arc;
 
 /// The consensus contents of a block, and the state after it.
 #[derive(Clone, Debug)]
-pub(super) struct Contents {
-    pub state: State,
+pub(super) struct ConsensusContents {
+    pub state: CasperState,
     /// The checkpoints if its epoch ended with it.
     pub unrealised: Checkpoints,
     /// The numbers of its aggregates.
@@ -42,7 +42,7 @@ pub(crate) struct Epochs {
     /// The run waits until this slot is final; `None` if it does not wait.
     pub awaited_slot: Option<u32>,
     /// By block.
-    contents: Vec<Arc<Contents>>,
+    contents: Vec<Arc<ConsensusContents>>,
     /// By node: the latest epoch whose transition it has processed.
     reached: Vec<u32>,
 }
@@ -50,8 +50,9 @@ pub(crate) struct Epochs {
 impl Epochs {
     /// A healthy chain at its genesis.
     pub fn new(plan: EpochsPlan, attestations: Attestations, nodes: u32, awaited_slot: u32) -> Self {
-        let state = State::genesis(&attestations.validators);
-        let genesis = Contents { unrealised: state.checkpoints.clone(), state, aggregates: Vec::new() };
+        let state = CasperState::genesis(&attestations.validators);
+        let genesis =
+            ConsensusContents { unrealised: state.checkpoints.clone(), state, aggregates: Vec::new() };
         let (contents, reached) = (vec![Arc::new(genesis)], vec![0; nodes as usize]);
         Self { awaited_slot: plan.until_final.then_some(awaited_slot), plan, attestations, contents, reached }
     }
@@ -60,7 +61,7 @@ impl Epochs {
         &self.attestations.validators
     }
 
-    pub(super) fn contents(&self, ix: BlockIx) -> &Contents {
+    pub(super) fn contents(&self, ix: BlockIx) -> &ConsensusContents {
         &self.contents[ix.index()]
     }
 
@@ -75,7 +76,7 @@ impl Epochs {
     }
 
     /// The state after `block`, advanced through empty slots to an epoch.
-    pub(super) fn state_in(&self, tree: &BlockTree, block: BlockIx, epoch: i64) -> State {
+    pub(super) fn state_in(&self, tree: &BlockTree, block: BlockIx, epoch: i64) -> CasperState {
         let mut state = self.contents(block).state.clone();
         while state.epoch < epoch {
             state.advance(self.validators(), self.plan.inactivity_quotient, tree, block);
@@ -117,7 +118,7 @@ impl Epochs {
         let mut ended = state.clone();
         ended.justify(validators, tree, ix);
         debug_assert_eq!(ix.index(), self.contents.len());
-        self.contents.push(Arc::new(Contents { state, unrealised: ended.checkpoints, aggregates }));
+        self.contents.push(Arc::new(ConsensusContents { state, unrealised: ended.checkpoints, aggregates }));
     }
 
     /// A node learns the attestations in a block.
@@ -166,25 +167,25 @@ impl Epochs {
     }
 
     /// The validators of the node that are due in `slot` attest to a block, and to its payload if `is_full`.
-    pub(super) fn attest(&mut self, cx: &mut Context<'_>, (head, is_full): (BlockIx, bool), slot: u32) {
+    pub(super) fn attest(&mut self, cx: &mut ChainContext<'_>, slot: u32, head: BlockIx, is_full: bool) {
         if cx.ledger.id(head).slot == slot {
             cx.ledger.get_mut(head).votes_stake += cx.schedule.stake(cx.node);
         }
         self.attestations.attest(cx, slot, (head, is_full));
     }
 
-    fn transition(&self, cx: &Context<'_>) -> SimDuration {
+    fn transition(&self, cx: &ChainContext<'_>) -> SimDuration {
         self.attestations.verifiers.on_one_core(cx.fabric, cx.node, self.plan.transition_ns)
     }
 
     /// Sets the node's timer for the end of the transition to the epoch after the one that it has reached.
-    pub(super) fn schedule(&self, cx: &mut Context<'_>) {
+    pub(super) fn schedule(&self, cx: &mut ChainContext<'_>) {
         let start = cx.slot_start((self.reached[cx.node.index()] + 1) * self.plan.slots);
         cx.timer(start.saturating_since(cx.now.time) + self.transition(cx), SlotTimer::Epoch, 0);
     }
 
     /// The node has processed a transition, or has caught up after an outage.
-    pub(super) fn on_transition(&mut self, cx: &mut Context<'_>) {
+    pub(super) fn on_transition(&mut self, cx: &mut ChainContext<'_>) {
         let slot = ((cx.now.time - self.transition(cx)).0 / cx.plan.slot_ns) as u32;
         self.reached[cx.node.index()] = slot / self.plan.slots;
         self.schedule(cx);

@@ -13,9 +13,9 @@
 //! **Source.** Consensus specification 1.7.0a13: the fork choice of phase 0 and Gloas. **Checked against** it in
 //! `validation/specification`.
 
-use super::casper::{Checkpoint, Checkpoints};
+use super::casper::{Checkpoints, EpochCheckpoint};
 use super::epochs::Epochs;
-use super::messages::{Latest, Messages, Weights};
+use super::messages::{Latest, LatestMessages, Weights};
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
 use crate::consensus::chain::payload::Payloads;
@@ -54,7 +54,7 @@ impl Knowledge<'_> {
     }
 
     /// A part of the weight of one slot's votes.
-    pub fn of_a_slot(&self, weights: Option<&Checkpoint>, ppm: u64) -> u64 {
+    pub fn of_a_slot(&self, weights: Option<&EpochCheckpoint>, ppm: u64) -> u64 {
         let beacon = self.epochs.zip(weights);
         let slot = beacon.map_or(self.schedule.total_stake(), |(epochs, checkpoint)| {
             checkpoint.balances.total_gwei / u64::from(epochs.plan.slots)
@@ -65,7 +65,7 @@ impl Knowledge<'_> {
 
 /// A block, and whether its payload counts. Without ePBS it always does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::consensus) struct Head {
+pub(in crate::consensus) struct ForkChoiceHead {
     pub block: BlockIx,
     pub is_full: bool,
 }
@@ -80,7 +80,7 @@ pub(super) struct Finality {
 
 /// The fork choice state of one node.
 #[derive(Clone, Debug)]
-pub(super) struct Store {
+pub(super) struct ForkChoiceStore {
     pub slot: u32,
     /// Only under epochs.
     pub finality: Option<Box<Finality>>,
@@ -91,13 +91,13 @@ pub(super) struct Store {
     boosted: Option<BlockIx>,
 }
 
-impl Store {
-    pub fn justified(&self) -> Option<&Checkpoint> {
+impl ForkChoiceStore {
+    pub fn justified(&self) -> Option<&EpochCheckpoint> {
         self.finality.as_ref().map(|finality| &finality.realised.justified)
     }
 
     /// The justified checkpoint that a vote for a block would name (`get_voting_source`).
-    pub fn source<'a>(&self, epochs: &'a Epochs, ix: BlockIx) -> &'a Checkpoint {
+    pub fn source<'a>(&self, epochs: &'a Epochs, ix: BlockIx) -> &'a EpochCheckpoint {
         let contents = epochs.contents(ix);
         let is_earlier = contents.state.epoch < epochs.validators().epoch(self.slot);
         if is_earlier { &contents.unrealised.justified } else { &contents.state.checkpoints.justified }
@@ -108,7 +108,7 @@ impl Store {
         let tree = &known.ledger.tree;
         match known.epochs.zip(self.finality.as_ref()) {
             Some((epochs, finality)) => {
-                let Checkpoint { epoch, block, .. } = finality.realised.finalised;
+                let EpochCheckpoint { epoch, block, .. } = finality.realised.finalised;
                 tree.ancestor_at_slot(ix, epochs.validators().first_slot(epoch)) == block
             }
             None => tree.is_ancestor(known.root, ix),
@@ -118,7 +118,8 @@ impl Store {
     /// The only leaf, unless it lacks the justified checkpoint, as after a leak has let two branches finalise.
     fn only_leaf(&self, known: &Knowledge<'_>) -> Option<BlockIx> {
         let [leaf] = self.leaves[..] else { return None };
-        let is_justified = |checkpoint: &Checkpoint| known.ledger.tree.is_ancestor(checkpoint.block, leaf);
+        let is_justified =
+            |checkpoint: &EpochCheckpoint| known.ledger.tree.is_ancestor(checkpoint.block, leaf);
         (!self.has_forked || self.justified().is_none_or(is_justified)).then_some(leaf)
     }
 
@@ -148,10 +149,10 @@ impl Store {
 /// The fork choice of all nodes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ForkChoice {
-    stores: Vec<Store>,
+    stores: Vec<ForkChoiceStore>,
     /// Blocks that conflict with a node's finalised checkpoint.
     rejected: SortedSet<(NodeId, BlockIx)>,
-    messages: Messages,
+    messages: LatestMessages,
 }
 
 impl ForkChoice {
@@ -160,7 +161,8 @@ impl ForkChoice {
             let genesis = &epochs.contents(GENESIS).unrealised;
             Box::new(Finality { realised: genesis.clone(), unrealised: genesis.clone() })
         });
-        let store = Store { slot: 0, finality, leaves: vec![GENESIS], has_forked: false, boosted: None };
+        let store =
+            ForkChoiceStore { slot: 0, finality, leaves: vec![GENESIS], has_forked: false, boosted: None };
         Self { stores: vec![store; nodes], ..Self::default() }
     }
 
@@ -169,7 +171,7 @@ impl ForkChoice {
         !self.stores.is_empty()
     }
 
-    pub fn store(&self, node: NodeId) -> &Store {
+    pub fn store(&self, node: NodeId) -> &ForkChoiceStore {
         &self.stores[node.index()]
     }
 
@@ -231,7 +233,12 @@ impl ForkChoice {
     }
 
     /// A node's latest messages from a slot on, weighed by the balances of a checkpoint.
-    pub fn latest(&mut self, known: &Knowledge<'_>, first_slot: u32, weights: Option<&Checkpoint>) -> Latest {
+    pub fn latest(
+        &mut self,
+        known: &Knowledge<'_>,
+        first_slot: u32,
+        weights: Option<&EpochCheckpoint>,
+    ) -> Latest {
         let node = known.node;
         let has = |ix: BlockIx| known.ledger.is_accepted(ix, node) && !self.rejected.contains(&(node, ix));
         self.messages.latest(known, first_slot..self.stores[node.index()].slot, weights, has)
@@ -247,10 +254,10 @@ impl ForkChoice {
     }
 
     /// `get_head`.
-    pub fn head(&mut self, known: &Knowledge<'_>) -> Head {
+    pub fn head(&mut self, known: &Knowledge<'_>) -> ForkChoiceHead {
         let (ledger, tree, store) = (known.ledger, &known.ledger.tree, &mut self.stores[known.node.index()]);
         if let (None, Some(block)) = (known.payloads, store.only_leaf(known)) {
-            return Head { block: known.satisfying(block), is_full: true };
+            return ForkChoiceHead { block: known.satisfying(block), is_full: true };
         }
         let root = store.justified().map_or(known.root, |checkpoint| checkpoint.block);
         let leaves: Vec<BlockIx> =
@@ -275,7 +282,7 @@ impl ForkChoice {
             let total = |ix: BlockIx| weights.get(ix).total;
             match children.reduce(|best, next| if total(next) > total(best) { next } else { best }) {
                 Some(child) => block = child,
-                None => return Head { block, is_full },
+                None => return ForkChoiceHead { block, is_full },
             }
         }
     }
@@ -297,7 +304,7 @@ impl ForkChoice {
 
     /// The block that a proposer builds on if its head came late and it proposes on time: the head's parent, if few have voted for
     /// the head and the new block will outweigh it (`get_proposer_head`).
-    pub fn after_late_head(&mut self, known: &Knowledge<'_>, head: Head) -> Head {
+    pub fn after_late_head(&mut self, known: &Knowledge<'_>, head: ForkChoiceHead) -> ForkChoiceHead {
         let (ledger, store) = (known.ledger, self.store(known.node));
         let Some(parent) = ledger.tree.parent(head.block) else { return head };
         let (head_slot, justified) = (ledger.id(head.block).slot, store.justified().cloned());
@@ -318,7 +325,7 @@ impl ForkChoice {
         let is_parent_strong = weights.get(parent).total > known.of_a_slot(justified.as_ref(), parent_ppm);
         // The run has no votes for its genesis, which a real chain would have had.
         if is_weak && (is_parent_strong || parent == GENESIS && known.epochs.is_none()) {
-            Head { block: parent, is_full: ledger.extends_payload(head.block) }
+            ForkChoiceHead { block: parent, is_full: ledger.extends_payload(head.block) }
         } else {
             head
         }

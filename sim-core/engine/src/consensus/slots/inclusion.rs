@@ -7,9 +7,9 @@
 //! **Parameters.** [`InclusionPlan`](sim_model::consensus::params::InclusionPlan). **Source.** Ethereum's consensus
 //! specification (Heze): 16 lists of at most 8 KiB, due after two thirds of the slot.
 
-use crate::consensus::chain::Context;
+use crate::consensus::chain::ChainContext;
 use crate::execution::host::SlotTimer;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::consensus::params::SlotsPlan;
 use sim_model::kernel::time::{SimDuration, SimTime};
 use sim_model::net::message::{MessageKind, Topic};
@@ -19,7 +19,7 @@ use std::ops::RangeInclusive;
 const SEATS: u32 = 1 << 31;
 
 /// Sets the members' timers.
-pub(super) fn schedule(cx: &mut Context<'_>, slots: RangeInclusive<u32>) {
+pub(super) fn schedule(cx: &mut ChainContext<'_>, slots: RangeInclusive<u32>) {
     let Some(plan) = &cx.plan.inclusion_lists else { return };
     for slot in slots {
         let at = cx.slot_start(slot) + SimDuration(plan.due_ns);
@@ -30,7 +30,7 @@ pub(super) fn schedule(cx: &mut Context<'_>, slots: RangeInclusive<u32>) {
 }
 
 /// A member publishes its list, unless it was down when that was due.
-pub(super) fn publish(cx: &mut Context<'_>, slot: u32) -> Option<Slot> {
+pub(super) fn publish(cx: &mut ChainContext<'_>, slot: u32) -> Option<ItemHandle> {
     let plan = cx.plan.inclusion_lists.as_ref().filter(|_| !cx.fabric.is_down(cx.node))?;
     let item = cx.create_item(MessageKind::Transactions, slot, plan.list_bytes, false);
     cx.fabric.file_under(item, Topic::InclusionList);

@@ -4,11 +4,11 @@
 //! message.
 
 use super::Slots;
-use super::casper::Checkpoint;
+use super::casper::EpochCheckpoint;
 use super::epochs::Epochs;
-use super::fork_choice::Head;
+use super::fork_choice::ForkChoiceHead;
 use crate::chain::tree::BlockIx;
-use crate::consensus::chain::payload::Verdict;
+use crate::consensus::chain::payload::PayloadTally;
 use crate::kernel::event::Moment;
 use serde::Serialize;
 use sim_model::kernel::ids::NodeId;
@@ -99,7 +99,7 @@ pub enum Logged {
 }
 
 /// By logged node: the entries with their times, ns.
-pub(super) type Log = SortedMap<NodeId, Vec<(u64, Logged)>>;
+pub(super) type NodeLogs = SortedMap<NodeId, Vec<(u64, Logged)>>;
 
 impl Slots {
     /// Keeps a log for a node from now on, if the chain has epochs.
@@ -170,17 +170,22 @@ impl Slots {
         });
     }
 
-    pub(super) fn log_committee(&mut self, node: NodeId, now: Moment, ix: BlockIx, verdict: Verdict) {
-        let Verdict { is_present, is_available } = verdict;
+    pub(super) fn log_committee(&mut self, node: NodeId, now: Moment, ix: BlockIx, verdict: PayloadTally) {
+        let PayloadTally { is_present, is_available } = verdict;
         self.log(node, now, |chain| {
             Some(Logged::Committee { block: chain.name(ix), is_present, is_available })
         });
     }
 
-    pub(super) fn log_head(&mut self, node: NodeId, now: Moment, Head { block, is_full }: Head) {
+    pub(super) fn log_head(
+        &mut self,
+        node: NodeId,
+        now: Moment,
+        ForkChoiceHead { block, is_full }: ForkChoiceHead,
+    ) {
         self.log(node, now, |chain| {
             let checkpoints = &chain.slots.fork_choice.store(node).finality.as_ref()?.realised;
-            let named = |checkpoint: &Checkpoint| (checkpoint.epoch, chain.name(checkpoint.block));
+            let named = |checkpoint: &EpochCheckpoint| (checkpoint.epoch, chain.name(checkpoint.block));
             Some(Logged::Head {
                 block: chain.name(block),
                 is_full,
@@ -200,7 +205,7 @@ impl Slots {
         node: NodeId,
         now: Moment,
         signing_ns: u64,
-        Head { block, is_full }: Head,
+        ForkChoiceHead { block, is_full }: ForkChoiceHead,
     ) {
         self.log(node, now, |chain| {
             Some(Logged::Proposal { signing_ns, parent: chain.name(block), is_full })

@@ -3,7 +3,7 @@
 //! Nodes keep no table of validators, which would take quadratic memory. Latest messages are read from the shared aggregates when a
 //! decision needs them, and nodes that have counted the same aggregates share the result.
 
-use super::casper::Checkpoint;
+use super::casper::EpochCheckpoint;
 use super::fork_choice::Knowledge;
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::Ledger;
@@ -24,16 +24,16 @@ type Key = (Option<(i64, BlockIx)>, Vec<u32>);
 
 /// Recent results.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Messages(Vec<(Key, Latest)>);
+pub(super) struct LatestMessages(Vec<(Key, Latest)>);
 
-impl Messages {
+impl LatestMessages {
     /// The latest messages among those of `slots`, weighed by the balances of a checkpoint, or else by stake. A message waits until
     /// the node `has` its block, and the payload that it votes for.
     pub fn latest(
         &mut self,
         known: &Knowledge<'_>,
         slots: Range<u32>,
-        weights: Option<&Checkpoint>,
+        weights: Option<&EpochCheckpoint>,
         has: impl Fn(BlockIx) -> bool,
     ) -> Latest {
         let (pool, mut last) = (known.pool, None);
@@ -44,7 +44,7 @@ impl Messages {
             last.get_or_insert_with(|| ((block, is_full), is_known())).1
         };
         let counted = pool.counted_by(known.node, slots).filter(|(_, aggregate)| counts(aggregate.ballot));
-        let key = (weights.map(Checkpoint::id), counted.map(|(number, _)| number).collect::<Vec<_>>());
+        let key = (weights.map(EpochCheckpoint::id), counted.map(|(number, _)| number).collect::<Vec<_>>());
         if let Some((_, latest)) = self.0.iter().rev().find(|(other, _)| *other == key) {
             return Arc::clone(latest);
         }

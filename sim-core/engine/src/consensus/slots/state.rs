@@ -2,8 +2,8 @@
 
 use super::confirmation::Confirmations;
 use super::epochs::Epochs;
-use super::fork_choice::{ForkChoice, Head, Knowledge};
-use super::log::Log;
+use super::fork_choice::{ForkChoice, ForkChoiceHead, Knowledge};
+use super::log::NodeLogs;
 use super::{Aggregation, Slots};
 use crate::chain::tree::BlockIx;
 use crate::consensus::ledger::Ledger;
@@ -24,7 +24,7 @@ pub(in crate::consensus) struct SlotsState {
     pub epochs: Option<Box<Epochs>>,
     pub(super) fork_choice: ForkChoice,
     pub confirmations: Confirmations,
-    pub(super) log: Log,
+    pub(super) log: NodeLogs,
     /// Open blocks, and the nodes whose inclusion lists they do not satisfy.
     pub unsatisfied: SortedSet<(BlockIx, NodeId)>,
     /// By node: the slot in which it proposes as soon as it has the parent's state.
@@ -94,9 +94,9 @@ impl Slots {
     }
 
     /// A node's head at `now`, or as of the last time that its clock was read. Other protocols set heads themselves.
-    pub(in crate::consensus) fn choose_head(&mut self, node: NodeId, now: Option<Moment>) -> Head {
+    pub(in crate::consensus) fn choose_head(&mut self, node: NodeId, now: Option<Moment>) -> ForkChoiceHead {
         if !self.slots.fork_choice.is_used() {
-            return Head { block: self.core.nodes.head(node), is_full: true };
+            return ForkChoiceHead { block: self.core.nodes.head(node), is_full: true };
         }
         let (fork_choice, known) = self.fork_choice(node, now);
         let head = fork_choice.head(&known);

@@ -13,13 +13,13 @@
 //! (`tests/it/execution_stages.rs`).
 
 use crate::execution::cache::Misses;
-use crate::execution::keys::Keys;
+use crate::execution::keys::DistinctKeys;
 use crate::execution::trie_nodes::Trie;
 use sim_model::execution::machine::{Costs, PPM};
 use sim_model::execution::params::ExecutionPlan;
 use sim_model::execution::profile::{LISTED_READS, Overlap, TrieCosts};
 use sim_model::execution::stages::StateWork;
-use sim_model::execution::state_model::{KEY_BYTES, Root, StateModel, Store};
+use sim_model::execution::state_model::{KEY_BYTES, ResolvedStateModel, Root, StateModel};
 
 /// The mean sizes in mainnet's witnesses of a touched node, and of a key with its value, bytes.
 const NODE_BYTES: f64 = 360.0;
@@ -34,7 +34,7 @@ const PROFILE_CORES: f64 = 8.0;
 #[derive(Clone, Debug)]
 pub(super) struct TrieTimer {
     costs: TrieCosts,
-    store: Store,
+    store: ResolvedStateModel,
     misses: Misses,
     accounts: CachedTrie,
     slots: CachedTrie,
@@ -122,7 +122,7 @@ impl TrieTimer {
         self.store.backlog as usize
     }
 
-    pub fn count(&self, keys: &Keys) -> Counts {
+    pub fn count(&self, keys: &DistinctKeys) -> Counts {
         let miss_share = self.misses.share(keys.read.max(keys.changed()));
         let (read, most_read, changed) = (keys.read as f64, keys.most_read as f64, keys.changed() as f64);
         let mut sum = Counts { read, most_read, miss_share, changed, ..Counts::default() };

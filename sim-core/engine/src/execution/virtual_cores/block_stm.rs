@@ -10,7 +10,7 @@
 //! the replay runs in *work time* (ps of work a busy core has had the chance to do) and real time is
 //! integrated alongside, rounded up at each step.
 
-use super::{BlockWork, Conflicts, Schedule};
+use super::{BlockWork, Conflicts, ContendedRead, CoreSchedule};
 use sim_model::execution::machine::{Costs, stretch};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -71,7 +71,7 @@ enum Task {
 }
 
 /// Replays a block on `cores` cores (at least one).
-pub fn replay(work: &BlockWork, cores: u32, costs: &Costs) -> Schedule {
+pub fn replay(work: &BlockWork, cores: u32, costs: &Costs) -> CoreSchedule {
     let mut replay = Replay::new(work, cores.max(1), costs);
     replay.run();
     replay.schedule
@@ -97,7 +97,7 @@ struct Replay<'a> {
     events: BinaryHeap<Reverse<(u64, u32, u32)>>,
     work_now_ps: u64,
     now_ps: u64,
-    schedule: Schedule,
+    schedule: CoreSchedule,
 }
 
 impl<'a> Replay<'a> {
@@ -127,7 +127,11 @@ impl<'a> Replay<'a> {
             events: BinaryHeap::new(),
             work_now_ps: 0,
             now_ps: 0,
-            schedule: Schedule { start_ps: vec![0; count], finish_ps: vec![0; count], ..Schedule::default() },
+            schedule: CoreSchedule {
+                start_ps: vec![0; count],
+                finish_ps: vec![0; count],
+                ..CoreSchedule::default()
+            },
         }
     }
 
@@ -232,7 +236,7 @@ impl<'a> Replay<'a> {
         let (tx, at_ps) = match task {
             Task::Execute { tx, read, started_work_ps } => {
                 let within_ps = match self.conflicts.reads(tx).get(read) {
-                    Some(&(prefix_ps, ..)) => self.read_after_ps(tx, prefix_ps),
+                    Some(next) => self.read_after_ps(tx, next.prefix_ps),
                     None => self.execution_work_ps(tx),
                 };
                 (tx, started_work_ps + within_ps)
@@ -351,7 +355,7 @@ impl<'a> Replay<'a> {
     }
 
     /// The version that a contended read sees now.
-    fn visible(&self, read: (u64, u32, u32)) -> Version {
+    fn visible(&self, read: ContendedRead) -> Version {
         for &by in self.conflicts.earlier_writers(read).iter().rev() {
             let writer = &self.txs[by as usize];
             match writer.values {

@@ -8,7 +8,8 @@
 //!   schedules that start a transaction only after all it depends on has ended, such as list scheduling.
 //! - [`list_schedule`] is a heuristic, not a bound: Graham's (2 - 1/N) of the optimum among those.
 
-use super::{BlockWork, Conflicts, Schedule};
+use super::{BlockWork, Conflicts, CoreSchedule};
+use sim_model::kernel::sorted::SortedMap;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
@@ -51,8 +52,7 @@ pub(crate) fn chains_by_location_ps(work: &BlockWork) -> Vec<u64> {
         let end = |(location, _): &(u32, u64)| {
             Some((*location, written_ps[*location as usize]? + tx_work.duration_ps))
         };
-        let ends: sim_model::kernel::sorted::SortedMap<u32, u64> =
-            tx_work.reads.iter().filter_map(end).collect();
+        let ends: SortedMap<u32, u64> = tx_work.reads.iter().filter_map(end).collect();
         for (location, end_ps) in &ends {
             longest_ps[*location as usize] = longest_ps[*location as usize].max(*end_ps);
         }
@@ -81,7 +81,7 @@ fn path(work: &BlockWork, after: impl Fn(u64, u64, u64) -> u64) -> u64 {
 ///
 /// With an optimum `o` for the same graph, `total <= (2 - 1/cores) o` (Graham 1969); in terms of what can be
 /// computed, `total <= work / cores + (1 - 1/cores) critical path`.
-pub fn list_schedule(work: &BlockWork, cores: u32) -> Schedule {
+pub fn list_schedule(work: &BlockWork, cores: u32) -> CoreSchedule {
     let count = work.transactions.len();
     let conflicts = Conflicts::new(work);
     let mut waits_for = vec![0_u32; count];
@@ -100,7 +100,7 @@ pub fn list_schedule(work: &BlockWork, cores: u32) -> Schedule {
         }
     }
     let mut schedule =
-        Schedule { start_ps: vec![0; count], finish_ps: vec![0; count], ..Schedule::default() };
+        CoreSchedule { start_ps: vec![0; count], finish_ps: vec![0; count], ..CoreSchedule::default() };
     let mut free = cores.max(1);
     let mut running = BinaryHeap::new();
     let mut now_ps = 0;

@@ -6,13 +6,13 @@
 //! **Source** EIP-7928. **Checked against** the bounds of
 //! [`bounds`](super::bounds) in `tests/it/execution_schedules.rs`.
 
-use super::{BlockWork, Schedule};
+use super::{BlockWork, CoreSchedule};
 use sim_model::execution::machine::{Costs, stretch};
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 /// Replays a block in block order on `cores` cores (at least one).
-pub fn replay(work: &BlockWork, cores: u32, costs: &Costs) -> Schedule {
+pub fn replay(work: &BlockWork, cores: u32, costs: &Costs) -> CoreSchedule {
     replay_in_order(work, 0..work.transactions.len(), cores, costs)
 }
 
@@ -22,13 +22,13 @@ pub(crate) fn replay_in_order(
     order: impl IntoIterator<Item = usize>,
     cores: u32,
     costs: &Costs,
-) -> Schedule {
+) -> CoreSchedule {
     let count = work.transactions.len();
     let cores = (cores.max(1) as usize).min(count.max(1));
     let efficiency = costs.efficiency_ppm(cores);
     let mut free: BinaryHeap<Reverse<(u64, usize)>> = (0..cores).map(|core| Reverse((0, core))).collect();
     let mut schedule =
-        Schedule { start_ps: vec![0; count], finish_ps: vec![0; count], ..Schedule::default() };
+        CoreSchedule { start_ps: vec![0; count], finish_ps: vec![0; count], ..CoreSchedule::default() };
     for position in order {
         let tx = &work.transactions[position];
         let Reverse((start_ps, core)) = free.pop().expect("at least one core");

@@ -1,7 +1,7 @@
 //! The relays of each part, and their forwarding trees.
 
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::math;
 use sim_model::kernel::random::{Purpose, draw};
@@ -89,7 +89,7 @@ impl Tree {
         relays: &Relays,
         producer: NodeId,
         relay: NodeId,
-        part: Slot,
+        part: ItemHandle,
         fan_out: Option<u32>,
     ) -> Self {
         let (seed, nodes) = (fabric.seed(), fabric.node_count());

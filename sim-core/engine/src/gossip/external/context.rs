@@ -2,7 +2,7 @@
 
 use crate::kernel::event::Moment;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::net::message::wire;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw};
@@ -23,10 +23,10 @@ const MICROSTEPS_MAX: u16 = 60_000;
 const DELAY_MAX_NS: u64 = 365 * 86_400 * 1_000_000_000;
 
 /// An invalid action of an extension. It unwinds the handler, which may be in an endless loop.
-pub(super) struct Fault(pub String);
+pub(super) struct InvalidAction(pub String);
 
 fn fail(problem: String) -> ! {
-    std::panic::resume_unwind(Box::new(Fault(problem)))
+    std::panic::resume_unwind(Box::new(InvalidAction(problem)))
 }
 
 /// A control message.
@@ -81,8 +81,8 @@ impl<M> Default for Mail<M> {
 
 impl<M> Mail<M> {
     /// The control message that arrives with this wire type.
-    pub fn take(&mut self, ends: (NodeId, NodeId), wire_type: u8) -> Option<Control<M>> {
-        let (_, in_flight) = self.controls.get_mut(&ends)?;
+    pub fn take(&mut self, from: NodeId, to: NodeId, wire_type: u8) -> Option<Control<M>> {
+        let (_, in_flight) = self.controls.get_mut(&(from, to))?;
         let place = in_flight.iter().position(|(sent_type, _)| *sent_type == wire_type)?;
         in_flight.remove(place).map(|(_, control)| control)
     }
@@ -95,7 +95,7 @@ pub struct ItemContext<'a, S, T, M> {
     pub(super) fabric: &'a mut Fabric,
     pub(super) now: Moment,
     pub(super) node: NodeId,
-    pub(super) slot: Slot,
+    pub(super) slot: ItemHandle,
     pub(super) at_node: &'a mut AtNode<S, T>,
     pub(super) mail: &'a mut Mail<M>,
     pub(super) mesh: &'a mut Vec<NodeId>,

@@ -1,14 +1,14 @@
 //! The per-node state of gossipsub.
 
-use crate::net::items::{Items, Slot};
+use crate::net::items::{ItemHandle, Items};
 use std::collections::VecDeque;
 
 /// The hot state: one cache line per node.
 #[derive(Clone, Default)]
 #[repr(align(64))]
-pub(super) struct Node {
+pub(super) struct GossipNode {
     /// Items received, oldest first.
-    pub history: VecDeque<Held>,
+    pub history: VecDeque<CachedMessage>,
     /// Its first heartbeat, ns: those of different nodes are out of phase.
     phase_ns: u64,
     /// The cached time of the next heartbeat, ns, and its number.
@@ -18,34 +18,34 @@ pub(super) struct Node {
     pub beating: bool,
     /// An `UPLINK` event is pending.
     pub pumping: bool,
-    /// Something is [`Waiting`].
+    /// Something is [`DeferredSends`].
     pub waits: bool,
-    /// It has [`Waiting::offers`].
+    /// It has [`DeferredSends::offers`].
     pub has_offers: bool,
     /// The index of its client.
     pub client: u8,
 }
 
-const _: () = assert!(size_of::<Node>() == 64);
+const _: () = assert!(size_of::<GossipNode>() == 64);
 
 /// State that delays or cancels sending. It is stored separately, since small items leave at once.
 #[derive(Clone, Default)]
 #[repr(align(64))]
-pub(super) struct Waiting {
+pub(super) struct DeferredSends {
     /// Bodies waiting for the uplink, in order.
     pub queue: VecDeque<Queued>,
     /// Items received and not forwarded yet.
-    pub held: Vec<(Slot, u32)>,
+    pub held: Vec<(ItemHandle, u32)>,
     /// Peers that have an item which is not forwarded here yet, or do not want it.
     pub unwanted: Vec<Unwanted>,
     /// Announcements of items that the node lacks, where it keeps one request open at a time.
-    pub offers: Vec<Offer>,
+    pub offers: Vec<Announcer>,
 }
 
 /// A body waiting for the uplink.
 #[derive(Clone, Copy)]
 pub(super) struct Queued {
-    pub slot: Slot,
+    pub slot: ItemHandle,
     pub generation: u32,
     pub to: u32,
     pub pulled: bool,
@@ -55,7 +55,7 @@ pub(super) struct Queued {
 /// A peer that need not be sent an item.
 #[derive(Clone, Copy)]
 pub(super) struct Unwanted {
-    pub slot: Slot,
+    pub slot: ItemHandle,
     pub generation: u32,
     pub peer: u32,
     pub since_ns: u64,
@@ -63,8 +63,8 @@ pub(super) struct Unwanted {
 
 /// A peer that has announced an item.
 #[derive(Clone, Copy)]
-pub(super) struct Offer {
-    pub slot: Slot,
+pub(super) struct Announcer {
+    pub slot: ItemHandle,
     pub generation: u32,
     pub peer: u32,
     /// When the node requested the item from it, ns.
@@ -73,15 +73,15 @@ pub(super) struct Offer {
 
 /// A message cache entry: the first heartbeat after its arrival in the upper 12 bits, its generation below.
 #[derive(Clone, Copy)]
-pub(super) struct Held {
-    pub slot: Slot,
+pub(super) struct CachedMessage {
+    pub slot: ItemHandle,
     beat_and_generation: u32,
 }
 
 const GENERATION: u32 = 0xf_ffff;
 
-impl Held {
-    pub fn new(slot: Slot, generation: u32, beat: u32) -> Self {
+impl CachedMessage {
+    pub fn new(slot: ItemHandle, generation: u32, beat: u32) -> Self {
         Self { slot, beat_and_generation: beat << 20 | generation & GENERATION }
     }
 
@@ -90,12 +90,12 @@ impl Held {
         beat.wrapping_sub(self.beat_and_generation >> 20) & 0xfff
     }
 
-    pub fn is(&self, slot: Slot, generation: u32) -> bool {
+    pub fn is(&self, slot: ItemHandle, generation: u32) -> bool {
         self.slot == slot && self.beat_and_generation & GENERATION == generation & GENERATION
     }
 }
 
-impl Node {
+impl GossipNode {
     pub fn new(phase_ns: u64, client: u8) -> Self {
         Self { client, phase_ns, next_ns: phase_ns, ..Self::default() }
     }
@@ -118,7 +118,7 @@ impl Node {
     }
 }
 
-impl Waiting {
+impl DeferredSends {
     pub fn is_empty(&self) -> bool {
         self.queue.is_empty() && self.held.is_empty() && self.unwanted.is_empty()
     }
@@ -132,7 +132,7 @@ impl Waiting {
     }
 
     /// The same for an offer.
-    pub fn note_offer(&mut self, items: &Items, offer: Offer) {
+    pub fn note_offer(&mut self, items: &Items, offer: Announcer) {
         if self.offers.len() >= 64 && self.offers.len().is_power_of_two() {
             self.offers.retain(|known| items.is_current(known.slot, known.generation));
         }

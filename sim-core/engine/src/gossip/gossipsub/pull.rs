@@ -1,10 +1,10 @@
 //! Announcements (IHAVE) and requests (IWANT): at heartbeats for all items, and at once for chunks that are pushed to few peers.
 
-use super::node::{Held, Offer, Queued};
+use super::node::{Announcer, CachedMessage, Queued};
 use super::{Gossipsub, HAVE, IHAVE, IWANT, NOBODY};
 use crate::kernel::event::Moment;
 use crate::net::fabric::{Fabric, Queueing, Sending};
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::gossip::params::Pushing;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::time::SimDuration;
@@ -22,7 +22,7 @@ impl Gossipsub {
         let (state, lazy) = (&self.nodes[node.index()], self.client(node).plan.lazy);
         let recent = state.history.iter().rev().take_while(|held| held.age(beat) < self.plan.history_gossip);
         self.scratch.clear();
-        let is_current = |held: &&Held| {
+        let is_current = |held: &&CachedMessage| {
             let item = fabric.items().live_item(held.slot);
             item.is_some_and(|item| held.is(held.slot, item.generation))
         };
@@ -86,7 +86,13 @@ impl Gossipsub {
     }
 
     /// Notes that a peer offers an item which the node lacks. Returns whether the node requests it now.
-    fn offered(&mut self, fabric: &mut Fabric, now: Moment, [node, peer]: [NodeId; 2], slot: Slot) -> bool {
+    fn offered(
+        &mut self,
+        fabric: &mut Fabric,
+        now: Moment,
+        [node, peer]: [NodeId; 2],
+        slot: ItemHandle,
+    ) -> bool {
         let timeout_ns = self.pushing(fabric, slot).map(|pushing| pushing.timeout_ns);
         let Some(patience_ns) = timeout_ns.or(self.client(node).patience_ns) else { return true };
         let (generation, waiting) = (fabric.item(slot).generation, &mut self.waiting[node.index()]);
@@ -97,7 +103,7 @@ impl Gossipsub {
         // Only for chunks does a node remember other peers to ask.
         if is_due || timeout_ns.is_some() {
             let asked_ns = is_due.then_some(now.time.0);
-            waiting.note_offer(fabric.items(), Offer { slot, generation, peer: peer.0, asked_ns });
+            waiting.note_offer(fabric.items(), Announcer { slot, generation, peer: peer.0, asked_ns });
             self.nodes[node.index()].has_offers = true;
         }
         if is_due && timeout_ns.is_some() {
@@ -107,10 +113,10 @@ impl Gossipsub {
     }
 
     /// A request for a chunk has timed out, so the node turns to the next peer that has announced it.
-    pub(super) fn ask_another(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: Slot) {
+    pub(super) fn ask_another(&mut self, fabric: &mut Fabric, now: Moment, node: NodeId, slot: ItemHandle) {
         let (generation, offers) = (fabric.item(slot).generation, &mut self.waiting[node.index()].offers);
         let is_untried =
-            |offer: &Offer| (offer.slot, offer.generation, offer.asked_ns) == (slot, generation, None);
+            |offer: &Announcer| (offer.slot, offer.generation, offer.asked_ns) == (slot, generation, None);
         if let Some(place) = offers.iter().position(is_untried) {
             let peer = NodeId(offers.remove(place).peer);
             self.on_have(fabric, now, [node, peer], slot);
@@ -122,7 +128,7 @@ impl Gossipsub {
         fabric: &mut Fabric,
         now: Moment,
         [node, peer]: [NodeId; 2],
-        slot: Slot,
+        slot: ItemHandle,
     ) {
         self.scratch.clear();
         self.scratch.push(slot);
@@ -131,7 +137,7 @@ impl Gossipsub {
 
     /// The rule for a chunk that is pushed to few peers; `None` for all other items.
     #[inline]
-    pub(super) fn pushing(&self, fabric: &Fabric, slot: Slot) -> Option<Pushing> {
+    pub(super) fn pushing(&self, fabric: &Fabric, slot: ItemHandle) -> Option<Pushing> {
         let item = fabric.item(slot);
         self.pushing[item.topic as usize].filter(|_| item.part_of.is_some())
     }
@@ -142,7 +148,7 @@ impl Gossipsub {
         fabric: &mut Fabric,
         now: Moment,
         node: NodeId,
-        slot: Slot,
+        slot: ItemHandle,
         holders: usize,
     ) {
         let Some(pushing) = self.pushing(fabric, slot) else { return };
@@ -155,7 +161,7 @@ impl Gossipsub {
 
     /// Whether a node still needs an item. It pulls no further chunks of a message that it has decoded.
     #[inline]
-    fn lacks(&self, fabric: &Fabric, node: NodeId, slot: Slot) -> bool {
+    fn lacks(&self, fabric: &Fabric, node: NodeId, slot: ItemHandle) -> bool {
         let has_whole = || fabric.item(slot).part_of.is_some_and(|(whole, _)| fabric.has(node, whole));
         !(fabric.has(node, slot) || self.pushing(fabric, slot).is_some() && has_whole())
     }

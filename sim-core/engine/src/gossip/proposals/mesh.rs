@@ -30,7 +30,7 @@ pub struct MeshGossip {
 }
 
 #[derive(Clone, Copy)]
-pub enum Message {
+pub enum MeshMessage {
     IHave,
     IAnnounce,
     /// IWANT or INEED.
@@ -41,7 +41,7 @@ pub enum Message {
 }
 
 #[derive(Clone, Copy)]
-pub enum Timer {
+pub enum MeshTimer {
     /// With the number of earlier ones for this item.
     Heartbeat(u32),
     /// The transfer with this number has taken too long.
@@ -49,7 +49,7 @@ pub enum Timer {
 }
 
 #[derive(Clone, Default)]
-pub struct State {
+pub struct MeshState {
     /// Peers that have the item.
     holders: Vec<NodeId>,
     /// Peers that are receiving it.
@@ -66,7 +66,7 @@ pub struct State {
     requests: Vec<NodeId>,
 }
 
-type Item<'a> = ItemContext<'a, State, Timer, Message>;
+type Item<'a> = ItemContext<'a, MeshState, MeshTimer, MeshMessage>;
 
 impl MeshGossip {
     pub fn new(rules: MeshRules) -> Self {
@@ -79,7 +79,7 @@ impl MeshGossip {
 
     fn transfer(&self, item: &mut Item<'_>, peers: Vec<NodeId>) {
         for peer in peers.iter().filter(|_| self.has_preamble(item)).collect::<Vec<_>>() {
-            item.send(*peer, Message::Preamble);
+            item.send(*peer, MeshMessage::Preamble);
         }
         item.send_item(peers);
     }
@@ -91,7 +91,7 @@ impl MeshGossip {
         let (patience_ns, state) =
             (if self.has_preamble(item) { estimate_ns } else { self.rules.timeout_ns }, item.state());
         (state.is_waiting, state.transfers) = (true, state.transfers + 1);
-        let overdue = Timer::Overdue(state.transfers);
+        let overdue = MeshTimer::Overdue(state.transfers);
         item.set_timer(patience_ns, overdue);
     }
 
@@ -101,7 +101,7 @@ impl MeshGossip {
             && !item.state().is_waiting
             && let Some(peer) = item.state().offers.pop_front()
         {
-            item.send(peer, Message::Request);
+            item.send(peer, MeshMessage::Request);
             self.await_transfer(item, peer);
         }
     }
@@ -126,7 +126,7 @@ impl MeshGossip {
         }
         // An answer from outside the mesh only holds further requests back.
         for peer in mesh.iter().filter(|peer| **peer != from && mesh.contains(&from)) {
-            item.send_urgent(*peer, Message::ImReceiving);
+            item.send_urgent(*peer, MeshMessage::ImReceiving);
         }
     }
 
@@ -136,9 +136,9 @@ impl MeshGossip {
         outside.retain(|peer| !mesh.contains(peer));
         outside.sort_by_cached_key(|peer| item.random((earlier + 1) << 28 | peer.0));
         outside.truncate(LAZY.max(outside.len() / 4));
-        outside.into_iter().for_each(|peer| item.send(peer, Message::IHave));
+        outside.into_iter().for_each(|peer| item.send(peer, MeshMessage::IHave));
         if earlier + 1 < ANNOUNCEMENTS {
-            item.set_timer(self.rules.heartbeat_ns, Timer::Heartbeat(earlier + 1));
+            item.set_timer(self.rules.heartbeat_ns, MeshTimer::Heartbeat(earlier + 1));
         }
     }
 
@@ -152,9 +152,9 @@ impl MeshGossip {
 }
 
 impl DisseminationProtocol for MeshGossip {
-    type State = State;
-    type Timer = Timer;
-    type Message = Message;
+    type State = MeshState;
+    type Timer = MeshTimer;
+    type Message = MeshMessage;
 
     fn mesh_degree(&self) -> u32 {
         self.rules.mesh
@@ -164,7 +164,7 @@ impl DisseminationProtocol for MeshGossip {
         self.on_duplicate(item, from);
         for peer in item.mesh() {
             if peer != from && item.bytes() >= IDONTWANT_BYTES {
-                item.send_urgent(peer, Message::IDontWant);
+                item.send_urgent(peer, MeshMessage::IDontWant);
             }
         }
     }
@@ -184,44 +184,44 @@ impl DisseminationProtocol for MeshGossip {
         });
         for peer in peers {
             if item.random(peer.0) % u64::from(self.rules.mesh) < u64::from(self.rules.announce) {
-                item.send(peer, Message::IAnnounce);
+                item.send(peer, MeshMessage::IAnnounce);
             } else {
                 sent.push(peer);
             }
         }
         self.transfer(item, sent);
-        item.set_timer(1 + item.random(u32::MAX) % self.rules.heartbeat_ns, Timer::Heartbeat(0));
+        item.set_timer(1 + item.random(u32::MAX) % self.rules.heartbeat_ns, MeshTimer::Heartbeat(0));
     }
 
-    fn on_message(&mut self, item: &mut Item<'_>, from: NodeId, message: Message) {
+    fn on_message(&mut self, item: &mut Item<'_>, from: NodeId, message: MeshMessage) {
         match message {
-            Message::IHave if item.has() => {}
-            Message::IHave if self.has_preamble(item) => self.offer(item, from),
-            Message::IHave => item.send(from, Message::Request),
-            Message::IAnnounce => self.offer(item, from),
-            Message::Request if item.state().holders.contains(&from) => {}
-            Message::Request if item.state().is_checked => self.transfer(item, vec![from]),
-            Message::Request => item.state().requests.push(from),
-            Message::IDontWant => {
+            MeshMessage::IHave if item.has() => {}
+            MeshMessage::IHave if self.has_preamble(item) => self.offer(item, from),
+            MeshMessage::IHave => item.send(from, MeshMessage::Request),
+            MeshMessage::IAnnounce => self.offer(item, from),
+            MeshMessage::Request if item.state().holders.contains(&from) => {}
+            MeshMessage::Request if item.state().is_checked => self.transfer(item, vec![from]),
+            MeshMessage::Request => item.state().requests.push(from),
+            MeshMessage::IDontWant => {
                 item.state().holders.push(from);
                 // A peer that received IMRECEIVING sends nothing unrequested.
                 if !item.state().preambles.is_empty() {
                     self.offer(item, from);
                 }
             }
-            Message::Preamble => self.on_preamble(item, from),
-            Message::ImReceiving => item.state().receivers.push(from),
+            MeshMessage::Preamble => self.on_preamble(item, from),
+            MeshMessage::ImReceiving => item.state().receivers.push(from),
         }
     }
 
-    fn on_timer(&mut self, item: &mut Item<'_>, timer: Timer) {
+    fn on_timer(&mut self, item: &mut Item<'_>, timer: MeshTimer) {
         match timer {
-            Timer::Heartbeat(earlier) => self.heartbeat(item, earlier),
-            Timer::Overdue(transfer) if transfer == item.state().transfers => {
+            MeshTimer::Heartbeat(earlier) => self.heartbeat(item, earlier),
+            MeshTimer::Overdue(transfer) if transfer == item.state().transfers => {
                 item.state().is_waiting = false;
                 self.request(item);
             }
-            Timer::Overdue(_) => {}
+            MeshTimer::Overdue(_) => {}
         }
     }
 }

@@ -27,14 +27,14 @@ pub struct Coder {
 }
 
 #[derive(Clone)]
-pub enum Message {
+pub enum RlncMessage {
     Coefficients(Vec<u64>),
     Decoded,
     Need(u32),
 }
 
 #[derive(Clone)]
-pub enum Timer {
+pub enum RlncTimer {
     /// Combinations of the first `rank` chunks are ready for these peers.
     Send { rank: usize, to: Vec<NodeId> },
     /// The node had this rank when it began to wait.
@@ -42,7 +42,7 @@ pub enum Timer {
 }
 
 #[derive(Clone, Default)]
-pub struct State {
+pub struct RlncState {
     /// Independent coefficient vectors in echelon form, each with the position of its leading one.
     rows: Vec<(usize, Vec<u64>)>,
     /// The number of random coefficients that it has drawn.
@@ -51,7 +51,7 @@ pub struct State {
     holders: VecDeque<NodeId>,
 }
 
-impl State {
+impl RlncState {
     /// Keeps a vector if it is independent of the earlier ones.
     fn add(&mut self, mut vector: Vec<u64>) -> bool {
         for (leading, row) in &self.rows {
@@ -64,7 +64,7 @@ impl State {
     }
 }
 
-type Item<'a> = ItemContext<'a, State, Timer, Message>;
+type Item<'a> = ItemContext<'a, RlncState, RlncTimer, RlncMessage>;
 
 impl Coder {
     pub fn new(rules: RlncRules) -> Self {
@@ -82,7 +82,7 @@ impl Coder {
     fn encode(&mut self, item: &mut Item<'_>, to: Vec<NodeId>) {
         let (rank, delay_ns) =
             (item.state().rows.len(), self.work(item, self.rules.encode_ns * to.len() as u64));
-        item.set_timer(delay_ns, Timer::Send { rank, to });
+        item.set_timer(delay_ns, RlncTimer::Send { rank, to });
     }
 
     /// Encodes the node's share of chunks for its `nth` independent one.
@@ -94,7 +94,7 @@ impl Coder {
         self.encode(item, mesh.into_iter().cycle().take(end).skip(first).collect());
     }
 
-    fn combination(&self, item: &mut Item<'_>, rank: usize) -> Message {
+    fn combination(&self, item: &mut Item<'_>, rank: usize) -> RlncMessage {
         let mut sum = vec![0; self.rules.chunks as usize];
         for row in 0..rank {
             item.state().draws += 1;
@@ -102,14 +102,14 @@ impl Coder {
             let factor = 1 + item.random(draws) % (PRIME - 1);
             sum.iter_mut().zip(&item.state().rows[row].1).for_each(|(a, b)| *a = (*a + factor * b) % PRIME);
         }
-        Message::Coefficients(sum)
+        RlncMessage::Coefficients(sum)
     }
 }
 
 impl DisseminationProtocol for Coder {
-    type State = State;
-    type Timer = Timer;
-    type Message = Message;
+    type State = RlncState;
+    type Timer = RlncTimer;
+    type Message = RlncMessage;
 
     fn mesh_degree(&self) -> u32 {
         self.rules.peers
@@ -124,11 +124,11 @@ impl DisseminationProtocol for Coder {
             self.work(item, self.rules.commit_ns);
             (relayed..self.rules.chunks).for_each(|nth| self.relay(item, nth));
         }
-        item.mesh().into_iter().for_each(|peer| item.send(peer, Message::Decoded));
+        item.mesh().into_iter().for_each(|peer| item.send(peer, RlncMessage::Decoded));
     }
 
-    fn on_chunk(&mut self, item: &mut Item<'_>, _: NodeId, message: Message) -> bool {
-        let Message::Coefficients(vector) = message else { return false };
+    fn on_chunk(&mut self, item: &mut Item<'_>, _: NodeId, message: RlncMessage) -> bool {
+        let RlncMessage::Coefficients(vector) = message else { return false };
         if item.state().rows.len() < self.rules.chunks as usize {
             self.work(item, self.rules.verify_ns);
         }
@@ -146,35 +146,35 @@ impl DisseminationProtocol for Coder {
         true
     }
 
-    fn on_message(&mut self, item: &mut Item<'_>, from: NodeId, message: Message) {
+    fn on_message(&mut self, item: &mut Item<'_>, from: NodeId, message: RlncMessage) {
         let rank = item.state().rows.len();
         match message {
-            Message::Decoded if rank < self.rules.chunks as usize => {
+            RlncMessage::Decoded if rank < self.rules.chunks as usize => {
                 item.state().holders.push_back(from);
                 if item.state().holders.len() == 1 {
-                    item.set_timer(REPAIR_NS, Timer::Repair(rank));
+                    item.set_timer(REPAIR_NS, RlncTimer::Repair(rank));
                 }
             }
-            Message::Need(missing) => self.encode(item, vec![from; missing as usize]),
+            RlncMessage::Need(missing) => self.encode(item, vec![from; missing as usize]),
             _ => {}
         }
     }
 
-    fn on_timer(&mut self, item: &mut Item<'_>, timer: Timer) {
+    fn on_timer(&mut self, item: &mut Item<'_>, timer: RlncTimer) {
         let (chunks, now) = (u64::from(self.rules.chunks), item.state().rows.len());
         match timer {
-            Timer::Send { rank, to } => {
+            RlncTimer::Send { rank, to } => {
                 let scalars = item.bytes().div_ceil(chunks * (SCALAR_BYTES - 1)) + 2 * chunks;
                 let coded: Vec<_> = to.into_iter().map(|peer| (peer, self.combination(item, rank))).collect();
                 item.send_chunks(scalars * SCALAR_BYTES + SIGNATURE_BYTES, coded);
             }
-            Timer::Repair(_) if now as u64 == chunks => {}
-            Timer::Repair(before) => {
+            RlncTimer::Repair(_) if now as u64 == chunks => {}
+            RlncTimer::Repair(before) => {
                 if let Some(peer) = item.state().holders.pop_front_if(|_| now == before) {
-                    item.send(peer, Message::Need(self.rules.chunks - now as u32));
+                    item.send(peer, RlncMessage::Need(self.rules.chunks - now as u32));
                 }
                 if !item.state().holders.is_empty() {
-                    item.set_timer(REPAIR_NS, Timer::Repair(now));
+                    item.set_timer(REPAIR_NS, RlncTimer::Repair(now));
                 }
             }
         }

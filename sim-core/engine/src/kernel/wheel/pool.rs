@@ -1,6 +1,6 @@
 //! Storage of the wheel's buckets: chunks of events in one array, chained by number.
 //!
-//! A bucket is a single [`Chain`] word: the slot its next event goes to. Chunks freed by one bucket are
+//! A bucket is a single [`ChunkChain`] word: the slot its next event goes to. Chunks freed by one bucket are
 //! the first to be used by another, so memory follows the number of pending events, growing never copies
 //! bucket by bucket, and cloning the pool is two `memcpy`s.
 
@@ -12,9 +12,9 @@ const CHUNK: u32 = 32;
 
 /// A bucket's contents: where the next event goes. Zero is the empty chain (chunk 0 is never used).
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Chain(u32);
+pub(super) struct ChunkChain(u32);
 
-impl Chain {
+impl ChunkChain {
     pub(super) const EMPTY: Self = Self(0);
 
     #[inline(always)]
@@ -24,14 +24,14 @@ impl Chain {
 }
 
 #[derive(Clone)]
-pub(super) struct Pool<E> {
+pub(super) struct ChunkPool<E> {
     slots: Vec<E>,
     /// For a chunk in a chain: the chunk filled before it. For a free chunk: the next free one. 0: none.
     links: Vec<u32>,
     free: u32,
 }
 
-impl<E: Copy + Default> Pool<E> {
+impl<E: Copy + Default> ChunkPool<E> {
     pub(super) const fn new() -> Self {
         Self { slots: Vec::new(), links: Vec::new(), free: 0 }
     }
@@ -43,7 +43,7 @@ impl<E: Copy + Default> Pool<E> {
 
     /// Appends to a chain. Returns whether the chain started a new chunk (so: whenever it was empty).
     #[inline(always)]
-    pub(super) fn push(&mut self, chain: &mut Chain, event: E) -> bool {
+    pub(super) fn push(&mut self, chain: &mut ChunkChain, event: E) -> bool {
         let full = chain.0.is_multiple_of(CHUNK);
         if full {
             *chain = self.start_chunk(*chain);
@@ -54,7 +54,7 @@ impl<E: Copy + Default> Pool<E> {
     }
 
     #[inline(never)]
-    fn start_chunk(&mut self, chain: Chain) -> Chain {
+    fn start_chunk(&mut self, chain: ChunkChain) -> ChunkChain {
         let chunk = if self.free != 0 {
             let chunk = self.free;
             self.free = self.links[chunk as usize];
@@ -69,17 +69,17 @@ impl<E: Copy + Default> Pool<E> {
             first as u32
         };
         self.links[chunk as usize] = if chain.is_empty() { 0 } else { (chain.0 - 1) / CHUNK };
-        Chain(chunk * CHUNK)
+        ChunkChain(chunk * CHUNK)
     }
 
     /// Detaches the newest chunk: (first slot, number of events), and shortens the chain by it. The
-    /// caller gives the chunk back with [`Pool::release`] when it has read it.
+    /// caller gives the chunk back with [`ChunkPool::release`] when it has read it.
     #[inline]
-    pub(super) fn detach(&mut self, chain: &mut Chain) -> Option<(u32, u32)> {
+    pub(super) fn detach(&mut self, chain: &mut ChunkChain) -> Option<(u32, u32)> {
         let last = chain.0.checked_sub(1)?;
         let chunk = last / CHUNK;
         let below = self.links[chunk as usize];
-        *chain = if below == 0 { Chain::EMPTY } else { Chain(below * CHUNK + CHUNK) };
+        *chain = if below == 0 { ChunkChain::EMPTY } else { ChunkChain(below * CHUNK + CHUNK) };
         for line in 0..CHUNK as usize * size_of::<E>() / 64 {
             prefetch(&self.slots, (below * CHUNK) as usize + line * 64 / size_of::<E>());
         }
@@ -96,11 +96,11 @@ impl<E: Copy + Default> Pool<E> {
 
     /// Returns all chunks of a chain.
     #[inline]
-    pub(super) fn release_all(&mut self, chain: &mut Chain) {
+    pub(super) fn release_all(&mut self, chain: &mut ChunkChain) {
         while !chain.is_empty() {
             let chunk = (chain.0 - 1) / CHUNK;
             let below = self.links[chunk as usize];
-            *chain = if below == 0 { Chain::EMPTY } else { Chain(below * CHUNK + CHUNK) };
+            *chain = if below == 0 { ChunkChain::EMPTY } else { ChunkChain(below * CHUNK + CHUNK) };
             self.links[chunk as usize] = self.free;
             self.free = chunk;
         }
@@ -108,7 +108,7 @@ impl<E: Copy + Default> Pool<E> {
 
     /// Visits every event of a chain with its slot, newest chunk first.
     #[inline(always)]
-    pub(super) fn visit(&self, mut chain: Chain, mut f: impl FnMut(u32, &E)) {
+    pub(super) fn visit(&self, mut chain: ChunkChain, mut f: impl FnMut(u32, &E)) {
         while !chain.is_empty() {
             let chunk = (chain.0 - 1) / CHUNK;
             let first = chunk * CHUNK;
@@ -116,7 +116,7 @@ impl<E: Copy + Default> Pool<E> {
                 f(slot, event);
             }
             let below = self.links[chunk as usize];
-            chain = if below == 0 { Chain::EMPTY } else { Chain(below * CHUNK + CHUNK) };
+            chain = if below == 0 { ChunkChain::EMPTY } else { ChunkChain(below * CHUNK + CHUNK) };
         }
     }
 

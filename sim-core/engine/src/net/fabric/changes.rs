@@ -22,7 +22,7 @@ use super::{Fabric, LinkRates, Sharing};
 use crate::kernel::event::{Event, Moment};
 use crate::net::LatencyModel;
 use crate::net::bodies::Paths;
-use crate::net::items::{Arrival, Slot};
+use crate::net::items::{Arrival, ItemHandle};
 use crate::net::message::{CONTROL_BYTES, Direct, class, wire};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::ids::NodeId;
@@ -56,7 +56,7 @@ pub(super) struct GrossRates {
 
 /// What interventions have done to the network.
 #[derive(Clone)]
-pub(super) struct Changes {
+pub(super) struct NetworkChanges {
     /// Hardware class by node.
     hardware: Vec<u16>,
     /// Region by node.
@@ -83,7 +83,7 @@ fn key(event: &Event) -> (u32, u64) {
     (event.source.0, event.sequence / NEXT)
 }
 
-impl Changes {
+impl NetworkChanges {
     pub(super) fn hardware(&self, node: NodeId) -> usize {
         self.hardware[node.index()] as usize
     }
@@ -167,9 +167,9 @@ impl Fabric {
         self
     }
 
-    pub(super) fn take_changes(&mut self) -> Box<Changes> {
+    pub(super) fn take_changes(&mut self) -> Box<NetworkChanges> {
         self.changes.take().unwrap_or_else(|| {
-            Box::new(Changes {
+            Box::new(NetworkChanges {
                 hardware: self.nodes.iter().map(|n| n.class).collect(),
                 regions: self.regions.clone(),
                 latency_ppm: 1_000_000,
@@ -283,10 +283,10 @@ impl Fabric {
             ns if ns == least_ns => ns.max(message.line_ns),
             ns => ns,
         };
-        let ends = (message.from.0, message.connection());
+        let (from, to) = (message.from.0, message.connection());
         self.connections
             .as_mut()
-            .map_or(out_ns, |all| all.leave(ends, [start_ns, out_ns], [windows_ns, lost_ns]))
+            .map_or(out_ns, |all| all.leave(from, to, [start_ns, out_ns], [windows_ns, lost_ns]))
     }
 
     /// A message that has not wholly left its sender goes at the uplink's new rate. `rescheduled`: the connections on
@@ -321,7 +321,7 @@ impl Fabric {
     }
 
     /// Gives nodes that differ in hardware or factor link classes of their own.
-    fn regroup(&mut self, changes: &Changes) {
+    fn regroup(&mut self, changes: &NetworkChanges) {
         self.rates.clone_from(&changes.base_rates);
         let unchanged = (0..changes.base_rates.len()).map(|class| ((class as u16, 1_000_000), class as u16));
         let mut classes: SortedMap<(u16, u64), u16> = unchanged.collect();
@@ -382,7 +382,7 @@ impl Fabric {
         }
         let at_hosts = self.inboxes.iter().flat_map(|inboxes| inboxes.iter()).map(|(event, _)| event);
         for event in
-            at_hosts.filter(|e| e.aux() < wire::DIRECT && self.item(Slot(e.payload)).part_of.is_some())
+            at_hosts.filter(|e| e.aux() < wire::DIRECT && self.item(ItemHandle(e.payload)).part_of.is_some())
         {
             departures_ns.insert(
                 key(event),
@@ -404,7 +404,7 @@ impl Fabric {
     }
 
     /// When the first copy of a live item occupied the links on its way to a node that has it.
-    pub fn legs(&self, _: Slot, _: NodeId, arrival: &Arrival) -> Legs {
+    pub fn legs(&self, _: ItemHandle, _: NodeId, arrival: &Arrival) -> Legs {
         Legs {
             up_start_ns: arrival.up_start_ns,
             up_finish_ns: arrival.arrive_ns - u64::from(arrival.latency_ns),

@@ -1,6 +1,6 @@
 //! Items that one subnet carries, and items that nodes derive locally.
 
-use super::{Fabric, Slot};
+use super::{Fabric, ItemHandle};
 use crate::kernel::event::Moment;
 use crate::net::subnets::Subnets;
 use sim_model::kernel::ids::NodeId;
@@ -21,7 +21,7 @@ impl Fabric {
     }
 
     /// Only the members of a subnet carry a new item from now on.
-    pub fn confine(&mut self, slot: Slot, subnet: u32) {
+    pub fn confine(&mut self, slot: ItemHandle, subnet: u32) {
         let Some(subnets) = &self.subnets else { return };
         let item = self.items.get_mut(slot);
         let is_outsider = !subnets.has(item.id.producer, subnet);
@@ -30,25 +30,25 @@ impl Fabric {
     }
 
     /// Overrides the topic that an item's kind implies.
-    pub fn file_under(&mut self, slot: Slot, topic: Topic) {
+    pub fn file_under(&mut self, slot: ItemHandle, topic: Topic) {
         self.items.get_mut(slot).topic = topic;
     }
 
     /// A new item stands for a run of messages of at most a packet each. Its copies pass between the packets of streams, as
     /// those would.
-    pub(crate) fn send_as_packets(&mut self, slot: Slot) {
+    pub(crate) fn send_as_packets(&mut self, slot: ItemHandle) {
         self.items.get_mut(slot).is_datagram = true;
     }
 
     /// The peers to which a node sends a subnet's item; `None` if all nodes carry it.
     #[inline]
-    pub fn confined_peers(&self, node: NodeId, slot: Slot) -> Option<Vec<u32>> {
+    pub fn confined_peers(&self, node: NodeId, slot: ItemHandle) -> Option<Vec<u32>> {
         self.subnet_peers(node, slot).map(Cow::into_owned)
     }
 
     /// The same without a copy for members.
     #[inline]
-    pub(crate) fn subnet_peers(&self, node: NodeId, slot: Slot) -> Option<Cow<'_, [u32]>> {
+    pub(crate) fn subnet_peers(&self, node: NodeId, slot: ItemHandle) -> Option<Cow<'_, [u32]>> {
         let (subnet, subnets) = (self.items.get(slot).subnet?, self.subnets.as_ref()?);
         let mut peers = subnets.peers_of(&self.topology, node.0, subnet);
         let is_down = |peer: u32| self.is_down(NodeId(peer));
@@ -60,7 +60,7 @@ impl Fabric {
     }
 
     /// Gives a node an item that it has derived locally. False if it already had it.
-    pub fn work_out(&mut self, now: Moment, node: NodeId, slot: Slot) -> bool {
+    pub fn work_out(&mut self, now: Moment, node: NodeId, slot: ItemHandle) -> bool {
         if !self.mark_seen(node, slot) {
             return false;
         }

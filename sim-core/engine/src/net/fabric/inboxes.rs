@@ -3,9 +3,9 @@
 //! Such a message is not complete yet: the node does not have its item, and loses it in an outage. A node with waiting messages has one
 //! timer, for the first of them.
 
-use super::Slot;
+use super::ItemHandle;
 use crate::kernel::event::Event;
-use crate::kernel::prefetch::{Step, prefetch};
+use crate::kernel::prefetch::{PrefetchPass, prefetch};
 use crate::net::hosts::Hosts;
 use crate::net::message::wire;
 use sim_model::kernel::ids::NodeId;
@@ -71,14 +71,14 @@ impl Inboxes {
 
     /// A message is about to reach a node, or its host is about to deliver one.
     #[inline(always)]
-    pub fn prefetch(&self, node: NodeId, step: Step) {
+    pub fn prefetch(&self, node: NodeId, step: PrefetchPass) {
         match step {
-            Step::First => {
+            PrefetchPass::First => {
                 self.hosts.prefetch(node);
                 prefetch(&self.waiting, node.index());
             }
-            Step::Second => prefetch(self.waiting[node.index()].as_slices().0, 0),
-            Step::Third | Step::Fourth => {}
+            PrefetchPass::Second => prefetch(self.waiting[node.index()].as_slices().0, 0),
+            PrefetchPass::Third | PrefetchPass::Fourth => {}
         }
     }
 
@@ -89,7 +89,7 @@ impl Inboxes {
     }
 
     /// Whether a copy of an item waits at a node.
-    pub fn holds(&self, node: NodeId, slot: Slot) -> bool {
+    pub fn holds(&self, node: NodeId, slot: ItemHandle) -> bool {
         let word = self.copies.get(slot.index()).and_then(|bits| bits.get(node.index() / 64));
         word.is_some_and(|word| word >> (node.0 % 64) & 1 == 1)
     }
@@ -160,15 +160,15 @@ impl Inboxes {
     }
 
     /// Keeps for the decomposition of time how long a copy or a part of a tracked item has waited.
-    pub fn note_wait(&mut self, slot: Slot, node: NodeId, arrive_ns: u64, host_ns: u64) {
+    pub fn note_wait(&mut self, slot: ItemHandle, node: NodeId, arrive_ns: u64, host_ns: u64) {
         self.waits_ns.entry(slot.0).or_default().insert((node.0, arrive_ns), host_ns);
     }
 
-    pub fn wait_ns(&self, slot: Slot, node: NodeId, arrive_ns: u64) -> u64 {
+    pub fn wait_ns(&self, slot: ItemHandle, node: NodeId, arrive_ns: u64) -> u64 {
         self.waits_ns.get(&slot.0).and_then(|all| all.get(&(node.0, arrive_ns))).copied().unwrap_or(0)
     }
 
-    pub fn forget(&mut self, slot: Slot) {
+    pub fn forget(&mut self, slot: ItemHandle) {
         self.waits_ns.remove(&slot.0);
     }
 

@@ -1,12 +1,12 @@
 //! Prefetches the memory that the next events will touch. It never changes a result.
 //!
 //! With thousands of nodes, most of an event's time goes to cache misses that depend on each other: a stream names its links, a link
-//! its other streams, and so on. The misses of different events are independent, so each [`Step`] follows one more pointer for a
+//! its other streams, and so on. The misses of different events are independent, so each [`PrefetchPass`] follows one more pointer for a
 //! whole batch of events, and their misses overlap.
 
-use super::{Fabric, Sharing, Slot};
+use super::{Fabric, ItemHandle, Sharing};
 use crate::kernel::event::Event;
-use crate::kernel::prefetch::{Step, prefetch, prefetch_all};
+use crate::kernel::prefetch::{PrefetchPass, prefetch, prefetch_all};
 use crate::kernel::wheel::BATCH;
 use crate::net::message::{class, timer, wire};
 use sim_model::kernel::ids::NodeId;
@@ -33,7 +33,7 @@ impl<'a> BatchEvents<'a> {
 
 /// Takes all steps for the current batch. See [`Fabric::step_ahead`].
 #[inline(never)]
-pub(super) fn step_through_batch(fabric: &Fabric, expect: impl Fn(NodeId, bool, Step)) {
+pub(super) fn step_through_batch(fabric: &Fabric, expect: impl Fn(NodeId, bool, PrefetchPass)) {
     let Some(Sharing::Ends(links)) = &fabric.sharing else { return };
     // Sorted by kind once, so that the steps have few branches to mispredict.
     let (mut streams, mut senders, mut others) =
@@ -46,7 +46,7 @@ pub(super) fn step_through_batch(fabric: &Fabric, expect: impl Fn(NodeId, bool, 
                 let node = event.destination();
                 links.prefetch_downlink(node.index());
                 // A duplicate of this kind touches nothing but the downlink.
-                if fabric.has(node, Slot(event.payload)) {
+                if fabric.has(node, ItemHandle(event.payload)) {
                     prefetch(&fabric.idle, node.index());
                 } else {
                     senders.push(event);
@@ -77,16 +77,16 @@ pub(super) fn step_through_batch(fabric: &Fabric, expect: impl Fn(NodeId, bool, 
             }
         )*};
     }
-    take!(Step::First, Step::Second, Step::Third, Step::Fourth);
+    take!(PrefetchPass::First, PrefetchPass::Second, PrefetchPass::Third, PrefetchPass::Fourth);
 }
 
 #[inline(always)]
-fn prefetch_message(fabric: &Fabric, event: &Event, is_news: bool, step: Step) {
+fn prefetch_message(fabric: &Fabric, event: &Event, is_news: bool, step: PrefetchPass) {
     let (node, payload) = (event.destination(), event.payload as usize);
     let prefetch_direct = |index: usize| prefetch_all(&fabric.direct[index..=index]);
     if let Some(inboxes) = &fabric.inboxes {
         inboxes.prefetch(node, step);
-        if step == Step::Third && (event.class(), event.aux()) == (class::TIMER, timer::HOST) {
+        if step == PrefetchPass::Third && (event.class(), event.aux()) == (class::TIMER, timer::HOST) {
             let first = inboxes.first(node).filter(|first| first.aux() == wire::DIRECT);
             first.inspect(|first| prefetch_direct(first.payload as usize));
         }
@@ -95,25 +95,26 @@ fn prefetch_message(fabric: &Fabric, event: &Event, is_news: bool, step: Step) {
         return;
     }
     match (event.aux(), step) {
-        (..wire::DIRECT, Step::First) if is_news => {
-            fabric.items.prefetch_arrival(Slot(event.payload), node.index());
+        (..wire::DIRECT, PrefetchPass::First) if is_news => {
+            fabric.items.prefetch_arrival(ItemHandle(event.payload), node.index());
             prefetch(&fabric.idle, node.index());
         }
-        (wire::DIRECT, Step::First) => {
+        (wire::DIRECT, PrefetchPass::First) => {
             prefetch_direct(payload);
             prefetch(&fabric.idle, node.index());
         }
-        (wire::LIST..wire::CONTROL, Step::First) => {
+        (wire::LIST..wire::CONTROL, PrefetchPass::First) => {
             prefetch(&fabric.lists, payload);
             prefetch(&fabric.idle, node.index());
             fabric.items.prefetch_seen(node.index());
         }
-        (wire::LIST..wire::CONTROL, Step::Second) => prefetch_all(&fabric.lists[payload].items),
-        (_, Step::First) => prefetch(&fabric.idle, node.index()),
+        (wire::LIST..wire::CONTROL, PrefetchPass::Second) => prefetch_all(&fabric.lists[payload].items),
+        (_, PrefetchPass::First) => prefetch(&fabric.idle, node.index()),
         _ => {}
     }
     if is_news
-        && let Some((subnets, subnet)) = fabric.subnets.as_ref().zip(fabric.item(Slot(event.payload)).subnet)
+        && let Some((subnets, subnet)) =
+            fabric.subnets.as_ref().zip(fabric.item(ItemHandle(event.payload)).subnet)
     {
         subnets.prefetch(node.0, subnet, step);
     }

@@ -16,7 +16,7 @@
 //! Datagrams and single packets go ahead on an uplink, whose streams pause meanwhile. On a downlink, streams pause
 //! for datagrams to the extent that the link has no room for both.
 //!
-//! With congestion control ([`Windows`]), a stream advances in stages. Each has a rate cap and a weight, and a link's level is a rate
+//! With congestion control ([`ConnectionWindows`]), a stream advances in stages. Each has a rate cap and a weight, and a link's level is a rate
 //! per unit of weight. Without it, all weights are 1.
 //!
 //! **Leaves out.** What single packets take from the streams on a downlink. A stream occupies both links from its first bit on, as if
@@ -26,9 +26,9 @@
 
 mod look_ahead;
 
-use super::outgoing::{Outgoing, Route, receiver_of};
-use super::queues::{Queue, Queueing, Queues};
-use super::windows::{Progress, Windows};
+use super::outgoing::{ConnectionLimits, Outgoing, receiver_of};
+use super::queues::{Queue, Queueing, SendQueues};
+use super::windows::{ConnectionWindows, WindowProgress};
 use crate::net::transport::is_small;
 use sim_model::kernel::ids::NodeId;
 
@@ -53,7 +53,7 @@ pub(super) struct MaxMin {
     levels: Vec<f64>,
     streams: Vec<Stream>,
     free: Vec<u32>,
-    pub queues: Queues,
+    pub queues: SendQueues,
     /// Links whose streams started or ended since [`MaxMin::settle`].
     touched: Vec<u32>,
     /// Links to update.
@@ -65,7 +65,7 @@ pub(super) struct MaxMin {
     /// Streams whose rate changed since [`MaxMin::expect`].
     changed: Vec<u32>,
     /// Congestion control, and by stream its progress.
-    control: Option<Box<(Windows, Vec<Progress>)>>,
+    control: Option<Box<(ConnectionWindows, Vec<WindowProgress>)>>,
 }
 
 /// An uplink or a downlink, in one cache line.
@@ -181,7 +181,7 @@ impl MaxMin {
             levels,
             streams: Vec::new(),
             free: Vec::new(),
-            queues: Queues::default(),
+            queues: SendQueues::default(),
             touched: Vec::new(),
             work: Vec::new(),
             limits: Vec::new(),
@@ -192,7 +192,7 @@ impl MaxMin {
     }
 
     /// The same with congestion control, if there is any.
-    pub fn with_windows(self, windows: Option<Windows>) -> Self {
+    pub fn with_windows(self, windows: Option<ConnectionWindows>) -> Self {
         Self { control: windows.map(|windows| Box::new((windows, Vec::new()))), ..self }
     }
 
@@ -263,7 +263,7 @@ impl MaxMin {
     }
 
     /// A message joins; [`MaxMin::settle`] must follow.
-    pub fn add(&mut self, now_ns: u64, message: Outgoing, route: Route, queueing: Queueing) {
+    pub fn add(&mut self, now_ns: u64, message: Outgoing, route: ConnectionLimits, queueing: Queueing) {
         match self.stream_to(message.from.index(), message.connection()) {
             Some(index) => self.queues.push(&mut self.streams[index].queue, message, route, queueing),
             None => self.begin(now_ns, message, route, Queue::EMPTY),
@@ -295,7 +295,7 @@ impl MaxMin {
         }
     }
 
-    fn begin(&mut self, now_ns: u64, message: Outgoing, route: Route, queue: Queue) {
+    fn begin(&mut self, now_ns: u64, message: Outgoing, route: ConnectionLimits, queue: Queue) {
         // Behind the datagrams that are there already.
         let start_ns = now_ns.max(self.links[message.from.index()].datagrams_ns);
         let links = [message.from.0, message.to.0 + self.nodes];
@@ -585,13 +585,13 @@ impl MaxMin {
         Some(Ended { message: ended.0, start_ns: ended.1, controlled })
     }
 
-    fn progress(&self, index: u32) -> Option<&Progress> {
+    fn progress(&self, index: u32) -> Option<&WindowProgress> {
         self.control.as_deref().map(|(_, all)| &all[index as usize])
     }
 
     /// The bits of a stream that follow its stage.
     fn rest_bits(&self, index: u32) -> f64 {
-        self.progress(index).map_or(0.0, Progress::rest_bits)
+        self.progress(index).map_or(0.0, WindowProgress::rest_bits)
     }
 
     /// When a node's uplink would have sent all that it has, had it nothing else to wait for, ns; 0: it has nothing.
@@ -702,16 +702,16 @@ impl MaxMin {
             + self.links.len() * (size_of::<Link>() + size_of::<f64>())
             + self.queues.heap_bytes()
             + self.streams.capacity() * size_of::<Stream>()
-            + self
-                .control
-                .as_deref()
-                .map_or(0, |(windows, all)| windows.heap_bytes() + all.capacity() * size_of::<Progress>())
+            + self.control.as_deref().map_or(0, |(windows, all)| {
+                windows.heap_bytes() + all.capacity() * size_of::<WindowProgress>()
+            })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::net::message::Channel;
     use sim_model::kernel::random::{Purpose, draw, unit_f64};
 
     /// Progressive filling: all rates rise together until a link is full or a window limits; those streams stay.
@@ -740,7 +740,8 @@ mod tests {
         rates
     }
 
-    const FREE: Route = Route { rate_cap: f64::INFINITY, round_trip_ns: 1, loss_ppm: 0, is_cold: false };
+    const FREE: ConnectionLimits =
+        ConnectionLimits { rate_cap: f64::INFINITY, round_trip_ns: 1, loss_ppm: 0, is_cold: false };
 
     fn message([from, to]: [u32; 2], line_ns: u64) -> Outgoing {
         let (from, to) = (NodeId(from), NodeId(to));
@@ -753,7 +754,7 @@ mod tests {
             line_ns,
             starts_slowly: false,
             is_datagram: false,
-            channel: crate::net::message::Channel::PeerToPeer,
+            channel: Channel::PeerToPeer,
         }
     }
 
@@ -851,7 +852,12 @@ mod tests {
                 let line_ns = 5_000_000 + random(4, step) % 200_000_000;
                 let rate_cap =
                     if step % 4 == 0 { 0.02 * unit_f64(random(5, step)) + 0.001 } else { f64::INFINITY };
-                net.add(now, message([from, to], line_ns), Route { rate_cap, ..FREE }, Queueing::InOrder);
+                net.add(
+                    now,
+                    message([from, to], line_ns),
+                    ConnectionLimits { rate_cap, ..FREE },
+                    Queueing::InOrder,
+                );
                 net.settle(now);
             }
             // What ends until the next step.

@@ -8,11 +8,11 @@
 //! **Leaves out.** Neighbours that notice: they keep sending to it, and their uplinks carry it. Partial
 //! failures, lost disks.
 
-use super::changes::Changes;
+use super::changes::NetworkChanges;
 use super::outgoing::{Outgoing, spread_of};
 use super::{Fabric, Sharing};
-use crate::kernel::event::{Event, Kind, Moment};
-use crate::net::items::Slot;
+use crate::kernel::event::{Event, EventKind, Moment};
+use crate::net::items::ItemHandle;
 use crate::net::message::{class, timer, wire};
 use sim_model::kernel::ids::NodeId;
 use sim_model::net::message::MessageKind;
@@ -53,7 +53,7 @@ impl Fabric {
                 Some(Sharing::Ends(ends)) => ends.fail(node.index(), at_ns),
             };
             let pending = |m: Outgoing| {
-                let kind = Kind::new(class::ARRIVE, m.aux);
+                let kind = EventKind::new(class::ARRIVE, m.aux);
                 Event::at(Moment::default(), kind, m.to, m.from, 0, m.payload)
             };
             lost.extend(streams.into_iter().map(pending));
@@ -81,7 +81,7 @@ impl Fabric {
         self.changes = Some(changes);
         for event in &lost {
             if event.class() == class::DELIVER && event.aux() < wire::DIRECT {
-                let (slot, node) = (Slot(event.payload), event.destination().index());
+                let (slot, node) = (ItemHandle(event.payload), event.destination().index());
                 self.items.forget_arrival(slot, node, event.source);
             }
             self.lose(event);
@@ -97,7 +97,7 @@ impl Fabric {
     }
 
     /// When the last bit of a pending message leaves its sender, ns.
-    fn left_in(&self, changes: &Changes, event: &Event) -> u64 {
+    fn left_in(&self, changes: &NetworkChanges, event: &Event) -> u64 {
         changes.left_ns(event).unwrap_or_else(|| self.left_ns(event))
     }
 
@@ -196,7 +196,7 @@ impl Fabric {
             wire::LIST..wire::CONTROL => self.release_list(event.payload),
             wire::CONTROL.. => {}
             _ => {
-                let item = self.items.get_mut(Slot(event.payload));
+                let item = self.items.get_mut(ItemHandle(event.payload));
                 item.in_flight -= 1;
                 if aux < wire::DIRECT {
                     kind = item.kind;
@@ -222,7 +222,7 @@ impl Fabric {
         if down.is_empty() && changes.splits.is_empty() {
             return;
         }
-        let gone = |slot: &Slot| {
+        let gone = |slot: &ItemHandle| {
             let item = self.item(*slot);
             let carries = |node: u32| {
                 let subnets = self.subnets.as_ref().zip(item.subnet);
@@ -235,7 +235,7 @@ impl Fabric {
                 && (self.was_split_since(item.published_ns)
                     || item.holders + down.iter().filter(misses).count() as u32 >= item.audience)
         };
-        let gone: Vec<Slot> = self.items.live().filter(gone).collect();
+        let gone: Vec<ItemHandle> = self.items.live().filter(gone).collect();
         for slot in gone {
             let item = self.items.get_mut(slot);
             item.audience = item.holders;

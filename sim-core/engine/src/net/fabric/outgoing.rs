@@ -39,7 +39,7 @@ pub(super) fn receiver_of(connection: u32) -> u32 {
 
 /// What a message's connection allows.
 #[derive(Clone, Copy)]
-pub(super) struct Route {
+pub(super) struct ConnectionLimits {
     /// A fixed window's rate limit, bits per ns.
     pub rate_cap: f64,
     pub round_trip_ns: u64,

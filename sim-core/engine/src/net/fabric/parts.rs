@@ -9,8 +9,9 @@
 //!
 //! Invariant: an item is never forgotten before its parts.
 
-use super::{Arrival, Fabric, Item, Slot};
+use super::{Arrival, Fabric, Item, ItemHandle};
 use crate::kernel::event::{Event, Moment};
+use crate::net::message::wire::PULL;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::time::SimTime;
 use std::collections::BTreeMap;
@@ -51,13 +52,13 @@ pub enum Rebuild {
 
 /// The state of all chunked items.
 #[derive(Clone, Default)]
-pub(super) struct Parts {
+pub(super) struct ChunkedItems {
     /// By slot.
     wholes: Vec<Option<Box<Whole>>>,
     /// By node: parts made there.
     made: Vec<u32>,
-    /// By node: parts in the queue of its downlink: slot, sender, and when the last bit came, ns.
-    queued: Vec<Vec<(u32, u32, u64)>>,
+    /// By node: the parts in the queue of its downlink.
+    queued: Vec<Vec<QueuedPart>>,
     /// By node: when it will have decoded all of which it has enough parts, ns.
     decoded_at_ns: Vec<u64>,
     landed: Option<Landed>,
@@ -75,7 +76,7 @@ struct Landed {
 struct Whole {
     rebuild: Rebuild,
     decode_ns: u64,
-    parts: Vec<Slot>,
+    parts: Vec<ItemHandle>,
     /// `[node * sets + set]`: parts received.
     there: Vec<u32>,
     /// By node: sets that can be rebuilt.
@@ -117,13 +118,23 @@ impl Ways {
     }
 }
 
-/// Whether an entry of a downlink's queue is the part that leaves it with `event`. While one copy waits for the host, a later one
-/// from the same sender may join that queue.
-fn is_queued_as(event: &Event, (slot, from, arrive_ns): &(u32, u32, u64)) -> bool {
-    (*slot, *from) == (event.payload, event.source.0) && *arrive_ns <= event.time.0
+/// A copy of a part that waits for a downlink.
+#[derive(Clone, Copy, Debug)]
+struct QueuedPart {
+    /// The part's handle.
+    item: u32,
+    from: u32,
+    /// When its last bit arrived.
+    arrive_ns: u64,
 }
 
-impl Parts {
+/// Whether an entry of a downlink's queue is the part that leaves it with `event`. While one copy waits for the host, a later one
+/// from the same sender may join that queue.
+fn is_queued_as(event: &Event, part: &QueuedPart) -> bool {
+    (part.item, part.from) == (event.payload, event.source.0) && part.arrive_ns <= event.time.0
+}
+
+impl ChunkedItems {
     /// A part is waiting for the downlink: its last bit came with `event`.
     #[inline(never)]
     pub fn queue(&mut self, event: &Event) {
@@ -131,13 +142,17 @@ impl Parts {
         if self.queued.len() <= node {
             self.queued.resize(node + 1, Vec::new());
         }
-        self.queued[node].push((event.payload, event.source.0, event.time.0));
+        self.queued[node].push(QueuedPart {
+            item: event.payload,
+            from: event.source.0,
+            arrive_ns: event.time.0,
+        });
     }
 
     /// The arrival time of the part that a pending delivery completes, ns; `None` if it is not a part.
     pub fn queued_since_ns(&self, event: &Event) -> Option<u64> {
         let queued = self.queued.get(event.destination().index())?;
-        queued.iter().find(|part| is_queued_as(event, part)).map(|(.., arrive_ns)| *arrive_ns)
+        queued.iter().find(|part| is_queued_as(event, part)).map(|part| part.arrive_ns)
     }
 
     /// What was waiting for a node's downlink is lost.
@@ -155,7 +170,7 @@ impl Parts {
         queued
             .iter()
             .position(|part| is_queued_as(event, part))
-            .map_or(event.time.0, |place| queued.remove(place).2)
+            .map_or(event.time.0, |place| queued.remove(place).arrive_ns)
     }
 
     #[inline(always)]
@@ -163,11 +178,11 @@ impl Parts {
         self.landed.is_some()
     }
 
-    fn whole(&self, slot: Slot) -> Option<&Whole> {
+    fn whole(&self, slot: ItemHandle) -> Option<&Whole> {
         self.wholes.get(slot.index())?.as_deref()
     }
 
-    fn whole_mut(&mut self, slot: Slot) -> Option<&mut Whole> {
+    fn whole_mut(&mut self, slot: ItemHandle) -> Option<&mut Whole> {
         self.wholes.get_mut(slot.index())?.as_deref_mut()
     }
 
@@ -187,11 +202,11 @@ impl Parts {
 
 impl Fabric {
     /// Cuts an item that `node` has just made into parts, which the node then has and sends in place of the item.
-    pub fn cut(&mut self, now: Moment, node: NodeId, slot: Slot, cut: Cut) -> Vec<Slot> {
+    pub fn cut(&mut self, now: Moment, node: NodeId, slot: ItemHandle, cut: Cut) -> Vec<ItemHandle> {
         let nodes = self.node_count as usize;
         self.parts.made.resize(nodes, 0);
-        let part = |number| self.create_part(now, node, (slot, number), cut.part_bytes, cut.as_datagrams);
-        let parts: Vec<Slot> = (0..cut.count).map(part).collect();
+        let part = |number| self.create_part(now, node, slot, number, cut.part_bytes, cut.as_datagrams);
+        let parts: Vec<ItemHandle> = (0..cut.count).map(part).collect();
         self.items.get_mut(slot).parts = cut.count;
         let sets = match cut.rebuild {
             Rebuild::Sets { sets, .. } => sets as usize,
@@ -217,18 +232,19 @@ impl Fabric {
         &mut self,
         now: Moment,
         node: NodeId,
-        part_of: (Slot, u32),
+        whole: ItemHandle,
+        number: u32,
         bytes: u64,
         is_datagram: bool,
-    ) -> Slot {
-        let &Item { kind, chain, content, topic, .. } = self.items.get(part_of.0);
+    ) -> ItemHandle {
+        let &Item { kind, chain, content, topic, .. } = self.items.get(whole);
         let made = &mut self.parts.made[node.index()];
         *made += 1;
         // Chains number their own items in the lower half.
         let sequence = 1 << 31 | *made;
         let part = self.create_item(now, node, sequence, kind, chain, content, bytes, false);
         let item = self.items.get_mut(part);
-        (item.topic, item.part_of, item.is_datagram) = (topic, Some(part_of), is_datagram);
+        (item.topic, item.part_of, item.is_datagram) = (topic, Some((whole, number)), is_datagram);
         part
     }
 
@@ -238,11 +254,11 @@ impl Fabric {
         &mut self,
         now: Moment,
         node: NodeId,
-        slot: Slot,
+        slot: ItemHandle,
         bytes: u64,
         origin: Option<u32>,
         receivers: u32,
-    ) -> Slot {
+    ) -> ItemHandle {
         if self.parts.whole(slot).is_none() {
             let needed = self.item(slot).bytes.div_ceil(bytes).clamp(1, u32::MAX.into()) as u32;
             let rebuild = Rebuild::Sets { sets: 1, needed };
@@ -261,7 +277,7 @@ impl Fabric {
             );
         }
         let number = self.parts.whole(slot).map_or(0, |whole| whole.parts.len() as u32);
-        let part = self.create_part(now, node, (slot, number), bytes, false);
+        let part = self.create_part(now, node, slot, number, bytes, false);
         self.items.get_mut(part).audience = receivers + 1;
         self.items.get_mut(slot).parts += 1;
         let whole = self.parts.whole_mut(slot).expect("the item is cut");
@@ -274,7 +290,7 @@ impl Fabric {
     }
 
     /// The next node that has enough parts of an item takes this long to decode them.
-    pub(crate) fn set_decode_ns(&mut self, slot: Slot, decode_ns: u64) {
+    pub(crate) fn set_decode_ns(&mut self, slot: ItemHandle, decode_ns: u64) {
         self.parts.whole_mut(slot).into_iter().for_each(|whole| whole.decode_ns = decode_ns);
     }
 
@@ -284,19 +300,19 @@ impl Fabric {
     }
 
     /// Sets the size of a new part.
-    pub fn resize(&mut self, part: Slot, bytes: u64) {
+    pub fn resize(&mut self, part: ItemHandle, bytes: u64) {
         let rates = &self.rates;
         self.items.resize(part, bytes, |class| rates[class].transfer_ns(bytes));
     }
 
     /// The parts of an item, in their order; some may be forgotten. None where it travels as a whole.
-    pub fn parts_of(&self, slot: Slot) -> &[Slot] {
+    pub fn parts_of(&self, slot: ItemHandle) -> &[ItemHandle] {
         self.parts.whole(slot).filter(|_| self.item(slot).parts > 0).map_or(&[], |whole| &whole.parts)
     }
 
     /// Whether a part has to stay although it `is_old`. A node that completes a compact block sends its first part, even if all others
     /// have that already, so such parts are forgotten together.
-    pub(super) fn is_still_sent(&self, part: Slot, is_old: &dyn Fn(Slot) -> bool) -> bool {
+    pub(super) fn is_still_sent(&self, part: ItemHandle, is_old: &dyn Fn(ItemHandle) -> bool) -> bool {
         let Some((slot, _)) = self.item(part).part_of else { return false };
         let whole = self.parts.whole(slot).filter(|whole| matches!(whole.rebuild, Rebuild::Protocol));
         whole.is_some_and(|whole| {
@@ -305,12 +321,12 @@ impl Fabric {
     }
 
     /// The paths of an item's parts, as far as they explain its arrivals.
-    pub fn ways(&self, slot: Slot) -> Option<&Ways> {
+    pub fn ways(&self, slot: ItemHandle) -> Option<&Ways> {
         self.parts.whole(slot)?.ways.as_ref()
     }
 
     /// Parts of an item that a node has received; the maker of the item has none.
-    pub fn parts_there(&self, node: NodeId, slot: Slot) -> u32 {
+    pub fn parts_there(&self, node: NodeId, slot: ItemHandle) -> u32 {
         self.parts.whole(slot).map_or(0, |whole| {
             let sets = whole.there.len() / whole.rebuilt.len();
             whole.there[node.index() * sets..][..sets].iter().sum()
@@ -318,7 +334,7 @@ impl Fabric {
     }
 
     /// The percentage of the needed parts that a node has of an item it lacks; 0 if the item is not chunked.
-    pub fn percent_there(&self, node: NodeId, slot: Slot) -> u8 {
+    pub fn percent_there(&self, node: NodeId, slot: ItemHandle) -> u8 {
         let needed = match self.parts.whole(slot).map(|whole| &whole.rebuild) {
             Some(Rebuild::Sets { sets, needed }) => sets * needed,
             Some(Rebuild::ByNode(needed)) => needed[node.index()],
@@ -329,7 +345,7 @@ impl Fabric {
     }
 
     /// The node's sender of a tracked item, or of the last part that it needed.
-    pub fn sender(&self, node: NodeId, slot: Slot) -> Option<NodeId> {
+    pub fn sender(&self, node: NodeId, slot: ItemHandle) -> Option<NodeId> {
         let last = self.ways(slot).and_then(|ways| {
             let arrivals = ways.of_part(ways.last(node)?);
             arrivals.iter().find(|(receiver, _)| *receiver == node.0).map(|(_, arrival)| arrival.from())
@@ -338,7 +354,7 @@ impl Fabric {
     }
 
     /// By neighbour, the number of an item's parts that a node first received from it, and first delivered to it, as far as recorded.
-    pub fn parts_with(&self, node: NodeId, slot: Slot) -> BTreeMap<u32, [u32; 2]> {
+    pub fn parts_with(&self, node: NodeId, slot: ItemHandle) -> BTreeMap<u32, [u32; 2]> {
         let mut with: BTreeMap<u32, [u32; 2]> = BTreeMap::new();
         for (to, arrival) in self.ways(slot).iter().flat_map(|ways| ways.by_part.iter().flatten()) {
             if *to == node.0 {
@@ -351,7 +367,7 @@ impl Fabric {
     }
 
     /// Copies of an item in flight, or of its parts.
-    pub fn copies_under_way(&self, slot: Slot) -> u32 {
+    pub fn copies_under_way(&self, slot: ItemHandle) -> u32 {
         let parts = self.parts_of(slot).iter();
         let is_part = |part: &&Item, number: u32| part.part_of == Some((slot, number));
         let parts = parts
@@ -361,7 +377,7 @@ impl Fabric {
     }
 
     /// How many parts of an item a node still needs, by set: the numbers of the set's parts, and how many.
-    pub fn parts_lacking(&self, node: NodeId, slot: Slot) -> Vec<(std::ops::Range<u32>, u32)> {
+    pub fn parts_lacking(&self, node: NodeId, slot: ItemHandle) -> Vec<(std::ops::Range<u32>, u32)> {
         let Some(whole) = self.parts.whole(slot) else { return Vec::new() };
         let Rebuild::Sets { sets, needed } = whole.rebuild else { return Vec::new() };
         let count = whole.parts.len() as u32 / sets;
@@ -371,7 +387,7 @@ impl Fabric {
     }
 
     /// The first copy of a part is complete at a node. Returns whether the item can now be reassembled.
-    pub(crate) fn land(&mut self, event: &Event, part: Slot) -> bool {
+    pub(crate) fn land(&mut self, event: &Event, part: ItemHandle) -> bool {
         let past_downlink = event.moved(event.class(), Moment::at(SimTime(event.time.0 - self.host_ns)));
         let arrive_ns = self.parts.arrived_ns(&past_downlink);
         let Some((slot, number)) = self.items.get(part).part_of else { return false };
@@ -411,7 +427,7 @@ impl Fabric {
 
     /// Records the path of the part just received, which the node forwards or which completes the item.
     #[inline(never)]
-    pub(super) fn note_way(&mut self, node: NodeId, part: Slot) {
+    pub(super) fn note_way(&mut self, node: NodeId, part: ItemHandle) {
         let Some(landed) = self.parts.landed.filter(|landed| !landed.is_noted) else { return };
         if landed.event.destination() != node || landed.event.payload != part.0 {
             return;
@@ -435,7 +451,7 @@ impl Fabric {
         let Landed { event, arrive_ns, .. } = *landed;
         let arrived = event.moved(event.class(), Moment::at(SimTime(arrive_ns)));
         let departure = self.departure(&arrived);
-        let pulled = event.aux() == crate::net::message::wire::PULL;
+        let pulled = event.aux() == PULL;
         let mut arrival = Arrival::at(arrive_ns, event.source, pulled);
         arrival.up_start_ns = departure.start_ns;
         arrival.line_ns = departure.line_ns;
@@ -447,7 +463,7 @@ impl Fabric {
     }
 
     /// Notes that the part just received completes the item. Returns the decoding time, ns.
-    pub(crate) fn note_last_part(&mut self, node: NodeId, part: Slot) -> u64 {
+    pub(crate) fn note_last_part(&mut self, node: NodeId, part: ItemHandle) -> u64 {
         self.note_way(node, part);
         let Some((slot, number)) = self.items.get(part).part_of else { return 0 };
         if let Some(landed) = self.parts.landed {
@@ -468,7 +484,7 @@ impl Fabric {
     }
 
     /// Gives a node an item that it has reassembled. False if it already had it.
-    pub(crate) fn put_together(&mut self, now: Moment, node: NodeId, slot: Slot) -> bool {
+    pub(crate) fn put_together(&mut self, now: Moment, node: NodeId, slot: ItemHandle) -> bool {
         if !self.mark_seen(node, slot) {
             return false;
         }
@@ -483,7 +499,7 @@ impl Fabric {
     }
 
     /// Forgets a part or a chunked item.
-    pub(super) fn forget_part(&mut self, slot: Slot) {
+    pub(super) fn forget_part(&mut self, slot: ItemHandle) {
         if let Some((whole, _)) = self.items.get(slot).part_of {
             self.items.get_mut(whole).parts -= 1;
         } else if let Some(whole) = self.parts.wholes.get_mut(slot.index()) {

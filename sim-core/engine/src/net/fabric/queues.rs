@@ -3,7 +3,7 @@
 //! A connection has a queue only while it has a stream, so the stream holds it. The messages of all queues are linked lists in one
 //! vector.
 
-use super::outgoing::{Outgoing, Route};
+use super::outgoing::{ConnectionLimits, Outgoing};
 use crate::kernel::prefetch::prefetch;
 
 /// The end of a list.
@@ -42,7 +42,7 @@ impl Queue {
     }
 }
 
-/// A waiting message with its [`Route`], in one cache line.
+/// A waiting message with its [`ConnectionLimits`], in one cache line.
 #[derive(Clone, Copy)]
 #[repr(align(64))]
 struct Entry {
@@ -58,7 +58,7 @@ const _: () = assert!(size_of::<Entry>() == 64);
 
 /// The messages of all queues.
 #[derive(Clone, Default)]
-pub(super) struct Queues {
+pub(super) struct SendQueues {
     entries: Vec<Entry>,
     free: Vec<u32>,
     /// By sender, the time that its waiting messages take on its uplink, ns. Adding it up on demand would be quadratic in a backlog.
@@ -67,9 +67,15 @@ pub(super) struct Queues {
     pub expired: Vec<Outgoing>,
 }
 
-impl Queues {
-    pub fn push(&mut self, queue: &mut Queue, message: Outgoing, route: Route, queueing: Queueing) {
-        let Route { rate_cap, round_trip_ns, loss_ppm, .. } = route;
+impl SendQueues {
+    pub fn push(
+        &mut self,
+        queue: &mut Queue,
+        message: Outgoing,
+        route: ConnectionLimits,
+        queueing: Queueing,
+    ) {
+        let ConnectionLimits { rate_cap, round_trip_ns, loss_ppm, .. } = route;
         let expires_ns = if let Queueing::Until(ns) = queueing { ns } else { u64::MAX };
         let next = if queueing == Queueing::Urgent { queue.first } else { NONE };
         let entry = Entry { message, rate_cap, round_trip_ns, loss_ppm, next, expires_ns };
@@ -114,12 +120,15 @@ impl Queues {
     }
 
     /// Takes the next message that has not expired.
-    pub fn pop(&mut self, queue: &mut Queue, now_ns: u64) -> Option<(Outgoing, Route)> {
+    pub fn pop(&mut self, queue: &mut Queue, now_ns: u64) -> Option<(Outgoing, ConnectionLimits)> {
         while queue.len > 0 {
             let Entry { message, rate_cap, round_trip_ns, loss_ppm, expires_ns, .. } =
                 self.unlink(queue, NONE, queue.first);
             if expires_ns >= now_ns {
-                return Some((message, Route { rate_cap, round_trip_ns, loss_ppm, is_cold: false }));
+                return Some((
+                    message,
+                    ConnectionLimits { rate_cap, round_trip_ns, loss_ppm, is_cold: false },
+                ));
             }
             self.expired.push(message);
         }

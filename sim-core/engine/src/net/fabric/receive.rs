@@ -3,7 +3,7 @@
 use super::inboxes::{Admission, Handling};
 use super::outgoing::{Outgoing, shared_ns, spread_of};
 use super::redundant::BACKLOG_MAX;
-use super::{Arrival, CONTROL_BYTES, Delivery, Fabric, Sharing, Slot, transfer_ns};
+use super::{Arrival, CONTROL_BYTES, Delivered, Fabric, ItemHandle, Sharing, transfer_ns};
 use crate::kernel::event::{Event, Moment};
 use crate::net::bodies::{Paths, pair};
 use crate::net::message::{Channel, class, timer, wire};
@@ -29,7 +29,7 @@ impl Fabric {
     /// Whether an arriving message is a bundle of packets that its receiver has already.
     #[inline(always)]
     pub(super) fn is_duplicate_bundle(&self, event: Event) -> bool {
-        let slot = Slot(event.payload);
+        let slot = ItemHandle(event.payload);
         event.aux() < wire::DIRECT
             && self.item(slot).is_datagram & self.item(slot).counts_duplicates
             && self.has(event.destination(), slot)
@@ -37,7 +37,7 @@ impl Fabric {
 
     /// Counts a copy that was in flight as a duplicate at its receiver.
     #[inline(always)]
-    pub(super) fn count_copy(&mut self, to: NodeId, slot: Slot) {
+    pub(super) fn count_copy(&mut self, to: NodeId, slot: ItemHandle) {
         let (item, hot) = (self.items.get_mut(slot), &mut self.nodes[to.index()]);
         item.in_flight -= 1;
         hot.receive(&mut self.books, to.index(), item.kind, item.bytes);
@@ -60,7 +60,7 @@ impl Fabric {
         }
         let class = hot.class as usize;
         let down_ns = if aux < wire::DIRECT {
-            let slot = Slot(event.payload);
+            let slot = ItemHandle(event.payload);
             // It may have to be forwarded when it is complete.
             let is_new = !self.has(to, slot);
             self.topology.prefetch_if(is_new, to.0);
@@ -94,14 +94,14 @@ impl Fabric {
             links.receive_datagram(to.index(), last_ns, down_ns);
         }
         if is_counted && SimDuration(finish_ns - last_ns) <= BACKLOG_MAX {
-            self.count_copy(to, Slot(event.payload));
+            self.count_copy(to, ItemHandle(event.payload));
             return None;
         }
         let done = event.moved(class::DELIVER, Moment::at(SimTime(finish_ns)));
         if finish_ns == last_ns {
             return Some(done);
         }
-        if aux < wire::DIRECT && self.items.get(Slot(event.payload)).part_of.is_some() {
+        if aux < wire::DIRECT && self.items.get(ItemHandle(event.payload)).part_of.is_some() {
             self.parts.queue(&{ event });
         }
         self.scheduler.push(done);
@@ -128,7 +128,8 @@ impl Fabric {
 
     #[inline(never)]
     fn give_to_host(&mut self, event: &Event) -> Admission {
-        let (to, slot, is_item) = (event.destination(), Slot(event.payload), event.aux() < wire::DIRECT);
+        let (to, slot, is_item) =
+            (event.destination(), ItemHandle(event.payload), event.aux() < wire::DIRECT);
         if is_item && self.has(to, slot) {
             return Admission::Now;
         }
@@ -169,14 +170,14 @@ impl Fabric {
 
     /// Notes for the decomposition of time that a copy or a part of a tracked item waited for the host.
     #[inline]
-    pub(super) fn note_host_wait(&mut self, slot: Slot, node: NodeId, arrive_ns: u64, host_ns: u64) {
+    pub(super) fn note_host_wait(&mut self, slot: ItemHandle, node: NodeId, arrive_ns: u64, host_ns: u64) {
         if let Some(inboxes) = self.inboxes.as_mut().filter(|_| host_ns > 0) {
             inboxes.note_wait(slot, node, arrive_ns, host_ns);
         }
     }
 
     /// For how long the first copy of a tracked item, or a part of it, waited for a node's host, ns.
-    pub(crate) fn host_wait_ns(&self, slot: Slot, node: NodeId, arrival: &Arrival) -> u64 {
+    pub(crate) fn host_wait_ns(&self, slot: ItemHandle, node: NodeId, arrival: &Arrival) -> u64 {
         // Two parts can arrive at the same time.
         let most_ns = arrival.delivered_ns - arrival.down_start_ns;
         self.inboxes.as_ref().map_or(0, |inboxes| inboxes.wait_ns(slot, node, arrival.arrive_ns).min(most_ns))
@@ -184,7 +185,7 @@ impl Fabric {
 
     #[inline(always)]
     pub(super) fn is_datagram(&self, event: &Event) -> bool {
-        event.aux() < wire::DIRECT && self.items.get(Slot(event.payload)).is_datagram
+        event.aux() < wire::DIRECT && self.items.get(ItemHandle(event.payload)).is_datagram
     }
 
     /// A share of the messages from the `selected` nodes never arrive, from now on.
@@ -210,7 +211,7 @@ impl Fabric {
     pub(crate) fn mean_lost_ns(&self, [from, to]: [NodeId; 2], bytes: u64, round_trip_ns: u64) -> u64 {
         self.connections
             .as_ref()
-            .map_or(0, |connections| connections.mean_lost_ns((from.0, to.0), bytes, round_trip_ns))
+            .map_or(0, |connections| connections.mean_lost_ns(from.0, to.0, bytes, round_trip_ns))
     }
 
     /// The minimum time that a fixed window lets a message take on a connection that was idle, ns.
@@ -237,14 +238,14 @@ impl Fabric {
             return false;
         };
         let (from, to) = (event.source.0, event.destination().0);
-        let content = self.items.get(Slot(event.payload)).id.to_bits() ^ u64::from(event.aux()) << 56;
+        let content = self.items.get(ItemHandle(event.payload)).id.to_bits() ^ u64::from(event.aux()) << 56;
         uniform_below(draw(self.seed, Purpose::LOSS, pair(from, to), content), 1_000_000)
-            < connections.loss_ppm((from, to))
+            < connections.loss_ppm(from, to)
     }
 
     /// Notes the first copy of a tracked item at a downlink.
     #[inline(never)]
-    fn note_arrival(&mut self, event: &Event, slot: Slot) {
+    fn note_arrival(&mut self, event: &Event, slot: ItemHandle) {
         let to = event.destination().index();
         if !self.items.wants_arrival(slot, to) {
             return;
@@ -299,7 +300,7 @@ impl Fabric {
     fn line_ns(&self, event: &Event) -> u64 {
         let class = self.nodes[event.source.index()].class as usize;
         match event.aux() {
-            aux if aux < wire::DIRECT => self.items.up_ns(Slot(event.payload), class),
+            aux if aux < wire::DIRECT => self.items.up_ns(ItemHandle(event.payload), class),
             _ => transfer_ns(self.bytes_of(event), self.rates[class].up_bps),
         }
     }
@@ -319,7 +320,7 @@ impl Fabric {
     }
 
     /// Reads a delivered list into `slots` (those still live) and releases it. Call once per delivery.
-    pub fn take_list(&mut self, index: u32, slots: &mut Vec<Slot>) {
+    pub fn take_list(&mut self, index: u32, slots: &mut Vec<ItemHandle>) {
         let list = &mut self.lists[index as usize];
         slots.clear();
         for (slot, generation) in &list.items {
@@ -350,7 +351,7 @@ impl Fabric {
     #[inline(always)]
     pub(super) fn bytes_of(&self, event: &Event) -> u64 {
         if event.aux() < wire::DIRECT {
-            self.items.get(Slot(event.payload)).bytes
+            self.items.get(ItemHandle(event.payload)).bytes
         } else {
             self.control_bytes(event.aux(), event.payload)
         }
@@ -371,12 +372,12 @@ impl Fabric {
 
     /// Accounts for a complete message and returns its kind.
     #[inline(always)]
-    pub fn deliver(&mut self, event: Event) -> Delivery {
+    pub fn deliver(&mut self, event: Event) -> Delivered {
         let to = event.destination();
         let index = to.index();
         let aux = event.aux();
         if aux < wire::DIRECT {
-            let slot = Slot(event.payload);
+            let slot = ItemHandle(event.payload);
             let first = self.mark_seen(to, slot);
             let item = self.items.get_mut(slot);
             item.in_flight -= 1;
@@ -392,17 +393,17 @@ impl Fabric {
                 if self.items.is_tracked(slot) {
                     self.note_delivered(&{ event }, slot);
                 }
-                return Delivery::First(slot);
+                return Delivered::First(slot);
             }
             if is_part {
                 self.parts.arrived_ns(&{ event });
             }
-            return Delivery::Duplicate(slot);
+            return Delivered::Duplicate(slot);
         }
         self.deliver_other(event)
     }
 
-    fn note_delivered(&mut self, event: &Event, slot: Slot) {
+    fn note_delivered(&mut self, event: &Event, slot: ItemHandle) {
         let (index, at_ns) = (event.destination().index(), event.time.0);
         let arrive_ns = self.items.arrivals(slot)[index].arrive_ns;
         let down_start_ns = self.down_start_ns(event, arrive_ns, at_ns - self.host_ns);
@@ -411,7 +412,7 @@ impl Fabric {
     }
 
     #[inline(never)]
-    fn deliver_other(&mut self, event: Event) -> Delivery {
+    fn deliver_other(&mut self, event: Event) -> Delivered {
         let (index, aux) = (event.destination().index(), event.aux());
         let bytes = self.control_bytes(aux, event.payload);
         if aux == wire::DIRECT {
@@ -426,18 +427,18 @@ impl Fabric {
         if aux == wire::DIRECT {
             let kind = self.direct[event.payload as usize].kind;
             hot.receive(&mut self.books, index, kind, bytes);
-            return Delivery::Direct(event.payload);
+            return Delivered::Direct(event.payload);
         }
         hot.receive(&mut self.books, index, MessageKind::Control, bytes);
         if aux < wire::LIST {
-            self.items.get_mut(Slot(event.payload)).in_flight -= 1;
+            self.items.get_mut(ItemHandle(event.payload)).in_flight -= 1;
         }
-        Delivery::Control
+        Delivered::Control
     }
 
     /// A node got an item outside the dissemination protocol, in the direct message `index`: it has it from
     /// now on, like any other.
-    pub fn obtain(&mut self, node: NodeId, slot: Slot, index: u32) {
+    pub fn obtain(&mut self, node: NodeId, slot: ItemHandle, index: u32) {
         let message = self.direct[index as usize];
         if !self.mark_seen(node, slot) {
             return;

@@ -11,7 +11,7 @@
 //! **Checked against** runs that deliver everything: `docs/studies/how-fast.md`.
 
 use super::outgoing::Outgoing;
-use super::{CONTROL_BYTES, Fabric, ID_BYTES, Slot};
+use super::{CONTROL_BYTES, Fabric, ID_BYTES, ItemHandle};
 use crate::kernel::prefetch::prefetch;
 use crate::net::message::wire;
 use sim_model::kernel::ids::NodeId;
@@ -27,7 +27,7 @@ pub(crate) struct Redundancy<'a>(pub(super) &'a mut Fabric);
 
 impl Redundancy<'_> {
     /// The protocol has no use for duplicates of a new item, unless a node gets them while it validates the item.
-    pub fn ignore_duplicates(&mut self, slot: Slot) {
+    pub fn ignore_duplicates(&mut self, slot: ItemHandle) {
         let item = self.0.items.get_mut(slot);
         item.counts_duplicates = item.part_of.is_none()
             && (item.is_datagram || item.bytes <= PACKET_BYTES || !is_validated(item.kind));
@@ -35,12 +35,12 @@ impl Redundancy<'_> {
 
     /// Whether a node is up and has an item.
     #[inline(always)]
-    pub fn is_holding(&self, node: NodeId, slot: Slot) -> bool {
+    pub fn is_holding(&self, node: NodeId, slot: ItemHandle) -> bool {
         self.0.has(node, slot) && !self.0.nodes[node.index()].down
     }
 
     /// Whether nodes may keep an item for a while before they forward it.
-    pub fn is_validated(&self, slot: Slot) -> bool {
+    pub fn is_validated(&self, slot: ItemHandle) -> bool {
         is_validated(self.0.item(slot).kind)
     }
 
@@ -64,9 +64,9 @@ impl Redundancy<'_> {
     }
 
     /// Counts an announcement of `slots` for those of `targets` that have them all, and leaves the others.
-    pub fn count_announcements(&mut self, from: NodeId, targets: &mut Vec<u32>, slots: &[Slot]) {
+    pub fn count_announcements(&mut self, from: NodeId, targets: &mut Vec<u32>, slots: &[ItemHandle]) {
         let fabric = &mut *self.0;
-        let is_rare = |slot: &&Slot| fabric.item(**slot).holders < fabric.node_count;
+        let is_rare = |slot: &&ItemHandle| fabric.item(**slot).holders < fabric.node_count;
         // The seen bits of the items that some node lacks, by word.
         let mut rare: Vec<(u32, u64)> = Vec::new();
         for slot in slots.iter().filter(is_rare) {
@@ -93,7 +93,7 @@ impl Redundancy<'_> {
     /// Counts a message that has left its sender as a duplicate, if it is one. Returns whether it did.
     #[inline(always)]
     pub(super) fn count_duplicate(self, message: &Outgoing) -> bool {
-        let (slot, to) = (Slot(message.payload), message.to);
+        let (slot, to) = (ItemHandle(message.payload), message.to);
         if message.aux >= wire::DIRECT || !self.0.item(slot).counts_duplicates || !self.is_holding(to, slot) {
             return false;
         }

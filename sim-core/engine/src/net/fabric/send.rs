@@ -2,10 +2,10 @@
 
 use super::history::window_bps;
 use super::max_min::Controlled;
-use super::outgoing::{NEXT, Outgoing, Route, shared_ns, spread};
+use super::outgoing::{ConnectionLimits, NEXT, Outgoing, shared_ns, spread};
 use super::redundant::BACKLOG_MAX;
-use super::{CONTROL_BYTES, Direct, Fabric, List, Queueing, Sharing, Slot, transfer_ns};
-use crate::kernel::event::{Event, Kind, Moment};
+use super::{CONTROL_BYTES, Direct, Fabric, ItemHandle, List, Queueing, Sharing, transfer_ns};
+use crate::kernel::event::{Event, EventKind, Moment};
 use crate::kernel::prefetch::prefetch_all;
 use crate::net::bodies::{Bodies, Paths, pair};
 use crate::net::message::{Channel, class, wire};
@@ -46,7 +46,7 @@ impl Fabric {
         now: Moment,
         from: NodeId,
         targets: &[u32],
-        slot: Slot,
+        slot: ItemHandle,
         except: NodeId,
         pulled: bool,
     ) {
@@ -60,7 +60,7 @@ impl Fabric {
         now: Moment,
         from: NodeId,
         targets: &[u32],
-        slot: Slot,
+        slot: ItemHandle,
         except: NodeId,
         Sending { pulled, queueing }: Sending,
     ) {
@@ -88,10 +88,10 @@ impl Fabric {
                 latencies: self.latency.from_region(self.regions[from.index()]),
                 regions: &self.regions,
             };
-            let start = (hot.up_free_ns.max(now.time.0), hot.sequence);
+            let (start_ns, first) = (hot.up_free_ns.max(now.time.0), hot.sequence);
             let (free, sequence) = match self.scheduler.only_queue() {
-                Some(queue) => bodies.send(start, |event| queue.push(event)),
-                None => bodies.send(start, |event| self.scheduler.push(event)),
+                Some(queue) => bodies.send(start_ns, first, |event| queue.push(event)),
+                None => bodies.send(start_ns, first, |event| self.scheduler.push(event)),
             };
             let copies = (sequence - hot.sequence) / NEXT;
             hot.sequence = sequence;
@@ -155,7 +155,7 @@ impl Fabric {
     }
 
     /// Takes a copy out of a connection's send queue, unless it begins within the first `buffer_bytes`. Returns whether there was one.
-    pub(crate) fn withdraw(&mut self, [from, to]: [NodeId; 2], slot: Slot, buffer_bytes: u64) -> bool {
+    pub(crate) fn withdraw(&mut self, [from, to]: [NodeId; 2], slot: ItemHandle, buffer_bytes: u64) -> bool {
         let Some(Sharing::Ends(links)) = &mut self.sharing else { return false };
         let is_copy = |message: &Outgoing| message.aux < wire::DIRECT && message.payload == slot.0;
         let copy = links.withdraw(from.index(), to.0, buffer_bytes, is_copy);
@@ -169,7 +169,7 @@ impl Fabric {
 
     /// A copy that was queued is never sent.
     fn unsend(&mut self, copy: &Outgoing) {
-        let (item, mut bytes) = (self.items.get_mut(Slot(copy.payload)), [0; MessageKind::COUNT]);
+        let (item, mut bytes) = (self.items.get_mut(ItemHandle(copy.payload)), [0; MessageKind::COUNT]);
         item.in_flight -= 1;
         bytes[item.kind as usize] = copy.bytes;
         self.books.total_mut(copy.from.index()).deduct(bytes, copy.line_ns);
@@ -177,11 +177,12 @@ impl Fabric {
 
     /// Puts a message on its sender's uplink; [`Fabric::expect`] must follow.
     fn put(&mut self, now_ns: u64, mut message: Outgoing, queueing: Queueing) {
-        let ends = (message.from.0, message.connection());
+        let connection = message.connection();
         if let Some(connections) = &mut self.connections
             && !message.is_datagram
         {
-            message.starts_slowly = connections.starts_slowly(ends, message.bytes, now_ns);
+            message.starts_slowly =
+                connections.starts_slowly(message.from.0, connection, message.bytes, now_ns);
         }
         let from = message.from.index();
         let free_ns = self.nodes[from].up_free_ns;
@@ -189,10 +190,10 @@ impl Fabric {
         let is_stream = message.bytes > PACKET_BYTES && !message.is_datagram;
         let in_order = !message.is_datagram;
         match &mut self.sharing {
-            Some(Sharing::Uplinks(uplinks)) if is_stream || in_order && uplinks.is_busy(from, ends.1) => {
+            Some(Sharing::Uplinks(uplinks)) if is_stream || in_order && uplinks.is_busy(from, connection) => {
                 return uplinks.add(now_ns, free_ns, message);
             }
-            Some(Sharing::Ends(links)) if is_stream || in_order && links.is_busy(from, ends.1) => {
+            Some(Sharing::Ends(links)) if is_stream || in_order && links.is_busy(from, connection) => {
                 let window_bits = match &self.connections {
                     Some(connections) if connections.plan.window_bytes > 0 => {
                         connections.plan.window_bytes as f64 * 8.0
@@ -204,9 +205,9 @@ impl Fabric {
                 let loss_ppm = self
                     .connections
                     .as_ref()
-                    .map_or(0, |connections| connections.loss_ppm((ends.0, message.to.0)))
+                    .map_or(0, |connections| connections.loss_ppm(message.from.0, message.to.0))
                     as u32;
-                let route = Route {
+                let route = ConnectionLimits {
                     rate_cap: window_bits / round_trip_ns as f64,
                     round_trip_ns,
                     loss_ppm,
@@ -234,7 +235,14 @@ impl Fabric {
                 if let Some(at_ns) = uplinks.expect(node.index()) {
                     let sequence = self.next_sequence(node);
                     let at = Moment::at(SimTime(at_ns));
-                    self.scheduler.push(Event::at(at, Kind::new(class::STREAM, 0), node, node, sequence, 0));
+                    self.scheduler.push(Event::at(
+                        at,
+                        EventKind::new(class::STREAM, 0),
+                        node,
+                        node,
+                        sequence,
+                        0,
+                    ));
                 }
             }
             Some(Sharing::Ends(links)) if links.is_settled() => {}
@@ -245,7 +253,7 @@ impl Fabric {
                     let at = Moment::at(SimTime(at_ns));
                     let hot = &mut nodes[node.index()];
                     hot.sequence += NEXT;
-                    let kind = Kind::new(class::STREAM, 0);
+                    let kind = EventKind::new(class::STREAM, 0);
                     scheduler.push(Event::at(at, kind, node, node, hot.sequence, stream));
                 });
             }
@@ -290,7 +298,7 @@ impl Fabric {
             from,
             targets: &self.targets,
             except: NodeId(u32::MAX),
-            slot: Slot(message.payload),
+            slot: ItemHandle(message.payload),
             aux: message.aux,
             up_ns: 0,
             spread: spread(now_ns - start_ns, false),
@@ -298,10 +306,10 @@ impl Fabric {
             latencies: self.latency.from_region(self.regions[from.index()]),
             regions: &self.regions,
         };
-        let start = (now_ns, self.nodes[from.index()].sequence);
+        let first = self.nodes[from.index()].sequence;
         let (_, sequence) = match self.scheduler.only_queue() {
-            Some(queue) => bodies.send(start, |event| queue.push(event)),
-            None => bodies.send(start, |event| self.scheduler.push(event)),
+            Some(queue) => bodies.send(now_ns, first, |event| queue.push(event)),
+            None => bodies.send(now_ns, first, |event| self.scheduler.push(event)),
         };
         self.nodes[from.index()].sequence = sequence;
     }
@@ -337,7 +345,7 @@ impl Fabric {
         let delays = [least_ns.max(alone_ns), lost_ns];
         // Rounding may add a nanosecond to the time on the link.
         let matters = lost_ns > 0 || delays[0] > message.line_ns + 1;
-        if matters && message.aux < wire::DIRECT && !self.has(message.to, Slot(message.payload)) {
+        if matters && message.aux < wire::DIRECT && !self.has(message.to, ItemHandle(message.payload)) {
             let copies = self.held_back.get_or_insert_default().entry(message.payload).or_default();
             copies.insert((message.from.0, message.to.0), delays);
         }
@@ -350,7 +358,7 @@ impl Fabric {
             return [0; 2];
         };
         let round_trip_ns = self.round_trip_ns(message.from, message.to);
-        let loss_ppm = connections.loss_ppm((message.from.0, message.to.0));
+        let loss_ppm = connections.loss_ppm(message.from.0, message.to.0);
         let plan = ConnectionsPlan { loss_ppm, ..connections.plan };
         let mut random = 0;
         if plan.loss_ppm > 0 {
@@ -375,7 +383,7 @@ impl Fabric {
             return least_ns;
         }
         // The link may be the bottleneck on one side of a change, and the windows on the other.
-        let start_ns = start_ns.max(connections.windows_free_ns((message.from.0, message.connection())));
+        let start_ns = start_ns.max(connections.windows_free_ns(message.from.0, message.connection()));
         self.sending_across_changes_ns(message, start_ns, window_bps(message.bytes, least_ns))
             .unwrap_or(least_ns)
     }
@@ -408,7 +416,7 @@ impl Fabric {
             };
             let held = [self.windows_ns(message, start_ns, delays[0]), delays[1] + queueing_ns];
             if let Some(connections) = &mut self.connections {
-                finish_ns = connections.leave((from.0, message.connection()), [start_ns, finish_ns], held);
+                finish_ns = connections.leave(from.0, message.connection(), [start_ns, finish_ns], held);
             }
             shared = match self.sharing {
                 None => 0,
@@ -428,11 +436,18 @@ impl Fabric {
         }
         let sequence = self.next_sequence(from) | spread(finish_ns - start_ns, message.starts_slowly);
         let at = Moment::at(SimTime(arrive_ns));
-        self.scheduler.push(Event::at(at, Kind::new(class::ARRIVE, aux), to, from, sequence, payload));
+        self.scheduler.push(Event::at(at, EventKind::new(class::ARRIVE, aux), to, from, sequence, payload));
     }
 
     /// Sends one of the dissemination protocol's own messages about one item, which stays live until then.
-    pub fn send_item_control(&mut self, now: Moment, from: NodeId, to: NodeId, wire_type: u8, slot: Slot) {
+    pub fn send_item_control(
+        &mut self,
+        now: Moment,
+        from: NodeId,
+        to: NodeId,
+        wire_type: u8,
+        slot: ItemHandle,
+    ) {
         self.queue_item_control(now, [from, to], wire_type, slot, false);
     }
 
@@ -442,7 +457,7 @@ impl Fabric {
         now: Moment,
         ends: [NodeId; 2],
         wire_type: u8,
-        slot: Slot,
+        slot: ItemHandle,
         is_urgent: bool,
     ) {
         debug_assert!((wire::ITEM_CONTROL..wire::LIST).contains(&wire_type));
@@ -466,7 +481,7 @@ impl Fabric {
         from: NodeId,
         targets: &[u32],
         wire_type: u8,
-        slots: &[Slot],
+        slots: &[ItemHandle],
         round: u64,
     ) {
         debug_assert!((wire::LIST..wire::CONTROL).contains(&wire_type));
@@ -608,7 +623,7 @@ impl Fabric {
             wire::DIRECT => return self.direct[payload as usize].key,
             wire::LIST..wire::CONTROL => self.lists[payload as usize].round,
             wire::CONTROL.. => u64::from(payload),
-            _ => self.items.get(Slot(payload)).id.to_bits(),
+            _ => self.items.get(ItemHandle(payload)).id.to_bits(),
         };
         content ^ u64::from(aux) << 56
     }

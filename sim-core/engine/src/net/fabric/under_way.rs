@@ -7,7 +7,7 @@
 use super::outgoing::{Outgoing, spread_of};
 use super::{Fabric, Sharing, transfer_ns};
 use crate::kernel::event::Event;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::net::message::{class, wire};
 use serde::{Deserialize, Serialize};
 use sim_model::kernel::ids::NodeId;
@@ -40,7 +40,7 @@ pub struct UnderWay {
     /// Its size, bytes.
     pub bytes: u64,
     /// The item whose body it is.
-    pub item: Option<Slot>,
+    pub item: Option<ItemHandle>,
     /// Where it is.
     pub leg: Leg,
     /// Since when it has been in this leg, ns; 0 where it waits (the time it joined is not recorded).
@@ -100,9 +100,9 @@ impl Fabric {
         UnderWay { from, to, kind, bytes, item, leg, since_ns, until_ns }
     }
 
-    pub(super) fn contents(&self, aux: u8, payload: u32) -> (Option<Slot>, MessageKind) {
+    pub(super) fn contents(&self, aux: u8, payload: u32) -> (Option<ItemHandle>, MessageKind) {
         match aux {
-            _ if aux < wire::DIRECT => (Some(Slot(payload)), self.item(Slot(payload)).kind),
+            _ if aux < wire::DIRECT => (Some(ItemHandle(payload)), self.item(ItemHandle(payload)).kind),
             wire::DIRECT => (None, self.direct(payload).kind),
             _ => (None, MessageKind::Control),
         }

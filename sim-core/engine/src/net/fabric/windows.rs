@@ -1,8 +1,8 @@
 //! The congestion windows of all connections in use, and the stages in which they let streams advance.
 
-use super::outgoing::{Outgoing, Route};
+use super::outgoing::{ConnectionLimits, Outgoing};
 use crate::kernel::prefetch::prefetch;
-use crate::net::transport::{Path, Stage, Window, is_small};
+use crate::net::transport::{PathConditions, Window, WindowStage, is_small};
 use sim_model::kernel::math;
 use sim_model::kernel::random::{Purpose, draw, uniform_below, unit_f64};
 use sim_model::net::connections::{PACKET_BYTES, Stack};
@@ -13,11 +13,11 @@ const SHARERS: f64 = 4.0;
 
 /// A message's progress through its connection's window.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Progress {
-    path: Path,
+pub(super) struct WindowProgress {
+    path: PathConditions,
     /// The connection's place among its sender's; `None` for a message that needs no window.
     place: Option<u32>,
-    stage: Stage,
+    stage: WindowStage,
     /// When the stage began, ns.
     since_ns: u64,
     /// What follows the stage.
@@ -30,7 +30,7 @@ pub(super) struct Progress {
     overflows: bool,
 }
 
-impl Progress {
+impl WindowProgress {
     /// The stage's bits on the link.
     pub fn bits(&self) -> f64 {
         self.stage.bytes * self.bits_per_byte
@@ -99,7 +99,7 @@ impl Stacks {
 
 /// All windows.
 #[derive(Clone)]
-pub(super) struct Windows {
+pub(super) struct ConnectionWindows {
     stacks: Stacks,
     pub buffer_ns: u64,
     warm_bytes: f64,
@@ -118,7 +118,7 @@ fn until_loss_bytes(seed: u64, loss: f64, [from, to, nth]: [u32; 3]) -> f64 {
     -math::ln(1.0 - unit_f64(random)) * PACKET_BYTES as f64 / loss
 }
 
-impl Windows {
+impl ConnectionWindows {
     pub fn new(plan: TransportPlan, seed: u64, nodes: usize) -> Self {
         Self {
             stacks: Stacks::new(&plan, seed),
@@ -135,11 +135,11 @@ impl Windows {
         &mut self,
         message: &Outgoing,
         now_ns: u64,
-        route: &Route,
+        route: &ConnectionLimits,
         bits: f64,
         slower: f64,
-    ) -> Progress {
-        let path = Path {
+    ) -> WindowProgress {
+        let path = PathConditions {
             stack: self.stacks.between(message.from.0, message.to.0),
             buffer_ns: self.buffer_ns as f64,
             round_trip_ns: route.round_trip_ns as f64,
@@ -166,12 +166,15 @@ impl Windows {
         }
         let stage = match place {
             Some(place) => connections[place].window.stage(&path, now_ns as f64, bytes),
-            None => {
-                Stage { bytes, rate: f64::INFINITY, window_bytes: 10.0 * PACKET_BYTES as f64, is_last: true }
-            }
+            None => WindowStage {
+                bytes,
+                rate: f64::INFINITY,
+                window_bytes: 10.0 * PACKET_BYTES as f64,
+                is_last: true,
+            },
         };
         let place = place.map(|place| place as u32);
-        Progress {
+        WindowProgress {
             path,
             place,
             stage,
@@ -184,7 +187,13 @@ impl Windows {
     }
 
     /// The stage of a message ends, on an uplink of `up` bits per ns. Returns whether another follows.
-    pub fn advance(&mut self, message: &Outgoing, progress: &mut Progress, now_ns: u64, up: f64) -> bool {
+    pub fn advance(
+        &mut self,
+        message: &Outgoing,
+        progress: &mut WindowProgress,
+        now_ns: u64,
+        up: f64,
+    ) -> bool {
         progress.alone_ns += progress.bits() / progress.rate_cap().min(up);
         let Some(place) = progress.place else { return false };
         let Connection { to, losses, window } = &mut self.by_sender[message.from.index()][place as usize];
@@ -206,7 +215,7 @@ impl Windows {
 
     /// Prefetches the window that a stream of `node` uses.
     #[inline(always)]
-    pub fn prefetch(&self, node: usize, progress: &Progress) {
+    pub fn prefetch(&self, node: usize, progress: &WindowProgress) {
         prefetch(&self.by_sender[node], progress.place.map_or(0, |place| place as usize));
     }
 

@@ -39,11 +39,19 @@ pub fn contract() -> Address {
     address(AccountKind::Contract, CONTRACT)
 }
 
+/// One relayer of one bridge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct RelayerId {
+    pub bridge: u32,
+    /// Its position among the bridge's relayers.
+    pub number: u32,
+}
+
 /// The owners of RPC nodes and accounts. The RPC nodes are those of travellers, of an economy's users, of the operators at the
 /// fleet's hosts, of the attester and of the relayers, in this order. The first two are the *origins* of transfers, and are numbered
 /// alike on all venues.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Accounts {
+pub(crate) struct BridgeAccounts {
     origins: Range<usize>,
     /// The number of origins that travellers use.
     pub of_travellers: u32,
@@ -54,11 +62,13 @@ pub(crate) struct Accounts {
     relayers: Vec<Range<usize>>,
 }
 
-impl Accounts {
+impl BridgeAccounts {
     /// Adds the RPC nodes and the genesis state that bridges and travellers need. The first `users` RPC nodes are those of users.
     pub fn new(
-        (config, rpc_nodes): (&mut Config, &mut Vec<RpcNode>),
-        (bridges, travellers): (&[BridgePlan], &[TravellersPlan]),
+        config: &mut Config,
+        rpc_nodes: &mut Vec<RpcNode>,
+        bridges: &[BridgePlan],
+        travellers: &[TravellersPlan],
         users: usize,
         sites: &[(NodeId, u32)],
     ) -> Self {
@@ -77,14 +87,9 @@ impl Accounts {
         }
         let of_users: Vec<_> =
             rpc_nodes[..users].iter().map(|rpc_node| (rpc_node.node, rpc_node.region)).collect();
-        for site in &of_users[..of_travellers] {
-            rpc_nodes.push(RpcNode::of_bridge(
-                config,
-                Party::Person,
-                *site,
-                BRIDGE_ACCOUNTS,
-                rpc_nodes.len(),
-            ));
+        for &(node, region) in &of_users[..of_travellers] {
+            let number = rpc_nodes.len();
+            rpc_nodes.push(RpcNode::of_bridge(config, Party::Person, node, region, BRIDGE_ACCOUNTS, number));
         }
         let common = if config.plan.venue.is_some() { users } else { 0 };
         let operators = next + common as u32..next + (common + made.hosts) as u32 + 1;
@@ -95,8 +100,15 @@ impl Accounts {
         let mut sites = of_users.into_iter().take(common).chain(hosts).chain(sites.iter().copied().cycle());
         let mut add = |count: usize, held: U256| {
             for _ in 0..count {
-                let site = sites.next().unwrap_or((config.hosts[0], 0));
-                rpc_nodes.push(RpcNode::of_bridge(config, Party::Bridge, site, next, rpc_nodes.len()));
+                let (node, region) = sites.next().unwrap_or((config.hosts[0], 0));
+                rpc_nodes.push(RpcNode::of_bridge(
+                    config,
+                    Party::Bridge,
+                    node,
+                    region,
+                    next,
+                    rpc_nodes.len(),
+                ));
                 holders.push((next, held, false));
                 next += 1;
             }
@@ -139,8 +151,8 @@ impl Accounts {
     }
 
     /// The RPC node of a bridge's relayer.
-    pub fn relayer(&self, (bridge, relayer): (u32, u32)) -> usize {
-        self.relayers[bridge as usize].start + relayer as usize
+    pub fn relayer(&self, relayer: RelayerId) -> usize {
+        self.relayers[relayer.bridge as usize].start + relayer.number as usize
     }
 }
 

@@ -10,7 +10,7 @@
 //! rollup after one confirmation, for a basis point; or 65 blocks of the L1 after the batch, for nothing.
 //! **Checked against** the labels of the same transactions (`tests/it/rollup_bridges.rs`).
 
-use super::transfers::{Operator, Timer, Transfers};
+use super::transfers::{BridgeTimer, Operator, Transfers};
 use crate::rollup::directory::Venues;
 use sim_model::rollup::bridge::params::BridgeKind;
 
@@ -22,7 +22,7 @@ pub(super) fn on_seen(venues: &mut Venues<'_>, transfers: &mut Transfers, number
     let wait_ns =
         u64::from(confirmations) * venues.config(transfers[number].from).plan.rules.block_ns + attest_ns;
     let node = transfers[number].node(venues, Operator::Attester);
-    transfers.schedule(venues, wait_ns, node, Timer::Attested(number));
+    transfers.schedule(venues, wait_ns, node, BridgeTimer::Attested(number));
 }
 
 /// The attester signs a transfer.

@@ -12,7 +12,8 @@
 //! ([`crate::rollup::params::ProofPlan`](sim_model::rollup::params::ProofPlan)). **Source** OP Stack and Arbitrum withdrawals; gas is our estimate. **Checked against** the labels of the
 //! same transactions (`tests/it/rollup_bridges.rs`, `validation`).
 
-use super::transfers::{Timer, Transfers};
+use super::transfers::{BridgeTimer, Transfers};
+use crate::chain::offer::IN_NONCE_ORDER;
 use crate::rollup::directory::Venues;
 use crate::rollup::venue::batcher::Post;
 use sim_model::kernel::ids::NodeId;
@@ -29,11 +30,11 @@ pub const CLAIM_BYTES: u64 = 500;
 const CLAIMED_AT_ONCE: usize = 64;
 /// Separates the claiming accounts from those of batchers and provers.
 const CLAIMS: u64 = 1 << 42;
-const _: () = assert!(CLAIMS < crate::chain::offer::IN_NONCE_ORDER, "claims are included in any order");
+const _: () = assert!(CLAIMS < IN_NONCE_ORDER, "claims are included in any order");
 
 /// Transfers that the node of their source claims together on the L1.
 #[derive(Clone, Debug)]
-pub(crate) struct Claim {
+pub(crate) struct WithdrawalClaim {
     source: u32,
     tip_wei: u64,
     transfers: Vec<u32>,
@@ -97,19 +98,19 @@ impl Settlement {
             match transfers.kind(number).attested_after().or(is_l1.then_some((L1Stage::Final, 0))) {
                 None if is_inside && is_proof && stage == L1Stage::Final => claimable.push(number),
                 Some((awaited, after_ns)) if is_inside && !is_proof && stage >= awaited => {
-                    transfers.schedule(venues, after_ns, node, Timer::Final(number));
+                    transfers.schedule(venues, after_ns, node, BridgeTimer::Final(number));
                 }
                 _ => waiting.push(number),
             }
         }
         for chunk in claimable.chunks(CLAIMED_AT_ONCE) {
-            let claim = Claim { source, tip_wei, transfers: chunk.to_vec() };
-            transfers.schedule(venues, window_ns, node, Timer::Claimable(claim));
+            let claim = WithdrawalClaim { source, tip_wei, transfers: chunk.to_vec() };
+            transfers.schedule(venues, window_ns, node, BridgeTimer::Claimable(claim));
         }
     }
 
     /// The source's node claims transfers on the L1.
-    pub fn claim(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, claim: Claim) {
+    pub fn claim(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, claim: WithdrawalClaim) {
         claim.transfers.iter().for_each(|number| transfers[*number].ready_ns = venues.now_ns);
         let (many, config, rollup) =
             (claim.transfers.len() as u64, venues.config(claim.source), venues.rollup(claim.source));

@@ -12,8 +12,8 @@
 //! **Parameters** [`super::params::BridgeKind::Intents`](sim_model::rollup::bridge::params::BridgeKind::Intents). **Source** Across: 0.02 to 0.12 % of the amount, repaid after two hours of liveness or
 //! more. **Checked against** Little's law: owed = flow x lag (`validation`, `bridge-relayers`).
 
-use super::accounts::inventory;
-use super::transfers::{Action, Operator, Timer, Transfer, Transfers, retry_ns};
+use super::accounts::{RelayerId, inventory};
+use super::transfers::{BridgeTimer, Operator, Transfer, TransferAction, Transfers, retry_ns};
 use crate::rollup::directory::Venues;
 use crate::rollup::liquidity::float;
 use parallel_evm::U256;
@@ -104,8 +104,7 @@ impl Inventory {
 /// The relayers of all bridges.
 #[derive(Clone, Debug)]
 pub(super) struct Relayers {
-    /// By bridge and number.
-    relayers: SortedMap<(u32, u32), Relayer>,
+    relayers: SortedMap<RelayerId, Relayer>,
     /// By bridge.
     inventories: Vec<Inventory>,
 }
@@ -131,7 +130,7 @@ impl Relayers {
         self.inventories[transfer.bridge as usize].changes.push(change);
     }
 
-    fn waiting(&mut self, relayer: (u32, u32)) -> &mut Vec<u32> {
+    fn waiting(&mut self, relayer: RelayerId) -> &mut Vec<u32> {
         &mut self.relayers.entry(relayer).or_default().waiting
     }
 
@@ -149,7 +148,7 @@ impl Relayers {
     }
 
     /// A relayer fills the orders it can, oldest first, and forgets those that have expired.
-    pub fn fill_orders(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, relayer: (u32, u32)) {
+    pub fn fill_orders(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, relayer: RelayerId) {
         let mut kept = Vec::new();
         for number in std::mem::take(self.waiting(relayer)) {
             let (balance, transfer) = (self.balance(transfers, number), &mut transfers[number]);
@@ -163,7 +162,7 @@ impl Relayers {
             }
             *balance -= transfer.net();
             (transfer.stage, transfer.ready_ns) = (Stage::Arriving, venues.now_ns);
-            if transfers.submit(venues, Action::Fill, number).is_some() {
+            if transfers.submit(venues, TransferAction::Fill, number).is_some() {
                 self.on_refused(venues, transfers, number);
             }
         }
@@ -196,7 +195,7 @@ impl Relayers {
         // A poll tries all orders. One for each refusal would multiply them in every round.
         if !(venues.now_ns + 1..=venues.now_ns + delay_ns).contains(&relayer.poll_ns) {
             relayer.poll_ns = venues.now_ns + delay_ns;
-            transfers.schedule(venues, delay_ns, node, Timer::Poll(transfer.relayer));
+            transfers.schedule(venues, delay_ns, node, BridgeTimer::Poll(transfer.relayer));
         }
     }
 
@@ -214,6 +213,6 @@ impl Relayers {
 pub(super) fn on_expired(venues: &mut Venues<'_>, transfers: &mut Transfers, number: u32) {
     if !transfers[number].filled {
         transfers[number].stage = Stage::Returning;
-        transfers.operate(venues, Action::Refund, number);
+        transfers.operate(venues, TransferAction::Refund, number);
     }
 }

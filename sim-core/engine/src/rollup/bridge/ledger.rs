@@ -9,10 +9,10 @@
 //! transfer. **Checked against** random fleets and bridges (`tests/it/rollup_bridges.rs`), and by breaking each.
 
 use super::accounts::{STOCK, contract};
-use super::transfers::{Action, Transfer, Transfers};
+use super::transfers::{Transfer, TransferAction, Transfers};
 use crate::execution::host::RunError;
-use crate::rollup::directory::View;
-use crate::rollup::venue::core::{Core, Rollup};
+use crate::rollup::directory::VenuesView;
+use crate::rollup::venue::core::{FleetCore, Rollup};
 use parallel_evm::U256;
 use parallel_evm::contracts::erc20;
 use sim_model::kernel::sorted::SortedMap;
@@ -21,19 +21,21 @@ use sim_model::rollup::bridge::record::Stage;
 
 /// The amounts sent and released, by rollup and token.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Ledger {
+pub(super) struct TokenLedger {
     entries: SortedMap<(u32, u32), [U256; 2]>,
 }
 
-impl Ledger {
+impl TokenLedger {
     /// An action on a transfer has succeeded on a rollup.
-    pub fn note(&mut self, rollup: u32, action: Action, transfer: &Transfer) {
+    pub fn note(&mut self, rollup: u32, action: TransferAction, transfer: &Transfer) {
         let [sent, released] = self.entries.entry((rollup, transfer.token)).or_default();
         match action {
-            Action::Send => *sent += transfer.amount,
-            Action::Arrive | Action::Repay | Action::Refund => *released += transfer.amount,
+            TransferAction::Send => *sent += transfer.amount,
+            TransferAction::Arrive | TransferAction::Repay | TransferAction::Refund => {
+                *released += transfer.amount
+            }
             // A relayer pays out of its own inventory.
-            Action::Fill => {}
+            TransferAction::Fill => {}
         }
     }
 
@@ -41,7 +43,7 @@ impl Ledger {
     ///
     /// # Errors
     /// When they differ.
-    pub fn audit_rollup(&self, venues: &View<'_>, venue: u32) -> Result<(), RunError> {
+    pub fn audit_rollup(&self, venues: &VenuesView<'_>, venue: u32) -> Result<(), RunError> {
         let core = venues.core(venue);
         if has_forked(core) {
             return Ok(());
@@ -60,14 +62,14 @@ impl Ledger {
     }
 }
 
-fn has_forked(core: &Core) -> bool {
+fn has_forked(core: &FleetCore) -> bool {
     core.carrier.as_ref().is_some_and(|carrier| carrier.has_forked)
 }
 
 /// Accounts for all tokens over all rollups and bridges.
 ///
 /// When the bridges' balances differ from the tokens in flight.
-pub(super) fn audit(venues: &View<'_>, transfers: &Transfers) -> Result<(), RunError> {
+pub(super) fn audit(venues: &VenuesView<'_>, transfers: &Transfers) -> Result<(), RunError> {
     let (core, cores) = (venues.core(0), || venues.fleets().map(|first| venues.core(first)));
     if transfers.bridges.is_empty() || cores().any(has_forked) {
         return Ok(());

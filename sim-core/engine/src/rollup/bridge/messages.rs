@@ -5,7 +5,7 @@
 
 use super::MESSAGE_TAG;
 use super::accounts::inventory;
-use super::transfers::{Operator, Timer, Transfer, Transfers};
+use super::transfers::{BridgeTimer, Operator, Transfer, Transfers};
 use crate::net::message::CONTROL_BYTES;
 use crate::rollup::directory::Venues;
 use crate::rollup::venue::context::{Mailbox, Port};
@@ -19,7 +19,7 @@ const TRANSFER_BYTES: u64 = 160;
 
 /// A notification about a transfer, from one node to another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Message {
+pub(crate) enum BridgeMessage {
     /// It was sent: to its relayer, the attester, or the destination's sequencer.
     Ordered,
     Seen,
@@ -34,18 +34,18 @@ pub(crate) enum Message {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Report {
+pub(crate) struct TransferReport {
     pub venue: u32,
-    pub message: Message,
+    pub message: BridgeMessage,
     /// The transfer's number.
     pub number: u32,
     pub attempt: u32,
 }
 
-impl Report {
+impl TransferReport {
     /// Whether an L1 block carries it. No block carries the news that another is final.
     fn is_carried(self, venues: &Venues<'_>) -> bool {
-        self.message != Message::Final && venues.core(self.venue).carrier.is_some()
+        self.message != BridgeMessage::Final && venues.core(self.venue).carrier.is_some()
     }
 
     fn is_repeated(self, venues: &Venues<'_>) -> bool {
@@ -55,8 +55,8 @@ impl Report {
     /// Its transfer, with the relayer whose turn it is.
     fn transfer(self, transfers: &Transfers) -> Transfer {
         let mut transfer = transfers[self.number].clone();
-        if self.message == Message::Ordered {
-            transfer.relayer.1 =
+        if self.message == BridgeMessage::Ordered {
+            transfer.relayer.number =
                 (transfer.turn() + self.attempt) % inventory(transfers.kind(self.number)).0.max(1) as u32;
         }
         transfer
@@ -65,13 +65,15 @@ impl Report {
     /// Its sender, its receiver, and what distinguishes it from their other messages.
     fn way(self, venues: &Venues<'_>, transfers: &Transfers) -> (NodeId, NodeId, u64) {
         let (receiver, tag) = match self.message {
-            Message::Ordered => (Operator::Relayer, 0),
-            Message::Final if *transfers.kind(self.number) == BridgeKind::Canonical => (Operator::Host, 0),
-            Message::Seen | Message::Final => (Operator::Attester, 0),
-            Message::Relayed => (Operator::Host, 0),
-            Message::Arrived => (Operator::User, 1),
-            Message::Returned => (Operator::User, 2),
-            Message::Repaid => (Operator::Relayer, 3),
+            BridgeMessage::Ordered => (Operator::Relayer, 0),
+            BridgeMessage::Final if *transfers.kind(self.number) == BridgeKind::Canonical => {
+                (Operator::Host, 0)
+            }
+            BridgeMessage::Seen | BridgeMessage::Final => (Operator::Attester, 0),
+            BridgeMessage::Relayed => (Operator::Host, 0),
+            BridgeMessage::Arrived => (Operator::User, 1),
+            BridgeMessage::Returned => (Operator::User, 2),
+            BridgeMessage::Repaid => (Operator::Relayer, 3),
         };
         let transfer = self.transfer(transfers);
         let round = MESSAGE_TAG | transfer.id() << 2 | tag | u64::from(self.attempt.min(15)) << 52;
@@ -80,15 +82,15 @@ impl Report {
 }
 
 #[derive(Clone)]
-pub(super) struct Messages {
+pub(super) struct BridgeMessages {
     /// Reports, or with `true` their acknowledgements.
-    in_flight: Mailbox<(Report, bool)>,
+    in_flight: Mailbox<(TransferReport, bool)>,
     /// By transfer.
-    unacknowledged: SortedSet<(u32, Message)>,
-    unreceived: SortedSet<(u32, Message)>,
+    unacknowledged: SortedSet<(u32, BridgeMessage)>,
+    unreceived: SortedSet<(u32, BridgeMessage)>,
 }
 
-impl Messages {
+impl BridgeMessages {
     pub fn new() -> Self {
         Self {
             in_flight: Mailbox::new(Port::Bridges),
@@ -98,7 +100,12 @@ impl Messages {
     }
 
     /// Sends a report, unless it is acknowledged. Returns whether its receiver got it immediately.
-    pub fn send(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, report: Report) -> bool {
+    pub fn send(
+        &mut self,
+        venues: &mut Venues<'_>,
+        transfers: &mut Transfers,
+        report: TransferReport,
+    ) -> bool {
         let key = (report.number, report.message);
         if report.attempt > 0 && !self.unacknowledged.contains(&key) {
             return false;
@@ -107,11 +114,11 @@ impl Messages {
         self.unreceived.extend((report.attempt == 0).then_some(key));
         if report.is_repeated(venues) {
             self.unacknowledged.insert(key);
-            let next = Timer::Repeat(Report { attempt: report.attempt + 1, ..report });
+            let next = BridgeTimer::Repeat(TransferReport { attempt: report.attempt + 1, ..report });
             transfers.schedule(venues, GRACE_NS << report.attempt.min(DOUBLINGS_MAX.into()), from, next);
         }
         let local = match report.message {
-            Message::Final => {
+            BridgeMessage::Final => {
                 self.in_flight.send_direct(&mut venues.context(0), from, to, bytes, round, (report, false))
             }
             _ => self.in_flight.send(
@@ -134,7 +141,7 @@ impl Messages {
         venues: &mut Venues<'_>,
         transfers: &mut Transfers,
         content: u32,
-    ) -> Option<Report> {
+    ) -> Option<TransferReport> {
         let (report, is_acknowledgement) = self.in_flight.take(content);
         self.receive(venues, transfers, report, is_acknowledgement).then_some(report)
     }
@@ -143,7 +150,7 @@ impl Messages {
         &mut self,
         venues: &mut Venues<'_>,
         transfers: &mut Transfers,
-        report: Report,
+        report: TransferReport,
         is_acknowledgement: bool,
     ) -> bool {
         let key = (report.number, report.message);

@@ -33,13 +33,13 @@ pub use accounts::{STOCK, contract};
 
 use self::canonical::{Posted, Settlement};
 use self::intents::Relayers;
-use self::ledger::Ledger;
-use self::messages::{Message, Messages, Report};
-use self::transfers::{Action, Operator, Step, Timer, Transfers};
-use super::directory::{TxRef, Venues, View};
-use super::venue::context::Context;
+use self::ledger::TokenLedger;
+use self::messages::{BridgeMessage, BridgeMessages, TransferReport};
+use self::transfers::{BridgeStep, BridgeTimer, Operator, TransferAction, Transfers};
+use super::directory::{TxRef, Venues, VenuesView};
+use super::venue::context::FleetContext;
 use super::venue::followers::Unverified;
-use super::venue::stages::Role;
+use super::venue::stages::MachineRole;
 use crate::execution::host::RunError;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
@@ -57,8 +57,8 @@ pub(crate) enum News {
     /// This transfer was reverted or refunded.
     Failed(u32),
     /// One of the user's own transactions was confirmed, or refused.
-    Confirmed(Step),
-    Refused(TxRef, Step),
+    Confirmed(BridgeStep),
+    Refused(TxRef, BridgeStep),
 }
 
 /// The bridges between some venues.
@@ -73,14 +73,14 @@ pub(crate) struct Bridges {
     /// By bridge: how long a relayer waits before it fills an order, ns.
     delays_ns: Vec<u64>,
     settlement: Settlement,
-    ledger: Ledger,
-    messages: Messages,
+    ledger: TokenLedger,
+    messages: BridgeMessages,
     /// Transfers by the venue and the number of their block, and by the node that must execute it before they are released.
     unverified: SortedMap<((u32, u64), NodeId), Vec<u32>>,
 }
 
 impl Bridges {
-    pub fn new(venues: &View<'_>, bridges: &[BridgePlan], delays_ns: Vec<u64>) -> Self {
+    pub fn new(venues: &VenuesView<'_>, bridges: &[BridgePlan], delays_ns: Vec<u64>) -> Self {
         Self {
             transfers: Transfers::new(bridges.into()),
             news: Vec::new(),
@@ -88,38 +88,38 @@ impl Bridges {
             relayers: Relayers::new(bridges, venues.count(), venues.config(0).economy.instances()),
             delays_ns,
             settlement: Settlement::default(),
-            ledger: Ledger::default(),
-            messages: Messages::new(),
+            ledger: TokenLedger::default(),
+            messages: BridgeMessages::new(),
             unverified: SortedMap::new(),
         }
     }
 
     /// Accounts for all tokens over all venues and bridges.
-    pub fn audit(&self, venues: &View<'_>) -> Result<(), RunError> {
+    pub fn audit(&self, venues: &VenuesView<'_>) -> Result<(), RunError> {
         ledger::audit(venues, &self.transfers)
     }
 
     pub fn on_timer(&mut self, venues: &mut Venues<'_>, number: u32) {
         let transfers = &mut self.transfers;
         match transfers.take_timer(number) {
-            Timer::Retry(tx) => {
+            BridgeTimer::Retry(tx) => {
                 let tx = transfers.enter_again(venues, tx);
                 if !venues.submit(tx) {
                     self.on_reply(venues, tx, true);
                 }
             }
-            Timer::Attested(number) => attestation::on_attested(venues, transfers, number),
-            Timer::Verified(number) => interop::on_relayed(venues, transfers, number),
-            Timer::Claimable(claim) => self.settlement.claim(venues, transfers, claim),
-            Timer::Final(number) => {
+            BridgeTimer::Attested(number) => attestation::on_attested(venues, transfers, number),
+            BridgeTimer::Verified(number) => interop::on_relayed(venues, transfers, number),
+            BridgeTimer::Claimable(claim) => self.settlement.claim(venues, transfers, claim),
+            BridgeTimer::Final(number) => {
                 transfers[number].ready_ns = venues.now_ns;
-                self.notify(venues, self.transfers[number].from, Message::Final, number);
+                self.notify(venues, self.transfers[number].from, BridgeMessage::Final, number);
             }
-            Timer::Repay(number) => transfers.operate(venues, Action::Repay, number),
-            Timer::Expired(number) => intents::on_expired(venues, transfers, number),
-            Timer::Order(number) => self.relayers.on_order(venues, transfers, number),
-            Timer::Repeat(report) => self.send(venues, report),
-            Timer::Poll(relayer) => self.relayers.fill_orders(venues, transfers, relayer),
+            BridgeTimer::Repay(number) => transfers.operate(venues, TransferAction::Repay, number),
+            BridgeTimer::Expired(number) => intents::on_expired(venues, transfers, number),
+            BridgeTimer::Order(number) => self.relayers.on_order(venues, transfers, number),
+            BridgeTimer::Repeat(report) => self.send(venues, report),
+            BridgeTimer::Poll(relayer) => self.relayers.fill_orders(venues, transfers, relayer),
         }
     }
 
@@ -130,15 +130,15 @@ impl Bridges {
             |first: &u32| config(first).followers.contains(&node.0) || config(first).hosts.contains(&node);
         let Some(first) = venues.fleets().find(owns) else { return };
         let (site, machines, now) = venues.open(first);
-        let cx = &mut Context::new(&mut site.rollups.core, machines, now);
+        let cx = &mut FleetContext::new(&mut site.rollups.core, machines, now);
         if cx.config().followers.contains(&node.0) {
             site.rollups.followers.execute(cx, node, &block.stages);
             return;
         }
-        let (work, _) = cx.run_dedicated(node, Role::Sequencer, &block.stages);
+        let (work, _) = cx.run_dedicated(node, MachineRole::Sequencer, &block.stages);
         site.rollups.sequencing.note_work(node, work);
         for number in self.unverified.remove(&((source, block.number), node)).unwrap_or_default() {
-            self.transfers.schedule(venues, work.end_ns - venues.now_ns, node, Timer::Verified(number));
+            self.transfers.schedule(venues, work.end_ns - venues.now_ns, node, BridgeTimer::Verified(number));
         }
     }
 
@@ -155,28 +155,34 @@ impl Bridges {
     pub fn on_reply(&mut self, venues: &mut Venues<'_>, tx: TxRef, is_refused: bool) {
         let (Some(step), transfers) = (self.transfers.step(tx), &mut self.transfers) else { return };
         match step {
-            Step::Swap(_) | Step::Transfer(Action::Send, _) if is_refused => {
+            BridgeStep::Swap(_) | BridgeStep::Transfer(TransferAction::Send, _) if is_refused => {
                 self.news.push(News::Refused(tx, step))
             }
-            Step::Transfer(Action::Send, number) if transfers[number].stage == Stage::Failed => {
+            BridgeStep::Transfer(TransferAction::Send, number)
+                if transfers[number].stage == Stage::Failed =>
+            {
                 self.news.push(News::Failed(number))
             }
-            Step::Swap(_) | Step::Transfer(Action::Send, _) => self.news.push(News::Confirmed(step)),
-            Step::Transfer(Action::Fill, number) if is_refused => {
+            BridgeStep::Swap(_) | BridgeStep::Transfer(TransferAction::Send, _) => {
+                self.news.push(News::Confirmed(step))
+            }
+            BridgeStep::Transfer(TransferAction::Fill, number) if is_refused => {
                 self.relayers.on_refused(venues, transfers, number)
             }
-            Step::Transfer(Action::Fill, number) => self.relayers.on_confirmed(venues, transfers, number),
-            Step::Transfer(..) if is_refused => transfers.retry(venues, tx),
-            Step::Transfer(..) => {}
+            BridgeStep::Transfer(TransferAction::Fill, number) => {
+                self.relayers.on_confirmed(venues, transfers, number)
+            }
+            BridgeStep::Transfer(..) if is_refused => transfers.retry(venues, tx),
+            BridgeStep::Transfer(..) => {}
         }
     }
 
     /// Reports an event of a transfer from a venue to the party concerned.
-    fn notify(&mut self, venues: &mut Venues<'_>, venue: u32, message: Message, number: u32) {
-        self.send(venues, Report { venue, message, number, attempt: 0 });
+    fn notify(&mut self, venues: &mut Venues<'_>, venue: u32, message: BridgeMessage, number: u32) {
+        self.send(venues, TransferReport { venue, message, number, attempt: 0 });
     }
 
-    fn send(&mut self, venues: &mut Venues<'_>, report: Report) {
+    fn send(&mut self, venues: &mut Venues<'_>, report: TransferReport) {
         if self.messages.send(venues, &mut self.transfers, report) {
             self.receive(venues, report);
         }
@@ -189,22 +195,22 @@ impl Bridges {
         }
     }
 
-    fn receive(&mut self, venues: &mut Venues<'_>, Report { message, number, .. }: Report) {
+    fn receive(&mut self, venues: &mut Venues<'_>, TransferReport { message, number, .. }: TransferReport) {
         let transfers = &mut self.transfers;
         match message {
-            Message::Ordered => match self.delays_ns.get(transfers[number].bridge as usize) {
+            BridgeMessage::Ordered => match self.delays_ns.get(transfers[number].bridge as usize) {
                 None | Some(0) => self.relayers.on_order(venues, transfers, number),
                 Some(delay_ns) => {
                     let node = transfers[number].node(venues, Operator::Relayer);
-                    transfers.schedule(venues, *delay_ns, node, Timer::Order(number));
+                    transfers.schedule(venues, *delay_ns, node, BridgeTimer::Order(number));
                 }
             },
-            Message::Seen => attestation::on_seen(venues, transfers, number),
-            Message::Final => attestation::on_attested(venues, transfers, number),
-            Message::Relayed => interop::on_relayed(venues, transfers, number),
-            Message::Arrived => self.news.push(News::Arrived(number)),
-            Message::Returned => self.news.push(News::Failed(number)),
-            Message::Repaid => self.relayers.on_repaid(venues, transfers, number),
+            BridgeMessage::Seen => attestation::on_seen(venues, transfers, number),
+            BridgeMessage::Final => attestation::on_attested(venues, transfers, number),
+            BridgeMessage::Relayed => interop::on_relayed(venues, transfers, number),
+            BridgeMessage::Arrived => self.news.push(News::Arrived(number)),
+            BridgeMessage::Returned => self.news.push(News::Failed(number)),
+            BridgeMessage::Repaid => self.relayers.on_repaid(venues, transfers, number),
         }
     }
 }

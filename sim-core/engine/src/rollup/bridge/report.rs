@@ -2,9 +2,9 @@
 
 use super::Bridges;
 use super::transfers::Transfer;
-use crate::rollup::directory::{TxRef, View};
+use crate::rollup::directory::{TxRef, VenuesView};
 use crate::rollup::liquidity::float;
-use crate::rollup::venue::labels::Inclusion;
+use crate::rollup::venue::labels::PostSighting;
 use parallel_evm::U256;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::rollup::bridge::params::BridgeKind;
@@ -15,13 +15,13 @@ use sim_model::workload::economy::RESERVE;
 
 impl Bridges {
     /// When an RPC node saw the blocks on the L1 that others depend on.
-    pub fn awaited_at(&self, venues: &View<'_>, rpc_node: u32) -> Awaited {
+    pub fn awaited_at(&self, venues: &VenuesView<'_>, rpc_node: u32) -> Awaited {
         Awaited::new(&self.dependencies, |venue, handle| {
             let rollups = &venues.site(venue).rollups;
             let batch = rollups.batcher.batches().get(venues.tx(TxRef { venue, handle }).batch as usize);
             batch
                 .and_then(|batch| rollups.labels.get(batch.post, rpc_node))
-                .map_or([None; 2], Inclusion::times)
+                .map_or([None; 2], PostSighting::times)
         })
     }
 

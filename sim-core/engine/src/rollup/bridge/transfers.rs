@@ -1,7 +1,8 @@
 //! Bridge transfers with their transactions and timers, shared by users and all kinds of bridges.
 
-use super::accounts::contract;
-use super::canonical::Claim;
+use super::accounts::{RelayerId, contract};
+use super::canonical::WithdrawalClaim;
+use super::messages::TransferReport;
 use crate::execution::host::FleetTimer;
 use crate::rollup::directory::{TxRef, Venues};
 use crate::rollup::liquidity::agents::TIPS;
@@ -34,7 +35,7 @@ mod role {
 
 /// What a transaction does with the tokens of a transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Action {
+pub(crate) enum TransferAction {
     /// The user sends them.
     Send,
     /// An operator releases them at the destination.
@@ -49,15 +50,15 @@ pub(crate) enum Action {
 
 /// What a transaction of a bridge or of one of its users does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
+pub(crate) enum BridgeStep {
     /// A user trades for this leg.
     Swap(u32),
-    Transfer(Action, u32),
+    Transfer(TransferAction, u32),
 }
 
 /// What a timer is for.
 #[derive(Clone, Debug)]
-pub(crate) enum Timer {
+pub(crate) enum BridgeTimer {
     /// This refused transaction is sent again.
     Retry(TxRef),
     /// The attester has waited long enough for this transfer.
@@ -65,7 +66,7 @@ pub(crate) enum Timer {
     /// The destination's sequencer has executed the block that sent this transfer.
     Verified(u32),
     /// The challenge window after a proof has ended.
-    Claimable(Claim),
+    Claimable(WithdrawalClaim),
     /// This transfer has been final on the L1 for long enough.
     Final(u32),
     /// The relayer of this transfer is to be repaid.
@@ -75,9 +76,9 @@ pub(crate) enum Timer {
     /// The relayer of this transfer has waited for its confirmations.
     Order(u32),
     /// The timeout for a report's acknowledgement.
-    Repeat(super::messages::Report),
-    /// This relayer of a bridge tries its orders again.
-    Poll((u32, u32)),
+    Repeat(TransferReport),
+    /// This relayer tries its orders again.
+    Poll(RelayerId),
 }
 
 /// Who acts for a transfer.
@@ -101,7 +102,7 @@ pub(crate) enum Owner {
 
 /// A transfer as its user asks for it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Order {
+pub(crate) struct TransferOrder {
     pub owner: Owner,
     pub origin: u32,
     /// The sending and receiving account.
@@ -118,11 +119,11 @@ pub(crate) struct Order {
 /// Tokens on a bridge.
 #[derive(Clone, Debug)]
 pub(crate) struct Transfer {
-    order: Order,
+    order: TransferOrder,
     /// Its sequence number at its origin.
     sequence: u32,
-    /// Its bridge, and the relayer that has taken it.
-    pub relayer: (u32, u32),
+    /// The relayer that has taken it.
+    pub relayer: RelayerId,
     pub fee: U256,
     pub stage: Stage,
     /// The transactions that sent it and that released it.
@@ -142,9 +143,9 @@ pub(crate) struct Transfer {
 }
 
 impl Deref for Transfer {
-    type Target = Order;
+    type Target = TransferOrder;
 
-    fn deref(&self) -> &Order {
+    fn deref(&self) -> &TransferOrder {
         &self.order
     }
 }
@@ -217,8 +218,8 @@ pub(crate) struct Transfers {
     counts: SortedMap<u32, u32>,
     all: Vec<Transfer>,
     /// By transaction.
-    steps: SortedMap<TxRef, Step>,
-    timers: Slab<Timer>,
+    steps: SortedMap<TxRef, BridgeStep>,
+    timers: Slab<BridgeTimer>,
 }
 
 impl Index<u32> for Transfers {
@@ -255,13 +256,13 @@ impl Transfers {
     }
 
     /// A user sends tokens. Returns the transaction if it was refused at once.
-    pub fn send(&mut self, venues: &mut Venues<'_>, order: Order) -> Option<TxRef> {
+    pub fn send(&mut self, venues: &mut Venues<'_>, order: TransferOrder) -> Option<TxRef> {
         let (kind, count) =
             (&self.bridges[order.bridge as usize].kind, self.counts.entry(order.origin).or_default());
         self.all.push(Transfer {
             order,
             sequence: *count,
-            relayer: (order.bridge, 0),
+            relayer: RelayerId { bridge: order.bridge, number: 0 },
             fee: fee(order.amount, kind.fee_ppb()),
             stage: Stage::Asked,
             sent_by: NONE,
@@ -276,23 +277,23 @@ impl Transfers {
             settled_ns: 0,
         });
         *count += 1;
-        self.submit(venues, Action::Send, self.all.len() as u32 - 1)
+        self.submit(venues, TransferAction::Send, self.all.len() as u32 - 1)
     }
 
     /// What a transaction does; `None` if it has nothing to do with bridges.
-    pub fn step(&self, tx: TxRef) -> Option<Step> {
+    pub fn step(&self, tx: TxRef) -> Option<BridgeStep> {
         self.steps.get(&tx).copied()
     }
 
     pub fn heap_bytes(&self) -> usize {
-        self.all.capacity() * size_of::<Transfer>() + self.steps.len() * size_of::<(TxRef, Step)>()
+        self.all.capacity() * size_of::<Transfer>() + self.steps.len() * size_of::<(TxRef, BridgeStep)>()
     }
 
-    pub fn schedule(&mut self, venues: &mut Venues<'_>, delay_ns: u64, node: NodeId, timer: Timer) {
+    pub fn schedule(&mut self, venues: &mut Venues<'_>, delay_ns: u64, node: NodeId, timer: BridgeTimer) {
         venues.timer(delay_ns, node, FleetTimer::Crossing, self.timers.insert(timer));
     }
 
-    pub fn take_timer(&mut self, number: u32) -> Timer {
+    pub fn take_timer(&mut self, number: u32) -> BridgeTimer {
         self.timers.take(number)
     }
 
@@ -302,7 +303,7 @@ impl Transfers {
         venues: &mut Venues<'_>,
         venue: u32,
         rpc_node: usize,
-        step: Step,
+        step: BridgeStep,
         call: TxRequest,
     ) -> TxRef {
         let tx = venues.request(venue, rpc_node, call);
@@ -322,19 +323,19 @@ impl Transfers {
     pub fn retry(&mut self, venues: &mut Venues<'_>, tx: TxRef) {
         let (delay_ns, node) =
             (retry_ns(venues.config(tx.venue)), venues.core(tx.venue).rpc_node_of(tx.handle).node);
-        self.schedule(venues, delay_ns, node, Timer::Retry(tx));
+        self.schedule(venues, delay_ns, node, BridgeTimer::Retry(tx));
     }
 
     /// Submits the transaction for an action through the RPC node of whoever takes it, and returns it if it was refused at once.
-    pub fn submit(&mut self, venues: &mut Venues<'_>, action: Action, number: u32) -> Option<TxRef> {
+    pub fn submit(&mut self, venues: &mut Venues<'_>, action: TransferAction, number: u32) -> Option<TxRef> {
         let (transfer, kind) = (&self[number], self.kind(number));
         let is_attested = matches!(kind, BridgeKind::Fast { .. }) || kind.attested_after().is_some();
         let (operator, venue) = match action {
-            Action::Send => (Operator::User, transfer.from),
-            Action::Fill => (Operator::Relayer, transfer.to),
-            Action::Arrive if is_attested => (Operator::Attester, transfer.to),
-            Action::Arrive | Action::Repay => (Operator::Host, transfer.to),
-            Action::Refund => (Operator::Host, transfer.from),
+            TransferAction::Send => (Operator::User, transfer.from),
+            TransferAction::Fill => (Operator::Relayer, transfer.to),
+            TransferAction::Arrive if is_attested => (Operator::Attester, transfer.to),
+            TransferAction::Arrive | TransferAction::Repay => (Operator::Host, transfer.to),
+            TransferAction::Refund => (Operator::Host, transfer.from),
         };
         let (config, rpc_node) = (venues.config(venue), transfer.rpc_node(venues, venue, operator));
         let account =
@@ -343,37 +344,37 @@ impl Transfers {
             (config.economy.tokens()[transfer.token as usize], config.address(transfer.account));
         let id = |role: u64| U256::from(transfer.id() * 4 + role);
         let (input, gas_limit) = match action {
-            Action::Send => (bridge::send(token, transfer.amount, id(role::ARRIVAL)), SEND_GAS),
-            Action::Arrive => {
+            TransferAction::Send => (bridge::send(token, transfer.amount, id(role::ARRIVAL)), SEND_GAS),
+            TransferAction::Arrive => {
                 (bridge::arrive(token, user, transfer.net(), transfer.fee, id(role::ARRIVAL)), ARRIVE_GAS)
             }
-            Action::Fill => {
+            TransferAction::Fill => {
                 let deadline = config.economy.environment().timestamp(transfer.deadline_ns);
                 (bridge::fill(token, user, transfer.net(), id(role::ARRIVAL), deadline), FILL_GAS)
             }
-            Action::Repay => {
+            TransferAction::Repay => {
                 let relayer = config.address(account(Operator::Relayer));
                 (bridge::arrive(token, relayer, transfer.amount, U256::ZERO, id(role::REPAYMENT)), ARRIVE_GAS)
             }
-            Action::Refund => {
+            TransferAction::Refund => {
                 (bridge::arrive(token, user, transfer.amount, U256::ZERO, id(role::REFUND)), ARRIVE_GAS)
             }
         };
-        let sender = if action == Action::Send { transfer.account } else { account(operator) };
+        let sender = if action == TransferAction::Send { transfer.account } else { account(operator) };
         // Under Amsterdam, a gas limit also covers the state gas of new slots.
         let call = request(config, sender, contract(), input, gas_limit * config.plan.fork.pick(1, 5));
-        let tx = self.enter(venues, venue, rpc_node, Step::Transfer(action, number), call);
+        let tx = self.enter(venues, venue, rpc_node, BridgeStep::Transfer(action, number), call);
         (!venues.submit(tx)).then_some(tx)
     }
 
     /// Submits an operator's transaction, which is sent again until it is included.
-    pub fn operate(&mut self, venues: &mut Venues<'_>, action: Action, number: u32) {
+    pub fn operate(&mut self, venues: &mut Venues<'_>, action: TransferAction, number: u32) {
         self.submit(venues, action, number).into_iter().for_each(|refused| self.retry(venues, refused));
     }
 
     /// An operator releases the tokens of a transfer at its destination.
     pub fn release(&mut self, venues: &mut Venues<'_>, number: u32) {
         self[number].stage = Stage::Arriving;
-        self.operate(venues, Action::Arrive, number);
+        self.operate(venues, TransferAction::Arrive, number);
     }
 }

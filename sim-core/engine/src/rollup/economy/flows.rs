@@ -3,9 +3,11 @@
 use super::observed::Observed;
 use super::posting::{L1Prices, byte_wei};
 use super::routes;
-use super::terms::Terms;
+use super::terms::EconomyTerms;
 use crate::rollup::liquidity::pool::concentration;
-use crate::rollup::users::decision::{Action, DEPOSIT, Keys, Offer, Options, PAYOUT, Usage};
+use crate::rollup::users::decision::{
+    DEPOSIT, ExpectedUsage, FeeKeys, Options, PAYOUT, UserAction, VenueOffer,
+};
 use crate::rollup::users::journey::Journey;
 use parallel_evm::Address;
 use sim_model::kernel::math;
@@ -22,9 +24,9 @@ fn grid(median: f64, sigma: f64, power: f64, step: f64) -> Vec<(f64, f64)> {
 }
 
 /// Typical actions of a class, with their weights.
-pub(super) type Typical<'a> = Vec<(Action, &'a Keys, f64)>;
+pub(super) type Typical<'a> = Vec<(UserAction, &'a FeeKeys, f64)>;
 
-pub(super) fn typical<'a>(terms: &'a Terms, class: &ClassModel) -> Typical<'a> {
+pub(super) fn typical<'a>(terms: &'a EconomyTerms, class: &ClassModel) -> Typical<'a> {
     let (waiting, menu) = (class.waiting, &terms.menu);
     let waits =
         grid(waiting.median_wei as f64, if waiting.median_wei > 0 { waiting.sigma() } else { 0.0 }, 1.0, 1.0);
@@ -42,7 +44,8 @@ pub(super) fn typical<'a>(terms: &'a Terms, class: &ClassModel) -> Typical<'a> {
         {
             for (keys, of_keys) in travellers.map_or(&terms.keys[kind], |_| &terms.pool_keys) {
                 actions.extend(waits.iter().copied().map(|(waiting_wei_per_s, of_wait)| {
-                    let action = Action { kind, swap_wei: size_wei.min(menu.worth_wei), waiting_wei_per_s };
+                    let action =
+                        UserAction { kind, swap_wei: size_wei.min(menu.worth_wei), waiting_wei_per_s };
                     (action, keys, of_kind * of_keys * of_size * of_wait)
                 }));
             }
@@ -69,7 +72,14 @@ pub(super) struct Flow {
 }
 
 impl Flow {
-    fn add_actions(&mut self, terms: &Terms, offer: &Offer, action: &Action, keys: &Keys, weight: f64) {
+    fn add_actions(
+        &mut self,
+        terms: &EconomyTerms,
+        offer: &VenueOffer,
+        action: &UserAction,
+        keys: &FeeKeys,
+        weight: f64,
+    ) {
         self.actions += weight;
         self.waiting_wei_per_s += weight * action.waiting_wei_per_s;
         self.swapped_wei += weight * action.swap_wei;
@@ -77,15 +87,15 @@ impl Flow {
     }
 
     /// Adds deposits or payouts.
-    fn add_transfers(&mut self, terms: &Terms, offer: &Offer, call: usize, weight: f64) {
-        let usage = if call == DEPOSIT { Usage::DEPOSIT } else { Usage::PAYOUT };
+    fn add_transfers(&mut self, terms: &EconomyTerms, offer: &VenueOffer, call: usize, weight: f64) {
+        let usage = if call == DEPOSIT { ExpectedUsage::DEPOSIT } else { ExpectedUsage::PAYOUT };
         self.add(offer, weight, usage, &[]);
         for (key, share) in terms.menu.keys_of_transfer(offer.keyed_by, call) {
             *self.gas_by_key.entry(key).or_default() += share * weight * usage.gas(offer.fork);
         }
     }
 
-    fn add(&mut self, offer: &Offer, weight: f64, usage: Usage, keys: &[Address]) {
+    fn add(&mut self, offer: &VenueOffer, weight: f64, usage: ExpectedUsage, keys: &[Address]) {
         let gas = weight * usage.gas(offer.fork);
         self.transactions += weight;
         self.gas += gas;
@@ -122,7 +132,7 @@ impl Served {
 }
 
 impl Flows {
-    fn add_journeys(&mut self, terms: &Terms, offers: &[Offer], journey: &Journey, weight: f64) {
+    fn add_journeys(&mut self, terms: &EconomyTerms, offers: &[VenueOffer], journey: &Journey, weight: f64) {
         let usage = terms.menu.kinds[journey.action.kind].usage;
         self.venues[journey.target].actions += weight;
         self.venues[journey.target].waiting_wei_per_s += weight * journey.action.waiting_wei_per_s;
@@ -141,7 +151,7 @@ impl Flows {
     }
 }
 
-pub(super) fn l1_prices(terms: &Terms, state: &State) -> L1Prices {
+pub(super) fn l1_prices(terms: &EconomyTerms, state: &State) -> L1Prices {
     L1Prices {
         gas_wei: terms.l1_base_fee_wei(state),
         blob_gas_wei: state.blob_fee_wei.unwrap_or_else(|| terms.blob_floor_wei(state)),
@@ -150,14 +160,14 @@ pub(super) fn l1_prices(terms: &Terms, state: &State) -> L1Prices {
 }
 
 /// What a unit of gas costs for a call with these keys on a venue, wei.
-pub(super) fn gas_wei(terms: &Terms, state: &State, at: usize, keys: &[Address]) -> f64 {
+pub(super) fn gas_wei(terms: &EconomyTerms, state: &State, at: usize, keys: &[Address]) -> f64 {
     let VenueState { base_fee_wei, local_fees_wei, .. } = &state.venues[at];
     let beyond = keys.iter().filter_map(|key| Some((local_fees_wei.get(key)? - base_fee_wei).max(0.0)));
     base_fee_wei + beyond.sum::<f64>() + terms.venues[at].plan.median_tip_wei() as f64
 }
 
 /// The venues as a user next to their sequencers would see them.
-fn offers(seen: &Observed, state: &State) -> Vec<Offer> {
+fn offers(seen: &Observed, state: &State) -> Vec<VenueOffer> {
     let (terms, prices) = (&seen.terms, l1_prices(&seen.terms, state));
     let offer = |at: usize| {
         let (plan, load, fixed_s) = (&terms.venues[at].plan, &state.venues[at], seen.venues[at].fixed_s);
@@ -171,7 +181,7 @@ fn offers(seen: &Observed, state: &State) -> Vec<Offer> {
                 wei + share * (gas_wei(terms, state, at, &[key]) - plain_wei)
             })
         };
-        Offer {
+        VenueOffer {
             is_open: load.is_open,
             fork: plan.fork,
             keyed_by,
@@ -238,7 +248,7 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
             if let Some((strategy, ref ends)) = travellers {
                 let mut journey = Journey {
                     action: *action,
-                    keys: Keys::clone(keys),
+                    keys: FeeKeys::clone(keys),
                     strategy,
                     home: 0,
                     target: 0,

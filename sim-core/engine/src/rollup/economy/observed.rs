@@ -1,7 +1,7 @@
 //! What a run measures for the solver: how far away, how fast and how large each venue is.
 
-use super::terms::Terms;
-use crate::rollup::venue::sustain::Machine;
+use super::terms::EconomyTerms;
+use crate::rollup::venue::sustain::LimitingResource;
 use std::sync::Arc;
 
 /// A venue with fewer transactions says little about its speed, so an earlier measurement is kept.
@@ -25,7 +25,7 @@ pub(crate) struct Conditions {
     /// The time between confirmations, which `sustain` lengthens.
     pub interval_s: f64,
     /// The machine from which `sustain` takes the gas limit.
-    pub slowest: Option<Machine>,
+    pub slowest: Option<LimitingResource>,
     /// The sequencer's fixed cost per confirmation.
     pub fixed_s: f64,
     /// The gas that its fee market metered, over what users expected to use. It includes the gas of arbitrageurs.
@@ -45,7 +45,7 @@ impl Conditions {
 /// The measurements of a run.
 #[derive(Clone, Debug)]
 pub(crate) struct Observed {
-    pub terms: Arc<Terms>,
+    pub terms: Arc<EconomyTerms>,
     pub venues: Vec<Conditions>,
     /// The compressed bytes of batches, over what users expected.
     pub bytes_ratio: f64,

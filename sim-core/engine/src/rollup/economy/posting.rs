@@ -75,16 +75,16 @@ pub(crate) fn byte_wei(venue: &FleetModel, prices: L1Prices) -> f64 {
 }
 
 /// The posting of a venue per second.
-pub(super) struct Posting {
+pub(super) struct PostingRate {
     pub blobs: f64,
     pub gas: f64,
     pub cost_wei: f64,
 }
 
 /// The posting of a venue that has this many compressed bytes and transactions per second.
-pub(super) fn posting(venue: &FleetModel, bytes_per_s: f64, txs_per_s: f64, prices: L1Prices) -> Posting {
+pub(super) fn posting(venue: &FleetModel, bytes_per_s: f64, txs_per_s: f64, prices: L1Prices) -> PostingRate {
     if txs_per_s <= 0.0 || venue.is_l1() {
-        return Posting { blobs: 0.0, gas: 0.0, cost_wei: 0.0 };
+        return PostingRate { blobs: 0.0, gas: 0.0, cost_wei: 0.0 };
     }
     let by_deadline = 1.0 / (venue.batcher.max_delay_ns as f64 / 1e9 + 1.0 / txs_per_s);
     let slot_s = venue.rules.block_ns as f64 / 1e9;
@@ -94,7 +94,7 @@ pub(super) fn posting(venue: &FleetModel, bytes_per_s: f64, txs_per_s: f64, pric
     };
     let mut each = batch(venue, bytes_per_s / batches, prices.fork);
     each.gas += venue.proof.map_or(0.0, |proof| proof.gas as f64);
-    Posting {
+    PostingRate {
         blobs: batches * each.blobs,
         gas: batches * each.gas,
         cost_wei: batches * each.cost_wei(venue, prices),

@@ -3,7 +3,7 @@
 //! **Captures** the draws of [travellers](crate::rollup::users::travellers), and the best split of a small trade between pools of one price.
 //! **Leaves out** differences in price. Those who trade anywhere follow them, so they begin at a venue in proportion to its depth.
 
-use crate::rollup::users::decision::{Menu, Offer};
+use crate::rollup::users::decision::{Menu, VenueOffer};
 use crate::rollup::users::journey::Journey;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::rollup::bridge::params::{PolicyPlan, TravellersPlan};
@@ -40,7 +40,7 @@ pub(super) fn ends(plan: &TravellersPlan, funds: &[f64], liquidity: &[f64]) -> V
 }
 
 /// Sets a journey's legs. A splittable one adds the deepest venues as far as that is profitable.
-pub(super) fn lay(journey: &mut Journey, menu: &Menu, offers: &[Offer]) {
+pub(super) fn lay(journey: &mut Journey, menu: &Menu, offers: &[VenueOffer]) {
     let Journey { strategy, home, legs, target, action, .. } = journey;
     legs.clear();
     legs.push((*target, 1.0));

@@ -2,20 +2,20 @@
 
 use super::observed::{Conditions, Observed};
 use super::posting::{L1Prices, posting};
-use super::terms::{L1Terms, Terms};
+use super::terms::{EconomyTerms, L1Terms};
 use crate::execution::host::RunError;
 use crate::kernel::event::Moment;
 use crate::rollup::bridge::Bridges;
-use crate::rollup::directory::{Directory, Sites, SitesMut, Venues, View};
-use crate::rollup::users::actions::{Actions, Ledger};
-use crate::rollup::users::decision::Usage;
-use crate::rollup::users::population::{Population, streams};
-use crate::rollup::users::quotes::{Quotes, Schedule, Sums};
+use crate::rollup::directory::{Directory, Sites, SitesMut, Venues, VenuesView};
+use crate::rollup::users::actions::{Actions, StreamTotals};
+use crate::rollup::users::decision::ExpectedUsage;
+use crate::rollup::users::population::{UserPopulation, streams};
+use crate::rollup::users::quotes::{QuoteSchedule, Quotes, Sums};
 use crate::rollup::users::travellers::Trips;
-use crate::rollup::users::{Demand, Event};
-use crate::rollup::venue::context::Machines;
-use crate::rollup::venue::core::Totals;
-use crate::rollup::venue::sustain::Machine;
+use crate::rollup::users::{Demand, FleetEvent};
+use crate::rollup::venue::context::AnyHost;
+use crate::rollup::venue::core::RollupTotals;
+use crate::rollup::venue::sustain::LimitingResource;
 use sim_model::kernel::random::Weighted;
 use sim_model::rollup::dependencies::Awaited;
 use sim_model::rollup::economy::params::EconomyModel;
@@ -43,9 +43,9 @@ pub(crate) struct EconomySetup {
 
 #[derive(Clone)]
 pub(crate) struct RunningEconomy {
-    terms: Arc<Terms>,
+    terms: Arc<EconomyTerms>,
     start: Arc<Start>,
-    schedule: Schedule,
+    schedule: QuoteSchedule,
     directory: Directory,
     pub demand: Demand,
 }
@@ -64,9 +64,9 @@ impl RunningEconomy {
     pub fn new(setup: EconomySetup, sites: &dyn Sites) -> Result<Self, (usize, u16)> {
         let EconomySetup { plan, venues: listed, mut start, l1, measured_ns } = setup;
         let directory = Directory::Listed(listed.iter().map(|venue| (venue.fleet, venue.rollup)).collect());
-        let venues = &View { sites, directory: &directory };
+        let venues = &VenuesView { sites, directory: &directory };
         let mut streams = streams(venues, &plan.all_classes(&listed[0].plan))?;
-        let terms = Terms::new(venues, plan, listed, &streams, l1);
+        let terms = EconomyTerms::new(venues, plan, listed, &streams, l1);
         let (state, plan, l1) = (&mut start.state, &terms.plan, &terms.l1);
         terms.place_funds(state);
         for stream in &mut streams {
@@ -75,12 +75,12 @@ impl RunningEconomy {
         let blob_gas_wei =
             state.blob_fee_wei.unwrap_or(l1.blobs.market.fee_wei(l1.blobs.initial_excess) as f64);
         let first_prices = L1Prices { gas_wei: l1.base_fee_wei, blob_gas_wei, fork: l1.fork };
-        let schedule = Schedule { interval_ns: plan.quote_ns, measured_ns, first_prices };
+        let schedule = QuoteSchedule { interval_ns: plan.quote_ns, measured_ns, first_prices };
         // The arbitrageurs' RPC nodes follow those of users. Their quotes only measure their distance.
         let rpc_nodes = venues.site(0).rollups.labels.rpc_nodes()
             + terms.common().demand.trade.map_or(0, |trade| trade.arbitrageurs as usize);
         let actions = Actions::new(Arc::clone(&terms.menu), [streams.len(), terms.venues.len()], measured_ns);
-        let mut population = Population::new(
+        let mut population = UserPopulation::new(
             Arc::clone(&terms.menu),
             streams,
             Quotes::new(venues, rpc_nodes, Some(schedule)),
@@ -104,12 +104,12 @@ impl RunningEconomy {
         })
     }
 
-    fn view<'a>(&'a self, sites: &'a dyn Sites) -> View<'a> {
-        View { sites, directory: &self.directory }
+    fn view<'a>(&'a self, sites: &'a dyn Sites) -> VenuesView<'a> {
+        VenuesView { sites, directory: &self.directory }
     }
 
     /// Sets the first timers.
-    pub fn start(&self, sites: &mut dyn SitesMut, machines: &mut dyn Machines) {
+    pub fn start(&self, sites: &mut dyn SitesMut, machines: &mut dyn AnyHost) {
         let venues = &mut Venues::new(sites, &self.directory, machines, Moment::default());
         self.demand.population.start(venues);
     }
@@ -118,10 +118,10 @@ impl RunningEconomy {
     pub fn handle(
         &mut self,
         sites: &mut dyn SitesMut,
-        machines: &mut dyn Machines,
+        machines: &mut dyn AnyHost,
         now: Moment,
         fleet: usize,
-        events: Vec<Event>,
+        events: Vec<FleetEvent>,
     ) -> Result<(), RunError> {
         let (first, venues) =
             (self.directory.first_of(fleet), &mut Venues::new(sites, &self.directory, machines, now));
@@ -141,7 +141,7 @@ impl RunningEconomy {
             .counted_from(self.directory.first_of(fleet))
     }
 
-    fn sum(&self, venue: usize, get: fn(&Ledger) -> f64) -> f64 {
+    fn sum(&self, venue: usize, get: fn(&StreamTotals) -> f64) -> f64 {
         self.demand.population.actions.ledgers.iter().map(|ledgers| get(&ledgers[venue])).sum()
     }
 
@@ -188,7 +188,7 @@ impl RunningEconomy {
                 revenue_wei_per_s: per_s(|ledger| ledger.fees_wei),
                 cost_wei_per_s: if start.is_open { posted.cost_wei + venue.fixed_wei_per_s() } else { 0.0 },
                 appeal: start.appeal,
-                is_link_slowest: rollups.slowest(rollup) == Some(Machine::Link),
+                is_link_slowest: rollups.slowest(rollup) == Some(LimitingResource::Link),
                 expected_share: solution.map(|solution| solution.expected_shares[at]),
                 other_shares: solution.and_then(|solution| Some(solution.other_shares.as_ref()?[at])),
             });
@@ -222,8 +222,8 @@ impl RunningEconomy {
         let mut expected: Vec<_> = (0..self.terms.venues.len()).map(of_actions).collect();
         for transfer in self.demand.bridges.transfers.all() {
             let legs = [
-                (transfer.sent_by, transfer.from, Usage::DEPOSIT),
-                (transfer.arrived_by, transfer.to, Usage::PAYOUT),
+                (transfer.sent_by, transfer.from, ExpectedUsage::DEPOSIT),
+                (transfer.arrived_by, transfer.to, ExpectedUsage::PAYOUT),
             ];
             for (_, venue, usage) in legs.into_iter().filter(|(tx, ..)| *tx != NONE) {
                 expected[venue as usize][0] += usage.gas(self.terms.venues[venue as usize].plan.fork);
@@ -239,7 +239,9 @@ impl RunningEconomy {
         let (expected, rollups) = (self.expected(), |at: usize| &sites.site(terms.venues[at].fleet).rollups);
         let totals = |at: usize| {
             let core = &rollups(at).core;
-            core.active.get(core.place(terms.venues[at].rollup)).map_or(Totals::default(), |head| head.totals)
+            core.active
+                .get(core.place(terms.venues[at].rollup))
+                .map_or(RollupTotals::default(), |head| head.totals)
         };
         let conditions = |at: usize| {
             let (venue, by_rpc_node) = (&terms.venues[at], population.quotes.round_trips_s(at));

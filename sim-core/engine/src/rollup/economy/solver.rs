@@ -23,7 +23,7 @@ use super::obstacles;
 use super::posting::{byte_wei, posting};
 use super::steps::{Auctioneer, PACE, Pacer, Response};
 use crate::rollup::liquidity::pool::concentration;
-use crate::rollup::users::decision::Action;
+use crate::rollup::users::decision::UserAction;
 use parallel_evm::Address;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math;
@@ -273,7 +273,7 @@ impl<'a> Solver<'a> {
     ) {
         let (terms, prices) = (&self.seen.terms, l1_prices(&self.seen.terms, state));
         let (rate, mut blobs_per_s, mut posted_gas_per_s) = (terms.rate(), 0.0, 0.0);
-        let mean = |quantity: &dyn Fn(&Action) -> f64| {
+        let mean = |quantity: &dyn Fn(&UserAction) -> f64| {
             let of_class = |class: usize| {
                 self.typical[class].iter().map(|(action, _, weight)| weight * quantity(action)).sum::<f64>()
             };

@@ -1,8 +1,8 @@
 //! What the simulation and the solver both know of an economy, and what does not change during a run.
 
-use crate::rollup::directory::View;
-use crate::rollup::users::decision::{Keys, Menu, Route, Usage};
-use crate::rollup::users::population::Stream;
+use crate::rollup::directory::VenuesView;
+use crate::rollup::users::decision::{BridgeRoute, ExpectedUsage, FeeKeys, Menu};
+use crate::rollup::users::population::UserStream;
 use parallel_evm::contracts::amm::Fee;
 use sim_model::chain::blob::BlobPlan;
 use sim_model::chain::fork::Fork;
@@ -10,7 +10,7 @@ use sim_model::kernel::sorted::SortedMap;
 use sim_model::rollup::bridge::params::{BridgeKind, L1Stage};
 use sim_model::rollup::economy::params::{EconomyModel, EquilibriumModel, VenueBridge};
 use sim_model::rollup::economy::state::{SHARE_MIN, State, VenueState, normalised};
-use sim_model::rollup::economy::venue::{Group, Venue};
+use sim_model::rollup::economy::venue::{UserCohort, Venue};
 use sim_model::rollup::model::FleetModel;
 use std::sync::Arc;
 
@@ -61,42 +61,42 @@ impl L1Terms {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Terms {
+pub(crate) struct EconomyTerms {
     pub plan: EconomyModel,
     pub venues: Vec<Venue>,
     pub menu: Arc<Menu>,
-    pub groups: Vec<Group>,
+    pub groups: Vec<UserCohort>,
     /// By kind: the shares of its gas by the keys that may get a local price.
-    pub keys: Vec<Vec<(Keys, f64)>>,
+    pub keys: Vec<Vec<(FeeKeys, f64)>>,
     /// The same for travellers, who use all pools alike.
-    pub pool_keys: Vec<(Keys, f64)>,
+    pub pool_keys: Vec<(FeeKeys, f64)>,
     pub l1: L1Terms,
 }
 
-fn large_keys(view: &View<'_>, menu: &Menu, kind: usize) -> Vec<(Keys, f64)> {
+fn large_keys(view: &VenuesView<'_>, menu: &Menu, kind: usize) -> Vec<(FeeKeys, f64)> {
     let draws = 0..if menu.keyed.is_empty() { 1 } else { SAMPLED_CALLS };
     let gas = draws.clone().map(|draws| view.core(0).intended(0, kind as u8, draws).gas_limit.max(1) as f64);
     let calls: Vec<_> =
         draws.map(|draws| menu.keys(view, 0, 0, kind, draws)).zip(normalised(gas.collect())).collect();
     let (mut by_key, mut by_keys) = (SortedMap::<_, f64>::new(), SortedMap::new());
-    for (Keys(all), share) in &calls {
+    for (FeeKeys(all), share) in &calls {
         let each = all.iter().flat_map(|(keyed_by, keys)| keys.iter().map(|key| (*keyed_by, *key)));
         each.for_each(|key| *by_key.entry(key).or_default() += share);
     }
-    for (Keys(mut all), share) in calls {
+    for (FeeKeys(mut all), share) in calls {
         all.iter_mut()
             .for_each(|(keyed_by, keys)| keys.retain(|key| by_key[&(*keyed_by, *key)] >= KEY_SHARE_MIN));
-        *by_keys.entry(Keys(all)).or_default() += share;
+        *by_keys.entry(FeeKeys(all)).or_default() += share;
     }
     by_keys.into_iter().collect()
 }
 
-impl Terms {
+impl EconomyTerms {
     pub fn new(
-        view: &View<'_>,
+        view: &VenuesView<'_>,
         plan: EconomyModel,
         venues: Vec<Venue>,
-        streams: &[Stream],
+        streams: &[UserStream],
         l1: L1Terms,
     ) -> Self {
         let mut menu = Menu::new(view, plan.all_classes(&venues[0].plan));
@@ -111,19 +111,21 @@ impl Terms {
             kind.only = fleet.and_then(|fleet| venues.iter().position(|venue| venue.fleet == fleet));
             kind.usage.bytes = view.core(0).compressed_bytes(position);
         }
-        let mut groups: Vec<Group> = Vec::new();
+        let mut groups: Vec<UserCohort> = Vec::new();
         for stream in streams {
             match groups.iter_mut().find(|group| stream.is_of(group)) {
                 Some(group) => group.weight += stream.weight,
-                None => {
-                    groups.push(Group { class: stream.class, region: stream.region, weight: stream.weight })
-                }
+                None => groups.push(UserCohort {
+                    class: stream.class,
+                    region: stream.region,
+                    weight: stream.weight,
+                }),
             }
         }
         let keys = (0..menu.kinds.len()).map(|kind| large_keys(view, &menu, kind)).collect();
         let pools = view.config(0).economy.pools().len();
         let pool_keys = match 1.0 / pools as f64 {
-            share if share < KEY_SHARE_MIN || menu.keyed.is_empty() => vec![(Keys::default(), 1.0)],
+            share if share < KEY_SHARE_MIN || menu.keyed.is_empty() => vec![(FeeKeys::default(), 1.0)],
             share => (0..pools).map(|pool| (menu.keys_of_pool(view, pool), share)).collect(),
         };
         let mut terms = Self { plan, venues, menu: Arc::new(menu), groups, keys, pool_keys, l1 };
@@ -132,14 +134,14 @@ impl Terms {
         terms
     }
 
-    fn route(&self, bridge: &VenueBridge) -> Route {
+    fn route(&self, bridge: &VenueBridge) -> BridgeRoute {
         let (kind, bytes_per_s) = (bridge.effective_kind(), self.rate() * self.mean(|usage| usage.bytes));
         let delay_s = |venue: &Venue| {
             bridge
                 .serves(venue.fleet)
                 .then(|| self.l1.delay_s(bridge, &venue.plan, venue.users * bytes_per_s))
         };
-        Route {
+        BridgeRoute {
             flat_wei: bridge.flat_wei as f64,
             fee: kind.fee_ppb() as f64 / 1e9,
             delays_s: self.venues.iter().map(delay_s).collect(),
@@ -162,7 +164,7 @@ impl Terms {
         (0..other.venues.len()).filter(|at| is_same(&other.venues[*at])).collect()
     }
 
-    pub fn group_of(&self, stream: &Stream) -> usize {
+    pub fn group_of(&self, stream: &UserStream) -> usize {
         self.groups.iter().position(|group| stream.is_of(group)).expect("every stream has a group")
     }
 
@@ -172,7 +174,7 @@ impl Terms {
     }
 
     /// A mean over all actions.
-    pub fn mean(&self, quantity: impl Fn(Usage) -> f64) -> f64 {
+    pub fn mean(&self, quantity: impl Fn(ExpectedUsage) -> f64) -> f64 {
         let weights = normalised(self.common().demand.mix.iter().map(|(_, weight)| *weight as f64).collect());
         self.menu.kinds.iter().zip(weights).map(|(kind, weight)| weight * quantity(kind.usage)).sum()
     }
@@ -190,10 +192,10 @@ impl Terms {
     }
 }
 
-impl Terms {
+impl EconomyTerms {
     /// Gives each group a row of funds. Those that do not follow costs are where the scenario puts them, as far as venues are open.
     pub fn place_funds(&self, state: &mut State) {
-        let row = |(at, group): (usize, &Group)| {
+        let row = |(at, group): (usize, &UserCohort)| {
             let class = &self.menu.classes[group.class];
             let weight = |(venue, slow): (&Venue, &VenueState)| match class.home {
                 _ if !slow.is_open || class.moves_funds() => 0.0,
@@ -237,7 +239,7 @@ impl Terms {
                 .for_each(|(venue, share)| venue.liquidity = share.max(SHARE_MIN));
         }
         if settings.moves_funds {
-            let row = |(position, group): (usize, &Group)| {
+            let row = |(position, group): (usize, &UserCohort)| {
                 let same = of_other
                     .groups
                     .iter()
@@ -253,8 +255,8 @@ impl Terms {
     }
 }
 
-impl Stream {
-    pub(super) fn is_of(&self, group: &Group) -> bool {
+impl UserStream {
+    pub(super) fn is_of(&self, group: &UserCohort) -> bool {
         (self.class, self.region) == (group.class, group.region)
     }
 }

@@ -1,6 +1,6 @@
 //! What a fleet does when its nodes learn of the L1's blocks.
 
-use super::Fleet;
+use super::RollupFleet;
 use crate::consensus::chain::Chain;
 use crate::consensus::chain::offers::Notice;
 use crate::consensus::l1::L1View;
@@ -8,20 +8,20 @@ use crate::execution::host::{Host, RunError};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::rollup::bridge::canonical::Posted;
-use crate::rollup::users::Event;
-use crate::rollup::venue::context::{Context, Machines};
+use crate::rollup::users::FleetEvent;
+use crate::rollup::venue::context::{AnyHost, FleetContext};
 use crate::rollup::venue::{Rollups, carrier, native};
 use sim_model::net::message::MessageKind;
 use sim_model::rollup::bridge::params::L1Stage;
 
-impl Fleet {
+impl RollupFleet {
     /// If a node is the first to have executed an L1 block, the fleet's blocks that come with it take effect.
     ///
     /// # Errors
     /// When tokens or ether are not conserved.
     pub(crate) fn land(
         &mut self,
-        host: &mut dyn Machines,
+        host: &mut dyn AnyHost,
         l1: &mut Chain,
         now: Moment,
         notice: Notice,
@@ -41,14 +41,14 @@ impl Fleet {
             self.on_executed(host, now, landing.block);
             self.announce(host, now, place, &txs, new);
         }
-        (0..self.model().count).for_each(|rollup| self.emit(host, now, Event::Quoted(rollup)));
+        (0..self.model().count).for_each(|rollup| self.emit(host, now, FleetEvent::Quoted(rollup)));
         self.failure.take().map_or(Ok(()), Err)
     }
 
     /// A node reads what an L1 block carries for it, unless its head is on another branch.
     pub(crate) fn deliver(
         &mut self,
-        host: &mut dyn Machines,
+        host: &mut dyn AnyHost,
         l1: &mut Chain,
         now: Moment,
         Notice { node, block, .. }: Notice,
@@ -78,7 +78,7 @@ impl Fleet {
     ) {
         let Rollups { core, sequencing, batcher, derivation, labels, .. } = &mut self.site.rollups;
         let (cx, stage) = (
-            &mut Context::new(core, host, now),
+            &mut FleetContext::new(core, host, now),
             if notice.is_final { L1Stage::Final } else { L1Stage::Posted },
         );
         let (rpc_node, own_host) = (labels.rpc_node_at(notice.node), batcher.host_at(notice.node));
@@ -104,13 +104,15 @@ impl Fleet {
         }
         derivation.add_batches(batcher);
         self.on_stage(host, now, notice, reached, stage);
-        claims.into_iter().for_each(|post| self.emit(host, now, Event::Claimed { post, node: notice.node }));
+        claims
+            .into_iter()
+            .for_each(|post| self.emit(host, now, FleetEvent::Claimed { post, node: notice.node }));
     }
 
     /// The fast confirmation rule has confirmed an L1 block with posts at a node.
     pub(crate) fn on_l1_confirmation(
         &mut self,
-        host: &mut dyn Machines,
+        host: &mut dyn AnyHost,
         l1: &Chain,
         now: Moment,
         notice: Notice,
@@ -128,7 +130,7 @@ impl Fleet {
     /// Notifies the bridges that an L1 block has reached a stage at the host of these posts.
     fn on_stage(
         &mut self,
-        host: &mut dyn Machines,
+        host: &mut dyn AnyHost,
         now: Moment,
         notice: Notice,
         posts: Vec<u32>,
@@ -136,13 +138,13 @@ impl Fleet {
     ) {
         let (batcher, mut events) = (&self.site.rollups.batcher, Vec::new());
         for post in posts.into_iter().map(|post| batcher.post(post)) {
-            events.extend(post.batches.iter().map(|batch| Event::Posted {
+            events.extend(post.batches.iter().map(|batch| FleetEvent::Posted {
                 rollup: batcher.batches()[*batch as usize].rollup,
                 posted: Posted { batch: *batch, is_proof: post.is_proof, stage, tip_wei: post.first_tip_wei },
             }));
         }
         if self.model().is_l1() && batcher.host_at(notice.node).is_some() {
-            events.push(Event::Posted {
+            events.push(FleetEvent::Posted {
                 rollup: 0,
                 posted: Posted { batch: notice.block.0, is_proof: false, stage, tip_wei: 0 },
             });

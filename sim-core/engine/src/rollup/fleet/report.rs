@@ -1,13 +1,13 @@
 //! Builds the records in [`crate::rollup::record`](sim_model::rollup::record) from the parts of a fleet at the end of a run.
 
-use super::{Fleet, streaming};
+use super::{RollupFleet, streaming};
 use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
-use crate::execution::journal::Entry;
+use crate::execution::journal::JournalEntry;
 use crate::rollup::venue::batcher::Batch;
-use crate::rollup::venue::core::{Core, Rollup};
-use crate::rollup::venue::labels::Inclusion;
-use crate::rollup::venue::stages::Role;
+use crate::rollup::venue::core::{FleetCore, Rollup};
+use crate::rollup::venue::labels::PostSighting;
+use crate::rollup::venue::stages::MachineRole;
 use crate::workload::application::Wallets;
 use sim_model::execution::growth::StateGrowth;
 use sim_model::kernel::cold_sort::ColdSort;
@@ -23,28 +23,27 @@ use std::sync::Arc;
 /// A callback that receives a transaction with its RPC node.
 type Rest<'a> = &'a mut dyn FnMut(usize, Settled);
 
-impl Fleet {
-    /// Adds the fleet's records; `canonical` are the blocks of the L1's canonical chain.
-    pub fn record(
-        &self,
-        l1: &impl L1View,
-        canonical: &[BlockIx],
-        end_ns: u64,
-        measured: [u64; 2],
-        into: &mut RollupsRecord,
-    ) {
-        self.record_streamed(l1, canonical, (end_ns, measured), into, (None, &|_| Awaited::default()));
-    }
+/// The times that the records of a fleet cover.
+#[derive(Clone, Copy)]
+pub(crate) struct RecordPeriod {
+    /// The end of the run.
+    pub end_ns: u64,
+    /// The start and end of the measurement, ns.
+    pub measured: [u64; 2],
+}
 
-    /// As [`Fleet::record`]. If transactions of users were [taken out](Fleet::take_settled), `rest` gets the others. `awaited_at`
-    /// replaces [`Fleet::awaited_at`] where the bridges are those of an economy.
-    pub(crate) fn record_streamed(
+impl RollupFleet {
+    /// Adds the fleet's records; `canonical` are the blocks of the L1's canonical chain. If transactions of users were
+    /// [taken out](Fleet::take_settled), `rest` gets the others. `awaited_at` replaces [`RollupFleet::awaited_at`] where the bridges are
+    /// those of an economy.
+    pub(crate) fn record(
         &self,
         l1: &impl L1View,
         canonical: &[BlockIx],
-        (end_ns, measured): (u64, [u64; 2]),
+        RecordPeriod { end_ns, measured }: RecordPeriod,
         into: &mut RollupsRecord,
-        (mut rest, awaited_at): (Option<Rest<'_>>, &dyn Fn(u32) -> Awaited),
+        mut rest: Option<Rest<'_>>,
+        awaited_at: &dyn Fn(u32) -> Awaited,
     ) -> Outcomes {
         let settled = self
             .site
@@ -64,8 +63,8 @@ impl Fleet {
         into.fleets.push(FleetRecord {
             growth: Some(growth),
             growth_ns: until.saturating_sub(from) * core.config.slot_ns,
-            sequencer_stages: core.dedicated.mean(Role::Sequencer, from..until.max(from)),
-            follower_stages: core.dedicated.mean(Role::Follower, from..until.max(from)),
+            sequencer_stages: core.dedicated.mean(MachineRole::Sequencer, from..until.max(from)),
+            follower_stages: core.dedicated.mean(MachineRole::Follower, from..until.max(from)),
             writer_busy_ppm: core.dedicated.busiest_writer_ppm(measured),
             sequencer_busy_ppm: self.site.rollups.sequencing.busiest_ppm(measured),
             follower_busy_ppm: self
@@ -146,7 +145,7 @@ impl Fleet {
             (self.site.rollups.batcher.batches(), 0..self.site.rollups.batcher.posts().len() as u32);
         let origin = |rpc_node: usize| {
             let seen = |post| {
-                self.site.rollups.labels.get(post, rpc_node as u32).map_or([None; 2], Inclusion::times)
+                self.site.rollups.labels.get(post, rpc_node as u32).map_or([None; 2], PostSighting::times)
             };
             Origin {
                 region: self.site.rollups.core.rpc_nodes[rpc_node].region,
@@ -176,7 +175,7 @@ impl Fleet {
     }
 
     /// The kept blocks that lead to the head of each active rollup, by its number.
-    pub(crate) fn journals(&self) -> SortedMap<u32, Vec<Arc<Entry>>> {
+    pub(crate) fn journals(&self) -> SortedMap<u32, Vec<Arc<JournalEntry>>> {
         let Some(journal) = &self.site.rollups.core.executor.journal else { return SortedMap::new() };
         self.site
             .rollups
@@ -222,7 +221,7 @@ impl Fleet {
         slots
     }
 
-    fn totals(&self, core: &Core, slots: &SortedMap<u32, (u32, u128)>, end_ns: u64) -> FleetRecord {
+    fn totals(&self, core: &FleetCore, slots: &SortedMap<u32, (u32, u128)>, end_ns: u64) -> FleetRecord {
         let [bundles, bundles_included, bundles_refused] =
             self.site.rollups.sequencing.shared().map_or([0; 3], |s| s.counts(core));
         let intervals_ns = core.active.iter().map(|rollup| self.site.rollups.interval_ns(rollup.number));
@@ -299,7 +298,7 @@ impl Fleet {
     /// `derived` holds, by batch, the times at which nodes had derived it.
     fn tx_record(
         &self,
-        core: &Core,
+        core: &FleetCore,
         handle: u32,
         derived: &SortedMap<u32, Vec<u64>>,
         outcomes: &Outcomes,

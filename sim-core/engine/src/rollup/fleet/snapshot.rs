@@ -1,16 +1,16 @@
 //! Builds the views in [`crate::rollup::look`] from the parts of a running fleet, without changing them.
 
-use super::Fleet;
+use super::RollupFleet;
 use crate::consensus::l1::L1View;
 use crate::rollup::look::{
-    BUSIEST_MAX, FleetMachines, FleetView, Followed, RECENT_MAX, RollupView, Step, TxStep, TxView,
+    BUSIEST_MAX, FleetMachines, FleetView, Followed, RECENT_MAX, RollupView, TxEvent, TxStep, TxView,
 };
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math;
 use sim_model::rollup::record::Party;
 use std::cmp::Reverse;
 
-pub(super) fn fleet_view(fleet: &Fleet, l1: &impl L1View, follow: Option<Followed>) -> FleetView {
+pub(super) fn fleet_view(fleet: &RollupFleet, l1: &impl L1View, follow: Option<Followed>) -> FleetView {
     let core = &fleet.site.rollups.core;
     let posted =
         fleet.site.rollups.batcher.posts().iter().filter(|post| !post.is_proof && !post.blocks.is_empty());
@@ -66,7 +66,7 @@ pub(super) fn fleet_view(fleet: &Fleet, l1: &impl L1View, follow: Option<Followe
     view
 }
 
-pub(super) fn machines(fleet: &Fleet, region: impl Fn(u32) -> usize) -> FleetMachines {
+pub(super) fn machines(fleet: &RollupFleet, region: impl Fn(u32) -> usize) -> FleetMachines {
     let config = &fleet.site.rollups.core.config;
     FleetMachines {
         hosts: config.hosts.iter().map(|node| node.0).collect(),
@@ -75,7 +75,7 @@ pub(super) fn machines(fleet: &Fleet, region: impl Fn(u32) -> usize) -> FleetMac
     }
 }
 
-fn rollup_view(fleet: &Fleet, place: usize) -> RollupView {
+fn rollup_view(fleet: &RollupFleet, place: usize) -> RollupView {
     let rollup = &fleet.site.rollups.core.active[place];
     RollupView {
         number: rollup.number,
@@ -89,35 +89,35 @@ fn rollup_view(fleet: &Fleet, place: usize) -> RollupView {
     }
 }
 
-fn tx_view(fleet: &Fleet, l1: &impl L1View, handle: u32) -> TxView {
+fn tx_view(fleet: &RollupFleet, l1: &impl L1View, handle: u32) -> TxView {
     let tx = &fleet.site.rollups.core.txs[handle as usize];
     let rpc_node = fleet.site.rollups.core.rpc_node_of(handle).node.0;
     let sequencer = fleet.site.rollups.core.config.sequencer(tx.rollup).0;
-    let mut steps = vec![TxStep { what: Step::HandedIn, at_ns: tx.submitted_ns, node: rpc_node }];
-    let mut push = |what: Step, at_ns: u64, node: u32| {
+    let mut steps = vec![TxStep { what: TxEvent::HandedIn, at_ns: tx.submitted_ns, node: rpc_node }];
+    let mut push = |what: TxEvent, at_ns: u64, node: u32| {
         if at_ns > 0 {
             steps.push(TxStep { what, at_ns, node });
         }
     };
-    push(Step::Received, tx.received_ns, sequencer);
-    push(Step::Executed, tx.executed_ns, sequencer);
-    push(Step::Confirmed, tx.soft_ns, rpc_node);
+    push(TxEvent::Received, tx.received_ns, sequencer);
+    push(TxEvent::Executed, tx.executed_ns, sequencer);
+    push(TxEvent::Confirmed, tx.soft_ns, rpc_node);
     if let Some(batch) = fleet.site.rollups.batcher.batches().get(tx.batch as usize) {
         let (number, transactions, bytes) = (batch.number, batch.transactions, batch.compressed_bytes);
-        push(Step::Batched { batch: number, transactions, bytes }, batch.closed_ns, sequencer);
+        push(TxEvent::Batched { batch: number, transactions, bytes }, batch.closed_ns, sequencer);
         let seen = |post: u32| fleet.site.rollups.labels.get(post, tx.rpc_node.into());
         let awaited = fleet.awaited_at(tx.rpc_node.into()).unwrap_or_default();
         let delayed = |times| awaited.delay((tx.rollup, tx.position), times);
         if let Some(inclusion) = seen(batch.post) {
             let [executed_ns, final_ns] = delayed(inclusion.times());
             if let (Some(at_ns), Some(block)) = (executed_ns, inclusion.block()) {
-                push(Step::Posted { slot: l1.ledger().id(block).slot }, at_ns, rpc_node);
+                push(TxEvent::Posted { slot: l1.ledger().id(block).slot }, at_ns, rpc_node);
             }
-            push(Step::Settled, final_ns.unwrap_or(0), rpc_node);
+            push(TxEvent::Settled, final_ns.unwrap_or(0), rpc_node);
         }
         let proven_ns = seen(batch.proof).and_then(|inclusion| delayed(inclusion.times())[1]);
         let window_ns = fleet.model().proof.map_or(0, |proof| proof.window_ns);
-        push(Step::Proven, proven_ns.map_or(0, |ns| ns + window_ns), rpc_node);
+        push(TxEvent::Proven, proven_ns.map_or(0, |ns| ns + window_ns), rpc_node);
     }
     // An RPC node may get the receipt of its transaction after the L1 has it.
     steps.cold_sort_by_key(|step| step.at_ns);

@@ -1,7 +1,7 @@
 //! Takes the transactions of users out of a running fleet once no event can refer to them.
 
 use crate::rollup::liquidity::markets::Markets;
-use crate::rollup::venue::core::Core;
+use crate::rollup::venue::core::FleetCore;
 use crate::rollup::venue::resend::first_timeout_ns;
 use sim_model::rollup::record::{DROP_REASONS, Fate};
 use sim_model::rollup::settled::{STREAMED_FROM, Settled};
@@ -20,7 +20,8 @@ impl Taken {
     /// their submission. The first `users` RPC nodes are those of users.
     pub fn more(
         &mut self,
-        (core, markets): (&mut Core, &mut Markets),
+        core: &mut FleetCore,
+        markets: &mut Markets,
         users: usize,
         now_ns: u64,
         lot: Option<usize>,
@@ -54,7 +55,7 @@ impl Taken {
 }
 
 /// The current state of a transaction in `core`.
-pub(super) fn settled(core: &Core, markets: &Markets, handle: u32) -> Settled {
+pub(super) fn settled(core: &FleetCore, markets: &Markets, handle: u32) -> Settled {
     let tx = &core.txs[handle as usize];
     let is_included = tx.fate == Fate::Included;
     Settled {

@@ -20,14 +20,14 @@
 use super::pool::Pool;
 use super::{arbitrage, bids, float};
 use crate::execution::host::FleetTimer;
-use crate::rollup::venue::context::{Context, Submit};
-use crate::rollup::venue::core::{Config, Core};
+use crate::rollup::venue::context::{FleetContext, Submit};
+use crate::rollup::venue::core::{Config, FleetCore};
 use crate::rollup::venue::rpc::{TxRequest, field};
 use parallel_evm::U256;
 use parallel_evm::contracts::amm;
 use sim_model::kernel::random::unit_f64;
 use sim_model::kernel::sorted::SortedMap;
-use sim_model::rollup::liquidity::price::{Path, of_log};
+use sim_model::rollup::liquidity::price::{PRICE_ONE, Path, of_log};
 use sim_model::rollup::liquidity::record::Trade;
 use sim_model::workload::economy::{BALANCE_WEI, RESERVE};
 use sim_model::workload::params::TxKind;
@@ -79,7 +79,7 @@ pub struct Shown {
 
 impl Shown {
     /// These pools at the head of a rollup.
-    pub(super) fn new(core: &Core, place: usize, pools: &[u32], with_supplies: bool) -> Self {
+    pub(super) fn new(core: &FleetCore, place: usize, pools: &[u32], with_supplies: bool) -> Self {
         let (config, head) = (&core.config, &core.active[place]);
         let supply = |pool: &u32| config.pool_shares(&head.state, *pool);
         Self {
@@ -94,7 +94,7 @@ impl Shown {
 
 /// A swap an arbitrageur sent.
 #[derive(Clone, Copy, Debug)]
-pub struct Order {
+pub struct ArbitrageOrder {
     pool: u32,
     zero_for_one: bool,
     amount: U256,
@@ -103,7 +103,7 @@ pub struct Order {
     profit: U256,
 }
 
-impl Order {
+impl ArbitrageOrder {
     /// The token that it sells and the one that it buys, among `count` tokens.
     fn tokens(&self, count: usize) -> [usize; 2] {
         let [first, second] = [self.pool as usize, (self.pool as usize + 1) % count];
@@ -119,7 +119,7 @@ pub struct Agents {
     /// By arbitrageur and rollup.
     views: Vec<Vec<View>>,
     /// By transaction: the swaps without a reply.
-    orders: SortedMap<u32, Order>,
+    orders: SortedMap<u32, ArbitrageOrder>,
 }
 
 impl Agents {
@@ -150,11 +150,11 @@ impl Agents {
     }
 
     /// Sets the first timers.
-    pub(super) fn start(&self, cx: &mut Context<'_>) {
+    pub(super) fn start(&self, cx: &mut FleetContext<'_>) {
         (0..self.views.len()).for_each(|agent| self.await_step(cx, agent));
     }
 
-    fn await_step(&self, cx: &mut Context<'_>, agent: usize) {
+    fn await_step(&self, cx: &mut FleetContext<'_>, agent: usize) {
         let Some(plan) = &cx.config().plan.market else { return };
         let wait_ns = plan.step_ns - cx.now_ns % plan.step_ns;
         if cx.now_ns + wait_ns <= cx.core.last_ns {
@@ -165,7 +165,7 @@ impl Agents {
     /// The reference price has moved.
     pub(super) fn on_price_step(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         rpc: &mut dyn Submit,
         path: &mut Path,
         agent: usize,
@@ -179,7 +179,7 @@ impl Agents {
     /// An update of pools has reached the arbitrageur at an RPC node.
     pub(super) fn on_update(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         rpc: &mut dyn Submit,
         path: &mut Path,
         rpc_node: usize,
@@ -202,7 +202,7 @@ impl Agents {
     }
 
     /// A swap was executed or refused, which frees its pool for the next.
-    pub(super) fn on_reply(&mut self, core: &Core, handle: u32, trade: Option<Trade>) {
+    pub(super) fn on_reply(&mut self, core: &FleetCore, handle: u32, trade: Option<Trade>) {
         let (Some(order), tx) = (self.orders.remove(&handle), &core.txs[handle as usize]) else { return };
         let view = &mut self.views[usize::from(tx.rpc_node) - self.first][tx.rollup as usize];
         view.busy[order.pool as usize] = false;
@@ -222,7 +222,7 @@ impl Agents {
     /// An arbitrageur sends a swap to each pool of a rollup where that pays.
     fn trade(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         rpc: &mut dyn Submit,
         path: &mut Path,
         agent: usize,
@@ -262,9 +262,9 @@ impl View {
     /// The tip per gas that a swap's gain warrants, wei; `None` if tips buy nothing, or gains have no price in ether.
     fn bid_wei(
         &self,
-        cx: &Context<'_>,
+        cx: &FleetContext<'_>,
         path: &mut Path,
-        order: &Order,
+        order: &ArbitrageOrder,
         rank: f64,
         rivals: usize,
     ) -> Option<u64> {
@@ -283,7 +283,7 @@ impl View {
     }
 
     /// The most profitable swap on a pool, if it gains more than it costs.
-    fn best_order(&self, cx: &Context<'_>, path: &mut Path, pool: usize) -> Option<Order> {
+    fn best_order(&self, cx: &FleetContext<'_>, path: &mut Path, pool: usize) -> Option<ArbitrageOrder> {
         let log = path.log(cx.now_ns, pool as u32);
         // There is no profit within the fee band, where most pools are most of the time.
         if self.busy[pool] || (self.logs[pool] - log).abs() < cx.config().plan.pool_fee().share() {
@@ -296,8 +296,7 @@ impl View {
             // Gas is paid in ether, profits are counted in the pool's second token.
             Some(units) => {
                 let value = path.values(cx.now_ns, pool as u32)[1];
-                units.saturating_mul(U256::from(sim_model::rollup::liquidity::price::PRICE_ONE))
-                    / U256::from(value.max(1))
+                units.saturating_mul(U256::from(PRICE_ONE)) / U256::from(value.max(1))
             }
             None => U256::from(RESERVE / 1_000_000_000) * U256::from(plan.cost_ppb),
         };
@@ -315,10 +314,9 @@ impl View {
         let least = if trade.zero_for_one {
             arbitrage::value(trade.amount_in, price)?
         } else {
-            trade.amount_in.checked_mul(U256::from(sim_model::rollup::liquidity::price::PRICE_ONE))?
-                / U256::from(price)
+            trade.amount_in.checked_mul(U256::from(PRICE_ONE))? / U256::from(price)
         };
-        Some(Order {
+        Some(ArbitrageOrder {
             pool: pool as u32,
             zero_for_one: trade.zero_for_one,
             amount: trade.amount_in,

@@ -10,7 +10,7 @@ use super::Reserves;
 use super::arbitrage::value;
 use super::trades::reserves;
 use crate::execution::state::WorldState;
-use crate::rollup::venue::context::Context;
+use crate::rollup::venue::context::FleetContext;
 use crate::rollup::venue::core::NewBlock;
 use parallel_evm::U256;
 use parallel_evm::contracts::erc20;
@@ -19,7 +19,7 @@ use sim_model::rollup::liquidity::record::Books;
 use sim_model::workload::params::PoolsPlan;
 
 /// The difference in value of two amounts, units; saturates far beyond what pools hold.
-pub(super) fn worth((more, more_value): (U256, u128), (less, less_value): (U256, u128)) -> i128 {
+pub(super) fn worth(more: U256, more_value: u128, less: U256, less_value: u128) -> i128 {
     let units = |amount: U256, at: u128| {
         value(amount, at).and_then(|units| i128::try_from(units).ok()).unwrap_or(i128::MAX)
     };
@@ -27,7 +27,7 @@ pub(super) fn worth((more, more_value): (U256, u128), (less, less_value): (U256,
 }
 
 /// A block's effect on the pools and the sequencer.
-pub(super) fn of_block(cx: &Context<'_>, path: &mut Path, block: &NewBlock) -> Books {
+pub(super) fn of_block(cx: &FleetContext<'_>, path: &mut Path, block: &NewBlock) -> Books {
     let (economy, parent) = (&cx.config().economy, &block.parent);
     let (before, Some(after)) = (&parent.state, &block.executed.state) else { return Books::default() };
     let mut pools_units = 0;
@@ -45,8 +45,8 @@ pub(super) fn of_block(cx: &Context<'_>, path: &mut Path, block: &NewBlock) -> B
             }
         };
         let (then, held) = (holds(before), holds(after));
-        pools_units += worth((held.token0, value0), (then.token0, value0))
-            + worth((held.token1, value1), (then.token1, value1));
+        pools_units +=
+            worth(held.token0, value0, then.token0, value0) + worth(held.token1, value1, then.token1, value1);
     }
     let base_wei = block.receipts().map(|(_, receipt)| u128::from(receipt.gas_used)).sum::<u128>()
         * u128::from(parent.base_fee_wei);

@@ -1,15 +1,15 @@
 //! The markets of a fleet: reference prices, the agents who trade on its pools, and the accounting of their trades.
 
 use super::agents::{Agents, Shown};
-use super::float;
 use super::pool::concentration;
 use super::providers::{self, Providers};
-use super::searchers::Searchers;
+use super::searchers::SearcherAgents;
 use super::trades::Trades;
+use super::{books, float};
 use crate::chain::tree::BlockIx;
 use crate::net::message::CONTROL_BYTES;
-use crate::rollup::venue::context::{Context, Mailbox, Port, Submit};
-use crate::rollup::venue::core::{Config, Core, NewBlock};
+use crate::rollup::venue::context::{FleetContext, Mailbox, Port, Submit};
+use crate::rollup::venue::core::{Config, FleetCore, NewBlock};
 use crate::rollup::venue::replies::RECEIPT_BYTES;
 use parallel_evm::contracts::amm;
 use sim_model::kernel::sorted::SortedMap;
@@ -36,7 +36,7 @@ pub(crate) struct Markets {
     /// Without reference prices there are no agents.
     path: Option<Path>,
     arbitrageurs: Agents,
-    searchers: Searchers,
+    searchers: SearcherAgents,
     providers: Providers,
     trades: Trades,
     /// By the L1 block that carried it, if one did.
@@ -55,7 +55,7 @@ impl Markets {
                 Path::new(m.price, m.step_ns, config.seed, config.plan.draws_as(config.chain), tokens)
             }),
             arbitrageurs: Agents::new(config, arbitrageurs),
-            searchers: Searchers::new(config, searchers),
+            searchers: SearcherAgents::new(config, searchers),
             providers: Providers::new(config, providers),
             trades: Trades::default(),
             accounting: SortedMap::new(),
@@ -81,7 +81,7 @@ impl Markets {
     }
 
     /// The depth of a rollup's pools, relative to a constant-product pool with all liquidity.
-    pub fn depth(&self, core: &Core, rollup: u32) -> f64 {
+    pub fn depth(&self, core: &FleetCore, rollup: u32) -> f64 {
         let (config, pools) = (&core.config, core.config.economy.pools());
         let reserve = match core
             .active
@@ -98,12 +98,12 @@ impl Markets {
     }
 
     /// Shares in the pools of active rollups relative to the initial ones, parts per million; `None` where there are no providers.
-    pub fn provided_ppm(&self, core: &Core) -> Option<u64> {
+    pub fn provided_ppm(&self, core: &FleetCore) -> Option<u64> {
         if self.providers.rpc_nodes().is_empty() { None } else { providers::provided_ppm(core) }
     }
 
     /// What the holders of express lanes have gained after gas, gwei.
-    pub fn lane_gain_gwei(&self, core: &Core) -> Option<u64> {
+    pub fn lane_gain_gwei(&self, core: &FleetCore) -> Option<u64> {
         core.active.iter().find_map(|rollup| rollup.lane_holder)?;
         let (mut units, mut fees_wei) = (0_i128, 0_u128);
         for (handle, tx) in core.txs.iter().filter(|(_, tx)| tx.fate == Fate::Included && core.holds_lane(tx))
@@ -116,20 +116,20 @@ impl Markets {
     }
 
     /// Sets the first timers.
-    pub fn start(&self, cx: &mut Context<'_>) {
+    pub fn start(&self, cx: &mut FleetContext<'_>) {
         self.arbitrageurs.start(cx);
         self.searchers.start(cx);
     }
 
     /// The reference prices have moved, for one arbitrageur.
-    pub fn on_price_step(&mut self, cx: &mut Context<'_>, rpc: &mut dyn Submit, agent: usize) {
+    pub fn on_price_step(&mut self, cx: &mut FleetContext<'_>, rpc: &mut dyn Submit, agent: usize) {
         if let Some(path) = &mut self.path {
             self.arbitrageurs.on_price_step(cx, rpc, path, agent);
         }
     }
 
     /// It is time for a searcher's next probe of a rollup.
-    pub fn on_probe_due(&mut self, cx: &mut Context<'_>, rpc: &mut dyn Submit, number: u32) {
+    pub fn on_probe_due(&mut self, cx: &mut FleetContext<'_>, rpc: &mut dyn Submit, number: u32) {
         if let Some(path) = &mut self.path {
             self.searchers.on_timer(cx, rpc, path, number);
         }
@@ -141,7 +141,7 @@ impl Markets {
     }
 
     /// An RPC node has the reply to a transaction, which may be an agent's.
-    pub fn on_reply(&mut self, cx: &Context<'_>, tx: u32) {
+    pub fn on_reply(&mut self, cx: &FleetContext<'_>, tx: u32) {
         match cx.core.rpc_node_of(tx).party {
             Party::Arbitrageur => self.arbitrageurs.on_reply(cx.core, tx, self.trades.swap(tx)),
             Party::Searcher => self.searchers.on_reply(cx, tx, self.trades.legs(tx)),
@@ -151,17 +151,17 @@ impl Markets {
     }
 
     /// Notes the trades of a block that a sequencer has begun to execute.
-    pub fn on_executed(&mut self, cx: &Context<'_>, block: &NewBlock) {
+    pub fn on_executed(&mut self, cx: &FleetContext<'_>, block: &NewBlock) {
         let followed = cx.config().plan.demand.trade.is_some();
         let traded = if followed { self.trades.note(cx, self.path.as_mut(), block) } else { Vec::new() };
-        let change = self.path.as_mut().map(|path| super::books::of_block(cx, path, block));
+        let change = self.path.as_mut().map(|path| books::of_block(cx, path, block));
         self.executing.insert(block.place, (traded, change.unwrap_or_default()));
     }
 
     /// A block is sealed: its sequencer updates arbitrageurs and providers. Returns the pools that it changed.
     pub fn on_sealed(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         rpc: &mut dyn Submit,
         place: usize,
         txs: &[u32],
@@ -203,12 +203,12 @@ impl Markets {
     }
 
     /// An update has arrived from another node.
-    pub fn on_message(&mut self, cx: &mut Context<'_>, rpc: &mut dyn Submit, content: u32) {
+    pub fn on_message(&mut self, cx: &mut FleetContext<'_>, rpc: &mut dyn Submit, content: u32) {
         let update = self.updates.take(content);
         self.receive(cx, rpc, update);
     }
 
-    fn receive(&mut self, cx: &mut Context<'_>, rpc: &mut dyn Submit, update: PoolUpdate) {
+    fn receive(&mut self, cx: &mut FleetContext<'_>, rpc: &mut dyn Submit, update: PoolUpdate) {
         for tx in cx.core.accept(cx.now_ns, update.confirmed, false) {
             self.on_reply(cx, tx);
         }

@@ -12,7 +12,7 @@ use super::arbitrage::{self, Arbitrage};
 use super::trades::reserves;
 use super::{Reserves, float};
 use crate::execution::state::WorldState;
-use crate::rollup::venue::core::{Config, Core};
+use crate::rollup::venue::core::{Config, FleetCore};
 use parallel_evm::contracts::amm::{Fee, TOTAL_SHARES_SLOT};
 use parallel_evm::contracts::openamm::Change;
 use parallel_evm::contracts::ranges::{Around, FEES_SLOTS, Market};
@@ -202,7 +202,7 @@ impl Config {
     }
 }
 
-impl Core {
+impl FleetCore {
     /// The logarithm of the price of a rollup's first pool; `None` where swaps are not tracked.
     pub(crate) fn log_price(&self, place: usize) -> Option<f64> {
         let followed = self.config.plan.demand.trade.is_some() && !self.config.economy.pools().is_empty();

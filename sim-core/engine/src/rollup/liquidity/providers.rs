@@ -14,8 +14,8 @@
 
 use super::agents::Shown;
 use super::{Reserves, float};
-use crate::rollup::venue::context::{Context, Submit};
-use crate::rollup::venue::core::{Config, Core};
+use crate::rollup::venue::context::{FleetContext, Submit};
+use crate::rollup::venue::core::{Config, FleetCore};
 use crate::rollup::venue::rpc::TxRequest;
 use parallel_evm::U256;
 use sim_model::kernel::math;
@@ -49,7 +49,7 @@ struct Stake {
 
 /// A provider's transaction.
 #[derive(Clone, Copy, Debug)]
-pub struct Provision {
+pub struct ProviderTx {
     pool: u32,
     add: bool,
     shares: U256,
@@ -65,7 +65,7 @@ pub struct Providers {
     /// By provider, rollup and pool.
     stakes: Vec<Vec<Vec<Stake>>>,
     /// By transaction: those without a reply.
-    sent: SortedMap<u32, Provision>,
+    sent: SortedMap<u32, ProviderTx>,
 }
 
 impl Stake {
@@ -86,7 +86,7 @@ impl Stake {
     }
 
     /// The next deposit or withdrawal, if any.
-    fn decide(&mut self, now_ns: u64, plan: ProvidersPlan, pool: u32) -> Option<Provision> {
+    fn decide(&mut self, now_ns: u64, plan: ProvidersPlan, pool: u32) -> Option<ProviderTx> {
         if self.busy || now_ns < self.decided_ns + plan.window_ns || self.supply.is_zero() {
             return None;
         }
@@ -100,7 +100,7 @@ impl Stake {
         self.busy = true;
         let shares = self.shares * U256::from(PART_PERMILLE) / U256::from(1_000);
         let amounts = [self.pool.token0, self.pool.token1].map(|held| held * shares / self.supply);
-        Some(Provision { pool, add, shares, amounts })
+        Some(ProviderTx { pool, add, shares, amounts })
     }
 }
 
@@ -138,7 +138,7 @@ impl Providers {
     /// An update of pools has reached the provider at an RPC node.
     pub(super) fn on_update(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         rpc: &mut dyn Submit,
         path: &mut Path,
         rpc_node: usize,
@@ -170,7 +170,7 @@ impl Providers {
     }
 
     /// A provider learns whether its transaction has moved liquidity.
-    pub(super) fn on_reply(&mut self, core: &Core, handle: u32, moved: bool) {
+    pub(super) fn on_reply(&mut self, core: &FleetCore, handle: u32, moved: bool) {
         let (Some(order), tx) = (self.sent.remove(&handle), &core.txs[handle as usize]) else { return };
         let provider = usize::from(tx.rpc_node) - self.first;
         let stake = &mut self.stakes[provider][tx.rollup as usize][order.pool as usize];
@@ -183,7 +183,7 @@ impl Providers {
 }
 
 /// Shares in the pools of active rollups relative to the initial ones, parts per million; `None` if no rollup is active.
-pub(super) fn provided_ppm(core: &Core) -> Option<u64> {
+pub(super) fn provided_ppm(core: &FleetCore) -> Option<u64> {
     let (mut there, mut at_first) = (0.0, 0.0);
     for rollup in &core.active {
         for pool in 0..core.config.economy.pools().len() as u32 {

@@ -9,7 +9,7 @@
 //!
 //! **Leaves out.** Prices that move while the parts travel; trades that go through a third token.
 //!
-//! **Parameters.** [`Costs`]. **Source** equal marginal yields, derived; the closed form of m* likewise. **Checked
+//! **Parameters.** [`RouteCosts`]. **Source** equal marginal yields, derived; the closed form of m* likewise. **Checked
 //! against** every shift of a unit share between two pools, and outputs of the bytecode (`validation`, `liquidity-*`).
 
 use super::Reserves;
@@ -21,7 +21,7 @@ const WHOLE: u64 = 1_000_000_000;
 
 /// The costs of trading away from home.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Costs {
+pub struct RouteCosts {
     /// Fixed cost per further chain, in units of the output token.
     pub chain_out: U256,
     /// The bridge fee on the part that goes to another chain, parts per billion.
@@ -41,13 +41,13 @@ pub struct Route {
 
 impl Route {
     /// The output after fixed costs; zero if they exceed it.
-    pub fn net(&self, costs: Costs) -> U256 {
+    pub fn net(&self, costs: RouteCosts) -> U256 {
         self.out.saturating_sub(costs.chain_out.saturating_mul(U256::from(self.further)))
     }
 }
 
 /// What arrives at a pool of `amount` sent there; the first pool is at home.
-pub fn arriving(index: usize, amount: U256, costs: Costs) -> U256 {
+pub fn arriving(index: usize, amount: U256, costs: RouteCosts) -> U256 {
     if index == 0 {
         amount
     } else {
@@ -65,7 +65,7 @@ struct Line {
 
 /// Splits a sale of `amount` over all `pools` (the first is at home) for the largest output, ignoring fixed costs. `None` if no
 /// pool holds anything, or an amount or reserve is 2^100 or more: products stay below 2^256.
-pub fn split(amount: U256, zero_for_one: bool, pools: &[Reserves], costs: Costs) -> Option<Route> {
+pub fn split(amount: U256, zero_for_one: bool, pools: &[Reserves], costs: RouteCosts) -> Option<Route> {
     split_at(Fee::default(), amount, zero_for_one, pools, costs)
 }
 
@@ -75,7 +75,7 @@ pub(crate) fn split_at(
     amount: U256,
     zero_for_one: bool,
     pools: &[Reserves],
-    costs: Costs,
+    costs: RouteCosts,
 ) -> Option<Route> {
     let most = U256::ONE << 100;
     if amount >= most || pools.iter().any(|pool| pool.token0 >= most || pool.token1 >= most) {
@@ -116,7 +116,13 @@ pub(crate) fn split_at(
     finish(fee, parts, zero_for_one, pools, costs)
 }
 
-fn finish(fee: Fee, parts: Vec<U256>, zero_for_one: bool, pools: &[Reserves], costs: Costs) -> Option<Route> {
+fn finish(
+    fee: Fee,
+    parts: Vec<U256>,
+    zero_for_one: bool,
+    pools: &[Reserves],
+    costs: RouteCosts,
+) -> Option<Route> {
     let (mut out, mut further) = (U256::ZERO, 0);
     for (index, (part, pool)) in parts.iter().zip(pools).enumerate().filter(|(_, (part, _))| !part.is_zero())
     {
@@ -128,7 +134,7 @@ fn finish(fee: Fee, parts: Vec<U256>, zero_for_one: bool, pools: &[Reserves], co
 
 /// The best route with fixed costs: tries the first m pools, for every m. It works best if pools are sorted by reserves; for
 /// equal pools it is the optimum. Errors as [`split`].
-pub fn best(amount: U256, zero_for_one: bool, pools: &[Reserves], costs: Costs) -> Option<Route> {
+pub fn best(amount: U256, zero_for_one: bool, pools: &[Reserves], costs: RouteCosts) -> Option<Route> {
     best_at(Fee::default(), amount, zero_for_one, pools, costs)
 }
 
@@ -138,7 +144,7 @@ pub(crate) fn best_at(
     amount: U256,
     zero_for_one: bool,
     pools: &[Reserves],
-    costs: Costs,
+    costs: RouteCosts,
 ) -> Option<Route> {
     let mut best = split_at(fee, amount, zero_for_one, pools.get(..1)?, costs)?;
     for many in 2..=pools.len() {
@@ -171,7 +177,7 @@ mod tests {
         let one = pool(1_000_000_000, 1_000_000_000);
         let dear = pool(1_000_000_000, 500_000_000);
         let route =
-            split(U256::from(4_000_000), true, &[one, dear, one, one, one], Costs::default()).unwrap();
+            split(U256::from(4_000_000), true, &[one, dear, one, one, one], RouteCosts::default()).unwrap();
         let part = U256::from(1_000_000);
         for (index, actual) in route.parts.iter().enumerate() {
             let expected = if index == 1 { U256::ZERO } else { part };
@@ -183,7 +189,7 @@ mod tests {
     #[test]
     fn a_bridge_dearer_than_the_slippage_keeps_everything_at_home() {
         let one = pool(1_000_000_000, 1_000_000_000);
-        let costs = Costs { bridge_ppb: 10_000_000, ..Costs::default() };
+        let costs = RouteCosts { bridge_ppb: 10_000_000, ..RouteCosts::default() };
         let route = split(U256::from(1_000_000), true, &[one, one], costs).unwrap();
         assert_eq!(route.parts, [U256::from(1_000_000), U256::ZERO]);
         assert_eq!((route.further, Some(route.out)), (0, one.quote(true, U256::from(1_000_000))));
@@ -191,8 +197,8 @@ mod tests {
 
     #[test]
     fn nothing_can_be_sold_to_empty_pools() {
-        assert_eq!(split(U256::from(5), true, &[pool(0, 0)], Costs::default()), None);
-        assert_eq!(best(U256::from(5), true, &[], Costs::default()), None);
+        assert_eq!(split(U256::from(5), true, &[pool(0, 0)], RouteCosts::default()), None);
+        assert_eq!(best(U256::from(5), true, &[], RouteCosts::default()), None);
     }
 
     proptest! {
@@ -201,7 +207,7 @@ mod tests {
             pools in any_pools(), amount in 1_000_000_u128..1_000_000_000_000_000_000, zero in any::<bool>(),
             bridge_ppb in 0_u64..20_000_000, shift_ppm in 1_u64..200_000,
         ) {
-            let costs = Costs { bridge_ppb, ..Costs::default() };
+            let costs = RouteCosts { bridge_ppb, ..RouteCosts::default() };
             let amount = U256::from(amount);
             let route = split(amount, zero, &pools, costs).unwrap();
             prop_assert_eq!(route.parts.iter().sum::<U256>(), amount);
@@ -226,11 +232,11 @@ mod tests {
             let amount = U256::from(amount);
             let mut before = U256::ZERO;
             for many in 1..=pools.len() {
-                let out = split(amount, true, &pools[..many], Costs::default()).unwrap().out;
+                let out = split(amount, true, &pools[..many], RouteCosts::default()).unwrap().out;
                 prop_assert!(out + U256::from(8 * many) >= before);
                 before = out;
             }
-            let costs = Costs { chain_out: U256::from(cost), bridge_ppb: 0 };
+            let costs = RouteCosts { chain_out: U256::from(cost), bridge_ppb: 0 };
             let best = best(amount, true, &pools, costs).unwrap();
             prop_assert!(best.net(costs) >= pools[0].quote(true, amount).unwrap());
             prop_assert_eq!(best.parts.len(), pools.len());

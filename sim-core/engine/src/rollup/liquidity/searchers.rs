@@ -19,7 +19,7 @@
 //! (`tests/it/rollup_searchers.rs`, `validation`, `searchers-spend-what-they-take`).
 
 use crate::execution::host::FleetTimer;
-use crate::rollup::venue::context::{Context, Submit};
+use crate::rollup::venue::context::{FleetContext, Submit};
 use crate::rollup::venue::core::Config;
 use crate::rollup::venue::rpc::TxRequest;
 use parallel_evm::contracts::cycle;
@@ -54,19 +54,19 @@ struct Target {
     in_flight: u32,
     probes: u64,
     /// The latest probe and its call data, which the following ones share while they are alike.
-    latest: Option<(Probe, Bytes)>,
+    latest: Option<(SearcherProbe, Bytes)>,
 }
 
 /// A probe that was sent.
 #[derive(Clone, Copy, Debug)]
-pub struct Probe {
+pub struct SearcherProbe {
     /// Minimum gain for which it trades, units of the first token.
     least: u128,
 }
 
 /// All searchers of a fleet.
 #[derive(Clone, Debug)]
-pub struct Searchers {
+pub struct SearcherAgents {
     /// RPC nodes from this one on are theirs.
     first: usize,
     plan: Option<SearchersPlan>,
@@ -91,7 +91,7 @@ impl Target {
     }
 }
 
-impl Searchers {
+impl SearcherAgents {
     /// The searchers at the RPC nodes from `first` on.
     pub(super) fn new(config: &Config, first: usize) -> Self {
         let plan = &config.plan;
@@ -113,12 +113,12 @@ impl Searchers {
     }
 
     /// Sets the first timers.
-    pub(super) fn start(&self, cx: &mut Context<'_>) {
+    pub(super) fn start(&self, cx: &mut FleetContext<'_>) {
         (0..self.targets.len() as u32).for_each(|number| self.await_probe(cx, number));
     }
 
     /// Schedules the next probe of a target by the rate that pays now, and within a window at the latest.
-    fn await_probe(&self, cx: &mut Context<'_>, number: u32) {
+    fn await_probe(&self, cx: &mut FleetContext<'_>, number: u32) {
         let (Some(plan), config, target) = (self.plan, cx.config(), &self.targets[number as usize]) else {
             return;
         };
@@ -135,7 +135,7 @@ impl Searchers {
     /// It is time for a probe of a target.
     pub(super) fn on_timer(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         rpc: &mut dyn Submit,
         path: &mut Path,
         number: u32,
@@ -147,7 +147,7 @@ impl Searchers {
             let (config, price_wei) = (cx.config(), target.base_fee_wei + plan.tip_wei);
             let (economy, searcher, rollup) =
                 (&config.economy, number / config.plan.count, number % config.plan.count);
-            let probe = Probe::new(config, price_wei, path.values(cx.now_ns, 0)[0]);
+            let probe = SearcherProbe::new(config, price_wei, path.values(cx.now_ns, 0)[0]);
             target.latest.take_if(|(latest, _)| latest.least != probe.least);
             let encode = || (probe, cycle::probe(&economy.ring(), U256::from(probe.least)));
             let rpc_node = self.first + searcher as usize;
@@ -166,7 +166,7 @@ impl Searchers {
     }
 
     /// A searcher learns the result of a probe, which made these swaps.
-    pub(super) fn on_reply(&mut self, cx: &Context<'_>, handle: u32, legs: &[Trade]) {
+    pub(super) fn on_reply(&mut self, cx: &FleetContext<'_>, handle: u32, legs: &[Trade]) {
         let (Some(plan), fleet, tx) = (self.plan, &cx.config().plan, &cx.core.txs[handle as usize]) else {
             return;
         };
@@ -186,7 +186,7 @@ impl Searchers {
     }
 }
 
-impl Probe {
+impl SearcherProbe {
     /// A probe at a gas price, where the ring's first token has this reference value.
     fn new(config: &Config, price_wei: u64, value: u128) -> Self {
         // The gain must cover the gas that trading adds to probing.

@@ -11,7 +11,7 @@ use super::books::worth;
 use super::pool::Pool;
 use super::{Reserves, arbitrage};
 use crate::execution::state::WorldState;
-use crate::rollup::venue::context::Context;
+use crate::rollup::venue::context::FleetContext;
 use crate::rollup::venue::core::{Config, NewBlock};
 use parallel_evm::contracts::{amm, openamm, ranges};
 use parallel_evm::{Address, Log, U256};
@@ -88,7 +88,12 @@ impl Trades {
     }
 
     /// Notes the trades of a block. Returns the pools they went to.
-    pub(super) fn note(&mut self, cx: &Context<'_>, path: Option<&mut Path>, block: &NewBlock) -> Vec<u32> {
+    pub(super) fn note(
+        &mut self,
+        cx: &FleetContext<'_>,
+        path: Option<&mut Path>,
+        block: &NewBlock,
+    ) -> Vec<u32> {
         let (config, state) = (cx.config(), &block.parent.state);
         let count = self.counts.entry(block.place).or_default();
         let mut replay = Replay { config, state, now_ns: cx.now_ns, path, count, pools: SortedMap::new() };
@@ -186,8 +191,8 @@ impl Replay<'_> {
                 [trade.gain_atto, trade.sold_atto] =
                     gain(price, zero_for_one, amount, out).unwrap_or_default();
                 let [sold, bought] = if zero_for_one { [value0, value1] } else { [value1, value0] };
-                trade.surplus_units = worth((out, bought), (amount, sold));
-                trade.sold_units = worth((amount, sold), (U256::ZERO, sold));
+                trade.surplus_units = worth(out, bought, amount, sold);
+                trade.sold_units = worth(amount, sold, U256::ZERO, sold);
             }
             *held = held
                 .after_at(self.config.plan.pool_fee(), zero_for_one, amount, out)
@@ -210,7 +215,7 @@ impl Replay<'_> {
                     transfer.data.topics().get(1) == Some(&economy.pools()[pool as usize].into_word());
                 amounts[usize::from(is_paid_out)] += U256::from_be_slice(&transfer.data.data);
             }
-            surplus_units += worth((amounts[1], value), (amounts[0], value));
+            surplus_units += worth(amounts[1], value, amounts[0], value);
         }
         let part_ppb = ppb(change.shares, economy.total_shares(U256::from(RESERVE)));
         Some(Moved { pool, added: change.added, part_ppb, surplus_units })

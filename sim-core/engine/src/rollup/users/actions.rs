@@ -3,11 +3,11 @@
 //! **Captures.** A user pays the gas and the data of the deposit and of the payout, and acts once the payout is confirmed. A traveller pays
 //! these for every leg. **Leaves out** the gas of claims on the L1, and that actions other than swaps need funds from relayers.
 
-use super::decision::{Action, Menu, Usage};
+use super::decision::{ExpectedUsage, Menu, UserAction};
 use super::population::act;
 use super::quotes::Quotes;
 use crate::rollup::bridge::Bridges;
-use crate::rollup::bridge::transfers::{Order, Owner, Transfer};
+use crate::rollup::bridge::transfers::{Owner, Transfer, TransferOrder};
 use crate::rollup::directory::{TxRef, Venues};
 use crate::rollup::venue::context::Slab;
 use parallel_evm::U256;
@@ -19,17 +19,14 @@ use std::sync::Arc;
 /// A relayer may fill a user's order for this long, ns (our assumption).
 const DEADLINE_NS: u64 = 3_600_000_000_000;
 
-/// The sources of a transaction's fees.
-type Prices<'a, 'b> = (&'a Venues<'b>, &'a Quotes);
-
 /// An action that has begun.
 #[derive(Clone)]
-pub(super) struct Pending {
+pub(super) struct PendingAction {
     stream: usize,
     rpc_node: usize,
     /// Its number at the RPC node, from which its contents are drawn.
     draws: u32,
-    action: Action,
+    action: UserAction,
     venue: u32,
     began_ns: u64,
     /// The gas fees that it has paid on other venues.
@@ -38,12 +35,12 @@ pub(super) struct Pending {
     totals: ActionTotals,
 }
 
-impl Pending {
+impl PendingAction {
     pub fn new(
         stream: usize,
         rpc_node: usize,
         draws: u32,
-        action: Action,
+        action: UserAction,
         venue: u32,
         began_ns: u64,
         value_wei: f64,
@@ -55,7 +52,7 @@ impl Pending {
 
 /// The users of one stream and one venue. Sums are kept by stream, so the order of other nodes' events does not matter.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Ledger {
+pub(crate) struct StreamTotals {
     pub abstained: u64,
     pub actions: ActionTotals,
     /// The gas fees of served actions that were paid here, wherever the actions went.
@@ -73,17 +70,17 @@ pub(crate) struct Ledger {
 pub(crate) struct Actions {
     menu: Arc<Menu>,
     measured_ns: [u64; 2],
-    bridging: Slab<Pending>,
-    acting: SortedMap<TxRef, Pending>,
+    bridging: Slab<PendingAction>,
+    acting: SortedMap<TxRef, PendingAction>,
     /// By operation.
-    travelling: SortedMap<u32, Pending>,
+    travelling: SortedMap<u32, PendingAction>,
     /// By stream and venue.
-    pub ledgers: Vec<Vec<Ledger>>,
+    pub ledgers: Vec<Vec<StreamTotals>>,
 }
 
 impl Actions {
     pub fn new(menu: Arc<Menu>, [streams, venues]: [usize; 2], measured_ns: [u64; 2]) -> Self {
-        let ledgers = vec![vec![Ledger::default(); venues]; streams];
+        let ledgers = vec![vec![StreamTotals::default(); venues]; streams];
         Self {
             menu,
             measured_ns,
@@ -99,7 +96,7 @@ impl Actions {
     }
 
     /// The totals that an action counts in, if it is measured.
-    fn totals(&mut self, pending: &Pending) -> Option<&mut ActionTotals> {
+    fn totals(&mut self, pending: &PendingAction) -> Option<&mut ActionTotals> {
         self.is_measured(pending.began_ns)
             .then(|| &mut self.ledgers[pending.stream][pending.venue as usize].actions)
     }
@@ -108,7 +105,7 @@ impl Actions {
         self.ledgers[stream][home as usize].abstained += u64::from(self.is_measured(now_ns));
     }
 
-    fn count(&mut self, pending: &Pending, is_bridged: bool) {
+    fn count(&mut self, pending: &PendingAction, is_bridged: bool) {
         if let Some(totals) = self.totals(pending) {
             totals.begun += 1;
             totals.bridged += u64::from(is_bridged);
@@ -120,14 +117,14 @@ impl Actions {
         &mut self,
         venues: &mut Venues<'_>,
         bridges: &mut Bridges,
-        pending: Pending,
+        pending: PendingAction,
         way: Option<(u32, usize, Option<U256>)>,
     ) {
         self.count(&pending, way.is_some());
         let Some((from, bridge, sold)) = way else { return self.submit(venues, pending) };
         let accounts = &venues.site(from).accounts;
         let origin = accounts.of_travellers + pending.rpc_node as u32;
-        let order = Order {
+        let order = TransferOrder {
             origin,
             account: venues.core(from).rpc_nodes[accounts.origin(origin)].account(),
             bridge: bridge as u32,
@@ -144,14 +141,14 @@ impl Actions {
     }
 
     /// Sends the transaction of an action whose funds are on its venue.
-    pub(super) fn submit(&mut self, venues: &mut Venues<'_>, pending: Pending) {
+    pub(super) fn submit(&mut self, venues: &mut Venues<'_>, pending: PendingAction) {
         match act(venues, pending.venue, pending.rpc_node, pending.action.kind, pending.draws) {
             Some(tx) => drop(self.acting.insert(tx, pending)),
             None => self.fail(&pending),
         }
     }
 
-    fn fail(&mut self, pending: &Pending) {
+    fn fail(&mut self, pending: &PendingAction) {
         self.totals(pending).into_iter().for_each(|totals| totals.failed += 1);
     }
 
@@ -168,32 +165,46 @@ impl Actions {
         transfer: &Transfer,
     ) {
         let mut pending = self.bridging.take(number);
-        self.charge_transfer((venues, quotes), &mut pending, transfer, 1.0);
+        self.charge_transfer(venues, quotes, &mut pending, transfer, 1.0);
         self.submit(venues, pending);
     }
 
     /// An RPC node has the reply to a transaction, which may be an action's.
-    pub(super) fn on_reply(&mut self, prices: Prices<'_, '_>, tx: TxRef) {
+    pub(super) fn on_reply(&mut self, venues: &Venues<'_>, quotes: &Quotes, tx: TxRef) {
         let Some(mut pending) = self.acting.remove(&tx) else { return };
-        let is_served = self.charge_call(prices, &mut pending, tx, 1.0);
-        self.end(prices.0.now_ns, pending, is_served);
+        let is_served = self.charge_call(venues, quotes, &mut pending, tx, 1.0);
+        self.end(venues.now_ns, pending, is_served);
     }
 
-    pub(super) fn on_trip_begun(&mut self, trip: u32, pending: Pending, is_bridged: bool) {
+    pub(super) fn on_trip_begun(&mut self, trip: u32, pending: PendingAction, is_bridged: bool) {
         self.count(&pending, is_bridged);
         self.travelling.insert(trip, pending);
     }
 
     /// A leg with this share of an operation has crossed a bridge.
-    pub(super) fn on_leg_arrived(&mut self, prices: Prices<'_, '_>, trip: u32, share: f64, by: &Transfer) {
+    pub(super) fn on_leg_arrived(
+        &mut self,
+        venues: &Venues<'_>,
+        quotes: &Quotes,
+        trip: u32,
+        share: f64,
+        by: &Transfer,
+    ) {
         let Some(mut pending) = self.travelling.remove(&trip) else { return };
-        self.charge_transfer(prices, &mut pending, by, share);
+        self.charge_transfer(venues, quotes, &mut pending, by, share);
         self.travelling.insert(trip, pending);
     }
 
-    pub(super) fn on_leg_swapped(&mut self, prices: Prices<'_, '_>, trip: u32, share: f64, tx: TxRef) {
+    pub(super) fn on_leg_swapped(
+        &mut self,
+        venues: &Venues<'_>,
+        quotes: &Quotes,
+        trip: u32,
+        share: f64,
+        tx: TxRef,
+    ) {
         let Some(mut pending) = self.travelling.remove(&trip) else { return };
-        self.charge_call(prices, &mut pending, tx, share);
+        self.charge_call(venues, quotes, &mut pending, tx, share);
         self.travelling.insert(trip, pending);
     }
 
@@ -202,7 +213,14 @@ impl Actions {
     }
 
     /// Adds the fees of one of its transactions to an action.
-    fn charge(&mut self, (venues, quotes): Prices<'_, '_>, pending: &mut Pending, tx: TxRef, usage: Usage) {
+    fn charge(
+        &mut self,
+        venues: &Venues<'_>,
+        quotes: &Quotes,
+        pending: &mut PendingAction,
+        tx: TxRef,
+        usage: ExpectedUsage,
+    ) {
         let gas_wei = venues.tx(tx).paid.map_or(0.0, |paid| paid.fee_wei() as f64);
         let data_wei = usage.bytes * quotes.byte_wei(pending.rpc_node, tx.venue);
         pending.totals.gas_wei += gas_wei;
@@ -217,22 +235,42 @@ impl Actions {
     }
 
     /// Adds what it cost to bridge a share of its amount.
-    fn charge_transfer(&mut self, prices: Prices<'_, '_>, pending: &mut Pending, by: &Transfer, share: f64) {
+    fn charge_transfer(
+        &mut self,
+        venues: &Venues<'_>,
+        quotes: &Quotes,
+        pending: &mut PendingAction,
+        by: &Transfer,
+        share: f64,
+    ) {
         pending.totals.bridge_wei +=
             self.menu.routes[by.bridge as usize].fee_wei(&pending.action.part(share));
-        self.charge(prices, pending, by.deposit(), Usage::DEPOSIT);
-        self.charge(prices, pending, TxRef { venue: by.to, handle: by.arrived_by }, Usage::PAYOUT);
+        self.charge(venues, quotes, pending, by.deposit(), ExpectedUsage::DEPOSIT);
+        self.charge(
+            venues,
+            quotes,
+            pending,
+            TxRef { venue: by.to, handle: by.arrived_by },
+            ExpectedUsage::PAYOUT,
+        );
     }
 
     /// Adds what its call cost, for a share of its amount. Returns whether that succeeded.
-    fn charge_call(&mut self, prices: Prices<'_, '_>, pending: &mut Pending, tx: TxRef, share: f64) -> bool {
-        let (venues, action) = (prices.0, pending.action.part(share));
+    fn charge_call(
+        &mut self,
+        venues: &Venues<'_>,
+        quotes: &Quotes,
+        pending: &mut PendingAction,
+        tx: TxRef,
+        share: f64,
+    ) -> bool {
+        let action = pending.action.part(share);
         let trade = venues.site(tx.venue).markets.trades().swap(tx.handle);
         if venues.tx(tx).fate != Fate::Included {
             return false;
         }
         let (usage, fee) = (self.menu.kinds[action.kind].usage, self.menu.pool_fee);
-        self.charge(prices, pending, tx, usage);
+        self.charge(venues, quotes, pending, tx, usage);
         let ledger = &mut self.ledgers[pending.stream][tx.venue as usize];
         ledger.all_gas += usage.gas(venues.config(tx.venue).plan.fork);
         ledger.all_bytes += usage.bytes;
@@ -242,7 +280,7 @@ impl Actions {
         trade.is_none_or(|trade| trade.cost_ppb.is_some())
     }
 
-    fn end(&mut self, now_ns: u64, pending: Pending, is_served: bool) {
+    fn end(&mut self, now_ns: u64, pending: PendingAction, is_served: bool) {
         if !is_served {
             self.fail(&pending);
         } else if self.is_measured(pending.began_ns) {

@@ -1,7 +1,7 @@
 //! A Poisson process of users at one RPC node.
 
 use crate::rollup::venue::rpc::{DRAWS_PER_CLASS, field};
-use crate::workload::load::Load;
+use crate::workload::load::RateFactors;
 use sim_model::kernel::random::{Purpose, draw, exponential_duration};
 use sim_model::kernel::time::SimDuration;
 
@@ -18,7 +18,7 @@ pub(super) struct Arrivals {
     span_ns: [u64; 2],
     /// The number from which the next action is drawn.
     draws: u32,
-    load: Load,
+    load: RateFactors,
     /// Its rate never changes, and a user who finds the node down waits for it.
     is_steady: bool,
 }
@@ -43,7 +43,7 @@ impl Arrivals {
             next_ns: 0,
             span_ns,
             draws,
-            load: Load::default(),
+            load: RateFactors::default(),
             is_steady: false,
         };
         Self { next_ns: arrivals.after(span_ns[0]), ..arrivals }

@@ -7,8 +7,8 @@
 //! Wardrop's equilibrium as its scale falls. **Leaves out** routes over several bridges, and swaps that are split. **Parameters** [`BLUR`].
 
 use crate::rollup::bridge::contract;
-use crate::rollup::directory::View;
-use crate::rollup::venue::core::Core;
+use crate::rollup::directory::VenuesView;
+use crate::rollup::venue::core::FleetCore;
 use crate::rollup::venue::metering::keys_now;
 use parallel_evm::Address;
 use sim_model::chain::fee_market::KeyedBy;
@@ -23,21 +23,21 @@ const BLUR: f64 = 0.05;
 /// Options that are this many scales above the cheapest are never taken.
 const NEGLIGIBLE: f64 = 25.0;
 
-/// Positions in the prices and waits of an [`Offer`].
+/// Positions in the prices and waits of a [`VenueOffer`].
 pub(super) const ACTION: usize = 0;
 pub(crate) const DEPOSIT: usize = 1;
 pub(crate) const PAYOUT: usize = 2;
 
 /// The gas and bytes that users expect of a transaction.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Usage {
+pub(crate) struct ExpectedUsage {
     /// Under Osaka and under Amsterdam.
     gas: [f64; 2],
     /// Compressed.
     pub bytes: f64,
 }
 
-impl Usage {
+impl ExpectedUsage {
     /// The calls of the bridge contract. `tests/it/venues.rs` compares their gas with that of a run.
     pub const DEPOSIT: Self = Self { gas: [42_100.0, 50_900.0], bytes: 75.0 };
     pub const PAYOUT: Self = Self { gas: [65_100.0, 161_900.0], bytes: 90.0 };
@@ -49,14 +49,14 @@ impl Usage {
 
 /// A kind of transaction in the common mix.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Kind {
+pub(crate) struct KindInMix {
     pub kind: TxKind,
-    pub usage: Usage,
+    pub usage: ExpectedUsage,
     /// The only venue that offers it.
     pub only: Option<usize>,
 }
 
-impl Kind {
+impl KindInMix {
     pub fn is_swap(&self) -> bool {
         self.kind == TxKind::Swap
     }
@@ -64,7 +64,7 @@ impl Kind {
 
 /// A bridge as its users see it.
 #[derive(Clone, Debug)]
-pub(crate) struct Route {
+pub(crate) struct BridgeRoute {
     pub flat_wei: f64,
     /// The share of a swap's size that it keeps.
     pub fee: f64,
@@ -72,8 +72,8 @@ pub(crate) struct Route {
     pub delays_s: Vec<Option<f64>>,
 }
 
-impl Route {
-    pub fn fee_wei(&self, action: &Action) -> f64 {
+impl BridgeRoute {
+    pub fn fee_wei(&self, action: &UserAction) -> f64 {
         self.flat_wei + action.swap_wei * self.fee
     }
 }
@@ -82,8 +82,8 @@ impl Route {
 #[derive(Clone, Debug)]
 pub(crate) struct Menu {
     pub classes: Vec<ClassModel>,
-    pub kinds: Vec<Kind>,
-    pub routes: Vec<Route>,
+    pub kinds: Vec<KindInMix>,
+    pub routes: Vec<BridgeRoute>,
     /// What one token's reserve is worth in a pool with all liquidity.
     pub worth_wei: f64,
     /// As shares of a swap's size: what its pool keeps, and what it is worth beyond that.
@@ -97,7 +97,7 @@ pub(crate) struct Menu {
 
 impl Menu {
     /// Without bridges and the sizes of transactions.
-    pub fn new(venues: &View<'_>, classes: Vec<ClassModel>) -> Self {
+    pub fn new(venues: &VenuesView<'_>, classes: Vec<ClassModel>) -> Self {
         let (plan, configs) = (&venues.config(0).plan, || venues.fleets().map(|first| venues.config(first)));
         let kind = |(kind, _): &(TxKind, u64)| {
             let gas = |fork| {
@@ -105,9 +105,9 @@ impl Menu {
                     .find(|config| config.plan.fork == fork)
                     .map_or(0.0, |config| config.economy.expected_gas(*kind) as f64)
             };
-            Kind {
+            KindInMix {
                 kind: *kind,
-                usage: Usage { gas: [Fork::Osaka, Fork::Amsterdam].map(gas), bytes: 0.0 },
+                usage: ExpectedUsage { gas: [Fork::Osaka, Fork::Amsterdam].map(gas), bytes: 0.0 },
                 only: None,
             }
         };
@@ -128,19 +128,29 @@ impl Menu {
     }
 
     /// What a user's call would touch.
-    pub fn keys(&self, venues: &View<'_>, now_ns: u64, rpc_node: usize, kind: usize, draws: u32) -> Keys {
-        let keys_on = |core: &Core| keys_now(core, now_ns, 0, &core.intended(rpc_node, kind as u8, draws));
-        Keys(self.keyed.iter().map(|(keyed_by, venue)| (*keyed_by, keys_on(venues.core(*venue)))).collect())
+    pub fn keys(
+        &self,
+        venues: &VenuesView<'_>,
+        now_ns: u64,
+        rpc_node: usize,
+        kind: usize,
+        draws: u32,
+    ) -> FeeKeys {
+        let keys_on =
+            |core: &FleetCore| keys_now(core, now_ns, 0, &core.intended(rpc_node, kind as u8, draws));
+        FeeKeys(
+            self.keyed.iter().map(|(keyed_by, venue)| (*keyed_by, keys_on(venues.core(*venue)))).collect(),
+        )
     }
 
     /// What a traveller's swap touches: the pool, and its tokens, which it does not declare.
-    pub fn keys_of_pool(&self, venues: &View<'_>, pool: usize) -> Keys {
+    pub fn keys_of_pool(&self, venues: &VenuesView<'_>, pool: usize) -> FeeKeys {
         let economy = &venues.config(0).economy;
         let keys = self.keyed.keys().map(|keyed_by| {
             let tokens = economy.pair(pool).into_iter().filter(|_| *keyed_by == KeyedBy::WriteSet);
             (*keyed_by, std::iter::once(economy.pools()[pool]).chain(tokens).collect())
         });
-        Keys(keys.collect())
+        FeeKeys(keys.collect())
     }
 
     /// The keys of a deposit or a payout, with their probabilities. Each writes one of the tokens, and only a payout writes the bridge.
@@ -165,17 +175,17 @@ impl Menu {
 
 /// The accounts that may give a call a price or a wait of its own, by how a fee market knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Keys(pub Vec<(KeyedBy, Vec<Address>)>);
+pub(crate) struct FeeKeys(pub Vec<(KeyedBy, Vec<Address>)>);
 
-impl Keys {
-    pub fn on(&self, offer: &Offer) -> &[Address] {
+impl FeeKeys {
+    pub fn on(&self, offer: &VenueOffer) -> &[Address] {
         self.0.iter().find(|(keyed_by, _)| Some(*keyed_by) == offer.keyed_by).map_or(&[], |(_, keys)| keys)
     }
 }
 
 /// What a user wants to do.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Action {
+pub(crate) struct UserAction {
     /// Position in the mix.
     pub kind: usize,
     /// What a swap sells; 0 for other actions.
@@ -183,14 +193,14 @@ pub(crate) struct Action {
     pub waiting_wei_per_s: f64,
 }
 
-impl Action {
+impl UserAction {
     /// This action with a share of its amount.
     pub fn part(&self, share: f64) -> Self {
         Self { swap_wei: self.swap_wei * share, ..*self }
     }
 
     /// What it costs a user whose funds are on the venue; infinite if it is not offered there.
-    pub fn cost_wei(&self, menu: &Menu, venue: usize, offer: &Offer) -> f64 {
+    pub fn cost_wei(&self, menu: &Menu, venue: usize, offer: &VenueOffer) -> f64 {
         let (kind, sold_wei) = (&menu.kinds[self.kind], self.swap_wei * (1.0 - menu.pool_fee));
         if !offer.is_open || kind.only.is_some_and(|only| only != venue) {
             return f64::INFINITY;
@@ -211,7 +221,7 @@ impl Action {
 
 /// A venue as a user sees it for one action.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Offer {
+pub(crate) struct VenueOffer {
     pub is_open: bool,
     pub fork: Fork,
     pub keyed_by: Option<KeyedBy>,
@@ -226,9 +236,9 @@ pub(crate) struct Offer {
     pub depth: f64,
 }
 
-impl Offer {
+impl VenueOffer {
     /// The fees for the gas and the data of one transaction.
-    pub fn fees_wei(&self, usage: Usage, call: usize) -> f64 {
+    pub fn fees_wei(&self, usage: ExpectedUsage, call: usize) -> f64 {
         usage.gas(self.fork) * self.gas_wei[call] + usage.bytes * self.byte_wei + self.batch_wei
     }
 }
@@ -268,9 +278,9 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    pub fn consider(&mut self, menu: &Menu, policy: Policy, action: &Action, offers: &[Offer]) {
+    pub fn consider(&mut self, menu: &Menu, policy: Policy, action: &UserAction, offers: &[VenueOffer]) {
         let routes = if policy == Policy::Cheapest { &menu.routes[..] } else { &[] };
-        let cost_wei = |offer: &Offer, usage, call: usize| {
+        let cost_wei = |offer: &VenueOffer, usage, call: usize| {
             offer.fees_wei(usage, call) + offer.wait_s[call] * action.waiting_wei_per_s
         };
         self.direct_wei.clear();
@@ -287,12 +297,12 @@ impl Options {
             let served = || route.delays_s.iter().zip(offers);
             to_wei.clear();
             to_wei.extend(served().zip(&self.direct_wei).map(|((delay_s, offer), direct_wei)| {
-                delay_s.map_or(f64::INFINITY, |_| direct_wei + cost_wei(offer, Usage::PAYOUT, PAYOUT))
+                delay_s.map_or(f64::INFINITY, |_| direct_wei + cost_wei(offer, ExpectedUsage::PAYOUT, PAYOUT))
             }));
             let beyond_wei = logit(to_wei, self.scale_wei) + route.fee_wei(action);
             from_wei.clear();
             from_wei.extend(served().map(|(delay_s, offer)| {
-                let deposit_wei = cost_wei(offer, Usage::DEPOSIT, DEPOSIT);
+                let deposit_wei = cost_wei(offer, ExpectedUsage::DEPOSIT, DEPOSIT);
                 delay_s.map_or(f64::INFINITY, |delay_s| {
                     deposit_wei + delay_s * action.waiting_wei_per_s + beyond_wei
                 })

@@ -3,14 +3,14 @@
 //! **Captures** the costs of [any action](super::decision) for every leg. Legs run in parallel, so the slowest decides the wait.
 //! **Leaves out** gains from differences between the pools' prices, and the risk of failure.
 
-use super::decision::{ACTION, Action, DEPOSIT, Keys, Menu, Offer, PAYOUT, Usage};
+use super::decision::{ACTION, DEPOSIT, ExpectedUsage, FeeKeys, Menu, PAYOUT, UserAction, VenueOffer};
 use parallel_evm::contracts::amm::Fee;
 use sim_model::rollup::bridge::params::PolicyPlan;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Journey {
-    pub action: Action,
-    pub keys: Keys,
+    pub action: UserAction,
+    pub keys: FeeKeys,
     pub strategy: PolicyPlan,
     pub home: usize,
     /// The venue that gets the largest part, on which the action counts.
@@ -34,10 +34,10 @@ impl Journey {
     }
 
     /// Its cost; infinite if a leg is unreachable.
-    pub fn cost_wei(&self, menu: &Menu, offers: &[Offer]) -> f64 {
+    pub fn cost_wei(&self, menu: &Menu, offers: &[VenueOffer]) -> f64 {
         let (mut cost_wei, mut longest_s) = (0.0, 0.0);
         for (venue, share) in self.legs.iter().copied() {
-            let (part, mut wait_s) = (Action { waiting_wei_per_s: 0.0, ..self.action.part(share) }, 0.0);
+            let (part, mut wait_s) = (UserAction { waiting_wei_per_s: 0.0, ..self.action.part(share) }, 0.0);
             if self.strategy.trades() {
                 cost_wei += part.cost_wei(menu, venue, &offers[venue]);
                 wait_s += offers[venue].wait_s[ACTION];
@@ -51,8 +51,8 @@ impl Journey {
                     return f64::INFINITY;
                 };
                 cost_wei += route.fee_wei(&part)
-                    + offers[from].fees_wei(Usage::DEPOSIT, DEPOSIT)
-                    + offers[to].fees_wei(Usage::PAYOUT, PAYOUT);
+                    + offers[from].fees_wei(ExpectedUsage::DEPOSIT, DEPOSIT)
+                    + offers[to].fees_wei(ExpectedUsage::PAYOUT, PAYOUT);
                 wait_s += offers[from].wait_s[DEPOSIT] + delay_s + offers[to].wait_s[PAYOUT];
             }
             longest_s = f64::max(longest_s, wait_s);

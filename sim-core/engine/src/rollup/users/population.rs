@@ -4,14 +4,14 @@
 //! values and its home, and follows its class's policy. A burst is a second process of each class that calls its application.
 //! **Leaves out** the path from a user to the RPC node, and users who retry.
 
-use super::actions::{Actions, Pending};
+use super::actions::{Actions, PendingAction};
 use super::arrivals::Arrivals;
-use super::decision::{Action, Menu, Offer, Options, pick};
+use super::decision::{Menu, Options, UserAction, VenueOffer, pick};
 use super::quotes::Quotes;
 use super::travellers::Trips;
 use crate::execution::host::FleetTimer;
 use crate::rollup::bridge::Bridges;
-use crate::rollup::directory::{TxRef, Venues, View};
+use crate::rollup::directory::{TxRef, Venues, VenuesView};
 use crate::rollup::liquidity::float;
 use crate::rollup::venue::rpc::{BURST_DRAWS, DRAWS_PER_CLASS, RpcNode, field};
 use sim_model::kernel::ids::NodeId;
@@ -27,7 +27,7 @@ const TRAVELLERS_ENTITY: u64 = 1 << 38;
 
 /// The users of one class at one RPC node.
 #[derive(Clone)]
-pub(crate) struct Stream {
+pub(crate) struct UserStream {
     pub class: usize,
     pub rpc_node: usize,
     node: NodeId,
@@ -39,8 +39,8 @@ pub(crate) struct Stream {
     pub(super) arrivals: Arrivals,
 }
 
-impl Stream {
-    fn new(venues: &View<'_>, class: usize, rpc_node: usize, weight: f64, arrivals: Arrivals) -> Self {
+impl UserStream {
+    fn new(venues: &VenuesView<'_>, class: usize, rpc_node: usize, weight: f64, arrivals: Arrivals) -> Self {
         let RpcNode { node, region, .. } = venues.core(0).rpc_nodes[rpc_node];
         Self { class, rpc_node, node, region, weight, funds: None, arrivals }
     }
@@ -51,7 +51,10 @@ impl Stream {
 }
 
 /// The streams of some classes, or a class with a region that has no RPC node.
-pub(crate) fn streams(venues: &View<'_>, classes: &[ClassModel]) -> Result<Vec<Stream>, (usize, u16)> {
+pub(crate) fn streams(
+    venues: &VenuesView<'_>,
+    classes: &[ClassModel],
+) -> Result<Vec<UserStream>, (usize, u16)> {
     let rpc_nodes = &venues.core(0).rpc_nodes[..venues.site(0).rollups.labels.rpc_nodes()];
     let config = venues.config(0);
     let in_region = |region: u32| {
@@ -88,7 +91,13 @@ pub(crate) fn streams(venues: &View<'_>, classes: &[ClassModel]) -> Result<Vec<S
                 let RpcNode { seed, entity, .. } = rpc_nodes[at];
                 let draws = class as u32 * DRAWS_PER_CLASS + first;
                 let arrivals = Arrivals::new(seed, entity, draws, rate, [weight, total], span_ns);
-                streams.push(Stream::new(venues, class, at, share * weight as f64 / total as f64, arrivals));
+                streams.push(UserStream::new(
+                    venues,
+                    class,
+                    at,
+                    share * weight as f64 / total as f64,
+                    arrivals,
+                ));
             }
         }
     }
@@ -96,11 +105,11 @@ pub(crate) fn streams(venues: &View<'_>, classes: &[ClassModel]) -> Result<Vec<S
 }
 
 #[derive(Clone)]
-pub(crate) struct Population {
+pub(crate) struct UserPopulation {
     menu: Arc<Menu>,
     /// By class.
     mixes: Arc<[Weighted]>,
-    pub streams: Vec<Stream>,
+    pub streams: Vec<UserStream>,
     pub quotes: Quotes,
     pub actions: Actions,
     pub trips: Option<Trips>,
@@ -109,11 +118,11 @@ pub(crate) struct Population {
     /// By venue: the transactions that wait there at the start.
     pub backlogs: Vec<f64>,
     options: Options,
-    offers: Vec<Offer>,
+    offers: Vec<VenueOffer>,
 }
 
-impl Population {
-    pub fn new(menu: Arc<Menu>, streams: Vec<Stream>, quotes: Quotes, actions: Actions) -> Self {
+impl UserPopulation {
+    pub fn new(menu: Arc<Menu>, streams: Vec<UserStream>, quotes: Quotes, actions: Actions) -> Self {
         let mix = |class| Weighted::new(menu.weights(class)).expect("a mix has weight");
         let (backlogs, options, offers) = Default::default();
         Self {
@@ -131,7 +140,7 @@ impl Population {
     }
 
     /// The users of a fleet with a demand of its own.
-    pub fn closed(venues: &View<'_>) -> Self {
+    pub fn closed(venues: &VenuesView<'_>) -> Self {
         let (plan, exactly) =
             (&venues.config(0).plan, |median_wei| LogNormalWei { median_wei, p90_ppm: WHOLE_PPM });
         let class = ClassModel {
@@ -159,7 +168,7 @@ impl Population {
                     [1, origins],
                     span_ns,
                 );
-                Stream::new(venues, classes.len(), origin as usize, 0.0, arrivals.steady())
+                UserStream::new(venues, classes.len(), origin as usize, 0.0, arrivals.steady())
             }));
             classes.push(ClassModel { rate_milli_tps, policy: Policy::Travel(number), ..classes[0].clone() });
         }
@@ -246,7 +255,7 @@ impl Population {
             return;
         }
         let sold = menu.kinds[kind].is_swap().then(|| config.economy.swap_amount(random(field::CALL)));
-        let action = Action {
+        let action = UserAction {
             kind,
             swap_wei: sold.map_or(0.0, |units| float(units) / RESERVE as f64 * menu.worth_wei),
             waiting_wei_per_s: stream.amount_wei(field::WAITING, draws, class.waiting),
@@ -278,7 +287,7 @@ impl Population {
             self.actions.on_abstained(number, home, venues.now_ns);
         } else {
             let pending =
-                Pending::new(number, stream.rpc_node, draws, action, venue, venues.now_ns, value_wei);
+                PendingAction::new(number, stream.rpc_node, draws, action, venue, venues.now_ns, value_wei);
             self.actions.begin(venues, bridges, pending, bridge.map(|bridge| (home, bridge, sold)));
         }
     }
@@ -314,7 +323,7 @@ impl Population {
             if journey.cost_wei(menu, &self.offers) > value_wei {
                 return self.actions.on_abstained(number, journey.home as u32, now_ns);
             }
-            let pending = Pending::new(
+            let pending = PendingAction::new(
                 number,
                 stream.rpc_node,
                 draws,
@@ -334,16 +343,18 @@ impl Population {
         let stream = &self.streams[number];
         let mut numbers = stream.arrivals.earlier_draws();
         for (venue, backlog) in (0..).zip(&self.backlogs) {
-            let weight = |stream: &Stream| {
+            let weight = |stream: &UserStream| {
                 stream.weight * stream.funds.as_ref().map_or(1.0, |funds| funds.of(venue).max(f64::EPSILON))
             };
             let share = weight(stream) / self.streams.iter().map(weight).sum::<f64>();
             for draws in numbers.by_ref().take((backlog * share).round() as usize) {
                 let kind = self.mixes[stream.class]
                     .sample(venues.core(0).rpc_nodes[stream.rpc_node].random(field::KIND, draws));
-                let action = Action { kind, swap_wei: 0.0, waiting_wei_per_s: 0.0 };
-                self.actions
-                    .submit(venues, Pending::new(number, stream.rpc_node, draws, action, venue, 0, 0.0));
+                let action = UserAction { kind, swap_wei: 0.0, waiting_wei_per_s: 0.0 };
+                self.actions.submit(
+                    venues,
+                    PendingAction::new(number, stream.rpc_node, draws, action, venue, 0, 0.0),
+                );
             }
         }
     }

@@ -5,12 +5,13 @@
 //! Other rollups quote after each block, so silence means that they are idle: prices fall, and the queue drains. Where blocks come
 //! with the L1's, a node reads the quote from each. **Leaves out** the prices of pools.
 
-use super::decision::{ACTION, DEPOSIT, Keys, Menu, Offer, PAYOUT};
+use super::decision::{ACTION, DEPOSIT, FeeKeys, Menu, PAYOUT, VenueOffer};
+use crate::consensus::chain::offers::L1Fees;
 use crate::execution::host::FleetTimer;
 use crate::net::message::CONTROL_BYTES;
-use crate::rollup::directory::{Venues, View};
+use crate::rollup::directory::{Venues, VenuesView};
 use crate::rollup::economy::posting::{L1Prices, byte_wei};
-use crate::rollup::venue::Quote;
+use crate::rollup::venue::VenueQuote;
 use crate::rollup::venue::context::{Mailbox, Port};
 use sim_model::chain::fee_market::MarketState;
 use sim_model::rollup::params::RulesPlan;
@@ -29,21 +30,21 @@ const MINED_INTERVALS: u64 = 8;
 
 /// How the venues of an economy quote.
 #[derive(Clone, Copy)]
-pub(crate) struct Schedule {
+pub(crate) struct QuoteSchedule {
     pub interval_ns: u64,
     pub measured_ns: [u64; 2],
     /// The L1's prices until a batcher has polled it.
     pub first_prices: L1Prices,
 }
 
-impl Schedule {
-    pub fn l1_prices(&self, quote: &Quote) -> L1Prices {
-        let seen = |(gas_wei, blob_gas_wei)| L1Prices {
-            gas_wei: gas_wei as f64,
-            blob_gas_wei: blob_gas_wei as f64,
+impl QuoteSchedule {
+    pub fn l1_prices(&self, quote: &VenueQuote) -> L1Prices {
+        let seen = |fees: L1Fees| L1Prices {
+            gas_wei: fees.base_fee_wei as f64,
+            blob_gas_wei: fees.blob_fee_wei as f64,
             ..self.first_prices
         };
-        quote.l1_prices_wei.map_or(self.first_prices, seen)
+        quote.l1_fees.map_or(self.first_prices, seen)
     }
 }
 
@@ -54,9 +55,9 @@ struct Published {
     interval_ns: u64,
     /// A user's wait includes its delay this many times.
     ways: u64,
-    quote: Quote,
+    quote: VenueQuote,
     /// With the tip as its price of gas, and without a wait.
-    offer: Offer,
+    offer: VenueOffer,
 }
 
 /// What one node knows of one venue.
@@ -83,7 +84,7 @@ pub(crate) struct Sums {
 #[derive(Clone)]
 pub(crate) struct Quotes {
     /// `None` if quotes follow blocks.
-    schedule: Option<Schedule>,
+    schedule: Option<QuoteSchedule>,
     /// By RPC node and venue.
     known: Vec<Vec<KnownVenue>>,
     messages: Mailbox<(usize, Arc<Published>)>,
@@ -93,7 +94,7 @@ pub(crate) struct Quotes {
 
 impl Quotes {
     /// Quotes for the first `rpc_nodes` RPC nodes, which know how the venues start.
-    pub fn new(venues: &View<'_>, rpc_nodes: usize, schedule: Option<Schedule>) -> Self {
+    pub fn new(venues: &VenuesView<'_>, rpc_nodes: usize, schedule: Option<QuoteSchedule>) -> Self {
         let count = if rpc_nodes > 0 { venues.count() } else { 0 };
         let sums = vec![Sums::default(); count as usize];
         let quotes = Self { schedule, known: Vec::new(), messages: Mailbox::new(Port::Quotes), sums };
@@ -106,10 +107,10 @@ impl Quotes {
         Self { known: vec![(0..count).map(first).collect(); rpc_nodes], ..quotes }
     }
 
-    fn current(&self, venues: &View<'_>, venue: u32, sent_ns: u64) -> Arc<Published> {
+    fn current(&self, venues: &VenuesView<'_>, venue: u32, sent_ns: u64) -> Arc<Published> {
         let (site, config, rollup) = (venues.site(venue), venues.config(venue), venues.rollup(venue));
         let (quote, plan) = (site.rollups.quote(rollup, sent_ns, self.schedule.is_none()), &config.plan);
-        let offer = Offer {
+        let offer = VenueOffer {
             is_open: config.start_of(rollup).is_none_or(|start| start.is_open),
             fork: plan.fork,
             keyed_by: config.keyed_by(),
@@ -156,10 +157,9 @@ impl Quotes {
     fn publish(&mut self, venues: &mut Venues<'_>, venue: u32) -> u64 {
         let (now_ns, from) = (venues.now_ns, venues.sequencer(venue));
         let (published, sums) = (self.current(&venues.view(), venue, now_ns), &mut self.sums[venue as usize]);
-        if self
-            .schedule
-            .is_some_and(|Schedule { measured_ns: [from_ns, to_ns], .. }| (from_ns..to_ns).contains(&now_ns))
-        {
+        if self.schedule.is_some_and(|QuoteSchedule { measured_ns: [from_ns, to_ns], .. }| {
+            (from_ns..to_ns).contains(&now_ns)
+        }) {
             sums.count += 1.0;
             sums.base_fee_wei += published.quote.prices.base_fee_wei as f64;
             let MarketState { base_fee_wei, by_key, .. } = &published.quote.prices;
@@ -207,8 +207,8 @@ impl Quotes {
         now_ns: u64,
         menu: &Menu,
         rules: &RulesPlan,
-        keys: &Keys,
-        into: &mut Vec<Offer>,
+        keys: &FeeKeys,
+        into: &mut Vec<VenueOffer>,
     ) {
         into.clear();
         into.extend(self.known[rpc_node].iter().map(|KnownVenue { latest, delay_ns, .. }| {
@@ -238,7 +238,7 @@ impl Quotes {
                     }
                 }
             }
-            Offer { gas_wei, wait_s, ..*offer }
+            VenueOffer { gas_wei, wait_s, ..*offer }
         }));
     }
 

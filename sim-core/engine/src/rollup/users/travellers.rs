@@ -16,13 +16,13 @@
 mod report;
 mod together;
 
-use super::decision::{Action, Menu};
+use super::decision::{Menu, UserAction};
 use super::journey::Journey;
-use super::population::Stream;
+use super::population::UserStream;
 use crate::net::message::CONTROL_BYTES;
 use crate::rollup::bridge::MESSAGE_TAG;
-use crate::rollup::bridge::transfers::{self, Order, Owner, Step, Transfer, Transfers, fee};
-use crate::rollup::directory::{TxRef, Venues, View};
+use crate::rollup::bridge::transfers::{self, BridgeStep, Owner, Transfer, TransferOrder, Transfers, fee};
+use crate::rollup::directory::{TxRef, Venues, VenuesView};
 use crate::rollup::liquidity::pool::Pool;
 use crate::rollup::liquidity::{Reserves, float};
 use crate::rollup::venue::context::{Mailbox, Port};
@@ -141,11 +141,11 @@ pub(super) struct Planned {
 }
 
 impl Planned {
-    pub fn journey(&self, venues: &View<'_>, menu: &Menu, waiting_wei_per_s: f64) -> Journey {
+    pub fn journey(&self, venues: &VenuesView<'_>, menu: &Menu, waiting_wei_per_s: f64) -> Journey {
         let trip = &self.trip;
         let kind = menu.kinds.iter().position(|kind| kind.is_swap()).expect("travellers swap");
         Journey {
-            action: Action {
+            action: UserAction {
                 kind,
                 swap_wei: float(trip.amount) / RESERVE as f64 * menu.worth_wei,
                 waiting_wei_per_s,
@@ -167,7 +167,7 @@ impl Trip {
 
 impl Trips {
     /// Travellers who know the genesis, if there are any.
-    pub fn new(venues: &View<'_>, plans: &[TravellersPlan], places: &Shares) -> Option<Self> {
+    pub fn new(venues: &VenuesView<'_>, plans: &[TravellersPlan], places: &Shares) -> Option<Self> {
         plans.first()?;
         let (config, origins) = (venues.config(0), venues.site(0).accounts.of_travellers as usize);
         let pool = |venue| {
@@ -250,7 +250,7 @@ impl Trips {
         &self,
         venues: &mut Venues<'_>,
         bridges: &[BridgePlan],
-        stream: &Stream,
+        stream: &UserStream,
         draws: u32,
         number: u32,
     ) -> Planned {
@@ -363,7 +363,7 @@ impl Trips {
         );
         let call =
             transfers::request(config, trip.account, pool, input, config.economy.gas_limit(TxKind::Swap));
-        transfers.enter(venues, leg.rollup, rpc_node, Step::Swap(number), call)
+        transfers.enter(venues, leg.rollup, rpc_node, BridgeStep::Swap(number), call)
     }
 
     fn submit(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, tx: TxRef) {
@@ -389,7 +389,7 @@ impl Trips {
         let token = if second { (trip.pool + 1) % tokens } else { trip.pool };
         let (from, to) = if homewards { (leg.rollup, trip.home) } else { (trip.home, leg.rollup) };
         let (owner, origin, Trip { account, deadline_ns, .. }) = (Owner::Leg(number), trip.origin, trip);
-        let order = Order {
+        let order = TransferOrder {
             owner,
             origin,
             account: *account,
@@ -444,7 +444,7 @@ impl Trips {
     /// Notes what the trades in a block have paid out.
     pub fn on_executed(&mut self, transfers: &Transfers, venue: u32, block: &NewBlock) {
         for (tx, receipt) in block.receipts().map(|(handle, receipt)| (TxRef { venue, handle }, receipt)) {
-            if let Some(Step::Swap(leg)) = transfers.step(tx) {
+            if let Some(BridgeStep::Swap(leg)) = transfers.step(tx) {
                 let leg = &mut self.legs[leg as usize];
                 (leg.swap, leg.out) =
                     (Some(tx), receipt.success.then(|| U256::from_be_slice(&receipt.output)));
@@ -504,8 +504,8 @@ impl Trips {
     /// The RPC node learns that a user's transaction was refused. Unless it was in a bundle, it is retried until the deadline.
     pub fn on_refused(&mut self, venues: &mut Venues<'_>, transfers: &mut Transfers, handle: TxRef) {
         let (leg, sent) = match transfers.step(handle) {
-            Some(Step::Swap(leg)) => (leg, None),
-            Some(Step::Transfer(_, number)) => {
+            Some(BridgeStep::Swap(leg)) => (leg, None),
+            Some(BridgeStep::Transfer(_, number)) => {
                 let Owner::Leg(leg) = transfers[number].owner else { return };
                 (leg, Some(number))
             }

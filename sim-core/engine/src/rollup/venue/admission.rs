@@ -6,7 +6,7 @@
 //! `execution/gethexec/sequencer.go`: `createBlock` and `NonceFailureCacheExpiry`. **Checked against** the share of users who can
 //! pay (`tests/it/rollup_admission.rs`).
 
-use super::queue::Waiting;
+use super::queue::QueuedTx;
 use sim_model::kernel::sorted::SortedSet;
 use sim_model::rollup::record::{AFTER_A_DROPPED_ONE, INVALID};
 
@@ -17,12 +17,12 @@ const GAP_EXPIRY_NS: u64 = 1_000_000_000;
 pub(crate) struct NonceGaps(SortedSet<(u32, u64)>);
 
 impl NonceGaps {
-    pub fn on_received(&mut self, tx: &Waiting) {
+    pub fn on_received(&mut self, tx: &QueuedTx) {
         self.0.remove(&(tx.sender, tx.nonce));
     }
 
     /// The transactions of a queue that are refused now, each with its reason.
-    pub fn refuse(&mut self, queue: &[Waiting], now_ns: u64, base_fee_wei: u64) -> Vec<(u32, u8)> {
+    pub fn refuse(&mut self, queue: &[QueuedTx], now_ns: u64, base_fee_wei: u64) -> Vec<(u32, u8)> {
         let mut refused = Vec::new();
         for tx in queue.iter().filter(|tx| tx.turn_ns <= now_ns) {
             let reason = if tx.max_fee_wei < base_fee_wei {

@@ -16,17 +16,18 @@
 //! sequencing by the next L1 proposer, liveness and reorganisations those of the L1. **Checked against** a replay of the
 //! canonical batches from the genesis, conservation of transactions and the wait for a slot (`tests/it/rollup_based.rs`).
 
-use super::batcher::{Batch, Batcher, Offers};
+use super::batcher::{Batch, Batcher, HostOffers};
 use super::carrier::Landing;
-use super::context::Context;
-use super::core::{Config, Core, NewBlock, Parent, Totals, beneficiary};
-use super::derive::Block;
-use super::filling::{Filled, Header, Verdict};
-use super::queue::{self, Budget, NoRoom, Terms, Waiting};
-use super::sizes::Contents;
-use super::stages::Role;
+use super::context::FleetContext;
+use super::core::{Config, FleetCore, NewBlock, ParentBlock, RollupTotals, beneficiary};
+use super::derive::L2Block;
+use super::filling::{FillOutcome, Filled, Header};
+use super::queue::{self, Budget, InclusionTerms, NoRoom, QueuedTx};
+use super::sizes::RawBatch;
+use super::stages::MachineRole;
 use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
+use crate::consensus::chain::offers::L1Fees;
 use crate::consensus::l1::{L1View, executed_head};
 use crate::execution::host::{FleetTimer, RunError};
 use crate::execution::state::WorldState;
@@ -38,9 +39,17 @@ use sim_model::net::message::MessageKind;
 use sim_model::rollup::params::SequencingPlan;
 use sim_model::rollup::record::Fate;
 use sim_model::rollup::settled::NONE;
-use sim_model::rollup::venue::paid::Paid;
+use sim_model::rollup::venue::paid::RollupPaid;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+/// The slot of the L1 that a batch is built for.
+#[derive(Clone, Copy)]
+struct L1Slot {
+    slot: u32,
+    /// The fees of its block, as its proposer expects them.
+    fees: L1Fees,
+}
 
 /// Proposers a transaction is sent to at once.
 pub const LEADERS: u32 = 2;
@@ -94,7 +103,7 @@ struct Built {
     ready_ns: u64,
     txs: Vec<u32>,
     /// What they paid.
-    paid: Vec<Paid>,
+    paid: Vec<RollupPaid>,
     no_room: NoRoom,
 }
 
@@ -107,7 +116,7 @@ impl Built {
     }
 
     /// Marks its transactions as included.
-    fn include(&self, core: &mut Core) {
+    fn include(&self, core: &mut FleetCore) {
         let place = core.place(self.rollup);
         core.active[place].totals.blocks += 1;
         core.active[place].totals.gas_used += self.gas_used;
@@ -155,7 +164,7 @@ impl Based {
     }
 
     /// Sets the timers of all slots: a proposer that is down misses its own only.
-    pub fn start(&self, cx: &mut Context<'_>) {
+    pub fn start(&self, cx: &mut FleetContext<'_>) {
         let after_ns = |ns: u64| if self.first_slots.is_some() { 1 } else { ns };
         let slot_ns = cx.config().slot_ns;
         for slot in 1..=self.last_slot {
@@ -174,7 +183,7 @@ impl Based {
     }
 
     /// Without a clock, an RPC node updates the first slot that it can reach. Returns the time until its next check, ns.
-    fn look_ahead(&mut self, cx: &mut Context<'_>, l1: &impl L1View, rpc_node: usize) -> u64 {
+    fn look_ahead(&mut self, cx: &mut FleetContext<'_>, l1: &impl L1View, rpc_node: usize) -> u64 {
         let (now, node, slot_ns) = (cx.now, cx.core.rpc_nodes[rpc_node].node, cx.config().slot_ns);
         let Some(first) = self.first_slots.as_mut().map(|slots| &mut slots[rpc_node]) else { return slot_ns };
         while *first <= self.last_slot {
@@ -188,7 +197,7 @@ impl Based {
     }
 
     /// Whether a slot's proposer builds now. If it is too early, its timer is set again.
-    fn is_due(&self, cx: &mut Context<'_>, l1: &impl L1View, slot: u32) -> bool {
+    fn is_due(&self, cx: &mut FleetContext<'_>, l1: &impl L1View, slot: u32) -> bool {
         if self.first_slots.is_none() {
             // If the node was down, its slot has begun without it.
             return cx.now_ns < u64::from(slot) * cx.config().slot_ns;
@@ -207,7 +216,7 @@ impl Based {
     // --- from users to proposers -----------------------------------------------------------------------
 
     /// An RPC node sends transactions to the proposers of the next slots that do not have them.
-    pub fn send(&mut self, cx: &mut Context<'_>, rpc_node: usize, txs: &[u32]) {
+    pub fn send(&mut self, cx: &mut FleetContext<'_>, rpc_node: usize, txs: &[u32]) {
         let by_clock = ((cx.now_ns + self.lead_ns) / cx.config().slot_ns) as u32 + 1;
         let first = self.first_slots.as_ref().map_or(by_clock, |slots| slots[rpc_node]);
         for slot in first..=self.last_slot.min(first + LEADERS - 1) {
@@ -230,7 +239,7 @@ impl Based {
     }
 
     /// Transactions have reached a proposer.
-    pub fn on_transactions(&mut self, cx: &mut Context<'_>, number: u32) {
+    pub fn on_transactions(&mut self, cx: &mut FleetContext<'_>, number: u32) {
         let (slot, txs) = std::mem::take(&mut self.messages[number as usize]);
         for tx in &txs {
             let tx = &mut cx.core.txs[*tx as usize];
@@ -244,7 +253,7 @@ impl Based {
     }
 
     /// An RPC node retransmits the transactions that are not on the L1.
-    pub fn on_resend(&mut self, cx: &mut Context<'_>, l1: &mut impl L1View, rpc_node: usize) {
+    pub fn on_resend(&mut self, cx: &mut FleetContext<'_>, l1: &mut impl L1View, rpc_node: usize) {
         let node = cx.core.rpc_nodes[rpc_node].node;
         let (wait_ns, head) = (self.look_ahead(cx, l1, rpc_node), executed_head(l1, node));
         let mut states: SortedMap<u32, Option<&WorldState>> = SortedMap::new();
@@ -268,11 +277,11 @@ impl Based {
     /// When a batch cannot be executed at all.
     pub fn on_slot(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         l1: &mut impl L1View,
         batcher: &mut Batcher,
         slot: u32,
-    ) -> Result<Vec<Block>, RunError> {
+    ) -> Result<Vec<L2Block>, RunError> {
         let mut blocks = Vec::new();
         if !self.is_due(cx, l1, slot) {
             return Ok(blocks);
@@ -289,14 +298,8 @@ impl Based {
         for (rollup, txs) in by_rollup {
             cx.core.activate(rollup);
             let previous = self.latest(l1, rollup, head);
-            blocks.extend(self.build(
-                cx,
-                batcher,
-                (slot, l1.next_prices(head).unwrap_or_default()),
-                rollup,
-                previous,
-                &txs,
-            )?);
+            let l1_slot = L1Slot { slot, fees: l1.next_prices(head).unwrap_or_default() };
+            blocks.extend(self.build(cx, batcher, l1_slot, rollup, previous, &txs)?);
         }
         Ok(blocks)
     }
@@ -304,13 +307,13 @@ impl Based {
     /// Builds a rollup's batch on top of the post `previous`.
     fn build(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         batcher: &mut Batcher,
-        (slot, l1_prices_wei): (u32, (u64, u128)),
+        L1Slot { slot, fees }: L1Slot,
         rollup: u32,
         previous: Option<u32>,
         txs: &SortedSet<u32>,
-    ) -> Result<Option<Block>, RunError> {
+    ) -> Result<Option<L2Block>, RunError> {
         let node = self.schedule.proposer(slot);
         let (class, core) = (cx.class(node), &mut *cx.core);
         core.check_wallets(rollup, slot)?;
@@ -323,8 +326,8 @@ impl Based {
         }
         let admitted = txs.iter().filter(|tx| !core.censors(node, **tx)).map(|tx| core.waiting(*tx));
         // The proposer compresses the batch itself, so it cuts it by the signed sizes.
-        let mut queue: Vec<Waiting> =
-            admitted.map(|tx| Waiting { estimated_bytes: tx.bytes, ..tx }).collect();
+        let mut queue: Vec<QueuedTx> =
+            admitted.map(|tx| QueuedTx { estimated_bytes: tx.bytes, ..tx }).collect();
         // By nonce among those that came in one message.
         queue.sort_by_key(|waiting| (waiting.turn_ns, waiting.nonce));
         queue::sort(&mut queue, config.plan.rules.order, parent.base_fee_wei);
@@ -337,14 +340,14 @@ impl Based {
         let (room, limit) =
             (config.budget(config.plan.rules.gas_limit), config.plan.batcher.capacity_bytes());
         let base_fee_wei = parent.base_fee_wei;
-        let mut terms = Terms { now_ns: u64::MAX, base_fee_wei, room, is_out: &|_| false };
+        let mut terms = InclusionTerms { now_ns: u64::MAX, base_fee_wei, room, is_out: &|_| false };
         let (filled, raw_bytes, packed) = loop {
             let failed = |reason: String| RunError::Execution { chain: config.chain, slot, reason };
             match core
                 .fill(&parent, header, &queue, terms, BlockUse::new(room.gas))
                 .map_err(|error| failed(error.to_string()))?
             {
-                Verdict::Empty => {
+                FillOutcome::Empty => {
                     core.carrier.iter_mut().for_each(|carrier| {
                         let waits = carrier.waits.entry(rollup).or_default();
                         (waits.last_served_ns, waits.queues_s) = (cx.now_ns, BTreeMap::new());
@@ -352,10 +355,10 @@ impl Based {
                     return Ok(None);
                 }
                 // They may be valid on another branch: their RPC node sends them again.
-                Verdict::Invalid(invalid) => queue.retain(|waiting| !invalid.contains(&waiting.tx)),
-                Verdict::Filled(filled) => {
+                FillOutcome::Invalid(invalid) => queue.retain(|waiting| !invalid.contains(&waiting.tx)),
+                FillOutcome::Filled(filled) => {
                     let (raw, _) = core.encode_all(&filled);
-                    let packed = batcher.sizes_at(node).of(&config.plan, Contents::whole(&raw));
+                    let packed = batcher.sizes_at(node).of(&config.plan, RawBatch::whole(&raw));
                     if packed.bytes <= limit || filled.txs.len() == 1 {
                         break (filled, raw.len() as u64, packed);
                     }
@@ -376,14 +379,14 @@ impl Based {
             stages.iter().map(|of_class| of_class.pace_ns(core.pricing.backlog())).collect();
         let proposer_stages =
             Stages { writing_ns: durations[class] - stages[class].total_ns(), ..stages[class] };
-        core.dedicated.note(Role::Sequencer, cx.now_ns / core.config.slot_ns, &proposer_stages);
+        core.dedicated.note(MachineRole::Sequencer, cx.now_ns / core.config.slot_ns, &proposer_stages);
         let work = cx.run(node, &durations);
         let state = executed.state.clone().expect("a block on a state leads to a state");
         let batch = Batch::new(rollup, slot, chosen.len(), raw_bytes, packed.bytes, cx.now_ns);
-        let post = batcher.add_based(cx.config(), node, batch, packed, l1_prices_wei);
+        let post = batcher.add_based(cx.config(), node, batch, packed, fees);
         cx.timer(work.end_ns - cx.now_ns, node, FleetTimer::Built, post);
         let block =
-            Block { rollup, txs: chosen.clone(), durations, height: height.into(), state: state.id() };
+            L2Block { rollup, txs: chosen.clone(), durations, height: height.into(), state: state.id() };
         let built = Built {
             rollup,
             batch: batcher.post(post).batches[0],
@@ -420,7 +423,7 @@ impl Based {
         rollup: u32,
         previous: Option<u32>,
         slot: u32,
-    ) -> (Parent, MarketState) {
+    ) -> (ParentBlock, MarketState) {
         let (state, blocks, burnt_wei, prices) = match previous.map(|post| &self.built[&post]) {
             None => (config.genesis_of(rollup), 0, 0, config.first_prices(rollup)),
             Some(before) => {
@@ -429,26 +432,36 @@ impl Based {
             }
         };
         let (base_fee_wei, beneficiary) = (prices.base_fee_wei, beneficiary(self.schedule.proposer(slot)));
-        (Parent { rollup, state, blocks, burnt_wei, base_fee_wei, beneficiary }, prices)
+        (ParentBlock { rollup, state, blocks, burnt_wei, base_fee_wei, beneficiary }, prices)
     }
 
     /// A batch is executed at its proposer, who offers it to its own block; too late, if the slot has begun.
     pub fn on_built(
         &self,
-        cx: &Context<'_>,
+        cx: &FleetContext<'_>,
         l1: &mut impl L1View,
         batcher: &mut Batcher,
         post: u32,
-    ) -> Option<Offers> {
+    ) -> Option<HostOffers> {
         let (node, slot) = (batcher.post(post).offer.host, self.built[&post].slot);
         let head = l1.head(node);
-        Some(Offers { node, slot, offers: vec![batcher.bid(cx, post, l1.next_prices(head)?.0)] })
+        Some(HostOffers {
+            node,
+            slot,
+            offers: vec![batcher.bid(cx, post, l1.next_prices(head)?.base_fee_wei)],
+        })
     }
 
     // --- on the L1 -------------------------------------------------------------------------------------
 
     /// A node has executed an L1 block with these posts. The first time, each batch takes effect or is void.
-    pub fn land(&mut self, core: &mut Core, l1: &impl L1View, block: BlockIx, posts: &[u32]) -> Vec<Landing> {
+    pub fn land(
+        &mut self,
+        core: &mut FleetCore,
+        l1: &impl L1View,
+        block: BlockIx,
+        posts: &[u32],
+    ) -> Vec<Landing> {
         let mut landings = Vec::new();
         if !self.known.insert(block) {
             return landings;
@@ -492,7 +505,7 @@ impl Based {
     }
 
     /// The core as the canonical L1 blocks leave it: transactions that only stale blocks hold are waiting.
-    pub fn settled(&self, core: &Core, l1: &impl L1View, canonical: &[BlockIx]) -> Core {
+    pub fn settled(&self, core: &FleetCore, l1: &impl L1View, canonical: &[BlockIx]) -> FleetCore {
         let mut core = core.clone();
         for handle in 0..core.txs.len() {
             let tx = &mut core.txs[handle];
@@ -502,7 +515,7 @@ impl Based {
                 (tx.fate, tx.executed_ns, tx.batch) = (Fate::Queued, 0, NONE);
             }
         }
-        core.active.iter_mut().for_each(|rollup| rollup.totals = Totals::default());
+        core.active.iter_mut().for_each(|rollup| rollup.totals = RollupTotals::default());
         for block in canonical {
             let posts = core.config.posts_in(l1, *block).into_iter().filter(|p| !self.is_void(*block, *p));
             for built in posts.filter_map(|post| self.built.get(&post)) {

@@ -15,14 +15,14 @@
 //! **Parameters.** [`crate::rollup::params::BatcherPlan`](sim_model::rollup::params::BatcherPlan). Willingness to pay is rounded down to a quarter of an octave.
 //! **Source** op-batcher's `--max-pending-tx` and `--target-num-frames`; Nitro's batch poster and data poster; EIP-4844.
 
-use super::channel::Channel;
-use super::context::Context;
-use super::core::{Config, Core, SealedBlock};
+use super::channel::BatchChannel;
+use super::context::FleetContext;
+use super::core::{Config, FleetCore, SealedBlock};
 use super::sizes::{Packed, Sizes};
 use super::targets::Targets;
 use crate::chain::offer::{IN_NONCE_ORDER, Offer, OfferId};
 use crate::chain::tree::BlockIx;
-use crate::consensus::chain::offers::Notice;
+use crate::consensus::chain::offers::{L1Fees, Notice};
 use crate::consensus::l1::{L1View, executed_head};
 use crate::execution::host::FleetTimer;
 use crate::execution::pipeline::CpuState;
@@ -63,16 +63,16 @@ const PHASE: u64 = 3;
 const WITHHELD: u64 = 4;
 
 /// Moves a batch from blobs into calldata if its fleet chooses that at these prices of gas and blob gas.
-fn choose_calldata(config: &Config, post: &mut Post, packed: Packed, (base_fee, blob_fee): (u64, u128)) {
+fn choose_calldata(config: &Config, post: &mut Post, packed: Packed, fees: L1Fees) {
     let calldata_gas = config.l1_fork.data_gas(packed.bytes, packed.zeros);
     let in_calldata = match config.plan.batcher.data {
         DataPlan::Blobs => false,
         DataPlan::Calldata { .. } => true,
         DataPlan::Cheaper { max_bytes } => {
-            let blob_cost = u128::from(post.offer.blobs) * u128::from(GAS_PER_BLOB) * blob_fee
-                + u128::from(post.offer.gas) * u128::from(base_fee);
+            let blob_cost = u128::from(post.offer.blobs) * u128::from(GAS_PER_BLOB) * fees.blob_fee_wei
+                + u128::from(post.offer.gas) * u128::from(fees.base_fee_wei);
             packed.bytes <= u64::from(max_bytes)
-                && u128::from(calldata_gas) * u128::from(base_fee) < blob_cost
+                && u128::from(calldata_gas) * u128::from(fees.base_fee_wei) < blob_cost
         }
     };
     if in_calldata {
@@ -167,7 +167,7 @@ impl Post {
 }
 
 /// What a node offers to the proposer of a slot.
-pub(crate) struct Offers {
+pub(crate) struct HostOffers {
     pub node: NodeId,
     pub slot: u32,
     pub offers: Vec<Offer>,
@@ -190,7 +190,7 @@ struct Host {
     shared_bytes: u64,
     shared_posts: u32,
     /// The base fee and the blob fee at its latest poll, wei.
-    prices_wei: Option<(u64, u128)>,
+    fees: Option<L1Fees>,
     /// Whether its channels know that the users have stopped.
     has_stopped: bool,
     /// Its uploads to an external layer.
@@ -230,7 +230,7 @@ fn first_tip_wei(config: &Config, rollup: u32) -> u64 {
 #[derive(Clone)]
 pub(crate) struct Batcher {
     /// By place. A rollup may have none before its first block.
-    channels: Vec<Channel>,
+    channels: Vec<BatchChannel>,
     hosts: Vec<Host>,
     host_of: SortedMap<NodeId, usize>,
     batches: Vec<Batch>,
@@ -278,8 +278,8 @@ impl Batcher {
     }
 
     /// The base fee and the blob fee that a host saw last, wei.
-    pub fn l1_prices_wei(&self, host: usize) -> Option<(u64, u128)> {
-        self.hosts[host].prices_wei
+    pub fn l1_fees(&self, host: usize) -> Option<L1Fees> {
+        self.hosts[host].fees
     }
 
     /// The number of batches closed from a rollup's channel.
@@ -294,14 +294,14 @@ impl Batcher {
 
     pub fn heap_bytes(&self) -> usize {
         let contents: usize = self.channels.iter().map(|channel| channel.txs.heap_bytes()).sum();
-        self.channels.capacity() * size_of::<Channel>()
+        self.channels.capacity() * size_of::<BatchChannel>()
             + self.batches.capacity() * size_of::<Batch>()
             + self.posts.capacity() * size_of::<Post>()
             + contents
     }
 
     /// Sets the first timers, spread over the poll interval.
-    pub fn start(&self, cx: &mut Context<'_>) {
+    pub fn start(&self, cx: &mut FleetContext<'_>) {
         for host in 0..self.hosts.len() {
             let phase_ns = poll_ns(cx.config()) * (host as u64 + 1) / (self.hosts.len() as u64 + 1);
             cx.timer(phase_ns.max(1), cx.config().hosts[host], FleetTimer::Batcher, host as u32);
@@ -311,11 +311,11 @@ impl Batcher {
     // --- channels --------------------------------------------------------------------------------------
 
     /// A sealed block goes into its rollup's channel.
-    pub fn on_sealed(&mut self, cx: &mut Context<'_>, place: usize, block: &SealedBlock) {
+    pub fn on_sealed(&mut self, cx: &mut FleetContext<'_>, place: usize, block: &SealedBlock) {
         let config = &cx.core.config;
         for rollup in &cx.core.active[self.channels.len()..] {
             let phase = || unit_f64(rollup_draw(config, rollup.number, PHASE));
-            self.channels.push(Channel::new(if config.plan.is_steady { phase() } else { 0.0 }));
+            self.channels.push(BatchChannel::new(if config.plan.is_steady { phase() } else { 0.0 }));
         }
         let (node, channel) = (cx.core.sequencer(place), &mut self.channels[place]);
         let was_empty = channel.txs.is_empty();
@@ -336,7 +336,7 @@ impl Batcher {
     }
 
     /// The first transaction of a channel is old enough, or later ones would have filled it.
-    pub fn on_channel_timeout(&mut self, cx: &mut Context<'_>, place: usize) {
+    pub fn on_channel_timeout(&mut self, cx: &mut FleetContext<'_>, place: usize) {
         let channel = &mut self.channels[place];
         channel.carry_later(cx.now_ns);
         // A batch may have taken that transaction; the rest has a later deadline.
@@ -350,7 +350,7 @@ impl Batcher {
     }
 
     /// The users have stopped. The channels of a host go on filling at their rates so far.
-    fn on_users_stopped(&mut self, cx: &mut Context<'_>, host: usize) {
+    fn on_users_stopped(&mut self, cx: &mut FleetContext<'_>, host: usize) {
         let (last_ns, count) = (cx.core.last_ns, cx.config().plan.count);
         for rollup in (host as u32..count).step_by(self.hosts.len()) {
             let place = cx.core.place(rollup);
@@ -362,7 +362,7 @@ impl Batcher {
     }
 
     /// A channel that is ready joins its node's queue, or its node's shared blob.
-    fn enqueue(&mut self, cx: &mut Context<'_>, place: usize) {
+    fn enqueue(&mut self, cx: &mut FleetContext<'_>, place: usize) {
         let (config, rollup, channel) =
             (cx.config(), cx.core.active[place].number, &mut self.channels[place]);
         if !channel.is_ready(&config.plan) {
@@ -396,7 +396,7 @@ impl Batcher {
     }
 
     /// Closes a channel: a prefix of its transactions, compressed, at most `limit` bytes. Returns the batch and its size.
-    fn close(&mut self, core: &mut Core, now_ns: u64, place: usize, limit: u64) -> (u32, Packed) {
+    fn close(&mut self, core: &mut FleetCore, now_ns: u64, place: usize, limit: u64) -> (u32, Packed) {
         let (number, sizes) =
             (self.batches.len() as u32, self.sizes.entry(core.sequencer(place)).or_default());
         let (rollup, channel) = (core.active[place].number, &mut self.channels[place]);
@@ -434,13 +434,13 @@ impl Batcher {
     }
 
     /// A rollup's batch is no longer in flight.
-    fn on_batch_done(&mut self, cx: &mut Context<'_>, place: usize) {
+    fn on_batch_done(&mut self, cx: &mut FleetContext<'_>, place: usize) {
         self.channels[place].in_flight -= 1;
         self.enqueue(cx, place);
     }
 
     /// The remainder of a channel after a batch may be due already.
-    fn schedule_rest(&mut self, cx: &mut Context<'_>, place: usize) {
+    fn schedule_rest(&mut self, cx: &mut FleetContext<'_>, place: usize) {
         let (plan, channel) = (&cx.config().plan, &mut self.channels[place]);
         if channel.txs.is_empty() {
             return;
@@ -482,7 +482,7 @@ impl Batcher {
     }
 
     /// Closes the channel of a rollup whose turn has come, and posts the batch in calldata or in at most `room` blobs.
-    fn post_alone(&mut self, cx: &mut Context<'_>, rollup: u32, room: u32, prices_wei: (u64, u128)) -> u32 {
+    fn post_alone(&mut self, cx: &mut FleetContext<'_>, rollup: u32, room: u32, fees: L1Fees) -> u32 {
         let (plan, place) = (&cx.config().plan.batcher, cx.core.place(rollup));
         let (data, channel) = (plan.data, &self.channels[place]);
         // Before its deadline, the part of a channel that would not fill a blob waits for the next batch.
@@ -496,13 +496,13 @@ impl Batcher {
         };
         let (batch, packed) = self.close(cx.core, cx.now_ns, place, limit);
         let mut post = self.single_batch_post(cx.config(), batch);
-        choose_calldata(cx.config(), &mut post, packed, prices_wei);
+        choose_calldata(cx.config(), &mut post, packed, fees);
         self.schedule_rest(cx, place);
         self.submit(post)
     }
 
     /// A due channel is closed and uploaded to the external layer.
-    fn upload(&mut self, cx: &mut Context<'_>, place: usize, host: usize, layer: DataLayerModel) {
+    fn upload(&mut self, cx: &mut FleetContext<'_>, place: usize, host: usize, layer: DataLayerModel) {
         let (node, (batch, packed)) =
             (cx.config().hosts[host], self.close(cx.core, cx.now_ns, place, layer.batch_bytes));
         let duration_ns =
@@ -520,7 +520,7 @@ impl Batcher {
     }
 
     /// A due channel is closed into the node's shared blob.
-    fn share(&mut self, cx: &mut Context<'_>, place: usize, host: usize) {
+    fn share(&mut self, cx: &mut FleetContext<'_>, place: usize, host: usize) {
         let limit = cx.config().plan.batcher.capacity_bytes();
         let (batch, packed) = self.close(cx.core, cx.now_ns, place, limit);
         let bytes = PART_BYTES + packed.bytes;
@@ -559,11 +559,11 @@ impl Batcher {
         proposer: NodeId,
         batch: Batch,
         packed: Packed,
-        prices_wei: (u64, u128),
+        fees: L1Fees,
     ) -> u32 {
         self.batches.push(batch);
         let mut post = self.single_batch_post(config, self.batches.len() as u32 - 1);
-        choose_calldata(config, &mut post, packed, prices_wei);
+        choose_calldata(config, &mut post, packed, fees);
         post.offer.host = proposer;
         self.add(post)
     }
@@ -591,7 +591,12 @@ impl Batcher {
     // --- offering --------------------------------------------------------------------------------------
 
     /// A host polls the L1. Returns what it has to offer to the next proposer.
-    pub fn on_poll(&mut self, cx: &mut Context<'_>, l1: &mut impl L1View, index: usize) -> Option<Offers> {
+    pub fn on_poll(
+        &mut self,
+        cx: &mut FleetContext<'_>,
+        l1: &mut impl L1View,
+        index: usize,
+    ) -> Option<HostOffers> {
         let (now, node) = (cx.now, cx.config().hosts[index]);
         cx.timer(poll_ns(cx.config()), node, FleetTimer::Batcher, index as u32);
         let has_stopped = cx.config().plan.is_steady && cx.now_ns >= cx.core.last_ns;
@@ -599,8 +604,8 @@ impl Batcher {
             self.on_users_stopped(cx, index);
         }
         let head = l1.head(node);
-        let ((base_fee_wei, blob_fee_wei), rules) = (l1.next_prices(head)?, &l1.market()?.plan);
-        self.hosts[index].prices_wei = Some((base_fee_wei, blob_fee_wei));
+        let (fees, rules) = (l1.next_prices(head)?, &l1.market()?.plan);
+        self.hosts[index].fees = Some(fees);
         let most = rules.max_blobs().saturating_sub(rules.others).max(1);
         let next_slot = l1.slot_at(cx.now) + 1;
         let lot = rollup_draw(cx.config(), next_slot, WITHHELD | (index as u64) << 32);
@@ -614,9 +619,8 @@ impl Batcher {
         let on_branch = |post: &Post| post.blocks.iter().any(|ix| l1.ledger().leads_to(*ix, head));
         let pending = self.hosts[index].pending.iter().copied();
         let mut offers: Vec<u32> = pending.filter(|p| !on_branch(&self.posts[*p as usize])).collect();
-        let prices_wei = (base_fee_wei, blob_fee_wei);
         let slot = if l1.reachable_slot(cx.fabric(), now, node, 0, 0).is_none() {
-            self.choose(cx, index, &mut offers, most, prices_wei);
+            self.choose(cx, index, &mut offers, most, fees);
             let host = &mut self.hosts[index];
             if std::mem::replace(&mut host.target, next_slot) != next_slot {
                 host.offered.clear();
@@ -632,16 +636,22 @@ impl Batcher {
             offers.retain(|post| !targets.has(*post));
             let first = self.target(cx, l1, index, &[])?;
             let taken = self.hosts[index].targets.since(first).map(|post| self.post(post).offer.blobs).sum();
-            self.choose(cx, index, &mut offers, most.saturating_sub(taken), prices_wei);
+            self.choose(cx, index, &mut offers, most.saturating_sub(taken), fees);
             let slot = self.target(cx, l1, index, &offers)?;
             self.hosts[index].targets.add(&offers, slot);
             slot
         };
-        Some(Offers { node, slot, offers: offers.iter().map(|post| self.post(*post).offer).collect() })
+        Some(HostOffers { node, slot, offers: offers.iter().map(|post| self.post(*post).offer).collect() })
     }
 
     /// On an L1 without a clock, the slot for which a host can offer these posts, after those that are in flight.
-    fn target(&self, cx: &mut Context<'_>, l1: &impl L1View, index: usize, posts: &[u32]) -> Option<u32> {
+    fn target(
+        &self,
+        cx: &mut FleetContext<'_>,
+        l1: &impl L1View,
+        index: usize,
+        posts: &[u32],
+    ) -> Option<u32> {
         let (targets, rules) = (&self.hosts[index].targets, &l1.market()?.plan);
         let offers = targets.since(0).chain(posts.iter().copied()).map(|post| &self.post(post).offer);
         let bytes = offers.map(|offer| offer.bytes + rules.sidecar_bytes(offer.blobs)).sum();
@@ -658,12 +668,13 @@ impl Batcher {
     /// Adds due batches to a host's `offers`, bids for all, and keeps the best that fit into `most` blobs.
     fn choose(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         index: usize,
         offers: &mut Vec<u32>,
         most: u32,
-        (base_fee_wei, blob_fee_wei): (u64, u128),
+        fees: L1Fees,
     ) {
+        let L1Fees { base_fee_wei, blob_fee_wei } = fees;
         let able = |post: &Post| post.offer.blobs > 0 && post.offer.max_blob_fee_wei >= blob_fee_wei;
         let mut blobs: u32 =
             offers.iter().map(|p| &self.posts[*p as usize]).filter(|p| able(p)).map(|p| p.offer.blobs).sum();
@@ -671,7 +682,7 @@ impl Batcher {
             // A rollup that may use calldata ignores the price of blobs.
             let in_blobs = cx.config().plan.batcher.data == DataPlan::Blobs;
             let Some(rollup) = self.dequeue(index, if in_blobs { blob_fee_wei } else { 0 }) else { break };
-            let post = self.post_alone(cx, rollup, most - blobs, (base_fee_wei, blob_fee_wei));
+            let post = self.post_alone(cx, rollup, most - blobs, fees);
             blobs += self.posts[post as usize].offer.blobs.max(1);
             offers.push(post);
         }
@@ -711,7 +722,7 @@ impl Batcher {
     }
 
     /// Sets the fees of a post for the current time, and returns its offer.
-    pub fn bid(&mut self, cx: &Context<'_>, post: u32, base_fee_wei: u64) -> Offer {
+    pub fn bid(&mut self, cx: &FleetContext<'_>, post: u32, base_fee_wei: u64) -> Offer {
         let doubles_ns = cx.config().plan.batcher.tip_doubles_ns.max(1) as f64;
         let post = &mut self.posts[post as usize];
         let waited = cx.now_ns.saturating_sub(post.due_ns) as f64 / doubles_ns;
@@ -722,7 +733,7 @@ impl Batcher {
     }
 
     /// Notes what the batches of a post paid per transaction in an L1 block, if users choose by it.
-    pub fn note_data_fee(&self, core: &mut Core, l1: &impl L1View, number: u32, block: BlockIx) {
+    pub fn note_data_fee(&self, core: &mut FleetCore, l1: &impl L1View, number: u32, block: BlockIx) {
         let post = self.post(number);
         let Some(market) = l1.market().filter(|_| !post.is_proof && core.config.plan.choice.is_some()) else {
             return;
@@ -739,7 +750,7 @@ impl Batcher {
     }
 
     /// The host of a post has executed an L1 block with it, or has finalised it. Returns whether a pending post became final.
-    pub fn on_included(&mut self, cx: &mut Context<'_>, number: u32, notice: Notice) -> bool {
+    pub fn on_included(&mut self, cx: &mut FleetContext<'_>, number: u32, notice: Notice) -> bool {
         let post = &self.posts[number as usize];
         let (host, is_proof) = (post.host, post.is_proof);
         let batches = post.batches.iter().filter(|_| !is_proof).map(|batch| self.batches[*batch as usize]);

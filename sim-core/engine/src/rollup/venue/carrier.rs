@@ -6,7 +6,7 @@
 //! is included again later. **Checked against** the closed forms in `tests/it/venues.rs`.
 
 use super::context::Port;
-use super::core::{Core, NewBlock};
+use super::core::{FleetCore, NewBlock};
 use super::metering;
 use super::rpc::BRIDGE_ACCOUNTS;
 use crate::chain::tree::BlockIx;
@@ -20,7 +20,7 @@ use sim_model::rollup::model::FleetModel;
 use sim_model::rollup::params::{Metering, SequencingPlan};
 use sim_model::rollup::record::Fate;
 use sim_model::rollup::settled::NONE;
-use sim_model::rollup::venue::paid::Paid;
+use sim_model::rollup::venue::paid::RollupPaid;
 use std::collections::BTreeMap;
 
 /// The planned wait weighs as much as those of this many transactions.
@@ -37,7 +37,7 @@ const STALE_SLOTS: u32 = 64;
 #[derive(Clone)]
 pub(crate) struct Landing {
     pub block: NewBlock,
-    pub paid: Vec<Paid>,
+    pub paid: Vec<RollupPaid>,
     /// The prices of the next block.
     pub next: MarketState,
     /// Its gas by key and by resource, where that is metered.
@@ -86,7 +86,7 @@ impl Waits {
     }
 
     /// What a backlog adds to that, or the time for which waiting transactions have not been served at all.
-    pub fn queue_s(&self, core: &Core, now_ns: u64) -> f64 {
+    pub fn queue_s(&self, core: &FleetCore, now_ns: u64) -> f64 {
         let oldest_ns = self.open.first().map_or(now_ns, |tx| core.txs[*tx as usize].submitted_ns);
         let stalled_s = (now_ns - oldest_ns.max(self.last_served_ns)) as f64 / 1e9;
         self.queue_s.max(stalled_s - 2.0 * self.mean_s(&core.config.plan, now_ns))
@@ -151,7 +151,7 @@ impl Carrier {
 }
 
 /// Notes the fees and the waits of a block. Returns its transactions that no other block has had.
-pub(crate) fn land(core: &mut Core, now_ns: u64, landing: &Landing) -> Vec<u32> {
+pub(crate) fn land(core: &mut FleetCore, now_ns: u64, landing: &Landing) -> Vec<u32> {
     let (plan, head) = (&core.config.plan, &mut core.active[landing.block.place]);
     let carrier = core.carrier.as_mut().expect("only carried blocks land");
     let (waits, mut new) = (carrier.waits.entry(head.number).or_default(), Vec::new());

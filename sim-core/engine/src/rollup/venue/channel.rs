@@ -15,7 +15,7 @@ const FIRST_RATIO_PPM: u64 = 600_000;
 const SAMPLE_BYTES: u64 = 32 << 10;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Channel {
+pub(crate) struct BatchChannel {
     pub txs: Unbatched,
     pub opened_ns: u64,
     /// When it became due, ns; 0: not yet.
@@ -34,7 +34,7 @@ pub(crate) struct Channel {
     inflow: Option<(f64, u64)>,
 }
 
-impl Channel {
+impl BatchChannel {
     pub fn new(phase: f64) -> Self {
         Self { phase, ..Self::default() }
     }

@@ -12,7 +12,7 @@
 //! transfer; EIP-1559 for what is burnt. **Checked against** random fleets (`tests/it/rollup_conservation.rs`), and by breaking
 //! each.
 
-use super::core::{Config, Parent, Rollup};
+use super::core::{Config, ParentBlock, Rollup};
 use crate::execution::builder::ExecutedBlock;
 use crate::execution::host::RunError;
 use crate::execution::state::WorldState;
@@ -114,7 +114,7 @@ impl Auditor {
     pub fn check_block(
         &mut self,
         config: &Config,
-        on: &Parent,
+        on: &ParentBlock,
         executed: &ExecutedBlock,
         surcharges_wei: u128,
     ) -> Result<u128, RunError> {

@@ -2,8 +2,8 @@
 //!
 //! The context hides the dissemination protocol, which rollups do not use, so the parts are compiled only once.
 
-use super::core::{Config, Core};
-use super::stages::Role;
+use super::core::{Config, FleetCore};
+use super::stages::MachineRole;
 use crate::execution::host::{FleetTimer, Host, Task};
 use crate::execution::pipeline::CpuState;
 use crate::gossip::Dissemination;
@@ -16,13 +16,13 @@ use sim_model::kernel::time::SimDuration;
 use sim_model::net::message::MessageKind;
 
 /// A [`Host`] without its type parameter.
-pub(crate) trait Machines {
+pub(crate) trait AnyHost {
     fn fabric(&mut self) -> &mut Fabric;
     fn cpu(&mut self, node: NodeId) -> &mut CpuState;
     fn set_timer(&mut self, now: Moment, delay: SimDuration, node: NodeId, timer: FleetTimer, task: Task);
 }
 
-impl<D: Dissemination> Machines for Host<'_, D> {
+impl<D: Dissemination> AnyHost for Host<'_, D> {
     fn fabric(&mut self) -> &mut Fabric {
         self.fabric
     }
@@ -39,9 +39,9 @@ impl<D: Dissemination> Machines for Host<'_, D> {
 /// How an RPC node submits transactions. Both methods return those that a sequencer on the RPC node's own node refused at
 /// once, which the caller must handle; every other reply comes with a later event.
 pub(crate) trait Submit {
-    fn submit(&mut self, cx: &mut Context<'_>, tx: u32) -> Vec<u32>;
+    fn submit(&mut self, cx: &mut FleetContext<'_>, tx: u32) -> Vec<u32>;
     /// Submits transactions of one RPC node to the shared sequencer, which includes all or none by the deadline.
-    fn submit_bundle(&mut self, cx: &mut Context<'_>, txs: Vec<u32>, deadline_ns: u64) -> Vec<u32>;
+    fn submit_bundle(&mut self, cx: &mut FleetContext<'_>, txs: Vec<u32>, deadline_ns: u64) -> Vec<u32>;
 }
 
 /// Work on a node's CPU.
@@ -53,15 +53,15 @@ pub(crate) struct CpuWork {
 }
 
 /// The context of one event.
-pub(crate) struct Context<'a> {
-    pub core: &'a mut Core,
+pub(crate) struct FleetContext<'a> {
+    pub core: &'a mut FleetCore,
     pub now: Moment,
     pub now_ns: u64,
-    machines: &'a mut dyn Machines,
+    machines: &'a mut dyn AnyHost,
 }
 
-impl<'a> Context<'a> {
-    pub fn new(core: &'a mut Core, machines: &'a mut dyn Machines, now: Moment) -> Self {
+impl<'a> FleetContext<'a> {
+    pub fn new(core: &'a mut FleetCore, machines: &'a mut dyn AnyHost, now: Moment) -> Self {
         Self { core, now, now_ns: now.time.0, machines }
     }
 
@@ -97,7 +97,12 @@ impl<'a> Context<'a> {
     }
 
     /// Queues a block on the CPU of a sequencer or a follower. `stages` holds its time by cost class.
-    pub fn run_dedicated(&mut self, node: NodeId, role: Role, stages: &[Stages]) -> (CpuWork, Stretch) {
+    pub fn run_dedicated(
+        &mut self,
+        node: NodeId,
+        role: MachineRole,
+        stages: &[Stages],
+    ) -> (CpuWork, Stretch) {
         let usual = self.stages_at(node, stages);
         let (usual_ns, number) = (usual.total_ns(), self.core.dedicated.blocks_of(node));
         let stretch = Stretch { usual_ns, taken_ns: self.on_host_ns(node, 2 * number, usual_ns) };
@@ -217,7 +222,7 @@ impl Port {
 
 /// A message that a late sequencer has yet to send.
 #[derive(Clone, Copy)]
-pub(crate) struct Held {
+pub(crate) struct DelayedMessage {
     pub from: NodeId,
     pub to: NodeId,
     pub bytes: u64,
@@ -244,7 +249,7 @@ impl<T> Mailbox<T> {
     /// Sends what a venue's latest block means for a node. A message that arrives at once, within a node, is returned.
     pub fn send(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         from: NodeId,
         to: NodeId,
         bytes: u64,
@@ -261,7 +266,7 @@ impl<T> Mailbox<T> {
     /// Like [`Self::send`], but always over a link, and after its sender's publication delay.
     pub fn send_direct(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         from: NodeId,
         to: NodeId,
         bytes: u64,
@@ -279,7 +284,7 @@ impl<T> Mailbox<T> {
         if late_ns == 0 {
             cx.send(from, to, MessageKind::Block, bytes, content, round);
         } else {
-            let number = cx.core.held.insert(Held { from, to, bytes, content, round });
+            let number = cx.core.held.insert(DelayedMessage { from, to, bytes, content, round });
             cx.timer(late_ns, from, FleetTimer::Late, number);
         }
         None

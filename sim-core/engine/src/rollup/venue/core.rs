@@ -4,10 +4,10 @@
 
 use super::carrier::Carrier;
 use super::conservation::Auditor;
-use super::context::{Held, Slab};
+use super::context::{DelayedMessage, Slab};
 use super::filling::Filled;
 use super::queue::{Budget, NoRoom};
-use super::rpc::{BRIDGE_ACCOUNTS, RpcNode, Samplers, Tx, WalletCall};
+use super::rpc::{BRIDGE_ACCOUNTS, RpcNode, Tx, TxSamplers, WalletCall};
 use super::stages::Dedicated;
 use crate::chain::log::Log;
 use crate::chain::tree::BlockIx;
@@ -16,8 +16,8 @@ use crate::execution::builder::{BlockExecutor, ExecutedBlock};
 use crate::execution::host::RunError;
 use crate::execution::state::WorldState;
 use crate::workload::Pricing;
-use crate::workload::application::{Included, Usage, Wallets};
-use crate::workload::economy::Economy;
+use crate::workload::application::{Included, UsageSums, Wallets};
+use crate::workload::economy::WorkloadContracts;
 use parallel_evm::{Address, Receipt, U256};
 use sim_model::chain::account::{AccountKind, address};
 use sim_model::chain::fee_market::{FeeMarketPlan, KeyedBy, MarketState, local};
@@ -69,14 +69,14 @@ pub(crate) struct Config {
     pub limits: Limits,
     pub fee_market: FeeMarketPlan,
     pub seed: u64,
-    pub economy: Arc<Economy>,
+    pub economy: Arc<WorkloadContracts>,
     pub genesis: WorldState,
     pub shares: Shares,
     /// How the liquidity of every pool is spread, if it is.
     pub liquidity: Option<Shares>,
     /// By rollup; empty if the fleet has a demand of its own.
     pub starts: Vec<VenueStart>,
-    pub samplers: Samplers,
+    pub samplers: TxSamplers,
     /// The nodes that run sequencers and batchers.
     pub hosts: Vec<NodeId>,
     /// The nodes of all followers, outside the overlay.
@@ -214,7 +214,7 @@ pub(crate) struct Rollup {
     pub unposted_bytes: u64,
     /// Under Timeboost, the RPC node that has won the express lane.
     pub lane_holder: Option<u16>,
-    pub totals: Totals,
+    pub totals: RollupTotals,
 }
 
 impl Rollup {
@@ -226,7 +226,7 @@ impl Rollup {
 
 /// The running totals of a rollup.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Totals {
+pub(crate) struct RollupTotals {
     pub blocks: u64,
     /// Of these: left a transaction out at the gas limit, by gas used or by DA footprint.
     pub full: u64,
@@ -249,7 +249,7 @@ pub(crate) struct Totals {
     pub transactions: u32,
 }
 
-impl Totals {
+impl RollupTotals {
     /// Counts the limits that a block has reached.
     pub fn note_limits(&mut self, no_room: NoRoom) {
         self.full += u64::from(no_room.gas || no_room.footprint || no_room.cap);
@@ -261,7 +261,7 @@ impl Totals {
 
 /// A block's parent state, with the block's base fee and beneficiary.
 #[derive(Clone)]
-pub(crate) struct Parent {
+pub(crate) struct ParentBlock {
     pub rollup: u32,
     pub state: WorldState,
     /// The number of earlier blocks, and the total that they burnt, wei.
@@ -275,7 +275,7 @@ pub(crate) struct Parent {
 /// A sequencer's block whose result is known and whose execution time has yet to pass.
 #[derive(Clone)]
 pub(crate) struct NewBlock {
-    pub parent: Parent,
+    pub parent: ParentBlock,
     pub place: usize,
     pub txs: Vec<u32>,
     pub executed: Arc<ExecutedBlock>,
@@ -312,7 +312,7 @@ pub(crate) struct Feed {
 
 /// The state that the parts of a fleet share.
 #[derive(Clone)]
-pub(crate) struct Core {
+pub(crate) struct FleetCore {
     pub config: Arc<Config>,
     /// When users and traders stop; `u64::MAX` until an L1 without a clock has reached its last measured slot.
     pub last_ns: u64,
@@ -330,7 +330,7 @@ pub(crate) struct Core {
     pub censored: u64,
     /// The nodes that depart from the protocol when they sequence, and the messages that late ones hold back.
     pub behaviours: SortedMap<NodeId, Behaviour>,
-    pub held: Slab<Held>,
+    pub held: Slab<DelayedMessage>,
     /// In the order of activation. A position here is a rollup's *place*, by which the parts index their own state.
     pub active: Vec<Rollup>,
     /// By rollup: its place.
@@ -341,7 +341,7 @@ pub(crate) struct Core {
     pub pricing: Pricing,
     pub auditor: Auditor,
     /// What the application's calls used in all executed blocks.
-    pub usage: Usage,
+    pub usage: UsageSums,
     /// By rollup: the wallets of the application's users.
     pub wallets: SortedMap<u32, Wallets>,
     /// By handle: the calls that they have made.
@@ -354,7 +354,7 @@ pub(crate) struct Core {
     pub carrier: Option<Carrier>,
 }
 
-impl Core {
+impl FleetCore {
     pub fn new(
         config: Config,
         last_ns: u64,
@@ -382,7 +382,7 @@ impl Core {
             dedicated: Dedicated::default(),
             executor,
             pricing,
-            usage: Usage::default(),
+            usage: UsageSums::default(),
             wallets: SortedMap::new(),
             calls: SortedMap::new(),
             write_sets: SortedMap::new(),
@@ -426,14 +426,14 @@ impl Core {
                 burnt_wei: 0,
                 unposted_bytes: 0,
                 lane_holder: None,
-                totals: Totals::default(),
+                totals: RollupTotals::default(),
             });
         }
         self.place(number)
     }
 
     /// Counts the state growth and the application's calls of a block that a machine of this class has executed.
-    pub fn note_usage(&mut self, block: &Filled, parent: &Parent, time_ns: u64, class: usize) {
+    pub fn note_usage(&mut self, block: &Filled, parent: &ParentBlock, time_ns: u64, class: usize) {
         let growth = self.growth.entry(time_ns / self.config.slot_ns).or_default();
         *growth = *growth + block.executed.trace.growth.unwrap_or_default();
         if let Some(application) = self.config.economy.application() {
@@ -442,7 +442,7 @@ impl Core {
                 bodies.map(|(tx, body)| Included { call: self.calls.get(tx).map(|call| call.number), body });
             let (timer, cores) = self.pricing.machine(class);
             let usage =
-                Usage::of(application, transactions, &block.executed, parent.beneficiary, timer, cores);
+                UsageSums::of(application, transactions, &block.executed, parent.beneficiary, timer, cores);
             self.usage.add(&usage);
         }
     }

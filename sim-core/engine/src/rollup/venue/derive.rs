@@ -14,7 +14,7 @@
 //! (`tests/it/rollup_derivers.rs`).
 
 use super::batcher::Batcher;
-use super::context::Context;
+use super::context::FleetContext;
 use super::core::Config;
 use crate::chain::tree::BlockIx;
 use crate::consensus::chain::offers::{Notice, OFFER_BYTES};
@@ -48,7 +48,7 @@ const MESSAGE_TAG: u64 = 1 << 38;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Derivation {
     /// By rollup: blocks that are not wholly in closed batches, with the number of their transactions that are in none.
-    open: SortedMap<u32, VecDeque<(Block, usize)>>,
+    open: SortedMap<u32, VecDeque<(L2Block, usize)>>,
     /// The number of the batcher's batches that have been noted.
     noted: usize,
     /// By batch.
@@ -69,7 +69,7 @@ pub(crate) struct Derivation {
 
 /// A block of a rollup, or a part of one that was confirmed.
 #[derive(Clone, Debug)]
-pub(crate) struct Block {
+pub(crate) struct L2Block {
     pub rollup: u32,
     pub txs: Vec<u32>,
     /// Execution by hardware class, ns.
@@ -114,7 +114,7 @@ struct Job {
 }
 
 impl Content {
-    fn add(&mut self, block: &Block) {
+    fn add(&mut self, block: &L2Block) {
         if self.durations.is_empty() {
             self.durations = vec![0; block.durations.len()];
         }
@@ -127,7 +127,7 @@ impl Content {
 
 impl Derivation {
     /// Adds a block of a rollup that later batches will contain.
-    pub fn add_block(&mut self, block: Block) {
+    pub fn add_block(&mut self, block: L2Block) {
         let count = block.txs.len();
         self.open.entry(block.rollup).or_default().push_back((block, count));
     }
@@ -166,7 +166,7 @@ impl Derivation {
     /// A node has executed an L1 block with these valid posts, or finalised it unexecuted, and derives its rollups' batches.
     pub fn on_notice(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         l1: &impl L1View,
         batcher: &Batcher,
         notice: Notice,
@@ -198,7 +198,7 @@ impl Derivation {
     /// A node needs the bytes of a post.
     fn fetch(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         l1: &impl L1View,
         batcher: &Batcher,
         notice: Notice,
@@ -225,7 +225,7 @@ impl Derivation {
     }
 
     /// A node asks for blobs, unless they have come.
-    pub fn request(&mut self, cx: &mut Context<'_>, batcher: &Batcher, number: u32) {
+    pub fn request(&mut self, cx: &mut FleetContext<'_>, batcher: &Batcher, number: u32) {
         let fetch = &mut self.fetches[number as usize];
         if fetch.here_ns.is_some() {
             return;
@@ -249,7 +249,7 @@ impl Derivation {
     }
 
     /// A request for blobs has reached a node that has them, or the blobs have reached the node that asked.
-    pub fn on_blobs(&mut self, cx: &mut Context<'_>, batcher: &Batcher, node: NodeId, number: u32) {
+    pub fn on_blobs(&mut self, cx: &mut FleetContext<'_>, batcher: &Batcher, node: NodeId, number: u32) {
         let fetch = &mut self.fetches[number as usize];
         let post = batcher.post(fetch.post);
         if fetch.node != node {
@@ -266,7 +266,7 @@ impl Derivation {
     // --- blocks ----------------------------------------------------------------------------------------
 
     /// A node executes the batches of a rollup whose bytes it has, in order.
-    fn execute_ready(&mut self, cx: &mut Context<'_>, rollup: u32, node: NodeId) {
+    fn execute_ready(&mut self, cx: &mut FleetContext<'_>, rollup: u32, node: NodeId) {
         let Some(queue) = self.queues.get_mut(&(rollup, node)) else { return };
         while let Some(number) = queue.front().copied() {
             let job = &mut self.jobs[number as usize];
@@ -281,7 +281,7 @@ impl Derivation {
     }
 
     /// A node has executed what a batch completes.
-    pub fn on_derived(&mut self, cx: &mut Context<'_>, batcher: &Batcher, number: u32) {
+    pub fn on_derived(&mut self, cx: &mut FleetContext<'_>, batcher: &Batcher, number: u32) {
         let job = &mut self.jobs[number as usize];
         job.derived_ns = Some(cx.now_ns);
         let batch = &batcher.batches()[job.batch as usize];
@@ -346,9 +346,9 @@ impl Derivation {
 mod tests {
     use super::*;
 
-    fn block(txs: std::ops::Range<u32>, ns: u64, height: u64) -> Block {
+    fn block(txs: std::ops::Range<u32>, ns: u64, height: u64) -> L2Block {
         let state = B256::with_last_byte(height as u8);
-        Block { rollup: 7, txs: txs.collect(), durations: vec![ns, 2 * ns], height, state }
+        L2Block { rollup: 7, txs: txs.collect(), durations: vec![ns, 2 * ns], height, state }
     }
 
     #[test]

@@ -7,9 +7,9 @@
 //! `jovian/exec-engine.md`; Nitro's `MaxTxDataSize`. **Checked against** the capacities in `tests/it/rollup_blocks.rs`.
 
 use super::compress;
-use super::core::{Core, Parent};
-use super::metering::{self, Meter};
-use super::queue::{Budget, NoRoom, Selection, Terms, Waiting};
+use super::core::{FleetCore, ParentBlock};
+use super::metering::{self, MarketMeter};
+use super::queue::{Budget, InclusionTerms, NoRoom, QueuedTx, Selection};
 use super::sizes::{FAST_QUALITY, Packed};
 use crate::chain::transaction::Transaction;
 use crate::execution::builder::ExecutedBlock;
@@ -20,7 +20,7 @@ use sim_model::chain::fee_market::{BlockUse, resources};
 use sim_model::chain::fork::Rules;
 use sim_model::rollup::params::Metering;
 use sim_model::rollup::record::{Fate, INVALID};
-use sim_model::rollup::venue::paid::Paid;
+use sim_model::rollup::venue::paid::RollupPaid;
 use std::sync::Arc;
 
 /// A block's position in the chain, as its environment shows it.
@@ -44,21 +44,21 @@ pub(crate) struct Filled {
 }
 
 /// The result of an attempt to fill a block.
-pub(crate) enum Verdict {
+pub(crate) enum FillOutcome {
     Empty,
     Filled(Filled),
     /// An invalid transaction, followed by the later ones of its sender that were chosen with it.
     Invalid(Vec<u32>),
 }
 
-impl Verdict {
+impl FillOutcome {
     /// The transactions of the block, if there is one.
     pub fn txs(&self) -> &[u32] {
         if let Self::Filled(filled) = self { &filled.txs } else { &[] }
     }
 }
 
-impl Core {
+impl FleetCore {
     /// Appends a transaction as it was signed.
     pub fn encode(&self, tx: u32, body: &Transaction, out: &mut Vec<u8>) {
         compress::encode(body, self.config.seed, self.signature_number(tx), out);
@@ -76,13 +76,13 @@ impl Core {
     }
 
     /// A received transaction as a queue holds it.
-    pub fn waiting(&self, tx: u32) -> Waiting {
+    pub fn waiting(&self, tx: u32) -> QueuedTx {
         let body = self.transaction(tx);
         let keys = metering::keys(self, tx, &body);
         let surcharge_wei = self.active.get(self.place_of(tx)).map_or(0, |head| head.surcharge_wei(&keys));
         let gas_per_byte = self.config.limits.da_footprint;
         let estimated_bytes = if gas_per_byte > 0 { self.estimated_bytes(tx, &body) } else { 0 };
-        Waiting {
+        QueuedTx {
             tx,
             sender: body.sender,
             keys,
@@ -173,18 +173,18 @@ impl Core {
     /// Fills a block from a sorted queue, and executes it. `metered` is what earlier flashblocks have used of the gas released so far.
     pub fn fill(
         &self,
-        parent: &Parent,
+        parent: &ParentBlock,
         header: Header,
-        queue: &[Waiting],
-        terms: Terms<'_>,
+        queue: &[QueuedTx],
+        terms: InclusionTerms<'_>,
         metered: BlockUse,
-    ) -> Result<Verdict, ExecuteError> {
+    ) -> Result<FillOutcome, ExecuteError> {
         let (config, head) = (&self.config, self.active.get(self.place(parent.rollup)));
         let nonce_of = |sender| parent.state.nonce(config.address(sender));
         let by_resource = config.plan.metering == Some(Metering::Resources);
         let mut selection = Selection::new(queue, terms, &nonce_of);
         selection.meter = (by_resource || config.keyed_by().is_some())
-            .then(|| Meter::new(config.fee_market.market(), metered));
+            .then(|| MarketMeter::new(config.fee_market.market(), metered));
         let mut block =
             self.begin_block(parent.rollup, &parent.state, header, parent.beneficiary, parent.base_fee_wei);
         let (mut txs, mut bodies, mut metered_gas) = (Vec::new(), Vec::new(), 0);
@@ -200,7 +200,7 @@ impl Core {
             match block.extend(envs.collect()) {
                 Err(ExecuteError::InvalidTransaction { index, .. }) => {
                     let of_sender = round[index..].iter().filter(|call| call.sender == round[index].sender);
-                    return Ok(Verdict::Invalid(of_sender.map(|call| call.tx).collect()));
+                    return Ok(FillOutcome::Invalid(of_sender.map(|call| call.tx).collect()));
                 }
                 result => result?,
             }
@@ -215,25 +215,25 @@ impl Core {
         }
         let Selection { used, no_room, meter, .. } = selection;
         let metered = meter.map(|meter| meter.used).unwrap_or_default();
-        let filled = |executed| Verdict::Filled(Filled { txs, bodies, executed, used, metered, no_room });
-        Ok(block.finish()?.map_or(Verdict::Empty, filled))
+        let filled = |executed| FillOutcome::Filled(Filled { txs, bodies, executed, used, metered, no_room });
+        Ok(block.finish()?.map_or(FillOutcome::Empty, filled))
     }
 
     /// What the transactions of a block paid.
     pub fn charge(
         &self,
-        parent: &Parent,
+        parent: &ParentBlock,
         txs: &[u32],
         bodies: Vec<Transaction>,
         executed: &ExecutedBlock,
-    ) -> Vec<Paid> {
+    ) -> Vec<RollupPaid> {
         let head = &self.active[self.place(parent.rollup)];
         let paid = txs.iter().zip(bodies).zip(&executed.output.receipts).map(|((tx, mut body), receipt)| {
             // Whoever orders the block keeps the surcharge, so it counts as part of the tip.
             body.max_priority_fee_per_gas += head.surcharge_wei(&metering::keys(self, *tx, &body));
             let base_fee_wei = parent.base_fee_wei;
             let tip_wei = body.effective_tip(base_fee_wei).unwrap_or(0);
-            Paid { gas: receipt.gas_used, base_fee_wei, tip_wei, success: receipt.success }
+            RollupPaid { gas: receipt.gas_used, base_fee_wei, tip_wei, success: receipt.success }
         });
         paid.collect()
     }

@@ -8,9 +8,9 @@
 //! transfer and 624 B for a swap. **Checked against** the closed forms in `tests/it/rollup_machines.rs` and `rollup_data_layer.rs`.
 
 use super::busy::BusyTime;
-use super::context::{Context, CpuWork, Mailbox, Port};
-use super::core::{Config, Core, Feed, SealedBlock};
-use super::stages::Role;
+use super::context::{CpuWork, FleetContext, Mailbox, Port};
+use super::core::{Config, Feed, FleetCore, SealedBlock};
+use super::stages::MachineRole;
 use crate::execution::builder::ExecutedBlock;
 use crate::net::message::CONTROL_BYTES;
 use parallel_evm::{AccountChange, AccountDelta};
@@ -49,7 +49,12 @@ pub(crate) struct Unverified {
 }
 
 /// What followers get of a block with `raw_bytes` of transactions.
-pub(crate) fn feed(core: &Core, executed: &ExecutedBlock, raw_bytes: u64, stages: &Arc<[Stages]>) -> Feed {
+pub(crate) fn feed(
+    core: &FleetCore,
+    executed: &ExecutedBlock,
+    raw_bytes: u64,
+    stages: &Arc<[Stages]>,
+) -> Feed {
     if !core.config.plan.applies_diffs {
         return Feed { bytes: raw_bytes, stages: Arc::clone(stages) };
     }
@@ -98,7 +103,7 @@ impl Followers {
     }
 
     /// The sequencer sends a block to all that must execute it.
-    pub fn on_sealed(&mut self, cx: &mut Context<'_>, place: usize, block: &SealedBlock) {
+    pub fn on_sealed(&mut self, cx: &mut FleetContext<'_>, place: usize, block: &SealedBlock) {
         let (from, rollup) = (cx.core.sequencer(place), &cx.core.active[place]);
         let round = FEED ^ rollup.totals.blocks << 24 ^ u64::from(rollup.number);
         let receiver = |to: NodeId| {
@@ -121,7 +126,7 @@ impl Followers {
     /// The sequencer or the receiver at position `sender` sends a block to its children.
     fn send(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         from: NodeId,
         sender: Option<usize>,
         block: &Arc<PropagatingBlock>,
@@ -136,7 +141,7 @@ impl Followers {
     }
 
     /// A block has reached a node. It is returned unless that is one of the fleet's followers.
-    pub fn on_block(&mut self, cx: &mut Context<'_>, node: NodeId, content: u32) -> Option<Unverified> {
+    pub fn on_block(&mut self, cx: &mut FleetContext<'_>, node: NodeId, content: u32) -> Option<Unverified> {
         let (block, at) = self.blocks.take(content);
         self.send(cx, node, Some(at), &block);
         let ((rollup, number), stages) = (block.id, &block.feed.stages);
@@ -148,8 +153,8 @@ impl Followers {
     }
 
     /// Queues a block on a follower's CPU.
-    pub fn execute(&mut self, cx: &mut Context<'_>, node: NodeId, stages: &[Stages]) -> CpuWork {
-        let (work, _) = cx.run_dedicated(node, Role::Follower, stages);
+    pub fn execute(&mut self, cx: &mut FleetContext<'_>, node: NodeId, stages: &[Stages]) -> CpuWork {
+        let (work, _) = cx.run_dedicated(node, MachineRole::Follower, stages);
         self.cpus.note(node, work);
         work
     }

@@ -19,14 +19,14 @@ use sim_model::rollup::record::{BlobBlockRecord, RollupsRecord};
 
 /// When an RPC node saw a post.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Inclusion {
+pub(crate) struct PostSighting {
     /// L1 blocks with it, and when they were executed, ns.
     executed: Vec<(BlockIx, u64)>,
     /// The final one, and since when, ns.
     settled: Option<(BlockIx, u64)>,
 }
 
-impl Inclusion {
+impl PostSighting {
     /// The L1 block with it that became final, or the first that was executed.
     pub fn block(&self) -> Option<BlockIx> {
         let settled = self.settled.map(|(block, _)| block);
@@ -46,7 +46,7 @@ impl Inclusion {
 pub(crate) struct Labels {
     rpc_node_of: SortedMap<NodeId, u32>,
     /// By post and RPC node.
-    seen: SortedMap<(u32, u32), Inclusion>,
+    seen: SortedMap<(u32, u32), PostSighting>,
 }
 
 impl Labels {
@@ -66,7 +66,7 @@ impl Labels {
     }
 
     /// What an RPC node has seen of a post.
-    pub fn get(&self, post: u32, rpc_node: u32) -> Option<&Inclusion> {
+    pub fn get(&self, post: u32, rpc_node: u32) -> Option<&PostSighting> {
         self.seen.get(&(post, rpc_node))
     }
 

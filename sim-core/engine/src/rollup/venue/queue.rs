@@ -9,7 +9,7 @@
 //! one transaction at a time, on random queues. May import what `rollup` may. Must never be true: that a transaction is taken
 //! before an earlier one of its sender.
 
-use super::metering::Meter;
+use super::metering::MarketMeter;
 use parallel_evm::Address;
 use sim_model::chain::transaction::effective_tip;
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 
 /// A transaction in the queue.
 #[derive(Clone, Debug)]
-pub(crate) struct Waiting {
+pub(crate) struct QueuedTx {
     pub tx: u32,
     pub sender: u32,
     /// The keys under which its fee market counts it.
@@ -73,7 +73,7 @@ impl NoRoom {
 
 /// The conditions under which a block takes transactions.
 #[derive(Clone, Copy)]
-pub(crate) struct Terms<'a> {
+pub(crate) struct InclusionTerms<'a> {
     pub now_ns: u64,
     pub base_fee_wei: u64,
     pub room: Budget,
@@ -82,7 +82,7 @@ pub(crate) struct Terms<'a> {
 }
 
 /// Brings a queue into the rollup's order.
-pub(crate) fn sort(queue: &mut [Waiting], order: OrderPlan, base_fee_wei: u64) {
+pub(crate) fn sort(queue: &mut [QueuedTx], order: OrderPlan, base_fee_wei: u64) {
     match order {
         OrderPlan::FirstCome => {}
         OrderPlan::Timeboost { .. } => queue.sort_by_key(|w| w.turn_ns),
@@ -96,8 +96,8 @@ pub(crate) fn sort(queue: &mut [Waiting], order: OrderPlan, base_fee_wei: u64) {
 /// A walk through a sorted queue that yields a block's transactions in rounds. A round ends when the next transaction's fit
 /// depends on the gas that the round uses.
 pub(crate) struct Selection<'a> {
-    queue: &'a [Waiting],
-    terms: Terms<'a>,
+    queue: &'a [QueuedTx],
+    terms: InclusionTerms<'a>,
     /// A sender's nonce in the rollup's state.
     nonce_of: &'a dyn Fn(u32) -> u64,
     next_nonces: SortedMap<u32, u64>,
@@ -111,13 +111,13 @@ pub(crate) struct Selection<'a> {
     /// What the rounds so far have taken.
     pub used: Budget,
     pub no_room: NoRoom,
-    pub meter: Option<Meter<'a>>,
+    pub meter: Option<MarketMeter<'a>>,
 }
 
 impl<'a> Selection<'a> {
-    pub fn new(queue: &'a [Waiting], terms: Terms<'a>, nonce_of: &'a dyn Fn(u32) -> u64) -> Self {
+    pub fn new(queue: &'a [QueuedTx], terms: InclusionTerms<'a>, nonce_of: &'a dyn Fn(u32) -> u64) -> Self {
         let (next_nonces, early, used, no_room) = Default::default();
-        let least = |get: fn(&Waiting) -> u64| queue.iter().map(get).min().unwrap_or(0);
+        let least = |get: fn(&QueuedTx) -> u64| queue.iter().map(get).min().unwrap_or(0);
         let least = Budget {
             gas: least(|tx| tx.gas_limit),
             footprint: least(|tx| tx.footprint),
@@ -140,9 +140,9 @@ impl<'a> Selection<'a> {
     }
 
     /// The next transactions, given the gas that all earlier rounds used. The block is complete if there are none.
-    pub fn round(&mut self, gas_used: u64) -> Vec<&'a Waiting> {
+    pub fn round(&mut self, gas_used: u64) -> Vec<&'a QueuedTx> {
         self.used.gas = gas_used;
-        let Terms { now_ns, base_fee_wei, room, is_out } = self.terms;
+        let InclusionTerms { now_ns, base_fee_wei, room, is_out } = self.terms;
         let gas_left = room.gas.saturating_sub(gas_used);
         let (mut unreserved, mut chosen) = (gas_left, Vec::new());
         while !self.is_full(gas_left) && (self.open.is_some() || self.next < self.queue.len()) {
@@ -217,9 +217,9 @@ mod tests {
         [tx as usize % 3, 3 + tx as usize % 4]
     }
 
-    fn waiting(tx: u32, sender: u32, nonce: u64) -> Waiting {
+    fn waiting(tx: u32, sender: u32, nonce: u64) -> QueuedTx {
         let (turn_ns, gas_limit, max_fee_wei, tip_wei) = (0, 30_000, 10, 0);
-        Waiting {
+        QueuedTx {
             tx,
             sender,
             keys: keys(tx).map(|key| Address::with_last_byte(key as u8)).into(),
@@ -236,21 +236,22 @@ mod tests {
 
     const ROOM: Budget =
         Budget { gas: 30_000_000, footprint: u64::MAX, bytes: u64::MAX, estimated_bytes: u64::MAX };
-    const TERMS: Terms<'_> = Terms { now_ns: 2, base_fee_wei: 10, room: ROOM, is_out: &|_| false };
+    const TERMS: InclusionTerms<'_> =
+        InclusionTerms { now_ns: 2, base_fee_wei: 10, room: ROOM, is_out: &|_| false };
 
     /// Odd transactions use the least gas, and the others their limit.
-    fn gas_used(waiting: &Waiting) -> u64 {
+    fn gas_used(waiting: &QueuedTx) -> u64 {
         if waiting.tx % 2 == 1 { MIN_TRANSACTION_GAS } else { waiting.gas_limit }
     }
 
-    fn choose(queue: &[Waiting], terms: Terms<'_>) -> (Vec<u32>, NoRoom) {
+    fn choose(queue: &[QueuedTx], terms: InclusionTerms<'_>) -> (Vec<u32>, NoRoom) {
         choose_capped(queue, terms, None)
     }
 
-    fn choose_capped(queue: &[Waiting], terms: Terms<'_>, cap: Option<u64>) -> (Vec<u32>, NoRoom) {
+    fn choose_capped(queue: &[QueuedTx], terms: InclusionTerms<'_>, cap: Option<u64>) -> (Vec<u32>, NoRoom) {
         let (mut selection, mut chosen) = (Selection::new(queue, terms, &|_| 0), Vec::new());
         let market = AccountCap { keyed_by: KeyedBy::AccessList, cap_ppm: 500_000, base: Eip1559::MAINNET };
-        selection.meter = cap.map(|gas| Meter::new(&market, BlockUse::new(2 * gas)));
+        selection.meter = cap.map(|gas| MarketMeter::new(&market, BlockUse::new(2 * gas)));
         loop {
             let round = selection.round(chosen.iter().map(|tx| gas_used(&queue[*tx as usize])).sum());
             if round.is_empty() {
@@ -268,23 +269,26 @@ mod tests {
         let queue =
             [waiting(0, 1, 2), waiting(1, 2, 0), waiting(2, 1, 1), waiting(3, 1, 0), waiting(4, 2, 1)];
         assert_eq!(choose(&queue, TERMS).0, [1, 3, 2, 0, 4]);
-        assert_eq!(choose(&queue, Terms { is_out: &|tx| tx == 2, ..TERMS }).0, [1, 3, 4]);
+        assert_eq!(choose(&queue, InclusionTerms { is_out: &|tx| tx == 2, ..TERMS }).0, [1, 3, 4]);
     }
 
     #[test]
     fn one_that_does_not_fit_holds_up_its_sender_and_nobody_else() {
-        let large = Waiting { gas_limit: 80_000, ..waiting(0, 1, 0) };
-        let poor = Waiting { max_fee_wei: 9, ..waiting(1, 2, 0) };
-        let late = Waiting { turn_ns: 5, ..waiting(2, 3, 0) };
+        let large = QueuedTx { gas_limit: 80_000, ..waiting(0, 1, 0) };
+        let poor = QueuedTx { max_fee_wei: 9, ..waiting(1, 2, 0) };
+        let late = QueuedTx { turn_ns: 5, ..waiting(2, 3, 0) };
         let rest = [waiting(3, 1, 1), waiting(4, 2, 1), waiting(5, 3, 1), waiting(6, 4, 0), waiting(7, 5, 0)];
-        let queue: Vec<Waiting> = [large, poor, late].into_iter().chain(rest).collect();
-        assert_eq!(choose(&queue, Terms { room: Budget { gas: 70_000, ..ROOM }, ..TERMS }).0, [6, 7]);
+        let queue: Vec<QueuedTx> = [large, poor, late].into_iter().chain(rest).collect();
+        assert_eq!(
+            choose(&queue, InclusionTerms { room: Budget { gas: 70_000, ..ROOM }, ..TERMS }).0,
+            [6, 7]
+        );
     }
 
     #[test]
     fn a_block_is_full_where_somebody_who_could_pay_finds_no_room() {
-        let queue = [waiting(0, 1, 0), waiting(1, 2, 0), Waiting { max_fee_wei: 9, ..waiting(2, 3, 0) }];
-        let no_room = |room: Budget| choose(&queue, Terms { room, ..TERMS }).1;
+        let queue = [waiting(0, 1, 0), waiting(1, 2, 0), QueuedTx { max_fee_wei: 9, ..waiting(2, 3, 0) }];
+        let no_room = |room: Budget| choose(&queue, InclusionTerms { room, ..TERMS }).1;
         let none = NoRoom::default();
         assert_eq!(no_room(Budget { gas: 59_999, ..ROOM }), NoRoom { gas: true, ..none });
         assert_eq!(no_room(Budget { footprint: 79_999, ..ROOM }), NoRoom { footprint: true, ..none });
@@ -298,12 +302,12 @@ mod tests {
     }
 
     /// Goes through the queue one transaction at a time, from the front after each.
-    fn one_by_one(queue: &[Waiting], mut left: Budget, cap: Option<u64>) -> Vec<u32> {
+    fn one_by_one(queue: &[QueuedTx], mut left: Budget, cap: Option<u64>) -> Vec<u32> {
         let mut caps = [cap.unwrap_or(u64::MAX); 7];
         let (mut next, mut chosen) = (SortedMap::<u32, u64>::new(), Vec::new());
-        let mut open: Vec<Waiting> = queue.to_vec();
+        let mut open: Vec<QueuedTx> = queue.to_vec();
         loop {
-            let nonce = |w: &Waiting| next.get(&w.sender).copied().unwrap_or(0);
+            let nonce = |w: &QueuedTx| next.get(&w.sender).copied().unwrap_or(0);
             let Some(at) = open.iter().position(|w| w.nonce == nonce(w)) else { return chosen };
             let call = open.remove(at);
             let pays = call.turn_ns <= TERMS.now_ns && call.max_fee_wei >= TERMS.base_fee_wei;
@@ -333,11 +337,11 @@ mod tests {
             gas in 0_u64..1_000_000, footprint in 0_u64..2_000_000, bytes in 0_u64..9_000, estimated_bytes in 0_u64..4_500,
             cap in prop::option::of(0_u64..300_000),
         ) {
-            let queue: Vec<Waiting> = (0..).zip(drawn).map(|(tx, (sender, nonce, turn_ns, gas_limit, max_fee_wei, bytes))| {
-                Waiting { turn_ns, gas_limit, max_fee_wei, bytes, estimated_bytes: bytes / 2, footprint: 400 * bytes, ..waiting(tx, sender, nonce) }
+            let queue: Vec<QueuedTx> = (0..).zip(drawn).map(|(tx, (sender, nonce, turn_ns, gas_limit, max_fee_wei, bytes))| {
+                QueuedTx { turn_ns, gas_limit, max_fee_wei, bytes, estimated_bytes: bytes / 2, footprint: 400 * bytes, ..waiting(tx, sender, nonce) }
             }).collect();
             let room = Budget { gas, footprint, bytes, estimated_bytes };
-            prop_assert_eq!(choose_capped(&queue, Terms { room, ..TERMS }, cap).0, one_by_one(&queue, room, cap));
+            prop_assert_eq!(choose_capped(&queue, InclusionTerms { room, ..TERMS }, cap).0, one_by_one(&queue, room, cap));
         }
     }
 }

@@ -4,8 +4,8 @@
 //! **Leaves out.** Receipts of others that an RPC node might ask for. **Parameters** [`RECEIPT_BYTES`]. Must never be
 //! true: that an RPC node knows the status of a transaction before the reply has reached it.
 
-use super::context::{Context, Mailbox, Port};
-use super::core::Core;
+use super::context::{FleetContext, Mailbox, Port};
+use super::core::FleetCore;
 use crate::net::message::CONTROL_BYTES;
 use sim_model::kernel::sorted::SortedMap;
 use sim_model::rollup::record::{Fate, Party};
@@ -22,7 +22,7 @@ pub(crate) struct SequencerReply {
 
 impl SequencerReply {
     /// One reply for each RPC node with a transaction among `txs`.
-    pub fn by_rpc_node(core: &Core, txs: &[u32], refused: bool) -> Vec<Self> {
+    pub fn by_rpc_node(core: &FleetCore, txs: &[u32], refused: bool) -> Vec<Self> {
         let mut by_rpc_node: SortedMap<u16, Vec<u32>> = SortedMap::new();
         // Arbitrageurs get their confirmations with the update of the pools.
         for tx in txs.iter().filter(|tx| refused || core.rpc_node_of(**tx).party != Party::Arbitrageur) {
@@ -45,7 +45,7 @@ impl Replies {
     /// status the RPC node has learned already, because it is on the same node.
     pub fn send(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         place: usize,
         reply: SequencerReply,
         again: u64,
@@ -61,7 +61,7 @@ impl Replies {
     }
 
     /// A reply has reached its RPC node. Returns what is new in it.
-    pub fn receive(&mut self, cx: &mut Context<'_>, content: u32) -> SequencerReply {
+    pub fn receive(&mut self, cx: &mut FleetContext<'_>, content: u32) -> SequencerReply {
         let SequencerReply { txs, refused } = self.0.take(content);
         SequencerReply { txs: cx.core.accept(cx.now_ns, txs, refused), refused }
     }
@@ -69,7 +69,7 @@ impl Replies {
     /// Drops transactions, each with its reason, and notifies their RPC nodes. `local` gets those from the sequencer's own node.
     pub fn refuse(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         local: &mut Vec<u32>,
         place: usize,
         refused: &[(u32, u8)],

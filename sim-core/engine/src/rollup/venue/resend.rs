@@ -11,7 +11,7 @@
 //! is included (`tests/it/rollup_outages.rs`). May import what `rollup` may. Must never be true: that a transaction counts twice,
 //! or that an RPC node reports one twice.
 
-use super::context::Context;
+use super::context::FleetContext;
 use crate::execution::host::FleetTimer;
 use sim_model::kernel::sorted::SortedSet;
 use sim_model::rollup::model::FleetModel;
@@ -54,14 +54,14 @@ impl Resends {
     }
 
     /// An RPC node has sent a transaction to another node, after `times` earlier attempts, and waits for the reply.
-    pub fn await_reply(&mut self, cx: &mut Context<'_>, tx: u32, times: u8) {
+    pub fn await_reply(&mut self, cx: &mut FleetContext<'_>, tx: u32, times: u8) {
         let rpc_node = usize::from(cx.core.txs[tx as usize].rpc_node);
         let timeout_ns = first_timeout_ns(&cx.config().plan) << times.min(DOUBLINGS_MAX);
         self.by_rpc_node[rpc_node].due.insert((cx.now_ns + timeout_ns, tx, times));
         self.set_timer(cx, rpc_node);
     }
 
-    fn set_timer(&mut self, cx: &mut Context<'_>, rpc_node: usize) {
+    fn set_timer(&mut self, cx: &mut FleetContext<'_>, rpc_node: usize) {
         let unanswered = &mut self.by_rpc_node[rpc_node];
         if let Some((due_ns, ..)) = unanswered.due.first().copied().filter(|_| !unanswered.timer_pending) {
             unanswered.timer_pending = true;
@@ -73,9 +73,9 @@ impl Resends {
     /// An RPC node calls `send` for each transaction that has timed out, with the bits that mark the attempt.
     pub fn on_timer(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         rpc_node: usize,
-        send: impl Fn(&mut Context<'_>, u32, u64),
+        send: impl Fn(&mut FleetContext<'_>, u32, u64),
     ) {
         self.by_rpc_node[rpc_node].timer_pending = false;
         while let Some((due_ns, tx, times)) = self.by_rpc_node[rpc_node].due.first().copied() {

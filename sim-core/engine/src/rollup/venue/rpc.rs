@@ -9,12 +9,12 @@
 //! The body of a user's transaction is a function of (seed, RPC node, number) and its nonce: it is made when it is needed,
 //! never stored. Only the requests of agents and bridges and the calls of an application are kept, because they depend on what these knew.
 
-use super::core::{Config, Core};
+use super::core::{Config, FleetCore};
 use super::metering::keys_now;
 use super::sequencer::next_tick_ns;
 use crate::chain::transaction::{Transaction, TxId};
-use crate::workload::application::{NextBlock, Outlook, Skipped, Wallets};
-use crate::workload::economy::{Call, Economy};
+use crate::workload::application::{NextBlock, Skipped, WalletOutlook, Wallets};
+use crate::workload::economy::{ContractCall, WorkloadContracts};
 use crate::workload::users::censorship::is_among;
 use parallel_evm::{Address, Bytes, TxKind as To, U256};
 use sim_model::chain::fee_market::KeyedBy;
@@ -25,7 +25,7 @@ use sim_model::kernel::sorted::{SortedMap, SortedSet};
 use sim_model::rollup::params::{OrderPlan, Z90};
 use sim_model::rollup::record::{Fate, Party};
 use sim_model::rollup::settled::NONE;
-use sim_model::rollup::venue::paid::Paid;
+use sim_model::rollup::venue::paid::RollupPaid;
 use sim_model::workload::params::{BurstPlan, TxKind, UsersPlan};
 use std::ops::Range;
 
@@ -60,14 +60,14 @@ pub(crate) mod field {
 }
 
 /// The distributions from which transactions are drawn.
-pub(crate) struct Samplers {
+pub(crate) struct TxSamplers {
     pub instances: Zipf,
     users: Zipf,
     fee_sigma: f64,
 }
 
-impl Samplers {
-    pub(crate) fn new(plan: &UsersPlan, economy: &Economy) -> Result<Self, WeightsError> {
+impl TxSamplers {
+    pub(crate) fn new(plan: &UsersPlan, economy: &WorkloadContracts) -> Result<Self, WeightsError> {
         let exponent = plan.zipf_ppm as f64 / 1e6;
         Ok(Self {
             instances: Zipf::new(economy.instances(), exponent)?,
@@ -123,12 +123,12 @@ pub(crate) struct WalletCall {
     pub number: u16,
     gas_limit: u64,
     /// Only with generators. Otherwise it is drawn again when it is needed.
-    whole: Option<Box<Call>>,
+    whole: Option<Box<ContractCall>>,
 }
 
 impl WalletCall {
     pub fn heap_bytes(&self) -> usize {
-        size_of::<Self>() + self.whole.as_ref().map_or(0, |call| size_of::<Call>() + call.input.len())
+        size_of::<Self>() + self.whole.as_ref().map_or(0, |call| size_of::<ContractCall>() + call.input.len())
     }
 }
 
@@ -149,7 +149,7 @@ pub(crate) struct Tx {
     /// The number of transactions that its rollup sealed before it.
     pub position: u32,
     /// What it paid for gas, from the start of its block's execution.
-    pub paid: Option<Paid>,
+    pub paid: Option<RollupPaid>,
     pub rpc_node: u16,
     pub kind: u8,
     pub fate: Fate,
@@ -199,17 +199,17 @@ impl RpcNode {
                 entity: u64::from(config.plan.draws_as(config.chain)) << 40 | u64::from(node.0) << 8,
                 weight: served,
                 accounts: from.min(people as u32 - 1)..to,
-                ..Self::of_agent(config, Party::Person, (node, region), 0)
+                ..Self::of_agent(config, Party::Person, node, region, 0)
             }
         });
         rpc_nodes.collect()
     }
 
     /// The RPC node of an agent with one account, at a node in a region. No users arrive at it.
-    pub fn of_agent(config: &Config, party: Party, site: (NodeId, u32), account: u32) -> Self {
+    pub fn of_agent(config: &Config, party: Party, node: NodeId, region: u32, account: u32) -> Self {
         Self {
-            node: site.0,
-            region: site.1,
+            node,
+            region,
             party,
             sent: 0,
             weight: 0,
@@ -226,12 +226,13 @@ impl RpcNode {
     pub fn of_bridge(
         config: &Config,
         party: Party,
-        site: (NodeId, u32),
+        node: NodeId,
+        region: u32,
         account: u32,
         number: usize,
     ) -> Self {
         let entity = 3 << 38 | u64::from(config.chain) << 40 | (number as u64) << 8;
-        Self { entity, ..Self::of_agent(config, party, site, account) }
+        Self { entity, ..Self::of_agent(config, party, node, region, account) }
     }
 
     /// The account of an agent's RPC node.
@@ -266,7 +267,7 @@ impl RpcNode {
     }
 
     /// The call of a user's transaction with this sequence number and position in the mix.
-    fn call(&self, config: &Config, sequence: u32, kind: u8) -> Call {
+    fn call(&self, config: &Config, sequence: u32, kind: u8) -> ContractCall {
         let drawn = || config.samplers.instances.sample(self.random(field::INSTANCE, sequence));
         let instance = config.burst_of(sequence).map_or_else(drawn, |burst| burst.instance as usize);
         let other = config.samplers.users.sample(self.random(field::OTHER, sequence)) as u32;
@@ -314,7 +315,7 @@ impl RpcNode {
     }
 }
 
-impl Core {
+impl FleetCore {
     /// The RPC node of a transaction.
     pub fn rpc_node_of(&self, tx: u32) -> &RpcNode {
         &self.rpc_nodes[usize::from(self.txs[tx as usize].rpc_node)]
@@ -419,7 +420,7 @@ impl Core {
         };
         let next =
             NextBlock { height: u64::from(height) + 1, time_ns, slot_ns: config.slot_ns, base_fee_wei };
-        let outlook = Outlook { head: &head, settled: &head, next, block_gas_limit: rules.gas_limit };
+        let outlook = WalletOutlook { head: &head, settled: &head, next, block_gas_limit: rules.gas_limit };
         let wallets =
             self.wallets.entry(tx.rollup).or_insert_with(|| Wallets::on_rollup(application.clone()));
         let (number, call) = wallets.next(sender, tx.nonce.into(), random, outlook)?;

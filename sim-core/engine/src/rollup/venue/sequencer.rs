@@ -13,13 +13,13 @@
 
 use super::admission::NonceGaps;
 use super::busy::BusyTime;
-use super::context::{Context, CpuWork};
-use super::core::{Config, Core, NewBlock, Parent, Rollup, SealedBlock, beneficiary};
-use super::filling::{Filled, Header, Verdict};
-use super::queue::{self, Budget, Terms, Waiting};
+use super::context::{CpuWork, FleetContext};
+use super::core::{Config, FleetCore, NewBlock, ParentBlock, Rollup, SealedBlock, beneficiary};
+use super::filling::{FillOutcome, Filled, Header};
+use super::queue::{self, Budget, InclusionTerms, QueuedTx};
 use super::replies::Replies;
-use super::stages::Role;
-use super::sustain::{Machine, Pace};
+use super::stages::MachineRole;
+use super::sustain::{LimitingResource, Pace};
 use super::throttle::Compression;
 use super::{followers, metering};
 use crate::execution::host::{FleetTimer, RunError};
@@ -62,7 +62,7 @@ pub(crate) struct Sequencer {
     room: Budget,
     compression: Compression,
     gaps: NonceGaps,
-    queue: Vec<Waiting>,
+    queue: Vec<QueuedTx>,
     /// Time integral of the queue's length up to `queue_since_ns`.
     queue_area: u128,
     queue_since_ns: u64,
@@ -86,13 +86,13 @@ struct Building {
 pub(crate) enum Attempt {
     /// There were no transactions.
     Empty,
-    Executed(Candidate),
+    Executed(CandidateBlock),
     /// These cannot be part of the block, each with its reason.
     Invalid(Vec<(u32, u8)>),
 }
 
 /// An executed block that the sequencer has not committed to.
-pub(crate) struct Candidate {
+pub(crate) struct CandidateBlock {
     place: usize,
     pub filled: Filled,
     stages: Arc<[Stages]>,
@@ -102,7 +102,7 @@ pub(crate) struct Candidate {
 
 impl Sequencer {
     /// The queued transactions that the last block could have included, had it had room.
-    fn left_behind(&self, base_fee_wei: u64) -> impl Iterator<Item = &Waiting> {
+    fn left_behind(&self, base_fee_wei: u64) -> impl Iterator<Item = &QueuedTx> {
         self.queue.iter().filter(move |tx| tx.turn_ns <= self.last_start_ns && tx.max_fee_wei >= base_fee_wei)
     }
 
@@ -113,7 +113,7 @@ impl Sequencer {
     }
 
     /// The estimated compressed bytes that a block may hold, if it is throttled.
-    fn throttle_bytes(&mut self, core: &Core, place: usize) -> Option<u64> {
+    fn throttle_bytes(&mut self, core: &FleetCore, place: usize) -> Option<u64> {
         let (plan, backlog_bytes) = (&core.config.plan, core.active[place].unposted_bytes);
         // No estimate exceeds the signed size, so a small backlog needs none.
         let throttle = plan.batcher.throttle.filter(|throttle| backlog_bytes > throttle.backlog_bytes)?;
@@ -162,7 +162,7 @@ impl Sequencer {
     }
 
     /// The machine from which `sustain` takes its gas limit.
-    pub fn slowest(&self) -> Option<Machine> {
+    pub fn slowest(&self) -> Option<LimitingResource> {
         self.pace.slowest()
     }
 
@@ -211,9 +211,9 @@ fn next_confirmation_ns(config: &Config, rollup: u32, now_ns: u64, interval_ns: 
 }
 
 /// The parent of a rollup's next block.
-fn parent(core: &Core, place: usize) -> Parent {
+fn parent(core: &FleetCore, place: usize) -> ParentBlock {
     let rollup = &core.active[place];
-    Parent {
+    ParentBlock {
         rollup: rollup.number,
         state: rollup.state.clone(),
         blocks: rollup.totals.blocks,
@@ -224,7 +224,7 @@ fn parent(core: &Core, place: usize) -> Parent {
 }
 
 /// The RPC node that wins a rollup's express lane: the arbitrageur, or else the searcher, that is nearest and so gains most from it.
-fn lane_holder(cx: &mut Context<'_>, place: usize) -> Option<u16> {
+fn lane_holder(cx: &mut FleetContext<'_>, place: usize) -> Option<u16> {
     if !matches!(cx.config().plan.rules.order, OrderPlan::Timeboost { .. }) {
         return None;
     }
@@ -238,7 +238,7 @@ fn lane_holder(cx: &mut Context<'_>, place: usize) -> Option<u16> {
 }
 
 /// The longest chain of dependent transactions of a block on a machine of this class, ns; 0 under serial execution.
-fn critical_path_ns(core: &Core, trace: &BlockTrace, class: usize) -> u64 {
+fn critical_path_ns(core: &FleetCore, trace: &BlockTrace, class: usize) -> u64 {
     if core.config.plan.execution.algorithm == Algorithm::Serial {
         return 0;
     }
@@ -278,7 +278,7 @@ impl Sequencers {
 
     pub fn heap_bytes(&self) -> usize {
         let queued: usize = self.by_place.iter().map(|sequencer| sequencer.queue.capacity()).sum();
-        self.by_place.capacity() * size_of::<Sequencer>() + queued * size_of::<Waiting>()
+        self.by_place.capacity() * size_of::<Sequencer>() + queued * size_of::<QueuedTx>()
     }
 
     /// The places with queued transactions.
@@ -287,7 +287,7 @@ impl Sequencers {
     }
 
     /// A transaction has reached its sequencer. Returns whether the queue has room for it.
-    pub fn receive(&mut self, cx: &mut Context<'_>, tx: u32) -> bool {
+    pub fn receive(&mut self, cx: &mut FleetContext<'_>, tx: u32) -> bool {
         cx.core.txs[tx as usize].received_ns = cx.now_ns;
         let place = cx.core.activate(cx.core.txs[tx as usize].rollup);
         for place in self.by_place.len()..cx.core.active.len() {
@@ -300,7 +300,7 @@ impl Sequencers {
     }
 
     /// Puts a received transaction into its rollup's queue, and returns the rollup's place.
-    pub fn enqueue(&mut self, cx: &mut Context<'_>, tx: u32) -> usize {
+    pub fn enqueue(&mut self, cx: &mut FleetContext<'_>, tx: u32) -> usize {
         cx.core.txs[tx as usize].fate = Fate::Queued;
         let place = cx.core.place_of(tx);
         let sequencer = &mut self.by_place[place];
@@ -313,7 +313,13 @@ impl Sequencers {
     }
 
     /// Takes transactions out of their queues and refuses them, each with its reason, from the sequencer at `place`.
-    pub fn evict(&mut self, cx: &mut Context<'_>, local: &mut Vec<u32>, place: usize, refused: &[(u32, u8)]) {
+    pub fn evict(
+        &mut self,
+        cx: &mut FleetContext<'_>,
+        local: &mut Vec<u32>,
+        place: usize,
+        refused: &[(u32, u8)],
+    ) {
         let out: SortedSet<u32> = refused.iter().map(|(tx, _)| *tx).collect();
         for place in out.iter().map(|tx| cx.core.place_of(*tx)).collect::<SortedSet<usize>>() {
             self.remove(cx.now_ns, place, &out);
@@ -335,7 +341,7 @@ impl Sequencers {
     }
 
     /// Sets the timer of the next block of a rollup with a clock of its own, if it needs one.
-    pub fn await_block(&mut self, cx: &mut Context<'_>, place: usize) {
+    pub fn await_block(&mut self, cx: &mut FleetContext<'_>, place: usize) {
         if !self.needs_block(place) {
             return;
         }
@@ -355,7 +361,7 @@ impl Sequencers {
     /// Builds the next block of a rollup with a clock of its own, dropping invalid transactions.
     pub fn build(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         local: &mut Vec<u32>,
         place: usize,
     ) -> Result<Option<NewBlock>, RunError> {
@@ -386,10 +392,10 @@ impl Sequencers {
     }
 
     /// Drops the transactions that have timed out.
-    pub fn expire(&mut self, cx: &mut Context<'_>, local: &mut Vec<u32>, place: usize) {
+    pub fn expire(&mut self, cx: &mut FleetContext<'_>, local: &mut Vec<u32>, place: usize) {
         let timeout_ns = cx.config().plan.rules.timeout_ns;
         if timeout_ns > 0 {
-            let late = |w: &&Waiting| cx.now_ns - cx.core.txs[w.tx as usize].received_ns > timeout_ns;
+            let late = |w: &&QueuedTx| cx.now_ns - cx.core.txs[w.tx as usize].received_ns > timeout_ns;
             let late = self.by_place[place].queue.iter().filter(late);
             let refused: Vec<(u32, u8)> = late.map(|w| (w.tx, WAITED_TOO_LONG)).collect();
             self.evict(cx, local, place, &refused);
@@ -397,7 +403,7 @@ impl Sequencers {
     }
 
     /// Begins a block, or the next part of one: sets the base fee, and the gas and bytes it may hold.
-    pub fn open_block(&mut self, cx: &mut Context<'_>, place: usize) {
+    pub fn open_block(&mut self, cx: &mut FleetContext<'_>, place: usize) {
         let throttle_bytes = self.by_place[place].throttle_bytes(cx.core, place);
         let (config, rollup) = (&cx.core.config, &mut cx.core.active[place]);
         let (rules, sequencer) = (&config.plan.rules, &mut self.by_place[place]);
@@ -459,17 +465,17 @@ impl Sequencers {
     /// Fills the open block, without the transactions that stay out. No simulated time passes.
     pub fn choose(
         &mut self,
-        cx: &Context<'_>,
+        cx: &FleetContext<'_>,
         place: usize,
         is_out: &dyn Fn(u32) -> bool,
-    ) -> Result<Verdict, RunError> {
+    ) -> Result<FillOutcome, RunError> {
         if !cx.core.behaviour(cx.core.sequencer(place)).proposes() {
-            return Ok(Verdict::Empty);
+            return Ok(FillOutcome::Empty);
         }
         let (parent, sequencer) = (parent(cx.core, place), &mut self.by_place[place]);
         queue::sort(&mut sequencer.queue, cx.config().plan.rules.order, parent.base_fee_wei);
         let Sequencer { room, height: slot, .. } = *sequencer;
-        let terms = Terms { now_ns: cx.now_ns, base_fee_wei: parent.base_fee_wei, room, is_out };
+        let terms = InclusionTerms { now_ns: cx.now_ns, base_fee_wei: parent.base_fee_wei, room, is_out };
         let header = Header { number: slot, randao: slot, time_ns: cx.now_ns };
         cx.core.check_wallets(parent.rollup, slot)?;
         let metered =
@@ -483,18 +489,18 @@ impl Sequencers {
     }
 
     /// Queues the execution time of a valid block on the sequencer's CPU.
-    pub fn execute(&mut self, cx: &mut Context<'_>, place: usize, verdict: Verdict) -> Attempt {
+    pub fn execute(&mut self, cx: &mut FleetContext<'_>, place: usize, verdict: FillOutcome) -> Attempt {
         let filled = match verdict {
-            Verdict::Empty => return Attempt::Empty,
-            Verdict::Invalid(txs) => {
+            FillOutcome::Empty => return Attempt::Empty,
+            FillOutcome::Invalid(txs) => {
                 let reasons = std::iter::once(INVALID).chain(std::iter::repeat(AFTER_A_DROPPED_ONE));
                 return Attempt::Invalid(txs.into_iter().zip(reasons).collect());
             }
-            Verdict::Filled(filled) => filled,
+            FillOutcome::Filled(filled) => filled,
         };
         let (sequencer, trace) = (&mut self.by_place[place], &filled.executed.trace);
         let stages: Arc<[Stages]> = cx.core.pricing.stages(trace).into();
-        let (work, stretch) = cx.run_dedicated(cx.core.sequencer(place), Role::Sequencer, &stages);
+        let (work, stretch) = cx.run_dedicated(cx.core.sequencer(place), MachineRole::Sequencer, &stages);
         let class = cx.class(cx.core.sequencer(place));
         cx.core.active[place].totals.critical_path_ns += stretch.of(critical_path_ns(cx.core, trace, class));
         cx.core.active[place].totals.execution_ns += work.duration_ns;
@@ -505,16 +511,20 @@ impl Sequencers {
         sequencer.executions.retain(|earlier| earlier.end_ns > cx.now_ns);
         sequencer.executions.push(work);
         self.busy.note(cx.core.sequencer(place), work);
-        Attempt::Executed(Candidate { place, filled, stages, end_ns: work.end_ns })
+        Attempt::Executed(CandidateBlock { place, filled, stages, end_ns: work.end_ns })
     }
 
     /// Commits to an executed block, which is under execution from now until it is sealed.
     ///
     /// # Errors
     /// When tokens or ether are not conserved.
-    pub fn commit(&mut self, cx: &mut Context<'_>, candidate: Candidate) -> Result<NewBlock, RunError> {
+    pub fn commit(
+        &mut self,
+        cx: &mut FleetContext<'_>,
+        candidate: CandidateBlock,
+    ) -> Result<NewBlock, RunError> {
         let class = cx.class(cx.core.sequencer(candidate.place));
-        let (core, Candidate { place, filled, stages, .. }) = (&mut *cx.core, candidate);
+        let (core, CandidateBlock { place, filled, stages, .. }) = (&mut *cx.core, candidate);
         let parent = parent(core, place);
         let burnt_wei = core.auditor.check_block(&core.config, &parent, &filled.executed, 0)?;
         core.note_usage(&filled, &parent, cx.now_ns, class);
@@ -542,7 +552,7 @@ impl Sequencers {
     }
 
     /// The execution time of a block has passed, and it becomes the rollup's head.
-    pub fn seal(&mut self, cx: &mut Context<'_>, place: usize) -> Option<SealedBlock> {
+    pub fn seal(&mut self, cx: &mut FleetContext<'_>, place: usize) -> Option<SealedBlock> {
         let (rollup, sequencer) = (&mut cx.core.active[place], &mut self.by_place[place]);
         sequencer.count(cx.now_ns);
         let Building { block, state, burnt_wei, used, gas_used } = *sequencer.building.take()?;

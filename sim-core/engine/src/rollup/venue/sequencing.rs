@@ -3,7 +3,7 @@
 //! The work is done by [`Sequencers`], under the common clock of [`Shared`] if the plan has one, or by [`Based`].
 
 use super::based::Based;
-use super::context::{Context, CpuWork, Submit};
+use super::context::{CpuWork, FleetContext, Submit};
 use super::core::{Config, NewBlock, SealedBlock};
 use super::replies::SequencerReply;
 use super::resend::{AGAIN, Resends};
@@ -84,7 +84,7 @@ impl Sequencing {
     }
 
     /// An RPC node's retransmission timer has fired.
-    pub fn on_resend(&mut self, cx: &mut Context<'_>, l1: &mut impl L1View, rpc_node: usize) {
+    pub fn on_resend(&mut self, cx: &mut FleetContext<'_>, l1: &mut impl L1View, rpc_node: usize) {
         let shared = self.shared.as_ref();
         match &mut self.based {
             Some(based) => based.on_resend(cx, l1, rpc_node),
@@ -97,7 +97,7 @@ impl Sequencing {
     }
 
     /// Transactions from another node have reached a sequencer or a proposer.
-    pub fn on_transactions(&mut self, cx: &mut Context<'_>, content: u32) {
+    pub fn on_transactions(&mut self, cx: &mut FleetContext<'_>, content: u32) {
         if let Some(based) = &mut self.based {
             return based.on_transactions(cx, content);
         }
@@ -113,7 +113,7 @@ impl Sequencing {
     }
 
     /// Queues a transaction with all of its bundle, unless it is censored or a queue is full. Returns what [`Submit`] does.
-    fn admit(&mut self, cx: &mut Context<'_>, tx: u32) -> Vec<u32> {
+    fn admit(&mut self, cx: &mut FleetContext<'_>, tx: u32) -> Vec<u32> {
         let bundle = self.shared().and_then(|shared| shared.bundle_of(tx)).map(<[u32]>::to_vec);
         let txs = bundle.as_deref().unwrap_or(std::slice::from_ref(&tx));
         let (mut full, mut local) = (false, Vec::new());
@@ -140,7 +140,7 @@ impl Sequencing {
     }
 
     /// Sets the timer of a rollup's next block, if there is something to put in it.
-    pub fn await_block(&mut self, cx: &mut Context<'_>, place: usize) {
+    pub fn await_block(&mut self, cx: &mut FleetContext<'_>, place: usize) {
         match &mut self.shared {
             Some(shared) if self.sequencers.needs_block(place) => shared.await_tick(cx),
             Some(_) => {}
@@ -151,7 +151,7 @@ impl Sequencing {
     /// It is time for the block of the rollup at place `number`, or for a tick of the shared sequencer.
     pub fn build(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         local: &mut Vec<u32>,
         number: u32,
     ) -> Result<Vec<NewBlock>, RunError> {
@@ -167,29 +167,29 @@ impl Sequencing {
     }
 
     /// Makes a rollup's executed block its head.
-    pub fn seal(&mut self, cx: &mut Context<'_>, place: usize) -> Option<SealedBlock> {
+    pub fn seal(&mut self, cx: &mut FleetContext<'_>, place: usize) -> Option<SealedBlock> {
         self.sequencers.seal(cx, place)
     }
 
     /// All finished blocks are sealed.
-    pub fn end_tick(&mut self, cx: &mut Context<'_>) {
+    pub fn end_tick(&mut self, cx: &mut FleetContext<'_>) {
         if let Some(shared) = &mut self.shared {
             shared.await_more(cx, &self.sequencers);
         }
     }
 
     /// Sends a soft confirmation. Returns the transactions that it has reached at once, on the sequencer's own node.
-    pub fn confirm(&mut self, cx: &mut Context<'_>, place: usize, reply: SequencerReply) -> Vec<u32> {
+    pub fn confirm(&mut self, cx: &mut FleetContext<'_>, place: usize, reply: SequencerReply) -> Vec<u32> {
         self.sequencers.replies().send(cx, place, reply, 0)
     }
 
     /// A reply has reached its RPC node. Returns what is new in it.
-    pub fn on_reply(&mut self, cx: &mut Context<'_>, content: u32) -> SequencerReply {
+    pub fn on_reply(&mut self, cx: &mut FleetContext<'_>, content: u32) -> SequencerReply {
         self.sequencers.replies().receive(cx, content)
     }
 
     /// Takes the transactions of one message, a single one or a bundle, from their RPC node to their sequencer.
-    fn dispatch(&mut self, cx: &mut Context<'_>, txs: &[u32]) -> Vec<u32> {
+    fn dispatch(&mut self, cx: &mut FleetContext<'_>, txs: &[u32]) -> Vec<u32> {
         let Some(bytes) = cx.core.check_sizes(cx.now_ns, txs) else { return txs.to_vec() };
         if let Some(carrier) = &mut cx.core.carrier {
             txs.iter().for_each(|tx| carrier.on_submitted(cx.core.txs[*tx as usize].rollup, *tx));
@@ -213,18 +213,18 @@ impl Sequencing {
 }
 
 impl Submit for Sequencing {
-    fn submit(&mut self, cx: &mut Context<'_>, tx: u32) -> Vec<u32> {
+    fn submit(&mut self, cx: &mut FleetContext<'_>, tx: u32) -> Vec<u32> {
         self.dispatch(cx, &[tx])
     }
 
-    fn submit_bundle(&mut self, cx: &mut Context<'_>, txs: Vec<u32>, deadline_ns: u64) -> Vec<u32> {
+    fn submit_bundle(&mut self, cx: &mut FleetContext<'_>, txs: Vec<u32>, deadline_ns: u64) -> Vec<u32> {
         self.shared.as_mut().expect("bundles go to a shared sequencer").add_bundle(txs.clone(), deadline_ns);
         self.dispatch(cx, &txs)
     }
 }
 
 /// Sends a transaction, with all of its bundle, from its RPC node to its sequencer on another node.
-fn send(cx: &mut Context<'_>, handle: u32, bytes: u64, again: u64) {
+fn send(cx: &mut FleetContext<'_>, handle: u32, bytes: u64, again: u64) {
     let (tx, rpc_node) = (cx.core.txs[handle as usize], cx.core.rpc_node_of(handle));
     let round = u64::from(tx.sequence) | rpc_node.tag() | again;
     cx.send(rpc_node.node, cx.config().sequencer(tx.rollup), MessageKind::Transactions, bytes, handle, round);

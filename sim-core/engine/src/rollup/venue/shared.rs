@@ -16,10 +16,10 @@
 //! outage too (`tests/it/rollup_shared.rs`). May import what `rollup` may. Must never be true: that one part of a bundle is in a
 //! block and another is not, or is in a block of another tick.
 
-use super::context::Context;
-use super::core::{Core, NewBlock};
-use super::filling::Verdict;
-use super::sequencer::{Attempt, Candidate, Sequencers, next_tick_ns};
+use super::context::FleetContext;
+use super::core::{FleetCore, NewBlock};
+use super::filling::FillOutcome;
+use super::sequencer::{Attempt, CandidateBlock, Sequencers, next_tick_ns};
 use crate::execution::host::{FleetTimer, RunError};
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
 use sim_model::rollup::params::{Atomic, SequencingPlan};
@@ -35,7 +35,7 @@ struct Bundle {
 }
 
 impl Bundle {
-    fn status(&self, core: &Core) -> Fate {
+    fn status(&self, core: &FleetCore) -> Fate {
         core.txs[self.txs[0] as usize].fate
     }
 }
@@ -59,7 +59,7 @@ struct Tick<'a> {
     sequencers: &'a mut Sequencers,
     local: &'a mut Vec<u32>,
     /// By place.
-    blocks: SortedMap<usize, Candidate>,
+    blocks: SortedMap<usize, CandidateBlock>,
     /// Bundles that wait for a later tick.
     out: SortedSet<u32>,
     /// Places whose blocks must be chosen and executed again.
@@ -98,7 +98,7 @@ impl Shared {
     }
 
     /// Sets the timer of the next tick.
-    pub fn await_tick(&mut self, cx: &mut Context<'_>) {
+    pub fn await_tick(&mut self, cx: &mut FleetContext<'_>) {
         if !self.tick_pending && self.building.is_empty() {
             self.tick_pending = true;
             let wait_ns = next_tick_ns(cx.config(), 0, cx.now_ns) - cx.now_ns;
@@ -107,7 +107,7 @@ impl Shared {
     }
 
     /// Sets the timer of the next tick if any transaction is queued.
-    pub fn await_more(&mut self, cx: &mut Context<'_>, sequencers: &Sequencers) {
+    pub fn await_more(&mut self, cx: &mut FleetContext<'_>, sequencers: &Sequencers) {
         if sequencers.backlogged().next().is_some() {
             self.await_tick(cx);
         }
@@ -116,7 +116,7 @@ impl Shared {
     /// Builds a block for every rollup with something to put in it.
     pub fn on_tick(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut FleetContext<'_>,
         sequencers: &mut Sequencers,
         local: &mut Vec<u32>,
     ) -> Result<Vec<NewBlock>, RunError> {
@@ -165,7 +165,7 @@ impl Shared {
     }
 
     /// Drops expired transactions and opens a block on every rollup with something in its queue.
-    fn open_tick(&mut self, cx: &mut Context<'_>, tick: &mut Tick<'_>) {
+    fn open_tick(&mut self, cx: &mut FleetContext<'_>, tick: &mut Tick<'_>) {
         for place in tick.sequencers.backlogged().collect::<Vec<_>>() {
             tick.sequencers.expire(cx, tick.local, place);
         }
@@ -179,7 +179,11 @@ impl Shared {
     }
 
     /// Chooses blocks in which every bundle is whole or absent. Returns those that were chosen again, by place.
-    fn choose(&self, cx: &Context<'_>, tick: &mut Tick<'_>) -> Result<SortedMap<usize, Verdict>, RunError> {
+    fn choose(
+        &self,
+        cx: &FleetContext<'_>,
+        tick: &mut Tick<'_>,
+    ) -> Result<SortedMap<usize, FillOutcome>, RunError> {
         let mut chosen = SortedMap::new();
         while !tick.open.is_empty() {
             for place in std::mem::take(&mut tick.open) {
@@ -188,13 +192,13 @@ impl Shared {
                 tick.blocks.remove(&place);
                 chosen.insert(place, tick.sequencers.choose(cx, place, &stays_out)?);
             }
-            if chosen.values().any(|verdict| matches!(verdict, Verdict::Invalid(_))) {
+            if chosen.values().any(|verdict| matches!(verdict, FillOutcome::Invalid(_))) {
                 // Bundles are checked when that block has been chosen again.
                 break;
             }
             let block_at = |place: usize| match tick.blocks.get(&place) {
                 Some(candidate) => &candidate.filled.txs[..],
-                None => chosen.get(&place).map_or(&[][..], Verdict::txs),
+                None => chosen.get(&place).map_or(&[][..], FillOutcome::txs),
             };
             for bundle in &self.waiting {
                 let txs = &self.bundles[*bundle as usize].txs;
@@ -208,7 +212,13 @@ impl Shared {
     }
 
     /// Executes the block at a place. Invalid transactions are refused, and the places concerned are open again.
-    fn execute(&mut self, cx: &mut Context<'_>, tick: &mut Tick<'_>, place: usize, verdict: Verdict) {
+    fn execute(
+        &mut self,
+        cx: &mut FleetContext<'_>,
+        tick: &mut Tick<'_>,
+        place: usize,
+        verdict: FillOutcome,
+    ) {
         match tick.sequencers.execute(cx, place, verdict) {
             Attempt::Empty => {}
             Attempt::Executed(candidate) => {
@@ -227,7 +237,13 @@ impl Shared {
     }
 
     /// Refuses whole bundles, and opens the places at which they were waiting.
-    fn refuse(&mut self, cx: &mut Context<'_>, tick: &mut Tick<'_>, bundles: SortedSet<u32>, reason: u8) {
+    fn refuse(
+        &mut self,
+        cx: &mut FleetContext<'_>,
+        tick: &mut Tick<'_>,
+        bundles: SortedSet<u32>,
+        reason: u8,
+    ) {
         for bundle in bundles {
             self.waiting.remove(&bundle);
             let txs = &self.bundles[bundle as usize].txs;
@@ -239,13 +255,13 @@ impl Shared {
     }
 
     /// The numbers of bundles that were sent, included and refused.
-    pub fn counts(&self, core: &Core) -> [u64; 3] {
+    pub fn counts(&self, core: &FleetCore) -> [u64; 3] {
         let count = |is: fn(Fate) -> bool| self.bundles.iter().filter(|b| is(b.status(core))).count() as u64;
         [count(|_| true), count(|f| f == Fate::Included), count(|f| matches!(f, Fate::Dropped(_)))]
     }
 
     /// The id of a transaction's bundle: the RPC node and the sequence number of its first transaction.
-    pub fn bundle_id(&self, core: &Core, tx: u32) -> Option<u64> {
+    pub fn bundle_id(&self, core: &FleetCore, tx: u32) -> Option<u64> {
         let first = core.txs[self.bundle_of(tx)?[0] as usize];
         Some(u64::from(first.rpc_node) << 32 | u64::from(first.sequence))
     }

@@ -26,14 +26,14 @@ const SHARED_MAX: usize = 1 << 14;
 
 /// The bytes of a batch before compression.
 #[derive(Clone, Copy)]
-pub(crate) struct Contents<'a> {
+pub(crate) struct RawBatch<'a> {
     /// As many of them as were kept, from the beginning.
     pub kept: &'a [u8],
     pub bytes: u64,
     pub non_zero: u64,
 }
 
-impl<'a> Contents<'a> {
+impl<'a> RawBatch<'a> {
     pub fn whole(raw: &'a [u8]) -> Self {
         Self { kept: raw, bytes: raw.len() as u64, non_zero: non_zero(raw) }
     }
@@ -101,7 +101,7 @@ pub(crate) struct Sizes(SortedMap<u32, Octave>);
 
 impl Sizes {
     /// The size of a batch. The bytes of a node's first one must have been kept, at least in part.
-    pub fn of(&mut self, plan: &FleetModel, batch: Contents<'_>) -> Packed {
+    pub fn of(&mut self, plan: &FleetModel, batch: RawBatch<'_>) -> Packed {
         let (quality, key) = (plan.batcher.brotli_quality, batch.bytes.ilog2());
         if plan.compresses_all {
             return Packed::exact(batch.kept, quality);

@@ -10,7 +10,7 @@ use sim_model::kernel::sorted::SortedMap;
 use std::ops::Range;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Role {
+pub enum MachineRole {
     Sequencer,
     Follower,
 }
@@ -21,7 +21,7 @@ pub(crate) struct Dedicated {
     /// Each with the number of its blocks.
     machines: SortedMap<NodeId, (CpuState, Backlog, u64)>,
     /// By role and slot of the L1.
-    sums: SortedMap<(Role, u64), StageSum>,
+    sums: SortedMap<(MachineRole, u64), StageSum>,
     writers: BusyTime,
 }
 
@@ -45,13 +45,13 @@ impl Dedicated {
         self.machines.get(&node).map_or(0, |machine| machine.2)
     }
 
-    pub fn note(&mut self, role: Role, slot: u64, stages: &Stages) {
+    pub fn note(&mut self, role: MachineRole, slot: u64, stages: &Stages) {
         let sum = self.sums.entry((role, slot)).or_default();
         *sum = sum.and(StageSum::of(stages));
     }
 
     /// The mean block that the machines of a role received in some slots of the L1.
-    pub fn mean(&self, role: Role, slots: Range<u64>) -> Option<Stages> {
+    pub fn mean(&self, role: MachineRole, slots: Range<u64>) -> Option<Stages> {
         let sums = self.sums.range((role, slots.start)..(role, slots.end));
         sums.fold(StageSum::default(), |sum, (_, of_slot)| sum.and(*of_slot)).mean()
     }

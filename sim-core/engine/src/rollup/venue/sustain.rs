@@ -8,7 +8,7 @@
 //! **Parameters** the share of the block time that a full block may take. **Checked against** the closed forms in
 //! `tests/it/rollup_machines.rs`.
 
-use super::context::Context;
+use super::context::FleetContext;
 use super::core::{Feed, SealedBlock};
 use super::followers::{children, receivers};
 use sim_model::execution::stages::Stages;
@@ -19,13 +19,13 @@ const HALVING_NS: u64 = 200_000_000;
 
 /// A resource that has to keep up with a rollup's blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Machine {
+pub(crate) enum LimitingResource {
     Sequencer,
     Follower,
     Link,
 }
 
-/// The time that recent blocks took the slowest [`Machine`] of each kind, and their gas.
+/// The time that recent blocks took the slowest [`LimitingResource`] of each kind, and their gas.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Pace {
     by_machine_ns: [u64; 3],
@@ -42,7 +42,7 @@ struct Work {
 }
 
 impl Work {
-    fn of(cx: &mut Context<'_>, rollup: u32, block: &SealedBlock) -> Self {
+    fn of(cx: &mut FleetContext<'_>, rollup: u32, block: &SealedBlock) -> Self {
         let Feed { bytes, ref stages } = block.feed;
         let (config, plan) = (cx.config(), &cx.config().plan);
         let (sequencer, nodes) = (config.sequencer(rollup), receivers(config, rollup));
@@ -67,7 +67,14 @@ impl Work {
 
 impl Pace {
     /// Adds a block of a rollup, whose machines may be busy for a share of the time.
-    pub fn note(&mut self, cx: &mut Context<'_>, rollup: u32, share_ppm: u64, gas: u64, block: &SealedBlock) {
+    pub fn note(
+        &mut self,
+        cx: &mut FleetContext<'_>,
+        rollup: u32,
+        share_ppm: u64,
+        gas: u64,
+        block: &SealedBlock,
+    ) {
         let (work, backlog) = (Work::of(cx, rollup, block), cx.core.pricing.backlog());
         let fixed_ns = work.cpus.iter().map(|(stages, rollups)| stages.fixed_ns * rollups).max().unwrap_or(0);
         let rules = &cx.config().plan.rules;
@@ -97,9 +104,10 @@ impl Pace {
     }
 
     /// The slowest kind of machine; `None` before the first block.
-    pub fn slowest(&self) -> Option<Machine> {
-        let machines =
-            [Machine::Sequencer, Machine::Follower, Machine::Link].into_iter().zip(self.by_machine_ns);
+    pub fn slowest(&self) -> Option<LimitingResource> {
+        let machines = [LimitingResource::Sequencer, LimitingResource::Follower, LimitingResource::Link]
+            .into_iter()
+            .zip(self.by_machine_ns);
         machines.rev().filter(|(_, ns)| *ns > 0).max_by_key(|(_, ns)| *ns).map(|(machine, _)| machine)
     }
 

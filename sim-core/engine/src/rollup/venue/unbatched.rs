@@ -4,7 +4,7 @@
 
 use super::compress;
 use super::core::SealedBlock;
-use super::sizes::{Contents, non_zero};
+use super::sizes::{RawBatch, non_zero};
 use std::collections::VecDeque;
 
 /// The bytes that are kept. It is more than the backlog at which op-batcher throttles.
@@ -70,7 +70,7 @@ impl Unbatched {
     }
 
     /// The length and the contents of the longest prefix within `most_bytes`, with at least one transaction.
-    pub fn prefix(&self, most_bytes: u64) -> (usize, Contents<'_>) {
+    pub fn prefix(&self, most_bytes: u64) -> (usize, RawBatch<'_>) {
         let (mut count, mut bytes, mut non_zero) = (0, 0, 0);
         for entry in &self.entries {
             if count > 0 && bytes + u64::from(entry.bytes) > most_bytes {
@@ -79,7 +79,7 @@ impl Unbatched {
             (count, bytes, non_zero) =
                 (count + 1, bytes + u64::from(entry.bytes), non_zero + u64::from(entry.non_zero));
         }
-        (count, Contents { kept: &self.kept[..self.kept.len().min(bytes as usize)], bytes, non_zero })
+        (count, RawBatch { kept: &self.kept[..self.kept.len().min(bytes as usize)], bytes, non_zero })
     }
 
     /// Takes out the first transactions, and passes the handle of each to `take`.

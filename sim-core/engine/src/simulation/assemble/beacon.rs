@@ -80,7 +80,7 @@ impl Builder<'_> {
         };
         schedule.with_proposers(|node| self.placement[node.index()].0 == region).ok_or_else(|| {
             let name = self.model.network.latency.regions.get(usize::from(region)).map_or("", |region| &region.name);
-            SetupError::Plan(format!(
+            SetupError::Invalid(format!(
                 "`chain.publication.region` is `{name}`, but no node with stake is there; raise `nodes.count`, or see `nodes.regions`"
             ))
         })

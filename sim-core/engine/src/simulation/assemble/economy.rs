@@ -3,7 +3,7 @@
 use super::{Builder, SetupError};
 use crate::rollup::economy::running::{EconomySetup, RunningEconomy};
 use crate::rollup::economy::terms::L1Terms;
-use crate::rollup::fleet::{Fleet, Membership};
+use crate::rollup::fleet::{Membership, RollupFleet};
 use crate::rollup::venue::core::{VenueStart, follower_machines};
 use crate::simulation::world::{ChainState, FleetsOf};
 use parallel_evm::U256;
@@ -102,12 +102,12 @@ impl Builder<'_> {
     pub(super) fn economy(
         &self,
         chains: &[ChainState],
-        l1_venue: Option<&Fleet>,
+        l1_venue: Option<&RollupFleet>,
     ) -> Result<Option<Box<RunningEconomy>>, SetupError> {
         let Some(setup) = self.economy_setup(chains) else { return Ok(None) };
         let economy = RunningEconomy::new(setup, &FleetsOf::new(chains, l1_venue)).map_err(|(class, region)| {
             let (class, region) = (class - 1, &self.model.network.latency.regions[usize::from(region)].name);
-            SetupError::Plan(format!("`economy.classes.{class}.regions`: there is no RPC node in `{region}`; raise `nodes.count`, or set `nodes.regions`"))
+            SetupError::Invalid(format!("`economy.classes.{class}.regions`: there is no RPC node in `{region}`; raise `nodes.count`, or set `nodes.regions`"))
         })?;
         Ok(Some(Box::new(economy)))
     }

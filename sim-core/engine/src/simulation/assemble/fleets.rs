@@ -3,7 +3,7 @@
 use super::{Builder, SetupError, economy_plan};
 use crate::consensus::protocols::nakamoto::Nakamoto;
 use crate::execution::builder::{BlockExecutor, ExecutionCache};
-use crate::rollup::fleet::{Fleet, FleetSetup};
+use crate::rollup::fleet::{FleetSetup, RollupFleet};
 use crate::simulation::world::ChainState;
 use crate::workload::economy::EconomyPlan;
 use parallel_evm::Executor;
@@ -20,12 +20,12 @@ impl Builder<'_> {
         index: u32,
         fleet_model: &FleetModel,
         chains: &mut [ChainState],
-    ) -> Result<Box<Fleet>, SetupError> {
+    ) -> Result<Box<RollupFleet>, SetupError> {
         let l1 = match chains.get_mut(fleet_model.l1 as usize) {
             Some(ChainState::Blocks(l1)) if l1.offers.is_some() => l1,
             _ => {
                 let problem = format!("fleet `{}`: its L1 is not a chain with blobs", fleet_model.name);
-                return Err(SetupError::Plan(problem));
+                return Err(SetupError::Invalid(problem));
             }
         };
         let last_slot = l1.last_slot;
@@ -54,8 +54,11 @@ impl Builder<'_> {
         let bridged_slots = if fleet_model.is_carried() && !bridges.is_empty() { 3 } else { 0 };
         // Miners may have found the planned blocks before the users stop.
         let mined = match &self.model.chains[fleet_model.l1 as usize].consensus {
-            ConsensusPlan::Nakamoto(mining) => Nakamoto::new(mining.clone())
-                .found_by((self.model.seed, fleet_model.l1), slot_ns * u64::from(last_slot + 1)),
+            ConsensusPlan::Nakamoto(mining) => Nakamoto::new(mining.clone()).found_by(
+                self.model.seed,
+                fleet_model.l1,
+                slot_ns * u64::from(last_slot + 1),
+            ),
             _ => 0,
         };
         let setup = FleetSetup {
@@ -91,14 +94,14 @@ impl Builder<'_> {
                 false => u64::MAX,
             },
         };
-        let mut fleet = Fleet::of(
+        let mut fleet = RollupFleet::of(
             fleet_model.clone(),
             setup,
             self.machines.followers.get(position).cloned().unwrap_or_default(),
             membership,
             self.model.chains[fleet_model.l1 as usize].limits.fork,
         )
-        .map_err(|e| SetupError::Plan(format!("fleet `{}`: {e}", fleet_model.name)))?;
+        .map_err(|e| SetupError::Invalid(format!("fleet `{}`: {e}", fleet_model.name)))?;
         if let Some(based) = fleet.site.rollups.sequencing.based_mut()
             && !self.model.chains[fleet_model.l1 as usize].consensus.keeps_time()
         {

@@ -3,9 +3,9 @@
 use crate::chain::tree::BlockIx;
 use crate::gossip::Dissemination;
 use crate::net::fabric::{Leg, UnderWay};
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::simulation::snapshot::{
-    LinkDetail, LinkLoad, Load, MESSAGES_MAX, Message, PartsWith, Queues, Request, Snapshot,
+    LinkDetail, LinkLoad, LinkMessage, MESSAGES_MAX, MessageTotals, PartsWith, Queues, Request, Snapshot,
 };
 use crate::simulation::world::{ChainState, World};
 use sim_model::kernel::cold_sort::ColdSort;
@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 pub fn at_node<D: Dissemination>(world: &World<D>, now_ns: u64, node: NodeId) -> (Queues, Vec<LinkLoad>) {
     let mut queues = Queues::default();
     let mut links: SortedMap<u32, LinkLoad> = SortedMap::new();
-    let mut with = |peer: u32, count: &dyn Fn(&mut LinkLoad) -> &mut Load, bytes: u64| {
+    let mut with = |peer: u32, count: &dyn Fn(&mut LinkLoad) -> &mut MessageTotals, bytes: u64| {
         count(links.entry(peer).or_insert(LinkLoad { peer, ..LinkLoad::default() })).add(bytes);
     };
     world.fabric.under_way(
@@ -56,16 +56,20 @@ fn enqueue(queues: &mut Queues, message: &UnderWay, node: NodeId) {
 fn held_back<D: Dissemination>(
     world: &World<D>,
     node: NodeId,
-    mut f: impl FnMut(u32, MessageKind, u64, Slot),
+    mut f: impl FnMut(u32, MessageKind, u64, ItemHandle),
 ) {
-    world.gossip.waiting(&world.fabric, node, &mut |to, slot| {
-        let item = world.fabric.item(slot);
-        f(to, item.kind, item.bytes, slot);
+    world.gossip.waiting(&world.fabric, node, &mut |to, handle| {
+        let item = world.fabric.item(handle);
+        f(to, item.kind, item.bytes, handle);
     });
 }
 
 /// The item that carries the contents of the shown block, while it is open.
-fn shown_item<D: Dissemination>(world: &World<D>, request: &Request, snapshot: &Snapshot) -> Option<Slot> {
+fn shown_item<D: Dissemination>(
+    world: &World<D>,
+    request: &Request,
+    snapshot: &Snapshot,
+) -> Option<ItemHandle> {
     snapshot.focus.and_then(|at| match world.chains.get(request.chain as usize)? {
         ChainState::Blocks(slots) => slots.ledger.get(BlockIx(at as u32 + 1)).contents(),
         ChainState::Broadcast(broadcast) => broadcast.payloads[at].item,
@@ -99,8 +103,8 @@ pub fn link<D: Dissemination>(
     let mut detail = LinkDetail { ends, ..LinkDetail::default() };
     detail.neighbours = topology.edge(ends[0], ends[1]).is_some();
     let shown_item = shown_item(world, request, snapshot);
-    let shown = |slot: Slot| {
-        let whole = fabric.item(slot).part_of.map_or(slot, |(whole, _)| whole);
+    let shown = |handle: ItemHandle| {
+        let whole = fabric.item(handle).part_of.map_or(handle, |(whole, _)| whole);
         Some(whole) == shown_item
     };
     for direction in 0..2 {
@@ -124,7 +128,7 @@ pub fn link<D: Dissemination>(
                 _ => return,
             };
             detail.load[direction][m.kind as usize].add(m.bytes);
-            messages.push(Message {
+            messages.push(LinkMessage {
                 direction: direction as u8,
                 kind: m.kind,
                 bytes: m.bytes,
@@ -135,16 +139,16 @@ pub fn link<D: Dissemination>(
         },
     );
     // Only equal messages can swap places, so the order does not depend on that of the events.
-    let order = |m: &Message| (Reverse(m.leg), m.until_ns, m.direction, m.kind, m.bytes);
+    let order = |m: &LinkMessage| (Reverse(m.leg), m.until_ns, m.direction, m.kind, m.bytes);
     messages.cold_sort_by_key(order);
     for direction in 0..2 {
-        held_back(world, nodes[direction], |to, kind, bytes, slot| {
+        held_back(world, nodes[direction], |to, kind, bytes, handle| {
             detail.queues[direction].uplink[kind as usize].add(bytes);
             if to == ends[1 - direction] {
                 detail.load[direction][kind as usize].add(bytes);
-                let shown_block = shown(slot);
+                let shown_block = shown(handle);
                 let (direction, leg) = (direction as u8, Leg::UplinkQueue);
-                messages.push(Message { direction, kind, bytes, shown_block, leg, until_ns: None });
+                messages.push(LinkMessage { direction, kind, bytes, shown_block, leg, until_ns: None });
             }
         });
     }

@@ -59,8 +59,7 @@ impl Forecaster {
         let (main, jump) = match model.origin() {
             None => (of_base(model)?, None),
             Some(origin) if origin.has_appeal() => {
-                let base = of_base(&origin)
-                    .map_err(|why| SetupError::Plan(format!("in the base that it continues from, {why}")))?;
+                let base = of_base(&origin).map_err(|error| SetupError::InBase(Box::new(error)))?;
                 let main = self.solve(model, Some(&base))?;
                 let jump = origin::miss([&main, &base]);
                 (main, jump)
@@ -82,7 +81,7 @@ impl Forecaster {
     fn solve(&self, model: &Model, base: Option<&Main>) -> Result<Main, SetupError> {
         let mut go_on = |_: &_| true;
         let mut search = Search::new(model, &self.resources, &mut go_on)?.ok_or_else(|| {
-            SetupError::Plan("a forecast needs an economy with `equilibrium: Solve()`".to_owned())
+            SetupError::Invalid("a forecast needs an economy with `equilibrium: Solve()`".to_owned())
         })?;
         let key = (calibration::model(model), search.settings.blocks);
         let measured = self.calibrations.get(key, || calibration::measure(&mut search))?;

@@ -2,9 +2,9 @@
 //!
 //! Without appeals, the given shares are the start of a history, so the changed model begins there too and only the jump is measured.
 
-use super::{CANCELLED, Main, NOT_FOUND, Search};
+use super::{Main, Search, not_found};
 use crate::rollup::economy::solver::Solver;
-use crate::rollup::economy::terms::Terms;
+use crate::rollup::economy::terms::EconomyTerms;
 use crate::simulation::SetupError;
 use sim_model::model::Model;
 use sim_model::rollup::economy::state::State;
@@ -15,16 +15,16 @@ const SAME_START: f64 = 0.02;
 /// The bases that are remembered, each with one seed.
 const REMEMBERED: usize = 32;
 
-pub type Entry = Arc<Mutex<Option<Main>>>;
+pub type CachedEquilibrium = Arc<Mutex<Option<Main>>>;
 
 /// The cache entry for the equilibrium of a model, which saves runs and changes no result.
-fn entry(model: &Model) -> Entry {
-    static ENTRIES: Mutex<Vec<(Model, Entry)>> = Mutex::new(Vec::new());
+fn entry(model: &Model) -> CachedEquilibrium {
+    static ENTRIES: Mutex<Vec<(Model, CachedEquilibrium)>> = Mutex::new(Vec::new());
     let (model, mut entries) = (model.essentials(), ENTRIES.lock().unwrap_or_else(PoisonError::into_inner));
     let entry = entries
         .iter()
         .position(|(known, _)| *known == model)
-        .map_or_else(Entry::default, |at| entries.remove(at).1);
+        .map_or_else(CachedEquilibrium::default, |at| entries.remove(at).1);
     entries.insert(0, (model, Arc::clone(&entry)));
     entries.truncate(REMEMBERED);
     entry
@@ -50,23 +50,23 @@ pub(super) fn solved(search: &mut Search<'_>) -> Result<Option<Main>, SetupError
         let result = Search::new(&base, &search.resources, &mut go_on)
             .and_then(|base_search| base_search.map(|mut base_search| base_search.main(None)).transpose());
         *held = match result {
-            Err(SetupError::Plan(why)) if why != CANCELLED && base.has_appeal() => {
-                return Err(SetupError::Plan(format!("in the base that it continues from, {why}")));
+            Err(error @ (SetupError::Invalid(_) | SetupError::NoEquilibrium(_))) if base.has_appeal() => {
+                return Err(SetupError::InBase(Box::new(error)));
             }
-            Err(SetupError::Plan(why)) if why != CANCELLED => None,
+            Err(SetupError::Invalid(_) | SetupError::NoEquilibrium(_)) => None,
             result => result?,
         };
     }
     match held.clone() {
-        Some(main) if main.end.has_backlog() && base.has_appeal() => Err(SetupError::Plan(format!(
-            "in the base that it continues from, {NOT_FOUND}: the L1 or a based rollup has a backlog that its limits do not explain"
+        Some(main) if main.end.has_backlog() && base.has_appeal() => Err(SetupError::InBase(Box::new(
+            not_found("the L1 or a based rollup has a backlog that its limits do not explain"),
         ))),
         main => Ok(main.filter(|main| !main.end.has_backlog())),
     }
 }
 
 /// The state from which a changed model is solved.
-pub(super) fn start(search: &Search<'_>, terms: &Terms, base: &Main) -> State {
+pub(super) fn start(search: &Search<'_>, terms: &EconomyTerms, base: &Main) -> State {
     let (mut given, of_base) = (search.given.clone(), &*base.first.terms);
     if search.settings.fits_appeal && base.settings.fits_appeal {
         for (state, venue) in given.venues.iter_mut().zip(&terms.venues) {

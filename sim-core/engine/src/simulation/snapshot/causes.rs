@@ -1,7 +1,7 @@
 //! Where a block's time went. A record counts the import of a block as waiting for the CPU; here it is a cause of its own,
 //! because faster execution does not shorten it.
 
-use super::{BlockKey, BlockSummary, GroupDetail, Snapshot, Step};
+use super::{BlockKey, BlockSummary, CauseStep, GroupDetail, Snapshot};
 use serde::{Deserialize, Serialize};
 use sim_model::records::record::{Breakdown, Part, Resource};
 use sim_model::records::verdict::largest_position;
@@ -192,13 +192,13 @@ impl Imports {
     }
 
     /// The steps by which the shown block came to a node, each with its cause.
-    pub fn steps(&self, way: &[Step]) -> Vec<(Cause, Step)> {
-        let split = |step: &Step| {
+    pub fn steps(&self, way: &[CauseStep]) -> Vec<(Cause, CauseStep)> {
+        let split = |step: &CauseStep| {
             let import_ns = if step.part == Part::CpuWait { self.at(step.node) } else { 0 };
             let at_ns = step.end_ns.min(step.start_ns + import_ns);
             [
-                (Cause::Import, Step { end_ns: at_ns, ..*step }),
-                (Cause::Part(step.part), Step { start_ns: at_ns, ..*step }),
+                (Cause::Import, CauseStep { end_ns: at_ns, ..*step }),
+                (Cause::Part(step.part), CauseStep { start_ns: at_ns, ..*step }),
             ]
         };
         way.iter().flat_map(split).filter(|(_, step)| step.end_ns > step.start_ns).collect()

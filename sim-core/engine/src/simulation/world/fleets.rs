@@ -9,8 +9,8 @@ use crate::consensus::{Host, RunError};
 use crate::execution::host::FleetTimer;
 use crate::gossip::Dissemination;
 use crate::kernel::event::{Event, Moment};
-use crate::rollup::directory::{Site, Sites, SitesMut};
-use crate::rollup::fleet::Fleet;
+use crate::rollup::directory::{FleetSite, Sites, SitesMut};
+use crate::rollup::fleet::RollupFleet;
 use sim_model::net::message::MessageKind;
 use std::ops::{Deref, DerefMut};
 
@@ -31,8 +31,8 @@ impl<C: Deref<Target = [ChainState]>, F> FleetsOf<C, F> {
     }
 }
 
-impl<C: Deref<Target = [ChainState]>, F: Deref<Target = Fleet>> Sites for FleetsOf<C, F> {
-    fn site(&self, position: usize) -> &Site {
+impl<C: Deref<Target = [ChainState]>, F: Deref<Target = RollupFleet>> Sites for FleetsOf<C, F> {
+    fn site(&self, position: usize) -> &FleetSite {
         match self.chains.get(self.first + position) {
             Some(ChainState::Fleet(fleet)) => &fleet.site,
             _ => &self.l1.as_ref().expect("the L1 follows the fleets").site,
@@ -40,8 +40,8 @@ impl<C: Deref<Target = [ChainState]>, F: Deref<Target = Fleet>> Sites for Fleets
     }
 }
 
-impl<C: DerefMut<Target = [ChainState]>, F: DerefMut<Target = Fleet>> SitesMut for FleetsOf<C, F> {
-    fn site_mut(&mut self, position: usize) -> &mut Site {
+impl<C: DerefMut<Target = [ChainState]>, F: DerefMut<Target = RollupFleet>> SitesMut for FleetsOf<C, F> {
+    fn site_mut(&mut self, position: usize) -> &mut FleetSite {
         match self.chains.get_mut(self.first + position) {
             Some(ChainState::Fleet(fleet)) => &mut fleet.site,
             _ => &mut self.l1.as_mut().expect("the L1 follows the fleets").site,
@@ -50,7 +50,7 @@ impl<C: DerefMut<Target = [ChainState]>, F: DerefMut<Target = Fleet>> SitesMut f
 }
 
 impl ChainState {
-    pub(super) fn fleet_mut(&mut self) -> Option<&mut Fleet> {
+    pub(super) fn fleet_mut(&mut self) -> Option<&mut RollupFleet> {
         match self {
             Self::Fleet(fleet) => Some(fleet),
             _ => None,
@@ -61,9 +61,9 @@ impl ChainState {
 /// The fleet with a chain number, and its L1.
 fn with_l1<'a>(
     chains: &'a mut [ChainState],
-    l1_venue: &'a mut Option<Box<Fleet>>,
+    l1_venue: &'a mut Option<Box<RollupFleet>>,
     index: usize,
-) -> Option<(&'a mut Fleet, &'a mut Slots)> {
+) -> Option<(&'a mut RollupFleet, &'a mut Slots)> {
     let (before, rest) = chains.split_at_mut(index);
     let fleet = rest.first_mut().map_or(l1_venue.as_deref_mut(), ChainState::fleet_mut)?;
     match before.get_mut(fleet.l1 as usize)? {
@@ -93,7 +93,7 @@ impl<D: Dissemination> World<D> {
         &mut self,
         now: Moment,
         chain: usize,
-        act: impl FnOnce(&mut Fleet, &mut Slots, &mut Host<'_, D>) -> Result<(), RunError>,
+        act: impl FnOnce(&mut RollupFleet, &mut Slots, &mut Host<'_, D>) -> Result<(), RunError>,
     ) -> Result<(), RunError> {
         let (host, last) = (&mut host!(self), self.chains.len());
         let Some((fleet, l1)) = with_l1(&mut self.chains, &mut self.l1_venue, chain) else { return Ok(()) };
@@ -114,7 +114,7 @@ impl<D: Dissemination> World<D> {
         &mut self,
         now: Moment,
         chain: usize,
-        act: impl FnOnce(&mut Fleet, &mut Slots, &mut Host<'_, D>) -> Result<(), RunError>,
+        act: impl FnOnce(&mut RollupFleet, &mut Slots, &mut Host<'_, D>) -> Result<(), RunError>,
     ) {
         if let Err(error) = self.with_fleet(now, chain, act) {
             self.failure.get_or_insert(error);
@@ -145,7 +145,7 @@ impl<D: Dissemination> World<D> {
             .iter_mut()
             .filter_map(ChainState::fleet_mut)
             .chain(self.l1_venue.as_deref_mut())
-            .try_for_each(Fleet::audit)?;
+            .try_for_each(RollupFleet::audit)?;
         self.economy.iter().try_for_each(|economy| economy.audit(&self.sites()))
     }
 

@@ -20,7 +20,7 @@ use crate::consensus::Host;
 use crate::consensus::chain::{Activity, Chain};
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
-use crate::rollup::fleet::Fleet;
+use crate::rollup::fleet::RollupFleet;
 use sim_model::consensus::measurement::{Ending, Measurement};
 use sim_model::consensus::params::{ConsensusPlan, EXTRA_SLOTS};
 use sim_model::consensus::voting_rules::VotingRules;
@@ -80,7 +80,7 @@ impl<D: Dissemination> World<D> {
     }
 
     /// All fleets, and the L1 as a venue.
-    fn venues(&self) -> impl Iterator<Item = &Fleet> {
+    fn venues(&self) -> impl Iterator<Item = &RollupFleet> {
         let fleets = self.chains.iter().filter_map(|chain| match chain {
             ChainState::Fleet(fleet) => Some(&**fleet),
             _ => None,
@@ -165,7 +165,8 @@ impl<D: Dissemination> World<D> {
         let (ChainState::Blocks(chain), protocol) = (&self.chains[l1], &self.horizon.protocols[l1]) else {
             return None;
         };
-        let is_open = |fleet: &Fleet| fleet.l1 as usize == l1 && fleet.site.rollups.core.last_ns == u64::MAX;
+        let is_open =
+            |fleet: &RollupFleet| fleet.l1 as usize == l1 && fleet.site.rollups.core.last_ns == u64::MAX;
         self.venues().find(|fleet| is_open(fleet))?;
         let now_ns = self.now.0;
         if now_ns < chain.planned_last_start_ns() {

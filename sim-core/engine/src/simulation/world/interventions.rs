@@ -20,7 +20,7 @@ use crate::execution::host::{ChainTimer, Resumption, SlotTimer, Timer};
 use crate::gossip::Dissemination;
 use crate::kernel::event::{Event, Moment};
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::net::message::{class, timer};
 use crate::workload::Pricing;
 use sim_model::consensus::behaviour::Behaviour;
@@ -314,7 +314,7 @@ impl<D: Dissemination> World<D> {
             if is_build {
                 slots.ledger.get_mut(ix).build_start_ns = free_ns;
             }
-            free_ns += slots.retime(&mut self.fabric, (node, self.now), ix, is_build);
+            free_ns += slots.retime(&mut self.fabric, node, self.now, ix, is_build);
             event.time = SimTime(free_ns);
         }
         let cpu = &mut self.cpus[node.index()];
@@ -335,8 +335,8 @@ impl<D: Dissemination> World<D> {
         }
         for event in timers {
             if event.class() == class::TIMER && event.aux() == timer::FORWARD {
-                let (slot, _) = self.tasks.take(event.payload);
-                self.fabric.release(Slot(slot));
+                let (item, _) = self.tasks.take(event.payload);
+                self.fabric.release(ItemHandle(item));
             } else if is_work(&event) || Timer::of(&event) == Some(Timer::Slot(SlotTimer::Aggregate)) {
                 let (chain, number) = self.tasks.get(event.payload);
                 match self.slots_of(chain as usize) {

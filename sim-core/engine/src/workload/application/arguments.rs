@@ -1,6 +1,6 @@
 //! Arguments of calls: literals and distributions, read by the type of their parameter.
 
-use super::users::{Accounts, deployer};
+use super::users::{UserAccounts, deployer};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{Address, B256, U256};
 use sim_model::kernel::math;
@@ -53,7 +53,7 @@ pub(super) enum Argument {
 pub(super) struct Caller<'a> {
     pub sender: Address,
     pub index: u32,
-    pub accounts: &'a Accounts,
+    pub accounts: &'a UserAccounts,
     /// The popularity of users; with `None`, `user` is the one with `index`.
     pub users: Option<&'a Zipf>,
     pub rng: DrawRng,
@@ -67,7 +67,7 @@ impl Caller<'_> {
 
 /// What the words in arguments refer to.
 #[derive(Clone, Copy)]
-pub(super) struct Scope<'a> {
+pub(super) struct ArgumentScope<'a> {
     pub names: &'a BTreeMap<String, Name>,
     pub users: u32,
 }
@@ -115,11 +115,16 @@ fn expected(kind: &DynSolType) -> &'static str {
 
 impl Argument {
     /// Parses an argument for a parameter of this type. The error is a message for the user.
-    pub fn parse(text: &str, kind: &DynSolType, scope: Scope<'_>) -> Result<Self, String> {
+    pub fn parse(text: &str, kind: &DynSolType, scope: ArgumentScope<'_>) -> Result<Self, String> {
         Self::nested(text, kind, scope, 0)
     }
 
-    fn nested(written: &str, kind: &DynSolType, scope: Scope<'_>, depth: usize) -> Result<Self, String> {
+    fn nested(
+        written: &str,
+        kind: &DynSolType,
+        scope: ArgumentScope<'_>,
+        depth: usize,
+    ) -> Result<Self, String> {
         // Fees elsewhere in a scenario are written in `eth`.
         let is_number = matches!(kind, DynSolType::Uint(_) | DynSolType::Int(_));
         let in_ether = written.replace(" ether", " eth").replace(" eth", " ether");
@@ -184,7 +189,7 @@ impl Argument {
     }
 
     /// Parses a distribution of integers; `None` if the text is not one.
-    fn number(text: &str, kind: &DynSolType, scope: Scope<'_>) -> Result<Option<Self>, String> {
+    fn number(text: &str, kind: &DynSolType, scope: ArgumentScope<'_>) -> Result<Option<Self>, String> {
         let (is_signed, bits) = match kind {
             DynSolType::Int(bits) => (true, *bits),
             DynSolType::Uint(bits) => (false, *bits),
@@ -322,12 +327,12 @@ mod tests {
     use sim_model::kernel::random::Purpose;
 
     fn user(index: u32) -> Address {
-        Accounts::default().user(index)
+        UserAccounts::default().user(index)
     }
 
     fn parsed(text: &str, kind: &str) -> Result<Argument, String> {
         let names = BTreeMap::from([("token".to_owned(), Name::One(Address::repeat_byte(7)))]);
-        Argument::parse(text, &kind.parse().unwrap(), Scope { names: &names, users: 300 })
+        Argument::parse(text, &kind.parse().unwrap(), ArgumentScope { names: &names, users: 300 })
     }
 
     fn drawn(text: &str, kind: &str, seed: u64) -> Vec<u8> {
@@ -335,7 +340,7 @@ mod tests {
         let value = parsed(text, kind).unwrap().draw(&mut Caller {
             sender: user(4),
             index: 4,
-            accounts: &Accounts::default(),
+            accounts: &UserAccounts::default(),
             users: None,
             rng,
         });

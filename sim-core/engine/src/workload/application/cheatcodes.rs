@@ -2,7 +2,7 @@
 //!
 //! **Source** the interface `Vm` of forge-std. Signatures are deterministic (RFC 6979) and have a low `s`, as Foundry's do.
 
-use super::users::{Accounts, address_of};
+use super::users::{UserAccounts, address_of};
 use alloy_dyn_abi::DynSolValue;
 use alloy_eips::eip7702::Authorization;
 use alloy_primitives::{I256, hex, keccak256};
@@ -76,7 +76,7 @@ const SIGNATURES: [&str; 53] = [
 
 /// The contract at [`ADDRESS`].
 pub(super) struct Cheatcodes<'a> {
-    accounts: &'a Accounts,
+    accounts: &'a UserAccounts,
     /// The state before the transaction.
     state: &'a dyn PreState,
     chain_id: u64,
@@ -86,7 +86,7 @@ pub(super) struct Cheatcodes<'a> {
 }
 
 impl<'a> Cheatcodes<'a> {
-    pub fn new(accounts: &'a Accounts, state: &'a dyn PreState, chain_id: u64, seed: u64) -> Self {
+    pub fn new(accounts: &'a UserAccounts, state: &'a dyn PreState, chain_id: u64, seed: u64) -> Self {
         Self {
             accounts,
             state,
@@ -292,7 +292,7 @@ mod tests {
 
     fn call(signature: &str, words: &[B256]) -> Result<Bytes, Bytes> {
         call_of(
-            &Cheatcodes::new(&Accounts::with_keys(70), &parallel_evm::MemoryState::new(), 1, 1),
+            &Cheatcodes::new(&UserAccounts::with_keys(70), &parallel_evm::MemoryState::new(), 1, 1),
             signature,
             words,
         )
@@ -315,7 +315,7 @@ mod tests {
     #[test]
     fn a_delegation_counts_once_it_is_attached() {
         let (accounts, state, to) =
-            (Accounts::with_keys(3), parallel_evm::MemoryState::new(), Address::repeat_byte(9));
+            (UserAccounts::with_keys(3), parallel_evm::MemoryState::new(), Address::repeat_byte(9));
         let cheatcodes = Cheatcodes::new(&accounts, &state, 5, 1);
         let signed = call_of(
             &cheatcodes,
@@ -364,7 +364,7 @@ mod tests {
 
     #[test]
     fn a_user_has_the_key_of_its_index_plus_one() {
-        let (accounts, digest) = (Accounts::with_keys(70), B256::repeat_byte(7));
+        let (accounts, digest) = (UserAccounts::with_keys(70), B256::repeat_byte(7));
         assert_eq!(accounts.user(0), address!("0x7E5F4552091A69125d5DfCb7b8C2659029395Bdf"));
         let (user, key) = (accounts.user(69).into_word(), B256::with_last_byte(70));
         assert_eq!(call("addr(uint256)", &[key]).unwrap(), user.to_vec());

@@ -1,15 +1,17 @@
 //! An application after its set-up: its state, and its calls with what their trials have shown.
 
-use super::arguments::{Argument, Caller, Name, Scope};
+use super::arguments::{Argument, ArgumentScope, Caller, Name};
 use super::environment::{Environment, NextBlock};
 use super::function::Function;
 use super::names::{Callees, Preimages, hashed};
 use super::reasons::{OUT_OF_GAS, reason};
 use super::setup::Setup;
-use super::trials::{Estimate, Generator, Memory, Rules, Trials, UNKNOWN_GAS, cause, transaction};
-use super::users::Accounts;
+use super::trials::{
+    GasEstimate, Generator, GeneratorMemory, TrialRules, TrialRunner, UNKNOWN_GAS, cause, transaction,
+};
+use super::users::UserAccounts;
 use crate::execution::state::{Genesis, WorldState};
-use crate::workload::economy::Call;
+use crate::workload::economy::ContractCall;
 use alloy_dyn_abi::DynSolType;
 use alloy_primitives::keccak256;
 use parallel_evm::{Address, Executor};
@@ -40,7 +42,7 @@ pub(super) struct Offered {
     /// The gas that each trial has used.
     gas_used: Vec<u64>,
     /// The calls that a generator returned in the trials.
-    samples: Vec<Call>,
+    samples: Vec<ContractCall>,
 }
 
 /// What an application is made from.
@@ -50,7 +52,7 @@ type Inputs = (ApplicationPlan, u32, u64, Site);
 #[derive(Debug)]
 pub struct Deployed {
     inputs: Inputs,
-    pub(super) trials: Trials,
+    pub(super) trials: TrialRunner,
     pub(super) setup: Setup,
     pub(super) offered: Vec<Offered>,
     /// The hash inputs of the calls' trials.
@@ -86,11 +88,15 @@ impl Deployed {
 
     fn new(inputs: Inputs) -> Result<Self, ApplicationError> {
         let (plan, accounts, zipf_ppm, site) = (&inputs.0, inputs.1, inputs.2, inputs.3);
-        let mut trials = Trials {
+        let mut trials = TrialRunner {
             site,
             environment: Environment::of(plan, site),
             executor: Executor::serial().with_reports(false).with_programs(plan.has_programs()),
-            accounts: if plan.has_generators() { Accounts::with_keys(accounts) } else { Accounts::default() },
+            accounts: if plan.has_generators() {
+                UserAccounts::with_keys(accounts)
+            } else {
+                UserAccounts::default()
+            },
             errors: plan.all_contracts().flat_map(|contract| contract.errors.iter().cloned()).collect(),
         };
         let setup = Setup::of(plan, &mut trials, accounts)?;
@@ -164,7 +170,7 @@ impl Deployed {
         preimages: &mut Preimages,
     ) -> Result<(Offered, Vec<String>, Option<String>), ApplicationError> {
         let (planned, trials) = (&self.plan().calls[number], &self.trials);
-        let scope = Scope { names: &self.setup.names, users: self.accounts() };
+        let scope = ArgumentScope { names: &self.setup.names, users: self.accounts() };
         let function = Function::new(path, planned, scope)?;
         let numbered = |from: &str| {
             // The parser's own advice would name senders that only the set-up allows.
@@ -209,7 +215,7 @@ impl Deployed {
                     block,
                     sender,
                     &call,
-                    Generator { name, memory: &Memory::new(), seed: trial },
+                    Generator { name, memory: &GeneratorMemory::new(), seed: trial },
                 );
                 let generated = generated
                     .and_then(|returned| returned.map(|generated| generated.in_run(name)).transpose());
@@ -237,14 +243,14 @@ impl Deployed {
             call.gas_limit = given.unwrap_or(trials.site.gas_max());
             let estimate = match given {
                 Some(_) => trials
-                    .run(state, block, transaction(sender, &call), Rules::Chain)
-                    .map(|tried| Estimate { gas_limit: given, tried }),
+                    .run(state, block, transaction(sender, &call), TrialRules::Chain)
+                    .map(|tried| GasEstimate { gas_limit: given, tried }),
                 None => trials.estimate(state, block, sender, &call, None, true),
             };
-            let Estimate { gas_limit, tried } = estimate.map_err(|error| {
+            let GasEstimate { gas_limit, tried } = estimate.map_err(|error| {
                 ApplicationError::new(path, format!("it cannot be executed: {}", cause(&error)))
             })?;
-            let hashing = trials.run(state, block, transaction(sender, &call), Rules::Hashing);
+            let hashing = trials.run(state, block, transaction(sender, &call), TrialRules::Hashing);
             preimages.extend(hashing.into_iter().flat_map(|tried| tried.hashed).map(hashed));
             if !tried.receipt.success {
                 reasons.push(reason(&tried.receipt, call.gas_limit, &trials.errors));
@@ -252,7 +258,9 @@ impl Deployed {
             offered.gas_limit = offered.gas_limit.max(gas_limit.unwrap_or(0));
             offered.gas_used.push(tried.receipt.gas_used);
             offered.samples.extend(
-                planned.is_generator.then(|| Call { gas_limit: gas_limit.unwrap_or(UNKNOWN_GAS), ..call }),
+                planned
+                    .is_generator
+                    .then(|| ContractCall { gas_limit: gas_limit.unwrap_or(UNKNOWN_GAS), ..call }),
             );
         }
         Ok((offered, reasons, note))
@@ -349,20 +357,20 @@ impl Deployed {
     }
 
     /// The call that `random` determines for a user, with its position in the plan. For a generator, it is the call to the generator.
-    pub(super) fn draw(&self, index: u32, random: u64) -> (usize, Call) {
+    pub(super) fn draw(&self, index: u32, random: u64) -> (usize, ContractCall) {
         let (number, rng) = self.number(random);
         (number, self.offered[number].function.call(&mut self.caller(index, rng)))
     }
 
     /// A typical user call, for callers without a state. Generators repeat what their trials returned.
-    pub fn sample(&self, index: u32, random: u64) -> Call {
+    pub fn sample(&self, index: u32, random: u64) -> ContractCall {
         let (number, call) = self.draw(index, random);
         if !self.plan().calls[number].is_generator {
-            return Call { gas_limit: self.gas_limits().nth(number).unwrap_or(UNKNOWN_GAS), ..call };
+            return ContractCall { gas_limit: self.gas_limits().nth(number).unwrap_or(UNKNOWN_GAS), ..call };
         }
         let samples = &self.offered[number].samples;
         let any = || self.offered.iter().flat_map(|other| &other.samples).next();
         let sample = samples.get(uniform_below(random, samples.len().max(1) as u64) as usize).or_else(any);
-        sample.cloned().unwrap_or(Call { gas_limit: UNKNOWN_GAS, ..call })
+        sample.cloned().unwrap_or(ContractCall { gas_limit: UNKNOWN_GAS, ..call })
     }
 }

@@ -4,7 +4,7 @@ use crate::chain::block::EPOCH_S;
 use alloy_primitives::keccak256;
 use parallel_evm::{BlockEnv, U256};
 use sim_model::chain::account::{AccountKind, address};
-use sim_model::workload::application::{ApplicationPlan, Site, Stack};
+use sim_model::workload::application::{ApplicationPlan, ChainSoftware, Site};
 use sim_model::workload::economy::RULES;
 
 /// The default chain id of an application on rollups.
@@ -19,7 +19,7 @@ pub struct Environment {
     pub block_number: u64,
     /// UNIX time, s.
     pub timestamp_s: u64,
-    stack: Stack,
+    stack: ChainSoftware,
 }
 
 /// A block that does not exist yet.
@@ -36,8 +36,12 @@ pub(crate) struct NextBlock {
 
 impl Environment {
     /// The environment of a chain without an application.
-    pub const PLAIN: Self =
-        Self { chain_id: RULES.chain_id, block_number: 0, timestamp_s: EPOCH_S, stack: Stack::Ethereum };
+    pub const PLAIN: Self = Self {
+        chain_id: RULES.chain_id,
+        block_number: 0,
+        timestamp_s: EPOCH_S,
+        stack: ChainSoftware::Ethereum,
+    };
 
     pub(super) fn of(plan: &ApplicationPlan, site: Site) -> Self {
         Self {
@@ -60,9 +64,9 @@ impl Environment {
             (self.block_number + env.number.saturating_to::<u64>(), time_ns / slot_ns.max(1));
         let l1 = self.block_number + slots;
         let (number, hidden): (u64, &[u64]) = match self.stack {
-            Stack::Ethereum => (height, &[]),
-            Stack::Op => (height, &[l1, self.timestamp(slots * slot_ns).to()]),
-            Stack::Nitro => (l1, &[height]),
+            ChainSoftware::Ethereum => (height, &[]),
+            ChainSoftware::Op => (height, &[l1, self.timestamp(slots * slot_ns).to()]),
+            ChainSoftware::Nitro => (l1, &[height]),
         };
         let mut prevrandao = env.prevrandao;
         for (bytes, value) in prevrandao.iter_mut().flat_map(|word| word.0.as_chunks_mut().0).zip(hidden) {

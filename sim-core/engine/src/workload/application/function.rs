@@ -1,7 +1,7 @@
 //! A call of a plan with its arguments parsed, from which transactions are drawn.
 
-use super::arguments::{Argument, Caller, Scope};
-use crate::workload::economy::Call;
+use super::arguments::{Argument, ArgumentScope, Caller};
+use crate::workload::economy::ContractCall;
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::keccak256;
 use parallel_evm::{Address, U256};
@@ -20,7 +20,7 @@ pub(super) struct Function {
 
 impl Function {
     /// Parses a call, or a constructor if it has no callee.
-    pub fn new(path: &str, call: &CallPlan, scope: Scope<'_>) -> Result<Self, ApplicationError> {
+    pub fn new(path: &str, call: &CallPlan, scope: ArgumentScope<'_>) -> Result<Self, ApplicationError> {
         let error = |key: &str, problem: String| ApplicationError::new(format!("{path}.{key}"), problem);
         let (name, types) = call.signature.split_at(call.signature.find('(').unwrap_or(call.signature.len()));
         let kinds = match types.parse() {
@@ -69,12 +69,12 @@ impl Function {
     }
 
     /// Draws a call, without its gas limit.
-    pub fn call(&self, caller: &mut Caller<'_>) -> Call {
+    pub fn call(&self, caller: &mut Caller<'_>) -> ContractCall {
         let values = self.arguments.iter().map(|argument| argument.draw(caller)).collect();
         let input = [&self.selector[..], &DynSolValue::Tuple(values).abi_encode_params()].concat().into();
         let value = self.value.draw(caller).as_word().map_or(U256::ZERO, Into::into);
         let to = address(&self.to, caller);
-        Call { to, value, input, gas_limit: 0, touches: vec![to] }
+        ContractCall { to, value, input, gas_limit: 0, touches: vec![to] }
     }
 }
 

@@ -9,6 +9,7 @@ use super::users::deployer;
 use alloy_primitives::keccak256;
 use parallel_evm::{Address, B256, Bytes, Location, U256};
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
+use sim_model::workload::application::RECEIVE;
 
 /// The first slots are guessed to be mappings, with the first users and small numbers as keys.
 const MAPPINGS: u64 = 32;
@@ -204,7 +205,7 @@ impl Callees {
                 .get(selector)
                 .cloned()
                 .unwrap_or_else(|| alloy_primitives::hex::encode_prefixed(selector)),
-            None => sim_model::workload::application::RECEIVE.to_owned(),
+            None => RECEIVE.to_owned(),
         };
         format!("{}.{function}", named.unwrap_or("(unnamed)"))
     }

@@ -26,7 +26,7 @@ pub(super) fn first(trace: &BlockTrace, timer: &BlockTimer, cores: u32) -> Vec<S
         let writers = conflicts
             .reads(tx)
             .iter()
-            .filter_map(|read| Some((*conflicts.earlier_writers(*read).last()?, read.1)));
+            .filter_map(|read| Some((*conflicts.earlier_writers(*read).last()?, read.location)));
         // Ties go to the earliest read.
         let depends_on = writers.rev().max_by_key(|(writer, _)| schedule.finish_ps[*writer as usize]);
         Scheduled { core: 0, span_ps: [*start_ps, *end_ps], depends_on }

@@ -2,12 +2,12 @@
 
 mod cheats;
 
-use super::arguments::{Argument, Caller, Name, Scope};
+use super::arguments::{Argument, ArgumentScope, Caller, Name};
 use super::environment::NextBlock;
 use super::function::{self, Function};
 use super::reasons::reason;
 use super::system;
-use super::trials::{Generator, Memory, Rules, Trials, cause, transaction};
+use super::trials::{Generator, GeneratorMemory, TrialRules, TrialRunner, cause, transaction};
 use super::users::deployer;
 use crate::execution::forked::Forked;
 use crate::execution::state::{Genesis, WorldState};
@@ -21,7 +21,7 @@ use sim_model::chain::account::{AccountKind, address};
 use sim_model::kernel::random::{DrawRng, Purpose};
 use sim_model::workload::application::cheats::VM;
 use sim_model::workload::application::{
-    AccountPlan, ApplicationError, ApplicationPlan, BroadcastPlan, CallPlan, CodePlan, SentPlan,
+    AccountPlan, ApplicationError, ApplicationPlan, CallPlan, CodePlan, SentPlan, SetupBroadcastPlan,
     cheats as cheatcodes,
 };
 use sim_model::workload::economy::BALANCE_WEI;
@@ -51,7 +51,7 @@ pub(super) struct Setup {
 struct Sandbox<'a> {
     plan: &'a ApplicationPlan,
     /// Steps can advance its clock.
-    trials: &'a mut Trials,
+    trials: &'a mut TrialRunner,
     users: u32,
     done: Setup,
     /// The contracts that have no step of their own and need a name that is not known yet.
@@ -98,7 +98,11 @@ fn created_by(sent: &SentPlan) -> Option<Address> {
 }
 
 impl Setup {
-    pub fn of(plan: &ApplicationPlan, trials: &mut Trials, users: u32) -> Result<Self, ApplicationError> {
+    pub fn of(
+        plan: &ApplicationPlan,
+        trials: &mut TrialRunner,
+        users: u32,
+    ) -> Result<Self, ApplicationError> {
         let in_state = |problem: String| ApplicationError::new("state", problem);
         let forked =
             plan.forked_from.map(|hash| forked(plan, hash).map(Arc::new)).transpose().map_err(in_state)?;
@@ -194,8 +198,8 @@ impl Sandbox<'_> {
         self.done.changes.append(delta);
     }
 
-    fn scope(&self) -> Scope<'_> {
-        Scope { names: &self.done.names, users: self.users }
+    fn scope(&self) -> ArgumentScope<'_> {
+        ArgumentScope { names: &self.done.names, users: self.users }
     }
 
     fn on(&self) -> (&WorldState, NextBlock) {
@@ -213,7 +217,7 @@ impl Sandbox<'_> {
         tx: TxEnv,
         is_unlimited: bool,
     ) -> Result<Receipt, ApplicationError> {
-        let (caller, memory, fork) = (tx.caller, Memory::new(), self.trials.site.fork);
+        let (caller, memory, fork) = (tx.caller, GeneratorMemory::new(), self.trials.site.fork);
         self.commits += 1;
         let (balance, seed) = (self.done.state.balance(caller), self.commits);
         if balance < tx.value {
@@ -221,9 +225,9 @@ impl Sandbox<'_> {
             return Err(ApplicationError::new(format!("{path}.value"), problem));
         }
         let (gas_limit, rules) = match (is_unlimited, self.plan.has_generators()) {
-            (true, _) => (UNLIMITED_GAS, Rules::Generator(&memory, seed)),
-            (_, true) => (self.trials.site.gas_max(), Rules::Setup(seed)),
-            _ => (self.trials.site.gas_max(), Rules::Chain),
+            (true, _) => (UNLIMITED_GAS, TrialRules::Generator(&memory, seed)),
+            (_, true) => (self.trials.site.gas_max(), TrialRules::Setup(seed)),
+            _ => (self.trials.site.gas_max(), TrialRules::Chain),
         };
         let (state, block) = self.on();
         let run = |rules| self.trials.run(state, block, TxEnv { gas_limit, ..tx.clone() }, rules);
@@ -232,7 +236,8 @@ impl Sandbox<'_> {
         let mut tried = run(rules).map_err(invalid)?;
         if !tried.receipt.success {
             let (most, eip) = fork.pick((24_576, 170), (65_536, 7954));
-            let unlimited = tx.kind.is_create().then(|| run(Rules::Generator(&memory, seed)).ok()).flatten();
+            let unlimited =
+                tx.kind.is_create().then(|| run(TrialRules::Generator(&memory, seed)).ok()).flatten();
             let problem = match unlimited
                 .filter(|retry| retry.receipt.success)
                 .map(|retry| retry.receipt.output.len())
@@ -299,8 +304,9 @@ impl Sandbox<'_> {
         match code {
             CodePlan::Named(name) => is_unknown(name),
             CodePlan::Init { libraries, constructor, .. } => {
-                let is_valid =
-                    |names| Function::new("", constructor, Scope { names, users: self.users }).is_ok();
+                let is_valid = |names| {
+                    Function::new("", constructor, ArgumentScope { names, users: self.users }).is_ok()
+                };
                 let all = self.plan.names().map(|name| (name.to_owned(), Name::One(Address::ZERO))).collect();
                 libraries.iter().any(|(_, name)| is_unknown(name))
                     || !is_valid(&self.done.names) && is_valid(&all)
@@ -375,7 +381,7 @@ impl Sandbox<'_> {
     }
 
     /// Replays the transactions of a script. Their senders get the nonces that they had, and the ether that they lack.
-    fn replay(&mut self, path: &str, broadcast: &BroadcastPlan) -> Result<(), ApplicationError> {
+    fn replay(&mut self, path: &str, broadcast: &SetupBroadcastPlan) -> Result<(), ApplicationError> {
         for (number, sent) in broadcast.transactions.iter().enumerate() {
             let what = format!("transaction {number} of the broadcast ({})", sent.name);
             if sent.to == Some(FACTORY) && !self.done.has_code(path, FACTORY)? {
@@ -473,7 +479,7 @@ impl Sandbox<'_> {
                     &call,
                     Generator {
                         name: &function.name,
-                        memory: &Memory::new(),
+                        memory: &GeneratorMemory::new(),
                         seed: (number as u64) << 32 | u64::from(index),
                     },
                 );

@@ -9,7 +9,7 @@ use alloy_eips::eip2935::HISTORY_STORAGE_ADDRESS;
 use alloy_eips::eip4788::BEACON_ROOTS_ADDRESS;
 use alloy_primitives::{address, b256, hex};
 use parallel_evm::{Address, B256, U256};
-use sim_model::workload::application::{AccountPlan, ApplicationPlan, Stack};
+use sim_model::workload::application::{AccountPlan, ApplicationPlan, ChainSoftware};
 
 const ARB_SYS: Address = Address::with_last_byte(100);
 const L1_BLOCK: Address = address!("0x4200000000000000000000000000000000000015");
@@ -33,23 +33,23 @@ macro_rules! contract {
 
 /// The accounts to add to an application's state. Those of the EIPs replace a dump's, which nothing would keep up to date. A state's
 /// own `ArbSys` or `L1Block` stays, because it may have more functions, and so does all that a fork has fetched.
-pub(super) fn accounts(plan: &ApplicationPlan, stack: Stack) -> Vec<(Address, AccountPlan)> {
+pub(super) fn accounts(plan: &ApplicationPlan, stack: ChainSoftware) -> Vec<(Address, AccountPlan)> {
     let lacks = |at: Address| {
         plan.state.get(&at).is_none_or(|account| account.code.is_empty() || account.code[..] == PLACEHOLDER)
     };
     let mut all = match stack {
-        Stack::Nitro => vec![(HISTORY_STORAGE_ADDRESS, contract!("NitroHistory"))],
+        ChainSoftware::Nitro => vec![(HISTORY_STORAGE_ADDRESS, contract!("NitroHistory"))],
         _ => vec![
             (HISTORY_STORAGE_ADDRESS, contract!("History")),
             (BEACON_ROOTS_ADDRESS, contract!("BeaconRoots")),
         ],
     };
     all.retain(|(at, _)| plan.forked_from.is_none() || lacks(*at));
-    if stack == Stack::Nitro && lacks(ARB_SYS) {
+    if stack == ChainSoftware::Nitro && lacks(ARB_SYS) {
         all.push((ARB_SYS, contract!("ArbSys")));
     }
     // A fork does not list what it has yet to fetch.
-    if stack == Stack::Op && plan.forked_from.is_none() && lacks(L1_BLOCK) {
+    if stack == ChainSoftware::Op && plan.forked_from.is_none() && lacks(L1_BLOCK) {
         let storage =
             [(U256::from_be_bytes(IMPLEMENTATION.0), U256::from_be_slice(L1_BLOCK_CODE.as_slice()))].into();
         all.extend([

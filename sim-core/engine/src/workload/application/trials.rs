@@ -3,9 +3,10 @@
 use super::cheatcodes::Cheatcodes;
 use super::environment::{Environment, NextBlock};
 use super::reasons::{OUT_OF_GAS, reason};
-use super::users::Accounts;
+use super::users::UserAccounts;
 use crate::execution::state::WorldState;
-use crate::workload::economy::{Call, GAS_MARGIN_PERCENT};
+use crate::workload::application::cheatcodes::REJECTED;
+use crate::workload::economy::{ContractCall, GAS_MARGIN_PERCENT};
 use alloy_dyn_abi::{DynSolType, DynSolValue};
 use alloy_primitives::{KECCAK256_EMPTY, keccak256};
 use parallel_evm::{
@@ -21,11 +22,11 @@ const GENERATOR_GAS: u64 = 100_000_000;
 pub(super) const UNKNOWN_GAS: u64 = 500_000;
 
 /// What generators have stored since the set-up.
-pub(super) type Memory = SortedMap<(Address, U256), U256>;
+pub(super) type GeneratorMemory = SortedMap<(Address, U256), U256>;
 
 /// The rules under which a transaction is tried.
 #[derive(Clone, Copy)]
-pub(super) enum Rules<'a> {
+pub(super) enum TrialRules<'a> {
     /// The chain's rules.
     Chain,
     /// The chain's rules, recording the inputs of hashes.
@@ -33,11 +34,11 @@ pub(super) enum Rules<'a> {
     /// With cheatcodes and this seed of their random numbers.
     Setup(u64),
     /// With cheatcodes, this memory and this seed, and without limits on gas and the size of code.
-    Generator(&'a Memory, u64),
+    Generator(&'a GeneratorMemory, u64),
 }
 
 /// A transaction that was tried.
-pub(super) struct Tried {
+pub(super) struct TriedTx {
     pub receipt: Receipt,
     pub changes: StateDelta,
     pub failed_calls: u32,
@@ -47,17 +48,17 @@ pub(super) struct Tried {
 }
 
 /// A call with the gas limit that it needs, and its trial.
-pub(super) struct Estimate {
+pub(super) struct GasEstimate {
     /// `None` if it reverts with any limit.
     pub gas_limit: Option<u64>,
-    pub tried: Tried,
+    pub tried: TriedTx,
 }
 
 /// A generator that is asked for a transaction.
 pub(super) struct Generator<'a> {
     pub name: &'a str,
     /// What it stored in earlier calls.
-    pub memory: &'a Memory,
+    pub memory: &'a GeneratorMemory,
     /// The seed of its random values.
     pub seed: u64,
 }
@@ -65,9 +66,9 @@ pub(super) struct Generator<'a> {
 /// What a generator has returned.
 pub(super) struct Generated {
     /// Its gas limit is 0 unless the generator has set one.
-    pub call: Call,
+    pub call: ContractCall,
     /// The generator's own slots that it has written.
-    pub stored: Memory,
+    pub stored: GeneratorMemory,
     /// Another contract whose storage it has changed. Such changes are discarded.
     pub also_changed: Option<Address>,
     /// The authorisations that it has attached.
@@ -89,21 +90,21 @@ impl Generated {
 
 /// Tries transactions for one application.
 #[derive(Debug)]
-pub(super) struct Trials {
+pub(super) struct TrialRunner {
     pub site: Site,
     pub environment: Environment,
     pub executor: Executor,
-    pub accounts: Accounts,
+    pub accounts: UserAccounts,
     /// The signatures of known custom errors.
     pub errors: Vec<String>,
 }
 
-pub(super) fn transaction(caller: Address, call: &Call) -> TxEnv {
+pub(super) fn transaction(caller: Address, call: &ContractCall) -> TxEnv {
     let (kind, data) = (TxKind::Call(call.to), call.input.clone());
     TxEnv { caller, kind, value: call.value, data, gas_limit: call.gas_limit, ..TxEnv::default() }
 }
 
-impl Trials {
+impl TrialRunner {
     /// Executes a transaction with its sender's next nonce. Contracts see a gas price that nobody pays: the base fee, and after the
     /// set-up the median tip too.
     pub fn run(
@@ -111,16 +112,16 @@ impl Trials {
         state: &WorldState,
         block: NextBlock,
         transaction: TxEnv,
-        rules: Rules<'_>,
-    ) -> Result<Tried, ExecuteError> {
+        rules: TrialRules<'_>,
+    ) -> Result<TriedTx, ExecuteError> {
         let tip_wei = if block.height == 0 { 0 } else { self.site.tip_wei };
         let gas_price = u128::from(block.base_fee_wei) + u128::from(tip_wei);
         let (caller, chain_id, price) =
             (transaction.caller, self.environment.chain_id, U256::from(gas_price));
         let (memory, seed) = match rules {
-            Rules::Chain | Rules::Hashing => (None, None),
-            Rules::Setup(seed) => (None, Some(seed)),
-            Rules::Generator(memory, seed) => (Some(memory), Some(seed)),
+            TrialRules::Chain | TrialRules::Hashing => (None, None),
+            TrialRules::Setup(seed) => (None, Some(seed)),
+            TrialRules::Generator(memory, seed) => (Some(memory), Some(seed)),
         };
         let has_cheatcodes = seed.is_some();
         let credit_wei = price * U256::from(transaction.gas_limit);
@@ -135,7 +136,8 @@ impl Trials {
         };
         let (cheatcodes, mut options) =
             (Cheatcodes::new(&self.accounts, &view, chain_id, seed.unwrap_or(0)), TrialOptions::default());
-        (options.is_unlimited, options.keeps_hashed) = (memory.is_some(), matches!(rules, Rules::Hashing));
+        (options.is_unlimited, options.keeps_hashed) =
+            (memory.is_some(), matches!(rules, TrialRules::Hashing));
         if has_cheatcodes {
             options.host = Some(&cheatcodes);
         }
@@ -147,7 +149,7 @@ impl Trials {
             fields.balance = fields.balance.saturating_sub(credit_wei - price * U256::from(receipt.gas_used));
         }
         changes.accounts.remove(&cheatcodes::ADDRESS);
-        Ok(Tried {
+        Ok(TriedTx {
             receipt,
             changes,
             failed_calls: trial.failed_calls,
@@ -164,23 +166,23 @@ impl Trials {
         state: &WorldState,
         block: NextBlock,
         sender: Address,
-        call: &Call,
+        call: &ContractCall,
         known: Option<u64>,
         is_thorough: bool,
-    ) -> Result<Estimate, ExecuteError> {
+    ) -> Result<GasEstimate, ExecuteError> {
         let max_gas = self.site.gas_max();
         let raised = |gas: u64| (gas + gas * GAS_MARGIN_PERCENT / 100).min(max_gas);
         // Refunded gas and the gas that callers withhold are needed without being used.
         let needed =
-            |tried: &Tried| raised(tried.receipt.block_gas.execution + tried.receipt.block_gas.state);
+            |tried: &TriedTx| raised(tried.receipt.block_gas.execution + tried.receipt.block_gas.state);
         let run = |gas_limit| {
-            self.run(state, block, TxEnv { gas_limit, ..transaction(sender, call) }, Rules::Chain)
+            self.run(state, block, TxEnv { gas_limit, ..transaction(sender, call) }, TrialRules::Chain)
         };
         let enough = |gas_limit, failed_calls| {
             run(gas_limit).ok().filter(|tried| tried.receipt.success && tried.failed_calls <= failed_calls)
         };
         if let Some(tried) = known.filter(|_| !is_thorough).and_then(|limit| enough(limit, 0)) {
-            return Ok(Estimate { gas_limit: known.max(Some(needed(&tried))), tried });
+            return Ok(GasEstimate { gas_limit: known.max(Some(needed(&tried))), tried });
         }
         let tried = run(max_gas)?;
         let mut limit = needed(&tried).max(known.unwrap_or(0));
@@ -191,7 +193,7 @@ impl Trials {
         while tried.receipt.success && limit < max_gas && !suffices(limit) {
             limit = raised(limit);
         }
-        Ok(Estimate { gas_limit: tried.receipt.success.then_some(limit), tried })
+        Ok(GasEstimate { gas_limit: tried.receipt.success.then_some(limit), tried })
     }
 
     /// Asks a generator for a user's transaction. Returns `None` if it rejects its arguments with `vm.assume`. The error is a message for
@@ -201,19 +203,19 @@ impl Trials {
         state: &WorldState,
         block: NextBlock,
         sender: Address,
-        call: &Call,
+        call: &ContractCall,
         generator: Generator<'_>,
     ) -> Result<Option<Generated>, String> {
         let Generator { name, memory, seed } = generator;
         let failed = |what: String| format!("the generator `{name}` {what}");
         let asking = TxEnv { gas_limit: GENERATOR_GAS, ..transaction(sender, call) };
-        let tried = self.run(state, block, asking, Rules::Generator(memory, seed));
-        let Tried { receipt, mut changes, delegations, .. } =
+        let tried = self.run(state, block, asking, TrialRules::Generator(memory, seed));
+        let TriedTx { receipt, mut changes, delegations, .. } =
             tried.map_err(|error| failed(format!("cannot run: {}", cause(&error))))?;
         if !receipt.success {
             let reason = reason(&receipt, GENERATOR_GAS, &self.errors);
             return match reason.as_str() {
-                _ if receipt.output[..] == *crate::workload::application::cheatcodes::REJECTED => Ok(None),
+                _ if receipt.output[..] == *REJECTED => Ok(None),
                 OUT_OF_GAS => Err(failed(
                     "has used all of its 100 Mgas: it loops, or has an invalid operation".to_owned(),
                 )),
@@ -250,7 +252,7 @@ pub(super) fn cause(error: &ExecuteError) -> String {
 }
 
 /// Decodes a generator's results. The offset of `data` shows whether a gas limit follows it.
-fn returned(output: &[u8]) -> Option<Call> {
+fn returned(output: &[u8]) -> Option<ContractCall> {
     use DynSolValue as Value;
     let mut kinds = vec![DynSolType::Uint(256), DynSolType::Uint(256), DynSolType::Bytes];
     match U256::from_be_slice(output.get(64..96)?).saturating_to::<u64>() {
@@ -264,7 +266,13 @@ fn returned(output: &[u8]) -> Option<Call> {
     };
     let to = Some(Address::from_word((*to).into())).filter(|_| to.bit_len() <= 160)?;
     let gas_limit = gas.first().and_then(Value::as_uint).map_or(0, |(gas, _)| gas.saturating_to());
-    Some(Call { to, value: *value, input: Bytes::copy_from_slice(input), gas_limit, touches: vec![to] })
+    Some(ContractCall {
+        to,
+        value: *value,
+        input: Bytes::copy_from_slice(input),
+        gas_limit,
+        touches: vec![to],
+    })
 }
 
 /// A state as one trial sees it.
@@ -273,7 +281,7 @@ struct View<'a> {
     /// Its balance is raised by `credit_wei`, which the EVM takes in advance for the gas.
     caller: Address,
     credit_wei: U256,
-    memory: Option<&'a Memory>,
+    memory: Option<&'a GeneratorMemory>,
     has_cheatcodes: bool,
 }
 

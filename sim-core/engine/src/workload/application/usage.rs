@@ -30,7 +30,7 @@ type Function = (usize, Option<String>);
 
 /// Sums over some blocks. Times are in ps on the reference core.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Usage {
+pub(crate) struct UsageSums {
     blocks: u64,
     serial_ps: u64,
     path_ps: u64,
@@ -67,7 +67,7 @@ struct Conflict {
     writers: SortedSet<Option<Function>>,
 }
 
-impl Usage {
+impl UsageSums {
     /// The usage of one block with these transactions.
     pub fn of<'a>(
         application: &Deployed,

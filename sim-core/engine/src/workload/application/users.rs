@@ -19,13 +19,13 @@ pub(super) fn address_of(key: &AffinePoint) -> Address {
 
 /// The users' accounts. They are the chain's usual ones, unless generators have to sign for them.
 #[derive(Debug, Default)]
-pub(super) struct Accounts {
+pub(super) struct UserAccounts {
     /// User `i` has the private key `i + 1`.
     with_keys: Vec<Address>,
     keys: SortedMap<Address, u64>,
 }
 
-impl Accounts {
+impl UserAccounts {
     pub fn with_keys(count: u32) -> Self {
         // Consecutive keys take one addition each, and a batch shares its inversion.
         let (mut with_keys, mut point) = (Vec::new(), ProjectivePoint::IDENTITY);

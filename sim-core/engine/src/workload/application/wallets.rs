@@ -6,9 +6,9 @@
 
 use super::Deployed;
 use super::environment::NextBlock;
-use super::trials::{Generator, Memory, Rules, UNKNOWN_GAS, cause, transaction};
+use super::trials::{Generator, GeneratorMemory, TrialRules, UNKNOWN_GAS, cause, transaction};
 use crate::execution::state::WorldState;
-use crate::workload::economy::Call;
+use crate::workload::economy::ContractCall;
 use parallel_evm::{Address, B256, ExecuteError, StateDelta};
 use sim_model::kernel::random::{Purpose, draw};
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
@@ -29,7 +29,7 @@ const THOROUGH_EVERY: u64 = 16;
 
 /// A chain as a user's node sees it.
 #[derive(Clone, Copy)]
-pub(crate) struct Outlook<'a> {
+pub(crate) struct WalletOutlook<'a> {
     pub head: &'a WorldState,
     /// A state that no reorganisation undoes.
     pub settled: &'a WorldState,
@@ -43,7 +43,7 @@ pub(crate) struct Skipped;
 #[derive(Clone, Default)]
 struct Wallet {
     /// Its calls that are not settled, with their nonces.
-    sent: VecDeque<(u64, Call)>,
+    sent: VecDeque<(u64, ContractCall)>,
     view: Option<View>,
     /// The head and the pre-state of each of its last few calls, in case they are refused.
     before: VecDeque<(B256, WorldState)>,
@@ -66,7 +66,7 @@ pub(crate) struct Wallets {
     prune_at: usize,
     /// Whether the transactions after a refused one stay valid, as they do on rollups.
     keeps_later: bool,
-    memory: Memory,
+    memory: GeneratorMemory,
     /// The maximum gas that calls have needed, by their position in the plan and their selector.
     gas_limits: SortedMap<(usize, Option<[u8; 4]>), u64>,
     /// How often a user was asked for a call, and how often the generators had none.
@@ -127,8 +127,8 @@ impl Wallets {
         index: u32,
         nonce: u64,
         random: u64,
-        outlook: Outlook<'_>,
-    ) -> Result<(u16, Call), Skipped> {
+        outlook: WalletOutlook<'_>,
+    ) -> Result<(u16, ContractCall), Skipped> {
         self.turns += 1;
         if !self.application.plan().reads_state() {
             return Ok((
@@ -150,8 +150,8 @@ impl Wallets {
         index: u32,
         nonce: u64,
         random: u64,
-        outlook: Outlook<'_>,
-    ) -> Result<Option<(usize, Call)>, String> {
+        outlook: WalletOutlook<'_>,
+    ) -> Result<Option<(usize, ContractCall)>, String> {
         let application = Arc::clone(&self.application);
         let (sender, trials) = (application.user(index), &application.trials);
         let state = self.view(index, sender, nonce, outlook)?;
@@ -170,7 +170,7 @@ impl Wallets {
         let tried = match Some(call.gas_limit).filter(|gas| *gas > 0).or(planned.gas_limit) {
             Some(given) => {
                 call.gas_limit = given;
-                trials.run(&state, outlook.next, transaction(sender, &call), Rules::Chain)
+                trials.run(&state, outlook.next, transaction(sender, &call), TrialRules::Chain)
             }
             None => {
                 let trial_gas = if planned.is_generator { 0 } else { application.offered[number].gas_limit };
@@ -214,9 +214,9 @@ impl Wallets {
         index: u32,
         sender: Address,
         nonce: u64,
-        outlook: Outlook<'_>,
+        outlook: WalletOutlook<'_>,
     ) -> Result<WorldState, String> {
-        let (application, Outlook { head, settled, next, .. }) = (&self.application, outlook);
+        let (application, WalletOutlook { head, settled, next, .. }) = (&self.application, outlook);
         if self.wallets.len() >= self.prune_at {
             let is_open = |index: u32, last: u64| last >= settled.nonce(application.user(index));
             self.wallets
@@ -248,7 +248,7 @@ impl Wallets {
         }
         let mut state = head.clone();
         for (_, call) in pending.take_while(|(earlier, _)| *earlier < nonce) {
-            let tried = application.trials.run(&state, next, transaction(sender, call), Rules::Chain);
+            let tried = application.trials.run(&state, next, transaction(sender, call), TrialRules::Chain);
             state = state.apply(&changes(tried.map(|tried| tried.changes))?, B256::ZERO);
         }
         wallet.view = None;
@@ -263,7 +263,7 @@ impl Wallets {
         view: &WorldState,
         next: NextBlock,
         head: &WorldState,
-    ) -> Result<Option<(usize, Call)>, String> {
+    ) -> Result<Option<(usize, ContractCall)>, String> {
         let application = &self.application;
         // An idle keeper does not send the other users' calls, and they do not send the keeper's.
         let only = application.sender(|| first);

@@ -1,8 +1,8 @@
 //! A block of users' transactions: the default mix, or the mainnet-like one.
 
-use super::{Entry, KeptSeries};
+use super::{KeptSeries, ReplayedBlock};
 use crate::execution::builder::BlockExecutor;
-use crate::execution::series::Series;
+use crate::execution::series::TxSeries;
 use crate::execution::state::WorldState;
 use crate::workload::economy::{Economies, EconomyPlan};
 use parallel_evm::{Block, BlockEnv, BlockGas, ExecuteError, TxEnv};
@@ -86,7 +86,7 @@ pub(super) fn make(
     mut room: Room,
     executor: &BlockExecutor,
     kept: &KeptSeries,
-) -> Result<Entry, ExecuteError> {
+) -> Result<ReplayedBlock, ExecuteError> {
     let fork = executor.fork();
     let (genesis, transaction) = transactions(plan, seed, fork, env.basefee)?;
     let (mut counted, mut reached) = (BlockGas::default(), None);
@@ -98,13 +98,13 @@ pub(super) fn make(
     let new = || {
         let (rules, env) = (executor.rules(), BlockEnv { gas_limit: u64::MAX / 2, ..env.clone() });
         let empty = Block { spec: rules.spec, chain_id: rules.chain_id, env, transactions: Vec::new() };
-        Series::new(empty, genesis.clone())
+        TxSeries::new(empty, genesis.clone())
     };
     let name = format!("{:?}", (plan, seed, env.basefee, fork));
     let (block, executed) =
         kept.with(&name, new, |series| series.beginning(executor, &transaction, &mut fits))?;
-    let entry = Entry::of_executed(plan.name(), &block, executed, &genesis, executor)?;
-    Ok(Entry { gas_limit: env.gas_limit, reached, ..entry })
+    let entry = ReplayedBlock::of_executed(plan.name(), &block, executed, &genesis, executor)?;
+    Ok(ReplayedBlock { gas_limit: env.gas_limit, reached, ..entry })
 }
 
 #[cfg(test)]
@@ -124,7 +124,7 @@ mod tests {
             let (rules, env) =
                 (executor.rules(), BlockEnv { gas_limit: 1 << 40, basefee: 7, ..BlockEnv::default() });
             let empty = Block { spec: rules.spec, chain_id: rules.chain_id, env, transactions: Vec::new() };
-            let mut series = Series::new(empty, genesis.clone());
+            let mut series = TxSeries::new(empty, genesis.clone());
             // Within a piece, at the end of one, and across many.
             for count in [5, 16, 150] {
                 let mut offered = 0;

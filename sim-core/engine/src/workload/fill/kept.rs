@@ -1,6 +1,6 @@
 //! The series of transactions that runs with different gas limits share, as those of a search do. This cache never affects a result.
 
-use crate::execution::series::Series;
+use crate::execution::series::TxSeries;
 use sim_model::kernel::sorted::SortedMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -12,7 +12,7 @@ const IDLE_MAX: u32 = 512;
 #[derive(Debug, Default)]
 struct CacheEntry {
     /// Threads wait only for the series that they need.
-    series: Arc<Mutex<Option<Series>>>,
+    series: Arc<Mutex<Option<TxSeries>>>,
     transactions: usize,
     /// The uses of others since its last one.
     idle: u32,
@@ -27,8 +27,8 @@ impl KeptSeries {
     pub(super) fn with<T>(
         &self,
         name: &str,
-        new: impl FnOnce() -> Series,
-        work: impl FnOnce(&mut Series) -> T,
+        new: impl FnOnce() -> TxSeries,
+        work: impl FnOnce(&mut TxSeries) -> T,
     ) -> T {
         // A panic elsewhere loses a series, and leaves none half extended.
         let all = || self.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -7,7 +7,7 @@
 //! 15 May 2026 (growthepie.com), and posted 107 B per transaction in February 2026, Arbitrum One 80 B (aubury.org,
 //! coinbureau.com). **Checked against** these means (`tests/it/rollup_blocks.rs`).
 
-use super::{Call, Mainnet, SHARED_SHARE, STEP, count, transfer};
+use super::{ContractCall, Mainnet, SHARED_SHARE, STEP, count, transfer};
 use parallel_evm::contracts::protocol::{self, Step};
 use parallel_evm::{Address, U256};
 use sim_model::chain::fork::Fork;
@@ -25,7 +25,7 @@ pub(crate) fn mean_gas(fork: Fork) -> u64 {
 
 impl Mainnet {
     /// As [`Mainnet::call`], for the rollup-like mix.
-    pub fn rollup_call(&self, random: u64, payee: impl Fn(u64) -> Address) -> Call {
+    pub fn rollup_call(&self, random: u64, payee: impl Fn(u64) -> Address) -> ContractCall {
         let mut rng = DrawRng::new(random, Purpose::CONTENT, 6 << 32);
         let mut bits = || rng.next_draw();
         if chance(bits(), TRANSFER_SHARE) {
@@ -45,6 +45,12 @@ impl Mainnet {
             seed: bits(),
         }];
         let input = protocol::route(&step, &[]);
-        Call { to, value: U256::ZERO, gas_limit: self.gas_limit(&step, &input, 0), input, touches: vec![to] }
+        ContractCall {
+            to,
+            value: U256::ZERO,
+            gas_limit: self.gas_limit(&step, &input, 0),
+            input,
+            touches: vec![to],
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! When users send, and what: a stream of arrivals at every RPC node, and a second one during a burst of demand for an application.
 
-use super::Users;
+use super::UsersWorkload;
 use super::guests::Guest;
 use super::precedent::{CACHED_BUNDLE_MIN, Precedent, SharedPrecedent};
 use crate::chain::mempool::{TransactionLog, TxIx};
@@ -8,11 +8,12 @@ use crate::chain::schedule::Varying;
 use crate::chain::transaction::{Transaction, TxId};
 use crate::chain::wire;
 use crate::workload::Standpoint;
-use crate::workload::application::{NextBlock, Outlook, Skipped};
-use crate::workload::economy::Call;
-use crate::workload::load::Load;
+use crate::workload::application::{NextBlock, Skipped, WalletOutlook};
+use crate::workload::economy::ContractCall;
+use crate::workload::load::RateFactors;
 use parallel_evm::{Address, TxKind as To};
 use sim_model::kernel::ids::NodeId;
+use sim_model::kernel::math;
 use sim_model::kernel::random::{
     Empirical, Purpose, Weighted, Zipf, draw, exponential_duration, log_normal, uniform_below,
 };
@@ -31,7 +32,7 @@ const BURST_FIELDS: u64 = 16;
 
 /// What a user saw of one transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Fate {
+pub struct UserTxStatus {
     /// Region of the user.
     pub region: u32,
     /// Position of its kind in the plan's mix.
@@ -48,14 +49,14 @@ pub struct Fate {
 }
 
 /// Distributions of users' choices.
-pub(super) struct Samplers {
+pub(super) struct UserSamplers {
     kinds: Weighted,
     instances: Zipf,
     users: Zipf,
     fee_sigma: f64,
 }
 
-impl Samplers {
+impl UserSamplers {
     pub(super) fn new(plan: &UsersPlan, instances: usize) -> Self {
         let exponent = plan.zipf_ppm as f64 / 1e6;
         let users = (plan.accounts as usize).min(POPULAR_USERS);
@@ -63,7 +64,7 @@ impl Samplers {
             kinds: Weighted::new(plan.mix.iter().map(|(_, w)| *w)).expect("the mix has weight"),
             instances: Zipf::new(instances, exponent).expect("instances exist"),
             users: Zipf::new(users, exponent).expect("people exist"),
-            fee_sigma: sim_model::kernel::math::ln(plan.max_fee_p90_ppm as f64 / 1e6) / Z90,
+            fee_sigma: math::ln(plan.max_fee_p90_ppm as f64 / 1e6) / Z90,
         }
     }
 
@@ -82,7 +83,7 @@ struct Identity {
 
 /// Poisson arrivals, with draws and senders of their own.
 #[derive(Clone)]
-pub(super) struct Stream {
+pub(super) struct ArrivalStream {
     /// Added to the number of every field drawn.
     fields: u64,
     mean_gap_ns: u64,
@@ -95,12 +96,12 @@ pub(super) struct Stream {
     /// Candidates that were not sent because demand was below its peak.
     thinned: u64,
     accounts: Range<u32>,
-    load: Load,
+    load: RateFactors,
 }
 
-impl Stream {
+impl ArrivalStream {
     fn new(fields: u64, mean_gap_ns: u64, from_ns: u64, until_ns: u64, accounts: Range<u32>) -> Self {
-        let load = Load::default();
+        let load = RateFactors::default();
         Self {
             fields,
             mean_gap_ns,
@@ -143,13 +144,13 @@ impl Stream {
 pub(super) struct Rpc {
     pub(super) node: NodeId,
     pub(super) region: u32,
-    users: Stream,
-    burst: Option<Stream>,
+    users: ArrivalStream,
+    burst: Option<ArrivalStream>,
     pub(super) transactions: Vec<TxIx>,
     /// Share of all users, parts per million.
     pub(super) share_ppm: u64,
     /// With delivery to leaders: transactions not yet seen in a final block, sorted except for the latest arrivals.
-    pub(super) pending: Vec<Waiting>,
+    pub(super) pending: Vec<WaitingTx>,
     /// Slot in which leftovers were last sent.
     pub(super) last_leftovers: u32,
     /// The base fee when its users stopped at the end of the run, wei per gas.
@@ -158,7 +159,7 @@ pub(super) struct Rpc {
 
 /// The fields of a waiting transaction that are read in every slot, by sender and nonce.
 #[derive(Clone, Copy)]
-pub(super) struct Waiting {
+pub(super) struct WaitingTx {
     pub(super) sender: u32,
     pub(super) nonce: u64,
     pub(super) ix: TxIx,
@@ -166,7 +167,7 @@ pub(super) struct Waiting {
     pub(super) max_priority_fee_wei: u64,
 }
 
-impl Waiting {
+impl WaitingTx {
     pub(super) fn new(ix: TxIx, transaction: &Transaction) -> Self {
         Self {
             sender: transaction.sender,
@@ -184,7 +185,7 @@ impl Rpc {
         self.users.next_ns.min(self.burst.as_ref().map_or(u64::MAX, |burst| burst.next_ns))
     }
 
-    fn streams(&mut self) -> impl Iterator<Item = &mut Stream> {
+    fn streams(&mut self) -> impl Iterator<Item = &mut ArrivalStream> {
         std::iter::once(&mut self.users).chain(&mut self.burst)
     }
 }
@@ -193,23 +194,23 @@ impl Rpc {
 pub(super) fn rpcs(
     plan: &UsersPlan,
     seed: u64,
-    samplers: &Samplers,
+    samplers: &UserSamplers,
     nodes: Vec<(NodeId, u32, u64)>,
 ) -> Vec<Rpc> {
     let total: u64 = nodes.iter().map(|(_, _, weight)| weight).sum::<u64>().max(1);
     let mut before = 0;
     let rpcs = nodes.into_iter().map(|(node, region, weight)| {
-        let share = (before, before + weight);
+        let share = before..before + weight;
         before += weight;
         // rate = plan.rate * weight / total; gap = 1 / rate.
         let gap = 1_000_000_000_000_u128 * u128::from(total);
         let rate = u128::from(plan.rate_milli_tps) * u128::from(weight);
         let mean_gap_ns = gap.checked_div(rate).map_or(u64::MAX, |g| g as u64);
-        let users = Stream::new(0, mean_gap_ns, 0, u64::MAX, part(plan.accounts, share, total));
+        let users = ArrivalStream::new(0, mean_gap_ns, 0, u64::MAX, part(plan.accounts, &share, total));
         let burst = plan.burst.as_ref().map(|burst| {
-            let range = part(burst.accounts, share, total);
+            let range = part(burst.accounts, &share, total);
             let accounts = plan.accounts + range.start..plan.accounts + range.end;
-            Stream::new(
+            ArrivalStream::new(
                 BURST_FIELDS,
                 burst_gap_ns(plan, burst, samplers, mean_gap_ns),
                 burst.from_ns,
@@ -236,21 +237,21 @@ pub(super) fn rpcs(
     rpcs.collect()
 }
 
-/// The part of `count` accounts that belongs to the users from `share.0` to `share.1` of `total`; not empty.
-fn part(count: u32, share: (u64, u64), total: u64) -> Range<u32> {
+/// The part of `count` accounts that belongs to a `share` of `total` users; not empty.
+fn part(count: u32, share: &Range<u64>, total: u64) -> Range<u32> {
     let at = |users: u64| (u64::from(count) * users / total) as u32;
-    let from = at(share.0);
-    from.min(count - 1)..at(share.1).max(from + 1).min(count)
+    let from = at(share.start);
+    from.min(count - 1)..at(share.end).max(from + 1).min(count)
 }
 
 /// Mean time between the arrivals that come on top of an application's usual ones, ns.
-fn burst_gap_ns(plan: &UsersPlan, burst: &BurstPlan, samplers: &Samplers, mean_gap_ns: u64) -> u64 {
+fn burst_gap_ns(plan: &UsersPlan, burst: &BurstPlan, samplers: &UserSamplers, mean_gap_ns: u64) -> u64 {
     let kind = plan.mix.iter().position(|(kind, _)| *kind == burst.kind).expect("the plan was checked");
     let more = burst.factor_ppm.saturating_sub(1_000_000) as f64 / 1e6;
     (mean_gap_ns as f64 / (samplers.share(kind, burst.instance as usize) * more)) as u64
 }
 
-impl Users {
+impl UsersWorkload {
     /// Shares transactions with other runs of the same users and the same seed. Call it before the start.
     pub(crate) fn with_precedent(mut self, shared: SharedPrecedent) -> Self {
         // With two streams at a node, an identity does not determine the transaction's draws. Nor does it for an application, whose users see the
@@ -366,7 +367,15 @@ impl Users {
         let group = group.or(self.is_censored(sender).then_some(Group::Censored));
         self.rpcs[index].transactions.push(ix);
         let (rpc, bundle) = (index as u32, self.deliveries.next());
-        self.fates.push(Fate { region, kind: kind as u32, group, submitted_ns, rpc, bundle, call: position });
+        self.fates.push(UserTxStatus {
+            region,
+            kind: kind as u32,
+            group,
+            submitted_ns,
+            rpc,
+            bundle,
+            call: position,
+        });
         // The wallet uses the nonce again, so that the sender's later transactions do not wait for this one.
         if self.is_too_large(ix) {
             self.refused += 1;
@@ -386,7 +395,7 @@ impl Users {
         random: u64,
         at: Standpoint,
         now_ns: u64,
-    ) -> Option<Result<(u16, Call), Skipped>> {
+    ) -> Option<Result<(u16, ContractCall), Skipped>> {
         let wallets = self.wallets.as_mut().filter(|_| self.plan.mix[kind].0 == TxKind::Application)?;
         // The states of old blocks are gone, so the nearest remaining one is used.
         let state =
@@ -403,7 +412,7 @@ impl Users {
             sender,
             nonce,
             random,
-            Outlook { head: &head.world, settled: &root.world, next, block_gas_limit: self.gas_limit },
+            WalletOutlook { head: &head.world, settled: &root.world, next, block_gas_limit: self.gas_limit },
         ))
     }
 
@@ -413,7 +422,7 @@ impl Users {
         Identity { id, sender, nonce }: Identity,
         kind: usize,
         instance: usize,
-        application_call: Option<Call>,
+        application_call: Option<ContractCall>,
         random: impl Fn(u64) -> u64,
     ) -> (Transaction, Option<Group>) {
         let other = self.samplers.users.sample(random(4)) as u32;
@@ -448,7 +457,7 @@ impl Users {
         self.set_load_at(at_ns, |_| true, factor_ppm);
     }
 
-    /// As [`Users::set_load`], for the users of some RPC nodes.
+    /// As [`UsersWorkload::set_load`], for the users of some RPC nodes.
     pub(crate) fn set_load_at(&mut self, at_ns: u64, is_selected: impl Fn(NodeId) -> bool, factor_ppm: u64) {
         for rpc in self.rpcs.iter_mut().filter(|rpc| is_selected(rpc.node)) {
             let node = rpc.node;
@@ -501,7 +510,7 @@ impl Users {
             let (ix, rpc, bundle) = (self.log.push(body), index as u32, self.deliveries.next());
             guests.handles.push(handle);
             self.rpcs[index].transactions.push(ix);
-            self.fates.push(Fate { region, kind, group, submitted_ns, rpc, bundle, call });
+            self.fates.push(UserTxStatus { region, kind, group, submitted_ns, rpc, bundle, call });
             if self.is_too_large(ix) || self.pool.insert(&self.log, ix).is_err() {
                 self.refused += 1;
             }

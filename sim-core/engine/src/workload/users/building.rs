@@ -1,24 +1,24 @@
 //! From what proposers see to blocks, and from blocks to what users see.
 
-use super::arrivals::{Fate, Rpc};
+use super::arrivals::{Rpc, UserTxStatus};
 use super::censorship::NOTICE_NS;
-use super::{PINNED_SLOTS, POOL_CAPACITY, Pinned, PostState, Users};
-use crate::chain::block::{Block, BlockHeader, Body, wire_size_bytes};
+use super::{PINNED_SLOTS, POOL_CAPACITY, Pinned, PostState, UsersWorkload};
+use crate::chain::block::{BlockHeader, Body, ProposedBlock, wire_size_bytes};
 use crate::chain::mempool::{MIN_TRANSACTION_GAS, Mempool, TxIx};
 use crate::chain::nonces::Nonces;
 use crate::chain::transaction::TxId;
 use crate::chain::tree::BlockIx;
 use crate::chain::wire;
 use crate::execution::builder::ExecutionCache;
-use crate::execution::draft::{BuiltBlock, Parent, PoolView, Terms, TransactionList};
+use crate::execution::draft::{BuiltBlock, FeeTerms, ParentState, PoolView, TransactionList};
 use crate::execution::host::RunError;
-use crate::execution::journal::Entry;
+use crate::execution::journal::JournalEntry;
 use crate::execution::state::WorldState;
 use crate::net::fabric::Fabric;
-use crate::workload::application::{Included, Usage, Wallets};
-use crate::workload::{After, BuildRequest, Draft, next_header};
+use crate::workload::application::{Included, UsageSums, Wallets};
+use crate::workload::{After, BuildRequest, DraftBlock, next_header};
 use parallel_evm::{Address, BlockEnv, ExecuteError};
-use sim_model::chain::fee_market::{FeeRecord, MarketState};
+use sim_model::chain::fee_market::{FeeRecord, KeyedBy, MarketState};
 use sim_model::chain::fork::Rules;
 use sim_model::chain::limits::{ENVELOPE_BYTES, LimitKind, MESSAGE_BYTES_MAX, PlainBytes, in_block_bytes};
 use sim_model::execution::record::Paid;
@@ -41,14 +41,14 @@ const CACHED_BLOCKS: usize = 2;
 const CACHED_BLOCKS_WATCHED: usize = 16;
 
 /// What became of a transaction in a block.
-pub(crate) struct Inclusion {
-    pub fate: Fate,
+pub(crate) struct TxInclusion {
+    pub fate: UserTxStatus,
     /// When its user saw the block executed and final, ns.
     pub seen_ns: [Option<u64>; 2],
     pub paid: Paid,
 }
 
-impl Users {
+impl UsersWorkload {
     /// A local block lacks the private order flow. A backup has learnt by gossip what was sent to the leader.
     pub(crate) fn set_builder(&mut self, is_local: bool, is_backup: bool) {
         (self.is_local, self.is_backup) = (is_local, is_backup);
@@ -97,7 +97,7 @@ impl Users {
     }
 
     /// The journalled blocks that lead to the first of `blocks` whose state is still kept.
-    pub(crate) fn journal(&self, mut blocks: impl Iterator<Item = BlockIx>) -> Vec<Arc<Entry>> {
+    pub(crate) fn journal(&self, mut blocks: impl Iterator<Item = BlockIx>) -> Vec<Arc<JournalEntry>> {
         let kept = self.executor.journal.as_ref().zip(blocks.find_map(|ix| self.states.get(&ix)));
         kept.map(|(journal, after)| journal.leading_to(&after.world)).unwrap_or_default()
     }
@@ -111,14 +111,14 @@ impl Users {
         request: &BuildRequest,
         parent: &BlockHeader,
         fabric: &Fabric,
-    ) -> Result<Draft, RunError> {
+    ) -> Result<DraftBlock, RunError> {
         let plan = Arc::clone(&self.market);
         if let Some(reason) = self.wallets.as_ref().and_then(|wallets| wallets.failure.clone()) {
             return Err(RunError::Execution { chain: request.chain, slot: request.slot, reason });
         }
         let PostState { world: state, nonces, market: left, .. } = self.states[&request.parent].clone();
         let prices = plan.market().open(&left, request.slot_start_ns - parent.slot_start_ns);
-        let terms = Terms { market: plan.market(), prices: &prices };
+        let terms = FeeTerms { market: plan.market(), prices: &prices };
         let header = next_header(request, parent, prices.base_fee_wei);
         let failed = |reason: ExecuteError| RunError::Execution {
             chain: request.chain,
@@ -159,7 +159,7 @@ impl Users {
         let built = self.executor.build_with_nonces(
             rules,
             &env,
-            Parent { state: &state, nonces: Some(&nonces) },
+            ParentState { state: &state, nonces: Some(&nonces) },
             view,
             terms,
             self.limiter.room,
@@ -182,7 +182,7 @@ impl Users {
         header: &BlockHeader,
         state: &WorldState,
         nonces: &Nonces,
-        terms: Terms<'_>,
+        terms: FeeTerms<'_>,
     ) -> Option<BuiltBlock> {
         let pinned = self.pinned_for(request.slot)?;
         let ids = pinned.get(&request.slot)?;
@@ -227,7 +227,7 @@ impl Users {
 
     /// The limit that leaves no room for another transaction like the block's longest, although gas is left. It is read from
     /// the block alone, so that a run that repeats the block finds the same.
-    fn limit_reached(&self, built: &BuiltBlock, terms: Terms<'_>) -> Option<LimitKind> {
+    fn limit_reached(&self, built: &BuiltBlock, terms: FeeTerms<'_>) -> Option<LimitKind> {
         let (mut room, mut longest_bytes) = (self.limiter.room, TRANSFER_BYTES);
         for len_bytes in built.transactions.iter().map(|ix| self.log.get(*ix).wire_size_bytes()) {
             (room, longest_bytes) = (room.after(1, len_bytes), longest_bytes.max(len_bytes));
@@ -243,8 +243,8 @@ impl Users {
         built: BuiltBlock,
         parent: &WorldState,
         mut nonces: Nonces,
-        terms: Terms<'_>,
-    ) -> Result<Draft, ExecuteError> {
+        terms: FeeTerms<'_>,
+    ) -> Result<DraftBlock, ExecuteError> {
         for transaction in built.transactions.iter().map(|ix| self.log.get(*ix)) {
             nonces.include(transaction.sender, transaction.nonce);
         }
@@ -279,7 +279,7 @@ impl Users {
         let included = |ix: &TxIx| Included { call: self.fates[ix.index()].call, body: self.log.get(*ix) };
         self.drafted_usage = self.economy.application().map(|application| {
             let (timer, cores) = self.pricing.machine(0);
-            Usage::of(
+            UsageSums::of(
                 application,
                 built.transactions.iter().map(included),
                 &built.executed,
@@ -292,10 +292,10 @@ impl Users {
         let (prices, used, paid) = (terms.prices.clone(), built.used, built.paid.into());
         let after = built.executed.state.clone().map(|world| After { world, prices, used, paid });
         let access_list_bytes = self.executor.access_list_bytes(&built.executed);
-        Ok(Draft {
+        Ok(DraftBlock {
             access_list_bytes,
             transactions: built.transactions.len() as u32,
-            block: Block { header, body: Body::Transactions(built.transactions), size_bytes },
+            block: ProposedBlock { header, body: Body::Transactions(built.transactions), size_bytes },
             recorded: None,
             durations_ns,
             execution,
@@ -306,7 +306,7 @@ impl Users {
     }
 
     /// Who paid what to whom.
-    fn fees(&self, built: &BuiltBlock, terms: Terms<'_>) -> FeeRecord {
+    fn fees(&self, built: &BuiltBlock, terms: FeeTerms<'_>) -> FeeRecord {
         let base_fee_wei = u128::from(terms.prices.base_fee_wei);
         let mut fees = FeeRecord {
             metered_gas: terms.market.metered(&built.used),
@@ -332,7 +332,7 @@ impl Users {
         let Some(hot) = &self.hot else { return Vec::new() };
         let mut keys = match self.market.market().keyed_by() {
             None => Vec::new(),
-            Some(sim_model::chain::fee_market::KeyedBy::To) => vec![hot.to],
+            Some(KeyedBy::To) => vec![hot.to],
             Some(_) => hot.touches.clone(),
         };
         keys.sort_unstable();
@@ -389,7 +389,7 @@ impl Users {
 
     /// What the application's calls used in these blocks, if there is an application.
     pub(crate) fn application(&self, blocks: impl Iterator<Item = BlockIx>) -> Option<ApplicationRecord> {
-        let (application, mut sum) = (self.economy.application()?, Usage::default());
+        let (application, mut sum) = (self.economy.application()?, UsageSums::default());
         blocks.filter_map(|ix| self.usage.get(&ix)).for_each(|usage| sum.add(usage));
         let mut record = sum.record(application, self.pricing.machines[0].speed_ppm);
         Wallets::count_into(self.wallets.iter(), &mut record);
@@ -470,13 +470,13 @@ impl Users {
     }
 
     /// Transactions in the order of submission to RPC nodes, by RPC node. Those that were streamed are left out.
-    pub fn fates(&self) -> impl Iterator<Item = (TxIx, &Fate)> {
+    pub fn fates(&self) -> impl Iterator<Item = (TxIx, &UserTxStatus)> {
         let all = self.rpcs.iter().flat_map(|rpc| &rpc.transactions);
         all.filter(|ix| self.fates.has(ix.index())).map(|ix| (*ix, &self.fates[ix.index()]))
     }
 
     /// What a user saw of one transaction.
-    pub fn fate(&self, tx: TxIx) -> &Fate {
+    pub fn fate(&self, tx: TxIx) -> &UserTxStatus {
         &self.fates[tx.index()]
     }
 
@@ -486,7 +486,7 @@ impl Users {
     }
 
     /// When the user of a transaction saw block `ix` executed and final, ns.
-    pub fn user_saw(&self, ix: BlockIx, fate: &Fate) -> [Option<u64>; 2] {
+    pub fn user_saw(&self, ix: BlockIx, fate: &UserTxStatus) -> [Option<u64>; 2] {
         let times = self.seen.get(&ix).map_or([0; 2], |seen| seen[fate.rpc as usize]);
         times.map(|t| (t > 0).then_some(t))
     }
@@ -514,13 +514,13 @@ impl Users {
     }
 
     /// The status of a transaction, unless it has been freed.
-    pub(crate) fn held_fate(&self, tx: TxIx) -> Option<&Fate> {
+    pub(crate) fn held_fate(&self, tx: TxIx) -> Option<&UserTxStatus> {
         self.fates.has(tx.index()).then(|| self.fate(tx))
     }
 
     /// An estimate of the memory that a copy keeps for transactions.
     pub(crate) fn checkpoint_bytes(&self) -> usize {
-        // A `Fate` and an entry in the pool. Bodies are shared, unless the run itself frees them later.
+        // A `UserTxStatus` and an entry in the pool. Bodies are shared, unless the run itself frees them later.
         let each = if self.is_streaming { 500 } else { 150 };
         (self.submitted() - self.settled) * each + self.settled * size_of::<TxIx>()
     }
@@ -548,13 +548,13 @@ impl Users {
         ix: BlockIx,
         transactions: &[TxIx],
         awaited: &BTreeSet<TxIx>,
-    ) -> Option<Vec<Inclusion>> {
+    ) -> Option<Vec<TxInclusion>> {
         self.confirmed.take(&ix)?;
         let paid = self.paid.remove(&ix)?;
         let mut settled = Vec::with_capacity(transactions.len());
         for (tx, paid) in transactions.iter().zip(paid.iter()) {
             let fate = self.fates[tx.index()];
-            settled.push(Inclusion { fate, seen_ns: self.user_saw(ix, &fate), paid: *paid });
+            settled.push(TxInclusion { fate, seen_ns: self.user_saw(ix, &fate), paid: *paid });
             self.fates.forget(tx.index());
             if !awaited.contains(tx) {
                 self.log.forget(*tx);

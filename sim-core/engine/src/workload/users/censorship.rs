@@ -7,12 +7,12 @@
 //!
 //! **Leaves out.** Lists are only filled once somebody censors. With `Leaders` delivery, users are assumed to reach the members too.
 
-use super::Users;
+use super::UsersWorkload;
 use crate::chain::block::BlockHeader;
 use crate::chain::mempool::TxIx;
 use crate::chain::tree::BlockIx;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
@@ -26,7 +26,7 @@ pub(super) const NOTICE_NS: u64 = 500_000_000;
 
 #[derive(Clone)]
 struct List {
-    item: Slot,
+    item: ItemHandle,
     generation: u32,
     transactions: Vec<TxIx>,
     /// The nodes that had it before their view froze.
@@ -49,7 +49,7 @@ pub(crate) fn is_among(seed: u64, sender: u32, share_ppm: u64) -> bool {
         && uniform_below(draw(seed, Purpose::WORKLOAD, CENSORED, sender.into()), 1_000_000) < share_ppm
 }
 
-impl Users {
+impl UsersWorkload {
     /// Some node censors this share of the accounts from now on.
     pub(crate) fn note_censor(&mut self, share_ppm: u64) {
         self.censorship.most_ppm = self.censorship.most_ppm.max(share_ppm);
@@ -63,8 +63,10 @@ impl Users {
     pub(crate) fn fill_list(
         &mut self,
         fabric: &Fabric,
-        (slot, item): (u32, Slot),
-        (ix, head): (BlockIx, &BlockHeader),
+        slot: u32,
+        item: ItemHandle,
+        ix: BlockIx,
+        head: &BlockHeader,
         censors: u64,
     ) {
         let Some(state) = self.states.get(&ix).filter(|_| self.censorship.most_ppm > 0) else { return };
@@ -119,7 +121,7 @@ impl Users {
     }
 
     /// A node has a list of a slot in time to enforce it.
-    pub(crate) fn store_list(&mut self, (slot, item): (u32, Slot), node: NodeId) {
+    pub(crate) fn store_list(&mut self, slot: u32, item: ItemHandle, node: NodeId) {
         let lists = self.censorship.lists.get_mut(&slot).into_iter().flatten();
         lists.filter(|list| list.item == item).for_each(|list| list.stored_by.push(node));
     }

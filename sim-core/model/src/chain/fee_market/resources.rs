@@ -20,7 +20,7 @@ pub const RESOURCE_NAMES: [&str; RESOURCES] = ["compute", "access", "data", "sta
 /// Parameters of `Resources`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[settings(ResourcesSpec)]
-pub struct Resources {
+pub struct ResourceMarket {
     /// The base fee, which follows the fullest resource.
     #[key(default = ())]
     pub base: Eip1559,
@@ -74,7 +74,7 @@ pub fn split(work: &WorkVector, gas_used: u64) -> [u64; RESOURCES] {
     [compute, access, data, gas_used - known.iter().sum::<u64>()]
 }
 
-impl FeeMarket for Resources {
+impl FeeMarket for ResourceMarket {
     fn metered(&self, used: &BlockUse) -> u64 {
         used.by_resource.into_iter().max().unwrap_or(0)
     }

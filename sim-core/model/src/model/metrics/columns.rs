@@ -13,7 +13,7 @@ pub const JOINED: [(&str, &str); 2] = [("blocks", "block"), ("nodes", "node")];
 
 /// A column of a result table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Column {
+pub struct ColumnDefinition {
     /// The name of its table.
     pub table: &'static str,
     /// Its name.
@@ -25,7 +25,7 @@ pub struct Column {
 }
 
 /// The columns of all tables, table by table.
-pub static ALL: LazyLock<Vec<Column>> = LazyLock::new(|| {
+pub static ALL: LazyLock<Vec<ColumnDefinition>> = LazyLock::new(|| {
     let mut table = "";
     let column = |line: &'static str| {
         table = line.strip_prefix("## ").and_then(|file| file.strip_suffix(".parquet")).unwrap_or(table);
@@ -36,7 +36,7 @@ pub static ALL: LazyLock<Vec<Column>> = LazyLock::new(|| {
             "text" => Type::Text,
             _ => Type::Number,
         };
-        Some(Column { table, name, kind, unit: cells.next()? })
+        Some(ColumnDefinition { table, name, kind, unit: cells.next()? })
     };
     include_str!("../../../../report/src/tables/schema.md").lines().filter_map(column).collect()
 });
@@ -46,7 +46,7 @@ pub struct Columns {
     /// The name of the table.
     pub table: &'static str,
     /// An expression refers to a column by its index here.
-    pub used: Vec<Column>,
+    pub used: Vec<ColumnDefinition>,
 }
 
 impl Columns {
@@ -70,7 +70,7 @@ impl Columns {
     }
 
     /// The table's own columns, and then those of the row's block and node.
-    fn visible(&self) -> impl Iterator<Item = &'static Column> {
+    fn visible(&self) -> impl Iterator<Item = &'static ColumnDefinition> {
         let joined = JOINED.into_iter().filter(|(table, key)| *table != self.table && self.has(key));
         let tables = std::iter::once(self.table).chain(joined.map(|(table, _)| table));
         tables.flat_map(|table| ALL.iter().filter(move |column| column.table == table))
@@ -78,7 +78,7 @@ impl Columns {
 
     /// The index of the column `name` or `table.name`, which is then used.
     pub fn index(&mut self, name: &str) -> Option<usize> {
-        let is_meant = |column: &&Column| {
+        let is_meant = |column: &&ColumnDefinition| {
             column.name == name || name.split_once('.') == Some((column.table, column.name))
         };
         let column = *self.visible().find(is_meant)?;
@@ -90,7 +90,7 @@ impl Columns {
 
     /// The problem with a name that [`Columns::index`] does not know.
     pub fn unknown(&self, name: &str) -> Problem {
-        let spelled = |column: &Column| match name.contains('.') {
+        let spelled = |column: &ColumnDefinition| match name.contains('.') {
             true => format!("{}.{}", column.table, column.name),
             false => column.name.to_owned(),
         };

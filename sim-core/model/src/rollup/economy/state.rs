@@ -1,7 +1,7 @@
 //! The slow variables of an economy, with which a run starts.
 
 use super::record::{IterationStep, Solution};
-use crate::rollup::economy::venue::{Group, Venue};
+use crate::rollup::economy::venue::{UserCohort, Venue};
 use parallel_evm::Address;
 use std::collections::BTreeMap;
 
@@ -92,7 +92,7 @@ impl State {
     }
 
     /// Its shares over all groups.
-    pub fn step(&self, groups: &[Group]) -> IterationStep {
+    pub fn step(&self, groups: &[UserCohort]) -> IterationStep {
         IterationStep {
             funds: (0..self.venues.len()).map(|at| self.funds_on(at, groups)).collect(),
             liquidity: self.venues.iter().map(|venue| venue.liquidity).collect(),
@@ -100,7 +100,7 @@ impl State {
     }
 
     /// A venue's share of all funds.
-    pub fn funds_on(&self, venue: usize, groups: &[Group]) -> f64 {
+    pub fn funds_on(&self, venue: usize, groups: &[UserCohort]) -> f64 {
         groups.iter().enumerate().map(|(at, group)| group.weight * self.funds_of(at)[venue]).sum()
     }
 }

@@ -79,7 +79,7 @@ pub fn venue_name(fleet: &str, rollups: u32, rollup: u32) -> String {
 
 /// The users of one class in one region.
 #[derive(Clone, Copy, Debug)]
-pub struct Group {
+pub struct UserCohort {
     /// The position of their class.
     pub class: usize,
     /// The position of their region.

@@ -69,6 +69,7 @@ impl RulesPlan {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::chain::fee_market::Eip1559;
     use crate::chain::fee_market::windows::Target;
     use crate::rollup::presets;
 
@@ -98,7 +99,7 @@ mod tests {
 
     #[test]
     fn under_eip_1559_empty_blocks_lower_the_fee_to_its_least_and_time_does_nothing() {
-        let rules = rules(FeesPlan::Eip1559(crate::chain::fee_market::Eip1559::MAINNET));
+        let rules = rules(FeesPlan::Eip1559(Eip1559::MAINNET));
         let full = rules.next_prices(rules.first_prices(), rules.gas_limit, 1, 0);
         assert_eq!(full.base_fee_wei, 22_500_000);
         assert_eq!(rules.next_prices(full.clone(), rules.gas_limit / 2, 1, 1 << 40), full);

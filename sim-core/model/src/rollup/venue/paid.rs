@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 /// What a transaction paid for its gas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Paid {
+pub struct RollupPaid {
     /// Gas used.
     pub gas: u64,
     /// Base fee of its block, wei.
@@ -15,7 +15,7 @@ pub struct Paid {
     pub success: bool,
 }
 
-impl Paid {
+impl RollupPaid {
     /// Fee, wei.
     pub fn fee_wei(&self) -> u128 {
         u128::from(self.gas) * (u128::from(self.base_fee_wei) + u128::from(self.tip_wei))

@@ -23,7 +23,7 @@ const PADDED_GAS_MIN: u64 = 300_000;
 
 /// Consecutive transactions with the same gas and length.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Series {
+pub struct TransactionSeries {
     /// The number of transactions.
     pub count: u64,
     /// The gas limit of each.
@@ -39,14 +39,14 @@ pub struct Series {
 
 /// The transactions of a full block. Exact, except for mixes, where it uses their means.
 #[derive(Clone, Debug)]
-pub struct Layout {
+pub struct FillLayout {
     /// Its transactions, in order.
-    pub series: Vec<Series>,
+    pub series: Vec<TransactionSeries>,
     /// The limit that the block reaches before its gas limit.
     pub reached: Option<LimitKind>,
 }
 
-impl Layout {
+impl FillLayout {
     /// `Worst` is laid out as the largest block.
     pub fn new(plan: FillPlan, fork: Fork, mut gas_left: u64, mut room: Room, base_fee_wei: u64) -> Self {
         let plan = if plan == FillPlan::Worst { FillPlan::CalldataWith(FillWork::Storage) } else { plan };
@@ -67,7 +67,7 @@ impl Layout {
                 count =
                     count.min((room.bytes.saturating_sub(unpadded_bytes(plan, gas_left)) / len_bytes).max(1));
             }
-            series.push(Series { count, len_bytes, ..group });
+            series.push(TransactionSeries { count, len_bytes, ..group });
             (gas_left, room) = (gas_left - count * group.counted_gas, room.after(count, len_bytes));
         }
         Self { series, reached: None }
@@ -96,14 +96,14 @@ fn unpadded_bytes(plan: FillPlan, gas: u64) -> u64 {
 }
 
 /// The next transaction; `None` if too little gas is left for one.
-fn next(plan: FillPlan, fork: Fork, gas_left: u64, room: Room) -> Option<Series> {
-    let plain = |gas| Series { gas, counted_gas: gas, ..Series::default() };
+fn next(plan: FillPlan, fork: Fork, gas_left: u64, room: Room) -> Option<TransactionSeries> {
+    let plain = |gas| TransactionSeries { gas, counted_gas: gas, ..TransactionSeries::default() };
     let [zero_gas, byte_gas] = fork.floor_gas();
     let spare_gas = gas_left.min(TRANSACTION_GAS_MAX).saturating_sub(fork.call_gas());
     let data = |byte_gas: u64| {
         let bytes =
             (spare_gas / byte_gas).min(room.bytes.saturating_sub(OVERHEAD_BYTES)).clamp(1, DATA_BYTES_MAX);
-        Series { noise_bytes: bytes, ..plain(fork.call_gas() + bytes * byte_gas) }
+        TransactionSeries { noise_bytes: bytes, ..plain(fork.call_gas() + bytes * byte_gas) }
     };
     let call = plain(gas_left.clamp(CALL_GAS_MIN, CALL_GAS));
     let series = match plan {
@@ -114,7 +114,10 @@ fn next(plan: FillPlan, fork: Fork, gas_left: u64, room: Room) -> Option<Series>
         FillPlan::CalldataAt { byte_gas, .. } => data(byte_gas),
         FillPlan::Writes if fork == Fork::Amsterdam => {
             let slots = (call.gas.saturating_sub(NEW_SLOT_GAS[1]) / NEW_SLOT_GAS[0]).max(1);
-            Series { counted_gas: slots * SLOT_STATE_GAS, ..plain(NEW_SLOT_GAS[1] + slots * NEW_SLOT_GAS[0]) }
+            TransactionSeries {
+                counted_gas: slots * SLOT_STATE_GAS,
+                ..plain(NEW_SLOT_GAS[1] + slots * NEW_SLOT_GAS[0])
+            }
         }
         FillPlan::CalldataWith(_) => {
             // Where zeros are cheaper, two bytes in seven are zero: snappy finds little to compress in so few.
@@ -125,8 +128,11 @@ fn next(plan: FillPlan, fork: Fork, gas_left: u64, room: Room) -> Option<Series>
             let paid = spare_gas.saturating_sub(input_bytes * byte_gas) / seven_gas;
             let sevens = paid.min(free_bytes.min(DATA_BYTES_MAX).saturating_sub(input_bytes) / 7);
             let gas = fork.call_gas() + input_bytes * byte_gas + sevens * seven_gas;
-            let padded =
-                Series { noise_bytes: 7 * sevens, zero_bytes: zeros_in_seven * sevens, ..plain(gas) };
+            let padded = TransactionSeries {
+                noise_bytes: 7 * sevens,
+                zero_bytes: zeros_in_seven * sevens,
+                ..plain(gas)
+            };
             if gas < PADDED_GAS_MIN { call } else { padded }
         }
         _ => call,

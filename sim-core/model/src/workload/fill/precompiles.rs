@@ -1,5 +1,6 @@
 //! Valid inputs for which the precompiles do all of their work.
 
+use super::codes::PAIR;
 use alloy_primitives::hex;
 use parallel_evm::Precompile;
 use std::sync::LazyLock;
@@ -52,7 +53,7 @@ fn call(precompile: Precompile) -> (Vec<u8>, u32) {
         Precompile::Blake2f => ([&ROUNDS.to_be_bytes()[..], &[0xab; 208], &[1]].concat(), ROUNDS),
         Precompile::Bn254Add => (bn254().repeat(2), 150),
         Precompile::Bn254Mul => ([bn254(), FACTOR.to_vec()].concat(), 6_000),
-        Precompile::Bn254Pairing => (super::codes::PAIR.to_vec(), 79_000),
+        Precompile::Bn254Pairing => (PAIR.to_vec(), 79_000),
         Precompile::PointEvaluation => (EVALUATION.to_vec(), 50_000),
         Precompile::Bls12G1Add => (g1.repeat(2), 375),
         Precompile::Bls12G1Msm => ([g1, FACTOR.to_vec()].concat(), 12_000),

@@ -2,7 +2,7 @@
 
 use super::super::Run;
 use super::super::facts::percent;
-use super::Limit;
+use super::LimitingParameter;
 use super::stalls::{online_share, undecoded_on};
 use crate::tables::series::waiting_by_block;
 use sim_model::consensus::path::{AwaitedBy, SidecarModel};
@@ -12,6 +12,7 @@ use sim_model::kernel::math::{ln, normal_cdf, normal_quantile};
 use sim_model::kernel::stats::ratio;
 use sim_model::keys::units::{Duration, GasAmount, Price};
 use sim_model::model::intervention::Change;
+use sim_model::model::{ChainModel, Model};
 use sim_model::records::outages::Outages;
 use sim_model::records::record::{BlobBlockRecord, BlockRecord};
 use sim_model::records::rows::counts;
@@ -26,7 +27,7 @@ const LATE: f64 = 0.25;
 
 /// The key of a chain's parameter; those of the first chain are top-level keys.
 pub(super) fn key(chain: usize, name: &str) -> String {
-    sim_model::model::Model::chain_key(chain, name)
+    Model::chain_key(chain, name)
 }
 
 /// Blocks on a chain that count, with the transactions that were waiting when their slots began.
@@ -37,15 +38,15 @@ fn blocks<'a>(run: &Run<'a>, chain: usize) -> impl Iterator<Item = (&'a BlockRec
 }
 
 /// Blocks without room for blobs.
-pub(super) fn blobs(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &sim_model::model::ChainModel)| {
+pub(super) fn blobs(run: &Run<'_>) -> Vec<LimitingParameter> {
+    let limit = |(index, chain): (usize, &ChainModel)| {
         let most = chain.blobs.as_ref()?.max_blobs();
         let measured = run.record.measurement(index);
         let of_chain =
             |b: &&BlobBlockRecord| b.chain as usize == index && b.canonical && measured.contains(b.slot);
         let all = || run.record.rollups.blob_blocks.iter().filter(of_chain);
         let share = ratio(all().filter(|b| b.blobs >= most).count() as u64, all().count() as u64);
-        (share >= MOST).then(|| Limit {
+        (share >= MOST).then(|| LimitingParameter {
             key: key(index, "chain.blobs"),
             value: format!("at most {most} per block"),
             shows: format!("{} of the L1's blocks are full of blobs", percent(share)),
@@ -55,8 +56,8 @@ pub(super) fn blobs(run: &Run<'_>) -> Vec<Limit> {
 }
 
 /// Blocks that are full while users wait.
-pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &sim_model::model::ChainModel)| {
+pub(super) fn gas_limit(run: &Run<'_>) -> Vec<LimitingParameter> {
+    let limit = |(index, chain): (usize, &ChainModel)| {
         let others = ["chain.size_limit", "chain.transaction_limit"].map(|name| key(index, name));
         let is_limited = super::block_limits::reached(run).iter().any(|limit| others.contains(&limit.key));
         if is_limited || chain.workload.users().is_none() {
@@ -74,7 +75,7 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
             _ if model.frontier_sets_gas() => ("chain.frontier", GasAmount(chain.gas_limit).to_string()),
             _ => ("chain.gas_limit", GasAmount(chain.gas_limit).to_string()),
         };
-        (share >= MOST).then(|| Limit {
+        (share >= MOST).then(|| LimitingParameter {
             key: key(index, name),
             value,
             shows: format!("{} of the blocks are full while transactions are waiting", percent(share)),
@@ -91,8 +92,8 @@ pub fn priced_out(users: &UsersPlan, base_fee_wei: u64) -> f64 {
 }
 
 /// The users' fee cap, given the share of them that offer less than the base fee.
-pub fn low_offers(chain: usize, users: &UsersPlan, share: f64) -> Limit {
-    Limit {
+pub fn low_offers(chain: usize, users: &UsersPlan, share: f64) -> LimitingParameter {
+    LimitingParameter {
         key: key(chain, "workload.max_fee"),
         value: format!("median {}", Price(users.max_fee_median_wei)),
         shows: format!(
@@ -102,16 +103,17 @@ pub fn low_offers(chain: usize, users: &UsersPlan, share: f64) -> Limit {
     }
 }
 
-pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &sim_model::model::ChainModel)| {
+pub(super) fn fees(run: &Run<'_>) -> Vec<LimitingParameter> {
+    let limit = |(index, chain): (usize, &ChainModel)| {
         let users = chain.workload.users()?;
         let shares: Vec<f64> = blocks(run, index).map(|(b, _)| priced_out(users, b.base_fee_wei)).collect();
         let share = shares.iter().sum::<f64>() / shares.len().max(1) as f64;
         (share >= MOST).then(|| {
             match run.record.model.economy.as_ref().filter(|economy| index == 0 && economy.l1.is_some()) {
-                Some(_) => {
-                    Limit { key: "economy.demand.max_fee".to_owned(), ..low_offers(index, users, share) }
-                }
+                Some(_) => LimitingParameter {
+                    key: "economy.demand.max_fee".to_owned(),
+                    ..low_offers(index, users, share)
+                },
                 None => low_offers(index, users, share),
             }
         })
@@ -120,8 +122,8 @@ pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
 }
 
 /// Stake that has not executed blocks when it has to vote.
-pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &sim_model::model::ChainModel)| {
+pub(super) fn deadline(run: &Run<'_>) -> Vec<LimitingParameter> {
+    let limit = |(index, chain): (usize, &ChainModel)| {
         let votes_by_ns = chain.consensus.votes_by_ns()?;
         let sum = |get: fn(&BlockRecord) -> u64| {
             blocks(run, index).map(|(block, _)| get(block) as f64).sum::<f64>()
@@ -144,7 +146,7 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
                 [false, true] => "Churn",
                 [_, false] => "Kill",
             };
-            return Some(Limit {
+            return Some(LimitingParameter {
                 key: "interventions".to_owned(),
                 value: causes.to_owned(),
                 shows: format!(
@@ -160,7 +162,7 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
             .iter()
             .any(|made| made.at_ns < run.record.end_ns && matches!(made.change, Change::Partition { .. }))
         {
-            return Some(Limit {
+            return Some(LimitingParameter {
                 key: "interventions".to_owned(),
                 value: "Partition".to_owned(),
                 shows: format!(
@@ -180,7 +182,7 @@ pub(super) fn deadline(run: &Run<'_>) -> Vec<Limit> {
                 "does not have a block or the state it needs"
             }
         };
-        Some(Limit {
+        Some(LimitingParameter {
             key: key(index, if has_slots { "chain.attest_by" } else { "consensus.timeout" }),
             value: Duration(votes_by_ns).to_string(),
             shows: format!("{} of the stake {lacks} when it has to vote{}", percent(late), late_clients(run)),
@@ -218,8 +220,8 @@ fn late_clients(run: &Run<'_>) -> String {
 }
 
 /// Payloads are missed on a chain that waits for more than them.
-pub(super) fn sidecars(run: &Run<'_>) -> Vec<Limit> {
-    let limit = |(index, chain): (usize, &sim_model::model::ChainModel)| {
+pub(super) fn sidecars(run: &Run<'_>) -> Vec<LimitingParameter> {
+    let limit = |(index, chain): (usize, &ChainModel)| {
         let is_awaited = |sidecar: &SidecarModel| {
             let mut classes = chain.path.validation.iter().map(|class| class.1).chain([Default::default()]);
             sidecar.due.is_some() || classes.any(|by| sidecar.rule.gate(by) != AwaitedBy::Nothing)
@@ -232,7 +234,7 @@ pub(super) fn sidecars(run: &Run<'_>) -> Vec<Limit> {
                 .filter(|block| block.chain as usize == index && block.measured && block.canonical)
         };
         let missed = all().filter(|block| block.empty).count() as f64 / all().count().max(1) as f64;
-        (missed >= LATE).then(|| Limit {
+        (missed >= LATE).then(|| LimitingParameter {
             key: key(index, if position < chain.path.sidecars.len() { "chain.sidecars" } else { "chain.proofs" }),
             value: format!("{} needed", sidecar.rule.needed),
             shows: format!("{} of the payloads were missed, because they or the sidecars that they need were late or never came", percent(missed)),

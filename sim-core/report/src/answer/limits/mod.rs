@@ -14,7 +14,7 @@ use serde::Serialize;
 
 /// A parameter that limits a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Limit {
+pub struct LimitingParameter {
     /// Its key in scenario files.
     pub key: String,
     /// Its value in scenario syntax.
@@ -28,7 +28,7 @@ pub struct Limit {
 pub struct Binding {
     /// The limit, with the evidence of the first run.
     #[serde(flatten)]
-    pub limit: Limit,
+    pub limit: LimitingParameter,
     /// Names of the runs.
     pub arms: Vec<String>,
     /// Whether the evidence differs between the runs.
@@ -37,7 +37,7 @@ pub struct Binding {
 }
 
 /// Finds the limits that a run reaches.
-type Rule = fn(&Run<'_>) -> Vec<Limit>;
+type Rule = fn(&Run<'_>) -> Vec<LimitingParameter>;
 
 /// All rules, in the order in which their findings are reported.
 const RULES: [Rule; 15] = [
@@ -91,7 +91,7 @@ fn named(arm: &str) -> String {
 impl Binding {
     /// The limit as a sentence, given the number of runs.
     pub fn sentence(&self, runs: usize) -> String {
-        let Limit { key, value, shows } = &self.limit;
+        let LimitingParameter { key, value, shows } = &self.limit;
         let place = match self.arms.len() {
             all if all == runs => String::new(),
             few if few <= NAMED => {
@@ -113,7 +113,7 @@ mod tests {
 
     #[test]
     fn a_limit_is_told_with_its_key_its_value_and_its_runs() {
-        let limit = Limit {
+        let limit = LimitingParameter {
             key: "rollups.0.gas_limit".to_owned(),
             value: "40 Mgas".to_owned(),
             shows: "97 % of the blocks left somebody out".to_owned(),

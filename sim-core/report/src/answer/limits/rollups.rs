@@ -2,7 +2,7 @@
 
 use super::super::Run;
 use super::super::facts::percent;
-use super::Limit;
+use super::LimitingParameter;
 use sim_model::execution::params::Algorithm;
 use sim_model::kernel::stats::ratio;
 use sim_model::keys::units::{Duration, Factor, GasAmount, Price, Real, Size};
@@ -30,7 +30,7 @@ fn fleets<'a>(run: &Run<'a>) -> Vec<(usize, &'a FleetRecord, &'a FleetModel)> {
 }
 
 /// The gas limit of a rollup's blocks, given the share of them that left out somebody who could pay.
-pub fn full_blocks(index: usize, fleet_model: &FleetModel, share: f64) -> Limit {
+pub fn full_blocks(index: usize, fleet_model: &FleetModel, share: f64) -> LimitingParameter {
     let shows = format!(
         "{} of the blocks of {} were too full for a transaction that offered the base fee",
         percent(share),
@@ -39,14 +39,14 @@ pub fn full_blocks(index: usize, fleet_model: &FleetModel, share: f64) -> Limit 
     let preset = presets::named(&fleet_model.preset)
         .filter(|preset| preset.rules.gas_limit == fleet_model.rules.gas_limit);
     let whose = preset.map_or(String::new(), |preset| format!(", as in the preset {}", preset.name));
-    Limit {
+    LimitingParameter {
         key: format!("rollups.{index}.gas_limit"),
         value: format!("{}{whose}", GasAmount(fleet_model.rules.gas_limit)),
         shows,
     }
 }
 
-pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn gas_limit(run: &Run<'_>) -> Vec<LimitingParameter> {
     let full = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
         let share = ratio(fleet.full_blocks, fleet.blocks);
         let mut limit = (share >= MOST).then(|| full_blocks(index, fleet_model, share))?;
@@ -61,7 +61,7 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
             .zip(fleet.gas_limit)
             .filter(|(_, gas)| *gas < fleet_model.rules.gas_limit);
         let Some((sustain_ppm, gas)) = lowered else { return Some(limit) };
-        Some(Limit {
+        Some(LimitingParameter {
             key: format!("rollups.{index}.sustain"),
             value: Real(sustain_ppm).to_string(),
             shows: format!(
@@ -75,7 +75,7 @@ pub(super) fn gas_limit(run: &Run<'_>) -> Vec<Limit> {
 }
 
 /// Sequencers that execute all the time.
-pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn execution(run: &Run<'_>) -> Vec<LimitingParameter> {
     let busy = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
         let nodes = u64::from(fleet_model.sequencers).min(fleet.active);
         let mean = || ratio(fleet.execution_ns, run.record.end_ns.saturating_mul(nodes));
@@ -95,7 +95,7 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
         let hosted = fleet.active.div_ceil(nodes.max(1));
         let shared = format!(", each for up to {hosted} rollups (see `sequencers`)");
         let shared = if hosted > 1 { shared.as_str() } else { "" };
-        (share >= BUSY).then(|| Limit {
+        (share >= BUSY).then(|| LimitingParameter {
             key,
             value: Factor(execution.speed_ppm).to_string(),
             shows: format!(
@@ -109,7 +109,7 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<Limit> {
 }
 
 /// Followers whose CPUs or links are saturated.
-pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn followers(run: &Run<'_>) -> Vec<LimitingParameter> {
     let mut limits = Vec::new();
     let model = &run.record.model;
     for (index, fleet, fleet_model) in fleets(run) {
@@ -129,17 +129,21 @@ pub(super) fn followers(run: &Run<'_>) -> Vec<Limit> {
                 fleet_model.name,
                 percent(share)
             );
-            limits.push(Limit { key: format!("rollups.{index}.follower"), value: class.to_owned(), shows });
+            limits.push(LimitingParameter {
+                key: format!("rollups.{index}.follower"),
+                value: class.to_owned(),
+                shows,
+            });
         }
     }
     limits
 }
 
 /// Users who offer less than the base fee.
-pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn fees(run: &Run<'_>) -> Vec<LimitingParameter> {
     let fee_limit = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
         let share = ratio(fleet.priced_out + fleet.underpriced, fleet.submitted);
-        (share >= MANY).then(|| Limit {
+        (share >= MANY).then(|| LimitingParameter {
             key: format!("rollups.{index}.demand.max_fee"),
             value: format!("median {}", Price(fleet_model.demand.max_fee_median_wei)),
             shows: format!(
@@ -154,7 +158,7 @@ pub(super) fn fees(run: &Run<'_>) -> Vec<Limit> {
 }
 
 /// Batchers that offer less than the blob fee.
-pub(super) fn blob_fee(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn blob_fee(run: &Run<'_>) -> Vec<LimitingParameter> {
     let fee_limit = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
         let (measured, offer_wei) =
             (run.record.measurement(fleet_model.l1 as usize), fleet_model.batcher.max_blob_fee_median_wei);
@@ -165,7 +169,7 @@ pub(super) fn blob_fee(run: &Run<'_>) -> Vec<Limit> {
         let unaffordable = blocks.clone().filter(|block| block.blob_fee_wei > offer_wei.into());
         let share = ratio(unaffordable.count() as u64, blocks.count() as u64);
         (share >= MOST && fleet.waiting_to_post > 0 && fleet_model.batcher.data == DataPlan::Blobs).then(
-            || Limit {
+            || LimitingParameter {
                 key: format!("rollups.{index}.batch.max_blob_fee"),
                 value: format!("median {}", Price(offer_wei)),
                 shows: format!(
@@ -185,10 +189,10 @@ pub(super) fn blob_fee(run: &Run<'_>) -> Vec<Limit> {
 }
 
 /// Blocks that are kept small while posting is behind.
-pub(super) fn throttle(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn throttle(run: &Run<'_>) -> Vec<LimitingParameter> {
     let behind = |(index, fleet, fleet_model): (usize, &FleetRecord, &FleetModel)| {
         let (share, throttle) = (ratio(fleet.throttled_blocks, fleet.blocks), fleet_model.batcher.throttle?);
-        (share >= MOST).then(|| Limit {
+        (share >= MOST).then(|| LimitingParameter {
             key: format!("rollups.{index}.batch.throttle_at"),
             value: Size(throttle.backlog_bytes).to_string(),
             shows: format!(
@@ -202,7 +206,7 @@ pub(super) fn throttle(run: &Run<'_>) -> Vec<Limit> {
 }
 
 /// Queues that are full, or in which users wait too long.
-pub(super) fn drops(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn drops(run: &Run<'_>) -> Vec<LimitingParameter> {
     let mut reached = Vec::new();
     for (index, fleet, fleet_model) in fleets(run) {
         let rules = &fleet_model.rules;
@@ -218,7 +222,7 @@ pub(super) fn drops(run: &Run<'_>) -> Vec<Limit> {
                     percent(share),
                     fleet_model.name
                 );
-                reached.push(Limit { key: format!("rollups.{index}.{key}"), value, shows });
+                reached.push(LimitingParameter { key: format!("rollups.{index}.{key}"), value, shows });
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use super::super::Run;
 use super::super::facts::percent;
-use super::Limit;
+use super::LimitingParameter;
 use super::chain::key;
 use crate::measure::ArmSummary;
 use crate::metrics;
@@ -47,7 +47,7 @@ fn lacking(block: &BlockRecord, nodes: AtNodes<'_>, outages: &Outages) -> u64 {
 }
 
 /// A chain has stalled because online nodes got too few erasure-coded chunks of its blocks.
-pub(super) fn undecoded_on(run: &Run<'_>, chain: usize) -> Option<Limit> {
+pub(super) fn undecoded_on(run: &Run<'_>, chain: usize) -> Option<LimitingParameter> {
     let (record, network) = (run.record, &run.record.model.network);
     let gossip = network.gossip_of_contents(&record.model.chains[chain].consensus);
     let GossipPlan::Coded(coded) = gossip else { return None };
@@ -64,7 +64,7 @@ pub(super) fn undecoded_on(run: &Run<'_>, chain: usize) -> Option<Limit> {
     let of_topic = network.protocols.iter().find(|(_, protocol)| std::ptr::eq(protocol, gossip));
     let path =
         of_topic.map_or("network.gossip".to_owned(), |(topic, _)| format!("network.protocols.{topic:?}"));
-    Some(Limit {
+    Some(LimitingParameter {
         key: format!("{path}.redundancy"),
         value: Factor(coded.redundancy_ppm).to_string(),
         shows: format!(
@@ -77,7 +77,7 @@ pub(super) fn undecoded_on(run: &Run<'_>, chain: usize) -> Option<Limit> {
     })
 }
 
-pub(super) fn undecoded(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn undecoded(run: &Run<'_>) -> Vec<LimitingParameter> {
     (0..run.record.model.chains.len()).filter_map(|chain| undecoded_on(run, chain)).collect()
 }
 
@@ -112,7 +112,7 @@ pub(crate) fn verification_overload(model: &Model, summary: &ArmSummary) -> Opti
 }
 
 /// Participation is too low for finality because attestations miss their aggregation.
-pub(super) fn attestations(run: &Run<'_>) -> Vec<Limit> {
+pub(super) fn attestations(run: &Run<'_>) -> Vec<LimitingParameter> {
     let record = run.record;
     let limit = || {
         let (participation, model) = (low_participation(run.summary)?, &record.model);
@@ -127,7 +127,7 @@ pub(super) fn attestations(run: &Run<'_>) -> Vec<Limit> {
             duration(aggregate_by_ns)
         );
         Some(match verification_overload(model, run.summary) {
-            Some((attestations, ns)) => Limit {
+            Some((attestations, ns)) => LimitingParameter {
                 key: key(0, "chain.attestations.verify"),
                 value: Duration(chain.epochs()?.attestations.verify_ns).to_string(),
                 shows: format!(
@@ -136,7 +136,7 @@ pub(super) fn attestations(run: &Run<'_>) -> Vec<Limit> {
                     count(attestations)
                 ),
             },
-            None => Limit {
+            None => LimitingParameter {
                 key: key(0, "consensus.aggregate_by"),
                 value: Duration(aggregate_by_ns).to_string(),
                 shows: late,

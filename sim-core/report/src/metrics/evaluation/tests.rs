@@ -8,7 +8,7 @@ use sim_model::model::metrics::columns::{ALL, Columns};
 fn value(text: &str, expected: Type) -> Result<String, String> {
     let mut columns = Columns::of("transactions").unwrap();
     let expression = Expression::parse(text, expected, &mut columns).map_err(|problem| problem.text)?;
-    let cell = |column: &Column| match column.name {
+    let cell = |column: &ColumnDefinition| match column.name {
         "gas_used" => Cell::Integer(7),
         "chain" => Cell::Integer(0),
         "surcharge_wei" => Cell::Integer(u64::MAX),
@@ -18,7 +18,7 @@ fn value(text: &str, expected: Type) -> Result<String, String> {
         _ => Cell::Null,
     };
     let cells: Vec<Cell> = columns.used.iter().map(cell).collect();
-    let row = Row {
+    let row = ExpressionRow {
         columns: &columns.used,
         cells: &cells.iter().collect::<Vec<_>>(),
         earliest_ns: None,

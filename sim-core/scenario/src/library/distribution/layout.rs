@@ -28,7 +28,7 @@ const QUALIFIERS: &str = "number num no nr id index idx start beacon execution l
 const SERIAL_MIN: f64 = 100_000.0;
 
 /// The columns that a distribution is read from.
-pub(super) struct Layout {
+pub(super) struct DistributionColumns {
     pub value: usize,
     pub cumulative: Option<usize>,
     pub weight: Option<usize>,
@@ -136,7 +136,7 @@ fn numbers_rows(sheet: &Sheet<'_>, column: usize, kind: Kind, value: usize) -> R
     Ok(is_doubtful || kind == Kind::Number && is_rising && !is_listed_once)
 }
 
-impl Layout {
+impl DistributionColumns {
     /// `wanted` is the heading of the values, or empty.
     pub fn find(sheet: &Sheet<'_>, wanted: &str, quantity: Quantity) -> Result<Self, ParseError> {
         let headings = &sheet.headings;

@@ -6,11 +6,11 @@ use crate::library::table::ParseError;
 use crate::library::table::heading::words;
 
 /// A unit of time: its symbol, and its length in ns.
-pub(in super::super) type Unit = (&'static str, f64);
+pub(in super::super) type NamedUnit = (&'static str, f64);
 
-const MICROSECONDS: Unit = ("µs", 1e3);
+const MICROSECONDS: NamedUnit = ("µs", 1e3);
 /// `us` is missing here because it also names a country.
-const UNITS: [(&str, Unit); 4] = [
+const UNITS: [(&str, NamedUnit); 4] = [
     ("ns nanos nanoseconds", ("ns", 1.0)),
     ("\u{b5}s \u{3bc}s usec micros microseconds", MICROSECONDS),
     ("ms msec millis milliseconds", ("ms", 1e6)),
@@ -20,7 +20,7 @@ const UNITS: [(&str, Unit); 4] = [
 const MICROSECONDS_MIN: f64 = 100_000.0;
 
 /// The units in a heading, each with whether it is the last word.
-fn units(heading: &str) -> Vec<(Unit, bool)> {
+fn units(heading: &str) -> Vec<(NamedUnit, bool)> {
     let words = words(&heading.replace("'s", "").replace("\u{2019}s", ""));
     let unit = |(at, word): (usize, &String)| {
         let (_, unit) = UNITS.into_iter().find(|(names, _)| has(names, word))?;
@@ -48,7 +48,7 @@ pub(in super::super) fn of_column(
     sheet: &Sheet<'_>,
     column: usize,
     largest: f64,
-) -> Result<Unit, ParseError> {
+) -> Result<NamedUnit, ParseError> {
     let heading = sheet.headings.get(column).map_or("", String::as_str);
     let (named_units, heading_words) = (units(heading), words(heading));
     let problem = match named_units.last() {

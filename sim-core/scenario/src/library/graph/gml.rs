@@ -4,7 +4,7 @@
 
 use super::{Graph, Node, summary};
 use crate::library::table::number::excerpt;
-use crate::library::table::{Cell, ParseError, error_at};
+use crate::library::table::{ParseError, TextCell, error_at};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
@@ -102,12 +102,12 @@ impl<'t> Entry<'t> {
         }
     }
 
-    fn cell(&self) -> Cell<'t> {
+    fn cell(&self) -> TextCell<'t> {
         let text = match &self.value {
             Value::Scalar(text) => text.clone(),
             Value::List(_) => "[...]".into(),
         };
-        Cell { text, at: self.at }
+        TextCell { text, at: self.at }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Graph, Node, check_size, summary};
 use crate::library::table::number::excerpt;
-use crate::library::table::{Cell, ParseError, error_at};
+use crate::library::table::{ParseError, TextCell, error_at};
 use roxmltree::{Document, Node as Element};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -84,15 +84,15 @@ fn children<'a, 't>(parent: Element<'a, 't>, name: &'static str) -> impl Iterato
     parent.children().filter(move |child| child.has_tag_name(name))
 }
 
-fn attribute(element: Element<'_, '_>, name: &str) -> Result<Cell<'static>, ParseError> {
+fn attribute(element: Element<'_, '_>, name: &str) -> Result<TextCell<'static>, ParseError> {
     let missing = || error(element, format!("this `{}` has no `{name}`", element.tag_name().name()));
     let value = element.attribute(name).ok_or_else(missing)?;
-    Ok(Cell { text: value.trim().to_owned().into(), at: element.range().start })
+    Ok(TextCell { text: value.trim().to_owned().into(), at: element.range().start })
 }
 
-fn content(element: Element<'_, '_>) -> Cell<'static> {
+fn content(element: Element<'_, '_>) -> TextCell<'static> {
     let text: String = element.children().filter(Element::is_text).filter_map(|part| part.text()).collect();
-    Cell { text: text.trim().to_owned().into(), at: element.range().start }
+    TextCell { text: text.trim().to_owned().into(), at: element.range().start }
 }
 
 fn error(element: Element<'_, '_>, problem: impl Into<String>) -> ParseError {

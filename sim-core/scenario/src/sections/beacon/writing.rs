@@ -7,7 +7,7 @@ use sim_model::consensus::beacon::{
     AttestationsPlan, BeaconPlan, BlobPoolPlan, DataColumnsPlan, ProofsPlan, PublicationPlan,
     PublicationTime, RelaysPlan,
 };
-use sim_model::keys::group::{Group, choice, names, quantity, text, whole};
+use sim_model::keys::group::{GroupBuilder, choice, names, quantity, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Share, Size};
 use sim_model::keys::{Settings, thousands};
@@ -15,7 +15,7 @@ use sim_model::model::population::{region_name, written_scope};
 use sim_model::model::{ChainModel, Model};
 
 /// Adds the keys to a chain's section `chain`.
-pub(crate) fn written(group: Group, chain: &ChainModel, model: &Model) -> Group {
+pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, model: &Model) -> GroupBuilder {
     let none = BeaconPlan::default();
     let (beacon, is_epbs) =
         (chain.beacon.as_ref().unwrap_or(&none), chain.consensus.clock().payload.is_some());
@@ -47,12 +47,14 @@ fn time(ns: u64) -> Node {
 
 fn publication(publication: &PublicationPlan, model: &Model) -> Node {
     let rule = match &publication.time {
-        PublicationTime::Measured { relayed, .. } => Group::default().with("measured", text(&relayed.name)),
-        PublicationTime::Drawn(_) => Group::default().with("slots", text(MAINNET)),
-        PublicationTime::Replayed(table) => Group::default().with("slots", text(&table.name)),
-        PublicationTime::At { ns } => Group::default().with("at", time(*ns)),
+        PublicationTime::Measured { relayed, .. } => {
+            GroupBuilder::default().with("measured", text(&relayed.name))
+        }
+        PublicationTime::Drawn(_) => GroupBuilder::default().with("slots", text(MAINNET)),
+        PublicationTime::Replayed(table) => GroupBuilder::default().with("slots", text(&table.name)),
+        PublicationTime::At { ns } => GroupBuilder::default().with("at", time(*ns)),
         PublicationTime::Latest { margin_ns, per_mb_ns } => {
-            Group::default().with("margin", time(*margin_ns)).with("per_mb", time(*per_mb_ns))
+            GroupBuilder::default().with("margin", time(*margin_ns)).with("per_mb", time(*per_mb_ns))
         }
     };
     let region = publication.region.map(|region| text(&region_name(&model.network.latency, region.into())));
@@ -66,16 +68,16 @@ fn relays(relays: &RelaysPlan, chain: &ChainModel, model: &Model) -> Node {
     let (name, slot_ns) =
         (chain.name.as_str(), chain.consensus.interval_ns().max(chain.consensus.clock().attest_by_ns));
     let cutoff_ns = (relays.count > 0).then(|| relays.cutoff_ns.unwrap_or(slot_ns));
-    Group::of(&RelaysPlan { cutoff_ns, ..relays.clone() })
+    GroupBuilder::of(&RelaysPlan { cutoff_ns, ..relays.clone() })
         .only_if("private", chain.workload.users().is_some())
-        .maybe("relay", machines::written(&relays.relay, (name, "relay"), &model.network.latency))
-        .maybe("builder", machines::written(&relays.builder, (name, "builder"), &model.network.latency))
+        .maybe("relay", machines::written(&relays.relay, name, "relay", &model.network.latency))
+        .maybe("builder", machines::written(&relays.builder, name, "builder", &model.network.latency))
         .node()
 }
 
 fn attestations(attestations: &AttestationsPlan, is_epbs: bool) -> Node {
     let clients = attestations.clients.iter().map(|client| (client.name.clone(), whole(client.weight)));
-    Group::of(attestations)
+    GroupBuilder::of(attestations)
         .only_if("in_block", !is_epbs)
         .with("clients", if attestations.clients.is_empty() { choice("None") } else { names(clients) })
         .node()
@@ -85,7 +87,7 @@ fn attestations(attestations: &AttestationsPlan, is_epbs: bool) -> Node {
 fn blob_pool(pool: &BlobPoolPlan, slot_ns: u64, has_table: bool) -> Node {
     // Only a default can be longer than the slot, and it would be refused if it were written.
     let age = |at: usize| (pool.ages_ns[at] <= slot_ns).then(|| time(pool.ages_ns[at]));
-    Group::of(pool)
+    GroupBuilder::of(pool)
         .maybe("blobs", pool.blobs.as_ref().filter(|_| !has_table).map(|blobs| text(&blobs.name)))
         .maybe("min_age", age(0))
         .maybe("max_age", age(1))
@@ -93,12 +95,14 @@ fn blob_pool(pool: &BlobPoolPlan, slot_ns: u64, has_table: bool) -> Node {
 }
 
 fn data_columns(columns: &DataColumnsPlan, model: &Model) -> Node {
-    Group::of(columns).maybe("observers", columns.observers.map(|scope| written_scope(scope, model))).node()
+    GroupBuilder::of(columns)
+        .maybe("observers", columns.observers.map(|scope| written_scope(scope, model)))
+        .node()
 }
 
 fn proofs(proofs: &ProofsPlan, chain: &str, model: &Model) -> Node {
-    Group::of(proofs)
-        .maybe("prover", machines::written(&proofs.prover, (chain, "prover"), &model.network.latency))
+    GroupBuilder::of(proofs)
+        .maybe("prover", machines::written(&proofs.prover, chain, "prover", &model.network.latency))
         .node()
 }
 

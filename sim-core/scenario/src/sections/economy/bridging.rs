@@ -4,10 +4,10 @@ use super::{GWEI, Member, SECOND_NS, share, venue_named};
 use crate::error::ScenarioError;
 use crate::resolve::Context;
 use crate::sections::bridges::{self, BridgeSpec};
-use crate::sections::rollups::Section;
+use crate::sections::rollups::SectionResolver;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_model::keys::group::{Group, list, quantity};
+use sim_model::keys::group::{GroupBuilder, list, quantity};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Price, Share};
 use sim_model::model::limits::{BRIDGES_MAX, PRICE_MAX_WEI};
@@ -40,7 +40,7 @@ pub(super) fn resolve(
     let specs = specs.unwrap_or(&default);
     context.at_most("economy.bridges", specs.len(), BRIDGES_MAX, "bridges")?;
     for (index, spec) in specs.iter().enumerate() {
-        let keys = Section { context, section: &format!("economy.bridges.{index}") };
+        let keys = SectionResolver { context, section: &format!("economy.bridges.{index}") };
         let bridge = bridge(&keys, spec, members, fleets)?;
         let name = bridge.name_at(index);
         if resolved.iter().enumerate().any(|(at, other)| other.name_at(at) == name) {
@@ -63,7 +63,7 @@ pub(super) fn resolve(
 }
 
 fn bridge(
-    keys: &Section<'_>,
+    keys: &SectionResolver<'_>,
     spec: &VenueBridgeSpec,
     members: &[Member],
     fleets: &[FleetModel],
@@ -145,7 +145,7 @@ pub(super) fn written(bridge: &VenueBridge, name: impl Fn(&u32) -> Node) -> Node
         kind,
     });
     let has_relayers = matches!(bridge.effective_kind(), BridgeKind::Intents { .. });
-    Group::default()
+    GroupBuilder::default()
         .maybe("between", bridge.between.as_ref().map(|fleets| list(fleets.iter().map(name).collect())))
         .maybe("fee", explicit_bridge.is_none().then(|| quantity(Share(bridge.fee_ppm))))
         .with("flat", quantity(Price(bridge.flat_wei)))

@@ -4,11 +4,11 @@ use super::{AmountSpec, Member, TravelSpec, WHOLE_PPM, amounts, venue_named, wri
 use crate::describe::kind_name;
 use crate::error::ScenarioError;
 use crate::resolve::Context;
-use crate::sections::rollups::Section;
+use crate::sections::rollups::SectionResolver;
 use crate::sections::workload::{self, UsersSpec};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_model::keys::group::{Group, choice, names, quantity, text, whole};
+use sim_model::keys::group::{GroupBuilder, choice, names, quantity, text, whole};
 use sim_model::keys::thousands;
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Price, TxRate};
@@ -75,7 +75,7 @@ pub(super) fn resolve(
     context.at_most("economy.classes", specs.len(), CLASSES_MAX, "classes")?;
     let mut classes: Vec<ClassModel> = Vec::new();
     for (index, spec) in specs.iter().enumerate() {
-        let keys = Section { context, section: &format!("economy.classes.{index}") };
+        let keys = SectionResolver { context, section: &format!("economy.classes.{index}") };
         let name = spec.name.clone().unwrap_or_else(|| format!("class {}", index + 1));
         if name == PLAIN_CLASS || classes.iter().any(|class| class.name == name) {
             let error = context.error(&keys.path("name"), format!("two classes are called `{name}`"));
@@ -132,7 +132,7 @@ pub(super) fn resolve(
 
 /// The mix of one class, which need not call the application.
 pub(super) fn partial_mix(
-    keys: &Section<'_>,
+    keys: &SectionResolver<'_>,
     mix: Option<&BTreeMap<String, u64>>,
     demand: &UsersSpec,
 ) -> Result<Vec<(TxKind, u64)>, ScenarioError> {
@@ -204,10 +204,10 @@ pub(super) fn written(
         Policy::Travel(at) => travel(at as usize),
         Policy::Cheapest => choice("Cheapest"),
         Policy::Choice { scale_wei } => {
-            Group::default().with("scale", quantity(Price(scale_wei))).choice("Choice")
+            GroupBuilder::default().with("scale", quantity(Price(scale_wei))).choice("Choice")
         }
     };
-    Group::default()
+    GroupBuilder::default()
         .with("name", text(&class.name))
         .with("rate", quantity(TxRate(class.rate_milli_tps)))
         .maybe("mix", class.policy.travellers().is_none().then(|| names(mix)))

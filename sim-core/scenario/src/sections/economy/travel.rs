@@ -8,7 +8,7 @@ use crate::sections::markets::PPB;
 use crate::warnings::{if_minor, if_written};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_model::keys::group::{Group, quantity, real, text};
+use sim_model::keys::group::{GroupBuilder, quantity, real, text};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, Real};
 use sim_model::model::EconomyModel;
@@ -104,7 +104,7 @@ pub(super) fn resolve(
 pub(super) fn written(economy: &EconomyModel, at: usize, fleet_of: impl Fn(usize) -> Node) -> Node {
     let travellers = &economy.travellers[at];
     let bridge = travellers.policy.bridge().and_then(|at| economy.bridge_names().nth(at as usize));
-    Group::default()
+    GroupBuilder::default()
         .with("strategy", bridges::written_policy(travellers.policy, text(&bridge.unwrap_or_default())))
         .maybe("target", travellers.target.map(|venue| fleet_of(venue as usize)))
         .with("size", real(travellers.value_ppm))

@@ -1,8 +1,8 @@
 //! The keys of a fleet that limit its blocks apart from gas, its fork and its tips.
 
-use super::{FleetSpec, Section};
+use super::{FleetSpec, SectionResolver};
 use crate::error::ScenarioError;
-use sim_model::keys::group::{Group, choice, quantity, whole};
+use sim_model::keys::group::{GroupBuilder, choice, quantity, whole};
 use sim_model::keys::units::{Price, Size};
 use sim_model::model::FleetModel;
 
@@ -10,7 +10,7 @@ const SIZE_BYTES: (u64, u64) = (1_000, 1_000_000_000);
 
 /// Sets the keys that differ from the defaults in an otherwise resolved fleet.
 pub(super) fn resolve(
-    section: &Section<'_>,
+    section: &SectionResolver<'_>,
     spec: &FleetSpec,
     fleet: &mut FleetModel,
 ) -> Result<(), ScenarioError> {
@@ -27,7 +27,7 @@ pub(super) fn resolve(
     Ok(())
 }
 
-pub(super) fn written(group: Group, fleet: &FleetModel) -> Group {
+pub(super) fn written(group: GroupBuilder, fleet: &FleetModel) -> GroupBuilder {
     let limits = fleet.limits();
     group
         .with("da_footprint", whole(limits.da_footprint))

@@ -1,6 +1,6 @@
 //! The keys `sequencer`, `follower` and `execution` of a fleet: what its machines are, and how they execute.
 
-use super::Section;
+use super::SectionResolver;
 use crate::error::ScenarioError;
 use crate::resolve::Context;
 use crate::sections::nodes;
@@ -8,11 +8,11 @@ use sim_model::execution::machine::{Machine, stretch};
 use sim_model::execution::params::{Algorithm, CACHED_PPM, CLIENT_CACHED_PPM, ExecutionPlan};
 use sim_model::execution::profile::{CLIENT_BLOCK, is_client};
 use sim_model::execution::state_model::{ConflictRule, DiskSpec, Root, StateKeys, StateModel, StateSpec};
-use sim_model::keys::group::{Group, list, quantity, text, whole};
+use sim_model::keys::group::{GroupBuilder, list, quantity, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{BitRate, Factor};
 use sim_model::keys::{Keys, Settings};
-use sim_model::model::{ChainModel, FleetModel, NodesModel};
+use sim_model::model::{ChainModel, FleetModel, NodesModel, population};
 use sim_model::net::params::{HardwareClass, HardwareKeys, LatencyTable, MachinesPlan};
 use sim_model::rollup::venue::sustain;
 
@@ -58,11 +58,12 @@ pub struct FleetExecutionSpec {
     pub conflicts: Option<ConflictRule>,
 }
 
-impl Section<'_> {
+impl SectionResolver<'_> {
     /// The machines of a role, such as `sequencer` or `relay`. Their class is added to `nodes`.
     pub(in crate::sections) fn machines(
         &self,
-        (fleet, role): (&str, &str),
+        fleet: &str,
+        role: &str,
         spec: &MachinesSpec,
         nodes: &mut NodesModel,
         latency: &LatencyTable,
@@ -198,17 +199,16 @@ pub(in crate::sections) fn unused_regions(
 
 pub(in crate::sections) fn written(
     machines: &MachinesPlan,
-    (fleet, role): (&str, &str),
+    fleet: &str,
+    role: &str,
     latency: &LatencyTable,
 ) -> Option<Node> {
     let group = match &machines.hardware {
-        Some(class) if class.name == format!("{fleet} {role}") => Group::of(class),
-        class => Group::default().maybe("hardware", class.as_ref().map(|class| text(&class.name))),
+        Some(class) if class.name == format!("{fleet} {role}") => GroupBuilder::of(class),
+        class => GroupBuilder::default().maybe("hardware", class.as_ref().map(|class| text(&class.name))),
     };
-    let regions = machines
-        .regions
-        .iter()
-        .map(|region| text(&sim_model::model::population::region_name(latency, usize::from(*region))));
+    let regions =
+        machines.regions.iter().map(|region| text(&population::region_name(latency, usize::from(*region))));
     let regions = (!machines.regions.is_empty()).then(|| list(regions.collect()));
     (*machines != MachinesPlan::default()).then(|| group.maybe("regions", regions).node())
 }
@@ -224,7 +224,7 @@ pub(crate) fn written_execution(fleet: &FleetModel, l1: Option<&ChainModel>) -> 
     let differs = |is_same: fn(&ExecutionPlan, &ExecutionPlan) -> bool| {
         l1.as_ref().is_none_or(|l1| !is_same(execution, l1))
     };
-    let group = Group::default()
+    let group = GroupBuilder::default()
         .maybe("algorithm", differs(|a, b| a.algorithm == b.algorithm).then(|| execution.algorithm.written()))
         .maybe("cores", execution.cores.filter(|_| differs(|a, b| a.cores == b.cores)).map(whole))
         .maybe(
@@ -232,6 +232,7 @@ pub(crate) fn written_execution(fleet: &FleetModel, l1: Option<&ChainModel>) -> 
             differs(|a, b| a.speed_ppm == b.speed_ppm).then(|| quantity(Factor(execution.speed_ppm))),
         )
         .maybe("profile", differs(|a, b| a.profile == b.profile).then(|| text(&execution.profile.name)));
-    (differs(|a, b| a == b) || fleet.state != inherited)
-        .then(|| group.and(Some(Group::of(&fleet.state).differing_from(&inherited.written()).node())).node())
+    (differs(|a, b| a == b) || fleet.state != inherited).then(|| {
+        group.and(Some(GroupBuilder::of(&fleet.state).differing_from(&inherited.written()).node())).node()
+    })
 }

@@ -1,12 +1,12 @@
 //! The keys of a fleet that depend on its other settings: costs, users' choice, the sustained gas limit, batches in flight.
 
-use super::{FleetSpec, Section, machines};
+use super::{FleetSpec, SectionResolver, machines};
 use crate::error::ScenarioError;
 use crate::sections::application;
 use crate::warnings::if_written;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use sim_model::keys::group::{Group, flag, quantity, real};
+use sim_model::keys::group::{GroupBuilder, flag, quantity, real};
 use sim_model::keys::units::{Price, Real};
 use sim_model::model::{FleetModel, NodesModel, limits};
 use sim_model::net::params::LatencyTable;
@@ -39,7 +39,7 @@ pub struct ChoiceSpec {
     pub share: Option<Real>,
 }
 
-impl Section<'_> {
+impl SectionResolver<'_> {
     /// Completes an otherwise resolved fleet.
     pub(super) fn complete(
         &self,
@@ -62,10 +62,10 @@ impl Section<'_> {
         if fleet.followers == 0 {
             if_written(context, &self.path("follower"), "the fleet has no followers");
         }
-        let (demand, blocks) = (self.path("demand"), (fleet.rules.gas_limit, fleet.site()));
+        let (demand, gas_limit, site) = (self.path("demand"), fleet.rules.gas_limit, fleet.site());
         let application = spec.demand.as_ref().and_then(|demand| demand.application.as_ref());
         let application = application.map(|application_spec| {
-            application::resolve(context, &demand, application_spec, &fleet.demand, blocks)
+            application::resolve(context, &demand, application_spec, &fleet.demand, gas_limit, site)
         });
         let mut choice = spec.choice.map(|choice| self.choice(choice, fleet, has_worth)).transpose()?;
         // No error, so that a search over the number of rollups can begin at one.
@@ -77,9 +77,9 @@ impl Section<'_> {
         fleet.waiting_wei_per_s = context.between(&self.path("costs.waiting"), waiting, prices, Price)?;
         fleet.worth_milli_eth = worth_milli_eth;
         fleet.in_flight = spec.batch.in_flight.map(|count| count as u32);
-        fleet.sequencer = self.machines((&fleet.name, "sequencer"), &spec.sequencer, nodes, latency)?;
+        fleet.sequencer = self.machines(&fleet.name, "sequencer", &spec.sequencer, nodes, latency)?;
         fleet.sequencers_have_stake = spec.staked.unwrap_or(false);
-        fleet.follower = self.machines((&fleet.name, "follower"), &spec.follower, nodes, latency)?;
+        fleet.follower = self.machines(&fleet.name, "follower", &spec.follower, nodes, latency)?;
         fleet.sustain_ppm = spec.sustain.map(|share| share.0);
         fleet.choice = choice;
         Ok(())
@@ -120,21 +120,21 @@ impl Section<'_> {
 }
 
 /// Adds the keys that differ from their defaults, apart from `batch.in_flight`.
-pub(super) fn written(group: Group, fleet: &FleetModel, latency: &LatencyTable) -> Group {
-    let costs = Group::default()
+pub(super) fn written(group: GroupBuilder, fleet: &FleetModel, latency: &LatencyTable) -> GroupBuilder {
+    let costs = GroupBuilder::default()
         .with("waiting", quantity(Price(fleet.waiting_wei_per_s)))
         .maybe("worth_eth", fleet.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))));
     let has_costs = fleet.waiting_wei_per_s > 0 || fleet.worth_milli_eth.is_some();
     let choice = |choice: ChoicePlan| {
-        Group::default()
+        GroupBuilder::default()
             .with("scale", quantity(Price(choice.scale_wei)))
             .with("share", real(choice.share_ppm))
             .node()
     };
     group
-        .maybe("sequencer", machines::written(&fleet.sequencer, (&fleet.name, "sequencer"), latency))
+        .maybe("sequencer", machines::written(&fleet.sequencer, &fleet.name, "sequencer", latency))
         .maybe("staked", (!fleet.is_based()).then(|| flag(fleet.sequencers_have_stake)))
-        .maybe("follower", machines::written(&fleet.follower, (&fleet.name, "follower"), latency))
+        .maybe("follower", machines::written(&fleet.follower, &fleet.name, "follower", latency))
         .maybe("sustain", fleet.sustain_ppm.map(real))
         .maybe("choice", fleet.choice.map(choice))
         .maybe("costs", has_costs.then(|| costs.node()))

@@ -1,6 +1,6 @@
 //! The keys of a fleet that set how its data leaves the sequencer: steady batchers, an external layer, and the followers' feed.
 
-use super::{FleetSpec, Section};
+use super::{FleetSpec, SectionResolver};
 use crate::error::ScenarioError;
 use crate::library::MAINNET;
 use crate::resolve::Context;
@@ -47,7 +47,7 @@ pub(crate) fn measured_fees(context: &Context<'_>, rules: &mut ChainRulesSpec, i
 
 /// Sets these keys of an otherwise resolved fleet.
 pub(super) fn resolve(
-    section: &Section<'_>,
+    section: &SectionResolver<'_>,
     spec: &FleetSpec,
     fleet: &mut FleetModel,
     is_venue: bool,

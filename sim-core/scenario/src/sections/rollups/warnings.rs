@@ -3,7 +3,7 @@
 use super::{machines, posting};
 use crate::resolve::Context;
 use crate::sections::execution::Executor;
-use crate::sections::workload;
+use crate::sections::{state, workload};
 use crate::warnings::{WarningKind, if_minor, if_written};
 use sim_model::chain::fork::Fork;
 use sim_model::keys::thousands;
@@ -190,7 +190,7 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
                 &format!("users are measured until {}", Duration(last_ns)),
             );
         }
-        crate::sections::state::fleet_warnings(context, model, index, fleet);
+        state::fleet_warnings(context, model, index, fleet);
         if !Executor::of(fleet).uses_cores(model) {
             if_written(context, &format!("rollups.{index}.execution.cores"), "Serial uses one core");
             for role in ["sequencer", "follower"] {

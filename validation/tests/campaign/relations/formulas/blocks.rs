@@ -3,6 +3,7 @@
 use super::{
     Row, Tables, Values, between, by_block, only, over, percentile, share, stops_early, sum, two_thirds,
 };
+use sim_model::chain::limits::GasCounted;
 use sim_model::records::record::Ending;
 use sim_model::workload::application::record::CallRecord;
 
@@ -252,7 +253,7 @@ fn calls(tables: &Tables, values: &mut Values) {
         let counted = application.and_then(|application| {
             Some(tables.run.model.chains.get(application.chain as usize)?.block_limits().gas_counted)
         });
-        let has_limits = counted == Some(sim_model::chain::limits::GasCounted::Limit);
+        let has_limits = counted == Some(GasCounted::Limit);
         // A fleet counts all that it executed, including blocks that the L1 lost, which no table has.
         let (count, gas) = match is_fleet {
             true => (total(|call| call.count), total(|call| call.gas)),

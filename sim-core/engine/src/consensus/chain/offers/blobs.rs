@@ -21,10 +21,10 @@ use super::verification::Received;
 use super::{Message, Offers};
 use crate::chain::tree::BlockIx;
 use crate::consensus::PassOn;
-use crate::consensus::chain::{Context, Next};
+use crate::consensus::chain::{ChainContext, Next};
 use crate::execution::host::ChainTimer;
 use crate::net::fabric::Fabric;
-use crate::net::items::Slot;
+use crate::net::items::ItemHandle;
 use crate::net::message::CONTROL_BYTES;
 use sim_model::chain::blob::{COLUMNS, Sampling};
 use sim_model::consensus::slot_record::{Sighting, percentiles};
@@ -35,7 +35,7 @@ use sim_model::net::message::MessageKind;
 
 impl Offers {
     /// The node publishes the blobs of a block alongside it, apart from `omitted` ones.
-    pub(in super::super) fn publish_blobs(&mut self, cx: &mut Context<'_>, ix: BlockIx, omitted: u32) {
+    pub(in super::super) fn publish_blobs(&mut self, cx: &mut ChainContext<'_>, ix: BlockIx, omitted: u32) {
         let blobs = self.contents(ix).blobs;
         if cx.core.records.is_some() && blobs > 0 {
             self.complete.entry(ix).or_insert_with(|| vec![None; cx.core.nodes.count()])[cx.node.index()] =
@@ -62,7 +62,12 @@ impl Offers {
     }
 
     /// The node has received a block, whose blobs may be in its own pool. `omitted` is given if the blobpool is simulated.
-    pub(in super::super) fn look_into_pool(&self, cx: &mut Context<'_>, ix: BlockIx, omitted: Option<u32>) {
+    pub(in super::super) fn look_into_pool(
+        &self,
+        cx: &mut ChainContext<'_>,
+        ix: BlockIx,
+        omitted: Option<u32>,
+    ) {
         let (id, contents) = (cx.ledger.id(ix), self.contents(ix));
         let blobs = contents.blobs - omitted.unwrap_or(0);
         // The availability of blobs that the blobpool simulates is not drawn at random.
@@ -74,7 +79,7 @@ impl Offers {
     }
 
     /// The time that the node needs to get the cells of this many blobs from its own pool.
-    pub(in super::super) fn fetching(&self, cx: &Context<'_>, blobs: u32) -> SimDuration {
+    pub(in super::super) fn fetching(&self, cx: &ChainContext<'_>, blobs: u32) -> SimDuration {
         let extending = self
             .verification
             .as_ref()
@@ -83,7 +88,12 @@ impl Offers {
     }
 
     /// A part of a block's blobs has propagated to the node.
-    pub(in super::super) fn on_part(&mut self, cx: &mut Context<'_>, ix: BlockIx, item: Slot) -> PassOn {
+    pub(in super::super) fn on_part(
+        &mut self,
+        cx: &mut ChainContext<'_>,
+        ix: BlockIx,
+        item: ItemHandle,
+    ) -> PassOn {
         let received = self.verification.is_some().then(|| self.received(cx.fabric, cx.node, ix));
         let columns = COLUMNS.div_ceil(self.plan.custody.subnets.max(1).into());
         let verification = self.verification.as_mut().zip(received);
@@ -100,9 +110,9 @@ impl Offers {
     /// The node has got the columns of a subnet. If it is an observer, `note` gets their sighting and the time in the slot, ns.
     fn note_sighting(
         &self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         ix: BlockIx,
-        item: Slot,
+        item: ItemHandle,
         note: impl FnOnce(&mut Sighting, u64),
     ) {
         let is_observer = self.observers.get(cx.node.index()) == Some(&true);
@@ -122,7 +132,7 @@ impl Offers {
     }
 
     /// The node has fetched a block's blobs from its own pool, and publishes the columns that it keeps and did not have.
-    pub(in super::super) fn on_pool(&mut self, cx: &mut Context<'_>, ix: BlockIx) {
+    pub(in super::super) fn on_pool(&mut self, cx: &mut ChainContext<'_>, ix: BlockIx) {
         self.on_verified(ix, cx.node);
         let mut kept = Vec::new();
         for (part, (item, generation)) in self.contents(ix).items.iter().enumerate() {
@@ -140,7 +150,7 @@ impl Offers {
     /// The node asks a peer for the columns of a block.
     pub(in super::super) fn ask_for_columns(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         peer: NodeId,
         block: BlockIx,
     ) -> Option<Next> {
@@ -148,7 +158,12 @@ impl Offers {
     }
 
     /// A peer lacks columns of a block. If the node is past the wait for them, it sends as many as a node keeps.
-    pub(super) fn send_columns(&mut self, cx: &mut Context<'_>, to: NodeId, block: BlockIx) -> Option<Next> {
+    pub(super) fn send_columns(
+        &mut self,
+        cx: &mut ChainContext<'_>,
+        to: NodeId,
+        block: BlockIx,
+    ) -> Option<Next> {
         if !cx.ledger.is_accepted(block, cx.node) || awaits_payload(cx, block) {
             return None;
         }
@@ -160,7 +175,7 @@ impl Offers {
     }
 
     /// The columns that the node asked for have arrived.
-    pub(super) fn on_columns(&mut self, cx: &Context<'_>, block: BlockIx) -> Option<Next> {
+    pub(super) fn on_columns(&mut self, cx: &ChainContext<'_>, block: BlockIx) -> Option<Next> {
         (cx.core.nodes.waiting(cx.node).contains(&block) || awaits_payload(cx, block)).then(|| {
             self.given.insert((block, cx.node));
             Next::Blobs(block)
@@ -255,7 +270,7 @@ fn keep_earlier(first_ns: &mut Option<u64>, ns: u64) {
 }
 
 /// Publishes items starting at a random one, so that no subnet always comes first.
-fn publish_in_turn(cx: &mut Context<'_>, mut items: Vec<Slot>) {
+fn publish_in_turn(cx: &mut ChainContext<'_>, mut items: Vec<ItemHandle>) {
     let random = draw(cx.fabric.seed(), Purpose::SUBNET, u64::from(cx.node.0), cx.now.time.0);
     let first = uniform_below(random, items.len().max(1) as u64);
     items.rotate_left(first as usize);
@@ -263,6 +278,6 @@ fn publish_in_turn(cx: &mut Context<'_>, mut items: Vec<Slot>) {
 }
 
 /// Whether the node has yet to execute a block's later payload, which needs the columns in its block's place.
-fn awaits_payload(cx: &Context<'_>, block: BlockIx) -> bool {
+fn awaits_payload(cx: &ChainContext<'_>, block: BlockIx) -> bool {
     cx.ledger.get(block).payload.is_some() && !cx.ledger.is_verified(block, cx.node)
 }

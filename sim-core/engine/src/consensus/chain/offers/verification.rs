@@ -11,7 +11,7 @@
 //! and "Reconstruction and cross-seeding". **Checked against** times by hand in `tests/it/data_columns.rs`.
 
 use crate::chain::tree::BlockIx;
-use crate::consensus::chain::Context;
+use crate::consensus::chain::ChainContext;
 use crate::consensus::verifiers::Verifiers;
 use crate::execution::host::ChainTimer;
 use sim_model::consensus::beacon::DataColumnsPlan;
@@ -58,7 +58,7 @@ impl Verification {
     }
 
     /// The node publishes columns with this many blobs.
-    pub(super) fn open(&mut self, cx: &Context<'_>, ix: BlockIx, blobs: u32) {
+    pub(super) fn open(&mut self, cx: &ChainContext<'_>, ix: BlockIx, blobs: u32) {
         let progress = vec![Progress::Waiting; cx.core.nodes.count()];
         self.open.insert(ix, Open { blobs: blobs.into(), progress });
         self.finish(ix, cx.node);
@@ -80,14 +80,14 @@ impl Verification {
     }
 
     /// The time that the node needs to compute the cells of this many blobs.
-    pub(super) fn extending(&self, cx: &Context<'_>, blobs: u32) -> SimDuration {
+    pub(super) fn extending(&self, cx: &ChainContext<'_>, blobs: u32) -> SimDuration {
         self.verifiers.on_all_cores(cx.fabric, cx.node, blobs.into(), self.plan.extend_ns)
     }
 
     /// A message with this many columns has reached the node. Returns the time until it is verified.
     pub(super) fn verify(
         &mut self,
-        cx: &mut Context<'_>,
+        cx: &mut ChainContext<'_>,
         ix: BlockIx,
         columns: u64,
         received: Received,

@@ -19,7 +19,7 @@ const VIEWS_KEPT: u32 = 64;
 
 /// Proof that all views before this one are over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Turn {
+pub(super) struct ViewProof {
     pub view: u32,
     /// The view to build on; 0 is the genesis.
     pub parent: u32,
@@ -29,28 +29,28 @@ pub(super) struct Turn {
 
 /// The public facts of a proposal.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Link {
+pub(super) struct ProposalLink {
     pub parent: u32,
     /// The view in which its block was first proposed.
     pub origin: u32,
     /// The turn that it proves; `None` if its leader did not wait for the parent's certificate.
-    pub turn: Option<Turn>,
+    pub turn: Option<ViewProof>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Message {
+pub(super) enum BftMessage {
     /// Rounds count from 1.
     Vote { view: u32, round: u8 },
     /// A vote for a view's block from a node that has skipped the view. It counts towards progress only.
     Fallback { view: u32 },
     /// A skip vote, with the sender's highest certificate, its latest vote and its turn.
-    Skip { view: u32, high: u32, voted: u32, turn: Turn },
+    Skip { view: u32, high: u32, voted: u32, turn: ViewProof },
     /// A quorum in a round before the last one, or the one that certifies.
     Certificate { view: u32, round: u8 },
     /// A quorum that finalises: the view's block, or under pipelining the one to which it gives its last round.
     Decided { view: u32 },
     /// A quorum of skip or fallback votes.
-    Turn(Turn),
+    Turn(ViewProof),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,18 +63,18 @@ pub(super) enum To {
 
 /// An action of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Step {
+pub(super) enum ReplicaAction {
     /// Casts its first vote in a view. One that is not needed any more only counts as cast.
     Vote {
         view: u32,
         is_needed: bool,
     },
-    Send(Message, To),
+    Send(BftMessage, To),
     /// Calls [`Replica::on_timeout`] later, in place of any earlier call.
     Wait(u32),
     /// Proposes, if it leads this view. The turn is no proof if the leader is optimistic.
     Lead {
-        turn: Turn,
+        turn: ViewProof,
         is_optimistic: bool,
     },
     Certified(u32),
@@ -88,10 +88,10 @@ pub(super) struct Setting<'a> {
     /// Whether blocks whose votes were lost with a failed leader are proposed again.
     pub recovers: bool,
     /// By view. A node reads only those for which it holds the proposal, a vote or a certificate.
-    pub links: &'a SortedMap<u32, Link>,
+    pub links: &'a SortedMap<u32, ProposalLink>,
     /// Whether this node leads a view.
     pub leads: &'a dyn Fn(u32) -> bool,
-    pub steps: &'a mut Vec<Step>,
+    pub steps: &'a mut Vec<ReplicaAction>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -116,7 +116,7 @@ struct View {
 pub(super) struct Replica {
     /// The view on which its timer runs. A node goes ahead of `turn` only by joining the skip votes of others.
     view: u32,
-    turn: Turn,
+    turn: ViewProof,
     /// The highest views that are certified, that it has voted in, that it has skipped, and whose timer has run out.
     high: u32,
     voted: u32,
@@ -131,7 +131,7 @@ pub(super) struct Replica {
 
 impl Replica {
     pub fn new() -> Self {
-        let turn = Turn { view: 0, parent: 0, again: None };
+        let turn = ViewProof { view: 0, parent: 0, again: None };
         Self {
             view: 0,
             turn,
@@ -150,7 +150,7 @@ impl Replica {
     }
 
     pub fn start(&mut self, cx: &mut Setting<'_>) {
-        self.begin(cx, Turn { view: 1, parent: 0, again: None });
+        self.begin(cx, ViewProof { view: 1, parent: 0, again: None });
     }
 
     #[inline]
@@ -159,15 +159,17 @@ impl Replica {
     }
 
     /// Whether a message can still change anything, and is worth verifying.
-    pub fn wants(&self, message: &Message) -> bool {
+    pub fn wants(&self, message: &BftMessage) -> bool {
         let open = |view: &u32, is_open: &dyn Fn(&View) -> bool| {
             *view >= self.floor && self.views.get(view).is_none_or(is_open)
         };
         match message {
-            Message::Vote { view, .. } | Message::Decided { view } => open(view, &|state| !state.is_decided),
-            Message::Certificate { view, round } => open(view, &|state| state.completed < *round),
-            Message::Fallback { view } | Message::Skip { view, .. } => *view >= self.turn.view,
-            Message::Turn(turn) => turn.view > self.turn.view,
+            BftMessage::Vote { view, .. } | BftMessage::Decided { view } => {
+                open(view, &|state| !state.is_decided)
+            }
+            BftMessage::Certificate { view, round } => open(view, &|state| state.completed < *round),
+            BftMessage::Fallback { view } | BftMessage::Skip { view, .. } => *view >= self.turn.view,
+            BftMessage::Turn(turn) => turn.view > self.turn.view,
         }
     }
 
@@ -182,7 +184,7 @@ impl Replica {
             self.begin(cx, turn);
         }
         if view < self.floor {
-            return cx.steps.push(Step::Vote { view, is_needed: false });
+            return cx.steps.push(ReplicaAction::Vote { view, is_needed: false });
         }
         self.at(view).has_proposal = true;
         self.vote(cx, view);
@@ -206,10 +208,12 @@ impl Replica {
         // A leader that collects votes has no use for those that come after its certificate.
         let is_late = view < self.view && cx.rules.is_pipelined && cx.rules.votes_to != VotesTo::All;
         if is_late && cx.quorums.finalise <= cx.quorums.certify {
-            return cx.steps.extend((self.high == view).then_some(Step::Vote { view, is_needed: false }));
+            return cx
+                .steps
+                .extend((self.high == view).then_some(ReplicaAction::Vote { view, is_needed: false }));
         }
         (self.at(view).has_voted, self.voted) = (true, self.voted.max(view));
-        cx.steps.push(Step::Vote { view, is_needed: true });
+        cx.steps.push(ReplicaAction::Vote { view, is_needed: true });
         self.vote_again(cx, view);
         let runs_ahead = match cx.rules.optimistic {
             Optimistic::Never => false,
@@ -217,17 +221,17 @@ impl Replica {
             Optimistic::Always => true,
         };
         if runs_ahead && view >= self.turn.view {
-            cx.steps.push(Step::Lead {
-                turn: Turn { view: view + 1, parent: view, again: None },
+            cx.steps.push(ReplicaAction::Lead {
+                turn: ViewProof { view: view + 1, parent: view, again: None },
                 is_optimistic: true,
             });
         }
         // The certificate comes only with the next block, whose leader waits for `chain.slot`.
         if cx.rules.votes_to == VotesTo::NextLeader
             && view == self.view
-            && !cx.steps.contains(&Step::Wait(view))
+            && !cx.steps.contains(&ReplicaAction::Wait(view))
         {
-            cx.steps.push(Step::Wait(view));
+            cx.steps.push(ReplicaAction::Wait(view));
         }
         self.fall_back(cx, view);
         self.vote(cx, view + 1);
@@ -247,20 +251,20 @@ impl Replica {
             && state.later < round
         {
             state.later = round;
-            cx.steps.push(Step::Send(Message::Vote { view, round }, To::Collectors(view)));
+            cx.steps.push(ReplicaAction::Send(BftMessage::Vote { view, round }, To::Collectors(view)));
         }
     }
 
-    pub fn on_message(&mut self, cx: &mut Setting<'_>, (from, stake): (NodeId, u64), message: Message) {
+    pub fn on_message(&mut self, cx: &mut Setting<'_>, from: NodeId, stake: u64, message: BftMessage) {
         match message {
-            Message::Vote { view, round } if view >= self.floor => {
-                self.on_vote(cx, (from, stake), view, round)
+            BftMessage::Vote { view, round } if view >= self.floor => {
+                self.on_vote(cx, from, stake, view, round)
             }
-            Message::Fallback { view } if view >= self.turn.view => {
+            BftMessage::Fallback { view } if view >= self.turn.view => {
                 self.at(view).either.insert(from.0, stake);
                 self.fall_back(cx, view);
             }
-            Message::Skip { view, high, voted, turn } => {
+            BftMessage::Skip { view, high, voted, turn } => {
                 self.certify(cx, high);
                 self.begin(cx, turn);
                 if view >= self.turn.view && self.at(view).skips.insert(from.0, stake) {
@@ -268,22 +272,22 @@ impl Replica {
                     self.on_skips(cx, view);
                 }
             }
-            Message::Certificate { view, round } => {
+            BftMessage::Certificate { view, round } => {
                 if view >= self.turn.view && cx.rules.votes_to == VotesTo::BothLeaders {
-                    cx.steps.push(Step::Send(message, To::LeaderOf(view + 1)));
+                    cx.steps.push(ReplicaAction::Send(message, To::LeaderOf(view + 1)));
                 }
                 self.complete(cx, view, round, cx.rules.broadcasts_certificates);
                 if cx.rules.is_pipelined && cx.quorums.finalise <= cx.quorums.certify {
                     self.decide(cx, view, false);
                 }
             }
-            Message::Decided { view } => self.decide(cx, view, cx.rules.broadcasts_certificates),
-            Message::Turn(turn) => self.end_view(cx, turn),
-            Message::Vote { .. } | Message::Fallback { .. } => {}
+            BftMessage::Decided { view } => self.decide(cx, view, cx.rules.broadcasts_certificates),
+            BftMessage::Turn(turn) => self.end_view(cx, turn),
+            BftMessage::Vote { .. } | BftMessage::Fallback { .. } => {}
         }
     }
 
-    fn on_vote(&mut self, cx: &mut Setting<'_>, (from, stake): (NodeId, u64), view: u32, round: u8) {
+    fn on_vote(&mut self, cx: &mut Setting<'_>, from: NodeId, stake: u64, view: u32, round: u8) {
         let (rules, quorums, state) = (cx.rules, cx.quorums, self.at(view));
         let tally = &mut state.votes[usize::from(round) - 1];
         if !tally.insert(from.0, stake) {
@@ -322,8 +326,10 @@ impl Replica {
             return;
         }
         self.at(view).completed = round;
-        cx.steps.push(Step::Certified(view));
-        cx.steps.extend(announces.then_some(Step::Send(Message::Certificate { view, round }, To::All)));
+        cx.steps.push(ReplicaAction::Certified(view));
+        cx.steps.extend(
+            announces.then_some(ReplicaAction::Send(BftMessage::Certificate { view, round }, To::All)),
+        );
         self.vote_again(cx, view);
         self.certify(cx, view);
     }
@@ -332,7 +338,7 @@ impl Replica {
     fn certify(&mut self, cx: &mut Setting<'_>, view: u32) {
         if view > self.high {
             self.high = view;
-            self.begin(cx, Turn { view: view + 1, parent: view, again: None });
+            self.begin(cx, ViewProof { view: view + 1, parent: view, again: None });
             self.vote(cx, view + 1);
         }
     }
@@ -342,13 +348,13 @@ impl Replica {
             return;
         }
         self.complete(cx, view, 1, false);
-        cx.steps.extend(announces.then_some(Step::Send(Message::Decided { view }, To::All)));
+        cx.steps.extend(announces.then_some(ReplicaAction::Send(BftMessage::Decided { view }, To::All)));
         let depth = if cx.rules.is_pipelined { cx.rules.rounds - 1 } else { 0 };
         let is_chain = view > depth
             && (view - depth + 1..=view)
                 .all(|child| cx.links.get(&child).is_some_and(|link| link.parent + 1 == child));
         if is_chain {
-            cx.steps.push(Step::Final(view - depth));
+            cx.steps.push(ReplicaAction::Final(view - depth));
             self.failures = 0;
             self.forget_before(view - depth + 1);
         }
@@ -368,14 +374,14 @@ impl Replica {
         let (votes, skips) = (state.votes[0].weight(), state.skips.weight());
         let is_safe = votes >= threshold || votes > 0 && votes + skips.min(threshold) >= cx.quorums.certify;
         if state.either.weight() >= cx.quorums.certify {
-            return self.end_view(cx, Turn { view: view + 1, parent: view, again: None });
+            return self.end_view(cx, ViewProof { view: view + 1, parent: view, again: None });
         }
         if !state.has_voted
             && state.has_skipped
             && is_safe
             && !std::mem::replace(&mut state.has_fallen_back, true)
         {
-            cx.steps.push(Step::Send(Message::Fallback { view }, To::All));
+            cx.steps.push(ReplicaAction::Send(BftMessage::Fallback { view }, To::All));
         } else if state.has_voted && !state.has_skipped && skips >= threshold {
             self.skip(cx, view);
             self.skip_unvoted(cx, view + 1..=cx.rules.window_end(view), false);
@@ -388,7 +394,7 @@ impl Replica {
         let is_in_order = cx.quorums.fast.is_none() || view == self.turn.view;
         if weight >= cx.quorums.skip && is_in_order {
             let again = self.recoverable(cx, view);
-            self.end_view(cx, Turn { view: view + 1, parent: self.high, again });
+            self.end_view(cx, ViewProof { view: view + 1, parent: self.high, again });
         } else if cx.quorums.fast.is_some() {
             self.fall_back(cx, view);
         } else if weight > cx.quorums.total - cx.quorums.skip && !has_skipped {
@@ -428,7 +434,7 @@ impl Replica {
             }
             self.skip(cx, last);
         }
-        cx.steps.push(Step::Wait(view));
+        cx.steps.push(ReplicaAction::Wait(view));
     }
 
     /// Under a fast path: skips those of some views in which it has not voted. If it `repeats`, it also resends its other messages.
@@ -440,10 +446,13 @@ impl Replica {
                 self.fall_back(cx, view);
             }
             if repeats {
-                let vote = has_voted.then_some([Message::Turn(self.turn), Message::Vote { view, round: 1 }]);
-                let all =
-                    vote.into_iter().flatten().chain(has_fallen_back.then_some(Message::Fallback { view }));
-                cx.steps.extend(all.map(|message| Step::Send(message, To::All)));
+                let vote =
+                    has_voted.then_some([BftMessage::Turn(self.turn), BftMessage::Vote { view, round: 1 }]);
+                let all = vote
+                    .into_iter()
+                    .flatten()
+                    .chain(has_fallen_back.then_some(BftMessage::Fallback { view }));
+                cx.steps.extend(all.map(|message| ReplicaAction::Send(message, To::All)));
             }
         }
     }
@@ -451,12 +460,12 @@ impl Replica {
     fn skip(&mut self, cx: &mut Setting<'_>, view: u32) {
         (self.at(view).has_skipped, self.skipped) = (true, self.skipped.max(view));
         let Self { high, voted, turn, .. } = *self;
-        cx.steps.push(Step::Send(Message::Skip { view, high, voted, turn }, To::All));
+        cx.steps.push(ReplicaAction::Send(BftMessage::Skip { view, high, voted, turn }, To::All));
     }
 
     /// Skips the rest of the window at once if its leader has built, or must build, on a view that was skipped.
     fn skip_if_broken(&mut self, cx: &mut Setting<'_>) {
-        let Turn { view, parent, .. } = self.turn;
+        let ViewProof { view, parent, .. } = self.turn;
         let last = cx.rules.window_end(view);
         let is_held = self.views.get(&view).is_some_and(|state| state.has_proposal && !state.has_voted)
             && cx.links[&view].turn.is_none();
@@ -471,9 +480,9 @@ impl Replica {
     }
 
     /// Skip or fallback votes have ended the view before a turn.
-    fn end_view(&mut self, cx: &mut Setting<'_>, turn: Turn) {
+    fn end_view(&mut self, cx: &mut Setting<'_>, turn: ViewProof) {
         if turn.view > self.turn.view && cx.rules.broadcasts_certificates {
-            cx.steps.push(Step::Send(Message::Turn(turn), To::All));
+            cx.steps.push(ReplicaAction::Send(BftMessage::Turn(turn), To::All));
         }
         self.begin(cx, turn);
     }
@@ -481,11 +490,11 @@ impl Replica {
     fn enter(&mut self, cx: &mut Setting<'_>, view: u32) {
         if view > self.view {
             self.view = view;
-            cx.steps.push(Step::Wait(view));
+            cx.steps.push(ReplicaAction::Wait(view));
         }
     }
 
-    fn begin(&mut self, cx: &mut Setting<'_>, turn: Turn) {
+    fn begin(&mut self, cx: &mut Setting<'_>, turn: ViewProof) {
         self.high = self.high.max(turn.parent);
         if turn.view <= self.turn.view {
             return;
@@ -497,7 +506,7 @@ impl Replica {
         self.forget_before(turn.view.saturating_sub(VIEWS_KEPT));
         self.enter(cx, turn.view);
         if turn.view >= self.view && (starts_window || !follows_skip) {
-            cx.steps.push(Step::Lead { turn, is_optimistic: false });
+            cx.steps.push(ReplicaAction::Lead { turn, is_optimistic: false });
         }
         self.vote(cx, turn.view);
         self.skip_if_broken(cx);

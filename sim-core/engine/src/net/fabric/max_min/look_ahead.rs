@@ -1,14 +1,14 @@
 //! Prefetching for the events of streams, step by step.
 
 use super::MaxMin;
-use crate::kernel::prefetch::{Step, prefetch, prefetch_all, prefetch_wide};
+use crate::kernel::prefetch::{PrefetchPass, prefetch, prefetch_all, prefetch_wide};
 
 impl MaxMin {
     /// An event of a stream of `node` is due at `at_ns`. Returns its receiver in the step that finds it.
     #[inline(always)]
-    pub fn prefetch_end(&self, index: u32, node: usize, at_ns: u64, step: Step) -> Option<usize> {
+    pub fn prefetch_end(&self, index: u32, node: usize, at_ns: u64, step: PrefetchPass) -> Option<usize> {
         let index = index as usize;
-        if step == Step::First {
+        if step == PrefetchPass::First {
             prefetch_wide(&self.streams, index);
             prefetch(&self.links, node);
             prefetch(&self.levels, node);
@@ -23,7 +23,7 @@ impl MaxMin {
         }
         let down = stream.links[1] as usize;
         match step {
-            Step::Second => {
+            PrefetchPass::Second => {
                 prefetch(&self.links, down);
                 prefetch(&self.levels, down);
                 prefetch_all(&self.links[node].flows);
@@ -32,13 +32,13 @@ impl MaxMin {
                     windows.prefetch(node, &progress[index]);
                 }
             }
-            Step::Third => {
+            PrefetchPass::Third => {
                 prefetch_all(&self.links[down].flows);
                 self.prefetch_rivals(node);
             }
             _ => self.prefetch_rivals(down),
         }
-        (step == Step::Second).then_some(stream.message.to.index())
+        (step == PrefetchPass::Second).then_some(stream.message.to.index())
     }
 
     /// A full link will recompute its shares.
@@ -73,15 +73,15 @@ impl MaxMin {
 
     /// A node may send, which interrupts its streams or queues behind them.
     #[inline(always)]
-    pub fn prefetch_sender(&self, node: usize, step: Step) {
+    pub fn prefetch_sender(&self, node: usize, step: PrefetchPass) {
         match step {
-            Step::First => prefetch(&self.links, node),
-            Step::Second => prefetch_all(&self.links[node].flows),
-            Step::Third => self.links[node]
+            PrefetchPass::First => prefetch(&self.links, node),
+            PrefetchPass::Second => prefetch_all(&self.links[node].flows),
+            PrefetchPass::Third => self.links[node]
                 .flows
                 .iter()
                 .for_each(|flow| prefetch_wide(&self.streams, flow.stream as usize)),
-            Step::Fourth => {}
+            PrefetchPass::Fourth => {}
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::Solver;
 use crate::rollup::economy::flows::{Flows, gas_wei, l1_prices};
 use crate::rollup::economy::posting::byte_wei;
-use crate::rollup::venue::sustain::Machine;
+use crate::rollup::venue::sustain::LimitingResource;
 use sim_model::rollup::economy::forecast::{ClassForecast, Congested, Forecast, VenueForecast};
 use sim_model::rollup::economy::record::{LOWERED, QUEUED_BLOCKS, RAISED};
 use sim_model::rollup::economy::state::State;
@@ -73,9 +73,9 @@ impl Solver<'_> {
             (&self.seen.terms.venues[at].plan, &self.seen.venues[at], self.limits(at));
         match seen.slowest.filter(|_| seen.gas_limit < LOWERED * plan.rules.gas_limit as f64) {
             _ if plan.is_l1() => Congested::L1,
-            Some(Machine::Sequencer) => Congested::Sequencer,
-            Some(Machine::Follower) => Congested::Follower,
-            Some(Machine::Link) => Congested::Link,
+            Some(LimitingResource::Sequencer) => Congested::Sequencer,
+            Some(LimitingResource::Follower) => Congested::Follower,
+            Some(LimitingResource::Link) => Congested::Link,
             None if target.min(capacity) >= 1.0 / seen.loaded_s_per_gas() => Congested::Sequencer,
             None => Congested::Block,
         }

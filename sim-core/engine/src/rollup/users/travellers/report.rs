@@ -2,9 +2,9 @@
 
 use super::{Trip, Trips};
 use crate::rollup::bridge::transfers::{Owner, Transfers};
-use crate::rollup::directory::{TxRef, View};
+use crate::rollup::directory::{TxRef, VenuesView};
 use crate::rollup::liquidity::float;
-use crate::rollup::look::{RECENT_MAX, Step, TripView, TxStep};
+use crate::rollup::look::{RECENT_MAX, TripView, TxEvent, TxStep};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::rollup::bridge::record::{Outcome, Stage, TripRecord};
 use sim_model::rollup::settled::NONE;
@@ -12,18 +12,18 @@ use sim_model::workload::economy::RESERVE;
 
 impl Trips {
     /// The latest operations, newest first.
-    pub fn latest_trips(&self, venues: &View<'_>, transfers: &Transfers) -> Vec<TripView> {
+    pub fn latest_trips(&self, venues: &VenuesView<'_>, transfers: &Transfers) -> Vec<TripView> {
         let trips = 0..self.trips.len() as u32;
         trips.rev().take(RECENT_MAX).filter_map(|trip| self.trip_view(venues, transfers, trip)).collect()
     }
 
     /// The steps of an operation so far: its start, its transfers and its trades.
-    pub fn trip_view(&self, venues: &View<'_>, transfers: &Transfers, number: u32) -> Option<TripView> {
+    pub fn trip_view(&self, venues: &VenuesView<'_>, transfers: &Transfers, number: u32) -> Option<TripView> {
         let (trip, legs) = (self.trips.get(number as usize)?, &self.legs);
         let origin_node = venues.core(0).rpc_nodes[trip.origin as usize].node.0;
         let sequencer = |rollup: u32| venues.sequencer(rollup).0;
-        let mut steps = vec![TxStep { what: Step::SetOut, at_ns: trip.started_ns, node: origin_node }];
-        let mut push = |what: Step, at_ns: u64, node: u32| {
+        let mut steps = vec![TxStep { what: TxEvent::SetOut, at_ns: trip.started_ns, node: origin_node }];
+        let mut push = |what: TxEvent, at_ns: u64, node: u32| {
             if at_ns > 0 {
                 steps.push(TxStep { what, at_ns, node });
             }
@@ -31,11 +31,11 @@ impl Trips {
         let of_trip = |owner| matches!(owner, Owner::Leg(leg) if legs[leg as usize].trip == number);
         for transfer in transfers.all().iter().filter(|transfer| of_trip(transfer.owner)) {
             let (from, to) = (transfer.from, transfer.to);
-            push(Step::Sent { from, to }, transfer.sent_ns, sequencer(from));
-            push(Step::Ready { to }, transfer.ready_ns, sequencer(to));
+            push(TxEvent::Sent { from, to }, transfer.sent_ns, sequencer(from));
+            push(TxEvent::Ready { to }, transfer.ready_ns, sequencer(to));
             let back = matches!(transfer.stage, Stage::Returned);
             push(
-                if back { Step::Returned { from } } else { Step::Landed { to } },
+                if back { TxEvent::Returned { from } } else { TxEvent::Landed { to } },
                 transfer.arrived_ns,
                 sequencer(to),
             );
@@ -44,10 +44,10 @@ impl Trips {
             legs.iter().filter(|leg| leg.trip == number).filter_map(|leg| leg.swap).collect();
         swaps.cold_sort();
         for tx in swaps.into_iter().map(|tx| venues.tx(tx)) {
-            push(Step::Traded { rollup: tx.rollup }, tx.executed_ns, sequencer(tx.rollup));
+            push(TxEvent::Traded { rollup: tx.rollup }, tx.executed_ns, sequencer(tx.rollup));
         }
         if trip.open == 0 {
-            push(Step::Over, trip.ended_ns, origin_node);
+            push(TxEvent::Over, trip.ended_ns, origin_node);
         }
         steps.cold_sort_by_key(|step| step.at_ns);
         Some(TripView {
@@ -63,7 +63,7 @@ impl Trips {
     /// The records of all operations, in an order that does not depend on how the events of different nodes were interleaved.
     pub fn records(
         &self,
-        venues: &View<'_>,
+        venues: &VenuesView<'_>,
         transfers: &Transfers,
         chain: u32,
         end_ns: u64,

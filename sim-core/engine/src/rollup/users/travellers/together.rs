@@ -46,7 +46,7 @@ pub(super) fn best_parts(
 ) -> Vec<(u32, U256)> {
     let pools: Vec<Reserves> = rollups.iter().map(|rollup| pools[*rollup as usize]).collect();
     let chain_out = U256::from(RESERVE / 1_000_000_000) * U256::from(hop_cost_ppb);
-    let best = route::best_at(fee, amount, zero_for_one, &pools, route::Costs { chain_out, bridge_ppb });
+    let best = route::best_at(fee, amount, zero_for_one, &pools, route::RouteCosts { chain_out, bridge_ppb });
     let parts = best.map_or_else(|| vec![amount], |split| split.parts);
     rollups.into_iter().zip(parts).filter(|(_, part)| !part.is_zero()).collect()
 }

@@ -4,10 +4,10 @@
 //! authorisation (EIP-7702).
 
 use super::super::names::hashed;
-use super::super::trials::{Rules, cause, transaction};
+use super::super::trials::{TrialRules, cause, transaction};
 use super::super::users::deployer;
 use super::Sandbox;
-use crate::workload::economy::Call;
+use crate::workload::economy::ContractCall;
 use alloy_primitives::{KECCAK256_EMPTY, keccak256};
 use parallel_evm::{Address, B256, Bytecode, Bytes, PreState, StateDelta, TxEnv, U256};
 use sim_model::workload::application::NUMBER_MAX;
@@ -89,11 +89,11 @@ impl Sandbox<'_> {
     /// Sets a balance of an ERC-20 token. Its slot is found by probing the hashes that `balanceOf` computes.
     fn deal(&mut self, token: Address, holder: Address, amount: U256) -> Result<(), String> {
         let input = [&keccak256("balanceOf(address)")[..4], &holder.into_word()[..]].concat().into();
-        let call = Call { to: token, value: U256::ZERO, input, gas_limit: 0, touches: Vec::new() };
+        let call = ContractCall { to: token, value: U256::ZERO, input, gas_limit: 0, touches: Vec::new() };
         let asking = TxEnv { gas_limit: self.trials.site.gas_max(), ..transaction(deployer(), &call) };
         let (state, block) = self.on();
         let ask = |delta: &StateDelta| {
-            self.trials.run(&state.apply(delta, B256::ZERO), block, asking.clone(), Rules::Hashing)
+            self.trials.run(&state.apply(delta, B256::ZERO), block, asking.clone(), TrialRules::Hashing)
         };
         let hashes = ask(&StateDelta::default()).map_err(|error| cause(&error))?.hashed;
         let balance = |slot: U256, value: U256| {

@@ -13,7 +13,7 @@ const UNTIL: u64 = 200 * DELAY;
 enum Event {
     Timeout(u32),
     Proposal(u32),
-    Message(usize, Message),
+    Message(usize, BftMessage),
 }
 
 /// A block is named by the view in which it was first proposed.
@@ -27,7 +27,7 @@ struct Network {
     now: u64,
     events: SortedMap<(u64, u64), (usize, Event)>,
     count: u64,
-    links: SortedMap<u32, Link>,
+    links: SortedMap<u32, ProposalLink>,
     /// By node, the blocks that it has and its latest final one.
     known: Vec<BTreeSet<u32>>,
     finals: Vec<u32>,
@@ -66,7 +66,7 @@ impl Network {
                 Event::Proposal(view) => network.receive(node, view),
                 Event::Message(from, message) => {
                     network.call_replica(node, |replica, cx| {
-                        replica.on_message(cx, (NodeId(from as u32), 1), message)
+                        replica.on_message(cx, NodeId(from as u32), 1, message)
                     });
                 }
             }
@@ -143,17 +143,17 @@ impl Network {
     }
 
     /// Proposes as the engine does.
-    fn lead(&mut self, node: usize, turn: Turn) {
+    fn lead(&mut self, node: usize, turn: ViewProof) {
         let is_over = self.links.contains_key(&turn.view) || self.replicas[node].view() > turn.view;
         if self.leader(turn.view) != node || is_over {
             return;
         }
         let link = match turn.again {
             Some(earlier) => {
-                let Link { parent, origin, .. } = self.links[&earlier];
-                Link { parent, origin, turn: Some(Turn { parent, again: None, ..turn }) }
+                let ProposalLink { parent, origin, .. } = self.links[&earlier];
+                ProposalLink { parent, origin, turn: Some(ViewProof { parent, again: None, ..turn }) }
             }
-            None => Link { parent: turn.parent, origin: turn.view, turn: Some(turn) },
+            None => ProposalLink { parent: turn.parent, origin: turn.view, turn: Some(turn) },
         };
         self.links.insert(turn.view, link);
         self.broadcast(node, Event::Proposal(turn.view));
@@ -174,22 +174,22 @@ impl Network {
         self.replicas[node] = replica;
         for step in steps {
             match step {
-                Step::Wait(view) => self.schedule(TIMEOUT, node, Event::Timeout(view)),
-                Step::Vote { is_needed: false, .. } => {}
-                Step::Vote { view, .. } => {
+                ReplicaAction::Wait(view) => self.schedule(TIMEOUT, node, Event::Timeout(view)),
+                ReplicaAction::Vote { is_needed: false, .. } => {}
+                ReplicaAction::Vote { view, .. } => {
                     self.send(
                         node,
                         self.leader(view + 1),
-                        Event::Message(node, Message::Vote { view, round: 1 }),
+                        Event::Message(node, BftMessage::Vote { view, round: 1 }),
                     );
                 }
-                Step::Send(message, to) => {
+                ReplicaAction::Send(message, to) => {
                     assert_eq!(to, To::All, "the default rules send only votes to a leader");
                     self.broadcast(node, Event::Message(node, message));
                 }
-                Step::Lead { turn, .. } => self.lead(node, turn),
-                Step::Certified(view) => _ = self.certified.insert(self.block(view)),
-                Step::Final(view) => {
+                ReplicaAction::Lead { turn, .. } => self.lead(node, turn),
+                ReplicaAction::Certified(view) => _ = self.certified.insert(self.block(view)),
+                ReplicaAction::Final(view) => {
                     let block = self.block(view);
                     assert!(
                         self.agree(block, self.finals[node]),
