@@ -201,7 +201,7 @@ fn a_saturated_uplink_has_sent_what_its_rate_allows() {
             let now_ms = (second + 1) * 1_000;
             run(&mut fabric, now_ms);
             expected_bytes += percent * MB / 100;
-            let traffic = fabric.traffic_until(now_ms * MS, 0..1)[0];
+            let traffic = fabric.traffic_until(now_ms * MS, 0..1).next().unwrap();
             // Every message's time is rounded up to a nanosecond, and its rest to a byte.
             assert!(traffic.up_busy_ns.abs_diff(now_ms * MS) < 20, "{links:?} {second}: {traffic:?}");
             assert!(traffic.sent[BLOCK].abs_diff(expected_bytes) < 20, "{links:?} {second}: {traffic:?}");

@@ -17,6 +17,7 @@ pub(super) struct Bits(Vec<u64>);
 
 impl Bits {
     /// Returns whether the number is new.
+    #[inline]
     pub fn insert(&mut self, number: u32) -> bool {
         let (at, bit) = (number as usize / 64, 1 << (number % 64));
         if at >= self.0.len() {

@@ -29,6 +29,7 @@ pub struct LinkRates {
 
 impl LinkRates {
     /// Transfer times of `bytes` up and down, ns, rounded up.
+    #[inline]
     pub fn transfer_ns(&self, bytes: u64) -> [u64; 2] {
         [transfer_ns(bytes, self.up_bps), transfer_ns(bytes, self.down_bps)]
     }

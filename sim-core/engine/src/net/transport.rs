@@ -223,6 +223,7 @@ impl Window {
     }
 
     /// A stage has taken `took_ns`. `draw` gives the bytes from one random loss to the next. Returns whether a buffer overflowed.
+    #[inline]
     pub fn sent(
         &mut self,
         path: &PathConditions,

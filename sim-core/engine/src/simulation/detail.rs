@@ -46,7 +46,7 @@ pub(super) fn describe<D: Dissemination>(
     let fabric = &world.fabric;
     let rates = fabric.rates_of(id);
     let cpu = world.cpus[id.index()];
-    let traffic = fabric.traffic_until(now_ns, node..node + 1)[0];
+    let traffic = fabric.traffic_until(now_ns, node..node + 1).next().unwrap_or_default();
     let usage = world.meter.usage(id);
     let duty = match world.chains.get(request.chain as usize) {
         Some(ChainState::Blocks(slots)) => slots.duty[id.index()],

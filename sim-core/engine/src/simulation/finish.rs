@@ -231,7 +231,7 @@ impl<D: Dissemination> Run for World<D> {
             events: self.events,
             topology: stats(self.fabric.topology()),
             mesh: self.gossip.mesh(),
-            nodes: nodes(&mut self),
+            nodes: nodes(&self),
             blocks: Vec::new(),
             node_blocks: Vec::new(),
             transactions: Vec::new(),
@@ -357,12 +357,10 @@ fn has_lost_demand<D: Dissemination>(world: &World<D>) -> bool {
     world.chains.iter().any(has_lost)
 }
 
-fn nodes<D: Dissemination>(world: &mut World<D>) -> Vec<NodeRecord> {
+fn nodes<D: Dissemination>(world: &World<D>) -> Vec<NodeRecord> {
     let totals = meter::totals(&world.fabric, &world.cpus, world.now().0);
-    if world.now() == world.end() {
-        world.meter.close(&totals);
-    }
-    let nodes = (0..).map(NodeId).zip(totals.iter()).map(|(node, total)| {
+    let has_ended = world.now() == world.end();
+    let nodes = (0..).map(NodeId).zip(totals).map(|(node, total)| {
         let slots = world.chains.iter().filter_map(|chain| match chain {
             ChainState::Blocks(slots) => Some(slots),
             ChainState::Broadcast(_) | ChainState::Fleet(_) => None,
@@ -385,7 +383,11 @@ fn nodes<D: Dissemination>(world: &mut World<D>) -> Vec<NodeRecord> {
             execution_busy_ns: total.execution_busy_ns,
             votes_due,
             votes_timely,
-            measured: Some(world.meter.usage(node)),
+            measured: Some(if has_ended {
+                world.meter.usage_at_end(node, &total)
+            } else {
+                world.meter.usage(node)
+            }),
         }
     });
     nodes.collect()

@@ -107,15 +107,17 @@ impl Meter {
         fabric.post_books();
         self.latest = None;
         let reading = if is_first { &mut self.first } else { &mut self.latest };
-        *reading = Some(totals(fabric, cpus, now_ns));
+        *reading = Some(totals(fabric, cpus, now_ns).collect());
     }
 
-    /// The run has reached its end with these totals. They stand in for a last reading that it did not get to.
-    pub fn close(&mut self, totals: &Reading) {
+    /// What a node did in the measured time of a run that has reached its end with this `total`. That stands in for a last reading
+    /// which the run did not get to.
+    pub fn usage_at_end(&self, node: NodeId, total: &Usage) -> Usage {
         let has_halted =
             self.views.is_some_and(|views| !is_overdue(self.latest.as_ref(), views.halted_ns[1], u64::MAX));
-        if self.awaited_slot.is_some() && !has_halted {
-            self.latest = Some(Arc::clone(totals));
+        match &self.first {
+            Some(first) if self.awaited_slot.is_some() && !has_halted => total.since(&first[node.index()]),
+            _ => self.usage(node),
         }
     }
 
@@ -138,9 +140,9 @@ fn is_overdue(reading: Option<&Reading>, due_ns: u64, now_ns: u64) -> bool {
 }
 
 /// What each node has done from the start of the run until `now_ns`, without the work that is still queued.
-pub fn totals(fabric: &Fabric, cpus: &[CpuState], now_ns: u64) -> Reading {
+pub fn totals(fabric: &Fabric, cpus: &[CpuState], now_ns: u64) -> impl Iterator<Item = Usage> {
     let traffic = fabric.traffic_until(now_ns, 0..fabric.node_count());
-    let nodes = traffic.iter().zip(cpus).zip(0..fabric.node_count()).map(|((traffic, cpu), node)| Usage {
+    traffic.zip(cpus).zip(0..fabric.node_count()).map(move |((traffic, cpu), node)| Usage {
         duration_ns: now_ns,
         sent_bytes: traffic.sent,
         received_bytes: traffic.received,
@@ -148,8 +150,7 @@ pub fn totals(fabric: &Fabric, cpus: &[CpuState], now_ns: u64) -> Reading {
         first_arrivals: traffic.first_arrivals,
         uplink_busy_ns: traffic.up_busy_ns,
         execution_busy_ns: cpu.busy_ns.saturating_sub(cpu.backlog_ns(now_ns)),
-    });
-    nodes.collect()
+    })
 }
 
 /// Watches a chain on which the start of a slot is known only once its block has been built.

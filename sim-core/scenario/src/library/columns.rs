@@ -37,7 +37,8 @@ enum Fit {
 
 /// Whether a list of words has this one.
 pub(super) fn has(list: &str, word: &str) -> bool {
-    list.split(' ').any(|known| known == word)
+    // The search for a substring is much faster, and mostly fails.
+    list.contains(word) && list.split(' ').any(|known| known == word)
 }
 
 /// The words of a heading. GML allows no underscores, so igraph writes `up_mbps` as `upmbps`: such pairs are split.

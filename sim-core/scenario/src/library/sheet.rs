@@ -139,7 +139,11 @@ impl<'t> Sheet<'t> {
 
     /// A cell, unless it is empty or stands for a missing value.
     pub fn value(&self, row: usize, column: usize) -> Option<&TextCell<'t>> {
-        self.rows[row].get(column).filter(|cell| !cell.is_empty() && !has(MISSING, &cell.text.to_lowercase()))
+        // Most cells are numbers, which need no lookup.
+        let is_missing = |text: &str| {
+            !text.starts_with(|c: char| c.is_ascii_digit()) && has(MISSING, &text.to_lowercase())
+        };
+        self.rows[row].get(column).filter(|cell| !cell.is_empty() && !is_missing(&cell.text))
     }
 
     /// A required cell of a row.

@@ -13,14 +13,14 @@ use std::ops::Range;
 impl Fabric {
     /// The traffic of some nodes up to `now_ns`, before which everything has happened. Unlike [`Fabric::traffic`], it
     /// counts only the bytes that have left and the time that they took. Costs a pass over all pending events.
-    pub fn traffic_until(&self, now_ns: u64, nodes: Range<u32>) -> Vec<Traffic> {
+    pub fn traffic_until(&self, now_ns: u64, nodes: Range<u32>) -> impl Iterator<Item = Traffic> {
         let unsent = self.unsent_bytes(now_ns, nodes.clone());
-        let so_far = |(node, unsent): (NodeId, [u64; MessageKind::COUNT])| {
+        let so_far = move |(node, unsent): (NodeId, [u64; MessageKind::COUNT])| {
             let mut traffic = self.traffic(node);
             traffic.deduct(unsent, self.backlog_ns(node.index(), now_ns));
             traffic
         };
-        nodes.map(NodeId).zip(unsent).map(so_far).collect()
+        nodes.map(NodeId).zip(unsent).map(so_far)
     }
 
     /// The time that a node's uplink needs for its backlog at its full rate, ns.

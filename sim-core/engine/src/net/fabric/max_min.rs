@@ -197,6 +197,7 @@ impl MaxMin {
     }
 
     /// The time for which a small message waits in the buffers that streams fill, ns. A large one competes with them instead.
+    #[inline]
     pub fn queueing_ns(&self, message: &Outgoing) -> u64 {
         let Some((windows, progress)) = self.control.as_deref() else { return 0 };
         if !is_small(message.bytes) {
@@ -221,6 +222,7 @@ impl MaxMin {
     }
 
     /// Whether the node is sending on a connection.
+    #[inline]
     pub fn is_busy(&self, node: usize, to: u32) -> bool {
         self.stream_to(node, to).is_some()
     }
@@ -263,6 +265,7 @@ impl MaxMin {
     }
 
     /// A message joins; [`MaxMin::settle`] must follow.
+    #[inline]
     pub fn add(&mut self, now_ns: u64, message: Outgoing, route: ConnectionLimits, queueing: Queueing) {
         match self.stream_to(message.from.index(), message.connection()) {
             Some(index) => self.queues.push(&mut self.streams[index].queue, message, route, queueing),
@@ -271,6 +274,7 @@ impl MaxMin {
     }
 
     /// A datagram or a single packet leaves a node until `finish_ns`, alone on the link for `line_ns`.
+    #[inline]
     pub fn send_ahead(&mut self, node: usize, now_ns: u64, line_ns: u64, finish_ns: u64) {
         self.links[node].datagrams_ns = finish_ns;
         self.interrupt(node, now_ns, line_ns);
@@ -546,6 +550,7 @@ impl MaxMin {
     }
 
     /// Takes the events to schedule: stream, its sender, and time.
+    #[inline]
     pub fn expect(&mut self, mut f: impl FnMut(u32, NodeId, u64)) {
         for index in self.changed.drain(..) {
             let stream = &mut self.streams[index as usize];
@@ -559,6 +564,7 @@ impl MaxMin {
     }
 
     /// Handles a stream's event, and returns its message if it finishes now. [`MaxMin::settle`] must follow.
+    #[inline]
     pub fn end(&mut self, index: u32, now_ns: u64) -> Option<Ended> {
         let stream = &mut self.streams[index as usize];
         if !stream.is_live || stream.due_ns != now_ns {
@@ -595,6 +601,7 @@ impl MaxMin {
     }
 
     /// When a node's uplink would have sent all that it has, had it nothing else to wait for, ns; 0: it has nothing.
+    #[inline]
     pub fn free_ns(&self, node: usize, now_ns: u64) -> u64 {
         let Link { flows, datagrams_ns, .. } = &self.links[node];
         if flows.is_empty() {

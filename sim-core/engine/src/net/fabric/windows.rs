@@ -131,6 +131,7 @@ impl ConnectionWindows {
     }
 
     /// A message of `bits` on the link begins. `slower` is the rate of the slower of its two links, bits per ns.
+    #[inline]
     pub fn begin(
         &mut self,
         message: &Outgoing,
@@ -187,6 +188,7 @@ impl ConnectionWindows {
     }
 
     /// The stage of a message ends, on an uplink of `up` bits per ns. Returns whether another follows.
+    #[inline]
     pub fn advance(
         &mut self,
         message: &Outgoing,
