@@ -35,6 +35,8 @@ pub struct Meter {
     pub next: SimTime,
     first: Option<Reading>,
     latest: Option<Reading>,
+    /// The difference between the last reading and the first. It replaces both, which halves the memory.
+    measured: Option<Arc<[Usage]>>,
 }
 
 impl Meter {
@@ -64,6 +66,7 @@ impl Meter {
             next: SimTime(0),
             first: None,
             latest: None,
+            measured: None,
         }
     }
 
@@ -78,11 +81,14 @@ impl Meter {
                 (ChainState::Fleet(_), _) => unreachable!("fleets follow the chains"),
             };
             match due_ns {
+                Some(due_ns) if due_ns <= now_ns && slot == self.end_slot => {
+                    self.read_last(fabric, cpus, now_ns)
+                }
                 Some(due_ns) if due_ns <= now_ns => {
                     self.read(slot == self.first_slot, fabric, cpus, now_ns);
                     // A run that is stopped early has the latest reading. Growing gaps keep their cost small.
                     let gap = ((slot - self.first_slot) / 2).max(1);
-                    self.awaited_slot = (slot < self.end_slot).then(|| self.end_slot.min(slot + gap));
+                    self.awaited_slot = Some(self.end_slot.min(slot + gap));
                 }
                 Some(due_ns) => return self.next = SimTime(due_ns),
                 None => return self.await_view(slot, fabric, cpus, now_ns),
@@ -110,6 +116,13 @@ impl Meter {
         *reading = Some(totals(fabric, cpus, now_ns).collect());
     }
 
+    fn read_last(&mut self, fabric: &mut Fabric, cpus: &[CpuState], now_ns: u64) {
+        fabric.post_books();
+        (self.awaited_slot, self.latest, self.measured) = (None, None, self.first.take());
+        let firsts = self.measured.iter_mut().flat_map(|first| Arc::make_mut(first).iter_mut());
+        firsts.zip(totals(fabric, cpus, now_ns)).for_each(|(first, total)| *first = total.since(first));
+    }
+
     /// What a node did in the measured time of a run that has reached its end with this `total`. That stands in for a last reading
     /// which the run did not get to.
     pub fn usage_at_end(&self, node: NodeId, total: &Usage) -> Usage {
@@ -123,14 +136,21 @@ impl Meter {
 
     /// What a node did between the first reading and the latest.
     pub fn usage(&self, node: NodeId) -> Usage {
-        let readings = self.first.as_ref().zip(self.latest.as_ref());
-        readings
-            .map_or_else(Usage::default, |(first, latest)| latest[node.index()].since(&first[node.index()]))
+        match (&self.measured, &self.first, &self.latest) {
+            (Some(measured), ..) => measured[node.index()],
+            (None, Some(first), Some(latest)) => latest[node.index()].since(&first[node.index()]),
+            _ => Usage::default(),
+        }
     }
 
     /// The memory of its readings, bytes.
     pub fn heap_bytes(&self) -> usize {
-        self.first.iter().chain(&self.latest).map(|reading| size_of_val(&**reading)).sum()
+        self.first
+            .iter()
+            .chain(&self.latest)
+            .chain(&self.measured)
+            .map(|reading| size_of_val(&**reading))
+            .sum()
     }
 }
 
