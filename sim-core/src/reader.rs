@@ -174,7 +174,9 @@ fn open(dir: &Path) -> Result<(Manifest, StoredResult), ReadError> {
             found: tree["format"].as_str().unwrap_or_default().to_owned(),
         });
     }
-    let manifest: Manifest = serde_json::from_value(tree).map_err(broken)?;
+    // The text is parsed if possible, so that an error has a line number.
+    let parsed = if stored.is_current() { serde_json::from_str(&text) } else { serde_json::from_value(tree) };
+    let manifest: Manifest = parsed.map_err(broken)?;
     let is_whole = |arm: &&ManifestArm| {
         arm.warning_kinds.len() == arm.warnings.len()
             && (arm.measurements.len() == arm.model.chains.len()
