@@ -220,7 +220,7 @@ struct RunArgs {
 struct CheckArgs {
     #[command(flatten)]
     scenario: ScenarioArgs,
-    /// Print the resolved plan instead, with all defaults filled in
+    /// Print the model instead: every value in effect, under its internal name
     #[arg(long, value_name = "NOTATION", num_args = 0..=1, require_equals = true, default_missing_value = "ron")]
     resolved: Option<NotationArg>,
     /// Which arm to print with --resolved [default: base]

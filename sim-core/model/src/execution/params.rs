@@ -1,4 +1,4 @@
-//! Parameters of execution: plain data, as a resolved plan carries them.
+//! Parameters of execution: plain data, as a model carries them.
 
 use crate::keys::Settings;
 use serde::{Deserialize, Serialize};

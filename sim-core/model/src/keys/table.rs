@@ -46,6 +46,7 @@ pub struct Key {
     /// In the smallest unit, like the range.
     default: Option<u64>,
     range: Option<[u64; 2]>,
+    is_whole: bool,
 }
 
 impl Key {
@@ -57,14 +58,24 @@ impl Key {
     /// An alternative of a choice.
     pub fn choice(name: &'static str, help: &'static str, schema: Option<SchemaOf>) -> Self {
         let (help, default, range) = (help.to_owned(), None, None);
-        Self { name, is_required: false, takes_expressions: false, help, schema, default, range }
+        Self {
+            name,
+            is_required: false,
+            takes_expressions: false,
+            is_whole: false,
+            help,
+            schema,
+            default,
+            range,
+        }
     }
 
     /// Adds the default and the range of a number, as its declaration states them.
     #[must_use]
     pub fn number(self, kind: NumberKind, default: Option<&str>, range: Option<[&str; 2]>) -> Self {
         let default = default.map(|text| kind.stated(text));
-        Self { default, range: range.map(|ends| ends.map(|text| kind.stated(text))), ..self }
+        let range = range.map(|ends| ends.map(|text| kind.stated(text)));
+        Self { default, range, is_whole: kind == NumberKind::Whole, ..self }
     }
 
     /// The same key where an expression may stand for its quantity.
@@ -117,6 +128,11 @@ impl KeyTable {
             let mut schema = key.schema.map(|schema_of| schema_of(generator)).unwrap_or_default();
             if key.takes_expressions {
                 schema.insert(TAKES_EXPRESSIONS.to_owned(), json!(true));
+            }
+            // A schema cannot bound a quantity, which is a text.
+            if let Some([low, high]) = key.range.filter(|_| key.is_whole) {
+                schema.insert("minimum".to_owned(), json!(low));
+                schema.insert("maximum".to_owned(), json!(high));
             }
             properties.insert(key.name.to_owned(), described(schema, &key.help).to_value());
         }

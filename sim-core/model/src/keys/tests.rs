@@ -88,3 +88,12 @@ fn the_help_states_the_declared_range_and_default() {
         Some("The reserved part. Allowed: 0 to `slots`. Default: half of `slots`.")
     );
 }
+
+#[test]
+fn the_schema_has_the_constant_ranges_of_whole_numbers() {
+    let schema = schemars::schema_for!(QueueSpec).to_value();
+    let bounds = |key: &str| ["minimum", "maximum"].map(|end| schema["properties"][key][end].as_u64());
+    assert_eq!(bounds("slots"), [Some(1), Some(1_000)]);
+    assert_eq!(bounds("reserved")[1], None);
+    assert_eq!(bounds("timeout"), [None, None]);
+}

@@ -1,4 +1,4 @@
-//! Parameters of bridges and of users who cross them: plain data, as a resolved plan carries them.
+//! Parameters of bridges and of users who cross them: plain data, as a model carries them.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
