@@ -4,8 +4,8 @@
 //! another type is an error.
 
 use super::cells::{CellReader, Fault};
+use super::format::{ParquetError, read_groups};
 use super::scan::{Cell, Table};
-use crate::tables::parquet_files::{ParquetError, read_groups};
 use sim_model::records::record::RunRecord;
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -1,3 +1,3 @@
 //! Columns to Parquet bytes.
 
-pub use crate::tables::parquet_files::write;
+pub use super::format::write;
