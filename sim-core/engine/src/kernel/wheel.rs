@@ -53,14 +53,14 @@ pub trait Timed: Copy + Default {
 /// Pushing is legal at any time from that of the last popped event on.
 ///
 /// ```
-/// use sim_engine::kernel::event::{Event, Kind, Moment};
+/// use sim_engine::kernel::event::{Event, EventKind, Moment};
 /// use sim_engine::kernel::wheel::Wheel;
 /// use sim_model::kernel::{NodeId, SimTime};
 ///
 /// let mut queue = Wheel::new();
 /// for (sequence, ms) in [(0, 30), (1, 10), (2, 20)] {
 ///     let when = Moment::at(SimTime::from_millis(ms));
-///     queue.push(Event::at(when, Kind::new(1, 0), NodeId(7), NodeId(7), sequence, 0));
+///     queue.push(Event::at(when, EventKind::new(1, 0), NodeId(7), NodeId(7), sequence, 0));
 /// }
 /// assert_eq!(queue.pop().map(|e| e.sequence), Some(1));
 /// assert_eq!(queue.pop_before(SimTime::from_millis(20)).map(|e| e.sequence), None);
