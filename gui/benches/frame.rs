@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 fn scenario(nodes: u32) -> PathBuf {
     let text = format!(
-        "(version: 1, base: \"ethereum-2026\", run: (blocks: 30, warm_up: 1), nodes: (count: {nodes}), \
+        "(version: 2, base: \"ideal-ethereum\", run: (blocks: 30, warm_up: 1), nodes: (count: {nodes}), \
          chain: (slot: \"4 s\", attest_by: \"2 s\"), workload: Users(rate: \"50 tx/s\"), \
          compare: [(\"10x execution speed\", {{ \"execution.speed\": 10.0 }}), \
          (\"2x bandwidth\", {{ \"network.bandwidth\": \"2x\" }})])"
@@ -27,7 +27,7 @@ fn scenario(nodes: u32) -> PathBuf {
 }
 
 fn economy() -> PathBuf {
-    let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 100, warm_up: 1), nodes: (count: 1000), workload: Empty,
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 100, warm_up: 1), nodes: (count: 1000), workload: Empty,
         economy: (demand: (rate: "370 tx/s")), rollups: [Fleet(count: 50, followers: 2, proof: Off)])"#;
     let path = std::env::temp_dir().join("lightcone-frame-economy.ron");
     std::fs::write(&path, text).expect("a temporary file");

@@ -11,7 +11,7 @@ use gui::app::App;
 use std::time::{Duration, Instant};
 
 /// 1,800 slots of 2 s.
-const HOUR: &str = "(version: 1, base: \"ethereum-2026\", run: (blocks: 1800, warm_up: 1), nodes: (count: 200), \
+const HOUR: &str = "(version: 2, base: \"ideal-ethereum\", run: (blocks: 1800, warm_up: 1), nodes: (count: 200), \
     chain: (slot: \"2 s\", attest_by: \"1 s\", gas_limit: \"20 Mgas\"), workload: Users(rate: \"20 tx/s\"))";
 
 fn status_mib(field: &str) -> Option<u64> {

@@ -11,13 +11,13 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::time::Instant;
 
-const TINY: &str = "(version: 1, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 8), network: \
+const TINY: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 8), network: \
                     (topology: RandomRegular(degree: 4)), consensus: Broadcast(payload: \"1 KiB\"))";
 /// 100 points, 100 times each.
 const TINY_SWEEP: &str = "(version: 1, scenario: \"base.ron\", axes: [(path: \"network.bandwidth\", from: \"0.5x\", to: \"4x\", \
                           steps: 10), (path: \"network.latency\", from: \"0.5x\", to: \"2x\", steps: 10)], \
                           replications: Fixed(100))";
-const LARGER: &str = "(version: 1, base: \"ethereum-2026\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 150), \
+const LARGER: &str = "(version: 2, base: \"ideal-ethereum\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 150), \
                       workload: Users(rate: \"100 tx/s\"))";
 /// 40 runs with blocks of their own.
 const LARGER_SWEEP: &str = "(version: 1, scenario: \"base.ron\", axes: [(path: \"network.bandwidth\", from: \"1x\", to: \

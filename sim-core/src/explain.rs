@@ -351,7 +351,7 @@ fn first_sentence(text: &str) -> String {
 /// Every value of a scenario that sets nothing.
 static IN_EFFECT: LazyLock<Node> = LazyLock::new(|| {
     let scenario =
-        Scenario::parse("(version: 1)", Path::new(""), &Library::without_files(), &Changes::default());
+        Scenario::parse("(version: 2)", Path::new(""), &Library::without_files(), &Changes::default());
     written(&scenario.expect("the default preset is complete").base)
 });
 

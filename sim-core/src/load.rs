@@ -1,5 +1,6 @@
 //! Loads scenarios. It joins the file format with the metrics that a file can name, and with the checks that execute contracts.
 
+use crate::migrate::scenario_1;
 use sim_engine::workload::application::Deployed;
 use sim_engine::workload::economy::{EconomyPlan, WorkloadContracts};
 use sim_model::chain::fork::Fork;
@@ -19,6 +20,8 @@ use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 
 const HOOKS: Hooks = Hooks {
+    upgrade: scenario_1::file,
+    check_change: scenario_1::check_change,
     built_in: |name| Some(metrics::meant_by(name)?.name()),
     answer: |name, defined| {
         let metric = metrics::named(name, defined)?;
@@ -99,7 +102,7 @@ impl Scenario {
     ) -> Result<Self, ScenarioError> {
         let arms = template.change_from_outside(changes)?;
         let answer = template.answer()?;
-        let Template { tree, sources, preset, comment, library, hooks, .. } = template;
+        let Template { tree, sources, preset, comment, library, hooks, upgraded, .. } = template;
 
         let run = |name: &str, tree: Node| {
             sim_scenario::resolve::model(name, &tree, &sources, &library, hooks)
@@ -117,7 +120,7 @@ impl Scenario {
             of_pairs.extend(arms::of_pair(&base.model, &arm_run.model, arm, &sources));
             runs.push(arm_run);
         }
-        let warnings = [arms::of_all(&base, &runs), of_pairs].concat();
+        let warnings = [upgraded, arms::of_all(&base, &runs), of_pairs].concat();
         let ResolvedArm { model: base, tree, .. } = base;
         let mut models: Vec<Model> = runs.into_iter().map(|run| run.model).collect();
         models.iter_mut().for_each(|model| model.set_origin(&base));

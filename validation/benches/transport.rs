@@ -31,7 +31,7 @@ fn shortest<const N: usize>(models: &[Model; N]) -> Result<[f64; N]> {
 
 fn main() -> Result<()> {
     println!(
-        "| `ethereum-2026`, 1,000 nodes | fixed window | congestion control alone | with clients and validation |\n|---|---|---|---|"
+        "| `ideal-ethereum`, 1,000 nodes | fixed window | congestion control alone | with clients and validation |\n|---|---|---|---|"
     );
     let workloads = [
         ("its own workload", "run: (blocks: 10, warm_up: 2)"),
@@ -46,7 +46,7 @@ fn main() -> Result<()> {
     ];
     let blobs = r#"run: (blocks: 2, warm_up: 0), chain: (blobs: (target: 14, max: 21, update_fraction: 11684671, others: 21, subnets: 128))"#;
     for (name, sections) in workloads.into_iter().chain([("21 blobs in 128 columns", blobs)]) {
-        let text = format!(r#"(version: 1, base: "ethereum-2026", {sections})"#);
+        let text = format!(r#"(version: 2, base: "ideal-ethereum", {sections})"#);
         let model_with = |set: &[&str]| {
             let set = set.iter().map(|change| format!("network.connections.{change}")).collect();
             let changes = Changes { set, ..Changes::default() };

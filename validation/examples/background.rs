@@ -2,7 +2,7 @@
 //!
 //! Mainnet's attestations come in a wave before and after the fourth second of a slot, and its aggregates within 0.1 s
 //! after the eighth. Here they are sent one by one, in their subnets and to all nodes, and compared with the mean
-//! rate that the preset `ethereum-2026` subtracts from every link.
+//! rate that the preset `ideal-ethereum` subtracts from every link.
 //!
 //! `cargo run --release -p validation --example background`
 
@@ -23,7 +23,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 const SCENARIO: &str = r#"(
-  version: 1, base: "ethereum-2026", seed: 5,
+  version: 2, base: "ideal-ethereum", seed: 5,
   run: (blocks: 10, warm_up: 1),
   nodes: (count: 500),
   workload: Users(rate: "100 tx/s"),

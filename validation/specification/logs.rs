@@ -81,7 +81,7 @@ fn scenario(seed: u64) -> String {
     let faults: String = (0..choices.below(5)).map(|_| choices.fault(blocks)).collect();
     let bundle = choices.of(&["0 B", "20 kB"]);
     format!(
-        r#"(version: 1, base: "ethereum-2026", seed: {seed}, run: (blocks: {blocks}, warm_up: 0),
+        r#"(version: 2, base: "ideal-ethereum", seed: {seed}, run: (blocks: {blocks}, warm_up: 0),
   nodes: (count: {nodes}, stake: Equal, hardware: "datacenter", regions: {{ "eu-central-1": 1, "us-east-1": 1 }}),
   network: (links: Fifo, connections: (), topology: FullMesh, gossip: Flood),
   chain: (slot: "{SLOT_MS} ms", attest_by: "4 s", gas_limit: "2 Mgas", publication: (at: "{signed_ms} ms", share: {late}, missed: 0.05),

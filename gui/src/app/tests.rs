@@ -47,7 +47,7 @@ fn assert_legible(folder: &std::path::Path) {
 /// A small chain that is quickly run.
 const SMALL: &str = r#"// Question: does the window work?
 (
-  version: 1, base: "ethereum-2026", seed: 3,
+  version: 2, base: "ideal-ethereum", seed: 3,
   run: (blocks: 8, warm_up: 1),
   nodes: (count: 60),
   chain: (slot: "2 s", attest_by: "1 s", gas_limit: "20 Mgas"),

@@ -27,7 +27,7 @@ mod tests {
         for preset in presets::all() {
             let shown = all().filter(|scenario| scenario.name == preset.name).last().expect("it is listed");
             assert!(
-                model(shown.text) == model(&format!(r#"(version: 1, base: "{}")"#, preset.name)),
+                model(shown.text) == model(&format!(r#"(version: 2, base: "{}")"#, preset.name)),
                 "{}",
                 preset.name
             );

@@ -61,7 +61,7 @@ pub fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
         merge::keep_only(&mut merged, &keys[depth - 1..]);
     } else {
         // What the text has turned off stays off.
-        let preset = self::template(&format!("(version: 1, base: {:?})", template.preset))?;
+        let preset = self::template(&format!("(version: 2, base: {:?})", template.preset))?;
         let inherited = preset.value(&outer, &[]).ok().flatten();
         inherited.iter().for_each(|inherited| merge::disinherit(&mut merged, inherited, keys[depth - 1]));
     }
@@ -355,7 +355,7 @@ mod tests {
             ("host: None", "host.per_mb", r#""5 ms""#),
             (r#"chain: (publication: (at: "1 s"))"#, "chain.publication.margin", r#""2 s""#),
         ] {
-            let text = format!(r#"(version: 1, base: "mainnet", {keys})"#);
+            let text = format!(r#"(version: 2, base: "mainnet", {keys})"#);
             let edited = set(&text, path, ron).expect(path);
             assert!(read(&edited, &[]).base == read(&text, &[format!("{path}={ron}")]).base, "{edited}");
         }

@@ -642,7 +642,7 @@ mod tests {
 
     #[test]
     fn a_run_that_cannot_keep_its_past_on_disk_is_refused() {
-        let text = r#"(version: 1, base: "broadcast", nodes: (count: 20))"#;
+        let text = r#"(version: 2, base: "broadcast", nodes: (count: 20))"#;
         let scenario = Scenario::parse(text, "test.ron".as_ref(), &Library::default(), &Changes::default());
         let run = Simulation::of(scenario.expect("a scenario").base).expect("a run");
         let refusal = streamed(run, Some(Path::new("no such folder"))).err().expect("a refusal");

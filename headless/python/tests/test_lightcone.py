@@ -54,7 +54,7 @@ def test_estimates_are_the_means_over_the_seeds_that_the_table_shows(frames: Lit
 
 
 def test_a_preset_has_the_digest_of_a_scenario_that_only_names_it() -> None:
-    Path("mine.ron").write_text('(version: 1, base: "broadcast")', encoding="utf-8")
+    Path("mine.ron").write_text('(version: 2, base: "broadcast")', encoding="utf-8")
     small: dict[str, lightcone.Value] = {"nodes.count": 30, "run.blocks": 2, "run.replications": 1}
     assert lightcone.run("broadcast", set=small).digest == lightcone.run("mine.ron", set=small).digest
 

@@ -18,7 +18,7 @@ fn a_network_in_two_parts_is_refused_by_check_in_the_words_of_run() {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::write(folder.path().join("parts.csv"), "0,1\n2,3\n").expect("a file");
     let file = folder.path().join("parts.ron");
-    let text = "(version: 1, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 4), \
+    let text = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 4), \
                 network: (topology: File(\"parts.csv\"), gossip: Flood))";
     std::fs::write(&file, text).expect("a file");
     let (file, out) = (file.display().to_string(), folder.path().join("out").display().to_string());
@@ -40,7 +40,7 @@ fn check_counts_all_runs_of_the_command_on_this_machine() {
     }
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("one.ron");
-    std::fs::write(&file, "(version: 1, base: \"broadcast\", seed: 1, nodes: (count: 40))").expect("a file");
+    std::fs::write(&file, "(version: 2, base: \"broadcast\", seed: 1, nodes: (count: 40))").expect("a file");
     let one = program(&["check", &file.display().to_string()]).1;
     assert!(one.contains("1 run on ") && one.ends_with("\nfine\n"), "{one}");
 }

@@ -5,7 +5,7 @@ use std::process::Command;
 #[test]
 fn check_and_run_name_the_columns_of_each_file_once() {
     let folder = tempfile::tempdir().expect("a folder");
-    let scenario = r#"(version: 1, base: "broadcast", run: (blocks: 1, warm_up: 0), nodes: (from: "nodes.csv"),
+    let scenario = r#"(version: 2, base: "broadcast", run: (blocks: 1, warm_up: 0), nodes: (from: "nodes.csv"),
         network: (topology: File("edges.csv")), compare: [("slow", { "network.bandwidth": 0.5 })])"#;
     for (name, text) in [
         ("s.ron", scenario),

@@ -105,7 +105,7 @@ fn a_scenario_without_its_data_says_what_to_do() {
 /// A quick run, with one more line.
 fn small(line: &str) -> String {
     format!(
-        "(\n  version: 1, base: \"broadcast\", seed: 1,\n  run: (blocks: 2, warm_up: 0),\n  \
+        "(\n  version: 2, base: \"broadcast\", seed: 1,\n  run: (blocks: 2, warm_up: 0),\n  \
          nodes: (count: 4),\n  {line}\n)"
     )
 }
@@ -138,7 +138,7 @@ fn a_run_that_cannot_start_is_one_message_and_leaves_no_folder() {
     let path = folder.path().join("cut.json.gz").display().to_string();
     let consensus = "consensus: Slots(), chain: (slot: \"2 s\", attest_by: \"1 s\"),";
     let cut = small(&format!("{FULL_MESH} {consensus} workload: Blocks(\"{path}\"),"))
-        .replace("\"broadcast\"", "\"ethereum-2026\"");
+        .replace("\"broadcast\"", "\"ideal-ethereum\"");
     let message = refused(&["run", &file(&folder, "cut.ron", &cut), "--out", &out]);
     assert!(message.contains(&path), "{message}");
 
@@ -463,7 +463,7 @@ fn explain_finds_keys_by_the_names_of_the_field() {
 #[test]
 fn list_shows_scenarios_with_their_question() {
     let text = fine(&["list"]);
-    for snippet in ["quickstart.ron", "what limits", "aws-2026", "attester", "ethereum-2026", "disk-2026"] {
+    for snippet in ["quickstart.ron", "what limits", "aws-2026", "attester", "ideal-ethereum", "disk-2026"] {
         assert!(text.contains(snippet), "{snippet}");
     }
     assert!(refused(&["list", "--dir", "no-such-folder"]).contains("no-such-folder"));
@@ -505,7 +505,7 @@ fn a_preset_is_the_same_by_name_as_a_new_file_and_through_a_link() {
 
 #[test]
 fn check_lists_the_keys_of_a_preset_that_have_lost_their_effect() {
-    let text = |set: &str| fine(&["check", "ethereum-2026", "--set", "nodes.count=30", "--set", set]);
+    let text = |set: &str| fine(&["check", "ideal-ethereum", "--set", "nodes.count=30", "--set", set]);
     assert!(text("consensus=Voting()").contains("the preset's `chain.build_ahead` has no effect: "));
     assert!(!text("seed=2").contains("unused"));
     // On `mainnet`, the clients have profiles of their own, but this key still selects their kind.

@@ -32,7 +32,7 @@ pub fn over(base: &Node, top: &Node) -> Node {
 }
 
 /// Lays `top` over the value of `key`.
-fn override_value(base: &mut Node, top: &Node, key: &str) {
+pub fn override_value(base: &mut Node, top: &Node, key: &str) {
     match (choice(base, key), choice(top, key), &base.value, &top.value) {
         _ if MIXES.contains(&key) => *base = mix_over(base, top),
         (Some((name, Some(fields))), Some((top_name, top_fields)), ..) if name == top_name => {
@@ -108,7 +108,7 @@ fn schedule(name: &Node) -> MapEntry {
 }
 
 /// The name and the payload of the choice at `key`, as RON, JSON or the command line writes it.
-fn choice<'n>(node: &'n Node, key: &str) -> Option<(&'n str, Option<&'n Node>)> {
+pub fn choice<'n>(node: &'n Node, key: &str) -> Option<(&'n str, Option<&'n Node>)> {
     let (name, payload) = match &node.value {
         TreeValue::Variant(name, payload) => (name, payload.as_deref()),
         TreeValue::Text(name) => (name, None),

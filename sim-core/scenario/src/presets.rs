@@ -13,12 +13,15 @@ pub struct ScenarioPreset {
 }
 
 /// The preset used when a scenario names none.
-pub const DEFAULT: &str = "ethereum-2026";
+pub const DEFAULT: &str = "mainnet";
 
 const ALL: &[ScenarioPreset] = &[
     ScenarioPreset { name: "broadcast", text: include_str!("../../data/presets/broadcast.ron") },
-    ScenarioPreset { name: "ethereum-2026", text: include_str!("../../data/presets/ethereum-2026.ron") },
-    ScenarioPreset { name: "glamsterdam", text: include_str!("../../data/presets/glamsterdam.ron") },
+    ScenarioPreset { name: "ideal-ethereum", text: include_str!("../../data/presets/ideal-ethereum.ron") },
+    ScenarioPreset {
+        name: "ideal-glamsterdam",
+        text: include_str!("../../data/presets/ideal-glamsterdam.ron"),
+    },
     ScenarioPreset { name: "hotstuff", text: include_str!("../../data/presets/hotstuff.ron") },
     ScenarioPreset { name: "monad", text: include_str!("../../data/presets/monad.ron") },
     ScenarioPreset { name: "aptos", text: include_str!("../../data/presets/aptos.ron") },
@@ -63,7 +66,7 @@ impl ScenarioPreset {
         format!(
             "// Question: how does the preset {name} perform?\n\
              // Keys that you add override the preset's.\n\
-             (\n  version: 1,\n  base: \"{name}\",\n)\n"
+             (\n  version: 2,\n  base: \"{name}\",\n)\n"
         )
     }
 

@@ -32,7 +32,7 @@ pub fn read(text: &str, source: u16) -> Result<Node, SyntaxError> {
     reader.skip_blank()?;
     whole(&mut reader).map_err(|error| match other_notation(text) {
         Some(other) => {
-            let example = "`(version: 1, nodes: (count: 100))`";
+            let example = "`(version: 2, nodes: (count: 100))`";
             let problem = format!(
                 "this looks like {other}; scenarios and sweeps are written in RON or JSON, as in {example}"
             );

@@ -17,10 +17,10 @@ pub use super::sections::{
 /// A Lightcone scenario: one base run and the arms it is compared with.
 #[derive(Clone, Debug, PartialEq, Keys)]
 pub struct Spec {
-    /// Version of the scenario format. Allowed: 1.
+    /// Version of the scenario format. Allowed: 2. Files of version 1 still load, and `lightcone upgrade` rewrites them.
     pub version: Option<u64>,
     /// Preset that supplies every field omitted here, at every depth: `Gossipsub(mesh: 6)` keeps the preset's other parameters of
-    /// `Gossipsub`. Default: "ethereum-2026".
+    /// `Gossipsub`. Default: "mainnet".
     pub base: Option<String>,
     /// Root seed of every random draw. The same seed and plan give the same run, bit for bit.
     pub seed: Option<u64>,

@@ -30,6 +30,8 @@ pub struct Template {
     pub library: Library,
     /// What resolving asks of the other crates.
     pub hooks: Hooks,
+    /// How the results of a file of an earlier version have changed.
+    pub upgraded: Vec<Warning>,
 }
 
 impl Template {
@@ -43,6 +45,7 @@ impl Template {
     ) -> Result<Self, ScenarioError> {
         let source = sources.add(SourceKind::File, path.display().to_string(), text);
         let mut file = read_tree(&sources, source)?;
+        let upgraded = (hooks.upgrade)(&mut file, &sources)?;
         check_version(&file, &sources)?;
         let compare = merge::take(&mut file, "compare").map(|e| e.value);
         let (preset, defaults) = base_preset(&file, &mut sources)?;
@@ -55,7 +58,7 @@ impl Template {
         let tree = merge::over(&defaults, &file);
         sources.preset = Some(defaults);
         let comment = reader::head_comment(text);
-        Ok(Self { tree, sources, compare, preset, comment, library: library.clone(), hooks })
+        Ok(Self { tree, sources, compare, preset, comment, library: library.clone(), hooks, upgraded })
     }
 
     /// Applies a change written as `path=value`; `option` is what messages call it.
@@ -64,7 +67,7 @@ impl Template {
     /// The change is malformed or its path is invalid.
     pub fn set(&mut self, option: &str, text: &str) -> Result<(), ScenarioError> {
         let change = Override::argument(option, text, &mut self.sources)?;
-        change.apply(&mut self.tree, &self.sources)
+        self.change(&change)
     }
 
     /// Applies a change permanently.
@@ -72,6 +75,7 @@ impl Template {
     /// # Errors
     /// The change's path is invalid.
     pub fn change(&mut self, change: &Override) -> Result<(), ScenarioError> {
+        (self.hooks.check_change)(change, &self.sources)?;
         change.apply(&mut self.tree, &self.sources)
     }
 
@@ -96,6 +100,9 @@ impl Template {
                 span: change.span,
                 changes: vec![change],
             });
+        }
+        for change in arms.iter().flat_map(|arm| &arm.changes) {
+            (self.hooks.check_change)(change, &self.sources)?;
         }
         overrides::check_names(&arms, &self.sources)?;
         Ok(arms)
@@ -136,6 +143,7 @@ impl Template {
     pub fn resolve(&self, name: &str, changes: &[Override]) -> Result<(Model, Vec<Warning>), ScenarioError> {
         let mut tree = self.tree.clone();
         for change in changes {
+            (self.hooks.check_change)(change, &self.sources)?;
             sections::metrics::check_unchanged(change, &self.sources)?;
             change.apply(&mut tree, &self.sources)?;
         }
@@ -169,7 +177,7 @@ impl Template {
             all.retain(|warning| warning.kind == super::WarningKind::NoEffect);
             Ok::<_, ScenarioError>(all)
         };
-        let text = format!(r#"(version: 1, base: "{}")"#, self.preset);
+        let text = format!(r#"(version: 2, base: "{}")"#, self.preset);
         let preset =
             Self::read(&text, Path::new(&self.preset), &self.library, Sources::default(), self.hooks)?;
         let (of_preset, warned) = (denials(&preset, true)?, denials(self, false)?);
@@ -213,19 +221,19 @@ fn read_tree(sources: &Sources, source: u16) -> Result<Node, ScenarioError> {
     if matches!(node.value, TreeValue::Map(_)) {
         return Ok(node);
     }
-    let problem = format!("found {}, expected a scenario: (version: 1, ...)", node.describe());
+    let problem = format!("found {}, expected a scenario: (version: 2, ...)", node.describe());
     Err(ScenarioError::at(sources, node.span, "", problem).help("`lightcone new` writes one to start from"))
 }
 
 fn check_version(file: &Node, sources: &Sources) -> Result<(), ScenarioError> {
     let Some(node) = file.get("version") else {
         let problem = "the version of the scenario format is missing";
-        return Err(ScenarioError::at(sources, file.span, "version", problem).help("add `version: 1`"));
+        return Err(ScenarioError::at(sources, file.span, "version", problem).help("add `version: 2`"));
     };
-    if node.value == TreeValue::Number("1".into()) {
+    if node.value == TreeValue::Number("2".into()) {
         return Ok(());
     }
-    let problem = format!("found {}; this program reads version 1", node.describe());
+    let problem = format!("found {}; this program reads versions up to 2", node.describe());
     Err(ScenarioError::at(sources, node.span, "version", problem))
 }
 

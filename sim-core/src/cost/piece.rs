@@ -53,7 +53,7 @@ const ENTRIES: u32 = 10_000;
 
 /// The run that measures a machine's speed, and what one of its events takes on the reference machine, ns. Counting
 /// events keeps the estimates when a change of the models lengthens this run.
-const YARDSTICK: &str = "(version: 1, base: \"ethereum-2026\", seed: 1, nodes: (count: 100), run: (blocks: 2, \
+const YARDSTICK: &str = "(version: 2, base: \"ideal-ethereum\", seed: 1, nodes: (count: 100), run: (blocks: 2, \
     warm_up: 0), chain: (slot: \"1 s\", attest_by: \"500 ms\"), network: (topology: RandomRegular(degree: 20), \
     connections: (window: \"256 kB\", loss: 0.001, headers: 0.04, background: \"1.4 Mbit/s\")), \
     workload: Users(rate: \"150 tx/s\", accounts: 100, instances: 2))";

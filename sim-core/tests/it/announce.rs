@@ -10,7 +10,7 @@ const NODES: u64 = 11;
 
 fn run(gossip: &str, more: &str) -> RunRecord {
     let text = format!(
-        "(version: 1, base: \"broadcast\", seed: 2, run: (blocks: 3, warm_up: 0), nodes: (count: {NODES}, regions: \"even\", \
+        "(version: 2, base: \"broadcast\", seed: 2, run: (blocks: 3, warm_up: 0), nodes: (count: {NODES}, regions: \"even\", \
          hardware: {{ \"same\": (up: \"100 Mbit/s\", down: \"100 Mbit/s\", cores: 4) }}), network: (latency: \
          \"uniform-100ms\", jitter: Off, links: Fifo, connections: (), topology: FullMesh, gossip: {gossip}), consensus: \
          Broadcast(payload: \"1 MB\", interval: \"20 s\"){more})"
@@ -75,7 +75,7 @@ fn compact_blocks_save_bytes_and_cost_who_lacks_transactions_a_round_trip() {
 
 #[test]
 fn with_compact_blocks_nodes_choose_the_neighbour_that_brought_the_last_block() {
-    let text = r#"(version: 1, base: "broadcast", run: (blocks: 3, warm_up: 0), nodes: (count: 11, regions: "even", stake: Given([1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0])),
+    let text = r#"(version: 2, base: "broadcast", run: (blocks: 3, warm_up: 0), nodes: (count: 11, regions: "even", stake: Given([1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0])),
         network: (latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Announce(push: Chosen(2), lacking: 0)),
         consensus: Broadcast(payload: "10 kB", interval: "20 s"))"#;
     let mut simulation = Simulation::of(net_transport::resolved(text, &[]).unwrap().base).unwrap();

@@ -139,7 +139,7 @@ fn the_values_of_sweeps_and_searches_and_all_probes_keep_the_appeals() {
 
 #[test]
 fn the_shares_of_todays_rollups_are_a_steady_state() {
-    let text = r#"(version: 1, base: "rollups-2026", seed: 8, run: (blocks: 2, warm_up: 0), workload: Empty,
+    let text = r#"(version: 2, base: "rollups-2026", seed: 8, run: (blocks: 2, warm_up: 0), workload: Empty,
         economy: (equilibrium: Solve(two_starts: false, blocks: 2)))"#;
     let record = run_text(text, &[]);
     for (venue, fleet) in VenueView::all(&record).zip(record.model.clone().rollups) {

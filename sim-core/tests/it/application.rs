@@ -77,7 +77,7 @@ fn text(place: &str, application: &str) -> String {
         format!(r#"workload: Empty, rollups: [Fleet(preset: "{place}", count: 1, demand: {users})]"#)
     };
     format!(
-        "(version: 1, base: \"ethereum-2026\", run: (blocks: 2, warm_up: 1), nodes: (count: 24),\n{sections})"
+        "(version: 2, base: \"ideal-ethereum\", run: (blocks: 2, warm_up: 1), nodes: (count: 24),\n{sections})"
     )
 }
 

@@ -9,7 +9,7 @@ pub const MS: u64 = 1_000_000;
 pub const SLOT_NS: u64 = 12_000 * MS;
 
 /// Forty equal nodes with ideal hosts in one region, so that propagation takes a few milliseconds.
-const SMALL: &str = r#"(version: 1, base: "ethereum-2026", host: None, seed: 5, run: (blocks: 8, warm_up: 1),
+const SMALL: &str = r#"(version: 2, base: "ideal-ethereum", host: None, seed: 5, run: (blocks: 8, warm_up: 1),
     nodes: (count: 40, stake: Equal, hardware: "datacenter", regions: { "eu-central-1": 1 }),
     network: (links: Fifo, connections: (), topology: RandomRegular(degree: 10)),
     chain: (slot: "12 s", attest_by: "4 s"), consensus: Slots(committees: 2, boost: 0.4), workload: Empty)"#;
@@ -20,7 +20,7 @@ pub fn parse(text: &str, set: &[&str]) -> Result<Scenario, String> {
 }
 
 pub fn mainnet(set: &[&str]) -> Result<Scenario, String> {
-    parse(r#"(version: 1, base: "mainnet")"#, set)
+    parse(r#"(version: 2, base: "mainnet")"#, set)
 }
 
 pub fn run(set: &[&str]) -> RunRecord {

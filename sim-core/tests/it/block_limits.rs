@@ -10,7 +10,7 @@ use std::path::Path;
 
 fn scenario(preset: &str, set: &[&str], arms: &str) -> Scenario {
     let text = format!(
-        r#"(version: 1, base: "{preset}", run: (blocks: 3, warm_up: 1), network: (topology: FullMesh),
+        r#"(version: 2, base: "{preset}", run: (blocks: 3, warm_up: 1), network: (topology: FullMesh),
             nodes: (count: 10, hardware: "datacenter", stake: Equal), compare: [{arms}])"#
     );
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
@@ -78,7 +78,7 @@ fn monad_keeps_to_3750_transactions_and_1_5_mb_unless_they_are_lifted() {
 
 #[test]
 fn ethereum_presets_have_the_limit_of_eip_7934_and_a_plain_fee_market() {
-    for preset in ["ethereum-2026", "glamsterdam"] {
+    for preset in ["ideal-ethereum", "ideal-glamsterdam"] {
         let chain = &scenario(preset, &[], "").base.chains[0];
         let BlockLimits { size_bytes, transactions, .. } = chain.block_limits();
         assert_eq!((size_bytes, transactions), (10_485_760 - 2_097_152, None));
@@ -93,12 +93,12 @@ fn every_kind_of_full_block_stops_at_either_limit_and_is_warned_about_before_the
         for (key, value) in [("chain.transaction_limit", "3"), ("chain.size_limit", "2 kB")] {
             let set =
                 [&format!("workload=Fill({kind})"), &format!("{key}={value}"), "chain.gas_limit=1000 Ggas"];
-            let warnings = scenario("ethereum-2026", &set, "").warnings;
+            let warnings = scenario("ideal-ethereum", &set, "").warnings;
             assert!(
                 warnings.iter().any(|w| w.path == "chain.gas_limit" && w.message.contains(key)),
                 "{set:?}"
             );
-            let record = run("ethereum-2026", &set);
+            let record = run("ideal-ethereum", &set);
             let (count, bytes) = largest(&record);
             // A header takes over 600 bytes and a signed transaction over 110.
             let is_right =
@@ -112,10 +112,10 @@ fn every_kind_of_full_block_stops_at_either_limit_and_is_warned_about_before_the
 #[test]
 fn the_block_size_of_calldata_at_replaces_the_size_limit() {
     let set = ["workload=Fill(CalldataAt(block: \"50 kB\"))", "chain.size_limit=10 kB"];
-    let record = run("ethereum-2026", &set);
+    let record = run("ideal-ethereum", &set);
     assert!((49_000..=50_000).contains(&largest(&record).1));
     assert_names(&record, "workload.block");
-    assert!(scenario("ethereum-2026", &set, "").warnings.iter().any(|w| w.path == "chain.size_limit"));
+    assert!(scenario("ideal-ethereum", &set, "").warnings.iter().any(|w| w.path == "chain.size_limit"));
 }
 
 const USERS: &str = r#"workload=Users(rate: "20 tx/s", accounts: 200, instances: 1, mix: { "transfer": 1 })"#;
@@ -125,7 +125,7 @@ fn users_keep_to_the_limits_in_every_arm_and_market() {
     let arms = r#"("same blocks", { "execution.speed": 2 }), ("local", { "chain.fee_market": Local() }),
         ("size", { "chain.transaction_limit": None, "chain.size_limit": "10 kB" }),
         ("lifted", { "chain.transaction_limit": None })"#;
-    let models = scenario("ethereum-2026", &[USERS, "chain.transaction_limit=50"], arms).models();
+    let models = scenario("ideal-ethereum", &[USERS, "chain.transaction_limit=50"], arms).models();
     let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(5)).expect("it runs");
     for record in &records[..3] {
         assert_eq!(largest(record).0, 50, "{}", record.model.name);
@@ -140,10 +140,11 @@ fn users_keep_to_the_limits_in_every_arm_and_market() {
 #[test]
 fn limits_hold_after_interventions_and_on_further_chains() {
     let load = r#"interventions=[(at: "1 s", change: Load("4x"))]"#;
-    assert_eq!(largest(&run("ethereum-2026", &[USERS, "chain.transaction_limit=400", load])).0, 400);
+    assert_eq!(largest(&run("ideal-ethereum", &[USERS, "chain.transaction_limit=400", load])).0, 400);
     let gas = r#"interventions=[(at: "1 s", change: GasLimit("2100 kgas"))]"#;
     let second = r#"chains=[(name: "second", chain: (transaction_limit: 20))]"#;
-    let record = run("ethereum-2026", &["workload=Fill(Transfers)", "chain.gas_limit=210 kgas", gas, second]);
+    let record =
+        run("ideal-ethereum", &["workload=Fill(Transfers)", "chain.gas_limit=210 kgas", gas, second]);
     assert!(record.blocks.iter().all(|block| block.transactions == [100, 20][block.chain as usize]));
     assert_names(&record, "chains.0.chain.transaction_limit");
 }
@@ -151,7 +152,7 @@ fn limits_hold_after_interventions_and_on_further_chains() {
 #[test]
 fn a_block_file_without_lengths_has_its_real_size() {
     let folder = tempfile::tempdir().expect("a folder");
-    let record = run("ethereum-2026", &[&format!("workload=Blocks({})", block_file(folder.path()))]);
+    let record = run("ideal-ethereum", &[&format!("workload=Blocks({})", block_file(folder.path()))]);
     // The header, the data, and about 100 bytes for the rest of each transaction.
     assert!((10_750..10_850).contains(&largest(&record).1), "{:?}", largest(&record));
 }
@@ -162,14 +163,14 @@ fn recorded_blocks_beyond_a_limit_are_refused_and_fused_ones_are_packed_within_i
     let file = block_file(folder.path());
     for (key, value) in [("chain.transaction_limit", "1"), ("chain.size_limit", "10 kB")] {
         let limit = format!("{key}={value}");
-        let model = scenario("ethereum-2026", &[&format!("workload=Blocks({file})"), &limit], "").base;
+        let model = scenario("ideal-ethereum", &[&format!("workload=Blocks({file})"), &limit], "").base;
         let refusal = Simulation::of(model).err().expect("a refusal").to_string();
         assert!(refusal.contains("block two has") && refusal.contains(key), "{refusal}");
-        let fused = run("ethereum-2026", &[&format!("workload=Fused({file})"), &limit]);
+        let fused = run("ideal-ethereum", &[&format!("workload=Fused({file})"), &limit]);
         assert_eq!(largest(&fused).0, 1);
         assert_names(&fused, key);
     }
-    assert!(bottlenecks(&run("ethereum-2026", &[&format!("workload=Fused({file})")])).is_empty());
+    assert!(bottlenecks(&run("ideal-ethereum", &[&format!("workload=Fused({file})")])).is_empty());
 }
 
 #[test]
@@ -224,7 +225,7 @@ fn repeated_blocks_and_every_market_count_gas_limits() {
     let arms = r#"("same blocks", { "execution.speed": 2 }), ("local", { "chain.fee_market": Local() }),
         ("resources", { "chain.fee_market": Resources() })"#;
     let set = [&users, "chain.gas_counted=Limit", "chain.gas_limit=10500 kgas"];
-    let models = scenario("ethereum-2026", &set, arms).models();
+    let models = scenario("ideal-ethereum", &set, arms).models();
     let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(4)).expect("it runs");
     for record in &records {
         assert!((1..=10).contains(&largest(record).0), "{}: {:?}", record.model.name, largest(record));
@@ -263,7 +264,7 @@ fn a_transaction_larger_than_a_block_is_refused_and_delays_nobody() {
     // Each of the few senders soon draws a large call.
     let users = callers(folder.path(), 4, 20, &[r#"gas: "50 kgas""#, r#"gas: "9 Mgas""#]);
     for delivery in ["workload.delivery=Gossip", "workload.delivery=Leaders(2)"] {
-        let record = run("ethereum-2026", &[&users, delivery, "chain.gas_limit=8 Mgas"]);
+        let record = run("ideal-ethereum", &[&users, delivery, "chain.gas_limit=8 Mgas"]);
         let refused = record.measurement(0).refused_transactions;
         let (sent, included) = (
             record.all_transactions().count() as u64,
@@ -289,7 +290,7 @@ fn a_payload_that_exceeds_a_gossip_message_with_its_access_list_is_dropped() {
             "run.warm_up=0",
             "chain.gas_limit=400 Mgas",
         ];
-        let record = run("glamsterdam", &[&set, more].concat());
+        let record = run("ideal-glamsterdam", &[&set, more].concat());
         let oversized = record.measurement(0).oversized;
         assert_eq!(record.warnings.iter().any(|w| w.message.contains("10 MiB")), oversized.is_some());
         assert_eq!(record.blocks[0].verified_quantiles_ns[0].is_none(), oversized.is_some());
@@ -307,10 +308,10 @@ fn full_blocks_of_a_mix_differ_by_slot_and_seed_and_not_by_arm() {
         |record: &RunRecord| record.blocks.iter().map(|b| (b.transactions, b.gas_used)).collect::<Vec<_>>();
     let set = ["workload=Fill(Mainnet)", "chain.gas_limit=5 Mgas"];
     let arms = r#"("faster", { "execution.speed": 2 })"#;
-    let models = scenario("ethereum-2026", &set, arms).models();
+    let models = scenario("ideal-ethereum", &set, arms).models();
     let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(2)).expect("it runs");
     let blocks = counts(&records[0]);
     assert!(blocks.windows(2).all(|pair| pair[0] != pair[1]), "{blocks:?}");
     assert_eq!(blocks, counts(&records[1]));
-    assert_ne!(blocks, counts(&run("ethereum-2026", &[&set[..], &["seed=2"]].concat())));
+    assert_ne!(blocks, counts(&run("ideal-ethereum", &[&set[..], &["seed=2"]].concat())));
 }

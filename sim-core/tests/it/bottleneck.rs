@@ -254,7 +254,7 @@ fn a_leader_that_does_not_keep_its_lead_reopens_the_others() {
 #[test]
 fn a_run_whose_leading_probe_is_not_significant_gives_all_seeds_to_the_others() {
     // Payloads queue at whichever of the two nodes sends them, so the seeds differ much.
-    let text = r#"(version: 1, base: "broadcast", seed: 3, run: (blocks: 16, warm_up: 0, replications: 2),
+    let text = r#"(version: 2, base: "broadcast", seed: 3, run: (blocks: 16, warm_up: 0, replications: 2),
         nodes: (count: 2, hardware: { "one": (up: "8 Mbit/s", down: "8 Mbit/s", cores: 1) }),
         network: (topology: FullMesh, gossip: Flood, links: Fifo, latency: "0.01x"),
         consensus: Broadcast(payload: "1.9 MB", interval: "1 s"))"#;
@@ -269,7 +269,7 @@ fn a_run_whose_leading_probe_is_not_significant_gives_all_seeds_to_the_others() 
 
 #[test]
 fn a_first_seed_with_fast_proposers_does_not_rule_out_bandwidth() {
-    let text = r#"(version: 1, base: "broadcast", seed: 8, run: (blocks: 2, warm_up: 0, replications: 8),
+    let text = r#"(version: 2, base: "broadcast", seed: 8, run: (blocks: 2, warm_up: 0, replications: 8),
         nodes: (count: 30, hardware: { "fast": (share: 3, up: "1 Gbit/s", down: "1 Gbit/s", cores: 1),
                                        "slow": (share: 2, up: "10 Mbit/s", down: "1 Gbit/s", cores: 1) }),
         network: (topology: RandomRegular(degree: 6), gossip: Flood),

@@ -107,8 +107,8 @@ fn a_proposer_without_builders_builds_itself_and_keeps_the_interval() {
 fn a_block_has_arrived_when_all_its_slices_have() {
     let text = r#"(version: 1, run: (blocks: 3, warm_up: 1), nodes: (count: 30), chain: (gas_limit: "30 Mgas", slices: 16),
         execution: (speed: 1000), workload: Fill(Calldata))"#;
-    for base in ["ethereum-2026", "glamsterdam"] {
-        let record = run_text(&text.replace("version: 1", &format!("version: 1, base: {base:?}")), &[]);
+    for base in ["ideal-ethereum", "ideal-glamsterdam"] {
+        let record = run_text(&text.replace("version: 1", &format!("version: 2, base: {base:?}")), &[]);
         for row in &record.node_blocks {
             let (arrived_ns, verified_ns) = row.arrived_ns.zip(row.verified_ns).expect("it is executed");
             assert!(verified_ns - arrived_ns < 100_000 && row.blobs_ns == 0, "{row:?}");

@@ -8,7 +8,7 @@ const NODES: usize = 11;
 
 fn run(payload: &str, more: &str) -> RunRecord {
     let text = format!(
-        "(version: 1, base: \"broadcast\", seed: 2, run: (blocks: 6, warm_up: 0), nodes: (count: {NODES}, regions: \"even\", \
+        "(version: 2, base: \"broadcast\", seed: 2, run: (blocks: 6, warm_up: 0), nodes: (count: {NODES}, regions: \"even\", \
          hardware: {{ \"same\": (up: \"100 Mbit/s\", down: \"100 Mbit/s\", cores: 4) }}), network: (latency: \
          \"uniform-100ms\", jitter: Off, topology: RandomRegular(degree: 4), gossip: Coded(redundancy: 2)), consensus: \
          Broadcast(payload: \"{payload}\"){more})"
@@ -47,7 +47,7 @@ fn nobody_waits_for_datagrams_of_a_time_when_lines_were_slow() {
     // The payload of slot 2 is revealed at 28 s. The links recover before the next block, or only after its payload.
     for (seed, repair_s) in [1, 2, 3].into_iter().flat_map(|seed| [(seed, 35), (seed, 47)]) {
         let text = format!(
-            "(version: 1, host: None, base: \"ethereum-2026\", seed: {seed}, run: (blocks: 8, warm_up: 1), nodes: (count: 60, stake: \
+            "(version: 2, host: None, base: \"ideal-ethereum\", seed: {seed}, run: (blocks: 8, warm_up: 1), nodes: (count: 60, stake: \
              ByHardware({{\"datacenter\": 0, \"home-staker\": 1}})), network: (protocols: (Payload: Coded(redundancy: 2))), \
              consensus: Slots(payload: Later(block: \"100 kB\", reveal: \"4 s\")), execution: (pipeline: AfterVoting), \
              workload: Users(rate: \"20 tx/s\"), interventions: [(at: \"27 s\", change: Bandwidth(factor: 0.003, of: \
@@ -91,7 +91,7 @@ fn half_of_the_nodes_can_be_missing() {
 fn who_lacks_parts_asks_for_them_and_the_way_still_adds_up() {
     let run = |repair: &str| {
         let text = format!(
-            "(version: 1, base: \"broadcast\", seed: 5, run: (blocks: 12, warm_up: 0), nodes: (count: 120, stake: Zipf(1)), network: \
+            "(version: 2, base: \"broadcast\", seed: 5, run: (blocks: 12, warm_up: 0), nodes: (count: 120, stake: Zipf(1)), network: \
              (gossip: Coded(redundancy: 1.2, by_stake: true, set: 8, part: \"1 kB\", fan_out: 10{repair})), consensus: \
              Broadcast(payload: \"64 kB\", interval: \"2 s\"), interventions: [(at: \"1 s\", change: Kill(Region(\"us-east-1\")))])"
         );

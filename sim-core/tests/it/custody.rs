@@ -99,7 +99,7 @@ fn stake_by_hardware_is_shared_within_a_class() {
 
 /// Small meshes and private blobs: while nearly half of the nodes are down, some subnets of others are cut off.
 const CUT_OFF: &str = r#"(
-  version: 1, base: "ethereum-2026", seed: 17,
+  version: 2, base: "ideal-ethereum", seed: 17,
   run: (blocks: 20, warm_up: 1),
   nodes: (count: 150, regions: { "us-east-1": 55, "eu-central-1": 45 }, hardware: "datacenter"),
   network: (gossip: Gossipsub(mesh: 3)),

@@ -40,7 +40,7 @@ fn nothing_gets_stuck_beside_a_block_and_who_was_down_catches_up() {
         let gossip = gossip.replace("Columns()", "Columns(custody: 64)");
         let run = |interventions: &str| {
             let text = format!(
-                "(version: 1, base: \"ethereum-2026\", seed: 3, run: (blocks: 6, warm_up: 0), nodes: (count: 40), network: (protocols: {{ \
+                "(version: 2, base: \"ideal-ethereum\", seed: 3, run: (blocks: 6, warm_up: 0), nodes: (count: 40), network: (protocols: {{ \
                  \"Block\": {gossip} }}), chain: (gas_limit: \"20 Mgas\"), workload: Fill(Calldata), interventions: [{interventions}])"
             );
             let scenario =

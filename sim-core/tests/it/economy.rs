@@ -334,7 +334,7 @@ fn liquidity_that_chases_the_fees_of_congested_venues_settles() {
 #[test]
 fn a_file_that_sets_one_field_of_the_economy_keeps_the_demand_of_its_preset() {
     let economy = |text: &str| {
-        let text = format!(r#"(version: 1, base: "rollups-2026", {text})"#);
+        let text = format!(r#"(version: 2, base: "rollups-2026", {text})"#);
         let (library, changes) = Default::default();
         let scenario = Scenario::parse(&text, std::path::Path::new("a.ron"), &library, &changes);
         scenario.expect("valid").base
@@ -349,7 +349,7 @@ fn a_file_that_sets_one_field_of_the_economy_keeps_the_demand_of_its_preset() {
 /// At 1 tx/s, fees of about 0.5 gwei for 50,000 gas are 2 ether a day.
 #[test]
 fn with_closing_a_venue_must_cover_its_costs_at_its_given_share() {
-    let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 2, warm_up: 0), nodes: (count: 12, hardware: "datacenter"),
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 0), nodes: (count: 12, hardware: "datacenter"),
         network: (topology: FullMesh), chain: (base_fee: "0.05 gwei"), workload: Empty,
         economy: (demand: (rate: "10 tx/s", mix: { "erc20": 1 }), equilibrium: Solve(funds: false), closing: true),
         rollups: [Fleet(name: "large", base_fee: "0.25 gwei", proof: Off, followers: 0),

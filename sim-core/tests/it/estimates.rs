@@ -8,7 +8,7 @@ use std::path::Path;
 
 fn model_of(preset: &str, set: &[&str]) -> Model {
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
-    let text = format!("(version: 1, base: \"{preset}\")");
+    let text = format!("(version: 2, base: \"{preset}\")");
     Scenario::parse(&text, Path::new(""), &Library::default(), &changes).expect("a sound scenario").base
 }
 

@@ -179,7 +179,7 @@ fn children_index_pages_and_a_serial_share_cost_what_the_profile_says() {
 fn parse_in(folder: &Path, sections: &str, set: &[&str]) -> Result<Scenario, String> {
     let (path, set) = (folder.join("test.ron"), set.iter().map(|setting| (*setting).to_owned()).collect());
     let text = format!(
-        r#"(version: 1, host: None, base: "ethereum-2026", run: (blocks: 6, warm_up: 1), network: (topology: FullMesh),
+        r#"(version: 2, host: None, base: "ideal-ethereum", run: (blocks: 6, warm_up: 1), network: (topology: FullMesh),
         nodes: (count: 8, hardware: "datacenter", stake: Equal), {sections})"#
     );
     let read = |text: &str, set| {

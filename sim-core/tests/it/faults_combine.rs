@@ -6,10 +6,10 @@ use sim_model::records::record::Part;
 use sim_report::bottleneck::Bottleneck;
 use sim_report::metrics::{self, Missing};
 
-const SLOTS: &str = r#"(version: 1, base: "ethereum-2026", run: (blocks: 30, warm_up: 10), workload: Empty,
+const SLOTS: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 30, warm_up: 10), workload: Empty,
     nodes: (count: 40, stake: Equal, hardware: "datacenter"),
     metrics: [(name: "offline_share", table: "node_blocks", statistic: Share, value: "next_down_ns <= slot_start_ns")])"#;
-const ALPENGLOW: &str = r#"(version: 1, base: "solana-alpenglow", run: (blocks: 40, warm_up: 4), nodes: (count: 20, stake: Equal), workload: Empty)"#;
+const ALPENGLOW: &str = r#"(version: 2, base: "solana-alpenglow", run: (blocks: 40, warm_up: 4), nodes: (count: 20, stake: Equal), workload: Empty)"#;
 const HEAVY_CHURN: &str = r#"Churn(online: Exponential("40 s"), offline: Exponential("20 s"))"#;
 
 #[test]
@@ -76,7 +76,7 @@ fn a_behaviour_that_is_replaced_at_once_draws_a_warning() {
 fn censors_who_build_no_block_draw_a_warning() {
     let warnings = |selector: &str| {
         warnings_of(
-            r#"(version: 1, base: "bsc")"#,
+            r#"(version: 2, base: "bsc")"#,
             &[&from_the_start([format!("Behave(of: {selector}, censors: 0.1)")])],
         )
     };
@@ -104,7 +104,7 @@ fn answers_use_the_quorum_of_the_chain() {
 #[test]
 fn a_change_of_nothing_loses_no_bytes() {
     let text =
-        r#"(version: 1, base: "mainnet", run: (blocks: 2, warm_up: 1), nodes: (count: 24), workload: Empty)"#;
+        r#"(version: 2, base: "mainnet", run: (blocks: 2, warm_up: 1), nodes: (count: 24), workload: Empty)"#;
     let [plain, changed] =
         ["interventions=[]", &from_the_start(["Latency(1)"])].map(|set| summary_of(text, &[set]));
     assert_eq!((plain.digest, plain.warnings), (changed.digest, changed.warnings));
@@ -112,7 +112,7 @@ fn a_change_of_nothing_loses_no_bytes() {
 
 #[test]
 fn free_riders_send_nothing_under_any_protocol() {
-    let text = r#"(version: 1, base: "broadcast", run: (blocks: 3, warm_up: 0), nodes: (count: 60),
+    let text = r#"(version: 2, base: "broadcast", run: (blocks: 3, warm_up: 0), nodes: (count: 60),
         network: (links: FairShare, topology: RandomRegular(degree: 20)), consensus: Broadcast(payload: "1 MB", interval: "20 s"),
         interventions: [(at: "0 s", change: Behave(of: Nodes(share: "80 %"), forwards: false))],
         metrics: [(name: "senders", table: "nodes", statistic: Sum, value: "1", filter: "sent_block_bytes > 50000")])"#;
@@ -158,7 +158,7 @@ fn execution_is_not_the_bottleneck_where_nothing_is_executed() {
 
 #[test]
 fn a_brief_outage_is_not_the_bottleneck_of_an_overloaded_chain() {
-    let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 20, warm_up: 1), nodes: (count: 20), network: (topology: FullMesh),
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 20, warm_up: 1), nodes: (count: 20), network: (topology: FullMesh),
         chain: (slot: "1 s", gas_limit: "20 Mgas"), workload: Fill(Transfers), execution: (speed: 0.005, pipeline: Deferred(blocks: 16)))"#;
     let outage =
         r#"interventions=[(at: "3 s", change: Kill(Node(3))), (at: "3010 ms", change: Restore(Node(3)))]"#;
@@ -167,7 +167,7 @@ fn a_brief_outage_is_not_the_bottleneck_of_an_overloaded_chain() {
 
 #[test]
 fn a_partition_during_the_warm_up_hides_no_backlog() {
-    let text = r#"(version: 1, base: "aptos", run: (blocks: 60, warm_up: 10), nodes: (count: 10), chain: (transaction_limit: 100),
+    let text = r#"(version: 2, base: "aptos", run: (blocks: 60, warm_up: 10), nodes: (count: 10), chain: (transaction_limit: 100),
         workload: Opaque(rate: "20000 tx/s"),
         interventions: [(at: "100 ms", change: Partition(Stake(share: "10 %"))), (at: "110 ms", change: Heal)])"#;
     assert!(
@@ -177,7 +177,7 @@ fn a_partition_during_the_warm_up_hides_no_backlog() {
 
 #[test]
 fn posting_is_the_bottleneck_of_a_rollup_that_cannot_pay_for_blobs() {
-    let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 6, warm_up: 2), nodes: (count: 24), workload: Empty,
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 6, warm_up: 2), nodes: (count: 24), workload: Empty,
         rollups: [Fleet(preset: "op-like", demand: (rate: "100 tx/s", mix: { "transfer": 1 }), proof: Off,
             batch: (max_delay: "12 s", throttle_at: "300 kB", throttle_block: "5 kB", max_blob_fee: "1 wei"))])"#;
     assert_eq!(estimated(text, &[], "rollup_tx_per_second"), "posting to the L1");
@@ -187,7 +187,7 @@ fn posting_is_the_bottleneck_of_a_rollup_that_cannot_pay_for_blobs() {
 
 #[test]
 fn batches_without_users_leave_a_further_chain_its_relays() {
-    let text = r#"(version: 1, base: "mainnet", run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty,
+    let text = r#"(version: 2, base: "mainnet", run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty,
         chain: (epochs: None), chains: [(name: "second")])"#;
     assert_eq!(run_text(text, &["chains.0.chain.batches=Certified"]).digest, run_text(text, &[]).digest);
 }

@@ -45,7 +45,7 @@ fn values(answers: &[CellAnswer]) -> Vec<f64> {
 }
 
 /// The payload takes a downlink 8 ms, or 800 ms where it is slowed down.
-const SOME_SLOW: &str = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm_up: 0),
+const SOME_SLOW: &str = r#"(version: 2, base: "broadcast", run: (blocks: 2, warm_up: 0),
   nodes: (count: 100, hardware: { "same": (up: "100 Gbit/s", down: "10 Mbit/s", cores: 1) }),
   network: (gossip: Direct), consensus: Broadcast(payload: "10 kB"),
   interventions: [(at: "1 ms", change: Bandwidth(factor: 0.01, of: Nodes(share: "10 %")))])"#;
@@ -102,7 +102,7 @@ fn a_range_may_start_at_zero() {
 #[test]
 fn zero_may_be_the_limit() {
     let dir = tempfile::tempdir().expect("a folder");
-    let blobs = r#"(version: 1, base: "ethereum-2026", run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty,
+    let blobs = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty,
         chain: (blobs: (others: 1)))"#;
     let asked = asked("chain.blobs.others=0..6", "blobs_per_block <= 0.5", &[]);
     let (results, _) = answers(dir.path(), blobs, &asked, 1).expect("an answer");
@@ -140,7 +140,7 @@ fn the_interval_covers_a_jump_beyond_the_interpolated_value() {
 
 #[test]
 fn the_limit_of_a_share_is_what_whole_nodes_make_of_it() {
-    const CRASHED: &str = r#"(version: 1, base: "solana-alpenglow", run: (blocks: 24, warm_up: 8), nodes: (count: 20, stake: Equal),
+    const CRASHED: &str = r#"(version: 2, base: "solana-alpenglow", run: (blocks: 24, warm_up: 8), nodes: (count: 20, stake: Equal),
         workload: Empty, interventions: [(at: "0 s", change: Kill(Stake(share: "10 %")))])"#;
     for precision_ppm in [50_000, 400_000] {
         let (dir, question) = (
@@ -155,7 +155,7 @@ fn the_limit_of_a_share_is_what_whole_nodes_make_of_it() {
 /// Blocks miss the fast path only if over 20 % of the stake is silent.
 #[test]
 fn a_metric_that_has_values_only_in_part_of_the_range_is_searched_there() {
-    const SILENT: &str = r#"(version: 1, base: "solana-alpenglow", run: (blocks: 8, warm_up: 4), nodes: (count: 10, stake: Equal),
+    const SILENT: &str = r#"(version: 2, base: "solana-alpenglow", run: (blocks: 8, warm_up: 4), nodes: (count: 10, stake: Equal),
         workload: Empty, interventions: [(at: "0 s", change: Behave(of: Stake(share: "10 %"), votes: false))],
         metrics: [(name: "slow_ms", table: "blocks", statistic: Mean, value: "final_p50_ns / 1e6", filter: "votes_stake / total_stake < 0.75")])"#;
     let (dir, question) = (
@@ -167,7 +167,7 @@ fn a_metric_that_has_values_only_in_part_of_the_range_is_searched_there() {
 
 /// Transfers fill the blocks; resources are ample except those that a test restricts.
 const FULL: &str = r#"(
-  version: 1, host: None, base: "ethereum-2026", seed: 3,
+  version: 2, host: None, base: "ideal-ethereum", seed: 3,
   run: (blocks: 2, warm_up: 1),
   nodes: (count: 12, regions: { "eu-central-1": 1 }),
   network: (topology: FullMesh, latency: "0.01x", bandwidth: "50x"),
@@ -178,7 +178,7 @@ const FULL: &str = r#"(
 
 /// A payload that one node sends to another.
 const LINE: &str = r#"(
-  version: 1, base: "broadcast", seed: 3,
+  version: 2, base: "broadcast", seed: 3,
   run: (blocks: 4, warm_up: 0),
   nodes: (count: 2, regions: { "eu-central-1": 1 },
     hardware: { "one": (share: 1, up: "8 Mbit/s", down: "8 Mbit/s", cores: 1, speed: 1.0) }),
@@ -318,7 +318,7 @@ fn what_has_no_limit_and_what_cannot_be_asked_is_told() {
 }
 
 /// Two blocks on a small random network, so that the limit differs much from seed to seed.
-const NOISY: &str = r#"(version: 1, base: "broadcast", run: (blocks: 2, warm_up: 0),
+const NOISY: &str = r#"(version: 2, base: "broadcast", run: (blocks: 2, warm_up: 0),
   nodes: (count: 16, regions: "ethereum-2026", hardware: { "fast": (share: 1, up: "100 Mbit/s", down: "100 Mbit/s", cores: 1),
     "slow": (share: 1, up: "20 Mbit/s", down: "50 Mbit/s", cores: 1) }),
   network: (topology: RandomRegular(degree: 4), gossip: Flood), consensus: Broadcast(payload: "500 kB", interval: "60 s"))"#;
@@ -371,7 +371,7 @@ fn too_few_blocks_for_a_share_are_reported_before_any_run() {
     let warnings = |blocks: u32| {
         let mut asked = asked("chain.gas_limit", "empty_share <= 5 %", &[]);
         asked.changes.set = vec![format!("run.blocks={blocks}")];
-        Question::read(Path::new("glamsterdam"), &asked).expect("a question").warnings()
+        Question::read(Path::new("ideal-glamsterdam"), &asked).expect("a question").warnings()
     };
     assert!(warnings(19)[0].contains("run.blocks=20") && warnings(20).is_empty());
 }

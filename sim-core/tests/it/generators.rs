@@ -33,7 +33,7 @@ fn text(place: &str, application: &str) -> String {
         _ => format!(r#"workload: Empty, rollups: [Fleet(preset: "{place}", count: 2, demand: {users})]"#),
     };
     format!(
-        "(version: 1, base: \"ethereum-2026\", run: (blocks: 3, warm_up: 1), nodes: (count: 24),\n{sections})"
+        "(version: 2, base: \"ideal-ethereum\", run: (blocks: 3, warm_up: 1), nodes: (count: 24),\n{sections})"
     )
 }
 

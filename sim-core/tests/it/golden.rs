@@ -169,8 +169,8 @@ presets! {
     aptos: ["nodes.count=30", "run.blocks=24"],
     broadcast: [],
     bsc: ["nodes.count=21", "run.blocks=16"],
-    ethereum_2026: [],
-    glamsterdam: [],
+    ideal_ethereum: [],
+    ideal_glamsterdam: [],
     hotstuff: ["run.blocks=12"],
     mainnet: ["workload.accounts=300"],
     mainnet_glamsterdam: ["workload.accounts=300"],
@@ -209,7 +209,7 @@ fn run_and_compare(run: &str, scenario: &Scenario, is_whole: bool) -> (Vec<RunRe
 }
 
 fn check_preset(name: &str, further: &[&str]) {
-    let text = format!(r#"(version: 1, base: "{name}")"#);
+    let text = format!(r#"(version: 2, base: "{name}")"#);
     let scenario = Scenario::parse(&text, Path::new("preset.ron"), &Library::default(), &reduced(further));
     let (_, moves) = run_and_compare(&format!("preset {name}"), &scenario.expect("a sound preset"), true);
     assert!(moves.is_empty(), "key metrics have moved:\n{}", moves.join("\n"));

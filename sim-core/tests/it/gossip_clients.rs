@@ -10,7 +10,7 @@ const RUST: &str = r#"network.connections.clients={"rust-libp2p": 1}"#;
 
 /// One message among 60 nodes with 30 peers each, on links of 20 Mbit/s.
 fn run(set: &[&str]) -> RunRecord {
-    let text = r#"(version: 1, base: "broadcast", run: (blocks: 1, warm_up: 0),
+    let text = r#"(version: 2, base: "broadcast", run: (blocks: 1, warm_up: 0),
         nodes: (count: 60, regions: "ethereum-2026", hardware: { "own": (up: "20 Mbit/s", down: "100 Mbit/s", cores: 1) }),
         network: (links: MaxMin, connections: (transport: Quic), topology: RandomRegular(degree: 30), gossip: Gossipsub()),
         consensus: Broadcast(payload: "1 MB", interval: "5 min"))"#;
@@ -106,7 +106,7 @@ fn pulled_chunks_arrive_about_once_and_sooner() {
 
 #[test]
 fn a_node_fetches_the_block_whose_chunks_expired_while_it_paused() {
-    let text = r#"(version: 1, base: "ethereum-2026", seed: 1, run: (blocks: 6, warm_up: 0), nodes: (count: 40, stake: Equal),
+    let text = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 6, warm_up: 0), nodes: (count: 40, stake: Equal),
         chain: (gas_limit: "1 Mgas"), workload: Fill(Calldata), host: (pause: "300 ms", pause_every: "2 s"),
         network: (protocols: { "Block": Chunks(push: 0) }))"#;
     let mut simulation = Simulation::of(resolved(text, &[]).unwrap().base).unwrap();

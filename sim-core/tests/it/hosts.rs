@@ -125,7 +125,7 @@ fn a_leader_fills_its_build_time_with_what_its_host_executes_on_average() {
 
 #[test]
 fn a_handover_of_leaders_costs_what_it_does_on_mainnet() {
-    let text = r#"(version: 1, base: "solana-alpenglow", seed: 1, run: (blocks: 64, warm_up: 8), nodes: (count: 40))"#;
+    let text = r#"(version: 2, base: "solana-alpenglow", seed: 1, run: (blocks: 64, warm_up: 8), nodes: (count: 40))"#;
     let record = run_text(text, &["chain.slot=200 ms"]);
     assert_within(metric(&record, "block_interval_ms"), 206.0, 220.0);
 }
@@ -286,7 +286,7 @@ fn impossible_hosts_are_refused_and_idle_keys_named() {
 }
 
 fn hosts_of(preset: &str, set: &[&str]) -> HostModel {
-    parse(&format!("(version: 1, base: {preset:?})"), set).unwrap().model().host
+    parse(&format!("(version: 2, base: {preset:?})"), set).unwrap().model().host
 }
 
 #[test]
@@ -311,7 +311,7 @@ fn the_hosts_of_a_preset_yield_to_what_a_scenario_sets() {
     assert_eq!(costs(&[r#"nodes.clients={"geth": 1, "reth": 1}"#]), (35, 1));
     assert_eq!(costs(&["host.classes.1.execution_p90=4", "host.execution_p90=1"]), (35, 3));
     assert_eq!(hosts_of("mainnet", &["host=None"]), HostModel::default());
-    assert!(!warnings_of(r#"(version: 1, base: "mainnet", nodes: (count: 22))"#, &[]).contains("host"));
+    assert!(!warnings_of(r#"(version: 2, base: "mainnet", nodes: (count: 22))"#, &[]).contains("host"));
     let class = r#"(of: Node(0), pause: "20 ms")"#;
     let mut appended = hosts_of("mainnet", &[&format!("host.classes.3={class}")]);
     assert_eq!(appended.classes.len(), 4);

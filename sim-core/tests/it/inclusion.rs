@@ -4,7 +4,7 @@ use crate::common::uniform::{measured, number, parse, run_text, summary_of, warn
 use sim_scenario::presets;
 
 /// A message takes 10 ms, bundles close every 20 ms, and nothing else takes time.
-const IDLE: &str = r#"(version: 1, host: None, base: "PRESET", run: (blocks: 40, warm_up: 4), execution: (speed: 1000),
+const IDLE: &str = r#"(version: 2, host: None, base: "PRESET", run: (blocks: 40, warm_up: 4), execution: (speed: 1000),
     nodes: (count: 16, regions: "even", stake: Equal, hardware: { "fast": (up: "1000 Gbit/s", down: "1000 Gbit/s", cores: 8) }),
     network: (latency: "uniform-100ms", latency_scale: 0.1, jitter: Off, links: Fifo, connections: (), topology: FullMesh,
         gossip: Direct, forward: AfterHeaderCheck(check: "0 ms")),
@@ -40,9 +40,9 @@ fn every_preset_meets_the_closed_form() {
             // The proposer stops taking bids before its block is due.
             "bsc" => (&[], 450.0, 35.0),
             "hotstuff" => (&[], 1_000.0, 0.0),
-            "ethereum-2026" => (&[], 12_000.0, 0.0),
+            "ideal-ethereum" => (&[], 12_000.0, 0.0),
             // The payload is revealed at the attestation deadline.
-            "glamsterdam" => (&[], 12_000.0, 3_000.0),
+            "ideal-glamsterdam" => (&[], 12_000.0, 3_000.0),
             "mainnet-glamsterdam" => (&FIXED_PUBLICATION, 12_000.0, 3_000.0),
             // The signature goes to the relay.
             "mainnet" => (&FIXED_PUBLICATION, 12_000.0, 1_010.0),
@@ -95,7 +95,7 @@ fn bundles_are_sent_ahead_of_optimistic_leaders() {
 #[test]
 fn a_default_bundle_that_outlasts_a_block_and_a_fee_that_no_account_can_pay_draw_warnings() {
     let warnings =
-        |preset: &str, set: &str| warnings_of(&format!(r#"(version: 1, base: "{preset}")"#), &[set]);
+        |preset: &str, set: &str| warnings_of(&format!(r#"(version: 2, base: "{preset}")"#), &[set]);
     assert!(warnings("monad", "workload.delivery=Gossip").contains("a bundle every 1 s"));
     assert!(!warnings("mainnet", "workload.delivery=Gossip").contains("a bundle every 1 s"));
     assert!(warnings("mainnet", "workload.max_fee=100000 gwei").contains("an account has 1,000 ETH"));
@@ -103,7 +103,7 @@ fn a_default_bundle_that_outlasts_a_block_and_a_fee_that_no_account_can_pay_draw
 
 /// A quarter of the blocks are full by chance.
 /// Blocks of five transfers every 20 ms, and a backlog of 800 that users left in the first 400 ms.
-const BACKLOG: &str = r#"(version: 1, host: None, base: "hotstuff", run: (blocks: 40, warm_up: 30), nodes: (count: 7, regions: "even"),
+const BACKLOG: &str = r#"(version: 2, host: None, base: "hotstuff", run: (blocks: 40, warm_up: 30), nodes: (count: 7, regions: "even"),
     network: (latency: "uniform-100ms", latency_scale: 0.01, jitter: Off, topology: FullMesh),
     chain: (slot: "20 ms", gas_limit: "110 kgas", fee_market: Eip1559(denominator: 1000000)),
     workload: Users(rate: "2000 tx/s", accounts: 500, mix: { "transfer": 1 }, bundle: "30 ms"),
@@ -121,7 +121,7 @@ fn a_backlog_fills_every_block_until_it_has_drained() {
 /// Their gas limits exceed the gas that they use, so a block's gas limit of them does not fill it.
 #[test]
 fn a_backlog_of_token_transfers_fills_every_block() {
-    let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 16, warm_up: 8),
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 16, warm_up: 8),
         nodes: (count: 8, regions: { "eu-central-1": 1 }, hardware: "datacenter", stake: Equal), network: (topology: FullMesh),
         chain: (slot: "1 s", gas_limit: "10 Mgas", base_fee: "1 wei", fee_market: Eip1559(denominator: 1000000)),
         workload: Users(rate: "2000 tx/s", mix: { "erc20": 1 }, delivery: Leaders(1), bundle: "20 ms"),
@@ -133,7 +133,7 @@ fn a_backlog_of_token_transfers_fills_every_block() {
 /// Views alternate between 2 s and 2.4 s, so that an RPC node's estimate of the slot goes back and forth.
 #[test]
 fn no_leader_is_skipped_when_the_pace_varies() {
-    let text = r#"(version: 1, host: None, base: "monad", seed: 3, run: (blocks: 40, warm_up: 1), nodes: (count: 7, stake: Equal, regions: "even"),
+    let text = r#"(version: 2, host: None, base: "monad", seed: 3, run: (blocks: 40, warm_up: 1), nodes: (count: 7, stake: Equal, regions: "even"),
         network: (latency: "uniform-100ms", jitter: Off, latency_scale: 12, gossip: Direct, topology: FullMesh, links: Fifo),
         chain: (slot: "2 s"), consensus: Voting(timeout: "16 s", quorum: "60 %", fast: "80 %", certificates: true, window: 2, optimistic: InWindow,
           pipelined: false, votes_to: All, paced_votes: false, recovers: false),
@@ -149,7 +149,7 @@ fn no_leader_is_skipped_when_the_pace_varies() {
 
 #[test]
 fn a_trace_of_packet_loss_hardly_delays_bids() {
-    let text = r#"(version: 1, base: "bsc", run: (blocks: 32, warm_up: 8))"#;
+    let text = r#"(version: 2, base: "bsc", run: (blocks: 32, warm_up: 8))"#;
     let [lossless, lossy] = ["network.connections.loss=0", "network.connections.loss=0.000001"]
         .map(|loss| number(&summary_of(text, &[loss]), "user_included_p50_ms"));
     assert!(lossy < 1.05 * lossless, "{lossy} and {lossless} ms");
@@ -169,7 +169,7 @@ fn bundles_that_miss_leaders_draw_a_warning() {
 
 #[test]
 fn one_full_block_at_the_end_is_no_backlog() {
-    let text = r#"(version: 1, base: "monad", run: (blocks: 24, warm_up: 4), nodes: (count: 12),
+    let text = r#"(version: 2, base: "monad", run: (blocks: 24, warm_up: 4), nodes: (count: 12),
         chain: (gas_limit: "500 kgas", fee_market: Eip1559(denominator: 1000000)),
         workload: Users(rate: "62 tx/s", accounts: 5000, mix: { "transfer": 1 }, max_fee: "100000 gwei"))"#;
     assert_eq!(number(&summary_of(text, &["seed=3"]), "user_included_share"), 1.0);
@@ -179,7 +179,7 @@ fn one_full_block_at_the_end_is_no_backlog() {
 fn a_healthy_chain_finalises_the_last_transactions_of_a_run() {
     for preset in ["monad", "bsc", "solana-alpenglow", "hotstuff", "aptos"] {
         let text = format!(
-            r#"(version: 1, base: "{preset}", run: (blocks: 16, warm_up: 4), nodes: (count: 21),
+            r#"(version: 2, base: "{preset}", run: (blocks: 16, warm_up: 4), nodes: (count: 21),
             workload: Users(rate: "20 tx/s", accounts: 200, mix: {{ "transfer": 1 }}, max_fee: "1000 gwei"),
             metrics: [(name: "final_ms", table: "transactions", statistic: Mean, value: "(final_ns - submitted_ns) / 1e6")])"#
         );

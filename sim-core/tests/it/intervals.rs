@@ -18,7 +18,7 @@ use std::num::NonZeroUsize;
 const COVERAGE_MIN: f64 = 0.9;
 
 /// Builders withhold 3 % of the payloads.
-const WITHHOLDING: &str = r#"(version: 1, base: "glamsterdam", seed: 1, answer: "empty_share", workload: Empty,
+const WITHHOLDING: &str = r#"(version: 2, base: "ideal-glamsterdam", seed: 1, answer: "empty_share", workload: Empty,
     run: (blocks: 10, warm_up: 1, replications: 3), nodes: (count: 24),
     consensus: Slots(aggregate_by: "6 s", boost: 0.4, payload: Later(due: "6 s", votes: "9 s", builders: 4, withheld: 0.03)))"#;
 
@@ -119,7 +119,7 @@ fn a_change_from_the_base_is_covered_and_not_too_often() {
 
 #[test]
 fn a_constant_delay_is_an_uncertain_share_of_an_uncertain_base() {
-    let text = r#"(version: 1, host: None, base: "ethereum-2026", seed: 1, answer: "arrived_p50_ms", nodes: (count: 24), workload: Empty,
+    let text = r#"(version: 2, host: None, base: "ideal-ethereum", seed: 1, answer: "arrived_p50_ms", nodes: (count: 24), workload: Empty,
         run: (blocks: 3, warm_up: 0, replications: 3), chain: (publication: (at: "0 s", missed: 0)),
         compare: [("later", { "chain.publication.at": "500 ms" })])"#;
     let table = run(text, &[], Probing::Never).analysis.table;
@@ -149,7 +149,7 @@ fn a_change_in_a_share_of_votes_is_covered() {
 /// One of twelve leaders publishes late, and a run has so few turns that most tables have one such turn or none.
 #[test]
 fn shares_and_counts_of_what_one_leader_causes_are_covered() {
-    let text = r#"(version: 1, host: None, base: "hotstuff", nodes: (count: 12), chain: (slot: "1 s"), network: (latency: "uniform-100ms",
+    let text = r#"(version: 2, host: None, base: "hotstuff", nodes: (count: 12), chain: (slot: "1 s"), network: (latency: "uniform-100ms",
         latency_scale: 0.1, jitter: Off, topology: FullMesh, gossip: Direct), workload: Opaque(rate: "30 tx/s", bundle: "200 ms"),
         interventions: [(at: "0 s", change: Behave(of: Node(0), publishes_late: "300 ms"))],
         metrics: [
@@ -194,7 +194,7 @@ fn nominal_95_percent_intervals_of_simulated_shares_and_tails_cover_the_truth() 
         assert!(covered >= COVERAGE_MIN);
     }
     // The p95 depends on whether a proposer has a slow link.
-    let uneven = r#"(version: 1, base: "ethereum-2026", run: (blocks: 10, warm_up: 1), nodes: (count: 24),
+    let uneven = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 10, warm_up: 1), nodes: (count: 24),
         chain: (gas_limit: "10 Mgas"), workload: Fill(Calldata))"#;
     let (runs, p95) = (run(uneven, &[seeds], Probing::Never).arms.remove(0).1, metric("verified_p95_ms"));
     let values: Vec<f64> = Observation::of_runs(p95, &runs)
@@ -232,7 +232,7 @@ fn a_sweep_stores_the_same_bounds() {
 }
 
 fn bottleneck_of_stale_blocks(set: &[&str]) -> Bottleneck {
-    let tight = r#"(version: 1, host: None, base: "ethereum-2026", seed: 2, answer: "stale_share", nodes: (count: 24),
+    let tight = r#"(version: 2, host: None, base: "ideal-ethereum", seed: 2, answer: "stale_share", nodes: (count: 24),
         run: (blocks: 20, warm_up: 1, replications: 3), workload: Fill(Calldata),
         chain: (slot: "1 s", gas_limit: "10 Mgas", build_ahead: "0 s"))"#;
     run(tight, set, Probing::Always).analysis.bottleneck

@@ -10,7 +10,7 @@ const STREAMS: [&str; 3] = [
     "chain.slot=400 ms",
     "chain.slices=8",
 ];
-const BSC: &str = r#"(version: 1, base: "bsc", run: (blocks: 336, warm_up: 16), workload: Empty)"#;
+const BSC: &str = r#"(version: 2, base: "bsc", run: (blocks: 336, warm_up: 16), workload: Empty)"#;
 
 fn intervals_ms(record: &RunRecord) -> Vec<u64> {
     intervals_ns(record).into_iter().map(|ns| ns / 1_000_000).collect()
@@ -53,7 +53,7 @@ fn a_leader_that_streams_takes_transactions_and_sends_slices_until_its_slot_ends
 
 #[test]
 fn solana_misses_short_slots_by_its_handover() {
-    let text = r#"(version: 1, base: "solana-alpenglow", run: (blocks: 160), nodes: (count: 20), chain: (slot: "200 ms"), workload: Empty)"#;
+    let text = r#"(version: 2, base: "solana-alpenglow", run: (blocks: 160), nodes: (count: 20), chain: (slot: "200 ms"), workload: Empty)"#;
     let [usual, fast] = ["InWindow", "Always"].map(|rule| {
         number(&summary_of(text, &[&format!("consensus.optimistic={rule}")]), "block_interval_ms")
     });
@@ -127,7 +127,7 @@ fn blocks_need_a_majority_of_the_validators_and_return_after_a_partition() {
 
 #[test]
 fn aptos_is_as_fast_as_its_network_and_its_execution() {
-    let text = r#"(version: 1, base: "aptos", run: (blocks: 40, warm_up: 20), workload: Empty,
+    let text = r#"(version: 2, base: "aptos", run: (blocks: 40, warm_up: 20), workload: Empty,
         nodes: (count: 20, regions: { "eu-central-1": 50, "eu-west-2": 25, "us-east-1": 15, "ap-northeast-1": 10 }))"#;
     let interval_ms = |set: &[&str]| number(&summary_of(text, set), "block_interval_ms");
     assert!(interval_ms(&[]) < 50.0);

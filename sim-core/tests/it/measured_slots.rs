@@ -231,7 +231,7 @@ fn the_preset_mainnet_publishes_later_with_more_blobs() {
 
 #[test]
 fn with_epochs_and_local_blocks_14_more_blobs_are_published_later_by_14_ms_each() {
-    let text = r#"(version: 1, base: "mainnet", seed: 1, run: (blocks: 32, warm_up: 2), nodes: (count: 24), workload: Empty,
+    let text = r#"(version: 2, base: "mainnet", seed: 1, run: (blocks: 32, warm_up: 2), nodes: (count: 24), workload: Empty,
         chain: (epochs: (slots: 4, until_final: false), attestations: (validators: 4096)))"#;
     let mean_ms = |blobs: &str| {
         let times = published_ms(&run_text(text, &[blobs]));
@@ -248,13 +248,13 @@ fn with_epochs_and_local_blocks_14_more_blobs_are_published_later_by_14_ms_each(
 fn missed_slots_alone_say_that_they_bring_mainnets_times() {
     let warns = |base: &str, more: &[&str]| {
         let set = [&["chain.publication.missed=0.05"], more].concat();
-        warnings_of(&format!(r#"(version: 1, base: "{base}")"#), &set)
+        warnings_of(&format!(r#"(version: 2, base: "{base}")"#), &set)
             .contains("as late in their slots as on mainnet")
     };
-    assert!(warns("ethereum-2026", &[]));
+    assert!(warns("ideal-ethereum", &[]));
     assert!(
-        !warns("ethereum-2026", &["chain.publication.at=0 s"])
-            && !warns("ethereum-2026", &["chain.publication.slots=mainnet"])
+        !warns("ideal-ethereum", &["chain.publication.at=0 s"])
+            && !warns("ideal-ethereum", &["chain.publication.slots=mainnet"])
     );
     assert!(!warns("mainnet", &[]) && !warns("mainnet-glamsterdam", &[]));
 }

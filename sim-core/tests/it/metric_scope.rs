@@ -27,7 +27,7 @@ const EPOCHS: &str = r#"base: "mainnet", run: (blocks: 16, warm_up: 2),
         attestations: (validators: 192)), consensus: Slots(committees: 1), workload: Empty"#;
 
 /// One rollup on a small L1.
-const ROLLUP: &str = r#"base: "ethereum-2026", run: (blocks: 6, warm_up: 1), nodes: (count: 8, hardware: "datacenter"),
+const ROLLUP: &str = r#"base: "ideal-ethereum", run: (blocks: 6, warm_up: 1), nodes: (count: 8, hardware: "datacenter"),
     network: (topology: FullMesh), workload: Empty, rollups: [Fleet(preset: "op-like", proof: Off, batch: (max_delay: "12 s"),
         demand: (rate: "2 tx/s", accounts: 50, mix: { "transfer": 1 }))]"#;
 

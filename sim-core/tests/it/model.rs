@@ -9,7 +9,7 @@ use std::path::Path;
 
 fn scenario(preset: &str, keys: &str) -> Scenario {
     let text =
-        format!("(version: 1, base: {preset:?}, nodes: (count: 30), run: (blocks: 2, warm_up: 0), {keys})");
+        format!("(version: 2, base: {preset:?}, nodes: (count: 30), run: (blocks: 2, warm_up: 0), {keys})");
     Scenario::parse(&text, Path::new("test"), &Library::default(), &Changes::default()).unwrap()
 }
 
@@ -29,7 +29,7 @@ fn fields_that_exclude_each_other_are_refused_by_name() {
 #[test]
 fn models_run_with_the_fields_that_a_program_has_assigned() {
     let keys = r#"workload: Users(rate: "2 tx/s", accounts: 50)"#;
-    let base = scenario("ethereum-2026", keys).model();
+    let base = scenario("ideal-ethereum", keys).model();
     let (mut far, mut forked) = (base.clone(), base.clone());
     far.network.latency_scale_ppm = 2_000_000;
     forked.chains[0].limits.fork = Fork::Amsterdam;
@@ -37,7 +37,7 @@ fn models_run_with_the_fields_that_a_program_has_assigned() {
     // The same three, each written as a scenario and run alone.
     let alone = ["", ", network: (latency_scale: 2)", ", chain: (fork: Amsterdam)"].map(|change| {
         let mut simulation =
-            Simulation::of(scenario("ethereum-2026", &format!("{keys}{change}")).base).unwrap();
+            Simulation::of(scenario("ideal-ethereum", &format!("{keys}{change}")).base).unwrap();
         simulation.run().unwrap();
         simulation.finish().digest
     });

@@ -18,7 +18,7 @@ pub fn run(text: &str) -> RunRecord {
 /// Node 0 publishes 1 MB at 30, 60 and 90 s. Links carry it in 8 s, and nodes are 50 ms apart.
 fn slow(links: &str, gossip: &str, interventions: &str) -> RunRecord {
     run(&format!(
-        r#"(version: 1, base: "broadcast", run: (blocks: 3, warm_up: 0),
+        r#"(version: 2, base: "broadcast", run: (blocks: 3, warm_up: 0),
         nodes: (count: 2, regions: "even", stake: Given([1, 0]),
           hardware: {{ "slow": (up: "1 Mbit/s", down: "1 Mbit/s", cores: 1) }}),
         network: (latency: "uniform-100ms", latency_scale: 0.5, jitter: Off, topology: FullMesh,
@@ -111,7 +111,7 @@ fn repair_does_not_repeat_parts_in_flight_but_replaces_lost_ones() {
 fn gossipsub_answers_a_peer_at_most_three_times() {
     // A payload is announced 20 times within one round trip.
     let record = run(
-        r#"(version: 1, base: "broadcast", run: (blocks: 1, warm_up: 0), nodes: (count: 6, regions: "even"),
+        r#"(version: 2, base: "broadcast", run: (blocks: 1, warm_up: 0), nodes: (count: 6, regions: "even"),
         network: (latency: "uniform-100ms", latency_scale: 10, topology: FullMesh, gossip: Gossipsub(mesh: 2,
           flood_publish: false, heartbeat: "100 ms", history_gossip: 20, history_length: 60)),
         consensus: Broadcast(payload: "10 kB", interval: "30 s"))"#,
@@ -133,7 +133,7 @@ fn small_erasure_coded_items_survive_relays_that_are_down() {
     ] {
         for bytes in [100, 500, 1_000, 2_000, 5_000] {
             let record = run(&format!(
-                r#"(version: 1, base: "broadcast", run: (blocks: 100, warm_up: 0), nodes: (count: 10, stake: {stake}),
+                r#"(version: 2, base: "broadcast", run: (blocks: 100, warm_up: 0), nodes: (count: 10, stake: {stake}),
                 network: (topology: FullMesh, gossip: Coded(redundancy: 2.5, {options})),
                 consensus: Broadcast(payload: "{bytes} B", interval: "1 s"), interventions: [{kills}])"#
             ));
@@ -153,7 +153,7 @@ fn overloaded_uplinks_are_never_busy_for_longer_than_the_run() {
     for links in LINKS {
         for change in ["Bandwidth(factor: 1)", "Bandwidth(factor: 0.01)", "Kill(Node(3))"] {
             let record = run(&format!(
-                r#"(version: 1, base: "ethereum-2026", run: (blocks: 4, warm_up: 0), workload: Empty,
+                r#"(version: 2, base: "ideal-ethereum", run: (blocks: 4, warm_up: 0), workload: Empty,
                 nodes: (count: 30, stake: Equal, hardware: {{ "slow": (up: "1 Mbit/s", down: "2 Mbit/s", cores: 4) }}),
                 network: (links: {links}, gossip: Flood), chain: (slot: "4 s", attest_by: "1 s", build_ahead: "1 s"),
                 consensus: Slots(vote: "3072 B", aggregate: "512 KiB", committees: 8, aggregate_by: "2 s"),

@@ -120,7 +120,7 @@ fn a_small_message_waits_in_the_buffer_that_a_stream_fills() {
 }
 
 fn model_of(set: &[&str]) -> Result<Model, ScenarioError> {
-    let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 3, warm_up: 1), nodes: (count: 40),
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 3, warm_up: 1), nodes: (count: 40),
         network: (connections: (transport: Quic, loss: 0.001)), chain: (gas_limit: "20 Mgas"), workload: Fill(Calldata))"#;
     Ok(resolved(text, set)?.base)
 }
@@ -131,7 +131,7 @@ pub fn resolved(text: &str, set: &[&str]) -> Result<Scenario, ScenarioError> {
 }
 
 fn preset(set: &[&str]) -> NetworkModel {
-    resolved(r#"(version: 1, base: "ethereum-2026")"#, set).unwrap().model().network
+    resolved(r#"(version: 2, base: "ideal-ethereum")"#, set).unwrap().model().network
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn an_arm_that_leaves_the_validated_model_is_warned_about() {
 
 #[test]
 fn the_loss_of_a_class_slows_only_its_own_connections_and_counts_as_congestion_control() {
-    let text = r#"(version: 1, base: "broadcast", run: (blocks: 1, warm_up: 0),
+    let text = r#"(version: 2, base: "broadcast", run: (blocks: 1, warm_up: 0),
         nodes: (count: 10, regions: "ethereum-2026", stake: ByHardware({ "clean": 1, "lossy": 0 }), hardware: {
             "clean": (up: "100 Gbit/s", down: "100 Gbit/s", cores: 1), "lossy": (up: "100 Gbit/s", down: "100 Gbit/s", cores: 1) }),
         network: (links: MaxMin, latency: "aws-2026", jitter: Off, topology: FullMesh, gossip: Direct,
@@ -201,7 +201,7 @@ fn the_loss_of_a_class_slows_only_its_own_connections_and_counts_as_congestion_c
 
 #[test]
 fn erasure_coded_chunks_are_lost_at_the_rate_of_packets() {
-    let text = r#"(version: 1, base: "broadcast", run: (blocks: 4, warm_up: 0), nodes: (count: 100),
+    let text = r#"(version: 2, base: "broadcast", run: (blocks: 4, warm_up: 0), nodes: (count: 100),
         network: (connections: (loss: 0.1), gossip: Coded(redundancy: 2)), consensus: Broadcast(payload: "200 kB", interval: "20 s"))"#;
     let run = |set: &[&str]| {
         let scenario = resolved(text, set).unwrap();

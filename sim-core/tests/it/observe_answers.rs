@@ -8,7 +8,7 @@ use std::path::Path;
 
 /// Runs a scenario that consists of the common first lines and the given text.
 fn run(folder: &Path, body: &str) -> Vec<RunRecord> {
-    let text = format!("(version: 1, base: \"ethereum-2026\", seed: 5,\n{body})");
+    let text = format!("(version: 2, base: \"ideal-ethereum\", seed: 5,\n{body})");
     let path = folder.join("mine.ron");
     let scenario = Scenario::parse(&text, &path, &Library::of(&path), &Changes::default());
     let models = scenario.unwrap_or_else(|error| panic!("{body}: {error}")).models();

@@ -15,7 +15,7 @@ fn scenario(text: &str, set: &[&str]) -> Scenario {
 }
 
 fn model(base: &str, keys: &str, set: &[&str]) -> Model {
-    scenario(&format!("(version: 1, base: {base:?}, {keys})"), set).model()
+    scenario(&format!("(version: 2, base: {base:?}, {keys})"), set).model()
 }
 
 /// The value in effect at a path, in RON.
@@ -30,7 +30,7 @@ fn measured(model: Model, metric: &str) -> f64 {
 }
 
 fn arrived_p95_ms(network: &str) -> f64 {
-    measured(model("ethereum-2026", &format!("{PLAIN}, network: ({network})"), &[]), "arrived_p95_ms")
+    measured(model("ideal-ethereum", &format!("{PLAIN}, network: ({network})"), &[]), "arrived_p95_ms")
 }
 
 #[test]
@@ -49,7 +49,7 @@ fn the_presets_own_gossip_changes_nothing_and_another_mesh_reaches_every_client(
         let network = format!(
             r#"network: (connections: (clients: {{ "lighthouse": 1 }}), gossip: Gossipsub(mesh: {mesh}, idontwant: false))"#
         );
-        measured(model("ethereum-2026", &format!("{PLAIN}, {network}"), &[]), "duplicates_per_item")
+        measured(model("ideal-ethereum", &format!("{PLAIN}, {network}"), &[]), "duplicates_per_item")
     };
     let (five_peers, ten_peers) = (duplicates(8), duplicates(16));
     assert!(five_peers < 5.0 && (5.0..10.0).contains(&ten_peers), "{five_peers} and {ten_peers}");
@@ -66,7 +66,7 @@ fn more_users_keep_the_presets_mix() {
 #[test]
 fn inclusion_lists_leave_the_payload_apart_from_its_block() {
     let keys = "run: (blocks: 6, warm_up: 2), nodes: (count: 60), workload: Fill(Mainnet), consensus: Slots(inclusion_lists: 16)";
-    let accepted_ms = measured(model("glamsterdam", keys, &[]), "accepted_p95_ms");
+    let accepted_ms = measured(model("ideal-glamsterdam", keys, &[]), "accepted_p95_ms");
     // Votes wait only for the consensus block of 32 KiB. With the payload and its execution, they wait for over a second.
     assert!((200.0..300.0).contains(&accepted_ms), "{accepted_ms}");
 }
@@ -83,12 +83,16 @@ fn a_timeout_that_never_expires_leaves_finality_as_it_is() {
 #[test]
 fn a_file_a_group_on_the_command_line_and_a_path_agree() {
     let cases = [
-        ("ethereum-2026", "network: (connections: (loss: 0.005))", "network.connections.loss=0.005"),
+        ("ideal-ethereum", "network: (connections: (loss: 0.005))", "network.connections.loss=0.005"),
         ("mainnet", r#"workload: Users(rate: "36 tx/s")"#, "workload.rate=36 tx/s"),
         ("rollups-2026", r#"workload: Users(rate: "36 tx/s")"#, "workload.rate=36 tx/s"),
         ("rollups-2026", "chain: (blobs: (max: 30))", "chain.blobs.max=30"),
         ("rollups-2026", r#"chain: (blobs: "bpo1")"#, "chain.blobs.schedule=bpo1"),
-        ("glamsterdam", "consensus: Slots(payload: Later(committee: 64))", "consensus.payload.committee=64"),
+        (
+            "ideal-glamsterdam",
+            "consensus: Slots(payload: Later(committee: 64))",
+            "consensus.payload.committee=64",
+        ),
         ("monad", r#"nodes: (hardware: { "validator": (cores: 4) })"#, "nodes.hardware.validator.cores=4"),
         ("monad", r#"network: (latency: "2x")"#, "network.latency_scale=2"),
         (
@@ -144,8 +148,11 @@ fn a_choice_that_is_named_anew_starts_from_the_preset() {
 
 #[test]
 fn the_deadlines_of_a_preset_follow_the_slot() {
-    let short =
-        model("glamsterdam", r#"chain: (slot: "6 s"), consensus: Slots(payload: Later(builders: 4))"#, &[]);
+    let short = model(
+        "ideal-glamsterdam",
+        r#"chain: (slot: "6 s"), consensus: Slots(payload: Later(builders: 4))"#,
+        &[],
+    );
     let paths =
         ["chain.attest_by", "consensus.aggregate_by", "consensus.payload.due", "consensus.payload.votes"];
     assert_eq!(
@@ -156,7 +163,7 @@ fn the_deadlines_of_a_preset_follow_the_slot() {
 
 #[test]
 fn unsetting_a_key_that_is_not_set_changes_nothing() {
-    for (base, keys) in [("rollups-2026", "seed: 1"), ("ethereum-2026", "network: (connections: None)")] {
+    for (base, keys) in [("rollups-2026", "seed: 1"), ("ideal-ethereum", "network: (connections: None)")] {
         for key in ["window=None", "slow_start=None", "validation=None", "loss=None", "loss=0"] {
             assert!(
                 model(base, keys, &[&format!("network.connections.{key}")]) == model(base, keys, &[]),
@@ -171,7 +178,7 @@ fn unsetting_a_key_that_is_not_set_changes_nothing() {
 fn more_loss_never_lowers_that_of_a_class() {
     let losses_ppm = |loss: &str| {
         let network =
-            model("ethereum-2026", "seed: 1", &[&format!("network.connections.loss={loss}")]).network;
+            model("ideal-ethereum", "seed: 1", &[&format!("network.connections.loss={loss}")]).network;
         let home_ppm: u64 = network
             .transport
             .unwrap()
@@ -191,10 +198,10 @@ fn more_loss_never_lowers_that_of_a_class() {
 #[test]
 fn a_path_reaches_into_what_a_further_chain_inherits_and_into_the_name_of_a_fork() {
     let chain = |keys: &str| format!(r#"nodes: (count: 30), chains: [(name: "second", {keys})]"#);
-    let by_path = model("ethereum-2026", &chain(""), &["chains.0.workload.rate=5 tx/s"]);
-    assert!(by_path == model("ethereum-2026", &chain(r#"workload: Users(rate: "5 tx/s")"#), &[]));
-    let by_path = model("ethereum-2026", r#"chain: (blobs: "bpo1")"#, &["chain.blobs.others=3"]);
-    assert!(by_path == model("ethereum-2026", r#"chain: (blobs: (schedule: "bpo1", others: 3))"#, &[]));
+    let by_path = model("ideal-ethereum", &chain(""), &["chains.0.workload.rate=5 tx/s"]);
+    assert!(by_path == model("ideal-ethereum", &chain(r#"workload: Users(rate: "5 tx/s")"#), &[]));
+    let by_path = model("ideal-ethereum", r#"chain: (blobs: "bpo1")"#, &["chain.blobs.others=3"]);
+    assert!(by_path == model("ideal-ethereum", r#"chain: (blobs: (schedule: "bpo1", others: 3))"#, &[]));
 }
 
 #[test]

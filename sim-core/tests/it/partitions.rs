@@ -34,7 +34,7 @@ fn partitions_do_not_change_bft() {
 
 #[test]
 fn partitions_do_not_change_slots_with_delayed_payloads() {
-    assert_invariant_with_and_without_an_outage("glamsterdam", [30, 70]);
+    assert_invariant_with_and_without_an_outage("ideal-glamsterdam", [30, 70]);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::path::Path;
 
 fn parse(network: &str, nodes: u32, consensus: &str) -> Result<Scenario, String> {
     let text = format!(
-        "(version: 1, base: \"broadcast\", seed: 2, run: (blocks: 3, warm_up: 0), nodes: (count: {nodes}, regions: \"even\", \
+        "(version: 2, base: \"broadcast\", seed: 2, run: (blocks: 3, warm_up: 0), nodes: (count: {nodes}, regions: \"even\", \
          hardware: {{ \"same\": (up: \"100 Mbit/s\", down: \"100 Mbit/s\", cores: 4) }}), network: (latency: \
          \"uniform-100ms\", jitter: Off, links: Fifo, connections: (), {network}), consensus: {consensus})"
     );
@@ -128,7 +128,7 @@ fn what_cannot_work_is_refused_with_its_reason() {
 fn a_large_payload_is_faster_in_parts() {
     let p95 = |gossip: &str| {
         let text = format!(
-            "(version: 1, base: \"ethereum-2026\", seed: 3, run: (blocks: 4, warm_up: 0), nodes: (count: 150, stake: ByHardware({{ \
+            "(version: 2, base: \"ideal-ethereum\", seed: 3, run: (blocks: 4, warm_up: 0), nodes: (count: 150, stake: ByHardware({{ \
              \"datacenter\": 1, \"home-staker\": 0 }})), network: (gossip: {gossip}), consensus: Broadcast(payload: \"2 MB\", interval: \
              \"2 min\"), workload: Empty)"
         );

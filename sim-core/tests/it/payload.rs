@@ -12,7 +12,7 @@ fn scenario(text: &str) -> Result<Scenario, String> {
 
 fn run(execution: &str, payload: &str, workload: &str) -> RunRecord {
     let text = format!(
-        "(version: 1, base: \"glamsterdam\", seed: 4, run: (blocks: 12, warm_up: 1), nodes: (count: 40, stake: Equal, \
+        "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 12, warm_up: 1), nodes: (count: 40, stake: Equal, \
          hardware: {{ \"same\": (up: \"200 Mbit/s\", down: \"200 Mbit/s\", cores: 8) }}), network: (links: Fifo, \
          connections: ()), chain: (gas_limit: \"60 Mgas\"), execution: ({execution}), consensus: Slots(aggregate_by: \"6 s\", \
          payload: Later({payload})), workload: {workload})"
@@ -88,7 +88,7 @@ fn a_payload_after_its_deadline_is_left_out_by_the_committee() {
 fn deadlines_out_of_order_are_refused_with_both_lines() {
     let refused = |payload: &str, more: &str| {
         let text = format!(
-            "(version: 1, base: \"glamsterdam\", consensus: Slots(aggregate_by: \"6 s\", payload: Later({payload})){more})"
+            "(version: 2, base: \"ideal-glamsterdam\", consensus: Slots(aggregate_by: \"6 s\", payload: Later({payload})){more})"
         );
         scenario(&text).map(|_| ()).expect_err("it cannot be")
     };
@@ -105,7 +105,7 @@ fn deadlines_out_of_order_are_refused_with_both_lines() {
 #[test]
 fn who_was_down_when_a_payload_came_fetches_it() {
     // Down from 2 s to 5 s into a slot: the block is there, its payload is not.
-    let text = "(version: 1, base: \"glamsterdam\", seed: 4, run: (blocks: 14, warm_up: 1), nodes: (count: 40, stake: Equal), \
+    let text = "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 14, warm_up: 1), nodes: (count: 40, stake: Equal), \
                 chain: (gas_limit: \"30 Mgas\"), workload: Fill(Transfers), interventions: [(at: \"50 s\", change: \
                 Kill(Region(\"eu-central-1\"))), (at: \"53 s\", change: Restore(Region(\"eu-central-1\")))])";
     let mut simulation =
@@ -122,7 +122,7 @@ fn who_was_down_when_a_payload_came_fetches_it() {
 fn an_access_list_that_travels_apart_is_waited_for() {
     let run = |list: &str, protocols: &str| {
         let text = format!(
-            "(version: 1, base: \"glamsterdam\", seed: 4, run: (blocks: 10, warm_up: 1), nodes: (count: 40, stake: Equal), \
+            "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 10, warm_up: 1), nodes: (count: 40, stake: Equal), \
              network: (jitter: Measured{protocols}), chain: (gas_limit: \"15 Mgas\"), consensus: \
              Slots(aggregate_by: \"6 s\", payload: Later({list})), workload: Fill(Transfers))"
         );
@@ -151,7 +151,7 @@ fn an_access_list_that_travels_apart_is_waited_for() {
 fn inclusion_lists_cost_their_bytes() {
     let sent = |lists: &str| {
         let text = format!(
-            "(version: 1, base: \"glamsterdam\", seed: 4, run: (blocks: 10, warm_up: 0), nodes: (count: 40), network: (gossip: \
+            "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 10, warm_up: 0), nodes: (count: 40), network: (gossip: \
              Flood, topology: RandomRegular(degree: 4)), workload: Empty, consensus: Slots(aggregate_by: \"6 s\"{lists}))"
         );
         let mut simulation =
@@ -171,7 +171,7 @@ fn inclusion_lists_cost_their_bytes() {
 fn rollups_post_to_a_chain_whose_payloads_may_be_missing() {
     let fleet = |payload: &str| {
         let text = format!(
-            "(version: 1, base: \"glamsterdam\", seed: 4, run: (blocks: 40, warm_up: 1), nodes: (count: 40, stake: Equal), \
+            "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 40, warm_up: 1), nodes: (count: 40, stake: Equal), \
              consensus: Slots(aggregate_by: \"6 s\", payload: Later({payload})), workload: Empty, rollups: [Fleet(preset: \
              \"op-like\", count: 3, demand: (rate: \"4 tx/s\"), batch: (max_delay: \"24 s\"))])"
         );

@@ -70,8 +70,8 @@ fn who_uses_one_core_of_eight_is_eight_times_above_the_bound() {
 #[test]
 fn no_run_beats_physics() {
     let runs = [
-        "base: \"ethereum-2026\", run: (blocks: 6, warm_up: 1), nodes: (count: 60), workload: Fill(Transfers)",
-        "base: \"ethereum-2026\", run: (blocks: 6, warm_up: 1), nodes: (count: 60), network: (latency: \"0.1x\", bandwidth: \
+        "base: \"ideal-ethereum\", run: (blocks: 6, warm_up: 1), nodes: (count: 60), workload: Fill(Transfers)",
+        "base: \"ideal-ethereum\", run: (blocks: 6, warm_up: 1), nodes: (count: 60), network: (latency: \"0.1x\", bandwidth: \
          \"100x\"), execution: (algorithm: BlockStm, cores: 8), workload: Fill(Transfers)",
         "base: \"monad\", run: (blocks: 20, warm_up: 1), nodes: (count: 60), workload: Users(rate: \"50 tx/s\")",
         "run: (blocks: 6, warm_up: 1), nodes: (count: 40, stake: Zipf(1.5)), network: (gossip: Flood, bandwidth: \"0.1x\")",
@@ -86,7 +86,7 @@ fn no_run_beats_physics() {
         }
     }
     assert_eq!(
-        physics(&run("base: \"glamsterdam\", run: (blocks: 2, warm_up: 0), nodes: (count: 30)")),
+        physics(&run("base: \"ideal-glamsterdam\", run: (blocks: 2, warm_up: 0), nodes: (count: 30)")),
         None
     );
 }

@@ -11,7 +11,7 @@ use sim_report::derivation;
 use sim_report::metrics::{self, Missing, Value};
 
 /// One of two nodes sends 7.2 Mbit/s to the other, over a link of 8 Mbit/s.
-const SENDER: &str = r#"(version: 1, base: "broadcast",
+const SENDER: &str = r#"(version: 2, base: "broadcast",
     nodes: (count: 2, regions: { "eu-central-1": 1 }, stake: Given([1, 0]), hardware: { "line": (up: "8 Mbit/s", down: "8 Mbit/s", cores: 1) }),
     network: (topology: FullMesh), consensus: Broadcast(payload: "90 kB", interval: "100 ms"),
     metrics: [
@@ -22,11 +22,11 @@ const SENDER: &str = r#"(version: 1, base: "broadcast",
     ])"#;
 
 /// Each of 20 nodes fetches the 19 of 20 full blocks that it did not make.
-const FULL_BLOCKS: &str = r#"(version: 1, base: "ethereum-2026", run: (blocks: 5, warm_up: 1),
+const FULL_BLOCKS: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 5, warm_up: 1),
     nodes: (count: 20, hardware: "datacenter", stake: Equal), network: (connections: (), gossip: Direct), workload: Fill(Calldata))"#;
 
 /// Each block takes 6 s of a slot of 12 s.
-const BUSY_CORES: &str = r#"(version: 1, base: "ethereum-2026", run: (blocks: 5, warm_up: 1), host: None,
+const BUSY_CORES: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 5, warm_up: 1), host: None,
     nodes: (count: 24, hardware: "datacenter", stake: Equal), chain: (attest_by: "10 s"), execution: (speed: 0.0582), workload: Fill(Hashes))"#;
 
 /// Equal blocks on ten nodes, whose views take longer than the planned 50 ms.
@@ -212,7 +212,7 @@ fn a_defined_rate_over_the_demand_counts_the_actions_of_the_measured_time() {
 
 #[test]
 fn votes_on_every_fourth_block_count_in_whole_periods() {
-    let text = r#"(version: 1, base: "bsc", run: (blocks: 32), consensus: Voting(vote: "2420 B", every: 4),
+    let text = r#"(version: 2, base: "bsc", run: (blocks: 32), consensus: Voting(vote: "2420 B", every: 4),
         metrics: [(name: "votes_bps", table: "nodes", statistic: Rate, value: "received_vote_bytes * 8 / 21")])"#;
     // A node gets the votes of 20 others every 1.8 s.
     assert_near(number(&summary_of(text, &[]), "votes_bps"), 20.0 * 2420.0 * 8.0 / 1.8, 0.01);

@@ -9,7 +9,7 @@ use sim_report::welfare;
 /// One fleet whose users send for 12 s, of which the last 8 s are measured.
 fn fleet(keys: &str) -> String {
     format!(
-        r#"(version: 1, host: None, base: "ethereum-2026", seed: 1, run: (blocks: 5, warm_up: 1), chain: (slot: "2 s", attest_by: "1 s"),
+        r#"(version: 2, host: None, base: "ideal-ethereum", seed: 1, run: (blocks: 5, warm_up: 1), chain: (slot: "2 s", attest_by: "1 s"),
         nodes: (count: 12, hardware: "datacenter", stake: Equal), network: (topology: FullMesh), workload: Empty,
         rollups: [Fleet(proof: Off, followers: 0, {keys})])"#
     )

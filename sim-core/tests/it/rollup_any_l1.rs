@@ -84,7 +84,7 @@ fn users_keep_their_rate_beside_an_l1_that_is_slower_than_planned() {
 fn the_fast_presets_carry_rollups() {
     for preset in ["monad", "bsc", "solana-alpenglow", "hotstuff"] {
         let text = format!(
-            r#"(version: 1, base: "{preset}", run: (blocks: 24, warm_up: 0), nodes: (count: 21), network: (topology: FullMesh), workload: Empty)"#
+            r#"(version: 2, base: "{preset}", run: (blocks: 24, warm_up: 0), nodes: (count: 21), network: (topology: FullMesh), workload: Empty)"#
         );
         assert!(warnings_of(&text, &[FLEET]).contains("no blobs of its own"));
         let record = assert_partition_invariant(parse(&text, &[FLEET]).unwrap().base);

@@ -143,7 +143,7 @@ fn blocks_reach_followers_over_the_transport_of_the_network() {
 fn rollups_on_mainnet_meet_its_measured_base_fee_and_are_told_about_its_blobs() {
     let text = |rest: &str| {
         format!(
-            r#"(version: 1, base: "mainnet", run: (blocks: 4, warm_up: 0), nodes: (count: 24), rollups: [Fleet(proof: Off)], {rest})"#
+            r#"(version: 2, base: "mainnet", run: (blocks: 4, warm_up: 0), nodes: (count: 24), rollups: [Fleet(proof: Off)], {rest})"#
         )
     };
     let warns = |rest: &str| {

@@ -5,7 +5,7 @@ use crate::common::uniform::{parse, run_text};
 use sim_core::RunRecord;
 
 /// The busy rollup fills a batch every two seconds, and the quiet one posts after 20 s.
-const TEXT: &str = r#"(version: 1, base: "ethereum-2026", seed: 1, run: (blocks: 16, warm_up: 0), chain: (slot: "2 s", attest_by: "1 s"),
+const TEXT: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 16, warm_up: 0), chain: (slot: "2 s", attest_by: "1 s"),
     nodes: (count: 12, hardware: "datacenter"), network: (topology: FullMesh), workload: Empty,
     rollups: [Fleet(count: 2, block: "500 ms", shares: Given([99, 1]), liquidity: Equal, proof: Off,
         demand: (rate: "50 tx/s", accounts: 300), batch: (max_delay: "20 s", data: Calldata("8 kB"), compression: 1),

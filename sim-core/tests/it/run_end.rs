@@ -34,7 +34,7 @@ impl File {
         let network = r#"(latency: OneWay("delays.csv"), jitter: Off, topology: FullMesh, gossip: Direct, links: Fifo)"#;
         fs::write(
             &path,
-            format!(r#"(version: 1, host: None, base: "hotstuff", network: {network}, {sections})"#),
+            format!(r#"(version: 2, host: None, base: "hotstuff", network: {network}, {sections})"#),
         )
         .expect("written");
         Self { folder, path }

@@ -16,7 +16,7 @@ use std::sync::atomic::AtomicUsize;
 use tempfile::TempDir;
 
 /// Calls that run out of the gas that was estimated for them.
-const REVERTING: &str = r#"(version: 1, base: "ethereum-2026", run: (blocks: 2, warm_up: 1, partitions: 2),
+const REVERTING: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 1, partitions: 2),
     nodes: (count: 12, hardware: "datacenter", stake: Equal), network: (topology: FullMesh),
     chain: (slot: "2 s", attest_by: "1 s", gas_limit: "1 Mgas", base_fee: "1 wei"),
     workload: Users(rate: "4 tx/s", accounts: 20, application: (

@@ -6,14 +6,14 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 
 const CHAIN: &str =
-    "version: 1, base: \"ethereum-2026\", seed: 4, run: (blocks: 2, warm_up: 0), nodes: (count: 24),
+    "version: 2, base: \"ideal-ethereum\", seed: 4, run: (blocks: 2, warm_up: 0), nodes: (count: 24),
     chain: (slot: \"3 s\")";
 const PER_KEY: &str = "execution.profile=disk-2026";
 const PEOPLE: &str = "workload: Users(rate: \"20 tx/s\", accounts: 40, instances: 2)";
 const ROLLUP: &str =
     "workload: Empty, rollups: [Fleet(demand: (rate: \"8 tx/s\", accounts: 40, mix: {\"swap\": 1}))]";
 const WIRES: &str =
-    "version: 1, base: \"broadcast\", seed: 4, run: (blocks: 2, warm_up: 0), nodes: (count: 24)";
+    "version: 2, base: \"broadcast\", seed: 4, run: (blocks: 2, warm_up: 0), nodes: (count: 24)";
 
 fn parse(text: &str, set: &[&str]) -> Scenario {
     let changes = Changes { set: set.iter().map(|s| (*s).to_owned()).collect(), ..Changes::default() };

@@ -37,7 +37,7 @@ fn bad_values_name_their_line_column_field_and_what_is_allowed() {
         ("nodes: (regions: \"etherium-2026\"),", &["3:20: nodes.regions:", "`ethereum-2026`?"]),
         ("nodes: (hardware: { \"atester\": 1 }),", &["nodes.hardware.atester:", "`attester`?"]),
         ("nodes: (regions: { \"eu-central-9\": 1 }),", &["no region `eu-central-9`", "`eu-central-1`?"]),
-        ("base: \"ethereum-2025\",", &["test.ron:3:9: base:", "did you mean `ethereum-2026`?"]),
+        ("base: \"ideal-etherium\",", &["test.ron:3:9: base:", "did you mean `ideal-ethereum`?"]),
         ("execution: (profile: \"disk-2062\"),", &["execution.profile:", "did you mean `disk-2026`?"]),
         ("workload: Users(mix: { \"erc21\": 1 }),", &["workload.mix.erc21:", "did you mean `erc20`?"]),
         // Units.

@@ -112,7 +112,7 @@ fn an_arm_differs_from_the_base_in_what_it_names_and_nothing_else() {
 #[test]
 fn every_preset_gives_every_field() {
     for preset in presets::all() {
-        let scenario = parse(&format!("(version: 1, base: \"{}\")", preset.name));
+        let scenario = parse(&format!("(version: 2, base: \"{}\")", preset.name));
         assert_eq!(scenario.preset, preset.name);
         assert!(!preset.description().is_empty());
     }

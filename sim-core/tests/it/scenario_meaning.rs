@@ -190,7 +190,7 @@ fn json_means_the_same_as_ron() {
     let ron = load(include_str!("../../../scenarios/quickstart.ron"), &[]);
     let json = load(
         r#"{
-          "version": 1, "base": "ethereum-2026", "seed": 7,
+          "version": 1, "base": "ideal-ethereum", "seed": 7,
           "run": {"blocks": 20, "warm_up": 4},
           "nodes": {"count": 1000, "regions": "ethereum-2026", "stake": {"ByHardware": {"datacenter": 1, "home-staker": 0}}},
           "network": {"latency": "aws-2026", "redundant": "Counted"},

@@ -198,7 +198,7 @@ const SECTIONS: [&str; 8] = [
      (kind: Fast(name: "f", confirmations: 2, attest: "5 s")), (kind: Interop(verify: true))])"#,
     r#"interventions: [(at: "5 s", change: Behave(of: Nodes(share: 0.2), censors: 0.2, drops: 0.1, forwards: false, proposes: false,
      votes: false))]"#,
-    r#"base: "glamsterdam", interventions: [(at: "5 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "1 s", votes_late: "1 s", withholds: 0.2))]"#,
+    r#"base: "ideal-glamsterdam", interventions: [(at: "5 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "1 s", votes_late: "1 s", withholds: 0.2))]"#,
     r#"interventions: [(at: "5 s", change: Churn(of: Nodes(share: 0.2), online: LogNormal(median: "1 min", p90: "5 min"),
      offline: LogNormal(median: "10 s", p90: "1 min")))]"#,
     r#"metrics: [(name: "own", table: "blocks", statistic: Mean, value: "1", unit: Number, better: Less, whole_run: true)]"#,

@@ -13,7 +13,7 @@ use std::path::Path;
 /// Payloads go straight to 200 nodes every second. One change is made before the first, another at 20.9 s.
 fn scenario(seed: u64, first: &str, second: &str) -> String {
     format!(
-        r#"(version: 1, base: "broadcast", seed: {seed}, run: (blocks: 40, warm_up: 0),
+        r#"(version: 2, base: "broadcast", seed: {seed}, run: (blocks: 40, warm_up: 0),
         nodes: (count: 200, stake: Zipf(0.5), clients: {{ "geth": 3, "besu": 1 }},
           hardware: {{ "attester": 1, "home-staker": 1 }}),
         network: (gossip: Direct), consensus: Broadcast(payload: "1 kB", interval: "1 s"),

@@ -260,13 +260,13 @@ fn a_group_and_the_rest_are_all_nodes() {
 }
 
 /// Votes are published up to the deadline, after a block has become final everywhere.
-const LATE_VOTES: &str = r#"(version: 1, base: "ethereum-2026", seed: 7, run: (blocks: 10, warm_up: 2), nodes: (count: 60),
+const LATE_VOTES: &str = r#"(version: 2, base: "ideal-ethereum", seed: 7, run: (blocks: 10, warm_up: 2), nodes: (count: 60),
     chain: (slot: "4 s", attest_by: "1500 ms", gas_limit: "60 Mgas", base_fee: "1 gwei"), workload: Users(rate: "40 tx/s"))"#;
 
 #[test]
 fn blocks_look_the_same_after_playing_and_after_seeking_and_have_the_votes_of_the_tables() {
     let changes = r#"interventions=[(at: "9 s", change: Kill(Nodes(share: "10 %"))), (at: "30 s", change: ExecutionSpeed(0.5))]"#;
-    let views = r#"(version: 1, base: "hotstuff", run: (blocks: 10, warm_up: 2), nodes: (count: 21), workload: Empty)"#;
+    let views = r#"(version: 2, base: "hotstuff", run: (blocks: 10, warm_up: 2), nodes: (count: 21), workload: Empty)"#;
     let cases: [(&str, &[&str]); 4] = [
         (LATE_VOTES, &[]),
         (LATE_VOTES, &[changes]),

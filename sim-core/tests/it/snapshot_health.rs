@@ -10,7 +10,7 @@ use std::sync::Arc;
 const SLOT_NS: u64 = 2_000_000_000;
 
 fn model() -> Model {
-    let text = "(version: 1, base: \"ethereum-2026\", nodes: (count: 40), run: (blocks: 30, warm_up: 0), \
+    let text = "(version: 2, base: \"ideal-ethereum\", nodes: (count: 40), run: (blocks: 30, warm_up: 0), \
                 chain: (slot: \"2 s\", attest_by: \"1 s\"))";
     let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     read.expect("a scenario").base
@@ -54,7 +54,7 @@ fn forks_missed_slots_late_votes_and_stalled_finality_are_counted() {
 
 #[test]
 fn under_epochs_finality_stalls_only_after_three_of_them() {
-    let text = r#"(version: 1, base: "mainnet", run: (blocks: 30, warm_up: 0), chain: (slot: "2 s", epochs: (slots: 4)))"#;
+    let text = r#"(version: 2, base: "mainnet", run: (blocks: 30, warm_up: 0), chain: (slot: "2 s", epochs: (slots: 4)))"#;
     let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let model = read.expect("a scenario").base;
     let after = |over: u32| {
@@ -88,7 +88,7 @@ fn what_is_on_abandoned_forks_carries_nothing_and_empty_slots_are_time() {
 
 #[test]
 fn views_that_are_slower_than_their_pace_count_at_their_real_length() {
-    let text = "(version: 1, base: \"hotstuff\", nodes: (count: 40), run: (blocks: 30, warm_up: 0), \
+    let text = "(version: 2, base: \"hotstuff\", nodes: (count: 40), run: (blocks: 30, warm_up: 0), \
                 chain: (slot: \"100 ms\"), consensus: Bft())";
     let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let model = read.expect("a scenario").base;

@@ -9,7 +9,7 @@ use sim_report::warnings::RunWarningKind;
 use std::num::NonZeroUsize;
 
 /// One node sends a payload to another every second, over a link that carries 1 MB in that time.
-const LINE: &str = r#"(version: 1, base: "broadcast", run: (blocks: 8, warm_up: 0),
+const LINE: &str = r#"(version: 2, base: "broadcast", run: (blocks: 8, warm_up: 0),
     nodes: (count: 2, regions: { "eu-central-1": 1 }, stake: ByHardware({ "sender": 1, "receiver": 0 }), hardware: {
         "sender": (share: 1, up: "8 Mbit/s", down: "8 Mbit/s", cores: 1), "receiver": (share: 1, up: "8 Mbit/s", down: "8 Mbit/s", cores: 1) }),
     network: (topology: FullMesh), consensus: Broadcast(payload: "900 kB", interval: "1 s"))"#;
@@ -37,7 +37,7 @@ fn the_end_of_a_fault_is_no_drift() {
 /// Blocks hold 23 transfers, and take the best tips at once however many others wait.
 #[test]
 fn a_backlog_behind_full_blocks_is_a_drift() {
-    let text = r#"(version: 1, base: "hotstuff", run: (blocks: 24, warm_up: 8), nodes: (count: 24),
+    let text = r#"(version: 2, base: "hotstuff", run: (blocks: 24, warm_up: 8), nodes: (count: 24),
         chain: (gas_limit: "500 kgas", fee_market: Eip1559(denominator: 1000000)),
         workload: Users(rate: "15 tx/s", accounts: 2000, mix: { "transfer": 1 }, max_fee: "1000 gwei"))"#;
     assert_eq!([drifts(text, &[]), drifts(text, &["workload.rate=30 tx/s"])], [false, true]);
@@ -46,7 +46,7 @@ fn a_backlog_behind_full_blocks_is_a_drift() {
 /// The DA footprint allows 21 transfers in 2 s. Blocks take the best tips, so the median wait stays short.
 #[test]
 fn a_backlog_on_a_rollup_is_a_drift() {
-    let text = r#"(version: 1, base: "ethereum-2026", seed: 2, run: (blocks: 12, warm_up: 2), nodes: (count: 24), workload: Empty,
+    let text = r#"(version: 2, base: "ideal-ethereum", seed: 2, run: (blocks: 12, warm_up: 2), nodes: (count: 24), workload: Empty,
         rollups: [Fleet(preset: "op-like", gas_limit: "840 kgas", fees: Eip1559(denominator: 1000000), batch: (max_delay: "12 s"),
             demand: (rate: "15 tx/s", accounts: 2000, mix: { "transfer": 1 }), proof: Off)])"#;
     let grows = |set: &[&str]| {
@@ -61,7 +61,7 @@ fn a_backlog_on_a_rollup_is_a_drift() {
 /// A blob holds 1,400 transfers, so one in each slot carries 117 tx/s.
 #[test]
 fn a_backlog_of_batches_is_a_drift() {
-    let text = r#"(version: 1, base: "ethereum-2026", host: None, run: (blocks: 14, warm_up: 1), nodes: (count: 12, hardware: "datacenter"),
+    let text = r#"(version: 2, base: "ideal-ethereum", host: None, run: (blocks: 14, warm_up: 1), nodes: (count: 12, hardware: "datacenter"),
         network: (topology: FullMesh), workload: Empty, rollups: [Fleet(preset: "op-like", proof: Off, followers: 0,
             demand: (rate: "170 tx/s", mix: { "transfer": 1 }), batch: (max_delay: "12 s", max_blobs: 1, target_blobs: 1, in_flight: 1))])"#;
     let grows = |set: &[&str]| {
@@ -74,7 +74,7 @@ fn a_backlog_of_batches_is_a_drift() {
 /// 10 % of the offers are below the base fee, so each of 50 accounts is blocked after about ten transactions.
 #[test]
 fn a_backlog_behind_offers_below_the_base_fee_names_them() {
-    let text = r#"(version: 1, base: "ethereum-2026", run: (blocks: 12, warm_up: 1), nodes: (count: 24), workload: Empty,
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 12, warm_up: 1), nodes: (count: 24), workload: Empty,
         rollups: [Fleet(preset: "op-like", base_fee: "1 gwei", fees: Eip1559(denominator: 1000000), proof: Off,
             demand: (rate: "5 tx/s", accounts: 50, mix: { "transfer": 1 }, max_fee: "3 gwei"))])"#;
     let warnings =

@@ -94,7 +94,7 @@ fn a_watched_run_shows_the_same_when_it_streams_and_after_going_back() {
     let late = r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "5 s"))]"#;
     let model = |base: &str, rate: u32, set: &str| {
         let text = format!(
-            r#"(version: 1, base: "{base}", run: (blocks: {BLOCKS}), nodes: (count: 16), network: (topology: RandomRegular(degree: 6)),
+            r#"(version: 2, base: "{base}", run: (blocks: {BLOCKS}), nodes: (count: 16), network: (topology: RandomRegular(degree: 6)),
             workload: Users(rate: "{rate} tx/s", accounts: 500, mix: {{ "transfer": 1 }}))"#
         );
         parse(&text, &[set]).unwrap_or_else(|error| panic!("{error}")).base
@@ -102,7 +102,7 @@ fn a_watched_run_shows_the_same_when_it_streams_and_after_going_back() {
     let models = [
         (small(&[late]), 3),
         // The transactions of a withheld payload are freed with a later block.
-        (model("glamsterdam", 3, "consensus.payload.withheld=0.1"), 1),
+        (model("ideal-glamsterdam", 3, "consensus.payload.withheld=0.1"), 1),
         // Its votes are not in the order of their slots.
         (model("bsc", 80, "consensus.every=2"), 1),
     ];

@@ -31,7 +31,7 @@ fn parse(place: &str, application: &str, broadcast: &Value) -> Result<Scenario, 
         _ => format!(r#"workload: Empty, rollups: [Fleet(preset: "{place}", count: 1, demand: {users})]"#),
     };
     let text = format!(
-        r#"(version: 1, base: "ethereum-2026", run: (blocks: 2, warm_up: 1), nodes: (count: 24), {sections})"#
+        r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 1), nodes: (count: 24), {sections})"#
     );
     let path = folder.path().join("test.ron");
     let read = |text: &str| Scenario::parse(text, &path, &Library::of(&path), &Changes::default());

@@ -84,7 +84,7 @@ fn only_the_dependencies_of_runs_tell_engines_apart() {
 const SWEEP: &str = "(version: 2, scenario: \"base.ron\", replications: Fixed(2), \
                      axes: [(path: \"network.latency\", values: [\"1x\", \"2x\", \"3x\"])])";
 const SCENARIO: &str =
-    "(version: 1, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 20))";
+    "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 20))";
 
 fn swept(dir: &Path) -> (Sweep, Store) {
     fs::write(dir.join("base.ron"), SCENARIO).expect("written");

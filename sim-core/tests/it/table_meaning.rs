@@ -14,7 +14,7 @@ fn with_metrics(keys: &str, metrics: &[(&str, &str, &str)]) -> String {
     format!("(version: 1, {keys}, metrics: [{}])", metrics.iter().map(entry).collect::<String>())
 }
 
-const SMALL: &str = r#"base: "ethereum-2026", run: (blocks: 6, warm_up: 1), nodes: (count: 24, stake: Equal, hardware: "datacenter")"#;
+const SMALL: &str = r#"base: "ideal-ethereum", run: (blocks: 6, warm_up: 1), nodes: (count: 24, stake: Equal, hardware: "datacenter")"#;
 const BROADCAST: &str = r#"base: "broadcast", run: (blocks: 1, warm_up: 0), nodes: (count: 10)"#;
 
 #[test]
@@ -154,7 +154,7 @@ fn flashblocks_share_the_limit_of_a_throttled_block() {
 #[test]
 fn cores_of_an_empty_chain_are_said_to_have_no_effect_only_without_a_client() {
     let warnings = |preset: &str| {
-        warnings_of(&format!(r#"(version: 1, base: "{preset}")"#), &["workload=Empty", "execution.cores=4"])
+        warnings_of(&format!(r#"(version: 2, base: "{preset}")"#), &["workload=Empty", "execution.cores=4"])
     };
     assert!(warnings("hotstuff").contains("execution.cores: has no effect"));
     assert!(warnings("bsc").contains("execution.cores: blocks are empty, so only the lower bound"));

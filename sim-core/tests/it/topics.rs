@@ -23,7 +23,7 @@ fn run(text: &str) -> RunRecord {
 #[test]
 fn who_sends_to_everybody_itself_needs_a_copy_for_each() {
     let record = run(&format!(
-        "(version: 1, base: \"broadcast\", seed: 2, run: (blocks: 6, warm_up: 0), nodes: (count: {NODES}, regions: \"even\", \
+        "(version: 2, base: \"broadcast\", seed: 2, run: (blocks: 6, warm_up: 0), nodes: (count: {NODES}, regions: \"even\", \
          hardware: {{ \"same\": (up: \"100 Mbit/s\", down: \"100 Mbit/s\", cores: 4) }}), network: (latency: \
          \"uniform-100ms\", jitter: Off, links: Fifo, connections: (), topology: RandomRegular(degree: 4), gossip: Direct), \
          consensus: Broadcast(payload: \"1 MB\"))"
@@ -39,7 +39,7 @@ fn who_sends_to_everybody_itself_needs_a_copy_for_each() {
 
 fn slots(network: &str) -> String {
     format!(
-        "(version: 1, base: \"glamsterdam\", seed: 4, run: (blocks: 8, warm_up: 1), nodes: (count: 60), chain: \
+        "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 8, warm_up: 1), nodes: (count: 60), chain: \
          (gas_limit: \"60 Mgas\"), network: ({network}), consensus: Slots(aggregate_by: \"6 s\", payload: \
          Later(access_list_apart: true), inclusion_lists: 16), workload: Fill(Calldata))"
     )
@@ -84,7 +84,7 @@ fn two_meshes_are_refused() {
 fn a_protocol_for_a_topic_without_messages_changes_nothing() {
     let digest = |protocols: &str| {
         run(&format!(
-            r#"(version: 1, base: "ethereum-2026", seed: 1, run: (blocks: 6, warm_up: 1), nodes: (count: 22),
+            r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 6, warm_up: 1), nodes: (count: 22),
             network: (topology: FullMesh, {protocols}), chain: (blobs: (others: 2, columns: 64, subnets: 4)), workload: Empty)"#
         ))
         .digest

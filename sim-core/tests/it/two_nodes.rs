@@ -11,7 +11,7 @@ fn with_delays<T>([there_ms, back_ms]: [u32; 2], with: impl FnOnce(&str) -> T) -
     std::fs::write(&nodes, "node,region,up_mbps,down_mbps,stake\n0,A,8,1000,1\n1,B,1000,1000,0\n").unwrap();
     let [delays, nodes] = [delays, nodes].map(|path| path.display().to_string());
     with(&format!(
-        r#"(version: 1, base: "broadcast", run: (blocks: 2, warm_up: 1), nodes: (from: {nodes:?}),
+        r#"(version: 2, base: "broadcast", run: (blocks: 2, warm_up: 1), nodes: (from: {nodes:?}),
         network: (latency: OneWay({delays:?}), jitter: Off, topology: FullMesh, gossip: Flood),
         consensus: Broadcast(payload: "1 MB", interval: "30 s"))"#
     ))

@@ -143,7 +143,7 @@ fn a_censored_time_is_not_yet_null_but_a_filter_leaves_it_out() {
 fn a_run_waits_for_finality_that_is_read_from_histograms() {
     let last_slot = |milestone: &str| {
         let text = format!(
-            r#"(version: 1, base: "mainnet", answer: "a", run: (blocks: 2), nodes: (count: 64), metrics: [(name: "a",
+            r#"(version: 2, base: "mainnet", answer: "a", run: (blocks: 2), nodes: (count: 64), metrics: [(name: "a",
             table: "block_histograms", statistic: Max, value: "time_ns", filter: "milestone == '{milestone}'")])"#
         );
         let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());

@@ -262,7 +262,7 @@ fn partitions_of_the_event_queue_change_nothing() {
 
 #[test]
 fn a_node_that_fails_to_decode_a_block_fetches_it() {
-    let text = r#"(version: 1, host: None, base: "monad", run: (blocks: 120, warm_up: 0), nodes: (count: 40, regions: "even"), network: (latency:
+    let text = r#"(version: 2, host: None, base: "monad", run: (blocks: 120, warm_up: 0), nodes: (count: 40, regions: "even"), network: (latency:
         "uniform-10ms", jitter: Off, connections: (loss: 0.2), gossip: Coded(redundancy: 1.7, by_stake: true)), chain: (gas_limit: "10 Mgas"),
         workload: Fill(Calldata))"#;
     let record = run_text(text, &[]);
@@ -277,7 +277,7 @@ fn a_node_that_fails_to_decode_a_block_fetches_it() {
 
 #[test]
 fn a_failed_leader_costs_monad_only_its_own_view() {
-    let text = r#"(version: 1, host: None, base: "monad", run: (blocks: 600, warm_up: 3), nodes: (count: 20, regions: "even"), network: (latency:
+    let text = r#"(version: 2, host: None, base: "monad", run: (blocks: 600, warm_up: 3), nodes: (count: 20, regions: "even"), network: (latency:
         "uniform-10ms", jitter: Off, topology: FullMesh, gossip: Direct), workload: Empty)"#;
     let record = run_text(text, &[&killed(6)]);
     // 70 % of the views, within three standard deviations. A block that is proposed again leaves half of them.

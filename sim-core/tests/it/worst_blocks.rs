@@ -4,7 +4,8 @@ use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
 use std::path::Path;
 
 fn load(sections: &str) -> Scenario {
-    let text = format!(r#"(version: 1, base: "glamsterdam", run: (blocks: 1, warm_up: 0), {sections})"#);
+    let text =
+        format!(r#"(version: 2, base: "ideal-glamsterdam", run: (blocks: 1, warm_up: 0), {sections})"#);
     Scenario::parse(&text, Path::new("test.ron"), &Library::default(), &Changes::default())
         .unwrap_or_else(|error| panic!("{error}"))
 }

@@ -94,7 +94,7 @@ const LIGHT: [&str; 7] = [
 
 pub(super) fn run(nodes: u32, blocks: u32, seed: u64, set: &[&str]) -> Result<RunRecord> {
     let text = format!(
-        r#"(version: 1, base: "mainnet", seed: {seed}, run: (blocks: {blocks}, warm_up: 1), nodes: (count: {nodes}),
+        r#"(version: 2, base: "mainnet", seed: {seed}, run: (blocks: {blocks}, warm_up: 1), nodes: (count: {nodes}),
             chain: (epochs: (until_final: false)))"#
     );
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };

@@ -40,10 +40,10 @@ const REPLICATIONS: u64 = 6;
 const PROFILES: [&str; 2] = ["revm43-memory-2026", "disk-2026"];
 const PARALLEL: [(&str, u32); 4] = [("BlockStm", 4), ("BlockStm", 16), ("AccessList", 4), ("AccessList", 16)];
 
-/// The first chain of `ethereum-2026` with the mix and these `path=value` changes.
+/// The first chain of `ideal-ethereum` with the mix and these `path=value` changes.
 pub(super) fn chain(set: &[String]) -> Result<ChainModel> {
     let text =
-        r#"(version: 1, base: "ethereum-2026", workload: Users(mix: { "mainnet": 1 }, accounts: 20000))"#;
+        r#"(version: 2, base: "ideal-ethereum", workload: Users(mix: { "mainnet": 1 }, accounts: 20000))"#;
     let changes = Changes { set: set.to_vec(), ..Changes::default() };
     Ok(Scenario::parse(text, Path::new("mix.ron"), &Library::default(), &changes)?.base.chains.remove(0))
 }
@@ -166,7 +166,7 @@ impl Totals {
 
 /// Block-STM's speed-ups in memory on a block of 200 Mgas.
 fn large_speed_ups(workload: WorkloadPlan) -> Result<Vec<Figure>> {
-    let text = r#"(version: 1, base: "hotstuff", host: None, run: (blocks: 1, warm_up: 0), nodes: (count: 20), chain: (gas_limit: "200 Mgas"),
+    let text = r#"(version: 2, base: "hotstuff", host: None, run: (blocks: 1, warm_up: 0), nodes: (count: 20), chain: (gas_limit: "200 Mgas"),
         network: (topology: FullMesh), execution: (algorithm: BlockStm, profile: "revm43-memory-2026"))"#;
     let mut model =
         Scenario::parse(text, Path::new("large.ron"), &Library::default(), &Changes::default())?.base;

@@ -1,6 +1,6 @@
 //! Measurements of real networks, and of real programs in an emulated one.
 //!
-//! Bandwidths, latencies and stacks are those of the measurements' sources. All rows use the mechanisms of the preset `ethereum-2026`
+//! Bandwidths, latencies and stacks are those of the measurements' sources. All rows use the mechanisms of the preset `ideal-ethereum`
 //! ([`Wires`]), whose `warm` and `validation` were fitted to the median of mainnet's large blocks. The other rows are predictions.
 //! A miss stays in the page with its reason.
 
@@ -191,7 +191,7 @@ pub struct Wires {
 }
 
 impl Wires {
-    /// Mainnet as the preset `ethereum-2026` has it, with `path=value` changes to `host` or within `network.connections`. Its hardware classes are in
+    /// Mainnet as the preset `ideal-ethereum` has it, with `path=value` changes to `host` or within `network.connections`. Its hardware classes are in
     /// the order of [`mainnet_lines`].
     ///
     /// # Errors
@@ -200,7 +200,7 @@ impl Wires {
         let section = |change: &str| if change.starts_with("host") { "" } else { "network.connections." };
         let set = set.iter().map(|change| format!("{}{change}", section(change))).collect();
         let (text, changes) =
-            (r#"(version: 1, base: "ethereum-2026")"#, Changes { set, ..Changes::default() });
+            (r#"(version: 2, base: "ideal-ethereum")"#, Changes { set, ..Changes::default() });
         let model = Scenario::parse(text, Path::new("mainnet.ron"), &Library::default(), &changes)?.base;
         let NetworkModel { links, transport, connections, .. } = model.network;
         Ok(Self { links, transport, connections, host: model.host.all })

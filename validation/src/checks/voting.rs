@@ -28,7 +28,7 @@ pub const LATENCIES: Check = Check {
 };
 
 fn metric(preset: &str, blocks: u32, set: &[&str], name: &str) -> Result<f64> {
-    let text = format!(r#"(version: 1, base: "{preset}", run: (blocks: {blocks}))"#);
+    let text = format!(r#"(version: 2, base: "{preset}", run: (blocks: {blocks}))"#);
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     let model = Scenario::parse(&text, Path::new("chain.ron"), &Library::default(), &changes)?.base;
     let summary = summarise(&run(model)?);

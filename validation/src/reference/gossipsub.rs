@@ -88,7 +88,7 @@ impl Case {
             .beside_kilobytes
             .map(|kilobytes| format!(r#"(name: "beside", consensus: {})"#, broadcast(kilobytes)));
         format!(
-            r#"(version: 1, base: "broadcast", seed: {seed}, run: (blocks: {messages}, warm_up: {messages}),
+            r#"(version: 2, base: "broadcast", seed: {seed}, run: (blocks: {messages}, warm_up: {messages}),
               nodes: (count: {nodes}, regions: "ethereum-2026", hardware: {}),
               network: (links: MaxMin, topology: RandomRegular(degree: {PEERS}), gossip: {gossip}, forward: AfterHeaderCheck(check: "{VALIDATION_MS} ms"),
                 connections: (transport: Quic, cold: true, clients: {{ "rust-libp2p": 1 }}, buffer: "{BUFFER_MS} ms", loss: {loss}, headers: {HEADERS})),

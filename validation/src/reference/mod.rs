@@ -114,7 +114,7 @@ impl Case {
             (false, _) => format!("Chunks(chunks: {chunks}, over: Flood)"),
         };
         let text = format!(
-            r#"(version: 1, base: "broadcast", seed: {seed}, run: (blocks: {messages}, warm_up: {messages}),
+            r#"(version: 2, base: "broadcast", seed: {seed}, run: (blocks: {messages}, warm_up: {messages}),
               nodes: (count: {nodes}, regions: "ethereum-2026", hardware: {hardware}),
               network: (links: MaxMin, topology: RandomRegular(degree: {degree}), gossip: {gossip},
                 connections: (transport: Quic, buffer: "{buffer_ms} ms", loss: {loss}, headers: {HEADERS})),

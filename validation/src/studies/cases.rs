@@ -22,7 +22,7 @@ pub(super) fn scenario(lab: &Lab, name: &str, seeds: u32, cases: &[Vec<String>])
         let changes = Changes { set: [&defaults, &set[..]].concat(), ..Changes::default() };
         match name.strip_prefix("preset ") {
             Some(preset) => {
-                let text = format!(r#"(version: 1, base: "{preset}")"#);
+                let text = format!(r#"(version: 2, base: "{preset}")"#);
                 Scenario::parse(&text, &lab.scenario(preset), &Library::default(), &changes)
             }
             None => Scenario::load_with(lab.scenario(name), &changes),

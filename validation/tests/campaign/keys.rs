@@ -77,7 +77,7 @@ impl<'a> Bench<'a> {
     /// Whether the preset sets a key that has an effect there, and nothing says that it has lost it. Another `value` for it is denied.
     fn is_silenced(&self, key: &Key, value: &str) -> bool {
         let scenario = self.load(&[], &[]).expect("a scenario");
-        let preset = format!(r#"(version: 1, base: "{}")"#, scenario.preset);
+        let preset = format!(r#"(version: 2, base: "{}")"#, scenario.preset);
         let template =
             sim_core::parse_template(&preset, Path::new("a.ron"), &Library::default(), Sources::default());
         // A group that the scenario writes replaces the preset's.

@@ -8,7 +8,7 @@ use std::path::Path;
 type Pair = [&'static str; 2];
 
 /// A pair of features without a preset is refused if it is on all of these, which differ in links, gossip and consensus.
-const GROUNDS: [&str; 3] = ["on ethereum-2026", "on hotstuff", "on monad"];
+const GROUNDS: [&str; 3] = ["on ideal-ethereum", "on hotstuff", "on monad"];
 
 /// The covering cases, numbered from 0.
 pub fn covering() -> Vec<Case> {

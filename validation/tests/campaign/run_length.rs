@@ -43,7 +43,7 @@ fn shortened(preset: &str) -> (u32, Vec<&'static str>) {
     ];
     match preset {
         "broadcast" => (4, Vec::new()),
-        "ethereum-2026" | "glamsterdam" => (4, [&users[..], &["run.warm_up=1"]].concat()),
+        "ideal-ethereum" | "ideal-glamsterdam" => (4, [&users[..], &["run.warm_up=1"]].concat()),
         "mainnet" | "mainnet-glamsterdam" => (4, [&users[..], &mainnet].concat()),
         "rollups-2026" => (4, [&users[..], &mainnet[..4], &economy].concat()),
         _ => (16, [&users[..], &["workload.rate=400 tx/s"]].concat()),
@@ -65,7 +65,7 @@ fn rates(preset: &str, times: u32, resources: &Resources) -> BTreeMap<String, f6
         .lines()
         .filter(|line| has_rollups || !line.contains(r#""rollups""#) && !line.contains(r#""demand""#))
         .collect();
-    let text = format!(r#"(version: 1, base: "{preset}", seed: 1, metrics: {})"#, defined.concat());
+    let text = format!(r#"(version: 2, base: "{preset}", seed: 1, metrics: {})"#, defined.concat());
     let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &changes);
     let model = scenario.unwrap_or_else(|error| panic!("{preset}: {error}")).base;
     let mut simulation = Simulation::with_resources(model, resources).expect("a sound plan");

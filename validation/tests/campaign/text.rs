@@ -46,7 +46,7 @@ const VOTING_RULES: [&str; 5] = [
 /// By feature: a preset's keys, and its model.
 static RESOLVED: LazyLock<BTreeMap<&str, (Template, Model)>> = LazyLock::new(|| {
     let resolve = |feature: &&'static str| {
-        let text = format!(r#"(version: 1, base: "{}")"#, &feature["on ".len()..]);
+        let text = format!(r#"(version: 2, base: "{}")"#, &feature["on ".len()..]);
         let template =
             sim_core::parse_template(&text, Path::new("a.ron"), &Library::default(), Sources::default());
         let template = template.expect("a preset");
@@ -173,7 +173,7 @@ pub fn of(case: &Case) -> String {
     // Every third case defines none.
     let metrics = super::relations::defined_metrics(if number % 3 == 0 { 0 } else { split_mix(!number)(0) });
     let text = format!(
-        r#"(version: 1, base: "{preset}", seed: {number}, run: (blocks: {blocks}, warm_up: 1), metrics: [{metrics}])"#
+        r#"(version: 2, base: "{preset}", seed: {number}, run: (blocks: {blocks}, warm_up: 1), metrics: [{metrics}])"#
     );
     let mut writer = Writer { case, tree: reader::read(&text, 0).expect("a scenario") };
     writer.nodes();
@@ -336,7 +336,7 @@ impl Writer<'_> {
             }
             self.set("consensus", consensus);
         } else {
-            self.set_if("on glamsterdam", "consensus.payload.builders", 2);
+            self.set_if("on ideal-glamsterdam", "consensus.payload.builders", 2);
         }
         let pipeline = match case.feature_of("deferred") {
             "" if case.has("later payload") => "AfterVoting",

@@ -172,7 +172,7 @@ fn a_node_is_found_in_the_tree_and_in_the_network() {
 
 #[test]
 fn a_block_in_parts_shows_how_much_of_it_is_there_and_who_sent_it() {
-    let text = "(version: 1, base: \"broadcast\", run: (blocks: 20, warm_up: 0), nodes: (count: 60), network: (gossip: \
+    let text = "(version: 2, base: \"broadcast\", run: (blocks: 20, warm_up: 0), nodes: (count: 60), network: (gossip: \
                 Chunks(chunks: 16)), consensus: Broadcast(payload: \"4 MB\", interval: \"20 s\"))";
     let mut window = window("parts.ron", text);
     paused(&mut window);
@@ -202,7 +202,7 @@ fn a_block_in_parts_shows_how_much_of_it_is_there_and_who_sent_it() {
 
 #[test]
 fn panels_that_stay_empty_say_why() {
-    let text = "(version: 1, base: \"broadcast\", run: (blocks: 20, warm_up: 0), nodes: (count: 60), consensus: \
+    let text = "(version: 2, base: \"broadcast\", run: (blocks: 20, warm_up: 0), nodes: (count: 60), consensus: \
                 Broadcast(payload: \"10 kB\", interval: \"10 s\"))";
     let mut window = window("nothing-to-execute.ron", text);
     paused(&mut window);

@@ -11,7 +11,7 @@ use sim_engine::simulation::snapshot::{SlotClock, Standing};
 /// Blocks take longer to arrive than a slot lasts: forks, late votes, no finality.
 const BROKEN: &str = r#"// Question: what does a chain do whose slots are too short?
 (
-  version: 1, base: "ethereum-2026", seed: 3,
+  version: 2, base: "ideal-ethereum", seed: 3,
   run: (blocks: 40, warm_up: 2),
   nodes: (count: 60, stake: Equal),
   network: (bandwidth: "0.1x"),
@@ -384,7 +384,7 @@ fn the_bottleneck_is_the_one_that_the_command_line_measures() {
 
 #[test]
 fn missed_payloads_are_marked_and_left_out_of_the_throughput() {
-    let text = r#"(version: 1, base: "glamsterdam", run: (blocks: 8, warm_up: 1), nodes: (count: 30), chain: (gas_limit: "1 Mgas"),
+    let text = r#"(version: 2, base: "ideal-glamsterdam", run: (blocks: 8, warm_up: 1), nodes: (count: 30), chain: (gas_limit: "1 Mgas"),
         consensus: Slots(payload: Later(withheld: 0.4)), workload: Fill(Transfers))"#;
     let mut window = window("withheld.ron", text);
     finished(&mut window);

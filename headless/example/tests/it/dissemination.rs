@@ -97,7 +97,7 @@ fn run(gossip: &str, set: &[&str]) -> Result<RunRecord, String> {
         register_dissemination("OwnRlnc", 1, |keys: &api::Rlnc| keys.rules().map(rlnc::Coder::new)).unwrap();
     });
     let text = format!(
-        r#"(version: 1, base: "broadcast", run: (blocks: 1, warm_up: 0),
+        r#"(version: 2, base: "broadcast", run: (blocks: 1, warm_up: 0),
         nodes: (count: 40, regions: "even", hardware: {{ "own": (up: "50 Mbit/s", down: "50 Mbit/s", cores: 1) }}),
         network: (links: MaxMin, latency: "uniform-100ms", jitter: Off, connections: (), topology: RandomRegular(degree: 20),
             forward: AfterHeaderCheck(check: "0 ms"), gossip: {gossip}),

@@ -14,7 +14,7 @@ use std::sync::Once;
 /// All nodes are 100 ms apart, and nothing else takes more than a few milliseconds.
 fn text(consensus: &str, rest: &str) -> String {
     format!(
-        r#"(version: 1, host: None, base: "hotstuff", run: (blocks: 20, warm_up: 2), nodes: (count: 16, regions: "even"), chain: (slot: "10 ms"),
+        r#"(version: 2, host: None, base: "hotstuff", run: (blocks: 20, warm_up: 2), nodes: (count: 16, regions: "even"), chain: (slot: "10 ms"),
         network: (latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Direct), workload: Empty,
         consensus: {consensus}, {rest})"#
     )

@@ -45,7 +45,7 @@ fn a_fork_repeats_offline_and_names_what_it_lacks() {
     });
     let (folder, url) = (tempfile::tempdir().unwrap(), format!("{}/v2/{KEY}", node.url));
     let scenario = format!(
-        r#"(version: 1, base: "ethereum-2026", run: (blocks: 2, warm_up: 1, replications: 1), nodes: (count: 24),
+        r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 1, replications: 1), nodes: (count: 24),
         workload: Users(rate: "2 tx/s", accounts: 20, application: (state: "fork.json", calls: [(to: "{CONTRACT}", call: "count()")])))"#
     );
     std::fs::write(folder.path().join("s.ron"), scenario).unwrap();

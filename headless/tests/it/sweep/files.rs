@@ -166,7 +166,7 @@ fn nulls(bench: &Bench, table: &str, column: &str) -> f64 {
 #[test]
 fn a_metric_that_is_never_reached_has_no_mean_and_its_stop_rule_says_why_it_went_on() {
     // Messages take longer than a slot: nothing becomes final.
-    let scenario = "(version: 1, base: \"ethereum-2026\", seed: 1, run: (blocks: 4, warm_up: 0), nodes: (count: 30), \
+    let scenario = "(version: 2, base: \"ideal-ethereum\", seed: 1, run: (blocks: 4, warm_up: 0), nodes: (count: 30), \
                     workload: Empty, network: (latency_scale: 30.0), chain: (slot: \"250 ms\", attest_by: \"30 ms\"))";
     let sweep = "(version: 2, scenario: \"base.ron\", axes: [(path: \"run.blocks\", values: [3, 4])], \
                  replications: UntilWidth(metric: \"final_p95_ms\", relative: \"10 %\", min: 2, max: 5), \

@@ -15,7 +15,7 @@ struct Bench {
     folder: tempfile::TempDir,
 }
 
-const SCENARIO: &str = "(version: 1, base: \"broadcast\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 30), \
+const SCENARIO: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 30), \
                         network: (topology: RandomRegular(degree: 4), jitter: Measured))";
 const SWEEP: &str = "(
   version: 1, scenario: \"base.ron\", seed: 5,

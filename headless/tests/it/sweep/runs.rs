@@ -33,7 +33,7 @@ fn estimated_s(text: &str) -> f64 {
 
 #[test]
 fn the_estimated_time_holds_setting_up_and_executing_and_counts_repeated_blocks_once() {
-    let scenario = "(version: 1, base: \"ethereum-2026\", seed: 1, run: (blocks: 8, warm_up: 1), nodes: (count: 30), \
+    let scenario = "(version: 2, base: \"ideal-ethereum\", seed: 1, run: (blocks: 8, warm_up: 1), nodes: (count: 30), \
                     workload: Users(rate: \"300 tx/s\", accounts: 1000))";
     let sweep = |more: &str| {
         format!(
@@ -154,7 +154,7 @@ fn a_full_disk_ends_the_call_with_a_message_and_nothing_half_written() {
 
 #[test]
 fn a_sweep_over_the_network_executes_each_distinct_block_once() {
-    let scenario = "(version: 1, base: \"ethereum-2026\", seed: 1, run: (blocks: 3, warm_up: 1), nodes: (count: 30), \
+    let scenario = "(version: 2, base: \"ideal-ethereum\", seed: 1, run: (blocks: 3, warm_up: 1), nodes: (count: 30), \
                     workload: Users(rate: \"40 tx/s\"))";
     let sweep = |values: &str| {
         format!(

@@ -53,7 +53,7 @@
 //!
 //! # Life of a block
 //!
-//! These are the steps under `Slots` with single-slot finality, as in the preset `ethereum-2026`.
+//! These are the steps under `Slots` with single-slot finality, as in the preset `ideal-ethereum`.
 //!
 //! 1. A slot starts at its proposer, which is drawn by stake. The proposer selects by tip from the transactions that it has
 //!    received, executes them once through `parallel-evm`, and spends the build time that its hardware would need.

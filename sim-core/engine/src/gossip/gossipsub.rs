@@ -19,7 +19,7 @@
 //! A heartbeat with nothing to announce or repair is not scheduled, so it costs nothing.
 //!
 //! **Leaves out.** Peer scores, backoff after PRUNE, peer exchange, churn; separate meshes for blocks, aggregates and
-//! transactions, which all nodes carry (tried at 1,000 nodes of `ethereum-2026`: blocks arrive as before, and the median
+//! transactions, which all nodes carry (tried at 1,000 nodes of `ideal-ethereum`: blocks arrive as before, and the median
 //! finality moves by 1 %, less than with another seed); announcements within subnets; partial
 //! messages. The mesh is formed before the first event, as in a network that has been up
 //! for a while.

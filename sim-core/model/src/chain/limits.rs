@@ -66,7 +66,7 @@ pub struct BlockLimits {
     #[key(transaction_limit: u64, range = "1..=10_000_000", write_none)]
     pub transactions: Option<u32>,
     /// The hard fork whose gas schedule and block gas accounting apply. Recorded blocks keep their own. Rollups have
-    /// their own `fork`, but their batches follow this one. Default: Osaka; Amsterdam in the preset `glamsterdam`.
+    /// their own `fork`, but their batches follow this one. Default: Osaka; Amsterdam in the preset `ideal-glamsterdam`.
     #[key(default = Osaka)]
     #[serde(default, skip_serializing_if = "Fork::is_default")]
     pub fork: Fork,

@@ -41,7 +41,7 @@ pub struct ChainRulesSpec {
     /// 0, less than `chain.slot`. Default: a third of the slot.
     pub attest_by: Option<Duration>,
     /// How long before their slot proposers begin to build, if they have executed the parent by then. `Slots` only.
-    /// Default: 0; 4 s in the preset `ethereum-2026`.
+    /// Default: 0; 4 s in the preset `ideal-ethereum`.
     #[key(range = "0..=24 h")]
     pub build_ahead: Option<Duration>,
     /// Block gas limit.

@@ -10,6 +10,8 @@ pub enum WarningKind {
     Unreachable,
     /// It explains a value that is usually intended. `check` shows it, and `run` does not.
     Note,
+    /// The key is one of an earlier version of the format, and what replaces it gives other results.
+    Upgraded,
     /// Anything else to check before trusting a result.
     Other,
 }
@@ -20,7 +22,7 @@ impl WarningKind {
             Self::NoEffect => "has no effect: ",
             Self::Unreachable => "cannot be reached: ",
             Self::Note => "note: ",
-            Self::Other => "",
+            Self::Upgraded | Self::Other => "",
         }
     }
 

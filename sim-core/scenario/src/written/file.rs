@@ -16,6 +16,9 @@ fn is_named(key: &str, entries: &[MapEntry]) -> bool {
     NAMED.contains(&key) || !entries.iter().all(is_plain)
 }
 
+/// The preset of a written file. It has few mechanisms that the file would have to turn off.
+const BASE: &str = "ideal-ethereum";
+
 /// The text of a scenario that reproduces this run, with every value given. Tables and files are named as the model names
 /// them; a user's file must be in the scenario's folder.
 pub fn file(model: &Model) -> String {
@@ -29,7 +32,7 @@ pub fn file_without(model: &Model, paths: &[&str]) -> String {
     // An intervention needs all of its keys.
     paths.iter().filter(|path| !path.starts_with("interventions.")).for_each(|path| remove(&mut tree, path));
     let TreeValue::Map(entries) = tree.value else { return String::new() };
-    let mut text = "(\n  version: 1,\n".to_owned();
+    let mut text = format!("(\n  version: 2,\n  base: {BASE:?},\n");
     if model.inherits_appeal() {
         text +=
             "  // This run kept the appeals of its base. As a file of its own, it would fit them again.\n";
@@ -40,10 +43,10 @@ pub fn file_without(model: &Model, paths: &[&str]) -> String {
     text + ")\n"
 }
 
-/// Turns off what the file would inherit from the default preset, and its further chains from the first.
+/// Turns off what the file would inherit from its preset, and its further chains from the first.
 fn disinherit(tree: &mut Node) {
-    let preset = presets::named(presets::DEFAULT).and_then(|preset| reader::read(preset.text, 0).ok());
-    let (preset, first_chain) = (preset.expect("the default preset is well-formed"), tree.clone());
+    let preset = presets::named(BASE).and_then(|preset| reader::read(preset.text, 0).ok());
+    let (preset, first_chain) = (preset.expect("the preset is well-formed"), tree.clone());
     disinherit_groups(tree, &preset);
     let TreeValue::Map(sections) = &mut tree.value else { return };
     for section in sections.iter_mut().filter(|section| section.key == "chains") {

@@ -195,7 +195,7 @@ fn scenario_text(
             }
         }
         if let Ok(Some(metric)) = question.answer() {
-            text = text.replacen("version: 1,", &format!("version: 1,\n  answer: {metric:?},"), 1);
+            text = text.replacen("version: 2,", &format!("version: 2,\n  answer: {metric:?},"), 1);
         }
         Scenario::parse(&text, path, &Library::of(path), &Changes::default())
             .map(|read| (text, read.warnings))

@@ -31,8 +31,8 @@ impl Desk {
 
     /// A scenario with these lines; `set` as on the command line.
     fn load(&self, lines: &str, set: &[&str]) -> Result<Scenario, String> {
-        let base = if lines.contains("workload") { "ethereum-2026" } else { "broadcast" };
-        self.put("scenario.ron", format!("(version: 1, base: \"{base}\", run: (blocks: 1), {lines})"));
+        let base = if lines.contains("workload") { "ideal-ethereum" } else { "broadcast" };
+        self.put("scenario.ron", format!("(version: 2, base: \"{base}\", run: (blocks: 1), {lines})"));
         let changes = Changes { set: set.iter().map(|s| (*s).to_owned()).collect(), ..Changes::default() };
         Scenario::load_with(self.0.path().join("scenario.ron"), &changes).map_err(|e| e.to_string())
     }

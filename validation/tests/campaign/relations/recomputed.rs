@@ -158,7 +158,7 @@ fn metrics_of_features_that_are_not_drawn_follow_from_the_tables() {
     ];
     for (keys, exercised) in SCENARIOS {
         let text = format!(
-            r#"(version: 1, base: "ethereum-2026", nodes: (count: 8, hardware: "datacenter"), network: (topology: FullMesh), {keys})"#
+            r#"(version: 2, base: "ideal-ethereum", nodes: (count: 8, hardware: "datacenter"), network: (topology: FullMesh), {keys})"#
         );
         let scenario = Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default());
         let model = scenario.unwrap_or_else(|error| panic!("{error}")).base;

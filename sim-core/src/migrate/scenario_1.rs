@@ -1,0 +1,218 @@
+//! Scenarios of version 1. Each file of `scenario_1` has the rules for one subject.
+//!
+//! A rule sees every key at every depth, groups before their fields, wherever it was written: in a file, an arm, a sweep or an
+//! option. So it must also expect a whole path into a group, as in `("larger", { "chain.proofs.size": "1 MB" })`. What a rule writes
+//! is shown to all rules again.
+//!
+//! Invariant: no rule matches anything that version 2 allows. The same rules therefore tell a user of version 2 the new name.
+
+mod builders;
+mod connections;
+mod consensus;
+mod economy;
+mod key;
+mod profiles;
+
+use key::{OldKey, Rewritten};
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
+use sim_scenario::error::{ScenarioError, Warning};
+use sim_scenario::overrides::Override;
+use sim_scenario::tree::Sources;
+use sim_scenario::{WarningKind, merge};
+
+type Rule = fn(&OldKey<'_>) -> Option<Rewritten>;
+
+const RULES: [Rule; 6] =
+    [base, builders::rewrite, connections::rewrite, consensus::rewrite, economy::rewrite, profiles::rewrite];
+
+/// The presets that have a new name. The first was the default.
+const PRESETS: [(&str, &str); 2] =
+    [("ethereum-2026", "ideal-ethereum"), ("glamsterdam", "ideal-glamsterdam")];
+
+/// Today's name of a preset that has been renamed.
+pub(crate) fn renamed_preset(name: &str) -> Option<&'static str> {
+    PRESETS.iter().find(|(old, _)| *old == name).map(|(_, new)| *new)
+}
+
+fn base(old: &OldKey<'_>) -> Option<Rewritten> {
+    let name = renamed_preset(old.value.as_text().filter(|_| old.is("base"))?)?;
+    Some(Rewritten::to("base", old.node(TreeValue::Text(name.to_owned()))))
+}
+
+/// Brings a file of version 1 up to date, and returns how that changes its results. A later file is refused if it has an old name.
+pub(crate) fn file(file: &mut Node, sources: &Sources) -> Result<Vec<Warning>, ScenarioError> {
+    let version = file.get("version").filter(|version| version.value == TreeValue::Number("1".to_owned()));
+    let Some(span) = version.map(|version| version.span) else {
+        let mut migration = Migration::of(file);
+        migration.file(&mut file.clone(), sources)?;
+        let help = "a file that says `version: 1` may use the old names, and `lightcone upgrade` rewrites it";
+        return migration.refuse(sources).map(|()| Vec::new()).map_err(|error| error.help(help));
+    };
+    let mut migration = Migration::of(file);
+    migration.file(file, sources)?;
+    let mut values = vec![("version", TreeValue::Number("2".to_owned()))];
+    if file.get("base").is_none_or(|base| base.value == TreeValue::Null) {
+        values.push(("base", TreeValue::Text(PRESETS[0].1.to_owned())));
+    }
+    for (path, value) in values {
+        let span = file.get(path).map_or(span, |old| old.span);
+        set(file, Override { path: path.to_owned(), span, value: Node::new(value, span) }, sources)?;
+    }
+    Ok(migration.effects(sources))
+}
+
+/// The changes that take the place of a stored change to `scenario`.
+pub(crate) fn change(change: Override, scenario: &Node) -> Vec<Override> {
+    Migration::of(scenario).change(change)
+}
+
+/// Refuses a change that uses an old name, and gives the new one.
+pub(crate) fn check_change(change: &Override, sources: &Sources) -> Result<(), ScenarioError> {
+    let nothing = Node::new(TreeValue::Map(Vec::new()), Span::default());
+    let mut migration = Migration::of(&nothing);
+    migration.change(change.clone());
+    migration.refuse(sources)
+}
+
+/// A key that a rule has rewritten.
+struct Replaced {
+    old: Override,
+    new: Vec<Override>,
+    effect: Option<&'static str>,
+}
+
+struct Migration {
+    scenario: Node,
+    replaced: Vec<Replaced>,
+}
+
+impl Migration {
+    fn of(scenario: &Node) -> Self {
+        Self { scenario: scenario.clone(), replaced: Vec::new() }
+    }
+
+    fn file(&mut self, file: &mut Node, sources: &Sources) -> Result<(), ScenarioError> {
+        for moved in self.within(file, "") {
+            set(file, moved, sources)?;
+        }
+        let TreeValue::Map(sections) = &mut file.value else { return Ok(()) };
+        let compare = sections.iter_mut().find(|section| section.key == "compare");
+        if let Some(TreeValue::List(arms)) = compare.map(|compare| &mut compare.value.value) {
+            for arm in arms {
+                if let TreeValue::List(parts) = &mut arm.value {
+                    parts.iter_mut().for_each(|part| self.changes(part));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Rewrites a map of values by path.
+    fn changes(&mut self, changes: &mut Node) {
+        let TreeValue::Map(entries) = &mut changes.value else { return };
+        for MapEntry { key, span, value } in std::mem::take(entries) {
+            for Override { path, span, value } in self.change(Override { path: key, span, value }) {
+                // A map has each path once.
+                match entries.iter_mut().find(|entry| entry.key == path) {
+                    Some(entry) => merge::override_value(&mut entry.value, &value, &path),
+                    None => entries.push(MapEntry { key: path, span, value }),
+                }
+            }
+        }
+    }
+
+    fn change(&mut self, mut change: Override) -> Vec<Override> {
+        let (chain, path) = split_chain(&change.path);
+        let scenario = self.scenario.find(chain.trim_end_matches('.')).unwrap_or(&self.scenario);
+        let old = OldKey { path, value: &change.value, scenario };
+        let Some(Rewritten { values, effect }) = RULES.iter().find_map(|rule| rule(&old)) else {
+            let had_fields = !change.value.entries().is_empty();
+            let moved = self.within(&mut change.value, &change.path);
+            // An empty group would be written as `()`, which turns the preset's off.
+            let is_emptied = had_fields && change.value.value == TreeValue::Map(Vec::new());
+            return (!is_emptied).then_some(change).into_iter().chain(moved).collect();
+        };
+        let placed = |(path, value)| Override { path: format!("{chain}{path}"), span: change.span, value };
+        let written: Vec<Override> = values.into_iter().map(placed).collect();
+        let position = self.replaced.len();
+        let new: Vec<Override> = written.into_iter().flat_map(|change| self.change(change)).collect();
+        self.replaced.insert(position, Replaced { old: change, new: new.clone(), effect });
+        new
+    }
+
+    /// Rewrites the fields and items of the value at `path`. Returns those that now belong elsewhere.
+    fn within(&mut self, node: &mut Node, path: &str) -> Vec<Override> {
+        let below = |key: &str| sim_model::keys::below(path, key);
+        let is_choice = merge::choice(node, path.rsplit('.').next().unwrap_or_default()).is_some();
+        let mut moved = Vec::new();
+        match &mut node.value {
+            TreeValue::Variant(_, Some(fields)) => return self.within(fields, path),
+            TreeValue::Map(entries) if is_choice => return self.within(&mut entries[0].value, path),
+            TreeValue::Map(entries) => {
+                let old_keys: Vec<String> = entries.iter().map(|entry| entry.key.clone()).collect();
+                for entry in std::mem::take(entries) {
+                    // Names that users give may contain dots, and arms are changes of their own.
+                    if entry.key.contains('.') || below(&entry.key) == "compare" {
+                        entries.push(entry);
+                        continue;
+                    }
+                    let old = Override { path: below(&entry.key), span: entry.span, value: entry.value };
+                    for new in self.change(old) {
+                        let is_free = |key: &&str| {
+                            let is_taken = *key != entry.key && old_keys.iter().any(|old| old == key);
+                            !key.contains('.') && !is_taken && entries.iter().all(|other| other.key != *key)
+                        };
+                        match new.path.strip_prefix(&below("")).filter(is_free).map(str::to_owned) {
+                            Some(key) => entries.push(MapEntry { key, span: new.span, value: new.value }),
+                            None => moved.push(new),
+                        }
+                    }
+                }
+            }
+            TreeValue::List(items) => {
+                for (index, item) in items.iter_mut().enumerate() {
+                    moved.extend(self.within(item, &below(&index.to_string())));
+                }
+            }
+            _ => {}
+        }
+        moved
+    }
+
+    fn effects(&self, sources: &Sources) -> Vec<Warning> {
+        let warning = |replaced: &Replaced| {
+            Some(Warning {
+                place: sources.place(replaced.old.span),
+                path: replaced.old.path.clone(),
+                kind: WarningKind::Upgraded,
+                message: replaced.effect?.to_owned(),
+            })
+        };
+        self.replaced.iter().filter_map(warning).collect()
+    }
+
+    fn refuse(&self, sources: &Sources) -> Result<(), ScenarioError> {
+        let Some(Replaced { old, new, effect }) = self.replaced.first() else { return Ok(()) };
+        let spelled: Vec<String> =
+            new.iter().map(|new| format!("`{}={}`", new.path, new.value.to_ron())).collect();
+        let step = if new.is_empty() {
+            "leave it out".to_owned()
+        } else {
+            format!("write {}", spelled.join(" and "))
+        };
+        let effect = effect.map_or(String::new(), |effect| format!(" ({effect})"));
+        let problem = format!("this belongs to version 1 of the format; {step}{effect}");
+        Err(ScenarioError::at(sources, old.span, &old.path, problem))
+    }
+}
+
+/// The part of a path that names a further chain, with its last dot, and the rest.
+fn split_chain(path: &str) -> (&str, &str) {
+    let further = path.strip_prefix("chains.").and_then(|rest| rest.split_once('.'));
+    path.split_at(further.map_or(0, |(_, rest)| path.len() - rest.len()))
+}
+
+fn set(file: &mut Node, change: Override, sources: &Sources) -> Result<(), ScenarioError> {
+    merge::set(file, &change.path, change.span, change.value)
+        .map_err(|problem| ScenarioError::at(sources, change.span, &change.path, problem))
+}

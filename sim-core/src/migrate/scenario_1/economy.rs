@@ -1,0 +1,7 @@
+//! The keys of economy.
+
+use super::key::{OldKey, Rewritten};
+
+pub(super) fn rewrite(_old: &OldKey<'_>) -> Option<Rewritten> {
+    None
+}
