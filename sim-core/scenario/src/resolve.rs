@@ -6,8 +6,8 @@ use super::error::{ScenarioError, Warning};
 use super::library::{Library, LoadError};
 use super::sections::workload::WorkloadSpec;
 use super::sections::{
-    beacon, blobs, building, chain, economy, execution, gossip, host, interventions, metrics, network, nodes,
-    rollups, sidecars,
+    beacon, blobs, building, chain, economy, execution, fees, gossip, host, interventions, metrics, network,
+    nodes, rollups, sidecars,
 };
 use super::spec::Spec;
 use super::tree::Sources;
@@ -76,11 +76,11 @@ pub(super) fn audited(
         economy::prepare_l1(&context, economy, &mut main)?;
         // The first fee is the measured one, but demand moves it.
         let market = main.chain.fee_market.clone();
-        rollups::measured_fees(&context, &mut main.chain, false);
+        fees::measured_fees(&context, &mut main.chain, false);
         main.chain.fee_market = market;
     } else if spec.rollups.as_ref().is_some_and(|fleets| !fleets.is_empty()) {
         let is_idle = spec.economy.is_some() && main.workload == Some(WorkloadSpec::Empty);
-        rollups::measured_fees(&context, &mut main.chain, is_idle);
+        fees::measured_fees(&context, &mut main.chain, is_idle);
     }
     if main.chain.frontier.is_some() && spec.rollups.as_ref().is_some_and(|fleets| !fleets.is_empty()) {
         main.chain.blobs.get_or_insert_with(|| blobs::BlobsSpec::Named(blobs::SCHEDULE.to_owned()));

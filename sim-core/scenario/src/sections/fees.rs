@@ -1,8 +1,10 @@
 //! `chain.fee_market`, and the `fees` of rollups: the keys, and how they are resolved, written back, described and warned about.
 
 use crate::error::ScenarioError;
+use crate::library::MAINNET;
 use crate::resolve::Context;
-use sim_model::chain::fee_market::eip1559::Eip1559;
+use crate::sections::chain::ChainRulesSpec;
+use sim_model::chain::fee_market::eip1559::{Eip1559, Eip1559Spec};
 use sim_model::chain::fee_market::windows::{Target, WindowsSpec};
 use sim_model::chain::fee_market::{FeeMarketPlan, FeeMarketSpec, KeyedBy};
 use sim_model::keys::group::GroupBuilder;
@@ -14,6 +16,25 @@ use sim_model::model::venues::as_venue_fees;
 use sim_model::rollup::params::{FeesPlan, Metering};
 
 const SECOND_NS: u64 = 1_000_000_000;
+/// The L1's base fee in March 2026 (aubury.org/blog/fee-burn-inversion), wei.
+const MEASURED_BASE_FEE_WEI: u64 = 50_000_000;
+/// A denominator of EIP-1559 at which the base fee hardly moves.
+const STEADY_DENOMINATOR: u64 = 1_000_000;
+
+/// Gives the L1 of rollups the measured base fee, if it is the preset `mainnet`, whose own is an arbitrary start. The fee of an
+/// `idle` L1 under an economy is held steady in any case, because it would decay and take the price of blobs with it.
+pub(crate) fn measured_fees(context: &Context<'_>, rules: &mut ChainRulesSpec, idle: bool) {
+    let is_mainnet = context.in_preset::<String>("chain.demand").as_deref() == Some(MAINNET);
+    if is_mainnet && !context.written("chain.base_fee") {
+        rules.base_fee = Some(Price(MEASURED_BASE_FEE_WEI));
+    }
+    let market = rules.fee_market.get_or_insert(FeeMarketSpec::Eip1559(Eip1559Spec::default()));
+    if let FeeMarketSpec::Eip1559(market) = market
+        && (is_mainnet || idle)
+    {
+        market.denominator.get_or_insert(STEADY_DENOMINATOR);
+    }
+}
 
 pub(crate) fn market(
     context: &Context<'_>,

@@ -13,7 +13,6 @@ pub(crate) use machines::written_execution;
 pub use machines::{FleetExecutionSpec, MachinesSpec};
 pub use options::{ChoiceSpec, CostsSpec};
 pub use posting::ReplicationSpec;
-pub(crate) use posting::measured_fees;
 pub(crate) use warnings::warnings;
 
 use super::blobs::SCHEDULE;

@@ -4,20 +4,13 @@ use super::{FleetSpec, SectionResolver};
 use crate::error::ScenarioError;
 use crate::library::MAINNET;
 use crate::resolve::Context;
-use crate::sections::chain::ChainRulesSpec;
 use crate::warnings::if_written;
-use sim_model::chain::fee_market::FeeMarketSpec;
-use sim_model::chain::fee_market::eip1559::Eip1559Spec;
 use sim_model::keys::Keys;
-use sim_model::keys::units::{GasAmount, Price};
+use sim_model::keys::units::GasAmount;
 use sim_model::model::{ChainModel, FleetModel, Model};
 use sim_model::rollup::bridge::params::BridgeKind;
 use sim_model::rollup::params::DataPlan;
 
-/// The L1's base fee in March 2026 (aubury.org/blog/fee-burn-inversion), wei.
-const MEASURED_BASE_FEE_WEI: u64 = 50_000_000;
-/// A denominator of EIP-1559 at which the base fee hardly moves.
-const STEADY_DENOMINATOR: u64 = 1_000_000;
 /// A venue passes the blob fee on to its users, so it pays up to this much, wei.
 const VENUE_BLOB_FEE_WEI: u64 = 1_000_000_000_000_000;
 
@@ -28,21 +21,6 @@ pub enum ReplicationSpec {
     Blocks,
     /// The accounts and slots that it changed, which they write and hash without executing anything.
     StateDiffs,
-}
-
-/// Gives the L1 of rollups the measured base fee, if it is the preset `mainnet`, whose own is an arbitrary start. The fee of an
-/// `idle` L1 under an economy is held steady in any case, because it would decay and take the price of blobs with it.
-pub(crate) fn measured_fees(context: &Context<'_>, rules: &mut ChainRulesSpec, idle: bool) {
-    let is_mainnet = context.in_preset::<String>("chain.demand").as_deref() == Some(MAINNET);
-    if is_mainnet && !context.written("chain.base_fee") {
-        rules.base_fee = Some(Price(MEASURED_BASE_FEE_WEI));
-    }
-    let market = rules.fee_market.get_or_insert(FeeMarketSpec::Eip1559(Eip1559Spec::default()));
-    if let FeeMarketSpec::Eip1559(market) = market
-        && (is_mainnet || idle)
-    {
-        market.denominator.get_or_insert(STEADY_DENOMINATOR);
-    }
 }
 
 /// Sets these keys of an otherwise resolved fleet.
