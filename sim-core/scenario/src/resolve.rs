@@ -49,7 +49,7 @@ pub(super) fn audited(
     let warnings = RefCell::new(Vec::new());
     let context =
         Context { tree, sources, library, hooks, prefix: String::new(), warnings: &warnings, audits_preset };
-    let run: RunPlan = context.settings("run", &spec.run.keys)?;
+    let run = RunPlan { partitions: 1, ..context.settings("run", &spec.run.keys)? };
     let seed = context.given("seed", spec.seed)?;
     let latency = network::latency(&context, &spec.network)?;
     let mut nodes = nodes::resolve(&context, &spec.nodes, &latency, spec.execution.profile.as_deref())?;

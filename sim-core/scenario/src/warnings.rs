@@ -85,16 +85,6 @@ fn run(context: &Context<'_>, model: &Model) {
         );
         context.warn("run.warm_up", message);
     }
-    if model.run.partitions > model.nodes.count {
-        context.warn("run.partitions", "there are more partitions than nodes");
-    }
-    if model.run.partitions > 1 && model.network.links.shares_both_ends() {
-        let why = "`network.links: MaxMin` always runs in one partition; use `FairShare` or `Fifo`";
-        if_written(context, "run.partitions", why);
-    }
-    if let Some(why) = model.needs_one_partition().filter(|_| model.run.partitions > 1) {
-        if_written(context, "run.partitions", &format!("{why} at once, which needs one partition"));
-    }
 }
 
 /// One chain of a model, for the rules about its keys.

@@ -97,7 +97,11 @@ fn a_generator_finds_returned_ids_and_sets_its_own_gas_limit() {
     let amended = &record.applications[0].calls[1];
     assert!(amended.count > 10 && amended.reverted == 0 && amended.gas_limit == 77_777, "{amended:?}");
     assert_eq!(parse(&folder, &written::file(&record.model)).unwrap().base, record.model);
-    assert_eq!(run(&text.replace("warm_up: 1", "warm_up: 1, partitions: 3")).digest, record.digest);
+    let mut partitioned = record.model.clone();
+    partitioned.run.partitions = 3;
+    let mut simulation = Simulation::of(partitioned).unwrap();
+    simulation.run().unwrap();
+    assert_eq!(simulation.finish().digest, record.digest);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Partitioned runs of the protocols whose own tests have none, and the warning when `run.partitions` is ignored.
+//! Partitioned runs of the protocols whose own tests have none.
 
 use crate::common::assert_partition_invariant;
 use crate::fleet_support;
@@ -42,14 +42,4 @@ fn partitions_do_not_change_based_rollups() {
     let fleet = r#"count: 3, preset: "based", demand: (rate: "6 tx/s")"#;
     let record = assert_partition_invariant(fleet_support::parse(6, fleet).unwrap());
     assert!(record.rollups.fleets[0].included > 0);
-}
-
-#[test]
-fn ignored_partitions_give_a_warning() {
-    let warns = |partitions: u32, links: &str| {
-        let scenario = parse(&format!("run: (partitions: {partitions}), network: (links: {links})"));
-        scenario.warnings.iter().any(|warning| warning.to_string().contains("one partition"))
-    };
-    assert!(warns(2, "MaxMin"));
-    assert!(!warns(1, "MaxMin") && !warns(2, "FairShare") && !warns(2, "Fifo"));
 }

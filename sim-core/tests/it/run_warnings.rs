@@ -16,8 +16,8 @@ use std::sync::atomic::AtomicUsize;
 use tempfile::TempDir;
 
 /// Calls that run out of the gas that was estimated for them.
-const REVERTING: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 1, partitions: 2),
-    nodes: (count: 12, hardware: "datacenter", stake: Equal), network: (topology: FullMesh),
+const REVERTING: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 1),
+    nodes: (count: 12, hardware: "datacenter", stake: Equal), network: (topology: FullMesh, connections: (transport: Tcp, tcp: 0.5)),
     chain: (slot: "2 s", attest_by: "1 s", gas_limit: "1 Mgas", base_fee: "1 wei"),
     workload: Users(rate: "4 tx/s", accounts: 20, application: (
         contracts: [(name: "c", artifact: "counter.json")], calls: [(to: "c", call: "f")])))"#;
@@ -91,7 +91,7 @@ fn a_limit_that_reverting_calls_reached_says_so_first() {
     let (folder, file) = scenario();
     let (words, kinds) = limit(&file, "workload.rate=4.5 tx/s..40 tx/s", &folder.path().join("out"));
     assert!(words.starts_with("calls revert") && words.contains("up to"), "{words}");
-    // `run.partitions` has no effect in this scenario.
+    // `network.connections.tcp` has no effect in this scenario.
     assert!(kinds[0] == RunWarningKind::Reverts && kinds.contains(&RunWarningKind::Scenario), "{kinds:?}");
 }
 

@@ -122,7 +122,7 @@ const NETWORKS: [&str; 11] = [
     r#"nodes: (count: 100), network: (gossip: MeshAnnounce(mesh: 8, announce: 4))"#,
     r#"nodes: (count: 100), network: (gossip: Preamble(threshold: "10 KiB"))"#,
     r#"nodes: (count: 100), network: (gossip: Rlnc(chunks: 8, peers: 20, per_peer: 2, commit: "10 ms", encode: "1 ms", verify: "2 ms"))"#,
-    "run: (blocks: 20, warm_up: 3, partitions: 2), nodes: (count: 100, regions: { \"eu-central-1\": 2, \"us-east-1\": 3 }, \
+    "run: (blocks: 20, warm_up: 3), nodes: (count: 100, regions: { \"eu-central-1\": 2, \"us-east-1\": 3 }, \
      hardware: { \"attester\": 3, \"mine\": (share: 2, up: \"25 Mbit/s\", down: \"50 Mbit/s\", cores: 8, speed: 1.5) }, \
      stake: Zipf(1)), network: (latency: \"aws-2026\", latency_scale: 0.5, jitter: LogNormal(p90: 1.2, floor: 0.8, cap: 5), \
      bandwidth: 2, topology: RandomRegular(degree: 6), gossip: Gossipsub(mesh: 8, mesh_low: 6, mesh_high: 12, lazy: 6, \

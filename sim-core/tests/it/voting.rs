@@ -161,7 +161,7 @@ fn troubled(seed: u64) -> (Vec<String>, u64) {
     let keys = [
         format!("seed={seed}"),
         format!("nodes.count={nodes}"),
-        "run=(blocks: 200, warm_up: 0, partitions: 1)".to_owned(),
+        "run=(blocks: 200, warm_up: 0)".to_owned(),
         r#"chain.slot="120 ms""#.to_owned(),
         r#"network.latency="aws-2026""#.to_owned(),
         "network.jitter=Measured".to_owned(),

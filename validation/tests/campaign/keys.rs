@@ -27,7 +27,7 @@ const KEYS_PER_CASE: [(bool, usize); 2] = [(true, 1), (false, 2)];
 const ROUND: u64 = 1_000;
 
 /// Keys that specify how runs are made or shown, and so must not change one.
-const OUTSIDE_THE_RUN: [&str; 4] = ["answer", "metrics", "run.partitions", "run.replications"];
+const OUTSIDE_THE_RUN: [&str; 3] = ["answer", "metrics", "run.replications"];
 
 /// The last field of a key that only turns a warning off.
 const SILENCES: &str = ".may_revert";

@@ -16,8 +16,7 @@ pub struct RunPlan {
     /// base fee can reach a steady state.
     #[key(range = "0..=1_000_000")]
     pub warm_up: u32,
-    /// Number of event loop partitions, all on one thread. Intended for testing that partitioning does not change results.
-    #[key(range = "1..=64")]
+    /// The number of event queues among which the nodes are divided. It has no key: tests raise it to check that no result changes.
     pub partitions: u32,
 }
 

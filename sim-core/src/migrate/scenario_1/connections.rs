@@ -2,6 +2,6 @@
 
 use super::key::{OldKey, Rewritten};
 
-pub(super) fn rewrite(_old: &OldKey<'_>) -> Option<Rewritten> {
-    None
+pub(super) fn rewrite(old: &OldKey<'_>) -> Option<Rewritten> {
+    old.is("run.partitions").then(Rewritten::default)
 }
