@@ -116,7 +116,7 @@ fn ensure(holds: bool, violation: &str) -> Checked {
 
 /// Runs a scenario, and applies the common checks and then `specific_check`.
 fn check(sections: &str, specific_check: impl Fn(&RunRecord) -> Checked) -> Result<(), String> {
-    let text = format!(r#"(version: 2, base: "ideal-ethereum", {sections})"#);
+    let text = format!("(version: 2, {sections})");
     let checked = || {
         let model =
             Scenario::parse(&text, Path::new("conformance.ron"), &Library::default(), &Changes::default())?
