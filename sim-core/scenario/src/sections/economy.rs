@@ -49,6 +49,8 @@ pub struct EconomySpec {
     /// tx/s from 2000 accounts over 4 instances, the mix `{ "rollup": 9, "swap": 1 }`, swaps of `trade: (median: 0.000001, p90: 5)`, and a
     /// `max_fee` of 10,000 gwei.
     pub demand: Option<UsersSpec>,
+    /// A factor on the rates of `demand` and of every class, as in "10x". Allowed: 0.001 to 1000. Default: "1x", which is today's demand.
+    pub demand_scale: Option<Factor>,
     /// What an action is worth to its user. Default: `(median: "100000 gwei", p90: 10)`.
     pub value: AmountSpec,
     /// What a second of waiting costs a user. Default: `(median: "500 gwei", p90: 5)`.
@@ -56,7 +58,7 @@ pub struct EconomySpec {
     /// What a swap is worth in addition, beyond a pool fee of 0.3 %, as a share of its size. Default: 0.005.
     pub swap_value: Option<Share>,
     /// How sharply users choose where to keep their funds in an equilibrium: a venue's share is proportional to its cost to the power of
-    /// minus this. Allowed: 0.1 to 50. Default: 5.
+    /// minus this. Allowed: 0.1 to 50. Default: 1, an assumption under which today's shares are stable.
     pub substitution: Option<Real>,
     /// Time between the quotes of a venue. Allowed: 10 ms to 1 min. Default: "500 ms".
     pub quotes: Option<Duration>,
@@ -68,7 +70,7 @@ pub struct EconomySpec {
     /// The pools, reference prices and arbitrageurs of all venues. They need swaps in the mix.
     pub market: EconomyMarketSpec,
     /// `Solve()` starts the run in the steady state of fees, queues, funds and liquidity. With `Off`, it starts with idle venues and the
-    /// shares of `venue`, which then stay. Default: Off.
+    /// shares of `venue`, which then stay. Default: `Solve()`.
     pub equilibrium: Option<EquilibriumSpec>,
     /// Whether venues that do not cover their `fixed_cost` close in an equilibrium. Their funds go to the others in equal parts.
     /// Default: as `equilibrium.funds`.
@@ -80,8 +82,8 @@ pub struct EconomySpec {
     pub l1: Option<L1VenueSpec>,
     /// The regions of the arbitrageurs, taken in turn. Each needs a node. Default: they are drawn.
     pub arbitrageur_regions: Option<Vec<String>>,
-    /// Fits each venue's appeal so that `venue.users` is its share of the actions in the equilibrium. The fit is made for the scenario with
-    /// its `--set` options; arms, sweeps and searches keep those appeals. Default: false.
+    /// Fits each venue's appeal so that `venue.users` is its share of the actions today. Another assumption about users or markets is
+    /// fitted again, and any other change keeps the appeals. Default: false.
     pub fit_appeal: Option<bool>,
 }
 
@@ -409,9 +411,10 @@ pub(crate) fn resolve(
     let (keys, members) =
         (SectionResolver { context, section: "economy" }, members(context, spec, specs, model)?);
     let (demand, plain, classes) = demand(&keys, spec, &members, model)?;
-    let substitution = spec.substitution.map_or(5_000_000, |elasticity| elasticity.0);
+    let substitution = spec.substitution.map_or(WHOLE_PPM, |elasticity| elasticity.0);
     model.economy = Some(EconomyModel {
         rate_milli_tps: plain.rate_milli_tps,
+        demand_scale_ppm: Some(demand_scale_ppm(context, spec)?).filter(|ppm| *ppm != WHOLE_PPM),
         value: plain.value,
         waiting: plain.waiting,
         swap_value_ppm: share(&keys, "swap_value", spec.swap_value, 5_000)?,
@@ -440,6 +443,13 @@ pub(crate) fn resolve(
         (model.fleets_with_l1(), model.venues(), model.economy.as_mut().expect("it was just set"));
     economy.travellers = travel::resolve(context, spec, economy, &members, &venues)?;
     classes::check_reach(context, economy)?;
+    let is_apart = apart(economy, &fleets).is_some();
+    if let Some(solved) = economy.equilibrium.as_mut().filter(|solved| is_apart && !solved.fits_appeal)
+        && spec.equilibrium.is_none()
+    {
+        (solved.moves_funds, solved.moves_liquidity) = (false, false);
+        solved.closing = spec.closing.filter(|closes| *closes);
+    }
     if economy.equilibrium.is_some_and(|solved| solved.fits_appeal)
         && !economy
             .all_classes(&venues[0].plan)
@@ -463,6 +473,11 @@ pub(crate) fn resolve(
         }
         None => Ok(()),
     }
+}
+
+fn demand_scale_ppm(context: &Context<'_>, spec: &EconomySpec) -> Result<u64, ScenarioError> {
+    let scale_ppm = spec.demand_scale.map_or(WHOLE_PPM, |factor| factor.0);
+    context.between("economy.demand_scale", scale_ppm, SCALE_PPM, Factor)
 }
 
 fn share(
@@ -512,7 +527,7 @@ fn demand(
     let (context, mut all, further) =
         (keys.context, spec.demand.clone().unwrap_or_default(), spec.classes.as_deref().unwrap_or_default());
     if all.application.is_none() {
-        all.mix.get_or_insert_with(|| BTreeMap::from([("rollup".to_owned(), 9), ("swap".to_owned(), 1)]));
+        all.mix.get_or_insert_with(|| super::rollups::default_mix(true));
     }
     let defaults = [(100_000, 10), (500, 5)]
         .map(|(gwei, p90)| LogNormalWei { median_wei: gwei * GWEI, p90_ppm: p90 * WHOLE_PPM });
@@ -522,13 +537,17 @@ fn demand(
         all.mix.as_ref(),
         &all,
     )?;
-    let plain = ClassModel::plain(
+    let mut plain = ClassModel::plain(
         all.keys.rate.map_or(if further.is_empty() { 100_000 } else { 0 }, |rate| rate.0),
         mix,
         value,
         waiting,
     );
-    let further = classes::resolve(context, further, &plain, &all, members, &model.network.latency)?;
+    let mut further = classes::resolve(context, further, &plain, &all, members, &model.network.latency)?;
+    let scale_ppm = demand_scale_ppm(context, spec)?;
+    for class in further.iter_mut().chain([&mut plain]) {
+        class.rate_milli_tps = class.rate_milli_tps.saturating_mul(scale_ppm).div_ceil(WHOLE_PPM);
+    }
     let rate =
         further.iter().fold(plain.rate_milli_tps, |sum, class| sum.saturating_add(class.rate_milli_tps));
     if !further.is_empty() {
@@ -641,10 +660,12 @@ fn equilibrium(
     keys: &SectionResolver<'_>,
     spec: &EconomySpec,
 ) -> Result<Option<EquilibriumModel>, ScenarioError> {
-    let Some(EquilibriumSpec::Solve { funds, liquidity, two_starts, tolerance, iterations, blocks }) =
-        spec.equilibrium
-    else {
-        return Ok(None);
+    let (funds, liquidity, two_starts, tolerance, iterations, blocks) = match spec.equilibrium {
+        Some(EquilibriumSpec::Off) => return Ok(None),
+        Some(EquilibriumSpec::Solve { funds, liquidity, two_starts, tolerance, iterations, blocks }) => {
+            (funds, liquidity, two_starts, tolerance, iterations, blocks)
+        }
+        None => Default::default(),
     };
     let tolerance = tolerance.map_or(20_000, |share| share.0);
     Ok(Some(EquilibriumModel {
@@ -689,13 +710,16 @@ fn written_amount(amount: LogNormalWei) -> Node {
 pub(crate) fn written(model: &Model) -> Option<Node> {
     let (economy, first) = with_first(model)?;
     let mix = if economy.mix.is_empty() { &first.demand.mix } else { &economy.mix }.clone();
-    let demand = UsersPlan { rate_milli_tps: economy.rate_milli_tps, mix, ..first.demand.clone() };
+    // Scaling rounds up, so this gives the same rate again.
+    let unscaled = |milli_tps: u64| milli_tps * WHOLE_PPM / economy.demand_scale_ppm.unwrap_or(WHOLE_PPM);
+    let demand = UsersPlan { rate_milli_tps: unscaled(economy.rate_milli_tps), mix, ..first.demand.clone() };
     let name = |fleet: &u32| {
         text(model.rollups.get(*fleet as usize).map_or(&model.chains[0].name, |fleet| &fleet.name))
     };
     let class = |class: &ClassModel| {
         let travel =
             |at: usize| travel::written(economy, at, |venue| name(&(model.venues()[venue].fleet as u32)));
+        let class = &ClassModel { rate_milli_tps: unscaled(class.rate_milli_tps), ..class.clone() };
         classes::written(class, class.home.as_ref().map(name), travel, &model.network.latency)
     };
     let l1 = |l1: L1VenueModel| {
@@ -734,6 +758,7 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
     let located = economy.located.iter().map(|(kind, fleet)| (kind_name(*kind).to_owned(), name(fleet)));
     let group = GroupBuilder::default()
         .with("demand", workload::written_users(&demand, first.application.as_ref()).node())
+        .with("demand_scale", quantity(Factor(economy.demand_scale_ppm.unwrap_or(WHOLE_PPM))))
         .with("value", written_amount(economy.value))
         .with("waiting", written_amount(economy.waiting))
         .with("swap_value", quantity(Share(economy.swap_value_ppm)))
@@ -843,7 +868,7 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
         idle("waiting.p90", "waiting is free");
     }
     if !economy.equilibrium.is_some_and(|equilibrium| equilibrium.moves_funds) {
-        let why = "funds stay where they are; set `economy.equilibrium: Solve()`";
+        let why = "`economy.equilibrium` keeps the funds where they are";
         ["substitution", "fit_appeal", "l1.appeal"].into_iter().for_each(|field| idle(field, why));
         venues().for_each(|(index, _)| if_written(context, &format!("rollups.{index}.venue.appeal"), why));
     }
@@ -857,7 +882,7 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
         .map(|(index, _)| format!("rollups.{index}.venue.appeal"))
         .chain(["economy.l1.appeal".to_owned()]);
     for path in appeals.filter(|path| model.fits_appeal() && context.written(path)) {
-        context.warn(&path, "`economy.fit_appeal` replaces this in the base; in an arm, its ratio to the base's value multiplies the fitted appeal");
+        context.warn(&path, "`economy.fit_appeal` replaces the file's value; the ratio of a later value to that one multiplies the fitted appeal");
     }
     let with_costs =
         || venues().filter(|(_, fleet)| fleet.venue.is_some_and(|venue| venue.fixed_wei_per_day > 0));

@@ -42,7 +42,7 @@ use sim_model::rollup::presets::{self, Preset};
 use sim_model::rollup::venue::data_layer::ExternalSpec;
 use sim_model::rollup::venue::throttle::Controller;
 use sim_model::workload::params::PoolsPlan;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Rollups on the chain `main`.
 #[derive(Clone, Debug, PartialEq, Keys)]
@@ -67,10 +67,10 @@ pub struct FleetSpec {
     /// Default: they do not choose.
     pub choice: Option<ChoiceSpec>,
     /// User demand, summed over the fleet; without it, the fleet is a venue of the `economy`, if there is one. The fields are those of `Users`; `delivery` and `bundle` have no effect.
-    /// Default: 10 tx/s from 2000 accounts over 4 instances, with a median maximum fee of 20 times the minimum base fee or `tip`, whichever is larger.
+    /// Default: 10 tx/s from 2000 accounts over 4 instances, the mix `rollup` (with 10 % swaps if a key needs pools), and a median maximum fee of 20 times the minimum base fee or `tip`, whichever is larger.
     pub demand: Option<UsersSpec>,
-    /// Nodes that run sequencers and batchers, each for an equal number of rollups. Allowed: 1 to 10,000, at most `count` and `nodes.count`. Default: 1 for
-    /// one rollup or a shared sequencer, `count` for the venues of an `economy`, else 8.
+    /// Nodes that run sequencers and batchers, each for an equal number of rollups. Allowed: 1 to 10,000, at most `count` and `nodes.count`. Default: one
+    /// for each rollup as far as the nodes allow, or 1 for a shared sequencer.
     pub sequencers: Option<u64>,
     /// The hardware and regions of the sequencers.
     pub sequencer: MachinesSpec,
@@ -142,6 +142,23 @@ pub struct FleetSpec {
     pub pool_fee: Option<Share>,
     /// The regions of the arbitrageurs, taken in turn. Each needs a node. Default: they are drawn.
     pub arbitrageur_regions: Option<Vec<String>>,
+}
+
+impl FleetSpec {
+    /// Whether one of its keys describes pools or trades.
+    fn trades(&self) -> bool {
+        self.liquidity.is_some()
+            || self.demand.as_ref().is_some_and(|demand| demand.keys.trade.is_some())
+            || self.market.is_some()
+            || self.pools.is_some()
+            || self.pool_fee.is_some()
+    }
+}
+
+/// The mix that is fitted to real rollups, and an assumed share of swaps in the simulated pools.
+pub(super) fn default_mix(has_swaps: bool) -> BTreeMap<String, u64> {
+    let shares: &[(&str, u64)] = if has_swaps { &[("rollup", 9), ("swap", 1)] } else { &[("rollup", 1)] };
+    shares.iter().map(|(kind, share)| ((*kind).to_owned(), *share)).collect()
 }
 
 /// The distribution of demand or liquidity over rollups.
@@ -294,13 +311,7 @@ impl SectionResolver<'_> {
             let problem = "a shared sequencer is one node for all rollups";
             return Err(self.context.error(&self.path("sequencers"), problem).help("leave it out"));
         }
-        let default = if shared {
-            1
-        } else if is_venue {
-            most
-        } else {
-            8.min(most)
-        };
+        let default = if shared { 1 } else { most };
         let based = matches!(rules.sequencing, SequencingPlan::Based { .. });
         let sequencers = self.count("sequencers", spec.sequencers.unwrap_or(default), 1, most)?;
         let others = u64::from(nodes.count) - 1;
@@ -314,6 +325,10 @@ impl SectionResolver<'_> {
         demand.keys.accounts.get_or_insert(2_000);
         demand.keys.instances.get_or_insert(4);
         demand.keys.max_fee.get_or_insert(max_fee);
+        if demand.application.is_none() {
+            let has_swaps = spec.trades() || spec.travellers.is_some();
+            demand.mix.get_or_insert_with(|| default_mix(has_swaps));
+        }
         let liquidity = self.liquidity(spec, &demand, count)?;
         let mut demand = workload::users(self.context, &self.path("demand"), &demand)?;
         self.pools(spec, &self.path("pools"), &mut demand)?;
@@ -427,12 +442,7 @@ impl SectionResolver<'_> {
                 .error(&self.path("liquidity"), problem)
                 .help("give it a share of at least 1"));
         }
-        let trades = liquidity.is_some()
-            || demand.keys.trade.is_some()
-            || spec.market.is_some()
-            || spec.pools.is_some()
-            || spec.pool_fee.is_some();
-        if trades && demand.keys.instances == Some(1) {
+        if spec.trades() && demand.keys.instances == Some(1) {
             let problem = "a market needs two tokens, and there is one instance of each contract";
             return Err(self.context.error(&self.path("demand.instances"), problem));
         }

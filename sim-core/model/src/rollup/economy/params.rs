@@ -16,6 +16,9 @@ use serde::{Deserialize, Serialize};
 pub struct EconomyModel {
     /// Actions that users consider per second, in thousandths, without those of `classes`.
     pub rate_milli_tps: u64,
+    /// The factor on today's demand that all its rates include, parts per million; `None` means 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub demand_scale_ppm: Option<u64>,
     /// What an action is worth to its user.
     pub value: LogNormalWei,
     /// What a second of waiting costs a user.
