@@ -31,7 +31,8 @@ fn of_group(name: &Ident, help: &str, fields: &Fields) -> Result<TokenStream> {
             });
             continue;
         }
-        let (key_name, key_help) = (member.unraw().to_string(), key.help(&field.attrs));
+        let (key_name, key_help) =
+            (key.name.as_ref().unwrap_or(member).unraw().to_string(), key.help(&field.attrs));
         let (is_required, is_optional, value) =
             (key.is_required, optional(of).is_some(), optional(of).unwrap_or(of));
         let described = match &key.formula {

@@ -36,7 +36,8 @@
 //!
 //! A comment that has its own sentence `Allowed: ..` or `Default: ..` keeps it. Fields without `#[key]` get their type's default. A key that
 //! needs code to resolve it, such as the name of a file, is declared beside that code with `#[derive(Keys)]`, which takes `default`, `range`,
-//! `required`, `formula` and `flatten`, and `overrides = "GROUP"` for flattened keys that change those of another group.
+//! `required`, `formula`, `flatten`, `Name: Type` for a key that is not called like its field, and
+//! `overrides = "GROUP"` for flattened keys that change those of another group.
 
 pub mod group;
 mod number;
@@ -139,6 +140,18 @@ impl Settings for String {
 
     fn written(&self) -> Node {
         group::text(self)
+    }
+}
+
+impl Settings for units::Share {
+    type Spec = Self;
+
+    fn resolve(share: &Self, _: &str, _: Option<&Self>) -> Result<Self, Refusal> {
+        Ok(*share)
+    }
+
+    fn written(&self) -> Node {
+        group::quantity(self)
     }
 }
 

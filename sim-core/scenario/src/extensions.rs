@@ -66,18 +66,23 @@ fn generate(entries: Vec<RegisteredExtension>) -> serde_json::Value {
     schema
 }
 
+/// The name and the parameters of a choice, in any of the forms in which it can be written.
+fn choice(node: &Node) -> Option<(&str, Option<&Node>)> {
+    match &node.value {
+        TreeValue::Variant(name, parameters) => Some((name, parameters.as_deref())),
+        TreeValue::Text(name) => Some((name, None)),
+        TreeValue::Map(entries) if entries.len() == 1 => Some((&entries[0].key, Some(&entries[0].value))),
+        _ => None,
+    }
+}
+
 /// The extension that a node at `path` names, and its parameters if it has any.
 fn named<'n>(
     entries: &[RegisteredExtension],
     path: &str,
     node: &'n Node,
 ) -> Option<(RegisteredExtension, Option<&'n Node>)> {
-    let (name, parameters) = match &node.value {
-        TreeValue::Variant(name, parameters) => (name, parameters.as_deref()),
-        TreeValue::Text(name) => (name, None),
-        TreeValue::Map(entries) if entries.len() == 1 => (&entries[0].key, Some(&entries[0].value)),
-        _ => return None,
-    };
+    let (name, parameters) = choice(node)?;
     let entry =
         entries.iter().find(|entry| entry.name == name && Some(entry.kind) == ExtensionKind::at(path))?;
     Some((entry.clone(), parameters))
@@ -115,10 +120,11 @@ pub fn spec<T: DeserializeOwned>(tree: &Node, sources: &Sources, prefix: &str) -
     hide(&entries, prefix, &mut hidden);
     from_node(&hidden, sources, prefix).map_err(|error| {
         let details = error.details().clone();
-        let unknown = details
-            .problem
-            .strip_prefix('`')
-            .and_then(|rest| rest.strip_suffix("` is not one of the choices"));
+        let below_prefix = details.path.strip_prefix(prefix).unwrap_or(&details.path).trim_start_matches('.');
+        // Only the error about an unknown choice lists alternatives that lack the written name.
+        let is_unknown =
+            |name: &&str| !details.allowed.is_empty() && details.allowed.iter().all(|known| known != name);
+        let unknown = hidden.find(below_prefix).and_then(choice).map(|(name, _)| name).filter(is_unknown);
         let (Some(kind), Some(unknown)) = (ExtensionKind::at(&details.path), unknown) else { return error };
         let registered = entries.iter().filter(|entry| entry.kind == kind).map(|entry| entry.name);
         let error = error.allowed(unknown, details.allowed.iter().map(String::as_str).chain(registered));

@@ -11,7 +11,7 @@ pub mod file;
 pub use file::file;
 pub use file::file_without;
 
-use super::sections::{chain, economy, host, interventions, metrics, network, nodes, rollups};
+use super::sections::{chain, economy, host, interventions, network, nodes, rollups};
 use sim_model::keys::Settings;
 use sim_model::keys::group::{GroupBuilder, text, whole};
 use sim_model::keys::tree::Node;
@@ -42,6 +42,6 @@ pub fn written(model: &Model) -> Node {
             "interventions",
             model.interventions.iter().map(|made| interventions::written(made, model)).collect(),
         )
-        .listed("metrics", model.metrics.iter().map(metrics::written).collect())
+        .listed("metrics", model.metrics.iter().map(Settings::written).collect())
         .node()
 }

@@ -1,19 +1,19 @@
 //! Metrics that a scenario defines: a statistic of an expression over the rows of a result table.
 //!
-//! This module holds the definitions and checks them before any run. `observe::metrics` computes their values.
+//! This module holds the definitions and checks them before any run. The crate `sim-report` computes their values.
 
 pub mod columns;
 pub mod expression;
 
 use crate::kernel::expression::Expression;
+use crate::keys::Settings;
 use crate::keys::units::Share;
 use columns::{ColumnDefinition, Columns};
 use expression::{Problem, Type};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The unit of a metric.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Settings)]
 pub enum Unit {
     /// A time.
     Milliseconds,
@@ -32,6 +32,18 @@ pub enum Unit {
 }
 
 impl Unit {
+    /// The unit of a metric that states none.
+    fn implied_by(name: &str, statistic: Statistic) -> Self {
+        match (statistic, name.rsplit('_').next()) {
+            (Statistic::Share, _) | (_, Some("share")) => Self::Share,
+            (_, Some("ms")) => Self::Milliseconds,
+            (_, Some("gwei")) => Self::Gwei,
+            (_, Some("bps")) => Self::BitsPerSecond,
+            (Statistic::Rate, _) => Self::PerSecond,
+            _ => Self::Number,
+        }
+    }
+
     /// Its symbol in tables; `-` for none.
     pub fn symbol(self) -> &'static str {
         match self {
@@ -46,7 +58,7 @@ impl Unit {
 }
 
 /// Which direction of a metric is an improvement.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Settings)]
 pub enum Better {
     /// Lower values.
     Less,
@@ -57,7 +69,8 @@ pub enum Better {
 }
 
 /// How the values of the rows become one number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Settings)]
+#[settings(StatisticSpec)]
 pub enum Statistic {
     /// The mean.
     Mean,
@@ -75,26 +88,39 @@ pub enum Statistic {
     Max,
 }
 
-/// A metric of a scenario, with its defaults filled in. The fields are the keys of `super::spec::MetricSpec`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// A metric that the scenario defines: a statistic over the rows of a result table.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Settings)]
+#[settings(MetricSpec)]
 pub struct MetricDefinition {
-    /// Its name in files and on the command line.
+    /// Name of the metric, of lower-case letters, digits and `_`. It must differ from the built-in ones.
+    #[key(required)]
     pub name: String,
-    /// The table whose rows it covers.
+    /// The result table whose rows it covers, such as "blocks", "node_blocks" or "transactions". Rows that have a block or
+    /// a node also see the columns of `blocks` or `nodes`.
+    #[key(required)]
     pub table: String,
-    /// How the rows' values are combined.
+    /// How the values of the rows become one number.
+    #[key(required)]
     pub statistic: Statistic,
-    /// The expression that gives a row's value.
+    /// An expression over the columns of a row, such as "(arrived_ns - slot_start_ns) / 1e6". For a `Share` it is a
+    /// condition, such as "votes_stake / total_stake >= 0.95".
+    #[key(required)]
     pub value: String,
-    /// The condition that selects rows.
+    /// A condition that selects rows, such as "canonical && client == 'geth'". Default: all rows.
+    #[key]
     pub filter: Option<String>,
-    /// The expression that gives a row's weight.
+    /// An expression for the weight of a row, such as "stake". Default: 1.
+    #[key]
     pub weight: Option<String>,
-    /// Whether rows outside the measured period count too.
+    /// Whether the rows of the warm-up and those after the last measured slot count too.
+    #[key(default = false)]
     pub whole_run: bool,
-    /// Its unit.
+    /// The unit in which the value is shown and limits are written; it converts nothing. Default: the one that the name ends
+    /// in (`_ms`, `_share`, `_gwei`, `_bps`), or else Share for a share, PerSecond for a rate, and otherwise Number.
+    #[key(default = { Unit::implied_by(&name, statistic) })]
     pub unit: Unit,
-    /// Which direction is better.
+    /// Which direction is an improvement, for the bottleneck and the colours of changes.
+    #[key(default = Neither)]
     pub better: Better,
 }
 

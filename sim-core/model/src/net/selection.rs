@@ -5,7 +5,7 @@
 
 use super::params::Scope;
 use crate::kernel::random::{Purpose, draw};
-use schemars::JsonSchema;
+use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
 
 /// The nodes that meet all given conditions, or a share of them. The default selects every node.
@@ -42,7 +42,7 @@ pub enum ShareOf {
 }
 
 /// What a node does besides validating.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, Settings)]
 pub enum Role {
     /// Builds blocks or payloads for proposers.
     Builder,

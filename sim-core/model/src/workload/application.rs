@@ -4,6 +4,7 @@ pub mod cheats;
 pub mod record;
 
 use crate::chain::fork::Fork;
+use crate::keys::Settings;
 use crate::workload::economy::TIP_MEDIAN_WEI;
 use parallel_evm::{Address, B256, Bytes, U256};
 use serde::{Deserialize, Serialize};
@@ -20,10 +21,12 @@ pub const NUMBER_MAX: u64 = (1 << 53) - 1;
 pub const KEYWORDS: [&str; 4] = ["sender", "user", "new", "deployer"];
 
 /// Contracts and calls, with the contents of all their files.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[serde(default)]
+#[settings(EnvironmentSpec)]
 pub struct ApplicationPlan {
-    /// The file that `state` was read from.
+    /// A genesis file, an anvil state dump, or a fork from `lightcone import-state`, with accounts that exist from the start. Default: none.
+    #[key(state: String)]
     pub state_file: Option<String>,
     /// Accounts that exist before anything is deployed.
     pub state: BTreeMap<Address, AccountPlan>,
@@ -36,13 +39,18 @@ pub struct ApplicationPlan {
     /// The hash of the block whose state `state` is a part of; `None` if `state` is complete.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub forked_from: Option<B256>,
-    /// The chain id, if it is not the default of the chain or fleet.
+    /// The chain id that contracts see, on all rollups of a fleet alike. Default: that of `state` or of a broadcast, or else 1 on a chain and
+    /// 30000000 on rollups.
+    #[key(range = "1..=9_007_199_254_740_991")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub chain_id: Option<u64>,
-    /// The number of the set-up's block, if it is not the default.
+    /// The number of the set-up's block, from which the simulated ones continue. Default: the latest of `state` and the broadcasts, or else 1000.
+    #[key(range = "1..=9_007_199_254_740_991")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub block_number: Option<u64>,
-    /// Its UNIX time, s, if it is not the default.
+    /// The UNIX time of the set-up, in seconds, from which the clock continues. Default: the latest of `state` and the broadcasts, or else
+    /// 1767225600 (1 January 2026).
+    #[key(timestamp: u64, range = "1..=9_007_199_254_740_991")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timestamp_s: Option<u64>,
 }
@@ -173,8 +181,9 @@ pub struct SentPlan {
 }
 
 /// A call, or another step of the set-up. Values are written as in scenario files.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[serde(default)]
+#[settings(SendingSpec)]
 pub struct CallPlan {
     /// The name or address of the callee.
     pub to: String,
@@ -188,16 +197,23 @@ pub struct CallPlan {
     pub from: Option<String>,
     /// A name for the address that a set-up call returns.
     pub returns: Option<String>,
-    /// Relative frequency among users' calls.
+    /// Its relative frequency.
+    #[key(default = 1, range = "0..=1_000_000_000_000")]
     pub weight: u64,
-    /// Its gas limit; estimated by default.
+    /// Its gas limit. Allowed: 21000 to 16777216 gas, or to 1073741824 under Amsterdam. Default: estimated for each call, plus 15 %.
+    #[key(gas: GasAmount)]
     pub gas_limit: Option<u64>,
-    /// Whether it is expected to revert.
+    /// Whether reverts are intended. Otherwise they give a warning, or an error if most calls revert.
+    #[key(default = false)]
     pub may_revert: bool,
-    /// Whether the function is a generator, which returns the transaction that is sent.
+    /// Whether the function is a generator: it runs outside simulated time and returns `(address to, uint256 value, bytes data)`, the
+    /// transaction that the user sends. Without `args`, it gets the sender for addresses and random values otherwise.
+    #[key(generator: bool, default = false, omit_default)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_generator: bool,
-    /// Whether a generator sees the head alone, without its user's pending transactions.
+    /// Whether the generator sees the effects of its user's pending transactions, as it must for nonces. Write false if it reads ids
+    /// that depend on the order of other users' transactions. Default: true.
+    #[key(pending: bool, negated)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub ignores_pending: bool,
     /// The contract that a step deploys in place of a call.

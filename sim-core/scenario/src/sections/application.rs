@@ -11,12 +11,11 @@ use alloy_json_abi::{Function, JsonAbi};
 use alloy_primitives::Address;
 use linking::Linker;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize, de};
-use sim_model::keys::group::{GroupBuilder, flag, quantity, text, whole};
-use sim_model::keys::thousands;
+use serde::{Deserialize, de};
+use sim_model::keys::group::{GroupBuilder, flag, quantity, text};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::GasAmount;
-use sim_model::model::limits;
+use sim_model::keys::{Keys, Settings, SpecOf, thousands};
 use sim_model::workload::application::cheats::{ADDRESS as VM_ADDRESS, CHEATS, VM};
 use sim_model::workload::application::{
     ApplicationPlan, CallPlan, CodePlan, ContractPlan, KEYWORDS, NUMBER_MAX, RECEIVE, SetupBroadcastPlan,
@@ -30,122 +29,81 @@ const ACCOUNTS_MAX: u64 = 1_000_000;
 const ENTRIES_MAX: usize = 1_000;
 
 /// The scenario's own contracts, and the calls that users make to them.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ApplicationSpec {
-    /// A genesis file, an anvil state dump, or a fork from `lightcone import-state`, with accounts that exist from the start. Default: none.
-    pub state: Option<String>,
     /// The contracts, which `deployer` deploys in this order. One that needs a name from the set-up, or has a step there, comes later.
     pub contracts: Vec<ContractSpec>,
     /// Calls, deployments and broadcasts before the first block, in order. A call that mentions `user` or `index` is made once for every user.
     pub setup: Vec<SetupSpec>,
     /// The calls that users send.
     pub calls: Vec<CallSpec>,
-    /// The chain id that contracts see, on all rollups of a fleet alike. Default: that of `state` or of a broadcast, or else 1 on a chain and
-    /// 30000000 on rollups.
-    pub chain_id: Option<u64>,
-    /// The number of the set-up's block, from which the simulated ones continue. Default: the latest of `state` and the broadcasts, or else 1000.
-    pub block_number: Option<u64>,
-    /// The UNIX time of the set-up, in seconds, from which the clock continues. Default: the latest of `state` and the broadcasts, or else
-    /// 1767225600 (1 January 2026).
-    pub timestamp: Option<u64>,
+    #[key(flatten)]
+    environment: SpecOf<ApplicationPlan>,
 }
 
 /// A contract.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ContractSpec {
     /// Its name in calls, arguments and reports.
+    #[key(required)]
     pub name: String,
     /// A JSON artifact of Foundry or Hardhat, or a Stylus module (`.wasm`). With `at`, it is optional and supplies the ABI.
-    #[serde(default)]
     pub artifact: Option<String>,
     /// Its address, or a name that the set-up defines, if it is not to be deployed.
-    #[serde(default)]
     pub at: Option<String>,
     /// The constructor's arguments.
-    #[serde(default)]
     pub args: Vec<ArgumentSpec>,
     /// Ether sent to the constructor, such as "1 ether". Default: 0.
-    #[serde(default)]
     pub value: Option<ArgumentSpec>,
     /// The library that it is, such as "src/Fees.sol:Fees". Default: what its artifact, that file's path or its name says.
-    #[serde(default)]
     pub library: Option<String>,
 }
 
 /// A step before the first block: a call with `to` and `call`, a `deploy`, or a `broadcast`. It costs no fee and must not revert.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct SetupSpec {
     /// The name or address of the contract, or "vm" for the cheatcodes deal, store, etch, delegate, skip, warp and roll.
-    #[serde(default)]
     pub to: String,
     /// The function: "transfer(address,uint256)", "transfer" if the ABI has one of that name, or "receive" for a payment without calldata.
-    #[serde(default)]
     pub call: String,
     /// Its arguments.
-    #[serde(default)]
     pub args: Vec<ArgumentSpec>,
     /// Ether sent with it. Default: 0.
-    #[serde(default)]
     pub value: Option<ArgumentSpec>,
     /// The sender: "deployer", "user", "user(number)", a contract or an address. Default: "deployer".
-    #[serde(default)]
     pub from: Option<String>,
     /// A name for the address that it returns, such as that of a pool from a factory. After a call for every user, the name means the user's own.
-    #[serde(default)]
     pub returns: Option<String>,
     /// Whether the function is a generator, as in `calls`. Default: false.
-    #[serde(default)]
     pub generator: Option<bool>,
     /// One of the `contracts`, which is deployed at this step.
-    #[serde(default)]
     pub deploy: Option<String>,
     /// A broadcast file of Foundry, whose transactions are repeated. Its contracts keep their names and addresses; a second `Token` is `Token-2`.
-    #[serde(default)]
     pub broadcast: Option<String>,
 }
 
 /// A call that users send.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct CallSpec {
     /// The name or address of the contract.
+    #[key(required)]
     pub to: String,
     /// The function: "transfer(address,uint256)", "transfer" if the ABI has one of that name, or "receive" for a payment without calldata.
+    #[key(required)]
     pub call: String,
     /// Its arguments: literals, contract names, "sender", "user", "user(number)", "new", "deployer", "index", "random", "random(length)",
     /// "uniform(low, high)", "zipf(count, exponent)", "log_normal(median, p90)", "one_of(a, b)", and lists of these.
-    #[serde(default)]
     pub args: Vec<ArgumentSpec>,
     /// Ether sent with it, written like an argument. Default: 0.
-    #[serde(default)]
     pub value: Option<ArgumentSpec>,
-    /// Its relative frequency. Allowed: 0 to 1,000,000,000,000. Default: 1.
-    #[serde(default)]
-    pub weight: Option<u64>,
-    /// Its gas limit. Allowed: 21000 to 16777216 gas, or to 1073741824 under Amsterdam. Default: estimated for each call, plus 15 %.
-    #[serde(default)]
-    pub gas: Option<GasAmount>,
-    /// Whether reverts are intended. Otherwise they give a warning, or an error if most calls revert. Default: false.
-    #[serde(default)]
-    pub may_revert: Option<bool>,
-    /// Whether the function is a generator: it runs outside simulated time and returns `(address to, uint256 value, bytes data)`, the
-    /// transaction that the user sends. Without `args`, it gets the sender for addresses and random values otherwise. Default: false.
-    #[serde(default)]
-    pub generator: Option<bool>,
-    /// Whether the generator sees the effects of its user's pending transactions, as it must for nonces. Write false if it reads ids
-    /// that depend on the order of other users' transactions. Default: true.
-    #[serde(default)]
-    pub pending: Option<bool>,
+    #[key(flatten)]
+    sending: SpecOf<CallPlan>,
     /// The only user who sends it, such as "user(0)" for a keeper or an oracle. Default: any user.
-    #[serde(default)]
     pub from: Option<String>,
 }
 
 /// An argument: a text, a whole number, true or false, or a list of these.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, JsonSchema)]
 #[serde(transparent)]
 pub struct ArgumentSpec(pub String);
 
@@ -217,33 +175,19 @@ pub(super) fn resolve(
     for (number, call_spec) in spec.calls.iter().enumerate() {
         let key = format!("calls.{number}");
         let path = |field: &str| resolver.path(&format!("{key}.{field}"));
-        let gas = |gas: GasAmount| context.between(&path("gas"), gas.0, (21_000, site.gas_max()), GasAmount);
-        if call_spec.pending.is_some() && call_spec.generator != Some(true) {
+        let sending: CallPlan = context.settings(&resolver.path(&key), &call_spec.sending)?;
+        if call_spec.sending.pending.is_some() && !sending.is_generator {
             return Err(context.error(&path("pending"), "only a generator reads the state"));
         }
-        if spec.calls.len() == 1 && call_spec.weight != Some(0) {
+        if spec.calls.len() == 1 && sending.weight != 0 {
             if_minor(context, &path("weight"), "it is the only call, so every transaction makes it");
         }
-        application.calls.push(CallPlan {
-            from: call_spec.from.clone(),
-            ignores_pending: call_spec.pending == Some(false),
-            weight: context.between(
-                &path("weight"),
-                call_spec.weight.unwrap_or(1),
-                (0, limits::SHARE_MAX),
-                thousands,
-            )?,
-            gas_limit: call_spec.gas.map(gas).transpose()?,
-            may_revert: call_spec.may_revert.unwrap_or(false),
-            ..resolver.call(
-                &key,
-                &call_spec.to,
-                &call_spec.call,
-                &call_spec.args,
-                call_spec.value.as_ref(),
-                call_spec.generator,
-            )?
-        });
+        if let Some(gas) = sending.gas_limit {
+            context.between(&path("gas"), gas, (21_000, site.gas_max()), GasAmount)?;
+        }
+        let CallSpec { to, call, args, value, from, .. } = call_spec;
+        let rest = CallPlan { from: from.clone(), ..sending };
+        application.calls.push(resolver.call(&key, to, call, args, value.as_ref(), rest)?);
     }
     if users.mix.len() == 1 && application.calls.iter().all(|call| call.arguments.is_empty()) {
         if_minor(
@@ -294,22 +238,18 @@ impl Resolver<'_> {
 
     /// An application with the initial state, the chain id and the clock.
     fn environment(&self, spec: &ApplicationSpec) -> Result<ApplicationPlan, ScenarioError> {
-        let mut application =
-            ApplicationPlan { state_file: spec.state.clone(), ..ApplicationPlan::default() };
-        if let Some(file) = &spec.state {
-            let dump = StateDump::read(self.context.library, file)
-                .map_err(|m| self.context.missing(&self.path("state"), file, m))?;
-            (application.state, application.forked_from) = (dump.accounts, dump.forked_from);
-            (application.chain_id, application.block_number, application.timestamp_s) =
-                (dump.chain_id, dump.block_number, dump.timestamp_s);
-        }
-        for (key, given, setting) in [
-            ("chain_id", spec.chain_id, &mut application.chain_id),
-            ("block_number", spec.block_number, &mut application.block_number),
-            ("timestamp", spec.timestamp, &mut application.timestamp_s),
+        let mut application: ApplicationPlan = self.context.settings(&self.section, &spec.environment)?;
+        let Some(file) = &spec.environment.state else { return Ok(application) };
+        let dump = StateDump::read(self.context.library, file)
+            .map_err(|m| self.context.missing(&self.path("state"), file, m))?;
+        (application.state, application.forked_from) = (dump.accounts, dump.forked_from);
+        for (key, dumped, setting) in [
+            ("chain_id", dump.chain_id, &mut application.chain_id),
+            ("block_number", dump.block_number, &mut application.block_number),
+            ("timestamp", dump.timestamp_s, &mut application.timestamp_s),
         ] {
             let within = |number| self.context.between(&self.path(key), number, (1, NUMBER_MAX), thousands);
-            *setting = given.or(*setting).map(within).transpose()?;
+            *setting = setting.or(dumped).map(within).transpose()?;
         }
         Ok(application)
     }
@@ -351,18 +291,24 @@ impl Resolver<'_> {
                 self.cheat(key, step_spec)
             }
             (None, None) if !step_spec.to.is_empty() && !step_spec.call.is_empty() => {
+                let rest = CallPlan {
+                    from: step_spec.from.clone(),
+                    returns: step_spec.returns.clone(),
+                    is_generator: step_spec.generator.unwrap_or(false),
+                    ..CallPlan::default()
+                };
                 let call = self.call(
                     key,
                     &step_spec.to,
                     &step_spec.call,
                     &step_spec.args,
                     step_spec.value.as_ref(),
-                    step_spec.generator,
+                    rest,
                 )?;
                 if let Some(name) = &step_spec.returns {
                     self.declare(&format!("{key}.returns"), name, None)?;
                 }
-                Ok(CallPlan { from: step_spec.from.clone(), returns: step_spec.returns.clone(), ..call })
+                Ok(call)
             }
             _ => Err(self.error(
                 key,
@@ -413,10 +359,10 @@ impl Resolver<'_> {
             );
             return Err(self.error(key, problem).help("name the broadcast to that chain, or set `chain_id`"));
         }
-        if spec.timestamp.is_none() {
+        if spec.environment.timestamp.is_none() {
             application.timestamp_s = application.timestamp_s.max(read.timestamp_s);
         }
-        if spec.block_number.is_none() {
+        if spec.environment.block_number.is_none() {
             application.block_number = application.block_number.max(read.block_number);
         }
         let mut contracts = Vec::new();
@@ -539,6 +485,7 @@ impl Resolver<'_> {
         Ok(CodePlan::Init { code: artifact.code.clone(), libraries, constructor: Box::new(constructor) })
     }
 
+    /// Completes `rest` with the function and its arguments.
     fn call(
         &self,
         key: &str,
@@ -546,10 +493,9 @@ impl Resolver<'_> {
         function: &str,
         arguments: &[ArgumentSpec],
         value: Option<&ArgumentSpec>,
-        generator: Option<bool>,
+        rest: CallPlan,
     ) -> Result<CallPlan, ScenarioError> {
-        let is_generator = generator.unwrap_or(false);
-        if is_generator && value.is_some() {
+        if rest.is_generator && value.is_some() {
             return Err(
                 self.error(&format!("{key}.value"), "a generator returns the value of its transaction")
             );
@@ -565,14 +511,7 @@ impl Resolver<'_> {
         };
         let signature = self.signature(&format!("{key}.call"), to, function.trim(), abi)?;
         let value = value.map(|value| value.0.clone());
-        Ok(CallPlan {
-            to: to.to_owned(),
-            signature,
-            arguments: texts(arguments),
-            value,
-            is_generator,
-            ..CallPlan::default()
-        })
+        Ok(CallPlan { to: to.to_owned(), signature, arguments: texts(arguments), value, ..rest })
     }
 
     /// The canonical signature of a function. A contract with a fallback, such as a proxy, may have any.
@@ -649,10 +588,10 @@ pub(super) fn written(application: &ApplicationPlan) -> Node {
             GroupBuilder::default().with("to", text(&call.to)).with("call", text(&call.signature)),
             call,
         )
-        .maybe("generator", call.is_generator.then(|| flag(true)))
     };
     let setup = |step: &CallPlan| {
         (if step.to.is_empty() { GroupBuilder::default() } else { call(step) })
+            .maybe("generator", step.is_generator.then(|| flag(true)))
             .maybe("deploy", step.deploy.as_deref().map(text))
             .maybe("broadcast", step.broadcast.as_ref().map(|broadcast| text(&broadcast.file)))
             .maybe("from", step.from.as_deref().map(text))
@@ -660,22 +599,15 @@ pub(super) fn written(application: &ApplicationPlan) -> Node {
             .node()
     };
     let sent = |user_call: &CallPlan| {
-        let gas = user_call.gas_limit.map(|gas| quantity(GasAmount(gas)));
         call(user_call)
-            .with("weight", whole(user_call.weight))
-            .maybe("gas", gas)
-            .with("may_revert", flag(user_call.may_revert))
+            .and(Some(user_call.written()))
             .maybe("from", user_call.from.as_deref().map(text))
-            .maybe("pending", user_call.ignores_pending.then(|| flag(false)))
             .node()
     };
     GroupBuilder::default()
-        .maybe("state", application.state_file.as_deref().map(text))
         .listed("contracts", application.contracts.iter().map(contract).collect())
         .listed("setup", application.setup.iter().map(setup).collect())
         .listed("calls", application.calls.iter().map(sent).collect())
-        .maybe("chain_id", application.chain_id.map(whole))
-        .maybe("block_number", application.block_number.map(whole))
-        .maybe("timestamp", application.timestamp_s.map(whole))
+        .and(Some(application.written()))
         .node()
 }

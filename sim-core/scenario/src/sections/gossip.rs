@@ -5,8 +5,6 @@ use crate::estimate::contents::largest_block;
 use crate::estimate::parts::parted;
 use crate::resolve::Context;
 use crate::warnings::{has_written, if_minor, if_written, outages};
-use schemars::JsonSchema;
-use serde::Deserialize;
 use sim_model::chain::blob::Sampling;
 use sim_model::consensus::building::BuildingPlan;
 use sim_model::consensus::params::ConsensusPlan;
@@ -26,24 +24,31 @@ use sim_model::net::params::TopologyPlan;
 use sim_model::workload::params::{Delivery, WorkloadPlan};
 
 /// Propagation protocols for individual topics. These and `network.gossip` share at most one set of `Gossipsub` parameters.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields, rename_all = "PascalCase")]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ProtocolsSpec {
     /// Blocks, excluding payloads that are sent separately.
+    #[key(Block: GossipSpec)]
     pub block: Option<GossipSpec>,
     /// Payloads that follow their blocks.
+    #[key(Payload: GossipSpec)]
     pub payload: Option<GossipSpec>,
     /// Block-level access lists that are sent separately from the payload.
+    #[key(AccessList: GossipSpec)]
     pub access_list: Option<GossipSpec>,
     /// Inclusion lists.
+    #[key(InclusionList: GossipSpec)]
     pub inclusion_list: Option<GossipSpec>,
     /// Gossiped attestations and aggregates, and the reproposals of `consensus.recovers`. Votes addressed to one node are sent directly.
+    #[key(Votes: GossipSpec)]
     pub votes: Option<GossipSpec>,
     /// Blobs, or columns of them.
+    #[key(Blobs: GossipSpec)]
     pub blobs: Option<GossipSpec>,
     /// Transactions of users, where `workload.delivery` is `Gossip`.
+    #[key(Transactions: GossipSpec)]
     pub transactions: Option<GossipSpec>,
     /// The proofs of `chain.proofs`, and most `chain.sidecars`.
+    #[key(Proof: GossipSpec)]
     pub proof: Option<GossipSpec>,
 }
 

@@ -15,10 +15,10 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_model::execution::params::{Algorithm, PipelineSpec};
 use sim_model::kernel::cold_sort::ColdSort;
-use sim_model::keys::Settings;
 use sim_model::keys::group::{GroupBuilder, choice, quantity, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, GasAmount};
+use sim_model::keys::{Keys, Settings};
 use sim_model::model::churn::TimesSpec;
 use sim_model::model::intervention::{Change, Intervention, with_deadlines};
 use sim_model::model::population::{Population, written_scope};
@@ -30,27 +30,27 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 /// A timed change during the run.
-#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct InterventionSpec {
     /// Time from the start of the run. The change precedes all other events at that instant, and has no effect after the
     /// run ends.
+    #[key(required)]
     pub at: Duration,
     /// What changes. Factors are relative to the scenario's own value, so that a factor of 1 undoes a change.
-    pub change: ChangeSpec,
+    #[key(required)]
+    pub change: Option<ChangeSpec>,
 }
 
 /// What an intervention changes.
-#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum ChangeSpec {
     /// Changes upload and download bandwidth. Transfers in progress continue at the new rate, and queued messages keep
     /// their order.
     Bandwidth {
         /// Factor on the scenario's own rates. Allowed: 0.001 to 1000, links from 1 kbit/s to 1000 Gbit/s.
+        #[key(required)]
         factor: Factor,
         /// The nodes affected, selected as for `Kill`. Default: All.
-        #[serde(default)]
         of: Option<ScopeSpec>,
     },
     /// Multiplies all base latencies, for messages whose last bit is sent after the change; messages in flight are
@@ -84,10 +84,11 @@ pub enum ChangeSpec {
     /// kind for all nodes replaces it.
     Only {
         /// The nodes affected, selected as for `Kill`.
-        of: ScopeSpec,
+        #[key(required)]
+        of: Option<ScopeSpec>,
         /// The change that `Only` makes at these nodes.
-        #[schemars(with = "NodeChangeSpec")]
-        change: Box<ChangeSpec>,
+        #[key(required)]
+        change: Option<LimitedChange>,
     },
     /// A `Load` for each row of a CSV file with a column of times and one of rates, as in `LoadSeries("demand.csv")` or
     /// `LoadSeries("blocks.csv#gas_used")`. The earliest row applies at `at`. The first rate above 0 stands for the scenario's own,
@@ -105,20 +106,22 @@ pub enum ChangeSpec {
     /// earlier churn, so `Churn()` stops all churn.
     Churn {
         /// The nodes affected, selected as for `Kill`. Default: All.
-        #[serde(default)]
         of: Option<ScopeSpec>,
         /// How long a node stays online, as in `Exponential("10 min")`. Default: Forever.
-        #[serde(default)]
         online: Option<TimesSpec>,
         /// How long a node stays offline. Default: Forever, which needs the default of `online`.
-        #[serde(default)]
         offline: Option<TimesSpec>,
     },
 }
 
+// The change inside `Only`. It has the schema of `NodeChangeSpec`, because that of `Only` would otherwise contain itself.
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
+#[serde(transparent)]
+#[allow(missing_docs, reason = "a doc comment would enter the schema")]
+pub struct LimitedChange(#[schemars(with = "NodeChangeSpec")] Box<ChangeSpec>);
+
 /// The changes that `Only` limits to some nodes.
-// It gives the schema of `Only`, which would otherwise contain itself.
-#[derive(JsonSchema)]
+#[derive(Keys)]
 #[expect(dead_code, reason = "only its schema is used")]
 enum NodeChangeSpec {
     /// A factor on the base latencies of messages from or to the nodes. If both ends have one, the larger applies. Allowed:
@@ -150,13 +153,14 @@ pub(crate) fn resolve(
         let path = format!("interventions.{index}.change");
         let scope_at =
             |scope: &ScopeSpec, path: &str| selector::resolve(context, path, scope, model, &population);
-        if let ChangeSpec::LoadSeries(file) = &entry.change {
+        let spec = context.given(&path, entry.change.as_ref())?;
+        if let ChangeSpec::LoadSeries(file) = spec {
             let loads = loads(context, &path, file, entry.at.0, model)?;
             resolved.extend(loads.into_iter().map(|load| (index, load)));
             context.at_most(&path, resolved.len(), limits::INTERVENTIONS_MAX, "interventions")?;
             continue;
         }
-        let change = change(context, &path, &entry.change, model, &scope_at)?;
+        let change = change(context, &path, spec, model, &scope_at)?;
         if let Change::Latency { .. } = change.unscoped() {
             of_latency.extend(change.scope().map(Selector::from));
             context.at_most(
@@ -292,10 +296,10 @@ fn change(
             churn: faults::churn(context, path, online.as_ref(), offline.as_ref())?,
         },
         ChangeSpec::Only { of: scope, change: inner } => {
-            let (affected, inner) = (
-                scope_in(scope, ".of")?,
-                change(context, &format!("{path}.change"), inner, model, scope_at)?,
-            );
+            let inner_path = format!("{path}.change");
+            let affected = scope_in(context.given(&format!("{path}.of"), scope.as_ref())?, ".of")?;
+            let LimitedChange(inner) = context.given(&inner_path, inner.as_ref())?;
+            let inner = change(context, &inner_path, inner, model, scope_at)?;
             match inner.scope() {
                 None | Some(Scope::All) => inner.only(affected),
                 // The check refuses it.

@@ -1,4 +1,4 @@
-//! `metrics`: the keys, and how they are resolved, written back and warned about.
+//! `metrics`: how the definitions are checked and warned about.
 
 use crate::de;
 use crate::error::ScenarioError;
@@ -6,13 +6,11 @@ use crate::hooks::Hooks;
 use crate::overrides::Override;
 use crate::resolve::Context;
 use crate::tree::Sources;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use sim_model::keys::closest;
-use sim_model::keys::group::{GroupBuilder, choice, flag, quantity, text, with};
 use sim_model::keys::tree::{Node, shorten};
+use sim_model::keys::{Refusal, Settings, closest};
+pub use sim_model::model::metrics::MetricSpec;
 use sim_model::model::metrics::columns::ColumnDefinition;
-use sim_model::model::metrics::{Better, MetricDefinition, Statistic, Unit};
+use sim_model::model::metrics::{MetricDefinition, Statistic};
 use sim_model::model::{Model, limits};
 use sim_model::rollup::bridge::record::{OUTCOMES, Stage};
 use sim_model::rollup::record::{DROP_REASONS, Party};
@@ -24,55 +22,6 @@ const NAME_MAX: usize = 48;
 /// The columns that a sweep's table of runs has in addition to the metrics.
 const RESERVED: [&str; 8] = ["point", "replication", "seed", "key", "digest", "pinned", "error", "warnings"];
 
-/// A metric that the scenario defines: a statistic over the rows of a result table.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub struct MetricSpec {
-    /// Name of the metric, of lower-case letters, digits and `_`. It must differ from the built-in ones.
-    pub name: String,
-    /// The result table whose rows it covers, such as "blocks", "node_blocks" or "transactions". Rows that have a block or
-    /// a node also see the columns of `blocks` or `nodes`.
-    pub table: String,
-    /// How the values of the rows become one number.
-    pub statistic: Statistic,
-    /// An expression over the columns of a row, such as "(arrived_ns - slot_start_ns) / 1e6". For a `Share` it is a
-    /// condition, such as "votes_stake / total_stake >= 0.95".
-    pub value: String,
-    /// A condition that selects rows, such as "canonical && client == 'geth'". Default: all rows.
-    #[serde(default)]
-    pub filter: Option<String>,
-    /// An expression for the weight of a row, such as "stake". Default: 1.
-    #[serde(default)]
-    pub weight: Option<String>,
-    /// Whether the rows of the warm-up and those after the last measured slot count too. Default: false.
-    #[serde(default)]
-    pub whole_run: Option<bool>,
-    /// The unit in which the value is shown and limits are written; it converts nothing. Default: the one that the name ends
-    /// in (`_ms`, `_share`, `_gwei`, `_bps`), or else Share for a share, PerSecond for a rate, and otherwise Number.
-    #[serde(default)]
-    pub unit: Option<Unit>,
-    /// Which direction is an improvement, for the bottleneck and the colours of changes. Default: Neither.
-    #[serde(default)]
-    pub better: Option<Better>,
-}
-
-impl MetricSpec {
-    fn resolved(self) -> MetricDefinition {
-        let Self { name, table, statistic, value, filter, weight, whole_run, unit, better } = self;
-        let unit = unit.unwrap_or(match (statistic, name.rsplit('_').next()) {
-            (Statistic::Share, _) | (_, Some("share")) => Unit::Share,
-            (_, Some("ms")) => Unit::Milliseconds,
-            (_, Some("gwei")) => Unit::Gwei,
-            (_, Some("bps")) => Unit::BitsPerSecond,
-            (Statistic::Rate, _) => Unit::PerSecond,
-            _ => Unit::Number,
-        });
-        let (whole_run, better) = (whole_run.unwrap_or(false), better.unwrap_or(Better::Neither));
-        MetricDefinition { name, table, statistic, value, filter, weight, whole_run, unit, better }
-    }
-}
-
 /// The checked definitions of a scenario. They depend on no other key.
 pub(crate) fn resolve(
     tree: &Node,
@@ -81,16 +30,16 @@ pub(crate) fn resolve(
 ) -> Result<Vec<MetricDefinition>, ScenarioError> {
     let Some(node) = tree.get("metrics") else { return Ok(Vec::new()) };
     let specs: Option<Vec<MetricSpec>> = de::from_node(node, sources, "metrics")?;
-    let definitions: Vec<_> = specs.into_iter().flatten().map(MetricSpec::resolved).collect();
+    let error_at =
+        |path: String, problem: String| ScenarioError::at(sources, tree.nearest(&path).span, path, problem);
+    let definitions = Vec::<MetricDefinition>::resolve(&specs.unwrap_or_default(), "metrics", None)
+        .map_err(|Refusal { path, problem }| error_at(path, problem))?;
     if definitions.len() > limits::METRICS_MAX {
         let problem = format!("{} metrics are too many; at most {}", definitions.len(), limits::METRICS_MAX);
         return Err(ScenarioError::at(sources, node.span, "metrics", problem));
     }
     for (index, definition) in definitions.iter().enumerate() {
-        let error = |key: &str, problem: String| {
-            let path = format!("metrics.{index}.{key}");
-            ScenarioError::at(sources, tree.nearest(&path).span, path, problem)
-        };
+        let error = |key: &str, problem: String| error_at(format!("metrics.{index}.{key}"), problem);
         check_name(&definition.name, &definitions[..index], hooks)
             .map_err(|problem| error("name", problem))?;
         if let Statistic::Percentile(share) = definition.statistic
@@ -227,22 +176,4 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
             }
         }
     }
-}
-
-pub(crate) fn written(definition: &MetricDefinition) -> Node {
-    let statistic = match definition.statistic {
-        Statistic::Percentile(share) => with("Percentile", quantity(share)),
-        other => choice(&format!("{other:?}")),
-    };
-    GroupBuilder::default()
-        .with("name", text(&definition.name))
-        .with("table", text(&definition.table))
-        .with("statistic", statistic)
-        .with("value", text(&definition.value))
-        .maybe("filter", definition.filter.as_deref().map(text))
-        .maybe("weight", definition.weight.as_deref().map(text))
-        .with("whole_run", flag(definition.whole_run))
-        .with("unit", choice(&format!("{:?}", definition.unit)))
-        .with("better", choice(&format!("{:?}", definition.better)))
-        .node()
 }
