@@ -28,7 +28,7 @@ fn scenario(nodes: u32) -> PathBuf {
 
 fn economy() -> PathBuf {
     let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 100, warm_up: 1), nodes: (count: 1000), workload: Empty,
-        economy: (demand: (rate: "370 tx/s")), rollups: [Fleet(count: 50, followers: 2, proof: Off)])"#;
+        economy: (demand: (rate: "370 tx/s"), equilibrium: Off), rollups: [Fleet(count: 50, followers: 2, proof: Off)])"#;
     let path = std::env::temp_dir().join("lightcone-frame-economy.ron");
     std::fs::write(&path, text).expect("a temporary file");
     path

@@ -20,8 +20,15 @@ fn parse(slots: u32, economy: &str, fleets: &[&str], rest: &str) -> Result<Scena
     let nodes =
         default("nodes:", r#"(count: 8, regions: { "us-east-1": 1 }, hardware: "datacenter", stake: Equal)"#);
     let chain = default("chain:", r#"(slot: "4 s", base_fee: "0.001 gwei")"#);
+    // Most closed forms are for given shares, and those of equilibria are for users who follow costs closely.
+    let economy = match economy {
+        "" => String::new(),
+        _ if !economy.contains("equilibrium:") => format!("equilibrium: Off, {economy}"),
+        _ if economy.contains("substitution:") => economy.to_owned(),
+        _ => format!("substitution: 5, {economy}"),
+    };
     let text = format!(
-        "(version: 1, seed: 5, run: (blocks: {slots}, warm_up: 0), network: (topology: FullMesh), workload: Empty, {nodes} {chain}
+        "(version: 2, base: \"ideal-ethereum\", seed: 5, run: (blocks: {slots}, warm_up: 0), network: (topology: FullMesh), workload: Empty, {nodes} {chain}
          economy: ({economy}), rollups: [{fleets}], {rest})"
     );
     Scenario::parse(&text, Path::new("a.ron"), &Library::default(), &Changes::default())

@@ -28,7 +28,7 @@ fn text(place: &str, application: &str) -> String {
         "L1" => format!("workload: Users{users}"),
         "venue" => format!(
             r#"workload: Empty, rollups: [Fleet(name: "home", count: 1), Fleet(name: "other", count: 1)],
-            economy: (demand: {users}, value: (median: "0.1 eth"), located: {{ "application": "home" }})"#
+            economy: (equilibrium: Off, demand: {users}, value: (median: "0.1 eth"), located: {{ "application": "home" }})"#
         ),
         _ => format!(r#"workload: Empty, rollups: [Fleet(preset: "{place}", count: 2, demand: {users})]"#),
     };

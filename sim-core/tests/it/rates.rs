@@ -204,7 +204,7 @@ fn defined_rates_over_rollups_leave_out_the_time_without_users() {
 #[test]
 fn a_defined_rate_over_the_demand_counts_the_actions_of_the_measured_time() {
     let text = r#"(version: 1, run: (blocks: 3, warm_up: 1), nodes: (count: 24, hardware: "datacenter"), workload: Empty,
-        economy: (demand: (rate: "40 tx/s", accounts: 200)), rollups: [Fleet(name: "a", proof: Off), Fleet(name: "b", proof: Off)],
+        economy: (demand: (rate: "40 tx/s", accounts: 200), equilibrium: Off), rollups: [Fleet(name: "a", proof: Off), Fleet(name: "b", proof: Off)],
         metrics: [(name: "considered", table: "demand", statistic: Rate, value: "begun + abstained")])"#;
     let summary = summary_of(text, &[]);
     assert_near(number(&summary, "considered"), number(&summary, "actions_considered") / 24.0, 1e-9);

@@ -56,7 +56,7 @@ fn presets_fill_what_is_left_out_and_fields_override_them() {
     assert_eq!(fleet.rules.gas_limit, 7_000_000);
     assert_eq!(fleet.rules.order, OrderPlan::Timeboost { delay_ns: 200_000_000, express_ppm: 100_000 });
     assert_eq!(fleet.batcher.data, DataPlan::Calldata { max_bytes: 50_000 });
-    assert_eq!(fleet.sequencers, 8);
+    assert_eq!(fleet.sequencers, model.nodes.count.min(40));
     // Rollups need blobs: the current schedule, unless another is named.
     assert_eq!(model.chains[0].blobs.as_ref().map(|b| b.schedule.as_str()), Some("bpo2"));
 }
@@ -79,7 +79,8 @@ fn more_rollups_than_memory_allows_are_refused_with_the_number() {
     let cost = estimate(&parse(many).expect("sound").base);
     let message = cost.check("base", Some(8 << 30)).expect_err("too much for 8 GiB").to_string();
     assert!(message.contains("GiB of memory") && message.contains("8.0 GiB are available"), "{message}");
-    let few = "run: (blocks: 60), rollups: [Fleet(count: 1000000, demand: (rate: \"800 tx/s\"))],";
+    let few =
+        "run: (blocks: 60), rollups: [Fleet(count: 1000000, sequencers: 8, demand: (rate: \"800 tx/s\"))],";
     estimate(&parse(few).expect("sound").base).check("base", Some(8 << 30)).expect("fits into 8 GiB");
 }
 

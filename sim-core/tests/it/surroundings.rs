@@ -26,7 +26,7 @@ fn parse(place: &str, application: &str, broadcast: &Value) -> Result<Scenario, 
     let sections = match place {
         "L1" => format!("workload: Users{users}"),
         "venue" => format!(
-            r#"workload: Empty, rollups: [Fleet(name: "home", count: 1)], economy: (demand: {users}, value: (median: "0.1 eth"))"#
+            r#"workload: Empty, rollups: [Fleet(name: "home", count: 1)], economy: (equilibrium: Off, demand: {users}, value: (median: "0.1 eth"))"#
         ),
         _ => format!(r#"workload: Empty, rollups: [Fleet(preset: "{place}", count: 1, demand: {users})]"#),
     };

@@ -8,15 +8,15 @@ use sim_report::economy::{self, VenueView};
 use sim_report::saturation;
 
 /// Two rollups with blocks of 500 ms, on an L1 with slots of 2 s in one region. A second of waiting costs exactly 1 gwei.
-const BASE: &str = r#"(version: 1, host: None, seed: 5, run: (blocks: 10, warm_up: 0), network: (topology: FullMesh), workload: Empty,
+const BASE: &str = r#"(version: 2, base: "ideal-ethereum", host: None, seed: 5, run: (blocks: 10, warm_up: 0), network: (topology: FullMesh), workload: Empty,
     nodes: (count: 10, regions: { "us-east-1": 1 }, hardware: "datacenter", stake: Equal), chain: (slot: "2 s", base_fee: "0.001 gwei"),
-    economy: (demand: (rate: "40 tx/s", accounts: 400, mix: { "transfer": 1 }), waiting: (median: "1 gwei", p90: 1)),
+    economy: (demand: (rate: "40 tx/s", accounts: 400, mix: { "transfer": 1 }), waiting: (median: "1 gwei", p90: 1), equilibrium: Off),
     rollups: [Fleet(name: "a", block: "500 ms", proof: Off, followers: 0, batch: (max_delay: "2 s")),
               Fleet(name: "b", block: "500 ms", proof: Off, followers: 0, batch: (max_delay: "2 s"))])"#;
 const L1: &str = "economy.l1=()";
 const BASED: &str = r#"rollups.1=Fleet(name: "b", sequencing: Based(lead: "300 ms"), proof: Off)"#;
 const SWAPS: &str = r#"economy.demand.mix={"swap": 1}"#;
-const SOLVE: &str = "economy.equilibrium=Solve(two_starts: false, blocks: 8)";
+const SOLVE: &str = "economy=(equilibrium: Solve(two_starts: false, blocks: 8), substitution: 5)";
 
 fn run(set: &[&str]) -> RunRecord {
     run_text(BASE, set)
