@@ -5,9 +5,12 @@ use sim_core::Library;
 use sim_model::execution::params::CostProfile;
 use std::path::Path;
 
-/// A built-in profile, or a file in the same format.
+/// Whatever a profile's `base` can name, or a file in the same format.
 pub fn profile(name: &str) -> Result<CostProfile, Failure> {
-    Library::of(Path::new(name).file_name().map_or(Path::new(""), Path::new)).client(name).map_err(
+    if let Some(built_in) = sim_model::execution::profile::base(name) {
+        return Ok(built_in);
+    }
+    Library::of(Path::new(name).file_name().map_or(Path::new(""), Path::new)).cost_profile(name).map_err(
         |missing| {
             let known = if missing.allowed.is_empty() {
                 String::new()

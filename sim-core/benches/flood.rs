@@ -104,7 +104,7 @@ fn model_of(network: &Network, blocks: u32) -> Model {
         speed_ppm: 1_000_000,
         source: bench.into(),
     };
-    let profile = profile::named("revm43-memory-2026").expect("a built-in profile");
+    let profile = profile::base(profile::IN_MEMORY).expect("a built-in profile");
     Model {
         name: "base".into(),
         seed: SEED,

@@ -95,8 +95,7 @@ impl Study {
         } else {
             data::region_mix("ethereum-2026", &latency)?
         };
-        let name = profile::names().first().copied().context("the simulator ships a cost profile")?;
-        let profile = profile::named(name).context("the first profile exists")?;
+        let profile = profile::base("besu-2026").context("a built-in table of costs")?;
         Ok(Model {
             name: "study".to_owned(),
             seed: self.seed,

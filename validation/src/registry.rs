@@ -3,9 +3,9 @@
 
 use crate::check::Check;
 use crate::checks::{
-    amm, beacon, bitcoin, bounds, bridges, clients, columns, concentrated, duplicates, fees, forks, gains,
-    hops, hosts, libp2p, liquidity, markets, mix, praos, proposals, published, queue, reality, rollups,
-    rotor, rumour, schedules, searchers, sightings, tails, voting,
+    amm, beacon, bitcoin, bounds, bridges, columns, concentrated, duplicates, fees, forks, gains, hops,
+    hosts, libp2p, liquidity, markets, mix, praos, proposals, published, queue, reality, rollups, rotor,
+    rumour, schedules, searchers, sightings, tails, voting,
 };
 
 /// All checks.
@@ -46,7 +46,6 @@ pub fn all() -> Vec<Check> {
         schedules::REAL,
         mix::MAINNET,
         gains::PUBLISHED,
-        clients::NEW_PAYLOAD,
         published::STAGES,
         libp2p::STREAM,
         libp2p::SEGMENTS,

@@ -139,7 +139,7 @@ mod tests {
 
     #[test]
     fn what_was_measured_is_found_and_the_rest_is_as_in_the_base() {
-        let base = profile::named("revm43-memory-2026").unwrap();
+        let base = profile::base(profile::IN_MEMORY).unwrap();
         let loops = [sample(1e6, 0.0, [7_000.0, 9e5]), sample(1e6, 1e5, [7_000.0, 9e5])];
         let prices = costs(&loops, [].iter(), &base).prices;
         let price_ps = |class: WorkClass| prices[class as usize];
@@ -158,7 +158,7 @@ mod tests {
 
     #[test]
     fn precompiles_have_prices_of_their_own() {
-        let base = profile::named("revm43-memory-2026").unwrap();
+        let base = profile::base(profile::IN_MEMORY).unwrap();
         let loops: Vec<Sample> = [(Precompile::Sha256, 100.0), (Precompile::Identity, 1.0)]
             .map(|(precompile, price_ps)| {
                 let mut sample = sample(1e6, 0.0, [7_000.0, 0.0]);
@@ -178,7 +178,7 @@ mod tests {
 
     #[test]
     fn one_odd_block_hardly_moves_the_prices() {
-        let base = profile::named("revm43-memory-2026").unwrap();
+        let base = profile::base(profile::IN_MEMORY).unwrap();
         let block = |n| sample(1e6, 0.0, [if n == 0 { 2_000.0 } else { 4_000.0 }, 0.0]);
         let blocks: Vec<Sample> = (0..11).map(block).collect();
         // Ten errors of 2 % balance the odd one's 2 * `OUTLYING`. Plain least squares would give 12 / 14.
@@ -188,7 +188,7 @@ mod tests {
 
     #[test]
     fn classes_that_always_come_together_are_reported_until_a_loop_separates_them() {
-        let base = profile::named("revm43-memory-2026").unwrap();
+        let base = profile::base(profile::IN_MEMORY).unwrap();
         let price_ps = ["simple", "hash_call"].map(|class| base.unit_ps[class] as f64);
         let blocks = [1e3, 2e3].map(|n| sample(n * price_ps[1], n * price_ps[0], price_ps));
         let pair = vec![WorkClass::Simple, WorkClass::HashCall];
@@ -200,13 +200,13 @@ mod tests {
 
     #[test]
     fn a_measurement_of_no_time_is_reported_as_not_converged() {
-        let base = profile::named("revm43-memory-2026").unwrap();
+        let base = profile::base(profile::IN_MEMORY).unwrap();
         assert!(!costs(&[sample(1e6, 0.0, [0.0, 0.0])], [].iter(), &base).converged);
     }
 
     #[test]
     fn a_block_is_predicted_without_its_half() {
-        let base = profile::named("revm43-memory-2026").unwrap();
+        let base = profile::base(profile::IN_MEMORY).unwrap();
         // The second block and the fourth take twice as long as the others for the same work.
         let blocks = [1.0, 2.0, 1.0, 2.0].map(|slow| sample(1e6, 0.0, [slow * 4_000.0, 0.0]));
         let ratios = cross_validated(&[], &blocks, &base);

@@ -1,25 +1,62 @@
-//! The costs of a profile that follows the trie, as far as they are measured.
+//! The costs of state in a calibrated profile. They stay those of its base, unless a database is measured.
 
 use crate::failure::Failure;
+use parallel_evm::WorkClass;
 use sim_model::execution::params::CostProfile;
-use sim_model::execution::profile::{CLIENT_BLOCK, TrieCosts};
+use sim_model::execution::profile::{self, TrieCosts, follows_trie, has_fixed_cost};
 use std::io::Write;
 use std::path::Path;
+
+/// The classes of work whose costs in `base` include what revm on a state in memory never does.
+fn unmeasured(base: &CostProfile) -> Vec<&'static str> {
+    let has_state = follows_trie(base) || base.state_root_key_ps > 0;
+    let reads = [WorkClass::AccountCold, WorkClass::StorageReadCold].into_iter().filter(|_| has_state);
+    reads.chain(has_fixed_cost(base).then_some(WorkClass::Transaction)).map(WorkClass::name).collect()
+}
+
+fn copy_costs(classes: &[&str], from: &CostProfile, into: &mut CostProfile) {
+    into.unit_ps.extend(classes.iter().map(|class| ((*class).to_owned(), from.unit_ps[*class])));
+}
+
+/// `base` as it would be on a state in memory, which is what the measurements are fitted from.
+pub fn in_memory(base: &CostProfile) -> CostProfile {
+    let mut prior = base.clone();
+    copy_costs(&unmeasured(base), &profile::base(profile::IN_MEMORY).expect("a built-in table"), &mut prior);
+    prior
+}
+
+/// Gives `made` the costs of `base` for the classes that cannot be measured in memory, and prints which they are.
+pub fn keep(made: &mut CostProfile, base: &CostProfile, out: &mut dyn Write) -> Result<(), Failure> {
+    let classes = unmeasured(base);
+    copy_costs(&classes, base, made);
+    if !classes.is_empty() {
+        let (classes, name) = (classes.join(", "), &base.name);
+        writeln!(
+            out,
+            "{classes} stay as in {name}, because they include work that a state in memory does not need"
+        )?;
+    }
+    Ok(())
+}
 
 /// The measured costs of state access.
 pub struct Measured {
     costs: TrieCosts,
     /// The database's results, as a line of the output.
-    of_database: Option<String>,
+    of_database: String,
 }
 
-/// Measures trie nodes if the base follows the trie or a database is asked for, and a database in `folder`.
-pub fn measure(base: &CostProfile, folder: Option<&Path>) -> Result<Option<Measured>, Failure> {
-    let known = TrieCosts::of(base).or(folder.map(|_| TrieCosts::serial(0, 0, 0)));
-    let Some(mut costs) = known else { return Ok(None) };
-    let of_database = folder.map(|folder| database(folder, &mut costs)).transpose()?;
-    [costs.node_ps, costs.child_ps] = super::trie::node_and_child_ps().map(|ps| ps.round() as u64);
-    Ok(Some(Measured { costs, of_database }))
+/// Measures trie nodes, and a database in `folder`.
+pub fn measure(base: &CostProfile, folder: &Path) -> Result<Measured, Failure> {
+    let mut costs = TrieCosts::of(base).unwrap_or(TrieCosts::serial(0, 0, 0));
+    let of_database = database(folder, &mut costs)?;
+    Ok(Measured { costs: with_hashing(costs), of_database })
+}
+
+fn with_hashing(costs: TrieCosts) -> TrieCosts {
+    let [node_ps, child_ps] = super::trie::node_and_child_ps().map(|ps| ps.round() as u64);
+    // A client's cost per child includes finding it, so the time to hash it is only a lower bound.
+    TrieCosts { node_ps, child_ps: child_ps.max(costs.child_ps), ..costs }
 }
 
 #[cfg(feature = "mdbx")]
@@ -49,23 +86,10 @@ fn database(_: &Path, _: &mut TrieCosts) -> Result<String, Failure> {
 
 impl Measured {
     /// Makes a profile follow the trie at these costs, and prints them. Returns the text for its source.
-    pub fn put_into(
-        &self,
-        made: &mut CostProfile,
-        base: &CostProfile,
-        out: &mut dyn Write,
-    ) -> Result<String, Failure> {
-        made.unit_ps.extend(base.unit_ps.get_key_value(CLIENT_BLOCK).map(|(name, ps)| (name.clone(), *ps)));
+    pub fn put_into(&self, made: &mut CostProfile, out: &mut dyn Write) -> Result<String, Failure> {
         self.costs.put_into(made);
-        let [node_us, child_us] = [self.costs.node_ps, self.costs.child_ps].map(|ps| ps as f64 / 1e6);
-        writeln!(
-            out,
-            "trie: {node_us:.2} us to encode and hash a node, and {child_us:.3} us per child; clients take several times that to find and update them too"
-        )?;
-        let Some(line) = &self.of_database else {
-            return Ok(format!("hashing of trie nodes measured, the database as in {}", base.name));
-        };
-        writeln!(out, "{line}")?;
+        writeln!(out, "trie: {:.2} us to encode and hash a node", self.costs.node_ps as f64 / 1e6)?;
+        writeln!(out, "{}", self.of_database)?;
         Ok("hashing of trie nodes and MDBX measured".to_owned())
     }
 }
@@ -73,23 +97,27 @@ impl Measured {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_model::execution::profile::{named, parse, write};
+    use sim_model::execution::profile::named;
 
     #[test]
-    fn only_a_base_that_follows_the_trie_gets_its_nodes_measured() {
-        let [mut made, base] = ["revm43-memory-2026", "trie-2026"].map(|name| named(name).unwrap());
-        assert!(measure(&made, None).unwrap().is_none());
-        measure(&base, None).unwrap().unwrap().put_into(&mut made, &base, &mut Vec::new()).unwrap();
-        let [mut measured, known] =
-            [&parse(&write(&made)).unwrap(), &base].map(|profile| TrieCosts::of(profile).unwrap());
-        assert!(![0, known.node_ps].contains(&std::mem::replace(&mut measured.node_ps, known.node_ps)));
-        assert_ne!(std::mem::replace(&mut measured.child_ps, known.child_ps), known.child_ps);
-        assert_eq!((measured, made.unit_ps[CLIENT_BLOCK]), (known, base.unit_ps[CLIENT_BLOCK]));
+    fn hashing_replaces_the_cost_of_a_node_but_not_that_of_finding_a_child() {
+        let known = TrieCosts { child_ps: profile::PRICE_MAX_PS, ..TrieCosts::serial(0, 2, 3) };
+        let measured = with_hashing(known);
+        assert!(measured.node_ps > 0);
+        assert_eq!(TrieCosts { node_ps: 0, ..measured }, known);
+    }
+
+    #[test]
+    fn only_the_costs_that_go_beyond_a_state_in_memory_are_kept() {
+        let of = |name: &str| unmeasured(&profile::base(name).unwrap());
+        assert_eq!(of(profile::DEFAULT), ["account_cold", "storage_read_cold", "transaction"]);
+        assert_eq!(of("disk-2026"), ["account_cold", "storage_read_cold"]);
+        assert_eq!(of(profile::IN_MEMORY), [""; 0]);
     }
 
     #[test]
     fn a_database_that_cannot_be_measured_is_refused_with_the_cause() {
-        let refused = measure(&named("trie-2026").unwrap(), Some(Path::new("no such folder")));
+        let refused = measure(&named("trie-2026").unwrap(), Path::new("no such folder"));
         let cause = if cfg!(feature = "mdbx") { "the folder does not exist" } else { "`--features mdbx`" };
         assert!(matches!(refused, Err(Failure::BadInput(message)) if message.contains(cause)));
     }

@@ -48,32 +48,22 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
     new_file::check_free(&task.out)?;
     let base = base_profile(&task.base)?;
     let recorded = executed(&task.files)?;
-    let of_state = state::measure(&base, task.database.as_deref())?;
+    let of_state = task.database.as_deref().map(|folder| state::measure(&base, folder)).transpose()?;
     let (loops, blocks) = measure(&recorded).map_err(|error| Failure::Failed(error.to_string()))?;
-    let costs = fitted::costs(&loops, blocks.iter(), &base);
+    let prior = state::in_memory(&base);
+    let costs = fitted::costs(&loops, blocks.iter(), &prior);
     let prices = &costs.prices;
     let mut made = CostProfile {
         name: task
             .out
             .file_stem()
             .map_or_else(|| "calibrated".into(), |name| name.to_string_lossy().into_owned()),
-        unit_ps: WorkClass::names()
-            .iter()
-            .zip(prices)
-            .map(|(name, ps)| ((*name).to_owned(), whole(*ps)))
-            // These show only on many cores, so they stay as in the base.
-            .chain(
-                profile::SERIAL_COSTS
-                    .iter()
-                    .filter_map(|name| Some(((*name).to_owned(), *base.unit_ps.get(*name)?))),
-            )
-            .collect(),
         precompile_ps: by_precompile(prices).map(|(one, ps)| (one.name().to_owned(), whole(ps))).collect(),
         sender_recovery_ps: whole(prices[WorkClass::Ecrecover as usize]),
-        cached_ps: Default::default(),
-        cached_root_key_ps: 0,
         ..base.clone()
     };
+    made.unit_ps
+        .extend(WorkClass::names().iter().zip(prices).map(|(name, ps)| ((*name).to_owned(), whole(*ps))));
     told_prices(&base, prices, &loops, out)?;
     writeln!(out, "{}", diagnosis(&costs, &base.name))?;
     // Real nodes run machine code, so an interpreter's times do not apply to them.
@@ -101,21 +91,14 @@ pub fn calibrate(task: &CalibrateTask, out: &mut dyn Write) -> Result<(), Failur
         )?;
         format!("threading overheads as in {}", base.name)
     } else {
-        print_errors(&fitted::cross_validated(&loops, &blocks, &base), &blocks, out)?;
+        print_errors(&fitted::cross_validated(&loops, &blocks, &prior), &blocks, out)?;
         of_threads(&mut made, &recorded, &blocks, task.threads, out)?
     };
+    // The fits above compare with times in memory, so these costs return only now.
+    state::keep(&mut made, &base, out)?;
     let by_state = match of_state {
-        Some(measured) => measured.put_into(&mut made, &base, out)?,
-        None => {
-            if profile::is_client(&base) {
-                let name = &base.name;
-                writeln!(
-                    out,
-                    "the new profile describes revm on this machine, so it leaves out the fixed cost per block of {name}, and its costs of cached state"
-                )?;
-            }
-            format!("state root as in {}", base.name)
-        }
+        Some(measured) => measured.put_into(&mut made, out)?,
+        None => format!("costs of state as in {}", base.name),
     };
     made.source = format!(
         "measured on {} with {} microbenchmarks and {} recorded blocks, all state in memory; {by_threads}; {by_state}",

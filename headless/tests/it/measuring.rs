@@ -52,8 +52,15 @@ fn a_machine_is_measured_and_scenarios_take_its_prices() {
     // On any machine an ecrecover takes longer than an addition.
     let price = |class: &str| profile["unit_ps"][class].as_u64().unwrap();
     assert!(price("ecrecover") > 100 * price("simple") && price("simple") > 0, "{profile}");
+    // A calibration of the EVM keeps the costs of the state, and the fixed cost of a block.
+    let base = sim_model::execution::profile::named(sim_model::execution::profile::DEFAULT).unwrap();
+    let is_kept =
+        |class: &str| class.starts_with("trie_") || class.ends_with("_cold") || class == "validation_block";
+    for (class, ps) in base.unit_ps.iter().filter(|(class, _)| is_kept(class)) {
+        assert_eq!(price(class), *ps, "{class}");
+    }
     assert!(refused(folder, &["calibrate", "--out", "mine.ron"]).contains("left as it is"));
-    assert!(refused(folder, &["calibrate", "--base", "rith-2026"]).contains("reth-2026"));
+    assert!(refused(folder, &["calibrate", "--base", "rith-2026"]).contains("reth-trie-2026"));
 }
 
 #[test]
@@ -75,5 +82,5 @@ fn blocks_are_put_on_virtual_cores() {
     assert!(refused(folder, &["exec", "transfer.json", "--virtual-cores", "100000"]).contains("1..=1024"));
     assert!(refused(folder, &["exec", "transfer.json", "--plot", "x.svg"]).contains("--virtual-cores"));
     let unknown = ["exec", "transfer.json", "--virtual-cores", "2", "--profile", "geht-2026"];
-    assert!(refused(folder, &unknown).contains("geth-2026"));
+    assert!(refused(folder, &unknown).contains("geth-trie-2026"));
 }

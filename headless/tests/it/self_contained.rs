@@ -46,7 +46,7 @@ fn files_of_axes_overrides_and_other_folders_are_kept() {
         ("mix.csv", "region,share\neu-central-1,1\nus-east-1,1\n"),
     ]);
     let data = Path::new(env!("CARGO_MANIFEST_DIR")).join("../sim-core/data");
-    let profile = fs::read(data.join("profiles/revm43-memory-2026.ron")).unwrap();
+    let profile = fs::read(data.join("profiles/bases/revm43-memory-2026.ron")).unwrap();
     workspace.write("study/costs/mine.ron", profile);
     let sweep = format!(
         r#"(version: 2, scenario: "replay.ron", set: {{ "nodes.regions": {:?} }},

@@ -52,7 +52,7 @@ pub(super) fn audited(
     let run = RunPlan { partitions: 1, ..context.settings("run", &spec.run.keys)? };
     let seed = context.given("seed", spec.seed)?;
     let latency = network::latency(&context, &spec.network)?;
-    let mut nodes = nodes::resolve(&context, &spec.nodes, &latency, spec.execution.profile.as_deref())?;
+    let mut nodes = nodes::resolve(&context, &spec.nodes, &latency)?;
     let network = network::resolve(&context, &spec.network, latency, &nodes)?;
     let metrics = metrics::resolve(tree, sources, context.hooks)?;
     let asks_for_finality =

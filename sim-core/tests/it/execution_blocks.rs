@@ -34,7 +34,7 @@ fn executor() -> BlockExecutor {
     BlockExecutor::new(Executor::serial(), Arc::new(ExecutionCache::new(100)))
 }
 
-const MEASURED: &str = include_str!("../../data/profiles/measured-serial-revm43.csv");
+const MEASURED: &str = include_str!("../../data/profiles/bases/measured-serial-revm43.csv");
 
 /// (block, measured median ns).
 fn measured() -> Vec<(String, f64)> {
@@ -46,8 +46,8 @@ fn measured() -> Vec<(String, f64)> {
     .collect()
 }
 
-const MICRO: &str = include_str!("../../data/profiles/measured-micro-revm43.csv");
-const PRIOR: &str = include_str!("../../data/profiles/prior-revm43.csv");
+const MICRO: &str = include_str!("../../data/profiles/bases/measured-micro-revm43.csv");
+const PRIOR: &str = include_str!("../../data/profiles/bases/prior-revm43.csv");
 
 fn lines(table: &str) -> impl Iterator<Item = Vec<&str>> {
     table.lines().filter(|line| !line.starts_with('#')).skip(1).map(|line| line.splitn(3, ',').collect())
@@ -134,7 +134,7 @@ fn fit_the_memory_profile() {
 #[test]
 fn the_memory_profile_predicts_recorded_blocks() {
     let Some(blocks) = recorded() else { return };
-    let profile = profile::named("revm43-memory-2026").unwrap();
+    let profile = profile::base("revm43-memory-2026").unwrap();
     let prices: Vec<f64> = WorkClass::ALL.iter().map(|class| profile.unit_ps[class.name()] as f64).collect();
     let rows = measured_rows(&blocks);
     let all = errors(rows.iter().map(|(_, row)| predicted_over_measured(row, &prices)));
@@ -186,7 +186,7 @@ fn plan(profile: &str, algorithm: Algorithm) -> ExecutionPlan {
         cores: None,
         speed_ppm: 1_000_000,
         pipeline: Pipeline::BeforeVoting,
-        profile: profile::named(profile).unwrap(),
+        profile: profile::base(profile).unwrap(),
         cached_ppm: 750_000,
         evm_ppm: 1_000_000,
         wasm_ppm: 1_000_000,
@@ -477,7 +477,7 @@ fn keys_of_a_batch_are_waited_for_together_and_hashed_one_by_one() {
     let root_ps = |algorithm, root_batch, cores| {
         BlockTimer::new(&execution(algorithm, root_batch)).unwrap().time(trace, cores).state_root_ps
     };
-    let profile = profile::named("reth-2026").unwrap();
+    let profile = profile::base("reth-2026").unwrap();
     let hashing_ps = trace.touched_keys * profile.cached_root_key_ps;
     let wait_ps = (profile.state_root_key_ps - profile.cached_root_key_ps) / 2;
     for algorithm in [Algorithm::Serial, Algorithm::BlockStm] {
@@ -494,7 +494,7 @@ fn keys_of_a_batch_are_waited_for_together_and_hashed_one_by_one() {
     // A profile without a cost for a cached trie gains nothing.
     let assumed = |root_batch| ExecutionPlan {
         root_batch,
-        profile: profile::named("disk-2026").unwrap(),
+        profile: profile::base("disk-2026").unwrap(),
         ..execution(Algorithm::Serial, None)
     };
     let [one, many] = [None, Some(64)].map(|keys| BlockTimer::new(&assumed(keys)).unwrap().time(trace, 1));
@@ -505,7 +505,7 @@ fn keys_of_a_batch_are_waited_for_together_and_hashed_one_by_one() {
 fn a_client_overlaps_its_stages_and_cores_do_not_divide_its_state_costs() {
     let transactions = (0..20).map(|order| token_transfer(order, order as u32, 0, 5));
     let built = build(&executor(), &pool_of(transactions.collect()), 30_000_000);
-    let (trace, costs) = (&built.executed.trace, profile::named("reth-2026").unwrap());
+    let (trace, costs) = (&built.executed.trace, profile::base("reth-2026").unwrap());
     let timer = |algorithm, cached_ppm| {
         BlockTimer::new(&ExecutionPlan { cached_ppm, ..plan("reth-2026", algorithm) }).unwrap()
     };
@@ -599,7 +599,7 @@ fn the_built_in_profiles_are_sound() {
 
 #[test]
 fn precompiles_cost_what_they_do_and_never_less_than_nothing() {
-    let profile = profile::named("geth-2026").unwrap();
+    let profile = profile::base("geth-2026").unwrap();
     let rates = profile::Rates::new(&profile).unwrap();
     let mut work = WorkVector::ZERO;
     work.add(WorkClass::PrecompileGas, 1_000);
@@ -620,7 +620,7 @@ fn precompiles_cost_what_they_do_and_never_less_than_nothing() {
 
 #[test]
 fn a_wrong_class_is_an_error_that_helps() {
-    let mut wrong = profile::named("disk-2026").unwrap();
+    let mut wrong = profile::base("disk-2026").unwrap();
     let price = wrong.unit_ps.remove("storage_write").unwrap();
     let missing = profile::Rates::new(&wrong).unwrap_err();
     assert!(missing.to_string().contains("no cost for the class of work \"storage_write\""), "{missing}");
@@ -630,7 +630,7 @@ fn a_wrong_class_is_an_error_that_helps() {
     wrong.unit_ps.insert("sha256".into(), price);
     let misplaced = profile::Rates::new(&wrong).unwrap_err();
     assert!(misplaced.to_string().contains("belongs in `precompile_ps`"), "{misplaced}");
-    let mut still = profile::named("disk-2026").unwrap();
+    let mut still = profile::base("disk-2026").unwrap();
     still.core_efficiency_ppm = vec![1_000_000, 0];
     assert!(matches!(profile::Rates::new(&still), Err(profile::ProfileError::Efficiency { .. })));
 }

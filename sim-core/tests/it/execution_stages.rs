@@ -219,7 +219,7 @@ const ROLLUP: &str = r#"chain: (slot: "2 s", attest_by: "1 s"), workload: Empty,
 
 #[test]
 fn the_stages_add_up_under_every_profile_and_algorithm() {
-    for profile in ["disk-2026", "geth-2026", "trie-2026", "geth-trie-2026"] {
+    for profile in ["tests/profiles/disk.ron", "tests/profiles/geth.ron", "trie-2026", "geth-trie-2026"] {
         for algorithm in ["Serial", "BlockStm", "AccessList"] {
             let set = [format!("execution.profile={profile}"), format!("execution.algorithm={algorithm}")];
             let record = run(CHAIN, &[&set[0], &set[1], "run.blocks=1", "execution.speed=0.7"]);
@@ -306,7 +306,10 @@ fn a_rollup_has_its_own_state_and_its_disk_sets_the_pace() {
 #[test]
 fn a_slow_disk_is_noticed_behind_another_client_in_the_worst_block_and_on_a_based_rollup() {
     let slow = r#"execution.disk.write="1 Mbit/s""#;
-    assert!(falls_behind(&run(CHAIN, &[slow, r#"nodes.clients={ "geth-2026": 1, "trie-2026": 1 }"#])));
+    assert!(falls_behind(&run(
+        CHAIN,
+        &[slow, r#"nodes.clients={ "tests/profiles/geth.ron": 1, "trie-2026": 1 }"#]
+    )));
     let worst =
         run(CHAIN, &[slow, "workload=Fill(Worst)", "run.blocks=2", r#"execution.state.cache="1000 GiB""#]);
     assert!(
@@ -326,11 +329,6 @@ fn stages_are_means_over_the_clients_and_the_answer_names_a_slow_disk() {
         ["reth", "erigon"].map(|name| time_ms(&[&format!(r#"nodes.clients={{ "{name}": 1 }}"#)]));
     let mixed = r#"nodes.clients={ "reth": 3, "erigon": 1 }"#;
     assert!((time_ms(&[mixed]) - 0.75 * reth - 0.25 * erigon).abs() < 1e-4 && erigon > 2.0 * reth);
-    // A profile that charges per key selects those of the clients.
-    assert_eq!(
-        time_ms(&[mixed, "execution.profile=disk-2026"]),
-        time_ms(&[r#"nodes.clients={ "reth-2026": 3, "erigon-2026": 1 }"#])
-    );
     let answer = analyse(&[run(CHAIN, &["execution.disk.iops=1000"])]).answer;
     assert!(answer.evidence.contains("Reads from the disk cause 9"), "{answer}");
 }
@@ -365,8 +363,16 @@ fn stages_are_stored_and_drawn() {
 #[test]
 fn keys_without_effect_and_an_oversized_cache_draw_a_warning() {
     for (sections, set, expected) in [
-        (CHAIN, &["execution.profile=disk-2026", "execution.state.keys=5000"][..], "charges per key"),
-        (ROLLUP, &["rollups.0.execution=(profile: \"reth-2026\", root: Serial)"], "charges per key"),
+        (
+            CHAIN,
+            &["execution.profile=tests/profiles/disk.ron", "execution.state.keys=5000"][..],
+            "charges per key",
+        ),
+        (
+            ROLLUP,
+            &["rollups.0.execution=(profile: \"tests/profiles/reth.ron\", root: Serial)"],
+            "charges per key",
+        ),
         (CHAIN, &["execution.cached=0.5", "execution.state.locality=1"], "sets the hit rate"),
         (CHAIN, &["execution.state=(keys: 1000000, cache: \"1 GiB\")"], "whose 1,000,000 keys take 0.20 GiB"),
         (
@@ -376,7 +382,7 @@ fn keys_without_effect_and_an_oversized_cache_draw_a_warning() {
         ),
         (
             CHAIN,
-            &[r#"nodes.clients={ "geth-2026": 1, "reth": 1 }"#, "execution.state.keys=5000"],
+            &[r#"nodes.clients={ "tests/profiles/geth.ron": 1, "reth": 1 }"#, "execution.state.keys=5000"],
             "do not apply to its nodes",
         ),
         (CHAIN, &["execution.conflicts=Pevm"], "only BlockStm waits"),
@@ -429,7 +435,8 @@ fn of_calls(code: &str, word: impl Fn(u64) -> u64, set: &[&str]) -> ExecutionRec
 fn payments_to_one_account_commute_unless_the_rule_is_pevms() {
     // A loop, and then the call's ether goes to the address in its input.
     let pays = "0x6101f45b6001900380600357505f5f5f5f345f355af100";
-    let set = ["execution.algorithm=BlockStm", "execution.cores=16", "execution.profile=revm43-memory-2026"];
+    let set =
+        ["execution.algorithm=BlockStm", "execution.cores=16", "execution.profile=tests/profiles/memory.ron"];
     let [one, separate] = [0, 1].map(|step| of_calls(pays, |tx| 0xF0000 + step * tx, &set));
     assert_eq!((one.aborts, one.scheduled_ns), (0, separate.scheduled_ns));
     let pevm = of_calls(pays, |_| 0xF0000, &[&set[..], &["execution.conflicts=Pevm"]].concat());
@@ -451,7 +458,7 @@ fn a_key_misses_at_most_once_in_a_block() {
 
 #[test]
 fn the_simulated_conflicts_are_those_of_the_executor_in_every_recorded_block() {
-    let rates = Rates::new(&profile::named("revm43-memory-2026").unwrap()).unwrap();
+    let rates = Rates::new(&profile::base(profile::IN_MEMORY).unwrap()).unwrap();
     let folders = ["blocks", "blocks-2026"].into_iter().filter_map(test_data);
     let mut differing = Vec::new();
     for file in folders.flat_map(|folder| evm_block::list(folder).unwrap()) {
@@ -492,9 +499,10 @@ fn reported(file: &str, set: &[&str]) -> Option<RunRecord> {
 
 #[test]
 fn a_slot_is_named_with_the_gain_of_the_whole_block() {
-    // The profile with which it was reported, and then the preset's.
-    for (profile, words) in [("disk-2026", "would be 1.3"), ("trie-2026", "would be 1.")] {
-        assert_gain_is_named(&format!("execution.profile={profile}"), words);
+    // The profile with which it was reported, and then one that follows the trie.
+    let per_key = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/profiles/disk.ron");
+    for (profile, words) in [(per_key, "would be 1.3"), ("trie-2026", "would be 1.")] {
+        assert_gain_is_named(&format!("execution.profile={profile:?}"), words);
     }
 }
 
@@ -514,15 +522,20 @@ fn assert_gain_is_named(profile: &str, words: &str) {
     assert!(answer.contains("`vault.totalStaked`") && answer.contains(words), "{answer}");
     let root_percent = 100.0 * metric(&record, "stage_root_ms") / metric(&record, "block_execution_ms");
     assert!(answer.contains(&format!("\"state root\", with {root_percent:.0} %")), "{answer}");
-    assert!(!profile.contains("disk") || (60.0..64.0).contains(&root_percent), "{root_percent}");
+    assert!(!profile.contains("disk.ron") || (60.0..64.0).contains(&root_percent), "{root_percent}");
 }
 
 #[test]
 fn the_answer_names_a_shared_slot_and_the_share_of_the_root() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("Probe.json"), include_str!("../contracts/Probe.json")).unwrap();
+    std::fs::write(
+        folder.path().join("disk.ron"),
+        r#"(name: "disk.ron", source: "a test", base: "disk-2026")"#,
+    )
+    .unwrap();
     let sections = r#"answer: "user_included_p95_ms", chain: (slot: "2 s", attest_by: "1.9 s", base_fee: "1 wei"),
-        execution: (algorithm: BlockStm, cores: 16, speed: 0.01, profile: "disk-2026"),
+        execution: (algorithm: BlockStm, cores: 16, speed: 0.01, profile: "disk.ron"),
         workload: Users(rate: "80 tx/s", accounts: 500, application: (contracts: [(name: "probe", artifact: "Probe.json")],
             calls: [(to: "probe", call: "supply")]))"#;
     let record = finished(parse_in(folder.path(), sections, &["run.blocks=2"]).unwrap());

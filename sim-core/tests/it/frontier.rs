@@ -154,7 +154,7 @@ fn a_run_between_the_points_of_a_search_just_meets_its_condition() {
         "network.gossip=Direct",
         "network.connections=()",
         "execution.algorithm=Serial",
-        r#"execution.profile="disk-2026""#,
+        concat!("execution.profile=", env!("CARGO_MANIFEST_DIR"), "/tests/profiles/disk.ron"),
         r#"chain.gas_limit="1 Mgas""#,
         "chain.blobs=(target: 4, max: 9, columns: 0, pooled: 0)",
     ];

@@ -60,10 +60,10 @@ fn who_uses_one_core_of_eight_is_eight_times_above_the_bound() {
         ));
         limit.took_by_ns[Resource::Execution as usize] / limit.least_by_ns[Resource::Execution as usize]
     };
-    let serial = times(r#"profile: "disk-2026""#);
+    let serial = times(r#"profile: "tests/profiles/disk.ron""#);
     assert!((7.95..8.05).contains(&serial), "{serial}");
     // The root is 90 % of the work, and takes 0.093 + 0.907 / 6.8 of its serial time on eight cores.
-    let shared = times("cached: 1");
+    let shared = times(r#"profile: "trie-2026", cached: 1"#);
     assert!((1.6..1.9).contains(&shared), "{shared}");
 }
 

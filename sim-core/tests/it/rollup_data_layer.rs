@@ -84,7 +84,7 @@ fn an_external_layer_takes_its_upload_and_its_latency_and_charges_by_the_byte() 
 fn a_state_diff_has_the_published_size_and_costs_no_execution() {
     let fleet = |kind: &str, replication: &str| {
         let keys = r#"block: "10 ms", followers: 1, follower: (down: "100 Mbit/s", speed: 0.01), batch: (compression: 1),
-            execution: (profile: "disk-2026")"#;
+            execution: (profile: "tests/profiles/disk.ron")"#;
         run(
             6,
             &format!(

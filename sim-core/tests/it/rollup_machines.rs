@@ -139,7 +139,7 @@ fn the_gas_limit_follows_the_slowest_required_machine() {
 fn with_fixed_cost(speed: f64, more: &str, rate: u32) -> (RunRecord, ArmSummary) {
     let fleet = format!(
         r#"sustain: 0.5, gas_limit: "100 Ggas", da_footprint: 0, fees: Eip1559(elasticity: 1), followers: 0,
-        execution: (profile: "reth-2026", speed: {speed}), {more}"#
+        execution: (profile: "tests/profiles/reth.ron", speed: {speed}), {more}"#
     );
     run(&fleet, &[&format!(r#"rollups.0.demand.rate="{rate} tx/s""#), "run.blocks=3"])
 }
@@ -177,8 +177,9 @@ fn the_confirmation_interval_follows_the_fixed_cost() {
 #[test]
 fn check_gives_the_merged_interval_and_compares_the_timeout_with_it() {
     let warnings = |more: &str| {
-        let fleet =
-            format!(r#"sustain: 0.5, flashblock: "10 ms", execution: (profile: "reth-2026"), {more}"#);
+        let fleet = format!(
+            r#"sustain: 0.5, flashblock: "10 ms", execution: (profile: "tests/profiles/reth.ron"), {more}"#
+        );
         let all = parse(&fleet, &[]).expect("a scenario").warnings;
         all.iter().map(ToString::to_string).collect::<String>()
     };
@@ -223,7 +224,7 @@ fn a_fixed_cost_that_exceeds_the_allowed_time_is_named() {
 
 #[test]
 fn interventions_reach_followers() {
-    let fleet = r#"follower: (hardware: "laggy"), execution: (profile: "disk-2026")"#;
+    let fleet = r#"follower: (hardware: "laggy"), execution: (profile: "tests/profiles/disk.ron")"#;
     let at_20_s =
         |change: &str| run(fleet, &[&format!(r#"interventions=[(at: "20 s", change: {change})]"#)]).1;
     let usual = number(&run(fleet, &[]).1, "follower_lag_p95_ms");
@@ -288,7 +289,7 @@ fn verifying_interop_makes_every_machine_execute_the_whole_demand() {
 
 #[test]
 fn contention_is_the_share_of_the_critical_path() {
-    let parallel = r#"execution: (algorithm: BlockStm, cores: 64, profile: "revm43-memory-2026")"#;
+    let parallel = r#"execution: (algorithm: BlockStm, cores: 64, profile: "tests/profiles/memory.ron")"#;
     let share = |mix: &str| {
         value(
             &run(parallel, &[mix, r#"rollups.0.demand.rate="60 tx/s""#, "run.blocks=2"]).1,

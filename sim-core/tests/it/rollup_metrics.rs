@@ -61,7 +61,7 @@ pub fn seconds_per_transaction(record: &RunRecord) -> f64 {
 
 /// The key that sets a sequencer's time per transaction, in a block of any size.
 pub fn speed_for(seconds: f64) -> String {
-    let at = |speed: f64| format!(r#"execution: (profile: "disk-2026", speed: {speed:.6})"#);
+    let at = |speed: f64| format!(r#"execution: (profile: "tests/profiles/disk.ron", speed: {speed:.6})"#);
     at(0.01 * seconds_per_transaction(&run(&at(0.01), &[]).0) / seconds)
 }
 

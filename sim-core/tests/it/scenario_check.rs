@@ -8,7 +8,7 @@ use std::path::Path;
 const CHAIN: &str =
     "version: 2, base: \"ideal-ethereum\", seed: 4, run: (blocks: 2, warm_up: 0), nodes: (count: 24),
     chain: (slot: \"3 s\")";
-const PER_KEY: &str = "execution.profile=disk-2026";
+const PER_KEY: &str = "execution.profile=tests/profiles/disk.ron";
 const PEOPLE: &str = "workload: Users(rate: \"20 tx/s\", accounts: 40, instances: 2)";
 const ROLLUP: &str =
     "workload: Empty, rollups: [Fleet(demand: (rate: \"8 tx/s\", accounts: 40, mix: {\"swap\": 1}))]";
@@ -37,7 +37,7 @@ fn has_no_effect(text: &str, set: &[&str], path: &str) {
 
 #[test]
 fn what_is_said_to_have_no_effect_on_a_chain_has_none() {
-    let people = format!("{CHAIN}, {PEOPLE}, execution: (profile: \"disk-2026\")");
+    let people = format!("{CHAIN}, {PEOPLE}, execution: (profile: \"tests/profiles/disk.ron\")");
     let transfers = "workload.mix={\"transfer\": 1}";
     let windows = "chain.fee_market=Windows(floor: \"1 gwei\")";
     for (set, path) in [
@@ -46,18 +46,6 @@ fn what_is_said_to_have_no_effect_on_a_chain_has_none() {
         (&["execution.cached=0.1"], "execution.cached"),
         (&["execution.prefetch=8"], "execution.prefetch"),
         (&["execution.root_batch=8"], "execution.root_batch"),
-        (
-            &[
-                "nodes.clients={\"geth\": 1}",
-                "execution.profile=trie-2026",
-                "execution.profile=reth-trie-2026",
-            ],
-            "execution.profile",
-        ),
-        (
-            &["nodes.clients={\"geth-2026\": 1}", "execution.profile=\"revm43-memory-2026\""],
-            "execution.profile",
-        ),
         (&["workload.compute_iterations=9"], "workload.compute_iterations"),
         (&[transfers, "workload.instances=3"], "workload.instances"),
         (&[windows, "chain.base_fee=\"3 gwei\""], "chain.base_fee"),
@@ -88,7 +76,7 @@ fn what_is_said_to_have_no_effect_on_a_chain_has_none() {
     ] {
         has_no_effect(&people, set, path);
     }
-    let empty = format!("{CHAIN}, workload: Empty, execution: (profile: \"disk-2026\")");
+    let empty = format!("{CHAIN}, workload: Empty, execution: (profile: \"tests/profiles/disk.ron\")");
     for (set, path) in [
         ("execution.algorithm=BlockStm", "execution.algorithm"),
         ("execution.speed=0.01", "execution.speed"),
@@ -97,13 +85,6 @@ fn what_is_said_to_have_no_effect_on_a_chain_has_none() {
         ("interventions=[(at: \"4 s\", change: Load(\"9x\"))]", "interventions.0.change"),
     ] {
         has_no_effect(&empty, &[set], path);
-    }
-    // Only a profile of the other kind changes the tables, and the warning says how.
-    for (profile, is_same) in [("revm43-memory-2026", true), ("trie-2026", false)] {
-        let changed = parse(&empty, &[&format!("execution.profile={profile}")]);
-        let warning = changed.warnings.iter().find(|warning| warning.path == "execution.profile");
-        assert!(warning.is_some_and(|warning| warning.message.ends_with("are 0 or null")), "{warning:?}");
-        assert_eq!(run(&changed.base).digest == run(&parse(&empty, &[]).base).digest, is_same, "{profile}");
     }
 }
 

@@ -25,7 +25,7 @@ fn every_file_that_decides_what_a_run_file_holds_tells_engines_apart() {
         "src/sweep/store.rs",
         "report/src/measure.rs",
         "engine/src/simulation/world.rs",
-        "data/profiles/disk-2026.ron",
+        "data/profiles/bases/reth-2026.ron",
     ];
     for file in deciding {
         assert!(files.contains(Path::new(file)), "{file}");

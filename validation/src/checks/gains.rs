@@ -1,6 +1,6 @@
 //! The gains of parallel execution against those that real engines have published for many cores.
 
-use super::mix::{Mix, chain};
+use super::mix::{Mix, execution};
 use super::reality::within;
 use crate::check::{Check, Effort, Finding, Row};
 use anyhow::Result;
@@ -9,6 +9,7 @@ use parallel_evm::{
 };
 use sim_engine::execution::block_time::BlockTimer;
 use sim_engine::execution::trace::{BlockTrace, TxTrace};
+use sim_model::execution::profile::IN_MEMORY;
 use sim_model::execution::state_model::{ConflictRule, StateModel};
 use sim_model::kernel::math;
 use sim_model::workload::economy::RULES;
@@ -113,11 +114,9 @@ fn independent(sample: &BlockTrace, count: usize) -> BlockTrace {
 }
 
 fn timer(algorithm: &str) -> Result<BlockTimer> {
-    let set =
-        [r#"execution.profile="revm43-memory-2026""#.to_owned(), format!("execution.algorithm={algorithm}")];
     // The published speed-ups, to which the costs are fitted, are pevm's.
     let state = StateModel { conflicts: Some(ConflictRule::Pevm), ..StateModel::default() };
-    Ok(BlockTimer::with_state(&chain(&set)?.execution, &state)?)
+    Ok(BlockTimer::with_state(&execution(IN_MEMORY, algorithm)?, &state)?)
 }
 
 /// The serial time of the blocks' transactions over their time on some cores.

@@ -9,6 +9,8 @@ use sim_engine::execution::block_time::BlockTimer;
 use sim_engine::execution::builder::{BlockExecutor, ExecutionCache};
 use sim_engine::execution::state::WorldState;
 use sim_engine::workload::economy::WorkloadContracts;
+use sim_model::execution::params::ExecutionPlan;
+use sim_model::execution::profile;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use sim_model::model::ChainModel;
 use sim_model::workload::economy::RULES;
@@ -46,6 +48,12 @@ pub(super) fn chain(set: &[String]) -> Result<ChainModel> {
         r#"(version: 2, base: "ideal-ethereum", workload: Users(mix: { "mainnet": 1 }, accounts: 20000))"#;
     let changes = Changes { set: set.to_vec(), ..Changes::default() };
     Ok(Scenario::parse(text, Path::new("mix.ron"), &Library::default(), &changes)?.base.chains.remove(0))
+}
+
+/// How that chain executes with an algorithm, at the costs of a profile's base.
+pub(super) fn execution(base: &str, algorithm: &str) -> Result<ExecutionPlan> {
+    let profile = profile::base(base).context("a built-in table of costs")?;
+    Ok(ExecutionPlan { profile, ..chain(&[format!("execution.algorithm={algorithm}")])?.execution })
 }
 
 /// Blocks of the mix.
@@ -167,10 +175,12 @@ impl Totals {
 /// Block-STM's speed-ups in memory on a block of 200 Mgas.
 fn large_speed_ups(workload: WorkloadPlan) -> Result<Vec<Figure>> {
     let text = r#"(version: 2, base: "hotstuff", host: None, run: (blocks: 1, warm_up: 0), nodes: (count: 20), chain: (gas_limit: "200 Mgas"),
-        network: (topology: FullMesh), execution: (algorithm: BlockStm, profile: "revm43-memory-2026"))"#;
+        network: (topology: FullMesh), execution: (algorithm: BlockStm))"#;
     let mut model =
         Scenario::parse(text, Path::new("large.ron"), &Library::default(), &Changes::default())?.base;
     model.chains[0].workload = workload;
+    model.chains[0].execution.profile =
+        profile::base(profile::IN_MEMORY).context("a built-in table of costs")?;
     let resources = Resources::default();
     let speed_up = |cores: u32| {
         model.chains[0].execution.cores = Some(cores);
@@ -211,8 +221,7 @@ fn compare(_: Effort) -> Result<Finding> {
     }
     blocks.sort_by_key(|(loaded, _)| loaded.block.env.number);
     let timer = |profile: &str, (algorithm, cores): (&str, u32)| {
-        let set = [format!("execution.profile={profile:?}"), format!("execution.algorithm={algorithm}")];
-        Ok((BlockTimer::new(&chain(&set)?.execution)?, cores))
+        Ok((BlockTimer::new(&execution(profile, algorithm)?)?, cores))
     };
     let of_profile =
         |profile: &&str| [("Serial", 1)].into_iter().chain(PARALLEL).map(|on| timer(profile, on)).collect();

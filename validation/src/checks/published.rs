@@ -63,9 +63,9 @@ pub struct Figure {
     unit: &'static str,
 }
 
-/// The built-in profiles that follow the trie.
+/// The built-in profiles.
 pub fn profiles() -> Result<Profiles> {
-    let names = profile::names().into_iter().filter(|name| name.contains("trie"));
+    let names = profile::names().into_iter();
     names.map(|name| Ok((name.to_owned(), profile::named(name).context("a built-in profile")?))).collect()
 }
 

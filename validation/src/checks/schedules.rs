@@ -162,8 +162,7 @@ impl Violations {
 }
 
 fn rates() -> Result<Rates> {
-    let name = profile::names().first().copied().context("the simulator ships a cost profile")?;
-    Ok(Rates::new(&profile::named(name).context("the first profile exists")?)?)
+    Ok(Rates::new(&profile::base("besu-2026").context("a built-in table of costs")?)?)
 }
 
 fn random_bounds(effort: Effort) -> Result<Finding> {

@@ -28,7 +28,7 @@ const EXCEPTIONS: [(&str, &str, Role); 7] = [
     ("reality-gossipsub-quic", "links shared equally", Role::Fitted),
     ("bitcoin-measured", "the same", Role::Fitted),
     ("reality-proposals", "the same", Role::Fitted),
-    // The profiles that charge per key are fitted to this figure.
+    // The clients' earlier costs were fitted to this figure, so it is no prediction.
     ("clients-stages", "reth, gain from access lists, 300 Mgas", Role::Fitted),
     ("clients-stages", "assumed share", Role::Input),
     ("fast-chains", "monad: block interval", Role::Input),

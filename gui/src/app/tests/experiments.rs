@@ -94,13 +94,18 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     window.get_by_label_contains(question).click();
     until_shown(&mut window, "Key settings");
     // Beyond nodes and speed, these only make the runs short.
-    let shorter = ["rollups.0.demand.rate=10 tx/s", "rollups.0.demand.accounts=100", "run.blocks=2"];
+    let shorter = [
+        "rollups.0.demand.rate=10 tx/s",
+        "rollups.0.demand.accounts=100",
+        "run.blocks=2",
+        "execution.evm=0.01",
+    ];
     for (path, value) in shorter.iter().filter_map(|assignment| assignment.split_once('=')) {
         set(&mut window, path, value);
     }
     enter(&mut window, "Search the settings", "");
     enter(&mut window, "nodes.count", "24");
-    enter(&mut window, "rollups.0.execution.speed", "0.001");
+    enter(&mut window, "rollups.0.execution.speed", "0.04");
     click(&mut window, "Find the limit of rollups.0.count");
     enter(&mut window, "Range: to", "8");
     click(&mut window, "Start");
@@ -109,7 +114,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     assert!(text(&window).contains("// High enough never to be the bottleneck."));
 
     // The same question with `--set` needs no run that the GUI has not made, and has the answer that is shown.
-    let changed = ["nodes.count=24", "rollups.0.execution.speed=0.001", "compare=[]"];
+    let changed = ["nodes.count=24", "rollups.0.execution.speed=0.04", "compare=[]"];
     let asked = Asked {
         field: "rollups.0.count=1..8".to_owned(),
         until: ["soft_p95_ms <= 4 s", "follower_lag_p95_ms <= 4 s"].map(str::to_owned).into(),

@@ -72,8 +72,11 @@ fn faster_execution_does_not_shorten_the_import_of_a_block() {
 
 #[test]
 fn the_effect_of_a_change_is_measured_by_a_paired_run() {
-    let mut window =
-        window("effect.ron", &SMALL.replace("seed: 3,", r#"seed: 3, execution: (profile: "disk-2026"),"#));
+    let per_key = concat!(env!("CARGO_MANIFEST_DIR"), "/../sim-core/tests/profiles/disk.ron");
+    let mut window = window(
+        "effect.ron",
+        &SMALL.replace("seed: 3,", &format!("seed: 3, execution: (profile: {per_key:?}),")),
+    );
     paused(&mut window);
     window.state_mut().session.is_probing = true;
     let mut values = |change: Change, number: usize| {

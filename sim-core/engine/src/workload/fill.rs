@@ -250,7 +250,7 @@ mod tests {
             cores: None,
             speed_ppm: 1_000_000,
             pipeline: Pipeline::BeforeVoting,
-            profile: profile::named("disk-2026").expect("a built-in profile"),
+            profile: profile::base("disk-2026").expect("a built-in profile"),
             cached_ppm: 750_000,
             evm_ppm: 1_000_000,
             wasm_ppm: 1_000_000,

@@ -23,8 +23,8 @@ pub struct ExecutionPlan {
     /// The cost per unit of each class of work.
     pub profile: CostProfile,
     /// Cache hit rate: the share of the keys accessed by blocks that is in memory; the upper trie still follows `state.cache`.
-    /// Default: it follows from `state`. Under a client profile that charges per key, such as "geth-2026": 0.95 (fitted), or 0 for `Fill` of
-    /// transfers, storage accesses or `Worst`; under other profiles with costs for cached state, 0.75.
+    /// Default: it follows from `state`. Under a profile file that charges per key: 0.95 for a client and 0.75 otherwise, or 0 for
+    /// `Fill` of transfers, storage accesses or `Worst`.
     #[key(cached: Real, default = { CACHED_PPM }, range = "0..=1")]
     #[serde(default = "usual_cached_ppm", skip_serializing_if = "is_usual_cached_ppm")]
     pub cached_ppm: u64,
@@ -51,7 +51,7 @@ pub struct ExecutionPlan {
 
 /// The cache hit rate of plans that do not state one, and the default of profiles that are not a client's.
 pub const CACHED_PPM: u64 = 750_000;
-/// The default cache hit rate of clients. It is fitted to what reth gains from access lists; see `docs/validation.md`.
+/// The default cache hit rate of clients. It is fitted to what reth gains from access lists.
 pub const CLIENT_CACHED_PPM: u64 = 950_000;
 
 fn one() -> u64 {

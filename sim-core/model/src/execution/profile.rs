@@ -26,24 +26,34 @@ use std::sync::OnceLock;
 use thiserror::Error;
 
 /// The profiles that come with the simulator, by name.
-const BUILT_IN: [(&str, &str); 16] = [
-    ("besu-2026", include_str!("../../../data/profiles/besu-2026.ron")),
+const BUILT_IN: [(&str, &str); 7] = [
     ("besu-trie-2026", include_str!("../../../data/profiles/besu-trie-2026.ron")),
-    ("disk-2026", include_str!("../../../data/profiles/disk-2026.ron")),
-    ("erigon-2026", include_str!("../../../data/profiles/erigon-2026.ron")),
     ("erigon-trie-2026", include_str!("../../../data/profiles/erigon-trie-2026.ron")),
-    ("ethrex-2026", include_str!("../../../data/profiles/ethrex-2026.ron")),
     ("ethrex-trie-2026", include_str!("../../../data/profiles/ethrex-trie-2026.ron")),
-    ("geth-2026", include_str!("../../../data/profiles/geth-2026.ron")),
     ("geth-trie-2026", include_str!("../../../data/profiles/geth-trie-2026.ron")),
-    ("nethermind-2026", include_str!("../../../data/profiles/nethermind-2026.ron")),
     ("nethermind-trie-2026", include_str!("../../../data/profiles/nethermind-trie-2026.ron")),
-    ("reth-2026", include_str!("../../../data/profiles/reth-2026.ron")),
     ("reth-trie-2026", include_str!("../../../data/profiles/reth-trie-2026.ron")),
-    ("revm43-blocks-2026", include_str!("../../../data/profiles/revm43-blocks-2026.ron")),
-    ("revm43-memory-2026", include_str!("../../../data/profiles/revm43-memory-2026.ron")),
     ("trie-2026", include_str!("../../../data/profiles/trie-2026.ron")),
 ];
+
+/// The tables of costs that only a profile can name, as its `base`. They charge for the state per key, or not at all.
+const BASES: [(&str, &str); 9] = [
+    ("besu-2026", include_str!("../../../data/profiles/bases/besu-2026.ron")),
+    ("disk-2026", include_str!("../../../data/profiles/bases/disk-2026.ron")),
+    ("erigon-2026", include_str!("../../../data/profiles/bases/erigon-2026.ron")),
+    ("ethrex-2026", include_str!("../../../data/profiles/bases/ethrex-2026.ron")),
+    ("geth-2026", include_str!("../../../data/profiles/bases/geth-2026.ron")),
+    ("nethermind-2026", include_str!("../../../data/profiles/bases/nethermind-2026.ron")),
+    ("reth-2026", include_str!("../../../data/profiles/bases/reth-2026.ron")),
+    ("revm43-blocks-2026", include_str!("../../../data/profiles/bases/revm43-blocks-2026.ron")),
+    ("revm43-memory-2026", include_str!("../../../data/profiles/bases/revm43-memory-2026.ron")),
+];
+
+/// The profile of machines for which a scenario names neither a profile nor a client.
+pub const DEFAULT: &str = "reth-trie-2026";
+
+/// The base with the costs of revm on a state in memory.
+pub const IN_MEMORY: &str = "revm43-memory-2026";
 
 /// The maximum cost of a unit of work, ps: one second.
 pub const PRICE_MAX_PS: u64 = 1_000_000_000_000;
@@ -65,7 +75,7 @@ pub enum ProfileError {
     /// A class without a cost; a free class must be listed with 0.
     #[error(
         "profile {profile:?} has no cost for the class of work {class:?}; it can come from another profile, such as `base: \
-         \"reth-2026\"`"
+         \"reth-trie-2026\"`"
     )]
     MissingClass {
         /// The profile's name.
@@ -125,21 +135,25 @@ pub fn named(name: &str) -> Option<CostProfile> {
 
 /// The latest built-in profile of a client, given by its name alone: "geth-trie-2026" for "geth". Other names are unchanged.
 pub fn latest(name: &str) -> &str {
-    of_family(name).max().unwrap_or(name)
+    names().into_iter().filter(|known| is_called(known, name)).max().unwrap_or(name)
 }
 
-fn of_family(name: &str) -> impl Iterator<Item = &'static str> {
-    names()
-        .into_iter()
-        .filter(move |known| known.strip_prefix(name).is_some_and(|rest| rest.starts_with('-')))
+/// Whether `name` is the whole of `known`, or its first words.
+fn is_called(known: &str, name: &str) -> bool {
+    known.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
 }
 
-/// Like [`latest`], but prefers profiles that charge per key. Files that were written for those keep their meaning.
-pub fn latest_per_key(name: &str) -> &str {
-    of_family(name).filter(|known| !known.contains("-trie-")).max().unwrap_or(latest(name))
+/// What a profile's `base` can name: a built-in profile, a client, or a table of costs.
+pub fn base(name: &str) -> Option<CostProfile> {
+    named(latest(name)).or_else(|| table(name))
 }
 
-/// Reads a profile from RON and checks it. Omitted fields come from the built-in profile that it names as its `base`.
+fn table(name: &str) -> Option<CostProfile> {
+    let (_, text) = BASES.iter().rfind(|(known, _)| is_called(known, name))?;
+    Some(parse(text).expect("the tables are checked by a test"))
+}
+
+/// Reads a profile from RON and checks it. Omitted fields come from its [`base`].
 ///
 /// # Errors
 /// Returns an error if the text or the profile is invalid.
@@ -150,20 +164,23 @@ pub fn parse(text: &str) -> Result<CostProfile, ProfileError> {
         return Err(ProfileError::Malformed(format!("it has version {other}; this program reads version 1")));
     }
     let head: based::Head = based::read(text).map_err(malformed)?;
+    let charges_per_key =
+        head.state_root_key_ps.max(head.cached_root_key_ps) > Some(0) || head.cached_ps.is_some();
     let mut profile = match head.base {
         None => ron::from_str(text).map_err(|error| {
             let help = if matches!(
                 error.code,
                 ron::Error::NoSuchStructField { .. } | ron::Error::MissingStructField { .. }
             ) {
-                "; what is missing can come from another profile, such as `base: \"reth-2026\"`"
+                "; what is missing can come from another profile, such as `base: \"reth-trie-2026\"`"
             } else {
                 ""
             };
             ProfileError::Malformed(format!("{error}{help}"))
         })?,
         Some(name) => {
-            let Some(base) = named(latest_per_key(&name)) else {
+            // Costs per key cannot be laid over a trie, so a client then stands for its opcodes alone.
+            let Some(base) = charges_per_key.then(|| table(&name)).flatten().or_else(|| base(&name)) else {
                 let known = names().join(", ");
                 return Err(ProfileError::Malformed(format!(
                     "there is no profile {name:?} to start from: {known}"
@@ -174,7 +191,7 @@ pub fn parse(text: &str) -> Result<CostProfile, ProfileError> {
     };
     let inherited = TrieCosts::of(&profile);
     if head.trie.is_some() || inherited.is_some() {
-        if head.state_root_key_ps.max(head.cached_root_key_ps) > Some(0) || head.cached_ps.is_some() {
+        if charges_per_key {
             return Err(ProfileError::Malformed(
                 "it follows the trie, so `trie.node_ps` replaces `state_root_key_ps` and `cached_root_key_ps`, and \
                  `trie.read_ps` replaces `cached_ps`"

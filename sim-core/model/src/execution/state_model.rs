@@ -80,7 +80,7 @@ pub struct StateModel {
     /// reth's backpressure threshold.
     #[key(disk.backlog: u64, default = 16, range = "1..=1024")]
     pub backlog: Option<u64>,
-    /// How the state root is computed, for a profile that follows the trie. Default: as the profile says; `Parallel` in "trie-2026".
+    /// How the state root is computed, for a profile that follows the trie. Default: as the profile says.
     #[key]
     pub root: Option<Root>,
     /// Which changes of a balance are conflicts under `BlockStm`. Default: Commuting.

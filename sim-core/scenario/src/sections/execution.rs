@@ -8,9 +8,7 @@ use sim_model::consensus::params::SlotsPlan;
 use sim_model::execution::params::{
     Algorithm, CLIENT_CACHED_PPM, ClientPlan, CostProfile, ExecutionKeys, ExecutionPlan, Pipeline,
 };
-use sim_model::execution::profile::{
-    always_waits, follows_trie, has_fixed_cost, is_client, latest, latest_per_key,
-};
+use sim_model::execution::profile::{DEFAULT, always_waits, follows_trie, has_fixed_cost, is_client};
 use sim_model::execution::state_model::{KEY_BYTES, StateKeys, StateModel};
 use sim_model::keys::group::{GroupBuilder, text};
 use sim_model::keys::tree::Node;
@@ -28,7 +26,8 @@ pub struct ExecutionSpec {
     #[key(flatten)]
     pub(crate) keys: ExecutionKeys,
     /// The cost model, which gives the CPU time per unit of each class of work: the name of a cost profile (see `list`), or
-    /// a file such as "my-profile.ron" next to the scenario.
+    /// a file such as "my-profile.ron" next to the scenario. It replaces inherited `nodes.clients`. In a file that has both,
+    /// only the machines of rollups use it. Default: "reth-trie-2026" for machines without a client.
     pub profile: Option<String>,
     #[key(flatten)]
     pub(crate) state: StateKeys,
@@ -40,7 +39,7 @@ pub(super) fn resolve(
     workload: &WorkloadPlan,
     nodes: &NodesModel,
 ) -> Result<ExecutionPlan, ScenarioError> {
-    let name = context.given("execution.profile", spec.profile.as_ref())?;
+    let name = spec.profile.as_deref().unwrap_or(DEFAULT);
     let profile =
         context.library.cost_profile(name).map_err(|m| context.missing("execution.profile", name, m))?;
     let mut execution: ExecutionPlan = context.settings("execution", &spec.keys)?;
@@ -156,23 +155,16 @@ pub(super) fn cost_keys() -> impl Iterator<Item = String> {
 /// Warns about the keys of a chain whose blocks have no transaction to execute. Clients still have a fixed cost for every block.
 pub(super) fn without_transactions(context: &Context<'_>, subject: CheckedChain<'_>, why: &str) {
     let (model, executor) = (subject.model, Executor::of_chain(subject));
-    let is_costly = model.chains.iter().any(|chain| has_fixed_cost(&chain.execution.profile));
     let shares_cores = executor.has(has_fixed_cost) && model.host.any(HostRule::charges);
     let is_needed = |key: &str| match key {
         "execution.speed" if subject.chain.frontier.is_some() => true,
         "execution.speed" | "execution.cores" => executor.has(has_fixed_cost),
-        "execution.profile" => is_costly && executor.clients.is_empty(),
+        "execution.profile" => executor.clients.is_empty(),
         _ => false,
     };
     for key in cost_keys().filter(|key| !is_needed(key)) {
         let key = key.as_str();
-        if key == "execution.profile" && context.written(key) {
-            if_minor(
-                context,
-                key,
-                &format!("{why}, so it decides only whether the counts of state work are 0 or null"),
-            );
-        } else if key == "execution.algorithm" && shares_cores && context.written(key) {
+        if key == "execution.algorithm" && shares_cores && context.written(key) {
             if_minor(
                 context,
                 key,
@@ -224,14 +216,8 @@ pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
             if_written(context, key, why);
         }
     };
-    // A profile that charges per key selects such profiles for the clients named without one.
-    let selects = |executor: Executor<'_>| {
-        let is_selected =
-            |(client, _): &(ClientPlan, u64)| latest(&client.name) != latest_per_key(&client.name);
-        !follows_trie(&executor.execution.profile) && executor.clients.iter().any(is_selected)
-    };
     needs("execution.profile", "every client of `nodes.clients` has its own", &|executor| {
-        executor.clients.is_empty() || selects(executor)
+        executor.clients.is_empty()
     });
     let reads = |executor: Executor<'_>| executor.has(|profile| !profile.cached_ps.is_empty());
     let roots = |executor: Executor<'_>| executor.has(|profile| profile.cached_root_key_ps > 0);

@@ -9,7 +9,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::{self, MapAccess};
 use sim_model::execution::params::ClientPlan;
-use sim_model::execution::profile::{follows_trie, latest_per_key};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::random::{Purpose, draw};
 use sim_model::keys::group::{GroupBuilder, choice, names, numbers, real, text, whole, with};
@@ -46,9 +45,9 @@ pub struct NodesSpec {
     pub hardware: Option<HardwareMixSpec>,
     /// The stake distribution. Nodes propose in proportion to their stake.
     pub stake: Option<StakeSpec>,
-    /// Execution clients and their shares, as in `{ "geth": 50, "nethermind": 25, "reth": 25 }`. Each selects its cost
-    /// profile, which replaces `execution.profile`: "geth-trie-2026", or "geth-2026" if `execution.profile` charges per key. A
-    /// profile's whole name (see `list`) selects that one. Default: all nodes use the same profile.
+    /// Execution clients and their shares, as in `{ "geth": 50, "nethermind": 25, "reth": 25 }`. Each runs its cost
+    /// profile, such as "geth-trie-2026". A profile's whole name (see `list`) or its file is a client too. Default: all nodes use
+    /// `execution.profile`.
     pub clients: Option<BTreeMap<String, u64>>,
 }
 
@@ -181,7 +180,6 @@ pub(crate) fn resolve(
     context: &Context<'_>,
     spec: &NodesSpec,
     latency: &LatencyData,
-    profile: Option<&str>,
 ) -> Result<NodesModel, ScenarioError> {
     let path = "nodes.from";
     let table = spec.from.as_ref().map(|file| {
@@ -223,9 +221,7 @@ pub(crate) fn resolve(
         place(context, &mut nodes, file, table)?;
     }
     if let Some(shares) = &spec.clients {
-        // An error in this profile is reported with `execution`.
-        let chain_profile = profile.and_then(|name| context.library.cost_profile(name).ok());
-        run_clients(context, &mut nodes, shares, chain_profile.is_none_or(|profile| follows_trie(&profile)))?;
+        run_clients(context, &mut nodes, shares)?;
     }
     Ok(nodes)
 }
@@ -241,17 +237,13 @@ fn run_clients(
     context: &Context<'_>,
     nodes: &mut NodesModel,
     shares: &BTreeMap<String, u64>,
-    has_trie: bool,
 ) -> Result<(), ScenarioError> {
     let path = "nodes.clients";
     let mut clients = Vec::new();
     for (name, share) in shares {
         let here = format!("{path}.{name}");
         let share = context.between(&here, *share, (0, limits::SHARE_MAX), thousands)?;
-        let profile = context
-            .library
-            .client(if has_trie { name } else { latest_per_key(name) })
-            .map_err(|m| context.missing(&here, name, m))?;
+        let profile = context.library.client(name).map_err(|m| context.missing(&here, name, m))?;
         if share > 0 {
             clients.push((ClientPlan { name: name.clone(), profile }, share));
         }

@@ -24,7 +24,7 @@ pub(super) type IsUsed<'a> = &'a dyn Fn(Executor<'_>) -> bool;
 
 /// Calls `needs` with each key, why it may have no effect, and a test for its use.
 pub(super) fn needs(model: &Model, needs: &dyn Fn(&str, &str, IsUsed<'_>)) {
-    let why = "the cost profile charges per key, whatever the state; those with \"trie\" in their names follow the trie";
+    let why = "the cost profile charges per key, whatever the state; the built-in ones follow the trie";
     let groups = [("execution.state", StateSpec::table()), ("execution.disk", DiskSpec::table())];
     let of_the_trie =
         groups.into_iter().flat_map(|(group, table)| table.names.iter().map(|name| below(group, name)));

@@ -198,7 +198,7 @@ pub fn draw(seed: u64) -> impl Fn(u64) -> u64 {
 
 /// A client's costs for a machine that runs the stages of a block in sequence, with this cost per transaction.
 pub fn staged(client: &str, transaction_ps: u64) -> CostProfile {
-    let mut costs = profile::named(client).unwrap();
+    let mut costs = profile::base(client).unwrap();
     costs.unit_ps.remove(profile::CLIENT_BLOCK);
     costs.unit_ps.insert("transaction".to_owned(), transaction_ps);
     costs

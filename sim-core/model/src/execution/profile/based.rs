@@ -115,17 +115,29 @@ impl Overrides {
 
 #[cfg(test)]
 mod tests {
-    use crate::execution::profile::{named, parse, write};
+    use crate::execution::profile::{BASES, base, named, parse, write};
 
     #[test]
     fn what_is_written_is_read() {
-        let profile = named("geth-2026").unwrap();
-        assert_eq!(parse(&write(&profile)).unwrap(), profile);
+        for (name, _) in BASES {
+            let profile = base(name).unwrap();
+            assert_eq!((profile.name.as_str(), named(name)), (name, None));
+            assert_eq!(parse(&write(&profile)).unwrap(), profile);
+        }
+    }
+
+    #[test]
+    fn a_client_as_a_base_is_its_profile_unless_the_file_charges_per_key() {
+        let over = |base: &str, rest: &str| {
+            parse(&format!(r#"(name: "mine", source: "a guess", base: "{base}", {rest})"#)).unwrap()
+        };
+        assert_eq!(over("reth", "dispatch_ps: 7"), over("reth-trie-2026", "dispatch_ps: 7"));
+        assert_eq!(over("reth", "state_root_key_ps: 7"), over("reth-2026", "state_root_key_ps: 7"));
     }
 
     #[test]
     fn what_is_missing_is_as_in_the_base_and_told() {
-        let base = named("reth-2026").unwrap();
+        let base = base("reth-2026").unwrap();
         let text = "(name: \"mine\", source: \"a guess\", base: \"reth-2026\", unit_ps: {\"log\": 5}, dispatch_ps: 7)";
         let made = parse(text).unwrap();
         assert_eq!((made.unit_ps["log"], made.dispatch_ps), (5, 7));
@@ -139,8 +151,7 @@ mod tests {
         assert!(made.source.starts_with("a guess; ") && made.source.contains("simple"), "{}", made.source);
         assert!(!made.source.contains("log,") && made.source.ends_with("as in reth-2026"), "{}", made.source);
         let wrong = parse("(name: \"mine\", source: \"\", base: \"rith\")").unwrap_err().to_string();
-        assert!(wrong.contains("\"rith\"") && wrong.contains("reth-2026"), "{wrong}");
-        assert_eq!(parse(&text.replace("reth-2026", "reth")).unwrap().unit_ps, made.unit_ps);
+        assert!(wrong.contains("\"rith\"") && wrong.contains("reth-trie-2026"), "{wrong}");
         assert!(parse(&text.replace("reth-2026", "reth-trie")).unwrap().unit_ps.contains_key("trie_node"));
         for wrong in [text.replace("unit_ps", "unit_pss"), text.replace("base:", "version: 7, base:")] {
             let error = parse(&wrong).unwrap_err().to_string();

@@ -224,7 +224,7 @@ mod tests {
 
     #[test]
     fn it_replaces_a_clients_costs_of_uncached_state() {
-        let reth = named("reth-2026").unwrap();
+        let reth = crate::execution::profile::base("reth-2026").unwrap();
         let profile = based("reth-2026", "trie: (node_ps: 1, read_ps: 2, write_ps: 3)").unwrap();
         assert_eq!(profile.unit_ps["storage_read_cold"], reth.cached_ps["storage_read_cold"]);
         assert!(profile.cached_ps.is_empty() && profile.state_root_key_ps == 0);
