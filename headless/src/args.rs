@@ -52,6 +52,11 @@ enum Command {
         #[arg(long, value_name = "NAME")]
         from: Option<String>,
     },
+    /// Rewrite a scenario file of version 1 as version 2, with its comments; the original is kept as FILE.v1
+    Upgrade {
+        /// Scenario file (RON or JSON)
+        file: PathBuf,
+    },
     /// Print a link that carries a scenario and runs it in a browser
     Link {
         /// Scenario: a file (RON or JSON), or the name of a built-in scenario such as quickstart
@@ -337,6 +342,7 @@ impl Command {
                 Task::Check(CheckTask { file, changes, resolved: notation.map(|n| (n, arm)) })
             }
             Self::New { file, from } => Task::New { file, from },
+            Self::Upgrade { file } => Task::Upgrade { file },
             Self::Link { scenario, site } => {
                 Task::Link { file: scenario, site: site.unwrap_or_else(link::site) }
             }

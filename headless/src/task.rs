@@ -25,6 +25,11 @@ pub enum Task {
         /// The name of the built-in file to copy, if specified.
         from: Option<String>,
     },
+    /// Rewrites a scenario file in today's version.
+    Upgrade {
+        /// The file.
+        file: PathBuf,
+    },
     /// Print a link to a scenario.
     Link {
         /// The scenario.

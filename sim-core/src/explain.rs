@@ -65,6 +65,9 @@ pub fn explain(key: &str) -> Result<Explanation, UnknownKey> {
     if let Some(explanation) = at(&schema, key) {
         return Ok(explanation);
     }
+    if let Some(renamed) = crate::migrate::scenario_1::path(key).filter(|path| path != key) {
+        return Err(UnknownKey { key: tree::shorten(key), nearest: vec![renamed] });
+    }
     let keys = keys();
     let ends_with =
         |path: &&String| path.rsplit('.').next() == Some(key) || path.ends_with(&format!(".{key}"));

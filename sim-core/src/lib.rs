@@ -51,6 +51,8 @@ pub mod model;
 pub mod reader;
 pub mod record;
 pub mod sweep;
+#[doc(hidden)]
+pub mod upgrade;
 
 /// Running one model, with stepping, checkpoints and interventions.
 pub mod simulation {

@@ -1,16 +1,15 @@
-//! Edits of a scenario's text by path. Everything else stays as it is written, and no comment is lost.
+//! Edits of a scenario's text by path. Everything else stays as it is written, and no comment is lost. A file of an earlier version is
+//! upgraded by its first edit.
 
 use super::value;
 use crate::files::check;
 use sim_core::Library;
 use sim_model::keys::tree::Span;
 use sim_model::model::notes::Notes;
+use sim_scenario::layout::{self, WrittenValue, comments};
 use sim_scenario::overrides::Override;
-use sim_scenario::tokens::{is_blank, tokens};
 use sim_scenario::tree::Sources;
 use sim_scenario::{Template, merge, reader};
-use std::iter::Peekable;
-use std::ops::Range;
 use std::path::Path;
 
 /// A text over its preset. No file is read.
@@ -29,6 +28,7 @@ pub fn template(text: &str) -> Result<Template, String> {
 /// # Errors
 /// The text is not RON, could not be read afterwards, or has no place for the value.
 pub fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
+    let text = &upgraded(text)?;
     let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
     let items = root.walk(&keys);
     let parent = items.last().map_or(&root, |item| &item.value);
@@ -73,6 +73,7 @@ pub fn set(text: &str, path: &str, ron: &str) -> Result<String, String> {
 /// # Errors
 /// As [`set`].
 pub fn append(text: &str, path: &str, ron: &str) -> Result<String, String> {
+    let text = &upgraded(text)?;
     let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
     let list = root.walk(&keys).get(keys.len() - 1).and_then(|item| item.value.group());
     if let Some(list) = list.filter(|list| list.bracket == "[") {
@@ -89,6 +90,7 @@ pub fn append(text: &str, path: &str, ron: &str) -> Result<String, String> {
 /// # Errors
 /// As [`set`].
 pub fn remove(text: &str, path: &str) -> Result<String, String> {
+    let text = &upgraded(text)?;
     let (root, keys) = (parse(text)?, path.split('.').collect::<Vec<_>>());
     let items = root.walk(&keys);
     let Some(item) = items.get(keys.len() - 1) else { return Ok(text.to_owned()) };
@@ -105,7 +107,7 @@ pub fn remove(text: &str, path: &str) -> Result<String, String> {
     {
         return remove(text, &keys[..=depth].join("."));
     }
-    let (mut before, mut after) = (&text[..item.start], &text[item.comma.unwrap_or(item.value.range.end)..]);
+    let (mut before, mut after) = (&text[..item.start], &text[item.end()..]);
     let kept = comments(text, item.start..text.len() - after.len());
     let line = before.trim_end_matches([' ', '\t']);
     after = after.trim_start_matches([' ', '\t']);
@@ -123,133 +125,18 @@ fn readable(text: String) -> Result<String, String> {
     template(&text).map(|_| text)
 }
 
-/// A line break with the indentation of the line at an offset.
-fn new_line(text: &str, at: usize) -> String {
-    let line = &text[text[..at].rfind('\n').map_or(0, |end| end + 1)..at];
-    let indent = &line[..line.len() - line.trim_start().len()];
-    format!("{}{indent}", if text.contains("\r\n") { "\r\n" } else { "\n" })
-}
-
-/// The comments in a part of a text, each followed by a line break.
-fn comments(text: &str, part: Range<usize>) -> String {
-    let line = new_line(text, part.start);
-    let comment_tokens = tokens(&text[part]).filter(|(_, token)| is_blank(token) && !token.trim().is_empty());
-    comment_tokens.flat_map(|(_, comment)| [comment.trim_end(), line.as_str()]).collect()
-}
-
-/// A value as it is written, by byte offsets.
-struct Written<'t> {
-    range: Range<usize>,
-    brackets: Option<Brackets<'t>>,
-}
-
-struct Brackets<'t> {
-    /// The opening one.
-    bracket: &'t str,
-    /// Where the closing one is.
-    close: usize,
-    items: Vec<Item<'t>>,
-}
-
-struct Item<'t> {
-    key: Option<&'t str>,
-    start: usize,
-    value: Written<'t>,
-    /// The end of the comma after it.
-    comma: Option<usize>,
-}
-
-fn parse(text: &str) -> Result<Written<'_>, String> {
-    // The reader bounds the nesting and has found every bracket closed.
+/// The text in today's version of the format, in which the paths of the form lead to its keys.
+fn upgraded(text: &str) -> Result<String, String> {
     template(text)?;
-    let mut rest = tokens(text).filter(|(_, token)| !is_blank(token) && *token != "\u{feff}").peekable();
-    while rest.next_if(|(_, token)| *token == "#").is_some() {
-        rest.find(|(_, token)| *token == "]");
-    }
-    let root = item(&mut rest).map(|item| item.value);
-    root.filter(|root| root.group().is_some_and(|group| group.bracket == "("))
+    let upgraded =
+        sim_core::upgrade::scenario(text, Path::new("")).map_err(|error| check::in_words(&error))?;
+    Ok(upgraded.map_or_else(|| text.to_owned(), |upgraded| upgraded.text))
+}
+
+fn parse(text: &str) -> Result<WrittenValue<'_>, String> {
+    layout::root(text)
+        .filter(|root| root.group().is_some_and(|group| group.bracket == "("))
         .ok_or_else(|| NOT_RON.to_owned())
-}
-
-fn item<'t>(rest: &mut Peekable<impl Iterator<Item = (usize, &'t str)>>) -> Option<Item<'t>> {
-    let start = rest.peek()?.0;
-    let (mut key, mut last, mut value) = (None, "", Written { range: start..start, brackets: None });
-    while let Some((at, token)) = rest.next_if(|(_, token)| !matches!(*token, "," | ")" | "]" | "}")) {
-        value.range.end = at + token.len();
-        match token {
-            ":" => (key, value.range.start) = (Some(last.trim_matches('"')), rest.peek()?.0),
-            "(" | "[" | "{" => {
-                let mut items = Vec::new();
-                while !matches!(rest.peek()?.1, ")" | "]" | "}") {
-                    items.push(item(rest)?);
-                }
-                let close = rest.next()?.0;
-                (value.range.end, value.brackets) =
-                    (close + 1, Some(Brackets { bracket: token, close, items }));
-            }
-            _ => last = token,
-        }
-    }
-    let comma = rest.next_if(|(_, token)| *token == ",").map(|(at, _)| at + 1);
-    Some(Item { key, start, value, comma })
-}
-
-impl<'t> Written<'t> {
-    /// The brackets that hold its fields or items, inside any `Some(..)` or outer variant.
-    fn group(&self) -> Option<&Brackets<'t>> {
-        let brackets = self.brackets.as_ref()?;
-        match &brackets.items[..] {
-            [Item { key: None, value, .. }] if brackets.bracket == "(" => value.group(),
-            _ => Some(brackets),
-        }
-    }
-
-    /// The items along a path, as far as they are written.
-    fn walk(&self, keys: &[&str]) -> Vec<&Item<'t>> {
-        let mut value = self;
-        let step = |key: &&str| {
-            let group = value.group()?;
-            let item = match key.parse::<usize>() {
-                Ok(index) if group.bracket == "[" => group.items.get(index),
-                _ => group.items.iter().find(|item| item.key == Some(key)),
-            }?;
-            value = &item.value;
-            Some(item)
-        };
-        keys.iter().map_while(step).collect()
-    }
-}
-
-impl Item<'_> {
-    /// The text with another value. Comments inside the old one move in front of the key.
-    fn replaced(&self, text: &str, ron: &str) -> String {
-        let Range { start, end } = self.value.range;
-        let kept = comments(text, start..end);
-        format!("{}{kept}{}{ron}{}", &text[..self.start], &text[self.start..start], &text[end..])
-    }
-}
-
-impl Brackets<'_> {
-    /// The text with a further item, on a line of its own if the closing bracket has one.
-    fn with(&self, text: &str, item: &str) -> String {
-        let Some(last) = self.items.last() else {
-            return format!("{}{item}{}", &text[..self.close], &text[self.close..]);
-        };
-        let end = last.value.range.end;
-        if !text[end..self.close].contains('\n') {
-            return format!("{}, {item}{}", &text[..end], &text[end..]);
-        }
-        // After a comment on the last item.
-        let at = text[..self.close].trim_end().len();
-        let comma = if last.comma.is_some() { "" } else { "," };
-        format!(
-            "{}{comma}{}{}{item},{}",
-            &text[..end],
-            &text[end..at],
-            new_line(text, last.start),
-            &text[at..]
-        )
-    }
 }
 
 /// The text with another `Question:` in its header comment, or without one if `question` is blank.
@@ -285,7 +172,8 @@ mod tests {
 
     const TEXT: &str = r#"// Question: mine?
 (
-  version: 1,
+  version: 2,
+  base: "ideal-ethereum",
   // Few.
   nodes: (count: 60 /* was 90 */, hardware: {
     "datacenter": 1, // most

@@ -17,6 +17,7 @@ mod run;
 mod sensitivity;
 mod side;
 mod sweep;
+mod upgrade;
 
 use crate::args;
 use crate::failure::Failure;
@@ -33,10 +34,16 @@ pub fn execute(task: Task, out: &mut dyn Write) -> Result<(), Failure> {
     for note in task.inputs().into_iter().filter_map(|(kind, written)| shipped::shadowed(kind, written)) {
         let _ = writeln!(terminal::stderr(), "note: {note}");
     }
+    for (kind, written) in task.inputs().into_iter().filter(|(_, written)| !written.exists()) {
+        if shipped::find(kind, written).is_err() {
+            refuse_renamed_preset(&written.to_string_lossy())?;
+        }
+    }
     match task {
         Task::Run(task) => run::run(&task, out),
         Task::Check(task) => check::check(&task, out),
         Task::New { file, from } => new::new(file.as_deref(), from.as_deref(), out),
+        Task::Upgrade { file } => upgrade::upgrade(&file, out),
         Task::Link { file, site } => link::link(&file, &site, out),
         Task::Explain { key } => explain::explain(key.as_deref(), out),
         Task::Schema => Ok(writeln!(out, "{:#}", sim_core::explain::schema())?),
@@ -58,6 +65,12 @@ pub fn execute(task: Task, out: &mut dyn Write) -> Result<(), Failure> {
             Ok(out.write_all(&text)?)
         }
     }
+}
+
+fn refuse_renamed_preset(name: &str) -> Result<(), Failure> {
+    sim_core::upgrade::renamed_preset(name).map_or(Ok(()), |renamed| {
+        Err(Failure::BadInput(format!("the preset `{name}` is now called `{renamed}`")))
+    })
 }
 
 /// The most warnings about runs that follow an answer.

@@ -45,6 +45,7 @@ fn linked(url: &str) -> Result<String, Failure> {
 /// The built-in file with this name.
 fn named(name: &str) -> Result<(FileKind, Shipped), Failure> {
     let name = name.strip_suffix(".ron").unwrap_or(name);
+    super::refuse_renamed_preset(name)?;
     let kinds = [FileKind::Scenario, FileKind::Sweep];
     let shipped_file = kinds.into_iter().find_map(|kind| Some((kind, kind.named(name)?)));
     let starting_point =

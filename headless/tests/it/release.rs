@@ -7,6 +7,7 @@
 
 mod later;
 mod reruns;
+mod upgrade;
 mod values;
 
 use crate::sample;

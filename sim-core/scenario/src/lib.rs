@@ -11,7 +11,8 @@
 //! * [`resolve`], [`library`]: defaults, names, files.
 //! * [`shipped`]: built-in files, and the lookup of paths and names.
 //! * `answer`: the main metric.
-//! * [`save`]: writes interventions back into a file. [`tokens`]: the tokeniser.
+//! * [`save`]: writes interventions back into a file. [`rewrite`]: writes a changed tree back.
+//! * [`tokens`]: the tokeniser. [`layout`]: the places of values in a text.
 //! * [`describe`]: a model as prose. [`written`]: a model in scenario syntax.
 //! * [`settings`], [`inputs`]: differences between two models, by scenario key and by model field.
 //! * [`estimate`]: a run's cost.
@@ -42,6 +43,7 @@ pub mod estimate;
 pub mod extensions;
 pub mod hooks;
 pub mod inputs;
+pub mod layout;
 pub mod library;
 pub mod merge;
 
@@ -50,6 +52,7 @@ pub mod presets;
 pub mod reader;
 pub mod registry;
 pub mod resolve;
+pub mod rewrite;
 pub mod save;
 pub mod sections;
 pub mod settings;

@@ -156,7 +156,7 @@ impl Template {
         {
             model.continue_from(&base);
         }
-        Ok((model, warnings))
+        Ok((model, [self.upgraded.clone(), warnings].concat()))
     }
 
     /// The preset's keys that have no effect in this scenario, each with the reason. They draw no warning, because the scenario
@@ -211,7 +211,11 @@ pub fn read_text(path: &Path) -> Result<String, ScenarioError> {
     })
 }
 
-fn read_tree(sources: &Sources, source: u16) -> Result<Node, ScenarioError> {
+/// The fields of the scenario in one of `sources`.
+///
+/// # Errors
+/// The text is malformed, or no group of fields.
+pub fn read_tree(sources: &Sources, source: u16) -> Result<Node, ScenarioError> {
     let node = reader::read(sources.text(source), source)
         .map_err(|e| ScenarioError::at(sources, e.span, "", e.problem))?;
     let node = match node.value {

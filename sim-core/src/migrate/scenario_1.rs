@@ -18,7 +18,7 @@ use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
 use sim_scenario::error::{ScenarioError, Warning};
 use sim_scenario::overrides::Override;
 use sim_scenario::tree::Sources;
-use sim_scenario::{WarningKind, merge};
+use sim_scenario::{WarningKind, merge, reader};
 
 type Rule = fn(&OldKey<'_>) -> Option<Rewritten>;
 
@@ -30,7 +30,7 @@ const PRESETS: [(&str, &str); 2] =
     [("ethereum-2026", "ideal-ethereum"), ("glamsterdam", "ideal-glamsterdam")];
 
 /// Today's name of a preset that has been renamed.
-pub(crate) fn renamed_preset(name: &str) -> Option<&'static str> {
+pub fn renamed_preset(name: &str) -> Option<&'static str> {
     PRESETS.iter().find(|(old, _)| *old == name).map(|(_, new)| *new)
 }
 
@@ -61,15 +61,45 @@ pub(crate) fn file(file: &mut Node, sources: &Sources) -> Result<Vec<Warning>, S
     Ok(migration.effects(sources))
 }
 
-/// The changes that take the place of a stored change to `scenario`.
-pub(crate) fn change(change: Override, scenario: &Node) -> Vec<Override> {
-    Migration::of(scenario).change(change)
+/// Brings the changes of a sweep up to date, whose files and folders have no version for the names of keys.
+#[derive(Clone, Debug)]
+pub(crate) struct StoredChanges {
+    scenario: Node,
+}
+
+impl StoredChanges {
+    /// For changes to the scenario with this text.
+    pub fn to(scenario: &str) -> Self {
+        Self { scenario: reader::read(scenario, 0).unwrap_or_else(|_| nothing()) }
+    }
+
+    /// The changes that take the place of these, and how that changes results.
+    pub fn upgraded(&self, changes: &[Override], sources: &Sources) -> (Vec<Override>, Vec<Warning>) {
+        let mut migration = Migration::of(&self.scenario);
+        let changes = migration.in_order(changes);
+        (changes, migration.effects(sources))
+    }
+}
+
+/// Today's path of a key, which is mostly the same; `None` if the key is gone.
+pub(crate) fn path(path: &str) -> Option<String> {
+    let value = Node::new(TreeValue::Number("1".to_owned()), Span::default());
+    let new = Migration::of(&nothing()).change(Override {
+        path: path.to_owned(),
+        span: value.span,
+        value: value.clone(),
+    });
+    let with_value = new.iter().find(|change| change.value == value);
+    with_value.or(new.first()).map(|change| change.path.clone())
+}
+
+fn nothing() -> Node {
+    Node::new(TreeValue::Map(Vec::new()), Span::default())
 }
 
 /// Refuses a change that uses an old name, and gives the new one.
 pub(crate) fn check_change(change: &Override, sources: &Sources) -> Result<(), ScenarioError> {
-    let nothing = Node::new(TreeValue::Map(Vec::new()), Span::default());
-    let mut migration = Migration::of(&nothing);
+    let mut migration = Migration::of(&nothing());
     migration.change(change.clone());
     migration.refuse(sources)
 }
@@ -110,15 +140,28 @@ impl Migration {
     /// Rewrites a map of values by path.
     fn changes(&mut self, changes: &mut Node) {
         let TreeValue::Map(entries) = &mut changes.value else { return };
-        for MapEntry { key, span, value } in std::mem::take(entries) {
-            for Override { path, span, value } in self.change(Override { path: key, span, value }) {
-                // A map has each path once.
-                match entries.iter_mut().find(|entry| entry.key == path) {
-                    Some(entry) => merge::override_value(&mut entry.value, &value, &path),
-                    None => entries.push(MapEntry { key: path, span, value }),
-                }
+        let change = |MapEntry { key, span, value }| Override { path: key, span, value };
+        let old: Vec<Override> = std::mem::take(entries).into_iter().map(change).collect();
+        for Override { path, span, value } in self.in_order(&old) {
+            // A map has each path once.
+            match entries.iter_mut().find(|entry| entry.key == path) {
+                Some(entry) => merge::override_value(&mut entry.value, &value, &path),
+                None => entries.push(MapEntry { key: path, span, value }),
             }
         }
+    }
+
+    /// Rewrites changes that apply one after the other, so that a rule finds the earlier ones in its scenario.
+    fn in_order(&mut self, changes: &[Override]) -> Vec<Override> {
+        let unchanged = self.scenario.clone();
+        let mut new = Vec::new();
+        for change in changes {
+            new.extend(self.change(change.clone()));
+            // An invalid path is reported when the change is applied.
+            _ = merge::set(&mut self.scenario, &change.path, change.span, change.value.clone());
+        }
+        self.scenario = unchanged;
+        new
     }
 
     fn change(&mut self, mut change: Override) -> Vec<Override> {

@@ -3,6 +3,7 @@
 
 use super::spec::{AxisSpec, ScaleSpec};
 use crate::explain::{self, NumberKind};
+use crate::migrate::scenario_1;
 use sim_model::kernel::math;
 use sim_model::keys::closest;
 use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
@@ -96,7 +97,11 @@ impl SweepAxis {
             let Some(path) = &spec.path else {
                 return Err(refuse.at(node.span, "the `path` of the field is missing"));
             };
-            known_field(path, span, &refuse)?;
+            // A key that is gone has no effect.
+            let path = &scenario_1::path(path).unwrap_or_default();
+            if !path.is_empty() {
+                known_field(path, span, &refuse)?;
+            }
             // A range of latencies scales the table.
             let scales = path == "network.latency" && spec.values.is_none();
             axis.kind = explain::number_kind(if scales { "network.latency_scale" } else { path.as_str() });

@@ -7,11 +7,12 @@ use super::axis::{AxisValue, SweepAxis};
 use super::spec::{RandomNumbers, SweepSpec};
 use super::store::SweepManifest;
 use super::{asked, inputs};
+use crate::migrate::scenario_1::{self, StoredChanges};
 use reading::{AxisValues, SweepReader};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::digest::DigestFold;
 use sim_model::kernel::random::{Purpose, draw};
-use sim_model::keys::tree::{Node, TreeValue};
+use sim_model::keys::tree::{MapEntry, Node, TreeValue};
 use sim_model::model::Model;
 use sim_report::metrics::{self, Metric};
 use sim_scenario::error::{ScenarioError, SourceLocation};
@@ -172,6 +173,7 @@ pub struct Sweep {
     answer: Option<Metric>,
     scenario_text: String,
     template: Template,
+    stored_changes: StoredChanges,
     /// Whether the file or folder specifies `random_numbers`.
     pub(super) numbers_settled: bool,
     /// The inputs common to all its runs; see [`asked`].
@@ -243,7 +245,9 @@ impl Sweep {
         }
         let spec: SweepSpec = de::from_node(&root, &sources, "")?;
         let folder = path.parent().unwrap_or(Path::new(""));
-        let written = Path::new(&spec.scenario);
+        let is_file = || shipped::find_from(folder, FileKind::Scenario, Path::new(&spec.scenario)).is_ok();
+        let preset = scenario_1::renamed_preset(&spec.scenario).filter(|_| !is_file());
+        let written = Path::new(preset.unwrap_or(&spec.scenario));
         let told = |message| {
             let place = SourceLocation::whole(path.display().to_string());
             Warning { place, path: "scenario".to_owned(), kind: WarningKind::Other, message }
@@ -275,13 +279,22 @@ impl Sweep {
         };
         let library = Library { inputs: Some(InputFiles::with_copies(copies)), ..Library::of(&scenario) };
         let mut template = crate::parse_template(&scenario_text, &scenario, &library, sources)?;
-        for entry in root.get("set").map(Node::entries).unwrap_or_default() {
-            let change = Override { path: entry.key.clone(), span: entry.span, value: entry.value.clone() };
-            template.change(&change)?;
-        }
+        let change = |entry: &MapEntry| Override {
+            path: entry.key.clone(),
+            span: entry.span,
+            value: entry.value.clone(),
+        };
+        let mut stored: Vec<_> =
+            root.get("set").map(Node::entries).unwrap_or_default().iter().map(change).collect();
+        let mut typed = Vec::new();
         for text in &changes.set {
-            template.set("--set", text)?;
+            let list = if matches!(start, Start::Stored { .. }) { &mut stored } else { &mut typed };
+            list.push(Override::argument("--set", text, &mut template.sources)?);
         }
+        let stored_changes = StoredChanges::to(&scenario_text);
+        let (stored, effects) = stored_changes.upgraded(&stored, &template.sources);
+        template.upgraded.extend(effects);
+        stored.iter().chain(&typed).try_for_each(|change| template.change(change))?;
         let reading = SweepReader { root: &root, spec: &spec, template: &template };
         let axes = reading.axes()?;
         let constraints = reading.constraints(&axes)?;
@@ -363,6 +376,7 @@ impl Sweep {
             answer,
             scenario_text,
             template,
+            stored_changes,
             input_checksums: BTreeMap::new(),
             unresolved: None,
         };
@@ -392,14 +406,16 @@ impl Sweep {
         required: Vec<(Metric, ScenarioError)>,
     ) -> Result<(), ScenarioError> {
         // Each value by itself: the message then names the value and not a combination.
+        let mut effects = Vec::new();
         for value in self.axes.iter().flat_map(|axis| &axis.values) {
-            self.template.resolve("base", &value.changes)?;
+            effects.extend(self.stored_changes.upgraded(&value.changes, &self.template.sources).1);
+            self.resolve(&value.changes)?;
         }
         let (base, mut warnings) = self.template.resolve("base", &[])?;
         let mut lacking: Vec<_> =
             required.into_iter().map(|(metric, at)| (metric, at, String::new())).collect();
         for point in &self.points {
-            let (model, point_warnings) = self.template.resolve("base", &point.changes())?;
+            let (model, point_warnings) = self.resolve(&point.changes())?;
             self.estimates.push(estimate(&model));
             lacking.retain_mut(|(metric, _, why)| {
                 let applies = metric.check_applies([&model]);
@@ -412,9 +428,14 @@ impl Sweep {
             let details = at.details();
             return Err(ScenarioError::new(details.place.clone(), details.path.clone(), why));
         }
-        (self.seed, self.warnings) = (seed.unwrap_or(base.seed), warnings);
+        effects.dedup();
+        (self.seed, self.warnings) = (seed.unwrap_or(base.seed), [effects, warnings].concat());
         self.input_checksums = inputs::checksums(&self.input_files());
         Ok(())
+    }
+
+    fn resolve(&self, changes: &[Override]) -> Result<(Model, Vec<Warning>), ScenarioError> {
+        self.template.resolve("base", &self.stored_changes.upgraded(changes, &self.template.sources).0)
     }
 
     /// Checks that its points have models. Without them, its stored runs can be read, but no further ones made.
@@ -463,7 +484,7 @@ impl Sweep {
     /// The scenario's model with a subset of a point's overrides.
     pub(super) fn plan_with(&self, changes: &[Override], seed: u64) -> Result<Model, ScenarioError> {
         self.check_resolved()?;
-        let mut model = self.template.resolve("base", changes)?.0;
+        let mut model = self.resolve(changes)?.0;
         model.seed = seed;
         Ok(model)
     }

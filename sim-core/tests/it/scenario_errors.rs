@@ -184,8 +184,8 @@ fn a_file_that_is_no_scenario_says_so() {
         ("", "the text ends where a value is expected"),
         ("()", "expected a scenario"),
         ("[1]", "expected a scenario"),
-        ("(seed: 1)", "add `version: 1`"),
-        ("(version: 2)", "reads version 1"),
+        ("(seed: 1)", "add `version: 2`"),
+        ("(version: 3)", "reads versions up to 2"),
         ("(version: 1) x", "after the end"),
     ] {
         let message = parse(text).unwrap_err().to_string();

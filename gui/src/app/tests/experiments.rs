@@ -18,7 +18,8 @@ use tempfile::TempDir;
 /// A chain whose runs take milliseconds.
 pub(super) const TINY: &str = r#"// Question: is it tiny?
 (
-  version: 1,
+  version: 2,
+  base: "ideal-ethereum",
   run: (blocks: 2, warm_up: 0),
   // Few nodes.
   nodes: (count: 12),
@@ -219,7 +220,7 @@ fn the_question_is_typed_into_the_form_and_rollups_have_their_names() {
     window.key_press_modifiers(Modifiers::COMMAND, Key::S);
     window.run_steps(2);
     assert!(text(&window).contains("Is it kept?"), "saving takes what is still being typed");
-    let rows = rows::of(r#"(version: 1, rollups: [Fleet(), Fleet(name: "new")])"#).expect("rows");
+    let rows = rows::of(r#"(version: 2, base: "ideal-ethereum", rollups: [Fleet(), Fleet(name: "new")])"#).expect("rows");
     assert_eq!(rows::named(&rows, "rollups.1.block"), "rollups.1.block (new)");
 }
 
@@ -331,7 +332,7 @@ fn a_click_on_the_map_of_the_study_runs_that_cell() {
     assert!(app.pages.shown == Page::Live && scenario.base == today && scenario.arms[0].name == place);
 
     // A cell takes long to solve, so a small scenario stands in for it.
-    let text = r#"(version: 1, nodes: (count: 80), workload: Empty, compare: [("faster", { "execution.speed": 2 })])"#;
+    let text = r#"(version: 2, base: "ideal-ethereum", nodes: (count: 80), workload: Empty, compare: [("faster", { "execution.speed": 2 })])"#;
     window.state_mut().request(Intent::Comparison { name: "small".to_owned(), text: text.to_owned() });
     until(&mut window, "its arm runs beside it", |app| app.session.frame.arms.len() == 1);
 }

@@ -93,7 +93,7 @@ fn a_run_that_was_changed_is_saved_and_replays_from_the_file_to_the_same_digest(
     let (digest, outcome) = (session.snapshot().digest, session.digests()[0].clone());
     // The file as the command line reads it.
     let saved = text_of(&path);
-    assert!(saved.starts_with("// Question: does the window work?\n(\n  version: 1"), "{saved}");
+    assert!(saved.starts_with("// Question: does the window work?\n(\n  version: 2"), "{saved}");
     let scenario = Scenario::load(&path).expect("what is saved can be read");
     assert_eq!(scenario.base.interventions, window.state().session.frame.interventions.to_vec());
     let mut alone = Simulation::of(scenario.base).expect("the plan is sound");
