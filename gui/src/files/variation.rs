@@ -159,7 +159,8 @@ mod tests {
 
     #[test]
     fn a_doubled_flashblock_still_divides_its_block() {
-        let text = r#"(version: 2, base: "ideal-ethereum", rollups: [Fleet(block: "1 s", flashblock: "200 ms")])"#;
+        let text =
+            r#"(version: 2, base: "ideal-ethereum", rollups: [Fleet(block: "1 s", flashblock: "200 ms")])"#;
         let model = |text: &str| check(text, "a.ron".as_ref()).scenario.expect("it is sound").base;
         let varied = Variation::of(text).with(&model(text), 0, Setting::BlockTime, true);
         assert_eq!(model(&varied.expect("it is changed").after).rollups[0].rules.soft_ns, 500_000_000);
@@ -167,7 +168,7 @@ mod tests {
 
     #[test]
     fn an_intervention_stays_in_the_base_when_the_changes_become_an_arm() {
-        let text = "(version: 2, base: "ideal-ethereum", rollups: [Fleet()])";
+        let text = r#"(version: 2, base: "ideal-ethereum", rollups: [Fleet()])"#;
         let scenario = |text: &str| check(text, "a.ron".as_ref()).scenario.expect("it is sound");
         let base = scenario(text).base;
         let varied = Variation::of(text).with(&base.clone(), 0, Setting::Speed, true);

@@ -250,7 +250,8 @@ mod tests {
 
     #[test]
     fn only_a_formula_takes_an_expression() {
-        let text = r#"(version: 2, base: "ideal-ethereum", chain: (sidecars: [(holds: Data, size: "2 kB")]))"#;
+        let text =
+            r#"(version: 2, base: "ideal-ethereum", chain: (sidecars: [(holds: Data, size: "2 kB")]))"#;
         let rows = of(text).expect("it can be read");
         let typed = |path: &str| find(&rows, path).expect(path).ron("1 ms * transactions").ok();
         assert_eq!(typed("chain.sidecars.0.verify").as_deref(), Some(r#""1 ms * transactions""#));
@@ -259,8 +260,7 @@ mod tests {
 
     #[test]
     fn a_key_that_is_left_out_shows_the_value_in_effect() {
-        let text =
-            r#"(version: 2, base: "ideal-ethereum", chain: (slot: "2 s"), consensus: Voting(quorum: "60 %"), workload: Empty)"#;
+        let text = r#"(version: 2, base: "ideal-ethereum", chain: (slot: "2 s"), consensus: Voting(quorum: "60 %"), workload: Empty)"#;
         let in_effect = check::check(text, std::path::Path::new("test.ron")).in_effect;
         let rows = of(text).expect("it can be read");
         let shown = |path: &str| find(&rows, path).expect(path).placeholder(in_effect.as_ref());

@@ -220,7 +220,8 @@ fn the_question_is_typed_into_the_form_and_rollups_have_their_names() {
     window.key_press_modifiers(Modifiers::COMMAND, Key::S);
     window.run_steps(2);
     assert!(text(&window).contains("Is it kept?"), "saving takes what is still being typed");
-    let rows = rows::of(r#"(version: 2, base: "ideal-ethereum", rollups: [Fleet(), Fleet(name: "new")])"#).expect("rows");
+    let rows = rows::of(r#"(version: 2, base: "ideal-ethereum", rollups: [Fleet(), Fleet(name: "new")])"#)
+        .expect("rows");
     assert_eq!(rows::named(&rows, "rollups.1.block"), "rollups.1.block (new)");
 }
 
