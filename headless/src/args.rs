@@ -135,8 +135,8 @@ enum Command {
         /// The file to write; must not exist
         #[arg(long, value_name = "FILE", default_value = "calibrated.ron")]
         out: PathBuf,
-        /// Cost profile, by name or file, that supplies unmeasured costs: the state root and operations that no input exercises
-        #[arg(long, value_name = "NAME", default_value = "revm43-memory-2026")]
+        /// Cost profile, by name or file, that supplies unmeasured costs: those of the state, and of operations that no input exercises
+        #[arg(long, value_name = "NAME", default_value = sim_model::execution::profile::DEFAULT)]
         base: String,
         /// Maximum number of threads to measure [default: all cores]
         #[arg(long, value_name = "N")]

@@ -38,7 +38,7 @@ fn bad_values_name_their_line_column_field_and_what_is_allowed() {
         ("nodes: (hardware: { \"atester\": 1 }),", &["nodes.hardware.atester:", "`attester`?"]),
         ("nodes: (regions: { \"eu-central-9\": 1 }),", &["no region `eu-central-9`", "`eu-central-1`?"]),
         ("base: \"ideal-etherium\",", &["test.ron:3:9: base:", "did you mean `ideal-ethereum`?"]),
-        ("execution: (profile: \"disk-2062\"),", &["execution.profile:", "did you mean `disk-2026`?"]),
+        ("execution: (profile: \"trie-2062\"),", &["execution.profile:", "did you mean `trie-2026`?"]),
         ("workload: Users(mix: { \"erc21\": 1 }),", &["workload.mix.erc21:", "did you mean `erc20`?"]),
         // Units.
         (
@@ -236,7 +236,7 @@ fn an_error_in_a_preset_cannot_happen_but_one_caused_by_overriding_it_names_the_
 fn parameters_without_effect_are_warned_about() {
     let cases = [
         (
-            "execution: (algorithm: Serial, cores: 4, profile: \"disk-2026\"),",
+            "execution: (algorithm: Serial, cores: 4, profile: \"tests/profiles/disk.ron\"),",
             "execution.cores",
             "Serial uses one core",
         ),
@@ -279,7 +279,7 @@ fn parameters_without_effect_are_warned_about() {
             "nothing is executed",
         ),
         (
-            "execution: (profile: \"disk-2026\"), interventions: [(at: \"1 s\", change: Cores(2))],",
+            "execution: (profile: \"tests/profiles/disk.ron\"), interventions: [(at: \"1 s\", change: Cores(2))],",
             "interventions.0.change",
             "Serial uses one core",
         ),
@@ -317,7 +317,7 @@ fn parameters_without_effect_are_warned_about() {
         assert!(scenario.warnings.iter().all(|w| w.place.line == 3), "{:?}", scenario.warnings);
     }
     // One arm uses it, so it has an effect.
-    let text = "(version: 1, execution: (algorithm: Serial, cores: 4, profile: \"disk-2026\"),
+    let text = "(version: 1, execution: (algorithm: Serial, cores: 4, profile: \"tests/profiles/disk.ron\"),
         compare: [(\"p\", { \"execution.algorithm\": BlockStm })])";
     assert_eq!(parse(text).unwrap().warnings, []);
 }
