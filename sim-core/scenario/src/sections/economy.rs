@@ -1,35 +1,48 @@
 //! `economy`, and the `venue` of a fleet: the keys, and how they are resolved, written back, described and warned about.
+//!
+//! One type serves the scenario's economy, which this file resolves, and a fleet's own.
+//!
+//! | file | job |
+//! |---|---|
+//! | `bridging`, `classes`, `travel` | the bridges, the classes of users, and the classes that travel |
+//! | `own` | the economy of a fleet with its own `demand` |
+//! | `scope` | the keys that only one of the two has |
 
 mod bridging;
 mod classes;
+pub(crate) mod own;
+mod scope;
 mod travel;
 
-pub use self::bridging::VenueBridgeSpec;
 pub use self::classes::{ClassPolicySpec, ClassSpec};
-pub use self::travel::TravelSpec;
+pub use self::travel::{CrossingKeys, SplitKeys, StrategySpec, TravelSpec};
 
 use self::bridging::apart;
 use super::application;
+use super::bridges::BridgeSpec;
 use super::chain::ChainSpec;
-use super::markets::{self, MarketSpec, PoolsSpec, ProvidersSpec, SearchersSpec};
-use super::rollups::{CostsSpec, FleetSpec, RollupsSpec, SectionResolver};
+use super::markets::{self, MarketSpec, PoolsSpec, Rollups};
+use super::rollups::{FleetSpec, RollupsSpec, SectionResolver};
 use super::workload::{self, KINDS, UsersSpec, WorkloadSpec};
 use crate::describe::kind_name;
 use crate::error::ScenarioError;
 use crate::resolve::Context;
 use crate::warnings::{has_written, if_minor, if_written};
 use schemars::JsonSchema;
-use serde::Deserialize;
-use sim_model::keys::group::{GroupBuilder, choice, flag, list, names, quantity, real, text, whole};
+use serde::de;
+use sim_model::keys::group::{GroupBuilder, choice, flag, list, names, quantity, real, text};
+use sim_model::keys::{Keys, Settings};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, Price, Real, Share, TxRate};
-use sim_model::model::limits::{PRICE_MAX_WEI, SCALE_PPM};
+use sim_model::model::limits::PRICE_MAX_WEI;
 use sim_model::model::venues::venue_floor_wei;
 use sim_model::model::{
     ClassModel, EconomyModel, EquilibriumModel, FleetModel, L1VenueModel, LogNormalWei, Model, Policy,
     VenueModel,
 };
+use sim_model::rollup::economy::params::SolveSpec;
 use sim_model::rollup::economy::venue::Venue;
+use sim_model::rollup::presets;
 use sim_model::workload::params::{PoolsPlan, TradeSpec, TxKind, UsersPlan, WorkloadPlan};
 use std::collections::BTreeMap;
 
@@ -39,149 +52,141 @@ const WHOLE_PPM: u64 = 1_000_000;
 /// Shares may miss 100 % by this much, as rounded figures do, parts per million.
 const ROUNDING_PPM: u64 = 2_000;
 const GWEI: u64 = 1_000_000_000;
-const SECOND_NS: u64 = 1_000_000_000;
 
-/// Users, liquidity and bridges that several rollups share. Every rollup of a fleet without a `demand` is a venue of it.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+/// Users, liquidity and bridges that several rollups share: those of all fleets without a `demand`, or those of one fleet.
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct EconomySpec {
     /// The actions that users consider, with the fields of `Users`; those that are worth their cost become transactions. Default: 100
     /// tx/s from 2000 accounts over 4 instances, the mix `{ "rollup": 9, "swap": 1 }`, swaps of `trade: (median: 0.000001, p90: 5)`, and a
     /// `max_fee` of 10,000 gwei.
     pub demand: Option<UsersSpec>,
-    /// A factor on the rates of `demand` and of every class, as in "10x". Allowed: 0.001 to 1000. Default: "1x", which is today's demand.
-    pub demand_scale: Option<Factor>,
+    /// A factor on the rates of `demand` and of every class, as in "10x". Default: "1x", which is today's demand.
+    #[key(default = "1x", range = "0.001..=1000")]
+    pub demand_scale: Factor,
     /// What an action is worth to its user. Default: `(median: "100000 gwei", p90: 10)`.
     pub value: AmountSpec,
-    /// What a second of waiting costs a user. Default: `(median: "500 gwei", p90: 5)`.
+    /// What a second of waiting costs a user. Default: `(median: "500 gwei", p90: 5)`. A fleet's own economy has only the
+    /// `median`, which is 0 by default and counts in `action_cost_gwei` and under the policy `Choice`.
     pub waiting: AmountSpec,
-    /// What a swap is worth in addition, beyond a pool fee of 0.3 %, as a share of its size. Default: 0.005.
-    pub swap_value: Option<Share>,
+    /// What a swap is worth in addition, beyond a pool fee of 0.3 %, as a share of its size.
+    #[key(default = 0.005, range = "0..=1")]
+    pub swap_value: Share,
     /// How sharply users choose where to keep their funds in an equilibrium: a venue's share is proportional to its cost to the power of
-    /// minus this. Allowed: 0.1 to 50. Default: 1, an assumption under which today's shares are stable.
-    pub substitution: Option<Real>,
-    /// Time between the quotes of a venue. Allowed: 10 ms to 1 min. Default: "500 ms".
-    pub quotes: Option<Duration>,
+    /// minus this. Default: 1, an assumption under which today's shares are stable.
+    #[key(default = 1, range = "0.1..=50")]
+    pub substitution: Real,
+    /// Time between the quotes of a venue.
+    #[key(default = "500 ms", range = "10 ms..=1 min")]
+    pub quotes: Duration,
     /// Kinds of the mix that exist on one venue only, each with its fleet, as in `{ "mint": "base" }`. It is the fleet's first rollup.
     /// Default: none.
     pub located: Option<BTreeMap<String, String>>,
-    /// Bridges between venues; at most 16. Default: `[()]`, an intent bridge between all.
-    pub bridges: Option<Vec<VenueBridgeSpec>>,
-    /// The pools, reference prices and arbitrageurs of all venues. They need swaps in the mix.
-    pub market: EconomyMarketSpec,
+    /// Bridges between its rollups; at most 16. Default: `[Relayed()]`, and none in a fleet's own economy.
+    pub bridges: Option<Vec<BridgeSpec>>,
+    /// The type of automated market maker that pools use. A venue may have another in its own `economy`. Default: Constant.
+    pub pools: Option<PoolsSpec>,
+    /// The share of a swap that every pool keeps. Allowed: 0.0001 to 0.1, in steps of 0.0001. Default: 0.003.
+    #[key(range = "0.0001..=0.1")]
+    pub pool_fee: Option<Share>,
+    /// Value in ether of one token's reserve in a pool that holds all liquidity. It converts slippage, bridge fees and the gains of
+    /// arbitrage. Allowed: 0.001 to 1,000,000,000. Default: 100000. A fleet's own economy has none, or 1000 if there are searchers.
+    #[key(range = "0.001..=1000000000")]
+    pub worth_eth: Option<Real>,
+    /// Reference prices, and arbitrageurs who trade the pools towards them. They need swaps in the mix. A fleet's own economy has
+    /// them only if it sets one of these fields.
+    pub market: Option<MarketSpec>,
     /// `Solve()` starts the run in the steady state of fees, queues, funds and liquidity. With `Off`, it starts with idle venues and the
     /// shares of `venue`, which then stay. Default: `Solve()`.
     pub equilibrium: Option<EquilibriumSpec>,
     /// Whether venues that do not cover their `fixed_cost` close in an equilibrium. Their funds go to the others in equal parts.
     /// Default: as `equilibrium.funds`.
     pub closing: Option<bool>,
-    /// Further users beside those of `demand`, whose default rate is then 0; at most 8 classes. Default: none.
-    pub classes: Option<Vec<ClassSpec>>,
+    /// Further users beside those of `demand`, whose default rate is then 0; at most 8 classes. A fleet's own economy
+    /// has up to 32 classes that travel, among at most 10,000 rollups, and one that chooses. Default: none.
+    pub classes: Vec<ClassSpec>,
     /// Makes the L1 a venue with the name "main", as in `(users: "20 %")`. The economy's users then replace its `workload`, and reach it
     /// by `demand.delivery`. Default: it only takes batches.
     pub l1: Option<L1VenueSpec>,
     /// The regions of the arbitrageurs, taken in turn. Each needs a node. Default: they are drawn.
-    pub arbitrageur_regions: Option<Vec<String>>,
+    pub arbitrageur_regions: Vec<String>,
     /// Fits each venue's appeal so that `venue.users` is its share of the actions today. Another assumption about users or markets is
     /// fitted again, and any other change keeps the appeals. Default: false.
     pub fit_appeal: Option<bool>,
 }
 
+/// A venue or a rollup.
+#[derive(Clone, Debug, PartialEq, JsonSchema)]
+#[serde(untagged)]
+pub enum VenueRef {
+    /// A rollup of a fleet's own economy, from 0.
+    Number(u64),
+    /// A fleet of the scenario's economy, or "main" for the L1.
+    Name(String),
+}
+
+text_or! { VenueRef, "the name of a fleet, or the number of a rollup",
+    fn visit_str<E: de::Error>(self, name: &str) -> Result<VenueRef, E> {
+        Ok(VenueRef::Name(name.to_owned()))
+    }
+    fn visit_u64<E: de::Error>(self, number: u64) -> Result<VenueRef, E> {
+        Ok(VenueRef::Number(number))
+    }
+}
+
 /// A log-normal amount of ether.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Copy, Debug, PartialEq, Keys)]
 pub struct AmountSpec {
     /// The median. Allowed: 0 to 1 eth; above 0 for `value`.
+    #[key(range = "0..=1 eth")]
     pub median: Option<Price>,
     /// The ratio of the p90 to the median. Allowed: 1 to 100; from 1.5 for `value`.
+    #[key(range = "1..=100")]
     pub p90: Option<Factor>,
 }
 
 /// The L1's place in the economy.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Copy, Debug, PartialEq, Keys)]
 pub struct L1VenueSpec {
     /// The share of all users whose funds are on it at first. If the fleets' shares add up to 100 %, they divide the rest.
     /// Default: as for one rollup without `venue.users`.
     pub users: Option<Share>,
     /// Its initial share of all liquidity. Default: as for a fleet.
     pub liquidity: Option<Share>,
-    /// The users' median tip per gas. Allowed: 0 to 1 eth. Default: "0.001 gwei".
-    pub tip: Option<Price>,
-    /// Its appeal, as for a fleet. Default: 1.
+    /// The users' median tip per gas.
+    #[key(default = "0.001 gwei", range = "0..=1 eth")]
+    pub tip: Price,
+    /// Its appeal, as for a fleet. Allowed: 0.000001 to 1,000,000. Default: 1.
+    #[key(range = "0.000001..=1000000")]
     pub appeal: Option<Real>,
 }
 
-/// The market that all venues share.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct EconomyMarketSpec {
-    /// Value in ether of one token's reserve in a pool that holds all liquidity. Allowed: 0.001 to 100,000,000. Default: 100000.
-    pub worth_eth: Option<Real>,
-    /// Daily standard deviation of a token's log price. Allowed: 0 to 10. Default: 0.05.
-    pub volatility: Option<Real>,
-    /// Time between reference price updates. Allowed: 100 ms to 1 h. Default: "1 s".
-    pub step: Option<Duration>,
-    /// Number of arbitrageurs. Each watches all venues from its own node. Allowed: 0 to 100, at most `nodes.count`. Default: 2.
-    pub arbitrageurs: Option<u64>,
-    /// What they hold of each token together, as a share of that reserve. It is divided equally among them and the venues. Default: 0.05.
-    pub inventory: Option<Share>,
-    /// The share of a swap that every pool keeps. Allowed: 0.0001 to 0.1, in steps of 0.0001. Default: 0.003.
-    pub pool_fee: Option<Share>,
-    /// The pools of the L1, and of the fleets without `pools`. Default: Constant.
-    pub pools: Option<PoolsSpec>,
-    /// Searchers on every venue, as in a fleet's market. Default: none.
-    pub searchers: Option<SearchersSpec>,
-    /// Providers on every venue, who withdraw and return during the run. Default: none.
-    pub providers: Option<ProvidersSpec>,
-}
-
 /// Whether the slow variables are solved for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum EquilibriumSpec {
     /// They are not.
     Off,
     /// They are, by short runs before the run itself. A run whose iteration does not converge fails.
-    Solve {
-        /// Users move their funds, and venues that lose money close unless `closing` is false. Default: true.
-        #[serde(default)]
-        funds: Option<bool>,
-        /// Liquidity moves until its returns are equal. Default: true.
-        #[serde(default)]
-        liquidity: Option<bool>,
-        /// Also tries an even and a concentrated start, and reports a second equilibrium. Default: true.
-        #[serde(default)]
-        two_starts: Option<bool>,
-        /// The largest residual that is accepted. Allowed: 0.001 to 0.1. Default: 0.02.
-        #[serde(default)]
-        tolerance: Option<Real>,
-        /// The most runs from one start. Allowed: 1 to 100. Default: 8.
-        #[serde(default)]
-        iterations: Option<u64>,
-        /// The slots of each run, of which the first is not measured. On an L1 without `Slots`, each stands for at least 12 s.
-        /// Allowed: 2 to 1000. Default: 3.
-        #[serde(default)]
-        blocks: Option<u64>,
-    },
+    Solve(SolveSpec),
 }
 
 /// A fleet's place in the economy. The fleet's `shares` divide users and liquidity among its rollups.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Copy, Debug, PartialEq, Keys)]
 pub struct VenueSpec {
     /// The share of all users whose funds are on the fleet at first. Default: what the others leave, equally for each rollup.
     pub users: Option<Share>,
     /// Its initial share of all liquidity. Default: as for `users` if some fleet sets this, else equal to `users`.
     pub liquidity: Option<Share>,
-    /// What each rollup costs per day apart from posting. In an equilibrium, it closes if its fees do not cover its costs. Allowed: 0
-    /// to 10 eth. Default: 0, with which it never closes.
+    /// What each rollup costs per day apart from posting. In an equilibrium, it closes if its fees do not cover its costs.
+    /// Default: 0, with which it never closes.
+    #[key(range = "0..=10 eth")]
     pub fixed_cost: Option<Price>,
     /// A factor on each rollup's share of the funds in an equilibrium, which stands for its applications and reputation. Under
     /// `economy.fit_appeal`, an arm that doubles it doubles the fitted value. Allowed: 0.000001 to 1,000,000. Default: 1.
+    #[key(range = "0.000001..=1000000")]
     pub appeal: Option<Real>,
     /// Ether per day that a sponsor pays to the liquidity on each rollup, which draws it there in an equilibrium. It is no cost of the
     /// rollup. Allowed: 0 to 1,000,000. Default: 0.
+    #[key(range = "0..=1000000")]
     pub incentives_eth: Option<Real>,
 }
 
@@ -205,22 +210,12 @@ pub(super) fn check_keys(
             ),
         };
     }
-    let keys = [
-        ("choice", spec.choice.is_some(), "see the policy `Choice` in `economy.classes`"),
-        ("liquidity", spec.liquidity.is_some(), "see `venue.liquidity`"),
-        ("market", spec.market.is_some(), "see `economy.market`"),
-        ("pool_fee", spec.pool_fee.is_some(), "see `economy.market.pool_fee`"),
-        ("arbitrageur_regions", spec.arbitrageur_regions.is_some(), "see `economy.arbitrageur_regions`"),
-        ("bridges", spec.bridges.is_some(), "see `economy.bridges`"),
-        ("travellers", spec.travellers.is_some(), "see the policy `Travel` in `economy.classes`"),
-        ("costs", spec.costs != CostsSpec::default(), "see `economy.waiting` and `economy.market.worth_eth`"),
-    ];
-    match keys.into_iter().find(|(_, is_set, _)| is_venue && *is_set) {
-        Some((field, _, why)) => {
-            refuse(field, format!("a fleet without `demand` is a venue of the economy: {why}"))
-        }
-        None => Ok(()),
+    if is_venue && spec.liquidity.is_some() {
+        let problem = "a fleet without `demand` is a venue of the economy: see `venue.liquidity`";
+        return refuse("liquidity", problem.to_owned());
     }
+    let economy = SectionResolver { context: section.context, section: &section.path("economy") };
+    scope::check_fleet(&economy, &spec.economy, is_venue)
 }
 
 /// A fleet of venues, or the L1.
@@ -303,30 +298,15 @@ fn join(
     mut common: UsersPlan,
     model: &mut Model,
 ) -> Result<Option<L1VenueModel>, ScenarioError> {
-    let (context, of_market) =
-        (keys.context, SectionResolver { context: keys.context, section: "economy.market" });
-    let EconomyMarketSpec { worth_eth, volatility, step, arbitrageurs, searchers, providers, .. } =
-        spec.market;
-    let (worth_eth, arbitrageurs) = (
-        worth_eth.or(Some(Real(100_000 * WHOLE_PPM))),
-        arbitrageurs.or(Some(2.min(model.nodes.count.into()))),
-    );
-    let market = common.trade.map(|_| MarketSpec {
-        worth_eth,
-        volatility,
-        step,
-        arbitrageurs,
-        searchers,
-        providers,
-        ..MarketSpec::default()
-    });
-    let as_fleet =
-        FleetSpec { market, arbitrageur_regions: spec.arbitrageur_regions.clone(), ..FleetSpec::default() };
-    let market = keys.market(
-        &as_fleet,
-        &mut common,
-        (members.iter().map(|member| member.count).sum(), model.nodes.count),
-    )?;
+    let (context, nodes, mut market) = (keys.context, model.nodes.count, spec.market.unwrap_or_default());
+    market.arbitrageurs.get_or_insert(2.min(nodes.into()));
+    let rollups = Rollups {
+        count: members.iter().map(|member| member.count).sum(),
+        nodes,
+        base_fee_wei: presets::named("op-like").map_or(0, |preset| preset.rules.base_fee_min_wei),
+    };
+    let worth_eth = spec.worth_eth.or(Some(Real(100_000 * WHOLE_PPM)));
+    let market = common.trade.map(|_| keys.market(&market, worth_eth, &mut common, rollups)).transpose()?;
     let users = shares(context, "users", members, |venue| venue.users)?;
     let is_given = members.iter().any(|member| member.spec.liquidity.is_some());
     let liquidity = if is_given {
@@ -346,33 +326,19 @@ fn join(
             rate_milli_tps: (common.rate_milli_tps * users_ppm / WHOLE_PPM).max(1),
             ..common.clone()
         };
-        let pools = specs.get(member.at).and_then(|RollupsSpec::Fleet(fleet)| fleet.pools);
-        let path = pools.map_or_else(|| of_market.path("pools"), |_| format!("rollups.{}.pools", member.at));
-        keys.pools(
-            &FleetSpec { pools: pools.or(spec.market.pools), ..as_fleet.clone() },
-            &path,
-            &mut demand,
-        )?;
-        let pool_fee_bp = keys.pool_fee(spec.market.pool_fee, &of_market.path("pool_fee"), &mut demand)?;
-        let appeal = |Real(ppm)| {
-            context.between(&format!("{}.appeal", member.path), ppm, (1, WHOLE_PPM * WHOLE_PPM), Real)
-        };
-        let appeal_ppm = member.spec.appeal.map(appeal).transpose()?;
+        match specs.get(member.at).and_then(|RollupsSpec::Fleet(fleet)| fleet.economy.pools) {
+            None => keys.pools(spec.pools, &mut demand)?,
+            pools => SectionResolver { context, section: &format!("rollups.{}.economy", member.at) }.pools(pools, &mut demand)?,
+        }
+        let pool_fee_bp = keys.pool_fee(spec.pool_fee, &mut demand)?;
+        let appeal_ppm = member.spec.appeal.map(|appeal| appeal.0);
         if let Some(fleet) = model.rollups.get_mut(member.at) {
-            let (path, fixed) =
-                (format!("{}.fixed_cost", member.path), member.spec.fixed_cost.map_or(0, |cost| cost.0));
-            let fixed_wei_per_day = context.between(&path, fixed, (0, 10 * PRICE_MAX_WEI), Price)?;
             fleet.venue = Some(VenueModel {
                 users_ppm,
                 liquidity_ppm,
-                fixed_wei_per_day,
-                incentives_micro_eth_per_day: context.between(
-                    &format!("{}.incentives_eth", member.path),
-                    member.spec.incentives_eth.map_or(0, |eth| eth.0),
-                    (0, WHOLE_PPM * WHOLE_PPM),
-                    Real,
-                )?,
-                classes: spec.classes.as_ref().map_or(0, |classes| classes.len() as u32),
+                fixed_wei_per_day: member.spec.fixed_cost.map_or(0, |cost| cost.0),
+                incentives_micro_eth_per_day: member.spec.incentives_eth.map_or(0, |eth| eth.0),
+                classes: spec.classes.len() as u32,
                 appeal_ppm,
                 is_l1: false,
                 is_mined: fleet.is_based()
@@ -380,22 +346,16 @@ fn join(
             });
             (fleet.demand, fleet.market, fleet.pool_fee_bp) = (demand, market.clone(), pool_fee_bp);
             fleet.arbitrageur_regions =
-                keys.arbitrageur_regions(&as_fleet, &fleet.demand, &model.network.latency)?;
+                keys.arbitrageur_regions(&spec.arbitrageur_regions, &fleet.demand, &model.network.latency)?;
             fleet.application = application(fleet.rules.gas_limit, fleet.site())?;
             continue;
         }
-        let (chain, tip) = (&mut model.chains[0], spec.l1.and_then(|l1| l1.tip));
+        let (chain, tip_wei) = (&mut model.chains[0], spec.l1.unwrap_or_default().tip.0);
         let floor_wei = venue_floor_wei(chain);
         // The economy sends the burst, so the chain only needs its accounts.
         demand.accounts += demand.burst.take().map_or(0, |burst| burst.accounts);
         (chain.workload, chain.application) =
             (WorkloadPlan::Users(demand), application(chain.gas_limit, chain.site())?);
-        let tip_wei = context.between(
-            "economy.l1.tip",
-            tip.map_or(GWEI / 1_000, |tip| tip.0),
-            (0, PRICE_MAX_WEI),
-            Price,
-        )?;
         l1 = Some(L1VenueModel { users_ppm, liquidity_ppm, tip_wei, floor_wei, appeal_ppm });
     }
     Ok(l1)
@@ -410,29 +370,20 @@ pub(crate) fn resolve(
 ) -> Result<(), ScenarioError> {
     let (keys, members) =
         (SectionResolver { context, section: "economy" }, members(context, spec, specs, model)?);
+    scope::check_scenario(&keys, spec)?;
     let (demand, plain, classes) = demand(&keys, spec, &members, model)?;
-    let substitution = spec.substitution.map_or(WHOLE_PPM, |elasticity| elasticity.0);
     model.economy = Some(EconomyModel {
         rate_milli_tps: plain.rate_milli_tps,
-        demand_scale_ppm: Some(demand_scale_ppm(context, spec)?).filter(|ppm| *ppm != WHOLE_PPM),
+        demand_scale_ppm: Some(spec.demand_scale.0).filter(|ppm| *ppm != WHOLE_PPM),
         value: plain.value,
         waiting: plain.waiting,
-        swap_value_ppm: share(&keys, "swap_value", spec.swap_value, 5_000)?,
-        substitution_ppm: context.between(
-            "economy.substitution",
-            substitution,
-            (100_000, 50_000_000),
-            Real,
-        )?,
-        quote_ns: keys.duration(
-            "quotes",
-            spec.quotes.map_or(SECOND_NS / 2, |interval| interval.0),
-            (SECOND_NS / 100, 60 * SECOND_NS),
-        )?,
+        swap_value_ppm: spec.swap_value.0,
+        substitution_ppm: spec.substitution.0,
+        quote_ns: spec.quotes.0,
         located: located(context, spec, &demand, &members)?,
         bridges: bridging::resolve(context, spec.bridges.as_deref(), &members, &model.rollups)?,
-        inventory_ppm: share(&keys, "market.inventory", spec.market.inventory, 50_000)?,
-        equilibrium: equilibrium(&keys, spec)?,
+        inventory_ppm: spec.market.unwrap_or_default().inventory.0,
+        equilibrium: equilibrium(context, spec)?,
         start: None,
         mix: if classes.is_empty() || plain.rate_milli_tps == 0 { Vec::new() } else { plain.mix },
         classes,
@@ -475,20 +426,6 @@ pub(crate) fn resolve(
     }
 }
 
-fn demand_scale_ppm(context: &Context<'_>, spec: &EconomySpec) -> Result<u64, ScenarioError> {
-    let scale_ppm = spec.demand_scale.map_or(WHOLE_PPM, |factor| factor.0);
-    context.between("economy.demand_scale", scale_ppm, SCALE_PPM, Factor)
-}
-
-fn share(
-    keys: &SectionResolver<'_>,
-    field: &str,
-    value: Option<Share>,
-    default_ppm: u64,
-) -> Result<u64, ScenarioError> {
-    keys.context.between(&keys.path(field), value.map_or(default_ppm, |share| share.0), (0, WHOLE_PPM), Share)
-}
-
 /// The keys `value` and `waiting`.
 fn amounts(
     keys: &SectionResolver<'_>,
@@ -509,7 +446,7 @@ fn amounts(
             p90_ppm: keys.context.between(
                 &path("p90"),
                 p90_ppm,
-                (least_p90_ppm, SCALE_PPM.1 / 10),
+                (least_p90_ppm, 100 * WHOLE_PPM),
                 Factor,
             )?,
         })
@@ -525,7 +462,7 @@ fn demand(
     model: &Model,
 ) -> Result<(UsersPlan, ClassModel, Vec<ClassModel>), ScenarioError> {
     let (context, mut all, further) =
-        (keys.context, spec.demand.clone().unwrap_or_default(), spec.classes.as_deref().unwrap_or_default());
+        (keys.context, spec.demand.clone().unwrap_or_default(), &spec.classes[..]);
     if all.application.is_none() {
         all.mix.get_or_insert_with(|| super::rollups::default_mix(true));
     }
@@ -544,7 +481,7 @@ fn demand(
         waiting,
     );
     let mut further = classes::resolve(context, further, &plain, &all, members, &model.network.latency)?;
-    let scale_ppm = demand_scale_ppm(context, spec)?;
+    let scale_ppm = spec.demand_scale.0;
     for class in further.iter_mut().chain([&mut plain]) {
         class.rate_milli_tps = class.rate_milli_tps.saturating_mul(scale_ppm).div_ceil(WHOLE_PPM);
     }
@@ -567,10 +504,7 @@ fn demand(
     all.keys.max_fee_p90.get_or_insert(Factor(WHOLE_PPM));
     let demand = workload::users(context, "economy.demand", &all)?;
     if demand.trade.is_some() && demand.instances == 1 {
-        return Err(context.error(
-            "economy.demand.instances",
-            "a market needs two tokens, and there is one instance of each contract",
-        ));
+        return Err(context.error("economy.demand.instances", markets::ONE_TOKEN));
     }
     Ok((demand, plain, further))
 }
@@ -625,13 +559,17 @@ fn shares(
 fn venue_named(
     context: &Context<'_>,
     path: &str,
-    name: &str,
+    name: &VenueRef,
     members: &[Member],
 ) -> Result<u32, ScenarioError> {
+    let name = match name {
+        VenueRef::Name(name) => name.clone(),
+        VenueRef::Number(number) => number.to_string(),
+    };
     members.iter().find(|member| member.name == name).map(|member| member.at as u32).ok_or_else(|| {
         let hint = if name == "main" { "; the L1 is a venue only with `economy.l1`" } else { "" };
         let error = context.error(path, format!("no fleet of the economy is called `{name}`{hint}"));
-        error.allowed(name, members.iter().map(|member| member.name.as_str()))
+        error.allowed(&name, members.iter().map(|member| member.name.as_str()))
     })
 }
 
@@ -651,37 +589,21 @@ fn located(
                 .allowed(name, in_mix().map(|named_kind| named_kind.0))
         };
         let (_, kind) = in_mix().find(|named_kind| named_kind.0 == name).ok_or_else(absent)?;
-        Ok((*kind, venue_named(context, &path, fleet, members)?))
+        Ok((*kind, venue_named(context, &path, &VenueRef::Name(fleet.clone()), members)?))
     };
     spec.located.iter().flatten().map(place).collect()
 }
 
-fn equilibrium(
-    keys: &SectionResolver<'_>,
-    spec: &EconomySpec,
-) -> Result<Option<EquilibriumModel>, ScenarioError> {
-    let (funds, liquidity, two_starts, tolerance, iterations, blocks) = match spec.equilibrium {
+fn equilibrium(context: &Context<'_>, spec: &EconomySpec) -> Result<Option<EquilibriumModel>, ScenarioError> {
+    let solved: EquilibriumModel = match &spec.equilibrium {
         Some(EquilibriumSpec::Off) => return Ok(None),
-        Some(EquilibriumSpec::Solve { funds, liquidity, two_starts, tolerance, iterations, blocks }) => {
-            (funds, liquidity, two_starts, tolerance, iterations, blocks)
-        }
-        None => Default::default(),
+        Some(EquilibriumSpec::Solve(keys)) => context.settings("economy.equilibrium", keys)?,
+        None => EquilibriumModel::usual(),
     };
-    let tolerance = tolerance.map_or(20_000, |share| share.0);
     Ok(Some(EquilibriumModel {
-        moves_funds: funds.unwrap_or(true),
-        fits_appeal: spec.fit_appeal == Some(true) && funds != Some(false),
-        closing: spec.closing.filter(|closes| *closes != funds.unwrap_or(true)),
-        moves_liquidity: liquidity.unwrap_or(true),
-        has_two_starts: two_starts.unwrap_or(true),
-        tolerance_ppm: keys.context.between(
-            "economy.equilibrium.tolerance",
-            tolerance,
-            (1_000, 100_000),
-            Real,
-        )?,
-        iterations: keys.count("equilibrium.iterations", iterations.unwrap_or(8), 1, 100)?,
-        blocks: keys.count("equilibrium.blocks", blocks.unwrap_or(3), 2, 1_000)?,
+        fits_appeal: spec.fit_appeal == Some(true) && solved.moves_funds,
+        closing: spec.closing.filter(|closes| *closes != solved.moves_funds),
+        ..solved
     }))
 }
 
@@ -717,8 +639,11 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
         text(model.rollups.get(*fleet as usize).map_or(&model.chains[0].name, |fleet| &fleet.name))
     };
     let class = |class: &ClassModel| {
-        let travel =
-            |at: usize| travel::written(economy, at, |venue| name(&(model.venues()[venue].fleet as u32)));
+        let travel = |at: usize| {
+            let travellers = &economy.travellers[at];
+            let target = travellers.target.map(|venue| name(&(model.venues()[venue as usize].fleet as u32)));
+            travel::written(travellers, economy.bridge_names(), target).choice("Travel")
+        };
         let class = &ClassModel { rate_milli_tps: unscaled(class.rate_milli_tps), ..class.clone() };
         classes::written(class, class.home.as_ref().map(name), travel, &model.network.latency)
     };
@@ -734,27 +659,8 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
         .l1_venue()
         .and_then(|l1| Some(l1.demand.trade?.pools))
         .filter(|pools| *pools != PoolsPlan::Constant);
-    let mut market = GroupBuilder::default();
-    if let Some(first_market) = &first.market {
-        market = market
-            .maybe("worth_eth", first_market.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))))
-            .with("volatility", real(markets::daily_volatility_ppm(first_market.price)))
-            .with("step", quantity(Duration(first_market.step_ns)))
-            .with("arbitrageurs", whole(demand.trade.map_or(0, |trade| trade.arbitrageurs)))
-            .maybe("pool_fee", markets::written_fee(first))
-            .maybe("pools", l1_pools.map(markets::written_pools));
-        market = markets::with_agents(market, first);
-    }
-    let solve = |equilibrium: EquilibriumModel| {
-        GroupBuilder::default()
-            .with("funds", flag(equilibrium.moves_funds))
-            .with("liquidity", flag(equilibrium.moves_liquidity))
-            .with("two_starts", flag(equilibrium.has_two_starts))
-            .with("tolerance", real(equilibrium.tolerance_ppm))
-            .with("iterations", whole(equilibrium.iterations))
-            .with("blocks", whole(equilibrium.blocks))
-            .choice("Solve")
-    };
+    let market = markets::written(first).with("inventory", quantity(Share(economy.inventory_ppm)));
+    let solve = |equilibrium: EquilibriumModel| GroupBuilder::of(&equilibrium).choice("Solve");
     let located = economy.located.iter().map(|(kind, fleet)| (kind_name(*kind).to_owned(), name(fleet)));
     let group = GroupBuilder::default()
         .with("demand", workload::written_users(&demand, first.application.as_ref()).node())
@@ -766,14 +672,14 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
         .with("quotes", quantity(Duration(economy.quote_ns)))
         .maybe("located", (!economy.located.is_empty()).then(|| names(located)))
         .with("bridges", list(economy.bridges.iter().map(|bridge| bridging::written(bridge, name)).collect()))
-        .with("market", market.with("inventory", quantity(Share(economy.inventory_ppm))).node())
+        .with("market", market.node())
+.maybe("pools", l1_pools.map(markets::written_pools))
         .with("equilibrium", economy.equilibrium.map_or_else(|| choice("Off"), solve))
         .maybe("closing", economy.equilibrium.and_then(|solved| solved.closing).map(flag))
         .maybe("fit_appeal", model.fits_appeal().then(|| flag(true)))
         .listed("classes", economy.classes.iter().map(class).collect())
-        .listed("arbitrageur_regions", markets::written_regions(first, &model.network.latency))
         .maybe("l1", economy.l1.map(l1));
-    Some(group.node())
+    Some(markets::with_trading(group, first, &model.network.latency).node())
 }
 
 pub(crate) fn described(model: &Model) -> Option<String> {
@@ -832,7 +738,7 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
         );
     }
     if first.market.is_none() {
-        for field in ["market", "swap_value", "equilibrium.liquidity", "l1.liquidity"] {
+        for field in ["market", "worth_eth", "pools", "swap_value", "equilibrium.liquidity", "l1.liquidity"] {
             idle(field, "nobody swaps: the mix has no `swap`");
         }
         for index in 0..economy.bridges.len() {

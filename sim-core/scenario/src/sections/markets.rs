@@ -1,25 +1,25 @@
-//! `pools` and `market` of a fleet of rollups: the keys, and how they are resolved, written back, described and warned about.
+//! The pools and the `market` of an economy: the keys, and how they are resolved and written back.
 
-use super::rollups::{FleetSpec, SectionResolver};
+use super::rollups::SectionResolver;
 use crate::error::ScenarioError;
-use crate::library::duration;
-use schemars::JsonSchema;
-use serde::Deserialize;
 use sim_model::kernel::math;
 use sim_model::keys::group::{GroupBuilder, choice, quantity, real, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Price, Real, Share};
-use sim_model::keys::{Settings, thousands};
+use sim_model::keys::{Keys, Settings, thousands};
 use sim_model::model::{FleetModel, limits};
 use sim_model::net::params::LatencyTable;
 use sim_model::rollup::liquidity::price::PricePlan;
 use sim_model::rollup::params::{MarketPlan, ProvidersPlan, SearchersPlan};
-use sim_model::rollup::presets;
 use sim_model::workload::params::{PoolsPlan, TradePlan, TxKind, UsersPlan};
 
-/// The type of automated market maker used by the fleet's pools.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+/// Parts per billion in a part per million.
+pub(super) const PPB: u64 = 1_000;
+pub(super) const ONE_TOKEN: &str = "a market needs two tokens, and there is one instance of each contract";
+const NO_SWAPS: &str = "nobody swaps: the mix has no `swap`";
+
+/// The type of automated market maker that pools use.
+#[derive(Clone, Copy, Debug, PartialEq, Keys)]
 pub enum PoolsSpec {
     /// Constant product: liquidity at all prices.
     Constant,
@@ -27,113 +27,128 @@ pub enum PoolsSpec {
     /// and a swap that would leave it reverts. Ranges are never moved.
     Concentrated {
         /// Upper end of the range, as a relative increase over the initial price; the range extends downwards by the same
-        /// factor. It is rounded to the nearest power of 1.006. Allowed: 0.006 to 9. Default: 0.1.
-        #[serde(default)]
-        range: Option<Real>,
+        /// factor. It is rounded to the nearest power of 1.006.
+        #[key(default = 0.1, range = "0.006..=9")]
+        range: Real,
     },
 }
 
 /// Reference prices and arbitrageurs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Copy, Debug, PartialEq, Keys)]
 pub struct MarketSpec {
     /// Daily standard deviation of a token's log price. That of a pair is 1.41 times as large, because both tokens move.
-    /// Allowed: 0 to 10. Default: 0.05.
-    pub volatility: Option<Real>,
-    /// Price jumps per token per day. Allowed: 0 to 100,000. Default: 0.
-    pub jumps: Option<Real>,
-    /// Standard deviation of a jump's logarithm. Allowed: 0 to 1. Default: 0.01.
-    pub jump: Option<Real>,
-    /// Time between reference price updates. Allowed: 100 ms to 1 h. Default: "1 s".
-    pub step: Option<Duration>,
-    /// Number of arbitrageurs. Each watches all rollups from its own node and holds inventory on every rollup. With any,
-    /// `count` is at most 10,000. Allowed: 0 to 100, at most `nodes.count`. Default: 1.
+    #[key(default = 0.05, range = "0..=10")]
+    pub volatility: Real,
+    /// Price jumps per token per day. Only in a fleet's own economy.
+    #[key(default = 0, range = "0..=100000")]
+    pub jumps: Real,
+    /// Standard deviation of a jump's logarithm. Only in a fleet's own economy.
+    #[key(default = 0.01, range = "0..=1")]
+    pub jump: Real,
+    /// Time between reference price updates.
+    #[key(default = "1 s", range = "100 ms..=1 h")]
+    pub step: Duration,
+    /// Number of arbitrageurs. Each watches all rollups, at most 10,000, from its own node and holds inventory on each. Allowed: 0 to 100,
+    /// at most `nodes.count`. Default: 2, and 1 in a fleet's own economy.
     pub arbitrageurs: Option<u64>,
+    /// What they hold of each token together, as a share of a pool that holds all liquidity. It is divided equally among them and the
+    /// venues. Not in a fleet's own economy.
+    #[key(default = 0.05, range = "0..=1")]
+    pub inventory: Share,
     /// An arbitrageur's cost per trade in addition to the pool fee, in parts per billion of the reserve of a pool that
-    /// holds all liquidity: 10 is 2 cents for a pool worth 4 million dollars. Allowed: 0 to 1,000,000,000. Default: 10.
+    /// holds all liquidity: 10 is 2 cents for a pool worth 4 million dollars. Only in a fleet's own economy, and not with searchers.
+    /// Default: the gas of a swap if the economy has a `worth_eth`, else 10.
+    #[key(range = "0..=1_000_000_000")]
     pub cost_ppb: Option<u64>,
-    /// Value in ether of one token's reserve in a pool that holds all liquidity. It cannot be combined with `cost_ppb`:
-    /// arbitrageurs then pay the gas of a swap at the rollup's gas price, and results are in ether. Allowed: 0.001 to
-    /// 100,000,000. Default: unset, or 1000 if there are searchers.
-    pub worth_eth: Option<Real>,
     /// MEV searchers, whose probe transactions look for cyclic arbitrage across all pools and use block space even if they
-    /// find none. They need a `demand.instances` of 2 to 4.
+    /// find none. They need a `demand.instances` of 2 to 4. Default: none.
     pub searchers: Option<SearchersSpec>,
     /// Liquidity providers that can withdraw and return. Default: none; liquidity is never withdrawn.
     pub providers: Option<ProvidersSpec>,
 }
 
 /// Providers of liquidity.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Copy, Debug, PartialEq, Keys)]
 pub struct ProvidersSpec {
-    /// Number of providers, who own the liquidity in equal shares. Multiplied by the fleet's `count`, it must not exceed
-    /// 10,000. Allowed: 1 to 100, at most `nodes.count`. Default: 2.
-    pub count: Option<u64>,
+    /// Number of providers, who own the liquidity in equal shares. Multiplied by the number of rollups, it must not exceed
+    /// 10,000. Allowed: 1 to 100, at most `nodes.count`.
+    #[key(default = 2)]
+    pub count: u64,
     /// Approximate period over which returns are summed. A provider makes at most one decision per pool in this period.
-    /// Allowed: 1 s to 1 h. Default: "1 min".
-    pub window: Option<Duration>,
+    #[key(default = "1 min", range = "1 s..=1 h")]
+    pub window: Duration,
     /// Withdrawal threshold: a provider withdraws a quarter of what it had when its loss versus rebalancing over the window
-    /// exceeds this share of its position in the pool. Allowed: 0 to 1. Default: 0.00001.
-    pub leave: Option<Real>,
+    /// exceeds this share of its position in the pool.
+    #[key(default = 0.00001, range = "0..=1")]
+    pub leave: Real,
 }
 
 /// Searchers.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Copy, Debug, PartialEq, Keys)]
 pub struct SearchersSpec {
-    /// Number of searchers, each with its own node and a contract on every rollup. Multiplied by the fleet's `count`, it
-    /// must not exceed 10,000. Allowed: 0 to 100, at most `nodes.count`. Default: 3.
-    pub count: Option<u64>,
-    /// Tip per gas. Allowed: 0 to 1 eth. Default: 1 % of the minimum base fee.
+    /// Number of searchers, each with its own node and a contract on every rollup. Multiplied by the number of rollups, it
+    /// must not exceed 10,000. Allowed: 0 to 100, at most `nodes.count`.
+    #[key(default = 3)]
+    pub count: u64,
+    /// Tip per gas. Default: 1 % of the minimum base fee.
+    #[key(range = "0..=1 eth")]
     pub tip: Option<Price>,
-    /// Gains are averaged over about this long, and each rollup is probed at least once in it. Allowed: 1 s to 1 h.
-    /// Default: "30 s".
-    pub window: Option<Duration>,
-    /// Required expected profit of a probe, as a multiple of its cost. Allowed: 0 to 100. Default: 0.
-    pub margin: Option<Real>,
+    /// Gains are averaged over about this long, and each rollup is probed at least once in it.
+    #[key(default = "30 s", range = "1 s..=1 h")]
+    pub window: Duration,
+    /// Required expected profit of a probe, as a multiple of its cost.
+    #[key(default = 0, range = "0..=100")]
+    pub margin: Real,
 }
 
+/// The rollups that share a market.
+#[derive(Clone, Copy)]
+pub(super) struct Rollups {
+    pub count: u32,
+    /// The nodes on which the market's participants can run.
+    pub nodes: u32,
+    /// The minimum base fee, which the searchers' tip follows.
+    pub base_fee_wei: u64,
+}
+
+pub(super) fn has_swaps(demand: &UsersPlan) -> bool {
+    demand.mix.iter().any(|(kind, share)| *kind == TxKind::Swap && *share > 0)
+}
+
+pub(super) fn milli_eth(worth: Real) -> u64 {
+    worth.0 / 1_000
+}
+
+/// The section is an economy.
 impl SectionResolver<'_> {
-    /// The kind of the pools, which is set at `path`, and who cannot use them.
-    pub(crate) fn pools(
-        &self,
-        spec: &FleetSpec,
-        path: &str,
-        demand: &mut UsersPlan,
-    ) -> Result<(), ScenarioError> {
-        let Some(PoolsSpec::Concentrated { range }) = spec.pools else { return Ok(()) };
-        let ppm = range.map_or(100_000, |range| range.0);
-        let ppm = self.context.between(&format!("{path}.range"), ppm, (6_000, 9_000_000), Real)?;
-        if !demand.mix.iter().any(|(kind, share)| *kind == TxKind::Swap && *share > 0) {
-            let problem = "nobody swaps: the mix has no `swap`";
-            return Err(self.context.error(path, problem));
+    /// The path of `demand.instances`, which stands beside a fleet's own economy.
+    pub(super) fn instances_path(&self) -> String {
+        format!("{}.demand.instances", self.section.strip_suffix(".economy").unwrap_or(self.section))
+    }
+
+    /// Gives the users' pools their kind.
+    pub(super) fn pools(&self, spec: Option<PoolsSpec>, demand: &mut UsersPlan) -> Result<(), ScenarioError> {
+        let Some(PoolsSpec::Concentrated { range }) = spec else { return Ok(()) };
+        if !has_swaps(demand) {
+            return Err(self.context.error(&self.path("pools"), NO_SWAPS));
         }
         let trade = demand.trade.unwrap_or_else(TradePlan::usual);
-        demand.trade = Some(TradePlan { pools: PoolsPlan::concentrated(ppm as f64 / 1e6), ..trade });
+        demand.trade = Some(TradePlan { pools: PoolsPlan::concentrated(range.0 as f64 / 1e6), ..trade });
         Ok(())
     }
 
-    /// The fee at `path` in basis points, unless it is the default. It completes the pools, so their code is checked here.
-    pub(super) fn pool_fee(
-        &self,
-        fee: Option<Share>,
-        path: &str,
-        demand: &mut UsersPlan,
-    ) -> Result<Option<u16>, ScenarioError> {
-        let ppm = self.context.between(path, fee.map_or(3_000, |fee| fee.0), (100, 100_000), Share)?;
+    /// The pools' fee in basis points, unless it is the default.
+    pub(super) fn pool_fee(&self, fee: Option<Share>, demand: &mut UsersPlan) -> Result<Option<u16>, ScenarioError> {
+        let Some(Share(ppm)) = fee else { return Ok(None) };
+        let refuse = |problem: &str| Err(self.context.error(&self.path("pool_fee"), problem));
         if !ppm.is_multiple_of(100) {
-            return Err(self
-                .context
-                .error(path, "a pool's fee is a whole number of basis points, such as 0.0005"));
+            return refuse("a pool's fee is a whole number of basis points, such as 0.0005");
         }
-        let points = (ppm != 3_000).then_some((ppm / 100) as u16);
-        if !demand.mix.iter().any(|(kind, _)| *kind == TxKind::Swap) {
-            return fee
-                .map_or(Ok(None), |_| Err(self.context.error(path, "nobody swaps: the mix has no `swap`")));
+        if !has_swaps(demand) {
+            return refuse(NO_SWAPS);
         }
-        demand.trade = demand.trade.or(fee.map(|_| TradePlan::usual()));
-        Ok(points)
+        demand.trade = Some(demand.trade.unwrap_or_else(TradePlan::usual));
+        Ok((ppm != 3_000).then_some((ppm / 100) as u16))
     }
 
     /// The position of a region in the latency table.
@@ -152,11 +167,10 @@ impl SectionResolver<'_> {
 
     pub(super) fn arbitrageur_regions(
         &self,
-        spec: &FleetSpec,
+        names: &[String],
         demand: &UsersPlan,
         latency: &LatencyTable,
     ) -> Result<Vec<u16>, ScenarioError> {
-        let names = spec.arbitrageur_regions.as_deref().unwrap_or_default();
         let most = demand.trade.map_or(0, |trade| trade.arbitrageurs as usize);
         self.context.at_most(
             &self.path("arbitrageur_regions"),
@@ -167,160 +181,76 @@ impl SectionResolver<'_> {
         names.iter().map(|name| self.region("arbitrageur_regions", name, latency)).collect()
     }
 
-    pub(crate) fn market(
+    /// The market, whose participants are added to `demand`.
+    pub(super) fn market(
         &self,
-        spec: &FleetSpec,
+        spec: &MarketSpec,
+        worth_eth: Option<Real>,
         demand: &mut UsersPlan,
-        (count, nodes): (u32, u32),
-    ) -> Result<Option<MarketPlan>, ScenarioError> {
-        let Some(market) = &spec.market else { return Ok(None) };
-        let real = |field: &str, value: Option<Real>, default: u64, most: u64| {
-            let path = self.path(&format!("market.{field}"));
-            let value = value.map_or(default, |value| value.0);
-            self.context.between(&path, value, (0, most), Real)
-        };
-        let day_ppm = real("volatility", market.volatility, 50_000, 10_000_000)?;
-        let jumps_ppm = real("jumps", market.jumps, 0, 100_000_000_000)?;
-        let jump_ppm = real("jump", market.jump, 10_000, 1_000_000)?;
-        let second_ns = 1_000_000_000;
-        let step_ns = market.step.map_or(second_ns, |step| step.0);
-        let most = 100.min(u64::from(nodes));
-        let arbitrageurs = self.count("market.arbitrageurs", market.arbitrageurs.unwrap_or(1), 0, most)?;
-        if arbitrageurs > 0 && u64::from(count) > limits::WATCHED_ROLLUPS_MAX {
+        rollups: Rollups,
+    ) -> Result<MarketPlan, ScenarioError> {
+        let (context, most) = (self.context, 100.min(u64::from(rollups.nodes)));
+        let arbitrageurs = self.count("market.arbitrageurs", spec.arbitrageurs.unwrap_or(1), 0, most)?;
+        if arbitrageurs > 0 && u64::from(rollups.count) > limits::WATCHED_ROLLUPS_MAX {
             let problem = format!(
                 "arbitrageurs watch every rollup: {} are more than {}",
-                thousands(count.into()),
+                thousands(rollups.count.into()),
                 thousands(limits::WATCHED_ROLLUPS_MAX)
             );
-            return Err(self.context.error(&self.path("market.arbitrageurs"), problem));
+            return Err(context.error(&self.path("market.arbitrageurs"), problem));
         }
-        if !demand.mix.iter().any(|(kind, share)| *kind == TxKind::Swap && *share > 0) {
-            let problem = "nobody swaps: the mix has no `swap`";
-            return Err(self.context.error(&self.path("market"), problem));
+        if !has_swaps(demand) {
+            return Err(context.error(&self.path("market"), NO_SWAPS));
         }
-        let (searchers, searching) = self.searchers(spec, market, demand, (count, nodes))?;
-        let worth_milli_eth = self.worth(market)?;
-        let (providers, providing) = self.providers(market, (count, nodes))?;
-        let trade = demand.trade.unwrap_or_else(TradePlan::usual);
-        demand.trade = Some(TradePlan { arbitrageurs, searchers, providers, ..trade });
-        Ok(Some(MarketPlan {
-            price: PricePlan {
-                volatility_ppb: (day_ppm as f64 * 1e3 / math::sqrt(86_400.0)).round() as u64,
-                jumps_milli_per_day: jumps_ppm / 1_000,
-                jump_ppm,
-            },
-            step_ns: self.duration("market.step", step_ns, (100_000_000, 3_600 * second_ns))?,
-            cost_ppb: self.context.between(
-                &self.path("market.cost_ppb"),
-                market.cost_ppb.unwrap_or(10),
-                (0, 1_000_000_000),
-                thousands,
-            )?,
-            worth_milli_eth,
-            searchers: searching,
-            providers: providing,
-        }))
-    }
-
-    fn worth(&self, market: &MarketSpec) -> Result<Option<u64>, ScenarioError> {
-        let default = market.searchers.is_some().then_some(Real(1_000_000_000));
-        let Some(worth) = market.worth_eth.or(default) else { return Ok(None) };
-        if market.cost_ppb.is_some() {
-            let problem =
-                "what a trade costs is given twice: by `cost_ppb`, and by the price of gas and `worth_eth`";
-            return Err(self
-                .context
-                .error(&self.path("market.cost_ppb"), problem)
-                .help("leave out one of them; with searchers, `cost_ppb`"));
-        }
-        let bounds = (1_000, 100_000_000_000_000);
-        let worth_ppm = self.context.between(&self.path("market.worth_eth"), worth.0, bounds, Real)?;
-        Ok(Some(worth_ppm / 1_000))
-    }
-
-    /// The number of providers, and their strategy.
-    fn providers(
-        &self,
-        market: &MarketSpec,
-        (count, nodes): (u32, u32),
-    ) -> Result<(u32, Option<ProvidersPlan>), ScenarioError> {
-        let Some(spec) = &market.providers else { return Ok((0, None)) };
-        let path = |field: &str| self.path(&format!("market.providers.{field}"));
-        let most = 100.min(u64::from(nodes));
-        let many = self.context.count_u32(&path("count"), Some(spec.count.unwrap_or(2)), 1, most)?;
-        self.watch("providers", many, count)?;
-        let window_ns = self.context.between(
-            &path("window"),
-            spec.window.map_or(60_000_000_000, |d| d.0),
-            (1_000_000_000, 3_600_000_000_000),
-            duration,
-        )?;
-        let leave = spec.leave.map_or(10, |leave| leave.0);
-        let leave_ppm = self.context.between(&path("leave"), leave, (0, 1_000_000), Real)?;
-        Ok((many, Some(ProvidersPlan { window_ns, leave_ppb: leave_ppm * 1_000 })))
-    }
-
-    /// Limits the number of agents that each watch every rollup.
-    fn watch(&self, who: &str, many: u32, count: u32) -> Result<(), ScenarioError> {
-        if u64::from(many) * u64::from(count) <= limits::WATCHED_ROLLUPS_MAX {
-            return Ok(());
-        }
-        let problem = format!(
-            "{} {who} on {} rollups: their product is above {}",
-            thousands(many.into()),
-            thousands(count.into()),
-            thousands(limits::WATCHED_ROLLUPS_MAX)
-        );
-        Err(self.context.error(&self.path(&format!("market.{who}.count")), problem))
-    }
-
-    /// The number of searchers, and their strategy.
-    fn searchers(
-        &self,
-        fleet: &FleetSpec,
-        market: &MarketSpec,
-        demand: &UsersPlan,
-        (count, nodes): (u32, u32),
-    ) -> Result<(u32, Option<SearchersPlan>), ScenarioError> {
-        let Some(spec) = &market.searchers else { return Ok((0, None)) };
-        let path = |field: &str| self.path(&format!("market.searchers.{field}"));
-        let most = 100.min(u64::from(nodes));
-        let many = self.context.count_u32(&path("count"), Some(spec.count.unwrap_or(3)), 0, most)?;
-        self.watch("searchers", many, count)?;
-        if demand.instances > 4 {
+        let searchers = spec.searchers.map_or(Ok(0), |spec| self.watchers("searchers", spec.count, 0, rollups))?;
+        let providers = spec.providers.map_or(Ok(0), |spec| self.watchers("providers", spec.count, 1, rollups))?;
+        if spec.searchers.is_some() && demand.instances > 4 {
             let problem = format!(
                 "searchers go around the ring of all pools: {} are more than 4, and each takes a fee",
                 demand.instances
             );
-            return Err(self.context.error(&self.path("demand.instances"), problem));
+            return Err(context.error(&self.instances_path(), problem));
         }
-        let least = fleet.rules.base_fee.map_or_else(
-            || {
-                presets::named(fleet.preset.as_deref().unwrap_or("op-like"))
-                    .map_or(0, |p| p.rules.base_fee_min_wei)
+        if spec.searchers.is_some() && spec.cost_ppb.is_some() {
+            let problem = "with searchers, a trade costs its gas, which `worth_eth` converts";
+            return Err(context.error(&self.path("market.cost_ppb"), problem).help("leave it out"));
+        }
+        let worth_eth = worth_eth.or(spec.searchers.map(|_| Real(1_000_000_000)));
+        let trade = demand.trade.unwrap_or_else(TradePlan::usual);
+        demand.trade = Some(TradePlan { arbitrageurs, searchers, providers, ..trade });
+        Ok(MarketPlan {
+            price: PricePlan {
+                volatility_ppb: (spec.volatility.0 as f64 * 1e3 / math::sqrt(86_400.0)).round() as u64,
+                jumps_milli_per_day: spec.jumps.0 / 1_000,
+                jump_ppm: spec.jump.0,
             },
-            |price| price.0,
+            step_ns: spec.step.0,
+            cost_ppb: spec.cost_ppb.unwrap_or(10),
+            worth_milli_eth: worth_eth.filter(|_| spec.cost_ppb.is_none()).map(milli_eth),
+            searchers: spec.searchers.map(|SearchersSpec { tip, window, margin, .. }| SearchersPlan {
+                tip_wei: tip.map_or(rollups.base_fee_wei / 100, |tip| tip.0),
+                window_ns: window.0,
+                margin_ppm: margin.0,
+            }),
+            providers: spec.providers.map(|spec| ProvidersPlan { window_ns: spec.window.0, leave_ppb: spec.leave.0 * PPB }),
+        })
+    }
+
+    /// Checks the number of participants that each watch every rollup.
+    fn watchers(&self, who: &str, count: u64, least: u64, rollups: Rollups) -> Result<u32, ScenarioError> {
+        let field = format!("market.{who}.count");
+        let watchers = self.count(&field, count, least, 100.min(u64::from(rollups.nodes)))?;
+        if count * u64::from(rollups.count) <= limits::WATCHED_ROLLUPS_MAX {
+            return Ok(watchers);
+        }
+        let problem = format!(
+            "{count} {who} on {} rollups: their product is above {}",
+            thousands(rollups.count.into()),
+            thousands(limits::WATCHED_ROLLUPS_MAX)
         );
-        let tip_wei = self.context.between(
-            &path("tip"),
-            spec.tip.map_or(least / 100, |tip| tip.0),
-            (0, limits::PRICE_MAX_WEI),
-            Price,
-        )?;
-        let window_ns = self.context.between(
-            &path("window"),
-            spec.window.map_or(30_000_000_000, |d| d.0),
-            (1_000_000_000, 3_600_000_000_000),
-            duration,
-        )?;
-        let margin = spec.margin.map_or(0, |margin| margin.0);
-        let margin_ppm = self.context.between(&path("margin"), margin, (0, 100_000_000), Real)?;
-        Ok((many, Some(SearchersPlan { tip_wei, window_ns, margin_ppm })))
+        Err(self.context.error(&self.path(&field), problem))
     }
 }
-
-/// Parts per billion in a part per million.
-pub(super) const PPB: u64 = 1_000;
 
 pub(super) fn written_pools(pools: PoolsPlan) -> Node {
     let Some(end) = pools.log_end() else { return choice("Constant") };
@@ -332,17 +262,18 @@ pub(super) fn written_pools(pools: PoolsPlan) -> Node {
     GroupBuilder::default().with("range", real(range.unwrap_or(reach_ppm))).choice("Concentrated")
 }
 
-pub(super) fn daily_volatility_ppm(price: PricePlan) -> u64 {
-    (price.volatility_ppb as f64 * math::sqrt(86_400.0) / PPB as f64).round() as u64
+/// Adds the keys beside `market` that describe the trading on a fleet, apart from the kind of its pools.
+pub(super) fn with_trading(group: GroupBuilder, fleet: &FleetModel, latency: &LatencyTable) -> GroupBuilder {
+    let regions = fleet.arbitrageur_regions.iter().map(|at| text(&latency.regions[usize::from(*at)].name));
+    group
+        .maybe("worth_eth", fleet.worth_milli_eth().map(|milli| real(milli.saturating_mul(1_000))))
+        .maybe("pool_fee", fleet.pool_fee_bp.map(|points| quantity(Share(u64::from(points) * 100))))
+        .listed("arbitrageur_regions", regions.collect())
 }
 
-pub(super) fn written_fee(fleet: &FleetModel) -> Option<Node> {
-    fleet.pool_fee_bp.map(|points| quantity(Share(u64::from(points) * 100)))
-}
-
-/// Adds the keys of a market's searchers and providers.
-pub(super) fn with_agents(group: GroupBuilder, fleet: &FleetModel) -> GroupBuilder {
-    let Some(market) = &fleet.market else { return group };
+/// The keys of a fleet's market, if it has one.
+pub(super) fn written(fleet: &FleetModel) -> GroupBuilder {
+    let Some(market) = &fleet.market else { return GroupBuilder::default() };
     let number = |count: fn(&TradePlan) -> u32| whole(fleet.demand.trade.as_ref().map_or(0, count));
     let searchers = market.searchers.map(|searchers| {
         GroupBuilder::default()
@@ -359,23 +290,15 @@ pub(super) fn with_agents(group: GroupBuilder, fleet: &FleetModel) -> GroupBuild
             .with("leave", real(providers.leave_ppb / PPB))
             .node()
     });
-    group.maybe("searchers", searchers).maybe("providers", providers)
-}
-
-pub(super) fn written_regions(fleet: &FleetModel, latency: &LatencyTable) -> Vec<Node> {
-    fleet.arbitrageur_regions.iter().map(|region| text(&latency.regions[usize::from(*region)].name)).collect()
-}
-
-pub(super) fn written_market(market: &MarketPlan, trade: Option<&TradePlan>) -> GroupBuilder {
-    let PricePlan { jumps_milli_per_day, jump_ppm, .. } = market.price;
-    // A trade's cost is given either directly or by `worth_eth`.
-    let cost = market.worth_milli_eth.is_none().then(|| whole(market.cost_ppb));
+    let PricePlan { volatility_ppb, jumps_milli_per_day, jump_ppm } = market.price;
+    let is_own = fleet.venue.is_none();
     GroupBuilder::default()
-        .with("volatility", real(daily_volatility_ppm(market.price)))
-        .with("jumps", real(jumps_milli_per_day.saturating_mul(1_000)))
-        .with("jump", real(jump_ppm))
+        .with("volatility", real((volatility_ppb as f64 * math::sqrt(86_400.0) / PPB as f64).round() as u64))
+        .maybe("jumps", is_own.then(|| real(jumps_milli_per_day.saturating_mul(1_000))))
+        .maybe("jump", is_own.then(|| real(jump_ppm)))
         .with("step", quantity(Duration(market.step_ns)))
-        .with("arbitrageurs", whole(trade.map_or(0, |trade| trade.arbitrageurs)))
-        .maybe("cost_ppb", cost)
-        .maybe("worth_eth", market.worth_milli_eth.map(|milli| real(milli.saturating_mul(1_000))))
+        .with("arbitrageurs", number(|trade| trade.arbitrageurs))
+        .maybe("cost_ppb", market.worth_milli_eth.is_none().then(|| whole(market.cost_ppb)))
+        .maybe("searchers", searchers)
+        .maybe("providers", providers)
 }

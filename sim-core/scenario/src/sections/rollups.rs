@@ -11,15 +11,13 @@ pub(crate) use description::described;
 pub(crate) use machines::shortest_interval_ns;
 pub(crate) use machines::written_execution;
 pub use machines::{FleetExecutionSpec, MachinesSpec};
-pub use options::{ChoiceSpec, CostsSpec};
 pub use posting::ReplicationSpec;
 pub(crate) use warnings::warnings;
 
 use super::blobs::SCHEDULE;
-use super::bridges::{self, BridgeSpec, TravellersSpec};
-use super::economy::{self, VenueSpec};
+use super::economy::{self, ClassPolicySpec, EconomySpec, VenueSpec};
 use super::fees;
-use super::markets::{self, MarketSpec, PoolsSpec};
+use super::markets::ONE_TOKEN;
 use super::workload::{self, UsersSpec};
 use crate::error::ScenarioError;
 use crate::library::duration;
@@ -29,11 +27,10 @@ use sim_model::chain::fork::Fork;
 use sim_model::execution::profile::follows_trie;
 use sim_model::keys::group::{GroupBuilder, choice, flag, numbers, quantity, real, text, whole, with};
 use sim_model::keys::tree::Node;
-use sim_model::keys::units::{Duration, Price, Real, Share, Size, TxRate};
+use sim_model::keys::units::{Duration, Price, Real, Size, TxRate};
 use sim_model::keys::{Keys, Settings, thousands};
 use sim_model::model::{ChainModel, FleetModel, Model, NodesModel, limits};
 use sim_model::net::params::{LatencyTable, MachinesPlan};
-use sim_model::rollup::bridge::params::PolicyPlan;
 use sim_model::rollup::params::{
     BatcherKeys, BatcherPlan, OrderSpec, ProofKeys, ProofPlan, RulesKeys, RulesPlan, SequencingPlan,
     SequencingSpec, SharesPlan, ThrottlePlan,
@@ -41,7 +38,6 @@ use sim_model::rollup::params::{
 use sim_model::rollup::presets::{self, Preset};
 use sim_model::rollup::venue::data_layer::ExternalSpec;
 use sim_model::rollup::venue::throttle::Controller;
-use sim_model::workload::params::PoolsPlan;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Rollups on the chain `main`.
@@ -63,9 +59,6 @@ pub struct FleetSpec {
     pub preset: Option<String>,
     /// The distribution of demand over the rollups. Default: Equal.
     pub shares: Option<SharesSpec>,
-    /// Users choose their rollup by expected cost, as in `(scale: "20 gwei")`; `shares` then weight equally cheap ones.
-    /// Default: they do not choose.
-    pub choice: Option<ChoiceSpec>,
     /// User demand, summed over the fleet; without it, the fleet is a venue of the `economy`, if there is one. The fields are those of `Users`; `delivery` and `bundle` have no effect.
     /// Default: 10 tx/s from 2000 accounts over 4 instances, the mix `rollup` (with 10 % swaps if a key needs pools), and a median maximum fee of 20 times the minimum base fee or `tip`, whichever is larger.
     pub demand: Option<UsersSpec>,
@@ -79,16 +72,9 @@ pub struct FleetSpec {
     /// How each pool's liquidity is split across the rollups; every rollup must get some. Default: not split; each rollup
     /// has as much as a standalone chain.
     pub liquidity: Option<SharesSpec>,
-    /// The type of automated market maker used by the fleet's pools. Default: Constant.
-    pub pools: Option<PoolsSpec>,
-    /// Reference prices, and arbitrageurs who trade the pools towards them. Set at least one field, because `()` means no
-    /// market. Default: neither.
-    pub market: Option<MarketSpec>,
-    /// Bridges between its rollups; at most 16. Default: none.
-    pub bridges: Option<Vec<BridgeSpec>>,
-    /// Cross-rollup users, who act on their home rollup or across a bridge; at most 32 kinds. With any, `count` is at most
-    /// 10,000. Default: none.
-    pub travellers: Option<Vec<TravellersSpec>>,
+    /// The pools, market, bridges and classes of users that its rollups share, if it has a `demand`. Its users send at any cost, so the
+    /// keys about what actions are worth and about equilibria are refused. A venue may only set `pools`.
+    pub economy: EconomySpec,
     /// Machines that follow each rollup, in addition to `nodes.count`: they receive every block from the sequencer and
     /// execute it. Allowed: 0 to 100. Default: 4 for one rollup or if `follower` is given, else 0.
     pub followers: Option<u64>,
@@ -128,9 +114,7 @@ pub struct FleetSpec {
     pub proof: Option<ProofSpec>,
     /// How the fleet's sequencers, followers and derivers execute blocks. Default: the scenario's `execution`.
     pub execution: FleetExecutionSpec,
-    /// What slippage and waiting are worth to users, for the metric `action_cost_gwei` and for `choice`.
-    pub costs: CostsSpec,
-    /// Its place in the `economy`, if it has no `demand` of its own.
+    /// Its place in the scenario's `economy`, if it has no `demand` of its own.
     pub venue: VenueSpec,
     /// What followers get of each block: `Blocks`, which they execute, or `StateDiffs`, which they apply. Default: Blocks.
     pub replication: Option<ReplicationSpec>,
@@ -138,10 +122,6 @@ pub struct FleetSpec {
     /// the sequencer sends it to all.
     #[key(range = "1..=100")]
     pub fanout: Option<u64>,
-    /// The share of a swap that its pools keep. Allowed: 0.0001 to 0.1, in steps of 0.0001. Default: 0.003.
-    pub pool_fee: Option<Share>,
-    /// The regions of the arbitrageurs, taken in turn. Each needs a node. Default: they are drawn.
-    pub arbitrageur_regions: Option<Vec<String>>,
 }
 
 impl FleetSpec {
@@ -149,9 +129,9 @@ impl FleetSpec {
     fn trades(&self) -> bool {
         self.liquidity.is_some()
             || self.demand.as_ref().is_some_and(|demand| demand.keys.trade.is_some())
-            || self.market.is_some()
-            || self.pools.is_some()
-            || self.pool_fee.is_some()
+            || self.economy.market.is_some()
+            || self.economy.pools.is_some()
+            || self.economy.pool_fee.is_some()
     }
 }
 
@@ -241,13 +221,12 @@ pub(crate) fn resolve(
     for (index, RollupsSpec::Fleet(spec)) in specs.iter().enumerate() {
         let section = format!("rollups.{index}");
         let keys = SectionResolver { context, section: &section };
-        let mut fleet = keys.fleet(spec, has_economy && spec.demand.is_none(), nodes, &chains[0])?;
+        let mut fleet = keys.fleet(spec, has_economy && spec.demand.is_none(), nodes, latency, &chains[0])?;
         if !names.insert(fleet.name.clone()) {
             let problem = format!("two chains or fleets are called `{}`", fleet.name);
             return Err(context.error(&format!("{section}.name"), problem).help("add `name: \"...\"`"));
         }
         keys.complete(spec, &mut fleet, nodes, latency)?;
-        fleet.arbitrageur_regions = keys.arbitrageur_regions(spec, &fleet.demand, latency)?;
         fleets.push(fleet);
     }
     if assumes_blobs && !chains[0].consensus.keeps_time() && fleets.iter().any(FleetModel::posts_blobs) {
@@ -276,16 +255,12 @@ impl SectionResolver<'_> {
         self.context.between(&self.path(field), ns, bounds, duration)
     }
 
-    fn price(&self, field: &str, wei: u64) -> Result<u64, ScenarioError> {
-        let bounds = (1, limits::PRICE_MAX_WEI);
-        self.context.between(&self.path(field), wei, bounds, Price)
-    }
-
     fn fleet(
         &self,
         spec: &FleetSpec,
         is_venue: bool,
         nodes: &NodesModel,
+        latency: &LatencyTable,
         l1: &ChainModel,
     ) -> Result<FleetModel, ScenarioError> {
         economy::check_keys(self, spec, is_venue)?;
@@ -326,14 +301,12 @@ impl SectionResolver<'_> {
         demand.keys.instances.get_or_insert(4);
         demand.keys.max_fee.get_or_insert(max_fee);
         if demand.application.is_none() {
-            let has_swaps = spec.trades() || spec.travellers.is_some();
+            let mut policies = spec.economy.classes.iter().map(|class| &class.policy);
+let has_swaps = spec.trades() || policies.any(|policy| matches!(policy, Some(ClassPolicySpec::Travel(_))));
             demand.mix.get_or_insert_with(|| default_mix(has_swaps));
         }
         let liquidity = self.liquidity(spec, &demand, count)?;
-        let mut demand = workload::users(self.context, &self.path("demand"), &demand)?;
-        self.pools(spec, &self.path("pools"), &mut demand)?;
-        let market = self.market(spec, &mut demand, (count, nodes.count))?;
-        let pool_fee_bp = self.pool_fee(spec.pool_fee, &self.path("pool_fee"), &mut demand)?;
+        let demand = workload::users(self.context, &self.path("demand"), &demand)?;
         let is_followed = count == 1 || spec.follower != MachinesSpec::default();
         let mut fleet = FleetModel {
             waiting_wei_per_s: 0,
@@ -355,7 +328,7 @@ impl SectionResolver<'_> {
             applies_diffs: false,
             fanout: None,
             controller: None,
-            pool_fee_bp,
+            pool_fee_bp: None,
             metering,
             arbitrageur_regions: Vec::new(),
             compresses_all: spec.batch.exact.unwrap_or(false),
@@ -365,7 +338,7 @@ impl SectionResolver<'_> {
             count,
             shares: self.shares("shares", spec.shares.as_ref(), count)?.unwrap_or(SharesPlan::Equal),
             liquidity,
-            market,
+            market: None,
             bridges: Vec::new(),
             travellers: Vec::new(),
             demand,
@@ -386,7 +359,10 @@ impl SectionResolver<'_> {
         let has_hit_rate = self.context.written("execution.cached") && follows_trie(&fleet.execution.profile);
         fleet.state.cached_ppm = has_hit_rate.then_some(fleet.execution.cached_ppm);
         blocks::resolve(self, spec, &mut fleet)?;
-        bridges::resolve(self.context, self.section, spec, &mut fleet)?;
+        if !is_venue {
+            let keys = SectionResolver { context: self.context, section: &self.path("economy") };
+            economy::own::resolve(&keys, &spec.economy, &mut fleet, nodes.count, latency)?;
+        }
         posting::resolve(self, spec, &mut fleet, is_venue, l1)?;
         fleet.controller = fleet
             .batcher
@@ -443,8 +419,7 @@ impl SectionResolver<'_> {
                 .help("give it a share of at least 1"));
         }
         if spec.trades() && demand.keys.instances == Some(1) {
-            let problem = "a market needs two tokens, and there is one instance of each contract";
-            return Err(self.context.error(&self.path("demand.instances"), problem));
+            return Err(self.context.error(&self.path("demand.instances"), ONE_TOKEN));
         }
         Ok(liquidity)
     }
@@ -573,14 +548,7 @@ impl SectionResolver<'_> {
 pub(crate) fn written(fleet: &FleetModel, scenario: &Model) -> Node {
     let l1 = scenario.chains.get(fleet.l1 as usize);
     let based = matches!(fleet.rules.sequencing, SequencingPlan::Based { .. });
-    let trade = fleet.demand.trade;
     let has_users = fleet.venue.is_none();
-    let pools = ((has_users || trade.is_some()) && fleet.demand.instances > 1)
-        .then(|| markets::written_pools(trade.map_or(PoolsPlan::Constant, |t| t.pools)));
-    let bridge = |policy: &PolicyPlan| {
-        let at = policy.bridge().and_then(|at| fleet.bridges.get(at as usize));
-        at.map_or_else(|| text("?"), |bridge| text(&bridge.name))
-    };
     let group = GroupBuilder::default()
         .with("name", text(&fleet.name))
         .with("count", whole(fleet.count))
@@ -593,27 +561,7 @@ pub(crate) fn written(fleet: &FleetModel, scenario: &Model) -> Node {
         .maybe("venue", fleet.venue.map(economy::written_venue))
         .with("sequencers", whole(fleet.sequencers))
         .maybe("liquidity", fleet.liquidity.as_ref().map(written_shares))
-        .maybe("pools", pools)
-        .listed(
-            "arbitrageur_regions",
-            if has_users { markets::written_regions(fleet, &scenario.network.latency) } else { Vec::new() },
-        )
-        .maybe("pool_fee", markets::written_fee(fleet).filter(|_| has_users))
-        .maybe(
-            "market",
-            fleet.market.as_ref().filter(|_| has_users).map(|market| {
-                markets::with_agents(markets::written_market(market, trade.as_ref()), fleet).node()
-            }),
-        )
-        .listed("bridges", fleet.bridges.iter().map(bridges::written_bridge).collect())
-        .listed(
-            "travellers",
-            fleet
-                .travellers
-                .iter()
-                .map(|travellers| bridges::written_travellers(travellers, bridge(&travellers.policy)))
-                .collect(),
-        )
+        .nested("economy", economy::own::written(fleet, &scenario.network.latency))
         .maybe("followers", (!based).then(|| whole(fleet.followers)))
         .maybe("replication", fleet.applies_diffs.then(|| choice("StateDiffs")))
         .maybe("fanout", fleet.fanout.map(whole))

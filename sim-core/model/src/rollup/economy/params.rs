@@ -3,6 +3,7 @@
 use super::state::Start;
 use crate::kernel::encode::is_default;
 use crate::kernel::math;
+use crate::keys::Settings;
 use crate::rollup::bridge::params::{BridgeKind, BridgePlan, TravellersPlan};
 use crate::rollup::economy::venue::Venue;
 use crate::rollup::model::FleetModel;
@@ -251,19 +252,26 @@ impl VenueBridge {
 }
 
 /// Which slow variables are solved for, and how precisely. Fees and queues always are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(SolveSpec)]
 pub struct EquilibriumModel {
-    /// Whether users move their funds.
+    /// Users move their funds, and venues that lose money close unless `closing` is false.
+    #[key(funds: bool, default = true)]
     pub moves_funds: bool,
-    /// Whether liquidity follows returns.
+    /// Liquidity moves until its returns are equal.
+    #[key(liquidity: bool, default = true)]
     pub moves_liquidity: bool,
-    /// Whether a second start is tried.
+    /// Also tries an even and a concentrated start, and reports a second equilibrium.
+    #[key(two_starts: bool, default = true)]
     pub has_two_starts: bool,
-    /// The largest residual that is accepted, parts per million.
+    /// The largest residual that is accepted.
+    #[key(tolerance: Real, default = 0.02, range = "0.001..=0.1")]
     pub tolerance_ppm: u64,
-    /// The maximum number of runs from one start.
+    /// The most runs from one start.
+    #[key(default = 8, range = "1..=100")]
     pub iterations: u32,
-    /// The slots of each of these runs.
+    /// The slots of each run, of which the first is not measured. On an L1 without `Slots`, each stands for at least 12 s.
+    #[key(default = 3, range = "2..=1000")]
     pub blocks: u32,
     /// Whether venues that lose money close; `None` means that they do if funds move.
     #[serde(default, skip_serializing_if = "Option::is_none")]

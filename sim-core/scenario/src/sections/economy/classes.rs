@@ -1,18 +1,16 @@
 //! `economy.classes`: the keys, and how they are resolved and written back.
 
-use super::{AmountSpec, Member, TravelSpec, WHOLE_PPM, amounts, venue_named, written_amount};
+use super::{AmountSpec, Member, TravelSpec, VenueRef, WHOLE_PPM, amounts, venue_named, written_amount};
 use crate::describe::kind_name;
 use crate::error::ScenarioError;
 use crate::resolve::Context;
 use crate::sections::rollups::SectionResolver;
 use crate::sections::workload::{self, UsersSpec};
-use schemars::JsonSchema;
-use serde::Deserialize;
 use sim_model::keys::group::{GroupBuilder, choice, names, quantity, text, whole};
-use sim_model::keys::thousands;
+use sim_model::keys::{Keys, thousands};
 use sim_model::keys::tree::Node;
-use sim_model::keys::units::{Price, TxRate};
-use sim_model::model::limits::{PRICE_MAX_WEI, SHARE_MAX, TX_RATE_MAX_MILLI};
+use sim_model::keys::units::{Price, Share, TxRate};
+use sim_model::model::limits::{SHARE_MAX, TX_RATE_MAX_MILLI};
 use sim_model::model::{ClassModel, EconomyModel, Policy};
 use sim_model::net::params::LatencyTable;
 use sim_model::rollup::bridge::params::PolicyPlan;
@@ -23,13 +21,16 @@ use std::collections::BTreeMap;
 const CLASSES_MAX: usize = 8;
 
 /// Users who are alike.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ClassSpec {
-    /// Name shown in reports; unique, and not "users". Default: "class 1" and so on.
+    /// Name shown in reports; unique, and not "users". Default: "class 1" and so on, and the strategy in words in a fleet's own economy.
     pub name: Option<String>,
-    /// The actions that they consider. Allowed: from 0. Default: "10 tx/s".
+    /// The actions that they consider. Allowed: from 0. Default: "10 tx/s", and "1 tx/s" for the travellers of a fleet.
     pub rate: Option<TxRate>,
+    /// In place of `rate`, the share of the fleet's `demand` that they make up. Only in a fleet's own economy. Default: all of it under
+    /// the policy `Choice`.
+    #[key(range = "0..=1")]
+    pub share: Option<Share>,
     /// Kinds of actions with their weights. Travellers have none. Default: as `economy.demand.mix`.
     pub mix: Option<BTreeMap<String, u64>>,
     /// What an action is worth. Default: as `economy.value`.
@@ -38,28 +39,29 @@ pub struct ClassSpec {
     pub waiting: AmountSpec,
     /// Where they are, as regions with weights. Each needs a node. Default: where the nodes are.
     pub regions: Option<BTreeMap<String, u64>>,
-    /// The fleet on which their funds stay, or "main" for the L1. Default: they start as `venue.users` says, and move in an equilibrium
-    /// under the policies `Home` and `Cheapest`.
-    pub home: Option<String>,
-    /// Where they act, unless that costs more than the action is worth. Default: Cheapest.
+    /// The fleet on which their funds stay, or "main" for the L1. In a fleet's own economy, the number of a rollup, from 0. Default: they
+    /// start as `venue.users` and `shares` say, and move in an equilibrium under the policies `Home` and `Cheapest`.
+    pub home: Option<VenueRef>,
+    /// Where they act, unless that costs more than the action is worth. A fleet's own classes have `Travel` or `Choice`, act at any cost,
+    /// and have no `mix`, `value`, `waiting` or `regions`. Default: Cheapest.
     pub policy: Option<ClassPolicySpec>,
 }
 
 /// Where users act.
-#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
+#[derive(Clone, Debug, PartialEq, Keys)]
 pub enum ClassPolicySpec {
     /// Where their funds are.
     Home,
     /// Where their funds are or beyond a bridge, whichever is cheapest.
     Cheapest,
-    /// They have funds everywhere and need no bridge. Equally cheap venues are weighted as `venue.users` or `home` says.
+    /// They have funds everywhere and need no bridge. Equally cheap rollups are weighted as `venue.users`, `shares` or `home` says.
     Choice {
-        /// The extra cost that makes a venue e times less likely. Allowed: 1 wei to 1 eth. Default: "100 gwei".
-        #[serde(default)]
-        scale: Option<Price>,
+        /// The extra cost that makes a rollup e times less likely (logit choice). The smaller it is, the more strictly users take the
+        /// cheapest.
+        #[key(default = "100 gwei", range = "1 wei..=1 eth")]
+        scale: Price,
     },
-    /// They trade or move tokens across venues by a fixed strategy, like the `travellers` of a fleet.
+    /// They trade or move tokens across rollups by a fixed strategy.
     Travel(TravelSpec),
 }
 
@@ -90,6 +92,7 @@ pub(super) fn resolve(
             ));
         }
         let [value, waiting] = amounts(&keys, [spec.value, spec.waiting], [plain.value, plain.waiting])?;
+        let travelling = classes.iter().filter_map(|class| class.policy.travellers()).count() as u32;
         classes.push(ClassModel {
             name,
             rate_milli_tps: context.between(
@@ -100,7 +103,10 @@ pub(super) fn resolve(
             )?,
             mix: match (&spec.policy, &spec.mix) {
                 (Some(ClassPolicySpec::Travel(_)), None) => vec![(TxKind::Swap, 1)],
-                (Some(ClassPolicySpec::Travel(_)), Some(_)) => return Err(context.error(&keys.path("mix"), "travellers only swap and bridge").help("leave it out")),
+                (Some(ClassPolicySpec::Travel(_)), Some(_)) => {
+let error = context.error(&keys.path("mix"), "travellers only swap and bridge");
+return Err(error.help("leave it out"));
+}
                 (_, None) => plain.mix.clone(),
                 (_, mix) => partial_mix(&keys, mix.as_ref(), demand)?,
             },
@@ -115,15 +121,8 @@ pub(super) fn resolve(
             policy: match spec.policy {
                 None | Some(ClassPolicySpec::Cheapest) => Policy::Cheapest,
                 Some(ClassPolicySpec::Home) => Policy::Home,
- Some(ClassPolicySpec::Travel(_)) => Policy::Travel(classes.iter().filter_map(|class| class.policy.travellers()).count() as u32),
-                Some(ClassPolicySpec::Choice { scale }) => Policy::Choice {
-                    scale_wei: context.between(
-                        &keys.path("policy.scale"),
-                        scale.map_or(100 * super::GWEI, |scale| scale.0),
-                        (1, PRICE_MAX_WEI),
-                        Price,
-                    )?,
-                },
+                Some(ClassPolicySpec::Travel(_)) => Policy::Travel(travelling),
+                Some(ClassPolicySpec::Choice { scale }) => Policy::Choice { scale_wei: scale.0 },
             },
         });
     }

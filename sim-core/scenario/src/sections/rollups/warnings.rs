@@ -53,7 +53,7 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
         context.warn(&format!("rollups.{index}.fees"), message);
     }
     if !fleet.takes_tips() {
-        for field in ["tip", "market.searchers.tip"] {
+        for field in ["tip", "economy.market.searchers.tip"] {
             idle(field, "a tip buys nothing unless the order is `PriorityFee`, so nobody offers one");
         }
     }
@@ -75,10 +75,10 @@ fn idle_keys(context: &Context<'_>, index: usize, fleet: &FleetModel) {
     if fleet.demand.mix.iter().all(|(kind, _)| *kind != TxKind::Swap) {
         let is_free = |kind: &BridgeKind| matches!(kind, BridgeKind::Interop | BridgeKind::VerifiedInterop);
         if fleet.travellers.is_empty() {
-            idle("costs.worth_eth", "nobody swaps or pays for a bridge");
+            idle("economy.worth_eth", "nobody swaps or pays for a bridge");
         } else if fleet.bridges.iter().all(|bridge| is_free(&bridge.kind)) {
             let why = "only travellers' swaps need it, because interop has no fee";
-            if_minor(context, &format!("rollups.{index}.costs.worth_eth"), why);
+            if_minor(context, &format!("rollups.{index}.economy.worth_eth"), why);
         }
     }
 }
@@ -163,7 +163,7 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
             // Rollups that verify each other execute each other's blocks even without transfers.
             if !fleet.travellers.iter().any(crossed) && bridge.kind != BridgeKind::VerifiedInterop {
                 let why = format!("no traveller uses the bridge `{}`", bridge.name);
-                let path = format!("rollups.{index}.bridges.{number}");
+                let path = format!("rollups.{index}.economy.bridges.{number}");
                 // Relayers take their nodes in turn, so unused ones still move those of later bridges.
                 let has_relayers = |kind: &BridgeKind| matches!(kind, BridgeKind::Intents { .. });
                 if has_relayers(&bridge.kind)
