@@ -6,6 +6,7 @@
 
 use super::estimate::{load_factor, people, views};
 use super::resolve::Context;
+use super::sections::economy::own::class_of_travellers;
 use super::sections::rollups::shortest_interval_ns;
 use super::sections::workload::KINDS;
 use super::warnings::WarningKind;
@@ -64,7 +65,9 @@ pub(super) fn look_over(context: &Context<'_>, model: &Model) {
         one.blocks(shortest_interval_ns(&model.nodes, fleet));
         one.fees();
         one.market();
-        one.bridges(|number| format!("travellers.{number}.policy"));
+        one.bridges(|number| {
+            format!("economy.classes.{}.policy", class_of_travellers(context, index, number))
+        });
     }
     if let Some(economy) = model.economy.as_ref().filter(|economy| !economy.travellers.is_empty()) {
         let fleet = &economy.as_fleet(&model.venues());
@@ -342,8 +345,8 @@ impl FleetCheck<'_> {
     }
 
     fn warn(&self, field: &str, message: String) {
-        let is_common = self.fleet.venue.is_some() && field.starts_with("market.");
-        self.context.warn(&if is_common { format!("economy.{field}") } else { self.path(field) }, message);
+        let is_common = self.fleet.venue.is_some() && field.starts_with("economy.");
+        self.context.warn(&if is_common { field.to_owned() } else { self.path(field) }, message);
     }
 
     /// Warns of what never gets into a block, if one begins every `interval_ns`.
@@ -427,14 +430,14 @@ impl FleetCheck<'_> {
                 "reference prices move every {}, but the run ends at {span}: they never change; shorten the step",
                 Duration(market.step_ns)
             );
-            self.warn("market.step", message);
+            self.warn("economy.market.step", message);
         }
         if let Some(providers) = market.providers.filter(|providers| providers.window_ns >= self.span_ns) {
             let message = format!(
                 "providers decide after {}, and the run ends at {span}: none ever does; shorten it, or run longer",
                 Duration(providers.window_ns)
             );
-            self.warn("market.providers.window", message);
+            self.warn("economy.market.providers.window", message);
         }
     }
 

@@ -242,13 +242,13 @@ metrics! {
         .means("part of `action_cost_gwei`: the L1's fees for batches, shared equally among their transactions")
         .reads_rollups(|rollups| rollups.cost.data);
     ACTION_SLIPPAGE_COST_GWEI = level(Gwei, "slippage cost per action").better(Less).key().needs(Worth)
-        .means("part of `action_cost_gwei`: pool fees and slippage; needs `costs.worth_eth` or `market.worth_eth`")
+        .means("part of `action_cost_gwei`: pool fees and slippage; needs `economy.worth_eth`")
         .reads_rollups(|rollups| rollups.cost.slippage);
     ACTION_BRIDGE_COST_GWEI = level(Gwei, "bridge fee per action").better(Less).key().needs(Rollups)
-        .means("part of `action_cost_gwei`: bridge fees; needs `costs.worth_eth` or `market.worth_eth`")
+        .means("part of `action_cost_gwei`: bridge fees; needs `economy.worth_eth`")
         .reads_rollups(|rollups| rollups.cost.bridge);
     ACTION_WAITING_COST_GWEI = level(Gwei, "waiting cost per action").better(Less).key().needs(Rollups)
-        .means("part of `action_cost_gwei`: the time until confirmation, or of the journey, at the rate `costs.waiting`")
+        .means("part of `action_cost_gwei`: the time until confirmation, or of the journey, at the rate `economy.waiting`")
         .reads_rollups(|rollups| rollups.cost.waiting);
     FOLLOWER_LINK_UTILISATION = utilisation("utilisation of the busiest link to followers").key().needs(Followers)
         .means("share of the measured time that rollup blocks occupy on the busiest downlink of a follower or uplink of a sequencer")

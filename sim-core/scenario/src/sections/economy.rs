@@ -31,9 +31,9 @@ use crate::warnings::{has_written, if_minor, if_written};
 use schemars::JsonSchema;
 use serde::de;
 use sim_model::keys::group::{GroupBuilder, choice, flag, list, names, quantity, real, text};
-use sim_model::keys::{Keys, Settings};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, Price, Real, Share, TxRate};
+use sim_model::keys::{Keys, Settings};
 use sim_model::model::limits::PRICE_MAX_WEI;
 use sim_model::model::venues::venue_floor_wei;
 use sim_model::model::{
@@ -328,7 +328,8 @@ fn join(
         };
         match specs.get(member.at).and_then(|RollupsSpec::Fleet(fleet)| fleet.economy.pools) {
             None => keys.pools(spec.pools, &mut demand)?,
-            pools => SectionResolver { context, section: &format!("rollups.{}.economy", member.at) }.pools(pools, &mut demand)?,
+            pools => SectionResolver { context, section: &format!("rollups.{}.economy", member.at) }
+                .pools(pools, &mut demand)?,
         }
         let pool_fee_bp = keys.pool_fee(spec.pool_fee, &mut demand)?;
         let appeal_ppm = member.spec.appeal.map(|appeal| appeal.0);
@@ -443,12 +444,7 @@ fn amounts(
                 (least_wei, PRICE_MAX_WEI),
                 Price,
             )?,
-            p90_ppm: keys.context.between(
-                &path("p90"),
-                p90_ppm,
-                (least_p90_ppm, 100 * WHOLE_PPM),
-                Factor,
-            )?,
+            p90_ppm: keys.context.between(&path("p90"), p90_ppm, (least_p90_ppm, 100 * WHOLE_PPM), Factor)?,
         })
     };
     Ok([amount(0, "value", 1, 1_500_000)?, amount(1, "waiting", 0, WHOLE_PPM)?])
@@ -673,7 +669,7 @@ pub(crate) fn written(model: &Model) -> Option<Node> {
         .maybe("located", (!economy.located.is_empty()).then(|| names(located)))
         .with("bridges", list(economy.bridges.iter().map(|bridge| bridging::written(bridge, name)).collect()))
         .with("market", market.node())
-.maybe("pools", l1_pools.map(markets::written_pools))
+        .maybe("pools", l1_pools.map(markets::written_pools))
         .with("equilibrium", economy.equilibrium.map_or_else(|| choice("Off"), solve))
         .maybe("closing", economy.equilibrium.and_then(|solved| solved.closing).map(flag))
         .maybe("fit_appeal", model.fits_appeal().then(|| flag(true)))

@@ -138,7 +138,11 @@ impl SectionResolver<'_> {
     }
 
     /// The pools' fee in basis points, unless it is the default.
-    pub(super) fn pool_fee(&self, fee: Option<Share>, demand: &mut UsersPlan) -> Result<Option<u16>, ScenarioError> {
+    pub(super) fn pool_fee(
+        &self,
+        fee: Option<Share>,
+        demand: &mut UsersPlan,
+    ) -> Result<Option<u16>, ScenarioError> {
         let Some(Share(ppm)) = fee else { return Ok(None) };
         let refuse = |problem: &str| Err(self.context.error(&self.path("pool_fee"), problem));
         if !ppm.is_multiple_of(100) {
@@ -202,8 +206,10 @@ impl SectionResolver<'_> {
         if !has_swaps(demand) {
             return Err(context.error(&self.path("market"), NO_SWAPS));
         }
-        let searchers = spec.searchers.map_or(Ok(0), |spec| self.watchers("searchers", spec.count, 0, rollups))?;
-        let providers = spec.providers.map_or(Ok(0), |spec| self.watchers("providers", spec.count, 1, rollups))?;
+        let searchers =
+            spec.searchers.map_or(Ok(0), |spec| self.watchers("searchers", spec.count, 0, rollups))?;
+        let providers =
+            spec.providers.map_or(Ok(0), |spec| self.watchers("providers", spec.count, 1, rollups))?;
         if spec.searchers.is_some() && demand.instances > 4 {
             let problem = format!(
                 "searchers go around the ring of all pools: {} are more than 4, and each takes a fee",
@@ -232,7 +238,9 @@ impl SectionResolver<'_> {
                 window_ns: window.0,
                 margin_ppm: margin.0,
             }),
-            providers: spec.providers.map(|spec| ProvidersPlan { window_ns: spec.window.0, leave_ppb: spec.leave.0 * PPB }),
+            providers: spec
+                .providers
+                .map(|spec| ProvidersPlan { window_ns: spec.window.0, leave_ppb: spec.leave.0 * PPB }),
         })
     }
 

@@ -302,7 +302,8 @@ impl SectionResolver<'_> {
         demand.keys.max_fee.get_or_insert(max_fee);
         if demand.application.is_none() {
             let mut policies = spec.economy.classes.iter().map(|class| &class.policy);
-let has_swaps = spec.trades() || policies.any(|policy| matches!(policy, Some(ClassPolicySpec::Travel(_))));
+            let has_swaps =
+                spec.trades() || policies.any(|policy| matches!(policy, Some(ClassPolicySpec::Travel(_))));
             demand.mix.get_or_insert_with(|| default_mix(has_swaps));
         }
         let liquidity = self.liquidity(spec, &demand, count)?;

@@ -49,7 +49,8 @@ fn without_market(old: &OldKey<'_>) -> Option<Rewritten> {
     let fields = old.scenario.find(old.path).filter(|_| old.value.value == TreeValue::Null)?.entries();
     let paths: Vec<String> = fields.iter().map(|field| format!("{}.{}", old.path, field.key)).collect();
     let has_moved = paths.iter().any(|path| MOVED.iter().any(|(moved, _)| moved == path));
-    has_moved.then(|| paths.into_iter().fold(Rewritten::default(), |all, path| all.and(path, old.value.clone())))
+    has_moved
+        .then(|| paths.into_iter().fold(Rewritten::default(), |all, path| all.and(path, old.value.clone())))
 }
 
 /// A bridge of the scenario's economy was a group, and its choice was the field `kind`.

@@ -88,7 +88,7 @@ pub(super) fn first(seen: &Observed, state: &State, flows: &Flows) -> Option<Str
             / terms.menu.worth_wei
             / f64::from(terms.common().demand.instances);
         (owed > inventory_ppb as f64 / 1e9).then(|| {
-            format!("relayers would run out before they are repaid, unless they hold {owed:.6} (`economy.bridges.{number}.kind.inventory`)")
+            format!("relayers would run out before they are repaid, unless they hold {owed:.6} (`economy.bridges.{number}.inventory`)")
         })
     };
     let gas_per_slot = (0..terms.venues.len()).map(|at| posted(at).gas).sum::<f64>() * terms.l1.slot_s;

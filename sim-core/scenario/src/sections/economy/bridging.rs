@@ -27,9 +27,13 @@ pub(super) fn resolve(
     for (index, spec) in specs.iter().enumerate() {
         let keys = SectionResolver { context, section: &format!("economy.bridges.{index}") };
         let named = |name: &VenueRef| venue_named(context, &keys.path("between"), name, members);
-        let between = spec.keys().between.as_ref().map(|names| names.iter().map(named).collect()).transpose()?;
+        let between =
+            spec.keys().between.as_ref().map(|names| names.iter().map(named).collect()).transpose()?;
         let skips_l1 = rollups.len() < members.len() && matches!(spec, BridgeSpec::Interop { .. });
-        let bridge = VenueBridge { between: between.or_else(|| skips_l1.then(|| rollups.clone())), ..between_all(spec) };
+        let bridge = VenueBridge {
+            between: between.or_else(|| skips_l1.then(|| rollups.clone())),
+            ..between_all(spec)
+        };
         bridge.kind.iter().try_for_each(|kind| bridges::check_fee(&keys, kind))?;
         let name = bridge.name_at(index);
         if resolved.iter().enumerate().any(|(at, other)| other.name_at(at) == name) {

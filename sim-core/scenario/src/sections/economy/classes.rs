@@ -7,9 +7,9 @@ use crate::resolve::Context;
 use crate::sections::rollups::SectionResolver;
 use crate::sections::workload::{self, UsersSpec};
 use sim_model::keys::group::{GroupBuilder, choice, names, quantity, text, whole};
-use sim_model::keys::{Keys, thousands};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Price, Share, TxRate};
+use sim_model::keys::{Keys, thousands};
 use sim_model::model::limits::{SHARE_MAX, TX_RATE_MAX_MILLI};
 use sim_model::model::{ClassModel, EconomyModel, Policy};
 use sim_model::net::params::LatencyTable;
@@ -104,9 +104,9 @@ pub(super) fn resolve(
             mix: match (&spec.policy, &spec.mix) {
                 (Some(ClassPolicySpec::Travel(_)), None) => vec![(TxKind::Swap, 1)],
                 (Some(ClassPolicySpec::Travel(_)), Some(_)) => {
-let error = context.error(&keys.path("mix"), "travellers only swap and bridge");
-return Err(error.help("leave it out"));
-}
+                    let error = context.error(&keys.path("mix"), "travellers only swap and bridge");
+                    return Err(error.help("leave it out"));
+                }
                 (_, None) => plain.mix.clone(),
                 (_, mix) => partial_mix(&keys, mix.as_ref(), demand)?,
             },

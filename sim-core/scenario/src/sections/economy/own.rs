@@ -37,20 +37,27 @@ pub(in crate::sections) fn resolve(
 ) -> Result<(), ScenarioError> {
     keys.pools(spec.pools, &mut fleet.demand)?;
     let rollups = Rollups { count: fleet.count, nodes, base_fee_wei: fleet.rules.base_fee_min_wei };
-    let market = spec.market.as_ref().map(|market| keys.market(market, spec.worth_eth, &mut fleet.demand, rollups));
+    let market =
+        spec.market.as_ref().map(|market| keys.market(market, spec.worth_eth, &mut fleet.demand, rollups));
     fleet.market = market.transpose()?;
     if fleet.worth_milli_eth().is_none() {
         fleet.worth_milli_eth = spec.worth_eth.map(markets::milli_eth);
     }
     fleet.pool_fee_bp = keys.pool_fee(spec.pool_fee, &mut fleet.demand)?;
-    fleet.arbitrageur_regions = keys.arbitrageur_regions(&spec.arbitrageur_regions, &fleet.demand, latency)?;
+    fleet.arbitrageur_regions =
+        keys.arbitrageur_regions(&spec.arbitrageur_regions, &fleet.demand, latency)?;
     fleet.waiting_wei_per_s = spec.waiting.median.map_or(0, |price| price.0);
     add_bridges(keys, spec, fleet)?;
     add_classes(keys, &spec.classes, fleet)
 }
 
 /// The rollup that the key `field` gives.
-fn rollup(keys: &SectionResolver<'_>, field: &str, given: &VenueRef, count: u32) -> Result<u32, ScenarioError> {
+fn rollup(
+    keys: &SectionResolver<'_>,
+    field: &str,
+    given: &VenueRef,
+    count: u32,
+) -> Result<u32, ScenarioError> {
     let name = match given {
         VenueRef::Number(number) if *number < u64::from(count) => return Ok(*number as u32),
         VenueRef::Number(number) => thousands(*number),
@@ -75,7 +82,11 @@ fn between(keys: &SectionResolver<'_>, given: &[VenueRef], count: u32) -> Result
     Ok(between.into_iter().collect())
 }
 
-fn add_bridges(keys: &SectionResolver<'_>, spec: &EconomySpec, fleet: &mut FleetModel) -> Result<(), ScenarioError> {
+fn add_bridges(
+    keys: &SectionResolver<'_>,
+    spec: &EconomySpec,
+    fleet: &mut FleetModel,
+) -> Result<(), ScenarioError> {
     let (context, specs) = (keys.context, spec.bridges.as_deref().unwrap_or_default());
     context.at_most(&keys.path("bridges"), specs.len(), limits::BRIDGES_MAX, "bridges")?;
     if !specs.is_empty() && fleet.count < 2 {
@@ -85,13 +96,19 @@ fn add_bridges(keys: &SectionResolver<'_>, spec: &EconomySpec, fleet: &mut Fleet
     }
     for (index, spec) in specs.iter().enumerate() {
         let keys = SectionResolver { context, section: &keys.path(&format!("bridges.{index}")) };
-        let between = spec.keys().between.as_ref().map(|given| between(&keys, given, fleet.count)).transpose()?;
+        let between =
+            spec.keys().between.as_ref().map(|given| between(&keys, given, fleet.count)).transpose()?;
         let bridge = bridging::between_all(spec);
         let (name, kind) = (bridge.name_at(index), bridge.effective_kind());
         bridges::check_fee(&keys, &kind)?;
         if kind == BridgeKind::VerifiedInterop {
             let connected = between.as_ref().map_or(fleet.count as usize, Vec::len);
-            context.at_most(&keys.path("verify"), connected, VERIFIED_MAX, "rollups that verify each other")?;
+            context.at_most(
+                &keys.path("verify"),
+                connected,
+                VERIFIED_MAX,
+                "rollups that verify each other",
+            )?;
         }
         if let Some(problem) = bridges::obstacle(&kind, Some(fleet)) {
             return Err(context.error(keys.section, problem));
@@ -104,7 +121,11 @@ fn add_bridges(keys: &SectionResolver<'_>, spec: &EconomySpec, fleet: &mut Fleet
     Ok(())
 }
 
-fn add_classes(keys: &SectionResolver<'_>, specs: &[ClassSpec], fleet: &mut FleetModel) -> Result<(), ScenarioError> {
+fn add_classes(
+    keys: &SectionResolver<'_>,
+    specs: &[ClassSpec],
+    fleet: &mut FleetModel,
+) -> Result<(), ScenarioError> {
     let (context, path) = (keys.context, keys.path("classes"));
     let (mut plain_milli_tps, mut choosers) = (fleet.demand.rate_milli_tps, None);
     for (index, spec) in specs.iter().enumerate() {
@@ -121,12 +142,16 @@ fn add_classes(keys: &SectionResolver<'_>, specs: &[ClassSpec], fleet: &mut Flee
                 fleet.travellers.push(travellers);
             }
             Some(ClassPolicySpec::Choice { scale }) if choosers.is_none() => {
-                keys.refuse_written(&["name", "rate", "home"], "users who choose are a `share` of the fleet's `demand`")?;
+                keys.refuse_written(
+                    &["name", "rate", "home"],
+                    "users who choose are a `share` of the fleet's `demand`",
+                )?;
                 let share_ppm = spec.share.map_or(WHOLE_PPM, |share| share.0);
                 choosers = Some((keys.section.to_owned(), ChoicePlan { share_ppm, scale_wei: scale.0 }));
             }
             _ => {
-                let problem = "the classes of a fleet have the policy `Travel`, and one of them may have `Choice`";
+                let problem =
+                    "the classes of a fleet have the policy `Travel`, and one of them may have `Choice`";
                 return Err(context.error(&keys.path("policy"), problem));
             }
         }
@@ -195,7 +220,8 @@ fn travellers(
 
 fn obstacle_to_choice(fleet: &FleetModel) -> Option<String> {
     let has_slippage = markets::has_swaps(&fleet.demand) && fleet.liquidity.is_some();
-    let has_moving_depth = fleet.demand.trade.is_some_and(|trade| !trade.pools.is_constant() || trade.providers > 0);
+    let has_moving_depth =
+        fleet.demand.trade.is_some_and(|trade| !trade.pools.is_constant() || trade.providers > 0);
     if fleet.count > CHOICES_MAX {
         Some(format!("users choose among at most {CHOICES_MAX} rollups, and there are {}", fleet.count))
     } else if has_slippage && fleet.worth_milli_eth().is_none() {

@@ -55,7 +55,8 @@ fn refuse(keys: &SectionResolver<'_>, spec: &EconomySpec, scope: &Scope) -> Resu
         [("bridges", bridges, scope.of_bridges), ("classes", spec.classes.len(), scope.of_classes)]
     {
         for index in 0..length {
-            let item = SectionResolver { context: keys.context, section: &keys.path(&format!("{list}.{index}")) };
+            let item =
+                SectionResolver { context: keys.context, section: &keys.path(&format!("{list}.{index}")) };
             item.refuse_written(fields, scope.problem)?;
         }
     }
@@ -66,7 +67,11 @@ pub(super) fn check_scenario(keys: &SectionResolver<'_>, spec: &EconomySpec) -> 
     refuse(keys, spec, &FLEET)
 }
 
-pub(super) fn check_fleet(keys: &SectionResolver<'_>, spec: &EconomySpec, is_venue: bool) -> Result<(), ScenarioError> {
+pub(super) fn check_fleet(
+    keys: &SectionResolver<'_>,
+    spec: &EconomySpec,
+    is_venue: bool,
+) -> Result<(), ScenarioError> {
     keys.refuse_written(&["demand"], "a fleet's `demand` stands beside its `economy`")?;
     for key in EconomySpec::table().names.iter().filter(|key| is_venue && **key != "pools") {
         let problem = format!("a fleet without `demand` is a venue of the economy: see `economy.{key}`");

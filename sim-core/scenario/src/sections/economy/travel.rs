@@ -138,8 +138,12 @@ fn strategy(
         StrategySpec::Together(SplitKeys { chains, hop_cost_ppb }) => {
             PolicyPlan::Together { chains: chains as u32, hop_cost_ppb }
         }
-        StrategySpec::Bridge(CrossingKeys { bridge, back }) => PolicyPlan::Bridge { bridge: named(bridge)?, back },
-        StrategySpec::Remote(CrossingKeys { bridge, back }) => PolicyPlan::Remote { bridge: named(bridge)?, back },
+        StrategySpec::Bridge(CrossingKeys { bridge, back }) => {
+            PolicyPlan::Bridge { bridge: named(bridge)?, back }
+        }
+        StrategySpec::Remote(CrossingKeys { bridge, back }) => {
+            PolicyPlan::Remote { bridge: named(bridge)?, back }
+        }
         StrategySpec::Move { bridge } => PolicyPlan::Move { bridge: named(bridge)? },
     })
 }
@@ -270,7 +274,9 @@ pub(super) fn written(
         PolicyPlan::Route { chains, back, hop_cost_ppb, .. } => {
             split(fields, chains, hop_cost_ppb).with("back", flag(back)).choice("Route")
         }
-        PolicyPlan::Together { chains, hop_cost_ppb } => split(fields, chains, hop_cost_ppb).choice("Together"),
+        PolicyPlan::Together { chains, hop_cost_ppb } => {
+            split(fields, chains, hop_cost_ppb).choice("Together")
+        }
         PolicyPlan::Bridge { back, .. } => fields.with("back", flag(back)).choice("Bridge"),
         PolicyPlan::Remote { back, .. } => fields.with("back", flag(back)).choice("Remote"),
         PolicyPlan::Move { .. } => fields.choice("Move"),

@@ -50,8 +50,12 @@ pub(super) fn changed(old: &OldKey<'_>, item: &str, keys: &[&str]) -> Option<Rew
     if !CHANGED.contains(first) {
         return None;
     }
+    let mut fields = written_fields(old, item).unwrap_or_else(|| old.node(TreeValue::Map(Vec::new())));
     match keys {
-        ["travellers", class] => return Some(Rewritten::to(path(&format!("classes.{class}")), travellers(old.value))),
+        // One more kind of travellers would take the place of the users who choose.
+        ["travellers", class] if fields.get("choice").is_none() => {
+            return Some(Rewritten::to(path(&format!("classes.{class}")), travellers(old.value)));
+        }
         ["travellers", class, "policy"] if !is_set(old.value) => {
             return Some(Rewritten::to(path(&format!("classes.{class}.policy.strategy")), local(old.value)));
         }
@@ -61,7 +65,6 @@ pub(super) fn changed(old: &OldKey<'_>, item: &str, keys: &[&str]) -> Option<Rew
         }
         _ => {}
     }
-    let mut fields = written_fields(old, item).unwrap_or_else(|| old.node(TreeValue::Map(Vec::new())));
     let (before, choosers) = (economy(&fields), fields.get("travellers").map_or(0, |list| items(list).len()));
     apply(&mut fields, &keys.join("."), old.value);
     let (after, mut rewritten) = (economy(&fields), Rewritten::default());
@@ -105,17 +108,27 @@ fn apply(fields: &mut Node, path: &str, value: &Node) {
 }
 
 /// Adds the changes that turn `before` into `after`.
-fn differences(old: &OldKey<'_>, path: &str, before: Option<&Node>, after: &Node, changes: &mut Vec<(String, Node)>) {
+fn differences(
+    old: &OldKey<'_>,
+    path: &str,
+    before: Option<&Node>,
+    after: &Node,
+    changes: &mut Vec<(String, Node)>,
+) {
     if before.is_some_and(|before| before.to_ron() == after.to_ron()) {
         return;
     }
     match (before.map(|before| &before.value), &after.value) {
-        (None | Some(TreeValue::Map(_)), TreeValue::Map(fields)) if !fields.is_empty() || before.is_some() => {
+        (None | Some(TreeValue::Map(_)), TreeValue::Map(fields))
+            if !fields.is_empty() || before.is_some() =>
+        {
             for field in fields {
                 let former = before.and_then(|before| before.get(&field.key));
                 differences(old, &format!("{path}.{}", field.key), former, &field.value, changes);
             }
-            for field in before.map_or(&[][..], Node::entries).iter().filter(|field| after.get(&field.key).is_none()) {
+            for field in
+                before.map_or(&[][..], Node::entries).iter().filter(|field| after.get(&field.key).is_none())
+            {
                 changes.push((format!("{path}.{}", field.key), old.node(TreeValue::Null)));
             }
         }
@@ -124,7 +137,9 @@ fn differences(old: &OldKey<'_>, path: &str, before: Option<&Node>, after: &Node
                 differences(old, &format!("{path}.{index}"), Some(before), after, changes);
             }
         }
-        (Some(TreeValue::Variant(former, Some(before))), TreeValue::Variant(name, Some(after))) if former == name => {
+        (Some(TreeValue::Variant(former, Some(before))), TreeValue::Variant(name, Some(after)))
+            if former == name =>
+        {
             differences(old, path, Some(before), after, changes);
         }
         _ => changes.push((path.to_owned(), after.clone())),
@@ -134,9 +149,11 @@ fn differences(old: &OldKey<'_>, path: &str, before: Option<&Node>, after: &Node
 /// The `economy` of a fleet with these fields.
 fn economy(fields: &Node) -> Node {
     let (mut fields, mut economy) = (fields.clone(), Node::new(TreeValue::Map(Vec::new()), fields.span));
-    let mut add = |path: &str, value: Option<Node>| value.into_iter().for_each(|value| put(&mut economy, path, value));
+    let mut add =
+        |path: &str, value: Option<Node>| value.into_iter().for_each(|value| put(&mut economy, path, value));
     let (mut costs, mut market) = (take(&mut fields, "costs"), take(&mut fields, "market"));
-    let [worth, waiting] = ["worth_eth", "waiting"].map(|key| costs.as_mut().and_then(|costs| take(costs, key)));
+    let [worth, waiting] =
+        ["worth_eth", "waiting"].map(|key| costs.as_mut().and_then(|costs| take(costs, key)));
     let traded_worth = market.as_mut().and_then(|market| take(market, "worth_eth"));
     if let Some(market) = &mut market {
         let (span, has) = (market.span, |key: &str| market.get(key).is_some_and(is_set));
