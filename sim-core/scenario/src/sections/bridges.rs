@@ -27,6 +27,7 @@ pub struct BridgeKeys {
 /// What every bridge with relayers has.
 #[derive(Clone, Debug, PartialEq, Keys)]
 pub struct RelayerKeys {
+    /// The keys of every bridge.
     #[key(flatten)]
     pub keys: BridgeKeys,
     /// The bridge's fee, as a share of the amount. Allowed: 0 to 1; at most 0.5 for `Intents` and in a fleet's own economy.

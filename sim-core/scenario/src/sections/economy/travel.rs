@@ -154,7 +154,7 @@ pub(super) fn travellers(
     spec: &TravelSpec,
     itinerary: &Itinerary<'_>,
 ) -> Result<TravellersPlan, ScenarioError> {
-    let (context, Itinerary { home, target, .. }) = (keys.context, *itinerary);
+    let (context, home, target) = (keys.context, itinerary.home, itinerary.target);
     let policy = strategy(keys, spec, itinerary)?;
     let bridge = policy.bridge().map(|at| &itinerary.bridges[at as usize]);
     if target.is_some() && matches!(policy, PolicyPlan::Remote { .. }) {
