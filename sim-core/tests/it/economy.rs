@@ -104,7 +104,7 @@ fn two_congested_venues_cost_the_same_and_share_the_demand_by_capacity() {
 #[test]
 fn gas_counts_as_congestion_where_it_is_paid_also_by_users_who_bridge_away() {
     let economy =
-        format!(r#"{}, bridges: [(flat: "0 wei")], equilibrium: Solve(funds: false)"#, transfers(200));
+        format!(r#"{}, bridges: [Relayed(flat: "0 wei")], equilibrium: Solve(funds: false)"#, transfers(200));
     let economy = economy.replace(r#""transfer": 1"#, r#""compute": 1"#);
     let record = run(4, &economy, &[&serving(100), r#"gas_limit: "1 Ggas", followers: 0"#], "");
     assert!(metric(&record, "bridged_share") > 0.1 && metric(&record, "block_congestion_share") > 0.9);
@@ -287,13 +287,13 @@ fn what_cannot_be_an_economy_or_an_equilibrium_is_refused_with_its_cause() {
         ("", &["venue: (users: 0.5)", "venue: (users: 0.3)"], "add up to 80 %"),
         ("", &["venue: (liquidity: 0.9)", "venue: (liquidity: 0.3)", ""], "add up to 120 %"),
         (
-            r#"bridges: [(between: ["v0", "v1"])], equilibrium: Solve()"#,
+            r#"bridges: [Relayed(between: ["v0", "v1"])], equilibrium: Solve()"#,
             &["", "", ""],
             "no bridge connects `v0` with `v2`",
         ),
-        (r#"bridges: [(between: ["v0", "v7"])]"#, &["", ""], "is called `v7`"),
+        (r#"bridges: [Relayed(between: ["v0", "v7"])]"#, &["", ""], "is called `v7`"),
         ("", &[r#"demand: (rate: "1 tx/s")"#], "has no venue"),
-        ("", &[r#"market: (arbitrageurs: 1)"#], "see `economy.market`"),
+        ("", &["economy: (market: (arbitrageurs: 1))"], "see `economy.market`"),
     ];
     for (economy, fleets, cause) in cases {
         let error =
@@ -326,7 +326,7 @@ fn liquidity_that_chases_the_fees_of_congested_venues_settles() {
     let set = [
         "economy.equilibrium=Solve(two_starts: false)",
         "rollups.0.execution.speed=0.3",
-        "economy.market.worth_eth=10000",
+        "economy.worth_eth=10000",
         // The calculation below is for rollups of equal and constant speed.
         "host=None",
     ];

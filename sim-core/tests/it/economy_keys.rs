@@ -8,7 +8,8 @@ const OWN: &str = r#"name: "a", count: 3, demand: (mix: { "swap": 1 })"#;
 
 fn load(version: u32, sections: &str, set: &[&str]) -> Result<Scenario, ScenarioError> {
     let text = format!(r#"(version: {version}, base: "ideal-ethereum", nodes: (count: 30), {sections})"#);
-    let changes = Changes { set: set.iter().map(|change| (*change).to_owned()).collect(), ..Changes::default() };
+    let changes =
+        Changes { set: set.iter().map(|change| (*change).to_owned()).collect(), ..Changes::default() };
     Scenario::parse(&text, Path::new("mine.ron"), &Library::default(), &changes)
 }
 
@@ -33,7 +34,10 @@ fn shared(keys: &str) -> String {
 #[test]
 fn the_keys_of_a_fleet_become_those_of_its_economy() {
     for (old, new) in [
-        ("pools: Concentrated(range: 0.2), pool_fee: 0.001", "pools: Concentrated(range: 0.2), pool_fee: 0.001"),
+        (
+            "pools: Concentrated(range: 0.2), pool_fee: 0.001",
+            "pools: Concentrated(range: 0.2), pool_fee: 0.001",
+        ),
         (r#"costs: (waiting: "5 gwei", worth_eth: 20)"#, r#"waiting: (median: "5 gwei"), worth_eth: 20"#),
         ("market: (worth_eth: 20)", "worth_eth: 20, market: (arbitrageurs: 1)"),
         ("market: (jumps: 2), costs: (worth_eth: 20)", "worth_eth: 20, market: (jumps: 2, cost_ppb: 10)"),
@@ -45,7 +49,11 @@ fn the_keys_of_a_fleet_become_those_of_its_economy() {
                (share: 0.1, home: 0, policy: Travel(strategy: Move(), target: 2, size: 0.01, size_p90: 2, until: "9 s", accounts: 9))]"#,
         ),
     ] {
-        assert_eq!(model(1, &own(old)).rollups, model(2, &own(&format!("economy: ({new})"))).rollups, "{old}");
+        assert_eq!(
+            model(1, &own(old)).rollups,
+            model(2, &own(&format!("economy: ({new})"))).rollups,
+            "{old}"
+        );
         assert!(load(2, &own(old), &[]).is_err(), "{old}");
     }
 }
@@ -53,7 +61,8 @@ fn the_keys_of_a_fleet_become_those_of_its_economy() {
 #[test]
 fn arbitrageurs_pay_for_gas_unless_their_cost_is_given() {
     let worth = |market: &str| {
-        let fleet = model(2, &own(&format!("economy: (worth_eth: 20, market: ({market}))"))).rollups.remove(0);
+        let fleet =
+            model(2, &own(&format!("economy: (worth_eth: 20, market: ({market}))"))).rollups.remove(0);
         (fleet.worth_milli_eth(), fleet.market.expect("a market").worth_milli_eth)
     };
     assert_eq!(worth("arbitrageurs: 1"), (Some(20_000), Some(20_000)));
@@ -68,17 +77,33 @@ fn an_arm_of_version_1_changes_a_fleet_as_it_did() {
         ("market: (cost_ppb: 5)", r#""rollups.0.market.worth_eth": 20"#, "market: (worth_eth: 20)"),
         ("market: (worth_eth: 20)", r#""rollups.a.market.cost_ppb": 5"#, "market: (cost_ppb: 5)"),
         ("market: (worth_eth: 20)", r#""rollups.0.market": None"#, ""),
-        ("market: (jumps: 2)", r#""rollups.0.costs.worth_eth": 20"#, "market: (jumps: 2), costs: (worth_eth: 20)"),
-        ("", r#""rollups.0.market.jumps": 2, "rollups.0.costs": (worth_eth: 20)"#, "market: (jumps: 2), costs: (worth_eth: 20)"),
+        (
+            "market: (jumps: 2)",
+            r#""rollups.0.costs.worth_eth": 20"#,
+            "market: (jumps: 2), costs: (worth_eth: 20)",
+        ),
+        (
+            "",
+            r#""rollups.0.market.jumps": 2, "rollups.0.costs": (worth_eth: 20)"#,
+            "market: (jumps: 2), costs: (worth_eth: 20)",
+        ),
         (travellers, r#""rollups.0.travellers.t.value": 0.01"#, r#"travellers: [(name: "t", value: 0.01)]"#),
         (travellers, r#""rollups.0.choice.scale": "2 gwei""#, &both),
         (choice, r#""rollups.0.travellers": [(name: "t")]"#, &both),
         ("", r#""rollups.0.choice": (scale: "2 gwei"), "rollups.0.travellers": [(name: "t")]"#, &both),
         (&both, r#""rollups.0.choice": None"#, travellers),
-        (&both, r#""rollups.0.choice.share": 0.5"#, r#"travellers: [(name: "t")], choice: (scale: "2 gwei", share: 0.5)"#),
+        (
+            &both,
+            r#""rollups.0.choice.share": 0.5"#,
+            r#"travellers: [(name: "t")], choice: (scale: "2 gwei", share: 0.5)"#,
+        ),
     ];
     for (base, changes, expected) in cases {
-        assert_eq!(arm(&own(base), changes).rollups, model(1, &own(expected)).rollups, "{base} with {changes}");
+        assert_eq!(
+            arm(&own(base), changes).rollups,
+            model(1, &own(expected)).rollups,
+            "{base} with {changes}"
+        );
     }
 }
 
@@ -92,7 +117,10 @@ fn the_bridges_and_the_market_of_the_scenario_keep_their_values() {
     let new = |last: &str| {
         let market = "worth_eth: 50, pools: Concentrated(), pool_fee: 0.001, market: (volatility: 1)";
         let last = format!(r#"{last}, between: ["a", "b"], flat: "1 gwei", delay: "2 s""#);
-        parts(model(2, &shared(&format!("{market}, bridges: [Relayed(), Relayed(fee: 0.01), Intents({last})]"))))
+        parts(model(
+            2,
+            &shared(&format!("{market}, bridges: [Relayed(), Relayed(fee: 0.01), Intents({last})]")),
+        ))
     };
     assert_eq!(parts(model(1, &old)), new("relayers: 2"));
     assert_eq!(parts(arm(&old, r#""economy.bridges.2.kind.relayers": 5"#)), new("relayers: 5"));
@@ -107,7 +135,10 @@ fn an_economy_refuses_the_keys_of_the_other() {
         (own(r#"economy: (demand: (rate: "1 tx/s"))"#), "rollups.0.economy.demand"),
         (own(r#"economy: (bridges: [Fast(flat: "1 gwei")])"#), "rollups.0.economy.bridges.0.flat"),
         (own("economy: (classes: [(policy: Cheapest)])"), "rollups.0.economy.classes.0.policy"),
-        (own(r#"economy: (classes: [(home: "a", policy: Travel(strategy: Local))])"#), "rollups.0.economy.classes.0.home"),
+        (
+            own(r#"economy: (classes: [(home: "a", policy: Travel(strategy: Local))])"#),
+            "rollups.0.economy.classes.0.home",
+        ),
         (shared("market: (cost_ppb: 5)"), "economy.market.cost_ppb"),
         (shared("classes: [(share: 0.5)]"), "economy.classes.0.share"),
         (venue, "rollups.0.economy.pool_fee"),

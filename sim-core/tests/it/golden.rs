@@ -102,7 +102,7 @@ golden! {
     interop_survival: [r#"economy.demand.rate="10 tx/s""#, "nodes.count=24"],
     hot_neighbours: [r#"economy.demand.rate="10 tx/s""#, "nodes.count=24"],
     newcomer: [r#"economy.demand.rate="20 tx/s""#, "nodes.count=24"],
-    one_parallel_chain_vs_n_rollups: ["rollups.0.demand.accounts=60", "rollups.0.market.volatility=0.3"],
+    one_parallel_chain_vs_n_rollups: ["rollups.0.demand.accounts=60", "rollups.0.economy.market.volatility=0.3"],
     parallel_chain_at_its_limit: [
         "run.blocks=2",
         "run.warm_up=0",

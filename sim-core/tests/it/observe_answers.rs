@@ -67,12 +67,12 @@ fn scenarios_with_travellers_and_with_markets_are_answered_by_their_own_numbers(
     let rollups = |more: &str| {
         format!(
             "run: (blocks: 6, warm_up: 1), nodes: (count: 24), chain: (slot: \"6 s\"), workload: Empty,
-             rollups: [Fleet(count: 2, sequencers: 1, liquidity: Equal, proof: Off, market: (arbitrageurs: 1),
-               demand: (rate: \"6 tx/s\", mix: {{ \"swap\": 1 }}, instances: 2, trade: (median: 0.0001)), {more})],"
+             rollups: [Fleet(count: 2, sequencers: 1, liquidity: Equal, proof: Off, economy: (market: (arbitrageurs: 1), {more}),
+               demand: (rate: \"6 tx/s\", mix: {{ \"swap\": 1 }}, instances: 2, trade: (median: 0.0001)))],"
         )
     };
     let crossing = rollups(
-        "bridges: [Interop(name: \"bridge\")], travellers: [(name: \"move\", policy: Move(), rate: \"1 tx/s\")]",
+        "bridges: [Interop(name: \"bridge\")], classes: [(name: \"move\", rate: \"1 tx/s\", policy: Travel(strategy: Move()))]",
     );
     let (_, analysis) = answer(&crossing);
     assert!(analysis.answer.base[0].starts_with("Journeys take "), "{}", analysis.answer);
@@ -153,10 +153,11 @@ fn a_block_without_a_header_matches_none() {
 fn every_figure_shows_every_run() {
     let (records, _) = answer(
         "run: (blocks: 6, warm_up: 1), nodes: (count: 24, stake: Equal), chain: (slot: \"6 s\"),
-         workload: Users(rate: \"20 tx/s\"), rollups: [Fleet(count: 2, sequencers: 1, liquidity: Equal, market: (arbitrageurs: 1),
+         workload: Users(rate: \"20 tx/s\"), rollups: [Fleet(count: 2, sequencers: 1, liquidity: Equal, economy: (market: (arbitrageurs: 1), \
+         bridges: [Intents(name: \"bridge\", inventory: 0.1, repay: \"10 s\")], \
+         classes: [(name: \"move\", rate: \"2 tx/s\", policy: Travel(strategy: Move()))]),
            demand: (rate: \"8 tx/s\", mix: { \"swap\": 1 }, instances: 2, trade: (median: 0.0001)),
-           batch: (max_delay: \"10 s\"), proof: Off, bridges: [Intents(name: \"bridge\", inventory: 0.1, repay: \"10 s\")],
-           travellers: [(name: \"move\", policy: Move(), rate: \"2 tx/s\")])],
+           batch: (max_delay: \"10 s\"), proof: Off)],
          compare: [(\"an arm\", { \"network.latency\": \"0.5x\" }), (\"three\", { \"rollups.0.count\": 3 })],",
     );
     let figures = figures::all(&records);

@@ -102,11 +102,11 @@ fn records_of_real_runs_come_back_as_they_were() {
 
 /// A fleet with all that tables have: a market, searchers, bridges, nodes that derive.
 const FLEETS: [&str; 2] = [
-    "count: 2, sequencers: 1, liquidity: Equal, derivers: 3, market: (arbitrageurs: 1), proof: Off,
-     demand: (rate: \"6 tx/s\", mix: { \"swap\": 1 }, instances: 2, trade: (median: 0.0001)), batch: (max_delay: \"10 s\"),
-     bridges: [Intents(name: \"bridge\", inventory: 0.1, repay: \"10 s\")],
-     travellers: [(name: \"move\", policy: Move(), rate: \"1 tx/s\")]",
-    "liquidity: Equal, market: (arbitrageurs: 1, worth_eth: 60, searchers: (count: 1), providers: (count: 1)),
+    "count: 2, sequencers: 1, liquidity: Equal, derivers: 3, economy: (market: (arbitrageurs: 1), \
+        bridges: [Intents(name: \"bridge\", inventory: 0.1, repay: \"10 s\")], \
+        classes: [(name: \"move\", rate: \"1 tx/s\", policy: Travel(strategy: Move()))]), proof: Off,
+     demand: (rate: \"6 tx/s\", mix: { \"swap\": 1 }, instances: 2, trade: (median: 0.0001)), batch: (max_delay: \"10 s\")",
+    "liquidity: Equal, economy: (worth_eth: 60, market: (arbitrageurs: 1, searchers: (count: 1), providers: (count: 1))),
      demand: (rate: \"6 tx/s\", mix: { \"swap\": 1 }, instances: 2, trade: (median: 0.0001)), proof: Off",
 ];
 

@@ -242,7 +242,7 @@ fn defined_rates_over_the_totals_of_rollups_leave_out_the_warm_up() {
 #[test]
 fn defined_rates_over_welfare_leave_out_the_warm_up_and_still_balance() {
     let text = r#"(version: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 24, hardware: "datacenter"), workload: Empty,
-        rollups: [Fleet(proof: Off, liquidity: Equal, market: (arbitrageurs: 1, worth_eth: 60), batch: (max_delay: "2 s"),
+        rollups: [Fleet(proof: Off, liquidity: Equal, economy: (worth_eth: 60, market: (arbitrageurs: 1)), batch: (max_delay: "2 s"),
             demand: (rate: "6 tx/s", mix: { "swap": 1 }, instances: 2, trade: (median: 0.0001)))],
         metrics: [
             (name: "sent", table: "welfare", statistic: Rate, value: "sent", filter: "party == 'people'"),

@@ -87,7 +87,7 @@ fn arbitrum_posts_three_blobs_unless_more_are_asked_for() {
 
 fn market(keys: &str) -> RunRecord {
     let text = fleet(&format!(
-        r#"{keys}, liquidity: Equal, market: (volatility: 2, step: "1 s", arbitrageurs: 4, worth_eth: 10000),
+        r#"{keys}, liquidity: Equal, economy: (worth_eth: 10000, market: (volatility: 2, step: "1 s", arbitrageurs: 4)),
         demand: (rate: "2 tx/s", mix: {{ "swap": 1 }}, instances: 4, accounts: 100, trade: (median: 0.00001, p90: 5))"#
     ));
     run_text(&text, &["run.blocks=30", "network.latency_scale=0.01"])

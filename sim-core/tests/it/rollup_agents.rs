@@ -15,7 +15,7 @@ fn parse(fleet: &str) -> Result<Model, String> {
 /// Users who trade little, and a reference price that moves 1.4 % per minute (both tokens of a pair at 40 % per day).
 fn fleet(count: u32, market: &str) -> String {
     format!(
-        "count: {count}, preset: \"op-like\", liquidity: Equal, sequencers: 2, proof: Off, market: ({market}), \
+        "count: {count}, preset: \"op-like\", liquidity: Equal, sequencers: 2, proof: Off, economy: (market: ({market})), \
          demand: (rate: \"2 tx/s\", mix: {{ \"swap\": 100 }}, instances: 3, accounts: 60, \
          trade: (median: 0.000001, p90: 2)), batch: (max_delay: \"20 s\", compression: 1)"
     )
@@ -85,14 +85,17 @@ fn a_run_continued_from_a_checkpoint_ends_as_one_that_was_not_interrupted() {
 fn mistakes_are_one_message_with_their_place() {
     let cases: [(&str, &[&str]); 6] = [
         (
-            "count: 10001, market: (step: \"1 s\")",
-            &["mine.ron:2:", "rollups.0.market.arbitrageurs", "10,001", "10,000"],
+            "count: 10001, economy: (market: (step: \"1 s\"))",
+            &["mine.ron:2:", "rollups.0.economy.market.arbitrageurs", "10,001", "10,000"],
         ),
-        ("market: (arbitrageurs: 25)", &["rollups.0.market.arbitrageurs", "25"]),
-        ("market: (volatility: 11)", &["rollups.0.market.volatility", "11"]),
-        ("market: (jump: 1.5)", &["rollups.0.market.jump", "1.5"]),
-        ("market: (step: \"1 ms\")", &["rollups.0.market.step", "1 ms"]),
-        ("market: (step: \"1 s\"), demand: (mix: { \"erc20\": 1 })", &["rollups.0.market", "nobody swaps"]),
+        ("economy: (market: (arbitrageurs: 25))", &["rollups.0.economy.market.arbitrageurs", "25"]),
+        ("economy: (market: (volatility: 11))", &["rollups.0.economy.market.volatility", "11"]),
+        ("economy: (market: (jump: 1.5))", &["rollups.0.economy.market.jump", "1.5"]),
+        ("economy: (market: (step: \"1 ms\"))", &["rollups.0.economy.market.step", "1 ms"]),
+        (
+            "economy: (market: (step: \"1 s\")), demand: (mix: { \"erc20\": 1 })",
+            &["rollups.0.economy.market", "nobody swaps"],
+        ),
     ];
     for (fleet, parts) in cases {
         let message = parse(fleet).expect_err(fleet);
@@ -101,5 +104,5 @@ fn mistakes_are_one_message_with_their_place() {
         }
     }
     // Without arbitrageurs nobody has to watch them all.
-    assert!(parse("count: 10001, market: (arbitrageurs: 0)").is_ok());
+    assert!(parse("count: 10001, economy: (market: (arbitrageurs: 0))").is_ok());
 }

@@ -166,8 +166,9 @@ fn under_amsterdam_new_state_costs_more_and_bridges_still_work() {
     };
     assert!(mint_gas("Amsterdam") > 2 * mint_gas("Osaka"));
     for bridge in ["Fast()", "Intents()"] {
-        let travellers = "travellers: [(share: 0.5, policy: Remote(), slippage: 0.5)]";
-        let record = run(5, &format!("fork: Amsterdam, count: 2, bridges: [{bridge}], {travellers}"));
+        let travellers = "classes: [(share: 0.5, policy: Travel(strategy: Remote(), slippage: 0.5))]";
+        let record =
+            run(5, &format!("fork: Amsterdam, count: 2, economy: (bridges: [{bridge}], {travellers})"));
         let paid = || record.rollups.transactions.iter().filter_map(|tx| tx.paid);
         assert!(paid().all(|paid| paid.success), "{bridge}");
         assert!(record.rollups.trips.iter().any(|trip| trip.loss.is_some()), "{bridge}");
@@ -205,7 +206,7 @@ fn the_rollup_like_mix_has_200_kgas_and_100_compressed_bytes_per_transaction() {
 fn threads_and_streaming_change_no_record() {
     let demand = r#"demand: (rate: "60 tx/s", mix: { "swap": 1, "mainnet": 1 }, trade: (median: 0.0001))"#;
     let fleet = format!(
-        r#"count: 3, liquidity: Equal, market: (arbitrageurs: 1), batch: (max_delay: "9 s"), {demand}"#
+        r#"count: 3, liquidity: Equal, economy: (market: (arbitrageurs: 1)), batch: (max_delay: "9 s"), {demand}"#
     );
     // The second is overloaded, so that transactions are sent again, dropped, or still waiting at the end.
     for more in ["", r#"gas_limit: "2 Mgas", timeout: "12 s""#] {

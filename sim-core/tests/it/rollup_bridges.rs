@@ -67,7 +67,7 @@ fn arrived(record: &RunRecord) -> Vec<&CrossingRecord> {
 
 #[test]
 fn interop_takes_the_way_to_the_other_sequencer_and_the_wait_for_its_next_block() {
-    let more = "proof: Off, bridges: [Interop()], travellers: [(policy: Move(), rate: \"2 tx/s\")]";
+    let more = "proof: Off, economy: (bridges: [Interop()], classes: [(rate: \"2 tx/s\", policy: Travel(strategy: Move()))])";
     let record = run(parse(BLOCKS, &fleet(3, more)).unwrap());
     all_accounted_for(&record);
     let crossings = arrived(&record);
@@ -90,8 +90,8 @@ fn interop_takes_the_way_to_the_other_sequencer_and_the_wait_for_its_next_block(
 
 #[test]
 fn a_fast_attestation_waits_for_its_confirmations_and_keeps_its_fee() {
-    let more = "proof: Off, bridges: [Fast(confirmations: 3, attest: \"4 s\", fee: 0.002)], \
-                travellers: [(policy: Move(), rate: \"2 tx/s\")]";
+    let more = "proof: Off, economy: (bridges: [Fast(confirmations: 3, attest: \"4 s\", fee: 0.002)], \
+        classes: [(rate: \"2 tx/s\", policy: Travel(strategy: Move()))])";
     let record = run(parse(BLOCKS, &fleet(3, more)).unwrap());
     all_accounted_for(&record);
     let crossings = arrived(&record);
@@ -120,8 +120,8 @@ fn labels(
 
 #[test]
 fn the_canonical_bridge_waits_for_the_labels_its_rollup_shows_and_then_for_the_l1() {
-    let more = "proof: On(latency: \"6 s\", window: \"20 s\"), bridges: [Canonical()], \
-                travellers: [(policy: Move(), rate: \"2 tx/s\", until: \"40 s\", deadline: \"10 min\")]";
+    let more = "proof: On(latency: \"6 s\", window: \"20 s\"), economy: (bridges: [Canonical()], \
+        classes: [(rate: \"2 tx/s\", policy: Travel(strategy: Move(), until: \"40 s\", deadline: \"10 min\"))])";
     let record = run(parse("blocks: 24, warm_up: 0", &fleet(3, more)).unwrap());
     all_accounted_for(&record);
     let crossings = arrived(&record);
@@ -143,8 +143,8 @@ fn the_canonical_bridge_waits_for_the_labels_its_rollup_shows_and_then_for_the_l
 
 #[test]
 fn a_standard_attestation_waits_for_the_finality_its_rollup_shows_and_then_as_long_as_it_says() {
-    let more = "proof: Off, bridges: [Standard(after_final: \"24 s\")], \
-                travellers: [(policy: Move(), rate: \"2 tx/s\", until: \"40 s\", deadline: \"10 min\")]";
+    let more = "proof: Off, economy: (bridges: [Standard(after_final: \"24 s\")], \
+        classes: [(rate: \"2 tx/s\", policy: Travel(strategy: Move(), until: \"40 s\", deadline: \"10 min\"))])";
     let record = run(parse("blocks: 20, warm_up: 0", &fleet(3, more)).unwrap());
     all_accounted_for(&record);
     let crossings = arrived(&record);
@@ -157,8 +157,8 @@ fn a_standard_attestation_waits_for_the_finality_its_rollup_shows_and_then_as_lo
 
 #[test]
 fn relayers_with_enough_answer_within_seconds_and_are_owed_what_they_paid_until_they_are_paid_back() {
-    let more = "proof: Off, bridges: [Intents(fee: 0.001, inventory: 0.5, repay: \"30 s\")], \
-                travellers: [(policy: Move(), rate: \"3 tx/s\", until: \"100 s\", value: 0.0001, value_p90: 2)]";
+    let more = "proof: Off, economy: (bridges: [Intents(fee: 0.001, inventory: 0.5, repay: \"30 s\")], \
+        classes: [(rate: \"3 tx/s\", policy: Travel(strategy: Move(), until: \"100 s\", size: 0.0001, size_p90: 2))])";
     let record = run(parse(BLOCKS, &fleet(3, more)).unwrap());
     all_accounted_for(&record);
     let crossings = arrived(&record);
@@ -179,9 +179,9 @@ fn relayers_with_enough_answer_within_seconds_and_are_owed_what_they_paid_until_
 
 #[test]
 fn without_inventory_orders_wait_for_repayment_and_those_it_comes_too_late_for_are_given_back() {
-    let more = "proof: Off, bridges: [Intents(fee: 0.001, inventory: 0.0002, relayers: 1, repay: \"10 s\")], \
-                travellers: [(policy: Move(), rate: \"2 tx/s\", until: \"60 s\", value: 0.0001, value_p90: 1, \
-                deadline: \"30 s\", home: 0, target: 2)]";
+    let more = "proof: Off, economy: (bridges: [Intents(fee: 0.001, inventory: 0.0002, relayers: 1, repay: \"10 s\")], \
+        classes: [(rate: \"2 tx/s\", home: 0, policy: Travel(strategy: Move(), until: \"60 s\", size: 0.0001, size_p90: 1, \
+        deadline: \"30 s\", target: 2))])";
     let record = run(parse(BLOCKS, &fleet(3, more)).unwrap());
     all_accounted_for(&record);
     let (done, none) = (count(&record, Outcome::Done), count(&record, Outcome::NoInventory));
@@ -204,8 +204,8 @@ fn a_relayer_whose_advances_are_refused_at_once_tries_them_once_per_round() {
         network: (topology: RandomRegular(degree: 2)), chain: (slot: "12 s"), workload: Empty,
         rollups: [Fleet(count: 3, preset: "op-like", liquidity: Equal, sequencers: 2, queue: 10, gas_limit: "1 Mgas", proof: Off,
             demand: (rate: "100 tx/s", mix: { "swap": 90, "erc20": 10 }, instances: 3, accounts: 60, trade: (median: 0.00001, p90: 4)),
-            batch: (max_delay: "15 s", compression: 1), bridges: [Intents(inventory: 0.5, relayers: 1, repay: "10 s")],
-            travellers: [(policy: Move(), rate: "4 tx/s", value: 0.0001, value_p90: 1, deadline: "30 s", target: 2)])])"#;
+            batch: (max_delay: "15 s", compression: 1), economy: (bridges: [Intents(inventory: 0.5, relayers: 1, repay: "10 s")],
+            classes: [(rate: "4 tx/s", policy: Travel(strategy: Move(), size: 0.0001, size_p90: 1, deadline: "30 s", target: 2))]))])"#;
     let scenario = Scenario::parse(text, Path::new("mine.ron"), &Library::default(), &Changes::default());
     let mut simulation = Simulation::of(scenario.unwrap().base).unwrap();
     // Other seeds take 18,000 to 30,000 events.
@@ -217,10 +217,13 @@ fn a_relayer_whose_advances_are_refused_at_once_tries_them_once_per_round() {
 #[test]
 fn a_route_over_equal_pools_costs_less_than_a_trade_at_home_and_a_trade_elsewhere_no_more() {
     // A constant reference price, and an arbitrageur who brings every pool back to it at no cost.
-    let travel = "rate: \"0.5 tx/s\", value: 0.002, value_p90: 1, until: \"150 s\", slippage: 0.1";
+    let travel = "size: 0.002, size_p90: 1, until: \"150 s\", slippage: 0.1";
     let more = format!(
-        "proof: Off, bridges: [Interop()], market: (volatility: 0, arbitrageurs: 1, cost_ppb: 0), travellers: [\
-         (policy: Local, {travel}), (policy: Route(chains: 4, hop_cost_ppb: 0), {travel}), (policy: Bridge(), {travel})]"
+        "proof: Off, economy: (bridges: [Interop()], \
+        market: (volatility: 0, arbitrageurs: 1, cost_ppb: 0), \
+        classes: [\
+         (rate: \"0.5 tx/s\", policy: Travel(strategy: Local, {travel})), (rate: \"0.5 tx/s\", \
+         policy: Travel(strategy: Route(chains: 4, hop_cost_ppb: 0), {travel})), (rate: \"0.5 tx/s\", policy: Travel(strategy: Bridge(), {travel}))])"
     );
     let record = run(parse(BLOCKS, &fleet(4, &more)).unwrap());
     all_accounted_for(&record);
@@ -250,7 +253,7 @@ fn a_route_over_equal_pools_costs_less_than_a_trade_at_home_and_a_trade_elsewher
 fn however_few_accounts_take_turns_every_journey_ends() {
     for accounts in [1, 12, 21] {
         let more = format!(
-            "proof: Off, travellers: [(policy: Local, rate: \"3 tx/s\", until: \"120 s\", accounts: {accounts})]"
+            "proof: Off, economy: (classes: [(rate: \"3 tx/s\", policy: Travel(strategy: Local, until: \"120 s\", accounts: {accounts}))])"
         );
         let record = run(parse(BLOCKS, &fleet(3, &more)).unwrap());
         all_accounted_for(&record);
@@ -262,11 +265,11 @@ fn however_few_accounts_take_turns_every_journey_ends() {
 
 #[test]
 fn partitions_change_nothing_and_neither_does_a_bridge_that_nobody_crosses() {
-    let more = "proof: Off, bridges: [Intents(inventory: 0.5, repay: \"10 s\")], \
-                travellers: [(policy: Bridge(), rate: \"2 tx/s\")]";
+    let more = "proof: Off, economy: (bridges: [Intents(inventory: 0.5, repay: \"10 s\")], \
+        classes: [(rate: \"2 tx/s\", policy: Travel(strategy: Bridge()))])";
     assert!(!assert_partition_invariant(parse(BLOCKS, &fleet(3, more)).unwrap()).rollups.trips.is_empty());
     let without = run(parse(BLOCKS, &fleet(3, "proof: Off")).unwrap());
-    let unused = run(parse(BLOCKS, &fleet(3, "proof: Off, bridges: [Interop()]")).unwrap());
+    let unused = run(parse(BLOCKS, &fleet(3, "proof: Off, economy: (bridges: [Interop()])")).unwrap());
     assert_eq!(without.rollups.transactions, unused.rollups.transactions);
 }
 
@@ -303,15 +306,15 @@ proptest! {
             .iter()
             .enumerate()
             .map(|(n, (policy, rate, deadline, slippage))| format!(
-                "(name: \"{n}\", policy: {policy}, rate: \"{rate} tx/s\", until: \"40 s\", deadline: \"{deadline} s\", \
-                 slippage: 0.0{slippage:02}, accounts: {})", 1 + n * 40
+                "(name: \"{n}\", rate: \"{rate} tx/s\", policy: Travel(strategy: {policy}, until: \"40 s\", deadline: \"{deadline} s\", \
+                 slippage: 0.0{slippage:02}, accounts: {}))", 1 + n * 40
             ))
             .collect();
         let preset = if arbitrum { "arbitrum-like" } else { "op-like" };
         let market = if market { "market: (volatility: 0.4, arbitrageurs: 1), " } else { "" };
         let text = format!(
-            "count: {count}, preset: \"{preset}\", liquidity: Equal, sequencers: 2, queue: {queue}, {market}\
-             proof: On(latency: \"3 s\", window: \"5 s\"), bridges: [{bridge}], travellers: [{}], \
+            "count: {count}, preset: \"{preset}\", liquidity: Equal, sequencers: 2, queue: {queue}, \
+             proof: On(latency: \"3 s\", window: \"5 s\"), economy: ({market}bridges: [{bridge}], classes: [{}]), \
              demand: (rate: \"6 tx/s\", mix: {{ \"swap\": 90, \"erc20\": 10 }}, instances: 2, accounts: 60, \
              trade: (median: 0.00001, p90: 4)), batch: (max_delay: \"10 s\", compression: 1)",
             travellers.join(", ")
@@ -331,43 +334,62 @@ proptest! {
 #[test]
 fn what_cannot_be_meant_is_refused_with_the_line_and_what_is_allowed() {
     let cases = [
-        ("bridges: [Interop(between: [0, 7])]", "there is no rollup 7; allowed: 0 to 2"),
-        ("bridges: [Interop(between: [1])]", "a bridge needs two rollups, and 1 is named"),
-        ("bridges: [Interop(between: [1, 1])]", "rollup 1 is named twice"),
-        ("bridges: [Intents(inventory: 0)]", "relayers who have nothing can advance nothing"),
-        ("bridges: [Intents(inventory: -0.5)]", "-0.5"),
-        ("bridges: [Intents(relayers: 0)]", "0 is too little"),
-        ("bridges: [Intents(fee: 0.7)]", "0.7 is too much"),
-        ("bridges: [Canonical()], proof: Off", "the canonical bridge waits for proofs, and there are none"),
-        ("bridges: [Interop(), Interop()]", "two bridges are called `interop`"),
-        ("travellers: [(policy: Move())]", "there is no bridge to cross"),
+        ("economy: (bridges: [Interop(between: [0, 7])])", "there is no rollup 7; allowed: 0 to 2"),
+        ("economy: (bridges: [Interop(between: [1])])", "a bridge needs two rollups, and 1 is named"),
+        ("economy: (bridges: [Interop(between: [1, 1])])", "rollup 1 is named twice"),
+        ("economy: (bridges: [Intents(inventory: 0)])", "0 is too little"),
+        ("economy: (bridges: [Intents(inventory: -0.5)])", "-0.5"),
+        ("economy: (bridges: [Intents(relayers: 0)])", "0 is too little"),
+        ("economy: (bridges: [Intents(fee: 0.7)])", "0.7 is too much"),
         (
-            "bridges: [Interop()], travellers: [(policy: Move(bridge: \"interopp\"))]",
+            "economy: (bridges: [Canonical()]), proof: Off",
+            "the canonical bridge waits for proofs, and there are none",
+        ),
+        ("economy: (bridges: [Interop(), Interop()])", "two bridges are called `interop`"),
+        ("economy: (classes: [(policy: Travel(strategy: Move()))])", "there is no bridge to cross"),
+        (
+            "economy: (bridges: [Interop()], classes: [(policy: Travel(strategy: Move(bridge: \"interopp\")))])",
             "there is no bridge `interopp`",
         ),
         (
-            "bridges: [Interop()], travellers: [(policy: Move(), target: 3)]",
+            "economy: (bridges: [Interop()], classes: [(policy: Travel(strategy: Move(), target: 3))])",
             "there is no rollup 3; allowed: 0 to 2",
         ),
         (
-            "bridges: [Interop()], travellers: [(policy: Move(), home: 1, target: 1)]",
+            "economy: (bridges: [Interop()], classes: [(home: 1, policy: Travel(strategy: Move(), target: 1))])",
             "they are at rollup 1 already",
         ),
         (
-            "bridges: [Interop(between: [0, 1])], travellers: [(policy: Move(), home: 0, target: 2)]",
+            "economy: (bridges: [Interop(between: [0, 1])], classes: [(home: 0, policy: Travel(strategy: Move(), target: 2))])",
             "their bridge does not lead to rollup 2",
         ),
-        ("travellers: [(deadline: \"0 s\")]", "the deadline is over when they start"),
-        ("travellers: [(deadline: \"-1 s\")]", "-1 s"),
-        ("travellers: [(value: 0)]", "0 is too little"),
         (
-            "travellers: [()], count: 100000",
+            "economy: (classes: [(policy: Travel(strategy: Local, deadline: \"0 s\"))])",
+            "is too little; allowed: 1 s",
+        ),
+        ("economy: (classes: [(policy: Travel(strategy: Local, deadline: \"-1 s\"))])", "-1 s"),
+        ("economy: (classes: [(policy: Travel(strategy: Local, size: 0))])", "0 is too little"),
+        (
+            "economy: (classes: [(policy: Travel(strategy: Local))]), count: 100000",
             "travellers are shown every rollup: 100,000 are more than 10,000",
         ),
-        ("bridges: [Interop(verify: true)], count: 101", "101 rollups that verify each other are too many"),
-        ("travellers: [(rate: \"1 tx/s\", share: 0.1)]", "both say how many start"),
-        ("travellers: [(share: 0.6), (name: \"b\", share: 0.6)]", "add up to more than 1"),
-        ("bridges: [Interop()], travellers: [(policy: Remote(), target: 1)]", "draws its target"),
+        (
+            "economy: (bridges: [Interop(verify: true)]), count: 101",
+            "101 rollups that verify each other are too many",
+        ),
+        (
+            "economy: (classes: [(rate: \"1 tx/s\", share: 0.1, policy: Travel(strategy: Local))])",
+            "both say how many start",
+        ),
+        (
+            "economy: (classes: [(share: 0.6, policy: Travel(strategy: Local)), (name: \"b\", share: 0.6, \
+        policy: Travel(strategy: Local))])",
+            "add up to more than 1",
+        ),
+        (
+            "economy: (bridges: [Interop()], classes: [(policy: Travel(strategy: Remote(), target: 1))])",
+            "draws its target",
+        ),
     ];
     for (more, expected) in cases {
         let text = if more.contains("count:") {

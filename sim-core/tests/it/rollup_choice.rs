@@ -6,7 +6,7 @@ use sim_model::kernel::math;
 use sim_model::records::record::RollupTxRecord;
 
 /// Swaps of a millionth of all liquidity, which is worth 1,000 ETH, on rollups with four fifths and one fifth of it.
-const TWO_POOLS: &str = "count: 2, followers: 0, liquidity: Given([4, 1]), costs: (worth_eth: 1000)";
+const TWO_POOLS: &str = "count: 2, followers: 0, liquidity: Given([4, 1])";
 const SWAPS: [&str; 3] = [
     r#"rollups.0.demand.mix={ "swap": 1 }"#,
     "rollups.0.demand.trade=(median: 0.000001, p90: 1)",
@@ -26,7 +26,9 @@ fn mean(record: &RunRecord, quantity: impl Fn(&RollupTxRecord) -> Option<f64>) -
 #[test]
 fn without_congestion_shares_are_the_logit_of_the_slippage() {
     for (choice, chooses) in [("", 1.0), (", share: 0.5", 0.5)] {
-        let (_, summary) = run(&format!(r#"{TWO_POOLS}, choice: (scale: "2 gwei"{choice})"#), &SWAPS);
+        let class = format!(r#"(policy: Choice(scale: "2 gwei"){choice})"#);
+        let (_, summary) =
+            run(&format!("{TWO_POOLS}, economy: (worth_eth: 1000, classes: [{class}])"), &SWAPS);
         let logit = 1.0 / (1.0 + math::exp(-SLIPPAGE_GWEI / 2.0));
         assert_near(&summary, "largest_rollup_share", chooses * logit + (1.0 - chooses) * 0.5, 0.04);
     }
@@ -36,7 +38,8 @@ fn without_congestion_shares_are_the_logit_of_the_slippage() {
 #[test]
 fn with_congestion_the_fee_of_the_deep_rollup_rises_to_the_slippage_that_it_saves() {
     let fleet = format!(
-        r#"{TWO_POOLS}, choice: (scale: "0.3 gwei"), gas_limit: "8 Mgas", base_fee: "100000 wei", fees: Eip1559(elasticity: 8, denominator: 50)"#
+        r#"{TWO_POOLS}, economy: (worth_eth: 1000, classes: [(policy: Choice(scale: "0.3 gwei"))]),
+           gas_limit: "8 Mgas", base_fee: "100000 wei", fees: Eip1559(elasticity: 8, denominator: 50)"#
     );
     let set =
         [&SWAPS[..], &[r#"rollups.0.demand.max_fee="0.01 gwei""#, "run.warm_up=3", "run.blocks=12"]].concat();
@@ -58,22 +61,25 @@ fn impatient_users_leave_a_rollup_with_a_long_queue() {
     // 90 % would go to the first, which takes twelve transfers per second.
     let fleet = |choice: &str| {
         format!(
-            r#"count: 2, shares: Given([9, 1]), gas_limit: "252000 gas", da_footprint: 0, fees: Eip1559(elasticity: 1), costs: (waiting: "100 gwei"), {choice}"#
+            r#"count: 2, shares: Given([9, 1]), gas_limit: "252000 gas", da_footprint: 0, fees: Eip1559(elasticity: 1),
+               economy: (waiting: (median: "100 gwei"), classes: [{choice}])"#
         )
     };
     let soft_ms =
         |choice: &str| run(&fleet(choice), &[]).1.metrics.metrics["soft_p95_ms"].unwrap_or(f64::INFINITY);
-    let (fixed, chosen) = (soft_ms(""), soft_ms(r#"choice: (scale: "50 gwei")"#));
+    let (fixed, chosen) = (soft_ms(""), soft_ms(r#"(policy: Choice(scale: "50 gwei"))"#));
     assert!(fixed > 20_000.0 && chosen < 5_000.0, "{fixed}, {chosen}");
 }
 
 #[test]
 fn what_users_cannot_predict_is_refused() {
-    let problem =
-        |fleet: &str| parse(&format!(r#"choice: (scale: "1 gwei"), {fleet}"#), &SWAPS).expect_err(fleet);
-    assert!(problem("count: 2, liquidity: Equal").contains("costs.worth_eth"));
-    assert!(problem("count: 257").contains("at most 256"));
-    assert!(problem(&format!("{TWO_POOLS}, pools: Concentrated()")).contains("`Constant` pools"));
+    let problem = |fleet: &str, economy: &str| {
+        parse(&format!("{fleet}, economy: (classes: [(policy: Choice())], {economy})"), &SWAPS)
+            .expect_err(fleet)
+    };
+    assert!(problem("count: 2, liquidity: Equal", "").contains("economy.worth_eth"));
+    assert!(problem("count: 257", "").contains("at most 256"));
+    assert!(problem(TWO_POOLS, "worth_eth: 1000, pools: Concentrated()").contains("`Constant` pools"));
 }
 
 #[test]

@@ -46,23 +46,21 @@ fn any_sequenced() -> impl Strategy<Value = String> {
     let market = prop_oneof![
         Just(""),
         Just("market: (volatility: 0.5, arbitrageurs: 2), "),
-        Just("market: (volatility: 0.5, worth_eth: 500, searchers: (count: 2)), "),
+        Just("worth_eth: 500, market: (volatility: 0.5, searchers: (count: 2)), "),
     ];
     let bridges = prop_oneof![
         Just(""),
-        Just("bridges: [Interop()], travellers: [(policy: Bridge(), rate: \"1 tx/s\")], "),
+        Just("bridges: [Interop()], classes: [(policy: Travel())]"),
         Just(
-            "bridges: [Intents(inventory: 0.01, repay: \"10 s\")], travellers: [(policy: Route(chains: 2), rate: \"1 tx/s\")], "
+            "bridges: [Intents(inventory: 0.01, repay: \"10 s\")], classes: [(policy: Travel(strategy: Route(chains: 2)))]"
         ),
-        Just(
-            "bridges: [Canonical()], proof: On(latency: \"2 s\", window: \"4 s\"), \
-              travellers: [(policy: Move(), rate: \"1 tx/s\")], "
-        ),
+        Just("bridges: [Canonical()], classes: [(policy: Travel(strategy: Move()))]"),
     ];
     let queue = prop_oneof![Just(0_u32), 2_u32..40];
     (preset, any_order(), liquidity, market, bridges, queue).prop_map(
         |(preset, order, liquidity, market, bridges, queue)| {
-            format!("preset: \"{preset}\", order: {order}, queue: {queue}, {liquidity}{market}{bridges}")
+let proof = if bridges.contains("Canonical") { "proof: On(latency: \"2 s\", window: \"4 s\"), " } else { "" };
+format!("preset: \"{preset}\", order: {order}, queue: {queue}, {liquidity}{proof}economy: ({market}{bridges}), ")
         },
     )
 }

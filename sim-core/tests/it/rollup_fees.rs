@@ -39,7 +39,7 @@ fn blocks(fleet: &str) -> Vec<(u64, u64)> {
 /// No transaction is refused or abandoned, and every user can pay; payments are kept.
 fn trading(rate: u32) -> String {
     format!(
-        "liquidity: Equal, market: (volatility: 0, arbitrageurs: 0), followers: 0, sequencers: 1, proof: Off, queue: 0, \
+        "liquidity: Equal, economy: (market: (volatility: 0, arbitrageurs: 0)), followers: 0, sequencers: 1, proof: Off, queue: 0, \
          timeout: \"0 s\", demand: (rate: \"{rate} tx/s\", mix: {{ \"swap\": 1 }}, instances: 3, accounts: 500, \
          max_fee: \"100000 gwei\", trade: (median: 0.00001, p90: 4))"
     )

@@ -9,7 +9,7 @@ const TEXT: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks
     nodes: (count: 12, hardware: "datacenter"), network: (topology: FullMesh), workload: Empty,
     rollups: [Fleet(count: 2, block: "500 ms", shares: Given([99, 1]), liquidity: Equal, proof: Off,
         demand: (rate: "50 tx/s", accounts: 300), batch: (max_delay: "20 s", data: Calldata("8 kB"), compression: 1),
-        bridges: [Interop()], travellers: [(policy: Move(), home: 1, target: 0, rate: "1 tx/s")])])"#;
+        economy: (bridges: [Interop()], classes: [(home: 1, rate: "1 tx/s", policy: Travel(strategy: Move(), target: 0))]))])"#;
 
 /// When the first of the transactions that a rollup executed from some time on was posted, and was final, ms.
 fn first_ms(record: &RunRecord, rollup: u32, from_ns: u64) -> [u64; 2] {
@@ -29,6 +29,6 @@ fn a_busy_rollup_waits_for_the_batch_of_a_quiet_source() {
     // RPC nodes see the same block at different times.
     assert!((0..2).all(|stage| busy[stage].abs_diff(quiet[stage]) < 500), "{busy:?} and {quiet:?}");
     // A relayer bears that risk itself.
-    let advanced = run_text(TEXT, &["rollups.0.bridges=[Intents()]"]);
+    let advanced = run_text(TEXT, &["rollups.0.economy.bridges=[Intents()]"]);
     assert!(first_ms(&advanced, 0, arrived_ns)[1] < 15_000);
 }

@@ -213,7 +213,7 @@ fn follower_lag_is_the_time_that_a_block_takes_on_the_link() {
 #[test]
 fn costs_add_up_from_the_tables() {
     let swaps = [r#"rollups.0.demand.mix={ "swap": 1 }"#, "rollups.0.demand.trade=(median: 0.00001, p90: 1)"];
-    let (record, summary) = run(r#"costs: (waiting: "1000 gwei", worth_eth: 1000)"#, &swaps);
+    let (record, summary) = run(r#"economy: (waiting: (median: "1000 gwei"), worth_eth: 1000)"#, &swaps);
     // A hundredth of an ether pays the pool's fee of 0.3 %, and next to no slippage.
     assert_near(&summary, "action_slippage_cost_gwei", 0.003 * 0.01 * 1e9, 0.02);
     assert_near(&summary, "swap_cost_share", 0.003, 0.02);
@@ -238,8 +238,9 @@ fn costs_add_up_from_the_tables() {
 
 #[test]
 fn a_journey_is_one_action_however_many_transactions_it_takes() {
-    let fleet = r#"count: 2, costs: (worth_eth: 1000), bridges: [Fast(name: "b", fee: 0.001, attest: "1 s")],
-        travellers: [(name: "t", rate: "20 tx/s", policy: Move(bridge: "b"), value: 0.00001, value_p90: 1, home: 0, target: 1)]"#;
+    let fleet = r#"count: 2, economy: (worth_eth: 1000,
+        bridges: [Fast(name: "b", fee: 0.001, attest: "1 s")],
+        classes: [(name: "t", rate: "20 tx/s", home: 0, policy: Travel(strategy: Move(bridge: "b"), size: 0.00001, size_p90: 1, target: 1))])"#;
     let (record, summary) = run(fleet, &[r#"rollups.0.demand.mix={ "transfer": 99, "swap": 1 }"#]);
     assert!(record.rollups.transactions.iter().any(|tx| tx.of_journey));
     // Half of the actions take a hundredth of an ether over the bridge.
@@ -257,7 +258,7 @@ fn the_cheapest_number_of_rollups_follows_what_waiting_costs() {
         !patient.candidates[0].is_feasible
             && patient.notes.iter().any(|note| note.to_string().starts_with("Left out"))
     );
-    let hurried = least_cost(&fleet, &[r#"rollups.0.costs.waiting="0.01 eth""#]);
+    let hurried = least_cost(&fleet, &[r#"rollups.0.economy.waiting.median="0.01 eth""#]);
     assert_eq!(hurried.winner().map(|best| best.value), Some(8), "{hurried:?}");
     assert!(hurried.notes.iter().any(|note| note.to_string().contains("end of the range")));
 }
@@ -295,7 +296,7 @@ fn a_metric_that_the_scenario_cannot_give_is_refused_before_any_run() {
     );
     assert!(problem("proven_p50 <= 4 s", &[]).contains("has no proofs"));
     let swaps = [r#"rollups.0.demand.mix={ "swap": 1 }"#, "rollups.0.demand.trade=(p90: 2)"];
-    assert!(problem("action_cost <= 100 gwei", &swaps).contains("costs.worth_eth"));
+    assert!(problem("action_cost <= 100 gwei", &swaps).contains("economy.worth_eth"));
     let error = Scenario::parse(
         r#"(version: 1, answer: "soft_p95")"#,
         Path::new("a.ron"),

@@ -13,11 +13,16 @@ fn parse(fleet: &str) -> Result<Model, String> {
     fleet_support::parse(40, fleet)
 }
 
+/// A fleet with further keys in its economy.
+fn with_economy(fleet: &str, keys: &str) -> String {
+    fleet.replace("economy: (", &format!("economy: ({keys}, "))
+}
+
 /// Users' swaps of the given share of all liquidity each, and reference prices with the given daily volatility.
 fn fleet(volatility: &str, median: &str, providers: &str) -> String {
     format!(
         "count: 2, preset: \"op-like\", liquidity: Equal, sequencers: 1, followers: 0, proof: Off, \
-         market: (volatility: {volatility}, arbitrageurs: 1, worth_eth: 1000, {providers}), \
+         economy: (worth_eth: 1000, market: (volatility: {volatility}, arbitrageurs: 1, {providers})), \
          demand: (rate: \"4 tx/s\", mix: {{ \"swap\": 100 }}, instances: 2, accounts: 60, hot_spot: Uniform, \
          trade: (median: {median}, p90: 2)), batch: (max_delay: \"20 s\", compression: 1)"
     )
@@ -66,7 +71,7 @@ fn what_traders_gain_pools_and_providers_lose() {
 #[test]
 fn providers_leave_concentrated_pools_unless_the_fees_pay_for_arbitrage() {
     let ranged = |volatility, median| {
-        run(parse(&format!("pools: Concentrated(range: 1), {}", fleet(volatility, median, TWO))).unwrap())
+        run(parse(&with_economy(&fleet(volatility, median, TWO), "pools: Concentrated(range: 1)")).unwrap())
     };
     let (fled, stayed) = (ranged("0.8", "0.00001"), ranged("0.005", "0.0003"));
     assert!(
@@ -126,10 +131,8 @@ fn what_providers_take_out_is_idle_until_it_is_brought_back() {
 
 #[test]
 fn tokens_and_ether_are_conserved_where_providers_leave_and_bridges_carry() {
-    let text = format!(
-        "{}, bridges: [Interop()], travellers: [(policy: Move(), rate: \"0.5 tx/s\")]",
-        fleet("0.8", "0.00001", TWO)
-    );
+    let travel = r#"bridges: [Interop()], classes: [(rate: "0.5 tx/s", policy: Travel(strategy: Move()))]"#;
+    let text = with_economy(&fleet("0.8", "0.00001", TWO), travel);
     let record = run(parse(&text).unwrap());
     // A run in which a unit or a wei appears or vanishes ends with an error; this shows that the check ran.
     let looked = record.rollups.conservation[0];
@@ -148,13 +151,19 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
 #[test]
 fn mistakes_are_one_message_with_their_place() {
     let cases: [(&str, &[&str]); 4] = [
-        ("market: (providers: (count: 0))", &["mine.ron:2:", "rollups.0.market.providers.count", "0"]),
         (
-            "count: 6000, market: (arbitrageurs: 0, providers: (count: 2))",
-            &["rollups.0.market.providers.count", "6,000", "10,000"],
+            "economy: (market: (providers: (count: 0)))",
+            &["mine.ron:2:", "rollups.0.economy.market.providers.count", "0"],
         ),
-        ("market: (providers: (leave: 2))", &["rollups.0.market.providers.leave", "2"]),
-        ("market: (providers: (window: \"1 ms\"))", &["rollups.0.market.providers.window", "1 ms"]),
+        (
+            "count: 6000, economy: (market: (arbitrageurs: 0, providers: (count: 2)))",
+            &["rollups.0.economy.market.providers.count", "6,000", "10,000"],
+        ),
+        ("economy: (market: (providers: (leave: 2)))", &["rollups.0.economy.market.providers.leave", "2"]),
+        (
+            "economy: (market: (providers: (window: \"1 ms\")))",
+            &["rollups.0.economy.market.providers.window", "1 ms"],
+        ),
     ];
     for (fleet, parts) in cases {
         let message = parse(fleet).expect_err(fleet);

@@ -25,7 +25,7 @@ fn parse(fleet: &str) -> Result<Model, String> {
 /// Two rollups with half of the liquidity each; users' swaps have this median, as a share of all liquidity.
 fn fleet(pools: &str, market: &str, median: &str, p90: &str) -> String {
     format!(
-        "count: 2, preset: \"op-like\", liquidity: Equal, sequencers: 1, followers: 0, proof: Off, pools: {pools}, {market} \
+        "count: 2, preset: \"op-like\", liquidity: Equal, sequencers: 1, followers: 0, proof: Off, economy: (pools: {pools}, {market}), \
          demand: (rate: \"4 tx/s\", mix: {{ \"swap\": 100 }}, instances: 3, accounts: 60, hot_spot: Uniform, \
          trade: (median: {median}, p90: {p90})), batch: (max_delay: \"20 s\", compression: 1)"
     )
@@ -74,7 +74,7 @@ fn log_price(market: &Market) -> f64 {
 
 #[test]
 fn every_swap_of_a_run_pays_what_the_reference_does_to_the_unit() {
-    let market = "market: (volatility: 0.2, arbitrageurs: 2, cost_ppb: 1),";
+    let market = "market: (volatility: 0.2, arbitrageurs: 2, cost_ppb: 1)";
     let record = run(parse(&fleet("Concentrated(range: 0.05)", market, "0.002", "4")).unwrap());
     let (all, _) = follow(&record, 8);
     assert!(all > 400, "{all}");
@@ -114,7 +114,7 @@ fn the_same_capital_in_a_range_slips_less_by_its_depth() {
 #[test]
 fn the_same_capital_in_a_range_loses_more_to_arbitrage_by_its_depth_while_prices_stay_inside() {
     let taken = |pools: &str| {
-        let market = "market: (volatility: 0.4, arbitrageurs: 1, cost_ppb: 0),";
+        let market = "market: (volatility: 0.4, arbitrageurs: 1, cost_ppb: 0)";
         let record = run(parse(&fleet(pools, market, "0.000001", "2")).unwrap());
         let market = markets::summarise(&record, &record.rollups.fleets[0]).unwrap();
         let sent = swaps(&record).into_iter().flat_map(|(place, swaps)| {
@@ -150,7 +150,7 @@ fn the_same_capital_in_a_range_loses_more_to_arbitrage_by_its_depth_while_prices
 
 #[test]
 fn where_the_range_ends_swaps_are_reverted_with_that_reason_and_the_price_stays() {
-    let market = "market: (volatility: 4, arbitrageurs: 1, cost_ppb: 1),";
+    let market = "market: (volatility: 4, arbitrageurs: 1, cost_ppb: 1)";
     let record = run(parse(&fleet("Concentrated(range: 0.02)", market, "0.002", "4")).unwrap());
     let (all, refused) = follow(&record, 3);
     let summary = markets::summarise(&record, &record.rollups.fleets[0]).unwrap();
@@ -169,7 +169,7 @@ fn where_the_range_ends_swaps_are_reverted_with_that_reason_and_the_price_stays(
 
 #[test]
 fn what_traders_gain_concentrated_pools_lose_and_tokens_are_conserved() {
-    let market = "bridges: [Interop()], market: (volatility: 2, arbitrageurs: 1, cost_ppb: 1),";
+    let market = "bridges: [Interop()], market: (volatility: 2, arbitrageurs: 1, cost_ppb: 1)";
     let record = run(parse(&fleet("Concentrated(range: 0.02)", market, "0.002", "4")).unwrap());
     let fleet = &record.rollups.fleets[0];
     let books = fleet.books.expect("there are prices outside");
@@ -208,7 +208,7 @@ fn pools_of_all_rollups_hold_the_liquidity_there_is_and_supplies_are_what_is_hel
 
 #[test]
 fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
-    let market = "market: (volatility: 0.4, arbitrageurs: 2, cost_ppb: 1),";
+    let market = "market: (volatility: 0.4, arbitrageurs: 2, cost_ppb: 1)";
     let model = |pools: &str| parse(&fleet(pools, market, "0.002", "4")).unwrap();
     let ranged = assert_partition_invariant(model("Concentrated(range: 0.05)"));
     assert_ne!(run(Model { rollups: model("Constant").rollups, ..ranged.model }).digest, ranged.digest);
@@ -216,14 +216,20 @@ fn equal_plans_give_equal_digests_in_one_two_or_three_partitions() {
 
 #[test]
 fn mistakes_are_one_message_with_their_place() {
-    let narrow = "pools: Concentrated(range: 0.05)";
+    let narrow = "economy: (pools: Concentrated(range: 0.05))";
     let cases: [(String, &[&str]); 4] = [
         (
-            "pools: Concentrated(range: 0.001)".to_owned(),
-            &["mine.ron:2:", "rollups.0.pools.range", "0.001", "0.006"],
+            "economy: (pools: Concentrated(range: 0.001))".to_owned(),
+            &["mine.ron:2:", "rollups.0.economy.pools.range", "0.001", "0.006"],
         ),
-        ("pools: Concentrated(range: 10)".to_owned(), &["rollups.0.pools.range", "10", "9"]),
-        (format!("{narrow}, demand: (mix: {{ \"erc20\": 1 }})"), &["rollups.0.pools", "nobody swaps"]),
+        (
+            "economy: (pools: Concentrated(range: 10))".to_owned(),
+            &["rollups.0.economy.pools.range", "10", "9"],
+        ),
+        (
+            format!("{narrow}, demand: (mix: {{ \"erc20\": 1 }})"),
+            &["rollups.0.economy.pools", "nobody swaps"],
+        ),
         (format!("{narrow}, demand: (instances: 1)"), &["rollups.0.demand.instances", "needs two tokens"]),
     ];
     for (fleet, parts) in cases {
@@ -232,5 +238,5 @@ fn mistakes_are_one_message_with_their_place() {
             assert!(message.contains(part), "{fleet}\n{message}\nlacks `{part}`");
         }
     }
-    assert!(parse("pools: Concentrated()").is_ok() && parse("pools: Constant").is_ok());
+    assert!(parse("economy: (pools: Concentrated())").is_ok() && parse("economy: (pools: Constant)").is_ok());
 }

@@ -17,7 +17,7 @@ fn fleet(count: u32, searchers: &str, base_fee: &str) -> String {
     format!(
         "count: {count}, preset: \"base-like\", flashblock: \"2 s\", order: FirstCome, liquidity: Equal, sequencers: 1, \
          followers: 0, proof: Off, base_fee: \"{base_fee}\", \
-         market: (volatility: 0.05, arbitrageurs: 1, worth_eth: 5, {searchers}), \
+         economy: (worth_eth: 5, market: (volatility: 0.05, arbitrageurs: 1, {searchers})), \
          demand: (rate: \"4 tx/s\", mix: {{ \"swap\": 100 }}, instances: 2, accounts: 60, hot_spot: Uniform, \
          max_fee: \"4 gwei\", trade: (median: 0.0005, p90: 5)), batch: (max_delay: \"20 s\", compression: 1)"
     )
@@ -45,7 +45,8 @@ fn probes_do_the_same_on_concentrated_pools_with_another_fee() {
 }
 
 fn assert_probes_gain_and_pay(pools: &str) {
-    let record = run(parse(&format!("pools: {pools}, {}", fleet(1, THREE, "0.02 gwei"))).unwrap());
+    let text = fleet(1, THREE, "0.02 gwei").replace("economy: (", &format!("economy: (pools: {pools}, "));
+    let record = run(parse(&text).unwrap());
     let executed: Vec<_> = probes(&record).filter(|tx| tx.fate == Fate::Included).collect();
     let traded: Vec<_> = executed.iter().filter(|tx| !tx.legs.is_empty()).collect();
     assert!(executed.len() > 200 && traded.len() > 10, "{} {}", executed.len(), traded.len());
@@ -143,23 +144,25 @@ fn arbitrageurs_who_know_the_price_of_gas_trade_less_where_it_is_dear() {
 
 #[test]
 fn mistakes_are_one_message_with_their_place() {
-    let cases: [(&str, &[&str]); 7] = [
+    let cases: [(&str, &[&str]); 6] = [
         (
-            "market: (cost_ppb: 5, worth_eth: 10)",
-            &["mine.ron:2:", "rollups.0.market.cost_ppb", "given twice", "worth_eth"],
+            "economy: (market: (cost_ppb: 5, searchers: (count: 1)))",
+            &["rollups.0.economy.market.cost_ppb", "with searchers"],
         ),
-        ("market: (cost_ppb: 5, searchers: (count: 1))", &["rollups.0.market.cost_ppb", "with searchers"]),
-        ("market: (worth_eth: 0)", &["rollups.0.market.worth_eth", "0"]),
-        ("market: (searchers: (count: 25))", &["rollups.0.market.searchers.count", "25"]),
+        ("economy: (worth_eth: 0, market: (arbitrageurs: 1))", &["rollups.0.economy.worth_eth", "0"]),
+        ("economy: (market: (searchers: (count: 25)))", &["rollups.0.economy.market.searchers.count", "25"]),
         (
-            "count: 4000, market: (searchers: (count: 3))",
-            &["rollups.0.market.searchers.count", "4,000", "10,000"],
+            "count: 4000, economy: (market: (searchers: (count: 3)))",
+            &["rollups.0.economy.market.searchers.count", "4,000", "10,000"],
         ),
         (
-            "market: (searchers: (count: 3)), demand: (instances: 5)",
+            "economy: (market: (searchers: (count: 3))), demand: (instances: 5)",
             &["rollups.0.demand.instances", "ring", "5"],
         ),
-        ("market: (searchers: (window: \"1 ms\"))", &["rollups.0.market.searchers.window", "1 ms"]),
+        (
+            "economy: (market: (searchers: (window: \"1 ms\")))",
+            &["rollups.0.economy.market.searchers.window", "1 ms"],
+        ),
     ];
     for (fleet, parts) in cases {
         let message = parse(fleet).expect_err(fleet);
@@ -167,7 +170,7 @@ fn mistakes_are_one_message_with_their_place() {
             assert!(message.contains(part), "{fleet}\n{message}\nlacks `{part}`");
         }
     }
-    assert!(parse("market: (searchers: (count: 0))").is_ok());
+    assert!(parse("economy: (market: (searchers: (count: 0)))").is_ok());
 }
 
 #[test]

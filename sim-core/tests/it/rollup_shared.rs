@@ -20,8 +20,8 @@ fn fleet(sequencing: &str, more: &str) -> String {
         "count: 4, preset: \"shared\", sequencing: {sequencing}, followers: 0, liquidity: Equal, proof: Off, \
          demand: (rate: \"8 tx/s\", mix: {{ \"swap\": 100 }}, instances: 2, accounts: 100, hot_spot: Uniform, \
          trade: (median: 0.0003, p90: 5)), batch: (max_delay: \"20 s\", compression: 1), \
-         travellers: [(policy: Together(chains: 4, hop_cost_ppb: 0), rate: \"2 tx/s\", value: 0.002, value_p90: 2, \
-         slippage: 0.002, deadline: \"20 s\", accounts: 40)]{more}"
+         economy: (classes: [(rate: \"2 tx/s\", policy: Travel(strategy: Together(chains: 4, hop_cost_ppb: 0), size: 0.002, \
+         size_p90: 2, slippage: 0.002, deadline: \"20 s\", accounts: 40))]){more}"
     )
 }
 
@@ -181,10 +181,10 @@ fn partitions_change_nothing_and_neither_does_a_checkpoint() {
 
 #[test]
 fn tokens_cross_between_rollups_of_a_shared_sequencer_from_one_tick_to_the_next() {
-    let fleet = fleet(INCLUSION, ", bridges: [Interop()]");
-    let (before, after) =
-        fleet.split_once("policy: Together(chains: 4, hop_cost_ppb: 0)").expect("it is there");
-    let record = run(parse(15, &format!("{before}policy: Move(){after}")).unwrap());
+    let fleet = fleet(INCLUSION, "")
+        .replace("economy: (", "economy: (bridges: [Interop()], ")
+        .replace("Together(chains: 4, hop_cost_ppb: 0)", "Move()");
+    let record = run(parse(15, &fleet).unwrap());
     let crossings = record.rollups.crossings.iter().filter(|crossing| crossing.arrived_ns.is_some());
     let times: Vec<u64> = crossings.map(|c| c.arrived_ns.unwrap() - c.sent_ns.unwrap()).collect();
     assert!(times.len() > 100, "{}", times.len());

@@ -170,7 +170,7 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
     use Then::{Nothing, Worse};
     let (people, rollup) = (format!("{CHAIN}, {PEOPLE}"), format!("{CHAIN}, {ROLLUP}"));
     let swaps = "workload.mix={\"swap\": 1}";
-    let market = "rollups.0.market=(step: \"1 min\")";
+    let market = "rollups.0.economy.market=(step: \"1 min\")";
     let slow = "rollups.0.proof=On(latency: \"1 h\", window: \"7 days\")";
     let cases: [(&str, &[&str], &str, &str, Then); 15] = [
         (&people, &[swaps, "chain.gas_limit=\"0.05 Mgas\""], "chain.gas_limit", "`swap` asks for", Nothing),
@@ -216,16 +216,16 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
             "the rollup stalls",
             Worse,
         ),
-        (&rollup, &[market], "rollups.0.market.step", "they never change", Worse),
+        (&rollup, &[market], "rollups.0.economy.market.step", "they never change", Worse),
         (
             &rollup,
             &[
                 "rollups.0.count=2",
                 slow,
-                "rollups.0.bridges=[Canonical()]",
-                "rollups.0.travellers=[(policy: Move())]",
+                "rollups.0.economy.bridges=[Canonical()]",
+                "rollups.0.economy.classes=[(policy: Travel(strategy: Move()))]",
             ],
-            "rollups.0.travellers.0.policy",
+            "rollups.0.economy.classes.0.policy",
             "no transfer completes",
             Worse,
         ),

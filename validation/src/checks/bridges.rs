@@ -78,8 +78,8 @@ fn relayers(effort: Effort) -> Result<Finding> {
     for lag in [10_u64, 41] {
         let until = effort.pick(90, 600);
         let fleet = format!(
-            "count: 3, proof: Off, bridges: [Intents(inventory: 1, repay: \"{lag} s\")], \
-             travellers: [(policy: Move(), rate: \"3 tx/s\", until: \"{until} s\", value_p90: 2)]"
+            "count: 3, proof: Off, economy: (bridges: [Intents(inventory: 1, repay: \"{lag} s\")], \
+        classes: [(rate: \"3 tx/s\", policy: Travel(strategy: Move(), until: \"{until} s\", size_p90: 2))])"
         );
         // All relayers are repaid before the last slot.
         let record = run("bridge-relayers", until / 12 + 8, &fleet)?;
@@ -102,8 +102,8 @@ fn relayers(effort: Effort) -> Result<Finding> {
 fn canonical(effort: Effort) -> Result<Finding> {
     let until = effort.pick(40, 200);
     let fleet = format!(
-        "count: 3, proof: On(latency: \"6 s\", window: \"20 s\"), bridges: [Canonical()], \
-         travellers: [(policy: Move(), rate: \"2 tx/s\", until: \"{until} s\", deadline: \"1 h\")]"
+        "count: 3, proof: On(latency: \"6 s\", window: \"20 s\"), economy: (bridges: [Canonical()], \
+        classes: [(rate: \"2 tx/s\", policy: Travel(strategy: Move(), until: \"{until} s\", deadline: \"1 h\"))])"
     );
     let record = run("bridge-canonical", until / 12 + 16, &fleet)?;
     let mut apart: Vec<f64> = Vec::new();
@@ -131,9 +131,10 @@ fn slippage(effort: Effort) -> Result<Finding> {
     let until = effort.pick(900, 3_000);
     for (wait, limit) in [(20_u64, 0.03), (60, 0.05)] {
         let fleet = format!(
-            "count: 3, proof: Off, bridges: [Fast(confirmations: 0, attest: \"{wait} s\")], \
-             market: (volatility: 2, arbitrageurs: 1, cost_ppb: 1), travellers: [(policy: Bridge(back: false), \
-             rate: \"3 tx/s\", until: \"{until} s\", value: 0.00001, value_p90: 1, slippage: {limit}, deadline: \"1 h\", accounts: 2000)]"
+            "count: 3, proof: Off, economy: (bridges: [Fast(confirmations: 0, attest: \"{wait} s\")], \
+        market: (volatility: 2, arbitrageurs: 1, cost_ppb: 1), \
+        classes: [(rate: \"3 tx/s\", policy: Travel(strategy: Bridge(back: false), until: \"{until} s\", size: 0.00001, \
+        size_p90: 1, slippage: {limit}, deadline: \"1 h\", accounts: 2000))])"
         );
         let record = run("bridge-slippage", until / 12 + 10, &fleet)?;
         // Users whose home is the target do not bridge.
@@ -165,11 +166,12 @@ fn conservation(effort: Effort) -> Result<Finding> {
     let kinds = ["canonical", "intents", "fast", "standard", "interop"];
     let travellers: Vec<String> = kinds
         .iter()
-        .map(|kind| format!("(name: \"{kind}\", policy: Bridge(bridge: \"{kind}\"), rate: \"0.6 tx/s\", until: \"{until} s\")"))
+        .map(|kind| format!("(name: \"{kind}\", rate: \"0.6 tx/s\", policy: Travel(strategy: Bridge(bridge: \"{kind}\"), until: \"{until} s\"))"))
         .collect();
     let fleet = format!(
-        "count: 4, proof: On(latency: \"6 s\", window: \"20 s\"), bridges: [Canonical(), Intents(inventory: 0.002, repay: \"20 s\"), \
-         Fast(), Standard(after_final: \"24 s\"), Interop()], travellers: [{}]",
+        "count: 4, proof: On(latency: \"6 s\", window: \"20 s\"), economy: (bridges: [Canonical(), Intents(inventory: 0.002, repay: \"20 s\"), \
+         Fast(), Standard(after_final: \"24 s\"), Interop()], \
+        classes: [{}])",
         travellers.join(", ")
     );
     let record = run("bridge-conservation", until / 12 + 30, &fleet)?;

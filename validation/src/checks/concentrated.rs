@@ -27,7 +27,7 @@ fn simulate(pools: &str, trades: &str, market: &str, blocks: u64) -> Result<RunR
         "(version: 1, host: None, seed: 9, run: (blocks: {blocks}, warm_up: 1), nodes: (count: 24, hardware: \"attester\"), \
          network: (topology: RandomRegular(degree: 8)), chain: (slot: \"12 s\"), workload: Empty, \
          rollups: [Fleet(count: 2, preset: \"op-like\", liquidity: Equal, sequencers: 1, followers: 0, proof: Off, \
-         pools: {pools}, {market} demand: (rate: \"4 tx/s\", mix: {{ \"swap\": 100 }}, instances: 3, accounts: 60, \
+         economy: (pools: {pools}, {market}), demand: (rate: \"4 tx/s\", mix: {{ \"swap\": 100 }}, instances: 3, accounts: 60, \
          hot_spot: Uniform, trade: ({trades})), batch: (max_delay: \"20 s\", compression: 1))])"
     );
     let path = Path::new("concentrated.ron");
@@ -52,7 +52,7 @@ fn first_slips(record: &RunRecord) -> Vec<f64> {
 fn depth(effort: Effort) -> Result<Finding> {
     const TRADES: &str = "median: 0.005, p90: 2";
     const TINY: &str = "median: 0.000001, p90: 2";
-    const MARKET: &str = "market: (volatility: 0.4, arbitrageurs: 1, cost_ppb: 0),";
+    const MARKET: &str = "market: (volatility: 0.4, arbitrageurs: 1, cost_ppb: 0)";
     let mut finding = Finding::default();
     let blocks = effort.pick(10, 25);
     let whole = first_slips(&simulate("Constant", TRADES, "", 4)?);

@@ -72,7 +72,7 @@ fn simulate(base_fee: &str, blocks: u64) -> Result<RunRecord> {
          network: (topology: RandomRegular(degree: 8)), chain: (slot: \"12 s\"), workload: Empty, \
          rollups: [Fleet(count: 1, preset: \"base-like\", block: \"2 s\", order: FirstCome, liquidity: Equal, \
          sequencers: 1, followers: 0, proof: Off, base_fee: \"{base_fee}\", \
-         market: (volatility: 0.05, arbitrageurs: 1, worth_eth: 5, searchers: (count: 3, window: \"10 s\")), \
+         economy: (worth_eth: 5, market: (volatility: 0.05, arbitrageurs: 1, searchers: (count: 3, window: \"10 s\"))), \
          demand: (rate: \"4 tx/s\", mix: {{ \"swap\": 100 }}, instances: 2, accounts: 60, hot_spot: Uniform, \
          max_fee: \"4 gwei\", trade: (median: 0.0005, p90: 5)), batch: (max_delay: \"20 s\", compression: 1))])"
     );

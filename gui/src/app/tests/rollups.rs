@@ -119,8 +119,8 @@ fn a_scenario_without_rollups_says_so() {
 fn a_trade_on_another_rollup_is_followed_over_its_bridge() {
     let text = ROLLUPS.replace(
         "batch: (max_delay",
-        r#"bridges: [Interop(name: "bridge")],
-    travellers: [(name: "trade", policy: Bridge(), rate: "1 tx/s", home: 0, target: 1, value: 0.0003, deadline: "1 min")],
+        r#"economy: (bridges: [Interop(name: "bridge")],
+        classes: [(name: "trade", rate: "1 tx/s", home: 0, policy: Travel(strategy: Bridge(), target: 1, size: 0.0003, deadline: "1 min"))]),
     batch: (max_delay"#,
     );
     let mut window = window("journey.ron", &text);

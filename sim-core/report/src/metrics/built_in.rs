@@ -261,7 +261,7 @@ metrics! {
         .means("final gas limit of a rollup divided by its block time, as the lowest mean of any fleet; see `rollups.sustain`")
         .reads_rollups(|rollups| rollups.gas_limit_per_second.into());
     LARGEST_ROLLUP_SHARE = share("share of the largest rollup").counted(ROLLUP_TRANSACTIONS_MEASURED).needs(Rollups)
-        .means("share of users' transactions that were sent to the most used rollup; see `rollups.choice`")
+        .means("share of users' transactions that were sent to the most used rollup; see the policy `Choice` of `economy.classes`")
         .reads_rollups(|rollups| rollups.largest_share.into());
     USER_INCLUDED_SHARE = share("share of transactions included").per_block(TRANSACTIONS_MEASURED).better(More).key()
         .needs(Users).figure("confirmation")

@@ -126,9 +126,10 @@ fn walk(schema: &'static Json, key: &Key, text: &Node, keys: &mut Vec<Key>) {
     } else if schema["items"]["type"] == "string" {
         add(Type::Name(r#"["@"]"#));
     } else if let Some(whole @ Node { value: TreeValue::List(items), .. }) = &key.value {
-        // A further chain can replace a list that it inherits only as a whole.
+        // A further chain can replace a list that it inherits only as a whole, and the default bridge is in no list.
         let mut key = key.clone();
-        if !key.is_set && key.path.starts_with("chains.") && key.path.contains(".chain.") {
+        let is_inherited = key.path.starts_with("chains.") && key.path.contains(".chain.");
+        if !key.is_set && (is_inherited || key.path == "economy.bridges") {
             key.setup.push(key.set_to(&whole.to_ron()));
         }
         for (index, item) in items.iter().enumerate() {

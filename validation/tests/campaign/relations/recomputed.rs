@@ -147,7 +147,10 @@ fn metrics_of_features_that_are_not_drawn_follow_from_the_tables() {
             r#"run: (blocks: 20, warm_up: 1), workload: Empty, chain: (slot: "2 s", attest_by: "1 s"),
                rollups: [Fleet(preset: "op-like", count: 2, proof: On(latency: "1 s", window: "1 s"), batch: (max_delay: "2 s"),
                demand: (rate: "2 tx/s", accounts: 20, mix: { "swap": 1 }, max_fee: "100 gwei", trade: (median: 0.00001)),
-               market: (worth_eth: 1000, searchers: (count: 1)), bridges: [Fast()], travellers: [(policy: Move(), rate: "0.5 tx/s", until: "10 s")])]"#,
+               economy: (worth_eth: 1000,
+               market: (searchers: (count: 1)),
+               bridges: [Fast()],
+               classes: [(rate: "0.5 tx/s", policy: Travel(strategy: Move(), until: "10 s"))]))]"#,
             &["swap_cost_share", "spam_share", "proven_p50_ms", "action_cost_gwei", "journey_p95_ms"],
         ),
         (
