@@ -162,10 +162,8 @@ fn the_confirmation_interval_follows_the_fixed_cost() {
     for (speed, interval_ms) in [(0.1, Some(500)), (1.0, Some(40)), (10.0, None)] {
         let (record, summary) = with_fixed_cost(speed, r#"flashblock: "10 ms""#, 20);
         assert_eq!(record.rollups.fleets[0].sustained_interval_ns, interval_ms.map(|ms| ms * 1_000_000));
-        assert_eq!(
-            summary.warnings.iter().any(|warning| warning.message.contains("although its `flashblock` is")),
-            interval_ms.is_some()
-        );
+        let slower = sim_model::records::warnings::RunWarningKind::SlowerThanPlanned;
+        assert!(summary.warnings.iter().all(|warning| warning.kind != slower), "{:?}", summary.warnings);
         let waits_ns: Vec<u64> =
             record.rollup_transactions().filter_map(|tx| Some(tx.executed_ns? - tx.received_ns?)).collect();
         let mean_ms = waits_ns.iter().sum::<u64>() as f64 / waits_ns.len() as f64 / 1e6;

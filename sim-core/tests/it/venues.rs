@@ -741,7 +741,7 @@ fn a_backlog_that_the_solver_does_not_expect_is_a_result_with_a_warning() {
             summarise(&record)
                 .warnings
                 .iter()
-                .any(|warning| warning.message.contains("this is no steady state")),
+                .any(|warning| warning.kind == sim_model::records::warnings::RunWarningKind::Backlog),
             has_backlog
         );
         let simulation = Simulation::of(record.model).expect("it has run");

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::sweep::sensitivity::variations::{VariationKind, Variations};
 use sim_core::{Changes, ExperimentError, Model, Monitor, Scenario, SetupError};
-use sim_model::records::warnings::RunWarning;
+use sim_model::records::warnings::{RunWarning, RunWarningKind};
 use sim_report::figures;
 use sim_report::metrics::{self, Metric};
 use sim_report::outcome::{OutcomeTable, Values};
@@ -93,12 +93,7 @@ impl Stored {
                 eprintln!("{error:#}");
                 Ok(None)
             }
-            Ok(stored)
-                if stored
-                    .warnings
-                    .iter()
-                    .any(|warning| warning.message.contains("this is no steady state")) =>
-            {
+            Ok(stored) if stored.warnings.iter().any(|warning| warning.kind == RunWarningKind::Backlog) => {
                 Ok(None)
             }
             result => result.map(Some),

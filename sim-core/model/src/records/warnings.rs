@@ -5,12 +5,11 @@ pub mod economy;
 mod kind;
 pub mod rollup_limits;
 
-use super::format::{count, percent, prefixed};
+use super::format::{count, percent};
 use super::histogram::RELATIVE_ERROR;
 use super::outages::voting_stake;
 use super::record::{Ending, RunRecord};
 use crate::keys::units::Duration;
-use crate::model::intervention::Change;
 use crate::model::{ChainModel, Model};
 use crate::workload::application::record::ApplicationRecord;
 use RunWarningKind as Kind;
@@ -38,10 +37,6 @@ pub const OTHER_BLOCKS: &str = "its blocks are not those of the base: the worklo
 pub fn of_record(record: &RunRecord) -> Vec<RunWarning> {
     let mut warnings = Vec::new();
     let measured = || record.blocks.iter().filter(|b| b.measured);
-    if measured().next().is_none() {
-        warnings
-            .push(RunWarning::new(Kind::NothingMeasured, "no block was measured: the run produced nothing"));
-    }
     let unmatched = record.blocks.iter().filter(|b| b.verified_header == Some(false)).count();
     if unmatched > 0 {
         warnings.push(RunWarning::new(
@@ -84,28 +79,6 @@ pub fn of_record(record: &RunRecord) -> Vec<RunWarning> {
     warnings.extend(selections.map(|message| RunWarning::new(Kind::Intervention, message)));
     warnings.extend(below_quorum(record, model));
     warnings.extend(unseen_columns(record));
-    let lost: u64 = record.lost_bytes.iter().sum();
-    let drops =
-        |change: &Change| matches!(change, Change::Behave { behaviour, .. } if behaviour.dropped_ppm > 0);
-    let loses = |change: &Change| {
-        drops(change)
-            || matches!(change, Change::Kill { .. } | Change::Churn { .. } | Change::Partition { .. })
-    };
-    // Otherwise these are datagrams, whose loss is expected.
-    if lost > 0 && model.interventions.iter().any(|made| made.at_ns < record.end_ns && loses(&made.change)) {
-        let has_partition =
-            model.interventions.iter().any(|made| matches!(made.change, Change::Partition { .. }));
-        let cut_off = if has_partition { " or cut off" } else { "" };
-        let dropped =
-            if model.interventions.iter().any(|made| drops(&made.change)) { ", or were dropped" } else { "" };
-        warnings.push(RunWarning::new(
-            Kind::Undelivered,
-            format!(
-                "{}B were lost in transit to or from nodes that were down{cut_off}{dropped}",
-                prefixed(lost as f64)
-            ),
-        ));
-    }
     let every = record.observed_every;
     if !record.streamed.tallies.is_empty() {
         warnings.push(RunWarning::new(
@@ -154,6 +127,7 @@ pub fn of_record(record: &RunRecord) -> Vec<RunWarning> {
         rollup_limits::idle_estimates(record, model)
             .map(|message| RunWarning::new(Kind::SmallSample, message)),
     );
+    warnings.extend(economy::backlog(record).map(|message| RunWarning::new(Kind::Backlog, message)));
     warnings
         .extend(economy::messages(record, model).map(|message| RunWarning::new(Kind::Equilibria, message)));
     warnings

@@ -117,12 +117,7 @@ pub(super) fn table(lab: &Lab) -> Result<String> {
                 full_run.blobs_per_block, solved.blob_target
             )
         }));
-        // The scenario asks for merged flashblocks.
-        let unexpected = full_run
-            .warnings
-            .into_iter()
-            .filter(|warning| !warning.message.contains("although its `flashblock` is"));
-        warnings.push((place, unexpected.collect()));
+        warnings.push((place, full_run.warnings));
     }
     let headings = [
         "demand, speed, bandwidth, latency",

@@ -39,6 +39,16 @@ fn drained(record: &RunRecord, model: &Model) -> Option<String> {
     })
 }
 
+/// A message if the solver's runs ended with a backlog that it does not expect.
+pub(super) fn backlog(record: &RunRecord) -> Option<String> {
+    let backlog_s = record.rollups.equilibria.iter().find_map(|solved| solved.backlog_s)?;
+    Some(format!(
+        "The run departs from the solver: the L1 or a based rollup had a backlog of {} s, which its limits do not explain, so this is no \
+         steady state. The L1 may miss slots, lack blobs, or be too slow to fill its blocks.",
+        three_digits(backlog_s)
+    ))
+}
+
 pub(super) fn messages(record: &RunRecord, model: &Model) -> impl Iterator<Item = String> {
     let second = record.rollups.equilibria.first().and_then(|equilibrium| match equilibrium.second_start {
         SecondStart::NotTried | SecondStart::Same => None,
@@ -86,16 +96,8 @@ pub(super) fn messages(record: &RunRecord, model: &Model) -> impl Iterator<Item 
     let failures = (is_steady && !record.rollups.equilibria.is_empty() && failed > FAILED_MAX).then(|| {
         format!("The run departs from the solver: {} of the travellers' journeys failed or are overdue, but fees and liquidity were solved as if all succeed.", percent(failed))
     });
-    let backlog = record.rollups.equilibria.iter().find_map(|solved| solved.backlog_s).map(|backlog_s| {
-        format!(
-            "The run departs from the solver: the L1 or a based rollup had a backlog of {} s, which its limits do not explain, so this is no \
-             steady state. The L1 may miss slots, lack blobs, or be too slow to fill its blocks.",
-            three_digits(backlog_s)
-        )
-    });
     departure
         .into_iter()
-        .chain(backlog)
         .chain(failures)
         .chain(drained(record, model))
         .chain([jump, second, overtaken, loss].into_iter().flatten().map(str::to_owned))

@@ -58,6 +58,8 @@ kinds! {
     SlowerThanPlanned = "slower_than_planned",
     /// An intervention had no effect, or selected other nodes than were asked for.
     Intervention = "intervention",
+    /// An economy has no steady state, because the L1 or a based rollup has a backlog that its limits do not explain.
+    Backlog = "backlog",
     /// An economy has several equilibria, or its run departs from the solved one.
     Equilibria = "equilibria",
     /// The scenario has a warning of its own, such as a setting without effect.

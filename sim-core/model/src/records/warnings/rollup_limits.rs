@@ -107,17 +107,9 @@ pub(super) fn fixed_costs(record: &RunRecord, model: &Model) -> impl Iterator<It
         let allowed_ns = fleet.sustained_interval_ns.unwrap_or(fleet_model.rules.soft_ns) * fleet_model.sustain_ppm? / 1_000_000;
         let hosted = u64::from(fleet_model.count.div_ceil(fleet_model.sequencers.max(1)));
         let fixed_ns = fleet.sequencer_stages.map(|stages| stages.fixed_ns * hosted).max(fleet.follower_stages.map(|stages| stages.fixed_ns));
-        if let Some(fixed_ns) = fixed_ns.filter(|ns| *ns >= allowed_ns) {
-            let (name, [fixed, allowed]) = (&fleet.name, [fixed_ns, allowed_ns].map(duration));
-            return Some(format!(
-                "On `{name}`, the fixed cost of a block alone takes {fixed}, and `sustain` allows {allowed}, so blocks hold almost nothing."
-            ));
-        }
+        let (name, [fixed, allowed]) = (&fleet.name, [fixed_ns.filter(|ns| *ns >= allowed_ns)?, allowed_ns].map(duration));
         Some(format!(
-            "`{}` confirms every {}, although its `flashblock` is {}: `sustain` allows the fixed cost of a block no more often.",
-            fleet.name,
-            duration(fleet.sustained_interval_ns?),
-            duration(fleet_model.rules.soft_ns)
+            "On `{name}`, the fixed cost of a block alone takes {fixed}, and `sustain` allows {allowed}, so blocks hold almost nothing."
         ))
     })
 }
