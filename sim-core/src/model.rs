@@ -14,10 +14,10 @@ pub use sim_model::chain::limits::{BlockLimits, GasCounted};
 pub use sim_model::chain::schedule::ReplayedSlot;
 pub use sim_model::consensus::beacon::{
     AttestationsPlan, BeaconPlan, BlobPoolPlan, ConsensusClient, DataColumnsPlan, EpochsPlan, ProofsPlan,
-    PublicationPlan, PublicationTime, RelaysPlan,
+    PublicationPlan, PublicationTime,
 };
 pub use sim_model::consensus::behaviour::Behaviour;
-pub use sim_model::consensus::building::{BatchOrder, BidsPlan, BuildingPlan};
+pub use sim_model::consensus::building::{BatchOrder, BuildersPlan, BuildingPlan};
 pub use sim_model::consensus::measured_slots::{DrawnSlots, ReplayedSlots, RouteTimes};
 pub use sim_model::consensus::params::{
     BftPlan, BroadcastPlan, ConsensusPlan, ExternalPlan, InclusionPlan, NakamotoPlan, PayloadPlan, SlotsPlan,

@@ -181,9 +181,7 @@ fn answer(
         let seed = if table.seeds.len() > 1 { ", with the first seed" } else { "" };
         writeln!(out, "In the base{seed}:")?;
         let limits = of_base.iter().map(|limit| limit.sentence(limit.arms.len()));
-        let shows_finality =
-            !slots.is_empty() || table.main_metric().is_some_and(|metric| metric.needs_finality);
-        let finality = (shows_finality && !answer.finality.is_empty()).then(|| answer.finality.clone());
+        let finality = (!answer.finality.is_empty()).then(|| answer.finality.clone());
         for sentence in answer.base.iter().cloned().chain(limits).chain(finality) {
             writeln!(out, "  {sentence}")?;
         }

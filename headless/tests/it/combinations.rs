@@ -88,16 +88,16 @@ const PROTOCOLS: [Part; 5] = [
 ];
 
 const ON_THE_PATH: [Part; 9] = [
-    ("relays", "chain.relays=(share: 1)"),
-    ("bids", "chain.bids=(builders: 2)"),
+    ("relays", "chain.builders=(share: 1)"),
+    ("bids", "chain.builders=(count: 2, relays: 0, share: 1, private: 0)"),
     ("late publication", r#"chain.publication=(at: "1 s")"#),
     ("slices", "chain.slices=4"),
-    ("slices from builders", "chain.slices=4;chain.bids=(builders: 2)"),
+    ("slices from builders", "chain.slices=4;chain.builders=(count: 2, relays: 0, share: 1, private: 0)"),
     ("batches", "chain.batches=Certified"),
     ("sidecars", r#"chain.sidecars=[(size: "1 kB", awaited_by: Execution)]"#),
     (
         "validation by proofs, with builders",
-        "chain.proofs=(provers: 2);chain.validation=[(by: Proof)];chain.relays=(share: 1)",
+        "chain.proofs=(provers: 2);chain.validation=[(by: Proof)];chain.builders=(share: 1)",
     ),
     ("the same without builders", "chain.proofs=(provers: 2);chain.validation=[(by: Proof)]"),
 ];

@@ -450,7 +450,7 @@ fn explain_finds_keys_by_the_names_of_the_field() {
         (&["7732"], "consensus.payload: Later"),
         (&["PeerDAS"], "chain.data_columns"),
         (&["eip4844"], "chain.blobs"),
-        (&["mev-boost"], "chain.relays"),
+        (&["mev-boost"], "chain.builders"),
         (&["BAL"], "execution.algorithm: AccessList"),
         (&["Turbine"], "network.gossip: Coded"),
     ] {

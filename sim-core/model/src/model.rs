@@ -118,9 +118,7 @@ impl Model {
     pub fn needs_one_partition(&self) -> Option<&'static str> {
         let reads_builder = |chain: &ChainModel| {
             let (slots, beacon) = (chain.consensus.slots(), chain.beacon.as_ref());
-            let has_builders = chain.building.bids.is_some()
-                || slots.is_some_and(|slots| slots.payload.is_some())
-                || beacon.is_some_and(|beacon| beacon.relays.is_some());
+            let has_builders = chain.has_builders() || slots.is_some_and(|slots| slots.payload.is_some());
             has_builders
                 && (slots.is_some_and(|slots| slots.inclusion_lists.is_some()) && chain.workload.has_users()
                     || beacon.is_some_and(|beacon| beacon.blob_pool.is_some()))

@@ -1,10 +1,11 @@
 //! The slots of a run's first chain: publication, votes, finality by epochs, blobs and proofs.
 
 use super::measure::ArmSummary;
-use super::metrics::{Missing, Value};
+use super::metrics::{Metric, Missing, Value};
 use sim_model::consensus::beacon::BeaconPlan;
 use sim_model::consensus::params::SlotsPlan;
 use sim_model::kernel::stats::{Sample, mean};
+use sim_model::model::Model;
 use sim_model::model::intervention::Change;
 use sim_model::records::format::{duration, percent, prefixed, three_digits};
 use sim_model::records::latency::Latencies;
@@ -241,7 +242,7 @@ impl SlotSummary {
                 begun,
             ),
             relayed_share: share(period.blocks().filter(is_built).count() as u64, blocks)
-                .filter(|_| has(|beacon| beacon.relays.is_some())),
+                .filter(|_| beacon.is_some() && run.model.chains[0].has_builders()),
             blobs_per_block: share(
                 period.blobs().map(|(_, blobs)| u64::from(blobs)).sum(),
                 period.blobs().count() as u64,
@@ -388,14 +389,19 @@ fn by_arrival(period: Measured<'_>) -> Vec<SlotFigure> {
     classes.into_iter().filter(|_| period.clock.payload.is_none()).filter_map(figure).collect()
 }
 
+const SINGLE_SLOT: &str =
+    "Finality is single-slot here, not Ethereum's two epochs; the preset `mainnet` has those.";
+
+/// The sentence that must accompany a metric of finality, if the model's first chain has single-slot finality.
+pub fn single_slot_note(metric: &Metric, model: &Model) -> Option<&'static str> {
+    (metric.needs_finality && model.chains.first()?.has_single_slot_finality()).then_some(SINGLE_SLOT)
+}
+
 /// What finality means on a run's first chain, and under epochs what became of it; `None` unless it has slots.
 pub fn finality(run: &RunRecord, summary: &ArmSummary) -> Option<String> {
     let (period, slots) = (Measured::of(run)?, summary.slots.as_ref()?);
     let Some(epochs) = period.beacon().and_then(|beacon| beacon.epochs) else {
-        return Some(
-            "Finality is single-slot here, not Ethereum's two epochs; the preset `mainnet` has those."
-                .to_owned(),
-        );
+        return Some(SINGLE_SLOT.to_owned());
     };
     let [least, most] = [2 * epochs.slots, epochs.finality_slots()]
         .map(|slots| minutes(u64::from(slots) * period.clock.slot_ns));

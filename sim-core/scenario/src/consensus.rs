@@ -281,7 +281,7 @@ fn slots(
             let mut later = later.clone();
             later.keys.due = time("consensus.payload.due", later.keys.due).map(Duration);
             later.keys.votes = time("consensus.payload.votes", later.keys.votes).map(Duration);
-            Some(payload(context, slot_ns, attest_by_ns, &later, nodes)?)
+            Some(payload(context, slot_ns, attest_by_ns, &later)?)
         }
         Some(PayloadSpec::Whole) | None => None,
     };
@@ -328,7 +328,6 @@ fn payload(
     slot_ns: u64,
     attest_by_ns: u64,
     spec: &LaterSpec,
-    nodes: &NodesModel,
 ) -> Result<PayloadPlan, ScenarioError> {
     let after = |given: Option<Duration>, default_ns: u64| given.map_or(default_ns, |duration| duration.0);
     let due_ns = after(spec.keys.due.filter(|_| spec.due_at.is_none()), (slot_ns / 2).max(attest_by_ns + 1));
@@ -395,11 +394,6 @@ fn payload(
         if_written(context, "consensus.payload.access_list_apart", "`access_lists` is off");
         payload.access_list_apart = false;
     }
-    // A small network has fewer nodes than the preset has builders.
-    if !context.written("consensus.payload.builders") {
-        payload.builders = payload.builders.min(nodes.count);
-    }
-    context.count_within("consensus.payload.builders", payload.builders, 0..=nodes.count)?;
     Ok(payload)
 }
 

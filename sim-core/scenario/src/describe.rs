@@ -19,7 +19,7 @@ pub fn describe(model: &Model) -> Vec<(String, String)> {
     lines.extend(host::described(&model.host).map(|text| ("host".to_owned(), text)));
     for chain in &model.chains {
         lines.push((format!("chain {}", chain.name), chain::described(chain)));
-        if chain.consensus.slots().is_some() && chain.epochs().is_none() {
+        if chain.has_single_slot_finality() {
             lines.push((
                 "  finality".to_owned(),
                 "single-slot, not Ethereum's two epochs; the preset `mainnet` has those".to_owned(),

@@ -35,6 +35,7 @@ pub(super) mod beacon;
 mod beacon_warnings;
 pub(super) mod blobs;
 pub(super) mod bridges;
+pub(super) mod builders;
 pub mod building;
 pub(super) mod chain;
 pub mod voting;

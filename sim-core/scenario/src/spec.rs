@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 
 pub use super::consensus::*;
 pub use super::sections::{
-    application::*, beacon::*, blobs::*, bridges::*, chain::*, connections::*, economy::*, execution::*,
-    gossip::*, host::*, interventions::*, markets::*, metrics::*, network::*, nodes::*, rollups::*,
-    sidecars::*, validation::*, voting::*, workload::*,
+    application::*, beacon::*, blobs::*, bridges::*, builders::*, chain::*, connections::*, economy::*,
+    execution::*, gossip::*, host::*, interventions::*, markets::*, metrics::*, network::*, nodes::*,
+    rollups::*, sidecars::*, validation::*, voting::*, workload::*,
 };
 
 /// A Lightcone scenario: one base run and the arms it is compared with.

@@ -1,6 +1,7 @@
 //! From `lightcone-result/1` to `lightcone-result/2`. Each arm has a `model` instead of a `plan`, a measurement for each chain and a kind
 //! for each warning, and every table has all of its columns.
 
+mod builders;
 mod plan;
 pub(super) mod records;
 pub(super) mod tables;
@@ -15,6 +16,7 @@ pub(super) fn manifest(manifest: &mut Value) {
     for arm in items(manifest.get_mut("arms")).filter_map(Value::as_object_mut) {
         if let Some(mut model) = arm.remove("plan") {
             plan::unpack(&mut model);
+            builders::upgrade(&mut model);
             arm.insert("model".to_owned(), model);
         }
         arm.entry("measurements").or_insert(json!([]));

@@ -67,8 +67,10 @@ fn a_leader_of_half_the_speed_builds_half_as_much() {
 #[test]
 fn a_block_that_is_signed_unexecuted_saves_one_of_three_passes() {
     for (executed, passes) in [(true, 3), (false, 2)] {
-        let record =
-            full(&[&format!("chain.bids=(builders: 1, executed: {executed})"), "execution.speed=0.05"]);
+        let record = full(&[
+            &format!("chain.builders=(count: 1, executed: {executed}, relays: 0, share: 1, private: 0)"),
+            "execution.speed=0.05",
+        ]);
         // The bid and the block each take a message delay. The builder works while the votes are in flight.
         assert_near(median_ms(intervals_ns(&record)), passes * execution_ms(&record) + 200);
     }
@@ -76,18 +78,27 @@ fn a_block_that_is_signed_unexecuted_saves_one_of_three_passes() {
 
 #[test]
 fn partitions_of_the_event_queue_change_nothing() {
-    for more in ["chain.slices=4", "chain.bids=(builders: 2)", r#"chain.build_time="50 ms""#] {
+    for more in [
+        "chain.slices=4",
+        "chain.builders=(count: 2, relays: 0, share: 1, private: 0)",
+        r#"chain.build_time="50 ms""#,
+    ] {
         assert_partition_invariant(scenario(&[&FULL[..], &[more]].concat()).expect("it is sound").base);
     }
 }
 
 #[test]
 fn settings_that_contradict_each_other_are_refused_with_their_key() {
-    let cases: [(&[&str], &str); 5] = [
-        (&["chain.bids=()"], "chain.bids"),
-        (&["chain.relays=(share: 1)", "chain.bids=(builders: 2)"], "chain.bids"),
+    let cases: [(&[&str], &str); 4] = [
+        (&["chain.builders=()"], "chain.builders"),
         (&["chain.slices=4", "network.gossip=Flood", "network.forward=AfterExecution"], "chain.slices"),
-        (&["chain.bids=(executed: true)", "execution.pipeline=Deferred(blocks: 2)"], "chain.bids"),
+        (
+            &[
+                "chain.builders=(count: 2, executed: true, relays: 0, share: 1, private: 0)",
+                "execution.pipeline=Deferred(blocks: 2)",
+            ],
+            "chain.builders",
+        ),
         (&["chain.batches=Certified"], "chain.batches"),
     ];
     for (more, key) in cases {
@@ -99,7 +110,8 @@ fn settings_that_contradict_each_other_are_refused_with_their_key() {
 #[test]
 fn a_proposer_without_builders_builds_itself_and_keeps_the_interval() {
     let kill = r#"interventions=[(at: "1 s", change: Kill(Where(role: Builder)))]"#;
-    let record = run(&["chain.bids=(builders: 1)", r#"chain.slot="450 ms""#, kill]);
+    let record =
+        run(&["chain.builders=(count: 1, relays: 0, share: 1, private: 0)", r#"chain.slot="450 ms""#, kill]);
     assert!(measured(&record).count() > 15 && median_ms(intervals_ns(&record)) == 450);
 }
 

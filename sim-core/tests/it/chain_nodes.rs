@@ -18,6 +18,7 @@ use sim_engine::net::fabric::Delivered;
 use sim_engine::net::message::class;
 use sim_engine::workload::{BlockSource, Pricing};
 use sim_model::consensus::behaviour::Behaviour;
+use sim_model::consensus::building::BuildersPlan;
 use sim_model::consensus::params::{BftPlan, ConsensusPlan, NakamotoPlan, PayloadPlan, SlotsPlan};
 use sim_model::execution::params::Pipeline;
 use sim_model::gossip::params::ForwardRule;
@@ -167,20 +168,32 @@ fn a_builder_withholds_its_own_payloads_only() {
         votes_ns: 1_600 * MS,
         committee: 8,
         block_bytes: 1_000,
-        builders: 2,
         access_lists: false,
         access_list_apart: false,
         withheld_ppm: 0,
     };
+    let builders = BuildersPlan {
+        share_ppm: 1_000_000,
+        count: 2,
+        builder: Default::default(),
+        private_ppm: 0,
+        relays: 0,
+        relay: Default::default(),
+        cutoff_ns: None,
+        is_executed: false,
+    };
     let consensus = ConsensusPlan::Slots(SlotsPlan { payload: Some(payload.clone()), ..slots().clock() });
     let mut chain = chain(&consensus, AT_ONCE, 1, Behaviour::default().withholding(1_000_000))
         .with_pipeline(Pipeline::AfterVoting)
-        .with_payloads(Some(Payloads::new(payload, vec![NodeId(0), NodeId(1)])));
+        .with_payloads(Some(Payloads::new(payload)))
+        .with_builders(Some(&builders), [vec![NodeId(0), NodeId(1)], Vec::new()]);
     run(&mut chain, 1);
-    // The builders take turns, and node 0 has the even slots.
     let revealed: Vec<bool> =
         blocks(&chain).map(|block| chain.ledger.is_verified(block, NodeId(5))).collect();
-    assert_eq!(revealed, [true, false].repeat(SLOTS as usize / 2));
+    let is_of_other =
+        |block| chain.ledger.get(block).payload.is_some_and(|payload| payload.builder == NodeId(1));
+    assert_eq!(revealed, blocks(&chain).map(is_of_other).collect::<Vec<_>>());
+    assert!(revealed.contains(&true) && revealed.contains(&false));
 }
 
 #[test]

@@ -95,7 +95,8 @@ fn every_block_is_final_in_its_slot_while_a_quarter_of_the_stake_is_offline() {
 #[test]
 fn proposers_build_their_payloads_while_the_builders_are_cut_off() {
     let record = run(&[
-        r#"consensus=Slots(committees: 2, boost: 0.4, payload: Later(due: "6 s", votes: "9 s", committee: 64, builders: 2))"#,
+        r#"consensus=Slots(committees: 2, boost: 0.4, payload: Later(due: "6 s", votes: "9 s", committee: 64))"#,
+        "chain.builders=(count: 2, share: 1)",
         "execution.pipeline=AfterVoting",
         r#"interventions=[(at: "1 s", change: Partition(Where(role: Builder)))]"#,
     ]);
@@ -165,7 +166,8 @@ fn a_larger_adversary_delays_confirmation_while_some_stake_is_offline() {
 #[test]
 fn a_slow_proposer_loses_its_block_and_not_the_timely_payload_before_it() {
     let record = run(&[
-        r#"consensus=Slots(committees: 2, boost: 0.4, payload: Later(due: "6 s", votes: "9 s", committee: 64, builders: 2))"#,
+        r#"consensus=Slots(committees: 2, boost: 0.4, payload: Later(due: "6 s", votes: "9 s", committee: 64))"#,
+        "chain.builders=(count: 2, share: 1)",
         r#"nodes.hardware={"fast": (share: 80, up: "1 Gbit/s", down: "1 Gbit/s", cores: 8, speed: 1.0),
             "slow": (share: 20, up: "500 Mbit/s", down: "1 Gbit/s", cores: 8, speed: 0.001)}"#,
         "execution.pipeline=AfterVoting",
@@ -185,7 +187,8 @@ fn a_slow_proposer_loses_its_block_and_not_the_timely_payload_before_it() {
 #[test]
 fn a_builder_reveals_the_payload_of_a_late_block_that_is_its_head() {
     let record = run(&[
-        r#"consensus=Slots(committees: 2, boost: 0.4, payload: Later(due: "6 s", votes: "9 s", committee: 64, builders: 2))"#,
+        r#"consensus=Slots(committees: 2, boost: 0.4, payload: Later(due: "6 s", votes: "9 s", committee: 64))"#,
+        "chain.builders=(count: 2, share: 1)",
         "execution.pipeline=AfterVoting",
         r#"chain.publication=(at: "4500 ms")"#,
     ]);
@@ -213,7 +216,7 @@ fn a_log_of_the_fork_choice_changes_nothing() {
 
 #[test]
 fn proposers_use_the_relays_that_are_up() {
-    let relays = r#"chain.relays=(share: 1, relay: (regions: ["eu-central-1", "us-east-1"]), builder: (regions: ["eu-central-1"]))"#;
+    let relays = r#"chain.builders=(share: 1, relay: (regions: ["eu-central-1", "us-east-1"]), builder: (regions: ["eu-central-1"]))"#;
     let relayed = |down: &str| {
         let outage = format!(r#"interventions=[(at: "1 s", change: Kill({down}))]"#);
         metric(&run(&[relays, &outage, "run.blocks=16"]), "relayed_share")
@@ -268,7 +271,7 @@ fn the_attestations_of_online_validators_survive_an_outage_of_most_of_their_peer
 #[test]
 fn after_a_partition_a_proposer_builds_locally_while_the_builders_lack_its_branch() {
     let record = with_epochs(&[
-        "chain.relays=(share: 1, count: 1, builders: 1)",
+        "chain.builders=(share: 1, relays: 1, count: 1)",
         &partition(0.5, [4, 12]),
         "run.blocks=20",
     ]);

@@ -188,8 +188,8 @@ fn a_region_with_a_machine_of_any_role_is_not_called_empty() {
     let kill = r#"interventions=[(at: "1 s", change: Kill(Region("us-east-1")))]"#;
     let there = r#"(regions: ["us-east-1"])"#;
     for role in [
-        format!("chain.relays=(relay: {there})"),
-        format!("chain.relays=(builder: {there})"),
+        format!("chain.builders=(relay: {there})"),
+        format!("chain.builders=(builder: {there})"),
         format!("chain.proofs=(prover: {there})"),
         fleet(&format!("sequencer: {there}")),
         fleet(&format!("follower: {there}")),
@@ -199,7 +199,7 @@ fn a_region_with_a_machine_of_any_role_is_not_called_empty() {
         assert!(up.digest != down.digest || up.lost_bytes != down.lost_bytes, "{role}");
         assert!(!down.warnings.iter().any(|warning| warning.message.contains("selects no node")), "{role}");
     }
-    let unused = r#"chain.relays=(count: 1, relay: (regions: ["eu-central-1", "us-east-1"]))"#;
+    let unused = r#"chain.builders=(relays: 1, relay: (regions: ["eu-central-1", "us-east-1"]))"#;
     assert_eq!(idle(SMALL, &[unused, kill]), ["interventions.0.change"]);
 }
 
@@ -252,8 +252,8 @@ fn mechanisms_that_nobody_uses_draw_a_warning() {
     let late = |share: &str| format!(r#"chain.publication=(at: "500 ms", share: {share})"#);
     assert_eq!(idle(SMALL, &[&late("0")]), ["chain.publication.at"]);
     assert!(!warns("chain.publication.at", &[&late("0.5")]));
-    assert!(warns("chain.relays.count", &["chain.relays=(share: 0, count: 2, builders: 2)"]));
-    assert!(!warns("chain.relays.count", &["chain.relays=(share: 0.5, count: 2, builders: 2)"]));
+    assert!(warns("chain.builders.relays", &["chain.builders=(share: 0, relays: 2, count: 2)"]));
+    assert!(!warns("chain.builders.relays", &["chain.builders=(share: 0.5, relays: 2, count: 2)"]));
     assert!(warns("chain.proofs.prover.speed", &["chain.proofs=(provers: 2, prover: (speed: 2))"]));
     assert!(warns("chain.blobs", &["consensus=Broadcast()", r#"chain.blobs="bpo2""#]));
 }
@@ -279,7 +279,7 @@ fn a_behaviour_of_builders_and_relays_is_described_truly() {
         let warnings = parse(SMALL, &[&format!("workload={USERS}"), relays, &behave]).warnings;
         warnings.iter().any(|warning| warning.message.contains(text))
     };
-    let (relays, censors) = ("chain.relays.share=1", "proposes: false, censors: 0.5");
+    let (relays, censors) = ("chain.builders.share=1", "proposes: false, censors: 0.5");
     assert!(says(
         relays,
         r#"of: Where(role: Relay), publishes_late: "1 s""#,
@@ -304,7 +304,7 @@ fn keys_that_a_run_hardly_uses_are_named() {
     let rows: [(&str, &[&str], &[&str]); 13] = [
         ("chain.transaction_limit=5", &[&users, &fleet("")], &[&users]),
         (r#"chain.epochs.transition="1 s""#, &[epochs], &[epochs, "chain.epochs.until_final=true"]),
-        ("chain.relays.relay.speed=0.5", &[], &[epochs]),
+        ("chain.builders.relay.speed=0.5", &[], &[epochs]),
         (
             r#"rollups.0.batch.throttle_at="1 MB""#,
             &[&fleet(r#"size_limit: "20 kB""#), step],
@@ -313,7 +313,7 @@ fn keys_that_a_run_hardly_uses_are_named() {
         (r#"rollups.0.batch.throttle_at="1 MB""#, &[&fleet("")], &[&fleet(""), step]),
         (
             "network.connections.transport=Quic",
-            &[&users, "network.links=MaxMin", "chain.bids.builders=2"],
+            &[&users, "network.links=MaxMin", "chain.builders=(count: 2, relays: 0, share: 1, private: 0)"],
             &[&users, "network.links=MaxMin"],
         ),
         (

@@ -12,7 +12,7 @@ const IDLE: &str = r#"(version: 2, host: None, base: "PRESET", run: (blocks: 40,
     metrics: [(name: "wait_ms", table: "transactions", statistic: Mean, value: "(included_ns - submitted_ns) / 1e6")])"#;
 const TRANSACTIONS: f64 = 1_000.0;
 const FIXED_PUBLICATION: [&str; 3] =
-    [r#"chain.publication=(at: "1 s", missed: 0)"#, "chain.relays.share=1", "chain.demand=None"];
+    [r#"chain.publication=(at: "1 s", missed: 0)"#, "chain.builders.share=1", "chain.demand=None"];
 
 /// A transaction waits for half a bundle, its delay to the leader, half an interval, the time from the choice of a block's
 /// transactions until their publication, and the delay back.
@@ -61,10 +61,13 @@ fn a_distant_builder_does_not_delay_users() {
         let set = ["network.latency_scale=0.4", "workload.rate=100 tx/s", bids];
         number(&summary_of(&IDLE.replace("PRESET", "bsc"), &set), "wait_ms")
     };
-    let added_ms = wait_ms("chain.bids=(builders: 2)") - wait_ms("chain.bids=None");
+    let added_ms = wait_ms("chain.builders=(count: 2, relays: 0, share: 1, private: 0)")
+        - wait_ms("chain.builders=None");
     assert!((added_ms - 35.0).abs() < 15.0, "{added_ms} ms");
     // A proposer that does not execute the bid cannot append to it.
-    let unexecuted_ms = wait_ms("chain.bids=(executed: false)") - wait_ms("chain.bids=None");
+    let unexecuted_ms =
+        wait_ms("chain.builders=(count: 2, executed: false, relays: 0, share: 1, private: 0)")
+            - wait_ms("chain.builders=None");
     assert!((unexecuted_ms - (35.0 + 1.25 * 80.0)).abs() < 25.0, "{unexecuted_ms} ms");
 }
 

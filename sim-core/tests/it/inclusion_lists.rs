@@ -5,7 +5,7 @@ use crate::common::uniform::{from_the_start, measured, run};
 const CHAIN: [&str; 5] = [
     "consensus=Slots(inclusion_lists: 16)",
     "chain.slot=12 s",
-    "chain.relays=(share: 0.5, builders: 1, private: 0)",
+    "chain.builders=(share: 0.5, count: 1, private: 0)",
     r#"workload=Users(rate: "1 tx/s", accounts: 200, mix: {"transfer": 1})"#,
     "run.blocks=16",
 ];
@@ -14,12 +14,12 @@ const CHAIN: [&str; 5] = [
 fn lists_see_only_public_transactions() {
     let censors = from_the_start(["Behave(of: Where(role: Builder), censors: 1)"]);
     let included = |private: &str| -> u32 {
-        measured(&run(&[&CHAIN[..], &["chain.relays.share=1", &censors, private]].concat()))
+        measured(&run(&[&CHAIN[..], &["chain.builders.share=1", &censors, private]].concat()))
             .map(|block| block.transactions)
             .sum()
     };
-    assert!(included("chain.relays.private=0") > 150);
-    assert_eq!(included("chain.relays.private=1"), 0);
+    assert!(included("chain.builders.private=0") > 150);
+    assert_eq!(included("chain.builders.private=1"), 0);
 }
 
 #[test]

@@ -19,8 +19,8 @@ const COVERAGE_MIN: f64 = 0.9;
 
 /// Builders withhold 3 % of the payloads.
 const WITHHOLDING: &str = r#"(version: 2, base: "ideal-glamsterdam", seed: 1, answer: "empty_share", workload: Empty,
-    run: (blocks: 10, warm_up: 1, replications: 3), nodes: (count: 24),
-    consensus: Slots(aggregate_by: "6 s", boost: 0.4, payload: Later(due: "6 s", votes: "9 s", builders: 4, withheld: 0.03)))"#;
+    run: (blocks: 10, warm_up: 1, replications: 3), nodes: (count: 24), chain: (builders: (count: 4)),
+    consensus: Slots(aggregate_by: "6 s", boost: 0.4, payload: Later(due: "6 s", votes: "9 s", withheld: 0.03)))"#;
 
 fn metric(name: &str) -> &'static Metric {
     metrics::find(name).expect("a metric")

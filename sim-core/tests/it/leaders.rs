@@ -152,7 +152,7 @@ fn proposers_do_not_wait_for_a_builder_that_has_fallen_behind() {
     let slow = from_the_start(["Only(of: Where(role: Builder), change: ExecutionSpeed(0.001))"]);
     let record = run_text(
         BSC,
-        &["run.blocks=48", "chain.bids.builders=1", r#"workload=Users(rate: "20 tx/s")"#, &slow],
+        &["run.blocks=48", "chain.builders.count=1", r#"workload=Users(rate: "20 tx/s")"#, &slow],
     );
     assert_eq!(median_ms(intervals_ns(&record)), 450);
 }

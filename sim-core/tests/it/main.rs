@@ -12,6 +12,7 @@ mod blob_pool;
 mod block_limits;
 mod boost;
 mod bottleneck;
+mod builders;
 mod building;
 mod chain_nodes;
 mod chain_properties;

@@ -9,7 +9,7 @@ use sim_report::bottleneck::Bottleneck;
 use sim_report::metrics;
 
 const DRAWN: [&str; 4] =
-    ["chain.publication.slots=mainnet", "chain.relays.share=1", "nodes.count=12", "run.blocks=64"];
+    ["chain.publication.slots=mainnet", "chain.builders.share=1", "nodes.count=12", "run.blocks=64"];
 const EPOCHS: [&str; 2] =
     ["chain.epochs=(slots: 4, until_final: false)", "chain.attestations=(validators: 64, aggregators: 1)"];
 const CLEAN: &str = "published_ms,blobs,relay\n1500,3,0\n250.5,0,\n2000,7,1\n";
@@ -31,7 +31,8 @@ fn with_table<T>(text: &str, with: impl FnOnce(&str) -> T) -> T {
 
 /// By measured slot with a block: its number, time in ns, blobs, and whether it was relayed.
 fn replayed(text: &str, more: &[&str]) -> Vec<(u32, u64, Option<u64>, bool)> {
-    let set = ["run.blocks=4", "chain.relays.share=0.5", "chain.blobs=\"bpo2\"", "chain.blob_pool.private=0"];
+    let set =
+        ["run.blocks=4", "chain.builders.share=0.5", "chain.blobs=\"bpo2\"", "chain.blob_pool.private=0"];
     let record = with_table(text, |key| run(&[&set, &[key][..], more].concat()));
     // A signature leaves early by the latency without jitter.
     let time_ns = |ns: u64| (ns + 25 * MS) / (50 * MS) * (50 * MS);
@@ -162,7 +163,7 @@ fn a_table_that_cannot_be_replayed_as_it_stands_names_the_cause() {
     }
     for (more, warning) in [
         ("run.blocks=4", "repeats these 3"),
-        ("chain.relays=None", "its relays are not used"),
+        ("chain.builders=None", "its relays are not used"),
         ("chain.blob_pool=None", "get its blobs only with"),
         ("chain.blobs.others=1", "`chain.blobs.others` instead"),
         ("chain.attest_by=1.8 s", "relays refuse signatures"),
@@ -204,7 +205,7 @@ fn the_published_slots_are_read_as_they_are() {
     let record = run(&[
         &key,
         "run.blocks=2",
-        "chain.relays.share=0.5",
+        "chain.builders.share=0.5",
         "chain.blobs=\"bpo2\"",
         "chain.blob_pool.private=0",
     ]);
@@ -217,8 +218,13 @@ fn the_published_slots_are_read_as_they_are() {
 #[test]
 fn the_preset_mainnet_publishes_later_with_more_blobs() {
     let published = |set: &[&str]| {
-        let small =
-            ["nodes.count=22", "run.blocks=4", "workload=Empty", "chain.epochs=None", "chain.relays.share=1"];
+        let small = [
+            "nodes.count=22",
+            "run.blocks=4",
+            "workload=Empty",
+            "chain.epochs=None",
+            "chain.builders.share=1",
+        ];
         let mut simulation = Simulation::of(mainnet(&[&small[..], set].concat()).unwrap().base).unwrap();
         simulation.run().unwrap();
         published_ms(&simulation.finish()).iter().map(|(_, ms)| ms / 4.0).sum::<f64>()

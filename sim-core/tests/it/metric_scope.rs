@@ -23,7 +23,7 @@ const SLOW_TENTH: &str = r#"base: "broadcast", run: (blocks: 200, warm_up: 0),
 /// Twelve equal nodes with short epochs.
 const EPOCHS: &str = r#"base: "mainnet", run: (blocks: 16, warm_up: 2),
     nodes: (count: 12, stake: Equal, hardware: { "datacenter": 1 }), network: (topology: FullMesh),
-    chain: (blob_pool: None, relays: None, publication: None, demand: None, epochs: (slots: 8, until_final: false),
+    chain: (blob_pool: None, builders: None, publication: None, demand: None, epochs: (slots: 8, until_final: false),
         attestations: (validators: 192)), consensus: Slots(committees: 1), workload: Empty"#;
 
 /// One rollup on a small L1.

@@ -116,8 +116,8 @@ fn another_choice_a_mix_and_none_replace_the_whole() {
     let mixed = model("mainnet", r#"workload: Users(mix: { "erc20": 1 })"#, &[]);
     assert_eq!(value(&mixed, "workload.mix").unwrap(), "(erc20: 1)");
     assert_eq!(value(&mixed, "workload.rate").unwrap(), r#""24 tx/s""#);
-    let off = model("mainnet", "network: (connections: None), chain: (relays: None)", &[]);
-    assert_eq!([value(&off, "network.connections.headers"), value(&off, "chain.relays")], [None, None]);
+    let off = model("mainnet", "network: (connections: None), chain: (builders: None)", &[]);
+    assert_eq!([value(&off, "network.connections.headers"), value(&off, "chain.builders")], [None, None]);
     let unset = model("solana-alpenglow", "consensus: Voting(fast: None)", &[]);
     assert_eq!(
         [value(&unset, "consensus.fast"), value(&unset, "consensus.window")],
@@ -150,7 +150,7 @@ fn a_choice_that_is_named_anew_starts_from_the_preset() {
 fn the_deadlines_of_a_preset_follow_the_slot() {
     let short = model(
         "ideal-glamsterdam",
-        r#"chain: (slot: "6 s"), consensus: Slots(payload: Later(builders: 4))"#,
+        r#"chain: (slot: "6 s"), consensus: Slots(payload: Later(committee: 64))"#,
         &[],
     );
     let paths =

@@ -14,7 +14,7 @@ fn a_fixed_time_delays_every_block_by_that_time() {
 
 #[test]
 fn an_epoch_of_publication_times_has_the_measured_percentiles() {
-    let record = run(&["chain.publication.measured=mainnet", "chain.relays.share=0.925", "run.blocks=64"]);
+    let record = run(&["chain.publication.measured=mainnet", "chain.builders.share=0.925", "run.blocks=64"]);
     assert_within(metric(&record, "published_p50_ms"), 1_450.0, 1_630.0);
     assert_within(metric(&record, "published_p90_ms"), 2_300.0, 2_750.0);
     assert_within(metric(&record, "relayed_share"), 0.9, 0.95);
@@ -24,7 +24,7 @@ fn an_epoch_of_publication_times_has_the_measured_percentiles() {
 fn a_relay_publishes_after_the_signature_has_reached_it() {
     let record = run(&[
         r#"chain.publication=(at: "1 s")"#,
-        r#"chain.relays=(share: 1, relay: (regions: ["ap-southeast-2"]))"#,
+        r#"chain.builders=(share: 1, relay: (regions: ["ap-southeast-2"]))"#,
         "nodes.stake=ByHardware({\"datacenter\": 1})",
     ]);
     let remote: Vec<_> = measured(&record)
@@ -48,7 +48,7 @@ fn a_signature_does_not_wait_behind_blobs_on_their_way_to_the_relay() {
             "network.topology=FullMesh",
             r#"network.connections.window="128 kB""#,
             r#"chain.publication=(at: "1 s")"#,
-            r#"chain.relays=(share: 1, relay: (regions: ["ap-southeast-2"]), builder: (regions: ["ap-southeast-2"]))"#,
+            r#"chain.builders=(share: 1, relay: (regions: ["ap-southeast-2"]), builder: (regions: ["ap-southeast-2"]))"#,
             "chain.blobs=(others: 6)",
             r#"chain.blob_pool=(private: 0, max_age: "700 ms")"#,
         ]);
@@ -63,7 +63,7 @@ fn a_signature_does_not_wait_behind_blobs_on_their_way_to_the_relay() {
 fn slots_are_missed_while_relays_drop_their_blocks() {
     let record = run(&[
         "run.blocks=24",
-        "chain.relays=(share: 1, count: 2, builders: 2)",
+        "chain.builders=(share: 1, relays: 2, count: 2)",
         r#"interventions=[(at: "166 s", change: Behave(of: Where(role: Relay), drops: "100 %"))]"#,
     ]);
     assert_eq!(metric(&record, "missed_slots_share"), 0.5);
@@ -72,7 +72,7 @@ fn slots_are_missed_while_relays_drop_their_blocks() {
 #[test]
 fn a_run_does_not_wait_for_a_block_that_never_reached_its_relay() {
     let record = run(&[
-        "chain.relays=(share: 1, count: 2, builders: 2)",
+        "chain.builders=(share: 1, relays: 2, count: 2)",
         r#"interventions=[(at: "30 s", change: Behave(of: Where(role: Builder), drops: "100 %")), (at: "70 s", change: Behave())]"#,
     ]);
     assert!(record.blocks.iter().any(|block| block.measured && block.published_ns == 0));
@@ -85,13 +85,13 @@ fn the_machines_of_relays_change_no_stake() {
         let record = run(&["run.blocks=1", r#"nodes.stake=ByHardware({"datacenter": 1})"#, relays]);
         record.nodes.iter().map(|node| node.stake).collect::<Vec<_>>()
     };
-    assert_eq!(stakes(r#"chain.relays.relay.up="10 Mbit/s""#), stakes("chain.relays.share=1"));
+    assert_eq!(stakes(r#"chain.builders.relay.up="10 Mbit/s""#), stakes("chain.builders.share=1"));
 }
 
 #[test]
 fn proposers_build_locally_until_the_builder_has_been_back_for_a_slot() {
     let record = run(&[
-        r#"chain.relays=(share: 1, builder: (regions: ["ap-southeast-2"]))"#,
+        r#"chain.builders=(share: 1, builder: (regions: ["ap-southeast-2"]))"#,
         r#"interventions=[(at: "20 s", change: Kill(Region("ap-southeast-2"))), (at: "59 s", change: Restore(All))]"#,
     ]);
     let built: Vec<u32> =
@@ -142,7 +142,7 @@ fn impossible_values_are_refused_with_their_cause() {
         (r#"chain.publication=(at: "1 s", margin: "1 s")"#, "`at` and `margin` both say"),
         (r#"chain.publication.region="us-east-9""#, "no region `us-east-9`"),
         ("chain.epochs=()", "write `(slots: 32)` to turn it on"),
-        ("chain.relays.share=1.2", "chain.relays.share"),
+        ("chain.builders.share=1.2", "chain.builders.share"),
         (
             "chain.attestations.validators=2000",
             "2,000 validators cannot fill 64 committees in each of 32 slots",
@@ -171,7 +171,7 @@ fn another_slot_moves_the_deadlines_and_says_so() {
 fn local_blocks_lack_the_private_order_flow_and_builders_catch_up_on_it() {
     let users = r#"workload=Users(rate: "10 tx/s", accounts: 1000, mix: {"transfer": 1})"#;
     let sizes = |share: &str| {
-        let record = run(&[users, "run.blocks=16", "chain.relays=(private: 0.75)", share]);
+        let record = run(&[users, "run.blocks=16", "chain.builders=(private: 0.75)", share]);
         let blocks = measured(&record)
             .into_iter()
             .map(|(block, slot)| (slot.builder.is_none(), f64::from(block.transactions)));
@@ -181,11 +181,11 @@ fn local_blocks_lack_the_private_order_flow_and_builders_catch_up_on_it() {
         let wanted = blocks.iter().filter(|(is_local, _)| is_wanted(*is_local));
         wanted.clone().map(|(_, transactions)| transactions).sum::<f64>() / wanted.count() as f64
     };
-    let mixed = sizes("chain.relays.share=0.7");
+    let mixed = sizes("chain.builders.share=0.7");
     assert_within(mean(&mixed, |is_local| is_local), 22.0, 38.0);
     assert_within(mean(&mixed, |_| true), 105.0, 135.0);
     // Nobody sends to builders that never build.
-    assert_within(mean(&sizes("chain.relays.share=0"), |_| true), 110.0, 130.0);
+    assert_within(mean(&sizes("chain.builders.share=0"), |_| true), 110.0, 130.0);
 }
 
 #[test]
@@ -195,9 +195,9 @@ fn among_residential_nodes_builders_and_relays_are_in_data_centres() {
             ["nodes.hardware=attester", "chain.blobs=(others: 14, supernodes: 0, pooled: 0)", "run.blocks=2"];
         columns_ms(&run(&[&slow[..], &[relays]].concat()))
     };
-    let usual = with("chain.relays=(share: 1)");
+    let usual = with("chain.builders=(share: 1)");
     assert!(
-        usual < 1_000.0 && with(r#"chain.relays=(share: 1, relay: (hardware: "attester"))"#) > 2.0 * usual
+        usual < 1_000.0 && with(r#"chain.builders=(share: 1, relay: (hardware: "attester"))"#) > 2.0 * usual
     );
 }
 
@@ -206,7 +206,7 @@ fn relays_refuse_a_signature_after_their_cutoff() {
     let published = |cutoff: &str| {
         let record = run(&[
             r#"chain.publication=(at: "3 s")"#,
-            &format!(r#"chain.relays=(share: 1, cutoff: "{cutoff}")"#),
+            &format!(r#"chain.builders=(share: 1, cutoff: "{cutoff}")"#),
         ]);
         1.0 - metric(&record, "missed_slots_share")
     };
@@ -219,8 +219,8 @@ fn defaults_of_relays_that_decide_a_scenario_draw_a_warning() {
         mainnet(set).expect("valid").warnings.iter().any(|warning| warning.to_string().contains(key))
     };
     let late = r#"chain.publication=(at: "4.5 s")"#;
-    assert!(warns(&[late], "chain.relays.cutoff") && !warns(&[], "chain.relays.cutoff"));
-    assert!(!warns(&[late, "chain.relays.cutoff=5 s"], "chain.relays.cutoff"));
-    assert!(warns(&["chain.relays.share=0.3"], "chain.relays.private"));
-    assert!(!warns(&["chain.relays.share=0.3", "chain.relays.private=0.5"], "chain.relays.private"));
+    assert!(warns(&[late], "chain.builders.cutoff") && !warns(&[], "chain.builders.cutoff"));
+    assert!(!warns(&[late, "chain.builders.cutoff=5 s"], "chain.builders.cutoff"));
+    assert!(warns(&["chain.builders.share=0.3"], "chain.builders.private"));
+    assert!(!warns(&["chain.builders.share=0.3", "chain.builders.private=0.5"], "chain.builders.private"));
 }

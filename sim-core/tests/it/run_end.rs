@@ -269,7 +269,7 @@ fn stale_blocks_count_in_latency_percentiles() {
 
 #[test]
 fn a_late_last_payload_is_missed_like_the_others() {
-    let payload = r#"consensus.payload=Later(due: "1200 ms", votes: "1600 ms", committee: 64, builders: 0)"#;
+    let payload = r#"consensus.payload=Later(due: "1200 ms", votes: "1600 ms", committee: 64)"#;
     let sections = r#"run: (blocks: 3, warm_up: 0), workload: Fill(Calldata), execution: (pipeline: AfterVoting),
         nodes: (count: 20, hardware: { "own": (up: "1 Gbit/s", down: "2 Mbit/s", cores: 8) })"#;
     // 10 Mgas of calldata are 250 kB, which take a downlink 1 s and are revealed at 600 ms.
@@ -280,7 +280,7 @@ fn a_late_last_payload_is_missed_like_the_others() {
 
 #[test]
 fn a_dead_or_partitioned_node_adds_one_slot_for_the_last_payload_and_does_not_stall_the_chain() {
-    let payload = r#"consensus.payload=Later(due: "1200 ms", votes: "1600 ms", committee: 64, builders: 0)"#;
+    let payload = r#"consensus.payload=Later(due: "1200 ms", votes: "1600 ms", committee: 64)"#;
     let sections = "run: (blocks: 3, warm_up: 0), workload: Empty, execution: (pipeline: AfterVoting), nodes: (count: 20)";
     let file = File::new(&format!("{sections}, {SLOTS}"));
     let run = |events: &str| file.runs(&[payload, &format!("interventions=[{events}]")]).remove(0);

@@ -192,7 +192,7 @@ fn json_means_the_same_as_ron() {
         r#"{
           "version": 1, "base": "ideal-ethereum", "seed": 7,
           "run": {"blocks": 20, "warm_up": 4},
-          "nodes": {"count": 1000, "regions": "ethereum-2026", "stake": {"ByHardware": {"datacenter": 1, "home-staker": 0}}},
+          "nodes": {"count": 1000, "regions": "ethereum-2026"},
           "network": {"latency": "aws-2026", "redundant": "Counted"},
           "chain": {"slot": "2 s", "attest_by": "1 s", "gas_limit": "120 Mgas", "base_fee": "1 gwei"},
           "execution": {"algorithm": "BlockStm", "cores": 8, "speed": 1.0, "pipeline": "BeforeVoting"},

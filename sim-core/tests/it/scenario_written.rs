@@ -56,22 +56,22 @@ const CHAINS: [&str; 38] = [
     r#"chain: (slot: "4 s", slices: 4, build_time: "1 s", gas_counted: Used), workload: Fill(Transfers)"#,
     r#"chain: (slot: "4 s"), execution: (profile: "trie-2026", state: (keys: 90000000, accounts: 0.3, contracts: 40, cache: "2 GiB", locality: 0.8),
      disk: (latency: "200 us", iops: 3000, write: "400 Mbit/s", backlog: 4), root: Serial, conflicts: Pevm)"#,
-    r#"chain: (slot: "4 s", bids: (builders: 3, executed: true)), workload: Fill(Transfers)"#,
+    r#"chain: (slot: "4 s", builders: (count: 3, executed: true, relays: 0, share: 1, private: 0)), workload: Fill(Transfers)"#,
     r#"chain: (slot: "1 s", batches: Certified), consensus: Bft(timeout: "4 s"), workload: Opaque(rate: "100 tx/s", size: "200 B")"#,
     r#"chain: (slot: "12 s", epochs: (slots: 8, adversary: 0.2, inactivity_quotient: 1000))"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", quorum: "60 %", finality: "65 %", skip: "60 %", fast: "80 %",
      certificates: true, window: 4, optimistic: InWindow, rotation: true, growth: 2, verify: "1 ms", verify_cores: 2)"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, rounds: 2, every: 2, votes_to: NextLeader)"#,
-    r#"chain: (slot: "1 s", relays: (share: 1), publication: (at: "1 s")), consensus: Voting(timeout: "4 s", streams: true)"#,
+    r#"chain: (slot: "1 s", builders: (share: 1), publication: (at: "1 s")), consensus: Voting(timeout: "4 s", streams: true)"#,
     r#"consensus: Voting(pipelined: true, rotation: true, optimistic: Always, backups: "2 s")"#,
-    r#"execution: (pipeline: AfterVoting), consensus: Slots(payload: Later(builders: 2, reveal_at: "3 s", due_at: "5 s")),
+    r#"execution: (pipeline: AfterVoting), consensus: Slots(payload: Later(reveal_at: "3 s", due_at: "5 s")),
        chain: (validation: [(of: Nodes(share: 0.5), by: Proof)], sidecars: [(name: "list", holds: Data, from: Publisher, size: "2 kB", after: "block", due: "5 s"),
        (holds: Proof, size: "1 kB", from: Committee(3), needed: 2, after: "payload", delay: "1 s", topic: InclusionList, verify: "1 ms",
        awaited_by: Verification)])"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, paced_votes: true)"#,
-    r#"chain: (slot: "12 s", relays: (relay: (hardware: "attester"), builder: (hardware: "attester")), proofs: (prover: (hardware: "attester")))"#,
+    r#"chain: (slot: "12 s", builders: (relay: (hardware: "attester"), builder: (hardware: "attester")), proofs: (prover: (hardware: "attester")))"#,
     r#"chain: (slot: "12 s", publication: (measured: "mainnet", per_blob: "10 ms", share: 0.5, missed: 0.1, region: "us-east-1"), demand: "mainnet",
-     relays: (share: 0.5, private: 0.2, cutoff: "3 s", count: 3, builders: 3, relay: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"]),
+     builders: (share: 0.5, private: 0.2, cutoff: "3 s", relays: 3, count: 3, relay: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"]),
      builder: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"])), blobs: "bpo2",
      blob_pool: (blobs: "mainnet", per_transaction: 2, private: 0.1, providers: 0.2, cells: true, min_age: "1 s", max_age: "3 s"),
      data_columns: (smallest_stake_eth: 32, verify: "1 ms", verify_cell: "1 ms", extend: "1 ms", reconstruct: "1 s", observers: Nodes(share: 0.2)))"#,
@@ -106,8 +106,8 @@ const CHAINS: [&str; 38] = [
     "chain: (slot: \"4 s\"), workload: Fill(CalldataAt(gas: 64, block: \"10 MiB\"))",
     "chain: (slot: \"1 s\"), consensus: Bft(timeout: \"4 s\", recovers: true, vote: \"240 B\"), workload: Empty",
     "chain: (slot: \"10 s\"), consensus: Nakamoto(confirmations: 6, uncles: 2), workload: Empty",
-    "chain: (slot: \"12 s\", attest_by: \"3 s\", build_ahead: \"4 s\"), consensus: Slots(aggregate_by: \"6 s\", boost: 0.4, payload: Later(reveal: \
-     \"3 s\", due: \"6 s\", votes: \"9 s\", committee: 512, block: \"32 KiB\", builders: 10, access_lists: true, \
+    "chain: (slot: \"12 s\", attest_by: \"3 s\", build_ahead: \"4 s\", builders: (count: 10, share: 1)), consensus: Slots(aggregate_by: \"6 s\", boost: 0.4, payload: Later(reveal: \
+     \"3 s\", due: \"6 s\", votes: \"9 s\", committee: 512, block: \"32 KiB\", access_lists: true, \
      access_list_apart: true, withheld: 0.1), inclusion_lists: 16, inclusion_list: \"8 KiB\", inclusion_by: \"8 s\"), execution: \
      (pipeline: AfterVoting)",
     "chain: (slot: \"4 s\", fee_market: Windows(floor: \"1 gwei\", targets: [(per_second: \"5 Mgas\", window: \"10 s\")]))",

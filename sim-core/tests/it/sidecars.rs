@@ -14,8 +14,9 @@ const FULL: [&str; 6] = [
     "run.warm_up=1",
 ];
 const SLOTS: &str = "consensus=Slots()";
-const EPBS: [&str; 2] = [
-    r#"consensus=Slots(payload: Later(reveal: "4 s", builders: 1, committee: 16))"#,
+const EPBS: [&str; 3] = [
+    r#"consensus=Slots(payload: Later(reveal: "4 s", committee: 16))"#,
+    "chain.builders=(count: 1, share: 1)",
     "execution.pipeline=AfterVoting",
 ];
 const PROTOCOLS: [&[&str]; 4] =
@@ -95,8 +96,8 @@ fn an_early_access_list_hides_the_disk_for_as_long_as_its_head_start() {
 #[test]
 fn each_class_waits_only_for_what_it_needs() {
     let sidecars = r#"chain.sidecars=[(holds: Witness, size: "1 kB", delay: "40 ms"), (holds: Proof, size: "1 kB", delay: "70 ms")]"#;
-    let relays = "chain.relays=(share: 0, builders: 1, count: 1)";
-    for protocol in [&EPBS, &[SLOTS, relays], &["consensus=Voting()", relays]] {
+    let relays = "chain.builders=(share: 0, count: 1, relays: 1)";
+    for protocol in [&EPBS[..], &[SLOTS, relays], &["consensus=Voting()", relays]] {
         let by = |class: &str| {
             let classes = format!("chain.validation=[(by: {class}), (of: Nodes(share: 0.2), by: Execution)]");
             full(&[protocol, &COLD[..2], &[sidecars, &classes]])
@@ -192,9 +193,14 @@ fn what_cannot_work_is_refused_with_its_place() {
 fn slices_of_a_payload_or_a_builders_block_are_executed_while_the_others_arrive() {
     // The uplink sends nine copies of each slice in turn.
     let slow = [r#"nodes.hardware={ "slow": (up: "2 Mbit/s", down: "1000 Gbit/s", cores: 8) }"#];
-    let relays = r#"chain.relays=(share: 1, relay: (hardware: "slow"))"#;
-    for route in [&EPBS[..], &[SLOTS, relays], &["consensus=Voting()", relays], &["chain.bids=(builders: 2)"]]
-    {
+    let relays = r#"chain.builders=(share: 1, relay: (hardware: "slow"))"#;
+    let payloads = [&EPBS[..], &["chain.builders.builder.hardware=slow"]].concat();
+    for route in [
+        &payloads[..],
+        &[SLOTS, relays],
+        &["consensus=Voting()", relays],
+        &["chain.builders=(count: 2, relays: 0, share: 1, private: 0)"],
+    ] {
         assert_near(
             validation_ms(&full(&[route, &slow, &["chain.slices=4"]])),
             validation_ms(&full(&[route, &slow])) / 4,
@@ -208,13 +214,13 @@ fn publication_relays_and_proofs_work_without_a_clock() {
         median_ms(measured(&full(&[set])).map(|block| block.published_ns - block.slot_start_ns))
     };
     let (late, relays) =
-        (r#"chain.publication=(at: "700 ms")"#, "chain.relays=(share: 1, builders: 1, count: 1)");
+        (r#"chain.publication=(at: "700 ms")"#, "chain.builders=(share: 1, count: 1, relays: 1)");
     assert_eq!(
         [published_ms(&[late]), published_ms(&[late, relays]), published_ms(&[relays])],
         [700, 800, 200]
     );
     assert_near(validation_ms(&full(&[&[r#"chain.proofs=(provers: 1, needed: 1, delay: "1 s")"#]])), 1_107);
-    let further = r#"chains=[(name: "own", chain: (relays: (share: 1))), (name: "heir")]"#;
+    let further = r#"chains=[(name: "own", chain: (builders: (share: 1))), (name: "heir")]"#;
     let chains = scenario(&[relays, further]).unwrap().base.chains;
     assert_eq!(chains.iter().map(|chain| chain.beacon.is_some()).collect::<Vec<_>>(), [true, true, false]);
 }
@@ -236,7 +242,7 @@ fn keys_of_a_sidecar_that_change_nothing_are_named() {
     for (key, idle, active) in [
         ("needed", "from: Committee(3), needed: 2", "chain.sidecars.0.awaited_by=Execution"),
         ("topic", "topic: AccessList", "network.protocols=(AccessList: Announce())"),
-        ("from", "from: Proposer", "chain.relays=(share: 1, builders: 1)"),
+        ("from", "from: Proposer", "chain.builders=(share: 1, count: 1)"),
         ("after", r#"after: "execution""#, "chain.sidecars.0.from=Committee(1)"),
     ] {
         let sidecar = format!(r#"chain.sidecars=[(size: "1 kB", {idle})]"#);

@@ -29,7 +29,7 @@ pub const COLUMNS: Check = Check {
 /// Fitted to the first day. Neither is published.
 const FITTED: [&str; 2] = [
     r#"chain.data_columns.observers=Where(hardware: "datacenter", node_share: "15 %")"#,
-    "chain.relays.relay.up=2 Gbit/s",
+    "chain.builders.relay.up=2 Gbit/s",
 ];
 
 /// Every column has its own subnet, and nothing else loads the network.

@@ -92,7 +92,7 @@ pub const DIMENSIONS: &[Dimension] = &[
     of("network.connections.clients", &["clients"]),
     of("chain.fork", &["amsterdam"]),
     of("", &["mainnet mix", "own contracts"]),
-    of("chain.relays", &["relays"]),
+    of("chain.builders", &["relays"]),
     of("chain.epochs", &["epochs"]),
     of("chain.blob_pool", &["blobpool"]),
     of("chain.proofs", &["proofs"]),

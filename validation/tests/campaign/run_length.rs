@@ -31,7 +31,7 @@ fn shortened(preset: &str) -> (u32, Vec<&'static str>) {
     let mainnet = [
         "run.warm_up=1",
         "chain.publication=None",
-        "chain.relays=None",
+        "chain.builders=None",
         "chain.demand=None",
         "chain.blobs.others=2",
         "chain.blobs.pooled=1",

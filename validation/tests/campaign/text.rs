@@ -306,17 +306,17 @@ impl Writer<'_> {
         let (case, slot_ms) = (self.case, self.case.slot_ms());
         let part = |percent: u64| format!(r#""{} ms""#, slot_ms * percent / 100);
         let timeout = format!("timeout: {}", part(800));
-        let has_relays = case.has("relays") || case.preset().1.chains[0].epochs().is_some();
+        let has_builders =
+            case.has("relays") || case.has("bids") || case.preset().1.chains[0].epochs().is_some();
         let consensus = match case.among(CONSENSUS) {
             "" => String::new(),
             "slots" => "Slots(committees: 2)".to_owned(),
             "boost" => "Slots(committees: 2, boost: 0.4)".to_owned(),
             "later payload" => format!(
-                "Slots(committees: 2, payload: Later(reveal: {}, due: {}, votes: {}, committee: 8, {}))",
+                "Slots(committees: 2, payload: Later(reveal: {}, due: {}, votes: {}, committee: 8))",
                 part(30),
                 part(60),
-                part(80),
-                if has_relays { "" } else { "builders: 2" }
+                part(80)
             ),
             "inclusion lists" => "Slots(committees: 2, inclusion_lists: 2)".to_owned(),
             "hotstuff" => format!("Bft({timeout}, recovers: false)"),
@@ -336,7 +336,10 @@ impl Writer<'_> {
             }
             self.set("consensus", consensus);
         } else {
-            self.set_if("on ideal-glamsterdam", "consensus.payload.builders", 2);
+            self.set_if("on ideal-glamsterdam", "chain.builders.count", 2);
+        }
+        if !has_builders {
+            self.set_if("later payload", "chain.builders", "(count: 2, share: 1, private: 0)");
         }
         let pipeline = match case.feature_of("deferred") {
             "" if case.has("later payload") => "AfterVoting",
@@ -353,7 +356,7 @@ impl Writer<'_> {
         let case = self.case;
         let time = case.variant(&PUBLICATIONS);
         self.set_if("relays", "chain.publication", format!("({time})"));
-        self.set_if("relays", "chain.relays", "(share: 0.7, builders: 2)");
+        self.set_if("relays", "chain.builders", "(share: 0.7, count: 2, relays: None, private: None)");
         self.set_if("relays", "chain.demand", r#""mainnet""#);
         let bundle = case.variant(&["20 kB", "0 B"]);
         let clients = case.variant(&[
@@ -397,7 +400,12 @@ impl Writer<'_> {
             case.variant(&["All", "Nodes(share: 0.5)", "Node(1)"]),
         );
         self.set_if("slices", "chain.slices", 3);
-        self.set_if("bids", "chain.bids", format!("(executed: {})", case.variant(&["true", "false"])));
+        let executed = case.variant(&["true", "false"]);
+        self.set_if(
+            "bids",
+            "chain.builders",
+            format!("(count: 2, relays: 0, share: 1, private: 0, executed: {executed})"),
+        );
         self.set_if("batches", "chain.batches", case.variant(&["Certified", "Optimistic"]));
         self.set_if("proofs", "chain.proofs", r#"(provers: 3, needed: 2, delay: "20 ms", size: "4 kB")"#);
         let step = case.variant(&["Execution", "Verification"]);

@@ -68,19 +68,21 @@ impl Schedule {
     /// The same duties with a window of slots per proposer. If it `rotates`, the nodes with stake take turns in a random order.
     pub(crate) fn with_windows(self, window: u32, rotates: bool) -> Self {
         let nodes = (0..self.cumulative.len() as u32).map(NodeId);
-        let sums = if self.proposers.is_empty() { &self.cumulative } else { &self.proposers };
-        let proposes =
-            |node: &NodeId| sums[node.index()] > node.index().checked_sub(1).map_or(0, |before| sums[before]);
-        let mut rotation: Vec<NodeId> = nodes.filter(|node| rotates && proposes(node)).collect();
+        let mut rotation: Vec<NodeId> = nodes.filter(|node| rotates && self.may_propose(*node)).collect();
         rotation.sort_by_cached_key(|node| draw(self.seed, Purpose::PROPOSER, self.entity(1), node.0.into()));
         Self { window, rotation, ..self }
     }
 
-    /// The same duties where only some nodes propose; `None` if they have no stake.
+    fn may_propose(&self, node: NodeId) -> bool {
+        let sums = if self.proposers.is_empty() { &self.cumulative } else { &self.proposers };
+        sums[node.index()] > node.index().checked_sub(1).map_or(0, |before| sums[before])
+    }
+
+    /// The same duties where only some of the proposers are left; `None` if they have no stake.
     pub(crate) fn with_proposers(self, proposes: impl Fn(NodeId) -> bool) -> Option<Self> {
         let mut total = 0;
         let sums = (0..self.cumulative.len() as u32).map(NodeId).map(|node| {
-            total += if proposes(node) { self.stake(node) } else { 0 };
+            total += if self.may_propose(node) && proposes(node) { self.stake(node) } else { 0 };
             total
         });
         let proposers = sums.collect();
@@ -138,10 +140,10 @@ impl Schedule {
         if !self.rotation.is_empty() {
             return self.rotation[slot as usize % self.rotation.len()];
         }
-        let Some(total) = self.proposers.last() else {
-            return self.by_stake(Purpose::PROPOSER, u64::from(slot), 0);
-        };
-        let point = uniform_below(draw(self.seed, Purpose::PROPOSER, self.entity(0), slot.into()), *total);
+        // Only the slots of the other nodes are drawn again, so that arms with and without a restriction stay paired.
+        let drawn = self.by_stake(Purpose::PROPOSER, u64::from(slot), 0);
+        let Some(total) = self.proposers.last().filter(|_| !self.may_propose(drawn)) else { return drawn };
+        let point = uniform_below(draw(self.seed, Purpose::PROPOSER, self.entity(2), slot.into()), *total);
         NodeId(self.proposers.partition_point(|c| *c <= point) as u32)
     }
 
@@ -197,6 +199,18 @@ mod tests {
         assert_eq!(counts[1], 0);
         // 30,000 expected with a standard deviation of 87.
         assert!((29_500..30_500).contains(&counts[2]), "{counts:?}");
+    }
+
+    #[test]
+    fn the_remaining_proposers_keep_their_slots_and_share_the_others_by_stake() {
+        let all = Schedule::new(1, 0, &[1, 4, 3], 4);
+        let some = all.clone().with_proposers(|node| node != NodeId(1)).expect("they have stake");
+        let mut counts = [0_u32; 3];
+        for slot in 0..40_000 {
+            counts[some.proposer(slot).index()] += 1;
+            assert!([some.proposer(slot), NodeId(1)].contains(&all.proposer(slot)));
+        }
+        assert!(counts[1] == 0 && (29_500..30_500).contains(&counts[2]), "{counts:?}");
     }
 
     #[test]

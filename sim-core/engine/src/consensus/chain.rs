@@ -63,7 +63,7 @@ use payload::{PAYLOAD, Payloads};
 use publication::Publication;
 use sidecars::{SIDECAR, Sidecar, Sidecars};
 use sim_model::consensus::behaviour::Behaviour;
-use sim_model::consensus::building::BuildingPlan;
+use sim_model::consensus::building::{BuildersPlan, BuildingPlan};
 use sim_model::consensus::formula::Formula;
 use sim_model::consensus::params::SlotsPlan;
 use sim_model::consensus::path::Validation;
@@ -191,14 +191,21 @@ impl Chain {
     }
 
     /// The same chain, whose blocks come in two parts. Before the first block.
-    pub fn with_payloads(mut self, mut payloads: Option<Payloads>) -> Self {
-        if let Some(payloads) = &mut payloads {
-            self.publication.builders = Builders::in_turn(std::mem::take(&mut payloads.builders));
+    pub fn with_payloads(mut self, payloads: Option<Payloads>) -> Self {
+        if let Some(payloads) = &payloads {
             self.core.sidecars.kinds.extend(payloads.plan.access_list_apart.then(Sidecar::access_list));
         }
         let withheld_ppm = payloads.as_ref().map_or(0, |payloads| payloads.plan.withheld_ppm);
         self.core.nodes.set_usual_behaviour(Behaviour::default().withholding(withheld_ppm));
         Self { payloads: payloads.map(Box::new), ..self }
+    }
+
+    /// The same chain with builders, on these nodes of builders and of relays. After [`Chain::with_payloads`].
+    pub fn with_builders(mut self, plan: Option<&BuildersPlan>, nodes: [Vec<NodeId>; 2]) -> Self {
+        if let Some(plan) = plan {
+            self.publication.builders = Builders::new(plan, nodes, self.payloads.is_some());
+        }
+        self
     }
 
     /// Payloads that do not fit into a message of gossipsub are dropped. Before the first block.
@@ -228,17 +235,9 @@ impl Chain {
         }
     }
 
-    /// Sets how blocks are built, with the `builders` of its bids and the workload if that is opaque. Before the first event.
-    pub(crate) fn set_building(
-        &mut self,
-        plan: &BuildingPlan,
-        builders: Vec<NodeId>,
-        opaque: Option<Opaque>,
-    ) {
+    /// Sets how blocks are built, with the workload if that is opaque. Before the first event.
+    pub(crate) fn set_building(&mut self, plan: &BuildingPlan, opaque: Option<Opaque>) {
         (self.core.slices.most, self.build_time_ns) = (plan.slices.unwrap_or(0), plan.build_time_ns);
-        if let Some(bids) = plan.bids {
-            self.publication.builders = Builders::of_bids(bids, builders);
-        }
         let has_batches = plan.batches.is_some() || opaque.is_some();
         self.batches = has_batches.then(|| Box::new(Batches::new(plan.batches, opaque.is_none())));
         self.source.users_mut().into_iter().for_each(|users| {

@@ -196,7 +196,8 @@ impl Builder<'_> {
         let measured = warm_up + 1..=last_slot;
         match &chain.consensus {
             ConsensusPlan::Broadcast(broadcast) => {
-                let schedule = Schedule::new(model.seed, index, self.stakes, 1);
+                let schedule =
+                    self.with_proposers(chain, Schedule::new(model.seed, index, self.stakes, 1))?;
                 let causes = self.resources.causes;
                 let state = BroadcastProtocol::new(
                     index,
@@ -224,10 +225,8 @@ impl Builder<'_> {
                 let given_fees_wei = source.given_base_fees_wei();
                 let ledger = Ledger::new(genesis_block(index, chain), count);
                 let forward = model.network.forward_rule();
-                let payloads = clock.payload.clone().map(|payload| {
-                    let builders = self.machines.payload_builders(model, index);
-                    Payloads::new(payload, builders)
-                });
+                let payloads = clock.payload.clone().map(Payloads::new);
+                let [builders, relays, ..] = self.machines.services[index as usize].clone();
                 let protocol = match consensus {
                     ConsensusPlan::External(external) => Protocol::External(
                         registry::consensus(&external.extension, count).map_err(SetupError::Invalid)?,
@@ -238,6 +237,7 @@ impl Builder<'_> {
                 let mut state = Chain::new(index, clock, forward, schedule, ledger, source, count, measured)
                     .with_pipeline(chain.execution.pipeline)
                     .with_payloads(payloads)
+                    .with_builders(chain.building.builders.as_ref(), [builders, relays])
                     .with_protocol(protocol);
                 let [first_subnet, _] = self.first_subnets[index as usize];
                 let gas_market = if let FeeMarketPlan::Eip1559(market) = chain.fee_market {
@@ -274,7 +274,7 @@ impl Builder<'_> {
             )),
             _ => None,
         };
-        state.set_building(&chain.building, self.machines.payload_builders(model, index), opaque);
+        state.set_building(&chain.building, opaque);
         if chain.voting.as_ref().is_some_and(|rules| rules.streams) {
             state.publication.stream = SimDuration(chain.consensus.interval_ns());
         }

@@ -106,16 +106,16 @@ pub fn same_contents(a: &Model, b: &Model) -> bool {
                 // What a generator returns depends on the blocks that its user has seen.
                 && !x.application.as_ref().is_some_and(|application| application.has_generators())
                 && x.limits == y.limits
-                && (&x.building, &x.voting) == (&y.building, &y.voting)
+                && (x.building.slices, x.bids(), &x.voting) == (y.building.slices, y.bids(), &y.voting)
                 // What fits into a build time, and which batches have arrived, depends on the machines.
-                && x.building.build_time_ns.is_none()
-                && x.building.batches.is_none()
+                && [x, y].iter().all(|chain| chain.building.build_time_ns.is_none() && chain.building.batches.is_none())
                 && x.gas_limit == y.gas_limit
                 && x.fee_market == y.fee_market
                 && x.initial_base_fee_wei == y.initial_base_fee_wei
                 && x.consensus.slot_ns() == y.consensus.slot_ns()
                 && (x.workload.users().is_none() || same_slot_times(&x.consensus, &y.consensus))
                 && (x.workload.users().is_none() || same_demand(x, y))
+&& (x.workload.users().is_none() || x.building.proposer_hardware.is_none() || has_same_classes(&a.nodes, &b.nodes))
         });
     let contents = |model: &Model| {
         let changes = model.interventions.iter().filter(|i| i.change.affects_contents());
@@ -164,15 +164,15 @@ fn same_demand(a: &ChainModel, b: &ChainModel) -> bool {
     let key = |chain: &ChainModel| {
         let publication = chain.beacon.as_ref().and_then(|beacon| beacon.publication.as_ref());
         let demand = chain.beacon.as_ref().and_then(|beacon| beacon.demand.clone());
-        let relays = chain.beacon.as_ref().and_then(|beacon| beacon.relays.as_ref());
-        let private = relays
-            .filter(|relays| relays.hidden_ppm() > 0)
-            .map(|relays| (relays.share_ppm, relays.private_ppm, chain.path.validation.clone()));
+        let private = (chain.building.builders.as_ref())
+            .filter(|builders| builders.hidden_ppm() > 0)
+            .map(|builders| (builders.share_ppm, builders.private_ppm, chain.path.validation.clone()));
         let rows = chain.beacon.iter().filter_map(|beacon| beacon.replayed()).flat_map(|replay| &replay.rows);
         let rows: Vec<_> = rows.map(|row| (row.published_ns.is_some(), row.is_relayed)).collect();
         (
             demand,
             private,
+            chain.building.proposer_hardware.clone(),
             rows,
             publication.map_or((0, None), |publication| (publication.missed_ppm, publication.region)),
         )

@@ -72,7 +72,7 @@ pub struct Custody {
     #[key(supernodes: Real, range = "0..=1")]
     pub supernodes_ppm: u64,
     /// Share of blocks whose blobs are already in every node's mempool, so that all nodes help to publish them.
-    /// Default: 1; blocks of builders with private transactions make it 0.75 on mainnet.
+    /// Default: 0.75, as on mainnet, where the other blocks have builders' private transactions.
     #[key(pooled: Real, range = "0..=1")]
     pub pooled_ppm: u64,
     /// The time to fetch a blob from that pool, ns.
@@ -81,7 +81,7 @@ pub struct Custody {
 
 impl Default for Custody {
     fn default() -> Self {
-        Self { subnets: 16, supernodes_ppm: 250_000, pooled_ppm: 1_000_000, fetch_ns: 7_000_000 }
+        Self { subnets: 16, supernodes_ppm: 250_000, pooled_ppm: 750_000, fetch_ns: 7_000_000 }
     }
 }
 
@@ -215,8 +215,8 @@ mod tests {
         assert_eq!(plan.sidecar_bytes(2), 2 * (131_072 + 129 * 48));
         assert_eq!((plan.messages(3), plan.subnets_a_node()), ((16, 8 * 3 * 2_144), 1));
         assert_eq!(plan.messages_a_node(3), 0.25 * 16.0 + 0.75);
-        // Two blobs with their proofs in 12 s.
-        assert_eq!(plan.pool_bps(2, 12_000_000_000), 2 * (131_072 + 129 * 48) * 8 / 12);
+        // Two blobs with their proofs in three of four slots of 12 s.
+        assert_eq!(plan.pool_bps(2, 12_000_000_000), 2 * (131_072 + 129 * 48) * 8 * 3 / 4 / 12);
         let single = Custody { subnets: 128, ..plan.custody };
         let single = BlobPlan { custody: single, ..plan.clone() };
         assert_eq!((single.messages(3), single.subnets_a_node()), ((128, 3 * 2_144), 8));

@@ -8,13 +8,12 @@ use crate::net::params::{MachinesPlan, Scope};
 use serde::{Deserialize, Serialize};
 
 /// The mechanisms that a chain of slots has beyond [`SlotsPlan`]. Start from the default and assign to the fields.
+/// With it, even if it is the default, a run has a record of each slot.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BeaconPlan {
     /// When proposers publish.
     pub publication: Option<PublicationPlan>,
-    /// Builders and relays.
-    pub relays: Option<RelaysPlan>,
     /// Epochs, in place of single-slot finality.
     pub epochs: Option<EpochsPlan>,
     /// Blob transactions of parties that are not simulated.
@@ -36,17 +35,6 @@ impl BeaconPlan {
         } else {
             None
         }
-    }
-
-    /// The number and the machines of its builders, relays and provers.
-    pub fn services(&self) -> [(u32, MachinesPlan); 3] {
-        let (relays, proofs) = (self.relays.as_ref(), self.proofs.as_ref());
-        [
-            relays.map(|relays| (relays.builders, relays.builder.clone())),
-            relays.map(|relays| (relays.count, relays.relay.clone())),
-            proofs.map(|proofs| (proofs.provers, proofs.prover.clone())),
-        ]
-        .map(Option::unwrap_or_default)
     }
 }
 
@@ -120,43 +108,6 @@ impl PublicationTime {
             }
             Self::Latest { .. } => {}
         }
-    }
-}
-
-/// Builders that build blocks for proposers, and relays that publish them.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
-#[settings(RelaysKeys)]
-pub struct RelaysPlan {
-    /// Share of the blocks that builders supply; proposers build the rest.
-    #[key(share: Real, default = 0.925, range = "0..=1")]
-    pub share_ppm: u64,
-    /// Number of relays, each equally likely. Allowed: 1 to `nodes.count`. Default: one per entry of `relay.regions`, or else 4.
-    // It is 0 under ePBS.
-    #[key(or_zero)]
-    pub count: u32,
-    /// Number of builders, each equally likely. Allowed: 1 to `nodes.count`. Default: one per entry of `builder.regions`, or else 4.
-    #[key]
-    pub builders: u32,
-    /// The relays' machines.
-    pub relay: MachinesPlan,
-    /// The builders' machines.
-    pub builder: MachinesPlan,
-    /// Share of the accounts of `Users` that send to builders only (private order flow), so that local blocks lack their transactions.
-    /// Default: 0.63, fitted; with a `share` of 0 it has no effect.
-    #[key(private: Real, default = 0.63, range = "0..=1")]
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub private_ppm: u64,
-    /// Relays refuse a proposer's signature that arrives later than this after the slot's start, and the slot is missed. It moves
-    /// with a deadline that an intervention changes. Allowed: 0 to `chain.slot`. Default: `chain.attest_by`.
-    #[key(cutoff: Duration)]
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cutoff_ns: Option<u64>,
-}
-
-impl RelaysPlan {
-    /// The share of the users whose transactions local blocks lack, parts per million. Nobody sends to builders that never supply a block.
-    pub fn hidden_ppm(&self) -> u64 {
-        if self.share_ppm == 0 { 0 } else { self.private_ppm }
     }
 }
 

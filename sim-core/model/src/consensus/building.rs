@@ -1,6 +1,7 @@
 //! How blocks are made and filled beyond the ideal protocol: plain data, as a model carries it.
 
 use crate::keys::Settings;
+use crate::net::params::MachinesPlan;
 use serde::{Deserialize, Serialize};
 
 /// How the blocks of a chain are built and sent. The default is a whole block, built by its proposer up to the gas limit.
@@ -15,26 +16,60 @@ pub struct BuildingPlan {
     /// A block holds only as much gas as its builder expects to execute in this time, and at most `chain.gas_limit`. Default: none.
     #[key(build_time: Duration, range = "1 ms..=1 h", write_none)]
     pub build_time_ns: Option<u64>,
-    /// Builders make every block and send it directly to the proposer, as on BNB Smart Chain. Default: none.
+    /// Those who build in place of the proposers.
+    pub builders: Option<BuildersPlan>,
+    /// Only the nodes of this class of `nodes.hardware` propose, unless none of them has stake. The others still vote. Default: all;
+    /// "datacenter" in the ideal presets, under `Slots` or `Broadcast` with stake `ByHardware`.
     #[key(write_none)]
-    pub bids: Option<BidsPlan>,
+    pub proposer_hardware: Option<String>,
     /// Every validator disseminates its users' transactions in batches, and blocks order references to them, as in Aptos's
     /// Quorum Store. Default: none.
     #[key(write_none)]
     pub batches: Option<BatchOrder>,
 }
 
-/// Builders that send their blocks directly to the proposer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
-#[settings(BidsSpec)]
-pub struct BidsPlan {
-    /// Number of builders, which are nodes with the fastest uplinks. Allowed: 1 to `nodes.count`.
-    #[key(default = 2)]
-    pub builders: u32,
-    /// Whether the proposer executes a builder's block before it signs it. Otherwise it does so after publishing, and cannot
-    /// append the latest transactions to a bid.
+/// Builders, and who publishes their blocks: a relay, the proposer, or under ePBS the builder itself.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
+#[settings(BuildersKeys)]
+pub struct BuildersPlan {
+    /// Share of the blocks that builders supply; proposers build the rest.
+    #[key(share: Real, default = 0.925, range = "0..=1")]
+    pub share_ppm: u64,
+    /// Number of builders, each equally likely. Allowed: 1 to `nodes.count`. Default: one per entry of `builder.regions`, or else 4.
+    #[key]
+    pub count: u32,
+    /// The builders' machines.
+    #[serde(default)]
+    pub builder: MachinesPlan,
+    /// Share of the accounts of `Users` that send to builders only (private order flow), so that local blocks lack their transactions.
+    /// Default: 0.63, fitted; with a `share` of 0 it has no effect.
+    #[key(private: Real, default = 0.63, range = "0..=1")]
+    #[serde(default)]
+    pub private_ppm: u64,
+    /// Number of relays, each equally likely. With 0, builders send their bids directly to the proposer, as on BNB Smart Chain. Under
+    /// ePBS there are none. Allowed: 0 to `nodes.count`. Default: one per entry of `relay.regions`, or else 4.
+    #[key]
+    pub relays: u32,
+    /// The relays' machines.
+    #[serde(default)]
+    pub relay: MachinesPlan,
+    /// Relays refuse a proposer's signature that arrives later than this after the slot's start, and the slot is missed. It moves
+    /// with a deadline that an intervention changes. Allowed: 0 to `chain.slot`. Default: `chain.attest_by`.
+    #[key(cutoff: Duration)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cutoff_ns: Option<u64>,
+    /// With 0 `relays`, whether the proposer executes a bid before it signs it. Otherwise it does so after publishing, and cannot
+    /// append the latest transactions to a bid. Default: true, unless execution is deferred.
     #[key(executed: bool, default = true)]
+    #[serde(default)]
     pub is_executed: bool,
+}
+
+impl BuildersPlan {
+    /// The share of the users whose transactions local blocks lack, parts per million. Nobody sends to builders that never supply a block.
+    pub fn hidden_ppm(&self) -> u64 {
+        if self.share_ppm == 0 { 0 } else { self.private_ppm }
+    }
 }
 
 /// Which batches a leader may refer to.

@@ -323,10 +323,6 @@ pub struct PayloadPlan {
     /// Size of the consensus block alone.
     #[key(block: Size, default = "32 KiB", range = "1 B..=1 GB")]
     pub block_bytes: u64,
-    /// Number of builders: the nodes with the fastest uplinks, in rotation. With 0, proposers build their own payloads.
-    /// Allowed: 0 to `nodes.count`.
-    #[key(default = 0)]
-    pub builders: u32,
     /// Whether the payload includes a block-level access list (EIP-7928): all state that its transactions access, and the
     /// values they write.
     #[key(default = true)]

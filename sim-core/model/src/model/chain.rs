@@ -5,7 +5,7 @@ use crate::chain::blob::BlobPlan;
 use crate::chain::fee_market::FeeMarketPlan;
 use crate::chain::limits::{BlockLimits, LimitKind};
 use crate::consensus::beacon::{BeaconPlan, EpochsPlan, Layout};
-use crate::consensus::building::BuildingPlan;
+use crate::consensus::building::{BuildersPlan, BuildingPlan};
 use crate::consensus::params::ConsensusPlan;
 use crate::consensus::path::{
     AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, Validation,
@@ -15,6 +15,7 @@ use crate::execution::params::{Algorithm, ExecutionPlan};
 use crate::execution::state_model::StateModel;
 use crate::keys::units::Size;
 use crate::model::contradictions;
+use crate::net::params::MachinesPlan;
 use crate::net::params::Scope;
 use crate::workload::application::{ApplicationPlan, Site};
 use crate::workload::params::WorkloadPlan;
@@ -45,7 +46,7 @@ pub struct ChainModel {
     /// The fork, and the limits of a block other than gas.
     #[serde(default)]
     pub limits: BlockLimits,
-    /// Mechanisms of Ethereum's beacon chain, of which all but publication, relays and proofs need the consensus `Slots`.
+    /// Mechanisms of Ethereum's beacon chain, of which all but publication and proofs need the consensus `Slots`.
     #[serde(default)]
     pub beacon: Option<BeaconPlan>,
     /// The scenario's own contracts. They need the workload `Users`.
@@ -54,7 +55,7 @@ pub struct ChainModel {
     /// Voting rules other than the default ones. They need the consensus `Bft`.
     #[serde(default)]
     pub voting: Option<VotingRules>,
-    /// Slices, a build time, bids and batches.
+    /// Slices, a build time, builders and batches.
     #[serde(default)]
     pub building: BuildingPlan,
     /// Its state, the disk that holds it, and its rule for conflicts.
@@ -127,11 +128,32 @@ impl ChainModel {
             || payload.is_some_and(|payload| payload.access_lists)
     }
 
+    /// Whether it has the ideal protocol's finality within the slot, and not Ethereum's after two epochs.
+    pub fn has_single_slot_finality(&self) -> bool {
+        self.consensus.slots().is_some() && self.epochs().is_none()
+    }
+
     /// Whether others build blocks or payloads for its proposers.
     pub fn has_builders(&self) -> bool {
-        self.building.bids.is_some()
-            || self.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some())
-            || self.consensus.clock().payload.is_some_and(|payload| payload.builders > 0)
+        self.building.builders.is_some()
+    }
+
+    /// Its builders, if they send their blocks directly to the proposer.
+    pub fn bids(&self) -> Option<&BuildersPlan> {
+        let has_payloads = self.consensus.slots().is_some_and(|slots| slots.payload.is_some());
+        self.building.builders.as_ref().filter(|builders| builders.relays == 0 && !has_payloads)
+    }
+
+    /// The number and the machines of its builders, relays and provers.
+    pub fn services(&self) -> [(u32, MachinesPlan); 3] {
+        let builders = self.building.builders.as_ref();
+        let proofs = self.beacon.as_ref().and_then(|beacon| beacon.proofs.as_ref());
+        [
+            builders.map(|builders| (builders.count, builders.builder.clone())),
+            builders.map(|builders| (builders.relays, builders.relay.clone())),
+            proofs.map(|proofs| (proofs.provers, proofs.prover.clone())),
+        ]
+        .map(Option::unwrap_or_default)
     }
 
     /// The declared sidecars, and then that of `chain.proofs`, whose committee stands for the provers.

@@ -11,13 +11,13 @@ use crate::workload::params::WorkloadPlan;
 
 /// The key of a setting that contradicts the rest of a chain, and the reason.
 pub fn building_contradiction(chain: &ChainModel) -> Option<(&'static str, &'static str)> {
-    let BuildingPlan { slices, bids, batches, .. } = chain.building;
+    let BuildingPlan { slices, batches, .. } = chain.building;
     let is_opaque = matches!(chain.workload, WorkloadPlan::Opaque(_));
     let has_payloads = chain.consensus.clock().payload.is_some();
-    let has_others = has_payloads || chain.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some());
+    let has_others = has_payloads || chain.has_builders();
     let used = [
         ("chain.slices", slices.is_some()),
-        ("chain.bids", bids.is_some()),
+        ("chain.builders", chain.has_builders()),
         ("chain.batches", batches.is_some()),
     ];
     let general = used
@@ -39,23 +39,13 @@ pub fn building_contradiction(chain: &ChainModel) -> Option<(&'static str, &'sta
             "the batches of one `bundle` would fill more than 10,000 blocks; raise the chain's limits",
         ),
         (
-            "chain.bids",
-            bids.is_some() && has_others,
-            "`chain.relays` or `consensus.payload.builders` says who builds too; keep one of them",
-        ),
-        (
             if is_opaque { "workload" } else { "chain.batches" },
             has_others && (batches.is_some() || is_opaque),
-            "a leader orders batches that all nodes have, so there is nothing that ePBS or `chain.relays` could hold back",
+            "a leader orders batches that all nodes have, so there is nothing that ePBS or `chain.builders` could hold back",
         ),
         (
-            "chain.bids",
-            bids.is_some() && (batches.is_some() || is_opaque),
-            "a leader orders batches itself, so there is nothing to bid for",
-        ),
-        (
-            "chain.bids.executed",
-            bids.is_some_and(|bids| bids.is_executed)
+            "chain.builders.executed",
+            chain.bids().is_some_and(|bids| bids.is_executed)
                 && matches!(chain.execution.pipeline, Pipeline::Deferred { .. }),
             "under deferred execution, nobody executes a block before it is signed",
         ),

@@ -6,7 +6,6 @@
 use super::churn::Churn;
 use super::limits;
 use super::population::Population;
-use crate::consensus::beacon::BeaconPlan;
 use crate::consensus::behaviour::Behaviour;
 use crate::consensus::params::SlotsPlan;
 use crate::execution::params::{Algorithm, Pipeline};
@@ -478,8 +477,7 @@ impl Model {
 
     /// Whether a node may be drawn in a region, or a machine with a role is placed there.
     fn has_machines_in(&self, region: usize) -> bool {
-        let services =
-            self.chains.iter().filter_map(|chain| chain.beacon.as_ref()).flat_map(BeaconPlan::services);
+        let services = self.chains.iter().flat_map(super::ChainModel::services);
         let of_fleets = self.rollups.iter().flat_map(|fleet| {
             [(fleet.sequencers, fleet.sequencer.clone()), (fleet.follower_machines(), fleet.follower.clone())]
         });

@@ -3,7 +3,6 @@
 //! Sequencers take over nodes of the L1, because their batchers need its blocks. Followers are further nodes outside the
 //! overlay, which receive nothing but their rollup's blocks. Builders, relays and provers take over nodes too.
 
-use crate::consensus::beacon::BeaconPlan;
 use crate::kernel::ids::NodeId;
 use crate::kernel::math;
 use crate::kernel::random::{Purpose, draw, uniform_below};
@@ -28,7 +27,6 @@ const ARBITRAGEURS: u64 = 7;
 const SEARCHERS: u64 = 8;
 const BRIDGES: u64 = 9;
 const PROVIDERS: u64 = 10;
-const BUILDERS: u64 = 11;
 const BLOB_SENDERS: u64 = 13;
 const SERVICES: u64 = 14;
 
@@ -87,7 +85,7 @@ impl Machines {
         for (index, chain) in (0..).zip(&model.chains) {
             let mut roles: [Vec<NodeId>; 3] = Default::default();
             for (role, (count, service)) in
-                chain.beacon.as_ref().into_iter().flat_map(BeaconPlan::services).enumerate()
+                chain.services().into_iter().enumerate().filter(|(_, (count, _))| *count > 0)
             {
                 let taken = roles.iter().flatten().copied().collect();
                 roles[role] = machines.service_nodes(model, population, index, count, taken);
@@ -176,11 +174,9 @@ impl Machines {
         model.nodes.hardware[usize::from(self.placement[node.index()].1)].0.up_bps
     }
 
-    /// The nodes that take turns to build the payloads of a chain.
-    pub fn payload_builders(&self, model: &Model, chain: u32) -> Vec<NodeId> {
-        let payload = model.chains[chain as usize].consensus.slots().and_then(|slots| slots.payload.as_ref());
-        let bids = model.chains[chain as usize].building.bids.map(|bids| bids.builders);
-        self.fast_nodes(model, BUILDERS, chain, payload.map(|payload| payload.builders).or(bids).unwrap_or(0))
+    /// The name of a node's hardware class before it became a builder, a relay or a prover.
+    pub fn validator_class<'m>(&self, model: &'m Model, node: NodeId) -> &'m str {
+        &model.nodes.hardware[usize::from(self.validators[node.index()].1)].0.name
     }
 
     /// The nodes at which the blob transactions of a chain are submitted.
@@ -243,7 +239,6 @@ impl Machines {
             |users| self.rpc_nodes(model, users).into_iter().map(|(node, ..)| node).collect::<Vec<_>>();
         for ((index, chain), [builders, relays, provers]) in (0..).zip(&model.chains).zip(&self.services) {
             give(Role::Builder, builders);
-            give(Role::Builder, &self.payload_builders(model, index));
             give(Role::Relay, relays);
             give(Role::Prover, provers);
             if let Some(users) = chain.workload.users().filter(|_| chain.consensus.executes()) {

@@ -261,7 +261,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
         arms,
         limits,
         beyond,
-        finality: super::slots::finality(base.record, base.summary).unwrap_or_default(),
+        finality: finality(base, &runs[1..]),
         ..Answer::default()
     };
     let findings = reported.into_iter().filter(|(_, by_run)| by_run.iter().any(|run| !run.is_empty()));
@@ -276,4 +276,14 @@ fn asked(subject: &dyn Subject, runs: &[Run<'_>]) -> bool {
         .map(|run| &run.record.model)
         .enumerate()
         .any(|(n, model)| (n == 0 || without && !model.rollups.is_empty()) && subject.asked(model))
+}
+
+/// What finality means in the base, and which arms have single-slot finality although the base has not.
+fn finality(base: &Run<'_>, arms: &[Run<'_>]) -> String {
+    let is_single_slot = |run: &Run<'_>| run.record.model.chains[0].has_single_slot_finality();
+    let others = arms.iter().filter(|arm| is_single_slot(arm) && !is_single_slot(base));
+    let names: Vec<String> = others.map(|arm| format!("\"{}\"", arm.summary.name)).collect();
+    let of_arms =
+        (!names.is_empty()).then(|| format!("Finality is single-slot with {}.", facts::list(&names)));
+    super::slots::finality(base.record, base.summary).into_iter().chain(of_arms).collect::<Vec<_>>().join(" ")
 }

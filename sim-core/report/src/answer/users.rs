@@ -62,6 +62,11 @@ impl Subject for Users {
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {
         let several = run.fleets_of(is_general).count() > 1;
         let statements = run.fleets_of(is_general).map(|(fleet, fleet_model)| {
+            let final_after =
+                match run.record.model.chains[fleet_model.l1 as usize].has_single_slot_finality() {
+                    true => "have it final on the L1, which has single-slot finality, after",
+                    false => "have it final on the L1 after",
+                };
             let half = |label: usize| fleet.labels[label].percentile(500);
             let later = |label: usize, what, verb| half(label).map(|ns| Fact::time(what, verb, Some(ns), ""));
             let (mut all, mut left_out) = (0, 0);
@@ -75,7 +80,7 @@ impl Subject for Users {
                 (!fleet.labels[0].is_empty()).then(|| {
                     wait(fleet_model.rules.sequencing, half(acts_on(fleet_model.rules.sequencing).0))
                 }),
-                later(2, "final after", "have it final on the L1 after"),
+                later(2, "final after", final_after),
                 later(3, "proven after", "have it proven after"),
                 fees.percentile(500).map(|wei| fee(wei as f64)),
                 fleet.data_cost_gwei().map(|gwei| data(gwei * 1e9)),

@@ -14,10 +14,10 @@ use crate::error::ScenarioError;
 use crate::library::{MAINNET, Quantity, distribution, duration, mainnet_slots};
 use crate::resolve::Context;
 use crate::warnings::{has_written, if_written};
-use sim_model::chain::blob::{BlobPlan, Sampling};
+use sim_model::chain::blob::{BlobPlan, Custody, Sampling};
 use sim_model::consensus::beacon::{
     AttestationsPlan, BeaconPlan, BlobPoolPlan, EpochsPlan, EpochsSpec, ProofsPlan, PublicationPlan,
-    PublicationTime, RelaysPlan, blob_ages_ns,
+    PublicationTime, blob_ages_ns,
 };
 use sim_model::consensus::measured_slots::ReplayedSlots;
 use sim_model::consensus::params::SlotsPlan;
@@ -25,8 +25,6 @@ use sim_model::kernel::random::Empirical;
 use sim_model::keys::units::{Duration, Share};
 use sim_model::keys::{Keys, SpecOf, below, thousands};
 use sim_model::model::{ChainModel, Model};
-use sim_model::net::params::MachinesPlan;
-use sim_model::workload::params::WorkloadPlan;
 use std::collections::BTreeMap;
 
 /// When proposers publish their blocks. Give at most one of `measured`, `slots`, `at` and `margin`.
@@ -54,18 +52,6 @@ pub struct PublicationSpec {
     keys: SpecOf<PublicationPlan>,
     /// The only region of the latency table whose nodes propose. Default: all.
     pub region: Option<String>,
-}
-
-/// Builders that build blocks for proposers, and relays that publish them (MEV-Boost). Both take over nodes. If no node has an
-/// uplink of 500 Mbit/s, their default hardware is "datacenter".
-#[derive(Clone, Debug, PartialEq, Keys)]
-pub struct RelaysSpec {
-    #[key(flatten)]
-    keys: SpecOf<RelaysPlan>,
-    /// The relays' links, hardware and regions.
-    pub relay: Option<MachinesSpec>,
-    /// The builders' links, hardware and regions.
-    pub builder: Option<MachinesSpec>,
 }
 
 /// Attestations and their aggregation. See also `consensus.committees`, `consensus.vote` and `consensus.aggregate`.
@@ -107,8 +93,6 @@ const MAINNET_DEADLINE_NS: u64 = 4_000_000_000;
 const MINUTE_NS: u64 = 60_000_000_000;
 /// What an epoch's first block adds to an import, in imports.
 const FIRST_BLOCK_IMPORTS: u64 = 3;
-/// Builders and relays take over nodes with at least this uplink, or else get machines of their own, bit/s.
-const SERVICE_BPS_MIN: u64 = 500_000_000;
 /// The peak of a varying demand is at most this many times its mean.
 const PEAK_MAX: f64 = 100.0;
 
@@ -146,26 +130,24 @@ fn read_slots(context: &Context<'_>, name: &str) -> Result<ReplayedSlots, Scenar
     Ok(ReplayedSlots { name: name.to_owned(), rows: read.rows, sets_blobs: false })
 }
 
-/// The mechanisms that apply to a chain. Inherited ones yield to another protocol, and their relays to other builders.
+/// Whether a key of `chain` comes from the preset or from the first chain.
+pub(super) fn is_inherited(context: &Context<'_>, around: &Surroundings<'_>, key: &str) -> bool {
+    let path = format!("chain.{key}");
+    !has_written(context, &path) || around.scenario.find(&context.full(&path)).is_none()
+}
+
+/// The mechanisms that apply to a chain. Inherited ones yield to another protocol.
 fn applicable(
     context: &Context<'_>,
     rules: &ChainRulesSpec,
     chain: &ChainModel,
     around: &Surroundings<'_>,
 ) -> ChainRulesSpec {
-    let (mut rules, has_clock) = (rules.clone(), chain.consensus.slots().is_some());
+    let (rules, has_clock) = (rules.clone(), chain.consensus.slots().is_some());
     let yields = |key: &str, why: &str| {
         if_written(context, &format!("chain.{key}"), why);
         true
     };
-    let is_inherited = |key: &str| {
-        let path = format!("chain.{key}");
-        !has_written(context, &path) || around.scenario.find(&context.full(&path)).is_none()
-    };
-    let has_batches = !is_inherited("batches") && chain.workload.has_users();
-    if is_inherited("relays") && (has_batches || !is_inherited("bids")) {
-        rules.relays.take_if(|_| yields("relays", "`chain.bids` or `chain.batches` say who builds"));
-    }
     if has_clock {
         return rules;
     }
@@ -178,7 +160,8 @@ fn applicable(
     } else {
         "`Broadcast` has no blocks"
     };
-    let is_idle = |key: &str| (is_inherited(key) || !chain.consensus.executes()) && yields(key, why);
+    let is_idle =
+        |key: &str| (is_inherited(context, around, key) || !chain.consensus.executes()) && yields(key, why);
     let needs_deadline = |publication: &PublicationSpec| {
         let mut tables = [&publication.measured, &publication.slots].into_iter().flatten();
         // With a time that does apply, the conflict is refused later. Dropping the group would drop that time too.
@@ -187,13 +170,9 @@ fn applicable(
             && (publication.margin.is_some() || tables.next().is_some())
     };
     let no_deadline = "`margin` and mainnet's times need the deadline of `Slots`; give `at` or a table";
-    let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_)) || has_batches;
     ChainRulesSpec {
         publication: rules.publication.filter(|publication| {
             !(is_idle("publication") || needs_deadline(publication) && yields("publication", no_deadline))
-        }),
-        relays: rules.relays.filter(|_| {
-            !(is_idle("relays") || orders_batches && yields("relays", "a leader orders batches itself"))
         }),
         proofs: rules.proofs.filter(|_| !is_idle("proofs")),
         ..ChainRulesSpec::default()
@@ -208,7 +187,10 @@ pub(super) fn resolve(
     around: &mut Surroundings<'_>,
 ) -> Result<(), ScenarioError> {
     let (rules, mut slots) = (&applicable(context, rules, chain, around), chain.consensus.clock());
-    if *rules == ChainRulesSpec::default() {
+    // The records of the slots say which blocks came from builders, and through which relay.
+    let has_routes =
+        chain.building.builders.as_ref().is_some_and(|plan| plan.relays > 0 || plan.share_ppm < 1_000_000);
+    if *rules == ChainRulesSpec::default() && !has_routes {
         return Ok(());
     }
     // A view lasts up to its timeout.
@@ -218,13 +200,12 @@ pub(super) fn resolve(
         if_written(context, "chain.attestations", "there are no epochs; add `chain.epochs: (slots: 32)`");
     }
     let name = chain.name.as_str();
-    let mut beacon = BeaconPlan {
+    let beacon = BeaconPlan {
         publication: rules
             .publication
             .as_ref()
             .map(|spec| publication(context, spec, &slots, around))
             .transpose()?,
-        relays: rules.relays.as_ref().map(|spec| relays(context, spec, name, &slots, around)).transpose()?,
         epochs: rules.epochs.as_ref().map(|spec| epochs(context, spec, rules, &slots, around)).transpose()?,
         blob_pool: rules
             .blob_pool
@@ -241,14 +222,10 @@ pub(super) fn resolve(
             .transpose()?
             .flatten(),
     };
-    if chain.workload.users().is_none() {
-        if_written(context, "chain.relays.private", "it is a share of the accounts of `Users`");
-        beacon.relays.iter_mut().for_each(|relays| relays.private_ppm = 0);
-    }
-    if beacon != BeaconPlan::default() {
+    if has_routes || beacon != BeaconPlan::default() {
         report_moved_times(context, &slots, &beacon);
         report_implied_times(context, &beacon);
-        report_refusals(context, &beacon, &slots, chain.blobs.as_ref());
+        report_refusals(context, &beacon, &slots, chain);
         chain.beacon = Some(beacon);
     }
     Ok(())
@@ -287,7 +264,6 @@ fn report_implied_times(context: &Context<'_>, beacon: &BeaconPlan) {
 fn refuse_empty_groups(context: &Context<'_>) -> Result<(), ScenarioError> {
     let groups = [
         ("publication", "slots: \"mainnet\""),
-        ("relays", "share: 0.925"),
         ("epochs", "slots: 32"),
         ("blob_pool", "private: 0.002"),
         ("data_columns", "smallest_stake_eth: 256"),
@@ -406,56 +382,9 @@ fn measured_per_blob_ns(time: &PublicationTime) -> u64 {
 }
 
 /// The number of machines with a role, if the scenario leaves it out.
-fn usual_count(machines: Option<&MachinesSpec>, most: u32) -> u64 {
+pub(super) fn usual_count(machines: Option<&MachinesSpec>, most: u32) -> u64 {
     let regions = machines.and_then(|machines| machines.regions.as_ref());
     regions.map_or(4, |regions| regions.len().max(1) as u64).min(most.into())
-}
-
-fn relays(
-    context: &Context<'_>,
-    spec: &RelaysSpec,
-    chain: &str,
-    slots: &SlotsPlan,
-    around: &mut Surroundings<'_>,
-) -> Result<RelaysPlan, ScenarioError> {
-    let (section, nodes) = (SectionResolver { context, section: "chain.relays" }, around.nodes.count);
-    if let Some(payload) = &slots.payload {
-        for key in ["chain.relays.count", "chain.relays.relay", "chain.relays.cutoff"] {
-            if_written(context, key, "under ePBS, builders publish their payloads themselves");
-        }
-        if payload.builders > 0 {
-            let problem = "`consensus.payload.builders` and `chain.relays` both say who builds the payloads";
-            return Err(context
-                .error("consensus.payload.builders", problem)
-                .help("use `chain.relays.builders`, or set `chain.relays: None`"));
-        }
-    }
-    let has_relays = slots.payload.is_none();
-    // On a residential link, a relay would need many seconds for a block's columns, and would decide every result.
-    let is_slow = around.nodes.drawn_classes().all(|class| class.up_bps < SERVICE_BPS_MIN);
-    let mut machines = |role: &str, given: &Option<MachinesSpec>| {
-        let mut role_spec = given.clone().unwrap_or_default();
-        if is_slow
-            && role_spec == (MachinesSpec { regions: role_spec.regions.clone(), ..MachinesSpec::default() })
-        {
-            role_spec.hardware = Some("datacenter".to_owned());
-        }
-        section.machines(chain, role, &role_spec, around.nodes, around.latency)
-    };
-    let mut keys = spec.keys.clone();
-    keys.count = has_relays.then(|| keys.count.unwrap_or(usual_count(spec.relay.as_ref(), nodes)));
-    keys.builders.get_or_insert(usual_count(spec.builder.as_ref(), nodes));
-    let relays: RelaysPlan = context.settings("chain.relays", &keys)?;
-    context.count_within("chain.relays.count", relays.count, u32::from(has_relays)..=nodes)?;
-    context.count_within("chain.relays.builders", relays.builders, 1..=nodes)?;
-    let cutoff_ns = relays.cutoff_ns.unwrap_or(slots.attest_by_ns.min(slots.slot_ns));
-    context.between("chain.relays.cutoff", cutoff_ns, (0, slots.slot_ns), duration)?;
-    Ok(RelaysPlan {
-        relay: if has_relays { machines("relay", &spec.relay)? } else { MachinesPlan::default() },
-        builder: machines("builder", &spec.builder)?,
-        cutoff_ns: (has_relays && cutoff_ns < slots.slot_ns).then_some(cutoff_ns),
-        ..relays
-    })
 }
 
 fn epochs(
@@ -588,7 +517,7 @@ fn blob_pool(
             .error(&path(if pool.cells { "cells" } else { "providers" }), problem)
             .help("see `chain.blobs.columns`"));
     }
-    if rules.custody.pooled_ppm < 1_000_000 {
+    if rules.custody.pooled_ppm != Custody::default().pooled_ppm {
         let message = "with a blobpool, this applies only to blocks with blobs of simulated rollups; see `chain.blob_pool.private`";
         context.warn("chain.blobs.pooled", message);
     }
@@ -652,11 +581,11 @@ fn late_ns(publication: &PublicationPlan, blobs: Option<u64>) -> u64 {
 }
 
 /// Reports where the blobs or the relays' defaults make blocks too late without the scenario asking for it.
-fn report_refusals(context: &Context<'_>, beacon: &BeaconPlan, slots: &SlotsPlan, rules: Option<&BlobPlan>) {
+fn report_refusals(context: &Context<'_>, beacon: &BeaconPlan, slots: &SlotsPlan, chain: &ChainModel) {
     let drawn = beacon.blob_pool.as_ref().and_then(|pool| pool.blobs.as_ref());
     let has_measured =
         drawn.is_some_and(|distribution| distribution.name == MAINNET) && beacon.replayed().is_some();
-    let blobs = rules.filter(|_| slots.payload.is_none() && !has_measured).map(|rules| {
+    let blobs = chain.blobs.as_ref().filter(|_| slots.payload.is_none() && !has_measured).map(|rules| {
         drawn
             .map_or(rules.others.into(), |distribution| distribution.quantile(500_000) / 1_000_000)
             .min(rules.market.max_blobs)
@@ -670,22 +599,24 @@ fn report_refusals(context: &Context<'_>, beacon: &BeaconPlan, slots: &SlotsPlan
             format!("with {blobs} blobs, this delays blocks until {late}, and votes are due at {deadline}"),
         );
     }
-    let Some(relays) = beacon.relays.as_ref().filter(|relays| relays.share_ppm > 0) else { return };
-    if let Some(cutoff_ns) = relays.cutoff_ns.filter(|ns| late_ns >= *ns)
-        && !context.written("chain.relays.cutoff")
+    let Some(builders) = chain.building.builders.as_ref().filter(|builders| builders.share_ppm > 0) else {
+        return;
+    };
+    if let Some(cutoff_ns) = builders.cutoff_ns.filter(|ns| late_ns >= *ns)
+        && !context.written("chain.builders.cutoff")
     {
         let cutoff = Duration(cutoff_ns);
         context.warn(
             "chain.publication",
-            format!("relays refuse signatures after {cutoff}, so later blocks are missed slots; see `chain.relays.cutoff`"),
+            format!("relays refuse signatures after {cutoff}, so later blocks are missed slots; see `chain.builders.cutoff`"),
         );
     }
-    if relays.share_ppm < relays.private_ppm && !context.written("chain.relays.private") {
+    if builders.share_ppm < builders.private_ppm && !context.written("chain.builders.private") {
         context.warn(
-            "chain.relays.share",
+            "chain.builders.share",
             format!(
-                "{} of the users send to builders only, and wait for a relayed block; see `chain.relays.private`",
-                Share(relays.private_ppm)
+                "{} of the users send to builders only, and wait for a relayed block; see `chain.builders.private`",
+                Share(builders.private_ppm)
             ),
         );
     }

@@ -11,22 +11,24 @@ use sim_model::workload::params::WorkloadPlan;
 
 pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
     let CheckedChain { model, chain, .. } = subject;
-    let Some(beacon) = chain.beacon.as_ref() else { return };
     let executor = Executor::of_chain(subject);
-    let paths = ["chain.relays.builder", "chain.relays.relay", "chain.proofs.prover"];
-    for (path, (count, machines)) in paths.into_iter().zip(beacon.services()) {
+    let paths = ["chain.builders.builder", "chain.builders.relay", "chain.proofs.prover"];
+    for (path, (count, machines)) in
+        paths.into_iter().zip(chain.services()).filter(|(_, (count, _))| *count > 0)
+    {
         machines::unused_regions(context, path, &machines, count);
         // These machines also import blocks and verify attestations.
         let has_other_work =
-            beacon.epochs.is_some() || model.nodes.runs(&chain.execution.profile, has_fixed_cost);
+            chain.epochs().is_some() || model.nodes.runs(&chain.execution.profile, has_fixed_cost);
         if matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)) && !has_other_work {
             for key in ["cores", "speed"] {
                 if_minor(context, &format!("{path}.{key}"), "no transaction is executed");
             }
-        } else if beacon.epochs.is_none() && !executor.uses_cores(model) {
+        } else if chain.epochs().is_none() && !executor.uses_cores(model) {
             if_minor(context, &format!("{path}.cores"), "Serial uses one core");
         }
     }
+    let Some(beacon) = chain.beacon.as_ref() else { return };
     if beacon.proofs.is_some() && subject.is_empty() && chain.blobs.is_none() {
         if_written(context, "chain.proofs.per_mgas", "blocks are empty");
     }
@@ -51,16 +53,6 @@ pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
         _ => chain.consensus.clock().payload.map(|_| "under ePBS, the blobs come with the payload"),
     };
     why.into_iter().for_each(|why| if_written(context, "chain.publication.per_blob", why));
-    // These machines still replace nodes, so their keys are not wholly without effect.
-    let is_described = |key: &&str| context.written(&format!("chain.relays.{key}"));
-    if beacon.relays.as_ref().is_some_and(|relays| relays.share_ppm == 0)
-        && let Some(key) = ["count", "builders", "relay", "builder"].into_iter().find(is_described)
-    {
-        context.warn(
-            &format!("chain.relays.{key}"),
-            "`chain.relays.share` is 0, so builders and relays supply no block",
-        );
-    }
     if beacon.proofs.is_some() && context.written("chain.proofs.prover.speed") {
         let message = "proving takes `chain.proofs.delay` and `per_mgas`, whatever the prover's speed";
         context.warn("chain.proofs.prover.speed", message);

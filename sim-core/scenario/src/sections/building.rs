@@ -1,17 +1,18 @@
-//! The keys of `chain` on how blocks are built: slices, the build time, bids and batches.
+//! The keys of `chain` on how blocks are built: slices, the build time, the proposers and batches.
 
-use super::chain::ChainRulesSpec;
+use super::beacon::is_inherited;
+use super::builders;
+use super::chain::{ChainRulesSpec, Surroundings};
 use crate::error::ScenarioError;
 use crate::resolve::Context;
-use crate::warnings::{if_minor, if_written};
-use sim_model::consensus::building::{BidsPlan, BuildingPlan};
-use sim_model::consensus::params::{ConsensusPlan, SlotsPlan};
-use sim_model::execution::params::Pipeline;
+use crate::warnings::if_written;
+use sim_model::consensus::building::BuildingPlan;
 use sim_model::gossip::params::ForwardRule;
 use sim_model::keys::Settings;
-use sim_model::keys::group::GroupBuilder;
+use sim_model::keys::group::{GroupBuilder, choice};
 use sim_model::keys::units::Duration;
 use sim_model::model::contradictions::building_contradiction;
+use sim_model::model::run::StakePlan;
 use sim_model::model::{ChainModel, Model};
 use sim_model::workload::params::{Delivery, WorkloadPlan};
 
@@ -19,14 +20,11 @@ pub(super) fn resolve(
     context: &Context<'_>,
     rules: &ChainRulesSpec,
     chain: &mut ChainModel,
-    nodes: u32,
+    around: &mut Surroundings<'_>,
 ) -> Result<(), ScenarioError> {
-    super::beacon::refuse_empty(context, "bids", "builders: 2")?;
     chain.building = context.settings("chain", &rules.building)?;
     chain.building.slices.take_if(|count| *count == 1);
-    if let Some(bids) = chain.building.bids {
-        context.count_within("chain.bids.builders", bids.builders, 1..=nodes)?;
-    }
+    chain.building.builders = builders::resolve(context, rules, chain, around)?;
     // A preset's settings yield to a workload or a protocol that has no use for them.
     let (building, is_empty) =
         (&mut chain.building, matches!(chain.workload, WorkloadPlan::Empty | WorkloadPlan::Opaque(_)));
@@ -42,24 +40,21 @@ pub(super) fn resolve(
     if !(chain.workload.has_users() && has_blocks) && yields("chain.batches", "this chain has no users") {
         building.batches = None;
     }
-    let is_opaque = matches!(chain.workload, WorkloadPlan::Opaque(_));
-    if (is_opaque || !has_blocks) && yields("chain.bids", "nobody executes this chain's blocks") {
-        building.bids = None;
+    if building.builders.is_some() {
+        building.batches.take_if(|_| yields("chain.batches", "`chain.builders` says who builds"));
     }
-    if chain.beacon.as_ref().is_some_and(|beacon| beacon.relays.is_some()) {
-        building.bids.take_if(|_| yields("chain.bids", "`chain.relays` says who builds"));
-        building.batches.take_if(|_| yields("chain.batches", "`chain.relays` says who builds"));
-    } else if let ConsensusPlan::Slots(SlotsPlan { payload: Some(payload), .. }) = &mut chain.consensus {
-        if !context.written("consensus.payload.builders") {
-            if_written(context, "chain.bids.executed", "under ePBS, a proposer does not see the payload");
-            payload.builders = building.bids.take().map_or(payload.builders, |bids| bids.builders);
-        }
-        building.bids.take_if(|_| yields("chain.bids", "`consensus.payload.builders` says who builds"));
+    // A preset's class stands for mainnet's relays, and holds nearly all of the preset's stake.
+    let is_like_mainnet = (chain.consensus.slots().is_some() || !has_blocks)
+        && matches!(around.nodes.stake, StakePlan::ByHardware(_));
+    if !is_like_mainnet && is_inherited(context, around, "proposer_hardware") {
+        building.proposer_hardware = None;
     }
-    if matches!(chain.execution.pipeline, Pipeline::Deferred { .. })
-        && !context.written("chain.bids.executed")
+    if building
+        .proposer_hardware
+        .take_if(|name| around.nodes.drawn_classes().all(|class| class.name != *name))
+        .is_some()
     {
-        building.bids.iter_mut().for_each(|bids| bids.is_executed = false);
+        if_written(context, "chain.proposer_hardware", "`nodes.hardware` has no such class");
     }
     if !has_blocks && yields("chain.slices", "`Broadcast` has no blocks") {
         building.slices = None;
@@ -71,9 +66,6 @@ pub(super) fn resolve(
     if !has_blocks {
         if_written(context, "chain.build_time", "`Broadcast` has no blocks");
         building.build_time_ns = None;
-    }
-    if chain.workload == WorkloadPlan::Empty {
-        if_minor(context, "chain.bids.executed", "blocks are empty, so executing them takes hardly any time");
     }
     if let (Some(_), WorkloadPlan::Users(users)) = (building.batches, &mut chain.workload) {
         if users.delivery != Delivery::Gossip && context.written("workload.delivery") {
@@ -100,9 +92,8 @@ pub(crate) fn check(context: &Context<'_>, model: &Model) -> Result<(), Scenario
             "slices are forwarded as they arrive, which contradicts `network.forward: AfterExecution`",
         ));
     }
-    let appends = |chain: &ChainModel| {
-        chain.workload.has_users() && chain.building.bids.is_some_and(|bids| bids.is_executed)
-    };
+    let appends =
+        |chain: &ChainModel| chain.workload.has_users() && chain.bids().is_some_and(|bids| bids.is_executed);
     if model.network.transport.is_some() && model.chains.iter().any(appends) {
         let message = "with congestion control, proposers ask for bids instead of having them pushed, which adds a round trip to the \
                        users' waits; compare these only with runs that have it too";
@@ -115,24 +106,28 @@ pub(crate) fn check(context: &Context<'_>, model: &Model) -> Result<(), Scenario
         .map_or(Ok(()), |(key, why)| Err(context.error(key, why)))
 }
 
-/// Every key is written, because a further chain would inherit the first one's.
-pub(super) fn written(group: GroupBuilder, model: &Model, building: &BuildingPlan) -> GroupBuilder {
-    let is_used = model.chains.iter().any(|chain| chain.building != BuildingPlan::default());
-    group.and(is_used.then(|| building.written()))
+/// Every key is written if some chain has it, because a further chain would inherit the first one's.
+pub(super) fn written(group: GroupBuilder, model: &Model, chain: &ChainModel) -> GroupBuilder {
+    let is_used = |has: fn(&BuildingPlan) -> bool| model.chains.iter().any(|chain| has(&chain.building));
+    let plan = chain.building.builders.as_ref().map(|plan| builders::written(plan, chain, model));
+    group
+        .and(Some(chain.building.written()))
+        .only_if("slices", is_used(|building| building.slices.is_some()))
+        .only_if("build_time", is_used(|building| building.build_time_ns.is_some()))
+        .only_if("batches", is_used(|building| building.batches.is_some()))
+        .maybe(
+            "builders",
+            plan.or_else(|| is_used(|building| building.builders.is_some()).then(|| choice("None"))),
+        )
 }
 
-pub(super) fn described(building: &BuildingPlan) -> String {
-    let bids = |bids: BidsPlan| {
-        format!(
-            "; bids of {} builders, executed {} signing",
-            bids.builders,
-            if bids.is_executed { "before" } else { "after" }
-        )
-    };
+pub(super) fn described(chain: &ChainModel) -> String {
+    let building = &chain.building;
     let details = [
         building.slices.map(|count| format!("; streamed in {count} slices")),
         building.build_time_ns.map(|ns| format!("; built for at most {}", Duration(ns))),
-        building.bids.map(bids),
+        building.proposer_hardware.as_ref().map(|class| format!("; proposed by \"{class}\" nodes")),
+        building.builders.as_ref().map(|plan| builders::described(plan, chain)),
         building.batches.map(|order| format!("; {} batches", format!("{order:?}").to_lowercase())),
     ];
     details.into_iter().flatten().collect()

@@ -1,9 +1,8 @@
 //! `chain`, and the entries of `chains`: the keys, and how they are resolved, written back, described and warned about.
 
-use super::beacon::{
-    self, AttestationsSpec, BlobPoolSpec, DataColumnsSpec, ProofsSpec, PublicationSpec, RelaysSpec,
-};
+use super::beacon::{self, AttestationsSpec, BlobPoolSpec, DataColumnsSpec, ProofsSpec, PublicationSpec};
 use super::blobs::{self, BlobsSpec};
+use super::builders::BuildersSpec;
 use super::execution::{self, ExecutionSpec, Executor};
 use super::sidecars::{self, SidecarSpec};
 use super::validation::{self, ValidationSpec};
@@ -62,8 +61,9 @@ pub struct ChainRulesSpec {
     pub fee_market: Option<FeeMarketSpec>,
     /// When proposers publish (timing games). Default: at the slot's start; as measured in the preset `mainnet`.
     pub publication: Option<PublicationSpec>,
-    /// Builders and relays, as in MEV-Boost (proposer-builder separation, PBS). Default: none; 92.5 % of the blocks in the preset `mainnet`.
-    pub relays: Option<RelaysSpec>,
+    /// Builders, who build in place of the proposers (proposer-builder separation, PBS). A relay publishes their blocks, as in MEV-Boost;
+    /// without relays the proposer does, and under ePBS the builder. Default: none; 92.5 % of the blocks in the preset `mainnet`.
+    pub builders: Option<BuildersSpec>,
     /// Epochs with Casper FFG (Gasper), in place of single-slot finality (SSF). `Slots` only.
     /// Default: none; 32 slots in the preset `mainnet`.
     pub epochs: Option<EpochsSpec>,
@@ -184,8 +184,8 @@ pub(crate) fn resolve(
     {
         chain.execution.algorithm = Algorithm::Serial;
     }
+    building::resolve(context, rules, &mut chain, around)?;
     beacon::resolve(context, rules, &mut chain, around)?;
-    building::resolve(context, rules, &mut chain, around.nodes.count)?;
     Ok(chain)
 }
 
@@ -221,7 +221,7 @@ pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, whole: &Model) ->
                 .then(|| validation::written(&chain.path.validation, whole)),
         );
     group
-        .with("chain", beacon::written(building::written(rules, whole, &chain.building), chain, whole).node())
+        .with("chain", beacon::written(building::written(rules, whole, chain), chain, whole).node())
         .with("consensus", consensus::written(chain))
         .with("execution", execution)
         .with(
@@ -257,7 +257,7 @@ fn written_rules(chain: &ChainModel) -> GroupBuilder {
 pub(crate) fn described(chain: &ChainModel) -> String {
     let protocol = consensus::described(&chain.consensus)
         + &chain.voting.as_ref().map_or_else(String::new, voting::described)
-        + &building::described(&chain.building)
+        + &building::described(chain)
         + &sidecars::described(&chain.path)
         + &chain.beacon.as_ref().map_or_else(String::new, beacon::described);
     if !chain.consensus.executes() {

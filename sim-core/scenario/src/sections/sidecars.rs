@@ -206,7 +206,7 @@ pub(crate) fn resolve(
 
 /// Whether a publisher has the state after a block as soon as it publishes it.
 fn publishes_executed(chain: &ChainModel) -> bool {
-    chain.building.bids.is_none() && !matches!(chain.execution.pipeline, Pipeline::Deferred { .. })
+    chain.bids().is_none() && !matches!(chain.execution.pipeline, Pipeline::Deferred { .. })
 }
 
 /// Refuses a sidecar that waits for itself, and a second access list.
@@ -288,8 +288,7 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, model: &Model, chain: &Ch
             ),
             None => {}
         }
-        let is_proposer_publisher = !chain.has_builders()
-            || chain.building.bids.is_some() && chain.consensus.clock().payload.is_none();
+        let is_proposer_publisher = !chain.has_builders() || chain.bids().is_some();
         if rule.from == SidecarSender::Proposer && is_proposer_publisher {
             note("from", "on this chain, the proposer is also the publisher");
         }

@@ -104,9 +104,7 @@ fn check(context: &Context<'_>, model: &Model, chain: &ChainModel) -> Result<(),
     if !chain.has_builders() && population.share(&stateless, stake) > 0.0 {
         let error = context
             .error(KEY, "proposers without the state cannot build blocks, and this chain has no builders");
-        return Err(
-            error.help("add `chain.relays: (share: 1)`, `chain.bids` or `consensus.payload.builders`")
-        );
+        return Err(error.help("add `chain.builders: (share: 1)`"));
     }
     Ok(())
 }

@@ -161,7 +161,10 @@ fn idle_behaviour(
     population: &Population,
 ) -> Option<&'static str> {
     let Change::Behave { of: scope, behaviour } = *change else { return None };
-    let mut payloads = model.chains.iter().filter_map(|chain| chain.consensus.slots()?.payload.as_ref());
+    let mut with_payloads = model
+        .chains
+        .iter()
+        .filter(|chain| chain.consensus.slots().is_some_and(|slots| slots.payload.is_some()));
     let is_of_validators = behaviour.skips_proposals
         || behaviour.skips_votes
         || behaviour.vote_delay_ns + behaviour.publication_delay_ns > 0;
@@ -188,7 +191,9 @@ fn idle_behaviour(
             "it concerns only the blocks that these nodes propose as validators, not those that they build or relay; use `Kill` or `drops`"
         }
         _ if behaviour.withheld_ppm > 0
-            && payloads.all(|payload| payload.builders > 0)
+            && with_payloads.all(|chain| {
+                chain.building.builders.as_ref().is_some_and(|plan| plan.share_ppm == 1_000_000)
+            })
             && population.with_role(Role::Builder, selected).0 == 0 =>
         {
             "only builders withhold payloads, and it selects none; use `Where(role: Builder)`"

@@ -63,6 +63,7 @@ use sim_report::measure::overrun_ns;
 use sim_report::metrics::{self, Metric, Missing, Needs, Value, Values};
 use sim_report::report::warnings::of_runs;
 use sim_report::saturation;
+use sim_report::slots::single_slot_note;
 use sim_report::warnings::RunWarningKind;
 use sim_scenario::ScenarioError;
 use std::num::NonZeroUsize;
@@ -411,6 +412,10 @@ impl Search<'_> {
                 Ok(limit) => vec![limit.ends().0 as u64],
                 Err(_) => tried.iter().map(|(value, _)| *value).collect(),
             };
+            let model = decisive.first().and_then(|value| question.model(cell, *value, None, 0).ok());
+            let of_finality = model
+                .and_then(|model| question.deciding().find_map(|metric| single_slot_note(metric, &model)));
+            notes.extend(of_finality.map(|note| Note::Remark(note.to_owned())));
             search.add_warnings(cell, decisive.into_iter(), &mut notes);
             return Ok(CellAnswer { cell: cell.clone(), limit, notes, tried });
         }

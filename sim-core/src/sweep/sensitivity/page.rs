@@ -23,6 +23,7 @@ use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme;
 use sim_report::precision::{Bounds, range};
 use sim_report::report::{document, warnings};
+use sim_report::slots::single_slot_note;
 use std::path::PathBuf;
 
 impl SensitivityQuestion {
@@ -99,6 +100,7 @@ pub fn lines(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Vec<S
         lines.push(format!("  {}", in_words(question, base, pair)));
     }
     lines.push("Uncertainty:".to_owned());
+    lines.extend(single_slot_note(&question.metric, &question.base).map(|note| format!("  {note}")));
     let bounds = base_bounds(question, sensitivity);
     match (bounds.asymmetric_ends(), bounds.reach()) {
         (Some([low, high]), _) => lines.push(format!("  other seeds: {} to {}", written(low), written(high))),

@@ -167,7 +167,7 @@ const STRESSES: &[(&str, &[&str])] = &[
             "workload=Fill(Transfers)",
             "execution.speed=0.01",
             "chain.publication=None",
-            "chain.relays=None",
+            "chain.builders=None",
         ],
     ),
     // The contract's gas depends on its block.

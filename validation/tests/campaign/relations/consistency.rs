@@ -123,7 +123,7 @@ fn it_does_not_matter_which_node_is_slow(trial: &Trial<'_>) -> Checked {
         trial.is_mined() && measured(&trial.record).any(|block| is_in_a_race(&trial.record, block));
     let is_sparse = case.has("flood") || has_race;
     // Relays and provers are drawn by node number, so they move relative to the proposers.
-    let has_roles = trial.model.chains[0].beacon.is_some() || trial.model.chains[0].building.bids.is_some();
+    let has_roles = trial.model.chains[0].beacon.is_some() || trial.model.chains[0].has_builders();
     // Regions and behaviours are drawn by node number too.
     let has_roles = has_roles || case.has("several regions") || trial.has_faulty_nodes();
     if !case.has("slow node") || trial.has_outage() || is_sparse || has_roles {

@@ -97,12 +97,10 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
         |block: &BlockRecord| Some(block.slot_start_ns + block.arrival_quantiles_ns[3]? - block.published_ns);
     let way_ns = blocks().filter_map(spread_ns).max().unwrap_or(0).max(trial.case.latency_ms() * 1_000_000);
     // Builders of bids stop early enough to execute their block, send it, and have it executed again.
-    let ways =
-        2 + 2 * u64::from(chain.building.batches.is_some()) + 2 * u64::from(chain.building.bids.is_some());
+    let ways = 2 + 2 * u64::from(chain.building.batches.is_some()) + 2 * u64::from(chain.bids().is_some());
     // A cold connection first needs the round trip of its handshake.
     let ways = ways + 2 * u64::from(trial.model.network.transport.is_some_and(|transport| transport.is_cold));
-    let executions =
-        record.node_blocks.iter().map(|row| row.executing_ns).filter(|_| chain.building.bids.is_some());
+    let executions = record.node_blocks.iter().map(|row| row.executing_ns).filter(|_| chain.bids().is_some());
     // A proposer takes no bids in the last 35 ms before its slot.
     let bidding_ns = executions.max().map_or(0, |ns| 2 * ns + 35_000_000);
     // A proposer who builds its own block lacks the private transactions.
@@ -111,7 +109,7 @@ fn no_transaction_waits_while_leaders_have_room(trial: &Trial<'_>) -> Checked {
             .slots
             .iter()
             .any(|slot| slot.chain == 0 && slot.slot == block.slot && slot.builder.is_some());
-        is_relayed || chain.beacon.as_ref().is_none_or(|beacon| beacon.relays.is_none())
+        is_relayed || chain.beacon.is_none() || !chain.has_builders()
     };
     // A bundle waits at its uplink behind the blobs that the blobpool is sending for the same slot.
     let pooled_ns =

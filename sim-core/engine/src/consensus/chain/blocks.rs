@@ -139,7 +139,8 @@ impl Chain {
         let builders = &self.publication.builders;
         // No bids come from a builder that lacks a block whose votes were due long ago.
         let is_old = |ix: &BlockIx| self.ledger.slot_start(*ix).0 + self.plan.attest_by_ns < now.time.0;
-        let old = builders.bids().and_then(|_| self.ledger.tree.ancestors(parent).skip(2).find(is_old));
+        let old =
+            builders.are_bidding().then(|| self.ledger.tree.ancestors(parent).skip(2).find(is_old)).flatten();
         let known_ns = |other: NodeId| now.time.0.saturating_sub(fabric.base_latency_ns(other, node));
         let is_available = |other| {
             is_available(other)
@@ -200,12 +201,10 @@ impl Chain {
             let bytes = self.source.limiter().and_then(|limiter| limiter.oversized(slot, node.0));
             payloads.commission(&self.schedule, &self.core, slot, builder, bytes)
         });
-        if let Some((record, [builder, relay])) =
-            self.core.record(slot).zip(route.filter(|_| self.publication.builders.are_drawn()))
-        {
+        if let Some((record, [builder, relay])) = self.core.record(slot).zip(route) {
             record.builder = Some(builder.0.into());
             record.relay =
-                (payload.is_none() && self.publication.builders.bids().is_none()).then_some(relay.0.into());
+                (payload.is_none() && !self.publication.builders.are_bidding()).then_some(relay.0.into());
         }
         let route = route.filter(|_| payload.is_none());
         if payload.is_some() {

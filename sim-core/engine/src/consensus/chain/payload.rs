@@ -89,8 +89,6 @@ pub struct Payloads {
     /// Whether peers drop a payload that exceeds the size of a gossipsub message.
     pub(super) is_capped: bool,
     due: DeadlineChanges,
-    /// The plan's builders, until the chain takes them over.
-    pub(super) builders: Vec<NodeId>,
     /// By node: payloads that have arrived and cannot be executed yet.
     waiting: SortedMap<NodeId, Vec<BlockIx>>,
     /// By slot: nodes in the committee, and their seats.
@@ -108,12 +106,11 @@ pub struct Payloads {
 
 impl Payloads {
     /// The state before any payload is built.
-    pub fn new(plan: PayloadPlan, builders: Vec<NodeId>) -> Self {
+    pub fn new(plan: PayloadPlan) -> Self {
         Self {
             plan,
             is_capped: false,
             due: DeadlineChanges::default(),
-            builders,
             waiting: SortedMap::new(),
             committees: SortedMap::new(),
             votes: Vec::new(),

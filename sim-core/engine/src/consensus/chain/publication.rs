@@ -9,7 +9,7 @@
 //! cutoff, and the block never appears. All these messages are API calls, whose connections share the links with peer-to-peer
 //! traffic, but not its windows or send queues. Under `Fifo`, an uplink is one queue for all of them.
 //!
-//! With a [`BidsPlan`], the proposer takes the relay's place. It executes the builder's block before it signs, or after it has published
+//! Without relays, the proposer takes the relay's place. It executes the builder's block before it signs, or after it has published
 //! it, as in BNB Smart Chain's BEP-675. Builders push their bids, and the proposer appends its own transactions (bsc,
 //! `miner/bid_simulator.go`). So if the builder had the parent in time, the bid has arrived when the proposer chooses the block's
 //! transactions, and its bytes are sent afterwards; other traffic does not delay it. Otherwise the proposer asks the builder and waits
@@ -34,7 +34,6 @@ use crate::execution::host::ChainTimer;
 use crate::net::fabric::Fabric;
 use crate::net::message::{CONTROL_BYTES, Channel};
 use sim_model::consensus::beacon::{PublicationPlan, PublicationTime};
-use sim_model::consensus::building::BidsPlan;
 use sim_model::consensus::voting_rules::two_thirds;
 use sim_model::execution::params::Pipeline;
 use sim_model::kernel::ids::NodeId;
@@ -90,7 +89,7 @@ pub(crate) struct Publication {
 impl Publication {
     /// Whether a block's proposer publishes it without having executed it.
     pub(super) fn is_unexecuted(&self, ix: BlockIx) -> bool {
-        self.builders.bids().is_some() && self.routes.get(&ix).is_some_and(|route| !route.is_executed)
+        self.builders.are_bidding() && self.routes.get(&ix).is_some_and(|route| !route.is_executed)
     }
 
     /// Whether the slot's proposer publishes nothing.
@@ -101,7 +100,7 @@ impl Publication {
 
     /// A new block goes from a builder to its publisher. The proposer can execute it if it `has_state`.
     pub(super) fn send_by(&mut self, ix: BlockIx, [builder, relay]: [NodeId; 2], has_state: bool) {
-        let is_executed = has_state && self.builders.bids().is_some_and(|bids| bids.is_executed);
+        let is_executed = has_state && self.builders.are_executed();
         self.routes.insert(
             ix,
             Route { builder, relay, is_executed, received: 0, is_given_up: false, is_pushed: false },
@@ -150,8 +149,7 @@ impl Publication {
 
     /// The same for a block with this many blobs.
     fn due(&self, schedule: &Schedule, slot: u32, blobs: u32) -> SimDuration {
-        let is_relayed =
-            || self.builders.are_drawn() && self.builders.are_wanted(schedule, slot, schedule.proposer(slot));
+        let is_relayed = || self.builders.are_wanted(schedule, slot, schedule.proposer(slot));
         let ppm = |what| schedule.varying_ppm(what, slot);
         let (ns, measured_blobs) = match self.rule(schedule, slot) {
             Some(PublicationTime::At { ns }) => (*ns, 0),
@@ -217,7 +215,7 @@ impl Publication {
     ) -> Option<Next> {
         if let Some(route) = self.routes.get_mut(&ix) {
             route.is_pushed = route.is_executed
-                && self.builders.bids().is_some_and(|bids| are_pushed(bids, cx.fabric))
+                && are_pushed(&self.builders, cx.fabric)
                 && has_bid_arrived(cx, route.builder, ix);
             let Route { builder, is_pushed, .. } = *route;
             // Nothing is published before the signature.
@@ -334,7 +332,7 @@ impl Publication {
             // A bid that is already very late is tried less often.
             let late = SimDuration(cx.now.time.saturating_since(cx.ledger.slot_start(ix)).0 / 20);
             cx.timer(
-                if self.builders.bids().is_some() || !cx.has_clock() { BID_RETRY.max(late) } else { RETRY },
+                if self.builders.are_bidding() || !cx.has_clock() { BID_RETRY.max(late) } else { RETRY },
                 retry,
                 ix.0,
             );
@@ -371,7 +369,7 @@ impl Publication {
     pub(super) fn relay(&mut self, cx: &mut ChainContext<'_>, ix: BlockIx) -> Option<Next> {
         (self.routes.contains_key(&ix) && self.has_parent(cx, ChainTimer::Relay, ix)).then(|| {
             // Behind a relay, building is part of the wait for the leader.
-            let passes = self.builders.bids().map_or(0, |_| 1 + u64::from(self.routes[&ix].is_executed));
+            let passes = u64::from(self.builders.are_bidding()) + u64::from(self.routes[&ix].is_executed);
             let start_ns = cx.now.time.0.saturating_sub(passes * cx.execution_time(ix).0);
             cx.ledger.get_mut(ix).build_start_ns = start_ns.max(cx.ledger.slot_start(ix).0);
             Next::Publish(ix)
@@ -390,8 +388,8 @@ pub(super) fn bid_latency_ns(fabric: &Fabric, [builder, proposer]: [NodeId; 2], 
 }
 
 /// Whether a proposer can append to a bid, for which it must execute it, and whether [`bid_latency_ns`] predicts the bid's arrival.
-pub(super) fn are_pushed(bids: BidsPlan, fabric: &Fabric) -> bool {
-    bids.is_executed && fabric.transport().is_none()
+pub(super) fn are_pushed(builders: &Builders, fabric: &Fabric) -> bool {
+    builders.are_executed() && fabric.transport().is_none()
 }
 
 /// Whether the builder had the parent's state so long ago that it could execute the block and send it to this node.

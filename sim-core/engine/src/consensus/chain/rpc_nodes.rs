@@ -109,7 +109,7 @@ impl ChainOutlook<'_> {
             now_ns.saturating_sub(self.chosen_ns(head)).min(interval_ns + with_margin(OVERDUE_NS));
         let elapsed_ns = since_head_ns.max(u64::from(first - 1 - latest) * interval_ns);
         // A builder may begin as soon as it has the parent.
-        let building_ns = if self.0.publication.builders.bids().is_some() { interval_ns } else { 0 };
+        let building_ns = if self.0.publication.builders.are_bidding() { interval_ns } else { 0 };
         (first..).find(|slot| {
             let proposer = self.0.schedule.proposer(*slot);
             // The announcement and the request come before the body.
@@ -225,7 +225,10 @@ impl ChainOutlook<'_> {
         parent: BlockIx,
         due_ns: u64,
     ) -> u64 {
-        let Some(bids) = self.0.publication.builders.bids() else { return 0 };
+        let builders = &self.0.publication.builders;
+        if !builders.are_bidding() {
+            return 0;
+        }
         let has_based = self.0.offers.as_ref().is_some_and(|offers| offers.has_based);
         if !has_based && self.0.opaque.is_none() && !matches!(self.0.source, BlockSource::Users(_)) {
             return u64::MAX;
@@ -236,9 +239,8 @@ impl ChainOutlook<'_> {
         // A margin for jitter and for a larger block.
         let with_margin = |ns: u64| ns + ns / 4;
         let leader_ns =
-            with_margin(if bids.is_executed { execution_ns(leader) } else { 0 }).max(BID_CUTOFF_NS);
-        let route =
-            self.0.publication.builders.choose(&self.0.schedule, slot, leader, &|node| !fabric.is_down(node));
+            with_margin(if builders.are_executed() { execution_ns(leader) } else { 0 }).max(BID_CUTOFF_NS);
+        let route = builders.choose(&self.0.schedule, slot, leader, &|node| !fabric.is_down(node));
         let bid_ns = route.map_or(0, |[builder, _]| {
             fabric.base_latency_ns(leader, builder)
                 + execution_ns(builder)
@@ -246,6 +248,6 @@ impl ChainOutlook<'_> {
         });
         let asked_ns = with_margin(bid_ns) + leader_ns;
         let has_slack = self.0.ledger.accepted_ns(parent, leader) + asked_ns <= due_ns;
-        if has_slack && are_pushed(bids, fabric) { leader_ns } else { asked_ns }
+        if has_slack && are_pushed(builders, fabric) { leader_ns } else { asked_ns }
     }
 }

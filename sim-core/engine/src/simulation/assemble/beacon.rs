@@ -4,7 +4,6 @@ use super::{Builder, SetupError};
 use crate::chain::schedule::Schedule;
 use crate::consensus::chain::Chain;
 use crate::consensus::chain::blob_pool::{BlobPool, OtherBlobs};
-use crate::consensus::chain::builders::Builders;
 use crate::consensus::chain::offers::verification::Verification;
 use crate::consensus::slots::attestations::Attestations;
 use crate::consensus::slots::epochs::Epochs;
@@ -68,16 +67,23 @@ impl Committees {
 }
 
 impl Builder<'_> {
-    /// Restricts the proposers to a region, if the model names one.
+    /// Restricts the proposers to the region and the class of hardware that the model names.
     pub(super) fn with_proposers(
         &self,
         chain: &ChainModel,
         schedule: Schedule,
     ) -> Result<Schedule, SetupError> {
         let publication = chain.beacon.as_ref().and_then(|beacon| beacon.publication.as_ref());
-        let Some(region) = publication.and_then(|publication| publication.region) else {
-            return Ok(schedule);
+        let schedule = match publication.and_then(|publication| publication.region) {
+            Some(region) => self.in_region(schedule, region)?,
+            None => schedule,
         };
+        let Some(class) = &chain.building.proposer_hardware else { return Ok(schedule) };
+        let has_class = |node| self.machines.validator_class(self.model, node) == class.as_str();
+        Ok(schedule.clone().with_proposers(has_class).unwrap_or(schedule))
+    }
+
+    fn in_region(&self, schedule: Schedule, region: u16) -> Result<Schedule, SetupError> {
         schedule.with_proposers(|node| self.placement[node.index()].0 == region).ok_or_else(|| {
             let name = self.model.network.latency.regions.get(usize::from(region)).map_or("", |region| &region.name);
             SetupError::Invalid(format!(
@@ -90,12 +96,8 @@ impl Builder<'_> {
     pub(super) fn add_beacon(&self, chain: &ChainModel, state: &mut Chain) {
         let Some(beacon) = chain.beacon.as_ref() else { return };
         let (model, index) = (self.model, state.chain as usize);
-        let [builders, relays, _] = self.machines.services[index].clone();
-        let all_builders = [builders.clone(), self.machines.payload_builders(model, state.chain)].concat();
+        let builders = self.machines.services[index][0].clone();
         state.publication.plan.clone_from(&beacon.publication);
-        if let Some(relay_rules) = &beacon.relays {
-            state.publication.builders = Builders::of_relays(relay_rules, builders, relays);
-        }
         let senders = self.machines.blob_senders(model, state.chain);
         let others = chain.blobs.as_ref().map(|rules| OtherBlobs {
             are_replayed: beacon.replayed().is_some_and(|replay| replay.sets_blobs),
@@ -110,7 +112,7 @@ impl Builder<'_> {
             .blob_pool
             .clone()
             .zip(chain.blobs.clone().zip(others))
-            .map(|(pool, (blobs, others))| BlobPool::new(pool, blobs, others, senders, all_builders));
+            .map(|(pool, (blobs, others))| BlobPool::new(pool, blobs, others, senders, builders));
         let verifiers =
             || Verifiers::new(model.nodes.hardware.iter().map(|(class, _)| class), model.nodes.count);
         if let Some(market) = &mut state.offers {

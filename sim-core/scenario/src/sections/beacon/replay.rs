@@ -19,9 +19,7 @@ pub(super) fn fit(context: &Context<'_>, model: &mut Model, index: usize) {
     let measured = measured as usize;
     let chain = &mut model.chains[index];
     let (clock, max_blobs) = (chain.consensus.clock(), chain.blobs.as_ref().map(|blobs| blobs.max_blobs()));
-    let Some(BeaconPlan { publication: Some(publication), relays, epochs, blob_pool, .. }) =
-        &mut chain.beacon
-    else {
+    let Some(BeaconPlan { publication: Some(publication), epochs, blob_pool, .. }) = &mut chain.beacon else {
         return;
     };
     let PublicationTime::Replayed(ReplayedSlots { name, rows, sets_blobs }) = &mut publication.time else {
@@ -61,14 +59,16 @@ pub(super) fn fit(context: &Context<'_>, model: &mut Model, index: usize) {
     rows.iter_mut().for_each(|row| _ = row.published_ns.take_if(|ns| *ns >= slot_ns));
 
     if rows.iter().any(|row| row.is_relayed.is_some()) {
-        if relays.as_ref().is_some_and(|relays| relays.share_ppm > 0) {
+        if chain.building.builders.as_ref().is_some_and(|builders| builders.share_ppm > 0) {
             if_minor(
                 context,
-                "chain.relays.share",
+                "chain.builders.share",
                 "`chain.publication.slots` says which blocks are relayed",
             );
         } else {
-            warn("its relays are not used, because no block is relayed here; see `chain.relays`".to_owned());
+            warn(
+                "its relays are not used, because no block is relayed here; see `chain.builders`".to_owned(),
+            );
             rows.iter_mut().for_each(|row| row.is_relayed = None);
         }
     }

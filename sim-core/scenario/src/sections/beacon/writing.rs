@@ -4,12 +4,11 @@ use super::measured_per_blob_ns;
 use crate::library::MAINNET;
 use crate::sections::rollups::machines;
 use sim_model::consensus::beacon::{
-    AttestationsPlan, BeaconPlan, BlobPoolPlan, DataColumnsPlan, ProofsPlan, PublicationPlan,
-    PublicationTime, RelaysPlan,
+    AttestationsPlan, BeaconPlan, BlobPoolPlan, DataColumnsPlan, ProofsPlan, PublicationPlan, PublicationTime,
 };
 use sim_model::keys::group::{GroupBuilder, choice, names, quantity, text, whole};
 use sim_model::keys::tree::Node;
-use sim_model::keys::units::{Duration, Share, Size};
+use sim_model::keys::units::{Duration, Size};
 use sim_model::keys::{Settings, thousands};
 use sim_model::model::population::{region_name, written_scope};
 use sim_model::model::{ChainModel, Model};
@@ -22,7 +21,6 @@ pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, model: &Model) ->
     let has_table = beacon.replayed().is_some_and(|table| table.sets_blobs);
     let groups = [
         ("publication", beacon.publication.as_ref().map(|rules| publication(rules, model))),
-        ("relays", beacon.relays.as_ref().map(|rules| relays(rules, chain, model))),
         ("epochs", beacon.epochs.as_ref().map(Settings::written)),
         ("attestations", beacon.epochs.as_ref().map(|epochs| attestations(&epochs.attestations, is_epbs))),
         (
@@ -61,17 +59,6 @@ fn publication(publication: &PublicationPlan, model: &Model) -> Node {
     rule.and(Some(publication.written()))
         .only_if("per_blob", publication.per_blob_ns != measured_per_blob_ns(&publication.time))
         .maybe("region", region)
-        .node()
-}
-
-fn relays(relays: &RelaysPlan, chain: &ChainModel, model: &Model) -> Node {
-    let (name, slot_ns) =
-        (chain.name.as_str(), chain.consensus.interval_ns().max(chain.consensus.clock().attest_by_ns));
-    let cutoff_ns = (relays.count > 0).then(|| relays.cutoff_ns.unwrap_or(slot_ns));
-    GroupBuilder::of(&RelaysPlan { cutoff_ns, ..relays.clone() })
-        .only_if("private", chain.workload.users().is_some())
-        .maybe("relay", machines::written(&relays.relay, name, "relay", &model.network.latency))
-        .maybe("builder", machines::written(&relays.builder, name, "builder", &model.network.latency))
         .node()
 }
 
@@ -121,12 +108,6 @@ pub(crate) fn described(beacon: &BeaconPlan) -> String {
             PublicationTime::Latest { margin_ns, .. } => {
                 format!("latest safe publication with a margin of {}", Duration(*margin_ns))
             }
-        }),
-        beacon.relays.as_ref().map(|relays| match beacon.replayed() {
-            Some(table) if table.rows.iter().any(|row| row.is_relayed.is_some()) => {
-                "its relayed blocks from builders".to_owned()
-            }
-            _ => format!("{} of the blocks from builders", Share(relays.share_ppm)),
         }),
         beacon.epochs.as_ref().map(|epochs| {
             format!(

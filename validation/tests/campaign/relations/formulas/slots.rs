@@ -38,7 +38,7 @@ pub fn set(tables: &Tables, values: &mut Values) {
     let due = (period.first_slot..=period.last_slot).count() as f64;
     values.set("missed_slots_share", clock.and_then(|_| over(due - kept, due)));
     let relayed = share(&with_block, |slot| slot.get("builder").is_some());
-    values.set("relayed_share", relayed.filter(|_| beacon.is_some_and(|beacon| beacon.relays.is_some())));
+    values.set("relayed_share", relayed.filter(|_| beacon.is_some() && chain.has_builders()));
 
     let blobs = |block: &Row| {
         let blob_row =
