@@ -24,17 +24,14 @@ const IN_AN_ECONOMY: [Part; 18] = [
     ("a class that stays there", r#"economy.classes=[(home: "VENUE", policy: Home)]"#),
     ("a class with `Choice`", "economy.classes=[(policy: Choice())]"),
     ("travellers", "economy.classes=[(policy: Travel())]"),
-    ("`Canonical`", r#"economy.bridges=[(kind: Canonical(), between: ["VENUE", "b"])]"#),
-    ("`Intents`", r#"economy.bridges=[(kind: Intents(), between: ["VENUE", "b"])]"#),
-    ("`Fast`", r#"economy.bridges=[(kind: Fast(), between: ["VENUE", "b"])]"#),
-    ("`Standard`", r#"economy.bridges=[(kind: Standard(), between: ["VENUE", "b"])]"#),
-    ("`Interop`", r#"economy.bridges=[(kind: Interop(), between: ["VENUE", "b"])]"#),
-    (
-        "`Interop(verify: true)`",
-        r#"economy.bridges=[(kind: Interop(verify: true), between: ["VENUE", "b"])]"#,
-    ),
+    ("`Canonical`", r#"economy.bridges=[Canonical(between: ["VENUE", "b"])]"#),
+    ("`Intents`", r#"economy.bridges=[Intents(between: ["VENUE", "b"])]"#),
+    ("`Fast`", r#"economy.bridges=[Fast(between: ["VENUE", "b"])]"#),
+    ("`Standard`", r#"economy.bridges=[Standard(between: ["VENUE", "b"])]"#),
+    ("`Interop`", r#"economy.bridges=[Interop(between: ["VENUE", "b"])]"#),
+    ("`Interop(verify: true)`", r#"economy.bridges=[Interop(verify: true, between: ["VENUE", "b"])]"#),
     ("searchers and providers", "economy.market=(searchers: (count: 1), providers: (count: 1))"),
-    ("concentrated pools", "economy.market.pools=Concentrated()"),
+    ("concentrated pools", "economy.pools=Concentrated()"),
     ("`Local` fees", "FEES=Local()"),
     ("a cap per callee", "FEES=Cap()"),
     ("fees by write set", "FEES=Local(key: WriteSet)"),
@@ -54,9 +51,12 @@ const ON_THE_L1: [Part; 6] = [
 ];
 
 const OF_A_FLEET: [Part; 9] = [
-    ("`choice`", r#"rollups.0.choice=(scale: "1 gwei")"#),
-    ("bridges and travellers", "rollups.0.bridges=[Intents()];rollups.0.travellers=[(policy: Remote())]"),
-    ("a market", "rollups.0.market=(searchers: (count: 1), providers: (count: 1))"),
+    ("`Choice`", r#"rollups.0.economy.classes=[(policy: Choice(scale: "1 gwei"))]"#),
+    (
+        "bridges and travellers",
+        "rollups.0.economy.bridges=[Intents()];rollups.0.economy.classes=[(policy: Travel(strategy: Remote()))]",
+    ),
+    ("a market", "rollups.0.economy.market=(searchers: (count: 1), providers: (count: 1))"),
     ("flashblocks", r#"rollups.0.flashblock="200 ms""#),
     ("Timeboost", "rollups.0.order=Timeboost()"),
     ("followers", "rollups.0.followers=1"),
@@ -67,7 +67,7 @@ const OF_A_FLEET: [Part; 9] = [
 
 const POOLS: [Part; 3] = [
     ("constant product", ""),
-    ("concentrated", "economy.market.pools=Concentrated()"),
+    ("concentrated", "economy.pools=Concentrated()"),
     ("WASM", r#"economy.demand.wasm=["swap"]"#),
 ];
 
@@ -76,7 +76,7 @@ const ON_POOLS: [Part; 5] = [
     ("searchers", "economy.market.searchers=(count: 1)"),
     ("providers", "economy.market.providers=(count: 1)"),
     ("travellers", "economy.classes=[(policy: Travel())]"),
-    ("another fee", "economy.market.pool_fee=0.0005"),
+    ("another fee", "economy.pool_fee=0.0005"),
 ];
 
 const PROTOCOLS: [Part; 5] = [

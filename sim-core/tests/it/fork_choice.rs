@@ -243,7 +243,8 @@ fn a_bridge_can_wait_for_the_posting_or_the_confirmation_of_its_batch() {
     let ready_ns = |wait: &str| {
         let fleet = format!(
             r#"rollups=[Fleet(count: 2, proof: Off, followers: 0, demand: (rate: "1 tx/s"), batch: (max_delay: "15 s"),
-                bridges: [Standard(wait: {wait})], travellers: [(policy: Move(), until: "20 s", deadline: "1 h")])]"#
+                economy: (bridges: [Standard(wait: {wait})],
+                classes: [(policy: Travel(strategy: Move(), until: "20 s", deadline: "1 h"))]))]"#
         );
         let record = with_epochs(&[&fleet, "chain.blobs=(columns: 64, subnets: 4)", "run.blocks=32"]);
         record.rollups.crossings[0].ready_ns.expect("it is attested")

@@ -245,8 +245,10 @@ fn a_user_who_only_bridges_goes_to_another_rollup() {
             &[
                 "rollups.0.count=2",
                 &format!("rollups.0.shares=Given({shares})"),
-                "rollups.0.bridges=[Fast()]",
-                &format!(r#"rollups.0.travellers=[(policy: Move(), rate: "1 tx/s", {end})]"#),
+                "rollups.0.economy.bridges=[Fast()]",
+                &format!(
+                    r#"rollups.0.economy.classes=[(rate: "1 tx/s", policy: Travel(strategy: Move(), {end}))]"#
+                ),
             ],
         );
         let routes: BTreeSet<_> = record.rollups.trips.iter().map(|trip| [trip.home, trip.target]).collect();
@@ -257,9 +259,15 @@ fn a_user_who_only_bridges_goes_to_another_rollup() {
 
 #[test]
 fn a_trader_who_stays_at_home_has_no_journey_time() {
-    let traders = r#"rollups.0.travellers=[(policy: Bridge(), rate: "2 tx/s", target: 0)]"#;
+    let traders =
+        r#"rollups.0.economy.classes=[(rate: "2 tx/s", policy: Travel(strategy: Bridge(), target: 0))]"#;
     let market = [r#"rollups.0.demand.mix={"swap": 1}"#, "rollups.0.liquidity=Equal"];
-    let set = ["rollups.0.count=2", "rollups.0.shares=Given([3, 1])", "rollups.0.bridges=[Fast()]", traders];
+    let set = [
+        "rollups.0.count=2",
+        "rollups.0.shares=Given([3, 1])",
+        "rollups.0.economy.bridges=[Fast()]",
+        traders,
+    ];
     let record = run(ROLLUP, &[&set[..], &market].concat());
     let trips = || record.rollups.trips.iter().filter(|trip| trip.measured);
     assert!(2 * trips().filter(|trip| trip.home == trip.target).count() > trips().count());

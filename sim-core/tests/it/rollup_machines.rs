@@ -240,7 +240,8 @@ const SWAPS: &str = r#"rollups.0.demand.mix={ "transfer": 999, "swap": 1 }"#;
 
 fn interop(count: u32, verify: bool, more: &str) -> String {
     format!(
-        "count: {count}, followers: 1, bridges: [Interop(verify: {verify})], travellers: [(share: 0.1, policy: Remote())], {more}"
+        "count: {count}, followers: 1, economy: (bridges: [Interop(verify: {verify})], classes: [(share: 0.1,
+        policy: Travel(strategy: Remote()))]), {more}"
     )
 }
 
@@ -303,8 +304,15 @@ fn contention_is_the_share_of_the_critical_path() {
 #[test]
 fn a_fleet_with_every_option_is_the_same_in_partitions_and_from_its_folder() {
     let more = r#"sequencer: (cores: 2, regions: ["us-east-1"]), follower: (down: "1 Mbit/s"), sustain: 0.5,
-        choice: (scale: "1 gwei"), fees: Local(target: 0.001), execution: (algorithm: BlockStm)"#;
-    let set = [SWAPS, r#"nodes.clients={ "geth": 1, "reth": 1 }"#, "run.blocks=3", "network.latency_scale=1"];
+        fees: Local(target: 0.001), execution: (algorithm: BlockStm)"#;
+    let choosers = r#"rollups.0.economy.classes.1=(policy: Choice(scale: "1 gwei"))"#;
+    let set = [
+        SWAPS,
+        choosers,
+        r#"nodes.clients={ "geth": 1, "reth": 1 }"#,
+        "run.blocks=3",
+        "network.latency_scale=1",
+    ];
     let records =
         [assert_partition_invariant(parse(&interop(3, true, more), &set).expect("a scenario").base)];
     let (home, analysis) = (tempfile::tempdir().unwrap(), analyse(&records));

@@ -50,7 +50,7 @@ fn across(from: &str, to: &str, bridge: &str, set: &[&str]) -> RunRecord {
         r#"economy.demand.rate="0 tx/s""#.to_owned(),
         format!(r#"economy.classes=[(rate: "5 tx/s", home: "{from}", value: (median: "1 eth"))]"#),
         format!(r#"economy.located={{"transfer": "{to}"}}"#),
-        format!("economy.bridges=[({bridge})]"),
+        format!("economy.bridges=[{bridge}]"),
     ];
     run(&[&economy.each_ref().map(String::as_str), set].concat())
 }
@@ -77,7 +77,7 @@ fn funds_follow_the_waits_of_all_kinds_of_venues() {
     let dear = [
         r#"economy.waiting.median="100000 gwei""#,
         r#"economy.value.median="1 eth""#,
-        r#"economy.bridges=[(flat: "1 eth")]"#,
+        r#"economy.bridges=[Relayed(flat: "1 eth")]"#,
     ];
     let record =
         run(&[&[L1, BASED, SOLVE, "economy.substitution=1", r#"economy.demand.rate="150 tx/s""#], &dear[..]]
@@ -244,8 +244,11 @@ fn travelling(class: &str, travel: &str, set: &[&str]) -> RunRecord {
     let class = format!(
         r#"economy.classes=[({class}, home: "a", policy: Travel({travel}, size: 0.0001, size_p90: 1, slippage: 0.5))]"#
     );
-    let economy =
-        [&class, r#"economy.demand.rate="0 tx/s""#, r#"economy.bridges=[(flat: "0.001 eth", delay: "0 s")]"#];
+    let economy = [
+        &class,
+        r#"economy.demand.rate="0 tx/s""#,
+        r#"economy.bridges=[Relayed(flat: "0.001 eth", delay: "0 s")]"#,
+    ];
     run(&[&TWIN_POOLS[..], &economy, set].concat())
 }
 
@@ -326,7 +329,7 @@ fn deposits_pay_the_local_price_of_their_token_and_idle_liquidity_stays() {
         SOLVE,
         "rollups.0.fees=Local(target: 0.1, key: WriteSet)",
         r#"rollups.0.gas_limit="2 Mgas""#,
-        r#"economy.bridges=[(flat: "0 wei", fee: 0)]"#,
+        r#"economy.bridges=[Relayed(flat: "0 wei", fee: 0)]"#,
     ];
     let record = travelling(r#"rate: "60 tx/s""#, "strategy: Move()", &set);
     // Two tokens with a target of 0.4 Mgas/s each take 19 deposits per second.
@@ -389,7 +392,7 @@ fn a_chain_of_batches_is_a_venue_and_carries_rollups() {
 fn pools_in_wasm_trade_at_the_prices_of_those_in_the_evm() {
     for pools in ["Constant", "Concentrated()"] {
         let market = format!(
-            r#"economy.market=(pools: {pools}, pool_fee: 0.0005, searchers: (count: 1), providers: (count: 1, window: "2 s"))"#
+            r#"economy=(pools: {pools}, pool_fee: 0.0005, market: (searchers: (count: 1), providers: (count: 1, window: "2 s")))"#
         );
         let set = [SWAPS, &market, "run.blocks=3", r#"economy.demand.rate="10 tx/s""#, "economy.bridges=[]"];
         let [evm, wasm] = [run(&set), run(&[&set[..], &[r#"economy.demand.wasm=["swap"]"#]].concat())]
@@ -411,8 +414,7 @@ fn every_bridge_connects_any_two_venues() {
         if kind == "Interop()" && [from, to].contains(&"main") {
             continue;
         }
-        let record =
-            across(from, to, &format!("kind: {kind}"), &[L1, BASED, &proofs[0], &proofs[1], "run.blocks=14"]);
+        let record = across(from, to, kind, &[L1, BASED, &proofs[0], &proofs[1], "run.blocks=14"]);
         let early: Vec<_> =
             record.rollups.crossings.iter().filter(|transfer| transfer.asked_ns < 6_000_000_000).collect();
         let done = if kind.starts_with("Intents") { Stage::Settled } else { Stage::Arrived };
@@ -430,7 +432,7 @@ fn every_bridge_connects_any_two_venues() {
 #[test]
 fn users_expect_the_gas_that_bridging_takes_under_either_fork() {
     for (fork, bridge) in
-        [("Osaka", ""), ("Osaka", "kind: Interop(),"), ("Amsterdam", ""), ("Amsterdam", "kind: Interop(),")]
+        [("Osaka", "Relayed"), ("Osaka", "Interop"), ("Amsterdam", "Relayed"), ("Amsterdam", "Interop")]
     {
         let keys = [0, 1].map(|at| {
             [
@@ -442,7 +444,7 @@ fn users_expect_the_gas_that_bridging_takes_under_either_fork() {
         let mut set: Vec<&str> = keys.iter().flatten().map(String::as_str).collect();
         set.extend([r#"economy.classes.0.rate="60 tx/s""#, "economy.classes.0.value.p90=1.5"]);
         let actions = |set: &[&str]| {
-            venue(&across("a", "b", &format!(r#"{bridge} flat: "0 wei""#), set), "b").actions()
+            venue(&across("a", "b", &format!(r#"{bridge}(flat: "0 wei")"#), set), "b").actions()
         };
         let all = actions(&set);
         let value =
@@ -460,7 +462,7 @@ fn relayers_pay_out_no_more_than_they_hold() {
         r#"economy.located={"swap": "b"}"#,
         "economy.demand.trade=(median: 0.000001, p90: 1)",
     ];
-    let bridge = "kind: Intents(relayers: 1, fee: 0.001, inventory: 0.000005)";
+    let bridge = "Intents(relayers: 1, fee: 0.001, inventory: 0.000005)";
     let arrived = across("a", "b", bridge, &set)
         .rollups
         .crossings
@@ -470,7 +472,7 @@ fn relayers_pay_out_no_more_than_they_hold() {
     assert_eq!(arrived, 4 * 5, "five swaps for each token");
     let solved = parse(
         BASE,
-        &[&set[..], &[SOLVE, "economy.equilibrium.funds=false", &format!("economy.bridges=[({bridge})]")]]
+        &[&set[..], &[SOLVE, "economy.equilibrium.funds=false", &format!("economy.bridges=[{bridge}]")]]
             .concat(),
     );
     let error = Simulation::of(solved.unwrap().base).err().expect("no equilibrium").to_string();
@@ -483,11 +485,9 @@ fn interop_across_fleets_delays_posting_and_verification_takes_the_destinations_
         let record = across("a", "b", bridge, &[r#"rollups.0.batch=(max_delay: "1 h", steady: false)"#]);
         record.rollups.transactions.iter().filter(|tx| tx.chain == 2 && tx.posted_ns.is_some()).count()
     };
-    assert!(posted("") > 50 && posted("kind: Interop()") == 0);
-    let record = run(&[
-        "rollups.0.venue.users=1",
-        r#"economy.bridges=[(kind: Interop(verify: true), flat: "1 eth")]"#,
-    ]);
+    assert!(posted("Relayed()") > 50 && posted("Interop()") == 0);
+    let record =
+        run(&["rollups.0.venue.users=1", r#"economy.bridges=[Interop(verify: true, flat: "1 eth")]"#]);
     let [source, idle] = [0, 1].map(|at| record.rollups.fleets[at].sequencer_busy_ppm.unwrap() as f64);
     assert_near(idle, source, 0.05);
 }
@@ -523,7 +523,7 @@ fn classes_have_their_own_rates_regions_and_policies() {
 fn swaps_pay_the_pools_fee_and_the_impact_of_their_depth_on_every_venue() {
     // A range that ends 10 % away is 21 times as deep.
     for (pools, depth) in [("Constant", 1.0), ("Concentrated(range: 0.1)", 21.4)] {
-        let market = format!("economy.market=(pool_fee: 0.0005, pools: {pools}, arbitrageurs: 0)");
+        let market = format!("economy=(pool_fee: 0.0005, pools: {pools}, market: (arbitrageurs: 0))");
         let record = run(&[
             L1,
             BASED,
@@ -541,7 +541,8 @@ fn swaps_pay_the_pools_fee_and_the_impact_of_their_depth_on_every_venue() {
 
 #[test]
 fn traders_and_travellers_act_on_every_venue() {
-    let market = r#"economy.market=(volatility: 3, pool_fee: 0.0005, searchers: (count: 1, window: "2 s", margin: 100, tip: "100 gwei"), providers: (window: "4 s"))"#;
+    let market = r#"economy=(pool_fee: 0.0005,
+        market: (volatility: 3, searchers: (count: 1, window: "2 s", margin: 100, tip: "100 gwei"), providers: (window: "4 s")))"#;
     let travellers = r#"economy.classes=[(rate: "1 tx/s", home: "b", policy: Travel(strategy: Bridge(back: false), target: "main", size: 0.0001, slippage: 0.5))]"#;
     let record = run(&[
         L1,
@@ -632,7 +633,7 @@ fn transfers_survive_an_outage_of_their_relayers_and_forks_of_the_l1() {
     let outage =
         r#"interventions=[(at: "3 s", change: Kill(Nodes(share: 0.6))), (at: "6 s", change: Restore(All))]"#;
     for seed in ["seed=1", "seed=2", "seed=3"] {
-        let actions = venue(&across("a", "b", "", &[outage, seed, "run.blocks=20"]), "b").actions();
+        let actions = venue(&across("a", "b", "Relayed()", &[outage, seed, "run.blocks=20"]), "b").actions();
         assert!(actions.begun > 100 && actions.served == actions.begun, "{actions:?}");
     }
     let mined = [
@@ -642,7 +643,7 @@ fn transfers_survive_an_outage_of_their_relayers_and_forks_of_the_l1() {
         "run.blocks=200",
         r#"nodes.regions={"us-east-1": 1, "ap-southeast-2": 1}"#,
     ];
-    let record = across("main", "a", "kind: Standard()", &mined);
+    let record = across("main", "a", "Standard()", &mined);
     assert!(record.blocks.iter().filter(|block| block.is_stale()).count() > 5);
     let early: Vec<_> =
         record.rollups.crossings.iter().filter(|transfer| transfer.asked_ns < 40_000_000_000).collect();
@@ -660,8 +661,10 @@ fn the_solver_knows_the_l1s_limit_on_transactions() {
 
 #[test]
 fn a_based_fleet_with_its_own_demand_has_travellers_on_concentrated_pools_and_posts_calldata() {
-    let fleet = r#"rollups=[Fleet(count: 2, sequencing: Based(lead: "300 ms"), proof: Off, batch: (data: Calldata("100 kB")), pools: Concentrated(),
-        demand: (rate: "0.01 tx/s", mix: {"swap": 1}), bridges: [Interop()], travellers: [(policy: Remote(), value: 0.001, value_p90: 1, accounts: 8, until: "10 s")])]"#;
+    let fleet = r#"rollups=[Fleet(count: 2, sequencing: Based(lead: "300 ms"), proof: Off, batch: (data: Calldata("100 kB")), economy: (pools: Concentrated(),
+        bridges: [Interop()],
+        classes: [(policy: Travel(strategy: Remote(), size: 0.001, size_p90: 1, accounts: 8, until: "10 s"))]),
+        demand: (rate: "0.01 tx/s", mix: {"swap": 1}))]"#;
     let record = run(&["economy=None", fleet]);
     let losses: Vec<f64> = record.rollups.trips.iter().map(|trip| trip.loss.expect("it is done")).collect();
     assert_near(losses.iter().sum::<f64>() / losses.len() as f64, 0.003 + 0.001 / 21.4, 0.05);
@@ -671,8 +674,7 @@ fn a_based_fleet_with_its_own_demand_has_travellers_on_concentrated_pools_and_po
 #[test]
 fn a_higher_pool_fee_turns_swaps_away() {
     // A swap of 0.1 ether is worth 0.8 % and a median of 0.1 % more.
-    let set =
-        [SWAPS, "economy.demand.trade=(median: 0.000001, p90: 1)", "economy.market.pool_fee=0.009", SOLVE];
+    let set = [SWAPS, "economy.demand.trade=(median: 0.000001, p90: 1)", "economy.pool_fee=0.009", SOLVE];
     assert_near(number(&summarise(&run(&set)), "demand_served_share"), 0.5, 0.1);
 }
 
@@ -716,15 +718,19 @@ fn what_cannot_be_reached_is_refused_at_its_place() {
         ),
         (&[r#"economy.classes=[(home: "main")]"#], "economy.classes.0.home", "only with `economy.l1`"),
         (&[r#"economy.classes=[(regions: {"mars": 1})]"#], "economy.classes.0.regions", "no region `mars`"),
-        (&[r#"economy.bridges=[(between: ["a", "c"])]"#], "economy.bridges.0.between", "is called `c`"),
         (
-            &[L1, r#"economy.bridges=[(kind: Interop(), between: ["a", "main"])]"#],
-            "economy.bridges.0.kind",
+            &[r#"economy.bridges=[Relayed(between: ["a", "c"])]"#],
+            "economy.bridges.0.between",
+            "is called `c`",
+        ),
+        (
+            &[L1, r#"economy.bridges=[Interop(between: ["a", "main"])]"#],
+            "economy.bridges.0",
             "cannot serve `main`",
         ),
-        (&["economy.bridges=[(kind: Canonical())]"], "economy.bridges.0.kind", "waits for proofs"),
+        (&["economy.bridges=[Canonical()]"], "economy.bridges.0", "waits for proofs"),
         (&[L1, "workload=Users()"], "workload", "has the users of the economy"),
-        (&[SWAPS, "economy.market.pool_fee=0.00015"], "economy.market.pool_fee", "basis points"),
+        (&[SWAPS, "economy.pool_fee=0.00015"], "economy.pool_fee", "basis points"),
     ];
     for (set, place, cause) in cases {
         let error = parse(BASE, set).expect_err(cause);

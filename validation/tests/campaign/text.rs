@@ -553,10 +553,13 @@ impl Writer<'_> {
             ],
             "verified interop" => &[
                 ("followers", "1"),
-                ("bridges", "[Interop(verify: true)]"),
-                ("travellers", "[(share: 0.2, policy: Move(), accounts: 8)]"),
+                ("economy.bridges", "[Interop(verify: true)]"),
+                ("economy.classes", "[(share: 0.2, policy: Travel(strategy: Move(), accounts: 8))]"),
             ],
-            _ => &[("choice", r#"(scale: "1 gwei")"#), ("fees", "Local(target: 0.001)")],
+            _ => &[
+                ("economy.classes", r#"[(policy: Choice(scale: "1 gwei"))]"#),
+                ("fees", "Local(target: 0.001)"),
+            ],
         };
         let external = [
             ("batch.external", r#"(throughput: "1 Mbit/s", latency: "300 ms", price: "1000 gwei")"#),
@@ -595,7 +598,7 @@ impl Writer<'_> {
             "economy",
             format!(
                 r#"(demand: {demand}, value: (median: "5000 gwei"), waiting: (median: "10 gwei"),
-                    bridges: [(flat: "1 gwei", fee: 0, delay: "100 ms")], equilibrium: {equilibrium})"#
+                    bridges: [Relayed(flat: "1 gwei", fee: 0, delay: "100 ms")], equilibrium: {equilibrium})"#
             ),
         );
         self.capped_burst("economy.demand");
@@ -633,22 +636,22 @@ impl Writer<'_> {
                 );
             }
             "bridges of every kind" => {
-                let kinds = [
-                    "Interop()",
-                    r#"Fast(attest: "100 ms", fee: 0)"#,
-                    "Standard(wait: Posted)",
-                    r#"Intents(fee: 0, repay: "5 s")"#,
+                let bridges = [
+                    r#"Interop(flat: "1 gwei")"#,
+                    r#"Fast(attest: "100 ms", fee: 0, flat: "1 gwei")"#,
+                    r#"Standard(wait: Posted, flat: "1 gwei")"#,
+                    r#"Intents(fee: 0, repay: "5 s", flat: "1 gwei")"#,
                 ];
-                self.set(
-                    "economy.bridges",
-                    format!(r#"[(kind: {}, flat: "1 gwei"), ()]"#, case.variant(&kinds)),
-                );
+                self.set("economy.bridges", format!("[{}, Relayed()]", case.variant(&bridges)));
             }
             "searchers and providers" => self.set(
                 "economy.market",
                 r#"(searchers: (count: 1, window: "2 s"), providers: (count: 1, window: "2 s"))"#,
             ),
-            "ranged pools" => self.set("economy.market", "(pools: Concentrated(), pool_fee: 0.0005)"),
+            "ranged pools" => {
+                self.set("economy.pools", "Concentrated()");
+                self.set("economy.pool_fee", 0.0005);
+            }
             _ => {}
         }
         // Over free bridges, actions do not follow funds, so no appeal holds the shares.

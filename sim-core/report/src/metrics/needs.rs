@@ -152,10 +152,10 @@ impl Needs {
             Self::Followers => "followers; see `rollups.followers`",
             Self::RollupApplication => "contracts of its own on rollups; see `rollups.demand.application`",
             Self::ParallelSequencers => "parallel execution; see `rollups.execution.algorithm`",
-            Self::Travellers => "travellers; see `rollups.travellers`",
+            Self::Travellers => "travellers; see the policy `Travel` of `economy.classes`",
             Self::Trades => "sizes of swaps; see `rollups.demand.trade`",
-            Self::Searchers => "searchers; see `rollups.market.searchers`",
-            Self::Worth => "worth for its tokens; set `rollups.costs.worth_eth`",
+            Self::Searchers => "searchers; see `economy.market.searchers`",
+            Self::Worth => "worth for its tokens; set `rollups.economy.worth_eth`",
         }
     }
 }

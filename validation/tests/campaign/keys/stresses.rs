@@ -327,7 +327,7 @@ const STRESSES: &[(&str, &[&str])] = &[
         &["interventions=[]", r#"economy.demand.rate="20 tx/s""#, r#"rollups.0.batch.max_delay="<4000> ms""#],
     ),
     // Every user is served, so that the cost of an action is known.
-    ("rollups.0.costs.", &["interventions=[]", "workload=Empty", r#"rollups.0.demand.rate="1 tx/s""#]),
+    ("rollups.0.economy.", &["interventions=[]", "workload=Empty", r#"rollups.0.demand.rate="1 tx/s""#]),
     // Stake requires more columns than every node keeps anyway.
     (
         "chain.data_columns.smallest_stake_eth",
@@ -456,6 +456,8 @@ const STRESSES: &[(&str, &[&str])] = &[
     ),
     // Prices move far enough for traders and providers to act.
     ("economy.market.", &["interventions=[]", "economy.market.volatility=5"]),
+    ("economy.worth_eth", &["interventions=[]", "economy.market.volatility=5"]),
+    ("economy.pool", &["interventions=[]", "economy.market.volatility=5"]),
     // Blobs are missing from the blobpools, so that their columns are sent.
     ("chain.blobs.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
     ("chain.data_columns.", &["interventions=[]", "chain.blob_pool.private=0.5"]),
