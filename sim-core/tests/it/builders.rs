@@ -1,6 +1,6 @@
 //! One key for all builders, and the publishers, the blobpool and the finality that a short file gets.
 
-use crate::beacon_support::parse;
+use crate::beacon_support::{assert_within, metric, parse};
 use sim_core::{Model, RunRecord, Simulation, analyse};
 
 fn model(text: &str) -> Model {
@@ -103,12 +103,26 @@ fn the_class_of_proposers_yields_to_other_hardware_stake_and_protocols() {
     assert_eq!(at_home.blocks.iter().filter(|block| block.measured && block.canonical).count(), 3);
 }
 
+/// The runs of a scenario with the seeds from 1 on, and their mean p95 time to verify a block, ms.
+fn verified_ms(text: &str, seeds: u64) -> (Vec<RunRecord>, f64) {
+    let records: Vec<RunRecord> = (1..=seeds).map(|seed| run(Model { seed, ..model(text) })).collect();
+    let sum_ms: f64 = records.iter().map(|record| metric(record, "verified_p95_ms")).sum();
+    (records, sum_ms / seeds as f64)
+}
+
+#[test]
+fn latency_limits_full_blocks_from_data_centres() {
+    let (records, mean_ms) = verified_ms("(version: 1, nodes: (count: 100), workload: Fill(Mainnet))", 2);
+    // It is 693 ms if only data centres have stake, and 915 ms if home stakers publish their own blocks.
+    assert_within(mean_ms, 0.8 * 693.0, 1.2 * 693.0);
+    assert_eq!(analyse(&records[..1]).bottleneck.resource, "latency");
+}
+
 #[test]
 fn blobs_are_pooled_as_on_mainnet() {
-    let with = |pooled: &str| {
-        model(&format!("(version: 1, chain: (blobs: (others: 21, {pooled})), workload: Empty)"))
-    };
-    assert!(with("") == with("pooled: 0.75"));
+    let text = "(version: 1, run: (blocks: 12, warm_up: 2), nodes: (count: 150), chain: (blobs: (others: 21)), workload: Empty)";
+    // It is 578 ms if a quarter of the blocks have private blobs, and 316 ms if none has.
+    assert_within(verified_ms(text, 3).1, 0.8 * 578.0, 1.2 * 578.0);
 }
 
 #[test]

@@ -62,7 +62,7 @@ pub(super) fn rewrite(old: &OldKey<'_>) -> Option<Rewritten> {
         PAYLOADS => Some(OF_PAYLOADS),
         _ => None,
     };
-    Some(Rewritten { values: implied.chain(moved.clone()).collect(), effect })
+    Some(Rewritten { values: moved.iter().cloned().chain(implied).collect(), effect })
 }
 
 /// `None` in place of a value that turned builders off. A `()` stays, and is refused as it was.
