@@ -284,6 +284,21 @@ pub fn set(root: &mut Node, path: &str, span: Span, value: Node) -> Result<(), S
     }
 }
 
+/// The paths that `path` stands for, in which `*` is every item of a list.
+pub fn expand(root: &Node, path: &str) -> Result<Vec<String>, String> {
+    let keys: Vec<&str> = path.split('.').collect();
+    let Some(star) = keys.iter().position(|key| *key == "*") else { return Ok(vec![path.to_owned()]) };
+    let list = keys[..star].join(".");
+    let length = match root.find(&list).map(|node| &node.value) {
+        Some(TreeValue::List(items)) if !items.is_empty() => items.len(),
+        _ => return Err(format!("`*` stands for every item of a list, but `{list}` has no items")),
+    };
+    let of_item = |index: usize| {
+        expand(root, &[&keys[..star], &[index.to_string().as_str()], &keys[star + 1..]].concat().join("."))
+    };
+    Ok((0..length).map(of_item).collect::<Result<Vec<_>, _>>()?.concat())
+}
+
 /// The payload of a choice, or of the choice within it, made a map if there is none yet; everything else as it is.
 fn inside<'n>(node: &'n mut Node, key: &str) -> &'n mut Node {
     let span = node.span;

@@ -9,7 +9,7 @@ use sim_model::model::limits;
 /// One change: a value put at a dotted path.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Override {
-    /// The path, such as `network.gossip.mesh`.
+    /// The path, such as `network.gossip.mesh`. A `*` stands for every item of a list, as in `rollups.*.block`.
     pub path: String,
     /// Where the path was written.
     pub span: Span,
@@ -68,17 +68,24 @@ impl Override {
         if FIXED.contains(&first) {
             return Err(refuse(format!("`{first}` cannot be changed from outside or by an arm")));
         }
-        merge::name_inherited_choices(tree, &self.path, self.span).map_err(refuse)?;
+        let paths = merge::expand(tree, &self.path).map_err(refuse)?;
+        paths.iter().try_for_each(|path| self.apply_at(path, tree, sources)).map_err(refuse)
+    }
+
+    fn apply_at(&self, path: &str, tree: &mut Node, sources: &Sources) -> Result<(), String> {
+        merge::name_inherited_choices(tree, path, self.span)?;
+        // An economy is solved unless it says otherwise, so the solver's fields can be set without naming it.
+        if path.starts_with("economy.equilibrium.") && tree.find("economy.equilibrium").is_none() {
+            let solve = Node::new(TreeValue::Variant("Solve".to_owned(), None), self.span);
+            merge::set(tree, "economy.equilibrium", self.span, solve)?;
+        }
         let mut layers = Vec::new();
-        if merge::begins_choice(tree, &self.path, &self.value) {
+        if merge::begins_choice(tree, path, &self.value) {
             layers.push(Node::new(TreeValue::Null, self.span));
-            layers.extend(sources.in_preset(&self.path).cloned());
+            layers.extend(sources.in_preset(path).cloned());
         }
         layers.push(self.value.clone());
-        layers
-            .into_iter()
-            .try_for_each(|value| merge::set(tree, &self.path, self.span, value))
-            .map_err(refuse)
+        layers.into_iter().try_for_each(|value| merge::set(tree, path, self.span, value))
     }
 }
 

@@ -71,6 +71,8 @@ impl Node {
             }
             TreeValue::Variant(name, Some(inner)) if name == key => Some(inner),
             TreeValue::Variant(_, Some(inner)) => inner.get(key),
+            // A change of every item leaves the first one with the value.
+            TreeValue::List(items) if key == "*" => items.first(),
             TreeValue::List(items) => key.parse::<usize>().ok().and_then(|i| items.get(i)),
             _ => None,
         }

@@ -34,8 +34,7 @@ pub fn file_without(model: &Model, paths: &[&str]) -> String {
     let TreeValue::Map(entries) = tree.value else { return String::new() };
     let mut text = format!("(\n  version: 2,\n  base: {BASE:?},\n");
     if model.inherits_appeal() {
-        text +=
-            "  // This run kept the appeals of its base. As a file of its own, it would fit them again.\n";
+        text += "  // This run kept today's appeals. This file fits them again, with its factors on demand, speed and links at 1.\n";
     }
     for entry in entries {
         text += &format!("  {}: {},\n", entry.key, pretty(&entry.key, &entry.value, 2));
