@@ -226,7 +226,7 @@ fn step<'s>(root: &'s Value, node: &'s Value, key: &str) -> Option<&'s Value> {
             return Some(if fields(root, payload).is_empty() { variant } else { payload });
         }
     }
-    let numbered = key.parse::<usize>().is_ok();
+    let numbered = key == "*" || key.parse::<usize>().is_ok();
     target.get("items").filter(|_| numbered)
 }
 

@@ -8,7 +8,7 @@ use sim_model::keys::tree::Node;
 use sim_model::model::Model;
 use sim_model::model::changes::Changes;
 use sim_model::workload::params::UsersPlan;
-use sim_report::metrics;
+use sim_report::metrics::{self, MetricScope};
 use sim_scenario::answer::AnswerMetric;
 use sim_scenario::hooks::{Deployment, Hooks};
 use sim_scenario::spec::Spec;
@@ -25,7 +25,11 @@ const HOOKS: Hooks = Hooks {
     built_in: |name| Some(metrics::meant_by(name)?.name()),
     answer: |name, defined| {
         let metric = metrics::named(name, defined)?;
-        Ok(AnswerMetric { name: metric.to_string(), needs_finality: metric.needs_finality })
+        Ok(AnswerMetric {
+            name: metric.to_string(),
+            needs_finality: metric.needs_finality,
+            is_of_rollups: metric.scope == MetricScope::Fleet,
+        })
     },
     deploy: |application, users, site| {
         let deployed = Deployed::of(application, users, site)?;
@@ -87,7 +91,14 @@ impl Scenario {
         library: &Library,
         changes: &Changes,
     ) -> Result<Self, ScenarioError> {
-        let template = parse_template(text, path, library, Sources::default())?;
+        Self::of_template(parse_template(text, path, library, Sources::default())?, path, changes)
+    }
+
+    pub(crate) fn of_template(
+        template: Template,
+        path: &Path,
+        changes: &Changes,
+    ) -> Result<Self, ScenarioError> {
         Self::resolve(template, path, changes, |name, models| {
             metrics::named(name, &models[0].metrics)?.check_applies(models.iter().copied())
         })
@@ -102,11 +113,10 @@ impl Scenario {
     ) -> Result<Self, ScenarioError> {
         let arms = template.change_from_outside(changes)?;
         let answer = template.answer()?;
-        let Template { tree, sources, preset, comment, library, hooks, upgraded, .. } = template;
+        let Template { tree, sources, preset, comment, upgraded, .. } = template.clone();
 
         let run = |name: &str, tree: Node| {
-            sim_scenario::resolve::model(name, &tree, &sources, &library, hooks)
-                .map(|(model, warnings)| ResolvedArm { model, tree, warnings })
+            template.model(name, &tree).map(|(model, warnings)| ResolvedArm { model, tree, warnings })
         };
         let base = run("base", tree)?;
         let (mut runs, mut of_pairs) = (Vec::new(), Vec::new());
@@ -123,7 +133,7 @@ impl Scenario {
         let warnings = [upgraded, arms::of_all(&base, &runs), of_pairs].concat();
         let ResolvedArm { model: base, tree, .. } = base;
         let mut models: Vec<Model> = runs.into_iter().map(|run| run.model).collect();
-        models.iter_mut().for_each(|model| model.set_origin(&base));
+        models.iter_mut().filter(|model| !model.fits_appeal()).for_each(|model| model.set_origin(&base));
         let all: Vec<&Model> = models.iter().chain([&base]).collect();
         if let Some(Err(problem)) = answer.as_ref().map(|name| check_answer(name, &all)) {
             return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));

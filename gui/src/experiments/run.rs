@@ -148,24 +148,23 @@ impl Call<'_> {
         out: &Path,
         warnings: &mut Vec<String>,
     ) -> Ended {
-        let (mut answer, mut first) = (None, None);
-        let mut side = |path: &Path, name: &str| -> Result<Side, Box<dyn Error>> {
+        let mut answer = None;
+        let mut side = |path: &Path, name: &str, first: Option<&Path>| -> Result<Side, Box<dyn Error>> {
             // The arms are not run.
             let (mut scenario, input_files) = compare::side::load_scenario(
                 path,
                 &Changes { set: vec!["compare=[]".to_owned()], ..Changes::default() },
+                first,
             )?;
             warnings.extend(
                 scenario.warnings.iter().map(|warning| format!("{}: {}", warning.path, warning.message)),
             );
             answer = answer.take().or(scenario.answer.take());
-            let base = first.get_or_insert_with(|| scenario.model());
-            scenario.base.continue_from(base);
             let side = Side::of(&format!("{key} = {name}"), vec![(scenario.base, None)], None)?;
             estimate(side.model()).check(&side.label, available_bytes())?;
             Ok(Side { input_files, ..side })
         };
-        let sides = [&side(a, &names[0])?, &side(b, &names[1])?];
+        let sides = [&side(a, &names[0], None)?, &side(b, &names[1], Some(a.as_path()))?];
         warnings.sort();
         warnings.dedup();
         let (store, moved) = compare::page::open(out, sides)?;

@@ -7,8 +7,6 @@ use std::sync::LazyLock;
 /// The scenario of the study.
 pub const SCENARIO: &str = "speed-and-bandwidth";
 const RESULTS: &str = include_str!("../../../docs/studies/fragmentation.csv");
-/// The keys of its classes, with today's actions per second.
-const RATES: [(&str, u32); 3] = [("demand", 265), ("classes.0", 600), ("classes.1", 260)];
 
 /// A demand, a bandwidth and an execution speed, as multiples of today's, with the means of their equilibria.
 #[derive(Debug)]
@@ -59,22 +57,23 @@ impl Cell {
         format!("{}x demand, {}x speed and {}x bandwidth", self.demand, self.speed, self.bandwidth)
     }
 
-    /// Today's rollups with the cell as their only arm, which keeps their fitted appeals.
+    /// Today's rollups with the cell's factors, which keep their fitted appeals. Every experiment then applies to the cell.
     ///
     /// # Errors
     /// The change does not apply to the shipped scenario.
     pub fn scenario(&self) -> Result<String, String> {
         let (Self { demand, speed, bandwidth, .. }, place) = (self, self.place());
-        let rates =
-            RATES.map(|(key, rate)| format!(r#""economy.{key}.rate": "{} tx/s""#, rate * demand)).join(", ");
-        let arms = format!(
-            r#"[("{place}", {{ {rates}, "execution.speed": {speed}, "network.bandwidth": {bandwidth} }})]"#
-        );
         let shipped = Shipped::named(SCENARIO).ok_or("the study's scenario is missing")?;
         let body: Vec<&str> = shipped.text.lines().skip_while(|line| line.starts_with("//")).collect();
         let text = format!("// Question: how many rollups remain at {place}?\n{}\n", body.join("\n"));
-        let is_today = [f64::from(*demand), *speed, *bandwidth] == [1.0; 3];
-        text::set(&text, "compare", if is_today { "[]" } else { &arms })
+        let factors = [
+            ("economy.demand_scale", f64::from(*demand)),
+            ("execution.speed", *speed),
+            ("network.bandwidth", *bandwidth),
+        ];
+        let scale =
+            |text: String, (path, factor): (&str, f64)| text::set(&text, path, &format!("\"{factor}x\""));
+        factors.into_iter().try_fold(text::set(&text, "compare", "[]")?, scale)
     }
 }
 
@@ -93,11 +92,13 @@ mod tests {
                 economy.classes.iter().map(|class| class.rate_milli_tps).chain([economy.rate_milli_tps]);
             all.map(|rate| rate * u64::from(factor)).collect()
         };
+        let today = sim_core::Scenario::load(SCENARIO).expect("a shipped scenario").base;
         for cell in cells().iter().step_by(6) {
             let checked = check(&cell.scenario().expect("a text"), "cell.ron".as_ref());
             let scenario = checked.scenario.unwrap_or_else(|| panic!("{cell:?}: {:?}", checked.refusal));
-            let model = scenario.plans().last().expect("a base");
-            assert_eq!(rates(model, 1), rates(&scenario.base, cell.demand));
+            let model = &scenario.base;
+            assert_eq!(rates(model, 1), rates(&today, cell.demand));
+            assert_eq!(model.has_appeals_of(&today), Some(true));
             let factors = [model.chains[0].execution.speed_ppm, model.network.bandwidth_scale_ppm];
             assert_eq!(factors.map(|ppm| ppm as f64 / 1e6), [cell.speed, cell.bandwidth]);
         }

@@ -300,7 +300,20 @@ impl App {
         });
     }
 
-    fn start(&mut self, scenario: Scenario, text: String) {
+    fn start(&mut self, mut scenario: Scenario, text: String) {
+        // The settings of a variation are changes in the world, although they are written into the text.
+        if let Some(varied) = self.files.variation().filter(|varied| varied.after == text)
+            && scenario.base.fits_appeal()
+            && let Some(today) =
+                super::check::check(&varied.before, &self.files.document.reference()).scenario
+        {
+            let fitted = scenario.base.clone();
+            scenario.arms.iter_mut().chain([&mut scenario.base]).for_each(|model| {
+                if model.has_appeals_of(&fitted) == Some(true) {
+                    model.set_origin(&today.base);
+                }
+            });
+        }
         self.notices.forget_errors();
         for warning in &scenario.warnings {
             self.notices.warning(warning.to_string());

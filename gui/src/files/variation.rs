@@ -54,7 +54,9 @@ impl Setting {
             Self::Speed => Some(rollups.execution.speed_ppm),
             Self::BlockTime => (!rollups.is_based()).then_some(rollups.rules.soft_ns),
             Self::Demand if rollups.venue.is_some() => {
-                model.economy.as_ref().map(|economy| economy.rate_milli_tps)
+                let economy = model.economy.as_ref()?;
+                // The key's rate is that before `demand_scale`.
+                Some(economy.rate_milli_tps * 1_000_000 / economy.demand_scale_ppm.unwrap_or(1_000_000))
             }
             Self::Demand => Some(rollups.demand.rate_milli_tps),
         }

@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 const GAIN_MAX: f64 = 1e6;
 
 pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
-    let ((a, metric), b) = (side::load_with_metric(&task.sides[0], out)?, side::load(&task.sides[1], out)?);
+    let ([a, b], metric) = side::load(&task.sides, out)?;
     side::affordable(&a)?;
     side::affordable(&b)?;
     let (store, moved) = page::open(&task.out, [&a, &b]).map_err(|e| of_folder(&e))?;

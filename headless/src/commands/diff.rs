@@ -17,7 +17,7 @@ use std::io::Write;
 const LISTED: usize = 40;
 
 pub fn diff(sides: &[SideTask; 2], out: &mut dyn Write) -> Result<(), Failure> {
-    let [a, b] = [side::load(&sides[0], out)?, side::load(&sides[1], out)?];
+    let ([a, b], _) = side::load(sides, out)?;
     side::affordable(&a)?;
     side::affordable(&b)?;
     let diff = difference(&a, &b).map_err(side::failure)?;

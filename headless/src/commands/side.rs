@@ -12,14 +12,16 @@ use sim_report::outcome::metric_of;
 use sim_scenario::estimate::estimate;
 use sim_scenario::library::InputFiles;
 use std::io::Write;
+use std::path::Path;
 
-/// Reads one side.
-pub fn load(task: &SideTask, out: &mut dyn Write) -> Result<Side, Failure> {
-    load_with_metric(task, out).map(|(side, _)| side)
+/// Reads both sides, and the metric that the first one's scenario is about.
+pub fn load([first, second]: &[SideTask; 2], out: &mut dyn Write) -> Result<([Side; 2], Metric), Failure> {
+    let (a, metric) = load_one(first, None, out)?;
+    let (b, _) = load_one(second, Some(first.path.as_path()).filter(|path| !path.is_dir()), out)?;
+    Ok(([a, b], metric))
 }
 
-/// Reads one side, and the metric that its scenario is about.
-pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, Metric), Failure> {
+fn load_one(task: &SideTask, first: Option<&Path>, out: &mut dyn Write) -> Result<(Side, Metric), Failure> {
     let answer;
     let mut input_files = InputFiles::default();
     let source = task.path.display().to_string();
@@ -39,7 +41,7 @@ pub fn load_with_metric(task: &SideTask, out: &mut dyn Write) -> Result<(Side, M
     } else {
         let changes = Changes { set: task.set.clone(), ..Changes::default() };
         let scenario;
-        (scenario, input_files) = load_scenario(&task.path, &changes)?;
+        (scenario, input_files) = load_scenario(&task.path, &changes, first)?;
         for warning in &scenario.warnings {
             writeln!(out, "warning: {source}: {warning}")?;
         }

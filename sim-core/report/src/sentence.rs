@@ -205,6 +205,15 @@ fn without_base(metric: &Metric, arms: &[ArmRow], asked: &[&ArmRow]) -> String {
     }
 }
 
+/// A further sentence on fitted appeals, from [`has_appeals_of`](sim_model::model::Model::has_appeals_of).
+pub fn on_appeals(are_kept: Option<bool>) -> &'static str {
+    match are_kept {
+        Some(true) => " The venues keep the appeals that are fitted to today.",
+        Some(false) => " The appeals are fitted again, because the assumptions about today differ.",
+        None => "",
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

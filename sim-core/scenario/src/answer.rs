@@ -12,6 +12,8 @@ pub struct AnswerMetric {
     pub name: String,
     /// Whether it has a value only once blocks are final, so that runs must wait for that.
     pub needs_finality: bool,
+    /// Whether it describes rollups, and not a chain.
+    pub is_of_rollups: bool,
 }
 
 /// The metric that a scenario names, if it does.

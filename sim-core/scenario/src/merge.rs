@@ -13,11 +13,10 @@ const REQUIRED_SECTIONS: [&str; 5] = ["run", "nodes", "network", "chain", "execu
 const MIXES: [&str; 5] = ["regions", "hardware", "stake", "clients", "mix"];
 
 /// Fields of a group that are alternative ways to specify one thing, so that setting one removes the others.
-const ALTERNATIVES: [(&str, &[&str]); 4] = [
+const ALTERNATIVES: [(&str, &[&str]); 3] = [
     ("publication", &["measured", "slots", "at", "margin"]),
     ("payload", &["due", "due_at"]),
     ("payload", &["reveal", "reveal_at"]),
-    ("market", &["cost_ppb", "worth_eth"]),
 ];
 
 /// The fields of `chain.blobs` that the name of a fork stands for.

@@ -1,4 +1,14 @@
 //! A scenario merged over its preset and not yet resolved, to which overrides by path are applied.
+//!
+//! | file | job |
+//! |---|---|
+//! | `today.rs` | which changes keep an economy's fitted appeals |
+//! | `small_l1.rs` | mainnet's defaults where the question is about rollups |
+
+mod small_l1;
+mod today;
+
+pub use today::Today;
 
 use super::error::{ScenarioError, SourceLocation, Warning};
 use super::library::Library;
@@ -12,6 +22,7 @@ use sim_model::model::Model;
 use sim_model::model::changes::Changes;
 use sim_model::model::metrics::MetricDefinition;
 use std::path::Path;
+use std::sync::Arc;
 
 /// A scenario as a tree, every preset filled in. Cheap to resolve repeatedly with other values.
 #[derive(Clone, Debug)]
@@ -32,6 +43,8 @@ pub struct Template {
     pub hooks: Hooks,
     /// How the results of a file of an earlier version have changed.
     pub upgraded: Vec<Warning>,
+    /// The scenario that describes today: its own file without later changes, or the file that it is compared with.
+    pub today: Arc<Today>,
 }
 
 impl Template {
@@ -58,7 +71,9 @@ impl Template {
         let tree = merge::over(&defaults, &file);
         sources.preset = Some(defaults);
         let comment = reader::head_comment(text);
-        Ok(Self { tree, sources, compare, preset, comment, library: library.clone(), hooks, upgraded })
+        let today =
+            Arc::new(Today { tree: tree.clone(), sources: sources.clone(), library: library.clone() });
+        Ok(Self { tree, sources, compare, preset, comment, library: library.clone(), hooks, upgraded, today })
     }
 
     /// Applies a change written as `path=value`; `option` is what messages call it.
@@ -133,7 +148,7 @@ impl Template {
         for change in changes {
             change.apply(&mut tree, &self.sources)?;
         }
-        Ok(tree.find(path).cloned())
+        Ok(self.with_defaults(tree).find(path).cloned())
     }
 
     /// The model with further changes, called `name`, and its warnings.
@@ -147,16 +162,49 @@ impl Template {
             sections::metrics::check_unchanged(change, &self.sources)?;
             change.apply(&mut tree, &self.sources)?;
         }
-        let (mut model, warnings) = resolve::model(name, &tree, &self.sources, &self.library, self.hooks)?;
+        let (mut model, warnings) = self.model(name, &tree)?;
         // The GUI's form also resolves changes that repair a scenario.
         if !changes.is_empty()
             && model.has_appeal()
-            && let Ok((base, _)) =
-                resolve::model("base", &self.tree, &self.sources, &self.library, self.hooks)
+            && !model.fits_appeal()
+            && let Ok((base, _)) = self.model("base", &self.tree)
         {
             model.continue_from(&base);
         }
         Ok((model, [self.upgraded.clone(), warnings].concat()))
+    }
+
+    /// The model of its own tree, or of that tree with changes. Every route to a model leads through here.
+    ///
+    /// # Errors
+    /// As [`Template::resolve`].
+    pub fn model(&self, name: &str, tree: &Node) -> Result<(Model, Vec<Warning>), ScenarioError> {
+        let tree = self.with_defaults(tree.clone());
+        let (mut model, warnings) = resolve::model(name, &tree, &self.sources, &self.library, self.hooks)?;
+        if model.fits_appeal() {
+            let of_file = self.today.assuming(&tree).and_then(|today| today.model(self.hooks));
+            // Where the changes first make the economy, they describe today.
+            let own = || {
+                Today { tree, sources: self.sources.clone(), library: self.library.clone() }.model(self.hooks)
+            };
+            of_file.or_else(own).iter().for_each(|today| model.set_origin(today));
+        }
+        Ok((model, warnings))
+    }
+
+    /// A tree with the defaults that follow the question. The base decides what that is, so that its arms have the same L1.
+    fn with_defaults(&self, mut tree: Node) -> Node {
+        let asks_about_rollups = || {
+            answer::of(&self.tree, &self.sources, self.hooks)
+                .is_ok_and(|answer| answer.is_none_or(|answer| answer.is_of_rollups))
+        };
+        if self.preset.starts_with(presets::DEFAULT)
+            && self.tree.find("rollups.0").is_some()
+            && asks_about_rollups()
+        {
+            small_l1::apply(&mut tree, &self.sources);
+        }
+        tree
     }
 
     /// The preset's keys that have no effect in this scenario, each with the reason. They draw no warning, because the scenario

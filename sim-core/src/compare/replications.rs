@@ -21,6 +21,7 @@ use sim_report::metrics::{self, Metric, Prominence, Values};
 use sim_report::outcome::Estimate;
 use sim_report::precision::{Bounds, Observation, Pairs, has_t_interval, least_relative, range};
 use sim_report::report::warnings::of_runs;
+use sim_report::sentence::on_appeals;
 use sim_report::warnings::RunWarningKind;
 use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
@@ -104,6 +105,8 @@ pub struct ReplicatedComparison {
     pub seed: u64,
     /// The second repeated the first's block contents.
     pub pinned: bool,
+    /// Whether the second has the first's fitted appeals, if both have fitted ones.
+    pub keeps_appeals: Option<bool>,
     /// Pairs, by replication.
     pub pairs: Vec<RunPair>,
     /// Every metric that some pair has on both sides.
@@ -152,7 +155,12 @@ impl ReplicatedComparison {
                 format!("the change is {text}, to {} with \"{b}\"{doubt}", metric.format(row.means[1].mean))
             }
         };
-        format!("The {label} is {} with \"{a}\", and {change}{}.", before.text(metric), self.among(row))
+        let appeals = on_appeals(self.keeps_appeals);
+        format!(
+            "The {label} is {} with \"{a}\", and {change}{}.{appeals}",
+            before.text(metric),
+            self.among(row)
+        )
     }
 
     /// In how many pairs a metric has values, unless it has them in all.
@@ -190,10 +198,6 @@ impl ReplicatedComparison {
         });
         let mut all = of_runs(&stored.collect::<Vec<_>>());
         all.extend((0..2).filter_map(|side| self.missing_values(side)));
-        if sides.map(Side::model).iter().all(|model| model.fits_appeal() && !model.inherits_appeal()) {
-            let message = "Each side fits its appeals to its own settings, so the venues' shares cannot respond to the difference. An arm keeps those of its base.";
-            all.push(RunWarning::new(RunWarningKind::Equilibria, message));
-        }
         all.cold_sort_by_key(|warning| warning.kind);
         all
     }
@@ -284,7 +288,15 @@ pub fn replicate_in(
     };
     let labels = sides.map(|side| side.label.clone());
     let pairs: Result<Vec<RunPair>, _> = (0..count).map(pair).collect();
-    Ok(pairs.map(|pairs| ReplicatedComparison { labels, seed: root, pinned, rows: rows(&pairs), pairs }))
+    let keeps_appeals = sides[1].model().has_appeals_of(sides[0].model());
+    Ok(pairs.map(|pairs| ReplicatedComparison {
+        labels,
+        seed: root,
+        pinned,
+        keeps_appeals,
+        rows: rows(&pairs),
+        pairs,
+    }))
 }
 
 fn metrics_of(pairs: &[RunPair]) -> Vec<Metric> {

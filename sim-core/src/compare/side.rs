@@ -1,6 +1,6 @@
 //! One of the two things that are compared.
 
-use crate::Scenario;
+use crate::{Scenario, load_template, parse_template};
 use sim_engine::consensus::RunError;
 use sim_engine::simulation::experiment::same_contents;
 use sim_engine::simulation::{Resources, SetupError, Simulation};
@@ -8,6 +8,7 @@ use sim_model::model::Model;
 use sim_model::model::changes::Changes;
 use sim_scenario::library::InputFiles;
 use sim_scenario::shipped::{self, FileKind};
+use sim_scenario::tree::Sources;
 use sim_scenario::{Library, ScenarioError};
 use std::path::Path;
 use std::sync::Arc;
@@ -60,14 +61,29 @@ pub enum SideError {
     },
 }
 
-/// As [`Scenario::load_with`], with the files for [`Side::input_files`].
+/// As [`Scenario::load_with`], with the files for [`Side::input_files`]. A scenario that is compared with the file `first` is a
+/// change of it, as an arm would be.
 ///
 /// # Errors
 /// As [`Scenario::load`].
-pub fn load_scenario(path: &Path, changes: &Changes) -> Result<(Scenario, InputFiles), ScenarioError> {
+pub fn load_scenario(
+    path: &Path,
+    changes: &Changes,
+    first: Option<&Path>,
+) -> Result<(Scenario, InputFiles), ScenarioError> {
     let file = shipped::find(FileKind::Scenario, path)?;
     let library = Library::remembering(&file.path, &file.text);
-    Ok((Scenario::parse(&file.text, &file.path, &library, changes)?, library.input_files()))
+    let mut template = parse_template(&file.text, &file.path, &library, Sources::default())?;
+    let today =
+        first.map(|first| load_template(first, Sources::default())).transpose()?.map(|first| first.today);
+    if let Some(today) = today.filter(|today| today.fits_appeal()) {
+        template.today = today;
+    }
+    let mut scenario = Scenario::of_template(template, &file.path, changes)?;
+    if let Some(first) = first.filter(|_| scenario.base.has_appeal() && !scenario.base.fits_appeal()) {
+        scenario.base.continue_from(&Scenario::load_with(first, changes)?.base);
+    }
+    Ok((scenario, library.input_files()))
 }
 
 impl Side {

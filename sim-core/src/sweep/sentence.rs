@@ -12,7 +12,7 @@ use sim_report::answer::facts::list;
 use sim_report::metrics::Metric;
 use sim_report::outcome::Estimate;
 use sim_report::precision::Observation;
-use sim_report::sentence::{by, largest};
+use sim_report::sentence::{by, largest, on_appeals};
 
 /// The most axes that the sentence names.
 const NAMED: usize = 3;
@@ -47,11 +47,18 @@ pub fn main_metric<'a>(sweep: &'a Sweep, merged: &Merged) -> Option<&'a Metric> 
 /// value, averaged over the other axes. A design that repeats no combination of them gives no effects. If the scenario's `answer`
 /// has no value anywhere, a sentence on that comes first.
 pub fn sentence(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
-    let said = of_metric(sweep, merged, metric);
+    let said = of_metric(sweep, merged, metric) + on_appeals(keeps_appeals(sweep));
     match sweep.answer().filter(|answer| *answer != metric && means(merged, answer).is_empty()) {
         Some(answer) => format!("{} {said}", of_metric(sweep, merged, answer)),
         None => said,
     }
+}
+
+/// Whether the first and the last point, which differ on every axis, have the same fitted appeals.
+fn keeps_appeals(sweep: &Sweep) -> Option<bool> {
+    let last = sweep.points.len().checked_sub(1)?;
+    let first = sweep.model(0, 0).ok().filter(|model| model.fits_appeal())?;
+    sweep.model(last, 0).ok()?.has_appeals_of(&first)
 }
 
 fn of_metric(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {

@@ -1,16 +1,17 @@
 //! Fitted appeals, arms that continue from their base, jumps, and runs that depart from the solver.
 
 use crate::common::uniform::{number, parse, run_text};
-use sim_core::{Model, RunRecord, Simulation, summarise};
+use sim_core::compare::side::load_scenario;
+use sim_core::{Changes, Model, RunRecord, Scenario, Simulation, summarise};
 use sim_report::bottleneck::first_probes;
 use sim_report::economy::VenueView;
 use sim_scenario::overrides::Override;
 
 /// Transfers that cost only their gas, which costs twice as much on `a`.
-const BASE: &str = r#"(version: 1, seed: 5, run: (blocks: 3, warm_up: 0), network: (topology: FullMesh), workload: Empty,
+const BASE: &str = r#"(version: 2, base: "ideal-ethereum", seed: 5, run: (blocks: 3, warm_up: 0), network: (topology: FullMesh), workload: Empty,
     nodes: (count: 8, regions: { "us-east-1": 1 }, hardware: "datacenter", stake: Equal), chain: (slot: "4 s", base_fee: "0.001 gwei"),
     economy: (demand: (rate: "100 tx/s", accounts: 400, mix: { "transfer": 1 }), waiting: (median: "0 wei"), value: (median: "0.1 eth"),
-      bridges: [(flat: "1 eth")], substitution: 2, equilibrium: Solve(two_starts: false), fit_appeal: true),
+      bridges: [Relayed(flat: "1 eth")], substitution: 2, equilibrium: Solve(two_starts: false), fit_appeal: true),
     rollups: [Fleet(name: "a", base_fee: "2 gwei", venue: (users: 0.8), proof: Off, followers: 0),
               Fleet(name: "b", base_fee: "1 gwei", proof: Off, followers: 0)])"#;
 /// Price impact is most of the cost.
@@ -108,7 +109,9 @@ fn shares_that_no_appeal_produces_are_refused_with_the_reason() {
         ),
     ];
     for (set, reason) in cases {
-        let error = try_run(&parse(BASE, set).unwrap().base).err().unwrap_or_default();
+        // These describe today, as they would in the file.
+        let error =
+            try_run(&Model { origin: None, ..parse(BASE, set).unwrap().base }).err().unwrap_or_default();
         assert!(error.contains(reason), "{reason}: {error}");
     }
 }
@@ -135,6 +138,63 @@ fn the_values_of_sweeps_and_searches_and_all_probes_keep_the_appeals() {
     assert_funds(&try_run(&template.resolve("base", &[change]).unwrap().0).unwrap(), &[0.5]);
     let probes = first_probes(&template.resolve("base", &[]).unwrap().0);
     assert!(!probes.is_empty() && probes.iter().all(|probe| probe.origin.is_some()));
+}
+
+/// Doubling the gas price of `a` divides its odds of 4 by 2^2. Another substitution is fitted, and leaves them at 4.
+#[test]
+fn the_key_alone_decides_whether_appeals_are_fitted_again() {
+    let (dearer, loyal) = ("rollups.0.base_fee=4 gwei", "economy.substitution=1");
+    let edits = [(dearer, r#""2 gwei""#, r#""4 gwei""#), (loyal, "substitution: 2", "substitution: 1")];
+    let folder = tempfile::tempdir().unwrap();
+    let [first, second] = ["first.ron", "second.ron"].map(|name| folder.path().join(name));
+    std::fs::write(&first, BASE).unwrap();
+    let base = parse(BASE, &[]).unwrap().base;
+    // With both, the odds of 4 are divided by 2^1.
+    for (edits, are_kept, funds) in
+        [(&edits[..1], true, 0.5), (&edits[1..], false, 0.8), (&edits[..], false, 2.0 / 3.0)]
+    {
+        let set: Vec<&str> = edits.iter().map(|edit| edit.0).collect();
+        let by_set = parse(BASE, &set).unwrap().base;
+        assert_eq!(by_set.has_appeals_of(&base), Some(are_kept));
+        assert_funds(&try_run(&by_set).unwrap(), &[funds]);
+
+        let (before, last) = set.split_at(set.len() - 1);
+        let [before, vs] = [before, last].map(|texts| texts.iter().map(ToString::to_string).collect());
+        let by_vs = Scenario::load_with(&first, &Changes { set: before, vs, ..Changes::default() }).unwrap();
+        let template = sim_core::load_template(&first, Default::default()).unwrap();
+        let mut sources = template.sources.clone();
+        let changes: Vec<_> =
+            set.iter().map(|text| Override::argument("axis", text, &mut sources).unwrap()).collect();
+        let by_sweep = template.resolve("base", &changes).unwrap().0;
+        let edited = edits.iter().fold(BASE.to_owned(), |text, (_, old, new)| text.replace(old, new));
+        std::fs::write(&second, edited).unwrap();
+        let by_compare = load_scenario(&second, &Changes::default(), Some(&first)).unwrap().0.base;
+        for model in [&by_vs.arms[0], &by_sweep, &by_compare] {
+            assert_eq!(model.essentials(), by_set.essentials(), "{set:?}");
+        }
+    }
+}
+
+#[test]
+fn a_factor_on_todays_values_keeps_the_appeals_even_in_a_file() {
+    let base = parse(BASE, &[]).unwrap().base;
+    for (set, old, new) in [
+        ("execution.speed=0.3", "seed: 5,", "seed: 5, execution: (speed: 0.3),"),
+        ("economy.demand_scale=3", "substitution: 2,", "substitution: 2, demand_scale: 3,"),
+    ] {
+        let written = parse(&BASE.replace(old, new), &[]).unwrap().base;
+        assert_eq!(written, parse(BASE, &[set]).unwrap().base);
+        assert!(written.inherits_appeal() && written.has_appeals_of(&base) == Some(true));
+    }
+}
+
+#[test]
+fn new_shares_are_fitted_again_unless_a_venue_enters() {
+    let base = parse(BASE, &[]).unwrap().base;
+    let users = "rollups.0.venue.users=0.6";
+    for (set, are_kept) in [(&[users][..], false), (&[users, r#"rollups.2=Fleet(name: "c")"#], true)] {
+        assert_eq!(parse(BASE, set).unwrap().base.has_appeals_of(&base), Some(are_kept));
+    }
 }
 
 #[test]

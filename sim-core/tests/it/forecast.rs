@@ -7,10 +7,10 @@ use sim_model::rollup::economy::forecast::{Forecast, RollupBottleneck};
 use sim_report::economy::VenueView;
 
 /// Transfers that cost only their gas and data. The gas target of each rollup is 100 of them per second.
-const BASE: &str = r#"(version: 1, host: None, seed: 5, run: (blocks: 3, warm_up: 1), network: (topology: FullMesh), workload: Empty,
+const BASE: &str = r#"(version: 2, base: "ideal-ethereum", host: None, seed: 5, run: (blocks: 3, warm_up: 1), network: (topology: FullMesh), workload: Empty,
     nodes: (count: 8, regions: { "us-east-1": 1 }, hardware: "datacenter", stake: Equal), chain: (slot: "4 s", base_fee: "0.001 gwei"),
     economy: (demand: (rate: "100 tx/s", accounts: 400, mix: { "transfer": 1 }), waiting: (median: "0 wei"), value: (median: "100000 gwei", p90: 10),
-      bridges: [(flat: "1 eth")], substitution: 2, equilibrium: Solve(two_starts: false), fit_appeal: true),
+      bridges: [Relayed(flat: "1 eth")], substitution: 2, equilibrium: Solve(two_starts: false), fit_appeal: true),
     rollups: [Fleet(name: "a", gas_limit: "8.4 Mgas", da_footprint: 0, base_fee: "0.002 gwei", venue: (users: 0.8), proof: Off, followers: 0),
               Fleet(name: "b", gas_limit: "8.4 Mgas", da_footprint: 0, base_fee: "0.002 gwei", proof: Off, followers: 0)])"#;
 /// The machines of `a` set its limits.
@@ -24,7 +24,16 @@ const SUSTAINED: [&str; 6] = [
 ];
 
 fn arm(set: &[&str], keys: &str) -> sim_core::Model {
-    parse(BASE, &[set, &[&format!(r#"compare=[("arm", {{ {keys} }})]"#)]].concat()).unwrap().arms.remove(0)
+    let mut scenario =
+        parse(BASE, &[set, &[&format!(r#"compare=[("arm", {{ {keys} }})]"#)]].concat()).unwrap();
+    let mut arm = scenario.arms.remove(0);
+    arm.set_origin(&as_today(scenario.base));
+    arm
+}
+
+/// The model as if its overrides were written in the file, so that its appeals are fitted to them.
+fn as_today(model: sim_core::Model) -> sim_core::Model {
+    sim_core::Model { origin: None, ..model }
 }
 
 fn forecast(set: &[&str], keys: &str) -> Forecast {
@@ -100,8 +109,9 @@ fn a_full_run_agrees_that_a_link_is_the_bottleneck() {
 
 #[test]
 fn what_has_no_steady_state_has_no_forecast() {
-    let error =
-        |set| Forecaster::default().forecast(&parse(BASE, &[set]).unwrap().base).unwrap_err().to_string();
+    let error = |set| {
+        Forecaster::default().forecast(&as_today(parse(BASE, &[set]).unwrap().base)).unwrap_err().to_string()
+    };
     assert!(error("economy.equilibrium=Off").contains("needs an economy with `equilibrium: Solve()`"));
     assert!(error("rollups.0.gas_limit=1 Mgas").contains("no appeal gives `a` its share"));
 }

@@ -140,16 +140,13 @@ fn blocks_reach_followers_over_the_transport_of_the_network() {
 }
 
 #[test]
-fn rollups_on_mainnet_meet_its_measured_base_fee_and_are_told_about_its_blobs() {
+fn rollups_on_mainnet_meet_its_measured_base_fee() {
     let text = |rest: &str| {
         format!(
             r#"(version: 2, base: "mainnet", run: (blocks: 4, warm_up: 0), nodes: (count: 24), rollups: [Fleet(proof: Off)], {rest})"#
         )
     };
-    let warns = |rest: &str| {
-        parse(&text(rest)).warnings.iter().any(|warning| warning.message.contains("`chain.blobs.others: 0`"))
-    };
-    assert!(warns("") && !warns("chain: (blobs: (others: 0))"));
+    assert_eq!(parse(&text("")).warnings, []);
     assert!(parse(&text("")).models()[0].rollups[0].is_steady);
     let empty = r#"workload: Empty, chain: (fee_market: Eip1559(denominator: 1000000))"#;
     for record in ["", empty].map(|rest| run_text(&text(rest))) {

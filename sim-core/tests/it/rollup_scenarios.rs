@@ -1,5 +1,7 @@
 //! Valid settings of rollups, and the messages for invalid ones.
 
+mod defaults;
+
 use sim_core::explain::explain;
 use sim_core::{Changes, Library, Scenario};
 use sim_model::rollup::params::{DataPlan, OrderPlan};

@@ -14,10 +14,6 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
     let (tokens, fleet) = (cx.tokens, cx.session.selection.fleet);
     let Some(chosen) = model.rollups.get(fleet as usize) else { return };
     title(ui, tokens, "Rollups: a change restarts the run");
-    if model.economy.iter().filter_map(|economy| economy.equilibrium).any(|solved| solved.fits_appeal) {
-        let text = "Each restart fits the appeals again. Add the change as an arm to see the shares respond.";
-        ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.faint)).wrap());
-    }
     if model.rollups.len() > 1 {
         let combo = ComboBox::from_id_salt("fleet")
             .selected_text(format::name(&chosen.name))

@@ -42,6 +42,7 @@ impl Model {
             model.equilibrium().is_some_and(|solved| solved.moves_funds || solved.moves_liquidity)
         };
         if moves(self) && moves(base) {
+            let base = base.today();
             let [changed, base] = [&*self, base].map(|model| Self { seed: 0, ..model.essentials() });
             self.origin = (changed != base).then(|| Box::new(base));
         }
@@ -55,9 +56,21 @@ impl Model {
         }
     }
 
-    /// Whether its appeals are fitted to another model, which a scenario file with its values cannot express.
+    /// Whether its appeals are fitted to another model, which describes today.
     pub fn inherits_appeal(&self) -> bool {
-        self.fits_appeal() && self.origin().is_some_and(|base| base.fits_appeal())
+        self.fits_appeal() && self.origin.as_ref().is_some_and(|base| base.fits_appeal())
+    }
+
+    /// Whether its fitted appeals are those of `other`; `None` unless both have fitted ones.
+    pub fn has_appeals_of(&self, other: &Self) -> Option<bool> {
+        let fitted =
+            |model: &Self| model.fits_appeal().then(|| Self { seed: 0, ..model.today().essentials() });
+        Some(fitted(self)? == fitted(other)?)
+    }
+
+    /// The model to which its appeals are fitted, or else itself.
+    fn today(&self) -> &Self {
+        self.origin.as_deref().filter(|_| self.inherits_appeal()).unwrap_or(self)
     }
 
     /// The base from whose equilibrium it continues, with its own seed.

@@ -108,7 +108,9 @@ fn l1_fee(run: &RunRecord) -> Option<String> {
 fn appeals(run: &RunRecord) -> Option<String> {
     let (model, solved) = (&run.model, run.model.economy.as_ref()?.equilibrium?);
     let how = match solved.fits_appeal {
-        true if model.inherits_appeal() => "are fitted to the shares of the base",
+        true if model.inherits_appeal() => {
+            "are kept from the fit to today, so the shares respond to what has changed. They are"
+        }
         true => "are fitted, so the shares of the actions are inputs. The fitted appeals are",
         false => model.has_appeal().then_some("are inputs")?,
     };
@@ -236,7 +238,14 @@ impl Subject for Economy {
             ])
         };
         let pairs = figures(arm).into_iter().flatten().zip(figures(base).into_iter().flatten());
-        pairs.filter(|(arm, base)| arm != base && !arm.is_empty()).map(|(arm, _)| arm).collect()
+        let mut changes: Vec<String> =
+            pairs.filter(|(arm, base)| arm != base && !arm.is_empty()).map(|(arm, _)| arm).collect();
+        match arm.record.model.has_appeals_of(&base.record.model) {
+            Some(false) => changes.push("appeals fitted again".to_owned()),
+            Some(true) if !changes.is_empty() => changes.push("appeals kept".to_owned()),
+            _ => {}
+        }
+        changes
     }
 
     fn how(&self, run: &Run<'_>) -> Option<String> {

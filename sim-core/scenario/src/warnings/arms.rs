@@ -84,11 +84,10 @@ pub fn of_pair(base: &Model, model: &Model, arm: &Arm, sources: &Sources) -> Vec
     if model.seed != base.seed {
         messages.push("this arm has another seed, so it is not paired with the base".into());
     }
-    if model.fits_appeal()
-        && base.fits_appeal()
+    if model.has_appeals_of(base) == Some(true)
         && arm.changes.iter().any(|change| change.path.ends_with(".users"))
     {
-        messages.push("the appeals stay fitted to the base's shares, so this arm's `users` are only where the solver starts".into());
+        messages.push("the venues are not today's, so the appeals stay fitted to the base's shares, and this arm's `users` are only where the solver starts".into());
     }
     let change = |path: &str| arm.changes.iter().find(|change| change.path == path);
     if change("network.latency").is_some_and(|latency| is_scale(&latency.value))

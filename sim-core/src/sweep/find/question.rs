@@ -12,12 +12,11 @@ use sim_model::kernel::{encode, math};
 use sim_model::keys::tree::{Node, Span, TreeValue};
 use sim_model::keys::units::{Duration, Factor};
 use sim_model::model::changes::Changes;
-use sim_model::model::limits::{FLEETS_MAX, SEQUENCERS_MAX};
+use sim_model::model::limits::FLEETS_MAX;
 use sim_model::model::metrics::Statistic;
 use sim_model::model::{Model, frontier};
 use sim_model::records::format;
 use sim_model::records::warnings::RunWarning;
-use sim_model::rollup::params::SequencingPlan;
 use sim_report::metrics::{self, Metric};
 use sim_scenario::error::SourceLocation;
 use sim_scenario::library::InputFiles;
@@ -622,14 +621,6 @@ impl Question {
         let (mut model, warnings) = self.template.resolve(&self.arms[cell.arm].name, &changes)?;
         if let Some(assumption) = &self.assumption {
             model = assumption.applied(model);
-        }
-        // By default more than eight rollups share eight nodes, and a ninth would add load without a machine.
-        if let Some(index) = self.path.strip_prefix("rollups.").and_then(|rest| rest.strip_suffix(".count"))
-            && self.number(&format!("rollups.{index}.sequencers"), &changes)?.is_none()
-            && let Some(fleet) = index.parse().ok().and_then(|index: usize| model.rollups.get_mut(index))
-            && fleet.rules.sequencing == SequencingPlan::Own
-        {
-            fleet.sequencers = fleet.count.min(model.nodes.count).min(SEQUENCERS_MAX as u32);
         }
         if frontier::replaced_keys(&model.clone()).any(|key| key == self.path) {
             let problem =

@@ -131,6 +131,8 @@ impl Variations {
             let name = change(&mut model)?;
             if kind == VariationKind::Lever {
                 model.continue_from(base);
+            } else if let Some(today) = &mut model.origin {
+                change(today);
             }
             Some(Variation { name, kind, subject, source, plan: model })
         };

@@ -43,14 +43,9 @@ pub(in crate::studies) struct Case {
     pub frontier: Option<String>,
 }
 
-/// A scenario with some changes.
+/// A scenario as if its file had some changes. The study itself says which of them keep the appeals.
 pub(super) fn load(lab: &Lab, name: &str, set: &[String]) -> Result<Model> {
-    let fleets = scenario(lab, name, 1, &[Vec::new()])?.base.rollups.len();
-    let for_each = |change: &String| match change.strip_prefix("rollups.*") {
-        Some(rest) => (0..fleets).map(|fleet| format!("rollups.{fleet}{rest}")).collect(),
-        None => vec![change.clone()],
-    };
-    Ok(scenario(lab, name, 1, &[set.iter().flat_map(for_each).collect()])?.base)
+    Ok(Model { origin: None, ..scenario(lab, name, 1, &[set.to_vec()])?.base })
 }
 
 /// The change that selects a stored frontier.
@@ -75,19 +70,8 @@ impl Case {
         let most = at_frontier.chains[0].blobs.as_ref().context("the L1 has no blobs")?.market.max_blobs;
         set.push(format!("chain.frontier.share={:.4}", (TODAYS_BLOBS + 0.5) / (most as f64 + 0.5)));
         let base = load(lab, SCENARIO, &set)?;
-        let economy = base.economy.as_ref().context("the scenario has no economy")?;
-        let rate = |key: &str, milli_tps: u64| {
-            format!("economy.{key}.rate={} tx/s", point.demand * milli_tps as f64 / 1e3)
-        };
-        set.extend(
-            economy
-                .classes
-                .iter()
-                .enumerate()
-                .map(|(at, class)| rate(&format!("classes.{at}"), class.rate_milli_tps)),
-        );
         set.extend([
-            rate("demand", economy.rate_milli_tps),
+            format!("economy.demand_scale={}", point.demand),
             format!("execution.speed={}", point.speed),
             format!("network.bandwidth={}", point.bandwidth),
             format!("network.latency_scale={}", point.latency),

@@ -2,7 +2,6 @@
 
 use super::{FleetSpec, SectionResolver};
 use crate::error::ScenarioError;
-use crate::library::MAINNET;
 use crate::resolve::Context;
 use crate::warnings::if_written;
 use sim_model::keys::Keys;
@@ -95,15 +94,4 @@ pub(super) fn warnings(context: &Context<'_>, model: &Model, index: usize) {
         }
     }
     oversized(context, &model.chains[0], fleet, index);
-    let pool = model.chains[0].beacon.as_ref().and_then(|beacon| beacon.blob_pool.as_ref());
-    let has_measured =
-        pool.and_then(|pool| pool.blobs.as_ref()).is_some_and(|distribution| distribution.name == MAINNET);
-    if has_measured
-        && model.rollups.iter().position(FleetModel::posts_blobs) == Some(index)
-        && !context.written("chain.blob_pool.blobs")
-    {
-        let message = "the preset's blobs are the batches of today's rollups, and these rollups post on top of them. If they stand for \
-                       today's rollups, set `chain.blobs.others: 0`";
-        context.warn("rollups", message);
-    }
 }

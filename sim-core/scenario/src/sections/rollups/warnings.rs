@@ -154,7 +154,7 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
             context.warn(&format!("rollups.{index}"), message);
         }
         let proof_ns = fleet.proof.map_or(0, |proof| proof.latency_ns);
-        if proof_ns >= span_ns {
+        if proof_ns >= span_ns && context.written(&format!("rollups.{index}.proof")) {
             let message = format!("proofs take {}, longer than the run: none is seen", Duration(proof_ns));
             context.warn(&format!("rollups.{index}.proof"), message);
         }
