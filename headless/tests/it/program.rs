@@ -463,7 +463,9 @@ fn explain_finds_keys_by_the_names_of_the_field() {
 #[test]
 fn list_shows_scenarios_with_their_question() {
     let text = fine(&["list"]);
-    for snippet in ["quickstart.ron", "what limits", "aws-2026", "attester", "ideal-ethereum", "disk-2026"] {
+    for snippet in
+        ["quickstart.ron", "what limits", "aws-2026", "attester", "ideal-ethereum", "reth-trie-2026"]
+    {
         assert!(text.contains(snippet), "{snippet}");
     }
     assert!(refused(&["list", "--dir", "no-such-folder"]).contains("no-such-folder"));

@@ -6,7 +6,8 @@ use sim_scenario::warnings::is_note;
 use std::path::Path;
 
 const SMALL: &str = r#"base: "hotstuff", run: (blocks: 3, warm_up: 0), nodes: (count: 12, regions: { "eu-central-1": 1 }),
-    network: (topology: FullMesh), chain: (slot: "3 s"), consensus: Slots(), workload: Empty"#;
+    network: (topology: FullMesh), chain: (slot: "3 s"), consensus: Slots(), workload: Empty,
+    execution: (profile: "trie-2026")"#;
 const CODED: &str = r#"base: "monad", run: (blocks: 4, warm_up: 0), nodes: (count: 100), chain: (gas_limit: "10 Mgas"),
     workload: Fill(Calldata)"#;
 const USERS: &str = r#"Users(rate: "5 tx/s", accounts: 40, mix: { "transfer": 1 })"#;
@@ -141,7 +142,10 @@ fn a_value_has_no_effect_only_if_no_run_uses_it() {
     let users = format!("workload={USERS}");
     let said = |algorithm: &str, arm: &str| {
         let set = [format!("execution.algorithm={algorithm}"), format!(r#"compare=[("arm", {{ {arm} }})]"#)];
-        idle(SMALL, &[&users, "execution.profile=disk-2026", "execution.cores=4", &set[0], &set[1]])
+        idle(
+            SMALL,
+            &[&users, "execution.profile=tests/profiles/disk.ron", "execution.cores=4", &set[0], &set[1]],
+        )
     };
     assert_eq!(said("Serial", r#""execution.algorithm": BlockStm"#), [""; 0]);
     assert_eq!(said("BlockStm", r#""execution.algorithm": Serial"#), [""; 0]);
@@ -171,7 +175,8 @@ fn a_value_has_no_effect_only_if_no_chain_or_fleet_uses_it() {
     assert_eq!(idle(SMALL, &["execution.algorithm=Serial", "execution.cores=2", &parallel]), [""; 0]);
     let cores = r#"interventions=[(at: "1 s", change: Cores(2))]"#;
     assert_eq!(idle(SMALL, &["execution.algorithm=Serial", cores, &parallel]), [""; 0]);
-    let profile = [r#"nodes.clients={ "geth": 1 }"#, r#"execution.profile="revm43-memory-2026""#, &parallel];
+    let profile =
+        ["execution.profile=tests/profiles/memory.ron", r#"nodes.clients={ "geth": 1 }"#, &parallel];
     assert_eq!(idle(SMALL, &profile), [""; 0]);
 }
 
@@ -205,11 +210,11 @@ fn a_region_with_a_machine_of_any_role_is_not_called_empty() {
 
 #[test]
 fn what_changes_empty_blocks_is_not_said_to_have_no_effect() {
-    let clients = r#"nodes.clients={ "geth": 1 }"#;
+    let clients = "execution.profile=geth-trie-2026";
     for set in [
         [clients, "execution.speed=0.01"],
         [clients, r#"interventions=[(at: "1 s", change: ExecutionSpeed(0.01))]"#],
-        ["seed=1", r#"execution.profile="geth-2026""#],
+        ["seed=1", r#"execution.profile="tests/profiles/geth.ron""#],
         ["seed=1", r#"interventions=[(at: "1 s", change: Pipeline(AfterVoting))]"#],
         ["network.gossip=Flood", "network.protocols.Proof=Gossipsub(mesh: 4)"],
     ] {
@@ -290,7 +295,7 @@ fn a_behaviour_of_builders_and_relays_is_described_truly() {
 
 #[test]
 fn a_client_costs_time_also_for_opaque_blocks() {
-    let set = ["workload=Opaque()", r#"execution.profile="geth-2026""#];
+    let set = ["workload=Opaque()", r#"execution.profile="tests/profiles/geth.ron""#];
     assert_eq!(idle(SMALL, &set), [""; 0]);
     assert_ne!(run(&parse(SMALL, &set).base).digest, run(&parse(SMALL, &set[..1]).base).digest);
 }
@@ -330,7 +335,7 @@ fn keys_that_a_run_hardly_uses_are_named() {
         ("chain.fee_market=Windows()", &[&fleet("")], &[&users]),
         (r#"chain.build_ahead="1 s""#, &[&users, "execution.pipeline=Deferred(blocks: 1)"], &[&users]),
         (r#"chain.build_ahead="1 s""#, &[&users, "consensus=Bft()", second], &[&users, second]),
-        (r#"nodes.clients={ "geth-2026": 1 }"#, &["consensus=Broadcast()"], &[]),
+        (r#"nodes.clients={ "tests/profiles/geth.ron": 1 }"#, &["consensus=Broadcast()"], &[]),
     ];
     for (change, hardly, much) in rows {
         let key = change.split('=').next().expect("a key");

@@ -9,7 +9,8 @@ use std::path::Path;
 const MAINNET: &str = r#"version: 2, base: "mainnet", nodes: (count: 30), run: (blocks: 2)"#;
 
 fn parse(text: &str, set: &[&str]) -> Result<Scenario, String> {
-    let changes = Changes { set: set.iter().map(|change| (*change).to_owned()).collect(), ..Changes::default() };
+    let changes =
+        Changes { set: set.iter().map(|change| (*change).to_owned()).collect(), ..Changes::default() };
     Scenario::parse(&format!("({text})"), Path::new("a.ron"), &Library::default(), &changes)
         .map_err(|error| error.to_string())
 }
@@ -61,9 +62,16 @@ fn a_named_profile_replaces_inherited_clients_by_every_route() {
 #[test]
 fn rollups_run_the_profile_beside_the_clients_of_the_nodes() {
     let text = r#"version: 2, nodes: (count: 30, clients: { "besu": 1 }), rollups: [Fleet(demand: (rate: "5 tx/s"))]"#;
-    for (execution, expected) in [("", profile::DEFAULT), (r#"execution: (profile: "geth-trie-2026")"#, "geth-trie-2026")] {
+    for (execution, expected) in
+        [("", profile::DEFAULT), (r#"execution: (profile: "geth-trie-2026")"#, "geth-trie-2026")]
+    {
         let model = parse(&format!("{text}, {execution}"), &[]).unwrap().base;
-        let again = Scenario::parse(&written::file(&model), Path::new("a.ron"), &Library::default(), &Changes::default());
+        let again = Scenario::parse(
+            &written::file(&model),
+            Path::new("a.ron"),
+            &Library::default(),
+            &Changes::default(),
+        );
         for model in [model, again.unwrap().base] {
             assert_eq!(profiles(&model), ["besu-trie-2026"]);
             assert_eq!(model.rollups[0].execution.profile.name, expected);
@@ -86,7 +94,9 @@ fn a_former_profile_gives_way_to_its_successor_in_version_1_and_is_refused_in_ve
     let old = parse(&text(1, former), &[]).unwrap();
     let new = parse(&text(2, ["reth-trie-2026", "reth-trie-2026", "geth-trie-2026"]), &[]).unwrap();
     assert_eq!(old.models(), new.models());
-    let is_upgraded = |path: &str| old.warnings.iter().any(|warning| warning.kind == WarningKind::Upgraded && warning.path == path);
+    let is_upgraded = |path: &str| {
+        old.warnings.iter().any(|warning| warning.kind == WarningKind::Upgraded && warning.path == path)
+    };
     assert!(is_upgraded("execution.profile"), "{:?}", old.warnings);
     assert!(parse(&text(2, former), &[]).is_err());
     assert!(parse(MAINNET, &["execution.profile=disk-2026"]).unwrap_err().contains("reth-trie-2026"));

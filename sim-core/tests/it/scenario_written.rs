@@ -87,7 +87,7 @@ const CHAINS: [&str; 38] = [
      target: 6, max: 9, update_fraction: 5007716, max_per_transaction: 6, excess: 100000, columns: 16), \
      fee_market: Eip1559(elasticity: 2, denominator: 8)), consensus: Slots(aggregate_by: \"3 s\", committees: 4, \
      vote: \"240 B\", aggregate: \"320 B\"), execution: (algorithm: BlockStm, cores: 4, speed: 2, pipeline: BeforeVoting, \
-     profile: \"disk-2026\", cached: 0.5, evm: 1.5, wasm: 4, prefetch: 8, root_batch: 16), workload: Users(rate: \"40 tx/s\", hot_spot: Zipf(0.8), mix: { \"erc20\": 50, \"swap\": 20, \
+     profile: \"tests/profiles/disk.ron\", cached: 0.5, evm: 1.5, wasm: 4, prefetch: 8, root_batch: 16), workload: Users(rate: \"40 tx/s\", hot_spot: Zipf(0.8), mix: { \"erc20\": 50, \"swap\": 20, \
      \"compute\": 10 }, accounts: 1000, instances: 4, compute_iterations: 500, max_fee: \"30 gwei\", max_fee_p90: 4, \
      delivery: Leaders(2), bundle: \"100 ms\", rpc_nodes_per_region: 2, burst: (app: \"erc20/0\", from: \"10 s\", \
      until: \"20 s\", factor: 5, accounts: 100), trade: (median: 0.001, p90: 5), wasm: [\"erc20\", \"swap\"])",
@@ -148,7 +148,7 @@ const FLEETS: [&str; 14] = [
     r#"name: "seven", fork: Osaka, da_footprint: 400, size_limit: "100 kB", order: PriorityFee, tip: "1 gwei", followers: 4, fanout: 2,
      replication: StateDiffs, batch: (exact: true, steady: true, external: (throughput: "10 Mbit/s", latency: "5 s", price: "1000 gwei", size: "1 MB"))"#,
     r#"name: "eight", count: 2, bridges: [Standard(wait: Confirmed)]"#,
-    "execution: (algorithm: Serial, speed: 3, profile: \"disk-2026\"), costs: (waiting: \"5 gwei\", worth_eth: 200)",
+    "execution: (algorithm: Serial, speed: 3, profile: \"tests/profiles/disk.ron\"), costs: (waiting: \"5 gwei\", worth_eth: 200)",
     r#"execution: (profile: "trie-2026", state: (keys: 90000000, accounts: 0.3, contracts: 40, cache: "2 GiB", locality: 0.8),
      disk: (latency: "200 us", iops: 3000, write: "400 Mbit/s", backlog: 4), root: Serial, conflicts: Pevm)"#,
     "execution: (algorithm: BlockStm, cores: 3), batch: (data: Blobs, in_flight: 4)",
@@ -298,7 +298,7 @@ const OTHERS: [(&str, &str); 53] = [
     ("regions", "[\"eu-central-1\"]"),
     ("hardware", "home-staker"),
     ("stake", "Equal"),
-    ("profile", "revm43-memory-2026"),
+    ("profile", "geth-trie-2026"),
     ("blobs", "bpo1"),
     ("schedule", "bpo1"),
     ("app", "swap/1"),
@@ -517,7 +517,7 @@ fn a_table_with_another_content_is_told_by_its_name() {
             && lines[0].contains("-> `aws-2026` with 5 ms from")
     );
     assert!(
-        lines[1].starts_with("execution.profile: `trie-2026` with sender_recovery_ps: 42000000 -> "),
+        lines[1].starts_with("execution.profile: `reth-trie-2026` with sender_recovery_ps: 7540000 -> "),
         "{lines:?}"
     );
 }
