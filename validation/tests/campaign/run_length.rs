@@ -39,6 +39,7 @@ fn shortened(preset: &str) -> (u32, Vec<&'static str>) {
     let economy = [
         r#"economy.demand.rate="40 tx/s""#,
         "economy.demand.accounts=200",
+        "economy.equilibrium=Off",
         r#"economy.demand.mix={ "transfer": 1 }"#,
     ];
     match preset {
