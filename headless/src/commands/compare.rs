@@ -12,6 +12,7 @@ use sim_core::compare::{ReplicatedComparison, page};
 use sim_core::sweep::RunOptions;
 use sim_core::sweep::store::StoreError;
 use sim_model::records::format::visible;
+use sim_report::slots::single_slot_note;
 use std::io::Write;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -42,6 +43,12 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
     })?;
     writeln!(out, "{}\n", comparison.sentence(&metric))?;
     table(&comparison, out)?;
+    for side in [&a, &b] {
+        let model = side.arm.as_ref().unwrap_or(&side.base);
+        if let Some(note) = comparison.rows.iter().find_map(|row| single_slot_note(&row.metric, model)) {
+            writeln!(out, "note: {}: {note}", visible(&side.label))?;
+        }
+    }
     super::warn(&comparison.warnings(&store, [&a, &b]), out)?;
     let placed =
         page::write_about(&task.out, [&a, &b], &comparison, &metric, &task.command_line, task.plain_plots)

@@ -13,6 +13,7 @@ use sim_report::metrics::Metric;
 use sim_report::outcome::Estimate;
 use sim_report::precision::Observation;
 use sim_report::sentence::{by, largest, on_appeals};
+use sim_report::slots::single_slot_note;
 
 /// The most axes that the sentence names.
 const NAMED: usize = 3;
@@ -47,7 +48,11 @@ pub fn main_metric<'a>(sweep: &'a Sweep, merged: &Merged) -> Option<&'a Metric> 
 /// value, averaged over the other axes. A design that repeats no combination of them gives no effects. If the scenario's `answer`
 /// has no value anywhere, a sentence on that comes first.
 pub fn sentence(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
-    let said = of_metric(sweep, merged, metric) + on_appeals(keeps_appeals(sweep));
+    let mut said = of_metric(sweep, merged, metric) + on_appeals(keeps_appeals(sweep));
+    let first = metric.needs_finality.then(|| sweep.model(0, 0).ok()).flatten();
+    if let Some(note) = first.and_then(|model| single_slot_note(metric, &model)) {
+        said = format!("{said} {note}");
+    }
     match sweep.answer().filter(|answer| *answer != metric && means(merged, answer).is_empty()) {
         Some(answer) => format!("{} {said}", of_metric(sweep, merged, answer)),
         None => said,
