@@ -182,8 +182,8 @@ fn a_value_has_no_effect_only_if_no_chain_or_fleet_uses_it() {
 
 #[test]
 fn users_have_no_choice_with_one_rollup() {
-    let chosen = fleet(r#"choice: (scale: "20 gwei")"#);
-    assert_eq!(idle(SMALL, &[&chosen]), ["rollups.0.choice"]);
+    let chosen = fleet(r#"economy: (classes: [(policy: Choice(scale: "20 gwei"))])"#);
+    assert_eq!(idle(SMALL, &[&chosen]), ["rollups.0.economy.classes.0"]);
     assert_eq!(run(&parse(SMALL, &[&chosen]).base).digest, run(&parse(SMALL, &[&fleet("")]).base).digest);
     assert_eq!(idle(SMALL, &[&chosen, "rollups.0.count=2"]), [""; 0]);
 }

@@ -23,6 +23,7 @@ mod custody;
 mod data_columns;
 mod dissemination;
 mod economy;
+mod economy_keys;
 mod epochs;
 mod fork_choice;
 mod estimates;

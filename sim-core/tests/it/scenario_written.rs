@@ -144,40 +144,44 @@ const NETWORKS: [&str; 11] = [
 ];
 
 const FLEETS: [&str; 14] = [
-    r#"pool_fee: 0.001, market: (arbitrageurs: 1), arbitrageur_regions: ["us-east-1"]"#,
+    r#"economy: (pool_fee: 0.001, market: (arbitrageurs: 1), arbitrageur_regions: ["us-east-1"])"#,
     r#"name: "seven", fork: Osaka, da_footprint: 400, size_limit: "100 kB", order: PriorityFee, tip: "1 gwei", followers: 4, fanout: 2,
      replication: StateDiffs, batch: (exact: true, steady: true, external: (throughput: "10 Mbit/s", latency: "5 s", price: "1000 gwei", size: "1 MB"))"#,
-    r#"name: "eight", count: 2, bridges: [Standard(wait: Confirmed)]"#,
-    "execution: (algorithm: Serial, speed: 3, profile: \"tests/profiles/disk.ron\"), costs: (waiting: \"5 gwei\", worth_eth: 200)",
+    r#"name: "eight", count: 2, economy: (bridges: [Standard(wait: Confirmed)])"#,
+    "execution: (algorithm: Serial, speed: 3, profile: \"tests/profiles/disk.ron\"), economy: (waiting: (median: \"5 gwei\"), worth_eth: 200)",
     r#"execution: (profile: "trie-2026", state: (keys: 90000000, accounts: 0.3, contracts: 40, cache: "2 GiB", locality: 0.8),
      disk: (latency: "200 us", iops: 3000, write: "400 Mbit/s", backlog: 4), root: Serial, conflicts: Pevm)"#,
     "execution: (algorithm: BlockStm, cores: 3), batch: (data: Blobs, in_flight: 4)",
     "name: \"one\", count: 8, preset: \"op-like\", shares: Zipf(1), demand: (rate: \"20 tx/s\", hot_spot: Zipf(0.5), mix: \
      { \"swap\": 50, \"erc20\": 50 }, accounts: 500, instances: 3, compute_iterations: 500, max_fee: \"30 gwei\", max_fee_p90: 4, \
      delivery: Leaders(2), bundle: \"100 ms\", rpc_nodes_per_region: 2, trade: (median: 0.001, p90: 5)), sequencers: 4, \
-     liquidity: Zipf(1), pools: Constant, market: (volatility: 0.1, jumps: 5, jump: 0.02, step: \"2 s\", arbitrageurs: 2, \
-     worth_eth: 500, searchers: (count: 2, tip: \"1 gwei\", window: \"20 s\", margin: 0.1), providers: (count: 3, window: \
-     \"30 s\", leave: 0.00002)), bridges: [Intents(name: \"i\", between: [0, 1, 2], fee: 0.0005, relayers: 4, inventory: 0.02, \
+     liquidity: Zipf(1), economy: (pools: Constant, \
+     worth_eth: 500, \
+     market: (volatility: 0.1, jumps: 5, jump: 0.02, step: \"2 s\", arbitrageurs: 2, searchers: (count: 2, tip: \"1 gwei\", \
+     window: \"20 s\", margin: 0.1), providers: (count: 3, window: \
+     \"30 s\", leave: 0.00002)), \
+     bridges: [Intents(name: \"i\", between: [0, 1, 2], fee: 0.0005, relayers: 4, inventory: 0.02, \
      repay: \"1 h\"), Fast(name: \"f\", confirmations: 2, attest: \"5 s\", fee: 0.0002), Standard(name: \"s\", after_final: \
-     \"10 min\")], travellers: [(name: \"a\", rate: \"2 tx/s\", until: \"1 min\", policy: Route(chains: 3, bridge: \"i\", back: \
-     true, hop_cost_ppb: 20), value: 0.0002, value_p90: 4, deadline: \"3 min\", slippage: 0.02, accounts: 100), (name: \"b\", \
-     policy: Move(bridge: \"i\"), home: 2, target: 0)], followers: 2, derivers: 1, block: \"2 s\", flashblock: \"500 ms\", \
+     \"10 min\")], \
+     classes: [(name: \"a\", rate: \"2 tx/s\", policy: Travel(until: \"1 min\", strategy: Route(chains: 3, bridge: \"i\", back: \
+     true, hop_cost_ppb: 20), size: 0.0002, size_p90: 4, deadline: \"3 min\", slippage: 0.02, accounts: 100)), (name: \"b\", \
+     home: 2, policy: Travel(strategy: Move(bridge: \"i\"), target: 0))]), followers: 2, derivers: 1, block: \"2 s\", flashblock: \"500 ms\", \
      on_demand: false, gas_limit: \"20 Mgas\", order: Timeboost(delay: \"300 ms\", express: 0.1), sequencing: Own, queue: 1000, \
      timeout: \"1 min\", base_fee: \"1 gwei\", fees: Eip1559(elasticity: 6, denominator: 250), batch: (max_delay: \"1 min\", \
      target_blobs: 2, max_blobs: 4, compression: 5, data: Cheaper(\"100 kB\"), max_blob_fee: \"10 gwei\", max_blob_fee_p90: 4, \
      tip: \"1 gwei\", tip_doubles: \"1 min\", throttle_at: \"1 MB\", throttle_block: \"20 kB\", controller: Step, sharing: true), proof: \
      On(latency: \"10 min\", window: \"1 h\", gas: \"500 kgas\")",
-    "name: \"two\", pools: Concentrated(range: 0.2), market: (cost_ppb: 20), fees: Windows(targets: [(per_second: \"5 Mgas\", \
+    "name: \"two\", economy: (pools: Concentrated(range: 0.2), market: (cost_ppb: 20)), fees: Windows(targets: [(per_second: \"5 Mgas\", \
      window: \"10 s\")]), base_fee: \"1 gwei\"",
     "count: 2, sequencer: (hardware: \"attester\", regions: [\"us-east-1\"]), follower: (hardware: \"laggy\", regions: \
-     [\"us-east-1\"]), staked: true, sustain: 0.4, choice: (scale: \"8 gwei\", share: 0.4), bridges: [Interop(verify: true)], \
-     travellers: [(share: 0.1, policy: Remote())], fees: Local(target: 0.2)",
+     [\"us-east-1\"]), staked: true, sustain: 0.4, economy: (bridges: [Interop(verify: true)], \
+     classes: [(share: 0.1, policy: Travel(strategy: Remote())), (share: 0.4, policy: Choice(scale: \"8 gwei\"))]), fees: Local(target: 0.2)",
     "sequencer: (up: \"8 Mbit/s\", down: \"8 Mbit/s\", cores: 2, speed: 2), follower: (up: \"8 Mbit/s\", down: \"8 Mbit/s\", \
      cores: 2, speed: 2)",
     "name: \"three\", sequencing: Based(lead: \"2 s\")",
-    "name: \"four\", count: 2, sequencing: Shared(atomic: Inclusion), on_demand: false, travellers: [(policy: Together(chains: 3, \
-     hop_cost_ppb: 20))]",
-    "name: \"five\", count: 3, bridges: [Intents(name: \"i\", between: [0, 1, 2])]",
+    "name: \"four\", count: 2, sequencing: Shared(atomic: Inclusion), on_demand: false, economy: (classes: [(policy: Travel(strategy: Together(chains: 3, \
+     hop_cost_ppb: 20)))])",
+    "name: \"five\", count: 3, economy: (bridges: [Intents(name: \"i\", between: [0, 1, 2])])",
     "name: \"six\", count: 4, on_demand: false, demand: (wasm: [\"erc20\"])",
 ];
 
@@ -191,11 +195,11 @@ const SECTIONS: [&str; 8] = [
      value: (median: "5000 gwei", p90: 4), waiting: (median: "10 gwei", p90: 4)),
      (policy: Travel(strategy: Route(chains: 3, bridge: "i", back: true, hop_cost_ppb: 20), size: 0.0002, size_p90: 4, deadline: "3 min", slippage: 0.02)),
      (policy: Travel(strategy: Move(bridge: "i"), target: "a"))],
-     market: (pool_fee: 0.001, pools: Concentrated(range: 0.2), searchers: (count: 2, tip: "1 gwei", window: "20 s", margin: 0.1),
-     providers: (count: 3, window: "30 s", leave: 0.00002)),
-     bridges: [(kind: Standard(name: "s", after_final: "10 min")), (kind: Standard(name: "w", wait: Confirmed)),
-     (kind: Intents(name: "i", fee: 0.0005, relayers: 4, inventory: 0.02, repay: "1 h")),
-     (kind: Fast(name: "f", confirmations: 2, attest: "5 s")), (kind: Interop(verify: true))])"#,
+     pool_fee: 0.001, pools: Concentrated(range: 0.2), market: (searchers: (count: 2, tip: "1 gwei", window: "20 s",
+     margin: 0.1), providers: (count: 3, window: "30 s", leave: 0.00002)),
+     bridges: [Standard(name: "s", after_final: "10 min"), Standard(name: "w", wait: Confirmed),
+     Intents(name: "i", fee: 0.0005, relayers: 4, inventory: 0.02, repay: "1 h"),
+     Fast(name: "f", confirmations: 2, attest: "5 s"), Interop(verify: true)])"#,
     r#"interventions: [(at: "5 s", change: Behave(of: Nodes(share: 0.2), censors: 0.2, drops: 0.1, forwards: false, proposes: false,
      votes: false))]"#,
     r#"base: "ideal-glamsterdam", interventions: [(at: "5 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "1 s", votes_late: "1 s", withholds: 0.2))]"#,
@@ -207,8 +211,8 @@ const SECTIONS: [&str; 8] = [
      compute_iterations: 500, max_fee: "30 gwei", max_fee_p90: 4, delivery: Leaders(2), bundle: "100 ms", rpc_nodes_per_region: 2,
      trade: (median: 0.001, p90: 5), wasm: ["erc20"]), located: { "mint": "a" }, quotes: "1 s", substitution: 4, swap_value: 0.004,
      value: (median: "5000 gwei", p90: 4), waiting: (median: "10 gwei", p90: 4),
-     bridges: [(between: ["a", "b"], delay: "2 s", fee: 0.001, flat: "100 gwei"), ()],
-     market: (arbitrageurs: 2, inventory: 0.04, step: "2 s", volatility: 0.1, worth_eth: 500),
+     bridges: [Relayed(between: ["a", "b"], delay: "2 s", fee: 0.001, flat: "100 gwei"), Relayed()],
+     worth_eth: 500, market: (arbitrageurs: 2, inventory: 0.04, step: "2 s", volatility: 0.1),
      equilibrium: Solve(blocks: 4, funds: true, iterations: 6, liquidity: true, tolerance: 0.02, two_starts: true), closing: true, fit_appeal: true)"#,
 ];
 
@@ -237,9 +241,8 @@ fn scenarios() -> Vec<String> {
 }
 
 /// Keys that no scenario can change, and why.
-const FIXED: [(&str, &str); 27] = [
+const FIXED: [(&str, &str); 26] = [
     ("chain.frontier", "needs a file, and is written back in `frontier.rs`"),
-    ("economy.bridges.kind.between", "is refused, because it stands beside `kind`"),
     ("chain.publication.measured", "needs a file"),
     ("chain.publication.slots", "needs a file"),
     ("chain.blob_pool.blobs", "needs a file"),
@@ -259,13 +262,27 @@ const FIXED: [(&str, &str); 27] = [
     ("network.topology.first_node", "needs a file"),
     ("rollups.demand.burst", "is written as `workload.burst`"),
     ("rollups.fees", "is written as `chain.fee_market`"),
-    ("rollups.travellers.share", "is told as the two rates that it sets"),
+    ("rollups.economy.classes.share", "is told as the two rates that it sets"),
     ("workload", "is tried by its fields and choices"),
     ("workload.gas", "stands in a choice within another"),
     ("workload.block", "stands in a choice within another"),
     ("interventions.change.blocks", "stands in a choice within another"),
     ("interventions.change.change", "stands in a choice within another"),
 ];
+
+/// Keys that a fleet's own economy refuses.
+const NOT_IN_A_FLEET: &str = "demand demand_scale value waiting.p90 swap_value substitution quotes located market.inventory equilibrium \
+    closing l1 fit_appeal bridges.flat bridges.delay classes.mix classes.value classes.waiting classes.regions";
+
+/// Keys that the scenario's economy refuses.
+const ONLY_IN_A_FLEET: &str =
+    "market.jumps market.jump market.cost_ppb classes.share classes.policy.until classes.policy.accounts";
+
+fn is_of_the_other_economy(key: &str) -> bool {
+    [("rollups.economy", NOT_IN_A_FLEET), ("economy", ONLY_IN_A_FLEET)].iter().any(|(economy, refused)| {
+        refused.split(' ').any(|name| format!("{key}.").starts_with(&format!("{economy}.{name}.")))
+    })
+}
 
 /// Values to try for keys that hold neither a number with a unit nor a plain choice.
 const OTHERS: [(&str, &str); 53] = [
@@ -275,7 +292,7 @@ const OTHERS: [(&str, &str); 53] = [
     ("arbitrageur_regions", r#"["eu-central-1"]"#),
     ("regions", r#"{ "eu-central-1": 1 }"#),
     ("home", "b"),
-    ("kind", "Canonical()"),
+    ("policy", "Travel(strategy: Local)"),
     ("table", "nodes"),
     ("between", r#"["a", "c"]"#),
     ("located", r#"{ "mint": "b" }"#),
@@ -415,6 +432,7 @@ fn every_key_is_told_by_its_name_with_its_value_as_written() {
         let is_condition =
             explain::explain(key).is_ok_and(|explanation| explanation.meaning.starts_with("In `Where`"));
         is_condition
+            || is_of_the_other_economy(key)
             || FIXED
                 .iter()
                 .any(|(name, _)| key == *name || key.starts_with(&format!("{name}.")) && *name != "workload")
