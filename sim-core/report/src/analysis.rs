@@ -4,8 +4,10 @@ use super::answer::{self, Findings};
 use super::bottleneck::Bottleneck;
 use super::measure::{ArmSummary, summarise};
 use super::outcome::{ArmRuns, OutcomeTable, metric_of, values_of};
+use super::saturation;
 use serde::Serialize;
 use sim_model::kernel::stats::{Sample, percentile, relative_change};
+use sim_model::records::format::visible;
 use sim_model::records::record::RunRecord;
 use sim_model::records::rows::{counts, is_broadcast, to_verified_ns};
 use sim_model::records::tally::{AtNodes, at_nodes};
@@ -34,10 +36,19 @@ pub struct Analysis {
 impl Analysis {
     /// Replaces the table and the bottleneck, for example by those of further seeds and probes.
     pub fn conclude(&mut self, table: OutcomeTable, bottleneck: Bottleneck) {
+        let congested = self.arms.iter().skip(1).filter_map(|arm| {
+            let (saturated, _) = saturation::of(arm)?;
+            Some(format!(
+                " With \"{}\", the rollups' bottleneck is {}.",
+                visible(&arm.name),
+                saturated.name()
+            ))
+        });
+        let verdict = bottleneck.verdict() + &congested.collect::<String>();
         let answer = &mut self.answer;
         let rest = answer.headline.strip_prefix(&answer.bottleneck).unwrap_or(&answer.headline).trim_start();
-        answer.headline = format!("{} {rest}", bottleneck.verdict());
-        (answer.bottleneck, answer.evidence) = (bottleneck.verdict(), bottleneck.evidence());
+        answer.headline = format!("{verdict} {rest}");
+        (answer.bottleneck, answer.evidence) = (verdict, bottleneck.evidence());
         (self.table, self.bottleneck) = (table, bottleneck);
     }
 }

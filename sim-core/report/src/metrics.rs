@@ -409,7 +409,7 @@ impl Metric {
             (1.0, 1e-3, "µs"),
             (1.0, 1e-6, "ns"),
         ];
-        const ETHER: [(f64, f64, &str); 3] = [(1e-3, 1e9, "ETH"), (1e-3, 1.0, "gwei"), (1.0, 1e-9, "wei")];
+        const ETHER: [(f64, f64, &str); 2] = [(1e-3, 1e9, "ETH"), (0.0, 1.0, "gwei")];
         const PREFIXES: [(f64, f64, &str); 5] =
             [(1.0, 1e12, "T"), (1.0, 1e9, "G"), (1.0, 1e6, "M"), (1.0, 1e3, "k"), (1.0, 1.0, "")];
         let size = if size == 0.0 { 1.0 } else { size };
@@ -559,6 +559,7 @@ mod tests {
         let around = |name: &str, mean: f64, half: f64| text(name, mean, [mean - half, mean + half]);
         assert_eq!(around("action_cost_gwei", 1_286_252_197.0, 453_173_146.0), "1.3 ± 0.5 ETH");
         assert_eq!(around("action_cost_gwei", 26_039.2, 120.0), "26,039 ± 120 gwei");
+        assert_eq!(around("action_cost_gwei", 0.000_260_544, 0.0), "0.000261 gwei");
         assert_eq!(around("mean_execution_ms", 66.2, 0.797), "66.2 ± 0.8 ms");
         assert_eq!(around("mean_execution_ms", 12.0, 0.004), "12.000 ± 0.004 ms");
         assert_eq!(around("gas_per_second", 1_666_667.0, 0.0), "1.67 Mgas/s");

@@ -102,13 +102,14 @@ impl Capacity {
     /// The target keeps its share of the maximum, and the fee keeps its first value and, apart from rounding, its pace.
     fn set_max_blobs(&mut self, most: u64) {
         let Some((schedule, market, excess)) = &mut self.blobs else { return };
+        market.update_fraction = market.update_fraction_at(most);
         let before = std::mem::replace(&mut market.max_blobs, most);
         let scaled = |value: u64| (value * most + before / 2) / before;
         // A target at the maximum would never raise the fee.
         let highest = most - u64::from(market.target_blobs < before);
         market.target_blobs = scaled(market.target_blobs).min(highest).max(1);
         market.max_blobs_per_tx = market.max_blobs_per_tx.min(most);
-        (market.update_fraction, *excess) = (scaled(market.update_fraction).max(1), scaled(*excess));
+        *excess = scaled(*excess);
         "given".clone_into(schedule);
     }
 }

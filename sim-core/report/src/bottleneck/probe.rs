@@ -3,8 +3,9 @@
 use crate::metrics::{self, Metric};
 use crate::outcome::{Values, mean_of};
 use sim_model::consensus::beacon::{BeaconPlan, PublicationTime};
+use sim_model::model::chain::mean_other_blobs;
 use sim_model::model::limits::SCALE_PPM;
-use sim_model::model::{Model, frontier};
+use sim_model::model::{FleetModel, Model, frontier};
 use sim_model::rollup::economy::forecast::CONGESTED;
 use sim_model::rollup::params::FeesPlan;
 use sim_model::workload::params::WorkloadPlan;
@@ -25,6 +26,8 @@ pub(super) enum Lever {
     Publication,
     Proving,
     Attestations,
+    /// Its KZG work on the columns of blobs.
+    DataColumns,
     /// The time to make and to verify its sidecars.
     Sidecars,
     /// Caps of the first chain, which the chain's metrics describe.
@@ -63,6 +66,8 @@ impl Lever {
         let is_late = first
             .and_then(|beacon| beacon.publication.as_ref())
             .is_some_and(|publication| waits(&publication.time) || publication.per_blob_ns > 0);
+        let has_blobs = model.chains.first().is_some_and(|chain| mean_other_blobs(chain) > 0.0)
+            || model.rollups.iter().any(FleetModel::posts_blobs);
         let levers = [
             (Self::Bandwidth, true),
             (Self::Latency, true),
@@ -85,6 +90,7 @@ impl Lever {
                     .any(|sidecar| [&sidecar.delay, &sidecar.verify] != ["0 s"; 2]),
             ),
             (Self::Attestations, has(|beacon| Some(beacon.epochs.is_some()))),
+            (Self::DataColumns, has_blobs && has(|beacon| Some(beacon.data_columns.is_some()))),
         ];
         levers.into_iter().filter_map(|(lever, applies)| applies.then_some(lever)).collect()
     }
@@ -142,6 +148,7 @@ impl Lever {
             Self::Sidecars => "chain.sidecars",
             Self::Proving => "chain.proofs",
             Self::Attestations => "chain.attestations",
+            Self::DataColumns => "chain.data_columns",
             Self::GasLimit => "chain.gas_limit",
             Self::SizeLimit => "chain.size_limit",
             Self::TransactionLimit => "chain.transaction_limit",
@@ -162,21 +169,13 @@ impl Lever {
             Self::Sidecars => format!("1/{factor} time to make and verify sidecars"),
             Self::Proving => format!("1/{factor} proving time"),
             Self::Attestations => format!("{factor}x consensus client speed"),
+            Self::DataColumns => format!("{factor}x KZG speed"),
             Self::Window => format!("{factor}x connection window"),
             _ => format!("{factor}x {}", self.name()),
         }
     }
 
     fn shorten(self, beacon: &mut BeaconPlan, factor: u64) {
-        if let Some(columns) = beacon.data_columns.as_mut().filter(|_| self == Self::Attestations) {
-            let times = [
-                &mut columns.verify_ns,
-                &mut columns.verify_cell_ns,
-                &mut columns.extend_ns,
-                &mut columns.reconstruct_ns,
-            ];
-            times.into_iter().for_each(|ns| *ns /= factor);
-        }
         let times = match (self, beacon) {
             (Self::Publication, BeaconPlan { publication: Some(publication), .. }) => {
                 publication.per_blob_ns /= factor;
@@ -201,6 +200,12 @@ impl Lever {
                     &mut attestations.aggregation_ns,
                 ]
             }
+            (Self::DataColumns, BeaconPlan { data_columns: Some(columns), .. }) => vec![
+                &mut columns.verify_ns,
+                &mut columns.verify_cell_ns,
+                &mut columns.extend_ns,
+                &mut columns.reconstruct_ns,
+            ],
             _ => Vec::new(),
         };
         times.into_iter().for_each(|ns| *ns /= factor);
@@ -237,7 +242,7 @@ impl Lever {
                         .for_each(|class| class.loss_ppm /= factor as u32);
                 }
             }
-            Self::Publication | Self::Proving | Self::Attestations => {
+            Self::Publication | Self::Proving | Self::Attestations | Self::DataColumns => {
                 if let Some(beacon) = &mut model.chains[0].beacon {
                     self.shorten(beacon, factor);
                 }

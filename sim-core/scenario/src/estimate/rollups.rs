@@ -5,7 +5,7 @@ use super::views;
 use sim_model::chain::blob::BLOB_PAYLOAD_BYTES;
 use sim_model::kernel::math;
 use sim_model::model::{FleetModel, Model};
-use sim_model::rollup::params::SequencingPlan;
+use sim_model::rollup::params::{FeesPlan, SequencingPlan};
 
 /// All times are ns on the reference machine. A transaction apart from its execution: its delivery and batching.
 const TRANSACTION_NS: f64 = 12_000.0;
@@ -76,6 +76,29 @@ pub(crate) fn posts(model: &Model) -> f64 {
 pub(crate) fn used(fleet: &FleetModel, transactions: f64) -> f64 {
     let count = f64::from(fleet.count);
     count * (1.0 - math::exp(-transactions / count))
+}
+
+/// The share of an economy's considered actions that become transactions in an equilibrium, given their number by fleet. Fees hold
+/// the rollups' gas and the L1's blobs at their targets.
+pub(crate) fn served_share(model: &Model, considered: &[f64]) -> f64 {
+    let l1 = &model.chains[0];
+    let span_ns = people::span_ns(model, l1);
+    let (mut all, mut off_blobs, mut in_blobs) = (0.0, 0.0, 0.0);
+    for (fleet, actions) in model.rollups.iter().zip(considered).filter(|(fleet, _)| fleet.venue.is_some()) {
+        let target_share = match &fleet.rules.fees {
+            FeesPlan::Eip1559(market) => 1.0 / market.elasticity as f64,
+            _ => 1.0,
+        };
+        let blocks = f64::from(fleet.count) * span_ns / fleet.rules.block_ns as f64;
+        let room = blocks * target_share * fleet.rules.gas_limit as f64 / mean(&fleet.demand).0;
+        all += actions;
+        if fleet.posts_blobs() { in_blobs += room } else { off_blobs += room }
+    }
+    let blobs = l1.blobs.as_ref().map_or(0.0, |blobs| blobs.market.target_blobs as f64) * span_ns
+        / views::interval_ns(model, l1) as f64;
+    let blob_room = blobs * BLOB_PAYLOAD_BYTES as f64 / PACKED / TRANSACTION_BYTES;
+    let is_solved = model.economy.as_ref().is_some_and(|economy| economy.equilibrium.is_some());
+    if is_solved && all > 0.0 { ((off_blobs + blob_room.min(in_blobs)) / all).min(1.0) } else { 1.0 }
 }
 
 /// How many of `transactions` come from users instead of agents.

@@ -129,20 +129,32 @@ pub fn totals<T: CostSource>(model: &Model, shared: bool, trials: &mut T) -> Res
     }
     events += nodes * idle * end_ns;
     work_ns += expected_outages(model, &model.interventions) * nodes * OUTAGE_NS;
+    // What the actions that are priced out would cost as transactions, ns.
+    let mut priced_out_ns = 0.0;
     if !model.rollups.is_empty() {
         let rhythm = trials.rhythm(model, &model.chains[0])?;
         let seen = trials.fleets(model, &rhythm)?;
         let scale = people::span_ns(model, &model.chains[0]) / seen.span_ns * load_factor(model);
-        events += seen.events * scale;
+        let considered: Vec<f64> = seen.transactions.iter().map(|seen| seen * scale).collect();
+        let served_share = rollups::served_share(model, &considered);
+        let mut fleet_events = seen.events * scale;
+        let all: f64 = considered.iter().sum();
+        let events_each = fleet_events / all.max(1.0);
         if beacon::blobs_in_columns(&model.chains[0]) == 0 {
             events += nodes * rhythm.item * rollups::posts(model) * blob_messages(model, &model.chains[0]);
         }
-        for (fleet, seen) in model.rollups.iter().zip(&seen.transactions) {
-            transactions += seen * scale;
-            totals.gas += seen * scale * people::mean(&fleet.demand).0;
-            work_ns += rollups::work_ns(model, fleet, seen * scale);
-            memory.add_fleet(model, fleet, seen * scale);
+        for (fleet, considered) in model.rollups.iter().zip(considered) {
+            let sent = if fleet.venue.is_some() { served_share * considered } else { considered };
+            // An action that is only considered is one event.
+            fleet_events -= (considered - sent) * (events_each - 1.0).max(0.0);
+            transactions += sent;
+            totals.gas += sent * people::mean(&fleet.demand).0;
+            let sent_ns = rollups::work_ns(model, fleet, sent);
+            work_ns += sent_ns;
+            priced_out_ns += rollups::work_ns(model, fleet, considered) - sent_ns;
+            memory.add_fleet(model, fleet, sent);
         }
+        events += fleet_events;
     }
     totals.reference_ns += network_ns(model, events) + work_ns;
     if let Some(equilibrium) = model.economy.as_ref().and_then(|economy| economy.equilibrium) {
@@ -150,6 +162,10 @@ pub fn totals<T: CostSource>(model: &Model, shared: bool, trials: &mut T) -> Res
         let venues: u32 =
             model.rollups.iter().filter(|fleet| fleet.venue.is_some()).map(|fleet| fleet.count).sum();
         totals.reference_ns += SOLVER_RUNS * (share * totals.reference_ns + f64::from(venues) * SOLVER_NS);
+        // Without a base to continue from, the solver's first run starts at the lowest fees.
+        if model.origin.is_none() {
+            totals.reference_ns += share * priced_out_ns;
+        }
     }
     Ok(Totals { events, transactions, memory, ..totals })
 }

@@ -84,6 +84,7 @@ pub(crate) fn resolve(
         return Err(context
             .error(if market.target.is_some() { "chain.blobs.target" } else { "chain.blobs.max" }, problem));
     }
+    schedule.market.update_fraction = schedule.market.update_fraction_at(most.min(BLOBS_MAX));
     schedule.market.max_blobs_per_tx = schedule.market.max_blobs_per_tx.min(most);
     let mut blobs = context.settings_over("chain.blobs", keys, &schedule)?;
     if keys.excess.is_none() {

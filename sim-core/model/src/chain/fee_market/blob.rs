@@ -44,7 +44,7 @@ pub struct BlobMarket {
     /// Maximum number of blobs per transaction.
     #[key(max_per_transaction: u64, range = "1..=max")]
     pub max_blobs_per_tx: u64,
-    /// Excess blob gas that multiplies the price by e.
+    /// Excess blob gas that multiplies the price by e. Default: the schedule's, scaled by `max`, as every fork since Cancun has done.
     #[key(range = "1..=1_000_000_000_000")]
     pub update_fraction: u64,
     /// Lowest price, wei per blob gas.
@@ -112,6 +112,11 @@ impl BlobMarket {
         let osaka = Self::of(BlobParams::osaka());
         let max_blobs_per_tx = osaka.max_blobs_per_tx.min(max_blobs);
         Ok(Self { target_blobs, max_blobs, max_blobs_per_tx, update_fraction, ..osaka })
+    }
+
+    /// The update fraction with which the price keeps its pace under another maximum of blobs.
+    pub fn update_fraction_at(&self, max_blobs: u64) -> u64 {
+        ((self.update_fraction * max_blobs + self.max_blobs / 2) / self.max_blobs).max(1)
     }
 
     fn params(&self) -> BlobParams {
@@ -245,6 +250,16 @@ mod tests {
         assert_eq!(parameters, expected);
         assert_eq!(SCHEDULES.map(|(_, r)| r.reserve_gas), [0, 0, 8_192, 8_192, 8_192]);
         assert_eq!(SCHEDULES.map(|(_, r)| r.max_blobs_per_tx), [6, 9, 6, 6, 6]);
+    }
+
+    /// EIP-7691 and the forks under EIP-7892 state these fractions.
+    #[test]
+    fn each_forks_update_fraction_follows_from_the_one_before() {
+        for pair in SCHEDULES.windows(2) {
+            let ((_, before), (name, after)) = (pair[0], pair[1]);
+            let off = before.update_fraction_at(after.max_blobs).abs_diff(after.update_fraction);
+            assert!(off <= 1, "{name}: {off}");
+        }
     }
 
     #[test]
