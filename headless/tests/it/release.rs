@@ -90,7 +90,7 @@ fn shipped_scenarios_of_releases_are_sound_and_run_in_small() {
         .chain([fourth().join("scenarios/quickstart.ron")])
     {
         assert!(fine("check {}", &[&file]).contains("\nfine"), "{}", file.display());
-        let mut set = vec!["run.blocks=1", "run.warm_up=0", "nodes.count=40"];
+        let mut set = vec!["run.blocks=2", "run.warm_up=0", "nodes.count=40"];
         // Seconds of these would still take minutes.
         match file.file_stem().unwrap().to_str().unwrap() {
             "parallel-chain-at-its-limit" => set.push("rollups.0.demand.rate=20 tx/s"),

@@ -32,7 +32,6 @@ mod weights;
 pub(super) use artifacts::{Artifact, Qualified};
 pub(super) use broadcast::{Broadcast, artifact_beside};
 pub(super) use distribution::{MAINNET, Quantity, distribution};
-pub use frontier::DO_NOT_QUOTE;
 pub use input_files::InputFiles;
 pub use latencies::LatencyData;
 pub use node_table::{MachineRow, NodeTable};

@@ -137,10 +137,7 @@ fn a_table_without_an_answer_is_refused_and_a_doubtful_one_is_named() {
         format!("{:?}", parse(BASE, table, &["execution.speed=1"]).expect("a scenario").warnings)
     };
     for cause in ["not to quote 1 of", "may be too low", "raise the limits no further"] {
-        assert!(
-            warnings("blobs,gas_limit,notes\n2,90000000,Do not quote this limit.\n").contains(cause),
-            "{cause}"
-        );
+        assert!(warnings("blobs,gas_limit,doubt\n2,90000000,too_short\n").contains(cause), "{cause}");
         assert!(!warnings(&full).contains(cause), "{cause}");
     }
     assert!(!warnings(&full).contains("no effect"));
@@ -181,6 +178,8 @@ fn a_run_between_the_points_of_a_search_just_meets_its_condition() {
         ["execution.speed=2", "chain.blobs.max=5", "chain.blobs.others=5", "chain.frontier.rule=Gas"];
     let summary = run(parse(BASE, &table, &[&full[..], &between].concat()).expect(&table).base);
     let accepted_ms = number(&summary, "accepted_p95_ms");
+    let later = [&full[..], &between, &["execution.pipeline=AfterVoting"]].concat();
+    assert!(parse(BASE, &table, &later).expect_err("another protocol").contains("chain.frontier.table"));
     assert!((accepted_ms / 3_000.0 - 1.0).abs() < 0.05, "{accepted_ms} ms from\n{table}");
 }
 
@@ -209,9 +208,7 @@ fn the_studys_scenario_takes_todays_blobs_from_the_built_in_table() {
         model.chains[0].blobs.as_ref().map(|blobs| [blobs.market.target_blobs, blobs.market.max_blobs])
     };
     assert_eq!(blobs(&[]), Some([14, 21]));
-    for (change, is_warned) in
-        [("seed=2", false), ("chain.slot=6 s", true), ("network.latency_scale=2", true)]
-    {
+    for (change, is_warned) in [("seed=2", false), ("network.latency_scale=2", true)] {
         let warnings =
             Scenario::load_with("speed-and-bandwidth", &changes(&[change])).expect("it is shipped").warnings;
         assert_eq!(
@@ -237,4 +234,26 @@ fn other_keys_are_judged_by_the_moved_limits() {
     let error =
         parse(BASE, &table(), &["chain.frontier.rule=Blobs", "chain.gas_limit=200 Mgas"]).unwrap_err();
     assert!(error.contains("it ends at 120 Mgas and at 23 blobs"), "{error}");
+}
+
+#[test]
+fn the_built_in_table_is_refused_for_another_protocol() {
+    let text = r#"(version: 2, nodes: (count: 30), workload: Empty,
+        chain: (gas_limit: "60 Mgas", blobs: "bpo2", frontier: (table: "mainnet")))"#;
+    let load = |base: &str, set: &[&str]| {
+        parse(&text.replace("version: 2,", &format!("version: 2, base: \"{base}\",")), "", set)
+    };
+    for base in ["mainnet", "ideal-ethereum"] {
+        load(base, &["execution.speed=10"]).expect(base);
+    }
+    let others: [(_, &[&str]); 5] = [
+        ("ideal-glamsterdam", &[]),
+        ("mainnet-glamsterdam", &[]),
+        ("ideal-ethereum", &["execution.pipeline=AfterVoting"]),
+        ("ideal-ethereum", &["chain.slot=6 s"]),
+        ("ideal-ethereum", &["chain.attest_by=3 s"]),
+    ];
+    for (base, set) in others {
+        assert!(load(base, set).expect_err(base).contains("chain.frontier.table"), "{base}, {set:?}");
+    }
 }

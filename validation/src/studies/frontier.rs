@@ -9,6 +9,7 @@ use anyhow::{Context, Result};
 use sim_core::{Model, Resources, Simulation, summarise};
 use sim_model::kernel::math;
 use sim_model::kernel::stats::mean;
+use sim_model::model::frontier::protocol;
 use sim_report::metrics;
 use std::fs;
 
@@ -185,7 +186,8 @@ impl Study for MainnetFrontier {
     fn run(&self, lab: &Lab) -> Result<Results> {
         let (rows, resources) = (rows(), Resources::default());
         let limits = lab.each(&rows, |row| row.limits(lab, &resources))?;
-        let (mut by_seed, mut built_in) = (format!("variant,seed,{HEADINGS}"), HEADINGS.to_owned());
+        let mut by_seed = format!("variant,seed,{HEADINGS}");
+        let mut built_in = format!("{},protocol\n", HEADINGS.trim_end());
         let mut longer = Vec::new();
         for (row, limits) in rows.iter().zip(&limits) {
             for (speed, factors) in row.speeds.iter().zip(limits) {
@@ -194,7 +196,8 @@ impl Study for MainnetFrontier {
                         &format!("{},{seed},{}", row.variant, row.line(*speed, factors.get(at).copied()));
                 }
                 if row.variant == TODAY {
-                    built_in += &row.line(*speed, mean(factors));
+                    let searched = protocol(&row.model(lab, *speed, SEEDS[0], 1.0)?.chains[0]);
+                    built_in += &format!("{},{searched}\n", row.line(*speed, mean(factors)).trim_end());
                 }
                 if let (TODAY, Ray::Both, Some(factor)) = (&*row.variant, row.ray, mean(factors)) {
                     let mut model = row.model(lab, *speed, 100 + longer.len() as u64, factor)?;

@@ -2,15 +2,17 @@
 //!
 //! **Captures.** Between two points of one speed and bandwidth, the frontier is straight, because execution and blobs use up one
 //! deadline. Less of either is sustained too. Between speeds and bandwidths, the logarithm of the limits is interpolated over
-//! their logarithms. **Leaves out.** Whatever else differs from the scenario that was searched, and the points' confidence intervals.
+//! their logarithms. **Leaves out.** Whatever differs from the scenario that was searched apart from its protocol, and the points' confidence intervals.
 //! **Checked against** closed forms, and a run at the limits of a real search, in `tests/it/frontier.rs`.
 
 use super::{ChainModel, Model};
 use crate::chain::blob::BlobPlan;
 use crate::chain::fee_market::blob::BlobMarket;
+use crate::consensus::params::ConsensusPlan;
+use crate::execution::params::Pipeline;
 use crate::kernel::math;
 use crate::keys::Settings;
-use crate::keys::units::{Factor, GasAmount};
+use crate::keys::units::{Duration, Factor, GasAmount};
 use crate::model::limits;
 use serde::{Deserialize, Serialize};
 
@@ -233,6 +235,29 @@ pub fn rounded(gas: u64) -> GasAmount {
 /// A position in words.
 pub fn described([speed_ppm, bandwidth_ppm]: Position) -> String {
     format!("{} execution speed and {} bandwidth", Factor(speed_ppm), Factor(bandwidth_ppm))
+}
+
+/// The rules of a chain that decide how much time a block's gas and blobs have. Tables store this text and are compared by it, so it
+/// must not change.
+pub fn protocol(chain: &ChainModel) -> String {
+    let consensus = match chain.consensus {
+        ConsensusPlan::Slots(_) => "slots",
+        ConsensusPlan::Bft(_) => "voting",
+        ConsensusPlan::Nakamoto(_) => "mining",
+        ConsensusPlan::Broadcast(_) => "broadcasts",
+        ConsensusPlan::External(_) => "an extension",
+    };
+    let mut parts = vec![format!("{consensus} every {}", Duration(chain.consensus.interval_ns()))];
+    parts.extend(chain.consensus.votes_by_ns().map(|ns| format!("votes by {}", Duration(ns))));
+    let payload = chain.consensus.slots().and_then(|slots| slots.payload.as_ref());
+    parts.extend(payload.map(|payload| format!("payloads by {}", Duration(payload.due_ns))));
+    parts.push(match chain.execution.pipeline {
+        Pipeline::BeforeVoting => "execution before voting".to_owned(),
+        Pipeline::AfterVoting => "execution after voting".to_owned(),
+        Pipeline::Deferred { blocks } => format!("execution deferred by {blocks}"),
+    });
+    parts.push(chain.limits.fork.name().to_lowercase());
+    parts.join(" / ")
 }
 
 impl ChainModel {

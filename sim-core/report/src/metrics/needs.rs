@@ -169,7 +169,21 @@ impl Metric {
             Some(unmet) => {
                 Err(format!("`{self}` has no value, because the scenario has no {}", unmet.advice()))
             }
+            None if self.needs == Needs::Users && self.definition().is_none() && !measures_users(&models) => {
+                Err(format!(
+                    "`{self}` has no value, because users are measured from the first measured block to the last; set `run.blocks` to at least 2"
+                ))
+            }
             None => Ok(()),
         }
     }
+}
+
+/// Whether the users of some chain send transactions in the measured time. They stop when its last slot begins.
+fn measures_users(models: &[&Model]) -> bool {
+    let measures = |model: &&Model| {
+        let mut chains = model.chains.iter().filter(|chain| chain.workload.has_users());
+        chains.any(|chain| !chain.consensus.keeps_time() || model.slots_of(chain).1 > 1)
+    };
+    models.is_empty() || models.iter().any(measures)
 }

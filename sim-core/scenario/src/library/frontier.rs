@@ -8,9 +8,7 @@ use super::{Library, LoadError};
 use sim_model::keys::units::{Dimension, Factor, GasAmount, Real};
 use sim_model::model::frontier::{Curve, Point, described};
 use sim_model::model::limits::{BLOBS_MAX, GAS_LIMIT, SCALE_PPM};
-
-/// How a search begins the note on a doubtful limit. A table of limits holds it as text, also one that a user has edited.
-pub const DO_NOT_QUOTE: &str = "Do not quote";
+use std::collections::BTreeSet;
 
 /// Written by the study `mainnet-frontier`.
 const MAINNET: &str = include_str!("../../../data/mainnet/frontier.csv");
@@ -28,6 +26,8 @@ pub(crate) struct FrontierTable {
     pub curves: Vec<Curve>,
     /// The number of limits that their search marks as unreliable.
     pub doubtful: usize,
+    /// The protocols that its rows were searched for, if it records them.
+    pub protocols: BTreeSet<String>,
 }
 
 pub(crate) fn read(library: &Library, file: &str) -> Result<FrontierTable, LoadError> {
@@ -83,7 +83,11 @@ fn parse(text: &str) -> Result<FrontierTable, ParseError> {
     let gas = column(&sheet, GAS)?.ok_or_else(|| sheet.heading_error(expected))?;
     let gas_scale = if terms(&sheet.headings[gas]).iter().any(|word| word == "mgas") { 1e6 } else { 1.0 };
     let (axes, blobs) = ([column(&sheet, SPEED)?, column(&sheet, BANDWIDTH)?], column(&sheet, BLOBS)?);
-    let (open, notes) = (column(&sheet, &["open"])?, column(&sheet, &["notes"])?);
+    let (open, doubt) = (column(&sheet, &["open"])?, column(&sheet, &["doubt"])?);
+    let protocols = column(&sheet, &["protocol"])?.map_or_else(BTreeSet::new, |protocol| {
+        let cells = (0..sheet.rows.len()).filter_map(|row| sheet.value(row, protocol));
+        cells.map(|cell| cell.text.trim().to_owned()).collect()
+    });
     if !(1..=ROWS_MAX).contains(&sheet.rows.len()) {
         return Err(
             sheet.heading_error(format!("the table has {} rows; allowed: 1 to {ROWS_MAX}", sheet.rows.len()))
@@ -111,10 +115,7 @@ fn parse(text: &str) -> Result<FrontierTable, ParseError> {
             }
             None => {}
         }
-        let note = notes.and_then(|notes| sheet.value(row, notes));
-        doubtful += usize::from(
-            note.is_some_and(|cell| cell.text.to_lowercase().contains(&DO_NOT_QUOTE.to_lowercase())),
-        );
+        doubtful += usize::from(doubt.and_then(|doubt| sheet.value(row, doubt)).is_some());
         let count =
             |blobs| quantity(&mut sheet, row, blobs, Real::DIMENSION, 1e6, (0, BLOBS_MAX * 1_000_000));
         let milli_blobs = blobs.map_or(Ok(0), count)? / 1_000;
@@ -136,7 +137,7 @@ fn parse(text: &str) -> Result<FrontierTable, ParseError> {
             Err(sheet
                 .heading_error(format!("no row has {}; every speed needs every bandwidth", described(at))))
         }
-        None => Ok(FrontierTable { curves, doubtful }),
+        None => Ok(FrontierTable { curves, doubtful, protocols }),
     }
 }
 
@@ -154,8 +155,11 @@ mod tests {
         ];
         let points =
             vec![Point { milli_blobs: 0, gas: 90_000_000 }, Point { milli_blobs: 20_000, gas: 30_500_000 }];
-        let expected =
-            Ok(FrontierTable { curves: vec![Curve { at: [500_000, 1_000_000], points }], doubtful: 0 });
+        let expected = Ok(FrontierTable {
+            curves: vec![Curve { at: [500_000, 1_000_000], points }],
+            doubtful: 0,
+            protocols: BTreeSet::new(),
+        });
         texts.into_iter().for_each(|text| assert_eq!(parse(text), expected, "{text}"));
     }
 

@@ -186,6 +186,7 @@ pub(crate) fn resolve(
     }
     building::resolve(context, rules, &mut chain, around)?;
     beacon::resolve(context, rules, &mut chain, around)?;
+    frontier::check(context, &chain)?;
     Ok(chain)
 }
 

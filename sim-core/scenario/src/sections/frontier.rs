@@ -72,14 +72,22 @@ pub(super) fn resolve(
     Ok(model)
 }
 
+/// Refuses a table that was searched for another protocol.
+pub(super) fn check(context: &Context<'_>, chain: &ChainModel) -> Result<(), ScenarioError> {
+    let Some(FrontierModel { table: name, .. }) = &chain.frontier else { return Ok(()) };
+    let table = read(context.library, name).map_err(|missing| context.missing(TABLE, name, missing))?;
+    let own = frontier::protocol(chain);
+    let Some(other) = table.protocols.iter().find(|searched| **searched != own) else { return Ok(()) };
+    let problem = format!("it was searched for \"{other}\", and this chain has \"{own}\"");
+    let help =
+        "search this chain's frontier with `lightcone find chain.gas_limit`, or set `chain.frontier: None`";
+    Err(context.error(TABLE, problem).help(help))
+}
+
 pub(super) fn warnings(context: &Context<'_>, chain: &ChainModel) {
-    let is_changed = ["network.latency", "network.latency_scale", "chain.attest_by"]
-        .iter()
-        .any(|key| context.written(key));
-    if chain.frontier.as_ref().is_some_and(|model| model.table == "mainnet")
-        && (is_changed || chain.consensus.interval_ns() != 12_000_000_000)
-    {
-        context.warn(TABLE, "it was searched with slots of 12 s, votes after 4 s and today's latencies, and holds only for these");
+    let is_changed = ["network.latency", "network.latency_scale"].iter().any(|key| context.written(key));
+    if is_changed && chain.frontier.as_ref().is_some_and(|model| model.table == "mainnet") {
+        context.warn(TABLE, "it was searched with today's latencies, and holds only for these");
     }
     let moved =
         |key: &str, value: String| if_minor(context, key, &format!("`chain.frontier` moves it to {value}"));

@@ -144,8 +144,8 @@ impl<'a> MetricCurve<'a> {
         is_flat && to.is_none_or(|to| to > bound * JUMP || to < bound / JUMP)
     }
 
-    /// Advice if the interval of a limit is wider than the range that was searched.
-    pub fn advice(&self, log: &Interval) -> Option<String> {
+    /// The seeds to advise if the interval of a limit is wider than the range that was searched.
+    pub fn advised_seeds(&self, log: &Interval) -> Option<usize> {
         let tried = || {
             self.steps.keys().chain(self.previews.keys()).map(|step| self.question.value(self.ground, *step))
         };
@@ -157,13 +157,7 @@ impl<'a> MetricCurve<'a> {
             0 => math::exp(log.high()?) - math::exp(log.low()?) > greatest as f64,
             _ => 2.0 * log.half? > math::ln(greatest as f64 / least as f64).abs(),
         };
-        is_wider.then(|| {
-            format!(
-                "The confidence interval is wider than the range that was searched, so do not quote this limit. Use more seeds \
-                 (`--replications {}`) or more blocks (`run.blocks`).",
-                (3 * log.n).max(8)
-            )
-        })
+        is_wider.then_some((3 * log.n).max(8))
     }
 
     /// The logarithm of the value at the border with one seed left out.

@@ -6,6 +6,7 @@ use crate::sweep::axis::SweepAxis;
 use crate::sweep::figures::SweepFigure;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math;
+use sim_model::model::frontier;
 use sim_model::records::record::Resource;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::bottleneck::UNRESOLVED;
@@ -106,6 +107,9 @@ pub fn table(question: &Question, answers: &[CellAnswer]) -> DataTable {
     columns.extend(Push::ALL.map(|push| format!("gain_{}_percent", push.name())));
     columns.extend(["open", NOTES].map(str::to_owned));
     columns.extend(question.shown.iter().flat_map(Reading::columns));
+    // `chain.frontier` reads these.
+    let is_frontier = question.path == "chain.gas_limit";
+    columns.extend(["doubt", "protocol"].into_iter().filter(|_| is_frontier).map(str::to_owned));
     columns.push(BOTTLENECK.to_owned());
     let mut table = DataTable::new(columns);
     for answer in answers {
@@ -131,13 +135,24 @@ pub fn table(question: &Question, answers: &[CellAnswer]) -> DataTable {
             DataCell::Text(answer.notes.iter().map(Note::to_string).collect::<Vec<_>>().join(" "))
         });
         row.extend(answer.limit.iter().flat_map(|limit| &limit.shown).flat_map(Reading::cells));
-        row.resize(table.columns.len() - 1, DataCell::Empty);
+        let of_frontier = if is_frontier { frontier_cells(question, answer) } else { Vec::new() };
+        row.resize(table.columns.len() - 1 - of_frontier.len(), DataCell::Empty);
+        row.extend(of_frontier);
         row.push(
             answer.limit.as_ref().map_or(DataCell::Empty, |limit| DataCell::Text(limit.bottleneck_name())),
         );
         table.push(row);
     }
     table
+}
+
+/// Why a limit of gas should not be quoted, and the protocol for which it was searched.
+fn frontier_cells(question: &Question, answer: &CellAnswer) -> Vec<DataCell> {
+    let doubt = answer.notes.iter().find_map(Note::doubt).map(str::to_owned);
+    let model =
+        answer.tried.first().and_then(|(value, _)| question.model(&answer.cell, *value, None, 0).ok());
+    let protocol = model.map(|model| frontier::protocol(&model.chains[0]));
+    [doubt, protocol].into_iter().map(|text| text.map_or(DataCell::Empty, DataCell::Text)).collect()
 }
 
 /// The question in one line.

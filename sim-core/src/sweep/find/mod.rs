@@ -394,8 +394,9 @@ impl Search<'_> {
                 }
                 limit => limit?,
             };
-            let Findings { notes, tried, beyond } = findings;
+            let Findings { notes, advised_seeds, tried, beyond } = findings;
             let mut notes: Vec<Note> = notes.into_iter().map(Note::Remark).collect();
+            notes.extend(advised_seeds.map(Note::TooWide));
             if let Some((doubt, value)) = search.doubt(cell, &limit, &beyond) {
                 let model = question.model(cell, value, None, 0)?;
                 let (length, longer_by) =
@@ -448,7 +449,7 @@ impl Search<'_> {
         &self,
         cell: &SearchCell,
         before: &mut Option<Previous>,
-        Findings { notes, tried, beyond: runs_beyond }: &mut Findings,
+        Findings { notes, advised_seeds, tried, beyond: runs_beyond }: &mut Findings,
     ) -> Result<Result<Limit, Open>, FindError> {
         let question = self.question;
         let (ground, beyond) = question.ground(cell)?;
@@ -538,7 +539,7 @@ impl Search<'_> {
                 )
             }));
         }
-        notes.extend(curve.advice(&log));
+        *advised_seeds = curve.advised_seeds(&log);
         let shown = question.shown.iter().map(|metric| Reading::of(&runs, metric)).collect();
         Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups, bottleneck }))
     }
@@ -746,6 +747,8 @@ const NODES_BISECTED: usize = 6;
 #[derive(Default)]
 struct Findings {
     notes: Vec<String>,
+    /// See [`Note::TooWide`].
+    advised_seeds: Option<usize>,
     tried: Vec<(u64, Vec<Reading>)>,
     /// The runs just beyond the limit.
     beyond: Runset,

@@ -2,7 +2,6 @@
 
 use super::steady::{Doubt, Length};
 use sim_model::records::warnings::RunWarning;
-use sim_scenario::library::DO_NOT_QUOTE;
 use std::fmt;
 
 /// Something to read before quoting a limit or an optimum.
@@ -16,12 +15,23 @@ pub enum Note {
     Lengthened(Length, Doubt),
     /// A doubt remains with runs of this length, and they could not be lengthened further.
     TooShort(Length, Doubt),
+    /// The limit's confidence interval is wider than the range that was searched. This many seeds are advised.
+    TooWide(usize),
 }
 
 impl Note {
     /// Its warning, if it is one.
     pub fn warning(&self) -> Option<&RunWarning> {
         if let Self::Warning(warning) = self { Some(warning) } else { None }
+    }
+
+    /// The name of the reason why the result should not be quoted, if it is one.
+    pub(super) fn doubt(&self) -> Option<&'static str> {
+        match self {
+            Self::TooShort(..) => Some("too_short"),
+            Self::TooWide(_) => Some("too_wide"),
+            Self::Remark(_) | Self::Warning(_) | Self::Lengthened(..) => None,
+        }
     }
 
     /// Whether it qualifies the result, and does not only describe the runs.
@@ -41,9 +51,14 @@ impl fmt::Display for Note {
                 "The runs were lengthened to `run.warm_up={warm_up}` and `run.blocks={blocks}`, because {}.",
                 doubt.clause()
             ),
+            Self::TooWide(seeds) => write!(
+                f,
+                "The confidence interval is wider than the range that was searched, so do not quote this limit. Use more seeds \
+                 (`--replications {seeds}`) or more blocks (`run.blocks`)."
+            ),
             Self::TooShort(Length { warm_up, blocks }, doubt) => write!(
                 f,
-                "{DO_NOT_QUOTE} this {}: {} with {blocks} blocks after a warm-up of {warm_up}, and they could not be lengthened \
+                "Do not quote this {}: {} with {blocks} blocks after a warm-up of {warm_up}, and they could not be lengthened \
                  further. Raise `--longer-by`, `run.blocks` or `run.warm_up`.",
                 if *doubt == Doubt::DriftAtEnd { "result" } else { "limit" },
                 doubt.clause(),
