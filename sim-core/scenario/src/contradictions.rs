@@ -2,8 +2,10 @@
 //!
 //! Every rule is about something that cannot succeed with any seed: a transaction that fits into no block, or users
 //! who give up before their turn. Poor performance is a result and draws no warning. A message states the
-//! consequence, with the numbers, and then the remedy.
+//! consequence, with the numbers, and then the remedy. Values that could not serve any question are refused. The others draw a
+//! warning, because a sweep or a search may pass through them.
 
+use super::error::ScenarioError;
 use super::estimate::{load_factor, people, views};
 use super::resolve::Context;
 use super::sections::economy::own::class_of_travellers;
@@ -38,8 +40,8 @@ const BEST_OF_A_THOUSAND: f64 = 3.090;
 /// The minimum size that a transaction counts towards a throttle.
 const TRANSACTION_BYTES: u64 = 100;
 
-/// Adds the warnings about one resolved model.
-pub(super) fn look_over(context: &Context<'_>, model: &Model) {
+/// Adds the warnings about one resolved model, or refuses it.
+pub(super) fn look_over(context: &Context<'_>, model: &Model) -> Result<(), ScenarioError> {
     let main = &model.chains[0];
     match &main.consensus {
         ConsensusPlan::Broadcast(broadcast) => {
@@ -56,13 +58,21 @@ pub(super) fn look_over(context: &Context<'_>, model: &Model) {
                 }
             }
             if let Some(users) = main.workload.users().filter(|_| model.l1_venue().is_none()) {
+                oversized_calls(
+                    context,
+                    users,
+                    "workload",
+                    "chain.gas_limit",
+                    main.gas_limit,
+                    main.limits.fork,
+                )?;
                 chain_users(context, model, main, users);
             }
         }
     }
     for (index, fleet) in model.rollups.iter().enumerate() {
         let one = FleetCheck { context, fleet, section: format!("rollups.{index}"), span_ns: span_ns(model) };
-        one.blocks(shortest_interval_ns(&model.nodes, fleet));
+        one.blocks(shortest_interval_ns(&model.nodes, fleet))?;
         one.fees();
         one.market();
         one.bridges(|number| {
@@ -77,6 +87,7 @@ pub(super) fn look_over(context: &Context<'_>, model: &Model) {
         FleetCheck { context, fleet, section: "economy.classes".to_owned(), span_ns: span_ns(model) }
             .bridges(|number| format!("{}.policy", class(number)));
     }
+    Ok(())
 }
 
 /// The time until which anything is sent, ns.
@@ -199,7 +210,6 @@ fn unpriced(context: &Context<'_>, model: &Model, chain: &ChainModel, precompile
 
 /// Checks the users of a chain itself.
 fn chain_users(context: &Context<'_>, model: &Model, chain: &ChainModel, users: &UsersPlan) {
-    oversized_calls(context, users, "workload", "chain.gas_limit", chain.gas_limit, chain.limits.fork);
     no_demand(context, users, "workload", span_ns(model));
     let blocks = f64::from(model.last_slot_of(chain));
     let (first, last, at) = match &chain.fee_market {
@@ -279,7 +289,7 @@ fn no_demand(context: &Context<'_>, users: &UsersPlan, section: &str, span_ns: u
     }
 }
 
-/// Warns of calls that fit into no block, or that no block may hold.
+/// Warns of calls that fit into no block, and refuses loops that no transaction may have.
 fn oversized_calls(
     context: &Context<'_>,
     users: &UsersPlan,
@@ -287,7 +297,7 @@ fn oversized_calls(
     field: &str,
     gas_limit: u64,
     fork: Fork,
-) {
+) -> Result<(), ScenarioError> {
     let loops = users.mix.iter().any(|(kind, _)| *kind == TxKind::Compute);
     let edges = match users.trade.map(|trade| trade.pools) {
         Some(PoolsPlan::Concentrated { edges }) => u64::from(edges),
@@ -299,7 +309,7 @@ fn oversized_calls(
     let most = plain + turns.saturating_mul(TURN_GAS) + edges * EDGE_GAS;
     // Executing the calls takes milliseconds, so only do it if one might not fit.
     if most <= gas_limit.min(TRANSACTION_GAS_MAX) {
-        return;
+        return Ok(());
     }
     let trade = users.trade.map(|trade| TradePlan { arbitrageurs: 0, searchers: 0, ..trade });
     let few =
@@ -308,13 +318,14 @@ fn oversized_calls(
         let name = KINDS.iter().find(|(_, known)| known == kind).map_or("", |(name, _)| name);
         let mix = format!("{section}.mix");
         if needs > TRANSACTION_GAS_MAX {
-            let message = format!(
-                "`{name}` asks for more than the {} gas that a transaction may have (EIP-7825): none is ever \
-                 executed; lower `{section}.compute_iterations`",
+            let problem = format!(
+                "`{name}` asks for more than the {} gas that a transaction may have (EIP-7825)",
                 thousands(TRANSACTION_GAS_MAX)
             );
-            let iterations_path = format!("{section}.compute_iterations");
-            context.warn(if *kind == TxKind::Compute { &iterations_path } else { &mix }, message);
+            if *kind == TxKind::Compute {
+                return Err(context.error(&format!("{section}.compute_iterations"), problem));
+            }
+            context.warn(&mix, format!("{problem}: such calls are never executed; leave `{name}` out of it"));
         } else if needs > gas_limit {
             let (some, outcome) = match kind {
                 _ if kind.is_fitted_mix() => ("up to ", "the largest are never executed"),
@@ -329,6 +340,7 @@ fn oversized_calls(
             context.warn(field, message);
         }
     }
+    Ok(())
 }
 
 /// A fleet of rollups.
@@ -350,7 +362,7 @@ impl FleetCheck<'_> {
     }
 
     /// Warns of what never gets into a block, if one begins every `interval_ns`.
-    fn blocks(&self, interval_ns: u64) {
+    fn blocks(&self, interval_ns: u64) -> Result<(), ScenarioError> {
         let FleetModel { rules, demand, .. } = self.fleet;
         let section = self.path("demand");
         oversized_calls(
@@ -360,24 +372,23 @@ impl FleetCheck<'_> {
             &self.path("gas_limit"),
             rules.gas_limit,
             self.fleet.fork,
-        );
+        )?;
         no_demand(self.context, demand, &section, self.span_ns);
         let timeout = Duration(rules.timeout_ns);
         if matches!(rules.sequencing, SequencingPlan::Based { .. }) {
-            return;
+            return Ok(());
         }
         if let OrderPlan::Timeboost { delay_ns, express_ppm } = rules.order
             && rules.timeout_ns > 0
             && delay_ns >= rules.timeout_ns
             && express_ppm < 1_000_000
         {
-            let message = format!(
-                "transactions outside the express lane wait {}, but are dropped after {timeout}: none of them is \
-                 executed; shorten the delay, or raise `{}`",
-                Duration(delay_ns),
-                self.path("timeout")
+            let problem = format!(
+                "transactions outside the express lane wait {}, but are dropped after {timeout}",
+                Duration(delay_ns)
             );
-            self.warn("order", message);
+            let help = format!("shorten the delay, or raise `{}`", self.path("timeout"));
+            return Err(self.context.error(&self.path("order"), problem).help(help));
         }
         if rules.timeout_ns > 0 && !rules.on_demand && rules.timeout_ns < interval_ns {
             let message = format!(
@@ -392,13 +403,14 @@ impl FleetCheck<'_> {
         if let Some(throttle) = self.fleet.batcher.throttle
             && throttle.block_bytes < TRANSACTION_BYTES
         {
-            let message = format!(
-                "a throttled block holds {}, less than any transaction: once it falls behind, the rollup stalls; allow \
-                 some kilobytes",
+            let problem = format!(
+                "{} is less than any transaction, so the rollup would stall",
                 Size(throttle.block_bytes)
             );
-            self.warn("batch.throttle_block", message);
+            let help = format!("allow at least {}", Size(TRANSACTION_BYTES));
+            return Err(self.context.error(&self.path("batch.throttle_block"), problem).help(help));
         }
+        Ok(())
     }
 
     /// Warns of a minimum base fee that no user pays.

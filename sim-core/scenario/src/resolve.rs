@@ -140,6 +140,7 @@ pub(super) fn audited(
         } else {
             extensions::spec(chain_context.tree, chain_context.sources, &chain_context.prefix)?
         };
+        super::sections::workload::follow_chain(chain_context, &mut model, index);
         model.chains[index].path = sidecars::resolve(chain_context, &spec, &model, &model.chains[index])?;
         beacon::complete(chain_context, &spec.chain, &mut model, index)?;
         super::sections::validation::resolve(
@@ -162,7 +163,7 @@ pub(super) fn audited(
     let of_chains = chains::of_all(tree, &of_first.take(), &further_trees, &of_further);
     warnings.borrow_mut().extend(of_chains);
     metrics::warnings(&context, &model);
-    super::warnings::look_over(&context, &model);
+    super::warnings::look_over(&context, &model)?;
     Ok((model, warnings.take()))
 }
 

@@ -10,23 +10,22 @@ pub(super) mod outages;
 pub use kind::{Message, WarningKind};
 
 use super::contradictions;
-use super::error::Warning;
+use super::error::{ScenarioError, Warning};
 use super::resolve::Context;
 use super::sections::{economy, gossip, host, network, nodes, rollups};
 use sim_model::keys::tree::{MapEntry, Node, TreeValue};
 use sim_model::model::{ChainModel, FleetModel, Model};
 use sim_model::workload::params::WorkloadPlan;
 
-/// Adds the warnings about one resolved model, apart from those about the keys of its chains.
-pub(super) fn look_over(context: &Context<'_>, model: &Model) {
-    run(context, model);
+/// Adds the warnings about one resolved model, apart from those about the keys of its chains, and refuses values that make no sense together.
+pub(super) fn look_over(context: &Context<'_>, model: &Model) -> Result<(), ScenarioError> {
     nodes::warnings(context, model);
     gossip::warnings(context, model);
     network::warnings(context, model);
     host::warnings(context, model);
     rollups::warnings(context, model);
     economy::warnings(context, model);
-    contradictions::look_over(context, model);
+    contradictions::look_over(context, model)
 }
 
 /// Warns that a value has no effect, if the scenario sets it. The first reason for a key is enough.
@@ -75,16 +74,6 @@ fn denies(warnings: &[Warning], path: &str) -> bool {
     let is_within =
         |outer: &str| path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
     warnings.iter().any(|warning| warning.kind == WarningKind::NoEffect && is_within(&warning.path))
-}
-
-fn run(context: &Context<'_>, model: &Model) {
-    if model.run.warm_up > model.run.blocks {
-        let message = format!(
-            "{} warm-up blocks are discarded to measure only {}",
-            model.run.warm_up, model.run.blocks
-        );
-        context.warn("run.warm_up", message);
-    }
 }
 
 /// One chain of a model, for the rules about its keys.

@@ -123,7 +123,7 @@ fn what_misleads_is_said_before_the_run() {
     let compact = "network.gossip=Announce(compact: true)";
     let blobs = "chain.blobs=(others: 3)";
     for (set, path, more) in [
-        (&[compact][..], "network.gossip", "workload.delivery=Gossip"),
+        (&[compact, "workload.delivery=Leaders(2)"][..], "network.gossip", "workload.delivery=Gossip"),
         (&["consensus=Nakamoto(confirmations: 1)"], "consensus.confirmations", "consensus.confirmations=2"),
         (&["network.gossip=Coded(redundancy: 1)"], "network.gossip", "network.gossip.redundancy=1.1"),
         (
@@ -172,15 +172,8 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
     let swaps = "workload.mix={\"swap\": 1}";
     let market = "rollups.0.economy.market=(step: \"1 min\")";
     let slow = "rollups.0.proof=On(latency: \"1 h\", window: \"7 days\")";
-    let cases: [(&str, &[&str], &str, &str, Then); 15] = [
+    let cases: [(&str, &[&str], &str, &str, Then); 12] = [
         (&people, &[swaps, "chain.gas_limit=\"0.05 Mgas\""], "chain.gas_limit", "`swap` asks for", Nothing),
-        (
-            &people,
-            &["workload.mix={\"compute\": 1}", "workload.compute_iterations=900000"],
-            "workload.compute_iterations",
-            "EIP-7825",
-            Nothing,
-        ),
         (&people, &["chain.base_fee=\"900000 gwei\""], "chain.base_fee", "blocks stay empty", Nothing),
         (&people, &["workload.rate=\"0.01 tx/s\""], "workload.rate", "less than one transaction", Worse),
         (&people, &["chain.attest_by=\"9 ms\""], "chain.attest_by", "without having seen the block", Worse),
@@ -193,13 +186,6 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
         ),
         (WIRES, &["consensus.payload=\"90 MB\""], "consensus.payload", "queues grow", Worse),
         (&rollup, &["rollups.0.gas_limit=\"0.05 Mgas\""], "rollups.0.gas_limit", "`swap` asks for", Nothing),
-        (
-            &rollup,
-            &["rollups.0.timeout=\"1 s\"", "rollups.0.order=Timeboost(delay: \"3 s\", express: 0.0)"],
-            "rollups.0.order",
-            "outside the express lane",
-            Nothing,
-        ),
         (&rollup, &["rollups.0.timeout=\"500 ms\""], "rollups.0.timeout", "dropped after 500 ms", Worse),
         (
             &rollup,
@@ -209,13 +195,6 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
             Nothing,
         ),
         (&rollup, &["rollups.0.demand.rate=\"0.01 tx/s\""], "rollups.0.demand.rate", "less than one", Worse),
-        (
-            &rollup,
-            &["rollups.0.batch.throttle_block=\"50 B\""],
-            "rollups.0.batch.throttle_block",
-            "the rollup stalls",
-            Worse,
-        ),
         (&rollup, &[market], "rollups.0.economy.market.step", "they never change", Worse),
         (
             &rollup,
@@ -242,6 +221,45 @@ fn values_that_contradict_each_other_are_named_and_do_what_is_said() {
             let sent = record.transactions.len() + record.rollups.transactions.len();
             assert_eq!((included, executed), (0, 0), "{set:?}, of {sent}");
         }
+    }
+}
+
+#[test]
+fn values_with_which_nothing_can_be_executed_are_refused() {
+    for (users, set, path) in [
+        (
+            PEOPLE,
+            &["workload.mix={\"compute\": 1}", "workload.compute_iterations=900000"][..],
+            "workload.compute_iterations",
+        ),
+        (
+            ROLLUP,
+            &["rollups.0.timeout=\"1 s\"", "rollups.0.order=Timeboost(delay: \"3 s\")"],
+            "rollups.0.order",
+        ),
+        (ROLLUP, &["rollups.0.batch.throttle_block=\"50 B\""], "rollups.0.batch.throttle_block"),
+    ] {
+        let changes = Changes { set: set.iter().map(|s| (*s).to_owned()).collect(), ..Changes::default() };
+        let text = format!("({CHAIN}, {users})");
+        let error = Scenario::parse(&text, Path::new("test.ron"), &Library::default(), &changes).err();
+        assert_eq!(error.as_ref().map(|error| error.details().path.as_str()), Some(path));
+    }
+}
+
+#[test]
+fn delivery_follows_compact_blocks_and_gossiped_bundles_follow_the_block_interval() {
+    use sim_model::workload::params::Delivery;
+    let (compact, gossip) = ("network.gossip=Announce(compact: true)", "workload.delivery=Gossip");
+    for (set, delivery, bundle_ms) in [
+        (&[compact][..], Delivery::Gossip, 1_000),
+        (&[compact, "workload.delivery=Leaders(2)"], Delivery::Leaders { ahead: 2 }, 100),
+        (&[gossip, "chain.slot=600 ms"], Delivery::Gossip, 300),
+        (&[gossip, "chain.slot=120 ms"], Delivery::Gossip, 100),
+        (&[gossip, "chain.slot=600 ms", "workload.bundle=1 s"], Delivery::Gossip, 1_000),
+    ] {
+        let model = parse(&format!("{CHAIN}, {PEOPLE}"), set).base;
+        let users = model.chains[0].workload.users().expect("users");
+        assert_eq!((users.delivery, users.bundle_ns), (delivery, bundle_ms * 1_000_000), "{set:?}");
     }
 }
 

@@ -251,7 +251,6 @@ fn parameters_without_effect_are_warned_about() {
             "idontwant is off",
         ),
         ("network: (topology: RandomRegular(degree: 4)),", "network.topology", "cannot be filled"),
-        ("run: (blocks: 1, warm_up: 9),", "run.warm_up", "are discarded"),
         (
             "consensus: Broadcast(), workload: Empty, network: (forward: AfterExecution),",
             "network.forward",

@@ -249,11 +249,12 @@ pub struct UsersPlan {
     /// Ratio of the p90 of the willingness to pay to its median.
     #[key(max_fee_p90: Factor, default = 3, range = "1..=1000")]
     pub max_fee_p90_ppm: u64,
-    /// How transactions get from RPC nodes to proposers. Default: Leaders(2).
+    /// How transactions get from RPC nodes to proposers. Default: Gossip if blocks are compact, or else Leaders(2).
     #[key(default = { Delivery::Leaders { ahead: 2 } })]
     pub delivery: Delivery,
     /// RPC nodes collect transactions for this long before they send them as one bundle; shorter is closer to
-    /// reality and, with Gossip, costs proportionally more events. Default: "100 ms" with Leaders, "1 s" with Gossip.
+    /// reality and, with Gossip, costs proportionally more events. Default: "100 ms" with Leaders; with Gossip, half the block
+    /// interval, from 100 ms to 1 s.
     #[key(bundle: Duration, default = "100 ms", range = "1 ms..=1 min")]
     pub bundle_ns: u64,
     /// Number of RPC nodes per region; users connect to one in their own region.

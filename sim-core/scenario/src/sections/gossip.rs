@@ -560,12 +560,17 @@ pub(super) fn gossips(chain: &ChainModel) -> bool {
     chain.workload.users().is_some_and(|users| users.delivery == Delivery::Gossip)
 }
 
+pub(super) fn is_compact(protocol: &GossipPlan) -> bool {
+    matches!(protocol, GossipPlan::Announce(announce) if announce.compact.is_some())
+}
+
 /// Compact blocks rely on transactions that every node has.
 fn compact(context: &Context<'_>, model: &Model) {
     for chain in &model.chains {
-        let contents = model.network.gossip_of_contents(&chain.consensus);
-        let is_compact = matches!(contents, GossipPlan::Announce(announce) if announce.compact.is_some());
-        if is_compact && chain.workload.users().is_some() && !gossips(chain) {
+        if is_compact(model.network.gossip_of_contents(&chain.consensus))
+            && chain.workload.users().is_some()
+            && !gossips(chain)
+        {
             let message = "compact blocks are reconstructed from every node's mempool, but here only upcoming \
                            proposers receive transactions: blocks arrive too early; set `workload.delivery: Gossip`";
             return context.warn("network.gossip", message);

@@ -1,6 +1,7 @@
 //! `workload`: the keys, and how they are resolved, written back, described and warned about.
 
 use super::application::{self, ApplicationSpec};
+use super::gossip;
 use crate::describe::kind_name;
 use crate::error::ScenarioError;
 use crate::library::duration;
@@ -17,7 +18,7 @@ use sim_model::keys::group::{GroupBuilder, choice, list, names, real, text, whol
 use sim_model::keys::tree::{Node, TreeValue};
 use sim_model::keys::units::{Duration, Price, Real, Size, TxRate};
 use sim_model::keys::{Keys, Settings, SpecOf, thousands};
-use sim_model::model::{ChainModel, limits};
+use sim_model::model::{ChainModel, Model, limits};
 use sim_model::workload::application::{ApplicationPlan, Site};
 use sim_model::workload::params::{
     BlocksPlan, BurstPlan, Delivery, FillSpec, OpaqueSpec, TxKind, UsersPlan, WorkloadPlan,
@@ -103,6 +104,9 @@ pub struct BurstSpec {
     keys: SpecOf<BurstPlan>,
 }
 
+/// The longest default of `bundle`. Every gossiped bundle costs events at every node.
+const GOSSIP_BUNDLE_NS: u64 = 1_000_000_000;
+
 /// The kinds of transaction, with their names in a scenario.
 pub(crate) const KINDS: [(&str, TxKind); 8] = [
     ("transfer", TxKind::Transfer),
@@ -174,6 +178,34 @@ fn blocks(context: &Context<'_>, choice: &str, paths: &PathsSpec) -> Result<Bloc
     Ok(BlocksPlan { files })
 }
 
+/// Fills in the defaults of `delivery` and `bundle` that depend on the chain with this index and on its network.
+pub(crate) fn follow_chain(context: &Context<'_>, model: &mut Model, index: usize) {
+    // Batches always go to all nodes, so it makes no difference whether the scenario sets that.
+    if context.tree.find("chain.batches").is_some_and(|order| order.as_text().is_some()) {
+        return;
+    }
+    let is_venue = index == 0 && model.economy.as_ref().is_some_and(|economy| economy.l1.is_some());
+    let is_given = |key: &str| {
+        let sections = std::iter::once("workload").chain(is_venue.then_some("economy.demand"));
+        sections
+            .filter_map(|section| context.tree.find(section)?.get(key))
+            .any(|node| !matches!(node.value, TreeValue::Null))
+    };
+    let chain = &mut model.chains[index];
+    let WorkloadPlan::Users(users) = &mut chain.workload else { return };
+    // Compact blocks are reconstructed from every node's mempool.
+    if !is_given("delivery") && gossip::is_compact(model.network.gossip_of_contents(&chain.consensus)) {
+        users.delivery = Delivery::Gossip;
+    }
+    if !is_given("bundle") && users.delivery == Delivery::Gossip {
+        users.bundle_ns = (chain.consensus.interval_ns() / 2).clamp(users.bundle_ns, GOSSIP_BUNDLE_NS);
+    }
+    // The venues of an economy share one description of their users.
+    for fleet in model.rollups.iter_mut().filter(|fleet| is_venue && fleet.venue.is_some()) {
+        (fleet.demand.delivery, fleet.demand.bundle_ns) = (users.delivery, users.bundle_ns);
+    }
+}
+
 /// Resolves the users described in `section`.
 pub(crate) fn users(
     context: &Context<'_>,
@@ -182,12 +214,6 @@ pub(crate) fn users(
 ) -> Result<UsersPlan, ScenarioError> {
     let field = |name: &str| format!("{section}.{name}");
     let mut users: UsersPlan = context.settings(section, &spec.keys)?;
-    // Batches always go to all nodes, so it makes no difference whether the scenario sets that.
-    let has_batches = section == "workload"
-        && context.tree.find("chain.batches").is_some_and(|order| order.as_text().is_some());
-    if spec.keys.bundle.is_none() && users.delivery == Delivery::Gossip && !has_batches {
-        users.bundle_ns = 1_000_000_000;
-    }
     users.zipf_ppm = match &spec.hot_spot {
         None => 800_000,
         Some(HotSpotSpec::Uniform) => 0,
@@ -411,14 +437,6 @@ pub(super) fn warnings(context: &Context<'_>, CheckedChain { model, chain, .. }:
     let is_venue = context.tree.find("economy.l1").is_some_and(|node| !matches!(node.value, TreeValue::Null));
     let bundle = if is_venue { "economy.demand.bundle" } else { "workload.bundle" };
     let is_default = context.tree.find(bundle).is_none();
-    if users.delivery == Delivery::Gossip && is_default && users.bundle_ns >= chain.consensus.interval_ns() {
-        let message = format!(
-            "gossip sends a bundle every {} by default, which adds {} to the mean wait; set `{bundle}`",
-            Duration(users.bundle_ns),
-            Duration(users.bundle_ns / 2)
-        );
-        context.warn("workload.delivery", message);
-    }
     if let Delivery::Leaders { ahead } = users.delivery
         && users.bundle_ns >= chain.consensus.interval_ns().saturating_mul(ahead.into())
     {
