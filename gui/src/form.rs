@@ -16,6 +16,7 @@ pub mod value;
 use crate::files::Document;
 use arms::Arm;
 use rows::Row;
+use sim_model::keys::tree::Node;
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -49,6 +50,9 @@ type Step = [String; 2];
 pub struct Form {
     /// The document's number and version, and its rows or why it has none.
     read: Option<((u64, u64), Rows)>,
+    /// The values of the resolved scenario, and whether the rows have yet to follow them.
+    in_effect: Option<Node>,
+    is_behind: bool,
     /// By [`Row::id`].
     drafts: BTreeMap<String, Draft>,
     /// The arms of the text, and by position those that have been typed since.
@@ -64,15 +68,28 @@ pub struct Form {
 pub type Rows = Result<Arc<[Row]>, String>;
 
 impl Form {
+    /// Notes the values of the resolved scenario, which take the place of a preset's that follow other keys.
+    pub fn follow(&mut self, in_effect: Option<&Node>) {
+        if self.in_effect.as_ref() != in_effect {
+            (self.in_effect, self.is_behind) = (in_effect.cloned(), true);
+        }
+    }
+
     /// The rows of the document as it is now.
     pub fn rows(&mut self, document: &Document) -> Rows {
         let now = (document.number(), document.version());
         match &self.read {
-            Some((revision, rows)) if *revision == now => return rows.clone(),
+            Some((revision, rows)) if *revision == now && !self.is_behind => return rows.clone(),
             Some((revision, _)) if revision.0 != now.0 => *self = Self::default(),
             _ => {}
         }
-        let rows: Rows = rows::of(document.text()).map(Arc::from);
+        self.is_behind = false;
+        let rows: Rows = rows::of(document.text()).map(|mut rows| {
+            if let Some(in_effect) = &self.in_effect {
+                rows::follow(&mut rows, in_effect);
+            }
+            Arc::from(rows)
+        });
         // A draft whose row has gone could be neither seen nor corrected.
         if let Ok(rows) = &rows {
             self.drafts.retain(|id, _| rows::all(rows).iter().any(|row| row.id() == *id));

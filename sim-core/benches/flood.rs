@@ -243,7 +243,7 @@ fn profile(variant: &str) {
     let network = Network::new(100_000);
     let model = model_of(&network, 8);
     let mut shared = model.clone();
-    shared.network.links = LinkDiscipline::FairShare;
+    shared.network.links = LinkDiscipline::MaxMin;
     for _ in 0..5 {
         let seconds = match variant {
             "yardstick" => yardstick(&network, 8).0,
@@ -285,7 +285,7 @@ fn main() {
         let network = Network::new(n_nodes);
         let model = model_of(&network, blocks);
         let mut shared = model.clone();
-        shared.network.links = LinkDiscipline::FairShare;
+        shared.network.links = LinkDiscipline::MaxMin;
         let mut least = [f64::INFINITY; 4];
         let mut events = [0; 4];
         let mut ratios = [Vec::new(), Vec::new(), Vec::new()];

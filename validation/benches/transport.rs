@@ -1,4 +1,4 @@
-//! The cost of congestion control, relative to the fixed window and to the packet-level reference.
+//! The cost of congestion control, relative to links without it and to the packet-level reference.
 //!
 //! `cargo bench -p validation --bench transport`
 
@@ -31,7 +31,7 @@ fn shortest<const N: usize>(models: &[Model; N]) -> Result<[f64; N]> {
 
 fn main() -> Result<()> {
     println!(
-        "| `ideal-ethereum`, 1,000 nodes | fixed window | congestion control alone | with clients and validation |\n|---|---|---|---|"
+        "| `ideal-ethereum`, 1,000 nodes | no transport | congestion control alone | with clients and validation |\n|---|---|---|---|"
     );
     let workloads = [
         ("its own workload", "run: (blocks: 10, warm_up: 2)"),
@@ -53,13 +53,9 @@ fn main() -> Result<()> {
             Scenario::parse(&text, Path::new("bench.ron"), &Library::default(), &changes)
                 .map(|scenario| scenario.base)
         };
-        let models = [
-            model_with(&["transport=None"])?,
-            model_with(&["clients=None", "validation=None"])?,
-            model_with(&[])?,
-        ];
-        let [fixed, alone, all] = shortest(&models)?;
-        println!("| {name} | {fixed:.2} s | {:.2}x | {:.2}x |", alone / fixed, all / fixed);
+        let models = [model_with(&["transport=None"])?, model_with(&["clients=None"])?, model_with(&[])?];
+        let [plain, alone, all] = shortest(&models)?;
+        println!("| {name} | {plain:.2} s | {:.2}x | {:.2}x |", alone / plain, all / plain);
     }
     println!("\n| flood of 2 MB, 30 nodes | reference | Lightcone | speed-up |\n|---|---|---|---|");
     for (links, loss) in [(Links::Fast, 0.0), (Links::Mixed, 0.001)] {

@@ -12,6 +12,9 @@ const ORDER: [&str; 8] =
     ["nodes", "network", "chain", "consensus", "execution", "workload", "rollups", "run"];
 /// Keys that are not settings of the base run.
 const LEFT_OUT: [&str; 2] = ["version", "compare"];
+/// Keys whose value in a preset yields to other keys, as the degree does to the number of nodes.
+const FOLLOWING: [&str; 4] =
+    ["network.links", "network.connections.transport", "network.topology", "network.topology.degree"];
 
 /// A key, an item of a list, or the value in a variant's parentheses.
 #[derive(Clone, Debug)]
@@ -50,6 +53,21 @@ pub fn of(text: &str) -> Result<Vec<Row>, String> {
         Row::of_field(field.key.clone(), field, value.as_ref(), template.sources())
     };
     Ok(fields.into_iter().map(row).collect())
+}
+
+/// Replaces the preset's values by those of the resolved scenario, where they follow other keys.
+pub fn follow(rows: &mut [Row], in_effect: &Node) {
+    for row in rows {
+        if !row.is_written && FOLLOWING.contains(&row.path.as_str()) {
+            let variant = |row: &Row| row.variant().map(|variant| &variant.name);
+            let of_preset = variant(row);
+            row.value = in_effect.find(&row.path).filter(|node| node.value != TreeValue::Null).cloned();
+            if variant(row) != of_preset {
+                row.children.clear();
+            }
+        }
+        follow(&mut row.children, in_effect);
+    }
 }
 
 /// These rows and all rows inside them, in the order of the form.
@@ -269,6 +287,25 @@ mod tests {
             ["consensus.timeout", "consensus.skip", "consensus.votes_to"].map(shown),
             ["8 s", "60 %", "All"]
         );
+    }
+
+    #[test]
+    fn the_values_of_a_preset_are_shown_as_they_are_in_effect() {
+        let shown = |sections: &str, path: &str| {
+            let text = format!(r#"(version: 2, base: "ideal-ethereum", {sections})"#);
+            let in_effect =
+                check::check(&text, std::path::Path::new("test.ron")).in_effect.expect("a scenario");
+            let mut rows = of(&text).expect("it can be read");
+            follow(&mut rows, &in_effect);
+            find(&rows, path).map(Row::shown)
+        };
+        let degrees =
+            ["nodes: (count: 30)", "nodes: (count: 12)"].map(|nodes| shown(nodes, "network.topology.degree"));
+        assert_eq!(degrees, [Some("20".to_owned()), None]);
+        for key in ["loss", "window"] {
+            assert_eq!(shown("seed: 1", &format!("network.connections.{key}")).as_deref(), Some(""));
+        }
+        assert_eq!(shown("network: (links: Fifo)", "network.connections.transport").as_deref(), Some(""));
     }
 
     #[test]

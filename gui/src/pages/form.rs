@@ -63,6 +63,7 @@ impl Fields {
     /// Draws the form and writes its changes into the text. Returns an experiment that was asked for.
     pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, form: &mut Form) -> Option<Setup> {
         let (tokens, document) = (cx.tokens, &cx.files.document);
+        form.follow(cx.files.checked().and_then(|checked| checked.in_effect.as_ref()));
         let rows = match form.rows(document) {
             Ok(rows) => rows,
             Err(why) => {

@@ -12,7 +12,7 @@ struct Bench {
 /// A network that runs quickly, with extra keys.
 fn scenario(more: &str) -> String {
     format!(
-        "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 40), network: (topology: \
+        "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 40), network: (links: Fifo, topology: \
          RandomRegular(degree: 4), jitter: Measured), {more})"
     )
 }

@@ -108,7 +108,7 @@ fn large_blocks_draw_a_warning_and_the_range_over_network_models_is_given_on_req
     );
     let (code, text) = run(&["--network-models", "--set", "network.connections.transport=None"]);
     assert!(
-        code == Some(0) && text.contains("Over 3 network models") && text.contains("ideal hosts"),
+        code == Some(0) && text.contains("Over 4 network models") && text.contains("ideal hosts"),
         "{text}"
     );
 }

@@ -9,7 +9,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 const SCENARIO: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 2, warm_up: 0), nodes: (count: 30), \
-                        network: (topology: RandomRegular(degree: 4), jitter: Measured))";
+                        network: (links: Fifo, topology: RandomRegular(degree: 4), jitter: Measured))";
 /// Two rows of two limits. Every option of the question is given, so that a job file that drops one is noticed.
 const FIND: &str = "find|consensus.payload|base.ron|--until|arrived_p95 <= 1 s|--along|network.bandwidth=1x,2x|\
                     --vs|network.latency=2x|--set|nodes.count=20|--seed|7|--replications|2|--precision|22.5 %|--no-gains";

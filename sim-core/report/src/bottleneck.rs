@@ -371,8 +371,7 @@ fn waits_for_windows(model: &Model, base: &ArmSummary) -> bool {
         |change: &Change| matches!(change, Change::Bandwidth { factor_ppm, .. } if *factor_ppm < 1_000_000);
     let keeps_rates =
         !model.interventions.iter().any(|made| made.at_ns < base.end_ns && narrows(made.change.unscoped()));
-    let connections = &model.network.connections;
-    (model.network.transport.is_some() || connections.window_bytes > 0 || connections.loss_ppm > 0)
+    (model.network.transport.is_some() || model.network.connections.loss_ppm > 0)
         && keeps_rates
         && mean_ns(base, &[Part::QueueUp, Part::Sharing]) * base.blocks_measured as f64 > busy_ns
 }

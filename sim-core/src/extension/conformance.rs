@@ -16,7 +16,7 @@ use std::path::Path;
 
 type Checked<T = ()> = Result<T, Box<dyn Error>>;
 
-const LINKS: [&str; 3] = ["Fifo", "FairShare", r#"MaxMin, connections: (window: "64 kB", loss: 0.001)"#];
+const LINKS: [&str; 3] = ["Fifo", "MaxMin", r#"MaxMin, connections: (window: "64 kB", loss: 0.001)"#];
 
 /// Checks a consensus protocol whose timeout is 1 s or more, with a `chain.slot` of 200 ms. A healthy network finalises
 /// every block. One silent node in eleven does not stall it, and a node that returns finalises blocks again. Whoever is

@@ -2,6 +2,7 @@
 //! for each warning, and every table has all of its columns.
 
 mod builders;
+mod connections;
 mod plan;
 pub(super) mod records;
 pub(super) mod tables;
@@ -16,6 +17,7 @@ pub(super) fn manifest(manifest: &mut Value) {
     for arm in items(manifest.get_mut("arms")).filter_map(Value::as_object_mut) {
         if let Some(mut model) = arm.remove("plan") {
             plan::unpack(&mut model);
+            connections::upgrade(&mut model);
             builders::upgrade(&mut model);
             arm.insert("model".to_owned(), model);
         }

@@ -31,12 +31,10 @@ pub struct Assumption {
 enum Change {
     Transport(fn(&mut TransportPlan)),
     Hosts(fn(&mut HostModel)),
-    /// The time that a block takes per MB before it is forwarded, with that of the hosts, ns.
-    Validation(u64),
 }
 
 /// The variants of congestion control that are tried in addition to the scenario's own model.
-pub const ASSUMPTIONS: [Assumption; 5] = [
+pub const ASSUMPTIONS: [Assumption; 4] = [
     Assumption { name: "56 % TCP", change: Change::Transport(|transport| transport.tcp_ppm = 560_000) },
     Assumption { name: "quic-go", change: Change::Transport(|transport| transport.stack = Stack::QuicGo) },
     Assumption {
@@ -47,11 +45,14 @@ pub const ASSUMPTIONS: [Assumption; 5] = [
         name: "buffers of 300 ms",
         change: Change::Transport(|transport| transport.buffer_ns = 300_000_000),
     },
-    Assumption { name: "validation of 100 ms per MB", change: Change::Validation(100_000_000) },
 ];
 
 /// The variants of the hosts. `docs/hosts.md` says what their values were fitted to.
-const OF_HOSTS: [Assumption; 4] = [
+const OF_HOSTS: [Assumption; 5] = [
+    Assumption {
+        name: "validation of 100 ms per MB",
+        change: Change::Hosts(|hosts| hosts.all.per_mb_ns = hosts.all.per_mb_ns.max(100_000_000)),
+    },
     Assumption {
         name: "mainnet's pauses",
         change: Change::Hosts(|hosts| {
@@ -78,17 +79,9 @@ fn assumptions(models: &[Model]) -> Vec<Assumption> {
         }
     }
     let applies = |assumption: &Assumption| {
-        let mut after =
+        let after =
             Vec::from_iter(kinds.iter().map(|(model, _)| varied(&assumption.applied((*model).clone()))));
         let is_other = after.iter().zip(&kinds).any(|(after, (_, before))| after != before);
-        if let Change::Validation(_) = assumption.change {
-            // It gives all hosts the same total time per MB.
-            after.iter_mut().for_each(|(host, _)| host.all.per_mb_ns = 0);
-            after
-                .iter_mut()
-                .flat_map(|(_, transport)| transport)
-                .for_each(|transport| transport.validation_ns_per_mb = 0);
-        }
         is_other && (1..after.len()).all(|at| !after[..at].contains(&after[at]))
     };
     ASSUMPTIONS.into_iter().chain(OF_HOSTS).filter(applies).collect()
@@ -103,14 +96,6 @@ impl Assumption {
         match self.change {
             Change::Transport(change) => model.network.transport.iter_mut().for_each(change),
             Change::Hosts(change) => change(&mut model.host),
-            Change::Validation(ns) => {
-                let further_ns = ns.saturating_sub(model.host.all.per_mb_ns);
-                model
-                    .network
-                    .transport
-                    .iter_mut()
-                    .for_each(|transport| transport.validation_ns_per_mb = further_ns);
-            }
         }
         model.origin = model.origin.take().map(|base| Box::new(self.applied(*base)));
         model
@@ -132,9 +117,7 @@ pub struct ModelAnswer {
 impl ModelAnswer {
     /// Whether its model is a variant of congestion control.
     fn varies_transport(&self) -> bool {
-        ASSUMPTIONS.iter().any(|assumption| {
-            assumption.name == self.model && matches!(assumption.change, Change::Transport(_))
-        })
+        ASSUMPTIONS.iter().any(|assumption| assumption.name == self.model)
     }
 }
 

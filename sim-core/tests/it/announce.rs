@@ -76,7 +76,7 @@ fn compact_blocks_save_bytes_and_cost_who_lacks_transactions_a_round_trip() {
 #[test]
 fn with_compact_blocks_nodes_choose_the_neighbour_that_brought_the_last_block() {
     let text = r#"(version: 2, base: "broadcast", run: (blocks: 3, warm_up: 0), nodes: (count: 11, regions: "even", stake: Given([1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0])),
-        network: (latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Announce(push: Chosen(2), lacking: 0)),
+        network: (links: Fifo, latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Announce(push: Chosen(2), lacking: 0)),
         consensus: Broadcast(payload: "10 kB", interval: "20 s"))"#;
     let mut simulation = Simulation::of(net_transport::resolved(text, &[]).unwrap().base).unwrap();
     simulation.run().unwrap();

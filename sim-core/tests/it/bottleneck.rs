@@ -272,7 +272,7 @@ fn a_first_seed_with_fast_proposers_does_not_rule_out_bandwidth() {
     let text = r#"(version: 2, base: "broadcast", seed: 8, run: (blocks: 2, warm_up: 0, replications: 8),
         nodes: (count: 30, hardware: { "fast": (share: 3, up: "1 Gbit/s", down: "1 Gbit/s", cores: 1),
                                        "slow": (share: 2, up: "10 Mbit/s", down: "1 Gbit/s", cores: 1) }),
-        network: (topology: RandomRegular(degree: 6), gossip: Flood),
+        network: (links: Fifo, topology: RandomRegular(degree: 6), gossip: Flood),
         consensus: Broadcast(payload: "400 kB", interval: "12 s"), answer: "arrived_p95_ms")"#;
     let scenario = Scenario::parse(text, "test.ron".as_ref(), &Library::default(), &Changes::default());
     let bottleneck = run(&scenario.expect("a scenario"), Probing::Always).analysis.bottleneck;

@@ -9,7 +9,7 @@ const NODES: usize = 11;
 fn run(payload: &str, more: &str) -> RunRecord {
     let text = format!(
         "(version: 2, base: \"broadcast\", seed: 2, run: (blocks: 6, warm_up: 0), nodes: (count: {NODES}, regions: \"even\", \
-         hardware: {{ \"same\": (up: \"100 Mbit/s\", down: \"100 Mbit/s\", cores: 4) }}), network: (latency: \
+         hardware: {{ \"same\": (up: \"100 Mbit/s\", down: \"100 Mbit/s\", cores: 4) }}), network: (links: Fifo, latency: \
          \"uniform-100ms\", jitter: Off, topology: RandomRegular(degree: 4), gossip: Coded(redundancy: 2)), consensus: \
          Broadcast(payload: \"{payload}\"){more})"
     );
@@ -92,7 +92,7 @@ fn who_lacks_parts_asks_for_them_and_the_way_still_adds_up() {
     let run = |repair: &str| {
         let text = format!(
             "(version: 2, base: \"broadcast\", seed: 5, run: (blocks: 12, warm_up: 0), nodes: (count: 120, stake: Zipf(1)), network: \
-             (gossip: Coded(redundancy: 1.2, by_stake: true, set: 8, part: \"1 kB\", fan_out: 10{repair})), consensus: \
+             (links: Fifo, gossip: Coded(redundancy: 1.2, by_stake: true, set: 8, part: \"1 kB\", fan_out: 10{repair})), consensus: \
              Broadcast(payload: \"64 kB\", interval: \"2 s\"), interventions: [(at: \"1 s\", change: Kill(Region(\"us-east-1\")))])"
         );
         finished(&text)

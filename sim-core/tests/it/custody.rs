@@ -8,7 +8,6 @@ use sim_core::{Changes, Library, Model, RunRecord, Scenario, Simulation};
 use sim_model::chain::blob::BlobPlan;
 use sim_model::model::run::StakePlan;
 use sim_model::net::message::MessageKind;
-use sim_model::net::params::LinkDiscipline;
 use sim_model::records::record::NodeBlockRecord;
 use std::path::Path;
 
@@ -68,11 +67,7 @@ fn blobs_in_every_pool_are_not_waited_for() {
 
 #[test]
 fn columns_spread_alike_in_one_partition_or_several() {
-    for links in [LinkDiscipline::Fifo, LinkDiscipline::FairShare] {
-        let mut model = with_blobs(50, 500_000);
-        model.network.links = links;
-        assert_partition_invariant(model);
-    }
+    assert_partition_invariant(with_blobs(50, 500_000));
 }
 
 #[test]

@@ -113,7 +113,7 @@ fn a_change_of_nothing_loses_no_bytes() {
 #[test]
 fn free_riders_send_nothing_under_any_protocol() {
     let text = r#"(version: 2, base: "broadcast", run: (blocks: 3, warm_up: 0), nodes: (count: 60),
-        network: (links: FairShare, topology: RandomRegular(degree: 20)), consensus: Broadcast(payload: "1 MB", interval: "20 s"),
+        network: (connections: (), topology: RandomRegular(degree: 20)), consensus: Broadcast(payload: "1 MB", interval: "20 s"),
         interventions: [(at: "0 s", change: Behave(of: Nodes(share: "80 %"), forwards: false))],
         metrics: [(name: "senders", table: "nodes", statistic: Sum, value: "1", filter: "sent_block_bytes > 50000")])"#;
     for gossip in [

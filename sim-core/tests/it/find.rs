@@ -47,7 +47,7 @@ fn values(answers: &[CellAnswer]) -> Vec<f64> {
 /// The payload takes a downlink 8 ms, or 800 ms where it is slowed down.
 const SOME_SLOW: &str = r#"(version: 2, base: "broadcast", run: (blocks: 2, warm_up: 0),
   nodes: (count: 100, hardware: { "same": (up: "100 Gbit/s", down: "10 Mbit/s", cores: 1) }),
-  network: (gossip: Direct), consensus: Broadcast(payload: "10 kB"),
+  network: (links: Fifo, gossip: Direct), consensus: Broadcast(payload: "10 kB"),
   interventions: [(at: "1 ms", change: Bandwidth(factor: 0.01, of: Nodes(share: "10 %")))])"#;
 
 #[test]
@@ -321,7 +321,7 @@ fn what_has_no_limit_and_what_cannot_be_asked_is_told() {
 const NOISY: &str = r#"(version: 2, base: "broadcast", run: (blocks: 2, warm_up: 0),
   nodes: (count: 16, regions: "ethereum-2026", hardware: { "fast": (share: 1, up: "100 Mbit/s", down: "100 Mbit/s", cores: 1),
     "slow": (share: 1, up: "20 Mbit/s", down: "50 Mbit/s", cores: 1) }),
-  network: (topology: RandomRegular(degree: 4), gossip: Flood), consensus: Broadcast(payload: "500 kB", interval: "60 s"))"#;
+  network: (links: Fifo, topology: RandomRegular(degree: 4), gossip: Flood), consensus: Broadcast(payload: "500 kB", interval: "60 s"))"#;
 
 fn noisy(dir: &Path, range: &str, seed: u64, replications: u32) -> CellAnswer {
     let mut asked = asked(&format!("consensus.payload={range}"), "arrived_p50 <= 1 s", &[]);

@@ -3,7 +3,7 @@
 use crate::net_transport::resolved;
 use sim_core::{RunRecord, Simulation};
 use sim_model::net::message::MessageKind;
-use sim_model::records::record::{NodeRecord, Part};
+use sim_model::records::record::NodeRecord;
 
 const GO: &str = r#"network.connections.clients={"go-libp2p": 1}"#;
 const RUST: &str = r#"network.connections.clients={"rust-libp2p": 1}"#;
@@ -121,15 +121,4 @@ fn a_node_fetches_the_block_whose_chunks_expired_while_it_paused() {
     let canonical = record.blocks.iter().filter(|block| block.measured && block.canonical).count();
     assert_eq!(delays_ns.len(), 40 * canonical);
     assert!(delays_ns.iter().any(|delay| *delay > 12_000_000_000), "no node had to wait for the next block");
-}
-
-#[test]
-fn validation_takes_its_time_at_every_hop() {
-    let record =
-        run(&["network.connections.validation=50 ms", "network.gossip.lazy=0", "consensus.payload=200 kB"]);
-    let checks: Vec<u64> =
-        record.node_blocks.iter().map(|row| row.to_verified.get(Part::ForwardCheck)).collect();
-    let relays: Vec<u64> =
-        record.node_blocks.iter().map(|row| u64::from(row.hops).saturating_sub(1) * 10_000_000).collect();
-    assert!(checks == relays && checks.contains(&10_000_000), "{checks:?}");
 }

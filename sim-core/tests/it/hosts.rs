@@ -88,15 +88,15 @@ fn duplicates_cost_nothing() {
 
 #[test]
 fn idontwant_is_sent_before_the_cpu_time() {
-    let duplicates = |time: &str, pause: &str| {
+    let duplicates = |set: &[&str]| {
         let text = r#"(version: 1, run: (blocks: 4, warm_up: 0), nodes: (count: 80, hardware: "datacenter"),
             consensus: Broadcast(payload: "4 MB", interval: "12 s"), workload: Empty)"#;
-        metric(&run_text(text, &[time, pause]), "duplicates_per_item")
+        metric(&run_text(text, set), "duplicates_per_item")
     };
-    // `validation` holds a block for as long, after IDONTWANT.
+    // A check of 141 ms holds a block for as long, after IDONTWANT.
     for pause in ["host.pause=0 s", "host.pause=10 ms"] {
-        let [at_host, after] =
-            ["host.per_mb=35 ms", "network.connections.validation=35 ms"].map(|time| duplicates(time, pause));
+        let at_host = duplicates(&[pause, "host.per_mb=35 ms"]);
+        let after = duplicates(&[pause, "host.per_mb=0 s", "network.forward.check=141 ms"]);
         assert_within(at_host / after, 0.85, 1.15);
     }
 }
@@ -305,8 +305,6 @@ fn the_hosts_of_a_preset_yield_to_what_a_scenario_sets() {
         (host.all.per_mb_ns / MS, host.classes.len())
     };
     assert_eq!(costs(&[]), (35, 3));
-    assert_eq!(costs(&["network.connections.validation=100 ms"]), (0, 3));
-    assert_eq!(costs(&["network.connections.validation=100 ms", "host.per_mb=5 ms"]), (5, 3));
     assert_eq!(costs(&["host.execution_p90=1"]), (35, 0));
     assert_eq!(costs(&[r#"nodes.clients={"geth": 1, "reth": 1}"#]), (35, 1));
     assert_eq!(costs(&["host.classes.1.execution_p90=4", "host.execution_p90=1"]), (35, 3));

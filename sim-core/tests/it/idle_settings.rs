@@ -6,7 +6,7 @@ use sim_scenario::warnings::is_note;
 use std::path::Path;
 
 const SMALL: &str = r#"base: "hotstuff", run: (blocks: 3, warm_up: 0), nodes: (count: 12, regions: { "eu-central-1": 1 }),
-    network: (topology: FullMesh), chain: (slot: "3 s"), consensus: Slots(), workload: Empty,
+    network: (connections: (), topology: FullMesh), chain: (slot: "3 s"), consensus: Slots(), workload: Empty,
     execution: (profile: "trie-2026")"#;
 const CODED: &str = r#"base: "monad", run: (blocks: 4, warm_up: 0), nodes: (count: 100), chain: (gas_limit: "10 Mgas"),
     workload: Fill(Calldata)"#;
@@ -108,7 +108,7 @@ fn erasure_coding_must_cover_offline_relays_and_loss_together() {
 
 #[test]
 fn online_nodes_miss_messages_where_the_warning_about_erasure_coding_says_so() {
-    let text = r#"base: "broadcast", run: (blocks: 6, warm_up: 0), nodes: (count: 60), network: (gossip: Coded(redundancy: 2.5)),
+    let text = r#"base: "broadcast", run: (blocks: 6, warm_up: 0), nodes: (count: 60), network: (links: Fifo, gossip: Coded(redundancy: 2.5)),
         consensus: Broadcast(payload: "100 kB"), interventions: [(at: "0 s", change: Kill(Nodes(share: "30 %")))]"#;
     for (set, misses) in [("network.connections.loss=0", false), ("network.connections.loss=0.2", true)] {
         let record = run(&parse(text, &[set]).base);
@@ -306,7 +306,7 @@ fn keys_that_a_run_hardly_uses_are_named() {
     let second = r#"chains=[(name: "second", consensus: Slots(), workload: Empty)]"#;
     // A key with a value, the changes under which it draws a warning, and those under which it does not.
     let step = "rollups.0.batch.controller=Step";
-    let rows: [(&str, &[&str], &[&str]); 13] = [
+    let rows: [(&str, &[&str], &[&str]); 12] = [
         ("chain.transaction_limit=5", &[&users, &fleet("")], &[&users]),
         (r#"chain.epochs.transition="1 s""#, &[epochs], &[epochs, "chain.epochs.until_final=true"]),
         ("chain.builders.relay.speed=0.5", &[], &[epochs]),
@@ -316,11 +316,6 @@ fn keys_that_a_run_hardly_uses_are_named() {
             &[&fleet(""), step],
         ),
         (r#"rollups.0.batch.throttle_at="1 MB""#, &[&fleet("")], &[&fleet(""), step]),
-        (
-            "network.connections.transport=Quic",
-            &[&users, "network.links=MaxMin", "chain.builders=(count: 2, relays: 0, share: 1, private: 0)"],
-            &[&users, "network.links=MaxMin"],
-        ),
         (
             r#"chain.build_ahead="1 s""#,
             &[&users, "execution.pipeline=Deferred(blocks: 1)"],

@@ -107,7 +107,7 @@ fn a_default_bundle_that_outlasts_a_block_and_a_fee_that_no_account_can_pay_draw
 /// A quarter of the blocks are full by chance.
 /// Blocks of five transfers every 20 ms, and a backlog of 800 that users left in the first 400 ms.
 const BACKLOG: &str = r#"(version: 2, host: None, base: "hotstuff", run: (blocks: 40, warm_up: 30), nodes: (count: 7, regions: "even"),
-    network: (latency: "uniform-100ms", latency_scale: 0.01, jitter: Off, topology: FullMesh),
+    network: (connections: (), latency: "uniform-100ms", latency_scale: 0.01, jitter: Off, topology: FullMesh),
     chain: (slot: "20 ms", gas_limit: "110 kgas", fee_market: Eip1559(denominator: 1000000)),
     workload: Users(rate: "2000 tx/s", accounts: 500, mix: { "transfer": 1 }, bundle: "30 ms"),
     interventions: [(at: "400 ms", change: Load(0.001))])"#;

@@ -149,7 +149,7 @@ fn a_change_in_a_share_of_votes_is_covered() {
 /// One of twelve leaders publishes late, and a run has so few turns that most tables have one such turn or none.
 #[test]
 fn shares_and_counts_of_what_one_leader_causes_are_covered() {
-    let text = r#"(version: 2, host: None, base: "hotstuff", nodes: (count: 12), chain: (slot: "1 s"), network: (latency: "uniform-100ms",
+    let text = r#"(version: 2, host: None, base: "hotstuff", nodes: (count: 12), chain: (slot: "1 s"), network: (connections: (), latency: "uniform-100ms",
         latency_scale: 0.1, jitter: Off, topology: FullMesh, gossip: Direct), workload: Opaque(rate: "30 tx/s", bundle: "200 ms"),
         interventions: [(at: "0 s", change: Behave(of: Node(0), publishes_late: "300 ms"))],
         metrics: [

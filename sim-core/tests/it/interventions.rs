@@ -47,18 +47,12 @@ fn varied() -> Vec<Model> {
     if let WorkloadPlan::Users(users) = &mut gossiped.chains[0].workload {
         users.delivery = Delivery::Gossip;
     }
-    let mut shared = slow.clone();
-    shared.network.links = LinkDiscipline::FairShare;
-    shared.network.connections = ConnectionsPlan {
-        window_bytes: 100_000,
-        slow_start_ns: 0,
-        loss_ppm: 1_000,
-        headers_ppm: 30_000,
-        ..ConnectionsPlan::default()
-    };
+    let mut lossy = slow.clone();
+    lossy.network.connections =
+        ConnectionsPlan { loss_ppm: 1_000, headers_ppm: 30_000, ..ConnectionsPlan::default() };
     let mut both_ends = slow.clone();
     both_ends.network.links = LinkDiscipline::MaxMin;
-    vec![small_model(50), flood, cautious, slow, gossiped, shared, both_ends]
+    vec![small_model(50), flood, cautious, slow, gossiped, lossy, both_ends]
 }
 
 /// One change of each kind, most of them while messages and executions are in flight.

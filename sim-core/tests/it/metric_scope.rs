@@ -18,7 +18,7 @@ const SLOW_TENTH: &str = r#"base: "broadcast", run: (blocks: 200, warm_up: 0),
     nodes: (count: 50, regions: { "eu-central-1": 1 }, hardware: {
         "fast": (up: "1 Gbit/s", down: "1 Gbit/s", cores: 4, share: 90),
         "slow": (up: "1 Gbit/s", down: "5 Mbit/s", cores: 4, share: 10) }),
-    network: (gossip: Direct), consensus: Broadcast(payload: "100 kB")"#;
+    network: (links: Fifo, gossip: Direct), consensus: Broadcast(payload: "100 kB")"#;
 
 /// Twelve equal nodes with short epochs.
 const EPOCHS: &str = r#"base: "mainnet", run: (blocks: 16, warm_up: 2),

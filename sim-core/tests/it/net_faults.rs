@@ -4,7 +4,7 @@ use sim_core::{Changes, Library, RunRecord, Scenario, Simulation};
 use sim_model::net::message::MessageKind;
 use std::path::Path;
 
-const LINKS: [&str; 3] = ["Fifo", "FairShare", "MaxMin"];
+const LINKS: [&str; 2] = ["Fifo", "MaxMin"];
 const MB: u64 = 1_000_000;
 
 pub fn run(text: &str) -> RunRecord {
@@ -22,7 +22,7 @@ fn slow(links: &str, gossip: &str, interventions: &str) -> RunRecord {
         nodes: (count: 2, regions: "even", stake: Given([1, 0]),
           hardware: {{ "slow": (up: "1 Mbit/s", down: "1 Mbit/s", cores: 1) }}),
         network: (latency: "uniform-100ms", latency_scale: 0.5, jitter: Off, topology: FullMesh,
-          gossip: {gossip}, links: {links}),
+          gossip: {gossip}, links: {links}, connections: ()),
         consensus: Broadcast(payload: "1 MB", interval: "30 s"), interventions: [{interventions}])"#
     ))
 }
@@ -112,7 +112,7 @@ fn gossipsub_answers_a_peer_at_most_three_times() {
     // A payload is announced 20 times within one round trip.
     let record = run(
         r#"(version: 2, base: "broadcast", run: (blocks: 1, warm_up: 0), nodes: (count: 6, regions: "even"),
-        network: (latency: "uniform-100ms", latency_scale: 10, topology: FullMesh, gossip: Gossipsub(mesh: 2,
+        network: (links: Fifo, latency: "uniform-100ms", latency_scale: 10, topology: FullMesh, gossip: Gossipsub(mesh: 2,
           flood_publish: false, heartbeat: "100 ms", history_gossip: 20, history_length: 60)),
         consensus: Broadcast(payload: "10 kB", interval: "30 s"))"#,
     );
@@ -134,7 +134,7 @@ fn small_erasure_coded_items_survive_relays_that_are_down() {
         for bytes in [100, 500, 1_000, 2_000, 5_000] {
             let record = run(&format!(
                 r#"(version: 2, base: "broadcast", run: (blocks: 100, warm_up: 0), nodes: (count: 10, stake: {stake}),
-                network: (topology: FullMesh, gossip: Coded(redundancy: 2.5, {options})),
+                network: (links: Fifo, topology: FullMesh, gossip: Coded(redundancy: 2.5, {options})),
                 consensus: Broadcast(payload: "{bytes} B", interval: "1 s"), interventions: [{kills}])"#
             ));
             let live: Vec<_> = record.node_blocks.iter().filter(|row| !DOWN.contains(&row.node)).collect();

@@ -1,7 +1,7 @@
 //! Rate changes and outages during transfers, under every link model, against closed forms.
 
 use crate::common::draw;
-use crate::net_streams::{ALL, MS, fabric, plain, run, send};
+use crate::net_streams::{ALL, MS, fabric, plain, run, send, with_window};
 use sim_engine::net::fabric::Fabric;
 use sim_model::kernel::ids::NodeId;
 use sim_model::net::connections::ConnectionsPlan;
@@ -47,11 +47,11 @@ fn the_rest_of_a_transfer_goes_at_the_rate_of_the_new_bottleneck() {
         ([1, 8], &[(2_000, SENDER, 25), (6_000, SENDER, 200), (7_000, SENDER, 100)], [10_010, 10_010]),
         ([1, 1], &[(2_000, RECEIVER, 25), (6_000, RECEIVER, 100)], [11_010, 11_010]),
     ];
-    // Windows too large to matter take the path of connections to the same result.
-    let wide = ConnectionsPlan { window_bytes: 100 * MB, ..Default::default() };
+    // Headers too small to matter take the path of connections to the same result.
+    let slight = ConnectionsPlan { headers_ppm: 1, ..Default::default() };
     for (rates, steps, expected) in cases {
         for (links, connections) in
-            ALL.into_iter().flat_map(|links| [(links, Default::default()), (links, wide)])
+            ALL.into_iter().flat_map(|links| [(links, Default::default()), (links, slight)])
         {
             let actual_ms =
                 complete_ms(fabric(links, connections, &rates.map(|mbps| [mbps; 2])), &[MB], steps);
@@ -106,15 +106,18 @@ fn queued_messages_follow_a_fluid_through_random_changes() {
 #[test]
 fn the_bottleneck_moves_between_window_and_link() {
     // 5 kB per round trip of 20 ms are 2 Mbit/s.
-    let window = ConnectionsPlan { window_bytes: 5_000, ..Default::default() };
-    for links in ALL {
-        let with = |mbps: u64, steps: &[Step]| {
-            complete_ms(fabric(links, window, &[[mbps; 2], [100; 2]]), &[MB, MB], steps)
-        };
-        assert_eq!(with(1, &[(4_000, SENDER, 1_000)]), [6_010, 10_010], "{links:?}");
-        assert_eq!(with(10, &[(2_000, SENDER, 10)]), [6_010, 14_010], "{links:?}");
-        assert_eq!(with(10, &[(2_000, SENDER, 10), (4_000, SENDER, 100)]), [5_010, 9_010], "{links:?}");
-        assert_eq!(with(10, &[(400, SENDER, 50)]), [4_010, 8_010], "{links:?}");
+    let cases: [(u64, &[Step], [u64; 2]); 4] = [
+        (1, &[(4_000, SENDER, 1_000)], [6_010, 10_010]),
+        (10, &[(2_000, SENDER, 10)], [6_010, 14_010]),
+        (10, &[(2_000, SENDER, 10), (4_000, SENDER, 100)], [5_010, 9_010]),
+        (10, &[(400, SENDER, 50)], [4_010, 8_010]),
+    ];
+    for (mbps, steps, fluid_ms) in cases {
+        let actual_ms = complete_ms(with_window(5_000, &[[mbps; 2], [100; 2]]), &[MB, MB], steps);
+        // A message's last window does not wait for its acknowledgement, which saves up to a round trip.
+        let agree =
+            actual_ms.iter().zip(fluid_ms).all(|(actual, fluid)| (fluid - 20..=fluid).contains(actual));
+        assert!(agree, "{mbps} {steps:?}: {actual_ms:?}");
     }
 }
 
@@ -177,15 +180,16 @@ fn an_outage_loses_the_transfers_that_it_interrupts() {
 
 #[test]
 fn messages_lost_in_an_outage_do_not_block_their_connection() {
-    let window = ConnectionsPlan { window_bytes: 5_000, ..Default::default() };
-    for links in ALL {
-        let mut fabric = fabric(links, window, &[[100; 2]; 2]);
+    // The large message is almost sure to lose a packet, for which later ones would wait.
+    let lossy = ConnectionsPlan { loss_ppm: 5_000, ..Default::default() };
+    let fabrics = ALL.map(|links| fabric(links, lossy, &[[1, 100]; 2]));
+    for (case, mut fabric) in fabrics.into_iter().chain([with_window(5_000, &[[100; 2]; 2])]).enumerate() {
         send(&mut fabric, 0, 0, 1, MB);
         run(&mut fabric, 1_000);
         fabric.fail(1_000 * MS, SENDER);
         fabric.recover(1_100 * MS, SENDER);
         send(&mut fabric, 1_100, 0, 1, 100);
-        assert_eq!(run(&mut fabric, u64::MAX)[0].delivered_ns / MS, 1_110, "{links:?}");
+        assert_eq!(run(&mut fabric, u64::MAX)[0].delivered_ns / MS, 1_110, "{case}");
     }
 }
 

@@ -7,15 +7,14 @@ use sim_engine::net::fabric::{Delivered, Direct, Fabric, LinkRates};
 use sim_engine::net::message::class;
 use sim_engine::net::topology::Topology;
 use sim_model::kernel::ids::NodeId;
-use sim_model::net::connections::ConnectionsPlan;
+use sim_model::net::connections::{ConnectionsPlan, Stack};
 use sim_model::net::geography::uniform_table;
 use sim_model::net::message::MessageKind;
 use sim_model::net::params::{JitterPlan, LinkDiscipline, Scope, TopologyPlan, TransportPlan};
 use std::sync::Arc;
 
 pub const MS: u64 = 1_000_000;
-pub const ALL: [LinkDiscipline; 3] =
-    [LinkDiscipline::Fifo, LinkDiscipline::FairShare, LinkDiscipline::MaxMin];
+pub const ALL: [LinkDiscipline; 2] = [LinkDiscipline::Fifo, LinkDiscipline::MaxMin];
 
 /// Nodes 10 ms apart with these links, Mbit/s: 1 kB takes 8 ms at 1 Mbit/s.
 pub fn fabric(links: LinkDiscipline, connections: ConnectionsPlan, lines: &[[u64; 2]]) -> Fabric {
@@ -39,6 +38,12 @@ pub fn fabric_with(
         transport,
         connections,
     )
+}
+
+/// The same over QUIC, with a limited window.
+pub fn with_window(window_bytes: u64, lines: &[[u64; 2]]) -> Fabric {
+    let transport = TransportPlan { window_bytes, ..TransportPlan::new(Stack::Quic, 100 * MS) };
+    fabric_with(LinkDiscipline::MaxMin, Some(transport), ConnectionsPlan::default(), lines)
 }
 
 pub fn plain(links: LinkDiscipline, lines: &[[u64; 2]]) -> Fabric {
@@ -99,39 +104,33 @@ fn copies_take_turns_or_share() {
         ends(&done)
     };
     assert_eq!(times(LinkDiscipline::Fifo), [(1, 110.0), (2, 210.0), (3, 310.0)]);
-    for links in [LinkDiscipline::FairShare, LinkDiscipline::MaxMin] {
-        assert_eq!(times(links), [(1, 310.0), (2, 310.0), (3, 310.0)], "{links:?}");
-    }
+    assert_eq!(times(LinkDiscipline::MaxMin), [(1, 310.0), (2, 310.0), (3, 310.0)]);
 }
 
 #[test]
 fn who_joins_slows_the_others_and_who_leaves_lets_them_go_faster() {
-    for links in [LinkDiscipline::FairShare, LinkDiscipline::MaxMin] {
-        let mut fabric = plain(links, &[[8, 80]; 4]);
-        send(&mut fabric, 0, 0, 1, 100_000);
-        run(&mut fabric, 40);
-        // 60 ms of the first are left: at half the rate 120. Then 40 of the second are: alone again.
-        send(&mut fabric, 40, 0, 2, 100_000);
-        let done = run(&mut fabric, u64::MAX);
-        assert_eq!(ends(&done), [(1, 170.0), (2, 210.0)], "{links:?}");
-        assert_eq!(done.iter().map(|m| m.sending_ns()[1] / MS).collect::<Vec<_>>(), [60, 60]);
-    }
+    let mut fabric = plain(LinkDiscipline::MaxMin, &[[8, 80]; 4]);
+    send(&mut fabric, 0, 0, 1, 100_000);
+    run(&mut fabric, 40);
+    // 60 ms of the first are left: at half the rate 120. Then 40 of the second are: alone again.
+    send(&mut fabric, 40, 0, 2, 100_000);
+    let done = run(&mut fabric, u64::MAX);
+    assert_eq!(ends(&done), [(1, 170.0), (2, 210.0)]);
+    assert_eq!(done.iter().map(|m| m.sending_ns()[1] / MS).collect::<Vec<_>>(), [60, 60]);
 }
 
 #[test]
 fn messages_on_a_connection_stay_in_order() {
-    for links in [LinkDiscipline::FairShare, LinkDiscipline::MaxMin] {
-        let mut fabric = plain(links, &[[8, 80]; 4]);
-        // To the same node: a large one, a small one, a vote. To another: the same at once.
-        for (to, bytes) in [(1, 100_000), (1, 10_000), (1, 100), (2, 50_000)] {
-            send(&mut fabric, 0, 0, to, bytes);
-        }
-        let done = run(&mut fabric, u64::MAX);
-        let order: Vec<(u32, u64)> = done.iter().map(|m| (m.to.0, m.bytes)).collect();
-        assert_eq!(order, [(2, 50_000), (1, 100_000), (1, 10_000), (1, 100)], "{links:?}");
-        // All that there was to send, without a gap.
-        assert_eq!(ends(&done)[3], (1, 170.1), "{links:?}");
+    let mut fabric = plain(LinkDiscipline::MaxMin, &[[8, 80]; 4]);
+    // To the same node: a large one, a small one, a vote. To another: the same at once.
+    for (to, bytes) in [(1, 100_000), (1, 10_000), (1, 100), (2, 50_000)] {
+        send(&mut fabric, 0, 0, to, bytes);
     }
+    let done = run(&mut fabric, u64::MAX);
+    let order: Vec<(u32, u64)> = done.iter().map(|m| (m.to.0, m.bytes)).collect();
+    assert_eq!(order, [(2, 50_000), (1, 100_000), (1, 10_000), (1, 100)]);
+    // All that there was to send, without a gap.
+    assert_eq!(ends(&done)[3], (1, 170.1));
 }
 
 #[test]
@@ -143,33 +142,31 @@ fn only_streams_over_both_ends_feel_a_full_downlink_from_the_start() {
         (1..4).for_each(|from| send(&mut fabric, 0, from, 0, 100_000));
         run(&mut fabric, u64::MAX).iter().map(|m| m.delivered_ns / MS).collect::<Vec<_>>()
     };
-    assert_eq!(times(LinkDiscipline::FairShare), [110, 210, 310]);
+    assert_eq!(times(LinkDiscipline::Fifo), [110, 210, 310]);
     assert_eq!(times(LinkDiscipline::MaxMin), [310, 310, 310]);
 }
 
 #[test]
 fn rates_change_and_nodes_fail_under_streams() {
-    for links in [LinkDiscipline::FairShare, LinkDiscipline::MaxMin] {
-        let mut fabric = plain(links, &[[8, 80]; 4]);
-        (1..3).for_each(|to| send(&mut fabric, 0, 0, to, 100_000));
-        run(&mut fabric, 100);
-        // Half is out; the rest takes four times as long.
-        fabric.change_rates(100 * MS, Scope::Node(0), 250_000);
-        let done = run(&mut fabric, u64::MAX);
-        assert_eq!(ends(&done), [(1, 510.0), (2, 510.0)], "{links:?}");
-        assert_eq!(fabric.traffic(NodeId(0)).up_busy_ns / MS, 500);
+    let mut fabric = plain(LinkDiscipline::MaxMin, &[[8, 80]; 4]);
+    (1..3).for_each(|to| send(&mut fabric, 0, 0, to, 100_000));
+    run(&mut fabric, 100);
+    // Half is out; the rest takes four times as long.
+    fabric.change_rates(100 * MS, Scope::Node(0), 250_000);
+    let done = run(&mut fabric, u64::MAX);
+    assert_eq!(ends(&done), [(1, 510.0), (2, 510.0)]);
+    assert_eq!(fabric.traffic(NodeId(0)).up_busy_ns / MS, 500);
 
-        let mut fabric = plain(links, &[[8, 80]; 4]);
-        send(&mut fabric, 0, 0, 1, 100_000);
-        send(&mut fabric, 0, 3, 1, 200_000);
-        run(&mut fabric, 50);
-        fabric.fail(50 * MS, Scope::Node(0));
-        assert_eq!(fabric.lost_bytes()[MessageKind::Block as usize], 50_000, "{links:?}");
-        assert_eq!(fabric.traffic(NodeId(0)).up_busy_ns / MS, 50);
-        fabric.recover(60 * MS, Scope::Node(0));
-        send(&mut fabric, 60, 0, 2, 100_000);
-        assert_eq!(ends(&run(&mut fabric, u64::MAX)), [(2, 170.0), (1, 210.0)], "{links:?}");
-    }
+    let mut fabric = plain(LinkDiscipline::MaxMin, &[[8, 80]; 4]);
+    send(&mut fabric, 0, 0, 1, 100_000);
+    send(&mut fabric, 0, 3, 1, 200_000);
+    run(&mut fabric, 50);
+    fabric.fail(50 * MS, Scope::Node(0));
+    assert_eq!(fabric.lost_bytes()[MessageKind::Block as usize], 50_000);
+    assert_eq!(fabric.traffic(NodeId(0)).up_busy_ns / MS, 50);
+    fabric.recover(60 * MS, Scope::Node(0));
+    send(&mut fabric, 60, 0, 2, 100_000);
+    assert_eq!(ends(&run(&mut fabric, u64::MAX)), [(2, 170.0), (1, 210.0)]);
 }
 
 #[test]
@@ -185,37 +182,25 @@ fn what_waits_on_its_connection_keeps_its_size_when_rates_change() {
 
 #[test]
 fn messages_on_a_connection_go_through_the_same_windows() {
-    let windows = ConnectionsPlan { window_bytes: 25_000, ..ConnectionsPlan::default() };
-    for links in ALL {
-        let mut fabric = fabric(links, windows, &[[800, 800]; 2]);
-        (0..2).for_each(|_| send(&mut fabric, 0, 0, 1, 100_000));
-        send(&mut fabric, 0, 0, 1, 100);
-        let done = ends(&run(&mut fabric, u64::MAX));
-        let times: Vec<u64> = done.iter().map(|(_, ms)| ms.round() as u64).collect();
-        // Eight windows of a round trip each, and the latency; the small one does not overtake them.
-        assert_eq!(times, [90, 170, 170], "{links:?}");
-    }
+    let mut fabric = with_window(25_000, &[[800, 800]; 2]);
+    (0..2).for_each(|_| send(&mut fabric, 0, 0, 1, 100_000));
+    send(&mut fabric, 0, 0, 1, 100);
+    let done = ends(&run(&mut fabric, u64::MAX));
+    let times: Vec<u64> = done.iter().map(|(_, ms)| ms.round() as u64).collect();
+    // A window takes a round trip of 20 ms, but the pacer has sent a message's last one after 7 ms. The small message needs a ninth.
+    assert_eq!(times, [77, 157, 170]);
 }
 
 #[test]
-fn windows_slow_start_and_headers_take_their_time() {
-    let with = |connections, bytes| {
-        let mut fabric = fabric(LinkDiscipline::FairShare, connections, &[[800, 800]; 2]);
-        send(&mut fabric, 0, 0, 1, bytes);
-        let mut done = run(&mut fabric, 500);
-        send(&mut fabric, 500, 0, 1, bytes);
-        done.extend(run(&mut fabric, u64::MAX));
-        done.iter().map(|m| (m.delivered_ns - m.enqueued_ns) / MS).collect::<Vec<_>>()
-    };
-    let plain = ConnectionsPlan::default();
-    // 100 kB take 1 ms on the link and 10 ms of latency.
-    assert_eq!(with(plain, 100_000), [11, 11]);
-    // Four windows, each in a round trip of 20 ms.
-    let windows = ConnectionsPlan { window_bytes: 25_000, ..plain };
-    assert_eq!(with(windows, 100_000), [90, 90]);
-    // 14, 29, 58 kB: two round trips, the first time.
-    let slow = ConnectionsPlan { slow_start_ns: 1_000 * MS, ..plain };
-    assert_eq!(with(slow, 100_000), [50, 11]);
-    let lossy = ConnectionsPlan { loss_ppm: 200_000, ..plain };
-    assert_eq!(with(lossy, 100_000), [31, 31]);
+fn a_lost_packet_costs_a_round_trip() {
+    for links in ALL {
+        let delivered_ms = |loss_ppm| {
+            let mut fabric =
+                fabric(links, ConnectionsPlan { loss_ppm, ..ConnectionsPlan::default() }, &[[800, 800]; 2]);
+            send(&mut fabric, 0, 0, 1, 100_000);
+            run(&mut fabric, u64::MAX)[0].delivered_ns / MS
+        };
+        // 100 kB take 1 ms on the link and 10 ms of latency.
+        assert_eq!([0, 200_000].map(delivered_ms), [11, 31], "{links:?}");
+    }
 }

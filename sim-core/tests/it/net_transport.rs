@@ -135,20 +135,17 @@ fn preset(set: &[&str]) -> NetworkModel {
 }
 
 #[test]
-fn what_a_scenario_sets_itself_selects_the_model_of_a_preset() {
+fn a_scenario_changes_only_what_it_sets_of_a_presets_transport() {
     let model = |set: &[&str]| {
         let network = preset(set);
-        (network.transport.is_some(), network.connections.window_bytes, network.connections.loss_ppm)
+        (network.transport.is_some(), network.window_bytes(), network.connections.loss_ppm)
     };
-    assert_eq!(model(&[]), (true, 0, 0));
-    for set in ["links=Fifo", "links=FairShare", "connections.transport=None", "connections.slow_start=1 s"] {
-        assert_eq!(model(&[&format!("network.{set}")]), (false, 256_000, 1_000), "{set}");
+    assert_eq!(model(&[]), (true, None, 0));
+    for set in ["links=Fifo", "connections.transport=None", "connections=None"] {
+        assert_eq!(model(&[&format!("network.{set}")]), (false, None, 0), "{set}");
     }
-    assert_eq!(model(&["network.links=Fifo", "network.connections.window=None"]), (false, 0, 1_000));
-    assert_eq!(model(&["network.connections=None", "network.connections.headers=0.1"]), (false, 0, 0));
-    let window = "network.connections.window=64 kB";
-    assert_eq!(model(&[window]), (false, 64_000, 1_000));
-    assert_eq!(model(&[window, "network.connections.transport=Tcp"]), (true, 64_000, 0));
+    assert_eq!(model(&["network.connections=None", "network.connections.headers=0.1"]), (false, None, 0));
+    assert_eq!(model(&["network.connections.window=64 kB"]), (true, Some(64_000), 0));
 
     let transport = |set: &[&str]| preset(set).transport.unwrap();
     let losses =
@@ -165,18 +162,10 @@ fn what_a_scenario_sets_itself_selects_the_model_of_a_preset() {
 
 #[test]
 fn an_arm_that_leaves_the_validated_model_is_warned_about() {
-    for (change, warning) in [
-        (r#""network.connections.window": "1 GB""#, "selects the fixed window"),
-        (r#""network.connections.loss": 0.01"#, "up to 0.5 % loss"),
-    ] {
-        let scenario =
-            resolved(&format!(r#"(version: 1, compare: [("own", {{ {change} }})])"#), &[]).unwrap();
-        assert!(
-            scenario.warnings.iter().any(|given| given.message.contains(warning)),
-            "{change}: {:?}",
-            scenario.warnings
-        );
-    }
+    let text =
+        r#"(version: 2, base: "ideal-ethereum", compare: [("lossy", { "network.connections.loss": 0.01 })])"#;
+    let warnings = resolved(text, &[]).unwrap().warnings;
+    assert!(warnings.iter().any(|given| given.message.contains("up to 0.5 % loss")), "{warnings:?}");
 }
 
 #[test]
@@ -202,7 +191,7 @@ fn the_loss_of_a_class_slows_only_its_own_connections_and_counts_as_congestion_c
 #[test]
 fn erasure_coded_chunks_are_lost_at_the_rate_of_packets() {
     let text = r#"(version: 2, base: "broadcast", run: (blocks: 4, warm_up: 0), nodes: (count: 100),
-        network: (connections: (loss: 0.1), gossip: Coded(redundancy: 2)), consensus: Broadcast(payload: "200 kB", interval: "20 s"))"#;
+        network: (links: Fifo, connections: (loss: 0.1), gossip: Coded(redundancy: 2)), consensus: Broadcast(payload: "200 kB", interval: "20 s"))"#;
     let run = |set: &[&str]| {
         let scenario = resolved(text, set).unwrap();
         let mut simulation = Simulation::of(scenario.base).unwrap();
@@ -237,7 +226,6 @@ fn what_a_transport_cannot_work_with_is_refused() {
         (&[r#"network.connections.class_loss={"home-staker": 0.9}"#], "0.2"),
         (&[r#"network.connections.class_loss={"home-stakr": 0.1}"#], "home-staker"),
         (&["network.gossip=Chunks(push: 2, over: Flood)"], "over: Gossipsub"),
-        (&[r#"network.connections.slow_start="1 s""#], "its own slow start"),
         (&["network.connections.transport=None", r#"network.connections.buffer="1 s""#], "no effect"),
     ] {
         let error = model_of(set).unwrap_err().to_string();

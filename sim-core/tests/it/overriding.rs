@@ -164,7 +164,7 @@ fn the_deadlines_of_a_preset_follow_the_slot() {
 #[test]
 fn unsetting_a_key_that_is_not_set_changes_nothing() {
     for (base, keys) in [("rollups-2026", "seed: 1"), ("ideal-ethereum", "network: (connections: None)")] {
-        for key in ["window=None", "slow_start=None", "validation=None", "loss=None", "loss=0"] {
+        for key in ["window=None", "loss=None", "loss=0"] {
             assert!(
                 model(base, keys, &[&format!("network.connections.{key}")]) == model(base, keys, &[]),
                 "{base}: {key}"

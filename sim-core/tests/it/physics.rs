@@ -23,7 +23,7 @@ fn bound(text: &str) -> Physics {
 fn two(regions: &str, payload: &str) -> String {
     format!(
         "base: \"broadcast\", run: (blocks: 6, warm_up: 0), nodes: (count: 2, regions: {{ {regions} }}, hardware: {{ \"one\": \
-         (up: \"8 Mbit/s\", down: \"80 Mbit/s\", cores: 1) }}), network: (topology: FullMesh, forward: AfterHeaderCheck(check: \
+         (up: \"8 Mbit/s\", down: \"80 Mbit/s\", cores: 1) }}), network: (links: Fifo, topology: FullMesh, forward: AfterHeaderCheck(check: \
          \"0 ms\")), consensus: Broadcast(interval: \"10 s\", payload: \"{payload}\")"
     )
 }

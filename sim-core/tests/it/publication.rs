@@ -41,22 +41,19 @@ fn a_relay_publishes_after_the_signature_has_reached_it() {
 
 #[test]
 fn a_signature_does_not_wait_behind_blobs_on_their_way_to_the_relay() {
-    for links in ["Fifo", "FairShare", "MaxMin"] {
-        let record = run(&[
-            "nodes.count=4",
-            &format!("network.links={links}"),
-            "network.topology=FullMesh",
-            r#"network.connections.window="128 kB""#,
-            r#"chain.publication=(at: "1 s")"#,
-            r#"chain.builders=(share: 1, relay: (regions: ["ap-southeast-2"]), builder: (regions: ["ap-southeast-2"]))"#,
-            "chain.blobs=(others: 6)",
-            r#"chain.blob_pool=(private: 0, max_age: "700 ms")"#,
-        ]);
-        // Three blobs take three round trips of 250 ms. The signature needs half of one, and a sixteenth for its window.
-        let published =
-            measured(&record).into_iter().map(|(block, _)| block.published_ns - block.slot_start_ns);
-        assert_within(published.max().expect("a block") as f64 / 1e6, 1_130.0, 1_150.0);
-    }
+    let record = run(&[
+        "nodes.count=4",
+        "network.links=MaxMin",
+        "network.topology=FullMesh",
+        r#"network.connections.window="128 kB""#,
+        r#"chain.publication=(at: "1 s")"#,
+        r#"chain.builders=(share: 1, relay: (regions: ["ap-southeast-2"]), builder: (regions: ["ap-southeast-2"]))"#,
+        "chain.blobs=(others: 6)",
+        r#"chain.blob_pool=(private: 0, max_age: "700 ms")"#,
+    ]);
+    // Three blobs take three round trips of 250 ms. The signature needs half of one.
+    let published = measured(&record).into_iter().map(|(block, _)| block.published_ns - block.slot_start_ns);
+    assert_within(published.max().expect("a block") as f64 / 1e6, 1_115.0, 1_135.0);
 }
 
 #[test]

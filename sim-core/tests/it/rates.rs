@@ -13,7 +13,7 @@ use sim_report::metrics::{self, Missing, Value};
 /// One of two nodes sends 7.2 Mbit/s to the other, over a link of 8 Mbit/s.
 const SENDER: &str = r#"(version: 2, base: "broadcast",
     nodes: (count: 2, regions: { "eu-central-1": 1 }, stake: Given([1, 0]), hardware: { "line": (up: "8 Mbit/s", down: "8 Mbit/s", cores: 1) }),
-    network: (topology: FullMesh), consensus: Broadcast(payload: "90 kB", interval: "100 ms"),
+    network: (links: Fifo, topology: FullMesh), consensus: Broadcast(payload: "90 kB", interval: "100 ms"),
     metrics: [
         (name: "download", table: "nodes", statistic: Rate, value: "8 * received_block_bytes"),
         (name: "busy", table: "nodes", statistic: Rate, value: "uplink_busy_ns / 1e9", filter: "node == 0"),

@@ -127,7 +127,7 @@ const NETWORKS: [&str; 11] = [
      stake: Zipf(1)), network: (latency: \"aws-2026\", latency_scale: 0.5, jitter: LogNormal(p90: 1.2, floor: 0.8, cap: 5), \
      bandwidth: 2, topology: RandomRegular(degree: 6), gossip: Gossipsub(mesh: 8, mesh_low: 6, mesh_high: 12, lazy: 6, \
      heartbeat: \"700 ms\", history_gossip: 3, history_length: 6, idontwant: true, idontwant_threshold: \"1 KiB\", \
-     flood_publish: false), connections: (window: \"256 kB\", slow_start: \"1 s\", loss: 0.001, headers: 0.04, background: \
+     flood_publish: false), connections: (window: \"256 kB\", loss: 0.001, headers: 0.04, background: \
      \"1 Mbit/s\"), forward: AfterHeaderCheck(check: \"2 ms\"))",
     "nodes: (count: 100, regions: \"even\", hardware: \"attester\"), network: (latency: \"aws-2026\", topology: ErdosRenyi(mean_degree: 12.5), gossip: Flood, \
      forward: AfterExecution)",

@@ -16,7 +16,7 @@ fn scenario(seed: u64, first: &str, second: &str) -> String {
         r#"(version: 2, base: "broadcast", seed: {seed}, run: (blocks: 40, warm_up: 0),
         nodes: (count: 200, stake: Zipf(0.5), clients: {{ "geth": 3, "besu": 1 }},
           hardware: {{ "attester": 1, "home-staker": 1 }}),
-        network: (gossip: Direct), consensus: Broadcast(payload: "1 kB", interval: "1 s"),
+        network: (links: Fifo, gossip: Direct), consensus: Broadcast(payload: "1 kB", interval: "1 s"),
         interventions: [(at: "1 ms", change: {first}), (at: "20900 ms", change: {second})])"#
     )
 }
@@ -262,7 +262,7 @@ fn overloaded_nodes_stay_online_and_miss_their_votes() {
 
 #[test]
 fn latency_changes_for_messages_from_or_to_the_selected_nodes() {
-    let keys = r#"base: "broadcast", run: (blocks: 8, warm_up: 0), nodes: (count: 20), network: (gossip: Direct, jitter: Off),
+    let keys = r#"base: "broadcast", run: (blocks: 8, warm_up: 0), nodes: (count: 20), network: (links: Fifo, gossip: Direct, jitter: Off),
         consensus: Broadcast(payload: "1 kB", interval: "2 s")"#;
     let ([none, some, _], nodes) = for_none_some_and_all(keys, "Nodes(share: 0.5)", "Latency(3)");
     let mut ends = BTreeSet::new();

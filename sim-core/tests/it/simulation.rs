@@ -6,9 +6,9 @@ use common::{broadcast, chain, gossipsub, small_model};
 use sim_core::{Model, Monitor, Resources, RunRecord, SimTime, Simulation, run_models};
 use sim_engine::chain::transaction::TxId;
 use sim_model::gossip::params::{ForwardRule, GossipPlan, GossipsubPlan};
-use sim_model::net::connections::ConnectionsPlan;
+use sim_model::net::connections::{ConnectionsPlan, Stack};
 use sim_model::net::message::MessageKind;
-use sim_model::net::params::{HardwareClass, LinkDiscipline, TopologyPlan};
+use sim_model::net::params::{HardwareClass, LinkDiscipline, TopologyPlan, TransportPlan};
 use sim_model::records::record::{BlockRecord, NodeBlockRecord, Part};
 use sim_model::workload::params::{Delivery, WorkloadPlan};
 use sim_scenario::data;
@@ -71,17 +71,14 @@ fn varied() -> Vec<Model> {
         users.delivery = Delivery::Gossip;
     }
     let mut shared = small_model(50);
-    shared.network.links = LinkDiscipline::FairShare;
+    shared.network.links = LinkDiscipline::MaxMin;
     shared.network.bandwidth_scale_ppm = 300_000;
     let mut both_ends = forking();
     both_ends.network.links = LinkDiscipline::MaxMin;
-    both_ends.network.connections = ConnectionsPlan {
-        window_bytes: 64_000,
-        slow_start_ns: 1_000_000_000,
-        loss_ppm: 5_000,
-        headers_ppm: 40_000,
-        background_bps: 200_000,
-    };
+    both_ends.network.connections =
+        ConnectionsPlan { loss_ppm: 5_000, headers_ppm: 40_000, background_bps: 200_000 };
+    both_ends.network.transport =
+        Some(TransportPlan { window_bytes: 64_000, ..TransportPlan::new(Stack::Tcp, 100_000_000) });
     let connections = both_ends.network.connections;
     let mut held_up = small_model(40);
     held_up.network.connections = connections;
@@ -217,7 +214,7 @@ fn no_node_hears_earlier_for_its_number() {
     model.network.latency = data::latency_table("uniform-50ms").unwrap();
     model.nodes.region_weights = vec![(0, 1)];
     model.run.blocks = 30;
-    for links in [LinkDiscipline::Fifo, LinkDiscipline::FairShare] {
+    for links in [LinkDiscipline::Fifo, LinkDiscipline::MaxMin] {
         model.network.links = links;
         let record = run(model.clone());
         let mean = |nodes: std::ops::Range<u32>| {

@@ -12,7 +12,7 @@ use std::num::NonZeroUsize;
 const LINE: &str = r#"(version: 2, base: "broadcast", run: (blocks: 8, warm_up: 0),
     nodes: (count: 2, regions: { "eu-central-1": 1 }, stake: ByHardware({ "sender": 1, "receiver": 0 }), hardware: {
         "sender": (share: 1, up: "8 Mbit/s", down: "8 Mbit/s", cores: 1), "receiver": (share: 1, up: "8 Mbit/s", down: "8 Mbit/s", cores: 1) }),
-    network: (topology: FullMesh), consensus: Broadcast(payload: "900 kB", interval: "1 s"))"#;
+    network: (links: Fifo, topology: FullMesh), consensus: Broadcast(payload: "900 kB", interval: "1 s"))"#;
 
 fn drifts(text: &str, set: &[&str]) -> bool {
     summary_of(text, set).warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift)

@@ -13,7 +13,7 @@ use sim_report::metrics;
 use std::fs;
 
 const SCENARIO: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 30), \
-                        network: (topology: RandomRegular(degree: 4)))";
+                        network: (links: Fifo, topology: RandomRegular(degree: 4)))";
 const METRIC: &str = "arrived_p95_ms";
 
 fn load(rest: &str) -> Sweep {

@@ -12,7 +12,7 @@ fn with_delays<T>([there_ms, back_ms]: [u32; 2], with: impl FnOnce(&str) -> T) -
     let [delays, nodes] = [delays, nodes].map(|path| path.display().to_string());
     with(&format!(
         r#"(version: 2, base: "broadcast", run: (blocks: 2, warm_up: 1), nodes: (from: {nodes:?}),
-        network: (latency: OneWay({delays:?}), jitter: Off, topology: FullMesh, gossip: Flood),
+        network: (links: Fifo, latency: OneWay({delays:?}), jitter: Off, topology: FullMesh, gossip: Flood),
         consensus: Broadcast(payload: "1 MB", interval: "30 s"))"#
     ))
 }
@@ -23,16 +23,10 @@ fn arrived_ms(delays_ms: [u32; 2], set: &[&str]) -> f64 {
 
 #[test]
 fn a_window_waits_for_the_way_there_and_the_way_back() {
-    for links in ["network.links=Fifo", "network.links=MaxMin"] {
-        let set = [links, "network.bandwidth=100x", "network.connections.window=100 kB"];
-        // Ten windows take 200 ms each.
-        for there_ms in [20, 100, 180] {
-            assert_within(
-                arrived_ms([there_ms, 200 - there_ms], &set) - f64::from(there_ms),
-                1_995.0,
-                2_015.0,
-            );
-        }
+    let set = ["network.links=MaxMin", "network.bandwidth=100x", "network.connections.window=100 kB"];
+    // Nine windows take 200 ms each. Of the tenth, ten packets leave at once and the rest at 125 kB per round trip, in 137 ms.
+    for there_ms in [20, 100, 180] {
+        assert_within(arrived_ms([there_ms, 200 - there_ms], &set) - f64::from(there_ms), 1_932.0, 1_952.0);
     }
 }
 

@@ -172,8 +172,8 @@ fn never_beaten(effort: Effort) -> Result<Finding> {
     let mut points = Vec::new();
     for seed in 1..=networks {
         let mut model = random_study(seed)?.model()?;
-        let links = [LinkDiscipline::Fifo, LinkDiscipline::FairShare, LinkDiscipline::MaxMin];
-        model.network.links = links[(seed % 3) as usize];
+        let links = [LinkDiscipline::Fifo, LinkDiscipline::MaxMin];
+        model.network.links = links[(seed % 2) as usize];
         let run_margins = margins(&nets::run(model)?)?;
         for bound in 0..6 {
             least[bound] = least[bound].min(run_margins.least[bound]);

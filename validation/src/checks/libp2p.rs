@@ -143,7 +143,7 @@ fn segments(effort: Effort) -> Result<Finding> {
             study.gossip = gossip;
             let mut models = vec![("", Wires::emulated("QuicGo")?)];
             if name == "whole" && kibibytes == 2_048 {
-                let plain = ["transport=None", "window=None", "loss=None", "background=None", "host=None"];
+                let plain = ["transport=None", "background=None", "host=None"];
                 models.push((", links shared equally", Wires::mainnet(&plain)?));
             }
             for (model, wires) in models {

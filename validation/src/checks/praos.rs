@@ -9,7 +9,8 @@ use crate::nets::{Study, arrivals, machine, run};
 use anyhow::{Context, Result};
 use sim_model::gossip::params::{AnnouncePlan, ForwardRule, GossipPlan, Unasked};
 use sim_model::model::run::PlacedPlan;
-use sim_model::net::params::{LatencyTable, Region, TopologyPlan};
+use sim_model::net::connections::Stack;
+use sim_model::net::params::{LatencyTable, LinkDiscipline, Region, TopologyPlan, TransportPlan};
 use std::collections::BTreeSet;
 
 /// How long blocks take to reach the cluster's nodes.
@@ -81,8 +82,10 @@ fn cluster(effort: Effort) -> Result<Finding> {
         others: Vec::new(),
     });
     model.network.forward = ForwardRule::AfterHeaderCheck { check_ns: CHECKING_NS };
-    // Between two blocks every connection is idle for longer than it keeps its window (RFC 5681).
-    model.network.connections.slow_start_ns = 1_000_000_000;
+    // Between two blocks every connection is idle for longer than TCP keeps its window, and so it is before the first.
+    model.network.links = LinkDiscipline::MaxMin;
+    model.network.transport =
+        Some(TransportPlan { is_cold: true, ..TransportPlan::new(Stack::Tcp, 100_000_000) });
     let record = run(model)?;
     let mut finding = Finding::default();
     for (share, seconds) in [(50, 0.684), (80, 1.048), (90, 1.067), (96, 1.084)] {

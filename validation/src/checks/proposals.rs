@@ -11,7 +11,8 @@ use sim_core::RunRecord;
 use sim_core::extension::ExtensionPlan;
 use sim_model::gossip::params::GossipPlan;
 use sim_model::model::run::StakePlan;
-use sim_model::net::params::LinkDiscipline;
+use sim_model::net::connections::Stack;
+use sim_model::net::params::{LinkDiscipline, TransportPlan};
 
 /// Each proposal against gossipsub v1.2 on the same network.
 pub const GAINS: Check = Check {
@@ -101,8 +102,10 @@ fn coding(effort: Effort) -> Result<Vec<Row>> {
         let mut study = study(nodes, 70, 1_000_000, messages, vec![(machine(ENDLESS_BPS, ENDLESS_BPS), 1)]);
         (study.gossip, study.latency_scale_ppm) = (gossip, 700_000);
         let mut model = study.model()?;
-        // Every connection has 20 MB/s of its own, at a round trip of 140 ms.
-        (model.network.links, model.network.connections.window_bytes) = (LinkDiscipline::MaxMin, 2_800_000);
+        // Every connection has 20 MB/s of its own: it paces 1.25 of these windows in a round trip of 140 ms.
+        let (window_bytes, quic) = (2_240_000, TransportPlan::new(Stack::Quic, 100_000_000));
+        model.network.links = LinkDiscipline::MaxMin;
+        model.network.transport = Some(TransportPlan { window_bytes, warm_bytes: window_bytes, ..quic });
         Ok::<_, anyhow::Error>(simulated_ms(&run(model)?)?[1])
     };
     let gossipsub_ms = ideal(mainnet_gossip())?;

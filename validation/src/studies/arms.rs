@@ -189,7 +189,7 @@ impl Arms {
         let base = &scenario.base;
         let mut varied =
             vec![("three times the nodes".to_owned(), format!("nodes.count={}", 3 * base.nodes.count))];
-        if base.network.connections.window_bytes > 0 {
+        if base.network.window_bytes().is_some() {
             varied.push(("no connection window".to_owned(), "network.connections.window=None".to_owned()));
         }
         let changed = |(name, change): &(String, String)| {

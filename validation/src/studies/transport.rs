@@ -9,8 +9,6 @@ use std::fs;
 
 /// The largest errors of the median and the p95 that count as agreement.
 const BANDS: [f64; 2] = [0.2, 0.35];
-/// The simpler model, for comparison.
-const FIXED_WINDOW: [&str; 3] = ["transport=None", "buffer=None", r#"window="256 kB""#];
 
 /// Every case has a seed, and so a graph, of its own.
 fn grid() -> Vec<Case> {
@@ -128,35 +126,26 @@ impl Study for Transport {
     }
 
     fn run(&self, lab: &Lab) -> Result<Results> {
-        // By model, and by first or second graph.
-        let (mut rows, mut all) = (Vec::new(), [const { [Vec::new(), Vec::new()] }; 2]);
+        // By first or second graph.
+        let (mut rows, mut all) = (Vec::new(), [Vec::new(), Vec::new()]);
         for first in grid() {
             let mut row = vec![name(&first)];
             for (graph, case) in [first, held_out(first)].into_iter().enumerate() {
-                let (record, fixed) = (simulate(&case.model(&[])?)?, simulate(&case.model(&FIXED_WINDOW)?)?);
+                let record = simulate(&case.model(&[])?)?;
                 let (network, load) = case.packets(&record)?;
                 let reference = stored_ms(lab, &network, &load, case.seed)?;
-                let [modelled, fixed] =
-                    [ratios(simulated_ms(&record)?, reference), ratios(simulated_ms(&fixed)?, reference)];
-                row.extend([
-                    format!("{:.0} / {:.0}", reference[0], reference[1]),
-                    written(&modelled),
-                    written(&fixed),
-                ]);
-                all[0][graph].push(modelled);
-                all[1][graph].push(fixed);
+                let modelled = ratios(simulated_ms(&record)?, reference);
+                row.extend([format!("{:.0} / {:.0}", reference[0], reference[1]), written(&modelled)]);
+                all[graph].push(modelled);
             }
             rows.push(row);
         }
-        let summary =
-            ["`transport: Quic`", "`window: \"256 kB\"`"].into_iter().zip(&all).map(|(model, graphs)| {
-                let cells = graphs.iter().flat_map(|all| {
-                    let worst = all.iter().flatten().map(|ratio| ratio.max(1.0 / ratio)).fold(1.0, f64::max);
-                    let within = all.iter().filter(|ratios| agrees(ratios)).count();
-                    [format!("{within} of {}", all.len()), format!("{worst:.2}")]
-                });
-                std::iter::once(model.to_owned()).chain(cells).collect()
-            });
+        let cells = all.iter().flat_map(|of_graph| {
+            let worst = of_graph.iter().flatten().map(|ratio| ratio.max(1.0 / ratio)).fold(1.0, f64::max);
+            let within = of_graph.iter().filter(|ratios| agrees(ratios)).count();
+            [format!("{within} of {}", of_graph.len()), format!("{worst:.2}")]
+        });
+        let summary = [std::iter::once("`transport: Quic`".to_owned()).chain(cells).collect()];
         let totals = [
             "model",
             "first graphs: within both bands",
@@ -164,15 +153,8 @@ impl Study for Transport {
             "second graphs: within both bands",
             "largest error",
         ];
-        let columns = [
-            "case",
-            "first graph: reference, ms",
-            "`Quic`",
-            "fixed window",
-            "second graph: reference, ms",
-            "`Quic`",
-            "fixed window",
-        ];
+        let columns =
+            ["case", "first graph: reference, ms", "`Quic`", "second graph: reference, ms", "`Quic`"];
         let parts = [
             ("summary", table(&totals, summary)),
             ("grid", table(&columns, rows)),

@@ -75,7 +75,7 @@ pub const DIMENSIONS: &[Dimension] = &[
             "push and pull",
         ],
     ),
-    of("network.links", &["fifo", "fair share", "max-min"]),
+    of("network.links", &["fifo", "max-min"]),
     of("", &["windows and loss"]),
     of("execution.pipeline", &["before voting", "after voting", "deferred"]),
     of("workload", &["empty", "full blocks", "users to leaders", "users by gossip", "opaque", "hot account"]),

@@ -279,10 +279,12 @@ impl Writer<'_> {
         self.set_if("columns", "network.protocols", "(Block: Columns(columns: 4, custody: 2, over: Flood))");
         // The degrees of the presets exceed these networks.
         self.set("network.topology", if case.has("flood") { "RandomRegular(degree: 4)" } else { "FullMesh" });
-        for (feature, links) in [("fifo", "Fifo"), ("fair share", "FairShare"), ("max-min", "MaxMin")] {
+        for (feature, links) in [("fifo", "Fifo"), ("max-min", "MaxMin")] {
             self.set_if(feature, "network.links", links);
         }
-        self.set_if("windows and loss", "network.connections.window", r#""64 kB""#);
+        if !case.has("fifo") {
+            self.set_if("windows and loss", "network.connections.window", r#""64 kB""#);
+        }
         self.set_if("windows and loss", "network.connections.loss", 0.001);
         for (feature, transport) in [("quic", "Quic"), ("quic-go", "QuicGo"), ("tcp", "Tcp")] {
             self.set_if(feature, "network.connections.transport", transport);
@@ -297,7 +299,6 @@ impl Writer<'_> {
             "network.connections.clients",
             r#"{ "go-libp2p": 1, "rust-libp2p": 1, "lighthouse": 1 }"#,
         );
-        self.set_if("clients", "network.connections.validation", r#""50 ms""#);
         self.set_if("redundant counted", "network.redundant", "Counted");
         self.set_if("sharing tolerance", "network.sharing_tolerance", "0.1");
     }

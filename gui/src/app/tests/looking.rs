@@ -172,7 +172,7 @@ fn a_node_is_found_in_the_tree_and_in_the_network() {
 
 #[test]
 fn a_block_in_parts_shows_how_much_of_it_is_there_and_who_sent_it() {
-    let text = "(version: 2, base: \"broadcast\", run: (blocks: 20, warm_up: 0), nodes: (count: 60), network: (gossip: \
+    let text = "(version: 2, base: \"broadcast\", run: (blocks: 20, warm_up: 0), nodes: (count: 60), network: (links: Fifo, gossip: \
                 Chunks(chunks: 16)), consensus: Broadcast(payload: \"4 MB\", interval: \"20 s\"))";
     let mut window = window("parts.ron", text);
     paused(&mut window);

@@ -15,7 +15,7 @@ use std::sync::Once;
 fn text(consensus: &str, rest: &str) -> String {
     format!(
         r#"(version: 2, host: None, base: "hotstuff", run: (blocks: 20, warm_up: 2), nodes: (count: 16, regions: "even"), chain: (slot: "10 ms"),
-        network: (latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Direct), workload: Empty,
+        network: (connections: (), latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Direct), workload: Empty,
         consensus: {consensus}, {rest})"#
     )
 }

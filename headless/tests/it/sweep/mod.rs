@@ -16,7 +16,7 @@ struct Bench {
 }
 
 const SCENARIO: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 30), \
-                        network: (topology: RandomRegular(degree: 4), jitter: Measured))";
+                        network: (links: Fifo, topology: RandomRegular(degree: 4), jitter: Measured))";
 const SWEEP: &str = "(
   version: 1, scenario: \"base.ron\", seed: 5,
   axes: [

@@ -1,30 +1,23 @@
 //! The effects of a connection on a message beyond the link's rate and the path's latency.
 //!
-//! **Captures.** A window: a connection carries at most one window per round trip, whatever its links. Slow start after idle time: the
-//! first window is ten packets and doubles every round trip. Loss: a message that loses a packet is complete a round trip later (two
-//! for a message of up to three packets, whose loss no later packet reveals), and later messages on the connection wait for it.
-//! Headers: bytes on the link beyond the messages. Background: traffic that is not simulated takes its mean rate from every link.
+//! **Captures.** Loss: a message that loses a packet is complete a round trip later (two for a message of up to three packets, whose
+//! loss no later packet reveals), and later messages on the connection wait for it. Headers: bytes on the link beyond the messages.
+//! Background: traffic that is not simulated takes its mean rate from every link.
 //!
-//! **Leaves out.** Congestion control after a loss; acknowledgements; handshakes; loss that comes from full queues. That
-//! a message smaller than the window can leave at once: as in other models of flows, it is held to the same rate, which
-//! lies between that and the slow start that a connection without large messages goes through.
+//! **Leaves out.** Acknowledgements and handshakes. Windows and loss from full buffers belong to [`super::transport`].
 //!
-//! **Parameters.** [`ConnectionsPlan`]. **Source.** RFC 6928 (initial window), RFC 5681 (slow start), RFC 8985 (tail loss
-//! probe after two round trips).
+//! **Parameters.** [`ConnectionsPlan`]. **Source.** RFC 8985 (tail loss probe after two round trips).
 //!
-//! **Checked against.** Rounds counted by hand (below); the effect of each on measured networks: `docs/validation.md`.
+//! **Checked against.** Probabilities in closed form (below); the effect of each on measured networks: `docs/validation.md`.
 
 use crate::kernel::prefetch::{PrefetchPass, prefetch, prefetch_all};
 use sim_model::kernel::math;
-use sim_model::kernel::sorted::SortedMap;
-use sim_model::net::connections::{ConnectionsPlan, FIRST_WINDOW, PACKET_BYTES, repair_ns};
+use sim_model::net::connections::{ConnectionsPlan, PACKET_BYTES, repair_ns};
 use sim_model::net::params::TransportPlan;
 
 #[derive(Clone, Copy)]
 struct Held {
     to: u32,
-    /// The windows are in use until then, ns.
-    windows_ns: u64,
     /// The last message leaves then, ns.
     until_ns: u64,
 }
@@ -38,14 +31,12 @@ pub(super) struct ConnectionStates {
     link_loss_ppm: Vec<u32>,
     /// By sender: connections that delay messages more than the link does.
     held: Vec<Vec<Held>>,
-    /// The last large message, by sender and receiver, ns.
-    used: SortedMap<(u32, u32), u64>,
 }
 
 impl ConnectionStates {
     pub(super) fn new(plan: ConnectionsPlan, nodes: usize) -> Self {
         let held = vec![Vec::new(); nodes];
-        Self { plan, transport: None, link_loss_ppm: Vec::new(), held, used: SortedMap::new() }
+        Self { plan, transport: None, link_loss_ppm: Vec::new(), held }
     }
 
     /// The access links of the `selected` nodes lose packets.
@@ -85,51 +76,27 @@ impl ConnectionStates {
         self.plan.loss_ppm + of_link(from) + of_link(to)
     }
 
-    /// Whether a message that begins now starts slowly; notes that the connection is used.
-    #[inline]
-    pub(super) fn starts_slowly(&mut self, from: u32, to: u32, bytes: u64, now_ns: u64) -> bool {
-        if self.plan.slow_start_ns == 0 || bytes <= FIRST_WINDOW * PACKET_BYTES {
-            return false;
-        }
-        let before = self.used.insert((from, to), now_ns);
-        before.is_none_or(|before| now_ns - before.min(now_ns) > self.plan.slow_start_ns)
-    }
-
-    /// Until when earlier messages use up a connection's windows, ns.
-    pub(super) fn windows_free_ns(&self, from: u32, to: u32) -> u64 {
-        self.held[from as usize].iter().find(|held| held.to == to).map_or(0, |held| held.windows_ns)
-    }
-
     /// Forgets the messages that a sender's connections hold back: they are lost, or about to be scheduled again.
     pub(super) fn release(&mut self, sender: usize) {
         self.held[sender].clear();
     }
 
-    /// When the last bit actually leaves, ns, if the link alone would finish at `finish_ns`, windows take `least_ns` and loss adds
-    /// `lost_ns`. `start_ns` is no later than the present.
+    /// When the last bit actually leaves, ns, if the link alone would finish at `finish_ns` and loss adds `lost_ns`. `start_ns` is no
+    /// later than the present.
     #[inline]
-    pub(super) fn leave(
-        &mut self,
-        from: u32,
-        to: u32,
-        [start_ns, finish_ns]: [u64; 2],
-        [least_ns, lost_ns]: [u64; 2],
-    ) -> u64 {
+    pub(super) fn leave(&mut self, from: u32, to: u32, [start_ns, finish_ns]: [u64; 2], lost_ns: u64) -> u64 {
         let held = &mut self.held[from as usize];
-        let windows_ns = start_ns.saturating_add(least_ns);
-        if lost_ns == 0 && held.is_empty() && windows_ns <= finish_ns {
+        if lost_ns == 0 && held.is_empty() {
             return finish_ns;
         }
         held.retain(|connection| connection.until_ns >= start_ns);
+        let until_ns = finish_ns.saturating_add(lost_ns);
         if let Some(connection) = held.iter_mut().find(|connection| connection.to == to) {
-            connection.windows_ns = connection.windows_ns.max(start_ns).saturating_add(least_ns);
-            let ready_ns = finish_ns.max(connection.windows_ns).saturating_add(lost_ns);
-            connection.until_ns = ready_ns.max(connection.until_ns.saturating_add(1));
+            connection.until_ns = until_ns.max(connection.until_ns.saturating_add(1));
             return connection.until_ns;
         }
-        let until_ns = finish_ns.max(windows_ns).saturating_add(lost_ns);
         if until_ns > finish_ns {
-            held.push(Held { to, windows_ns, until_ns });
+            held.push(Held { to, until_ns });
         }
         until_ns
     }
@@ -139,22 +106,6 @@ impl ConnectionStates {
 mod tests {
     use super::*;
     use sim_model::net::connections::{ConnectionsPlan, PACKET_BYTES};
-
-    #[test]
-    fn a_window_goes_in_a_round_trip_and_slow_start_doubles_it() {
-        let plan = ConnectionsPlan { window_bytes: 256_000, ..ConnectionsPlan::default() };
-        let least = |bytes: u64, is_slow| plan.least_ns(bytes, 1_000, is_slow);
-        assert_eq!(
-            [PACKET_BYTES, 64_000, 256_000, 1_024_000].map(|b| least(b, false)),
-            [0, 250, 1_000, 4_000]
-        );
-        // 14,480, 43,440, 101,360 bytes in all after one, two, three windows.
-        let endless = ConnectionsPlan::default();
-        let rounds = |bytes: u64| endless.least_ns(bytes, 1, true);
-        assert_eq!([1, 14_480, 14_481, 43_440, 43_441, 101_360, 101_361].map(rounds), [0, 0, 1, 1, 2, 2, 3]);
-        assert_eq!(endless.least_ns(100_000, 1_000, false), 0);
-        assert_eq!(least(2_560_000, true), 10_000);
-    }
 
     #[test]
     fn large_messages_lose_packets_more_often_and_recover_sooner() {
@@ -173,30 +124,11 @@ mod tests {
     #[test]
     fn what_follows_a_loss_on_its_connection_waits_for_it() {
         let mut connections = ConnectionStates::new(ConnectionsPlan::default(), 2);
-        assert_eq!(connections.leave(1, 2, [0, 100], [0, 50]), 150);
-        assert_eq!(connections.leave(1, 3, [0, 110], [0, 0]), 110);
-        assert_eq!(connections.leave(1, 2, [0, 120], [0, 0]), 151);
-        assert_eq!(connections.leave(1, 2, [0, 130], [0, 0]), 152);
-        assert_eq!(connections.leave(1, 2, [160, 200], [0, 0]), 200);
+        assert_eq!(connections.leave(1, 2, [0, 100], 50), 150);
+        assert_eq!(connections.leave(1, 3, [0, 110], 0), 110);
+        assert_eq!(connections.leave(1, 2, [0, 120], 0), 151);
+        assert_eq!(connections.leave(1, 2, [0, 130], 0), 152);
+        assert_eq!(connections.leave(1, 2, [160, 200], 0), 200);
         assert!(connections.held[1].is_empty());
-    }
-
-    #[test]
-    fn messages_on_a_connection_share_its_windows() {
-        let mut connections = ConnectionStates::new(ConnectionsPlan::default(), 2);
-        // Each needs 1,000 for its windows and 10 on the link.
-        assert_eq!(connections.leave(1, 2, [0, 10], [1_000, 0]), 1_000);
-        assert_eq!(connections.leave(1, 2, [10, 20], [1_000, 0]), 2_000);
-        assert_eq!(connections.leave(1, 3, [20, 30], [1_000, 0]), 1_020);
-        // A packet on the same connection does not overtake them.
-        assert_eq!(connections.leave(1, 2, [30, 31], [0, 0]), 2_001);
-    }
-
-    #[test]
-    fn a_connection_starts_slowly_when_it_was_idle() {
-        let mut connections =
-            ConnectionStates::new(ConnectionsPlan { slow_start_ns: 1_000, ..Default::default() }, 2);
-        let mut slow = |bytes, now| connections.starts_slowly(0, 1, bytes, now);
-        assert!(!slow(1_000, 0) && slow(100_000, 10) && !slow(100_000, 900) && slow(100_000, 2_000));
     }
 }

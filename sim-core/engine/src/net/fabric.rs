@@ -4,12 +4,11 @@
 //! a stream over both at once: its last bit arrives one latency after the slower of the two has carried it, so that
 //! equal links count once. The discipline decides how a link is shared meanwhile:
 //! * [`LinkDiscipline::Fifo`]: one message after another at the full rate;
-//! * [`LinkDiscipline::FairShare`]: all busy connections share the uplink equally ([`fair_share`]);
 //! * [`LinkDiscipline::MaxMin`]: streams share the links at both ends ([`max_min`]);
 //! * `MaxMin` with a [`TransportPlan`]: the same under congestion control ([`super::transport`]).
 //!
-//! Under all but the first, messages of a packet or less pass between the packets of streams. What a connection adds to the
-//! links (windows, slow start, loss, headers): [`super::connections`]. Messages on a connection stay in order. Bytes
+//! Under `MaxMin`, messages of a packet or less pass between the packets of streams. What a connection adds to the
+//! links (loss, headers): [`super::connections`]. Messages on a connection stay in order. Bytes
 //! are conserved and accounted by kind.
 //!
 //! **Leaves out.** Packets; cross traffic other than the simulation's own; congestion inside the network.
@@ -26,7 +25,6 @@
 mod backlog;
 mod changes;
 mod confined;
-mod fair_share;
 mod history;
 mod inboxes;
 mod look_ahead;
@@ -69,7 +67,6 @@ use super::subnets::Subnets;
 use super::{LatencyModel, Topology};
 use crate::kernel::event::{Event, EventKind, Moment};
 use crate::kernel::prefetch::{PrefetchPass, prefetch};
-use fair_share::FairShare;
 use max_min::MaxMin;
 use sim_model::kernel::digest::NodeDigest;
 use sim_model::kernel::ids::{ItemId, NodeId};
@@ -160,7 +157,7 @@ pub struct Fabric {
     seed: u64,
     node_count: u32,
     /// Outgoing streams, if they share links.
-    sharing: Option<Sharing>,
+    sharing: Option<Box<MaxMin>>,
     /// What connections add, if anything.
     connections: Option<Box<ConnectionStates>>,
     /// The links before background traffic takes its part, if there is any.
@@ -184,10 +181,6 @@ pub struct Fabric {
     subnets: Option<Arc<Subnets>>,
     /// Control messages' times on the links of each link class, ns.
     control_ns: Vec<[u64; 2]>,
-    /// Scratch: what has just left a node.
-    ended: Vec<(outgoing::Outgoing, u64)>,
-    /// Scratch: to whom it goes.
-    targets: Vec<u32>,
     /// What interventions have done so far; absent until the first.
     changes: Option<Box<changes::NetworkChanges>>,
     /// By node: its earlier rates, oldest first, while transfers from that time are in flight.
@@ -211,13 +204,6 @@ pub struct Fabric {
 }
 
 type DelaysByEnds = SortedMap<(u32, u32), [u64; 2]>;
-
-/// Streams that share links.
-#[derive(Clone)]
-enum Sharing {
-    Uplinks(Box<FairShare>),
-    Ends(Box<MaxMin>),
-}
 
 /// A list of items named by a control message, with the generation of each slot.
 #[derive(Clone, Default)]
@@ -268,8 +254,6 @@ impl Fabric {
             mute: Vec::new(),
             expired: 0,
             subnets: None,
-            ended: Vec::new(),
-            targets: Vec::new(),
             changes: None,
             history: SortedMap::new(),
             parts: parts::ChunkedItems::default(),
@@ -366,7 +350,7 @@ impl Fabric {
 
     /// Under `MaxMin`, a link is shared again only when its load is this far from its rate.
     pub(crate) fn with_sharing_tolerance(mut self, ppm: u64) -> Self {
-        if let Some(Sharing::Ends(links)) = &mut self.sharing {
+        if let Some(links) = &mut self.sharing {
             links.load_tolerance = ppm as f64 / 1e6;
         }
         self
@@ -395,15 +379,14 @@ impl Fabric {
         self.connections = (!connections.is_plain() || self.held_back.is_some()).then(|| Box::new(all));
         self.sharing = match links {
             LinkDiscipline::Fifo => None,
-            LinkDiscipline::FairShare => Some(Sharing::Uplinks(Box::new(FairShare::new(self.nodes.len())))),
-            _ => {
+            LinkDiscipline::MaxMin => {
                 // Streams affect each other across the whole network at once: there is no lookahead.
                 self.scheduler = Scheduler::new(self.node_count, 1, self.latency.least_ns());
                 let rates = self.nodes.iter().map(|node| self.rates[node.class as usize]);
                 let rates = rates.map(|link| [link.up_bps, link.down_bps]);
                 let windows =
                     |transport| windows::ConnectionWindows::new(transport, self.seed, self.nodes.len());
-                Some(Sharing::Ends(Box::new(MaxMin::new(rates).with_windows(transport.map(windows)))))
+                Some(Box::new(MaxMin::new(rates).with_windows(transport.map(windows))))
             }
         };
         self
@@ -412,16 +395,6 @@ impl Fabric {
     /// The networking stack, where connections have congestion control.
     pub(crate) fn transport(&self) -> Option<&TransportPlan> {
         self.connections.as_ref()?.transport.as_ref()
-    }
-
-    /// The time for validating a block that grows with its size, ns. Other items take none.
-    pub(crate) fn validation_ns(&self, slot: ItemHandle) -> u64 {
-        let (item, per_mb_ns) =
-            (self.item(slot), self.transport().map_or(0, |transport| transport.validation_ns_per_mb));
-        if per_mb_ns == 0 || item.kind != MessageKind::Block {
-            return 0;
-        }
-        (u128::from(item.bytes) * u128::from(per_mb_ns) / 1_000_000) as u64
     }
 
     /// Copies that are sent at the same time share the uplink: a protocol gains nothing from holding them back.
@@ -601,13 +574,11 @@ impl Fabric {
     #[inline]
     pub fn uplink_free(&self, node: NodeId) -> SimTime {
         let free_ns = self.nodes[node.index()].up_free_ns;
-        SimTime(match &self.sharing {
-            None => free_ns,
-            Some(Sharing::Uplinks(uplinks)) => free_ns.max(uplinks.free_ns(node.index())),
-            Some(Sharing::Ends(ends)) => {
-                free_ns.max(ends.free_ns(node.index(), self.scheduler.last_popped().0))
-            }
-        })
+        let streams_ns = self
+            .sharing
+            .as_ref()
+            .map_or(0, |links| links.free_ns(node.index(), self.scheduler.last_popped().0));
+        SimTime(free_ns.max(streams_ns))
     }
 
     /// When the node's downlink will be free of what has arrived.
@@ -693,19 +664,12 @@ impl Fabric {
     #[inline(always)]
     pub fn next_event(&mut self, limit: SimTime) -> Option<Event> {
         let nodes = &self.nodes;
-        let uplinks = match &self.sharing {
-            Some(Sharing::Uplinks(uplinks)) => Some(uplinks),
-            _ => None,
-        };
         let items = &self.items;
         self.scheduler.pop_hinting(limit, |event| {
             let node = event.destination().index();
             prefetch(nodes, node);
             if event.payload >= INLINE_SLOTS && event.aux() < wire::DIRECT {
                 items.prefetch_seen(node);
-            }
-            if let Some(uplinks) = uplinks.filter(|_| event.class() == class::STREAM) {
-                uplinks.prefetch(node);
             }
         })
     }
@@ -731,7 +695,7 @@ impl Fabric {
 
     /// Whether [`Fabric::step_ahead`] pays, in place of [`Fabric::look_ahead`].
     pub(crate) fn wants_steps(&self) -> bool {
-        matches!(self.sharing, Some(Sharing::Ends(_))) && self.node_count >= STEPPED_NODES_MIN
+        self.sharing.is_some() && self.node_count >= STEPPED_NODES_MIN
     }
 
     /// Takes all steps for the next batch of events, if one is due. `expect` does so for the dissemination protocol, and is told
@@ -779,11 +743,7 @@ impl Fabric {
             + self.scheduler.heap_bytes()
             + self.parts.heap_bytes()
             + self.inboxes.as_ref().map_or(0, |inboxes| inboxes.heap_bytes())
-            + match &self.sharing {
-                None => 0,
-                Some(Sharing::Uplinks(uplinks)) => uplinks.heap_bytes(),
-                Some(Sharing::Ends(ends)) => ends.heap_bytes(),
-            }
+            + self.sharing.as_ref().map_or(0, |links| links.heap_bytes())
     }
 }
 

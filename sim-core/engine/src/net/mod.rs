@@ -13,7 +13,7 @@
 //! | `items.rs`, `message.rs` | the items that each node holds; the kinds of messages and events |
 //! | `scheduler.rs` | one event queue per partition |
 //! | `fabric.rs` | message transfer, in the steps `fabric/send.rs`, `fabric/queues.rs` and `fabric/receive.rs` |
-//! | `fabric/fair_share.rs`, `fabric/max_min.rs` | bandwidth sharing; `MaxMin` approximates max-min fair rates in `f64`, in a fixed order of operations |
+//! | `fabric/max_min.rs` | bandwidth sharing; `MaxMin` approximates max-min fair rates in `f64`, in a fixed order of operations |
 //! | `fabric/parts.rs` | items that travel in chunks |
 //! | `fabric/changes.rs`, `fabric/outages.rs`, `fabric/splits.rs` | interventions: changed links, outages and network partitions |
 //! | `fabric/look_ahead.rs` | prefetches memory for batches of events, to speed up large networks |

@@ -4,18 +4,19 @@
 //! persists between messages. A message's last round trip ends when its packets have left, and the next message waits out the rest.
 //! The window grows only while it limits the sender: by slow start until the first loss, and then by Cubic or
 //! Reno. It shrinks to 0.7 when a packet is lost at random or a link's buffer overflows. A stack may restart it after idle time. The
-//! receiver's flow-control window doubles when it is the limit. A connection's first large message finds it warm, as if it had
-//! carried such messages before, unless the connection is one that seldom does.
+//! receiver's flow-control window doubles when it is the limit, unless the scenario has fixed it. A connection's first large
+//! message finds it warm, as if it had carried such messages before, unless the connection is one that seldom does.
 //!
 //! **Leaves out.** Single packets and acknowledgements, the bandwidth of retransmissions, timeouts, HyStart, ECN and BBR.
 //!
-//! **Parameters.** [`TransportPlan`](sim_model::net::params::TransportPlan). **Sources.** RFC 9002 (pacing), RFC 9438 (Cubic), RFC 5681 (slow start,
+//! **Parameters.** [`TransportPlan`]. **Sources.** RFC 9002 (pacing), RFC 9438 (Cubic), RFC 5681 (slow start,
 //! restart), RFC 6928, Linux's `tcp_cwnd_restart`; each [`Stack`] names its own.
 //!
 //! **Checked against.** Closed forms (`tests/it/net_transport.rs`), and quinn-proto on the same network (`docs/transport.md`).
 
 use sim_model::kernel::math;
 use sim_model::net::connections::{PACKET, PACKET_BYTES, Stack};
+use sim_model::net::params::TransportPlan;
 
 /// The share of the window that remains after a loss.
 const BETA: f64 = 0.7;
@@ -40,10 +41,29 @@ pub(super) fn is_small(bytes: u64) -> bool {
     bytes <= 10 * PACKET_BYTES
 }
 
+/// An estimate of the round trips in which an idle connection over `stack` sends a message, if no packet is lost.
+pub(super) fn round_trips(plan: &TransportPlan, stack: Stack, bytes: u64) -> f64 {
+    let [_, largest_bytes] = plan.receive_bytes(stack);
+    // Only TCP forgets its window.
+    let first_bytes =
+        if stack == Stack::Tcp { stack.initial_bytes() } else { bytes.max(plan.warm_bytes).max(1) as f64 };
+    let (mut window_bytes, mut left_bytes, mut rounds) = (first_bytes.min(largest_bytes), bytes as f64, 0.0);
+    while left_bytes > window_bytes && window_bytes < largest_bytes {
+        left_bytes -= window_bytes;
+        window_bytes = (2.0 * window_bytes).min(largest_bytes);
+        rounds += 1.0;
+    }
+    let full_rounds = ((left_bytes / window_bytes).ceil() - 1.0).max(0.0);
+    let paced_bytes = (left_bytes - full_rounds * window_bytes - 10.0 * PACKET).max(0.0);
+    rounds + full_rounds + paced_bytes / (PACING * window_bytes)
+}
+
 /// What a window depends on.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PathConditions {
     pub stack: Stack,
+    /// The largest flow-control window.
+    pub largest_receive_bytes: f64,
     /// The time for which a link's buffer holds packets, ns.
     pub buffer_ns: f64,
     /// Without queueing, ns.
@@ -107,12 +127,18 @@ pub(super) struct Window {
 impl Window {
     /// A connection that has carried messages of this size at up to `rate` bytes per ns for a long time. `until_loss_bytes`: see
     /// [`Window::sent`].
-    pub fn warm(path: &PathConditions, message_bytes: f64, rate: f64, until_loss_bytes: f64) -> Self {
+    pub fn warm(
+        plan: &TransportPlan,
+        path: &PathConditions,
+        message_bytes: f64,
+        rate: f64,
+        until_loss_bytes: f64,
+    ) -> Self {
         let stack = path.stack;
         // A window regrows quickly after idle time, so it reaches about what is sent between two losses.
         let limit = (PACKET / path.loss).min(rate * path.longest_ns());
         let bytes = message_bytes.min(limit).max(stack.initial_bytes().min(limit)).max(2.0 * PACKET);
-        let [first, most] = stack.receive_bytes();
+        let [first, most] = plan.receive_bytes(stack);
         Self {
             bytes,
             threshold_bytes: limit,
@@ -189,7 +215,7 @@ impl Window {
     /// The sender has used up its window, and continues as acknowledgements arrive.
     fn next_step(&mut self, path: &PathConditions, now_ns: f64) {
         if self.receive_bytes < self.bytes {
-            self.receive_bytes = (2.0 * self.receive_bytes).min(path.stack.receive_bytes()[1]);
+            self.receive_bytes = (2.0 * self.receive_bytes).min(path.largest_receive_bytes);
         }
         let window_bytes = self.usable_bytes();
         let round_trip_ns = path.round_trip_ns + self.queued_ns;
@@ -263,5 +289,23 @@ impl Window {
             (self.threshold_bytes, self.step_bytes) = (self.bytes, 0.0);
         }
         overflows
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_estimate_counts_slow_start_pacing_and_a_limited_window() {
+        let mut plan = TransportPlan::new(Stack::Quic, 1);
+        let percent = |plan: &TransportPlan, stack, packets: u64| {
+            (100.0 * round_trips(plan, stack, packets * PACKET_BYTES)).round()
+        };
+        // Windows of 10, 20 and 40 packets. Of the last 80, ten leave at once and the rest at 100 per round trip.
+        assert_eq!([10, 150].map(|packets| percent(&plan, Stack::Tcp, packets)), [0.0, 370.0]);
+        assert_eq!([10, 80].map(|packets| percent(&plan, Stack::Quic, packets)), [0.0, 70.0]);
+        plan.window_bytes = 80 * PACKET_BYTES;
+        assert_eq!(percent(&plan, Stack::Quic, 400), 470.0);
     }
 }

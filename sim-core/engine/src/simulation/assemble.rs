@@ -69,10 +69,6 @@ pub fn assemble<D: Dissemination>(
     if !network.connections.is_plain() {
         network.connections.background_bps += model.chains.iter().map(pool_bps).sum::<u64>();
     }
-    // Where nothing is forwarded, no timer waits for a validation.
-    if let Some(transport) = network.transport.as_mut().filter(|_| model.network.skips_neighbours()) {
-        transport.validation_ns_per_mb = 0;
-    }
     let gross: Vec<_> = model.nodes.hardware.iter().map(|(class, _)| gross_rates(class, &network)).collect();
     let stakes = machines.stakes(model);
     let committees: Vec<_> = (0..)

@@ -323,12 +323,7 @@ impl<D: Dissemination> World<D> {
     #[inline]
     fn first(&mut self, now: Moment, node: NodeId, item: ItemHandle, from: NodeId) {
         self.gossip.received(&mut self.fabric, now, node, item, from);
-        let pass_on = match (self.on_item(now, node, item), self.fabric.validation_ns(item)) {
-            (PassOn::Now, validation_ns @ 1..) => PassOn::After(validation_ns),
-            (PassOn::After(ns), validation_ns) => PassOn::After(ns + validation_ns),
-            (pass_on, _) => pass_on,
-        };
-        match pass_on {
+        match self.on_item(now, node, item) {
             PassOn::Now => self.gossip.forward(&mut self.fabric, now, node, item, from),
             PassOn::After(ns) => {
                 self.fabric.hold(item);

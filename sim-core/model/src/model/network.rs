@@ -67,6 +67,11 @@ impl NetworkModel {
         Ok(())
     }
 
+    /// The limit that the scenario has set on the window of every connection, bytes.
+    pub fn window_bytes(&self) -> Option<u64> {
+        self.transport.map(|transport| transport.window_bytes).filter(|bytes| *bytes > 0)
+    }
+
     /// The dissemination protocol of a topic.
     pub fn gossip_of(&self, topic: Topic) -> &GossipPlan {
         self.gossip.or_of(topic, &self.protocols)

@@ -7,8 +7,6 @@ use serde::{Deserialize, Serialize};
 
 /// Payload of a packet, bytes: an Ethernet frame's 1,500 less the headers of IP and TCP with time stamps.
 pub const PACKET_BYTES: u64 = 1_448;
-/// The first window of a connection, packets (RFC 6928).
-pub const FIRST_WINDOW: u64 = 10;
 /// The size of a packet, bytes.
 pub const PACKET: f64 = PACKET_BYTES as f64;
 
@@ -17,19 +15,8 @@ pub const PACKET: f64 = PACKET_BYTES as f64;
 #[serde(default)]
 #[settings(ConnectionsKeys)]
 pub struct ConnectionsPlan {
-    /// A fixed window, as a simpler alternative to `transport`: the maximum number of bytes that a connection carries per round
-    /// trip, regardless of bandwidth. Real stacks have no such limit. Setting it turns a preset's `transport` off.
-    /// Default: no limit; "256 kB" if a preset's `transport` is turned off.
-    #[key(window: Size, or_zero, range = "1 kB..=1 GB")]
-    pub window_bytes: u64,
-    /// Idle time after which slow start applies: a connection that has sent nothing large for this long restarts with a
-    /// window of ten packets, which doubles every round trip. It belongs to the fixed window's model, so setting it turns a
-    /// preset's `transport` off. Default: never.
-    #[key(slow_start: Duration, or_zero, range = "1 ms..=1 h")]
-    pub slow_start_ns: u64,
     /// Packet loss rate of every connection. A lost packet is retransmitted one round trip later, but a lost erasure-coded chunk
-    /// is not. A preset's `class_loss` applies as far as it exceeds half of this. Default: 0; 0.001 if a preset's `transport` is
-    /// turned off.
+    /// is not. A preset's `class_loss` applies as far as it exceeds half of this. Default: 0.
     #[key(loss: Real, or_zero, range = "0..=0.2")]
     pub loss_ppm: u64,
     /// Header overhead, as a share of message bytes.
@@ -54,26 +41,6 @@ impl ConnectionsPlan {
         let bps = u128::from(bps.saturating_sub(self.background_bps).max(bps / 2)) * 1_000_000
             / u128::from(1_000_000 + self.headers_ppm);
         u64::try_from(bps).unwrap_or(u64::MAX).max(1)
-    }
-
-    /// The minimum time from a message's first bit to its last, ns, whatever the link.
-    #[inline]
-    pub fn least_ns(&self, bytes: u64, round_trip_ns: u64, is_slow: bool) -> u64 {
-        let mut least_ns = 0;
-        if self.window_bytes > 0 && bytes > PACKET_BYTES {
-            let wide = || u128::from(bytes) * u128::from(round_trip_ns) / u128::from(self.window_bytes);
-            least_ns = match bytes.checked_mul(round_trip_ns) {
-                Some(product) => product / self.window_bytes,
-                None => u64::try_from(wide()).unwrap_or(u64::MAX),
-            };
-        }
-        if is_slow {
-            // Ten packets, twenty, forty: all windows but the last take a round trip.
-            let windows = bytes.div_ceil(FIRST_WINDOW * PACKET_BYTES) + 1;
-            let rounds = windows.next_power_of_two().ilog2().saturating_sub(1);
-            least_ns = least_ns.max(round_trip_ns.saturating_mul(rounds.into()));
-        }
-        least_ns
     }
 
     /// The delay from loss, ns. `random`: 64 uniform bits.

@@ -27,8 +27,7 @@ pub struct HostChanges {
     /// gossip are free.
     #[key(per_message: Duration, default = "0 s", range = "0..=1 s")]
     pub per_message_ns: Option<u64>,
-    /// Further CPU time per MB of the message, for decoding, hashing and storing. Default: the preset's, unless
-    /// `network.connections.validation` is set; or else "0 s".
+    /// Further CPU time per MB of the message, for decoding, hashing and storing. Default: the preset's, or else "0 s".
     #[key(per_mb: Duration, default = 0, range = "0..=1 min")]
     pub per_mb_ns: Option<u64>,
 }

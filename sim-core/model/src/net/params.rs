@@ -86,11 +86,10 @@ pub struct JitterPlan {
 /// equal bandwidths its transmission time counts once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 pub enum LinkDiscipline {
-    /// One message after another, each at the full rate of its sender's uplink.
+    /// One message after another, each at the full rate of its sender's uplink, without congestion control. It suits erasure-coded
+    /// datagrams, and is an approximation for very large networks.
     Fifo,
-    /// A node's active connections share its uplink equally, as when a client writes to all peers concurrently.
-    FairShare,
-    /// Max-min fair sharing of the links at both ends. The most accurate model, and the slowest to simulate.
+    /// Max-min fair sharing of the links at both ends.
     MaxMin,
 }
 
@@ -105,8 +104,8 @@ impl LinkDiscipline {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[settings(TransportKeys)]
 pub struct TransportPlan {
-    /// Congestion control: every connection has a congestion window that follows this stack's rules. It needs
-    /// `network.links: MaxMin`; other link models turn a preset's transport off. Default: none.
+    /// Congestion control: every connection has a congestion window that follows this stack's rules. `network.links: Fifo` turns it
+    /// off. Default: the preset's. Where that has none, `Quic` if a scenario sets `window` or replaces the preset's erasure coding.
     #[key(transport: Stack)]
     pub stack: Stack,
     /// The time for which an access link's buffer holds packets before it drops them. It needs `transport`.
@@ -123,12 +122,11 @@ pub struct TransportPlan {
     /// The gossipsub implementations.
     #[serde(default)]
     pub clients: ClientMix,
-    /// Superseded by `host.per_mb`.
-    /// Time per megabyte for which a node validates a block before forwarding it, in addition to the check of `network.forward`.
-    /// It replaces a preset's `host.per_mb`, which applies to all messages. It needs `transport`.
-    #[key(validation: Duration, default = "0 ms", omit_default, range = "0..=10 s")]
-    #[serde(default)]
-    pub validation_ns_per_mb: u64,
+    /// A limit on the bytes that a connection has in flight, which takes the place of the stack's flow-control window.
+    /// Default: the stack's.
+    #[key(window: Size, or_zero, range = "1 kB..=1 GB")]
+    #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
+    pub window_bytes: u64,
     /// The share of the connections that use TCP instead of `transport`'s QUIC. Their windows shrink between blocks.
     #[key(tcp: Share, default = 0, omit_default, range = "0..=1")]
     #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
@@ -153,10 +151,16 @@ impl TransportPlan {
             warm_bytes: 0,
             class_loss,
             clients,
-            validation_ns_per_mb: 0,
+            window_bytes: 0,
             tcp_ppm: 0,
             is_cold: false,
         }
+    }
+
+    /// The first and the largest flow-control window of a connection over `stack`, bytes.
+    #[inline]
+    pub fn receive_bytes(&self, stack: Stack) -> [f64; 2] {
+        if self.window_bytes > 0 { [self.window_bytes as f64; 2] } else { stack.receive_bytes() }
     }
 }
 

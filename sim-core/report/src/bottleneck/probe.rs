@@ -54,7 +54,7 @@ impl Lever {
     pub fn physical(model: &Model) -> Vec<Self> {
         let executes =
             !model.rollups.is_empty() || model.chains.iter().any(|chain| chain.consensus.executes());
-        let has_window = model.network.connections.window_bytes > 0;
+        let has_window = model.network.window_bytes().is_some();
         let has_loss = model.network.transport.is_some_and(|transport| {
             model.network.connections.loss_ppm > 0 || transport.class_loss.iter().any(Option::is_some)
         });
@@ -231,7 +231,9 @@ impl Lever {
                 }
             }
             Self::Host => model.host.improve(factor),
-            Self::Window => model.network.connections.window_bytes *= factor,
+            Self::Window => {
+                model.network.transport.iter_mut().for_each(|transport| transport.window_bytes *= factor)
+            }
             Self::Loss => {
                 model.network.connections.loss_ppm /= factor;
                 if let Some(transport) = &mut model.network.transport {

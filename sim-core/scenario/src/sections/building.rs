@@ -92,13 +92,6 @@ pub(crate) fn check(context: &Context<'_>, model: &Model) -> Result<(), Scenario
             "slices are forwarded as they arrive, which contradicts `network.forward: AfterExecution`",
         ));
     }
-    let appends =
-        |chain: &ChainModel| chain.workload.has_users() && chain.bids().is_some_and(|bids| bids.is_executed);
-    if model.network.transport.is_some() && model.chains.iter().any(appends) {
-        let message = "with congestion control, proposers ask for bids instead of having them pushed, which adds a round trip to the \
-                       users' waits; compare these only with runs that have it too";
-        context.warn("network.connections.transport", message);
-    }
     model
         .chains
         .first()

@@ -1,20 +1,18 @@
 //! `network.connections` and `network.links`: the keys, and how they are resolved, written back, described and warned about.
-//!
-//! A connection has congestion control or a fixed window. A scenario that turns its preset's congestion control off gets the window.
 
 use crate::data::hardware_class_names;
 use crate::error::ScenarioError;
 use crate::resolve::Context;
 use crate::warnings::{has_written, if_written};
-use sim_model::gossip::params::ForwardRule;
-use sim_model::keys::group::{GroupBuilder, choice, names, real, whole};
+use sim_model::gossip::params::GossipPlan;
+use sim_model::keys::group::{GroupBuilder, names, real, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{BitRate, Duration, Real, Share, Size};
 use sim_model::keys::{Declared, Keys, Settings, below, thousands};
 use sim_model::model::{Model, NetworkModel, NodesModel};
-use sim_model::net::connections::{ConnectionsKeys, ConnectionsPlan, Stack};
+use sim_model::net::connections::{ConnectionsKeys, Stack};
 use sim_model::net::params::{
-    CLASS_LOSSES_MAX, ClassLoss, ClientMix, HardwareClass, TransportKeys, TransportPlan,
+    CLASS_LOSSES_MAX, ClassLoss, ClientMix, HardwareClass, LinkDiscipline, TransportKeys, TransportPlan,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,9 +38,6 @@ const VALIDATED_LOSS_PPM: u64 = 5_000;
 const LOSS_MAX_PPM: u64 = 200_000;
 /// The names of the shares of a [`ClientMix`].
 const CLIENTS: [&str; 3] = ["go-libp2p", "rust-libp2p", "lighthouse"];
-/// What stands in for a preset's congestion control and `class_loss` if a scenario turns its transport off.
-const FIXED_WINDOW: Size = Size(256_000);
-const FIXED_WINDOW_LOSS: Real = Real(1_000);
 
 const PATH: &str = "network.connections";
 
@@ -50,35 +45,35 @@ fn path(field: &str) -> String {
     below(PATH, field)
 }
 
-/// Sets a network's `connections` and `transport`.
+/// Sets a network's `connections` and `transport`. The transport and the links follow each other unless both are written.
 pub(super) fn resolve(
     context: &Context<'_>,
     mut spec: ConnectionsSpec,
     nodes: &NodesModel,
     network: &mut NetworkModel,
 ) -> Result<(), ScenarioError> {
-    let is_set = |field: &str| context.mentioned(&path(field));
-    let fixed = ["window", "slow_start"].into_iter().find(|field| context.written(&path(field)));
-    let stack = &mut spec.congestion.transport;
-    let is_turned_off = if is_set("transport") {
-        stack.is_none() && context.in_preset::<Stack>(&path("transport")).is_some()
-    } else {
-        stack.take_if(|_| !network.links.shares_both_ends() || fixed.is_some()).is_some()
-    };
-    if is_turned_off {
-        spec.keys.window = spec.keys.window.or((!is_set("window")).then_some(FIXED_WINDOW));
-        spec.keys.loss = spec.keys.loss.or((!is_set("loss")).then_some(FIXED_WINDOW_LOSS));
-        if let Some(field) = fixed.filter(|_| !is_set("transport")) {
-            let message =
-                "this selects the fixed window, and turns off the preset's congestion control and clients";
-            context.warn(&path(field), message);
+    let has_written_links = context.written("network.links");
+    if !context.mentioned(&path("transport")) {
+        let is_turned_off = context.mentioned(PATH) && !context.written(PATH);
+        // A preset has `Fifo` only for its datagrams.
+        let lost_datagrams =
+            network.links == LinkDiscipline::Fifo && !matches!(network.gossip, GossipPlan::Coded(_));
+        if has_written_links && network.links == LinkDiscipline::Fifo {
+            spec.congestion.transport = None;
+        } else if spec.congestion.window.is_some() || lost_datagrams && !is_turned_off {
+            spec.congestion.transport.get_or_insert(Stack::Quic);
         }
+    }
+    if spec.congestion.transport.is_some() && !has_written_links {
+        network.links = LinkDiscipline::MaxMin;
     }
     network.connections = context.settings(PATH, &spec.keys)?;
     if spec.congestion.transport.is_none() {
+        if_written(context, &path("window"), "congestion control is turned off");
         let keys = TransportKeys::table().names.iter().chain(&["class_loss", "clients"]);
-        if let Some(field) =
-            keys.filter(|field| **field != "transport").find(|field| has_written(context, &path(field)))
+        if let Some(field) = keys
+            .filter(|field| !["transport", "window"].contains(*field))
+            .find(|field| has_written(context, &path(field)))
         {
             let error =
                 context.error(&path(field), format!("`{field}` has no effect without congestion control"));
@@ -87,9 +82,6 @@ pub(super) fn resolve(
     } else if !network.links.shares_both_ends() {
         let problem = format!("congestion control does not work with `network.links: {:?}`", network.links);
         return Err(context.error(&path("transport"), problem).help("set `network.links` to `MaxMin`"));
-    } else if spec.keys.slow_start.is_some() {
-        let error = context.error(&path("slow_start"), "`transport` has its own slow start");
-        return Err(error.help("remove `slow_start`; `transport: Tcp` restarts after idle time"));
     } else {
         network.transport = Some(transport(context, network, &spec, nodes)?);
     }
@@ -106,10 +98,6 @@ fn transport(
     if transport.is_cold {
         if_written(context, &path("warm"), "connections start cold");
         transport.warm_bytes = 0;
-    }
-    if network.forward == ForwardRule::AfterExecution {
-        if_written(context, &path("validation"), "blocks are forwarded after their execution");
-        transport.validation_ns_per_mb = 0;
     }
     if transport.stack == Stack::Tcp {
         if_written(context, &path("tcp"), "`transport` is TCP already");
@@ -210,16 +198,8 @@ fn shares(mix: ClientMix) -> impl Iterator<Item = (&'static str, u32)> {
 }
 
 pub(super) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
-    let (connections, group) = (&network.connections, GroupBuilder::of(&network.connections));
-    let Some(transport) = network.transport else {
-        // Otherwise these would be the stand-ins for the default preset's transport.
-        let is_ideal = *connections == ConnectionsPlan::default();
-        let none = |value: u64| (value == 0 && !is_ideal).then(|| choice("None"));
-        return group
-            .maybe("window", none(connections.window_bytes))
-            .maybe("loss", none(connections.loss_ppm))
-            .node();
-    };
+    let group = GroupBuilder::of(&network.connections);
+    let Some(transport) = network.transport else { return group.node() };
     let has_losses = transport.class_loss.iter().any(Option::is_some);
     let loss_of = |(index, (class, _)): (usize, &(HardwareClass, _))| {
         let loss_ppm = transport
@@ -243,8 +223,8 @@ pub(super) fn written(network: &NetworkModel, nodes: &NodesModel) -> Node {
 }
 
 pub(super) fn described(network: &NetworkModel) -> String {
-    let ConnectionsPlan { window_bytes, loss_ppm, .. } = network.connections;
-    let window = (window_bytes > 0).then(|| format!("; a fixed window of {}", Size(window_bytes)));
+    let loss_ppm = network.connections.loss_ppm;
+    let window = network.window_bytes().map(|bytes| format!("; windows of at most {}", Size(bytes)));
     let loss = (loss_ppm > 0).then(|| format!("; packet loss {}", Real(loss_ppm)));
     [network.transport.as_ref().map(described_transport), window, loss].into_iter().flatten().collect()
 }
@@ -265,9 +245,6 @@ fn described_transport(transport: &TransportPlan) -> String {
         shares(transport.clients).map(|(name, share)| format!("{name} {share}")).collect();
     if !clients.is_empty() {
         text += &format!("; gossipsub clients {}", clients.join(", "));
-    }
-    if transport.validation_ns_per_mb > 0 {
-        text += &format!("; validation {} per MB", Duration(transport.validation_ns_per_mb));
     }
     text
 }

@@ -68,10 +68,6 @@ fn checked(
 /// entries thus keep their positions.
 fn applicable(context: &Context<'_>, spec: &HostSpec, model: &Model) -> HostSpec {
     let mut spec = spec.clone();
-    // Both are the cost of a block's bytes.
-    spec.keys
-        .per_mb
-        .take_if(|_| context.written("network.connections.validation") && !context.written("host.per_mb"));
     let Some(classes) = spec.classes.as_mut().filter(|classes| !classes.is_empty()) else { return spec };
     let (mut inherited, written) = if context.written("host.classes") {
         (context.in_preset("host.classes").unwrap_or_default(), std::mem::take(classes))

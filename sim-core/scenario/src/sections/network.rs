@@ -32,8 +32,8 @@ pub struct NetworkSpec {
     keys: SpecOf<NetworkModel>,
     /// Whether messages of gossipsub and the blobpool that their receiver does not need are delivered. Default: `Simulated`.
     pub redundant: Option<RedundantSpec>,
-    /// Transport effects on top of bandwidth and latency: congestion control or a fixed window, packet loss, header
-    /// overhead and the clients' networking libraries. Default: none.
+    /// Transport effects on top of bandwidth and latency: congestion control, packet loss, header overhead and the
+    /// clients' networking libraries. `None` turns them all off. Default: the preset's.
     pub connections: Option<ConnectionsSpec>,
     /// The peer-to-peer topology.
     pub topology: Option<TopologySpec>,
@@ -110,6 +110,7 @@ pub enum TopologySpec {
     RandomRegular {
         /// Neighbours of each node. Allowed: 2 to 1000, less than `nodes.count`; degree times count is even. A preset's
         /// degree is lowered, to no less than 20, where it exceeds half of the nodes or the limit on connections.
+        /// A network of 20 nodes or fewer that is too small for it is a full mesh.
         #[key(required)]
         degree: u64,
     },
@@ -172,7 +173,7 @@ pub(crate) fn resolve(
     Ok(NetworkModel {
         latency: latency.table,
         jitter: jitter(context, spec.jitter.as_ref())?,
-        topology: topology(context, spec.topology.as_ref(), nodes, &network.gossip)?,
+        topology: topology(context, spec.topology.as_ref(), nodes)?,
         protocols: gossip::protocols(context, &network.gossip, spec.protocols.as_ref(), count)?,
         ..network
     })
@@ -215,7 +216,6 @@ fn topology(
     context: &Context<'_>,
     spec: Option<&TopologySpec>,
     nodes_model: &NodesModel,
-    gossip: &GossipPlan,
 ) -> Result<TopologyPlan, ScenarioError> {
     let nodes = u64::from(nodes_model.count);
     let path = "network.topology";
@@ -235,24 +235,15 @@ fn topology(
             let here = "network.topology.degree";
             let most = limits::DEGREE_MAX.min(nodes - 1);
             let least = 2.min(most);
-            // A preset's degree is not at fault: the number of nodes that was written is.
-            let theirs = context.written(here) || !context.written("nodes.count");
             let fitting = 2 * (nodes / 4).min(limits::EDGES_MAX / nodes).max(PRESET_DEGREE_MIN / 2);
-            let degree = &if context.written(here) { *degree } else { fitting.min(*degree) };
-            if *degree > nodes - 1 && !theirs {
-                // Asking for a topology would lead to the warning that it has no effect.
-                if matches!(gossip, GossipPlan::Direct | GossipPlan::Coded(_)) {
-                    return Ok(TopologyPlan::FullMesh);
-                }
-                let problem = format!("{nodes} nodes are too few for the preset's degree of {degree}");
-                let help = "ask for more nodes, or give `network: (topology: ...)` a smaller degree";
-                return Err(context.error("nodes.count", problem).help(help));
+            let degree = if context.written(here) { *degree } else { fitting.min(*degree) };
+            if degree >= nodes && !context.written(here) {
+                return Ok(TopologyPlan::FullMesh);
             }
-            let degree = context.between(here, *degree, (least, most), thousands)?;
+            let degree = context.between(here, degree, (least, most), thousands)?;
             if (degree * nodes) % 2 == 1 {
                 let problem = format!("{nodes} nodes of degree {degree} is impossible: their product is odd");
-                let at = if theirs { here } else { "nodes.count" };
-                return Err(context.error(at, problem).help("make the degree or `nodes.count` even"));
+                return Err(context.error(here, problem).help("make the degree or `nodes.count` even"));
             }
             edges_fit(degree * nodes / 2)?;
             Ok(TopologyPlan::RandomRegular { degree: u32::try_from(degree).unwrap_or(u32::MAX) })
@@ -422,18 +413,19 @@ fn bypassed(context: &Context<'_>, model: &Model) {
         let contents = network.gossip_of_contents(&chain.consensus);
         matches!(contents, GossipPlan::Chunks(_) | GossipPlan::Segments(..) | GossipPlan::Columns(_))
     };
-    for key in ["network.forward", "network.connections.validation"] {
-        if skips_neighbours {
-            if_written(context, key, "with `Direct` and `Coded`, no node forwards a whole block");
-        } else if model.chains.iter().all(is_split) {
-            let inner = format!("{key}.check");
-            let key = if context.written(&inner) { &inner } else { key };
-            if_minor(
-                context,
-                key,
-                "chunks and columns are forwarded at once, so this delays only blocks that are not split",
-            );
-        }
+    if skips_neighbours {
+        if_written(context, "network.forward", "with `Direct` and `Coded`, no node forwards a whole block");
+    } else if model.chains.iter().all(is_split) {
+        let key = if context.written("network.forward.check") {
+            "network.forward.check"
+        } else {
+            "network.forward"
+        };
+        if_minor(
+            context,
+            key,
+            "chunks and columns are forwarded at once, so this delays only blocks that are not split",
+        );
     }
     let gossips_only_blocks =
         |chain: &ChainModel| chain.consensus.slots().is_none() && !gossip::gossips(chain);
@@ -460,22 +452,19 @@ fn bypassed(context: &Context<'_>, model: &Model) {
         && !fetches
     {
         let of_streams = [
-            "links",
             "sharing_tolerance",
             "connections.buffer",
             "connections.cold",
             "connections.tcp",
             "connections.transport",
             "connections.warm",
+            "connections.window",
         ];
         for key in of_streams.map(|key| format!("network.{key}")).iter().filter(|key| context.written(key)) {
             context.warn(
                 key,
                 "erasure-coded chunks are datagrams, so this affects only requests for missing ones",
             );
-        }
-        for key in ["network.connections.window", "network.connections.slow_start"] {
-            if_written(context, key, "erasure-coded chunks are datagrams, which no window holds back");
         }
     }
 }

@@ -50,7 +50,7 @@ pub const LEVERS: [(&str, Change); 8] = [
         Some("latency -10 %".to_owned())
     }),
     ("windows", |model| {
-        let window = &mut model.network.connections.window_bytes;
+        let window = &mut model.network.transport.as_mut()?.window_bytes;
         *window = *window * 11 / 10;
         (*window > 0).then(|| "connection windows +10 %".to_owned())
     }),

@@ -6,12 +6,12 @@ use sim_model::net::params::LinkDiscipline;
 
 /// Asserts that `model` gives the same record in one, two and three partitions, and returns that record.
 ///
-/// `MaxMin` always runs in one partition, so it is replaced by `FairShare`.
+/// `MaxMin` always runs in one partition, so it is replaced by `Fifo`.
 #[track_caller]
 pub fn assert_partition_invariant(mut model: Model) -> RunRecord {
     if model.network.links.shares_both_ends() {
         let network = &mut model.network;
-        (network.links, network.transport) = (LinkDiscipline::FairShare, None);
+        (network.links, network.transport) = (LinkDiscipline::Fifo, None);
         (network.counts_redundant, network.sharing_tolerance_ppm) = (false, 0);
     }
     // Shared, so that equal blocks are executed once.

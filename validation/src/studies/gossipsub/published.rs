@@ -17,7 +17,7 @@ pub(super) fn mainnet() -> Result<String> {
         ("without pauses", &["host.pause=0 s"]),
         ("without `host.per_mb`", &["host.per_mb=0 s"]),
         ("without `warm` and `host.per_mb`", &["warm=None", "host.per_mb=0 s"]),
-        ("validation of 100 ms per MB", &["validation=100 ms"]),
+        ("validation of 100 ms per MB", &["host.per_mb=100 ms"]),
         ("56 % TCP", &["tcp=0.56"]),
         ("56 % TCP, without `host.per_mb`", &["tcp=0.56", "host.per_mb=0 s"]),
         ("only TCP", &["transport=Tcp"]),

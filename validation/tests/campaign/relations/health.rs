@@ -61,7 +61,7 @@ fn window_waits_ns(trial: &Trial<'_>, block: &BlockRecord) -> u64 {
     let of_block = blobs.find(|row| (row.chain, row.slot) == (block.chain, block.slot));
     let bytes = of_block.map_or(0, |row| 2 * u64::from(row.blobs) * BLOB_BYTES);
     let round_trip_ns = 2 * trial.longest_delay_ns() * network.latency_scale_ppm / 1_000_000;
-    bytes.checked_div(network.connections.window_bytes).unwrap_or(0) * round_trip_ns
+    network.window_bytes().map_or(0, |window_bytes| bytes / window_bytes * round_trip_ns)
 }
 
 /// By the blocks' times of publication: when a window that carries the blobs of all of them is free again, ns.

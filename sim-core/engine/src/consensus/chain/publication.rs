@@ -214,9 +214,8 @@ impl Publication {
         ix: BlockIx,
     ) -> Option<Next> {
         if let Some(route) = self.routes.get_mut(&ix) {
-            route.is_pushed = route.is_executed
-                && are_pushed(&self.builders, cx.fabric)
-                && has_bid_arrived(cx, route.builder, ix);
+            route.is_pushed =
+                route.is_executed && self.builders.are_executed() && has_bid_arrived(cx, route.builder, ix);
             let Route { builder, is_pushed, .. } = *route;
             // Nothing is published before the signature.
             self.send(cx, market, builder, Step::Request, ix, CONTROL_BYTES);
@@ -383,13 +382,8 @@ pub(super) fn bid_latency_ns(fabric: &Fabric, [builder, proposer]: [NodeId; 2], 
     let [_, dblobs_ns] = fabric.rates_of(proposer).transfer_ns(bytes);
     let round_trip_ns = fabric.round_trip_ns(builder, proposer);
     let lost_ns = fabric.mean_lost_ns([builder, proposer], bytes, round_trip_ns);
-    let sending_ns = up_ns.max(dblobs_ns).max(fabric.window_ns(bytes, round_trip_ns));
+    let sending_ns = up_ns.max(dblobs_ns).max(fabric.window_ns([builder, proposer], bytes, round_trip_ns));
     fabric.base_latency_ns(builder, proposer) + sending_ns + lost_ns
-}
-
-/// Whether a proposer can append to a bid, for which it must execute it, and whether [`bid_latency_ns`] predicts the bid's arrival.
-pub(super) fn are_pushed(builders: &Builders, fabric: &Fabric) -> bool {
-    builders.are_executed() && fabric.transport().is_none()
 }
 
 /// Whether the builder had the parent's state so long ago that it could execute the block and send it to this node.

@@ -1,6 +1,6 @@
 //! A chain as its users' RPC nodes see it: which leaders a transaction can still reach, and whether users still wait.
 
-use super::publication::{are_pushed, bid_latency_ns};
+use super::publication::bid_latency_ns;
 use super::{Chain, payload};
 use crate::chain::tree::BlockIx;
 use crate::consensus::Consensus;
@@ -248,6 +248,6 @@ impl ChainOutlook<'_> {
         });
         let asked_ns = with_margin(bid_ns) + leader_ns;
         let has_slack = self.0.ledger.accepted_ns(parent, leader) + asked_ns <= due_ns;
-        if has_slack && are_pushed(builders, fabric) { leader_ns } else { asked_ns }
+        if has_slack && builders.are_executed() { leader_ns } else { asked_ns }
     }
 }

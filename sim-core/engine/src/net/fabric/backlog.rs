@@ -4,7 +4,7 @@
 //! some moment is these counters less the backlog.
 
 use super::outgoing::{Outgoing, spread_of};
-use super::{Fabric, Sharing, Traffic};
+use super::{Fabric, Traffic};
 use crate::net::message::class;
 use sim_model::kernel::ids::NodeId;
 use sim_model::net::message::MessageKind;
@@ -47,7 +47,7 @@ impl Fabric {
             {
                 // Windows and loss may hold a message up after the link is done with it.
                 let (message, finish_ns) = (self.outgoing(event), self.left_ns(event));
-                let start_ns = finish_ns - spread_of(event.sequence).0;
+                let start_ns = finish_ns - spread_of(event.sequence);
                 let out_ns = finish_ns.min(start_ns + self.alone_ns(&message, start_ns));
                 count(&message, out_ns.saturating_sub(now_ns));
             }
@@ -58,10 +58,8 @@ impl Fabric {
 
     /// Visits a node's streams, each with the time that its rest takes at the uplink's full rate, ns.
     fn unsent_streams(&self, node: usize, now_ns: u64, f: impl FnMut(&Outgoing, u64)) {
-        match &self.sharing {
-            None => {}
-            Some(Sharing::Uplinks(uplinks)) => uplinks.unsent(node, now_ns, f),
-            Some(Sharing::Ends(ends)) => ends.unsent(node, now_ns, f),
+        if let Some(links) = &self.sharing {
+            links.unsent(node, now_ns, f);
         }
     }
 }

@@ -6,8 +6,7 @@
 //! latency factor of their own get
 //! further rows in the latency table, so that messages cost no more than before.
 //!
-//! **Leaves out.** Senders that notice and adapt. Under `Fifo` and `FairShare`, a message that only its window still
-//! holds back is limited to the link's new rate, but does not compete for it with other connections.
+//! **Leaves out.** Senders that notice and adapt.
 //!
 //! **Parameters.** Factors on the scenario's own rates and latencies, parts per million.
 //!
@@ -15,10 +14,10 @@
 //! 1 ns per change and message. Interventions are rare, so each scans every pending event; messages cost more
 //! than before only until the transfers that span a change have arrived ([`super::history`]).
 
-use super::history::{Period, window_bps};
+use super::history::Period;
 use super::outgoing::{NEXT, Outgoing, spread, spread_of};
 use super::splits::Splits;
-use super::{Fabric, LinkRates, Sharing};
+use super::{Fabric, LinkRates};
 use crate::kernel::event::{Event, Moment};
 use crate::net::LatencyModel;
 use crate::net::bodies::Paths;
@@ -26,7 +25,7 @@ use crate::net::items::{Arrival, ItemHandle};
 use crate::net::message::{CONTROL_BYTES, Direct, class, wire};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::ids::NodeId;
-use sim_model::kernel::sorted::{SortedMap, SortedSet};
+use sim_model::kernel::sorted::SortedMap;
 use sim_model::kernel::time::SimTime;
 use sim_model::net::connections::ConnectionsPlan;
 use sim_model::net::message::MessageKind;
@@ -209,13 +208,12 @@ impl Fabric {
         let mut events = self.scheduler.take_all();
         // Each sender's messages in the order in which they left its queue.
         events.cold_sort_by_key(key);
-        let mut rescheduled = SortedSet::new();
         for event in &mut events {
             let (from, to) = (event.source.index(), event.destination().index());
             match event.class() {
                 class::ARRIVE => {
                     if let Some([up, _]) = &rate_changes[from] {
-                        self.reschedule(event, up, &mut rescheduled);
+                        self.reschedule(event, up);
                     }
                 }
                 // An event that waits for the uplink moves to when it will now be free.
@@ -233,7 +231,7 @@ impl Fabric {
             }
         }
         self.scheduler.put_back(&events);
-        self.expect_all(at_ns);
+        self.expect(at_ns);
     }
 
     /// Moves the state of a node's links to their new rates; its pending events must follow.
@@ -245,10 +243,8 @@ impl Fabric {
         let idle = hot.downlink.change(&mut self.idle[node], at_ns, |left_ns| down.takes(left_ns));
         let rates = LinkRates { up_bps: up.old_bps, down_bps: down.old_bps };
         self.history.entry(node as u32).or_default().push(Period { until_ns: at_ns, rates, idle });
-        match &mut self.sharing {
-            None => {}
-            Some(Sharing::Uplinks(uplinks)) => uplinks.change(node, at_ns, |left| up.takes(left)),
-            Some(Sharing::Ends(ends)) => ends.change(node, at_ns, [up.new_bps, down.new_bps]),
+        if let Some(links) = &mut self.sharing {
+            links.change(node, at_ns, [up.new_bps, down.new_bps]);
         }
         if let Some(connections) = &mut self.connections {
             connections.release(node);
@@ -259,50 +255,32 @@ impl Fabric {
     }
 
     /// Passes a message through its connection again after a change of the uplink, and returns when its last bit now
-    /// leaves, ns. `is_first`: no earlier message is left on the connection.
+    /// leaves, ns.
     fn leave_again(
         &mut self,
         message: &Outgoing,
         [start_ns, old_finish_ns]: [u64; 2],
         up: &RateChange,
-        is_first: bool,
     ) -> u64 {
-        let [least_ns, lost_ns] = self.connection_ns(message);
+        let [_, lost_ns] = self.connection_ns(message);
         let ready_ns = old_finish_ns.saturating_sub(lost_ns);
         let out_ns = (start_ns + self.alone_ns(message, start_ns)).max(ready_ns.min(up.at_ns));
-        let windows_ns = match self.windows_ns(message, start_ns, least_ns) {
-            0 => 0,
-            // It may have waited for messages that are gone, so only its old end shows how much is left.
-            _ if is_first && start_ns < up.at_ns => {
-                let cap_bps = (window_bps(message.bytes, least_ns) as u64).max(1);
-                let capped =
-                    RateChange { old_bps: up.old_bps.min(cap_bps), new_bps: up.new_bps.min(cap_bps), ..*up };
-                capped.moved(ready_ns).saturating_sub(start_ns)
-            }
-            // Behind a message that is still being sent, all of it goes at the new rate.
-            ns if ns == least_ns => ns.max(message.line_ns),
-            ns => ns,
-        };
         let (from, to) = (message.from.0, message.connection());
-        self.connections
-            .as_mut()
-            .map_or(out_ns, |all| all.leave(from, to, [start_ns, out_ns], [windows_ns, lost_ns]))
+        self.connections.as_mut().map_or(out_ns, |all| all.leave(from, to, [start_ns, out_ns], lost_ns))
     }
 
-    /// A message that has not wholly left its sender goes at the uplink's new rate. `rescheduled`: the connections on
-    /// which an earlier one did so.
-    fn reschedule(&mut self, event: &mut Event, up: &RateChange, rescheduled: &mut SortedSet<(NodeId, u32)>) {
+    /// A message that has not wholly left its sender goes at the uplink's new rate.
+    fn reschedule(&mut self, event: &mut Event, up: &RateChange) {
         let finish_ns = self.left_ns(event);
         if finish_ns <= up.at_ns {
             return;
         }
-        let (spread_ns, starts_slowly) = spread_of(event.sequence);
+        let spread_ns = spread_of(event.sequence);
         let (message, start_ns) = (self.outgoing(event), up.moved(finish_ns - spread_ns));
         let finish_ns = if self.connections.is_none() || message.is_datagram {
             up.moved(finish_ns)
         } else {
-            let is_first = rescheduled.insert((message.from, message.connection()));
-            self.leave_again(&message, [start_ns, finish_ns], up, is_first)
+            self.leave_again(&message, [start_ns, finish_ns], up)
         };
         event.time = SimTime(finish_ns.saturating_add(self.latency_at(
             event,
@@ -310,7 +288,7 @@ impl Fabric {
             &self.regions,
             finish_ns,
         )));
-        event.sequence = (event.sequence / NEXT * NEXT) | spread(finish_ns - start_ns, starts_slowly);
+        event.sequence = (event.sequence / NEXT * NEXT) | spread(finish_ns - start_ns);
         if event.aux() == wire::DIRECT {
             let line_ns = self.alone_ns(&message, start_ns).min(finish_ns - start_ns);
             let record = &mut self.direct[event.payload as usize];

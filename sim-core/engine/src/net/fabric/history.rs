@@ -29,7 +29,7 @@ pub(super) fn nanobits(bytes: u64) -> f64 {
 }
 
 /// The rate of windows that take `least_ns` for a message, bit/s.
-pub(super) fn window_bps(bytes: u64, least_ns: u64) -> f64 {
+fn window_bps(bytes: u64, least_ns: u64) -> f64 {
     if least_ns == 0 { f64::INFINITY } else { nanobits(bytes) / least_ns as f64 }
 }
 
@@ -59,19 +59,13 @@ impl Fabric {
         self.periods(node, at_ns).first().map_or_else(|| self.rates_of(node), |period| period.rates)
     }
 
-    /// How long a message takes from `start_ns` on, alone on its uplink and at no more than `cap_bps`, ns. `None` if the
-    /// rate has not changed since.
-    pub(super) fn sending_across_changes_ns(
-        &self,
-        message: &Outgoing,
-        start_ns: u64,
-        cap_bps: f64,
-    ) -> Option<u64> {
+    /// How long a message takes from `start_ns` on, alone on its uplink, ns. `None` if the rate has not changed since.
+    fn sending_across_changes_ns(&self, message: &Outgoing, start_ns: u64) -> Option<u64> {
         let periods = self.periods(message.from, start_ns);
         if periods.is_empty() {
             return None;
         }
-        let bps = |rates: LinkRates| cap_bps.min(rates.up_bps as f64);
+        let bps = |rates: LinkRates| rates.up_bps as f64;
         let (mut at_ns, mut left) = (start_ns, nanobits(message.bytes));
         for period in periods {
             let carried = (period.until_ns - at_ns) as f64 * bps(period.rates);
@@ -89,7 +83,7 @@ impl Fabric {
         if self.history.is_empty() {
             return message.line_ns;
         }
-        self.sending_across_changes_ns(message, start_ns, f64::INFINITY).unwrap_or(message.line_ns)
+        self.sending_across_changes_ns(message, start_ns).unwrap_or(message.line_ns)
     }
 
     /// Puts a message on its downlink if a rate at either end changed while it was in flight. Returns when it is
@@ -117,7 +111,7 @@ impl Fabric {
     /// When each piece of an arriving message began to arrive, ns, and its nanobits. `None` if it spans no change.
     fn pieces(&self, event: &Event) -> Option<Vec<(u64, f64)>> {
         let last_ns = event.time.0;
-        let first_ns = last_ns - spread_of(event.sequence).0;
+        let first_ns = last_ns - spread_of(event.sequence);
         let latency_ns = last_ns - self.left_ns(event);
         let sent_ns = |arrived_ns: u64| arrived_ns.saturating_sub(latency_ns);
         let up = self.periods(event.source, sent_ns(first_ns)).iter().map(|p| p.until_ns + latency_ns);
@@ -147,13 +141,10 @@ impl Fabric {
         }
         self.scheduler.visit(|event| {
             if event.class() == class::ARRIVE {
-                before_ns = before_ns.min(self.left_ns(event) - spread_of(event.sequence).0);
+                before_ns = before_ns.min(self.left_ns(event) - spread_of(event.sequence));
             }
         });
-        let oldest_ns = self.sharing.as_ref().and_then(|sharing| match sharing {
-            super::Sharing::Uplinks(uplinks) => uplinks.oldest_start_ns(),
-            super::Sharing::Ends(ends) => ends.oldest_start_ns(),
-        });
+        let oldest_ns = self.sharing.as_ref().and_then(|links| links.oldest_start_ns());
         before_ns = before_ns.min(oldest_ns.unwrap_or(u64::MAX));
         self.history.retain(|_, periods| {
             periods.retain(|period| period.until_ns > before_ns);

@@ -4,7 +4,7 @@
 //! its other streams, and so on. The misses of different events are independent, so each [`PrefetchPass`] follows one more pointer for a
 //! whole batch of events, and their misses overlap.
 
-use super::{Fabric, ItemHandle, Sharing};
+use super::{Fabric, ItemHandle};
 use crate::kernel::event::Event;
 use crate::kernel::prefetch::{PrefetchPass, prefetch, prefetch_all};
 use crate::kernel::wheel::BATCH;
@@ -34,7 +34,7 @@ impl<'a> BatchEvents<'a> {
 /// Takes all steps for the current batch. See [`Fabric::step_ahead`].
 #[inline(never)]
 pub(super) fn step_through_batch(fabric: &Fabric, expect: impl Fn(NodeId, bool, PrefetchPass)) {
-    let Some(Sharing::Ends(links)) = &fabric.sharing else { return };
+    let Some(links) = &fabric.sharing else { return };
     // Sorted by kind once, so that the steps have few branches to mispredict.
     let (mut streams, mut senders, mut others) =
         (BatchEvents::default(), BatchEvents::default(), BatchEvents::default());

@@ -132,8 +132,6 @@ struct Stream {
     /// Its sender, for its events.
     from: NodeId,
     is_live: bool,
-    /// A fixed window's rate limit, bits per ns.
-    fixed: f64,
     start_ns: u64,
     message: Outgoing,
     /// The messages queued behind it on its connection.
@@ -212,7 +210,7 @@ impl MaxMin {
                 progress[flow.stream as usize].queued_bits(self.streams[flow.stream as usize].rate)
             };
             ((held.map(queued).sum::<f64>() / self.links[link as usize].bits_per_ns) as u64)
-                .min(windows.buffer_ns)
+                .min(windows.plan.buffer_ns)
         };
         [message.from.0, message.to.0 + self.nodes]
             .into_iter()
@@ -310,9 +308,8 @@ impl MaxMin {
             at_ns: start_ns,
             due_ns: 0,
             links,
-            rate_cap: route.rate_cap,
+            rate_cap: f64::INFINITY,
             weight: 1.0,
-            fixed: route.rate_cap,
             start_ns,
             from: message.from,
             is_live: true,
@@ -337,7 +334,7 @@ impl MaxMin {
             stream.left_bits = progress.bits();
             // Above both links' rates a cap has no effect, and an infinite one would spoil their loads.
             (stream.rate_cap, stream.weight) =
-                (progress.rate_cap().min(route.rate_cap).min(RATE_MAX * slower), progress.weight());
+                (progress.rate_cap().min(RATE_MAX * slower), progress.weight());
             all.resize(all.len().max(index as usize + 1), progress);
             all[index as usize] = progress;
         }
@@ -368,21 +365,25 @@ impl MaxMin {
         }
         (stream.left_bits, stream.at_ns, stream.due_ns) = (progress.bits(), now_ns, 0);
         self.changed.push(index);
-        let (rate_cap, weight) =
-            (progress.rate_cap().min(stream.fixed).min(RATE_MAX * up.min(down)), progress.weight());
+        let (rate_cap, weight) = (progress.rate_cap().min(RATE_MAX * up.min(down)), progress.weight());
         // A stream that a link holds back keeps its share until its window has changed noticeably.
         let is_held = stream.rate < stream.rate_cap && stream.rate < rate_cap;
         if is_held && (weight / stream.weight - 1.0).abs() < WEIGHT_TOLERANCE {
             return true;
         }
+        self.set_limits(index, rate_cap, weight);
+        self.begun.push(index);
+        true
+    }
+
+    fn set_limits(&mut self, index: u32, rate_cap: f64, weight: f64) {
+        let stream = &mut self.streams[index as usize];
         (stream.rate_cap, stream.weight) = (rate_cap, weight);
         for link in stream.links {
             let flow = self.links[link as usize].flows.iter_mut().find(|flow| flow.stream == index);
             let flow = flow.expect("both links know the stream");
             (flow.level_cap, flow.weight) = (rate_cap / weight, weight);
         }
-        self.begun.push(index);
-        true
     }
 
     fn remove(&mut self, index: u32) -> (Outgoing, u64) {
@@ -689,7 +690,8 @@ impl MaxMin {
         lost
     }
 
-    /// Visits the messages being sent: see [`super::fair_share::FairShare::visit`].
+    /// Visits the messages being sent, with the times of the first bit (0 while queued on the connection) and of the last if nothing
+    /// else is added, ns.
     pub fn visit(&self, mut f: impl FnMut(&Outgoing, u64, u64)) {
         for (index, stream) in (0..).zip(&self.streams).filter(|(_, stream)| stream.is_live) {
             let rest_ns = (self.rest_bits(index) / stream.rate) as u64;
@@ -747,8 +749,7 @@ mod tests {
         rates
     }
 
-    const FREE: ConnectionLimits =
-        ConnectionLimits { rate_cap: f64::INFINITY, round_trip_ns: 1, loss_ppm: 0, is_cold: false };
+    const FREE: ConnectionLimits = ConnectionLimits { round_trip_ns: 1, loss_ppm: 0, is_cold: false };
 
     fn message([from, to]: [u32; 2], line_ns: u64) -> Outgoing {
         let (from, to) = (NodeId(from), NodeId(to));
@@ -759,7 +760,6 @@ mod tests {
             payload: 0,
             bytes: 0,
             line_ns,
-            starts_slowly: false,
             is_datagram: false,
             channel: Channel::PeerToPeer,
         }
@@ -857,14 +857,10 @@ mod tests {
             let [from, to] = [2, 3].map(|k| (random(k, step) % nodes) as u32);
             if from != to {
                 let line_ns = 5_000_000 + random(4, step) % 200_000_000;
-                let rate_cap =
-                    if step % 4 == 0 { 0.02 * unit_f64(random(5, step)) + 0.001 } else { f64::INFINITY };
-                net.add(
-                    now,
-                    message([from, to], line_ns),
-                    ConnectionLimits { rate_cap, ..FREE },
-                    Queueing::InOrder,
-                );
+                net.add(now, message([from, to], line_ns), FREE, Queueing::InOrder);
+                if let Some(index) = net.begun.last().copied().filter(|_| step % 4 == 0) {
+                    net.set_limits(index, 0.02 * unit_f64(random(5, step)) + 0.001, 1.0);
+                }
                 net.settle(now);
             }
             // What ends until the next step.

@@ -8,9 +8,9 @@
 //! **Leaves out.** Neighbours that notice: they keep sending to it, and their uplinks carry it. Partial
 //! failures, lost disks.
 
+use super::Fabric;
 use super::changes::NetworkChanges;
 use super::outgoing::{Outgoing, spread_of};
-use super::{Fabric, Sharing};
 use crate::kernel::event::{Event, EventKind, Moment};
 use crate::net::items::ItemHandle;
 use crate::net::message::{class, timer, wire};
@@ -47,11 +47,8 @@ impl Fabric {
             hot.down = true;
             hot.up_free_ns = hot.up_free_ns.min(at_ns);
             hot.downlink.fail(at_ns);
-            let streams = match &mut self.sharing {
-                None => Vec::new(),
-                Some(Sharing::Uplinks(uplinks)) => uplinks.fail(node.index()),
-                Some(Sharing::Ends(ends)) => ends.fail(node.index(), at_ns),
-            };
+            let streams =
+                self.sharing.as_mut().map_or_else(Vec::new, |links| links.fail(node.index(), at_ns));
             let pending = |m: Outgoing| {
                 let kind = EventKind::new(class::ARRIVE, m.aux);
                 Event::at(Moment::default(), kind, m.to, m.from, 0, m.payload)
@@ -92,7 +89,7 @@ impl Fabric {
                 changes.lost.iter_mut().zip(unsent[node.index()]).for_each(|(lost, unsent)| *lost -= unsent);
             }
         }
-        self.expect_all(at_ns);
+        self.expect(at_ns);
         (failing.into_iter().filter(|node| node.0 < self.node_count).collect(), suspended)
     }
 
@@ -172,7 +169,7 @@ impl Fabric {
     /// The receiver of an arriving message was down, or cut off from its sender, at some time after its first bit came.
     #[inline(never)]
     pub(super) fn missed_bits(&self, event: &Event) -> bool {
-        let first_ns = event.time.0 - spread_of(event.sequence).0;
+        let first_ns = event.time.0 - spread_of(event.sequence);
         self.back_ns(event.destination()).is_some_and(|back_ns| back_ns > first_ns)
             || self.were_apart_since([event.source, event.destination()], first_ns)
     }

@@ -14,8 +14,6 @@ pub(super) struct Outgoing {
     pub bytes: u64,
     /// Transfer time when alone on the sender's link, ns.
     pub line_ns: u64,
-    /// Its connection was idle, so it is in slow start.
-    pub starts_slowly: bool,
     /// Connectionless packets, which are sent one after the other regardless of their receivers.
     pub is_datagram: bool,
     pub channel: Channel,
@@ -40,8 +38,6 @@ pub(super) fn receiver_of(connection: u32) -> u32 {
 /// What a message's connection allows.
 #[derive(Clone, Copy)]
 pub(super) struct ConnectionLimits {
-    /// A fixed window's rate limit, bits per ns.
-    pub rate_cap: f64,
     pub round_trip_ns: u64,
     /// Packets lost at random, parts per million.
     pub loss_ppm: u32,
@@ -52,8 +48,7 @@ pub(super) struct ConnectionLimits {
 /// The running number of a node's events is the upper half of their sequence.
 pub(in crate::net) const NEXT: u64 = 1 << 32;
 const COARSE: u64 = 1 << 31;
-const SLOW: u64 = 1 << 30;
-const VALUE: u64 = SLOW - 1;
+const VALUE: u64 = (1 << 30) - 1;
 /// Marks a coarse value that consists of an exponent and [`MANTISSA_BITS`].
 const FLOATING: u64 = 1 << 29;
 const MANTISSA_BITS: u32 = 23;
@@ -61,30 +56,28 @@ const MANTISSA_BITS: u32 = 23;
 /// The time from a message's first bit to its last, as the lower half of its event's sequence: exact up to a second,
 /// to a microsecond up to nine minutes, and to six digits above.
 #[inline(always)]
-pub(super) fn spread(ns: u64, starts_slowly: bool) -> u64 {
-    let value = if ns <= VALUE {
+pub(super) fn spread(ns: u64) -> u64 {
+    if ns <= VALUE {
         ns
     } else if ns >> 10 < FLOATING {
         COARSE | ns >> 10
     } else {
         let exponent = ns.ilog2() + 1 - MANTISSA_BITS;
         COARSE | FLOATING | u64::from(exponent) << MANTISSA_BITS | ns >> exponent
-    };
-    value | if starts_slowly { SLOW } else { 0 }
+    }
 }
 
 /// The inverse of [`spread`].
 #[inline(always)]
-pub(super) fn spread_of(sequence: u64) -> (u64, bool) {
+pub(super) fn spread_of(sequence: u64) -> u64 {
     let value = sequence & VALUE;
-    let ns = if sequence & COARSE == 0 {
+    if sequence & COARSE == 0 {
         value
     } else if value < FLOATING {
         value << 10
     } else {
         (value % (1 << MANTISSA_BITS)) << ((value - FLOATING) >> MANTISSA_BITS)
-    };
-    (ns, sequence & SLOW != 0)
+    }
 }
 
 /// The part of the time from first bit to last that is due to other messages on the link, ns. `least_ns` is the minimum that the
@@ -103,12 +96,12 @@ mod tests {
     #[test]
     fn a_spread_survives_its_packing() {
         for ns in [0, 1, 999_999_999, VALUE] {
-            assert_eq!(spread_of((7 * NEXT) | spread(ns, false)), (ns, false));
+            assert_eq!(spread_of((7 * NEXT) | spread(ns)), ns);
         }
-        let (ns, slow) = spread_of(spread(80_000_000_123, true));
-        assert!(slow && (80_000_000_123 - 1_024..=80_000_000_123).contains(&ns), "{ns}");
+        let ns = spread_of(spread(80_000_000_123));
+        assert!((80_000_000_123 - 1_024..=80_000_000_123).contains(&ns), "{ns}");
         for ns in [FLOATING << 10, 8_000_000_000_123, u64::MAX] {
-            assert!(ns - spread_of(spread(ns, false)).0 < ns / 1_000_000, "{ns}");
+            assert!(ns - spread_of(spread(ns)) < ns / 1_000_000, "{ns}");
         }
     }
 

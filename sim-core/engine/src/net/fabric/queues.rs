@@ -47,7 +47,6 @@ impl Queue {
 #[repr(align(64))]
 struct Entry {
     message: Outgoing,
-    rate_cap: f64,
     round_trip_ns: u64,
     loss_ppm: u32,
     next: u32,
@@ -75,10 +74,10 @@ impl SendQueues {
         route: ConnectionLimits,
         queueing: Queueing,
     ) {
-        let ConnectionLimits { rate_cap, round_trip_ns, loss_ppm, .. } = route;
+        let ConnectionLimits { round_trip_ns, loss_ppm, .. } = route;
         let expires_ns = if let Queueing::Until(ns) = queueing { ns } else { u64::MAX };
         let next = if queueing == Queueing::Urgent { queue.first } else { NONE };
-        let entry = Entry { message, rate_cap, round_trip_ns, loss_ppm, next, expires_ns };
+        let entry = Entry { message, round_trip_ns, loss_ppm, next, expires_ns };
         let index = self.free.pop().unwrap_or(self.entries.len() as u32);
         match self.entries.get_mut(index as usize) {
             Some(place) => *place = entry,
@@ -122,13 +121,10 @@ impl SendQueues {
     /// Takes the next message that has not expired.
     pub fn pop(&mut self, queue: &mut Queue, now_ns: u64) -> Option<(Outgoing, ConnectionLimits)> {
         while queue.len > 0 {
-            let Entry { message, rate_cap, round_trip_ns, loss_ppm, expires_ns, .. } =
+            let Entry { message, round_trip_ns, loss_ppm, expires_ns, .. } =
                 self.unlink(queue, NONE, queue.first);
             if expires_ns >= now_ns {
-                return Some((
-                    message,
-                    ConnectionLimits { rate_cap, round_trip_ns, loss_ppm, is_cold: false },
-                ));
+                return Some((message, ConnectionLimits { round_trip_ns, loss_ppm, is_cold: false }));
             }
             self.expired.push(message);
         }

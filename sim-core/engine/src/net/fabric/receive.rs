@@ -3,10 +3,11 @@
 use super::inboxes::{Admission, Handling};
 use super::outgoing::{Outgoing, shared_ns, spread_of};
 use super::redundant::BACKLOG_MAX;
-use super::{Arrival, CONTROL_BYTES, Delivered, Fabric, ItemHandle, Sharing, transfer_ns};
+use super::{Arrival, CONTROL_BYTES, Delivered, Fabric, ItemHandle, Stacks, transfer_ns};
 use crate::kernel::event::{Event, Moment};
 use crate::net::bodies::{Paths, pair};
 use crate::net::message::{Channel, class, timer, wire};
+use crate::net::transport::round_trips;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use sim_model::kernel::time::{SimDuration, SimTime};
@@ -75,7 +76,7 @@ impl Fabric {
             }
         };
         let last_ns = event.time.0;
-        let shares_both = matches!(self.sharing, Some(Sharing::Ends(_)));
+        let shares_both = self.sharing.is_some();
         let is_datagram = shares_both && self.is_datagram(&{ event });
         let (finish_ns, down_ns) = if shares_both && !is_datagram && self.bytes_of(&{ event }) > PACKET_BYTES
         {
@@ -86,11 +87,11 @@ impl Fabric {
         {
             times
         } else {
-            let first_ns = last_ns - spread_of(event.sequence).0;
+            let first_ns = last_ns - spread_of(event.sequence);
             let downlink = &mut self.nodes[to.index()].downlink;
             (downlink.take_in(&mut self.idle[to.index()], first_ns, last_ns, down_ns), down_ns)
         };
-        if is_datagram && let Some(Sharing::Ends(links)) = &mut self.sharing {
+        if is_datagram && let Some(links) = &mut self.sharing {
             links.receive_datagram(to.index(), last_ns, down_ns);
         }
         if is_counted && SimDuration(finish_ns - last_ns) <= BACKLOG_MAX {
@@ -214,10 +215,11 @@ impl Fabric {
             .map_or(0, |connections| connections.mean_lost_ns(from.0, to.0, bytes, round_trip_ns))
     }
 
-    /// The minimum time that a fixed window lets a message take on a connection that was idle, ns.
-    pub(crate) fn window_ns(&self, bytes: u64, round_trip_ns: u64) -> u64 {
-        self.connections.as_ref().map_or(0, |connections| {
-            connections.plan.least_ns(bytes, round_trip_ns, connections.plan.slow_start_ns > 0)
+    /// An estimate of the time that congestion control lets a message take on a connection that was idle, ns.
+    pub(crate) fn window_ns(&self, [from, to]: [NodeId; 2], bytes: u64, round_trip_ns: u64) -> u64 {
+        self.transport().map_or(0, |plan| {
+            let stack = Stacks::new(plan, self.seed).between(from.0, to.0);
+            (round_trips(plan, stack, bytes) * round_trip_ns as f64) as u64
         })
     }
 
@@ -268,7 +270,6 @@ impl Fabric {
             payload: event.payload,
             bytes: self.bytes_of(event),
             line_ns: self.line_ns(event),
-            starts_slowly: spread_of(event.sequence).1,
             is_datagram: self.is_datagram(event),
             channel: match event.aux() {
                 wire::DIRECT => self.direct(event.payload).channel,
@@ -279,7 +280,7 @@ impl Fabric {
 
     /// The departure times of a message that has left its sender.
     pub(super) fn departure(&self, event: &Event) -> Departure {
-        let (spread_ns, finish_ns) = (spread_of(event.sequence).0, self.left_ns(event));
+        let (spread_ns, finish_ns) = (spread_of(event.sequence), self.left_ns(event));
         let message = self.outgoing(event);
         let line_ns = self.alone_ns(&message, finish_ns - spread_ns);
         let [least_ns, lost_ns] = self.connection_ns(&message);
@@ -366,7 +367,7 @@ impl Fabric {
         let down_bps = self.rates[self.nodes[event.destination().index()].class as usize].down_bps;
         let down_ns = transfer_ns(self.bytes_of(event), down_bps);
         // What came in while it was still being sent cost nothing.
-        let remaining_ns = down_ns.saturating_sub(spread_of(event.sequence).0);
+        let remaining_ns = down_ns.saturating_sub(spread_of(event.sequence));
         delivered_ns - remaining_ns.min(delivered_ns - arrive_ns)
     }
 

@@ -1,10 +1,9 @@
 //! Outgoing messages: onto the uplink, and off it.
 
-use super::history::window_bps;
 use super::max_min::Controlled;
 use super::outgoing::{ConnectionLimits, NEXT, Outgoing, shared_ns, spread};
 use super::redundant::BACKLOG_MAX;
-use super::{CONTROL_BYTES, Direct, Fabric, ItemHandle, List, Queueing, Sharing, transfer_ns};
+use super::{CONTROL_BYTES, Direct, Fabric, ItemHandle, List, Queueing, transfer_ns};
 use crate::kernel::event::{Event, EventKind, Moment};
 use crate::kernel::prefetch::prefetch_all;
 use crate::net::bodies::{Bodies, Paths, pair};
@@ -70,11 +69,7 @@ impl Fabric {
         let line_ns = self.items.up_ns(slot, hot.class as usize);
         let aux = if pulled { wire::PULL } else { wire::PUSH };
         let bytes = item.bytes;
-        let leave_in_turn = match self.sharing {
-            None => item.is_datagram || self.connections.is_none(),
-            Some(Sharing::Uplinks(_)) => false,
-            Some(Sharing::Ends(_)) => item.is_datagram,
-        };
+        let leave_in_turn = item.is_datagram || self.sharing.is_none() && self.connections.is_none();
         let copies = if leave_in_turn {
             let bodies = Bodies {
                 from,
@@ -83,7 +78,7 @@ impl Fabric {
                 slot,
                 aux,
                 up_ns: line_ns,
-                spread: spread(line_ns, false),
+                spread: spread(line_ns),
                 paths: Paths { seed: self.seed, from: from.0 },
                 latencies: self.latency.from_region(self.regions[from.index()]),
                 regions: &self.regions,
@@ -97,7 +92,7 @@ impl Fabric {
             hot.sequence = sequence;
             if copies > 0 {
                 hot.up_free_ns = free;
-                if let Some(Sharing::Ends(links)) = &mut self.sharing {
+                if let Some(links) = &mut self.sharing {
                     links.send_ahead(from.index(), now.time.0, copies * line_ns, free);
                 }
             }
@@ -105,37 +100,23 @@ impl Fabric {
             copies
         } else {
             let wanted = targets.iter().filter(|to| **to != except.0);
-            let (payload, starts_slowly, is_datagram) = (slot.0, false, item.is_datagram);
             let copy = |to: &u32| Outgoing {
                 from,
                 to: NodeId(*to),
                 aux,
-                payload,
+                payload: slot.0,
                 bytes,
                 line_ns,
-                starts_slowly,
-                is_datagram,
+                is_datagram: false,
                 channel: Channel::PeerToPeer,
             };
             let copies = wanted.clone().count() as u64;
             self.items.get_mut(slot).in_flight += copies as u32;
-            let have_started = match &mut self.sharing {
-                Some(Sharing::Uplinks(uplinks))
-                    if self.connections.is_none() && !is_datagram && bytes > PACKET_BYTES && copies > 0 =>
-                {
-                    let free_ns = self.nodes[from.index()].up_free_ns;
-                    uplinks.start(now.time.0, free_ns, copy(&from.0), wanted.clone().copied())
-                }
-                Some(Sharing::Ends(links)) if !is_datagram && bytes > PACKET_BYTES => {
-                    links.prefetch_receivers(targets);
-                    false
-                }
-                _ => false,
-            };
-            if !have_started {
-                wanted.for_each(|to| self.put(now.time.0, copy(to), queueing));
+            if let Some(links) = self.sharing.as_mut().filter(|_| bytes > PACKET_BYTES) {
+                links.prefetch_receivers(targets);
             }
-            self.expect(from, now.time.0);
+            wanted.for_each(|to| self.put(now.time.0, copy(to), queueing));
+            self.expect(now.time.0);
             copies
         };
         let kind = self.items.get(slot).kind;
@@ -145,18 +126,18 @@ impl Fabric {
     /// The number of messages that wait in a connection's send queue.
     #[inline]
     pub(crate) fn queued(&self, from: NodeId, to: u32) -> usize {
-        if let Some(Sharing::Ends(links)) = &self.sharing { links.queued(from.index(), to) } else { 0 }
+        if let Some(links) = &self.sharing { links.queued(from.index(), to) } else { 0 }
     }
 
     /// The size of all that a connection has yet to send, with the whole of the message that it has begun.
     #[inline]
     pub(crate) fn queued_bytes(&self, from: NodeId, to: u32) -> u64 {
-        if let Some(Sharing::Ends(links)) = &self.sharing { links.queued_bytes(from.index(), to) } else { 0 }
+        if let Some(links) = &self.sharing { links.queued_bytes(from.index(), to) } else { 0 }
     }
 
     /// Takes a copy out of a connection's send queue, unless it begins within the first `buffer_bytes`. Returns whether there was one.
     pub(crate) fn withdraw(&mut self, [from, to]: [NodeId; 2], slot: ItemHandle, buffer_bytes: u64) -> bool {
-        let Some(Sharing::Ends(links)) = &mut self.sharing else { return false };
+        let Some(links) = &mut self.sharing else { return false };
         let is_copy = |message: &Outgoing| message.aux < wire::DIRECT && message.payload == slot.0;
         let copy = links.withdraw(from.index(), to.0, buffer_bytes, is_copy);
         copy.inspect(|copy| self.unsend(copy)).is_some()
@@ -176,148 +157,60 @@ impl Fabric {
     }
 
     /// Puts a message on its sender's uplink; [`Fabric::expect`] must follow.
-    fn put(&mut self, now_ns: u64, mut message: Outgoing, queueing: Queueing) {
-        let connection = message.connection();
-        if let Some(connections) = &mut self.connections
-            && !message.is_datagram
-        {
-            message.starts_slowly =
-                connections.starts_slowly(message.from.0, connection, message.bytes, now_ns);
-        }
+    fn put(&mut self, now_ns: u64, message: Outgoing, queueing: Queueing) {
         let from = message.from.index();
         let free_ns = self.nodes[from].up_free_ns;
         // Datagrams do not wait for their receivers.
         let is_stream = message.bytes > PACKET_BYTES && !message.is_datagram;
         let in_order = !message.is_datagram;
-        match &mut self.sharing {
-            Some(Sharing::Uplinks(uplinks)) if is_stream || in_order && uplinks.is_busy(from, connection) => {
-                return uplinks.add(now_ns, free_ns, message);
-            }
-            Some(Sharing::Ends(links)) if is_stream || in_order && links.is_busy(from, connection) => {
-                let window_bits = match &self.connections {
-                    Some(connections) if connections.plan.window_bytes > 0 => {
-                        connections.plan.window_bytes as f64 * 8.0
-                    }
-                    _ => f64::INFINITY,
-                };
-                let (here, there) = (self.regions[from], self.regions[message.to.index()]);
-                let round_trip_ns = self.latency.round_trip_ns(here, there).max(2);
-                let loss_ppm = self
-                    .connections
-                    .as_ref()
-                    .map_or(0, |connections| connections.loss_ppm(message.from.0, message.to.0))
-                    as u32;
-                let route = ConnectionLimits {
-                    rate_cap: window_bits / round_trip_ns as f64,
-                    round_trip_ns,
-                    loss_ppm,
-                    is_cold: queueing == Queueing::Seldom,
-                };
-                return links.add(now_ns, message, route, queueing);
-            }
-            Some(Sharing::Uplinks(uplinks)) => uplinks.interrupt(from, now_ns, message.line_ns),
-            Some(Sharing::Ends(_)) | None => {}
+        if let Some(links) = &mut self.sharing
+            && (is_stream || in_order && links.is_busy(from, message.connection()))
+        {
+            let (here, there) = (self.regions[from], self.regions[message.to.index()]);
+            let round_trip_ns = self.latency.round_trip_ns(here, there).max(2);
+            let loss_ppm = self
+                .connections
+                .as_ref()
+                .map_or(0, |connections| connections.loss_ppm(message.from.0, message.to.0))
+                as u32;
+            let route = ConnectionLimits { round_trip_ns, loss_ppm, is_cold: queueing == Queueing::Seldom };
+            return links.add(now_ns, message, route, queueing);
         }
         let start_ns = free_ns.max(now_ns);
         let finish_ns = start_ns + message.line_ns;
-        if let Some(Sharing::Ends(links)) = &mut self.sharing {
+        if let Some(links) = &mut self.sharing {
             links.send_ahead(from, now_ns, message.line_ns, finish_ns);
         }
         self.nodes[from].up_free_ns = finish_ns;
         self.leave(&message, now_ns, [start_ns, finish_ns], None);
     }
 
-    /// Schedules what a node's streams need.
-    fn expect(&mut self, node: NodeId, now_ns: u64) {
-        match &mut self.sharing {
-            None => {}
-            Some(Sharing::Uplinks(uplinks)) => {
-                if let Some(at_ns) = uplinks.expect(node.index()) {
-                    let sequence = self.next_sequence(node);
-                    let at = Moment::at(SimTime(at_ns));
-                    self.scheduler.push(Event::at(
-                        at,
-                        EventKind::new(class::STREAM, 0),
-                        node,
-                        node,
-                        sequence,
-                        0,
-                    ));
-                }
-            }
-            Some(Sharing::Ends(links)) if links.is_settled() => {}
-            Some(Sharing::Ends(links)) => {
-                links.settle(now_ns);
-                let (nodes, scheduler) = (&mut self.nodes, &mut self.scheduler);
-                links.expect(|stream, node, at_ns| {
-                    let at = Moment::at(SimTime(at_ns));
-                    let hot = &mut nodes[node.index()];
-                    hot.sequence += NEXT;
-                    let kind = EventKind::new(class::STREAM, 0);
-                    scheduler.push(Event::at(at, kind, node, node, hot.sequence, stream));
-                });
-            }
-        }
+    /// Schedules the events that streams need after a change.
+    pub(super) fn expect(&mut self, now_ns: u64) {
+        let Some(links) = self.sharing.as_mut().filter(|links| !links.is_settled()) else { return };
+        links.settle(now_ns);
+        let (nodes, scheduler) = (&mut self.nodes, &mut self.scheduler);
+        links.expect(|stream, node, at_ns| {
+            let at = Moment::at(SimTime(at_ns));
+            let hot = &mut nodes[node.index()];
+            hot.sequence += NEXT;
+            let kind = EventKind::new(class::STREAM, 0);
+            scheduler.push(Event::at(at, kind, node, node, hot.sequence, stream));
+        });
     }
 
-    /// A node's streams may have ended.
+    /// A stream may have ended.
     pub fn stream(&mut self, event: Event) {
-        let (node, now_ns) = (event.destination(), event.time.0);
-        if let Some(Sharing::Uplinks(uplinks)) = &mut self.sharing
-            && let Some((message, start_ns)) = uplinks.end_wave(node.index(), now_ns, &mut self.targets)
-        {
-            return self.leave_together(message, start_ns, now_ns);
+        let Some(links) = &mut self.sharing else { return };
+        let now_ns = event.time.0;
+        let finished = links.end(event.payload, now_ns);
+        for copy in std::mem::take(&mut links.queues.expired) {
+            self.expired += 1;
+            self.unsend(&copy);
         }
-        let (mut ended, mut controlled) = (std::mem::take(&mut self.ended), None);
-        match &mut self.sharing {
-            None => {}
-            Some(Sharing::Uplinks(uplinks)) => uplinks.end(node.index(), now_ns, &mut ended),
-            Some(Sharing::Ends(links)) => {
-                if let Some(finished) = links.end(event.payload, now_ns) {
-                    ended.push((finished.message, finished.start_ns));
-                    controlled = finished.controlled;
-                }
-                for copy in std::mem::take(&mut links.queues.expired) {
-                    self.expired += 1;
-                    self.unsend(&copy);
-                }
-            }
-        }
-        self.expect(node, now_ns);
-        for (message, start_ns) in &ended {
-            self.leave(message, now_ns, [*start_ns, now_ns], controlled);
-        }
-        ended.clear();
-        self.ended = ended;
-    }
-
-    /// Copies of a body have left their node at the same time, over connections that add nothing.
-    fn leave_together(&mut self, message: Outgoing, start_ns: u64, now_ns: u64) {
-        let from = message.from;
-        let bodies = Bodies {
-            from,
-            targets: &self.targets,
-            except: NodeId(u32::MAX),
-            slot: ItemHandle(message.payload),
-            aux: message.aux,
-            up_ns: 0,
-            spread: spread(now_ns - start_ns, false),
-            paths: Paths { seed: self.seed, from: from.0 },
-            latencies: self.latency.from_region(self.regions[from.index()]),
-            regions: &self.regions,
-        };
-        let first = self.nodes[from.index()].sequence;
-        let (_, sequence) = match self.scheduler.only_queue() {
-            Some(queue) => bodies.send(now_ns, first, |event| queue.push(event)),
-            None => bodies.send(now_ns, first, |event| self.scheduler.push(event)),
-        };
-        self.nodes[from.index()].sequence = sequence;
-    }
-
-    /// Schedules all that streams need after a change of links.
-    pub(super) fn expect_all(&mut self, now_ns: u64) {
-        if self.sharing.is_some() {
-            (0..self.machine_count()).for_each(|node| self.expect(NodeId(node), now_ns));
+        self.expect(now_ns);
+        if let Some(finished) = finished {
+            self.leave(&finished.message, now_ns, [finished.start_ns, now_ns], finished.controlled);
         }
     }
 
@@ -329,7 +222,7 @@ impl Fabric {
                 let ends = (message.from.0, message.to.0);
                 all.get(&message.payload).and_then(|copies| copies.get(&ends)).copied().unwrap_or_default()
             }
-            _ => self.fixed_connection_ns(message, message.bytes),
+            _ => [0, self.lost_ns(message, message.bytes)],
         }
     }
 
@@ -340,9 +233,8 @@ impl Fabric {
         Controlled { alone_ns, window_bytes, dropped_ns }: Controlled,
     ) -> [u64; 2] {
         // Losses before the last window were repaired while the rest was sent.
-        let [least_ns, lost_ns] = self.fixed_connection_ns(message, message.bytes.min(window_bytes));
-        let lost_ns = lost_ns.max(dropped_ns);
-        let delays = [least_ns.max(alone_ns), lost_ns];
+        let lost_ns = self.lost_ns(message, message.bytes.min(window_bytes)).max(dropped_ns);
+        let delays = [alone_ns, lost_ns];
         // Rounding may add a nanosecond to the time on the link.
         let matters = lost_ns > 0 || delays[0] > message.line_ns + 1;
         if matters && message.aux < wire::DIRECT && !self.has(message.to, ItemHandle(message.payload)) {
@@ -352,40 +244,17 @@ impl Fabric {
         delays
     }
 
-    /// What the fixed window takes of a message, and what a loss among `exposed_bytes` of it adds, ns.
-    fn fixed_connection_ns(&self, message: &Outgoing, exposed_bytes: u64) -> [u64; 2] {
-        let Some(connections) = self.connections.as_ref().filter(|_| !message.is_datagram) else {
-            return [0; 2];
-        };
-        let round_trip_ns = self.round_trip_ns(message.from, message.to);
+    /// What a loss among `exposed_bytes` of a message adds, ns.
+    fn lost_ns(&self, message: &Outgoing, exposed_bytes: u64) -> u64 {
+        let Some(connections) = self.connections.as_ref().filter(|_| !message.is_datagram) else { return 0 };
         let loss_ppm = connections.loss_ppm(message.from.0, message.to.0);
-        let plan = ConnectionsPlan { loss_ppm, ..connections.plan };
-        let mut random = 0;
-        if plan.loss_ppm > 0 {
-            let content = self.content_key(message.aux, message.payload);
-            random = draw(self.seed, Purpose::LOSS, pair(message.from.0, message.to.0), content);
-        }
-        [
-            plan.least_ns(message.bytes, round_trip_ns, message.starts_slowly),
-            plan.lost_ns(exposed_bytes, round_trip_ns, random),
-        ]
-    }
-
-    /// How long a message that starts at `start_ns` uses its connection's windows, which alone take `least_ns`, ns.
-    #[inline(always)]
-    pub(super) fn windows_ns(&self, message: &Outgoing, start_ns: u64, least_ns: u64) -> u64 {
-        // Streams over both links have kept to their windows all along.
-        let is_paced = matches!(self.sharing, Some(Sharing::Ends(_))) && !message.starts_slowly;
-        let Some(connections) = self.connections.as_ref().filter(|_| least_ns > 0 && !is_paced) else {
+        if loss_ppm == 0 {
             return 0;
-        };
-        if self.history.is_empty() {
-            return least_ns;
         }
-        // The link may be the bottleneck on one side of a change, and the windows on the other.
-        let start_ns = start_ns.max(connections.windows_free_ns(message.from.0, message.connection()));
-        self.sending_across_changes_ns(message, start_ns, window_bps(message.bytes, least_ns))
-            .unwrap_or(least_ns)
+        let content = self.content_key(message.aux, message.payload);
+        let random = draw(self.seed, Purpose::LOSS, pair(message.from.0, message.to.0), content);
+        let plan = ConnectionsPlan { loss_ppm, ..connections.plan };
+        plan.lost_ns(exposed_bytes, self.round_trip_ns(message.from, message.to), random)
     }
 
     /// A message's last bit leaves the uplink at `finish_ns`; its first left at `start_ns`.
@@ -410,13 +279,9 @@ impl Fabric {
                 Some(controlled) => self.controlled_ns(message, controlled),
                 None => self.connection_ns(message),
             };
-            let queueing_ns = match &self.sharing {
-                Some(Sharing::Ends(links)) => links.queueing_ns(message),
-                _ => 0,
-            };
-            let held = [self.windows_ns(message, start_ns, delays[0]), delays[1] + queueing_ns];
+            let held_ns = delays[1] + self.sharing.as_ref().map_or(0, |links| links.queueing_ns(message));
             if let Some(connections) = &mut self.connections {
-                finish_ns = connections.leave(from.0, message.connection(), [start_ns, finish_ns], held);
+                finish_ns = connections.leave(from.0, message.connection(), [start_ns, finish_ns], held_ns);
             }
             shared = match self.sharing {
                 None => 0,
@@ -434,7 +299,7 @@ impl Fabric {
             (record.up_start_ns, record.up_finish_ns, record.arrive_ns) = (start_ns, finish_ns, arrive_ns);
             (record.line_ns, record.shared_ns) = (line_ns.min(finish_ns - start_ns), shared);
         }
-        let sequence = self.next_sequence(from) | spread(finish_ns - start_ns, message.starts_slowly);
+        let sequence = self.next_sequence(from) | spread(finish_ns - start_ns);
         let at = Moment::at(SimTime(arrive_ns));
         self.scheduler.push(Event::at(at, EventKind::new(class::ARRIVE, aux), to, from, sequence, payload));
     }
@@ -529,13 +394,12 @@ impl Fabric {
                 payload,
                 bytes,
                 line_ns,
-                starts_slowly: false,
                 is_datagram: false,
                 channel: Channel::PeerToPeer,
             },
             queueing,
         );
-        self.expect(from, now.time.0);
+        self.expect(now.time.0);
     }
 
     /// Sends a message straight to one node. Its record can be read until [`Fabric::free_direct`]. `round` distinguishes
@@ -600,20 +464,10 @@ impl Fabric {
         let aux = wire::DIRECT;
         self.put(
             now.time.0,
-            Outgoing {
-                from,
-                to,
-                aux,
-                payload: index,
-                bytes,
-                line_ns,
-                starts_slowly: false,
-                is_datagram: false,
-                channel,
-            },
+            Outgoing { from, to, aux, payload: index, bytes, line_ns, is_datagram: false, channel },
             Queueing::InOrder,
         );
-        self.expect(from, now.time.0);
+        self.expect(now.time.0);
         index
     }
 

@@ -5,7 +5,7 @@
 //! This is read-only, and costs a pass over all pending events.
 
 use super::outgoing::{Outgoing, spread_of};
-use super::{Fabric, Sharing, transfer_ns};
+use super::{Fabric, transfer_ns};
 use crate::kernel::event::Event;
 use crate::net::items::ItemHandle;
 use crate::net::message::{class, wire};
@@ -80,10 +80,8 @@ impl Fabric {
                 f(self.stream_at(message, start_ns, until_ns, now_ns));
             }
         };
-        match &self.sharing {
-            None => {}
-            Some(Sharing::Uplinks(uplinks)) => uplinks.visit(&mut stream),
-            Some(Sharing::Ends(ends)) => ends.visit(&mut stream),
+        if let Some(links) = &self.sharing {
+            links.visit(&mut stream);
         }
     }
 
@@ -113,7 +111,7 @@ impl Fabric {
         let end_ns = event.time.0;
         let (leg, since_ns, until_ns) = if event.class() == class::ARRIVE {
             let finish_ns = self.left_ns(event);
-            let start_ns = finish_ns - spread_of(event.sequence).0;
+            let start_ns = finish_ns - spread_of(event.sequence);
             match () {
                 () if start_ns > now_ns => (Leg::UplinkQueue, 0, start_ns),
                 () if finish_ns > now_ns => (Leg::Uplink, start_ns, finish_ns),

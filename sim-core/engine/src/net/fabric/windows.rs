@@ -101,9 +101,7 @@ impl Stacks {
 #[derive(Clone)]
 pub(super) struct ConnectionWindows {
     stacks: Stacks,
-    pub buffer_ns: u64,
-    warm_bytes: f64,
-    is_cold: bool,
+    pub plan: TransportPlan,
     seed: u64,
     /// By sender: the connections that have needed a window.
     by_sender: Vec<Vec<Connection>>,
@@ -120,14 +118,7 @@ fn until_loss_bytes(seed: u64, loss: f64, [from, to, nth]: [u32; 3]) -> f64 {
 
 impl ConnectionWindows {
     pub fn new(plan: TransportPlan, seed: u64, nodes: usize) -> Self {
-        Self {
-            stacks: Stacks::new(&plan, seed),
-            buffer_ns: plan.buffer_ns,
-            warm_bytes: plan.warm_bytes as f64,
-            is_cold: plan.is_cold,
-            seed,
-            by_sender: vec![Vec::new(); nodes],
-        }
+        Self { stacks: Stacks::new(&plan, seed), plan, seed, by_sender: vec![Vec::new(); nodes] }
     }
 
     /// A message of `bits` on the link begins. `slower` is the rate of the slower of its two links, bits per ns.
@@ -140,9 +131,11 @@ impl ConnectionWindows {
         bits: f64,
         slower: f64,
     ) -> WindowProgress {
+        let (plan, stack) = (&self.plan, self.stacks.between(message.from.0, message.to.0));
         let path = PathConditions {
-            stack: self.stacks.between(message.from.0, message.to.0),
-            buffer_ns: self.buffer_ns as f64,
+            stack,
+            largest_receive_bytes: plan.receive_bytes(stack)[1],
+            buffer_ns: plan.buffer_ns as f64,
             round_trip_ns: route.round_trip_ns as f64,
             loss: f64::from(route.loss_ppm) / 1e6,
         };
@@ -150,14 +143,16 @@ impl ConnectionWindows {
         let (bits_per_byte, connections) = (bits / bytes, &mut self.by_sender[from as usize]);
         let mut place = connections.iter().position(|connection| connection.to == to);
         // A warm window also holds a burst of small messages, but the initial one does not.
-        if place.is_none() && (!is_small(message.bytes) || self.is_cold && message.bytes > PACKET_BYTES) {
+        let fits = is_small(message.bytes) && bytes <= path.largest_receive_bytes;
+        if place.is_none() && (!fits || plan.is_cold && message.bytes > PACKET_BYTES) {
             let until_loss_bytes = until_loss_bytes(self.seed, path.loss, [from, to, 0]);
-            let window = if self.is_cold || route.is_cold {
-                Window::warm(&path, 0.0, f64::INFINITY, until_loss_bytes)
+            let window = if plan.is_cold || route.is_cold {
+                Window::warm(plan, &path, 0.0, f64::INFINITY, until_loss_bytes)
             } else {
                 Window::warm(
+                    plan,
                     &path,
-                    bytes.max(self.warm_bytes),
+                    bytes.max(plan.warm_bytes as f64),
                     slower / bits_per_byte / SHARERS,
                     until_loss_bytes,
                 )
