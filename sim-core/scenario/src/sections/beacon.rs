@@ -223,7 +223,6 @@ pub(super) fn resolve(
             .flatten(),
     };
     if has_routes || beacon != BeaconPlan::default() {
-        report_moved_times(context, &slots, &beacon);
         report_implied_times(context, &beacon);
         report_refusals(context, &beacon, &slots, chain);
         chain.beacon = Some(beacon);
@@ -484,13 +483,13 @@ fn blob_pool(
     if let Some(most) = blobs
         .as_ref()
         .map(|distribution| distribution.max() / 1_000_000)
-        .filter(|most| *most > rules.market.max_blobs)
+        .filter(|most| *most > rules.market.max_blobs && name != Some(MAINNET))
     {
         let message = format!(
             "the distribution has up to {most} blobs, and blocks are cut to the maximum of {}",
             rules.market.max_blobs
         );
-        context.warn(if spec.blobs.is_some() { "chain.blob_pool.blobs" } else { "chain.blobs" }, message);
+        context.warn("chain.blob_pool.blobs", message);
     }
     // A preset's sampling needs columns, which the scenario may have turned off.
     let applies = |key: &str| rules.sampling != Sampling::Full || context.written(&path(key));
@@ -618,50 +617,6 @@ fn report_refusals(context: &Context<'_>, beacon: &BeaconPlan, slots: &SlotsPlan
                 "{} of the users send to builders only, and wait for a relayed block; see `chain.builders.private`",
                 Share(builders.private_ppm)
             ),
-        );
-    }
-}
-
-/// Reports what has moved because the scenario changed mainnet's slot or deadline.
-fn report_moved_times(context: &Context<'_>, slots: &SlotsPlan, beacon: &BeaconPlan) {
-    let has_slot = slots.slot_ns != MAINNET_SLOT_NS && context.written("chain.slot");
-    let mut times = vec![
-        ("chain.attest_by", slots.attest_by_ns),
-        ("consensus.aggregate_by", slots.aggregate_by_ns),
-        ("chain.build_ahead", slots.build_ahead_ns),
-    ];
-    if let Some(payload) = &slots.payload {
-        times.extend([
-            ("consensus.payload.reveal", payload.reveal_ns),
-            ("consensus.payload.due", payload.due_ns),
-            ("consensus.payload.votes", payload.votes_ns),
-        ]);
-    }
-    let has_deadline = slots.attest_by_ns != MAINNET_DEADLINE_NS && context.written("chain.attest_by");
-    let follows = |key: &str| has_slot || has_deadline && key == "consensus.aggregate_by";
-    times.retain(|(key, ns)| follows(key) && beacon.epochs.is_some() && *ns > 0 && !context.written(key));
-    let mut moved: Vec<String> =
-        times.into_iter().map(|(key, ns)| format!("`{key}` to {}", Duration(ns / 1_000 * 1_000))).collect();
-    let median_ns = beacon.publication.as_ref().and_then(|publication| match &publication.time {
-        PublicationTime::Measured { relayed, .. } if relayed.name == MAINNET => {
-            Some(relayed.quantile(500_000))
-        }
-        PublicationTime::Drawn(distribution) => Some(distribution.draw([500_000; 2], true, false).0),
-        _ => None,
-    });
-    if let Some(median_ns) = median_ns
-        && slots.attest_by_ns != MAINNET_DEADLINE_NS
-        && (has_slot || context.written("chain.attest_by"))
-        && !context.written("chain.publication.measured")
-    {
-        moved.push(format!("the median publication time to {}", Duration(median_ns / 1_000_000 * 1_000_000)));
-    }
-    if !moved.is_empty() {
-        let kept =
-            if has_slot { "; the gas limit, blobs per block and transactions per second stay" } else { "" };
-        context.warn(
-            if has_slot { "chain.slot" } else { "chain.attest_by" },
-            format!("this also moves {}{kept}", moved.join(", ")),
         );
     }
 }
