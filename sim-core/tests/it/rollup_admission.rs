@@ -53,7 +53,7 @@ fn nitro_refuses_low_offers_and_serves_their_senders_afterwards() {
 #[test]
 fn a_throttle_counts_estimated_compressed_bytes_per_block() {
     let text = fleet(
-        r#"batch: (compression: 1, throttle_at: "1 kB", max_blob_fee: "1 wei", max_blob_fee_p90: 1),
+        r#"batch: (compression: 1, controller: Step, throttle_at: "1 kB", max_blob_fee: "1 wei", max_blob_fee_p90: 1),
         demand: (rate: "150 tx/s", mix: { "erc20": 1 })"#,
     );
     let rate = |set: &[&str]| number(&summary_of(&text, set), "rollup_tx_per_second");

@@ -166,7 +166,7 @@ pub struct BatchSpec {
     /// Estimated compressed bytes of a throttled block, at least 100 B per transaction. Default: "21 kB" under `Step`, and "130 kB"
     /// under `Quadratic`.
     pub throttle_block: Option<Size>,
-    /// How a throttled block's size follows the backlog. Default: Step if `throttle_at` or `throttle_block` is given, else Quadratic.
+    /// How a throttled block's size follows the backlog. Default: Quadratic.
     pub controller: Option<Controller>,
     /// Most batches of a rollup that are sent and not yet included in an L1 block. Default: 18.
     #[key(range = "1..=1000")]
@@ -181,8 +181,7 @@ pub struct BatchSpec {
 
 impl BatchSpec {
     fn controller(&self) -> Controller {
-        let has_values = self.throttle_at.or(self.throttle_block).is_some();
-        self.controller.unwrap_or(if has_values { Controller::Step } else { Controller::Quadratic })
+        self.controller.unwrap_or(Controller::Quadratic)
     }
 }
 
@@ -602,7 +601,7 @@ fn written_batch(fleet: &FleetModel) -> Node {
         .with("exact", flag(fleet.compresses_all))
         .with("throttle_at", quantity(Size(batcher.throttle.map_or(0, |throttle| throttle.backlog_bytes))))
         .maybe("throttle_block", batcher.throttle.map(|throttle| quantity(Size(throttle.block_bytes))))
-        .maybe("controller", (fleet.controller() == Controller::Quadratic).then(|| choice("Quadratic")))
+        .maybe("controller", batcher.throttle.map(|_| choice(&format!("{:?}", fleet.controller()))))
         .only_if("sharing", !based)
         .maybe("in_flight", in_flight.map(whole))
         .maybe("steady", (!based).then(|| flag(fleet.is_steady)))

@@ -284,6 +284,7 @@ const STRESSES: &[(&str, &[&str])] = &[
             "interventions=[]",
             r#"economy.demand.rate="60 tx/s""#,
             r#"rollups.0.demand.rate="60 tx/s""#,
+            "~controller=Step",
             r#"~throttle_block="200 B""#,
         ],
     ),

@@ -188,6 +188,7 @@ fn flashblocks_keep_the_limits_of_their_block(trial: &Trial<'_>) -> Checked {
         return Ok(false);
     }
     let set = [
+        "rollups.0.batch.controller=Step".to_owned(),
         r#"rollups.0.batch.throttle_at="1 B""#.to_owned(),
         format!(r#"rollups.0.batch.throttle_block="{BLOCK_BYTES} B""#),
     ];

@@ -12,7 +12,7 @@ use sim_model::model::{FleetModel, Model};
 use sim_model::rollup::bridge::params::{BridgeKind, TravellersPlan};
 use sim_model::rollup::model::FOLLOWER_MACHINES_MAX;
 use sim_model::rollup::params::{Metering, OrderPlan, SequencingPlan};
-use sim_model::rollup::presets::{self, WITH_WASM};
+use sim_model::rollup::presets::WITH_WASM;
 use sim_model::rollup::venue::throttle::Controller;
 use sim_model::workload::params::TxKind;
 
@@ -135,14 +135,6 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
             let message = "the rollup's revenue leaves out the price of the express lane, which is at most `express_lane_gain_gwei` in \
                            the table `rollups`";
             context.warn(&format!("rollups.{index}.order"), message);
-        }
-        let is_written = |field: &str| context.written(&format!("rollups.{index}.batch.{field}"));
-        if batcher.throttle.is_some()
-            && presets::named(&fleet.preset).is_some_and(|preset| preset.batcher.throttle.is_some())
-            && ["throttle_at", "throttle_block", "controller"].map(is_written) == [true, false, false]
-        {
-            let message = "this replaces the preset's curve by one step to 21 kB per block; `batch.controller: Quadratic` moves the curve instead";
-            context.warn(&format!("rollups.{index}.batch.throttle_at"), message);
         }
         let l1 = &model.chains[fleet.l1 as usize].consensus;
         let measured_ns = l1.interval_ns() * u64::from(model.run.blocks.saturating_sub(1));
