@@ -179,7 +179,7 @@ fn a_partition_during_the_warm_up_hides_no_backlog() {
 fn posting_is_the_bottleneck_of_a_rollup_that_cannot_pay_for_blobs() {
     let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 6, warm_up: 2), nodes: (count: 24), workload: Empty,
         rollups: [Fleet(preset: "op-like", demand: (rate: "100 tx/s", mix: { "transfer": 1 }), proof: Off,
-            batch: (max_delay: "12 s", throttle_at: "300 kB", throttle_block: "5 kB", max_blob_fee: "1 wei"))])"#;
+            batch: (max_delay: "12 s", controller: Step, throttle_at: "300 kB", throttle_block: "5 kB", max_blob_fee: "1 wei"))])"#;
     assert_eq!(estimated(text, &[], "rollup_tx_per_second"), "posting to the L1");
     let limits = sim_core::analyse(&[run_text(text, &[])]).found.limits;
     assert!(limits.iter().any(|binding| binding.limit.key == "rollups.0.batch.max_blob_fee"));
