@@ -510,7 +510,7 @@ impl Question {
     pub fn written(&self, value: f64) -> String {
         let value = rounded(value, self.kind, self.digits());
         let (text, (unit, scale)) = (self.kind.format(value), self.unit_for(value as f64));
-        if text.ends_with("iB") { format!("{} {unit}", value as f64 / scale) } else { text }
+        if text.ends_with("iB") || unit == "gwei" { format!("{} {unit}", value as f64 / scale) } else { text }
     }
 
     /// The smallest unit, which tables use for all values; empty for plain numbers.
@@ -544,6 +544,9 @@ impl Question {
     pub fn unit_for(&self, least: f64) -> (String, f64) {
         // A search rounds to decimal digits, which binary units would hide.
         let unit = self.kind.unit_for(least).replace("KiB", "kB").replace("iB", "B");
+        // Prices are quoted in gwei far below 1 gwei, and all of one search have one unit.
+        let most = self.range.map_or(least, |(_, most)| most as f64);
+        let unit = if unit == "wei" && most >= 1e5 { "gwei".to_owned() } else { unit };
         let scale = self.kind.scale(&unit);
         (unit, scale as f64)
     }
