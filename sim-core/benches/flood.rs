@@ -172,6 +172,7 @@ fn model_of(network: &Network, blocks: u32) -> Model {
             building: Default::default(),
             state: Default::default(),
             frontier: None,
+            demand_curve: None,
             path: Default::default(),
         }],
         metrics: Vec::new(),

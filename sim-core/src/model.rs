@@ -4,6 +4,7 @@ pub use sim_model::chain::blob::{BlobPlan, Custody, Sampling};
 pub use sim_model::chain::fee_market::blob::BlobMarket;
 pub use sim_model::chain::fee_market::cap::AccountCap;
 pub use sim_model::chain::fee_market::cap_and_local::CapAndLocal;
+pub use sim_model::chain::fee_market::demand::{BlockDemand, DemandCurve};
 pub use sim_model::chain::fee_market::eip1559::Eip1559;
 pub use sim_model::chain::fee_market::local::LocalPrice;
 pub use sim_model::chain::fee_market::resources::ResourceMarket;

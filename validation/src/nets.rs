@@ -158,6 +158,7 @@ impl Study {
                 building: Default::default(),
                 state: Default::default(),
                 frontier: None,
+                demand_curve: None,
                 path: Default::default(),
             }],
             metrics: Vec::new(),

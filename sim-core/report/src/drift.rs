@@ -27,7 +27,7 @@ const BINS_MIN: usize = 6;
 const FACTOR: f64 = 1.25;
 /// The probability with which independent values give such a slope, either way.
 const SIGNIFICANCE: f64 = 0.005;
-/// A base fee has left its stated value if it differs by this factor.
+/// A chain's base fee drifts only if it rises by this factor.
 const FEE_FACTOR: f64 = 2.0;
 
 /// Positive values by the group of time in which they were measured.
@@ -236,7 +236,7 @@ fn blocked_senders(record: &RunRecord) -> Option<String> {
     ))
 }
 
-/// A warning about the quantities that drift, and one if rollups post to an L1 whose base fee has left its stated value.
+/// A warning about the quantities that drift.
 pub(super) fn warnings(record: &RunRecord) -> Vec<RunWarning> {
     let model = &record.model;
     let is_changed = model.interventions.iter().enumerate().any(|(index, made)| {
@@ -261,30 +261,7 @@ pub(super) fn warnings(record: &RunRecord) -> Vec<RunWarning> {
         );
         RunWarning::new(RunWarningKind::Drift, message)
     });
-    drift.into_iter().chain(of_l1_fee(record, model)).collect()
-}
-
-fn of_l1_fee(record: &RunRecord, model: &Model) -> Option<RunWarning> {
-    // Recorded blocks bring their own fees.
-    if matches!(model.chains.first()?.workload, WorkloadPlan::Blocks(_) | WorkloadPlan::Fused(_)) {
-        return None;
-    }
-    let posted = record.rollups.batches.iter().filter_map(|batch| batch.slot).max()?;
-    let block =
-        record.blocks.iter().rfind(|block| block.chain == 0 && block.canonical && block.slot == posted)?;
-    let [stated, last] = [model.chains[0].initial_base_fee_wei, block.base_fee_wei].map(|wei| wei as f64);
-    let remedy = match model.economy.as_ref().filter(|economy| economy.l1.is_some()) {
-        Some(economy) if economy.equilibrium.is_some() => return None,
-        Some(_) => "`economy.equilibrium: Solve()` starts it where demand holds it",
-        None => "`chain.fee_market: Eip1559(denominator: 1000000)` holds it steady",
-    };
-    let message = format!(
-        "The L1's base fee went from {} to {} during the run, and with it the cost of the rollups' batches. {remedy}.",
-        price(stated),
-        price(last)
-    );
-    (stated > FEE_FACTOR * last || last > FEE_FACTOR * stated)
-        .then(|| RunWarning::new(RunWarningKind::FeeDrift, message))
+    drift.into_iter().collect()
 }
 
 #[cfg(test)]

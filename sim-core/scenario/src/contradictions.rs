@@ -215,9 +215,10 @@ fn chain_users(context: &Context<'_>, model: &Model, chain: &ChainModel, users: 
     let (first, last, at) = match &chain.fee_market {
         FeeMarketPlan::Windows(windows) => (windows.floor_wei, windows.floor_wei, "chain.fee_market"),
         FeeMarketPlan::Eip1559(rule) => {
-            let first = chain.initial_base_fee_wei;
+            let first = chain.first_base_fee_wei();
             let kept = 1.0 - 1.0 / rule.change_denominator.max(1) as f64;
-            (first, (first as f64 * math::pow(kept, blocks)) as u64, "chain.base_fee")
+            let left = if chain.demand_curve.is_some() { 1.0 } else { math::pow(kept, blocks) };
+            (first, (first as f64 * left) as u64, "chain.base_fee")
         }
         _ => return,
     };
@@ -254,15 +255,14 @@ fn falling_fee(context: &Context<'_>, model: &Model, chain: &ChainModel, users: 
     let load = per_block * people::mean(users).0 * rule.elasticity as f64 / chain.gas_limit as f64;
     let step = 1.0 - (1.0 - load).max(0.0) / rule.change_denominator.max(1) as f64;
     let left = math::pow(step, model.last_slot_of(chain).into());
-    // A run with rollups has a warning of its own.
     if left < 0.5
         && chain.initial_base_fee_wei > 0
         && context.written("chain.base_fee")
-        && model.rollups.is_empty()
+        && chain.demand_curve.is_none()
     {
         let message = format!(
             "the base fee only starts at {}: users fill about {:.0} % of the blocks' target, so it falls by about {:.0} % during \
-             the run; `chain.fee_market: Eip1559(denominator: 1000000)` holds it steady",
+             the run; a `chain.gas_demand` of the gas target per second holds it steady",
             Price(chain.initial_base_fee_wei),
             100.0 * load,
             100.0 * (1.0 - left),

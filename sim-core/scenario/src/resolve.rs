@@ -4,7 +4,6 @@
 
 use super::error::{ScenarioError, Warning};
 use super::library::{Library, LoadError};
-use super::sections::workload::WorkloadSpec;
 use super::sections::{
     beacon, blobs, building, chain, economy, execution, fees, gossip, host, interventions, metrics, network,
     nodes, rollups, sidecars,
@@ -74,13 +73,6 @@ pub(super) fn audited(
     }
     if let Some(economy) = economy.as_mut().filter(|economy| economy.l1.is_some()) {
         economy::prepare_l1(&context, economy, &mut main)?;
-        // The first fee is the measured one, but demand moves it.
-        let market = main.chain.fee_market.clone();
-        fees::measured_fees(&context, &mut main.chain, false);
-        main.chain.fee_market = market;
-    } else if spec.rollups.as_ref().is_some_and(|fleets| !fleets.is_empty()) {
-        let is_idle = spec.economy.is_some() && main.workload == Some(WorkloadSpec::Empty);
-        fees::measured_fees(&context, &mut main.chain, is_idle);
     }
     if main.chain.frontier.is_some() && spec.rollups.as_ref().is_some_and(|fleets| !fleets.is_empty()) {
         main.chain.blobs.get_or_insert_with(|| blobs::BlobsSpec::Named(blobs::SCHEDULE.to_owned()));
@@ -128,6 +120,10 @@ pub(super) fn audited(
         host: Default::default(),
     };
     economy.iter().try_for_each(|economy| economy::resolve(&context, economy, fleets, &mut model))?;
+    if !model.rollups.is_empty() && model.slots_of(&model.chains[0]).1 == 1 {
+        let problem = "the users of rollups are measured from the first measured block to the last, so one block measures nothing";
+        return Err(context.error("run.blocks", problem).help("use at least 2"));
+    }
     blobs::check(&context, &model.chains, &model.nodes, &model.network)?;
     execution::check(&context, &model.run, &model.chains)?;
     if let Some(host_spec) = &spec.host {
@@ -141,6 +137,8 @@ pub(super) fn audited(
             extensions::spec(chain_context.tree, chain_context.sources, &chain_context.prefix)?
         };
         super::sections::workload::follow_chain(chain_context, &mut model, index);
+        model.chains[index].demand_curve =
+            fees::demand_curve(chain_context, spec.chain.gas_demand, &model, index);
         model.chains[index].path = sidecars::resolve(chain_context, &spec, &model, &model.chains[index])?;
         beacon::complete(chain_context, &spec.chain, &mut model, index)?;
         super::sections::validation::resolve(

@@ -254,7 +254,7 @@ fn quiet(chain: &ChainModel, nodes: u32) -> ChainModel {
     let mut quiet = chain.clone();
     quiet.name = String::new();
     quiet.workload = WorkloadPlan::Empty;
-    quiet.fee_market = FeeMarketPlan::default();
+    (quiet.fee_market, quiet.demand_curve) = (FeeMarketPlan::default(), None);
     quiet.limits = BlockLimits::default();
     quiet.application = None;
     // Broadcasts of votes and batches are counted, not tried out.

@@ -198,7 +198,8 @@ fn faster_validators_make_the_blobs_of_rollups_cheaper() {
         number(&run(model_of(&set)), "equilibrium_blob_fee_gwei")
     };
     let [slow, fast] = ["execution.speed=1", "execution.speed=2"].map(blob_fee_gwei);
-    assert!((fast / 0.001 - 1.0).abs() < 0.01 && slow > 1.0, "{slow} and {fast} gwei");
+    // The reserve price is a sixteenth of the base fee, which 100 instead of 60 Mgas lower to 0.0096 gwei.
+    assert!((fast / 0.0006 - 1.0).abs() < 0.01 && slow > 1.0, "{slow} and {fast} gwei");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use crate::common::uniform;
 use crate::fleet_support;
-use sim_core::{Changes, Scenario, analyse};
+use sim_core::{Changes, Scenario};
 use sim_scenario::WarningKind;
 use std::path::Path;
 use tempfile::TempDir;
@@ -31,8 +31,8 @@ fn beside_blocks(text: &str, set: &[&str]) -> (Scenario, TempDir) {
     (Scenario::load_with(&file, &changes).unwrap_or_else(|error| panic!("{error}")), folder)
 }
 
-/// The slot and the cost of every posted batch, and whether a warning says that the fee drifts.
-fn batches(workload: &str, set: &[&str]) -> (Vec<(u32, u128)>, bool) {
+/// The slot and the cost of every posted batch.
+fn batches(workload: &str, set: &[&str]) -> Vec<(u32, u128)> {
     // By default, the first blob price follows from `chain.base_fee`.
     let text = format!(
         r#"(version: 1, seed: 29, run: (blocks: 6, warm_up: 0), nodes: (count: 12), network: (topology: FullMesh),
@@ -43,21 +43,14 @@ fn batches(workload: &str, set: &[&str]) -> (Vec<(u32, u128)>, bool) {
     let (scenario, _folder) = beside_blocks(&text, set);
     let record = fleet_support::run(scenario.base);
     let posted = record.rollups.batches.iter().filter_map(|batch| Some((batch.slot?, batch.cost_wei)));
-    let posted = posted.collect();
-    (
-        posted,
-        analyse(&[record]).arms[0]
-            .warnings
-            .iter()
-            .any(|warning| warning.message.contains("base fee went from")),
-    )
+    posted.collect()
 }
 
 #[test]
 fn neither_the_fee_market_nor_the_stated_base_fee_changes_what_batches_cost() {
     for workload in [r#"Blocks(["a.json", "b.json"])"#, r#"Fused("a.json")"#] {
         let plain = batches(workload, &[]);
-        assert!(plain.0.len() >= 6 && !plain.1, "{workload}: {plain:?}");
+        assert!(plain.len() >= 6, "{workload}: {plain:?}");
         for change in ["chain.fee_market=Eip1559(denominator: 1)", "chain.base_fee=1 wei"] {
             assert_eq!(batches(workload, &[change]), plain, "{workload} with {change}");
         }

@@ -305,7 +305,7 @@ fn the_gas_limit_changes_for_the_selected_proposers() {
     assert_eq!(transfers.collect::<BTreeSet<_>>(), [(true, 500 / 21), (false, 1_000 / 21)].into());
 }
 
-const ROLLUP: &str = r#"run: (blocks: 1, warm_up: 0), nodes: (count: 24), chain: (slot: "2 s"), workload: Empty,
+const ROLLUP: &str = r#"run: (blocks: 2, warm_up: 0), nodes: (count: 24), chain: (slot: "2 s"), workload: Empty,
     rollups: [Fleet(preset: "op-like", count: 1, proof: Off, block: "200 ms", followers: 1, follower: (down: "20 kbit/s"),
       demand: (rate: "30 tx/s", accounts: 50, mix: { "transfer": 1 }, max_fee: "1 gwei"))]"#;
 

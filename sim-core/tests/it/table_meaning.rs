@@ -115,7 +115,7 @@ fn regions_that_no_machine_gets_draw_a_warning() {
 }
 
 #[test]
-fn a_printed_cost_includes_data_and_a_fee_that_drifts_draws_a_warning() {
+fn a_printed_cost_includes_data() {
     let text = rollup(
         r#"followers: 0, demand: (rate: "1 tx/s"), batch: (max_delay: "30 s", data: Calldata("120 kB"))"#,
     );
@@ -127,16 +127,7 @@ fn a_printed_cost_includes_data_and_a_fee_that_drifts_draws_a_warning() {
         &Monitor::new(1),
     );
     let said = format!("{:?}", runs.expect("it runs").analysis);
-    assert!(
-        said.contains("each for data on the L1") && said.contains("base fee went from 1.00 gwei to 0."),
-        "{said}"
-    );
-    let steady = summary_of(&text, &[&set[..], &["chain.fee_market=Eip1559(denominator: 1000000)"]].concat());
-    assert!(
-        !steady.warnings.iter().any(|warning| warning.message.contains("base fee went")),
-        "{:?}",
-        steady.warnings
-    );
+    assert!(said.contains("each for data on the L1"), "{said}");
 }
 
 #[test]

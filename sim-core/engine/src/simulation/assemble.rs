@@ -242,11 +242,13 @@ impl Builder<'_> {
                     Default::default()
                 };
                 let offers = |blobs| {
-                    Offers::new(blobs)
-                        .with_subnets_from(first_subnet)
-                        .with_gas_market(gas_market, given_fees_wei)
+                    Offers::new(blobs).with_subnets_from(first_subnet).with_gas_market(
+                        gas_market,
+                        chain.block_demand(),
+                        given_fees_wei,
+                    )
                 };
-                state.offers = chain.blobs.clone().map(offers).map(Box::new);
+                state.offers = chain.first_blobs().map(offers).map(Box::new);
                 self.add_beacon(chain, &mut state);
                 self.add_building(chain, &mut state);
                 let [.., provers] = &self.machines.services[index as usize];
@@ -362,7 +364,8 @@ impl Builder<'_> {
                     last_slot,
                     gas_limit: chain.gas_limit,
                     market: chain.fee_market.clone(),
-                    base_fee_wei: first_base_fee_wei(chain),
+                    block_demand: chain.block_demand(),
+                    base_fee_wei: chain.first_base_fee_wei(),
                     pinned,
                 };
                 let precedent = self.resources.economies.precedent(&whole, setup.seed);
@@ -401,19 +404,12 @@ fn genesis_block(index: u32, chain: &ChainModel) -> ProposedBlock {
         gas_limit: chain.gas_limit,
         // Exactly the target, so that the first block has the initial base fee.
         gas_used: chain.gas_limit / 2,
-        base_fee_wei: first_base_fee_wei(chain),
+        base_fee_wei: chain.first_base_fee_wei(),
     };
     ProposedBlock { header, body: Body::Transactions(Vec::new()), size_bytes: 0 }
 }
 
 /// The base fee that users see before the first block.
-fn first_base_fee_wei(chain: &ChainModel) -> u64 {
-    match &chain.fee_market {
-        FeeMarketPlan::Windows(windows) if chain.workload.has_users() => windows.floor_wei,
-        _ => chain.initial_base_fee_wei,
-    }
-}
-
 /// The cost model of execution on these machines.
 pub fn pricing(
     nodes: &NodesModel,

@@ -47,6 +47,7 @@ use crate::net::fabric::DirectMessage;
 use crate::net::message::Channel;
 use arrivals::{Hot, Rpc, UserSamplers, WaitingTx};
 use precedent::BundleSizes;
+use sim_model::chain::fee_market::demand::BlockDemand;
 use sim_model::chain::fee_market::{Ask, BlockUse, FeeMarketPlan, KeyedBy, MarketState, Quote};
 use sim_model::chain::limits::{BlockLimits, Limiter, Room};
 use sim_model::execution::record::Paid;
@@ -143,6 +144,7 @@ pub struct UsersWorkload {
     dropped: u64,
     refused: u64,
     market: Arc<FeeMarketPlan>,
+    block_demand: Option<BlockDemand>,
     /// Wallets declare what their calls touch.
     declares: bool,
     /// The application whose demand bursts.
@@ -220,6 +222,8 @@ pub struct UsersSetup {
     pub gas_limit: u64,
     /// Fee market.
     pub market: FeeMarketPlan,
+    /// The demand curve, which the fee market counts too.
+    pub block_demand: Option<BlockDemand>,
     /// Base fee of the first block, wei per gas.
     pub base_fee_wei: u64,
     /// Contents to repeat.
@@ -299,6 +303,7 @@ impl UsersWorkload {
             dropped: 0,
             refused: 0,
             market: Arc::new(setup.market),
+            block_demand: setup.block_demand,
             declares,
             hot,
             turn: None,

@@ -21,6 +21,7 @@
 pub mod blob;
 pub mod cap;
 pub mod cap_and_local;
+pub mod demand;
 pub mod eip1559;
 pub mod local;
 pub mod resources;

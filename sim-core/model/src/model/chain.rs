@@ -3,6 +3,7 @@
 use super::{FrontierModel, PathModel};
 use crate::chain::blob::BlobPlan;
 use crate::chain::fee_market::FeeMarketPlan;
+use crate::chain::fee_market::demand::{BlockDemand, DemandCurve};
 use crate::chain::limits::{BlockLimits, LimitKind};
 use crate::consensus::beacon::{BeaconPlan, EpochsPlan, Layout};
 use crate::consensus::building::{BuildersPlan, BuildingPlan};
@@ -31,11 +32,14 @@ pub struct ChainModel {
     pub consensus: ConsensusPlan,
     /// Gas limit of a block.
     pub gas_limit: u64,
-    /// Base fee of the first block, wei per gas.
+    /// The stated base fee, wei per gas. It is that of the first block, unless there is a `demand_curve`.
     pub initial_base_fee_wei: u64,
     /// The fee market.
     #[serde(default)]
     pub fee_market: FeeMarketPlan,
+    /// The demand that sets the level of the base fee. It needs the market `Eip1559`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub demand_curve: Option<DemandCurve>,
     /// Blobs and third-party transactions, if the chain accepts them.
     #[serde(default)]
     pub blobs: Option<BlobPlan>,
@@ -97,6 +101,37 @@ impl ChainModel {
             return Ok(());
         };
         Err(format!("chain `{}`: {problem}", self.name))
+    }
+
+    /// Its demand curve, for one block.
+    pub fn block_demand(&self) -> Option<BlockDemand> {
+        let FeeMarketPlan::Eip1559(market) = &self.fee_market else { return None };
+        let target_gas = self.gas_limit / market.elasticity.max(1);
+        Some(self.demand_curve?.per_block(
+            self.initial_base_fee_wei,
+            self.consensus.interval_ns(),
+            target_gas,
+        ))
+    }
+
+    /// The base fee of its first block, wei per gas.
+    pub fn first_base_fee_wei(&self) -> u64 {
+        match &self.fee_market {
+            FeeMarketPlan::Windows(windows) if self.workload.has_users() => windows.floor_wei,
+            _ => self.block_demand().map_or(self.initial_base_fee_wei, |demand| demand.steady_fee_wei),
+        }
+    }
+
+    /// Its blob rules as a run starts with them. A blob fee at the reserve price of the stated base fee follows the first one.
+    pub fn first_blobs(&self) -> Option<BlobPlan> {
+        let mut blobs = self.blobs.clone()?;
+        let (market, first_wei) = (blobs.market, self.first_base_fee_wei());
+        // A frontier rounds the excess.
+        let off = blobs.initial_excess.abs_diff(market.reserve_excess(self.initial_base_fee_wei));
+        if first_wei != self.initial_base_fee_wei && off <= market.update_fraction / 10_000 {
+            blobs.initial_excess = market.reserve_excess(first_wei);
+        }
+        Some(blobs)
     }
 
     /// The limits of its blocks other than gas, which a `Fill` workload can replace.

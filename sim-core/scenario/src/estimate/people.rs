@@ -182,7 +182,7 @@ fn included(model: &Model, chain: &ChainModel, users: &UsersPlan, per_slot: f64,
     };
     let (target, step) = (room / rule.elasticity.max(1) as f64, 1.0 / rule.change_denominator.max(1) as f64);
     let room = room.min(user_capacity(chain));
-    let mut fee = chain.initial_base_fee_wei as f64;
+    let mut fee = chain.first_base_fee_wei() as f64;
     let mut waiting = [0.0; LEVELS];
     let (mut included, mut waited, mut last) = (0.0, 0.0, 0.0);
     let followed = slots.min(f64::from(SLOTS)) as u32;

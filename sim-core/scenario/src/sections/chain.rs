@@ -48,17 +48,20 @@ pub struct ChainRulesSpec {
     pub gas_limit: Option<GasAmount>,
     #[key(flatten)]
     pub(crate) limits: SpecOf<BlockLimits>,
-    /// Base fee of the first block; the fee market moves it from there. In the preset `mainnet` with rollups it is "0.05 gwei", as
-    /// measured.
+    /// Base fee of the first block; the fee market moves it from there. With a `gas_demand`, it is the fee at which users demand that
+    /// much gas.
     #[key(range = "0..=1 eth")]
     pub base_fee: Option<Price>,
     /// Blob parameters (EIP-4844): the name of a fork, such as a BPO fork (EIP-7892), or values given inline.
     /// Default: "bpo2" where there are rollups, else none.
     pub blobs: Option<BlobsSpec>,
-    /// The fee market, which decides which transactions are included and what they pay. `Eip1559(denominator: 1000000)` holds
-    /// the base fee steady. Default: Eip1559(); without a `denominator`, steady in the preset `mainnet` with rollups, and
-    /// under an `economy` with `workload: Empty`.
+    /// The fee market, which decides which transactions are included and what they pay. Default: Eip1559().
     pub fee_market: Option<FeeMarketSpec>,
+    /// The gas per second that users, simulated or not, demand at `base_fee`. They demand twice as much at half the fee (assumed), so the
+    /// base fee starts and stays where they fill the gas target. 0 means no such demand. Default: 0 if `fee_market` is given; else
+    /// "2.5 Mgas" in the preset `mainnet`, the preset's gas target with rollups, and 0 without them.
+    #[key(range = "0..=1000 Ggas")]
+    pub gas_demand: Option<GasAmount>,
     /// When proposers publish (timing games). Default: at the slot's start; as measured in the preset `mainnet`.
     pub publication: Option<PublicationSpec>,
     /// Builders, who build in place of the proposers (proposer-builder separation, PBS). A relay publishes their blocks, as in MEV-Boost;
@@ -161,6 +164,7 @@ pub(crate) fn resolve(
         path: Default::default(),
         initial_base_fee_wei: base_fee_wei,
         fee_market,
+        demand_curve: None,
         limits: block_limits,
         beacon: None,
         application,
@@ -208,6 +212,9 @@ pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, whole: &Model) ->
     let unset = (!is_l1 && whole.chains[0].frontier.is_some()).then(|| choice("None"));
     let frontier = given.as_ref().and(chain.frontier.as_ref()).map(Settings::written).or(unset);
     let rules = written_rules(given.as_ref().unwrap_or(chain)).maybe("frontier", frontier);
+    let inherited = (!is_l1 && whole.chains[0].demand_curve.is_some()).then(|| choice("None"));
+    let gas_demand = chain.demand_curve.map(|curve| quantity(GasAmount(curve.gas_per_s)));
+    let rules = rules.maybe("gas_demand", gas_demand.or(inherited));
     let paths = [&chain.path, &whole.chains[0].path].into_iter().filter(|_| chain.consensus.executes());
     let rules = rules
         .maybe(
@@ -264,7 +271,7 @@ pub(crate) fn described(chain: &ChainModel) -> String {
     if !chain.consensus.executes() {
         return protocol;
     }
-    let (limit, base_fee) = (frontier::shown_gas_limit(chain), Price(chain.initial_base_fee_wei));
+    let (limit, base_fee) = (frontier::shown_gas_limit(chain), Price(chain.first_base_fee_wei()));
     let limits = chain.block_limits();
     let size = Size(limits.size_bytes);
     let count = limits.transactions.map(|most| format!(", {} transactions", thousands(most.into())));

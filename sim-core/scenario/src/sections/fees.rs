@@ -1,39 +1,63 @@
-//! `chain.fee_market`, and the `fees` of rollups: the keys, and how they are resolved, written back, described and warned about.
+//! `chain.fee_market`, `chain.gas_demand` and the `fees` of rollups: the keys, and how they are resolved, written back, described and warned about.
 
 use crate::error::ScenarioError;
-use crate::library::MAINNET;
+use crate::estimate::people;
 use crate::resolve::Context;
-use crate::sections::chain::ChainRulesSpec;
-use sim_model::chain::fee_market::eip1559::{Eip1559, Eip1559Spec};
+use crate::warnings::{has_written, if_written};
+use sim_model::chain::fee_market::demand::DemandCurve;
+use sim_model::chain::fee_market::eip1559::Eip1559;
 use sim_model::chain::fee_market::windows::{Target, WindowsSpec};
 use sim_model::chain::fee_market::{FeeMarketPlan, FeeMarketSpec, KeyedBy};
 use sim_model::keys::group::GroupBuilder;
 use sim_model::keys::tree::Node;
-use sim_model::keys::units::{GasAmount, Price, Real};
+use sim_model::keys::units::{Duration, GasAmount, Price, Real};
 use sim_model::keys::{Settings, below};
-use sim_model::model::limits;
 use sim_model::model::venues::as_venue_fees;
+use sim_model::model::{Model, limits};
 use sim_model::rollup::params::{FeesPlan, Metering};
+use sim_model::workload::params::WorkloadPlan;
 
 const SECOND_NS: u64 = 1_000_000_000;
-/// The L1's base fee in March 2026 (aubury.org/blog/fee-burn-inversion), wei.
-const MEASURED_BASE_FEE_WEI: u64 = 50_000_000;
-/// A denominator of EIP-1559 at which the base fee hardly moves.
-const STEADY_DENOMINATOR: u64 = 1_000_000;
 
-/// Gives the L1 of rollups the measured base fee, if it is the preset `mainnet`, whose own is an arbitrary start. The fee of an
-/// `idle` L1 under an economy is held steady in any case, because it would decay and take the price of blobs with it.
-pub(crate) fn measured_fees(context: &Context<'_>, rules: &mut ChainRulesSpec, idle: bool) {
-    let is_mainnet = context.in_preset::<String>("chain.demand").as_deref() == Some(MAINNET);
-    if is_mainnet && !context.written("chain.base_fee") {
-        rules.base_fee = Some(Price(MEASURED_BASE_FEE_WEI));
-    }
-    let market = rules.fee_market.get_or_insert(FeeMarketSpec::Eip1559(Eip1559Spec::default()));
-    if let FeeMarketSpec::Eip1559(market) = market
-        && (is_mainnet || idle)
+/// The demand curve of a chain of an otherwise resolved model. It never depends on the base of an arm, so a change gives the same
+/// fee by every route.
+pub(crate) fn demand_curve(
+    context: &Context<'_>,
+    given: Option<GasAmount>,
+    model: &Model,
+    index: usize,
+) -> Option<DemandCurve> {
+    const KEY: &str = "chain.gas_demand";
+    let chain = &model.chains[index];
+    let follows_market = match chain.workload {
+        WorkloadPlan::Users(_) => index > 0 || model.l1_venue().is_none(),
+        WorkloadPlan::Empty | WorkloadPlan::Opaque(_) => chain.blobs.is_some(),
+        _ => false,
+    };
+    if !follows_market
+        || !chain.consensus.executes()
+        || !matches!(chain.fee_market, FeeMarketPlan::Eip1559(_))
     {
-        market.denominator.get_or_insert(STEADY_DENOMINATOR);
+        if_written(
+            context,
+            KEY,
+            "it needs `Eip1559` with `Users` or with empty blocks and blobs, on a chain that is no venue",
+        );
+        return None;
     }
+    if has_written(context, "chain.fee_market") && !context.written(KEY) {
+        return None;
+    }
+    let target_of_preset = || {
+        let GasAmount(limit) = context.in_preset("chain.gas_limit")?;
+        let Duration(slot_ns) = context.in_preset("chain.slot")?;
+        (limit / Eip1559::MAINNET.elasticity).checked_mul(SECOND_NS)?.checked_div(slot_ns)
+    };
+    let has_rollups = index == 0 && !model.rollups.is_empty();
+    let gas_per_s = given.map(|gas| gas.0).or_else(|| target_of_preset().filter(|_| has_rollups))?;
+    let simulated =
+        chain.workload.users().map(|users| users.rate_milli_tps as f64 / 1e3 * people::mean(users).0);
+    (gas_per_s > 0).then_some(DemandCurve { gas_per_s, simulated_gas_per_s: simulated.unwrap_or(0.0) as u64 })
 }
 
 pub(crate) fn market(

@@ -167,6 +167,7 @@ pub fn chain(name: &str) -> ChainModel {
         building: Default::default(),
         state: Default::default(),
         frontier: None,
+        demand_curve: None,
         path: Default::default(),
     }
 }

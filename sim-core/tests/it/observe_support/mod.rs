@@ -447,6 +447,7 @@ fn model_of(shape: &Shape) -> Model {
             building: Default::default(),
             state: Default::default(),
             frontier: None,
+            demand_curve: None,
             path: Default::default(),
         }],
         metrics: Vec::new(),

@@ -25,6 +25,7 @@ use crate::net::message::CONTROL_BYTES;
 use crate::workload::DraftBlock;
 use sim_model::chain::blob::BlobPlan;
 use sim_model::chain::fee_market::Eip1559;
+use sim_model::chain::fee_market::demand::BlockDemand;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
@@ -164,6 +165,7 @@ pub struct Offers {
     /// The first of the network's subnets that carry this chain's columns.
     first_subnet: u32,
     gas_market: Eip1559,
+    block_demand: Option<BlockDemand>,
     /// The base fees that the workload gives its blocks in turn, wei. If there are any, they replace the market's.
     given_fees_wei: Vec<u64>,
     /// The work on columns; with `None` they cost no CPU time.
@@ -192,6 +194,7 @@ impl Offers {
             given: SortedSet::new(),
             first_subnet: 0,
             gas_market: Eip1559::MAINNET,
+            block_demand: None,
             given_fees_wei: Vec::new(),
             verification: None,
             observers: Vec::new(),
@@ -204,13 +207,19 @@ impl Offers {
     }
 
     /// The same, where gas is priced with these parameters, unless the workload gives the base fees.
-    pub(crate) fn with_gas_market(self, gas_market: Eip1559, given_fees_wei: Vec<u64>) -> Self {
-        Self { gas_market, given_fees_wei, ..self }
+    pub(crate) fn with_gas_market(
+        self,
+        gas_market: Eip1559,
+        block_demand: Option<BlockDemand>,
+        given_fees_wei: Vec<u64>,
+    ) -> Self {
+        Self { gas_market, block_demand, given_fees_wei, ..self }
     }
 
-    /// The base fee after a parent, unless it is that of Ethereum's parameters, by which empty blocks are priced.
+    /// The base fee after a parent, unless it is that of Ethereum's parameters alone, by which empty blocks are priced.
     pub(super) fn custom_base_fee_wei(&self, ledger: &Ledger, parent: BlockIx) -> Option<u64> {
-        (self.gas_market != Eip1559::MAINNET).then(|| self.next_prices(ledger, parent).base_fee_wei)
+        (self.gas_market != Eip1559::MAINNET || self.block_demand.is_some())
+            .then(|| self.next_prices(ledger, parent).base_fee_wei)
     }
 
     /// The offers and blobs in a block.
@@ -285,6 +294,9 @@ impl Offers {
         let (header, fees) = (&ledger.get(parent).block.header, &ledger.get(parent).fees);
         // Where gas limits count, the market meters more than is used.
         let gas = header.gas_used.max(fees.metered_gas + self.contents(parent).gas());
+        let gas = self.block_demand.filter(|_| parent != GENESIS).map_or(gas, |demand| {
+            demand.counted_gas(header.base_fee_wei, gas, header.gas_limit, fees.metered_gas > 0)
+        });
         let base_fee_wei = match (&self.given_fees_wei[..], &ledger.get(parent).block.body) {
             ([], _) => self.gas_market.next_base_fee(header.base_fee_wei, gas, header.gas_limit),
             (given, Body::Recorded(number)) => given[(*number as usize + 1) % given.len()],

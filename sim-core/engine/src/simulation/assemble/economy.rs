@@ -131,8 +131,8 @@ impl Builder<'_> {
                 confirmed_s: if l1.epochs().is_some() { slot_s } else { final_s },
                 final_s,
                 base_fee_wei: mean_given_fee_wei(&chains[fleet.l1 as usize])
-                    .unwrap_or(l1.initial_base_fee_wei as f64),
-                blobs: l1.blobs.clone()?,
+                    .unwrap_or(l1.first_base_fee_wei() as f64),
+                blobs: l1.first_blobs()?,
                 other_blobs,
                 others_pay_wei: others.map(|fleet| fleet.batcher.max_blob_fee_median_wei).min(),
                 gas_limit: l1.gas_limit as f64,

@@ -364,7 +364,11 @@ impl UsersWorkload {
     }
 
     /// The last draft became a block.
-    pub fn built(&mut self, ix: BlockIx, after: After) {
+    pub fn built(&mut self, ix: BlockIx, mut after: After) {
+        if let Some(demand) = self.block_demand {
+            let (used, has_users) = (&mut after.used, !after.paid.is_empty());
+            used.gas = demand.counted_gas(after.prices.base_fee_wei, used.gas, used.gas_limit, has_users);
+        }
         let left = self.market.market().update(&after.prices, &after.used);
         if let Some(guests) = &mut self.guests {
             guests.on_built(ix, self.market.market().open(&left, self.slot_ns));

@@ -50,8 +50,6 @@ kinds! {
     Censored = "censored",
     /// Delays, waits or fees still rose or fell over the measured time, or unwritten blocks piled up.
     Drift = "drift",
-    /// Rollups posted to an L1 whose base fee had left the value that the scenario states.
-    FeeDrift = "fee_drift",
     /// Blocks reached their size or transaction limit before their gas limit, or a block or transaction was too large.
     BlockLimit = "block_limit",
     /// A chain did not achieve its block interval.
