@@ -132,7 +132,7 @@ fn a_printed_cost_includes_data() {
 
 #[test]
 fn flashblocks_share_the_limit_of_a_throttled_block() {
-    let batch = r#"batch: (compression: 1, throttle_at: "1 kB", max_blob_fee: "1 wei", max_blob_fee_p90: 1)"#;
+    let batch = r#"batch: (compression: 1, controller: Step, throttle_at: "1 kB", max_blob_fee: "1 wei", max_blob_fee_p90: 1)"#;
     let text = rollup(&format!(
         r#"preset: "base-like", {batch}, demand: (rate: "150 tx/s", mix: {{ "erc20": 1 }})"#
     ));
