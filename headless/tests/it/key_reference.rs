@@ -11,14 +11,19 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A key is a common one if this many shipped scenarios set it.
 const COMMON_FROM: usize = 10;
 
-/// A smaller group is printed again, which is shorter than a reference to it.
-const SHARED_FROM: usize = 3;
+/// Fewer keys are printed again, which is shorter than a reference to them.
+const SHARED_FROM: usize = 2;
+
+/// The group at which the keys that select nodes are printed. The other shared keys are printed at their shortest path.
+const SELECTOR: &str = "interventions.change.of";
 
 /// All keys with their descriptions, and the groups that repeat another one.
 struct Reference {
     meanings: BTreeMap<String, String>,
     /// For each repeated group, the group that it repeats.
     repeats: BTreeMap<String, String>,
+    /// For each group that has some keys of another, that group and their names.
+    shares: BTreeMap<String, (String, Vec<String>)>,
 }
 
 fn depth(key: &str) -> usize {
@@ -44,21 +49,72 @@ impl Reference {
             (key, (explanation.meaning + &choices).replace('|', "\\|").replace('\n', " "))
         };
         let meanings = explain::keys().into_iter().map(described).collect();
-        let mut reference = Self { meanings, repeats: BTreeMap::new() };
+        let mut reference = Self { meanings, repeats: BTreeMap::new(), shares: BTreeMap::new() };
         let mut groups: Vec<String> = reference.meanings.keys().cloned().collect();
-        groups.sort_by_key(|key| depth(key));
-        let mut known: BTreeMap<Vec<(String, String)>, String> = BTreeMap::new();
+        groups.sort_by_key(|key| (key != SELECTOR, depth(key)));
+        let mut printed: Vec<String> = Vec::new();
         for group in groups {
-            let inside = reference.inside(&group).map(|(key, meaning)| (key.to_owned(), meaning.to_owned()));
-            let inside: Vec<_> = inside.collect();
-            if inside.len() >= SHARED_FROM && reference.is_printed(&group) {
-                let first = known.entry(inside).or_insert_with(|| group.clone());
-                if *first != group {
-                    reference.repeats.insert(group, first.clone());
-                }
+            if reference.inside(&group).count() < SHARED_FROM || !reference.is_printed(&group) {
+                continue;
             }
+            if let Some(first) =
+                printed.iter().find(|first| reference.inside(first).eq(reference.inside(&group)))
+            {
+                reference.repeats.insert(group, first.clone());
+                continue;
+            }
+            let candidates =
+                printed.iter().rev().map(|first| (first.clone(), reference.shared(&group, first)));
+            let most = candidates
+                .max_by_key(|(_, names)| names.len())
+                .filter(|(_, names)| names.len() >= SHARED_FROM);
+            if most.as_ref().is_none_or(|(_, names)| names.len() < reference.fields(&group).count()) {
+                printed.push(group.clone());
+            }
+            reference.shares.extend(most.map(|most| (group, most)));
         }
         reference
+    }
+
+    /// The keys directly below a group.
+    fn fields(&self, group: &str) -> impl Iterator<Item = (&str, &str)> {
+        self.inside(group).filter(|(name, _)| depth(name) == 0)
+    }
+
+    /// The names of the keys of a group that only repeat those printed for `first`.
+    fn shared(&self, group: &str, first: &str) -> Vec<String> {
+        let is_repeated = |(name, meaning): &(&str, &str)| {
+            let (key, original) = (format!("{group}.{name}"), format!("{first}.{name}"));
+            let is_alike = self.meanings.get(&original).is_some_and(|other| other == meaning)
+                || *meaning == format!("As `{original}`. Default: unchanged.");
+            is_alike && self.is_printed(&original) && self.inside(&key).eq(self.inside(&original))
+        };
+        self.fields(group).filter(is_repeated).map(|(name, _)| name.to_owned()).collect()
+    }
+
+    /// If every key of a group repeats the same other group, that one. The group's own row then lists its keys.
+    fn repeated_by_fields(&self, group: &str) -> Option<&String> {
+        let repeated: Vec<_> =
+            self.fields(group).map(|(name, _)| self.repeats.get(&format!("{group}.{name}"))).collect();
+        let is_uniform = repeated.len() >= SHARED_FROM && repeated.iter().all(|first| *first == repeated[0]);
+        if is_uniform { repeated[0] } else { None }
+    }
+
+    /// What the row of a group says about those of its keys that have no rows.
+    fn referral(&self, group: &str) -> String {
+        if let Some(first) = self.repeats.get(group) {
+            format!(" It has the same keys as {}.", self.link(first))
+        } else if let Some((first, names)) = self.shares.get(group) {
+            format!(" It has the keys `{}` of {}.", names.join("`, `"), self.link(first))
+        } else if let Some(first) = self.repeated_by_fields(group) {
+            let describe = |(name, meaning): (&str, &str)| {
+                format!(" `{name}`: {}", meaning.split(" Choices: ").next().unwrap_or(meaning))
+            };
+            let fields: String = self.fields(group).map(describe).collect();
+            format!(" Each of these keys is written like {}.{fields}", self.link(first))
+        } else {
+            String::new()
+        }
     }
 
     /// The keys below a group, without its path.
@@ -79,7 +135,19 @@ impl Reference {
             let rest = |group: &str| key.strip_prefix(group)?.strip_prefix('.');
             self.repeats.iter().find_map(|(group, first)| Some(format!("{first}.{}", rest(group)?)))
         };
-        of_chain.or_else(of_group).map_or_else(|| key.to_owned(), |other| self.printed_as(&other))
+        let of_shared = || {
+            self.shares.iter().find_map(|(group, (first, names))| {
+                let rest = key.strip_prefix(group.as_str())?.strip_prefix('.')?;
+                names
+                    .iter()
+                    .any(|name| rest.split('.').next() == Some(name.as_str()))
+                    .then(|| format!("{first}.{rest}"))
+            })
+        };
+        of_chain
+            .or_else(of_group)
+            .or_else(of_shared)
+            .map_or_else(|| key.to_owned(), |other| self.printed_as(&other))
     }
 
     fn is_printed(&self, key: &str) -> bool {
@@ -159,16 +227,17 @@ fn the_key_reference_is_what_explain_prints() {
     }
     let mut tables: BTreeMap<String, String> = BTreeMap::new();
     for (key, meaning) in reference.meanings.iter().filter(|(key, _)| reference.is_printed(key)) {
-        let more = match reference.repeats.get(key) {
-            Some(first) => format!(" It has the same keys as {}.", reference.link(first)),
-            None if key == "chains" => {
-                let [chain, consensus, execution, workload] =
-                    ["chain", "consensus", "execution", "workload"].map(|key| reference.link(key));
-                format!(
-                    " An entry takes the keys of {chain}, and the sections {consensus}, {execution} and {workload}."
-                )
-            }
-            None => String::new(),
+        if key.rsplit_once('.').is_some_and(|(group, _)| reference.repeated_by_fields(group).is_some()) {
+            continue;
+        }
+        let more = if key == "chains" {
+            let [chain, consensus, execution, workload] =
+                ["chain", "consensus", "execution", "workload"].map(|key| reference.link(key));
+            format!(
+                " An entry takes the keys of {chain}, and the sections {consensus}, {execution} and {workload}."
+            )
+        } else {
+            reference.referral(key)
         };
         *tables.entry(reference.heading(key)).or_default() +=
             &format!("| `{key}` | {meaning}{more} | {} |\n", value(key));
@@ -187,6 +256,11 @@ fn a_repeated_group_is_printed_once() {
     let reference = Reference::new();
     assert_eq!(reference.printed_as("chains.slot"), "chain.slot");
     assert_eq!(reference.printed_as("chains.execution.cores"), "execution.cores");
+    assert_eq!(reference.printed_as("economy.demand.trade.p90"), "workload.trade.p90");
+    assert_eq!(reference.printed_as("host.classes.pause"), "host.pause");
+    for selector in ["interventions.change", "chain.data_columns.observers", "host.classes.of"] {
+        assert_eq!(reference.printed_as(&format!("{selector}.role")), format!("{SELECTOR}.role"));
+    }
     let meshes = reference.meanings.keys().filter(|key| key.ends_with(".mesh"));
     let (printed, hidden): (Vec<_>, Vec<_>) = meshes.partition(|key| reference.is_printed(key));
     assert_eq!(printed, ["network.gossip.mesh"]);
