@@ -106,10 +106,26 @@ pub fn explain(key: &str) -> Result<Explanation, UnknownKey> {
 pub fn number_kind(path: &str) -> Option<NumberKind> {
     let schema = sim_scenario::extensions::schema();
     let mut nodes = vec![&*schema];
-    for key in path.split('.') {
+    for key in without_item_names(&schema, path) {
         nodes = nodes.iter().flat_map(|node| steps(&schema, node, key)).collect();
     }
     nodes.into_iter().find_map(|node| kind_of(&schema, node))
+}
+
+/// The steps of a path, without those that address an item of a list by its `name`, as in `chain.sidecars.proofs.size`.
+fn without_item_names<'p>(schema: &Value, path: &'p str) -> Vec<&'p str> {
+    let (mut node, mut kept, mut keys) = (Some(schema), Vec::new(), path.split('.').peekable());
+    while let Some(key) = keys.next() {
+        let next = node.and_then(|node| step(schema, node, key));
+        let has_names = |list: &Value| {
+            resolve(schema, list).get("items").is_some() && step(schema, list, "name").is_some()
+        };
+        if next.is_some() || keys.peek().is_none() || !node.is_some_and(has_names) {
+            kept.push(key);
+            node = next;
+        }
+    }
+    kept
 }
 
 /// All fields of a name: several choices may have one, a number in one, a group in another.
@@ -168,7 +184,7 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
         return None;
     }
     let (mut node, mut variant) = (schema, None);
-    for key in path.split('.') {
+    for key in without_item_names(schema, path) {
         variant = variants(resolve(schema, node)).into_iter().find(|v| v["properties"].get(key).is_some());
         node = step(schema, node, key)?;
     }

@@ -14,7 +14,7 @@ pub use sim_model::chain::fork::Fork;
 pub use sim_model::chain::limits::{BlockLimits, GasCounted};
 pub use sim_model::chain::schedule::ReplayedSlot;
 pub use sim_model::consensus::beacon::{
-    AttestationsPlan, BeaconPlan, BlobPoolPlan, ConsensusClient, DataColumnsPlan, EpochsPlan, ProofsPlan,
+    AttestationsPlan, BeaconPlan, BlobPoolPlan, ConsensusClient, DataColumnsPlan, EpochsPlan, ProversPlan,
     PublicationPlan, PublicationTime,
 };
 pub use sim_model::consensus::behaviour::Behaviour;

@@ -6,8 +6,7 @@ use std::fmt::Write;
 use std::path::Path;
 
 const OWN_DEMAND: &str = r#"rollups: [Fleet(count: 2, demand: (mix: { "swap": 1 }))]"#;
-const ECONOMY: &str =
-    r#"economy: (demand: (rate: "10 tx/s")), rollups: [Fleet(name: "a"), Fleet(name: "b")]"#;
+const ECONOMY: &str = r#"economy: (demand: (rate: "10 tx/s"), equilibrium: Off), rollups: [Fleet(name: "a"), Fleet(name: "b")]"#;
 
 /// A name, and the changes that make it, separated by semicolons.
 type Part = (&'static str, &'static str);
@@ -44,7 +43,7 @@ const IN_AN_ECONOMY: [Part; 18] = [
 const ON_THE_L1: [Part; 6] = [
     ("`Slots`", ""),
     ("`Voting`", "consensus=Voting()"),
-    ("`Bft`", "consensus=Bft()"),
+    ("pipelined `Voting`", "consensus=Voting(pipelined: true, votes_to: NextLeader, recovers: true)"),
     ("`Nakamoto`", "consensus=Nakamoto()"),
     ("`chain.batches`", "consensus=Voting();chain.batches=Certified"),
     ("nodes that drop messages", r#"interventions=[(at: "1 s", change: Behave(of: All, drops: "1 %"))]"#),
@@ -97,9 +96,12 @@ const ON_THE_PATH: [Part; 9] = [
     ("sidecars", r#"chain.sidecars=[(size: "1 kB", awaited_by: Execution)]"#),
     (
         "validation by proofs, with builders",
-        "chain.proofs=(provers: 2);chain.validation=[(by: Proof)];chain.builders=(share: 1)",
+        "chain.sidecars=[(holds: Proof, from: Provers(2), needed: 1, size: \"400 KiB\")];chain.validation=[(by: Proof)];chain.builders=(share: 1)",
     ),
-    ("the same without builders", "chain.proofs=(provers: 2);chain.validation=[(by: Proof)]"),
+    (
+        "the same without builders",
+        "chain.sidecars=[(holds: Proof, from: Provers(2), needed: 1, size: \"400 KiB\")];chain.validation=[(by: Proof)]",
+    ),
 ];
 
 /// Why two parts are refused together.

@@ -100,7 +100,14 @@ fn attestations_and_blobpools_beyond_the_memory_are_refused() {
 fn the_transactions_of_views_that_outlast_their_slot_are_counted() {
     let load = [GAS, "workload.rate=50 ktx/s", "run.blocks=200"];
     assert_refused(
-        &[&load[..], &["consensus=Bft(timeout: \"2 s\")", "chain.slot=\"1 ms\""]].concat(),
+        &[
+            &load[..],
+            &[
+                "consensus=Voting(pipelined: true, votes_to: NextLeader, timeout: \"2 s\", recovers: true)",
+                "chain.slot=\"1 ms\"",
+            ],
+        ]
+        .concat(),
         MEMORY,
     );
 }

@@ -2,7 +2,7 @@
 //!
 //! | file | job |
 //! |---|---|
-//! | `params.rs`, `voting_rules.rs` | the protocols; the rules of `Bft` and `Voting` as data |
+//! | `params.rs`, `voting_rules.rs` | the protocols; the rules of `Voting` as data |
 //! | `beacon.rs`, `measured_slots.rs` | mainnet's mechanisms, and its measured slots |
 //! | `building.rs`, `path.rs` | how blocks are built; sidecars and classes of validation |
 //! | `formula.rs` | sizes and times that are expressions over a block |

@@ -224,9 +224,10 @@ impl SlotSummary {
         let with_blobs = period.blobs().filter_map(|(slot, blobs)| {
             period.slot(slot).filter(|record| record.published_blobs.unwrap_or(blobs.into()) > 0)
         });
+        let path = &run.model.chains.first()?.path;
         let proved = period
             .blocks()
-            .filter(|_| has(|beacon| beacon.proofs.is_some()))
+            .filter(|_| has(|beacon| beacon.provers.is_some()))
             .filter_map(|block| period.slot(block.slot));
         // The blocks that a stalled chain has left undecided are lost.
         let is_kept =
@@ -260,7 +261,7 @@ impl SlotSummary {
             proofs_p95_ms: match period.median_ms(proved.map(|slot| slot.proofs_ns[1])) {
                 // The run does not wait for optional proofs.
                 Value::Missing(Missing::Failed)
-                    if has(|beacon| beacon.proofs.as_ref().is_some_and(|proofs| proofs.needed == 0)) =>
+                    if path.proofs().is_some_and(|proofs| !path.awaits(&proofs.rule)) =>
                 {
                     Value::Missing(Missing::Censored)
                 }

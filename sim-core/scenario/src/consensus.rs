@@ -12,7 +12,7 @@ use sim_model::consensus::params::{
     BftKeys, BftPlan, BroadcastSpec, ConsensusPlan, ExternalPlan, InclusionKeys, InclusionPlan, NakamotoPlan,
     NakamotoSpec, PayloadKeys, PayloadPlan, SlotsKeys, SlotsPlan,
 };
-use sim_model::keys::group::{GroupBuilder, choice, flag, quantity, text, whole};
+use sim_model::keys::group::{GroupBuilder, choice, quantity, text, whole};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Real, Size};
 use sim_model::keys::{Keys, Settings};
@@ -30,13 +30,10 @@ pub enum ConsensusSpec {
     /// No consensus: a fixed-size payload is published at intervals and propagates through the network. For network
     /// studies.
     Broadcast(BroadcastSpec),
-    /// Rotating-leader BFT (Jolteon, with reproposals): each leader collects the votes for the previous block, and a block is final after two rounds.
-    /// `chain.slot` is the minimum time between blocks.
-    Bft(BftSpec),
     /// Blocks are found at random times, and the longest chain wins. `chain.slot` is the mean time between blocks.
     Nakamoto(NakamotoSpec),
-    /// Rotating leaders, with voting rules of your own: rounds, quorums, a fast path, leader windows and more. `chain.slot` is the
-    /// minimum time between blocks. `Bft` is `Voting(pipelined: true, votes_to: NextLeader, recovers: true)`.
+    /// Rotating-leader BFT, with voting rules of your own: rounds, quorums, a fast path, leader windows and more. `chain.slot` is the
+    /// minimum time between blocks. The defaults are Simplex, and `Voting(pipelined: true, votes_to: NextLeader)` is Jolteon.
     Voting(VotingSpec),
 }
 
@@ -58,7 +55,7 @@ pub enum PayloadSpec {
     /// The payload is part of the block.
     Whole,
     /// ePBS (EIP-7732): nodes vote on a small consensus block. The payload follows later, and must be executed by the time
-    /// the next block needs it. Requires `execution.pipeline: AfterVoting`.
+    /// the next block needs it. `execution.pipeline` is then `AfterVoting`.
     Later(LaterSpec),
 }
 
@@ -67,23 +64,21 @@ pub enum PayloadSpec {
 pub struct LaterSpec {
     #[key(flatten)]
     keys: PayloadKeys,
-    /// Replaces `reveal` by an expression over the block, such as "5 s - 1 s * size_bytes / 1 MB". Allowed: 0 to 24 h. Default: none.
+    /// When builders reveal the payload, measured from the start of the slot. It may be an expression over the block, such as
+    /// "5 s - 1 s * size_bytes / 1 MB". Allowed: less than `due`. Default: `chain.attest_by`.
     #[key(formula = Duration)]
-    pub reveal_at: Option<String>,
-    /// Replaces `due` by an expression over the block: a variable PTC deadline, such as "4 s + 1 s * size_bytes / 1 MB". Allowed: 0 to
-    /// 24 h. Default: none.
+    reveal: Option<String>,
+    /// Deadline by which the payload must reach a node to count as timely. An expression over the block, such as
+    /// "4 s + 1 s * size_bytes / 1 MB", gives a variable PTC deadline. Allowed: after `chain.attest_by`. Default: half of the slot.
     #[key(formula = Duration)]
-    pub due_at: Option<String>,
+    due: Option<String>,
 }
 
-/// Parameters of `Bft`.
-#[derive(Clone, Debug, PartialEq, Keys)]
-pub struct BftSpec {
-    #[key(flatten)]
-    views: BftKeys,
-    /// Whether a block is reproposed when the leader collecting its votes fails, as in MonadBFT. Otherwise it becomes stale.
-    #[key(default = true)]
-    recovers: bool,
+impl LaterSpec {
+    /// `reveal` and `due`, where they are expressions and not plain times.
+    pub(crate) fn expressions(&self) -> [Option<&String>; 2] {
+        [&self.reveal, &self.due].map(|time| time.as_ref().filter(|text| Duration::parse(text).is_err()))
+    }
 }
 
 /// Resolves the protocol.
@@ -109,8 +104,7 @@ pub(super) fn resolve(
             }
             ConsensusPlan::Broadcast(context.settings("consensus", &spec)?)
         }
-        ConsensusSpec::Bft(BftSpec { views, recovers })
-        | ConsensusSpec::Voting(VotingSpec { views, recovers, .. }) => {
+        ConsensusSpec::Voting(VotingSpec { views, recovers, .. }) => {
             ConsensusPlan::Bft(BftPlan { recovers: *recovers, ..bft(context, rules, views.clone())? })
         }
         ConsensusSpec::Nakamoto(spec) => ConsensusPlan::Nakamoto(NakamotoPlan {
@@ -136,9 +130,6 @@ pub(super) fn written_rules(consensus: &ConsensusPlan) -> GroupBuilder {
 
 /// The section, as a file would have it.
 pub(super) fn written(chain: &ChainModel) -> Node {
-    if let (ConsensusPlan::Bft(bft), Some(rules)) = (&chain.consensus, &chain.voting) {
-        return voting::written(rules, bft);
-    }
     match &chain.consensus {
         ConsensusPlan::Slots(slots) => {
             let payload = slots.payload.as_ref().map(|payload| written_payload(payload, &chain.path));
@@ -150,18 +141,18 @@ pub(super) fn written(chain: &ChainModel) -> Node {
                 .choice("Slots")
         }
         ConsensusPlan::Broadcast(broadcast) => GroupBuilder::of(broadcast).choice("Broadcast"),
-        ConsensusPlan::Bft(bft) => GroupBuilder::of(bft).with("recovers", flag(bft.recovers)).choice("Bft"),
+        ConsensusPlan::Bft(bft) => voting::written(&chain.voting.clone().unwrap_or_default(), bft),
         ConsensusPlan::Nakamoto(nakamoto) => GroupBuilder::of(nakamoto).choice("Nakamoto"),
         ConsensusPlan::External(external) => extensions::written(&external.extension),
     }
 }
 
 fn written_payload(payload: &PayloadPlan, path: &PathModel) -> Node {
+    let time =
+        |expression: &Option<String>, ns| expression.as_deref().map_or_else(|| quantity(Duration(ns)), text);
     GroupBuilder::of(payload)
-        .only_if("reveal", path.reveal_at.is_none())
-        .maybe("reveal_at", path.reveal_at.as_deref().map(text))
-        .only_if("due", path.due_at.is_none())
-        .maybe("due_at", path.due_at.as_deref().map(text))
+        .with("reveal", time(&path.reveal_at, payload.reveal_ns))
+        .with("due", time(&path.due_at, payload.due_ns))
         .choice("Later")
 }
 
@@ -279,7 +270,9 @@ fn slots(
     let payload = match &spec.payload {
         Some(PayloadSpec::Later(later)) => {
             let mut later = later.clone();
-            later.keys.due = time("consensus.payload.due", later.keys.due).map(Duration);
+            if let Some(due_ns) = time("consensus.payload.due", plain_time(later.due.as_deref())) {
+                later.due = Some(Duration(due_ns).to_string());
+            }
             later.keys.votes = time("consensus.payload.votes", later.keys.votes).map(Duration);
             Some(payload(context, slot_ns, attest_by_ns, &later)?)
         }
@@ -323,6 +316,11 @@ fn inclusion_lists(
     Ok((lists.committee > 0).then_some(lists))
 }
 
+/// A time that is not an expression.
+fn plain_time(text: Option<&str>) -> Option<Duration> {
+    Duration::parse(text?).ok()
+}
+
 fn payload(
     context: &Context<'_>,
     slot_ns: u64,
@@ -330,17 +328,13 @@ fn payload(
     spec: &LaterSpec,
 ) -> Result<PayloadPlan, ScenarioError> {
     let after = |given: Option<Duration>, default_ns: u64| given.map_or(default_ns, |duration| duration.0);
-    let due_ns = after(spec.keys.due.filter(|_| spec.due_at.is_none()), (slot_ns / 2).max(attest_by_ns + 1));
+    let due_ns = after(plain_time(spec.due.as_deref()), (slot_ns / 2).max(attest_by_ns + 1));
     let votes_ns = after(spec.keys.votes, (slot_ns / 4 * 3).max(due_ns));
-    // An expression replaces the time, of which only the widest bound remains.
-    let due_ns = if spec.due_at.is_some() { votes_ns } else { due_ns };
-    let reveal_ns = if spec.reveal_at.is_some() { 0 } else { after(spec.keys.reveal, attest_by_ns) };
-    for (key, _) in [("reveal", &spec.reveal_at), ("due", &spec.due_at)]
-        .into_iter()
-        .filter(|expression| expression.1.is_some())
-    {
-        if_written(context, &format!("consensus.payload.{key}"), &format!("`{key}_at` replaces it"));
-    }
+    // Of an expression, only the widest bound remains.
+    let [is_reveal_variable, is_due_variable] = spec.expressions().map(|text| text.is_some());
+    let due_ns = if is_due_variable { votes_ns } else { due_ns };
+    let reveal_ns =
+        if is_reveal_variable { 0 } else { after(plain_time(spec.reveal.as_deref()), attest_by_ns) };
     // Each has to come after the one before.
     let order = [
         (
@@ -387,14 +381,8 @@ fn payload(
             return Err(context.error(here, problem).help("all of them count from the slot's start"));
         }
     }
-    let [reveal, due, votes] = [reveal_ns, due_ns, votes_ns].map(|ns| Some(Duration(ns)));
-    let keys = PayloadKeys { reveal, due, votes, ..spec.keys.clone() };
-    let mut payload: PayloadPlan = context.settings("consensus.payload", &keys)?;
-    if !payload.access_lists {
-        if_written(context, "consensus.payload.access_list_apart", "`access_lists` is off");
-        payload.access_list_apart = false;
-    }
-    Ok(payload)
+    let keys = PayloadKeys { votes: Some(Duration(votes_ns)), ..spec.keys.clone() };
+    Ok(PayloadPlan { reveal_ns, due_ns, ..context.settings("consensus.payload", &keys)? })
 }
 
 /// Warns about keys that the protocol ignores, and about values that defeat it.

@@ -36,7 +36,7 @@ pub use input_files::InputFiles;
 pub use latencies::LatencyData;
 pub use node_table::{MachineRow, NodeTable};
 pub(super) use one_way::measured_round_trips;
-pub(super) use slots::{mainnet_slots, slots};
+pub(super) use slots::{is_distribution, mainnet_slots, slots};
 pub(super) use state_dump::StateDump;
 pub(super) use weights::integer_weights;
 

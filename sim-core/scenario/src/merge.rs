@@ -3,7 +3,7 @@
 //! One rule serves them all. A group is overridden field by field at every depth, and so is a choice that both trees name. Another
 //! choice, `None`, a list and a mix of shares replace what was there.
 
-use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue, starts_upper};
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue, position_of, starts_upper};
 use sim_model::keys::units::Factor;
 
 /// The sections that every scenario has, and that `()` therefore leaves as they are.
@@ -13,11 +13,7 @@ const REQUIRED_SECTIONS: [&str; 5] = ["run", "nodes", "network", "chain", "execu
 const MIXES: [&str; 5] = ["regions", "hardware", "stake", "clients", "mix"];
 
 /// Fields of a group that are alternative ways to specify one thing, so that setting one removes the others.
-const ALTERNATIVES: [(&str, &[&str]); 3] = [
-    ("publication", &["measured", "slots", "at", "margin"]),
-    ("payload", &["due", "due_at"]),
-    ("payload", &["reveal", "reveal_at"]),
-];
+const ALTERNATIVES: [(&str, &[&str]); 1] = [("publication", &["slots", "at", "margin"])];
 
 /// The fields of `chain.blobs` that the name of a fork stands for.
 const BLOB_SCHEDULE: [&str; 4] = ["target", "max", "update_fraction", "max_per_transaction"];
@@ -323,13 +319,8 @@ fn inside<'n>(node: &'n mut Node, key: &str) -> &'n mut Node {
 
 /// An item of a list by its position, or by its `name`.
 fn item<'n>(items: &'n mut [Node], key: &str) -> Option<&'n mut Node> {
-    let index = match key.parse::<usize>() {
-        Ok(index) => index,
-        Err(_) => {
-            items.iter().position(|n| n.get("name").and_then(Node::as_text).is_some_and(|t| t == key))?
-        }
-    };
-    items.get_mut(index)
+    let position = position_of(items, key)?;
+    items.get_mut(position)
 }
 
 fn no_item(list: &str, key: &str, length: usize) -> String {

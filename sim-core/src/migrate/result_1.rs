@@ -4,6 +4,7 @@
 mod builders;
 mod connections;
 mod plan;
+mod sidecars;
 pub(super) mod records;
 pub(super) mod tables;
 
@@ -19,6 +20,7 @@ pub(super) fn manifest(manifest: &mut Value) {
             plan::unpack(&mut model);
             connections::upgrade(&mut model);
             builders::upgrade(&mut model);
+            sidecars::upgrade(&mut model);
             arm.insert("model".to_owned(), model);
         }
         arm.entry("measurements").or_insert(json!([]));

@@ -167,7 +167,7 @@ impl Migration {
     fn change(&mut self, mut change: Override) -> Vec<Override> {
         let (chain, path) = split_chain(&change.path);
         let scenario = self.scenario.find(chain.trim_end_matches('.')).unwrap_or(&self.scenario);
-        let old = OldKey { path, value: &change.value, scenario };
+        let old = OldKey { path, value: &change.value, scenario, file: &self.scenario };
         let Some(Rewritten { values, effect }) = RULES.iter().find_map(|rule| rule(&old)) else {
             let had_fields = !change.value.entries().is_empty();
             let moved = self.within(&mut change.value, &change.path);

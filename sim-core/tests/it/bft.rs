@@ -10,7 +10,7 @@ fn uniform(slot: &str, more: &str) -> RunRecord {
             "(version: 1, host: None, seed: 2, run: (blocks: 20, warm_up: 2), nodes: (count: 13, regions: \"even\", stake: Equal, hardware: \
          {{ \"fast\": (up: \"1000 Gbit/s\", down: \"1000 Gbit/s\", cores: 8) }}), network: (latency: \"uniform-100ms\", \
          jitter: Off, links: Fifo, connections: (), topology: FullMesh, gossip: Flood, forward: AfterHeaderCheck(check: \
-         \"0 ms\")), chain: (slot: \"{slot}\"), consensus: Bft(), workload: Empty{more})"
+         \"0 ms\")), chain: (slot: \"{slot}\"), consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true), workload: Empty{more})"
         ),
         &[],
     )
@@ -57,7 +57,7 @@ fn a_failed_leader_costs_two_timeouts_and_no_block() {
 #[test]
 fn the_parts_of_the_time_to_finality_add_up() {
     let record = run_text(
-        "(version: 1, seed: 3, run: (blocks: 12, warm_up: 2), nodes: (count: 40), chain: (slot: \"1 s\"), consensus: Bft(), \
+        "(version: 1, seed: 3, run: (blocks: 12, warm_up: 2), nodes: (count: 40), chain: (slot: \"1 s\"), consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true), \
          execution: (pipeline: Deferred(blocks: 3)), workload: Users(rate: \"50 tx/s\", accounts: 200))",
         &[],
     );
@@ -74,7 +74,10 @@ fn the_parts_of_the_time_to_finality_add_up() {
 
 #[test]
 fn it_passes_the_conformance_suite_of_extensions() {
-    for choice in [r#"Bft(timeout: "1 s", recovers: true)"#, r#"Bft(timeout: "1 s", recovers: false)"#] {
+    for choice in [
+        r#"Voting(pipelined: true, votes_to: NextLeader, timeout: "1 s", recovers: true)"#,
+        r#"Voting(pipelined: true, votes_to: NextLeader, timeout: "1 s", recovers: false)"#,
+    ] {
         check_consensus(choice).unwrap_or_else(|violation| panic!("{violation}"));
     }
 }

@@ -169,7 +169,6 @@ fn a_builder_withholds_its_own_payloads_only() {
         committee: 8,
         block_bytes: 1_000,
         access_lists: false,
-        access_list_apart: false,
         withheld_ppm: 0,
     };
     let builders = BuildersPlan {

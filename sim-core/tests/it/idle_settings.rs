@@ -163,10 +163,34 @@ fn a_value_has_no_effect_only_if_no_run_uses_it() {
 fn a_value_has_no_effect_only_if_no_chain_or_fleet_uses_it() {
     let epochs = "chain.epochs=(slots: 2)";
     let second = |keys: &str| format!(r#"chains=[(name: "second", {keys})]"#);
-    assert_eq!(idle(SMALL, &[epochs, &second("consensus: Bft()")]), [""; 0]);
-    assert_eq!(idle(SMALL, &[epochs, "consensus=Bft()", &second("consensus: Slots()")]), [""; 0]);
-    assert_eq!(idle(SMALL, &[epochs, "consensus=Bft()", &second("")]), ["chain.epochs"]);
-    let with_own_epochs = second(r#"consensus: Bft(), chain: (epochs: (slots: 2), attest_by: "1 s")"#);
+    assert_eq!(
+        idle(
+            SMALL,
+            &[epochs, &second("consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true)")]
+        ),
+        [""; 0]
+    );
+    assert_eq!(
+        idle(
+            SMALL,
+            &[
+                epochs,
+                "consensus=Voting(pipelined: true, votes_to: NextLeader, recovers: true)",
+                &second("consensus: Slots()")
+            ]
+        ),
+        [""; 0]
+    );
+    assert_eq!(
+        idle(
+            SMALL,
+            &[epochs, "consensus=Voting(pipelined: true, votes_to: NextLeader, recovers: true)", &second("")]
+        ),
+        ["chain.epochs"]
+    );
+    let with_own_epochs = second(
+        r#"consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true), chain: (epochs: (slots: 2), attest_by: "1 s")"#,
+    );
     assert_eq!(idle(SMALL, &[&with_own_epochs]), ["chains.0.chain.epochs", "chains.0.chain.attest_by"]);
     let busy = second(&format!("workload: {USERS}, execution: (speed: 3)"));
     assert_eq!(idle(SMALL, &["execution.speed=2", &busy]), ["execution.speed"]);
@@ -195,7 +219,7 @@ fn a_region_with_a_machine_of_any_role_is_not_called_empty() {
     for role in [
         format!("chain.builders=(relay: {there})"),
         format!("chain.builders=(builder: {there})"),
-        format!("chain.proofs=(prover: {there})"),
+        format!(r#"chain.sidecars=[(from: Provers(1), size: "400 KiB", prover: {there})]"#),
         fleet(&format!("sequencer: {there}")),
         fleet(&format!("follower: {there}")),
     ] {
@@ -259,7 +283,10 @@ fn mechanisms_that_nobody_uses_draw_a_warning() {
     assert!(!warns("chain.publication.at", &[&late("0.5")]));
     assert!(warns("chain.builders.relays", &["chain.builders=(share: 0, relays: 2, count: 2)"]));
     assert!(!warns("chain.builders.relays", &["chain.builders=(share: 0.5, relays: 2, count: 2)"]));
-    assert!(warns("chain.proofs.prover.speed", &["chain.proofs=(provers: 2, prover: (speed: 2))"]));
+    assert!(warns(
+        "chain.sidecars.0.prover.speed",
+        &[r#"chain.sidecars=[(from: Provers(2), size: "1 kB", prover: (speed: 2))]"#]
+    ));
     assert!(warns("chain.blobs", &["consensus=Broadcast()", r#"chain.blobs="bpo2""#]));
 }
 
@@ -273,8 +300,14 @@ fn a_key_that_is_set_inside_an_idle_choice_of_the_preset_draws_the_warning() {
 #[test]
 fn the_protocol_for_votes_carries_reproposals() {
     let votes = "network.protocols.Votes=Direct";
-    assert_eq!(idle(SMALL, &["consensus=Bft(recovers: false)", votes]), ["network.protocols.Votes"]);
-    assert!(idle(SMALL, &["consensus=Bft(recovers: true)", votes]).is_empty());
+    assert_eq!(
+        idle(SMALL, &["consensus=Voting(pipelined: true, votes_to: NextLeader, recovers: false)", votes]),
+        ["network.protocols.Votes"]
+    );
+    assert!(
+        idle(SMALL, &["consensus=Voting(pipelined: true, votes_to: NextLeader, recovers: true)", votes])
+            .is_empty()
+    );
 }
 
 #[test]
@@ -329,7 +362,11 @@ fn keys_that_a_run_hardly_uses_are_named() {
         ("chain.epochs.inactivity_quotient=8", &[epochs, "run.blocks=191"], &[epochs, "run.blocks=192"]),
         ("chain.fee_market=Windows()", &[&fleet("")], &[&users]),
         (r#"chain.build_ahead="1 s""#, &[&users, "execution.pipeline=Deferred(blocks: 1)"], &[&users]),
-        (r#"chain.build_ahead="1 s""#, &[&users, "consensus=Bft()", second], &[&users, second]),
+        (
+            r#"chain.build_ahead="1 s""#,
+            &[&users, "consensus=Voting(pipelined: true, votes_to: NextLeader, recovers: true)", second],
+            &[&users, second],
+        ),
         (r#"nodes.clients={ "tests/profiles/geth.ron": 1 }"#, &["consensus=Broadcast()"], &[]),
     ];
     for (change, hardly, much) in rows {

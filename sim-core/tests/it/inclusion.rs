@@ -73,7 +73,12 @@ fn a_distant_builder_does_not_delay_users() {
 
 #[test]
 fn the_wait_is_the_same_under_every_consensus_and_delivery() {
-    for consensus in ["Slots()", "Bft()", "Voting()", "Voting(window: 4, optimistic: InWindow)"] {
+    for consensus in [
+        "Slots()",
+        "Voting(pipelined: true, votes_to: NextLeader, recovers: true)",
+        "Voting()",
+        "Voting(window: 4, optimistic: InWindow)",
+    ] {
         for delivery in ["Leaders(2)", "Leaders(8)", "Gossip"] {
             let set = [&format!("consensus={consensus}")[..], &format!("workload.delivery={delivery}")];
             assert_closed_form("hotstuff", &set, 1_000.0, 0.0);

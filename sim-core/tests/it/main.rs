@@ -55,6 +55,7 @@ mod lockstep;
 mod measured_slots;
 mod metric_scope;
 mod metrics;
+mod migrated_consensus;
 mod model;
 mod nakamoto;
 mod net_changes;

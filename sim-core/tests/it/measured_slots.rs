@@ -155,7 +155,7 @@ fn a_table_that_cannot_be_replayed_as_it_stands_names_the_cause() {
         ("published_ms,missed\n1,perhaps\n", "neither true nor false"),
         ("published_ms,relayed\n1,perhaps\n", "neither true nor false"),
         ("published,execution_ms\n1,2\n", "`published` has times"),
-        ("time_ms,count\n500,1000\n3900,1\n", "this is a distribution"),
+        ("time_ms,blobs,count\n500,1,1000\n3900,2,1\n", "this is a distribution"),
         ("name,time_ms\na,500\nSum,500\n", "`Sum` is no slot"),
     ] {
         let error = parsed(text, &[]).err().unwrap_or_default();
@@ -232,7 +232,7 @@ fn the_preset_mainnet_publishes_later_with_more_blobs() {
     let gain =
         |rule: &str| published(&[rule, "chain.blobs.others=15"]) - published(&[rule, "chain.blobs.others=1"]);
     assert_within(gain("chain.publication.missed=0"), 190.0, 202.0);
-    assert_within(gain("chain.publication=(measured: \"mainnet\")"), -6.0, 6.0);
+    assert_within(gain("chain.publication=(at: \"1 s\", missed: 0)"), -6.0, 6.0);
 }
 
 #[test]

@@ -111,7 +111,7 @@ fn a_file_a_group_on_the_command_line_and_a_path_agree() {
 
 #[test]
 fn another_choice_a_mix_and_none_replace_the_whole() {
-    let other = model("solana-alpenglow", "consensus: Bft", &[]);
+    let other = model("solana-alpenglow", "consensus: Slots", &[]);
     assert_eq!(value(&other, "consensus.vote").unwrap(), r#""240 B""#);
     let mixed = model("mainnet", r#"workload: Users(mix: { "erc20": 1 })"#, &[]);
     assert_eq!(value(&mixed, "workload.mix").unwrap(), "(erc20: 1)");
@@ -140,7 +140,7 @@ fn arms_and_further_chains_keep_the_fields_of_the_file() {
 fn a_choice_that_is_named_anew_starts_from_the_preset() {
     let preset = model("solana-alpenglow", "seed: 1", &[]);
     assert!(model("solana-alpenglow", "consensus: Voting(window: 2)", &["consensus=Voting()"]) == preset);
-    assert!(model("solana-alpenglow", "consensus: Bft", &["consensus=Voting(window: 4)"]) == preset);
+    assert!(model("solana-alpenglow", "consensus: Nakamoto", &["consensus=Voting(window: 4)"]) == preset);
     let whole_blocks =
         model("broadcast", "network: (gossip: Announce(compact: true))", &["network.gossip=Announce()"]);
     assert_eq!(value(&whole_blocks, "network.gossip.compact").unwrap(), "false");

@@ -103,6 +103,13 @@ fn deadlines_out_of_order_are_refused_with_both_lines() {
 }
 
 #[test]
+fn nodes_execute_a_later_payload_after_voting_without_being_told() {
+    let text = r#"(version: 2, base: "ideal-ethereum", consensus: Slots(payload: Later()))"#;
+    let pipeline = scenario(text).expect("one key suffices").base.chains[0].execution.pipeline;
+    assert_eq!(pipeline, sim_model::execution::params::Pipeline::AfterVoting);
+}
+
+#[test]
 fn who_was_down_when_a_payload_came_fetches_it() {
     // Down from 2 s to 5 s into a slot: the block is there, its payload is not.
     let text = "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 14, warm_up: 1), nodes: (count: 40, stake: Equal), \
@@ -123,8 +130,8 @@ fn an_access_list_that_travels_apart_is_waited_for() {
     let run = |list: &str, protocols: &str| {
         let text = format!(
             "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 10, warm_up: 1), nodes: (count: 40, stake: Equal), \
-             network: (jitter: Measured{protocols}), chain: (gas_limit: \"15 Mgas\"), consensus: \
-             Slots(aggregate_by: \"6 s\", payload: Later({list})), workload: Fill(Transfers))"
+             network: (jitter: Measured{protocols}), chain: (gas_limit: \"15 Mgas\", sidecars: [{list}]), consensus: \
+             Slots(aggregate_by: \"6 s\"), workload: Fill(Transfers))"
         );
         let mut simulation =
             Simulation::of(scenario(&text).unwrap_or_else(|e| panic!("{e}")).base).expect("a sound model");
@@ -138,11 +145,11 @@ fn an_access_list_that_travels_apart_is_waited_for() {
         let waited = record.node_blocks.iter().filter(|row| row.blobs_ns > 0).count();
         (times.iter().sum::<u64>() / times.len() as u64, waited, empty(&record))
     };
-    let (inside, apart) = (run("", ""), run("access_list_apart: true", ""));
+    let (inside, apart) = (run("", ""), run("(holds: AccessList)", ""));
     // Both parts together are as large: they are complete about as soon.
     assert!(inside.0.abs_diff(apart.0) < 500_000_000 && inside.1 == 0, "{inside:?} {apart:?}");
     // The payload goes straight to everybody, and the list from neighbour to neighbour: some wait for it.
-    let slow = run("access_list_apart: true", ", protocols: { \"Payload\": Direct }");
+    let slow = run("(holds: AccessList)", ", protocols: { \"Payload\": Direct }");
     assert!(slow.1 > 20 && slow.1 > apart.1, "{slow:?} {apart:?}");
     assert_eq!((inside.2, apart.2), (0, 0));
 }

@@ -14,7 +14,7 @@ fn a_fixed_time_delays_every_block_by_that_time() {
 
 #[test]
 fn an_epoch_of_publication_times_has_the_measured_percentiles() {
-    let record = run(&["chain.publication.measured=mainnet", "chain.builders.share=0.925", "run.blocks=64"]);
+    let record = run(&["chain.publication.slots=mainnet", "chain.builders.share=0.925", "run.blocks=64"]);
     assert_within(metric(&record, "published_p50_ms"), 1_450.0, 1_630.0);
     assert_within(metric(&record, "published_p90_ms"), 2_300.0, 2_750.0);
     assert_within(metric(&record, "relayed_share"), 0.9, 0.95);
@@ -144,7 +144,7 @@ fn impossible_values_are_refused_with_their_cause() {
             "chain.attestations.validators=2000",
             "2,000 validators cannot fill 64 committees in each of 32 slots",
         ),
-        ("chain.proofs=(provers: 2, needed: 3)", "chain.proofs.needed"),
+        (r#"chain.sidecars=[(from: Provers(2), needed: 3, size: "1 kB")]"#, "chain.sidecars.0.needed"),
     ] {
         let message = mainnet(&[set]).err().unwrap_or_else(|| panic!("{set} was accepted"));
         assert!(message.contains(cause), "{message}");

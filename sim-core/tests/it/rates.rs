@@ -33,7 +33,7 @@ const BUSY_CORES: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 5
 const VIEWS: &str = r#"(version: 1, host: None, seed: 2, run: (blocks: 8, warm_up: 4),
     nodes: (count: 10, regions: "even", stake: Equal, hardware: "datacenter"), chain: (slot: "50 ms", gas_limit: "10 Mgas"),
     network: (latency: "uniform-100ms", jitter: Off, links: Fifo, connections: (), topology: FullMesh, gossip: Direct),
-    consensus: Bft(), workload: Fill(Hashes))"#;
+    consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true), workload: Fill(Hashes))"#;
 
 /// A rollup whose users send 50 transfers per second.
 const ROLLUP: &str = r#"(version: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 24, hardware: "datacenter"), workload: Empty,

@@ -57,20 +57,20 @@ const CHAINS: [&str; 38] = [
     r#"chain: (slot: "4 s"), execution: (profile: "trie-2026", state: (keys: 90000000, accounts: 0.3, contracts: 40, cache: "2 GiB", locality: 0.8),
      disk: (latency: "200 us", iops: 3000, write: "400 Mbit/s", backlog: 4), root: Serial, conflicts: Pevm)"#,
     r#"chain: (slot: "4 s", builders: (count: 3, executed: true, relays: 0, share: 1, private: 0)), workload: Fill(Transfers)"#,
-    r#"chain: (slot: "1 s", batches: Certified), consensus: Bft(timeout: "4 s"), workload: Opaque(rate: "100 tx/s", size: "200 B")"#,
+    r#"chain: (slot: "1 s", batches: Certified), consensus: Voting(pipelined: true, votes_to: NextLeader, timeout: "4 s", recovers: true), workload: Opaque(rate: "100 tx/s", size: "200 B")"#,
     r#"chain: (slot: "12 s", epochs: (slots: 8, adversary: 0.2, inactivity_quotient: 1000))"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", quorum: "60 %", finality: "65 %", skip: "60 %", fast: "80 %",
      certificates: true, window: 4, optimistic: InWindow, rotation: true, growth: 2, verify: "1 ms", verify_cores: 2)"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, rounds: 2, every: 2, votes_to: NextLeader)"#,
     r#"chain: (slot: "1 s", builders: (share: 1), publication: (at: "1 s")), consensus: Voting(timeout: "4 s", streams: true)"#,
     r#"consensus: Voting(pipelined: true, rotation: true, optimistic: Always, backups: "2 s")"#,
-    r#"execution: (pipeline: AfterVoting), consensus: Slots(payload: Later(reveal_at: "3 s", due_at: "5 s")),
+    r#"execution: (pipeline: AfterVoting), consensus: Slots(payload: Later(reveal: "3 s", due: "5 s")),
        chain: (validation: [(of: Nodes(share: 0.5), by: Proof)], sidecars: [(name: "list", holds: Data, from: Publisher, size: "2 kB", after: "block", due: "5 s"),
        (holds: Proof, size: "1 kB", from: Committee(3), needed: 2, after: "payload", delay: "1 s", topic: InclusionList, verify: "1 ms",
        awaited_by: Verification)])"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, paced_votes: true)"#,
-    r#"chain: (slot: "12 s", builders: (relay: (hardware: "attester"), builder: (hardware: "attester")), proofs: (prover: (hardware: "attester")))"#,
-    r#"chain: (slot: "12 s", publication: (measured: "mainnet", per_blob: "10 ms", share: 0.5, missed: 0.1, region: "us-east-1"), demand: "mainnet",
+    r#"chain: (slot: "12 s", builders: (relay: (hardware: "attester"), builder: (hardware: "attester")), sidecars: [(from: Provers(4), size: "1 kB", prover: (hardware: "attester"))])"#,
+    r#"chain: (slot: "12 s", publication: (slots: "mainnet", per_blob: "10 ms", share: 0.5, missed: 0.1, region: "us-east-1"), demand: "mainnet",
      builders: (share: 0.5, private: 0.2, cutoff: "3 s", relays: 3, count: 3, relay: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"]),
      builder: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"])), blobs: "bpo2",
      blob_pool: (blobs: "mainnet", per_transaction: 2, private: 0.1, providers: 0.2, cells: true, min_age: "1 s", max_age: "3 s"),
@@ -79,8 +79,8 @@ const CHAINS: [&str; 38] = [
     r#"chain: (slot: "12 s", publication: (at: "1 s"), epochs: (slots: 8, transition: "300 ms", first_block: "1 s", until_final: true), attestations:
      (validators: 100000, aggregators: 4, aggregator_hardware: "datacenter", subnets_per_node: 4, verify: "2 ms", verify_aggregate: "4 ms",
      aggregation: "5 us", import: "100 ms", import_p90: 2, clients: { "teku": 2, "nimbus": 1 }, signing: "50 ms", waiting: 0.4, in_block: "9 kB", bundle: "10 kB"))"#,
-    r#"chain: (slot: "12 s", publication: (margin: "500 ms", per_mb: "2 s"), proofs: (provers: 5, needed: 2, delay: "1 s", per_mgas: "10 ms",
-     size: "100 kB", verify: "5 ms", prover: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"])))"#,
+    r#"chain: (slot: "12 s", publication: (margin: "500 ms", per_mb: "2 s"), sidecars: [(from: Provers(5), needed: 2, delay: "1 s",
+     size: "100 kB", verify: "5 ms", prover: (up: "500 Mbit/s", down: "500 Mbit/s", cores: 4, speed: 2, regions: ["us-east-1"]))])"#,
     "chain: (blobs: (schedule: \"osaka\", others: 2, supernodes: 0.4, pooled: 0.4, subnets: 32), \
      size_limit: \"2 MB\", transaction_limit: 500)",
     "chain: (slot: \"4 s\", attest_by: \"2 s\", gas_limit: \"30 Mgas\", base_fee: \"2 gwei\", blobs: (schedule: \"osaka\", \
@@ -104,11 +104,11 @@ const CHAINS: [&str; 38] = [
     "chain: (slot: \"4 s\"), workload: Fill(CalldataWith(Precompile(bls12_g1add)))",
     "chain: (slot: \"4 s\"), workload: Fill(CalldataWith(Overwrites))",
     "chain: (slot: \"4 s\"), workload: Fill(CalldataAt(gas: 64, block: \"10 MiB\"))",
-    "chain: (slot: \"1 s\"), consensus: Bft(timeout: \"4 s\", recovers: true, vote: \"240 B\"), workload: Empty",
+    "chain: (slot: \"1 s\"), consensus: Voting(pipelined: true, votes_to: NextLeader, timeout: \"4 s\", recovers: true, vote: \"240 B\"), workload: Empty",
     "chain: (slot: \"10 s\"), consensus: Nakamoto(confirmations: 6, uncles: 2), workload: Empty",
     "chain: (slot: \"12 s\", attest_by: \"3 s\", build_ahead: \"4 s\", builders: (count: 10, share: 1)), consensus: Slots(aggregate_by: \"6 s\", boost: 0.4, payload: Later(reveal: \
      \"3 s\", due: \"6 s\", votes: \"9 s\", committee: 512, block: \"32 KiB\", access_lists: true, \
-     access_list_apart: true, withheld: 0.1), inclusion_lists: 16, inclusion_list: \"8 KiB\", inclusion_by: \"8 s\"), execution: \
+     withheld: 0.1), inclusion_lists: 16, inclusion_list: \"8 KiB\", inclusion_by: \"8 s\"), execution: \
      (pipeline: AfterVoting)",
     "chain: (slot: \"4 s\", fee_market: Windows(floor: \"1 gwei\", targets: [(per_second: \"5 Mgas\", window: \"10 s\")]))",
     "chain: (slot: \"4 s\", fee_market: Cap(cap: 0.2, key: To, base: (elasticity: 3, denominator: 9)))",
@@ -241,9 +241,8 @@ fn scenarios() -> Vec<String> {
 }
 
 /// Keys that no scenario can change, and why.
-const FIXED: [(&str, &str); 26] = [
+const FIXED: [(&str, &str); 25] = [
     ("chain.frontier", "needs a file, and is written back in `frontier.rs`"),
-    ("chain.publication.measured", "needs a file"),
     ("chain.publication.slots", "needs a file"),
     ("chain.blob_pool.blobs", "needs a file"),
     ("chain.demand", "needs a file"),

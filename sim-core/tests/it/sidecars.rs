@@ -116,7 +116,7 @@ fn nodes_that_verify_proofs_download_only_their_columns() {
         "nodes.count=40",
         "workload=Fill(Calldata)",
         r#"network.protocols={"Payload": Columns(columns: 16, custody: 2, over: Flood)}"#,
-        r#"chain.proofs=(provers: 1, size: "1 B")"#,
+        r#"chain.sidecars=[(holds: Proof, from: Provers(1), size: "1 B", verify: "7 ms")]"#,
         "chain.validation=[(by: Proof)]",
         "consensus.payload.block=1 B",
     ];
@@ -143,8 +143,8 @@ fn a_proposer_without_state_or_builders_delivers_nothing() {
 fn the_committee_holds_each_payload_and_sidecar_to_its_own_deadline() {
     // Each makes only the payloads of odd slots late.
     for set in [
-        r#"consensus.payload.due_at="4.15 s - 100 ms * (slot % 2)""#,
-        r#"consensus.payload.reveal_at="5.85 s + 100 ms * (slot % 2)""#,
+        r#"consensus.payload.due="4.15 s - 100 ms * (slot % 2)""#,
+        r#"consensus.payload.reveal="5.85 s + 100 ms * (slot % 2)""#,
         r#"chain.sidecars=[(size: "1 kB", due: "if(slot % 2 == 1, 4.05 s, 4.15 s)")]"#,
     ] {
         let record = full(&[&EPBS, &[set, "run.blocks=5"]]);
@@ -175,6 +175,7 @@ fn what_cannot_work_is_refused_with_its_place() {
         (r#"sidecars=[(size: "1 MB * gas_used")]"#, "is more than 1 GB"),
         (r#"sidecars=[(size: "1 s")]"#, "sidecars.0.size: this is not"),
         ("sidecars=[(holds: AccessList)]", "sidecars.0.holds: these blocks have no access lists"),
+        (r#"sidecars=[(size: "1 B", from: Provers(1)), (size: "1 B", from: Provers(1))]"#, "sidecars.1.from"),
         ("validation=[(by: Sampling)]", "no validator executes"),
         ("validation=[(by: Proof)]", "validation.0.by: nobody proves"),
         ("validation=[(by: Witness)]", "nobody sends a witness"),
@@ -219,7 +220,8 @@ fn publication_relays_and_proofs_work_without_a_clock() {
         [published_ms(&[late]), published_ms(&[late, relays]), published_ms(&[relays])],
         [700, 800, 200]
     );
-    assert_near(validation_ms(&full(&[&[r#"chain.proofs=(provers: 1, needed: 1, delay: "1 s")"#]])), 1_107);
+    let proofs = r#"chain.sidecars=[(from: Provers(1), size: "400 KiB", delay: "1 s", verify: "7 ms", awaited_by: Verification)]"#;
+    assert_near(validation_ms(&full(&[&[proofs]])), 1_107);
     let further = r#"chains=[(name: "own", chain: (builders: (share: 1))), (name: "heir")]"#;
     let chains = scenario(&[relays, further]).unwrap().base.chains;
     assert_eq!(chains.iter().map(|chain| chain.beacon.is_some()).collect::<Vec<_>>(), [true, true, false]);

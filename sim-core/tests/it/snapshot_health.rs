@@ -89,7 +89,7 @@ fn what_is_on_abandoned_forks_carries_nothing_and_empty_slots_are_time() {
 #[test]
 fn views_that_are_slower_than_their_pace_count_at_their_real_length() {
     let text = "(version: 2, base: \"hotstuff\", nodes: (count: 40), run: (blocks: 30, warm_up: 0), \
-                chain: (slot: \"100 ms\"), consensus: Bft())";
+                chain: (slot: \"100 ms\"), consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true))";
     let read = Scenario::parse(text, Path::new("a.ron"), &Library::default(), &Changes::default());
     let model = read.expect("a scenario").base;
     // A view takes 2 s, and the fifth is in progress.

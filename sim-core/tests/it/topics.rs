@@ -40,8 +40,8 @@ fn who_sends_to_everybody_itself_needs_a_copy_for_each() {
 fn slots(network: &str) -> String {
     format!(
         "(version: 2, base: \"ideal-glamsterdam\", seed: 4, run: (blocks: 8, warm_up: 1), nodes: (count: 60), chain: \
-         (gas_limit: \"60 Mgas\"), network: ({network}), consensus: Slots(aggregate_by: \"6 s\", payload: \
-         Later(access_list_apart: true), inclusion_lists: 16), workload: Fill(Calldata))"
+         (gas_limit: \"60 Mgas\", sidecars: [(holds: AccessList)]), network: ({network}), consensus: \
+         Slots(aggregate_by: \"6 s\", inclusion_lists: 16), workload: Fill(Calldata))"
     )
 }
 

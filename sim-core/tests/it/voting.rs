@@ -117,15 +117,6 @@ fn verifying_votes_takes_time_on_its_cores() {
     }
 }
 
-#[test]
-fn bft_is_one_setting() {
-    let fail = r#"interventions=[(at: "1 s", change: Kill(Node(3)))]"#;
-    let [a, b] =
-        ["consensus=Bft(recovers: true)", &voting("pipelined: true, votes_to: NextLeader, recovers: true")]
-            .map(|consensus| run(&[consensus, fail]));
-    assert!(a.blocks == b.blocks && a.node_blocks == b.node_blocks);
-}
-
 /// A small network with faulty nodes within the bound, and with partitions and dropped messages until it heals.
 fn troubled(seed: u64) -> (Vec<String>, u64) {
     let (random, (rules, faulty_percent)) = (draw(seed), RULES[seed as usize % RULES.len()]);

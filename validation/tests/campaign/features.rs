@@ -95,7 +95,7 @@ pub const DIMENSIONS: &[Dimension] = &[
     of("chain.builders", &["relays"]),
     of("chain.epochs", &["epochs"]),
     of("chain.blob_pool", &["blobpool"]),
-    of("chain.proofs", &["proofs"]),
+    of("chain.sidecars", &["proofs"]),
     of("network.redundant", &["redundant counted"]),
     of("", &["a slower group"]),
     of("", &["one economy", "equilibrium"]),

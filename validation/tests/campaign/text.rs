@@ -24,7 +24,7 @@ const IDLE_PER_SLOT: u64 = 4;
 /// What the frontier sustains without blobs.
 const FRONTIER_GAS: u64 = 400_000_000;
 
-const PUBLICATIONS: [&str; 3] = [r#"at: "100 ms""#, r#"margin: "450 ms""#, r#"measured: "times.csv""#];
+const PUBLICATIONS: [&str; 3] = [r#"at: "100 ms""#, r#"margin: "450 ms""#, r#"slots: "times.csv""#];
 
 /// With one chunk per peer, all four peers of a node may send it the same one, and it then waits 1 s for the repair.
 const RLNC: [&str; 2] = ["Rlnc(chunks: 2, peers: 4)", "Rlnc(chunks: 2, peers: 4, per_peer: 2)"];
@@ -320,8 +320,10 @@ impl Writer<'_> {
                 part(80)
             ),
             "inclusion lists" => "Slots(committees: 2, inclusion_lists: 2)".to_owned(),
-            "hotstuff" => format!("Bft({timeout}, recovers: false)"),
-            "monad" => format!("Bft({timeout}, recovers: true)"),
+            "hotstuff" => {
+                format!("Voting({timeout}, pipelined: true, votes_to: NextLeader, recovers: false)")
+            }
+            "monad" => format!("Voting({timeout}, pipelined: true, votes_to: NextLeader, recovers: true)"),
             "voting rules" => {
                 format!("Voting({timeout}, {})", VOTING_RULES[case.number as usize % VOTING_RULES.len()])
             }
@@ -408,7 +410,6 @@ impl Writer<'_> {
             format!("(count: 2, relays: 0, share: 1, private: 0, executed: {executed})"),
         );
         self.set_if("batches", "chain.batches", case.variant(&["Certified", "Optimistic"]));
-        self.set_if("proofs", "chain.proofs", r#"(provers: 3, needed: 2, delay: "20 ms", size: "4 kB")"#);
         let step = case.variant(&["Execution", "Verification"]);
         self.set_if(
             "sidecars",
@@ -419,6 +420,19 @@ impl Writer<'_> {
             let by = case.variant(&["Proof", "Witness"]);
             self.set("chain.sidecars", format!(r#"[(holds: {by}, size: "2 kB", delay: "5 ms")]"#));
             self.set("chain.validation", format!("[(of: Nodes(share: 0.5), by: {by})]"));
+        }
+        if case.has("proofs") {
+            let mut sidecars = self
+                .tree
+                .find("chain.sidecars")
+                .map_or("[".to_owned(), |list| list.to_ron().replace(']', ", "));
+            sidecars +=
+                r#"(holds: Proof, from: Provers(3), needed: 2, delay: "20 ms", size: "4 kB", verify: "7 ms""#;
+            let has_class = self.tree.find("chain.validation.0.by").and_then(Node::as_text) == Some("Proof");
+            self.set(
+                "chain.sidecars",
+                sidecars + if has_class { ")]" } else { ", awaited_by: Verification)]" },
+            );
         }
         self.set_if("amsterdam", "chain.fork", "Amsterdam");
         if case.has("trie and disk") {
@@ -510,7 +524,11 @@ impl Writer<'_> {
                     part(50)
                 )
             }
-            _ => format!("chain: (slot: {}), consensus: Bft(timeout: {})", part(100), part(800)),
+            _ => format!(
+                "chain: (slot: {}), consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true, timeout: {})",
+                part(100),
+                part(800)
+            ),
         };
         self.set(
             "chains",
@@ -525,6 +543,7 @@ impl Writer<'_> {
         let has_economy = case.preset().1.economy.is_some();
         let preset = match case.feature_of("based rollups") {
             "" if has_economy => {
+                self.set("economy.equilibrium", "Off");
                 return self.set("economy.demand", format!("(rate: {}, accounts: 50)", self.rate()));
             }
             "" => return,

@@ -39,7 +39,6 @@ const THIRD_MAINNET: [&str; 13] = [
 const FORMER: &str =
     " --set execution.profile=disk-2026 --set host=None --set network.connections.validation=35ms";
 const FORMER_BSC: &str = " --set execution.profile=geth-2026 --set host=None";
-const FORMER_PUBLICATION: &str = "chain.publication.measured=mainnet";
 
 /// Those of an input, which is on `bsc` if it is the fourth release's `voting` or its sweep.
 fn former(release: &Path, name: &str) -> &'static str {
@@ -155,8 +154,7 @@ fn a_changed_run_leaves_the_bands() {
 #[test]
 fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
     let Some(release) = kept("edf2b83") else { return };
-    let (_home, folders) =
-        run_again(&release, "mainnet", FORMER, &[&THIRD_MAINNET[..], &[FORMER_PUBLICATION]].concat());
+    let (_home, folders) = run_again(&release, "mainnet", FORMER, &THIRD_MAINNET);
     assert_eq!(departures_of_runs(&source(&release, "mainnet"), &folders), [""; 0]);
 
     let [stored, now] = folders.map(|folder| read_results(&folder).unwrap().records);

@@ -192,9 +192,6 @@ impl Chain {
 
     /// The same chain, whose blocks come in two parts. Before the first block.
     pub fn with_payloads(mut self, payloads: Option<Payloads>) -> Self {
-        if let Some(payloads) = &payloads {
-            self.core.sidecars.kinds.extend(payloads.plan.access_list_apart.then(Sidecar::access_list));
-        }
         let withheld_ppm = payloads.as_ref().map_or(0, |payloads| payloads.plan.withheld_ppm);
         self.core.nodes.set_usual_behaviour(Behaviour::default().withholding(withheld_ppm));
         Self { payloads: payloads.map(Box::new), ..self }
@@ -227,8 +224,7 @@ impl Chain {
         classes: Vec<Validation>,
         times: [Option<Formula>; 2],
     ) {
-        // They come first, because they name each other by position.
-        self.core.sidecars.kinds.splice(..0, sidecars);
+        self.core.sidecars.kinds = sidecars;
         self.core.validators.classes = classes;
         if let Some(payloads) = &mut self.payloads {
             payloads.formulas = times;

@@ -18,7 +18,7 @@
 //! | `slots/confirmation.rs` | the fast confirmation rule |
 //! | `slots/log.rs` | a log of the fork choice, which `validation/specification` replays in Ethereum's specification |
 //! | `slots/epochs.rs`, `slots/attestations.rs`, `slots/clients.rs` | mainnet's mechanisms |
-//! | `protocols/bft/replica.rs` | a node of `Bft` and `Voting`, which decides by the data of `VotingRules` without a network or a clock |
+//! | `protocols/bft/replica.rs` | a node of `Voting`, which decides by the data of `VotingRules` without a network or a clock |
 //! | `protocols/bft.rs` | gives replicas their network and clock |
 //! | `protocols/backups.rs` | `Voting` with the heaviest chain in place of views |
 //! | `protocols/nakamoto.rs` | `Nakamoto`: mining and the longest chain |

@@ -58,14 +58,14 @@ impl Protocol {
     pub(crate) fn voting(plan: BftPlan, rules: VotingRules) -> Self {
         match rules.backups_ns {
             Some(delay_ns) => Self::Backups(Box::new(Backups::new(plan, rules, delay_ns))),
-            None => Self::Bft(Box::new(Bft::with_rules(plan, rules))),
+            None => Self::Bft(Box::new(Bft::new(plan, rules))),
         }
     }
 
     /// The protocol of a plan; `None` if there is no consensus, or the protocol is an extension.
     pub fn new(plan: &ConsensusPlan) -> Option<Self> {
         match plan {
-            ConsensusPlan::Bft(bft) => Some(Self::Bft(Box::new(Bft::new(bft.clone())))),
+            ConsensusPlan::Bft(bft) => Some(Self::voting(bft.clone(), VotingRules::default())),
             ConsensusPlan::Nakamoto(mining) => Some(Self::Nakamoto(Nakamoto::new(mining.clone()))),
             ConsensusPlan::Slots(_) => Some(Self::Slots(Slotted)),
             ConsensusPlan::Broadcast(_) | ConsensusPlan::External(_) => None,

@@ -42,9 +42,7 @@ pub(super) fn has_message_limit(model: &Model, chain: &ChainModel) -> bool {
 /// The length of a block's largest message, if that exceeds a limit that applies to its chain.
 fn oversized_message(model: &Model, chain: usize, bytes: PlainBytes) -> Option<u64> {
     let chain = &model.chains[chain];
-    let payload = chain.consensus.slots().and_then(|slots| slots.payload.as_ref());
-    let is_apart = payload.is_some_and(|payload| payload.access_list_apart)
-        || chain.path.has_sidecar(SidecarContents::AccessList);
+    let is_apart = chain.path.has_sidecar(SidecarContents::AccessList);
     bytes
         .oversized_message(is_apart, chain.building.slices.unwrap_or(1))
         .filter(|_| has_message_limit(model, chain))

@@ -18,8 +18,8 @@ pub struct BeaconPlan {
     pub epochs: Option<EpochsPlan>,
     /// Blob transactions of parties that are not simulated.
     pub blob_pool: Option<BlobPoolPlan>,
-    /// Messages that each block causes.
-    pub proofs: Option<ProofsPlan>,
+    /// The machines that send a sidecar.
+    pub provers: Option<ProversPlan>,
     /// The relative demand of users in a slot.
     pub demand: Option<Empirical>,
     /// The custody and verification of data columns.
@@ -356,30 +356,11 @@ pub struct DataColumnsPlan {
     pub observers: Option<Scope>,
 }
 
-/// Proofs of each block's execution (EIP-8025), or any other messages that a block causes.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
-#[settings(ProofsKeys)]
-pub struct ProofsPlan {
-    /// Number of provers. Each takes over a node and publishes one proof per block. Allowed: 1 to 256, at most `nodes.count`.
-    /// Default: 4.
-    #[key]
-    pub provers: u32,
-    /// Their machines.
-    pub prover: MachinesPlan,
-    /// Proofs that a node needs before the block counts as executed, so that votes wait for them. If a class of
-    /// `chain.validation` verifies proofs, only its nodes need them, and at least one.
-    #[key(default = 0, range = "0..=provers")]
-    pub needed: u32,
-    /// Proving time of an empty block, from when the prover has the transactions.
-    #[key(delay: Duration, default = "0 s", range = "0..=1 h")]
-    pub delay_ns: u64,
-    /// Further proving time per Mgas.
-    #[key(per_mgas: Duration, default = "0 s", range = "0..=1 min")]
-    pub per_mgas_ns: u64,
-    /// Size of a proof.
-    #[key(size: Size, default = "400 KiB", range = "1 B..=1 GB")]
-    pub bytes: u64,
-    /// Time to verify a proof before it counts and is forwarded.
-    #[key(verify: Duration, default = "7 ms", range = "0..=1 min")]
-    pub verify_ns: u64,
+/// The machines that send the sidecar with `from: Provers`. Each takes over a node.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct ProversPlan {
+    /// Their number.
+    pub count: u32,
+    /// Their links, hardware and regions.
+    pub machines: MachinesPlan,
 }

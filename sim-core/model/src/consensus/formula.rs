@@ -40,23 +40,7 @@ impl<'a> Cells<'a> for (&'a Formula, &'a Facts) {
     }
 }
 
-impl Default for Formula {
-    fn default() -> Self {
-        Self {
-            text: String::new(),
-            expression: Expression::Number(0.0),
-            columns: Vec::new(),
-            limit: (u64::MAX, ""),
-        }
-    }
-}
-
 impl Formula {
-    /// The size of the block's access list.
-    pub fn access_list_bytes() -> Self {
-        Self { expression: Expression::Column(0), columns: vec![0], ..Self::default() }
-    }
-
     /// Its value in bytes or ns, rounded down, or an error message.
     pub fn value(&self, facts: &Facts) -> Result<u64, String> {
         let problem = match (self, facts).evaluate(&self.expression) {

@@ -12,7 +12,7 @@ pub enum ConsensusPlan {
     Slots(SlotsPlan),
     /// No consensus: a payload of fixed size is published at intervals and propagates. For network studies.
     Broadcast(BroadcastPlan),
-    /// Rotating-leader BFT: each leader collects the votes for the previous block, which is final after two rounds.
+    /// Rotating-leader BFT by the chain's voting rules, which a scenario writes as `Voting`.
     Bft(BftPlan),
     /// Blocks are found at random times, and the longest chain wins.
     Nakamoto(NakamotoPlan),
@@ -305,13 +305,9 @@ fn is_zero(ppm: &u64) -> bool {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
 #[settings(PayloadKeys)]
 pub struct PayloadPlan {
-    /// When builders reveal the payload, measured from the start of the slot. Allowed: less than `due`. Default:
-    /// `chain.attest_by`.
-    #[key(reveal: Duration)]
+    /// When builders reveal the payload after the slot's start, ns; 0 if that depends on the block.
     pub reveal_ns: u64,
-    /// Deadline by which the payload must reach a node to count as timely. Allowed: after `chain.attest_by`. Default: half
-    /// of the slot.
-    #[key(due: Duration)]
+    /// The deadline by which the payload must reach a node, ns; `votes_ns` if that depends on the block.
     pub due_ns: u64,
     /// When the payload timeliness committee votes. Allowed: `due` or later, before the slot ends. Default: three quarters
     /// of the slot.
@@ -324,13 +320,9 @@ pub struct PayloadPlan {
     #[key(block: Size, default = "32 KiB", range = "1 B..=1 GB")]
     pub block_bytes: u64,
     /// Whether the payload includes a block-level access list (EIP-7928): all state that its transactions access, and the
-    /// values they write.
+    /// values they write. `chain.sidecars: [(holds: AccessList)]` sends it separately.
     #[key(default = true)]
     pub access_lists: bool,
-    /// Whether the block-level access list is sent just before the payload, as by `chain.sidecars: [(holds: AccessList)]`.
-    #[key(default = false)]
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub access_list_apart: bool,
     /// Share of payloads that builders withhold.
     #[key(withheld: Real, default = 0, range = "0..=1")]
     pub withheld_ppm: u64,
@@ -351,7 +343,7 @@ pub struct BroadcastPlan {
     pub payload_bytes: u64,
 }
 
-/// Parameters of the `Bft` protocol.
+/// The parameters of `Voting` that are not voting rules.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
 #[settings(BftKeys)]
 pub struct BftPlan {

@@ -24,6 +24,17 @@ impl PathModel {
         self.sidecars.iter().any(|sidecar| sidecar.rule.holds == holds)
     }
 
+    /// Whether a node waits for a sidecar with this rule.
+    pub fn awaits(&self, rule: &SidecarRule) -> bool {
+        let mut classes = self.validation.iter().map(|class| class.1).chain([Validation::Execution]);
+        classes.any(|by| rule.gate(by) != AwaitedBy::Nothing)
+    }
+
+    /// The sidecar that provers send.
+    pub fn proofs(&self) -> Option<&SidecarModel> {
+        self.sidecars.iter().find(|sidecar| sidecar.rule.from.are_provers())
+    }
+
     /// Whether some nodes validate in this way.
     pub fn has_class(&self, by: Validation) -> bool {
         self.validation.iter().any(|class| class.1 == by)
@@ -34,7 +45,7 @@ impl PathModel {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[settings(SidecarKeys)]
 pub struct SidecarModel {
-    /// The name by which `after` refers to it. Default: its position in the list.
+    /// The name by which `after` and paths such as `chain.sidecars.NAME.size` refer to it. Default: its position in the list.
     #[key]
     pub name: String,
     /// What it holds, who sends it and who waits for it.
@@ -71,7 +82,7 @@ pub struct SidecarRule {
     /// The entry of `network.protocols` that carries it. Default: AccessList for an access list, and else Proof.
     #[key(default = { SidecarRule::of(holds).topic })]
     pub topic: SidecarTopic,
-    /// The messages of a committee with which a node has the sidecar. Allowed: 1 to the number of senders. Default: all.
+    /// The messages of several senders with which a node has the sidecar. Allowed: 1 to the number of senders. Default: all.
     #[key(default = { from.count() })]
     pub needed: u32,
     /// What waits for it at the nodes whose class does not need it anyway.
@@ -145,12 +156,21 @@ pub enum SidecarSender {
     /// One message from each of so many seats, drawn by stake for each slot.
     #[key(range = "1..=512")]
     Committee(u32),
+    /// One message from each of this many provers (EIP-8025), which take over nodes. A chain can have one such sidecar, and the
+    /// metrics of proofs describe it.
+    #[key(range = "1..=256")]
+    Provers(u32),
 }
 
 impl SidecarSender {
-    /// The number of messages, one per seat.
+    /// The number of messages, one per sender.
     pub fn count(self) -> u32 {
-        if let Self::Committee(seats) = self { seats } else { 1 }
+        if let Self::Committee(count) | Self::Provers(count) = self { count } else { 1 }
+    }
+
+    /// Whether they are the chain's provers.
+    pub fn are_provers(self) -> bool {
+        matches!(self, Self::Provers(_))
     }
 }
 

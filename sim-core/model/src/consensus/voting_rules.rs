@@ -1,4 +1,4 @@
-//! The rules by which the nodes of `Bft` and `Voting` agree: plain data, and the quorums that follow from it.
+//! The rules by which the nodes of `Voting` agree: plain data, and the quorums that follow from it.
 
 use crate::kernel::encode::is_default;
 use crate::keys::Settings;
@@ -32,7 +32,7 @@ pub enum Optimistic {
     Always,
 }
 
-/// The voting rules of a chain whose consensus is `Bft`. The default is pipelined HotStuff with two rounds.
+/// The voting rules of a chain whose consensus is `Voting`. The default is pipelined HotStuff with two rounds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[settings(VotingKeys)]
 pub struct VotingRules {

@@ -73,7 +73,7 @@ impl Node {
             TreeValue::Variant(_, Some(inner)) => inner.get(key),
             // A change of every item leaves the first one with the value.
             TreeValue::List(items) if key == "*" => items.first(),
-            TreeValue::List(items) => key.parse::<usize>().ok().and_then(|i| items.get(i)),
+            TreeValue::List(items) => items.get(position_of(items, key)?),
             _ => None,
         }
     }
@@ -155,6 +155,12 @@ impl Node {
             },
         }
     }
+}
+
+/// The position in a list that a step of a path names: its number, or that of the item with this `name`.
+pub fn position_of(items: &[Node], key: &str) -> Option<usize> {
+    let is_named = |item: &Node| item.get("name").and_then(Node::as_text) == Some(key);
+    key.parse().ok().or_else(|| items.iter().position(is_named))
 }
 
 fn is_identifier(key: &str) -> bool {

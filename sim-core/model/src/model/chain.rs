@@ -8,9 +8,6 @@ use crate::chain::limits::{BlockLimits, LimitKind};
 use crate::consensus::beacon::{BeaconPlan, EpochsPlan, Layout};
 use crate::consensus::building::{BuildersPlan, BuildingPlan};
 use crate::consensus::params::ConsensusPlan;
-use crate::consensus::path::{
-    AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, Validation,
-};
 use crate::consensus::voting_rules::VotingRules;
 use crate::execution::params::{Algorithm, ExecutionPlan};
 use crate::execution::state_model::StateModel;
@@ -50,7 +47,7 @@ pub struct ChainModel {
     /// The fork, and the limits of a block other than gas.
     #[serde(default)]
     pub limits: BlockLimits,
-    /// Mechanisms of Ethereum's beacon chain, of which all but publication and proofs need the consensus `Slots`.
+    /// Mechanisms of Ethereum's beacon chain, of which all but publication and provers need the consensus `Slots`.
     #[serde(default)]
     pub beacon: Option<BeaconPlan>,
     /// The scenario's own contracts. They need the workload `Users`.
@@ -85,6 +82,10 @@ impl ChainModel {
         };
         let problem = if self.beacon.as_ref().is_some_and(needs_clock) && self.consensus.slots().is_none() {
             "`beacon` needs the consensus `Slots`"
+        } else if self.path.proofs().map(|proofs| proofs.rule.from.count())
+            != self.beacon.as_ref().and_then(|beacon| Some(beacon.provers.as_ref()?.count))
+        {
+            "`beacon.provers` must be the senders of a sidecar"
         } else if self.application.is_some() && self.workload.users().is_none() {
             "`application` needs the workload `Users`"
         } else if let Some((_, why)) = contradictions::building_contradiction(self) {
@@ -182,41 +183,13 @@ impl ChainModel {
     /// The number and the machines of its builders, relays and provers.
     pub fn services(&self) -> [(u32, MachinesPlan); 3] {
         let builders = self.building.builders.as_ref();
-        let proofs = self.beacon.as_ref().and_then(|beacon| beacon.proofs.as_ref());
+        let provers = self.beacon.as_ref().and_then(|beacon| beacon.provers.as_ref());
         [
             builders.map(|builders| (builders.count, builders.builder.clone())),
             builders.map(|builders| (builders.relays, builders.relay.clone())),
-            proofs.map(|proofs| (proofs.provers, proofs.prover.clone())),
+            provers.map(|provers| (provers.count, provers.machines.clone())),
         ]
         .map(Option::unwrap_or_default)
-    }
-
-    /// The declared sidecars, and then that of `chain.proofs`, whose committee stands for the provers.
-    pub fn sidecars(&self) -> impl Iterator<Item = SidecarModel> {
-        let proofs = self.beacon.as_ref().and_then(|beacon| beacon.proofs.as_ref()).map(|proofs| {
-            let (needed, awaited_by) = match proofs.needed {
-                needed if self.path.has_class(Validation::Proof) => (needed.max(1), AwaitedBy::Nothing),
-                0 => (proofs.provers, AwaitedBy::Nothing),
-                needed => (needed, AwaitedBy::Verification),
-            };
-            SidecarModel {
-                name: String::new(),
-                rule: SidecarRule {
-                    from: SidecarSender::Committee(proofs.provers),
-                    needed,
-                    awaited_by,
-                    ..SidecarRule::of(SidecarContents::Proof)
-                },
-                size: format!("{} B", proofs.bytes),
-                delay: format!(
-                    "min(24 h, {} ns + {} ns * gas_used / 1 Mgas)",
-                    proofs.delay_ns, proofs.per_mgas_ns
-                ),
-                verify: format!("{} ns", proofs.verify_ns),
-                due: None,
-            }
-        });
-        self.path.sidecars.iter().cloned().chain(proofs)
     }
 
     /// Whether some of its contracts are WASM programs.

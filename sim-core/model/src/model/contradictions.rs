@@ -84,7 +84,7 @@ pub fn behaviour_contradiction(
     let has_users = any(&|chain| chain.consensus.executes() && chain.workload.users().is_some());
     let sequences = scope.names_sequencers() && model.rollups.iter().any(|fleet| !fleet.is_based());
     let has_users = has_users || sequences || model.rollups.iter().any(|fleet| fleet.is_based());
-    let no_votes = "only the votes of `Slots`, `Bft` and `Voting` can be withheld or delayed";
+    let no_votes = "only the votes of `Slots` and `Voting` can be withheld or delayed";
     let (no_blocks, too_late) =
         ("`Broadcast` has no proposers", "under `Slots`, the delay must be less than `chain.slot`");
     let refusals = [

@@ -22,9 +22,8 @@ pub(super) enum Lever {
     Loss,
     /// Pauses, the CPU time of messages, and the spread of execution times.
     Host,
-    /// The first chain's time of publication, its provers' time, and its work on attestations.
+    /// The first chain's time of publication, and its work on attestations.
     Publication,
-    Proving,
     Attestations,
     /// Its KZG work on the columns of blobs.
     DataColumns,
@@ -76,10 +75,6 @@ impl Lever {
             (Self::Loss, has_loss),
             (Self::Host, !model.host.is_ideal()),
             (Self::Publication, is_late),
-            (
-                Self::Proving,
-                has(|beacon| beacon.proofs.as_ref().map(|proofs| proofs.delay_ns + proofs.per_mgas_ns > 0)),
-            ),
             (
                 Self::Sidecars,
                 model
@@ -146,7 +141,6 @@ impl Lever {
             Self::Host => "host",
             Self::Publication => "chain.publication",
             Self::Sidecars => "chain.sidecars",
-            Self::Proving => "chain.proofs",
             Self::Attestations => "chain.attestations",
             Self::DataColumns => "chain.data_columns",
             Self::GasLimit => "chain.gas_limit",
@@ -167,7 +161,6 @@ impl Lever {
             Self::Host => format!("1/{factor} host delays"),
             Self::Publication => format!("1/{factor} publication time"),
             Self::Sidecars => format!("1/{factor} time to make and verify sidecars"),
-            Self::Proving => format!("1/{factor} proving time"),
             Self::Attestations => format!("{factor}x consensus client speed"),
             Self::DataColumns => format!("{factor}x KZG speed"),
             Self::Window => format!("{factor}x connection window"),
@@ -183,9 +176,6 @@ impl Lever {
                     slots.per_blob_ns /= factor;
                 }
                 return publication.time.scale(|ns| ns / factor);
-            }
-            (Self::Proving, BeaconPlan { proofs: Some(proofs), .. }) => {
-                vec![&mut proofs.delay_ns, &mut proofs.per_mgas_ns]
             }
             (Self::Attestations, BeaconPlan { epochs: Some(epochs), .. }) => {
                 let (first_block_ns, transition_ns) = (&mut epochs.first_block_ns, &mut epochs.transition_ns);
@@ -244,7 +234,7 @@ impl Lever {
                         .for_each(|class| class.loss_ppm /= factor as u32);
                 }
             }
-            Self::Publication | Self::Proving | Self::Attestations | Self::DataColumns => {
+            Self::Publication | Self::Attestations | Self::DataColumns => {
                 if let Some(beacon) = &mut model.chains[0].beacon {
                     self.shorten(beacon, factor);
                 }

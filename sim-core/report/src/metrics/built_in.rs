@@ -153,7 +153,7 @@ metrics! {
     ACCEPTED_P50_MS = ACCEPTED.percentile(50);
     ACCEPTED_P95_MS = ACCEPTED.percentile(95);
     CERTIFIED_P50_MS = time("median time to a certificate").percentile(50)
-        .means("time from slot start until half of the nodes know of a two-thirds quorum for the block (Bft), median over blocks")
+        .means("time from slot start until half of the nodes know of a two-thirds quorum for the block (Voting), median over blocks")
         .reads(|run| run.to_certified_p50_ns.map(|ns| ns as f64 / 1e6).into());
     TIMES_PHYSICS = level(Number, "ratio to the physical lower bound").better(Less).key()
         .means("time until two thirds of the stake executed a block, divided by its physical lower bound")

@@ -93,7 +93,7 @@ columns! {
         field final_quantiles_ns[n in quantiles("final")],
             "ns", "slot start until the block is final at that share of all nodes; null: never";
         field certified_quantiles_ns[n in quantiles("certified")],
-            "ns", "slot start until that share of all nodes has a later block that proves two thirds voted for this one (Bft); null: never";
+            "ns", "slot start until that share of all nodes has a later block that proves two thirds voted for this one (Voting); null: never";
         derived chain_name = r.run.model.chains.get(r.record.chain as usize).map(|chain| chain.name.clone()),
             "-", "name of the chain";
         field undecided,

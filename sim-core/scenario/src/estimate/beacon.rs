@@ -109,7 +109,7 @@ pub(crate) fn events(model: &Model, chain: &ChainModel, degree: f64) -> Events {
         model.network.gossip.carrier().messages_per_node(degree as u128) as f64,
     );
     let sidecars: f64 =
-        chain.sidecars().map(|sidecar| f64::from(sidecar.rule.from.count()) * copies * LARGE).sum();
+        chain.path.sidecars.iter().map(|sidecar| f64::from(sidecar.rule.from.count()) * copies * LARGE).sum();
     let announcements = degree / 2.0 * SMALL * if model.network.counts_redundant { NOT_COUNTED } else { 1.0 };
     let mut events =
         Events { all: sidecars + blob_transactions(chain) * (announcements + FETCH), small: 0.0 };

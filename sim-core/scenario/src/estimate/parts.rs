@@ -112,7 +112,7 @@ fn messages(model: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
             (Topic::Votes, (layout.subnets * layout.aggregate_messages).into(), bytes)
         },
     ));
-    all.extend(chain.sidecars().filter_map(|sidecar| {
+    all.extend(chain.path.sidecars.iter().filter_map(|sidecar| {
         let bytes =
             Measure::Size.parse(&sidecar.size).ok()?.value(&super::contents::facts(chain, block)).ok()?;
         Some((sidecar.rule.topic.on_the_wire(), sidecar.rule.from.count().into(), bytes.max(1) as f64))

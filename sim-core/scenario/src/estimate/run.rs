@@ -27,7 +27,7 @@ const OVERLOAD_MAX: f64 = 3.0;
 /// Events per node and second for which its uplink is saturated under congestion control: windows advance, and slow copies are
 /// requested again. Fitted to the shipped scenarios with blocks of megabytes.
 const SATURATED_EVENTS_PER_S: f64 = 40.0;
-/// Time beyond that of an ordinary event for one of an attestation, of which many are in flight at once, and for a timeout message of `Bft`.
+/// Time beyond that of an ordinary event for one of an attestation, of which many are in flight at once, and for a timeout message of `Voting`.
 const ATTESTATION_NS: f64 = 150.0;
 const TIMEOUT_NS: f64 = 600.0;
 /// A unit of gas in a full block that was not sampled, ns on the reference machine.

@@ -11,7 +11,7 @@ use sim_model::workload::params::WorkloadPlan;
 const GAS_PER_NS: f64 = 1.0;
 /// A longer view has a larger block, which takes longer again. This feedback is iterated this many times.
 const ROUNDS: usize = 8;
-/// A vote or timeout message of `Bft`, which is kept until the run ends, bytes.
+/// A vote or timeout message of `Voting`, which is kept until the run ends, bytes.
 const MESSAGE_BYTES: f64 = 100.0;
 
 /// The mean time between blocks, ns. A view lasts until its block has reached the voters and their votes have reached the next
@@ -103,7 +103,7 @@ pub(crate) fn backlog_bytes(model: &Model, chain: &ChainModel) -> f64 {
     messages * (1.0 - up_bps / offered_bps).max(0.0) * QUEUED_BYTES
 }
 
-/// Memory of the votes and timeout messages of `Bft`, bytes.
+/// Memory of the votes and timeout messages of `Voting`, bytes.
 pub(crate) fn memory_bytes(model: &Model, chain: &ChainModel) -> f64 {
     let ConsensusPlan::Bft(_) = &chain.consensus else { return 0.0 };
     let votes = f64::from(model.nodes.count) * f64::from(model.last_slot_of(chain));

@@ -7,6 +7,7 @@ use super::columns::{has, terms};
 use super::sheet::Sheet;
 use super::table::ParseError;
 use super::{Library, LoadError, duration, is_file_name};
+pub(super) use layout::has_probabilities;
 use layout::{CDF, DistributionColumns, PERCENTILE, SHARE, has_percentile_labels};
 use sim_model::consensus::beacon::PublicationTime;
 use sim_model::kernel::cold_sort::ColdSort;
@@ -27,10 +28,8 @@ const VALUE_MAX: f64 = 1e18;
 /// The quantity that a distribution describes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Quantity {
-    /// Publication times of builders' blocks, ns.
-    Relayed,
-    /// Publication times of blocks that their proposers built, ns.
-    Local,
+    /// Publication times, ns.
+    Time,
     /// Blobs per block, in millionths.
     Blobs,
     /// The demand of a slot, in millionths of any unit.
@@ -39,17 +38,15 @@ pub(crate) enum Quantity {
 
 impl Quantity {
     fn is_time(self) -> bool {
-        matches!(self, Self::Relayed | Self::Local)
+        self == Self::Time
     }
 
-    /// The built-in table and its column.
-    fn of_mainnet(self) -> (&'static str, &'static str) {
-        let publication = include_str!("../../../data/mainnet/publication.csv");
+    /// The built-in table. Mainnet's times are part of its slots.
+    fn of_mainnet(self) -> Option<&'static str> {
         match self {
-            Self::Relayed => (publication, "relay_ms"),
-            Self::Local => (publication, "local_ms"),
-            Self::Blobs => (include_str!("../../../data/mainnet/blobs.csv"), ""),
-            Self::Demand => (include_str!("../../../data/mainnet/demand.csv"), ""),
+            Self::Time => None,
+            Self::Blobs => Some(include_str!("../../../data/mainnet/blobs.csv")),
+            Self::Demand => Some(include_str!("../../../data/mainnet/demand.csv")),
         }
     }
 }
@@ -70,8 +67,7 @@ pub(crate) fn distribution(
     quantity: Quantity,
 ) -> Result<ReadDistribution, LoadError> {
     let (file, column) = name.rsplit_once('#').filter(|(file, _)| is_file_name(file)).unwrap_or((name, ""));
-    let read = if name == MAINNET {
-        let (text, column) = quantity.of_mainnet();
+    let read = if let Some(text) = quantity.of_mainnet().filter(|_| name == MAINNET) {
         read(name, text, column, quantity)
     } else if is_file_name(file) {
         read(name, &library.text(file)?, column, quantity)
@@ -84,7 +80,7 @@ pub(crate) fn distribution(
 
 /// A column of times in a built-in table of percentiles.
 pub(super) fn percentiles_of(sheet: &Sheet<'_>, column: &str) -> Empirical {
-    of_sheet(MAINNET, sheet.clone(), column, Quantity::Relayed).expect("a built-in table").distribution
+    of_sheet(MAINNET, sheet.clone(), column, Quantity::Time).expect("a built-in table").distribution
 }
 
 /// The names of the distributions that a chain has from files.
@@ -95,7 +91,7 @@ pub(super) fn files_of(chain: &ChainModel) -> Vec<(&str, Quantity)> {
         _ => None,
     });
     let blobs = beacon.blob_pool.as_ref().and_then(|pool| pool.blobs.as_ref());
-    [(times, Quantity::Relayed), (blobs, Quantity::Blobs), (beacon.demand.as_ref(), Quantity::Demand)]
+    [(times, Quantity::Time), (blobs, Quantity::Blobs), (beacon.demand.as_ref(), Quantity::Demand)]
         .into_iter()
         .filter_map(|(distribution, quantity)| Some((distribution?.name.as_str(), quantity)))
         .filter(|(name, _)| *name != MAINNET)
@@ -194,7 +190,7 @@ fn values(sheet: &mut Sheet<'_>, column: usize, quantity: Quantity) -> Result<Ve
         }
         Quantity::Blobs => ("blobs per block".to_owned(), MILLION as f64),
         Quantity::Demand => ("relative demand in any unit".to_owned(), MILLION as f64),
-        Quantity::Relayed | Quantity::Local => {
+        Quantity::Time => {
             let (symbol, ns) = unit::of_column(sheet, column, numbers.iter().copied().fold(0.0, f64::max))?;
             (format!("publication time in {symbol}"), ns)
         }

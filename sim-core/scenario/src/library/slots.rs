@@ -1,7 +1,9 @@
 //! Measured slots: mainnet's joint distribution, and tables with a row for each slot.
 
 use super::columns::{ColumnRole, has, terms};
-use super::distribution::{MAINNET, Quantity, distribution, percentiles_of, unit, with_quoted_heading};
+use super::distribution::{
+    MAINNET, Quantity, distribution, has_probabilities, percentiles_of, unit, with_quoted_heading,
+};
 use super::sheet::Sheet;
 use super::table::ParseError;
 use super::table::number::excerpt;
@@ -69,6 +71,16 @@ pub(crate) struct ReadSlots {
     pub rows: Vec<ReplayedSlot>,
     pub summary: String,
     pub warnings: Vec<String>,
+}
+
+/// Whether a file has a distribution of times, and not a row for each slot.
+pub(crate) fn is_distribution(library: &Library, name: &str) -> bool {
+    let file = name.rsplit_once('#').map(|(file, _)| file).filter(|file| is_file_name(file)).unwrap_or(name);
+    let Ok(text) = library.text(file) else { return false };
+    let describes_slots =
+        |heading: &String| [&SLOT, &BLOBS, &RELAY, &MISSED].iter().any(|role| role.is_named_by(heading));
+    Sheet::read(&text)
+        .is_ok_and(|sheet| has_probabilities(&sheet) && !sheet.headings.iter().any(describes_slots))
 }
 
 /// The slots of a file, or of `FILE#COLUMN` with the column of the times.
@@ -149,7 +161,7 @@ fn check_rows_are_slots(sheet: &Sheet<'_>) -> Result<(), ParseError> {
     let is_weight = |column: &usize| has(WEIGHTS, &sheet.headings[*column].to_lowercase());
     if let Some(column) = (0..sheet.headings.len()).find(is_weight) {
         return Err(sheet.heading_error(format!(
-            "with {} this is a distribution, and not a row for each slot; give it as `chain.publication.measured`",
+            "with {} this is a distribution, and not a row for each slot; keep only that column and the times",
             sheet.quoted([column])
         )));
     }

@@ -9,15 +9,16 @@ pub use data_columns::DataColumnsSpec;
 pub(crate) use writing::{described, written};
 
 use super::chain::{ChainRulesSpec, Surroundings};
-use super::rollups::{MachinesSpec, SectionResolver};
+use super::rollups::MachinesSpec;
+use super::sidecars;
 use crate::error::ScenarioError;
-use crate::library::{MAINNET, Quantity, distribution, duration, mainnet_slots};
+use crate::library::{MAINNET, Quantity, distribution, duration, is_distribution, mainnet_slots};
 use crate::resolve::Context;
 use crate::warnings::{has_written, if_written};
 use sim_model::chain::blob::{BlobPlan, Custody, Sampling};
 use sim_model::consensus::beacon::{
-    AttestationsPlan, BeaconPlan, BlobPoolPlan, EpochsPlan, EpochsSpec, ProofsPlan, PublicationPlan,
-    PublicationTime, blob_ages_ns,
+    AttestationsPlan, BeaconPlan, BlobPoolPlan, EpochsPlan, EpochsSpec, PublicationPlan, PublicationTime,
+    blob_ages_ns,
 };
 use sim_model::consensus::measured_slots::ReplayedSlots;
 use sim_model::consensus::params::SlotsPlan;
@@ -27,18 +28,13 @@ use sim_model::keys::{Keys, SpecOf, below, thousands};
 use sim_model::model::{ChainModel, Model};
 use std::collections::BTreeMap;
 
-/// When proposers publish their blocks. Give at most one of `measured`, `slots`, `at` and `margin`.
+/// When proposers publish their blocks. Give at most one of `slots`, `at` and `margin`.
 #[derive(Clone, Debug, PartialEq, Keys)]
 pub struct PublicationSpec {
-    /// The distribution of publication times after the slot's start, if they are not to follow the blobs as with `slots`:
-    /// "mainnet", which scales with `chain.attest_by`, or a table of
-    /// percentiles, counts or samples with the unit in the heading, such as "times.csv" or "times.csv#relay_ms". The times depend on
-    /// nothing else. Default: none.
-    pub measured: Option<String>,
     /// Measured slots. With "mainnet", times are drawn together with the blobs, an epoch's first block is later, and times scale with
     /// `chain.attest_by`. A table such as "slots.csv" or "slots.csv#published_ms" is replayed row by row. It has a column of times
-    /// with their unit, and may have `slot`, `blobs`, `relay` and `missed`. Default: "mainnet" under `Slots`, unless another key
-    /// gives the times.
+    /// with their unit, and may have `slot`, `blobs`, `relay` and `missed`. From a table of percentiles or counts, each time is
+    /// drawn instead. Default: "mainnet" under `Slots`, unless another key gives the times.
     pub slots: Option<String>,
     /// A fixed time after the slot's start at which proposers sign. Allowed: less than `chain.slot`. Default: none.
     pub at: Option<Duration>,
@@ -76,15 +72,6 @@ pub struct BlobPoolSpec {
     pub min_age: Option<Duration>,
     /// The greatest such age; ages are uniform between the two. Allowed: 0 to `chain.slot`. Default: "12 s", or a shorter slot; assumed.
     pub max_age: Option<Duration>,
-}
-
-/// Messages that each block causes, such as zkEVM proofs (EIP-8025). `network.protocols.Proof` sets their protocol.
-#[derive(Clone, Debug, PartialEq, Keys)]
-pub struct ProofsSpec {
-    #[key(flatten)]
-    keys: SpecOf<ProofsPlan>,
-    /// The provers' links, hardware and regions.
-    pub prover: Option<MachinesSpec>,
 }
 
 /// The slot and the attestation deadline of mainnet's measurements, ns.
@@ -163,18 +150,16 @@ fn applicable(
     let is_idle =
         |key: &str| (is_inherited(context, around, key) || !chain.consensus.executes()) && yields(key, why);
     let needs_deadline = |publication: &PublicationSpec| {
-        let mut tables = [&publication.measured, &publication.slots].into_iter().flatten();
         // With a time that does apply, the conflict is refused later. Dropping the group would drop that time too.
         publication.at.is_none()
-            && tables.clone().all(|name| name == MAINNET)
-            && (publication.margin.is_some() || tables.next().is_some())
+            && publication.slots.as_ref().map_or(publication.margin.is_some(), |name| name == MAINNET)
     };
     let no_deadline = "`margin` and mainnet's times need the deadline of `Slots`; give `at` or a table";
     ChainRulesSpec {
         publication: rules.publication.filter(|publication| {
             !(is_idle("publication") || needs_deadline(publication) && yields("publication", no_deadline))
         }),
-        proofs: rules.proofs.filter(|_| !is_idle("proofs")),
+        sidecars: rules.sidecars.filter(|_| chain.consensus.executes()),
         ..ChainRulesSpec::default()
     }
 }
@@ -213,7 +198,7 @@ pub(super) fn resolve(
             .map(|spec| blob_pool(context, spec, chain.blobs.as_ref(), slots.slot_ns))
             .transpose()?
             .flatten(),
-        proofs: rules.proofs.as_ref().map(|spec| proofs(context, spec, name, around)).transpose()?,
+        provers: sidecars::provers(context, rules.sidecars.as_deref().unwrap_or_default(), name, around)?,
         demand: rules.demand.as_deref().map(|file| demand(context, file, chain)).transpose()?.flatten(),
         data_columns: rules
             .data_columns
@@ -266,7 +251,6 @@ fn refuse_empty_groups(context: &Context<'_>) -> Result<(), ScenarioError> {
         ("epochs", "slots: 32"),
         ("blob_pool", "private: 0.002"),
         ("data_columns", "smallest_stake_eth: 256"),
-        ("proofs", "provers: 4"),
     ];
     groups.into_iter().try_for_each(|(group, field)| refuse_empty(context, group, field))
 }
@@ -288,14 +272,8 @@ fn publication(
     around: &Surroundings<'_>,
 ) -> Result<PublicationPlan, ScenarioError> {
     let error = |key: &str, problem: String| context.error(&below("chain.publication", key), problem);
-    let measured =
-        |name: &str, quantity| read_distribution(context, "chain.publication.measured", name, quantity);
-    let rules = [
-        ("measured", spec.measured.is_some()),
-        ("at", spec.at.is_some()),
-        ("margin", spec.margin.is_some()),
-        ("slots", spec.slots.is_some()),
-    ];
+    let rules =
+        [("at", spec.at.is_some()), ("margin", spec.margin.is_some()), ("slots", spec.slots.is_some())];
     let given: Vec<&str> = rules.into_iter().filter_map(|(key, is_given)| is_given.then_some(key)).collect();
     if let [first, second, ..] = given[..] {
         return Err(error(second, format!("`{first}` and `{second}` both say when blocks are published"))
@@ -314,36 +292,27 @@ fn publication(
         }
     };
     let moved = |ns: u64| scaled(ns, slots.attest_by_ns, MAINNET_DEADLINE_NS).min(slots.slot_ns - 1);
-    let time =
-        match (spec.at, spec.margin, spec.slots.as_deref().or(spec.measured.as_deref()).unwrap_or(MAINNET)) {
-            (Some(at), ..) => PublicationTime::At { ns: inside("at", at.0)? },
-            (_, Some(margin), _) => {
-                PublicationTime::Latest { margin_ns: inside("margin", margin.0)?, per_mb_ns: spec.per_mb.0 }
-            }
-            (.., MAINNET) if slots.committees == 0 => {
-                if_written(context, "chain.publication.share", "no proposer waits; give `at` or a table");
-                PublicationTime::At { ns: 0 }
-            }
-            (.., MAINNET) if spec.measured.is_none() => {
-                let mut distribution = mainnet_slots();
-                distribution.scale(moved);
-                PublicationTime::Drawn(Box::new(distribution))
-            }
-            (.., name) if spec.slots.is_some() => PublicationTime::Replayed(read_slots(context, name)?),
-            (.., MAINNET) => {
-                let times =
-                    |quantity| measured(MAINNET, quantity).map(|distribution| distribution.map(moved));
-                PublicationTime::Measured {
-                    relayed: times(Quantity::Relayed)?,
-                    local: times(Quantity::Local)?,
-                }
-            }
-            (.., name) => {
-                let times = measured(name, Quantity::Relayed)?;
-                inside("measured", times.max())?;
-                PublicationTime::Measured { relayed: times.clone(), local: times }
-            }
-        };
+    let time = match (spec.at, spec.margin, spec.slots.as_deref().unwrap_or(MAINNET)) {
+        (Some(at), ..) => PublicationTime::At { ns: inside("at", at.0)? },
+        (_, Some(margin), _) => {
+            PublicationTime::Latest { margin_ns: inside("margin", margin.0)?, per_mb_ns: spec.per_mb.0 }
+        }
+        (.., MAINNET) if slots.committees == 0 => {
+            if_written(context, "chain.publication.share", "no proposer waits; give `at` or a table");
+            PublicationTime::At { ns: 0 }
+        }
+        (.., MAINNET) => {
+            let mut distribution = mainnet_slots();
+            distribution.scale(moved);
+            PublicationTime::Drawn(Box::new(distribution))
+        }
+        (.., name) if is_distribution(context.library, name) => {
+            let times = read_distribution(context, "chain.publication.slots", name, Quantity::Time)?;
+            inside("slots", times.max())?;
+            PublicationTime::Measured { relayed: times.clone(), local: times }
+        }
+        (.., name) => PublicationTime::Replayed(read_slots(context, name)?),
+    };
     if spec.margin.is_none() {
         if_written(context, "chain.publication.per_mb", "it belongs to `margin`");
     }
@@ -521,24 +490,6 @@ fn blob_pool(
         context.warn("chain.blobs.pooled", message);
     }
     Ok(Some(pool))
-}
-
-fn proofs(
-    context: &Context<'_>,
-    spec: &ProofsSpec,
-    chain: &str,
-    around: &mut Surroundings<'_>,
-) -> Result<ProofsPlan, ScenarioError> {
-    let (mut keys, nodes) = (spec.keys.clone(), around.nodes.count);
-    keys.provers.get_or_insert(usual_count(spec.prover.as_ref(), nodes.min(256)));
-    let proofs: ProofsPlan = context.settings("chain.proofs", &keys)?;
-    context.count_within("chain.proofs.provers", proofs.provers, 1..=nodes.min(256))?;
-    let (section, prover) =
-        (SectionResolver { context, section: "chain.proofs" }, spec.prover.clone().unwrap_or_default());
-    Ok(ProofsPlan {
-        prover: section.machines(chain, "prover", &prover, around.nodes, around.latency)?,
-        ..proofs
-    })
 }
 
 fn demand(context: &Context<'_>, name: &str, chain: &ChainModel) -> Result<Option<Empirical>, ScenarioError> {

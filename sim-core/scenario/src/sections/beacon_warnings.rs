@@ -12,7 +12,9 @@ use sim_model::workload::params::WorkloadPlan;
 pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
     let CheckedChain { model, chain, .. } = subject;
     let executor = Executor::of_chain(subject);
-    let paths = ["chain.builders.builder", "chain.builders.relay", "chain.proofs.prover"];
+    let position = chain.path.sidecars.iter().position(|sidecar| sidecar.rule.from.are_provers());
+    let prover = format!("chain.sidecars.{}.prover", position.unwrap_or(chain.path.sidecars.len()));
+    let paths = ["chain.builders.builder", "chain.builders.relay", prover.as_str()];
     for (path, (count, machines)) in
         paths.into_iter().zip(chain.services()).filter(|(_, (count, _))| *count > 0)
     {
@@ -29,11 +31,8 @@ pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
         }
     }
     let Some(beacon) = chain.beacon.as_ref() else { return };
-    if beacon.proofs.is_some() && subject.is_empty() && chain.blobs.is_none() {
-        if_written(context, "chain.proofs.per_mgas", "blocks are empty");
-    }
     if beacon.publication.as_ref().is_some_and(|publication| publication.share_ppm == 0) {
-        for key in ["measured", "at", "margin", "per_mb", "per_blob"]
+        for key in ["at", "margin", "per_mb", "per_blob"]
             .into_iter()
             .chain(beacon.replayed().is_none().then_some("slots"))
         {
@@ -53,9 +52,9 @@ pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
         _ => chain.consensus.clock().payload.map(|_| "under ePBS, the blobs come with the payload"),
     };
     why.into_iter().for_each(|why| if_written(context, "chain.publication.per_blob", why));
-    if beacon.proofs.is_some() && context.written("chain.proofs.prover.speed") {
-        let message = "proving takes `chain.proofs.delay` and `per_mgas`, whatever the prover's speed";
-        context.warn("chain.proofs.prover.speed", message);
+    let speed = format!("{prover}.speed");
+    if context.written(&speed) {
+        context.warn(&speed, "proving takes the sidecar's `delay`, whatever the prover's speed");
     }
     let keeps_half = |blobs: &BlobPlan| matches!(blobs.sampling, Sampling::Columns(kept) if 2 * u64::from(kept) >= COLUMNS);
     if beacon.blob_pool.is_some() && chain.blobs.as_ref().is_none_or(keeps_half) {

@@ -1,6 +1,6 @@
 //! `chain`, and the entries of `chains`: the keys, and how they are resolved, written back, described and warned about.
 
-use super::beacon::{self, AttestationsSpec, BlobPoolSpec, DataColumnsSpec, ProofsSpec, PublicationSpec};
+use super::beacon::{self, AttestationsSpec, BlobPoolSpec, DataColumnsSpec, PublicationSpec};
 use super::blobs::{self, BlobsSpec};
 use super::builders::BuildersSpec;
 use super::execution::{self, ExecutionSpec, Executor};
@@ -78,8 +78,6 @@ pub struct ChainRulesSpec {
     /// Custody by stake, and the work on the columns of blobs (PeerDAS, EIP-7594). `Slots` only.
     /// Default: none, except in the preset `mainnet`.
     pub data_columns: Option<DataColumnsSpec>,
-    /// Messages that each block causes, such as zkEVM proofs. Default: none.
-    pub proofs: Option<ProofsSpec>,
     /// How the rate of `Users` varies from slot to slot around its mean: "mainnet", or a table of percentiles, counts or samples in any
     /// unit. `Slots` only. Default: constant; "mainnet" in the preset `mainnet`.
     pub demand: Option<String>,
@@ -176,6 +174,9 @@ pub(crate) fn resolve(
     if nodes.runs(&chain.execution.profile, follows_trie) {
         chain.state.cached_ppm = execution_spec.keys.cached.map(|_| chain.execution.cached_ppm);
     }
+    if chain.consensus.clock().payload.is_some() && !context.written("execution.pipeline") {
+        chain.execution.pipeline = Pipeline::AfterVoting;
+    }
     // A preset executes with the access lists of its payloads, which the scenario may have turned off.
     let has_lists = chain
         .consensus
@@ -219,7 +220,7 @@ pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, whole: &Model) ->
     let rules = rules
         .maybe(
             "sidecars",
-            paths.clone().any(|path| !path.sidecars.is_empty()).then(|| sidecars::written(&chain.path)),
+            paths.clone().any(|path| !path.sidecars.is_empty()).then(|| sidecars::written(chain, whole)),
         )
         .maybe(
             "validation",
@@ -314,9 +315,11 @@ pub(crate) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
             "chain.build_ahead",
             "no transaction is executed, so building a block takes hardly any time",
         );
-        for key in ["consensus.payload.access_lists", "consensus.payload.access_list_apart"] {
-            if_minor(context, key, "no transaction is executed, so access lists are empty");
-        }
+        if_minor(
+            context,
+            "consensus.payload.access_lists",
+            "no transaction is executed, so access lists are empty",
+        );
     } else if matches!(chain.execution.pipeline, Pipeline::Deferred { .. })
         && !subject
             .model

@@ -100,8 +100,8 @@ pub(crate) fn check(
         if let Some(SlotsPlan { payload: Some(_), .. }) = chain.consensus.slots()
             && pipeline != Pipeline::AfterVoting
         {
-            let problem = "where payloads follow their blocks (`consensus.payload`), nodes vote before they execute: this has to \
-                           be `AfterVoting`";
+            let problem = "where payloads follow their blocks (`consensus.payload`), nodes vote before they execute: leave this \
+                           out, or write `AfterVoting`";
             return Err(context.error(&path, problem));
         }
     }
@@ -189,8 +189,7 @@ pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
     if subject.is_empty() {
         without_transactions(context, subject, "blocks are empty");
         // A block with proofs counts as executed only once they have arrived.
-        let is_immediate = !executor.has(has_fixed_cost)
-            && chain.beacon.as_ref().is_none_or(|beacon| beacon.proofs.is_none());
+        let is_immediate = !executor.has(has_fixed_cost) && chain.path.proofs().is_none();
         // It still orders the events of blocks that arrive together.
         if is_immediate && context.written("execution.pipeline.blocks") {
             context.warn("execution.pipeline.blocks", "blocks are empty, so execution cannot fall behind");

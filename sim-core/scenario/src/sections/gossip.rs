@@ -47,7 +47,7 @@ pub struct ProtocolsSpec {
     /// Transactions of users, where `workload.delivery` is `Gossip`.
     #[key(Transactions: GossipSpec)]
     pub transactions: Option<GossipSpec>,
-    /// The proofs of `chain.proofs`, and most `chain.sidecars`.
+    /// Proofs, and most other `chain.sidecars`.
     #[key(Proof: GossipSpec)]
     pub proof: Option<GossipSpec>,
 }
@@ -523,7 +523,7 @@ fn without_items(model: &Model, topic: Topic) -> Option<&'static str> {
         _ if model
             .chains
             .iter()
-            .flat_map(ChainModel::sidecars)
+            .flat_map(|chain| &chain.path.sidecars)
             .any(|sidecar| sidecar.rule.topic.on_the_wire() == topic) =>
         {
             return None;
@@ -531,10 +531,7 @@ fn without_items(model: &Model, topic: Topic) -> Option<&'static str> {
         Topic::Payload => {
             (payloads().count() > 0, "payloads are part of their blocks, so they propagate as `Block`")
         }
-        Topic::AccessList => (
-            payloads().any(|payload| payload.access_list_apart),
-            "no access list is sent separately from its block or payload",
-        ),
+        Topic::AccessList => (false, "no access list is sent separately from its block or payload"),
         Topic::InclusionList => {
             (slots().any(|slots| slots.inclusion_lists.is_some()), "there are no inclusion lists")
         }

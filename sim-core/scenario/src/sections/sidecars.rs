@@ -1,6 +1,7 @@
 //! `chain.sidecars` and the times of a payload that depend on it: the keys, and how they are resolved, written back and described.
 
-use super::chain::ChainSpec;
+use super::chain::{ChainSpec, Surroundings};
+use super::rollups::{MachinesSpec, SectionResolver, machines};
 use crate::WarningKind;
 use crate::consensus::{ConsensusSpec, PayloadSpec, SlotsSpec};
 use crate::error::ScenarioError;
@@ -8,9 +9,11 @@ use crate::estimate::contents::{facts, largest_block};
 use crate::resolve::Context;
 use crate::warnings::if_written;
 use sim_model::chain::limits::MESSAGE_BYTES_MAX;
+use sim_model::consensus::beacon::ProversPlan;
 use sim_model::consensus::formula::{FIRST_OF_TRIE, Facts};
 use sim_model::consensus::path::{
-    AwaitedBy, SidecarContents, SidecarModel, SidecarRule, SidecarSender, SidecarTopic, Trigger, Validation,
+    AwaitedBy, SenderSpec, SidecarContents, SidecarModel, SidecarRule, SidecarSender, SidecarTopic, Trigger,
+    Validation,
 };
 use sim_model::execution::params::Pipeline;
 use sim_model::execution::profile::follows_trie;
@@ -36,6 +39,36 @@ pub struct SidecarSpec {
     /// another sidecar.
     #[key(default = "payload")]
     after: String,
+    /// With `from: Provers(..)`, their links, hardware and regions.
+    prover: Option<MachinesSpec>,
+}
+
+/// The provers of a chain. They are resolved before its sidecars, because interventions and hosts can select them.
+pub(super) fn provers(
+    context: &Context<'_>,
+    specs: &[SidecarSpec],
+    chain: &str,
+    around: &mut Surroundings<'_>,
+) -> Result<Option<ProversPlan>, ScenarioError> {
+    let mut provers = None;
+    for (position, spec) in specs.iter().enumerate() {
+        let section = format!("{KEY}.{position}");
+        if !matches!(spec.keys.rule.from, Some(SenderSpec::Provers(_))) {
+            if_written(context, &format!("{section}.prover"), "it needs `from: Provers(..)`");
+            continue;
+        }
+        let from = format!("{section}.from");
+        if provers.is_some() {
+            return Err(context.error(&from, "the provers send another sidecar already"));
+        }
+        let count = context.settings::<SidecarRule>(&section, &spec.keys.rule)?.from.count();
+        context.count_within(&from, count, 1..=around.nodes.count)?;
+        let (resolver, prover) =
+            (SectionResolver { context, section: &section }, spec.prover.clone().unwrap_or_default());
+        let machines = resolver.machines(chain, "prover", &prover, around.nodes, around.latency)?;
+        provers = Some(ProversPlan { count, machines });
+    }
+    Ok(provers)
 }
 
 /// Checks the expressions of one chain.
@@ -85,8 +118,7 @@ impl Formulas<'_> {
 
     fn warn_of_early_deadlines(&self, path: &PathModel) {
         let Some(payload) = self.chain.consensus.clock().payload else { return };
-        let key =
-            if path.due_at.is_some() { "consensus.payload.due_at" } else { "consensus.payload.reveal_at" };
+        let key = if path.due_at.is_some() { "consensus.payload.due" } else { "consensus.payload.reveal" };
         let later = path
             .sidecars
             .iter()
@@ -167,7 +199,7 @@ pub(crate) fn resolve(
     let specs = spec.chain.sidecars.as_deref().unwrap_or_default();
     let [reveal_at, due_at] = match &spec.consensus {
         Some(ConsensusSpec::Slots(SlotsSpec { payload: Some(PayloadSpec::Later(later)), .. })) => {
-            [later.reveal_at.as_ref(), later.due_at.as_ref()]
+            later.expressions()
         }
         _ => [None; 2],
     };
@@ -197,8 +229,8 @@ pub(crate) fn resolve(
     let path = PathModel {
         sidecars,
         validation: Vec::new(),
-        reveal_at: formulas.in_slot("consensus.payload.reveal_at", reveal_at)?,
-        due_at: formulas.in_slot("consensus.payload.due_at", due_at)?,
+        reveal_at: formulas.in_slot("consensus.payload.reveal", reveal_at)?,
+        due_at: formulas.in_slot("consensus.payload.due", due_at)?,
     };
     formulas.warn_of_early_deadlines(&path);
     Ok(path)
@@ -219,12 +251,8 @@ fn check(
     let refuse = |key: &str, problem: &str| Err(context.error(&format!("{KEY}.{position}.{key}"), problem));
     let (rule, is_list) =
         (all[position].rule, |sidecar: &SidecarModel| sidecar.rule.holds == SidecarContents::AccessList);
-    let is_apart = chain.consensus.clock().payload.is_some_and(|payload| payload.access_list_apart);
-    if is_list(&all[position]) && (is_apart || all[..position].iter().any(is_list)) {
-        return refuse(
-            "holds",
-            "the access list is a sidecar already, in this list or by `consensus.payload.access_list_apart`",
-        );
+    if is_list(&all[position]) && all[..position].iter().any(is_list) {
+        return refuse("holds", "the access list is a sidecar already");
     }
     let before = |trigger: &Trigger| {
         if let Trigger::Sidecar(other) = trigger { Some(all[*other].rule.after) } else { None }
@@ -237,13 +265,6 @@ fn check(
     };
     let is_needed = rule.gate(Validation::Witness) == AwaitedBy::Execution
         && !(publishes_executed(chain) && all.iter().all(is_from_publisher));
-    let is_awaited = rule.holds != SidecarContents::Data || rule.awaited_by != AwaitedBy::Nothing;
-    if is_awaited && rule.needed > 1 && !context.written(&format!("{KEY}.{position}.needed")) {
-        context.warn(
-            &format!("{KEY}.{position}.from"),
-            "nodes wait for all senders, so one that is down can halt the chain; see `needed`",
-        );
-    }
     if needs(Trigger::Sidecar(position)) {
         refuse("after", "this sidecar waits for itself")
     } else if rule.after == Trigger::Block
@@ -266,9 +287,14 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, model: &Model, chain: &Ch
     let path = &chain.path;
     for (position, SidecarModel { rule, due, .. }) in path.sidecars.iter().enumerate() {
         let key = |name: &str| format!("{KEY}.{position}.{name}");
-        let mut classes = path.validation.iter().map(|class| class.1).chain([Validation::Execution]);
+        if path.awaits(rule) && rule.needed > 1 && !context.written(&key("needed")) {
+            context.warn(
+                &key("from"),
+                "nodes wait for all senders, so one that is down can halt the chain; see `needed`",
+            );
+        }
         let is_awaited = due.is_some()
-            || classes.any(|by| rule.gate(by) != AwaitedBy::Nothing)
+            || path.awaits(rule)
             || path.sidecars.iter().any(|sidecar| sidecar.rule.after == Trigger::Sidecar(position));
         let note = |name: &str, text: &str| context.warn(&key(name), WarningKind::Note.message(text));
         let class = match rule.holds {
@@ -276,7 +302,9 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, model: &Model, chain: &Ch
             SidecarContents::Proof => Some(Validation::Proof),
             _ => None,
         };
-        match class.filter(|by| !path.has_class(*by)) {
+        // The metrics of proofs measure what provers send, even if it is optional.
+        let is_measured = rule.from.are_provers();
+        match class.filter(|by| !path.has_class(*by) && !is_measured) {
             Some(by) if is_awaited => {
                 note("holds", &format!("no node validates by `{by:?}`, so this saves no work"))
             }
@@ -298,7 +326,7 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, model: &Model, chain: &Ch
         {
             note("after", "a block is executed while it is built, so its publisher does not wait for that");
         }
-        if !is_awaited && rule.needed < rule.from.count() {
+        if !is_awaited && !is_measured && rule.needed < rule.from.count() {
             if_written(context, &key("needed"), "nothing waits for this sidecar; see `awaited_by`");
         }
         let (usual, protocol) = (SidecarRule::of(rule.holds).topic, |topic: SidecarTopic| {
@@ -315,7 +343,8 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, model: &Model, chain: &Ch
     }
 }
 
-pub(super) fn written(path: &PathModel) -> Node {
+pub(super) fn written(chain: &ChainModel, model: &Model) -> Node {
+    let (path, provers) = (&chain.path, chain.beacon.as_ref().and_then(|beacon| beacon.provers.as_ref()));
     let sidecar = |sidecar: &SidecarModel| {
         let after = match sidecar.rule.after {
             Trigger::Sidecar(other) => &path.sidecars[other].name,
@@ -323,7 +352,10 @@ pub(super) fn written(path: &PathModel) -> Node {
                 STEPS.iter().find(|named_step| named_step.1 == step).map_or("", |named_step| named_step.0)
             }
         };
-        GroupBuilder::of(sidecar).with("after", text(after)).node()
+        let prover = provers.filter(|_| sidecar.rule.from.are_provers()).and_then(|provers| {
+            machines::written(&provers.machines, &chain.name, "prover", &model.network.latency)
+        });
+        GroupBuilder::of(sidecar).with("after", text(after)).maybe("prover", prover).node()
     };
     list(path.sidecars.iter().map(sidecar).collect())
 }

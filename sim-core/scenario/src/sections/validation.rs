@@ -57,7 +57,7 @@ pub(crate) fn resolve(
 
 fn check(context: &Context<'_>, model: &Model, chain: &ChainModel) -> Result<(), ScenarioError> {
     let (population, classes) = (Population::of(model), validation_classes(model, chain));
-    let has = |holds| chain.sidecars().any(|sidecar| sidecar.rule.holds == holds);
+    let has = |holds| chain.path.has_sidecar(holds);
     let is_sampled = matches!(model.network.gossip_of_contents(&chain.consensus), GossipPlan::Columns(layout) if 2 * layout.custody < layout.columns);
     for (at, (scope, by)) in chain.path.validation.iter().enumerate() {
         let path = format!("{KEY}.{at}.by");
@@ -65,7 +65,7 @@ fn check(context: &Context<'_>, model: &Model, chain: &ChainModel) -> Result<(),
             Validation::Proof if !has(SidecarContents::Proof) => {
                 return Err(context
                     .error(&path, "nobody proves this chain's blocks")
-                    .help("add `chain.proofs`, or a sidecar with `holds: Proof`"));
+                    .help("add a sidecar with `holds: Proof`"));
             }
             Validation::Witness if !has(SidecarContents::Witness) => {
                 return Err(context

@@ -87,7 +87,7 @@ fn leaders_in_a_row(rules: &VotingRules) -> Option<u32> {
         .then_some(needed)
 }
 
-/// What the rules add to the description of `Bft`.
+/// What the rules add to the description of the protocol.
 pub(crate) fn described(rules: &VotingRules) -> String {
     let percent = |ppm: u64| format!("{:.0} %", ppm as f64 / 1e4);
     let rounds = ["one round", "two rounds", "three rounds"][rules.rounds as usize - 1];

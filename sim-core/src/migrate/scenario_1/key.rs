@@ -10,6 +10,8 @@ pub(super) struct OldKey<'a> {
     pub value: &'a Node,
     /// The scenario, or the further chain, as version 1 wrote it, without its preset. It is empty for an option.
     pub scenario: &'a Node,
+    /// The whole file likewise, with its arms.
+    pub file: &'a Node,
 }
 
 /// What is written in place of a key.
@@ -60,7 +62,7 @@ impl OldKey<'_> {
         let mut fields = Vec::new();
         for entry in self.value.entries() {
             let path = format!("{}.{}", self.path, entry.key);
-            let field = OldKey { path: &path, value: &entry.value, scenario: self.scenario };
+            let field = OldKey { path: &path, value: &entry.value, ..*self };
             let values = field.moved(table)?.values;
             if values != [(format!("{new_path}.{}", entry.key), entry.value.clone())] {
                 merge::take(&mut group, &entry.key);

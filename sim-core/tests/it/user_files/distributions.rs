@@ -6,7 +6,7 @@ use sim_core::Library;
 use sim_model::consensus::beacon::PublicationTime;
 use sim_model::kernel::random::Empirical;
 
-const LINES: &str = r#"workload: Empty, chain: (slot: "12 s", publication: (measured: "times.csv"))"#;
+const LINES: &str = r#"workload: Empty, chain: (slot: "12 s", publication: (slots: "times.csv"))"#;
 
 /// The median of a file, ms.
 fn median_ms(content: impl AsRef<[u8]>) -> Result<u64, String> {
@@ -20,6 +20,9 @@ fn median_ms(content: impl AsRef<[u8]>) -> Result<u64, String> {
         .time
     {
         PublicationTime::Measured { relayed, .. } => Ok(relayed.quantile(500_000) / 1_000_000),
+        PublicationTime::Replayed(table) => {
+            Ok(table.rows[table.rows.len() / 2].published_ns.expect("a time") / 1_000_000)
+        }
         other => panic!("{other:?}"),
     }
 }
@@ -44,13 +47,13 @@ fn percentiles_histograms_and_samples_give_the_same_median() {
 fn a_file_that_cannot_be_a_distribution_is_refused_with_the_cause() {
     for (file, cause) in [
         ("time\n1\n2\n", "needs their unit"),
-        ("time_s\n1\n13\n", "slot"),
+        ("time_s,count\n1,1\n13,1\n", "slot"),
         ("percentile,time_ms\n10,2000\n90,1000\n", "smaller value"),
-        ("a_ms,b_ms\n1,2\n", "FILE#COLUMN"),
+        ("percentile,a_ms,b_ms\n50,1,2\n", "FILE#COLUMN"),
         ("time_ms,count\n#DIV/0!,3\n1000,2\n", "`#DIV/0!` is not a number"),
-        ("time_ms\n", "no values"),
+        ("percentile,time_ms\n", "no values"),
         ("time_ms,cdf\n1000,\n2000,\n", "`cdf` has no numbers"),
-        ("time_ms\nlate\n1000\n", "`late` is not a number"),
+        ("time_ms,count\nlate,1\n1000,1\n", "`late` is not a number"),
     ] {
         let message = median_ms(file).expect_err(file);
         assert!(message.contains(cause), "{message}");
@@ -68,7 +71,7 @@ fn shares_that_do_not_add_up_are_weights_and_get_a_warning() {
     );
 }
 
-const TIMES: &str = r#"chain.publication=(measured: "NAME")"#;
+const TIMES: &str = r#"chain.publication=(slots: "NAME")"#;
 const BLOBS: &str = r#"chain.blob_pool=(blobs: "NAME")"#;
 const DEMAND: &str = r#"chain.demand="NAME""#;
 

@@ -39,27 +39,12 @@ const SEATS: u32 = 1 << 30;
 #[derive(Clone, Debug)]
 pub(crate) struct Sidecar {
     pub rule: SidecarRule,
-    /// If there are any, these machines send it in place of the rule's senders.
+    /// The chain's provers.
     pub provers: Vec<NodeId>,
     pub size: Formula,
     pub delay: Formula,
     pub verify: Formula,
     pub due: Option<Formula>,
-}
-
-impl Sidecar {
-    /// The access list, just before its payload.
-    pub(super) fn access_list() -> Self {
-        let (rule, size) = (SidecarRule::of(SidecarContents::AccessList), Formula::access_list_bytes());
-        Self {
-            rule,
-            provers: Vec::new(),
-            size,
-            delay: Formula::default(),
-            verify: Formula::default(),
-            due: None,
-        }
-    }
 }
 
 /// One sidecar of one block.
@@ -122,7 +107,7 @@ impl Sidecars {
         let nodes = cx.core.nodes.count();
         let instance = |(position, kind): (u32, &Sidecar)| {
             let senders = match kind.rule.from {
-                _ if !kind.provers.is_empty() => kind.provers.clone(),
+                SidecarSender::Provers(_) => kind.provers.clone(),
                 SidecarSender::Publisher => {
                     vec![block.payload.map_or(block.publisher, |payload| payload.builder)]
                 }
@@ -328,7 +313,7 @@ impl Sidecars {
         now: SimTime,
         mut records: Option<&mut SortedMap<u32, SlotRecord>>,
     ) {
-        let of_provers = self.kinds.iter().position(|kind| !kind.provers.is_empty());
+        let of_provers = self.kinds.iter().position(|kind| kind.rule.from.are_provers());
         self.open.retain(|ix, open| {
             let is_over = now == SimTime::MAX
                 || ledger.get(*ix).closed && open.overdue + slot * u64::from(OPEN_SLOTS_MAX) < now;

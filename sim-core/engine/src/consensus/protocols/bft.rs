@@ -1,4 +1,4 @@
-//! `Bft` and `Voting`: leaders rotate, and nodes vote on their blocks by [`VotingRules`].
+//! `Voting`: leaders rotate, and nodes vote on their blocks by [`VotingRules`].
 //!
 //! **Captures.** The leader of a view proposes a block on the latest certified one, `chain.slot` after it at the earliest. Nodes that
 //! have accepted it vote, and if nothing arrives within the timeout, they vote to skip. `replica` has these rules. This file
@@ -117,12 +117,8 @@ impl<D: Dissemination> At<'_, '_, D> {
 }
 
 impl Bft {
-    /// An instance with the default rules that has not started.
-    pub fn new(plan: BftPlan) -> Self {
-        Self::with_rules(plan, VotingRules::default())
-    }
-
-    pub(crate) fn with_rules(plan: BftPlan, rules: VotingRules) -> Self {
+    /// An instance that has not started.
+    pub(crate) fn new(plan: BftPlan, rules: VotingRules) -> Self {
         Self {
             plan,
             rules,

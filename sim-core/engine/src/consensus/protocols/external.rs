@@ -258,7 +258,7 @@ impl Consensus for ExternalConsensus {
         match timer {
             ViewTimer::Timeout => self.handle(chain, host, now, node, Input::Timer(number)),
             ViewTimer::Verified | ViewTimer::Paced | ViewTimer::Late => {
-                unreachable!("only `Bft` sets {timer:?}")
+                unreachable!("only `Voting` sets {timer:?}")
             }
             ViewTimer::Turn => {
                 let pending = &mut self.pending[node.index()];

@@ -1,4 +1,4 @@
-//! The sidecars and the classes of validation of a chain. `chain.proofs` is one of the sidecars.
+//! The sidecars and the classes of validation of a chain.
 
 use crate::consensus::chain::Chain;
 use crate::consensus::chain::sidecars::Sidecar;
@@ -16,17 +16,17 @@ pub(super) fn add(
 ) -> Result<(), String> {
     let time = |text: &str| Measure::Time.parse(text).map_err(|problem| problem.text);
     let optional = |text: &Option<String>| text.as_deref().map(time).transpose();
-    let sidecar = |(position, sidecar): (usize, SidecarModel)| {
+    let sidecar = |sidecar: &SidecarModel| {
         Ok(Sidecar {
             rule: sidecar.rule,
-            provers: if position < chain.path.sidecars.len() { Vec::new() } else { provers.to_vec() },
+            provers: provers.to_vec(),
             size: Measure::Size.parse(&sidecar.size).map_err(|problem| problem.text)?,
             delay: time(&sidecar.delay)?,
             verify: time(&sidecar.verify)?,
             due: optional(&sidecar.due)?,
         })
     };
-    let sidecars = chain.sidecars().enumerate().map(sidecar).collect::<Result<_, String>>()?;
+    let sidecars = chain.path.sidecars.iter().map(sidecar).collect::<Result<_, String>>()?;
     state.set_path(
         sidecars,
         validation_classes(model, chain),

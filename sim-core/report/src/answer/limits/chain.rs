@@ -5,7 +5,6 @@ use super::super::facts::percent;
 use super::LimitingParameter;
 use super::stalls::{online_share, undecoded_on};
 use crate::tables::series::waiting_by_block;
-use sim_model::consensus::path::{AwaitedBy, SidecarModel};
 use sim_model::execution::params::Pipeline;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math::{ln, normal_cdf, normal_quantile};
@@ -222,11 +221,8 @@ fn late_clients(run: &Run<'_>) -> String {
 /// Payloads are missed on a chain that waits for more than them.
 pub(super) fn sidecars(run: &Run<'_>) -> Vec<LimitingParameter> {
     let limit = |(index, chain): (usize, &ChainModel)| {
-        let is_awaited = |sidecar: &SidecarModel| {
-            let mut classes = chain.path.validation.iter().map(|class| class.1).chain([Default::default()]);
-            sidecar.due.is_some() || classes.any(|by| sidecar.rule.gate(by) != AwaitedBy::Nothing)
-        };
-        let (position, sidecar) = chain.sidecars().enumerate().find(|(_, sidecar)| is_awaited(sidecar))?;
+        let mut sidecars = chain.path.sidecars.iter();
+        let sidecar = sidecars.find(|sidecar| sidecar.due.is_some() || chain.path.awaits(&sidecar.rule))?;
         let all = || {
             run.record
                 .blocks
@@ -235,7 +231,7 @@ pub(super) fn sidecars(run: &Run<'_>) -> Vec<LimitingParameter> {
         };
         let missed = all().filter(|block| block.empty).count() as f64 / all().count().max(1) as f64;
         (missed >= LATE).then(|| LimitingParameter {
-            key: key(index, if position < chain.path.sidecars.len() { "chain.sidecars" } else { "chain.proofs" }),
+            key: key(index, "chain.sidecars"),
             value: format!("{} needed", sidecar.rule.needed),
             shows: format!("{} of the payloads were missed, because they or the sidecars that they need were late or never came", percent(missed)),
         })

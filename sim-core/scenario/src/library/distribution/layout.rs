@@ -65,6 +65,14 @@ fn kind(heading: &str, quantity: Quantity) -> Kind {
     }
 }
 
+/// Whether a table of times says how likely each one is.
+pub(in crate::library) fn has_probabilities(sheet: &Sheet<'_>) -> bool {
+    sheet.headings.iter().enumerate().any(|(column, heading)| {
+        matches!(kind(heading, Quantity::Time), Kind::Cumulative | Kind::Weight)
+            || has_percentile_labels(sheet, column)
+    })
+}
+
 /// The numbers of a column that can be parsed; the final read reports the others.
 fn numbers(sheet: &Sheet<'_>, column: usize) -> Vec<f64> {
     let number = |text: &str| text.trim_matches(['%', ' ', 'p', 'P']).replace(',', ".").parse().ok();

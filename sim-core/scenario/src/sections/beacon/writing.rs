@@ -2,13 +2,12 @@
 
 use super::measured_per_blob_ns;
 use crate::library::MAINNET;
-use crate::sections::rollups::machines;
 use sim_model::consensus::beacon::{
-    AttestationsPlan, BeaconPlan, BlobPoolPlan, DataColumnsPlan, ProofsPlan, PublicationPlan, PublicationTime,
+    AttestationsPlan, BeaconPlan, BlobPoolPlan, DataColumnsPlan, PublicationPlan, PublicationTime,
 };
 use sim_model::keys::group::{GroupBuilder, choice, names, quantity, text, whole};
 use sim_model::keys::tree::Node;
-use sim_model::keys::units::{Duration, Size};
+use sim_model::keys::units::Duration;
 use sim_model::keys::{Settings, thousands};
 use sim_model::model::population::{region_name, written_scope};
 use sim_model::model::{ChainModel, Model};
@@ -28,7 +27,6 @@ pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, model: &Model) ->
             beacon.blob_pool.as_ref().map(|pool| blob_pool(pool, chain.consensus.interval_ns(), has_table)),
         ),
         ("data_columns", beacon.data_columns.as_ref().map(|columns| data_columns(columns, model))),
-        ("proofs", beacon.proofs.as_ref().map(|rules| proofs(rules, &chain.name, model))),
         ("demand", beacon.demand.as_ref().map(|series| text(&series.name))),
     ];
     // A further chain would inherit what the first one has.
@@ -46,7 +44,7 @@ fn time(ns: u64) -> Node {
 fn publication(publication: &PublicationPlan, model: &Model) -> Node {
     let rule = match &publication.time {
         PublicationTime::Measured { relayed, .. } => {
-            GroupBuilder::default().with("measured", text(&relayed.name))
+            GroupBuilder::default().with("slots", text(&relayed.name))
         }
         PublicationTime::Drawn(_) => GroupBuilder::default().with("slots", text(MAINNET)),
         PublicationTime::Replayed(table) => GroupBuilder::default().with("slots", text(&table.name)),
@@ -87,12 +85,6 @@ fn data_columns(columns: &DataColumnsPlan, model: &Model) -> Node {
         .node()
 }
 
-fn proofs(proofs: &ProofsPlan, chain: &str, model: &Model) -> Node {
-    GroupBuilder::of(proofs)
-        .maybe("prover", machines::written(&proofs.prover, chain, "prover", &model.network.latency))
-        .node()
-}
-
 /// The mechanisms in words, each after a semicolon.
 pub(crate) fn described(beacon: &BeaconPlan) -> String {
     let clauses = [
@@ -119,9 +111,7 @@ pub(crate) fn described(beacon: &BeaconPlan) -> String {
         beacon.blob_pool.as_ref().map(|pool| {
             if pool.providers_ppm < 1_000_000 { "a sparse blobpool" } else { "a blobpool" }.to_owned()
         }),
-        beacon.proofs.as_ref().map(|proofs| {
-            format!("{} of {} proofs of {} needed", proofs.needed, proofs.provers, Size(proofs.bytes))
-        }),
+        beacon.provers.as_ref().map(|provers| format!("{} provers", provers.count)),
     ];
     clauses.into_iter().flatten().map(|clause| format!("; {clause}")).collect()
 }
