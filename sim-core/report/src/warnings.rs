@@ -99,7 +99,6 @@ const VALIDATED_BYTES: u64 = 250_000;
 /// A warning if gossipsub carries blocks that are larger than those validated against mainnet.
 fn of_large_messages(record: &RunRecord) -> Option<RunWarning> {
     let model = &record.model;
-    model.network.transport?;
     let is_gossiped = |chain: u32| {
         model.chains.get(chain as usize).is_some_and(|chain_model| {
             !matches!(

@@ -144,15 +144,6 @@ pub fn disinherit(top: &mut Node, base: &Node, key: &str) {
                         .push(MapEntry { value: Node::new(TreeValue::Null, top.span), ..field.clone() }),
                 }
             }
-            // Without these, a fixed window and its loss would stand in for the transport that is turned off.
-            if entries.iter().any(|entry| entry.key == "transport" && entry.value.value == TreeValue::Null) {
-                for key in ["window", "loss"] {
-                    if entries.iter().all(|entry| entry.key != key) {
-                        let value = Node::new(TreeValue::Null, top.span);
-                        entries.push(MapEntry { key: key.to_owned(), span: top.span, value });
-                    }
-                }
-            }
         }
         _ => {}
     }

@@ -19,6 +19,7 @@ mod chain_properties;
 mod clients;
 mod coded;
 mod common;
+mod connections;
 mod custody;
 mod data_columns;
 mod dissemination;

@@ -36,8 +36,7 @@ const THIRD_MAINNET: [&str; 13] = [
 ];
 
 /// The keys that the changelog of 0.5.0 gives for the former presets.
-const FORMER: &str =
-    " --set execution.profile=disk-2026 --set host=None --set network.connections.validation=35ms";
+const FORMER: &str = " --set execution.profile=disk-2026 --set host=None --set host.per_mb=35ms";
 const FORMER_BSC: &str = " --set execution.profile=geth-2026 --set host=None";
 
 /// Those of an input, which is on `bsc` if it is the fourth release's `voting` or its sweep.
