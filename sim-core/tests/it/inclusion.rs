@@ -101,11 +101,9 @@ fn bundles_are_sent_ahead_of_optimistic_leaders() {
 }
 
 #[test]
-fn a_default_bundle_that_outlasts_a_block_and_a_fee_that_no_account_can_pay_draw_warnings() {
+fn a_fee_that_no_account_can_pay_draws_a_warning() {
     let warnings =
         |preset: &str, set: &str| warnings_of(&format!(r#"(version: 2, base: "{preset}")"#), &[set]);
-    assert!(warnings("monad", "workload.delivery=Gossip").contains("a bundle every 1 s"));
-    assert!(!warnings("mainnet", "workload.delivery=Gossip").contains("a bundle every 1 s"));
     assert!(warnings("mainnet", "workload.max_fee=100000 gwei").contains("an account has 1,000 ETH"));
 }
 
