@@ -1,6 +1,7 @@
 //! Timing games and relays, and the messages for keys of the preset `mainnet` that cannot work.
 
 use crate::beacon_support::{MS, assert_within, columns_ms, mainnet, measured, metric, run};
+use sim_model::consensus::beacon::PublicationTime;
 use sim_model::records::record::Ending;
 
 #[test]
@@ -152,16 +153,17 @@ fn impossible_values_are_refused_with_their_cause() {
 }
 
 #[test]
-fn another_slot_moves_the_deadlines_and_says_so() {
+fn another_slot_moves_the_deadlines_and_the_publication_times() {
     assert_eq!(mainnet(&[]).unwrap().warnings, []);
     let scenario = mainnet(&["chain.slot=6 s"]).unwrap();
     let clock = scenario.base.chains[0].consensus.slots().unwrap();
     assert_eq!([clock.attest_by_ns, clock.aggregate_by_ns], [2_000 * MS, 4_000 * MS]);
-    let said = format!("{:?}", scenario.warnings);
-    assert!(
-        said.contains("`chain.attest_by` to 2 s") && said.contains("publication time to 763 ms"),
-        "{said}"
-    );
+    let publication = scenario.base.chains[0].beacon.as_ref().and_then(|beacon| beacon.publication.as_ref());
+    let Some(PublicationTime::Drawn(times)) = publication.map(|publication| &publication.time) else {
+        panic!("the times are drawn");
+    };
+    assert_eq!(times.draw([500_000; 2], true, false).0 / MS, 763);
+    assert_eq!(scenario.warnings, []);
 }
 
 #[test]
