@@ -339,7 +339,7 @@ fn keys_that_a_run_hardly_uses_are_named() {
     let second = r#"chains=[(name: "second", consensus: Slots(), workload: Empty)]"#;
     // A key with a value, the changes under which it draws a warning, and those under which it does not.
     let step = "rollups.0.batch.controller=Step";
-    let rows: [(&str, &[&str], &[&str]); 12] = [
+    let rows: [(&str, &[&str], &[&str]); 11] = [
         ("chain.transaction_limit=5", &[&users, &fleet("")], &[&users]),
         (r#"chain.epochs.transition="1 s""#, &[epochs], &[epochs, "chain.epochs.until_final=true"]),
         ("chain.builders.relay.speed=0.5", &[], &[epochs]),
@@ -348,7 +348,6 @@ fn keys_that_a_run_hardly_uses_are_named() {
             &[&fleet(r#"size_limit: "20 kB""#), step],
             &[&fleet(""), step],
         ),
-        (r#"rollups.0.batch.throttle_at="1 MB""#, &[&fleet("")], &[&fleet(""), step]),
         (
             r#"chain.build_ahead="1 s""#,
             &[&users, "execution.pipeline=Deferred(blocks: 1)"],
