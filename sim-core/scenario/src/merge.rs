@@ -4,6 +4,7 @@
 //! choice, `None`, a list and a mix of shares replace what was there.
 
 use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue, position_of, starts_upper};
+use sim_model::keys::below;
 use sim_model::keys::units::Factor;
 
 /// The sections that every scenario has, and that `()` therefore leaves as they are.
@@ -22,8 +23,29 @@ const BLOB_SCHEDULE: [&str; 4] = ["target", "max", "update_fraction", "max_per_t
 pub fn over(base: &Node, top: &Node) -> Node {
     let mut merged = base.clone();
     override_fields(&mut merged, top.entries(), "");
+    if top.find("nodes.clients").is_none() {
+        yield_clients(&mut merged, "", top);
+    }
     merged.span = top.span;
     merged
+}
+
+/// Removes the execution clients of `scenario` if the new value at `path` names a chain's cost profile, which they would hide.
+pub(super) fn yield_clients(scenario: &mut Node, path: &str, value: &Node) {
+    if let Some(nodes) = slot(scenario, "nodes").filter(|_| names_profile(path, value)) {
+        take(&mut nodes.value, "clients");
+    }
+}
+
+fn names_profile(path: &str, value: &Node) -> bool {
+    match (&path.split('.').collect::<Vec<_>>()[..], &value.value) {
+        (["execution", "profile"] | ["chains", _, "execution", "profile"], name) => *name != TreeValue::Null,
+        (["chains"], TreeValue::List(chains)) => chains.iter().any(|chain| names_profile("chains.0", chain)),
+        ([""] | ["execution"] | ["chains", _] | ["chains", _, "execution"], _) => {
+            value.entries().iter().any(|field| names_profile(&below(path, &field.key), &field.value))
+        }
+        _ => false,
+    }
 }
 
 /// Lays `top` over the value of `key`.

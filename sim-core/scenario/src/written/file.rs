@@ -2,6 +2,7 @@
 
 use super::written;
 use crate::{merge, presets, reader};
+use sim_model::execution::profile;
 use sim_model::keys::tree::{MapEntry, Node, TreeValue};
 use sim_model::model::Model;
 
@@ -29,6 +30,14 @@ pub fn file(model: &Model) -> String {
 pub fn file_without(model: &Model, paths: &[&str]) -> String {
     let mut tree = written(model);
     disinherit(&mut tree);
+    // The nodes run their clients, and naming the default profile would suggest otherwise.
+    if !model.nodes.clients.is_empty()
+        && model.chains.iter().all(|chain| chain.execution.profile.name == profile::DEFAULT)
+    {
+        remove(&mut tree, "execution.profile");
+        (1..model.chains.len())
+            .for_each(|chain| remove(&mut tree, &format!("chains.{}.execution.profile", chain - 1)));
+    }
     // An intervention needs all of its keys.
     paths.iter().filter(|path| !path.starts_with("interventions.")).for_each(|path| remove(&mut tree, path));
     let TreeValue::Map(entries) = tree.value else { return String::new() };
