@@ -3,8 +3,8 @@
 //! One rule serves them all. A group is overridden field by field at every depth, and so is a choice that both trees name. Another
 //! choice, `None`, a list and a mix of shares replace what was there.
 
-use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue, position_of, starts_upper};
 use sim_model::keys::below;
+use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue, position_of, starts_upper};
 use sim_model::keys::units::Factor;
 
 /// The sections that every scenario has, and that `()` therefore leaves as they are.

@@ -83,6 +83,7 @@ mod payload;
 mod physics;
 mod pipeline;
 mod previews;
+mod profiles;
 mod proofs;
 mod publication;
 mod rates;

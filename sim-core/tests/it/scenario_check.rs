@@ -132,7 +132,11 @@ fn what_misleads_is_said_before_the_run() {
             "rollups.0.preset=\"arbitrum-like\"",
         ),
         (&[pools, stake], "nodes.stake", "nodes.count=100"),
-        (&["workload=Fill(Precompile(sha256))"], "workload", "nodes.clients={\"geth\": 1}"),
+        (
+            &["execution.profile=trie-2026", "workload=Fill(Precompile(sha256))"],
+            "workload",
+            "nodes.clients={\"geth\": 1}",
+        ),
         (&[blobs, "network.protocols.Blobs=Flood"], "network.protocols.Blobs", "chain.blobs.columns=0"),
     ] {
         let warns = |set: &[&str]| parse(&people, set).warnings.iter().any(|w| w.path == path);

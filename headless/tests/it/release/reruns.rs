@@ -4,7 +4,7 @@
 //! and `corrected.txt` gives the new values, or the test sets the keys that the changelog gives for the former behaviour.
 
 use super::values::{Values, json, tables};
-use super::{fine, fourth, kept};
+use super::{fourth, kept};
 use serde_json::Value;
 use sim_core::{RunRecord, read_results};
 use sim_model::model::metrics::Unit;
@@ -36,18 +36,35 @@ const THIRD_MAINNET: [&str; 13] = [
 ];
 
 /// The keys that the changelog of 0.5.0 gives for the former presets.
-const FORMER: &str = " --set execution.profile=disk-2026 --set host=None --set host.per_mb=35ms";
-const FORMER_BSC: &str = " --set execution.profile=geth-2026 --set host=None";
+const FORMER: &str =
+    " --set execution.profile=\"{bases}/disk-2026.ron\" --set host=None --set host.per_mb=35ms";
+const FORMER_BSC: &str = " --set execution.profile=\"{bases}/geth-2026.ron\" --set host=None";
 
 /// Those of an input, which is on `bsc` if it is the fourth release's `voting` or its sweep.
 fn former(release: &Path, name: &str) -> &'static str {
     if release.ends_with("000d4c03") {
-        ""
+        // The nodes of its other inputs run clients, whose profiles are the same.
+        if name == "economy" { " --set execution.profile=trie-2026" } else { "" }
     } else if release.ends_with("d97e6862") && (name.starts_with("voting") || name == "grid") {
         FORMER_BSC
     } else {
         FORMER
     }
+}
+
+/// Runs the command. `{bases}` stands for the folder with the tables of costs, which serve here as a user's profile files.
+fn fine(arguments: &str, paths: &[&Path]) -> String {
+    let bases = concat!(env!("CARGO_MANIFEST_DIR"), "/../sim-core/data/profiles/bases").replace('\\', "/");
+    let mut paths = paths.iter();
+    let argument = |word: &str| match word {
+        "{}" => paths.next().expect("a path for each").to_path_buf(),
+        word => word.replace("{bases}", &bases).into(),
+    };
+    let arguments: Vec<PathBuf> = arguments.split(' ').map(argument).collect();
+    super::fine(
+        &vec!["{}"; arguments.len()].join(" "),
+        &arguments.iter().map(PathBuf::as_path).collect::<Vec<_>>(),
+    )
 }
 
 fn key_metrics() -> impl Iterator<Item = &'static Metric> {
@@ -153,7 +170,10 @@ fn a_changed_run_leaves_the_bands() {
 #[test]
 fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
     let Some(release) = kept("edf2b83") else { return };
-    let (_home, folders) = run_again(&release, "mainnet", FORMER, &THIRD_MAINNET);
+    let clients = [("nethermind", 43), ("geth", 43), ("besu", 8), ("reth", 3), ("erigon", 3)]
+        .map(|(client, share)| format!("\"{{bases}}/{client}-2026.ron\":{share}"));
+    let former = format!("{FORMER} --set nodes.clients={{{}}}", clients.join(","));
+    let (_home, folders) = run_again(&release, "mainnet", &former, &THIRD_MAINNET);
     assert_eq!(departures_of_runs(&source(&release, "mainnet"), &folders), [""; 0]);
 
     let [stored, now] = folders.map(|folder| read_results(&folder).unwrap().records);
