@@ -79,7 +79,7 @@ impl Override {
             let solve = Node::new(TreeValue::Variant("Solve".to_owned(), None), self.span);
             merge::set(tree, "economy.equilibrium", self.span, solve)?;
         }
-        merge::yield_clients(tree, &self.path, &self.value);
+        merge::yield_clients(tree, path, &self.value);
         let mut layers = Vec::new();
         if merge::begins_choice(tree, path, &self.value) {
             layers.push(Node::new(TreeValue::Null, self.span));
