@@ -73,6 +73,15 @@ impl StoredChanges {
         Self { scenario: reader::read(scenario, 0).unwrap_or_else(|_| nothing()) }
     }
 
+    /// For changes that follow these, as the axes of a sweep follow its `set`.
+    pub fn after(mut self, changes: &[Override]) -> Self {
+        for change in changes {
+            // An invalid path is reported when the change is applied.
+            _ = merge::set(&mut self.scenario, &change.path, change.span, change.value.clone());
+        }
+        self
+    }
+
     /// The changes that take the place of these, and how that changes results.
     pub fn upgraded(&self, changes: &[Override], sources: &Sources) -> (Vec<Override>, Vec<Warning>) {
         let mut migration = Migration::of(&self.scenario);

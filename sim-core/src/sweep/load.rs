@@ -292,9 +292,10 @@ impl Sweep {
             list.push(Override::argument("--set", text, &mut template.sources)?);
         }
         let stored_changes = StoredChanges::to(&scenario_text);
-        let (stored, effects) = stored_changes.upgraded(&stored, &template.sources);
+        let (upgraded, effects) = stored_changes.upgraded(&stored, &template.sources);
+        let stored_changes = stored_changes.after(&stored);
         template.upgraded.extend(effects);
-        stored.iter().chain(&typed).try_for_each(|change| template.change(change))?;
+        upgraded.iter().chain(&typed).try_for_each(|change| template.change(change))?;
         let reading = SweepReader { root: &root, spec: &spec, template: &template };
         let axes = reading.axes()?;
         let constraints = reading.constraints(&axes)?;

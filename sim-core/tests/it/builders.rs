@@ -1,6 +1,7 @@
 //! One key for all builders, and the publishers, the blobpool and the finality that a short file gets.
 
 use crate::beacon_support::{assert_within, metric, parse};
+use sim_core::sweep::{Sweep, SweepChanges};
 use sim_core::{Model, RunRecord, Simulation, analyse};
 
 fn model(text: &str) -> Model {
@@ -40,6 +41,22 @@ fn the_three_keys_of_version_1_become_one() {
             "chain: (builders: (count: 3, share: 1, private: 0)), consensus: Slots(payload: Later(committee: 8))",
         ),
         ("ideal-glamsterdam", "consensus: Slots(payload: Later(builders: 0))", "chain: (builders: None)"),
+        (
+            "ideal-glamsterdam",
+            "consensus: Slots(payload: Whole)",
+            "chain: (builders: None), consensus: Slots(payload: Whole)",
+        ),
+        (
+            "ideal-ethereum",
+            "chain: (bids: (executed: false))",
+            "chain: (builders: (count: 2, relays: 0, share: 1, private: 0, executed: false))",
+        ),
+        (
+            "bsc",
+            r#"chains: [(name: "second", chain: (relays: (share: 1)))]"#,
+            r#"chains: [(name: "second", chain: (builders: (share: 1, count: 4, relays: 4, private: 0.63)))]"#,
+        ),
+        ("mainnet", r#"chains: [(name: "second", chain: (bids: None))]"#, r#"chains: [(name: "second")]"#),
         ("mainnet-glamsterdam", "consensus: Slots(payload: Later(builders: 0))", "seed: 1"),
         (
             "ideal-ethereum",
@@ -68,6 +85,67 @@ fn arms_of_version_1_name_the_builders_as_before() {
             parse(&text, &[]).unwrap_or_else(|error| panic!("{text}: {error}")).models()
         });
         assert!(old_models == new_models, "{base}: {old}");
+    }
+}
+
+#[test]
+fn an_arm_of_version_1_with_another_kind_of_builder_has_that_kinds_defaults() {
+    // The preset, the file's keys, the arm's changes, and the keys of a file that equals the arm.
+    let rows = [
+        (
+            "bsc",
+            "",
+            r#""chain.relays.share": 0.7"#,
+            "chain: (builders: (share: 0.7, count: 4, relays: 4, private: 0.63))",
+        ),
+        ("bsc", "chain: (bids: None)", r#""chain.bids.builders": 3"#, "chain: (builders: (count: 3))"),
+        ("bsc", "chain: (relays: (share: 0.7))", r#""chain.relays": None"#, ""),
+        ("mainnet", "chain: (bids: (builders: 3))", r#""chain.bids": None"#, ""),
+        (
+            "ideal-glamsterdam",
+            "consensus: Slots(payload: Later(builders: 0, committee: 512))",
+            r#""consensus.payload.builders": 10"#,
+            "",
+        ),
+        (
+            "ideal-ethereum",
+            r#"chain: (relays: (builders: 5, builder: (up: "2 Gbit/s")))"#,
+            r#""chain.bids.builders": 3, "chain.relays": None, "chain.bids.executed": false"#,
+            "chain: (builders: (count: 3, relays: 0, share: 1, private: 0, executed: false))",
+        ),
+    ];
+    for (base, keys, changes, new) in rows {
+        let text = format!(r#"(version: 1, base: {base:?}, compare: [("arm", {{ {changes} }})], {keys})"#);
+        let arm = parse(&text, &[]).unwrap_or_else(|error| panic!("{text}: {error}")).models().remove(1);
+        let expected = model(&format!("(version: 2, base: {base:?}, {new})"));
+        assert_eq!(arm.chains[0].building, expected.chains[0].building, "{text}");
+    }
+}
+
+#[test]
+fn an_axis_with_an_old_name_keeps_the_builders_of_its_sweep_and_of_an_upgraded_scenario() {
+    let rows = [
+        ("version: 1", r#""chain.bids.builders": 5"#),
+        ("version: 2, chain: (builders: (count: 5, relays: 0, share: 1, private: 0))", r#""run.blocks": 4"#),
+    ];
+    for (keys, set) in rows {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("sweep.ron");
+        let axis = r#"(path: "chain.bids.executed", values: [true, false])"#;
+        std::fs::write(folder.path().join("base.ron"), format!(r#"({keys}, base: "ideal-ethereum")"#))
+            .expect("written");
+        std::fs::write(
+            &file,
+            format!(r#"(version: 1, scenario: "base.ron", set: {{ {set} }}, axes: [{axis}])"#),
+        )
+        .expect("written");
+        let sweep =
+            Sweep::load(&file, &SweepChanges::default()).unwrap_or_else(|error| panic!("{keys}: {error}"));
+        let bids = [0, 1].map(|point| {
+            let model = sweep.model(point, 0).expect("a model");
+            model.chains[0].bids().map(|bids| (bids.count, bids.is_executed))
+        });
+        assert_eq!(bids, [Some((5, true)), Some((5, false))], "{keys}");
     }
 }
 
@@ -127,14 +205,19 @@ fn blobs_are_pooled_as_on_mainnet() {
 
 #[test]
 fn a_rollup_without_a_base_has_mainnets_finality_and_an_older_file_says_that_it_has_not() {
-    let text = |version: u32| {
-        format!(
-            r#"(version: {version}, answer: "action_data_cost_gwei", nodes: (count: 30), run: (blocks: 3, warm_up: 1),
+    let record = |version: u32, answer: &str| {
+        run(model(&format!(
+            r#"(version: {version}, answer: {answer:?}, nodes: (count: 30), run: (blocks: 3, warm_up: 1), workload: Empty,
                 rollups: [Fleet(preset: "zk-like", demand: (rate: "10 tx/s"), batch: (max_delay: "24 s"), proof: Off)])"#
-        )
+        )))
     };
-    // Two to three epochs of 32 slots are 12.8 to 19.2 minutes.
-    assert_eq!(model(&text(2)).chains[0].epochs().map(|epochs| epochs.finality_slots()), Some(96));
-    let answer = analyse(&[run(model(&text(1)))]).answer;
+    const FINAL: &str = "rollup_final_p50_ms";
+    // The transactions are sent from 12 s to 48 s. Their blocks of the first epoch are final when the third ends, after 96 slots.
+    assert_within(metric(&record(2, FINAL), FINAL), 1_152_000.0 - 48_000.0, 1_152_000.0 - 12_000.0);
+
+    // Here they wait for a batch, and then for two slots at most.
+    let ideal = record(1, "action_data_cost_gwei");
+    assert_within(metric(&ideal, FINAL), 8_000.0, 24_000.0 + 2.0 * 12_000.0);
+    let answer = analyse(&[ideal]).answer;
     assert!(answer.finality.contains("single-slot") && answer.headline.contains("single-slot"), "{answer}");
 }

@@ -6,7 +6,7 @@ use super::rollups::{MachinesSpec, SectionResolver, machines};
 use crate::error::ScenarioError;
 use crate::library::duration;
 use crate::resolve::Context;
-use crate::warnings::{if_minor, if_written};
+use crate::warnings::{has_written, if_minor, if_written};
 use sim_model::consensus::building::BuildersPlan;
 use sim_model::execution::params::Pipeline;
 use sim_model::keys::group::GroupBuilder;
@@ -44,12 +44,17 @@ fn reason_to_yield(
         (is_inherited(context, around, "builders"), chain.consensus.slots().is_some());
     let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_))
         || chain.workload.has_users() && !is_inherited(context, around, "batches");
+    // An ideal preset has data centres propose in place of relays, so it needs its builders only for payloads.
+    let is_ideal =
+        !has_written(context, KEY) && context.in_preset::<String>("chain.proposer_hardware").is_some();
     if !chain.consensus.executes() {
         Some("`Broadcast` has no blocks")
     } else if orders_batches && (inherits || !has_clock) {
         Some("a leader orders batches itself")
     } else if inherits && !has_clock && spec.keys.relays != Some(0) {
         Some("only `Slots` inherits relays; write it for this chain")
+    } else if is_ideal && chain.consensus.clock().payload.is_none() {
+        Some("the preset's builders only supply payloads under ePBS")
     } else {
         None
     }

@@ -49,11 +49,6 @@ fn first_version<'n>(old: &OldKey<'n>) -> Option<&'n Node> {
     old.file.get("version").filter(|version| version.value == TreeValue::Number("1".to_owned()))
 }
 
-/// Whether the key is one of the file's own values, and not a change to them.
-fn is_in_file(old: &OldKey<'_>) -> bool {
-    old.scenario.find(old.path).is_some_and(|value| value.span == old.value.span)
-}
-
 /// The position in `chains` of the chain to which the key belongs.
 fn further_chain(old: &OldKey<'_>) -> Option<usize> {
     items(old.file.get("chains")).iter().position(|chain| std::ptr::eq(chain, old.scenario))

@@ -38,7 +38,19 @@ impl Rewritten {
     }
 }
 
-impl OldKey<'_> {
+impl<'a> OldKey<'a> {
+    /// Whether the key is one of the file's own values, and not a change to them.
+    pub fn is_in_file(&self) -> bool {
+        self.scenario.find(self.path).is_some_and(|value| value.span == self.value.span)
+    }
+
+    /// What the key overrides above the preset, from the bottom: the first chain, and then the further chain that it changes.
+    pub fn layers_below(&self) -> Vec<&'a Node> {
+        let (is_change, is_further) = (!self.is_in_file(), !std::ptr::eq(self.scenario, self.file));
+        let layers = [(is_change || is_further, self.file), (is_change && is_further, self.scenario)];
+        layers.into_iter().filter_map(|(is_below, layer)| is_below.then_some(layer)).collect()
+    }
+
     /// Whether its path is `pattern`, in which `*` stands for an item of a list.
     pub fn is(&self, pattern: &str) -> bool {
         matched(pattern, self.path).is_some_and(|(_, rest)| rest.is_empty())

@@ -1,7 +1,7 @@
 //! `Bft` and `Voting` were two choices, so each replaced the other. As one choice, they would inherit each other's fields.
 
 use super::super::key::{OldKey, Rewritten};
-use super::{field, first_version, further_chain, is_in_file, of_preset};
+use super::{field, first_version, further_chain, of_preset};
 use sim_model::keys::tree::{MapEntry, Node, TreeValue};
 use sim_scenario::merge;
 
@@ -46,11 +46,9 @@ pub(super) fn rewrite(old: &OldKey<'_>) -> Option<Rewritten> {
     {
         preset.name = "Bft";
     }
-    let (is_change, is_further) = (!is_in_file(old), further_chain(old).is_some());
-    let of_file = [(is_change || is_further, old.file), (is_change && is_further, old.scenario)]
-        .into_iter()
-        .filter_map(|(is_below, scenario)| Protocol::of(scenario.get("consensus").filter(|_| is_below)?));
-    let of_file: Vec<Protocol<'_>> = of_file.collect();
+    let (is_change, is_further) = (!old.is_in_file(), further_chain(old).is_some());
+    let of_file: Vec<Protocol<'_>> =
+        old.layers_below().into_iter().filter_map(|layer| Protocol::of(layer.get("consensus")?)).collect();
     let below = || preset.iter().chain(&of_file);
     // The fields that this rule adds are placed where the choice is, which a written field cannot be.
     let is_rewritten = written.fields.iter().any(|entry| entry.span == old.value.span);

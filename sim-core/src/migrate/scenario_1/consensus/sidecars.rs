@@ -4,7 +4,7 @@
 //! after all changes of the key's arm, and write that.
 
 use super::super::key::{OldKey, Rewritten};
-use super::{field, first_version, further_chain, given, is_in_file, items, of_preset};
+use super::{field, first_version, further_chain, given, items, of_preset};
 use sim_model::keys::tree::{MapEntry, Node, TreeValue};
 use sim_scenario::merge;
 
@@ -39,7 +39,7 @@ pub(super) fn rewrite(old: &OldKey<'_>) -> Option<Rewritten> {
     if chain.is_some() {
         return Some(whole);
     }
-    if is_in_file(old) {
+    if old.is_in_file() {
         if after.added().next().is_none() {
             return Some(Rewritten::default());
         }
