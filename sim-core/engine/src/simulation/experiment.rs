@@ -115,7 +115,7 @@ pub fn same_contents(a: &Model, b: &Model) -> bool {
                 && x.consensus.slot_ns() == y.consensus.slot_ns()
                 && (x.workload.users().is_none() || same_slot_times(&x.consensus, &y.consensus))
                 && (x.workload.users().is_none() || same_demand(x, y))
-&& (x.workload.users().is_none() || x.building.proposer_hardware.is_none() || has_same_classes(&a.nodes, &b.nodes))
+                && (x.workload.users().is_none() || x.building.proposer_hardware.is_none() || has_same_classes(&a.nodes, &b.nodes))
         });
     let contents = |model: &Model| {
         let changes = model.interventions.iter().filter(|i| i.change.affects_contents());
