@@ -18,7 +18,7 @@ use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
 use sim_scenario::error::{ScenarioError, Warning};
 use sim_scenario::overrides::Override;
 use sim_scenario::tree::Sources;
-use sim_scenario::{WarningKind, merge, reader};
+use sim_scenario::{WarningKind, merge, template};
 
 type Rule = fn(&OldKey<'_>) -> Option<Rewritten>;
 
@@ -68,9 +68,11 @@ pub(crate) struct StoredChanges {
 }
 
 impl StoredChanges {
-    /// For changes to the scenario with this text.
-    pub fn to(scenario: &str) -> Self {
-        Self { scenario: reader::read(scenario, 0).unwrap_or_else(|_| nothing()) }
+    /// For changes to the scenario in one of `sources`, which may have any version.
+    pub fn to(sources: &Sources, source: u16) -> Self {
+        let mut scenario = template::read_tree(sources, source).unwrap_or_else(|_| nothing());
+        economy::restore_old_keys(&mut scenario);
+        Self { scenario }
     }
 
     /// For changes that follow these, as the axes of a sweep follow its `set`.
@@ -78,6 +80,7 @@ impl StoredChanges {
         for change in changes {
             // An invalid path is reported when the change is applied.
             _ = merge::set(&mut self.scenario, &change.path, change.span, change.value.clone());
+            economy::restore_old_keys(&mut self.scenario);
         }
         self
     }
@@ -92,14 +95,28 @@ impl StoredChanges {
 
 /// Today's path of a key, which is mostly the same; `None` if the key is gone.
 pub(crate) fn path(path: &str) -> Option<String> {
-    let value = Node::new(TreeValue::Number("1".to_owned()), Span::default());
+    // No rule writes this number of its own accord.
+    let value = Node::new(TreeValue::Number("13".to_owned()), Span::default());
     let new = Migration::of(&nothing()).change(Override {
         path: path.to_owned(),
         span: value.span,
         value: value.clone(),
     });
-    let with_value = new.iter().find(|change| change.value == value);
-    with_value.or(new.first()).map(|change| change.path.clone())
+    let with_value = new.iter().find_map(|change| path_of(&value, &change.value, &change.path));
+    with_value.or_else(|| new.first().map(|change| change.path.clone()))
+}
+
+/// Where `wanted` is within the value at `path`.
+fn path_of(wanted: &Node, value: &Node, path: &str) -> Option<String> {
+    let below = |key: &str, value: &Node| path_of(wanted, value, &format!("{path}.{key}"));
+    match &value.value {
+        _ if value == wanted => Some(path.to_owned()),
+        TreeValue::Variant(_, Some(fields)) => path_of(wanted, fields, path),
+        TreeValue::List(items) => {
+            items.iter().enumerate().find_map(|(index, item)| below(&index.to_string(), item))
+        }
+        _ => value.entries().iter().find_map(|entry| below(&entry.key, &entry.value)),
+    }
 }
 
 fn nothing() -> Node {

@@ -291,9 +291,9 @@ impl Sweep {
             let list = if matches!(start, Start::Stored { .. }) { &mut stored } else { &mut typed };
             list.push(Override::argument("--set", text, &mut template.sources)?);
         }
-        let stored_changes = StoredChanges::to(&scenario_text);
+        let stored_changes = StoredChanges::to(&template.sources, template.tree.span.source);
         let (upgraded, effects) = stored_changes.upgraded(&stored, &template.sources);
-        let stored_changes = stored_changes.after(&stored);
+        let stored_changes = stored_changes.after(&stored).after(&typed);
         template.upgraded.extend(effects);
         upgraded.iter().chain(&typed).try_for_each(|change| template.change(change))?;
         let reading = SweepReader { root: &root, spec: &spec, template: &template };

@@ -1,13 +1,19 @@
 //! One type describes the scenario's economy and a fleet's own, and the two sets of keys of version 1 become it.
 
+use sim_core::sweep::{Sweep, SweepChanges};
 use sim_core::{Changes, Library, Scenario, ScenarioError};
 use sim_model::model::Model;
+use std::fs;
 use std::path::Path;
 
 const OWN: &str = r#"name: "a", count: 3, demand: (mix: { "swap": 1 })"#;
 
+fn text(version: u32, sections: &str) -> String {
+    format!(r#"(version: {version}, base: "ideal-ethereum", nodes: (count: 30), {sections})"#)
+}
+
 fn load(version: u32, sections: &str, set: &[&str]) -> Result<Scenario, ScenarioError> {
-    let text = format!(r#"(version: {version}, base: "ideal-ethereum", nodes: (count: 30), {sections})"#);
+    let text = text(version, sections);
     let changes =
         Changes { set: set.iter().map(|change| (*change).to_owned()).collect(), ..Changes::default() };
     Scenario::parse(&text, Path::new("mine.ron"), &Library::default(), &changes)
@@ -125,6 +131,58 @@ fn the_bridges_and_the_market_of_the_scenario_keep_their_values() {
     assert_eq!(parts(model(1, &old)), new("relayers: 2"));
     assert_eq!(parts(arm(&old, r#""economy.bridges.2.kind.relayers": 5"#)), new("relayers: 5"));
     assert_eq!(parts(arm(&old, r#""economy.bridges.2.kind": Intents(fee: 0)"#)), new("relayers: 2, fee: 0"));
+    assert_eq!(parts(arm(&old, r#""economy.bridges.2.kind": Intents()"#)), new("relayers: 3"));
+}
+
+#[test]
+fn a_sweep_with_old_names_keeps_the_other_values_before_and_after_its_scenario_is_upgraded() {
+    let users = |scale: &str| {
+        own(&format!(r#"travellers: [(name: "t", value: 0.01)], choice: (scale: "{scale}", share: 0.5)"#))
+    };
+    let bridge = |kind: &str| shared(&format!(r#"bridges: [(kind: {kind}, flat: "1 gwei")]"#));
+    let scales = r#"axes: [(path: "rollups.0.choice.scale", from: "5 gwei", to: "9 gwei", steps: 2)]"#;
+    let cases = [
+        (users("2 gwei"), scales.to_owned(), users("5 gwei")),
+        (
+            own(r#"travellers: [(name: "t", value: 0.01)]"#),
+            format!(r#"set: {{ "rollups.0.choice": (scale: "2 gwei", share: 0.5) }}, {scales}"#),
+            users("5 gwei"),
+        ),
+        (
+            users("2 gwei"),
+            r#"axes: [(path: "rollups.0.choice", values: [None, (scale: "5 gwei")])]"#.to_owned(),
+            own(r#"travellers: [(name: "t", value: 0.01)]"#),
+        ),
+        (
+            own("market: (arbitrageurs: 3, cost_ppb: 5)"),
+            r#"axes: [(path: "rollups.0.market.worth_eth", values: [20, 30])]"#.to_owned(),
+            own("market: (arbitrageurs: 3, worth_eth: 20)"),
+        ),
+        (
+            own(r#"costs: (waiting: "5 gwei")"#),
+            r#"axes: [(path: "rollups.0.costs", values: [(worth_eth: 20), (worth_eth: 30)])]"#.to_owned(),
+            own(r#"costs: (waiting: "5 gwei", worth_eth: 20)"#),
+        ),
+        (
+            bridge("Interop()"),
+            r#"axes: [(path: "economy.bridges.0.kind", values: [Fast(), Interop()])]"#.to_owned(),
+            bridge("Fast()"),
+        ),
+    ];
+    let folder = tempfile::tempdir().expect("a folder");
+    let (scenario_file, sweep_file) = (folder.path().join("mine.ron"), folder.path().join("sweep.ron"));
+    for (sections, keys, expected) in cases {
+        fs::write(&sweep_file, format!(r#"(version: 1, scenario: "mine.ron", {keys})"#)).expect("written");
+        let (old, expected) = (text(1, &sections), model(1, &expected));
+        let new = sim_core::upgrade::scenario(&old, &scenario_file).expect("valid").expect("old").text;
+        for scenario in [old, new] {
+            fs::write(&scenario_file, &scenario).expect("written");
+            let sweep = Sweep::load(&sweep_file, &SweepChanges::default());
+            let first = sweep.unwrap_or_else(|error| panic!("{keys}: {error}")).model(0, 0).expect("a model");
+            assert_eq!(first.rollups, expected.rollups, "{scenario} with {keys}");
+            assert_eq!(first.economy, expected.economy, "{scenario} with {keys}");
+        }
+    }
 }
 
 #[test]

@@ -29,6 +29,11 @@ pub(super) fn rewrite(old: &OldKey<'_>) -> Option<Rewritten> {
         ["economy", "bridges", item, "kind"] => {
             let path = format!("economy.bridges.{item}");
             let mut changed = old.scenario.find(&path).cloned().unwrap_or_else(|| old.node(TreeValue::Null));
+            // A choice without fields starts from its defaults.
+            if old.choice().is_some_and(|(_, fields)| fields.is_none_or(|fields| fields.entries().is_empty()))
+            {
+                merge::take(&mut changed, "kind");
+            }
             put(&mut changed, "kind", old.value.clone());
             Some(Rewritten::to(path, bridge(&changed).unwrap_or_else(|| old.value.clone())))
         }
@@ -37,7 +42,16 @@ pub(super) fn rewrite(old: &OldKey<'_>) -> Option<Rewritten> {
     }
 }
 
-/// A list with its items rewritten, if any of them is old.
+/// Gives the fleets and bridges of version 2 their former shape. A sweep keeps its old names when its scenario is upgraded, and the
+/// rules must find the values that such a name leaves unchanged.
+pub(super) fn restore_old_keys(scenario: &mut Node) {
+    let fleets = scenario.get("rollups").and_then(|fleets| each(fleets, fleet::with_old_keys));
+    fleets.into_iter().for_each(|fleets| put(scenario, "rollups", fleets));
+    let bridges = scenario.find("economy.bridges").and_then(|bridges| each(bridges, with_kind));
+    bridges.into_iter().for_each(|bridges| put(scenario, "economy.bridges", bridges));
+}
+
+/// A list with its items rewritten, if that changes any of them.
 fn each(list: &Node, rewritten: fn(&Node) -> Option<Node>) -> Option<Node> {
     let TreeValue::List(items) = &list.value else { return None };
     let new: Vec<Node> = items.iter().map(|item| rewritten(item).unwrap_or_else(|| item.clone())).collect();
@@ -69,6 +83,21 @@ fn bridge(old: &Node) -> Option<Node> {
         put(&mut all, &field.key, field.value.clone());
     }
     Some(choice(name, all))
+}
+
+/// The inverse of [`bridge`].
+fn with_kind(bridge: &Node) -> Option<Node> {
+    let (name, fields) = merge::choice(bridge, "")?;
+    let mut old = Node::new(TreeValue::Map(Vec::new()), bridge.span);
+    let mut of_kind = group(fields.unwrap_or(&old));
+    if name == "Relayed" {
+        return Some(of_kind);
+    }
+    for key in ["between", "flat", "delay"] {
+        take(&mut of_kind, key).into_iter().for_each(|value| put(&mut old, key, value));
+    }
+    put(&mut old, "kind", choice(name, of_kind));
+    Some(old)
 }
 
 fn is_set(node: &Node) -> bool {

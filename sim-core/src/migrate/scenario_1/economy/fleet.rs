@@ -39,6 +39,38 @@ pub(super) fn whole(fleet: &Node) -> Option<Node> {
     Some(Node { span: fleet.span, ..choice(name, fields) })
 }
 
+/// The inverse of [`whole`] for the keys that depend on each other, if the fleet has an `economy`.
+pub(super) fn with_old_keys(fleet: &Node) -> Option<Node> {
+    let (name, fields) = merge::choice(fleet, "")?;
+    let mut fields = fields?.clone();
+    let mut economy = take(&mut fields, "economy")?;
+    let mut add =
+        |path: &str, value: Option<Node>| value.into_iter().for_each(|value| put(&mut fields, path, value));
+    let market = take(&mut economy, "market");
+    let pays_gas = market.as_ref().is_some_and(|market| !market.get("cost_ppb").is_some_and(is_set));
+    add("market", market);
+    add(if pays_gas { "market.worth_eth" } else { "costs.worth_eth" }, take(&mut economy, "worth_eth"));
+    add("costs.waiting", economy.find("waiting.median").cloned());
+    let mut travellers = Vec::new();
+    for class in economy.get("classes").map_or(&[][..], items) {
+        let mut old = group(class);
+        let Some(policy) = take(&mut old, "policy") else { continue };
+        if merge::choice(&policy, "policy").is_some_and(|(name, _)| name == "Choice") {
+            policy.get("scale").into_iter().for_each(|scale| put(&mut old, "scale", scale.clone()));
+            add("choice", Some(old));
+            continue;
+        }
+        put(&mut old, "policy", Node::new(TreeValue::Variant("Bridge".to_owned(), None), policy.span));
+        for (field, name) in TRAVEL {
+            let value = policy.get(name).filter(|value| is_set(value));
+            value.into_iter().for_each(|value| put(&mut old, field, value.clone()));
+        }
+        travellers.push(old);
+    }
+    add("travellers", (!travellers.is_empty()).then(|| Node::new(TreeValue::List(travellers), economy.span)));
+    Some(Node { span: fleet.span, ..choice(name, fields) })
+}
+
 /// What takes the place of a change to `keys` in the fleet with this position or name.
 pub(super) fn changed(old: &OldKey<'_>, item: &str, keys: &[&str]) -> Option<Rewritten> {
     let path = |within: &str| format!("rollups.{item}.economy.{within}");
@@ -63,6 +95,10 @@ pub(super) fn changed(old: &OldKey<'_>, item: &str, keys: &[&str]) -> Option<Rew
             let field = in_policy(field).map_or_else(|| (*field).to_owned(), |name| format!("policy.{name}"));
             return moved(&[&["classes", *class, field.as_str()][..], rest].concat().join("."));
         }
+        // The path of an axis needs a key that exists, and reading refuses the value there.
+        ["costs"] if !matches!(old.value.value, TreeValue::Map(_) | TreeValue::Null) => {
+            return moved("waiting");
+        }
         _ => {}
     }
     let (before, choosers) = (economy(&fields), fields.get("travellers").map_or(0, |list| items(list).len()));
@@ -75,7 +111,9 @@ pub(super) fn changed(old: &OldKey<'_>, item: &str, keys: &[&str]) -> Option<Rew
     differences(old, &format!("rollups.{item}.economy"), Some(&before), &after, &mut rewritten.values);
     // The axis of a sweep needs its key even where it has the scenario's value.
     match keys {
-        _ if !rewritten.values.is_empty() || !is_set(old.value) => Some(rewritten),
+        _ if !rewritten.values.is_empty() => Some(rewritten),
+        ["market"] if !is_set(old.value) => moved("market"),
+        _ if !is_set(old.value) => Some(rewritten),
         ["market" | "costs", "worth_eth"] => moved("worth_eth"),
         ["costs", "waiting"] => moved("waiting.median"),
         ["choice", "scale"] => moved(&format!("classes.{choosers}.policy.scale")),
