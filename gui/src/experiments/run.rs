@@ -149,12 +149,12 @@ impl Call<'_> {
         warnings: &mut Vec<String>,
     ) -> Ended {
         let mut answer = None;
-        let mut side = |path: &Path, name: &str, first: Option<&Path>| -> Result<Side, Box<dyn Error>> {
+        let mut side = |path: &Path, name: &str, first: Option<&Side>| -> Result<Side, Box<dyn Error>> {
             // The arms are not run.
             let (mut scenario, input_files) = compare::side::load_scenario(
                 path,
                 &Changes { set: vec!["compare=[]".to_owned()], ..Changes::default() },
-                first,
+                first.map(|first| (a.as_path(), first.model())),
             )?;
             warnings.extend(
                 scenario.warnings.iter().map(|warning| format!("{}: {}", warning.path, warning.message)),
@@ -164,7 +164,8 @@ impl Call<'_> {
             estimate(side.model()).check(&side.label, available_bytes())?;
             Ok(Side { input_files, ..side })
         };
-        let sides = [&side(a, &names[0], None)?, &side(b, &names[1], Some(a.as_path()))?];
+        let first = side(a, &names[0], None)?;
+        let sides = [&first, &side(b, &names[1], Some(&first))?];
         warnings.sort();
         warnings.dedup();
         let (store, moved) = compare::page::open(out, sides)?;

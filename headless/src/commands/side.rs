@@ -7,6 +7,7 @@ use sim_core::Changes;
 use sim_core::compare::Side;
 use sim_core::compare::side::{SideError, load_scenario};
 use sim_core::reader::{read_manifest, read_table};
+use sim_model::model::Model;
 use sim_report::metrics::Metric;
 use sim_report::outcome::metric_of;
 use sim_scenario::estimate::estimate;
@@ -17,11 +18,16 @@ use std::path::Path;
 /// Reads both sides, and the metric that the first one's scenario is about.
 pub fn load([first, second]: &[SideTask; 2], out: &mut dyn Write) -> Result<([Side; 2], Metric), Failure> {
     let (a, metric) = load_one(first, None, out)?;
-    let (b, _) = load_one(second, Some(first.path.as_path()).filter(|path| !path.is_dir()), out)?;
+    let file = (!first.path.is_dir()).then(|| (first.path.as_path(), a.model()));
+    let (b, _) = load_one(second, file, out)?;
     Ok(([a, b], metric))
 }
 
-fn load_one(task: &SideTask, first: Option<&Path>, out: &mut dyn Write) -> Result<(Side, Metric), Failure> {
+fn load_one(
+    task: &SideTask,
+    first: Option<(&Path, &Model)>,
+    out: &mut dyn Write,
+) -> Result<(Side, Metric), Failure> {
     let answer;
     let mut input_files = InputFiles::default();
     let source = task.path.display().to_string();

@@ -209,7 +209,7 @@ fn without_base(metric: &Metric, arms: &[ArmRow], asked: &[&ArmRow]) -> String {
 pub fn on_appeals(are_kept: Option<bool>) -> &'static str {
     match are_kept {
         Some(true) => " The venues keep the appeals that are fitted to today.",
-        Some(false) => " The appeals are fitted again, because the assumptions about today differ.",
+        Some(false) => " The appeals are fitted again, because today is described differently.",
         None => "",
     }
 }

@@ -71,8 +71,12 @@ impl Template {
         let tree = merge::over(&defaults, &file);
         sources.preset = Some(defaults);
         let comment = reader::head_comment(text);
-        let today =
-            Arc::new(Today { tree: tree.clone(), sources: sources.clone(), library: library.clone() });
+        let today = Arc::new(Today {
+            tree: tree.clone(),
+            sources: sources.clone(),
+            library: library.clone(),
+            preset: preset.clone(),
+        });
         Ok(Self { tree, sources, compare, preset, comment, library: library.clone(), hooks, upgraded, today })
     }
 
@@ -179,29 +183,32 @@ impl Template {
     /// # Errors
     /// As [`Template::resolve`].
     pub fn model(&self, name: &str, tree: &Node) -> Result<(Model, Vec<Warning>), ScenarioError> {
-        let tree = self.with_defaults(tree.clone());
-        let (mut model, warnings) = resolve::model(name, &tree, &self.sources, &self.library, self.hooks)?;
+        let resolve = |tree: &Node| {
+            resolve::model(name, &self.with_defaults(tree.clone()), &self.sources, &self.library, self.hooks)
+        };
+        let (mut model, mut warnings) = resolve(tree)?;
+        if !model.has_appeal() {
+            return Ok((model, warnings));
+        }
+        let (sources, library, preset) = (self.sources.clone(), self.library.clone(), self.preset.clone());
+        let mut changed = Today { tree: tree.clone(), sources, library, preset };
+        let outdated = changed.outdated_preset(self.hooks);
+        if let Some(fitted) = outdated.as_ref().and_then(|_| changed.clone().fitted()) {
+            (model, warnings) = resolve(&fitted.tree)?;
+            changed = fitted;
+        }
         if model.fits_appeal() {
-            let of_file = self.today.assuming(&tree).and_then(|today| today.model(self.hooks));
+            let today = outdated.as_ref().unwrap_or(&self.today).assuming(&changed);
             // Where the changes first make the economy, they describe today.
-            let own = || {
-                Today { tree, sources: self.sources.clone(), library: self.library.clone() }.model(self.hooks)
-            };
-            of_file.or_else(own).iter().for_each(|today| model.set_origin(today));
+            let today = today.and_then(|today| today.model(self.hooks)).or_else(|| changed.model(self.hooks));
+            today.iter().for_each(|today| model.set_origin(today));
         }
         Ok((model, warnings))
     }
 
-    /// A tree with the defaults that follow the question. The base decides what that is, so that its arms have the same L1.
+    /// A tree with the defaults that follow the question, which is the base's in every arm.
     fn with_defaults(&self, mut tree: Node) -> Node {
-        let asks_about_rollups = || {
-            answer::of(&self.tree, &self.sources, self.hooks)
-                .is_ok_and(|answer| answer.is_none_or(|answer| answer.is_of_rollups))
-        };
-        if self.preset.starts_with(presets::DEFAULT)
-            && self.tree.find("rollups.0").is_some()
-            && asks_about_rollups()
-        {
+        if small_l1::applies(&self.tree, &self.preset, &self.sources, self.hooks) {
             small_l1::apply(&mut tree, &self.sources);
         }
         tree

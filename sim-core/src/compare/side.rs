@@ -61,27 +61,25 @@ pub enum SideError {
     },
 }
 
-/// As [`Scenario::load_with`], with the files for [`Side::input_files`]. A scenario that is compared with the file `first` is a
-/// change of it, as an arm would be.
+/// As [`Scenario::load_with`], with the files for [`Side::input_files`]. A scenario that is compared with `first`, a file and
+/// its model, is a change of that file, as an arm would be.
 ///
 /// # Errors
 /// As [`Scenario::load`].
 pub fn load_scenario(
     path: &Path,
     changes: &Changes,
-    first: Option<&Path>,
+    first: Option<(&Path, &Model)>,
 ) -> Result<(Scenario, InputFiles), ScenarioError> {
     let file = shipped::find(FileKind::Scenario, path)?;
     let library = Library::remembering(&file.path, &file.text);
     let mut template = parse_template(&file.text, &file.path, &library, Sources::default())?;
-    let today =
-        first.map(|first| load_template(first, Sources::default())).transpose()?.map(|first| first.today);
-    if let Some(today) = today.filter(|today| today.fits_appeal()) {
-        template.today = today;
+    if let Some((path, _)) = first.filter(|(_, model)| model.fits_appeal()) {
+        template.today = load_template(path, Sources::default())?.today;
     }
     let mut scenario = Scenario::of_template(template, &file.path, changes)?;
-    if let Some(first) = first.filter(|_| scenario.base.has_appeal() && !scenario.base.fits_appeal()) {
-        scenario.base.continue_from(&Scenario::load_with(first, changes)?.base);
+    if let Some((_, model)) = first.filter(|_| !scenario.base.fits_appeal()) {
+        scenario.base.continue_from(model);
     }
     Ok((scenario, library.input_files()))
 }

@@ -62,7 +62,7 @@ pub fn sentence(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
 /// Whether the first and the last point, which differ on every axis, have the same fitted appeals.
 fn keeps_appeals(sweep: &Sweep) -> Option<bool> {
     let last = sweep.points.len().checked_sub(1)?;
-    let first = sweep.model(0, 0).ok().filter(|model| model.fits_appeal())?;
+    let first = sweep.model(0, 0).ok().filter(|model| model.has_appeal())?;
     sweep.model(last, 0).ok()?.has_appeals_of(&first)
 }
 

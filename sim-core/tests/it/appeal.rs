@@ -2,9 +2,11 @@
 
 use crate::common::uniform::{number, parse, run_text};
 use sim_core::compare::side::load_scenario;
+use sim_core::sweep::find::{Asked, CellAnswer, Open, Question, Tried, sentence};
 use sim_core::{Changes, Model, RunRecord, Scenario, Simulation, summarise};
 use sim_report::bottleneck::first_probes;
 use sim_report::economy::VenueView;
+use sim_report::sentence::on_appeals;
 use sim_scenario::overrides::Override;
 
 /// Transfers that cost only their gas, which costs twice as much on `a`.
@@ -168,7 +170,7 @@ fn the_key_alone_decides_whether_appeals_are_fitted_again() {
         let by_sweep = template.resolve("base", &changes).unwrap().0;
         let edited = edits.iter().fold(BASE.to_owned(), |text, (_, old, new)| text.replace(old, new));
         std::fs::write(&second, edited).unwrap();
-        let by_compare = load_scenario(&second, &Changes::default(), Some(&first)).unwrap().0.base;
+        let by_compare = load_scenario(&second, &Changes::default(), Some((&first, &base))).unwrap().0.base;
         for model in [&by_vs.arms[0], &by_sweep, &by_compare] {
             assert_eq!(model.essentials(), by_set.essentials(), "{set:?}");
         }
@@ -194,6 +196,56 @@ fn new_shares_are_fitted_again_unless_a_venue_enters() {
     let users = "rollups.0.venue.users=0.6";
     for (set, are_kept) in [(&[users][..], false), (&[users, r#"rollups.2=Fleet(name: "c")"#], true)] {
         assert_eq!(parse(BASE, set).unwrap().base.has_appeals_of(&base), Some(are_kept));
+    }
+}
+
+#[test]
+fn a_venue_that_enters_or_leaves_changes_nothing_about_today() {
+    // On mainnet, further sequencers bring further nodes.
+    let text = r#"(version: 2, economy: (fit_appeal: true, l1: (users: 0.1)), rollups: [Fleet(count: 8)])"#;
+    let base = parse(text, &[]).unwrap().base;
+    for set in ["rollups.0.count=9", "economy.l1=None"] {
+        assert_eq!(parse(text, &[set]).unwrap().base.has_appeals_of(&base), Some(true), "{set}");
+    }
+}
+
+#[test]
+fn the_stored_appeals_of_a_preset_are_fitted_again_under_other_assumptions() {
+    let model = |keys: &str, set: &[&str]| {
+        parse(&format!(r#"(version: 2, base: "rollups-2026", {keys})"#), set).unwrap().base
+    };
+    let (preset, loyal) = (model("", &[]), model("", &["economy.substitution=0.5"]));
+    assert_eq!(model("", &["economy.substitution=1"]), preset);
+    assert!(!model("", &["rollups.0.base_fee=0.05 gwei"]).fits_appeal());
+    assert!(loyal.has_appeals_of(&preset) == Some(false) && !loyal.inherits_appeal());
+    let busy = model(r#"economy: (substitution: 0.5, demand: (rate: "900 tx/s"))"#, &[]);
+    assert_eq!(busy, model("", &["economy.substitution=0.5", "economy.demand.rate=900 tx/s"]));
+    assert_eq!(busy.has_appeals_of(&loyal), Some(true));
+}
+
+#[test]
+fn a_search_says_whether_it_kept_the_appeals() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("a.ron");
+    std::fs::write(&path, BASE).unwrap();
+    for (field, are_kept) in [("economy.demand_scale", true), ("economy.substitution", false)] {
+        let asked = Asked {
+            field: field.to_owned(),
+            until: vec!["effective_venues >= 1.2".to_owned()],
+            along: Vec::new(),
+            changes: Changes::default(),
+            replications: 2,
+            precision_ppm: 50_000,
+        };
+        let question = Question::read(&path, &asked).unwrap();
+        let [least, greatest] = [1_000_000, 3_000_000];
+        let answer = CellAnswer {
+            cell: question.cells().remove(0),
+            limit: Err(Open::Everywhere(Tried { least, greatest, count: 2, beyond: Vec::new() })),
+            notes: Vec::new(),
+            tried: vec![(least, Vec::new()), (greatest, Vec::new())],
+        };
+        assert!(sentence::of_limits(&question, &[answer]).ends_with(on_appeals(Some(are_kept))), "{field}");
     }
 }
 

@@ -61,11 +61,12 @@ impl Model {
         self.fits_appeal() && self.origin.as_ref().is_some_and(|base| base.fits_appeal())
     }
 
-    /// Whether its fitted appeals are those of `other`; `None` unless both have fitted ones.
+    /// Whether its fitted appeals are those of `other`; `None` unless it has fitted ones, and `other` has any.
     pub fn has_appeals_of(&self, other: &Self) -> Option<bool> {
         let fitted =
             |model: &Self| model.fits_appeal().then(|| Self { seed: 0, ..model.today().essentials() });
-        Some(fitted(self)? == fitted(other)?)
+        let today = fitted(self)?;
+        other.has_appeal().then(|| Some(today) == fitted(other))
     }
 
     /// The model to which its appeals are fitted, or else itself.

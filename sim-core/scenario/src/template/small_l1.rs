@@ -1,7 +1,8 @@
 //! The defaults of mainnet where the question is about its rollups, for which it only carries batches.
 
-use crate::merge;
+use crate::hooks::Hooks;
 use crate::tree::Sources;
+use crate::{answer, merge, presets};
 use sim_model::keys::tree::{Node, TreeValue};
 
 const NODES_MIN: u64 = 30;
@@ -9,6 +10,14 @@ const NODES_MIN: u64 = 30;
 const NODES_PER_SEQUENCER: u64 = 5;
 /// A minute has dozens of blocks of any rollup, and batchers and equilibria start in their steady state.
 const BLOCKS: u64 = 5;
+
+/// Whether a scenario starts from mainnet and asks about its rollups.
+pub(super) fn applies(tree: &Node, preset: &str, sources: &Sources, hooks: Hooks) -> bool {
+    preset.starts_with(presets::DEFAULT)
+        && tree.find("rollups.0").is_some()
+        && answer::of(tree, sources, hooks)
+            .is_ok_and(|answer| answer.is_none_or(|answer| answer.is_of_rollups))
+}
 
 /// Lowers the preset's number of nodes and of slots. Written values stay.
 pub(super) fn apply(tree: &mut Node, sources: &Sources) {

@@ -8,6 +8,7 @@ use super::{CellAnswer, Limit, Note, Open};
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::answer::facts::{capital, list};
 use sim_report::bottleneck::NONE;
+use sim_report::sentence::on_appeals;
 
 /// The conditions of a question in words.
 fn conditions(question: &Question) -> String {
@@ -22,6 +23,22 @@ fn conditions(question: &Question) -> String {
 
 /// The limit with its interval and its bottleneck, or the lowest and the highest of several limits.
 pub fn of_limits(question: &Question, answers: &[CellAnswer]) -> String {
+    let tried =
+        answers.iter().flat_map(|answer| answer.tried.iter().map(|(value, _)| (&answer.cell, *value)));
+    limits_in_words(question, answers) + on_appeals(keeps_appeals(question, tried))
+}
+
+/// Whether the first and the last value that were tried, each in its cell, have the same fitted appeals.
+fn keeps_appeals<'a>(
+    question: &Question,
+    mut tried: impl Iterator<Item = (&'a SearchCell, u64)>,
+) -> Option<bool> {
+    let model = |(cell, value)| question.model(cell, value, None, 0).ok();
+    let first = model(tried.next()?).filter(|first| first.has_appeal())?;
+    model(tried.last()?)?.has_appeals_of(&first)
+}
+
+fn limits_in_words(question: &Question, answers: &[CellAnswer]) -> String {
     let subject = format!("{} with which {}", question.path, conditions(question));
     let limits: Vec<(&CellAnswer, &Limit)> =
         answers.iter().filter_map(|answer| Some((answer, answer.limit.as_ref().ok()?))).collect();
@@ -84,6 +101,12 @@ fn with_caveats<'a>(clause: &str, notes: impl Iterator<Item = &'a Note>) -> Stri
 
 /// The best value, or the lowest and the highest of several.
 pub fn of_optima(question: &Question, optima: &[Optimum]) -> String {
+    let tried =
+        optima.iter().flat_map(|optimum| optimum.candidates.iter().map(|tried| (&optimum.cell, tried.value)));
+    optima_in_words(question, optima) + on_appeals(keeps_appeals(question, tried))
+}
+
+fn optima_in_words(question: &Question, optima: &[Optimum]) -> String {
     let best = |optimum: &Optimum| optimum.winner().map(|best| best.value as f64);
     let values: Vec<_> = optima
         .iter()
