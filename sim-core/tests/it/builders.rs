@@ -190,9 +190,12 @@ fn verified_ms(text: &str, seeds: u64) -> (Vec<RunRecord>, f64) {
 
 #[test]
 fn latency_limits_full_blocks_from_data_centres() {
-    let (records, mean_ms) = verified_ms("(version: 1, nodes: (count: 100), workload: Fill(Mainnet))", 2);
+    let text = |more: &str| format!("(version: 1, nodes: (count: 100), workload: Fill(Mainnet), {more})");
+    let (records, mean_ms) = verified_ms(&text(""), 2);
     // It is 693 ms if only data centres have stake, and 915 ms if home stakers publish their own blocks.
-    assert_within(mean_ms, 0.8 * 693.0, 1.2 * 693.0);
+    assert_within(mean_ms, 0.9 * 693.0, 1.1 * 693.0);
+    let from_all_ms = verified_ms(&text("chain: (proposer_hardware: None)"), 2).1;
+    assert!(from_all_ms > 1.1 * 693.0, "{from_all_ms} ms");
     assert_eq!(analyse(&records[..1]).bottleneck.resource, "latency");
 }
 
@@ -205,19 +208,19 @@ fn blobs_are_pooled_as_on_mainnet() {
 
 #[test]
 fn a_rollup_without_a_base_has_mainnets_finality_and_an_older_file_says_that_it_has_not() {
-    let record = |version: u32, answer: &str| {
+    let record = |version: u32, answer: &str, blocks: u32| {
         run(model(&format!(
-            r#"(version: {version}, answer: {answer:?}, nodes: (count: 30), run: (blocks: 3, warm_up: 1), workload: Empty,
+            r#"(version: {version}, answer: {answer:?}, nodes: (count: 30), run: (blocks: {blocks}, warm_up: 1), workload: Empty,
                 rollups: [Fleet(preset: "zk-like", demand: (rate: "10 tx/s"), batch: (max_delay: "24 s"), proof: Off)])"#
         )))
     };
     const FINAL: &str = "rollup_final_p50_ms";
     // The transactions are sent from 12 s to 48 s. Their blocks of the first epoch are final when the third ends, after 96 slots.
-    assert_within(metric(&record(2, FINAL), FINAL), 1_152_000.0 - 48_000.0, 1_152_000.0 - 12_000.0);
+    assert_within(metric(&record(2, FINAL, 3), FINAL), 1_152_000.0 - 48_000.0, 1_152_000.0 - 12_000.0);
 
-    // Here they wait for a batch, and then for two slots at most.
-    let ideal = record(1, "action_data_cost_gwei");
-    assert_within(metric(&ideal, FINAL), 8_000.0, 24_000.0 + 2.0 * 12_000.0);
+    // Here the median one waits for half of a batch's delay, and then for at most a slot and its votes.
+    let ideal = record(1, "action_data_cost_gwei", 12);
+    assert_within(metric(&ideal, FINAL), 12_000.0, 12_000.0 + 12_000.0 + 4_000.0);
     let answer = analyse(&[ideal]).answer;
     assert!(answer.finality.contains("single-slot") && answer.headline.contains("single-slot"), "{answer}");
 }
