@@ -50,7 +50,13 @@ fn only_the_last_slice_is_left_to_replay_when_a_block_is_complete() {
 fn a_leader_of_half_the_speed_builds_half_as_much() {
     let hardware = r#"nodes.hardware={ "fast": (up: "10 Gbit/s", down: "10 Gbit/s", cores: 8),
         "slow": (up: "10 Gbit/s", down: "10 Gbit/s", cores: 8, speed: 0.5) }"#;
-    let record = full(&[hardware, r#"chain.gas_limit="100 Mgas""#, r#"chain.build_time="100 ms""#]);
+    // This profile has no fixed cost per block.
+    let record = full(&[
+        "execution.profile=trie-2026",
+        hardware,
+        r#"chain.gas_limit="100 Mgas""#,
+        r#"chain.build_time="100 ms""#,
+    ]);
     let (least, most) = (
         measured(&record).map(|block| block.gas_used).min(),
         measured(&record).map(|block| block.gas_used).max(),

@@ -22,10 +22,13 @@ fn imports_ms(record: &RunRecord) -> Vec<(u32, f64)> {
 
 #[test]
 fn a_client_scales_the_import_and_the_work_on_the_first_block_of_an_epoch() {
-    // With these medians, each client takes its measured times.
+    // With these medians, each client takes its measured times. Executing an empty block takes none under this profile.
     for (client, import_ms, first_block_ms) in [("grandine", 170.0, 320.0), ("lighthouse", 430.0, 1_720.0)] {
         let keys = format!(r#"import: "345 ms", import_p90: 1, clients: {{ "{client}": 1 }}"#);
-        for (slot, ms) in imports_ms(&with_clients(&keys, &["chain.epochs.first_block=1200 ms"])) {
+        for (slot, ms) in imports_ms(&with_clients(
+            &keys,
+            &["chain.epochs.first_block=1200 ms", "execution.profile=trie-2026"],
+        )) {
             let expected = import_ms + if slot % 4 == 0 { first_block_ms } else { 0.0 };
             assert_within(ms, expected - 1.0, expected + 5.0);
         }

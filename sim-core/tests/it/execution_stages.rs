@@ -424,6 +424,7 @@ fn of_calls(code: &str, word: impl Fn(u64) -> u64, set: &[&str]) -> ExecutionRec
         "transactions": (0..200).map(call).collect::<Vec<_>>(), "pre_state": state, "codes": {}, "expected": {} });
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("block.json"), block.to_string()).unwrap();
+    crate::common::copy_profile("memory.ron", folder.path());
     let set = [set, &["run.blocks=1", "run.warm_up=0"]].concat();
     finished(parse_in(folder.path(), r#"workload: Blocks("block.json")"#, &set).unwrap())
         .blocks
@@ -448,7 +449,7 @@ fn payments_to_one_account_commute_unless_the_rule_is_pevms() {
 #[test]
 fn a_key_misses_at_most_once_in_a_block() {
     let reads = format!("0x5f35{}00", "805450600101".repeat(50));
-    let set = ["execution.cores=1", r#"execution.state.cache="0 B""#];
+    let set = ["execution.profile=trie-2026", "execution.cores=1", r#"execution.state.cache="0 B""#];
     let [same, other] = [0, 50].map(|step| of_calls(&reads, |tx| step * tx, &set).stages.unwrap());
     let missed = |stages: Stages| stages.state.unwrap().missed_keys;
     // 200 senders, the contract, and 50 or 10,000 slots.
@@ -571,7 +572,7 @@ fn the_clients_take_for_a_payment_what_was_measured_and_in_that_order() {
 fn a_block_of_token_transfers_has_the_published_roots() {
     let sections = r#"chain: (slot: "4 s", attest_by: "3.5 s", gas_limit: "600 Mgas", base_fee: "1 wei"),
         workload: Users(rate: "1550 tx/s", accounts: 100000, mix: { "erc20": 1 }, instances: 1, hot_spot: Uniform),
-        execution: (algorithm: BlockStm, cores: 16, state: (keys: 200000, accounts: 0.5, contracts: 1))"#;
+        execution: (profile: "trie-2026", algorithm: BlockStm, cores: 16, state: (keys: 200000, accounts: 0.5, contracts: 1))"#;
     for (root, published_ms) in [("execution.root=Serial", 380.0), ("execution.root=Parallel", 62.0)] {
         let root_ms = metric(&run(sections, &["run.blocks=1", root]), "stage_root_ms");
         assert!((root_ms / published_ms - 1.0).abs() < 0.25, "{root}: {root_ms}");

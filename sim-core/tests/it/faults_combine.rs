@@ -130,7 +130,8 @@ fn free_riders_send_nothing_under_any_protocol() {
 
 #[test]
 fn fetching_a_parent_is_not_execution() {
-    let record = run_text(SLOTS, &[&from_the_start([HEAVY_CHURN])]);
+    // Empty blocks take no time under this profile, so none can wait for the CPU.
+    let record = run_text(SLOTS, &["execution.profile=trie-2026", &from_the_start([HEAVY_CHURN])]);
     let total_ns = |part: Part| record.node_blocks.iter().map(|row| row.to_verified.get(part)).sum::<u64>();
     assert!(total_ns(Part::MissingParent) > 1_000_000_000 && total_ns(Part::CpuWait) == 0);
     let named = |name: &str| {

@@ -198,7 +198,11 @@ fn assert_doubles(values: &[f64], what: &str) {
 fn where_nothing_else_binds_the_limit_is_work_over_speed_and_bytes_over_bandwidth() {
     let folder = tempfile::tempdir().expect("a folder");
     let slow = FULL.replace("SPEED", "0.01x");
-    let question = asked("chain.gas_limit", "verified_p95 <= 500 ms", &["execution.speed=0.01x,0.02x,0.04x"]);
+    // This profile has no fixed cost per block.
+    let question = Asked {
+        changes: Changes { set: vec!["execution.profile=trie-2026".to_owned()], ..Changes::default() },
+        ..asked("chain.gas_limit", "verified_p95 <= 500 ms", &["execution.speed=0.01x,0.02x,0.04x"])
+    };
     let (of_speed, _) = answers(folder.path(), &slow, &question, 2).expect("limits");
     assert_doubles(&values(&of_speed), "execution");
     let binds = |answers: &[CellAnswer]| {

@@ -28,6 +28,9 @@ const EXECUTING: [&str; 5] = [
     "chain.gas_limit=1 Mgas",
 ];
 
+/// A profile without a fixed cost per block, which would dominate such small blocks.
+const NO_FIXED_COST: &str = "execution.profile=trie-2026";
+
 fn run(set: &[&str]) -> RunRecord {
     run_text(MESH, set)
 }
@@ -116,7 +119,9 @@ fn long_pauses_are_the_estimated_bottleneck_of_a_tail() {
 #[test]
 fn a_leader_fills_its_build_time_with_what_its_host_executes_on_average() {
     let gas = |host: &str| {
-        let set = [&EXECUTING[..], &["chain.gas_limit=20 Mgas", "chain.build_time=10 ms", host]].concat();
+        let set =
+            [&EXECUTING[..], &["chain.gas_limit=20 Mgas", "chain.build_time=10 ms", NO_FIXED_COST, host]]
+                .concat();
         run(&set).blocks.last().unwrap().gas_used as f64
     };
     // A p90 of 3 raises the mean by 44 %.
@@ -345,7 +350,7 @@ fn work_of_a_few_microseconds_delays_nothing_until_it_queues() {
 
 #[test]
 fn the_lower_bound_holds_where_execution_varies() {
-    let slow = [&EXECUTING[..], &["execution.speed=0.05", "host.execution_p90=5"]].concat();
+    let slow = [&EXECUTING[..], &[NO_FIXED_COST, "execution.speed=0.05", "host.execution_p90=5"]].concat();
     assert_within(metric(&run(&slow), "times_physics"), 1.0, 3.0);
 }
 

@@ -27,7 +27,8 @@ const FULL_BLOCKS: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 
 
 /// Each block takes 6 s of a slot of 12 s.
 const BUSY_CORES: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 5, warm_up: 1), host: None,
-    nodes: (count: 24, hardware: "datacenter", stake: Equal), chain: (attest_by: "10 s"), execution: (speed: 0.0582), workload: Fill(Hashes))"#;
+    nodes: (count: 24, hardware: "datacenter", stake: Equal), chain: (attest_by: "10 s"), execution: (profile: "trie-2026", speed: 0.0582),
+    workload: Fill(Hashes))"#;
 
 /// Equal blocks on ten nodes, whose views take longer than the planned 50 ms.
 const VIEWS: &str = r#"(version: 1, host: None, seed: 2, run: (blocks: 8, warm_up: 4),

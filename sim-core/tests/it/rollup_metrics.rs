@@ -76,6 +76,7 @@ fn ask(
     let dir = tempfile::tempdir().expect("a folder");
     let file = dir.path().join("scenario.ron");
     std::fs::write(&file, scenario(fleet)).expect("written");
+    crate::common::copy_profile("disk.ron", dir.path());
     let until = until.iter().map(ToString::to_string).collect();
     let asked = Asked {
         field: field.to_owned(),

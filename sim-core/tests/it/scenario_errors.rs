@@ -269,7 +269,7 @@ fn parameters_without_effect_are_warned_about() {
             "no users",
         ),
         (
-            "workload: Empty, interventions: [(at: \"1 s\", change: ExecutionSpeed(2))],",
+            "workload: Empty, execution: (profile: \"trie-2026\"), interventions: [(at: \"1 s\", change: ExecutionSpeed(2))],",
             "interventions.0.change",
             "nothing is executed",
         ),

@@ -144,11 +144,14 @@ fn flashblocks_share_the_limit_of_a_throttled_block() {
 /// A client's fixed cost per block enters the lower bound, divided by the cores.
 #[test]
 fn cores_of_an_empty_chain_are_said_to_have_no_effect_only_without_a_client() {
-    let warnings = |preset: &str| {
-        warnings_of(&format!(r#"(version: 2, base: "{preset}")"#), &["workload=Empty", "execution.cores=4"])
+    let warnings = |profile: &str| {
+        let text = format!(r#"(version: 2, base: "hotstuff", execution: (profile: "{profile}"))"#);
+        warnings_of(&text, &["workload=Empty", "execution.cores=4"])
     };
-    assert!(warnings("hotstuff").contains("execution.cores: has no effect"));
-    assert!(warnings("bsc").contains("execution.cores: blocks are empty, so only the lower bound"));
+    assert!(warnings("trie-2026").contains("execution.cores: has no effect"));
+    assert!(
+        warnings("geth-trie-2026").contains("execution.cores: blocks are empty, so only the lower bound")
+    );
 }
 
 #[test]

@@ -68,7 +68,7 @@ fn the_search_picks_size_on_slow_links_and_execution_on_slow_machines() {
     let on_slow_links = chosen(r#"network: (bandwidth: 0.01), execution: (speed: 100)"#);
     assert!(on_slow_links.message.contains("chose `Fill(CalldataWith(Storage))`"), "{on_slow_links}");
     // A pairing takes 16.2 ns per gas, a recovery 13.3 ns and a hash 5.6 ns.
-    let on_slow_machines = chosen(r#"execution: (speed: 0.01)"#);
+    let on_slow_machines = chosen(r#"execution: (profile: "trie-2026", speed: 0.01)"#);
     assert!(on_slow_machines.message.contains("chose `Fill(Precompile("), "{on_slow_machines}");
 }
 

@@ -23,6 +23,13 @@ pub fn sample<T>(small: T, large: T) -> T {
     if std::env::var_os("LIGHTCONE_SAMPLES").is_some_and(|size| size == "large") { large } else { small }
 }
 
+/// Lets a scenario in `folder` name a profile of `tests/profiles` as those in the crate's folder do.
+pub fn copy_profile(file: &str, folder: &std::path::Path) {
+    let profiles = "tests/profiles";
+    std::fs::create_dir_all(folder.join(profiles)).unwrap();
+    std::fs::copy(format!("{profiles}/{file}"), folder.join(profiles).join(file)).unwrap();
+}
+
 /// A folder of the test data; `None`, with a note, if it is not there.
 pub fn test_data(name: &str) -> Option<PathBuf> {
     let folder = std::env::var_os("LIGHTCONE_DATA").map(|data| PathBuf::from(data).join(name));
