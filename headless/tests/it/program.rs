@@ -510,11 +510,10 @@ fn check_lists_the_keys_of_a_preset_that_have_lost_their_effect() {
     let text = |set: &str| fine(&["check", "ideal-ethereum", "--set", "nodes.count=30", "--set", set]);
     assert!(text("consensus=Voting()").contains("the preset's `chain.build_ahead` has no effect: "));
     assert!(!text("seed=2").contains("unused"));
-    // On `mainnet`, the clients have profiles of their own, but this key still selects their kind.
     let text = |set: &str| fine(&["check", "mainnet", "--set", "nodes.count=30", "--set", set]);
     let broadcast = text(r#"consensus=Broadcast(interval: "12 s", payload: "20 kB")"#);
     assert!(
-        broadcast.contains("the preset's `execution.profile` has no effect: with Broadcast"),
+        broadcast.contains("the preset's `execution.algorithm` has no effect: with Broadcast"),
         "{broadcast}"
     );
     assert!(!text("seed=2").contains("unused"));

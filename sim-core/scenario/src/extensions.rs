@@ -6,12 +6,13 @@ use super::de::from_node;
 use super::error::ScenarioError;
 use super::registry::{self, ExtensionKind, RegisteredExtension};
 use super::resolve::Context;
-use super::spec::Spec;
+use super::spec::{ProtocolsSpec, Spec};
 use super::tree::Sources;
 use schemars::SchemaGenerator;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use sim_model::kernel::ExtensionPlan;
+use sim_model::keys::Declared;
 use sim_model::keys::group::with;
 use sim_model::keys::tree::{Node, Span, TreeValue};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -22,7 +23,10 @@ impl ExtensionKind {
         match path.split('.').collect::<Vec<_>>()[..] {
             ["consensus"] | ["chains", _, "consensus"] => Some(Self::Consensus),
             ["workload"] | ["chains", _, "workload"] => Some(Self::Workload),
-            ["network", "gossip"] | ["network", "protocols", _] => Some(Self::Dissemination),
+            ["network", "gossip"] => Some(Self::Dissemination),
+            ["network", "protocols", topic] if ProtocolsSpec::table().names.contains(&topic) => {
+                Some(Self::Dissemination)
+            }
             _ => None,
         }
     }

@@ -70,7 +70,7 @@ fn warnings_have_kinds() {
         kinds(&["workload=Fill(Calldata)", r#"chain.gas_limit="9 Ggas""#]),
         [WarningKind::Unreachable]
     );
-    assert_eq!(kinds(&["run.warm_up=9"]), [WarningKind::Other]);
+    assert_eq!(kinds(&[r#"compare=[("same", {})]"#]), [WarningKind::Other]);
     let scaled = ["network.bandwidth=2", r#"compare=[("more", { "network.bandwidth": 3 })]"#];
     assert_eq!(kinds(&scaled), [WarningKind::Note]);
     assert!(is_note(&parse(SMALL, &scaled).warnings[0]));

@@ -66,10 +66,8 @@ pub struct SetupSpec {
     pub to: String,
     /// The function: "transfer(address,uint256)", "transfer" if the ABI has one of that name, or "receive" for a payment without calldata.
     pub call: String,
-    /// Its arguments.
-    pub args: Vec<ArgumentSpec>,
-    /// Ether sent with it. Default: 0.
-    pub value: Option<ArgumentSpec>,
+    #[key(flatten)]
+    input: InputSpec,
     /// The sender: "deployer", "user", "user(number)", a contract or an address. Default: "deployer".
     pub from: Option<String>,
     /// A name for the address that it returns, such as that of a pool from a factory. After a call for every user, the name means the user's own.
@@ -91,15 +89,22 @@ pub struct CallSpec {
     /// The function: "transfer(address,uint256)", "transfer" if the ABI has one of that name, or "receive" for a payment without calldata.
     #[key(required)]
     pub call: String,
-    /// Its arguments: literals, contract names, "sender", "user", "user(number)", "new", "deployer", "index", "random", "random(length)",
-    /// "uniform(low, high)", "zipf(count, exponent)", "log_normal(median, p90)", "one_of(a, b)", and lists of these.
-    pub args: Vec<ArgumentSpec>,
-    /// Ether sent with it, written like an argument. Default: 0.
-    pub value: Option<ArgumentSpec>,
+    #[key(flatten)]
+    input: InputSpec,
     #[key(flatten)]
     sending: SpecOf<CallPlan>,
     /// The only user who sends it, such as "user(0)" for a keeper or an oracle. Default: any user.
     pub from: Option<String>,
+}
+
+/// What a call is made with, in the set-up and in the run.
+#[derive(Clone, Debug, PartialEq, Keys)]
+struct InputSpec {
+    /// Its arguments: literals, contract names, "sender", "user", "user(number)", "new", "deployer", "index", "random", "random(length)",
+    /// "uniform(low, high)", "zipf(count, exponent)", "log_normal(median, p90)", "one_of(a, b)", and lists of these.
+    args: Vec<ArgumentSpec>,
+    /// Ether sent with it, written like an argument. Default: 0.
+    value: Option<ArgumentSpec>,
 }
 
 /// An argument: a text, a whole number, true or false, or a list of these.
@@ -185,9 +190,9 @@ pub(super) fn resolve(
         if let Some(gas) = sending.gas_limit {
             context.between(&path("gas"), gas, (21_000, site.gas_max()), GasAmount)?;
         }
-        let CallSpec { to, call, args, value, from, .. } = call_spec;
+        let CallSpec { to, call, input, from, .. } = call_spec;
         let rest = CallPlan { from: from.clone(), ..sending };
-        application.calls.push(resolver.call(&key, to, call, args, value.as_ref(), rest)?);
+        application.calls.push(resolver.call(&key, to, call, input, rest)?);
     }
     if users.mix.len() == 1 && application.calls.iter().all(|call| call.arguments.is_empty()) {
         if_minor(
@@ -261,11 +266,12 @@ impl Resolver<'_> {
         spec: &ApplicationSpec,
         application: &mut ApplicationPlan,
     ) -> Result<CallPlan, ScenarioError> {
-        let has_call = !(step_spec.to.is_empty() && step_spec.call.is_empty() && step_spec.args.is_empty())
-            || step_spec.value.is_some()
-            || step_spec.from.is_some()
-            || step_spec.returns.is_some()
-            || step_spec.generator.is_some();
+        let has_call =
+            !(step_spec.to.is_empty() && step_spec.call.is_empty() && step_spec.input.args.is_empty())
+                || step_spec.input.value.is_some()
+                || step_spec.from.is_some()
+                || step_spec.returns.is_some()
+                || step_spec.generator.is_some();
         match (&step_spec.deploy, &step_spec.broadcast) {
             (Some(name), None) if !has_call => {
                 let (key, names) =
@@ -297,14 +303,7 @@ impl Resolver<'_> {
                     is_generator: step_spec.generator.unwrap_or(false),
                     ..CallPlan::default()
                 };
-                let call = self.call(
-                    key,
-                    &step_spec.to,
-                    &step_spec.call,
-                    &step_spec.args,
-                    step_spec.value.as_ref(),
-                    rest,
-                )?;
+                let call = self.call(key, &step_spec.to, &step_spec.call, &step_spec.input, rest)?;
                 if let Some(name) = &step_spec.returns {
                     self.declare(&format!("{key}.returns"), name, None)?;
                 }
@@ -319,7 +318,7 @@ impl Resolver<'_> {
 
     /// A step that calls a cheatcode.
     fn cheat(&self, key: &str, step_spec: &SetupSpec) -> Result<CallPlan, ScenarioError> {
-        if step_spec.value.is_some()
+        if step_spec.input.value.is_some()
             || step_spec.from.is_some()
             || step_spec.returns.is_some()
             || step_spec.generator.is_some()
@@ -329,15 +328,15 @@ impl Resolver<'_> {
         let is_meant = |signature: &&str| {
             let has_name = signature.split('(').next() == Some(step_spec.call.trim());
             *signature == step_spec.call.trim()
-                || has_name && signature.split(',').count() == step_spec.args.len()
+                || has_name && signature.split(',').count() == step_spec.input.args.len()
         };
         let signature = CHEATS.into_iter().find(is_meant).ok_or_else(|| {
             let problem =
-                format!("`{VM}` has no `{}` with {} arguments", step_spec.call, step_spec.args.len());
+                format!("`{VM}` has no `{}` with {} arguments", step_spec.call, step_spec.input.args.len());
             self.error(&format!("{key}.call"), problem).help(format!("it has {}", CHEATS.join(", ")))
         })?;
         let (to, signature) = (VM_ADDRESS.to_string(), signature.to_owned());
-        Ok(CallPlan { to, signature, arguments: texts(&step_spec.args), ..CallPlan::default() })
+        Ok(CallPlan { to, signature, arguments: texts(&step_spec.input.args), ..CallPlan::default() })
     }
 
     /// Reads a broadcast, and takes its chain id, its time and its block number where the scenario has none.
@@ -491,11 +490,10 @@ impl Resolver<'_> {
         key: &str,
         to: &str,
         function: &str,
-        arguments: &[ArgumentSpec],
-        value: Option<&ArgumentSpec>,
+        input: &InputSpec,
         rest: CallPlan,
     ) -> Result<CallPlan, ScenarioError> {
-        if rest.is_generator && value.is_some() {
+        if rest.is_generator && input.value.is_some() {
             return Err(
                 self.error(&format!("{key}.value"), "a generator returns the value of its transaction")
             );
@@ -510,8 +508,8 @@ impl Resolver<'_> {
             }
         };
         let signature = self.signature(&format!("{key}.call"), to, function.trim(), abi)?;
-        let value = value.map(|value| value.0.clone());
-        Ok(CallPlan { to: to.to_owned(), signature, arguments: texts(arguments), value, ..rest })
+        let value = input.value.clone().map(|value| value.0);
+        Ok(CallPlan { to: to.to_owned(), signature, arguments: texts(&input.args), value, ..rest })
     }
 
     /// The canonical signature of a function. A contract with a fallback, such as a proxy, may have any.

@@ -254,6 +254,12 @@ impl SectionResolver<'_> {
         self.context.between(&self.path(field), ns, bounds, duration)
     }
 
+    /// Refuses the first of these keys that the scenario sets.
+    pub(crate) fn refuse_written(&self, fields: &[&str], problem: &str) -> Result<(), ScenarioError> {
+        let written = fields.iter().map(|field| self.path(field)).find(|path| self.context.written(path));
+        written.map_or(Ok(()), |path| Err(self.context.error(&path, problem)))
+    }
+
     fn fleet(
         &self,
         spec: &FleetSpec,

@@ -40,14 +40,6 @@ const FLEET: Scope = Scope {
     problem: "only the `economy` of a fleet with its own `demand` has this key",
 };
 
-impl SectionResolver<'_> {
-    /// Refuses the first of these keys that the scenario sets.
-    pub(super) fn refuse_written(&self, fields: &[&str], problem: &str) -> Result<(), ScenarioError> {
-        let written = fields.iter().map(|field| self.path(field)).find(|path| self.context.written(path));
-        written.map_or(Ok(()), |path| Err(self.context.error(&path, problem)))
-    }
-}
-
 fn refuse(keys: &SectionResolver<'_>, spec: &EconomySpec, scope: &Scope) -> Result<(), ScenarioError> {
     keys.refuse_written(scope.keys, scope.problem)?;
     let bridges = spec.bridges.as_ref().map_or(0, Vec::len);
