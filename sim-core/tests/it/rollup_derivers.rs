@@ -123,7 +123,8 @@ fn on_a_quiet_network_blobs_take_two_ways_and_their_transfer_and_calldata_nothin
     let fleet = "preset: \"zk-realtime\", demand: (rate: \"4 tx/s\"), derivers: 4, followers: 0, staked: true, proof: Off, \
                  batch: (max_delay: \"12 s\", compression: 5)";
     let plain = ["network.jitter=Off", "network.links=Fifo", "network.connections=()"];
-    let model = parse(fleet, &[&[one_place], &plain[..]].concat()).unwrap();
+    // An empty block takes hardly any time under this profile, so some request comes before the votes.
+    let model = parse(fleet, &[&[one_place, "execution.profile=trie-2026"], &plain[..]].concat()).unwrap();
     let region = model.network.latency.regions.iter().position(|r| r.name == "eu-central-1").expect("known");
     let way_ns = model.network.latency.one_way_ns[region][region];
     let class = &model.nodes.hardware[0].0;

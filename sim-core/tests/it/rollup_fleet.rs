@@ -74,7 +74,10 @@ fn blocks_never_hold_more_than_the_most_blobs_and_prices_follow_the_rule() {
     // Ten times the demand the L1 can take: blocks are full.
     let fleet = "Fleet(count: 40, preset: \"op-like\", demand: (rate: \"40 tx/s\"), sequencers: 4, \
                  batch: (max_delay: \"5 s\", compression: 1, max_blob_fee: \"50 gwei\"), proof: Off)";
-    let record = run(model_of(fleet, &["chain.blobs=(target: 2, max: 3, excess: 100000000)"]));
+    let record = run(model_of(
+        fleet,
+        &["chain.blobs=(target: 2, max: 3, update_fraction: 11684671, excess: 100000000)"],
+    ));
     let blobs = &record.rollups.blob_blocks;
     assert!(blobs.iter().all(|b| b.blobs <= 3 && b.max == 3));
     assert!(blobs.iter().filter(|b| b.blobs == 3).count() > 5, "{blobs:?}");

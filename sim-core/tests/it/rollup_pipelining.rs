@@ -40,6 +40,8 @@ fn an_overloaded_rollup_posts_the_lesser_of_its_window_and_the_blob_limit() {
 #[test]
 fn batches_of_orphaned_blocks_are_included_again_in_nonce_order() {
     let slow = ["network.bandwidth=0.15x", "chain.slot=1 s", "chain.attest_by=400 ms", "run.blocks=80"];
+    // On these links, a proposer alone could not publish a block's blobs within a slot.
+    let slow = [&slow[..], &["chain.blobs.pooled=1"]].concat();
     let model = parse(20, r#"max_delay: "1 s", in_flight: 6"#, &slow).unwrap_or_else(|e| panic!("{e}"));
     let record = assert_partition_invariant(model);
     let orphaned = record.rollups.blob_blocks.iter().filter(|block| !block.canonical && block.blobs > 0);

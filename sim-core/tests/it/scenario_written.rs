@@ -65,7 +65,8 @@ const CHAINS: [&str; 38] = [
     r#"chain: (slot: "1 s", builders: (share: 1), publication: (at: "1 s")), consensus: Voting(timeout: "4 s", streams: true)"#,
     r#"consensus: Voting(pipelined: true, rotation: true, optimistic: Always, backups: "2 s")"#,
     r#"execution: (pipeline: AfterVoting), consensus: Slots(payload: Later(reveal: "3 s", due: "5 s")),
-       chain: (validation: [(of: Nodes(share: 0.5), by: Proof)], sidecars: [(name: "list", holds: Data, from: Publisher, size: "2 kB", after: "block", due: "5 s"),
+       chain: (builders: (share: 1), validation: [(of: Nodes(share: 0.5), by: Proof)],
+       sidecars: [(name: "list", holds: Data, from: Publisher, size: "2 kB", after: "block", due: "5 s"),
        (holds: Proof, size: "1 kB", from: Committee(3), needed: 2, after: "payload", delay: "1 s", topic: InclusionList, verify: "1 ms",
        awaited_by: Verification)])"#,
     r#"chain: (slot: "1 s"), workload: Empty, consensus: Voting(timeout: "4 s", pipelined: true, paced_votes: true)"#,
@@ -284,7 +285,7 @@ fn is_of_the_other_economy(key: &str) -> bool {
 }
 
 /// Values to try for keys that hold neither a number with a unit nor a plain choice.
-const OTHERS: [(&str, &str); 53] = [
+const OTHERS: [(&str, &str); 54] = [
     ("after", "execution"),
     ("target", "b"),
     ("strategy", "Local"),
@@ -303,6 +304,7 @@ const OTHERS: [(&str, &str); 53] = [
     ("filter", "!empty"),
     ("weight", "transactions"),
     ("aggregator_hardware", "home-staker"),
+    ("proposer_hardware", "home-staker"),
     ("region", "eu-central-1"),
     ("class_loss", "{ \"datacenter\": 0.001 }"),
     ("clients", "{ \"lighthouse\": 1 }"),

@@ -216,6 +216,8 @@ pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, whole: &Model) ->
     let inherited = (!is_l1 && whole.chains[0].demand_curve.is_some()).then(|| choice("None"));
     let gas_demand = chain.demand_curve.map(|curve| quantity(GasAmount(curve.gas_per_s)));
     let rules = rules.maybe("gas_demand", gas_demand.or(inherited));
+    let lacks_blobs = chain.blobs.is_none() && whole.chains[0].blobs.is_some();
+    let rules = rules.maybe("blobs", lacks_blobs.then(|| choice("None")));
     let paths = [&chain.path, &whole.chains[0].path].into_iter().filter(|_| chain.consensus.executes());
     let rules = rules
         .maybe(
