@@ -97,8 +97,16 @@ fn without_votes_blocks_go_on_and_only_finality_waits() {
 #[test]
 fn blocks_need_a_majority_of_the_validators_and_return_after_a_partition() {
     let backups = r#"consensus=Voting(pipelined: true, rotation: true, optimistic: Always, quorum: "51 %", finality: "66.67 %", backups: "1 s")"#;
-    let with =
-        |seed: u32, faults: &str| run(&[backups, "chain.slot=400 ms", faults, &format!("seed={seed}")]);
+    // With the cost of a client's empty block, seed 24 justifies a block by votes of which only one side has all.
+    let with = |seed: u32, faults: &str| {
+        run(&[
+            backups,
+            "chain.slot=400 ms",
+            "execution.profile=reth-trie-2026",
+            faults,
+            &format!("seed={seed}"),
+        ])
+    };
     let height = |share: f64| {
         with(1, &from_the_start([format!("Kill(Nodes(share: {share}))")]))
             .blocks
@@ -127,7 +135,9 @@ fn blocks_need_a_majority_of_the_validators_and_return_after_a_partition() {
 
 #[test]
 fn aptos_is_as_fast_as_its_network_and_its_execution() {
+    // Over TCP, slow start would set the pace of full blocks.
     let text = r#"(version: 2, base: "aptos", run: (blocks: 40, warm_up: 20), workload: Empty,
+        network: (connections: None), execution: (profile: "trie-2026"),
         nodes: (count: 20, regions: { "eu-central-1": 50, "eu-west-2": 25, "us-east-1": 15, "ap-northeast-1": 10 }))"#;
     let interval_ms = |set: &[&str]| number(&summary_of(text, set), "block_interval_ms");
     assert!(interval_ms(&[]) < 50.0);

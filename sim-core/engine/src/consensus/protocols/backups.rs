@@ -6,8 +6,9 @@
 //! weighs twice as much as a backup's. Nodes follow the heaviest chain from their highest justified block, and vote once per height for
 //! their head, with that block as the source. A quorum justifies a block, and finalises its votes' source if all between is justified.
 //!
-//! **Leaves out.** Attestations in headers: a node counts only the votes that reach it (BEP-648). Slashing, and changes of the validator
-//! set. Rollups offer their batches only to the leader whose turn it is. A validator that fails while it builds does not try that height again.
+//! **Leaves out.** Attestations in headers: a node counts only the votes that reach it (BEP-648), and the quorum that a peer announces
+//! when its chain has stopped. Slashing, and changes of the validator set.
+//! Rollups offer their batches only to the leader whose turn it is. A validator that fails while it builds does not try that height again.
 //!
 //! **Parameters.** [`VotingRules`]. **Source.** bnb-chain/bsc: `backOffTime` in `consensus/parlia/parlia.go`, and `SignRecently` in
 //! `snapshot.go`; BEP-126. **Checked against** closed forms in `tests/it/leaders.rs`.
@@ -40,6 +41,8 @@ struct Envelope {
     from: NodeId,
     block: BlockIx,
     source: Option<u32>,
+    /// In an announcement: the sender's highest justified block, and the source of its quorum.
+    certificate: Option<(BlockIx, u32)>,
 }
 
 #[derive(Clone)]
@@ -190,7 +193,12 @@ impl Backups {
             }
             let source = at.chain.ledger.id(state.justified).slot.min(slot - self.rules.every);
             at.timer(late_ns, ViewTimer::Late, self.envelopes.len() as u32);
-            self.envelopes.push(Envelope { from: node, block: head, source: Some(source) });
+            self.envelopes.push(Envelope {
+                from: node,
+                block: head,
+                source: Some(source),
+                certificate: None,
+            });
         }
         self.wake(at);
     }
@@ -212,7 +220,14 @@ impl Backups {
     }
 
     fn receive<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, number: u32) {
-        let Envelope { from, block, source } = self.envelopes[number as usize];
+        let Envelope { from, block, source, certificate } = self.envelopes[number as usize];
+        if let Some((justified, of_quorum)) = certificate
+            && self.source(at.chain, at.node, justified).is_none()
+        {
+            let key = (at.chain.ledger.id(justified).slot, justified);
+            self.nodes[at.node.index()].votes.entry(key).or_default().insert(of_quorum, self.quorum);
+            self.count(at, justified);
+        }
         let Some(source) = source else { return at.chain.fetch(at.host, at.now, at.node, from, block) };
         let tally =
             self.nodes[at.node.index()].votes.entry((at.chain.ledger.id(block).slot, block)).or_default();
@@ -263,13 +278,16 @@ impl Backups {
         }
     }
 
-    /// A node whose head has not moved announces it to a peer, so that branches that have both stopped can merge.
+    /// A node whose head has not moved announces it to a peer, so that branches that have both stopped can merge. It adds the
+    /// quorum that binds it to its branch, because the peer may have lost some of these votes.
     fn on_timeout<D: Dissemination>(&mut self, at: &mut At<'_, '_, D>, count: u32) {
         let (others, state) = (self.nodes.len() as u32 - 1, &mut self.nodes[at.node.index()]);
         if std::mem::replace(&mut state.slot_before, state.slot) == state.slot && others > 0 {
             let offset = 1 + count % others;
             self.send(at, self.envelopes.len() as u32, offset..offset + 1, 1 << 32 | u64::from(count));
-            self.envelopes.push(Envelope { from: at.node, block: at.chain.head(at.node), source: None });
+            let (block, justified) = (at.chain.head(at.node), self.nodes[at.node.index()].justified);
+            let certificate = self.source(at.chain, at.node, justified).map(|source| (justified, source));
+            self.envelopes.push(Envelope { from: at.node, block, source: None, certificate });
             self.wake(at);
         }
         at.timer(self.plan.timeout_ns, ViewTimer::Timeout, count + 1);
