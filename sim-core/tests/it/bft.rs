@@ -10,7 +10,8 @@ fn uniform(slot: &str, more: &str) -> RunRecord {
             "(version: 1, host: None, seed: 2, run: (blocks: 20, warm_up: 2), nodes: (count: 13, regions: \"even\", stake: Equal, hardware: \
          {{ \"fast\": (up: \"1000 Gbit/s\", down: \"1000 Gbit/s\", cores: 8) }}), network: (latency: \"uniform-100ms\", \
          jitter: Off, links: Fifo, connections: (), topology: FullMesh, gossip: Flood, forward: AfterHeaderCheck(check: \
-         \"0 ms\")), chain: (slot: \"{slot}\"), consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true), workload: Empty{more})"
+         \"0 ms\")), chain: (slot: \"{slot}\"), consensus: Voting(pipelined: true, votes_to: NextLeader, recovers: true), \
+         execution: (profile: \"trie-2026\"), workload: Empty{more})"
         ),
         &[],
     )

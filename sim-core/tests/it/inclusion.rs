@@ -76,8 +76,8 @@ fn the_wait_is_the_same_under_every_consensus_and_delivery() {
     for consensus in [
         "Slots()",
         "Voting(pipelined: true, votes_to: NextLeader, recovers: true)",
-        "Voting()",
-        "Voting(window: 4, optimistic: InWindow)",
+        "Voting(pipelined: false, votes_to: All)",
+        "Voting(pipelined: false, votes_to: All, window: 4, optimistic: InWindow)",
     ] {
         for delivery in ["Leaders(2)", "Leaders(8)", "Gossip"] {
             let set = [&format!("consensus={consensus}")[..], &format!("workload.delivery={delivery}")];
@@ -91,7 +91,8 @@ fn the_wait_is_the_same_under_every_consensus_and_delivery() {
 fn bundles_are_sent_ahead_of_optimistic_leaders() {
     let text = IDLE.replace("PRESET", "hotstuff");
     let wait_ms = |delivery: &str| {
-        let consensus = r#"consensus=Voting(optimistic: Always, timeout: "1 s")"#;
+        let consensus =
+            r#"consensus=Voting(pipelined: false, votes_to: All, optimistic: Always, timeout: "1 s")"#;
         let set = [consensus, "chain.slot=50 ms", "network.latency_scale=0.5", "run.blocks=200", delivery];
         number(&summary_of(&text, &set), "wait_ms")
     };

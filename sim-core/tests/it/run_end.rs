@@ -13,7 +13,8 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use tempfile::TempDir;
 
-const FOUR_NODES: &str = "nodes: (count: 4), workload: Empty";
+/// Empty blocks take no time under this profile.
+const FOUR_NODES: &str = r#"nodes: (count: 4), workload: Empty, execution: (profile: "trie-2026")"#;
 const MINERS: &str = r#"chain: (slot: "10 s"), consensus: Nakamoto()"#;
 const SLOTS: &str = r#"chain: (slot: "2 s", attest_by: "600 ms"), consensus: Slots(committees: 1)"#;
 /// Each copy of the payload takes the uplink 100 ms.

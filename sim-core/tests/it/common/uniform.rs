@@ -4,10 +4,12 @@ use sim_core::{ArmSummary, Changes, Library, RunRecord, Scenario, Simulation, su
 use sim_model::records::record::BlockRecord;
 use std::path::Path;
 
+/// Its profile has no fixed cost per block.
 const BASE: &str = r#"(version: 1, host: None, seed: 2, run: (blocks: 24, warm_up: 4), nodes: (count: 10, regions: "even", stake: Equal,
     hardware: { "fast": (up: "1000 Gbit/s", down: "1000 Gbit/s", cores: 8) }), network: (latency: "uniform-100ms", jitter: Off,
     links: Fifo, connections: (), topology: FullMesh, gossip: Direct, forward: AfterHeaderCheck(check: "0 ms")),
-    chain: (slot: "50 ms"), consensus: Voting(), execution: (algorithm: Serial, pipeline: BeforeVoting), workload: Empty)"#;
+    chain: (slot: "50 ms"), consensus: Voting(), workload: Empty,
+    execution: (algorithm: Serial, pipeline: BeforeVoting, profile: "trie-2026"))"#;
 
 /// A scenario's text with some keys set as on the command line, or its error.
 pub fn parse(text: &str, set: &[&str]) -> Result<Scenario, String> {
