@@ -6,7 +6,8 @@ use serde_json::Value;
 use sim_core::reader::read_manifest;
 use sim_core::sweep::find;
 use sim_core::{
-    Monitor, ReportMeta, Scenario, WriteOptions, analyse, read_results, run_models, write_results,
+    Monitor, ReportMeta, RunRecord, Scenario, WriteOptions, analyse, read_results, run_models, summarise,
+    write_results,
 };
 use sim_model::execution::profile;
 use sim_model::net::message::MessageKind;
@@ -82,13 +83,32 @@ fn changes(source: &Path, stored: &Values, now: &Values, exempt: &[&str]) -> Str
         .collect()
 }
 
+/// A setting of a stored plan as today's model names it, or `None` if it only said that something was off.
+fn renamed(path: &str, value: &str) -> Option<String> {
+    let mut names = path.rsplit('.');
+    let (field, group) = (names.next().unwrap(), names.next().unwrap_or_default());
+    Some(match (group, field, value) {
+        (_, "slow_start_ns" | "validation_ns_per_mb" | "builders", "0")
+        | ("connections", "window_bytes", "0")
+        | ("proofs", "delay_ns" | "per_mgas_ns", "0") => return None,
+        (_, "slow_start_ns", _) => r#"stack "Tcp""#.to_owned(),
+        (_, "validation_ns_per_mb", _) => format!("per_mb_ns {value}"),
+        (_, "links", r#""FairShare""#) => r#"links "MaxMin""#.to_owned(),
+        ("relays", "count", _) => format!("relays {value}"),
+        (_, "builders", _) | ("proofs", "provers", _) => format!("count {value}"),
+        ("proofs", "bytes", _) => format!(r#"size "{value} B""#),
+        ("proofs", "verify_ns", _) => format!(r#"verify "{value} ns""#),
+        _ => format!("{field} {value}"),
+    })
+}
+
 /// The values of a stored plan that its model lacks. They have moved, so only the name of their field and their number count.
 fn lost_settings(plan: &Value, model: &Value) -> Vec<String> {
-    let by_name = |tree: &Value| {
+    let by_name = |tree: &Value, name: fn(&str, &str) -> Option<String>| {
         let mut counts = BTreeMap::<String, usize>::new();
         for (path, values) in leaves(tree) {
-            for value in values {
-                *counts.entry(format!("{} {value}", path.rsplit('.').next().unwrap())).or_default() += 1;
+            for setting in values.iter().filter_map(|value| name(&path, value)) {
+                *counts.entry(setting).or_default() += 1;
             }
         }
         counts
@@ -96,24 +116,43 @@ fn lost_settings(plan: &Value, model: &Value) -> Vec<String> {
     // These only said where a plan kept its hosts and its `counts_redundant`.
     const MARKS: [&str; 4] =
         [r#"protocols "Proof""#, r#"name "hosts""#, "version 1", r#"links "MaxMinCounted""#];
-    let kept = by_name(model);
+    let kept = by_name(model, |path, value| Some(format!("{} {value}", path.rsplit('.').next().unwrap())));
     let is_lost = |(setting, count): &(String, usize)| {
         kept.get(setting) < Some(count) && !MARKS.contains(&setting.as_str())
     };
-    by_name(plan).into_iter().filter(is_lost).map(|(setting, _)| setting).collect()
+    by_name(plan, renamed).into_iter().filter(is_lost).map(|(setting, _)| setting).collect()
+}
+
+/// The runs of the models that a result folder stores.
+fn run_again(folder: &Path) -> Vec<RunRecord> {
+    let models: Vec<_> = read_manifest(folder).unwrap().arms.into_iter().map(|arm| arm.model).collect();
+    run_models(&models, NonZeroUsize::MIN, &Monitor::new(models.len())).unwrap()
 }
 
 #[test]
 fn a_result_of_the_last_release_runs_again_with_its_digests() {
-    for folder in folders(&[], &["000d4c03/results/economy", "000d4c03/results/hosts"]) {
-        let arms = read_manifest(&folder).unwrap().arms;
-        let models: Vec<_> = arms.iter().map(|arm| arm.model.clone()).collect();
-        let records = run_models(&models, NonZeroUsize::MIN, &Monitor::new(models.len())).unwrap();
-        assert!(
-            records.iter().map(|record| &record.digest).eq(arms.iter().map(|arm| &arm.digest)),
-            "{}",
-            folder.display()
-        );
+    let Some(folder) = kept("000d4c03/results/economy") else { return };
+    let arms = read_manifest(&folder).unwrap().arms;
+    assert!(run_again(&folder).iter().map(|record| &record.digest).eq(arms.iter().map(|arm| &arm.digest)));
+}
+
+/// Its builders took turns and were other nodes, so its digests differ.
+#[test]
+fn a_stored_result_with_builders_of_payloads_runs_again_with_its_blocks_and_times() {
+    let Some(folder) = kept("000d4c03/results/hosts") else { return };
+    let (stored, now) = (read_results(&folder).unwrap().records, run_again(&folder));
+    assert_eq!([stored.len(), now.len()], [2, 2]);
+    let blocks = |record: &RunRecord| -> Vec<_> {
+        record
+            .blocks
+            .iter()
+            .map(|block| (block.slot, block.proposer, block.gas_used, block.canonical))
+            .collect()
+    };
+    let verified_ms = |record: &RunRecord| summarise(record).metrics.metrics["verified_p95_ms"].unwrap();
+    for (stored, now) in stored.iter().zip(&now) {
+        assert_eq!(blocks(now), blocks(stored));
+        assert!((verified_ms(now) / verified_ms(stored) - 1.0).abs() < 0.01);
     }
 }
 
