@@ -12,6 +12,7 @@ pub(crate) mod parts;
 pub mod people;
 mod rollups;
 pub mod run;
+mod streams;
 pub mod trials;
 pub mod views;
 

@@ -55,7 +55,7 @@ const ENTRIES: u32 = 10_000;
 /// events keeps the estimates when a change of the models lengthens this run.
 const YARDSTICK: &str = "(version: 2, base: \"ideal-ethereum\", seed: 1, nodes: (count: 100), run: (blocks: 2, \
     warm_up: 0), chain: (slot: \"1 s\", attest_by: \"500 ms\"), network: (topology: RandomRegular(degree: 20), \
-    connections: (window: \"256 kB\", loss: 0.001, headers: 0.04, background: \"1.4 Mbit/s\")), \
+    connections: (transport: None, loss: 0.001, headers: 0.04, background: \"1.4 Mbit/s\")), \
     workload: Users(rate: \"150 tx/s\", accounts: 100, instances: 2))";
 const YARDSTICK_EVENT_NS: f64 = 506.0;
 

@@ -234,7 +234,7 @@ fn a_sweep_stores_the_same_bounds() {
 fn bottleneck_of_stale_blocks(set: &[&str]) -> Bottleneck {
     let tight = r#"(version: 2, host: None, base: "ideal-ethereum", seed: 2, answer: "stale_share", nodes: (count: 24),
         run: (blocks: 20, warm_up: 1, replications: 3), workload: Fill(Calldata),
-        chain: (slot: "1 s", gas_limit: "10 Mgas", build_ahead: "0 s"))"#;
+        chain: (slot: "1 s", gas_limit: "10 Mgas", build_ahead: "0 s", proposer_hardware: None))"#;
     run(tight, set, Probing::Always).analysis.bottleneck
 }
 

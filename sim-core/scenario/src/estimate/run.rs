@@ -4,7 +4,7 @@
 
 use super::memory::Memory;
 use super::trials::{BlockSample, CostSource, Guesses};
-use super::{beacon, contents, degree, load_factor, messages_bytes, parts, people, rollups, views};
+use super::{beacon, contents, degree, load_factor, messages_bytes, parts, people, rollups, streams, views};
 use sim_model::gossip::params::GossipPlan;
 use sim_model::kernel::math;
 use sim_model::model::downtime::expected_outages;
@@ -93,10 +93,11 @@ pub fn totals<T: CostSource>(model: &Model, shared: bool, trials: &mut T) -> Res
         }
         // The rhythm assumes that no message is chunked.
         for parted in parts::parted(model, chain) {
-            large += parted.extra_parts() * part_events(model, parted.gossip);
+            large += parted.extra_parts() * part_events(model, &parted);
             work_ns += slots * parted.messages * scanning_ns(&parted, nodes);
         }
-        events += nodes * slots * (rhythm.busy + saturated + large + beacon.small);
+        events +=
+            nodes * slots * (rhythm.busy + saturated + large + beacon.small + streams::events(model, chain));
         let load = sending.longest_s * 1e9 / views::interval_ns(model, chain) as f64;
         let saturated_ns = SATURATED_NS * (OVERLOAD_MAX * load).clamp(1.0, OVERLOAD_MAX);
         let stream_ns =
@@ -230,7 +231,7 @@ fn sending(model: &Model, chain: &ChainModel, available_s: f64) -> Sending {
 }
 
 /// Events of a part at a node.
-fn part_events(model: &Model, gossip: &GossipPlan) -> f64 {
+fn part_events(model: &Model, parted: &parts::Parted<'_>) -> f64 {
     /// Events of a copy: some wait for the downlink.
     const COPY: f64 = 1.5;
     /// Erasure-coded chunks come from many relays at different times, so few wait. Fitted to `monad`, `solana-rotor` and
@@ -238,11 +239,16 @@ fn part_events(model: &Model, gossip: &GossipPlan) -> f64 {
     const CHUNK: f64 = 1.2;
     /// Events per mesh link: the copy, IDONTWANT, and turns on the uplink.
     const MESH_LINK: f64 = 4.0;
-    let degree = degree(model);
-    match gossip.carrier() {
+    /// A chunk that takes its host this long is delivered by an event of its own, ns.
+    const HOST_NS: f64 = 50_000.0;
+    let (degree, host) = (degree(model), model.host.all);
+    match parted.gossip.carrier() {
         GossipPlan::Gossipsub(gossipsub) => MESH_LINK * (degree.min(gossipsub.mesh.into()) - 1.0).max(1.0),
         GossipPlan::Flood => COPY * (degree - 1.0).max(1.0),
-        GossipPlan::Coded(_) => CHUNK,
+        GossipPlan::Coded(coded) => {
+            let megabytes = parted.bytes / 1e6 * (coded.redundancy_ppm as f64 / 1e6) / parted.parts;
+            CHUNK + f64::from(host.per_message_ns as f64 + host.per_mb_ns as f64 * megabytes >= HOST_NS)
+        }
         _ => COPY,
     }
 }

@@ -67,6 +67,12 @@ pub(super) fn broadcast_messages(model: &Model, chain: &ChainModel) -> f64 {
 
 /// The messages about batches that a node sends to each other one per view.
 fn batch_messages(model: &Model, chain: &ChainModel) -> f64 {
+    // The data, a signature and the certificate.
+    batches(model, chain).0 * if chain.building.batches.is_some() { 3.0 } else { 1.0 }
+}
+
+/// The batches that a node closes per view, and the transactions in each.
+pub(super) fn batches(model: &Model, chain: &ChainModel) -> (f64, f64) {
     let (rate_milli_tps, bundle_ns, most) = match &chain.workload {
         WorkloadPlan::Opaque(opaque) => {
             (opaque.rate_milli_tps, opaque.bundle_ns, opaque.most_per_block(chain.block_limits().room()))
@@ -74,14 +80,13 @@ fn batch_messages(model: &Model, chain: &ChainModel) -> f64 {
         WorkloadPlan::Users(users) if chain.building.batches.is_some() => {
             (users.rate_milli_tps, users.bundle_ns, u64::MAX)
         }
-        _ => return 0.0,
+        _ => return (0.0, 0.0),
     };
     let transactions_per_ns =
         rate_milli_tps as f64 / 1e12 * super::load_factor(model) / f64::from(model.nodes.count);
     // A batch is closed early if no block could hold more.
     let per_ns = (1.0 / bundle_ns as f64).max(transactions_per_ns / most as f64).min(transactions_per_ns);
-    // The data, a signature and the certificate.
-    per_ns * interval_ns(model, chain) as f64 * if chain.building.batches.is_some() { 3.0 } else { 1.0 }
+    (per_ns * interval_ns(model, chain) as f64, if per_ns > 0.0 { transactions_per_ns / per_ns } else { 0.0 })
 }
 
 /// Memory of the copies of opaque batches that pile up because the uplinks cannot carry them, bytes.

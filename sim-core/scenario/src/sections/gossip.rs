@@ -591,7 +591,9 @@ fn warn_of_mesh(context: &Context<'_>, model: &Model) {
         TopologyPlan::FullMesh => u64::from(model.nodes.count) - 1,
         TopologyPlan::Given { edges, .. } => 2 * edges.len() as u64 / u64::from(model.nodes.count),
     };
-    if degree < u64::from(gossip.mesh) {
+    // A preset's mesh follows a small network, as its degree does.
+    let is_chosen = has_written(context, "network.topology") || has_written(context, "network.gossip");
+    if is_chosen && degree < u64::from(gossip.mesh) {
         let message =
             format!("a mesh of {} cannot be filled: nodes have about {degree} neighbours", gossip.mesh);
         let topology = has_written(context, "network.topology") && !has_written(context, "network.gossip");
