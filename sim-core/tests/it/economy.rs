@@ -201,7 +201,7 @@ fn the_solved_blob_fee_is_the_mean_of_a_long_plain_run() {
     let economy = r#"demand: (rate: "800 tx/s", accounts: 400, mix: { "transfer": 1 }), waiting: (median: "0 wei"),
         value: (median: "100 gwei", p90: 3)"#;
     let fleet = r#"gas_limit: "1 Ggas", base_fee: "1 wei", order: FirstCome, followers: 0, batch: (target_blobs: 1, tip: "1 wei", compression: 1)"#;
-    let chain = r#"chain: (slot: "4 s", base_fee: "1 gwei", fee_market: Eip1559(denominator: 1000000),
+    let chain = r#"chain: (slot: "4 s", base_fee: "1 gwei", fee_market: Eip1559(denominator: 1000000), gas_demand: "0 gas",
         blobs: (target: 1, max: 2, update_fraction: 1000000)),"#;
     let solved = run(3, &format!("{economy}, equilibrium: Solve()"), &[fleet], chain);
     assert_eq!(bottleneck(&solved), RollupBottleneck::Blobs);

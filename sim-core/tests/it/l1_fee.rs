@@ -47,10 +47,15 @@ fn an_empty_l1_holds_the_fee_at_which_its_gas_target_is_demanded() {
 }
 
 #[test]
-fn a_written_fee_market_has_no_demand_curve_unless_that_is_written_too() {
+fn the_fee_of_an_empty_l1_decays_only_without_a_demand() {
     let text = text("ideal-ethereum", &format!("workload: Empty, chain: (fee_market: Eip1559()), {ROLLUP}"));
+    assert_near(&fees_gwei(&run_text(&text, &[])), 1.0, 0.002);
     // The last of 14 blocks follows 13 empty ones.
-    assert_near(&fees_gwei(&run_text(&text, &[]))[11..], (0..13).fold(1.0, |fee, _| fee * 0.875), 0.002);
+    assert_near(
+        &fees_gwei(&run_text(&text, &["chain.gas_demand=0 gas"]))[11..],
+        (0..13).fold(1.0, |fee, _| fee * 0.875),
+        0.002,
+    );
     assert_near(&fees_gwei(&run_text(&text, &["chain.gas_demand=5 Mgas"])), 2.0, 0.002);
 }
 

@@ -58,7 +58,7 @@ pub struct ChainRulesSpec {
     /// The fee market, which decides which transactions are included and what they pay. Default: Eip1559().
     pub fee_market: Option<FeeMarketSpec>,
     /// The gas per second that users, simulated or not, demand at `base_fee`. They demand twice as much at half the fee (assumed), so the
-    /// base fee starts and stays where they fill the gas target. 0 means no such demand. Default: 0 if `fee_market` is given; else
+    /// base fee starts and stays where they fill the gas target. 0 means no such demand. Default:
     /// "2.5 Mgas" in the preset `mainnet`, the preset's gas target with rollups, and 0 without them.
     #[key(range = "0..=1000 Ggas")]
     pub gas_demand: Option<GasAmount>,
@@ -214,7 +214,9 @@ pub(crate) fn written(group: GroupBuilder, chain: &ChainModel, whole: &Model) ->
     let frontier = given.as_ref().and(chain.frontier.as_ref()).map(Settings::written).or(unset);
     let rules = written_rules(given.as_ref().unwrap_or(chain)).maybe("frontier", frontier);
     let inherited = (!is_l1 && whole.chains[0].demand_curve.is_some()).then(|| choice("None"));
-    let gas_demand = chain.demand_curve.map(|curve| quantity(GasAmount(curve.gas_per_s)));
+    let has_default = is_l1 && !whole.rollups.is_empty() && fees::may_have_curve(whole, 0);
+    let gas_per_s = chain.demand_curve.map(|curve| curve.gas_per_s).or(has_default.then_some(0));
+    let gas_demand = gas_per_s.map(|gas| quantity(GasAmount(gas)));
     let rules = rules.maybe("gas_demand", gas_demand.or(inherited));
     let lacks_blobs = chain.blobs.is_none() && whole.chains[0].blobs.is_some();
     let rules = rules.maybe("blobs", lacks_blobs.then(|| choice("None")));

@@ -3,7 +3,7 @@
 use crate::error::ScenarioError;
 use crate::estimate::people;
 use crate::resolve::Context;
-use crate::warnings::{has_written, if_written};
+use crate::warnings::if_written;
 use sim_model::chain::fee_market::demand::DemandCurve;
 use sim_model::chain::fee_market::eip1559::Eip1559;
 use sim_model::chain::fee_market::windows::{Target, WindowsSpec};
@@ -19,6 +19,17 @@ use sim_model::workload::params::WorkloadPlan;
 
 const SECOND_NS: u64 = 1_000_000_000;
 
+/// Whether a chain's base fee can follow a demand curve.
+pub(super) fn may_have_curve(model: &Model, index: usize) -> bool {
+    let chain = &model.chains[index];
+    let follows_market = match chain.workload {
+        WorkloadPlan::Users(_) => index > 0 || model.l1_venue().is_none(),
+        WorkloadPlan::Empty | WorkloadPlan::Opaque(_) => chain.blobs.is_some(),
+        _ => false,
+    };
+    follows_market && chain.consensus.executes() && matches!(chain.fee_market, FeeMarketPlan::Eip1559(_))
+}
+
 /// The demand curve of a chain of an otherwise resolved model. It never depends on the base of an arm, so a change gives the same
 /// fee by every route.
 pub(crate) fn demand_curve(
@@ -29,23 +40,12 @@ pub(crate) fn demand_curve(
 ) -> Option<DemandCurve> {
     const KEY: &str = "chain.gas_demand";
     let chain = &model.chains[index];
-    let follows_market = match chain.workload {
-        WorkloadPlan::Users(_) => index > 0 || model.l1_venue().is_none(),
-        WorkloadPlan::Empty | WorkloadPlan::Opaque(_) => chain.blobs.is_some(),
-        _ => false,
-    };
-    if !follows_market
-        || !chain.consensus.executes()
-        || !matches!(chain.fee_market, FeeMarketPlan::Eip1559(_))
-    {
+    if !may_have_curve(model, index) {
         if_written(
             context,
             KEY,
             "it needs `Eip1559` with `Users` or with empty blocks and blobs, on a chain that is no venue",
         );
-        return None;
-    }
-    if has_written(context, "chain.fee_market") && !context.written(KEY) {
         return None;
     }
     let target_of_preset = || {
