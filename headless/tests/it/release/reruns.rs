@@ -35,30 +35,36 @@ const THIRD_MAINNET: [&str; 13] = [
     "chain.epochs.first_block=0s",
 ];
 
-/// The keys that the changelog of 0.5.0 gives for the former presets.
+/// The keys that the changelog gives for the former presets.
 const FORMER: &str =
     " --set execution.profile=\"{bases}/disk-2026.ron\" --set host=None --set host.per_mb=35ms";
-const FORMER_BSC: &str = " --set execution.profile=\"{bases}/geth-2026.ron\" --set host=None";
+const FORMER_BSC: &str = " --set execution.profile=\"{bases}/geth-2026.ron\" --set host=None --set network.connections=None --set network.links=Fifo";
+const FORMER_PROPOSERS: &str = " --set chain.proposer_hardware=None";
+/// Those for a fleet with its own demand, and for its L1.
+const FORMER_FLEET: &str = " --set chain.gas_demand=0gas --set chain.blobs.pooled=1 \
+                            --set rollups.0.demand.mix={\"transfer\":40,\"erc20\":40,\"swap\":18,\"mint\":2}";
 
-/// Those of an input, which is on `bsc` if it is the fourth release's `voting` or its sweep.
-fn former(release: &Path, name: &str) -> &'static str {
-    if release.ends_with("000d4c03") {
-        // The nodes of its other inputs run clients, whose profiles are the same.
-        if name == "economy" { " --set execution.profile=trie-2026" } else { "" }
-    } else if release.ends_with("d97e6862") && (name.starts_with("voting") || name == "grid") {
-        FORMER_BSC
-    } else {
-        FORMER
+/// Those of an input. A sweep has the keys of its release's other scenario than `economy`.
+fn former(release: &Path, name: &str) -> String {
+    match (release.file_name().unwrap().to_str().unwrap(), name == "economy") {
+        ("000d4c03", true) => " --set execution.profile=trie-2026".to_owned(),
+        // Its nodes run clients, whose profiles are the same.
+        ("000d4c03", false) => FORMER_PROPOSERS.to_owned(),
+        ("d97e6862", true) => format!("{FORMER}{FORMER_PROPOSERS} --set economy.substitution=5"),
+        ("d97e6862", false) => FORMER_BSC.to_owned(),
+        _ => format!("{FORMER}{FORMER_PROPOSERS}{FORMER_FLEET}"),
     }
 }
 
-/// Runs the command. `{bases}` stands for the folder with the tables of costs, which serve here as a user's profile files.
+/// Runs the command. `{bases}` stands for the folder with the tables of costs, which serve here as a user's profile files,
+/// and `{tests}` for the folder of this file.
 fn fine(arguments: &str, paths: &[&Path]) -> String {
     let bases = concat!(env!("CARGO_MANIFEST_DIR"), "/../sim-core/data/profiles/bases").replace('\\', "/");
+    let tests = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/release").replace('\\', "/");
     let mut paths = paths.iter();
     let argument = |word: &str| match word {
         "{}" => paths.next().expect("a path for each").to_path_buf(),
-        word => word.replace("{bases}", &bases).into(),
+        word => word.replace("{bases}", &bases).replace("{tests}", &tests).into(),
     };
     let arguments: Vec<PathBuf> = arguments.split(' ').map(argument).collect();
     super::fine(
@@ -74,6 +80,11 @@ fn key_metrics() -> impl Iterator<Item = &'static Metric> {
 /// Corrected results, in rows of the form `SOURCE | PLACE | METRIC | VALUE`. Each takes the place of the stored value.
 const CORRECTED: &str = include_str!("corrected.txt");
 
+/// The value of the row that begins with `row`, or else the stored one.
+fn corrected(row: &str, stored: f64) -> f64 {
+    CORRECTED.lines().find_map(|line| line.strip_prefix(row)).map_or(stored, |value| value.parse().unwrap())
+}
+
 /// A line for each stored value that has left its band or has no number any more, with the row that would correct it.
 fn departures(
     source: &str,
@@ -84,8 +95,7 @@ fn departures(
     assert!(stored.len() >= 15, "only {} values were stored", stored.len());
     let describe = |(place, metric, then, now): (String, &Metric, f64, Option<f64>)| {
         let row = format!("{source} | {place} | {} | ", metric.name());
-        let corrected = CORRECTED.lines().find_map(|line| line.strip_prefix(&row));
-        let then = corrected.map_or(then, |value| value.parse().unwrap());
+        let then = corrected(&row, then);
         let band = f64::max(BAND * then.abs(), if metric.unit == Unit::Share { SHARE_BAND } else { 0.0 });
         let is_within = now.is_some_and(|now| (now - then).abs() <= band);
         (!is_within).then(|| format!("{row}{:.4} (was {then})", now.unwrap_or(f64::NAN)))
@@ -138,7 +148,7 @@ fn runs_give_the_stored_key_metrics() {
     );
     let mut departed = Vec::new();
     for (release, name) in runs {
-        let (_home, folders) = run_again(&release, name, former(&release, name), &[]);
+        let (_home, folders) = run_again(&release, name, &former(&release, name), &[]);
         departed.extend(departures_of_runs(&source(&release, name), &folders));
         let [stored, now] = folders.map(|folder| tables(&folder));
         let trips = (name == "rollups").then_some("trips.started_ns");
@@ -159,7 +169,8 @@ fn runs_give_the_stored_key_metrics() {
 
 #[test]
 fn a_changed_run_leaves_the_bands() {
-    let (_home, folders) = run_again(&fourth(), "small", FORMER, &["network.latency_scale=1.5"]);
+    let (_home, folders) =
+        run_again(&fourth(), "small", &former(&fourth(), "small"), &["network.latency_scale=1.5"]);
     let departures = departures_of_runs("small", &folders);
     assert!(
         departures.iter().any(|line| line.starts_with("small | base | arrived_p95_ms | ")),
@@ -172,7 +183,8 @@ fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
     let Some(release) = kept("edf2b83") else { return };
     let clients = [("nethermind", 43), ("geth", 43), ("besu", 8), ("reth", 3), ("erigon", 3)]
         .map(|(client, share)| format!("\"{{bases}}/{client}-2026.ron\":{share}"));
-    let former = format!("{FORMER} --set nodes.clients={{{}}}", clients.join(","));
+    let times = r#"chain.publication.slots="{tests}/publication.csv""#;
+    let former = format!("{FORMER} --set nodes.clients={{{}}} --set {times}", clients.join(","));
     let (_home, folders) = run_again(&release, "mainnet", &former, &THIRD_MAINNET);
     assert_eq!(departures_of_runs(&source(&release, "mainnet"), &folders), [""; 0]);
 
@@ -182,11 +194,15 @@ fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
     let missed =
         |records: &[RunRecord]| records.iter().flat_map(measured).filter(|block| block.empty).count();
     assert!(missed(&stored) >= 3 && missed(&now) == 0);
+    // The proposer of this slot builds locally. Such blocks had times of their own, which a table can no longer give.
+    const LOCAL_SLOT: u32 = 7;
     let proposals = |records: &[RunRecord]| -> Vec<_> {
         records
             .iter()
             .flat_map(measured)
-            .map(|block| (block.slot, block.proposer, block.published_ns))
+            .map(|block| {
+                (block.slot, block.proposer, (block.slot != LOCAL_SLOT).then_some(block.published_ns))
+            })
             .collect()
     };
     assert_eq!(proposals(&now), proposals(&stored));
@@ -261,6 +277,7 @@ fn searches_find_the_stored_limit_or_optimum() {
             let limit = json(&answer.join("answers.json"))["places"][0]["limit"].take();
             limit.as_str().unwrap().trim_end_matches('x').trim_end_matches(" Mgas").parse::<f64>().unwrap()
         });
+        let stored = corrected(&format!("{} | search | limit | ", source(&release, scenario)), stored);
         assert!((now / stored - 1.0).abs() <= BAND, "{scenario}: {stored}, now {now}");
     }
 }
