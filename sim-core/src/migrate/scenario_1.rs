@@ -54,8 +54,10 @@ pub(crate) fn file(file: &mut Node, sources: &Sources) -> Result<Vec<Warning>, S
     if file.get("base").is_none_or(|base| base.value == TreeValue::Null) {
         values.push(("base", TreeValue::Text(PRESETS[0].1.to_owned())));
     }
+    // A new `base` is placed at the key `version`, so that an upgraded text has it there.
+    let beside = file.entries().iter().find(|entry| entry.key == "version").map_or(span, |entry| entry.span);
     for (path, value) in values {
-        let span = file.get(path).map_or(span, |old| old.span);
+        let span = file.get(path).map_or(beside, |old| old.span);
         set(file, Override { path: path.to_owned(), span, value: Node::new(value, span) }, sources)?;
     }
     Ok(migration.effects(sources))

@@ -12,7 +12,7 @@ const OLD: &str = r#"// Question: what does a longer timeout cost?
   run: (blocks: 4, partitions: 2), // Short.
   nodes: (count: 12),
   // As in Jolteon.
-  consensus: Bft(timeout: "3 s"),
+  consensus: Bft(timeout: "30 s"),
   compare: [("shared", { "network.links": FairShare })],
 )
 "#;
@@ -36,7 +36,8 @@ fn every_scenario_of_every_release_equals_its_upgraded_file() {
         folders.chain([fixture(""), fourth(), fourth().join("scenarios")]).flat_map(|folder| files(&folder));
     for file in all {
         let old = fs::read_to_string(&file).unwrap();
-        if old.contains("axes:") {
+        // Sweeps and cost profiles are no scenarios.
+        if old.contains("axes:") || file.ends_with("profile.ron") {
             continue;
         }
         let upgraded = sim_core::upgrade::scenario(&old, &file).unwrap_or_else(|error| panic!("{error}"));
