@@ -112,6 +112,7 @@ pub const DIMENSIONS: &[Dimension] = &[
     of("chain.publication", &["measured slots"]),
     of("chain.data_columns", &["observers"]),
     of("network.sharing_tolerance", &["sharing tolerance"]),
+    of("chain.gas_demand", &["gas demand"]),
 ];
 
 /// The features of which one must hold the keys of this one. A case that has none of their dimension gets the first.

@@ -66,7 +66,7 @@ impl Setting {
             choices.iter().rev().fold(format!("{{ {key:?}: {value} }}"), in_choice)
         };
         let root = self.keys.iter().zip(&self.choices).rev().fold(self.ron(), in_group);
-        root.replacen('{', &format!(r#"{{ "version": 1, "base": {preset:?},"#), 1)
+        root.replacen('{', &format!(r#"{{ "version": 2, "base": {preset:?},"#), 1)
     }
 
     /// The same key with another value, if it is a number or a flag.

@@ -181,6 +181,7 @@ pub fn of(case: &Case) -> String {
     writer.consensus();
     writer.mechanisms();
     writer.workload();
+    writer.gas_demand();
     writer.second_chain();
     writer.rollups();
     writer.limits_from_physics();
@@ -512,6 +513,21 @@ impl Writer<'_> {
         }
     }
 
+    /// Users demand three quarters of the gas limit, so the steady base fee is above the stated one.
+    fn gas_demand(&mut self) {
+        let gas_per_s = self.gas_limit() * 750 / self.case.slot_ms();
+        self.set_if("gas demand", "chain.gas_demand", format!(r#""{gas_per_s} gas""#));
+    }
+
+    /// The gas limit of the first chain.
+    fn gas_limit(&self) -> u64 {
+        let written = self
+            .tree
+            .find("chain.gas_limit")
+            .and_then(|node| GasAmount::parse(node.to_ron().trim_matches('"')).ok());
+        written.map_or(self.case.preset().1.chains[0].gas_limit, |gas| gas.0)
+    }
+
     fn second_chain(&mut self) {
         let part = |percent: u64| format!(r#""{} ms""#, self.case.feature_slot_ms() * percent / 100);
         let settings = match self.case.among(SECOND_CHAINS) {
@@ -684,11 +700,7 @@ impl Writer<'_> {
         self.set_if("merged flashblocks", "rollups.0.sustain", 0.5);
         self.set_if("merged flashblocks", "rollups.0.execution.profile", r#""reth-trie-2026""#);
         // The limits stay near those that the other features need.
-        let written = self
-            .tree
-            .find("chain.gas_limit")
-            .and_then(|node| GasAmount::parse(node.to_ron().trim_matches('"')).ok());
-        let gas_limit = written.map_or(case.preset().1.chains[0].gas_limit, |gas| gas.0);
+        let gas_limit = self.gas_limit();
         let has_blobs = !case.feature_of("based rollups").is_empty();
         let rule = if has_blobs { case.variant(&["Gas", "Blobs", "Proportional"]) } else { "Gas" };
         let share = if rule == "Gas" { (gas_limit as f64 / FRONTIER_GAS as f64).min(1.0) } else { 0.4 };

@@ -54,6 +54,10 @@ const STRESSES: &[(&str, &[&str])] = &[
     ("chain.publication.per_blob", &["interventions=[]", "chain.blobs.others=2"]),
     // Most nodes are neither builders nor relays.
     ("chain.validation.", &["interventions=[]", "nodes.from=None", "nodes.count=24", "run.blocks=4"]),
+    // The default degree leaves some nodes unconnected.
+    ("network.topology", &["interventions=[]", "nodes.from=None", "nodes.count=24", "run.blocks=4"]),
+    // Some blocks are built locally.
+    ("chain.builders.private", &["interventions=[]", "chain.builders.share=0.5"]),
     // Blocks have enough keys for their state root to take time.
     (
         "execution.root_batch",
