@@ -87,7 +87,7 @@ fn a_lost_block_of_the_l1_takes_its_batches_with_it_and_their_transactions_come_
         "run.blocks=60",
     ];
     let fleet = "count: 3, preset: \"based\", sequencing: Based(lead: \"200 ms\"), \
-                 demand: (rate: \"300 tx/s\", accounts: 3000), batch: (compression: 1)";
+                 demand: (rate: \"300 tx/s\", accounts: 3000, mix: { \"erc20\": 1 }), batch: (compression: 1)";
     let record = run(fleet, &slow);
     check(&record);
     let lost = record.rollups.blob_blocks.iter().filter(|b| !b.canonical && b.offers > 0).count();

@@ -176,7 +176,10 @@ fn mistakes_are_one_message_with_their_place() {
 #[test]
 fn transactions_of_a_sender_arrive_in_their_order_and_are_in_the_next_block() {
     let one = "searchers: (count: 1, window: \"10 s\")";
-    let record = run(parse(&fleet(1, one, "0.002 gwei")).unwrap());
+    let mut model = parse(&fleet(1, one, "0.002 gwei")).unwrap();
+    // Without a host that slows it down, a block executes within 100 ms.
+    model.host = Default::default();
+    let record = run(model);
     let (mut ready_ns, mut overtook, mut executed) = (0, 0, 0);
     for tx in probes(&record) {
         let (Some(received_ns), Some(executed_ns)) = (tx.received_ns, tx.executed_ns) else { break };

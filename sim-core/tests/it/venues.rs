@@ -137,8 +137,11 @@ fn a_cap_holds_back_one_callee_until_its_wait_turns_users_away_on_every_venue() 
         let class = format!(
             r#"economy.classes=[(rate: "116 tx/s", mix: {{"erc20": 1}}, home: "{name}", policy: Home, waiting: (median: "40000 gwei"))]"#
         );
+        // The idle waits leave out a fixed cost per flashblock, which this profile lacks.
+        let profile = "execution.profile=trie-2026";
         let record =
-            run(&[set, &[&class, "economy.demand.instances=1", "run.warm_up=8", "run.blocks=14"]].concat());
+            run(&[set, &[&class, profile, "economy.demand.instances=1", "run.warm_up=8", "run.blocks=14"]]
+                .concat());
         let (hot, neighbours) = (of_class(&record, 1, chain), of_class(&record, 0, chain));
         // 2 Mgas/s are 58 token transfers. Half of the users abstain at a wait of 2.5 s, which costs their median value.
         assert_near(hot.begun as f64 / 26.0, 58.0, 0.1);
