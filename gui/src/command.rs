@@ -425,10 +425,7 @@ impl Command {
                 match study_map::cells().get(usize::from(n)).map(study_map::Cell::scenario) {
                     Some(Ok(text)) => {
                         app.pages.shown = Page::Live;
-                        app.request(Intent::Comparison {
-                            name: format!("{}-cell", study_map::SCENARIO),
-                            text,
-                        });
+                        app.request(Intent::Text { name: format!("{}-cell", study_map::SCENARIO), text });
                     }
                     Some(Err(why)) => app.notices.warning(format!("This cell cannot be run: {why}")),
                     None => {}

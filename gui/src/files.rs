@@ -75,8 +75,6 @@ pub struct Files {
     pub wants_answer: bool,
     /// The number of the document that came from a link and has not been started yet, with the link's warning.
     linked: Option<(u64, Option<&'static str>)>,
-    /// The number of the document whose arms are to run beside its base once that has started.
-    compared: Option<u64>,
     /// The window may close.
     closing: bool,
 }
@@ -101,7 +99,6 @@ impl Files {
             meanings: BTreeMap::new(),
             variation: None,
             wants_answer: false,
-            compared: None,
             linked: None,
             closing: false,
         }

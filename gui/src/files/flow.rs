@@ -141,10 +141,6 @@ impl App {
                 self.files.document.replace(None, &name, text.clone(), text);
                 self.files.check(true);
             }
-            Intent::Comparison { name, text } => {
-                self.carry_out(Intent::Text { name, text });
-                self.files.compared = Some(self.files.document.number());
-            }
             Intent::Link(link) => {
                 self.notices.clear_errors(About::Reading);
                 self.pages.shown = Page::Live;
@@ -331,26 +327,8 @@ impl App {
         }
     }
 
-    /// Begins a comparison that was asked for, once the base is set up. Before that, it would cancel the base.
-    fn compare_if_due(&mut self) {
-        let document = &self.files.document;
-        let is_asked = self.files.compared == Some(document.number())
-            && document.running_text() == Some(document.text());
-        let Some(opened) =
-            self.session.opened.as_ref().filter(|opened| is_asked && opened.placement.is_some())
-        else {
-            return;
-        };
-        self.files.compared = None;
-        if !opened.scenario.arms.is_empty() {
-            self.compare_arms();
-            self.reveal("compare");
-        }
-    }
-
     /// Handles the events since the last frame: answers, dropped files, and close requests.
     pub(crate) fn update_files(&mut self, context: &Context) {
-        self.compare_if_due();
         while let Some(answer) = self.files.desk.answer() {
             self.hear_files(answer, context);
         }

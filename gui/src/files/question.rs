@@ -20,8 +20,6 @@ pub enum Intent {
     Answer(Shipped),
     /// Open a text that has no file, under a name.
     Text { name: String, text: String },
-    /// The same, and run its arms beside its base.
-    Comparison { name: String, text: String },
     /// Open the scenario of a link, and run it to its digest.
     Link(Link),
     /// Revert to the saved text.
@@ -94,7 +92,6 @@ fn unsaved(ui: &mut Ui, tokens: &Tokens, name: &str, intent: &Intent, reply: &mu
         | Intent::Shipped(_)
         | Intent::Answer(_)
         | Intent::Text { .. }
-        | Intent::Comparison { .. }
         | Intent::Link(_)
         | Intent::Restore(_) => "Another scenario is about to be opened.",
         Intent::Revert => "The text is about to be replaced by the saved file.",

@@ -3,7 +3,6 @@
 use super::sweep::{has, until_shown};
 use super::*;
 use crate::experiments::State;
-use crate::files::Intent;
 use crate::form::rows;
 use crate::results::outcome::View;
 use sim_core::sweep::RunOptions;
@@ -330,12 +329,12 @@ fn a_click_on_the_map_of_the_study_runs_that_cell() {
     let app = window.state();
     let scenario = &app.session.opened.as_ref().expect("it runs").scenario;
     let today = Scenario::load_with("speed-and-bandwidth", &Changes::default()).expect("it is shipped").base;
-    assert!(app.pages.shown == Page::Live && scenario.base == today && scenario.arms[0].name == place);
-
-    // A cell takes long to solve, so a small scenario stands in for it.
-    let text = r#"(version: 2, base: "ideal-ethereum", nodes: (count: 80), workload: Empty, compare: [("faster", { "execution.speed": 2 })])"#;
-    window.state_mut().request(Intent::Comparison { name: "small".to_owned(), text: text.to_owned() });
-    until(&mut window, "its arm runs beside it", |app| app.session.frame.arms.len() == 1);
+    let cell = &scenario.base;
+    assert!(app.pages.shown == Page::Live && cell.has_appeals_of(&today) == Some(true));
+    assert_eq!(
+        [cell.chains[0].execution.speed_ppm, cell.network.bandwidth_scale_ppm],
+        [10_000_000, 30_000_000]
+    );
 }
 
 #[test]
