@@ -16,7 +16,7 @@ fn text(consensus: &str, rest: &str) -> String {
     format!(
         r#"(version: 2, host: None, base: "hotstuff", run: (blocks: 20, warm_up: 2), nodes: (count: 16, regions: "even"), chain: (slot: "10 ms"),
         network: (connections: (), latency: "uniform-100ms", jitter: Off, topology: FullMesh, gossip: Direct), workload: Empty,
-        consensus: {consensus}, {rest})"#
+        execution: (profile: "trie-2026"), consensus: {consensus}, {rest})"#
     )
 }
 
@@ -226,9 +226,12 @@ fn the_program_runs_arms_a_sweep_and_find_over_a_parameter_of_its_own() {
 
 #[test]
 fn simplex_and_minimmit_as_voting_rules_agree_with_the_extensions() {
-    let minimmit = r#"Voting(rounds: 1, quorum: "43 %", finality: "81 %", certificates: true)"#;
+    let minimmit = r#"Voting(pipelined: false, votes_to: All, rounds: 1, quorum: "43 %", finality: "81 %", certificates: true)"#;
     // Of 16 nodes, Minimmit's quorums are 7 and 13.
-    for (extension, rules) in [("Simplex()", "Voting(certificates: true)"), ("Minimmit()", minimmit)] {
+    for (extension, rules) in [
+        ("Simplex()", "Voting(pipelined: false, votes_to: All, certificates: true)"),
+        ("Minimmit()", minimmit),
+    ] {
         for faults in ["", r#"interventions: [(at: "0 s", change: Kill(Nodes(share: 0.15)))]"#] {
             let set = [r#"network.latency="aws-2026""#, "run.blocks=100", r#"consensus.timeout="1 s""#];
             let [a, b] = [extension, rules].map(|consensus| run(&text(consensus, faults), &set));
