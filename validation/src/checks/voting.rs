@@ -21,8 +21,7 @@ pub const LATENCIES: Check = Check {
              2504.18649 (measured); Monad's mainnet (measured) and documentation (nominal)",
     tolerance: "25 %, as for every median",
     understood_miss: Some(
-        "signatures and batches take no CPU time here, so the latency hardly grows with the load. Latencies are those between cloud \
-         regions, and the regions of Aptos' validators are assumed",
+        "Alpenglow's authors took round trips as one-way times, whereas latencies here are those between cloud regions",
     ),
     run: latencies,
 };

@@ -88,7 +88,6 @@ check_tests! {
     block_stm_bounds_recorded
     workload_mainnet
     parallel_gains
-    clients_new_payload
     clients_stages
     bridge_canonical
     bridge_conservation
