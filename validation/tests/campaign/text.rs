@@ -283,10 +283,13 @@ impl Writer<'_> {
         for (feature, links) in [("fifo", "Fifo"), ("max-min", "MaxMin")] {
             self.set_if(feature, "network.links", links);
         }
-        if !case.has("fifo") {
+        if case.has("fifo") {
+            // `Fifo` turns off the preset's transport only if the scenario does not repeat it.
+            self.set_if("windows and loss", "network.connections", "(loss: 0.001)");
+        } else {
             self.set_if("windows and loss", "network.connections.window", r#""64 kB""#);
+            self.set_if("windows and loss", "network.connections.loss", 0.001);
         }
-        self.set_if("windows and loss", "network.connections.loss", 0.001);
         for (feature, transport) in [("quic", "Quic"), ("quic-go", "QuicGo"), ("tcp", "Tcp")] {
             self.set_if(feature, "network.connections.transport", transport);
         }
