@@ -119,7 +119,8 @@ golden! {
     post_quantum_votes: ["workload.accounts=300", r#"compare=[("BLS", { "consensus.vote": "240 B", "consensus.aggregate": "500 B" })]"#],
     proofs_in_the_slot: ["workload.accounts=300"],
     quickstart: ["chain.gas_limit=\"20 Mgas\"", "workload.rate=\"200 tx/s\""],
-    quorum_store: ["nodes.count=20", "run.blocks=12"],
+    // TCP needs the warm-up to open its windows for the batches.
+    quorum_store: ["nodes.count=20", "run.blocks=12", "run.warm_up=10"],
     raptorcast_faults: ["nodes.count=30", "run.blocks=12", "compare=[]", "interventions=[]", "network.connections.loss=0.02"],
     region_outage: ["run.blocks=14", "run.warm_up=2", "workload.rate=\"100 tx/s\""],
     rollup_finality: [
