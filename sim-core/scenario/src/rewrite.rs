@@ -64,18 +64,21 @@ impl Rewriter<'_> {
         let key = |key: &str| if group.bracket == "{" { format!("{key:?}: ") } else { format!("{key}: ") };
         for entry in new {
             let fresh = || key(&entry.key) + &self.notation(&entry.value);
-            // A renamed field has kept the place of its key.
-            let same = old.iter().position(|old| old.key == entry.key);
-            let Some(index) = same.or_else(|| old.iter().position(|old| old.span == entry.span)) else {
+            // A renamed field still has the place of its value or of its key. Another field may have taken its name.
+            let origin = old.iter().position(|old| old.value == entry.value);
+            let same = || old.iter().position(|old| old.key == entry.key);
+            let place = || old.iter().position(|old| old.span == entry.span);
+            let Some(index) = origin.or_else(same).or_else(place) else {
                 added.push(fresh());
                 continue;
             };
             let item = &group.items[index];
             let value = || self.value(&item.value, &old[index].value, &entry.value);
-            if same.is_some() {
+            let is_replaced = origin.is_some() || new.iter().all(|new| new.key != old[index].key);
+            if old[index].key == entry.key {
                 in_place[index]
                     .insert(0, self.text[item.start..item.value.range.start].to_owned() + &value());
-            } else if in_place[index].is_empty() && new.iter().all(|new| new.key != old[index].key) {
+            } else if in_place[index].is_empty() && is_replaced {
                 in_place[index].push(
                     comments(self.text, item.start..item.value.range.start) + &key(&entry.key) + &value(),
                 );

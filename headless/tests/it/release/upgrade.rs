@@ -78,6 +78,13 @@ fn the_command_rewrites_a_file_once_and_keeps_the_original() {
 }
 
 #[test]
+fn a_comment_follows_its_field_when_another_takes_its_name() {
+    let old = "(version: 1, chain: (relays: (\n  count: 2, // Relays.\n  builders: 3, // Builders.\n)))";
+    let new = sim_core::upgrade::scenario(old, "old.ron".as_ref()).unwrap().expect("it has version 1").text;
+    assert!(new.contains("(builders: (\n  relays: 2, // Relays.\n  count: 3, // Builders.\n)"), "{new}");
+}
+
+#[test]
 fn only_a_file_of_version_1_starts_from_the_ideal_protocol() {
     let workspace = Workspace::with(&[("1.ron", "(version: 1)"), ("2.ron", "(version: 2)")]);
     let presets = ["1.ron", "2.ron"].map(|name| Scenario::load(workspace.path(name)).unwrap().preset);
