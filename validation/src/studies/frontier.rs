@@ -9,7 +9,6 @@ use anyhow::{Context, Result};
 use sim_core::{Model, Resources, Simulation, summarise};
 use sim_model::kernel::math;
 use sim_model::kernel::stats::mean;
-use sim_model::model::frontier::protocol;
 use sim_report::metrics;
 use std::fs;
 
@@ -186,8 +185,7 @@ impl Study for MainnetFrontier {
     fn run(&self, lab: &Lab) -> Result<Results> {
         let (rows, resources) = (rows(), Resources::default());
         let limits = lab.each(&rows, |row| row.limits(lab, &resources))?;
-        let mut by_seed = format!("variant,seed,{HEADINGS}");
-        let mut built_in = format!("{},protocol\n", HEADINGS.trim_end());
+        let (mut by_seed, mut built_in) = (format!("variant,seed,{HEADINGS}"), HEADINGS.to_owned());
         let mut longer = Vec::new();
         for (row, limits) in rows.iter().zip(&limits) {
             for (speed, factors) in row.speeds.iter().zip(limits) {
@@ -196,8 +194,7 @@ impl Study for MainnetFrontier {
                         &format!("{},{seed},{}", row.variant, row.line(*speed, factors.get(at).copied()));
                 }
                 if row.variant == TODAY {
-                    let searched = protocol(&row.model(lab, *speed, SEEDS[0], 1.0)?.chains[0]);
-                    built_in += &format!("{},{searched}\n", row.line(*speed, mean(factors)).trim_end());
+                    built_in += &row.line(*speed, mean(factors));
                 }
                 if let (TODAY, Ray::Both, Some(factor)) = (&*row.variant, row.ray, mean(factors)) {
                     let mut model = row.model(lab, *speed, 100 + longer.len() as u64, factor)?;

@@ -12,6 +12,8 @@ use std::collections::BTreeSet;
 
 /// Written by the study `mainnet-frontier`.
 const MAINNET: &str = include_str!("../../../data/mainnet/frontier.csv");
+/// The protocol of the preset `mainnet`, on which that study searches.
+const MAINNET_PROTOCOL: &str = "slots every 12 s / votes by 4 s / execution before voting / osaka";
 /// Every model holds the whole table.
 const ROWS_MAX: usize = 2_000;
 /// The headings of each column, as words.
@@ -31,7 +33,12 @@ pub(crate) struct FrontierTable {
 }
 
 pub(crate) fn read(library: &Library, file: &str) -> Result<FrontierTable, LoadError> {
-    let table = if file == "mainnet" { parse(MAINNET) } else { parse(&library.text(file)?) };
+    let table = if file == "mainnet" {
+        let protocols = BTreeSet::from([MAINNET_PROTOCOL.to_owned()]);
+        parse(MAINNET).map(|table| FrontierTable { protocols, ..table })
+    } else {
+        parse(&library.text(file)?)
+    };
     table.map_err(|error| LoadError::in_file(file, &error))
 }
 
