@@ -139,6 +139,7 @@ pub(super) fn audited(
         super::sections::workload::follow_chain(chain_context, &mut model, index);
         model.chains[index].demand_curve =
             fees::demand_curve(chain_context, spec.chain.gas_demand, &model, index);
+        fees::price_out_users(chain_context, &mut model.chains[index]);
         model.chains[index].path = sidecars::resolve(chain_context, &spec, &model, &model.chains[index])?;
         beacon::complete(chain_context, &spec.chain, &mut model, index)?;
         super::sections::validation::resolve(

@@ -70,8 +70,8 @@ fn more_gas_gives_one_fee_by_an_arm_an_option_and_the_file() {
         &chain(&text("mainnet", &format!(r#"chain: (gas_limit: "200 Mgas"), {ROLLUP}"#)), &[])
     );
     assert_eq!(base.first_base_fee_wei(), 50_000_000);
-    // Today's 30 of 100 Mgas, or up to 36 by the estimate of the simulated users' gas.
-    assert!((15_000_000..=18_000_000).contains(&in_arm.first_base_fee_wei()));
+    // The preset's users send 31.5 Mgas per block, and the target is 100 Mgas.
+    assert_near(&[in_arm.first_base_fee_wei() as f64], 0.315 * 50_000_000.0, 0.01);
 }
 
 #[test]
@@ -91,6 +91,33 @@ fn data_costs_the_same_in_a_longer_run() {
     let at_one_gwei = cost(&["run.blocks=10", "chain.fee_market=Eip1559(denominator: 1000000)"]);
     // Without a demand curve, 30 blocks cost 45 % of that. The number of transactions in a run has a noise of 3 %.
     assert_near(&[cost(&["run.blocks=10"]), cost(&["run.blocks=30"])], at_one_gwei, 0.1);
+}
+
+#[test]
+fn mainnet_is_steady_under_a_lower_and_a_higher_gas_limit() {
+    // At 0.05 gwei its users send 31.5 Mgas per block. A target of 22.5 instead of 30 Mgas keeps three quarters of them.
+    for (limit, mgas, gwei) in
+        [("45 Mgas", 0.75 * 31.5, 0.05 * 31.5 / 22.5), ("120 Mgas", 31.5, 0.05 * 31.5 / 60.0)]
+    {
+        let limit = format!("chain.gas_limit={limit}");
+        let set = ["run.blocks=32", "chain.blobs.others=0", "chain.epochs=None", &limit];
+        let record = run_text(&text("mainnet", ""), &set);
+        let fees = fees_gwei(&record);
+        assert_near(&[fees[16..].iter().sum::<f64>() / fees[16..].len() as f64], gwei, 0.2);
+        let gas: u64 = measured(&record).map(|block| block.gas_used).sum();
+        assert_near(&[gas as f64 / 1e6 / fees.len() as f64], mgas, 0.1);
+    }
+}
+
+#[test]
+fn only_the_rate_of_a_preset_follows_a_lower_gas_target() {
+    let milli_tps =
+        |set: &[&str]| chain(&text("mainnet", ""), set).workload.users().map(|users| users.rate_milli_tps);
+    let lower = "chain.gas_limit=45 Mgas";
+    assert_eq!([milli_tps(&[]), milli_tps(&["chain.gas_limit=120 Mgas"])], [Some(24_000); 2]);
+    assert_eq!([milli_tps(&[lower]), milli_tps(&["chain.slot=16 s"])], [Some(18_000); 2]);
+    assert_eq!(milli_tps(&[lower, "workload.rate=30 tx/s"]), Some(30_000));
+    assert_eq!(milli_tps(&[lower, "chain.gas_demand=0 gas"]), Some(24_000));
 }
 
 #[test]

@@ -13,19 +13,19 @@ use sim_model::model::{ChainModel, Model};
 use sim_model::workload::params::{Delivery, TxKind, UsersPlan};
 
 /// The cost of a transaction: its gas, and ns on the reference machine. Calls of `compute` add the cost of their loop
-/// body for every iteration.
+/// body for every iteration. The gas also decides the base fee at which a demand curve starts.
 const COSTS: [(TxKind, f64, f64); 8] = [
     (TxKind::Transfer, 21_000.0, 11_000.0),
     (TxKind::Erc20, 34_000.0, 22_000.0),
     (TxKind::Swap, 82_000.0, 51_000.0),
     (TxKind::Mint, 61_000.0, 23_000.0),
-    (TxKind::Compute, 22_000.0, 12_000.0),
-    (TxKind::Mainnet, 81_000.0, 90_000.0),
+    (TxKind::Compute, 45_000.0, 12_000.0),
+    (TxKind::Mainnet, 79_000.0, 90_000.0),
     (TxKind::Rollup, 200_000.0, 150_000.0),
     // A guess: the same as a swap.
     (TxKind::Application, 82_000.0, 51_000.0),
 ];
-const TURN: (f64, f64) = (120.0, 385.0);
+const TURN: (f64, f64) = (88.0, 385.0);
 /// A transaction submitted and never included, ns on the reference machine.
 const SUBMITTED_NS: f64 = 3_000.0;
 /// A transaction that waits while a block is built, ns on the reference machine.

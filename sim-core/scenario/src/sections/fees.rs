@@ -13,9 +13,9 @@ use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, GasAmount, Price, Real};
 use sim_model::keys::{Settings, below};
 use sim_model::model::venues::as_venue_fees;
-use sim_model::model::{Model, limits};
+use sim_model::model::{ChainModel, Model, limits};
 use sim_model::rollup::params::{FeesPlan, Metering};
-use sim_model::workload::params::WorkloadPlan;
+use sim_model::workload::params::{UsersPlan, WorkloadPlan};
 
 const SECOND_NS: u64 = 1_000_000_000;
 
@@ -55,9 +55,29 @@ pub(crate) fn demand_curve(
     };
     let has_rollups = index == 0 && !model.rollups.is_empty();
     let gas_per_s = given.map(|gas| gas.0).or_else(|| target_of_preset().filter(|_| has_rollups))?;
-    let simulated =
-        chain.workload.users().map(|users| users.rate_milli_tps as f64 / 1e3 * people::mean(users).0);
-    (gas_per_s > 0).then_some(DemandCurve { gas_per_s, simulated_gas_per_s: simulated.unwrap_or(0.0) as u64 })
+    let simulated_gas_per_s = chain.workload.users().map_or(0, sent_gas_per_s);
+    (gas_per_s > 0).then_some(DemandCurve { gas_per_s, simulated_gas_per_s })
+}
+
+fn sent_gas_per_s(users: &UsersPlan) -> u64 {
+    (users.rate_milli_tps as f64 / 1e3 * people::mean(users).0) as u64
+}
+
+/// Where the gas target is too low for a preset's users, keeps those who still send at the steady base fee of the demand curve.
+pub(crate) fn price_out_users(context: &Context<'_>, chain: &mut ChainModel) {
+    let interval_ns = chain.consensus.interval_ns();
+    let (Some(curve), FeeMarketPlan::Eip1559(market), WorkloadPlan::Users(users)) =
+        (&mut chain.demand_curve, &chain.fee_market, &mut chain.workload)
+    else {
+        return;
+    };
+    let target_per_s = (chain.gas_limit / market.elasticity.max(1)) as f64 * 1e9 / interval_ns as f64;
+    // The demand that is not simulated leaves first.
+    let kept_share = target_per_s / curve.gas_per_s.min(curve.simulated_gas_per_s) as f64;
+    if kept_share < 1.0 && !context.written("workload.rate") {
+        users.rate_milli_tps = ((users.rate_milli_tps as f64 * kept_share).round() as u64).max(1);
+        curve.simulated_gas_per_s = sent_gas_per_s(users);
+    }
 }
 
 pub(crate) fn market(
