@@ -178,7 +178,7 @@ pub(super) fn described(consensus: &ConsensusPlan) -> String {
             if broadcast.poisson { " on average" } else { "" }
         ),
         ConsensusPlan::Bft(bft) => format!(
-            "rotating-leader BFT, a block every {} at most, view timeout {}",
+            "BFT, a block every {} at most, view timeout {}",
             Duration(bft.pace_ns),
             Duration(bft.timeout_ns)
         ),

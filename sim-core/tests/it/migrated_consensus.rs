@@ -115,3 +115,11 @@ fn version_2_refuses_the_old_names_and_gives_the_new_ones() {
         assert!(error.contains(new), "{error}");
     }
 }
+
+#[test]
+fn the_advice_on_a_key_of_proofs_can_be_followed_in_a_scenario_without_any() {
+    let error = parse("(version: 2)", &["chain.proofs.size=1kB"]).map(drop).expect_err("an old name");
+    let advised: Vec<&str> = error.rsplit('`').filter(|part| part.starts_with("chain.sidecars")).collect();
+    let chain = parse("(version: 2)", &advised).expect("it can be followed").base.chains.remove(0);
+    assert_eq!(chain.path.proofs().map(|proofs| proofs.size.as_str()), Some("1kB"));
+}

@@ -91,6 +91,7 @@ fn leaders_in_a_row(rules: &VotingRules) -> Option<u32> {
 pub(crate) fn described(rules: &VotingRules) -> String {
     let percent = |ppm: u64| format!("{:.0} %", ppm as f64 / 1e4);
     let rounds = ["one round", "two rounds", "three rounds"][rules.rounds as usize - 1];
+    let leaders = if rules.rotates { "leaders take turns" } else { "leaders are drawn by stake" };
     let details = [
         rules.is_pipelined.then(|| ", pipelined".to_owned()),
         rules.fast_ppm.map(|ppm| format!(", or one of {}", percent(ppm))),
@@ -100,7 +101,7 @@ pub(crate) fn described(rules: &VotingRules) -> String {
         rules.backups_ns.map(|ns| format!(", backups after {}", Duration(ns))),
     ];
     format!(
-        "; final after {rounds} of {}{}; safe with less than {} Byzantine stake, live with {} offline{}",
+        "; {leaders}; final after {rounds} of {}{}; safe with less than {} Byzantine stake, live with {} offline{}",
         percent(rules.finality_ppm),
         String::from_iter(details.into_iter().flatten()),
         percent(rules.overlap_ppm()),

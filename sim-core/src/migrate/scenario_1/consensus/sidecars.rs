@@ -11,6 +11,7 @@ use sim_scenario::merge;
 const LIST: &str = "chain.sidecars";
 const PROOFS: &str = "chain.proofs";
 const APART: &str = "consensus.payload.access_list_apart";
+const ADD_PROOFS: &str = r#"if the scenario has no proofs, first set `chain.sidecars=[(name: "proofs", holds: Proof, from: Provers(4), size: "400 KiB", verify: "7 ms")]`"#;
 
 pub(super) fn rewrite(old: &OldKey<'_>) -> Option<Rewritten> {
     let of_proofs = old.path.strip_prefix(PROOFS).and_then(|rest| rest.strip_prefix('.'));
@@ -56,7 +57,7 @@ pub(super) fn rewrite(old: &OldKey<'_>) -> Option<Rewritten> {
         (Some(before), Some(after), Some(key)) if keeps_list => Some(changed_fields(old, key, before, after)),
         // An option does not show whether its scenario has proofs.
         (_, Some(after), Some(key)) if old.file.entries().is_empty() => {
-            Some(changed_fields(old, key, after, after))
+            Some(changed_fields(old, key, after, after).with_effect(ADD_PROOFS))
         }
         _ => Some(whole),
     }
