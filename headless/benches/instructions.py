@@ -36,7 +36,7 @@ RUNS = {
     "columns": ["nodes.count=100", "run.blocks=1", "workload=Empty"],
     "rollups": [
         "nodes.count=30",
-        "run.blocks=1",
+        "run.blocks=2",
         "run.warm_up=0",
         'rollups.0.demand=(rate: "100 tx/s", accounts: 500, mix: { "mainnet": 1 })',
     ],
