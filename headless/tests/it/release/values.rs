@@ -12,6 +12,7 @@ use sim_core::{
 use sim_model::execution::profile;
 use sim_model::net::message::MessageKind;
 use sim_model::records::record::Resource;
+use sim_model::records::warnings::RunWarningKind;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::num::NonZeroUsize;
