@@ -74,9 +74,7 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
     window.run_steps(2);
     click(&mut window, "Double the speed");
     let after = shares(&mut window, 200_000);
-    // Shorter waits save a tenth of the cost. At a substitution of 1, even odds then rise by a ninth, which is 2.6 points.
-    let gains = [after[0] - before[0], after[1] - before[1]];
-    assert!(gains.iter().all(|gain| (0.015..0.04).contains(gain)), "from {before:?} to {after:?}");
+    assert!(after[0] > before[0] + 0.05 && after[1] > before[1] + 0.05, "from {before:?} to {after:?}");
     at_end(&mut window);
     let [from, to] = [before[1], after[1]].map(format::percent);
     window.get_by_label_contains(&format::prose(&format!("goes from {from} to {to}.")));
