@@ -213,9 +213,10 @@ fn a_result_folder_that_is_read_and_written_again_keeps_its_values() {
             }
         }
         differences += &changes(&stored, &then, &now, &[]);
-        // Up to 0.5.0, only runs with congestion control were told that their blocks are beyond the validated size.
-        let without_transport = read.records.iter().filter(|record| record.model.network.transport.is_none());
-        let added_warnings: Vec<String> = without_transport
+        // Up to 0.5.0, runs without congestion control were not told that their blocks are beyond the validated size.
+        let on_large_blocks: Vec<String> = read
+            .records
+            .iter()
             .flat_map(|record| summarise(record).warnings)
             .filter(|warning| warning.kind == RunWarningKind::LargeMessages)
             .map(|warning| Value::from(warning.message).to_string())
@@ -223,7 +224,9 @@ fn a_result_folder_that_is_read_and_written_again_keeps_its_values() {
         for (file, exempt) in [("manifest.json", &[".wall_seconds", ".plan"][..]), ("summary.json", &[])] {
             let [then, mut now] = [&stored, &again].map(|folder| leaves(&json(&folder.join(file))["arms"]));
             if let Some(warnings) = now.get_mut(".warnings") {
-                warnings.retain(|warning| !added_warnings.contains(warning));
+                let was_stored =
+                    |warning| then.get(".warnings").is_some_and(|stored| stored.contains(&warning));
+                warnings.retain(|warning| was_stored(warning.clone()) || !on_large_blocks.contains(warning));
             }
             differences += &changes(&stored.join(file), &then, &now, exempt);
         }
