@@ -194,7 +194,8 @@ def test_a_metric_is_minimised_and_others_are_reported_there() -> None:
 
 
 def test_warnings_reach_runs_sweeps_and_limits_with_their_kinds() -> None:
-    run = lightcone.run("quickstart", set=ONCE | {"network.connections.loss": 0.01}, compare={}, probes=False, quiet=True)
+    lossy = ONCE | {"network.connections.loss": 0.01}
+    run = lightcone.run("quickstart", set=lossy, compare={}, probes=False, quiet=True)
     assert {(own.kind, own.arm) for own in run.warnings} >= {("scenario", None), ("small_sample", "base")}
     assert "warning: Only 3 canonical blocks" in repr(run)
     sweep = lightcone.sweep("quickstart", set=TINY, axes={"nodes.count": [30, 32]}, replications=1, quiet=True)
