@@ -1,19 +1,19 @@
 //! `run`: a scenario in, an answer and a result folder out.
 
+mod output;
+
 use super::check::affordable;
 use crate::failure::Failure;
 use crate::task::RunTask;
-use crate::{terminal, wrap};
+use crate::terminal;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use signal_hook::consts::SIGINT;
 use sim_core::folder::place_results;
 use sim_core::sweep::network_models;
 use sim_core::sweep::replicated::{self, Probing, Replicated};
-use sim_core::{Analysis, ExperimentError, Library, Model, Monitor, ReportMeta, Scenario};
+use sim_core::{ExperimentError, Library, Model, Monitor, ReportMeta, Scenario};
 use sim_engine::simulation::experiment::Hosting;
-use sim_report::report::warnings;
-use sim_report::slots::SlotFigure;
-use sim_report::{Earlier, OutputError, Placed, Report, check_place, rollups, slots};
+use sim_report::{Earlier, OutputError, Placed, Report, check_place};
 use sim_scenario::warnings::is_note;
 use std::io::Write;
 use std::num::NonZeroUsize;
@@ -27,11 +27,6 @@ use std::time::{Duration, Instant};
 const REDRAW: Duration = Duration::from_millis(100);
 /// Steps of a progress bar.
 const STEPS: u64 = 1_000;
-/// The most limits that are printed for arms other than the base.
-const LIMITS_SHOWN: usize = 3;
-/// What the line `Bottleneck:` means for a metric that has none.
-const NO_DIRECTION: &str =
-    "Neither more nor less of this metric is better, so this only names what moves it, not a limit.";
 
 pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let mut scenario = Scenario::load_with(&task.file, &task.changes)?;
@@ -90,21 +85,8 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let placed = place_results(&destination, &records, &analysis, &report, earlier)
         .map_err(|e| Failure::Failed(e.to_string()))?;
     let seconds = started.elapsed().as_secs_f64();
-    writeln!(out, "{}\n", analysis.sentence(&report.meta.question))?;
-    answer(&analysis, &ranges, &slots::figures(&records[0], &analysis.arms[0]), task.details, out)?;
-    let events: u64 = records.iter().map(|r| r.events).sum();
-    let further = match runs - records.len() {
-        0 => String::new(),
-        more => format!(", with {more} more for further seeds and probes"),
-    };
-    let noun = if records.len() == 1 { "run" } else { "runs" };
-    writeln!(out, "\n{} {noun}, {events} events, {seconds:.1} s{further}", records.len())?;
-    if records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
-        writeln!(out, "{}", recorded_line(&records[0]))?;
-    }
-    for line in records.iter().filter(|_| task.details).flat_map(rollups::lines) {
-        writeln!(out, "{line}")?;
-    }
+    output::answer(&records, &analysis, &report.meta.question, &ranges, task.details, out)?;
+    output::work(&records, runs, seconds, task.details, out)?;
     print_placement(&destination, &placed, earlier == Earlier::Keep, out)?;
     writeln!(out, "digest {}", records[0].digest)?;
     writeln!(out, "report {}", placed.path.join("report.html").display())?;
@@ -140,69 +122,6 @@ fn partial_destination(destination: &Path) -> PathBuf {
     destination.with_file_name(name)
 }
 
-/// The answer, on one screen unless `details` are wanted.
-fn answer(
-    analysis: &Analysis,
-    ranges: &[String],
-    slots: &[SlotFigure],
-    details: bool,
-    out: &mut dyn Write,
-) -> std::io::Result<()> {
-    let Analysis { answer, table, .. } = analysis;
-    let width = wrap::terminal_width().unwrap_or(u16::MAX.into());
-    writeln!(out, "{table:width$}\n\n{}\n{}\n", table.subject().unwrap_or_default(), table.precision())?;
-    if !ranges.is_empty() {
-        writeln!(out, "{}\n", ranges.join("\n"))?;
-    }
-    if !slots.is_empty() {
-        let seed = if table.seeds.len() > 1 { ", with the first seed" } else { "" };
-        writeln!(out, "The slots of the base{seed}. Times count from the slot's start.")?;
-        let width = slots.iter().map(|row| row.label.chars().count()).max().unwrap_or(0);
-        for row in slots {
-            writeln!(
-                out,
-                "  {:6}  {:width$}  {}",
-                if row.is_input { "input" } else { "result" },
-                row.label,
-                row.value
-            )?;
-        }
-        writeln!(out)?;
-    }
-    if details {
-        writeln!(out, "{answer}")?;
-    } else {
-        // Scripts read this line, so it stays where the metric has no bottleneck.
-        let evidence = if analysis.has_bottleneck() { &answer.evidence } else { NO_DIRECTION };
-        writeln!(out, "{}\n  {evidence}", answer.bottleneck)?;
-        let base = analysis.arms.first().map(|base| &base.name);
-        let (of_base, of_others): (Vec<_>, Vec<_>) =
-            analysis.found.limits.iter().partition(|limit| limit.arms.first() == base);
-        let seed = if table.seeds.len() > 1 { ", with the first seed" } else { "" };
-        writeln!(out, "In the base{seed}:")?;
-        let limits = of_base.iter().map(|limit| limit.sentence(limit.arms.len()));
-        let finality = (!answer.finality.is_empty()).then(|| answer.finality.clone());
-        for sentence in answer.base.iter().cloned().chain(limits).chain(finality) {
-            writeln!(out, "  {sentence}")?;
-        }
-        if !of_others.is_empty() {
-            writeln!(out, "In other arms{seed}:")?;
-        }
-        for limit in of_others.iter().take(LIMITS_SHOWN) {
-            writeln!(out, "  {}", limit.sentence(analysis.arms.len()))?;
-        }
-    }
-    let [warnings, remarks] = warnings::with_remarks(analysis);
-    let shown = if details { warnings.len() } else { super::WARNINGS_SHOWN };
-    for warning in warnings.iter().take(shown) {
-        writeln!(out, "warning: {warning}")?;
-    }
-    if warnings.len() > shown {
-        writeln!(out, "The report and `--details` have all {} warnings.", warnings.len())?;
-    }
-    remarks.iter().filter(|_| details).try_for_each(|remark| writeln!(out, "note: {remark}"))
-}
-
 /// Which columns of the scenario's node tables and topology files were read as what, a line for each file.
 pub(super) fn columns(scenario: &Scenario) -> Result<Vec<String>, Failure> {
     Library::of(&scenario.path)
@@ -227,18 +146,6 @@ fn refused(error: &OutputError, task: &RunTask) -> Failure {
         Some(_) => "",
     };
     Failure::BadInput(format!("{error}{help}"))
-}
-
-/// How many recorded blocks matched their headers.
-fn recorded_line(record: &sim_core::RunRecord) -> String {
-    let verdicts = || record.blocks.iter().filter_map(|b| b.verified_header);
-    let (matched, all) = (verdicts().filter(|v| *v).count(), verdicts().count());
-    let without = record.blocks.iter().filter(|b| b.recorded.is_some()).count() - all;
-    let rest = if without > 0 { format!("; {without} more without headers") } else { String::new() };
-    if all == 0 {
-        return format!("recorded blocks: {without}, without headers");
-    }
-    format!("recorded blocks: {matched} of {all} match gas, bloom and receipts of their headers{rest}")
 }
 
 fn stem(file: &Path) -> String {
