@@ -51,7 +51,7 @@ pub use names::{find, named};
 pub use needs::Needs;
 pub(crate) use values::DefinedValue;
 pub use values::NamedValues;
-pub use values::{Values, of_runs, values_of};
+pub use values::{Values, as_growth, of_runs, values_of};
 
 /// Why a metric has no value in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -61,6 +61,8 @@ pub enum Missing {
     NotApplicable,
     /// The run ended first. The value is unknown.
     Censored,
+    /// It grows with the length of the run, because work arrives faster than it is done.
+    Unbounded,
     /// It did not happen: the chain stalled, or nodes were down or too far behind.
     Failed,
     /// A metric that the scenario defines cannot be computed, for example because it divides by zero. A warning says why.
@@ -73,6 +75,7 @@ impl Missing {
         match self {
             Self::NotApplicable => "not applicable",
             Self::Censored => "censored",
+            Self::Unbounded => "does not keep up",
             Self::Failed => "never",
             Self::Undefined => "undefined",
         }
@@ -540,6 +543,9 @@ pub struct MetricValues {
     pub metrics: BTreeMap<String, Option<f64>>,
     /// Why the others have none.
     pub missing_metrics: BTreeMap<String, Missing>,
+    /// For each that is [`Missing::Unbounded`], the seconds by which the wait behind it grows per second.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub metric_growth: BTreeMap<String, f64>,
     /// The source of the metrics over online nodes, if the run has outages.
     #[serde(skip)]
     pub(super) online: Option<OnlineLatencies>,
@@ -571,6 +577,7 @@ impl MetricValues {
         Self {
             metrics: values().map(|(name, value)| (name, value.number())).collect(),
             missing_metrics: values().filter_map(|(name, value)| Some((name, value.missing()?))).collect(),
+            metric_growth: summary.metrics.metric_growth.clone(),
             ..Self::default()
         }
     }

@@ -40,6 +40,9 @@ struct Body {
     /// The metrics that the scenario defines, each with its sample size. Their values are among the others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     defined: Vec<(MetricDefinition, f64)>,
+    /// How fast the waits behind the unbounded metrics grow.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    growth: BTreeMap<String, f64>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -52,12 +55,12 @@ enum StoredOutcome {
 pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
     let StoredRun { run, asked, verified_ms } = stored;
     let RunFile { key, engine, seed, pinned, outcome, wall_seconds } = run.clone();
-    let (outcome, missing, defined) = match outcome {
+    let (outcome, NamedValues { missing, defined, growth, .. }) = match outcome {
         RunOutcome::Done { digest, metrics, warnings } => {
-            let NamedValues { numbers, missing, defined } = metrics.into();
-            (StoredOutcome::Done { digest, metrics: numbers, warnings }, missing, defined)
+            let mut named = NamedValues::from(metrics);
+            (StoredOutcome::Done { digest, metrics: std::mem::take(&mut named.numbers), warnings }, named)
         }
-        RunOutcome::Failed { error } => (StoredOutcome::Failed { error }, BTreeMap::new(), Vec::new()),
+        RunOutcome::Failed { error } => (StoredOutcome::Failed { error }, NamedValues::default()),
     };
     let body = Body {
         key,
@@ -70,6 +73,7 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
         missing,
         verified_ms: verified_ms.clone(),
         defined,
+        growth,
     };
     Ok(sealed(FORMAT, encode::ron(&body)?.as_bytes()))
 }
@@ -79,11 +83,22 @@ pub(super) fn decode(bytes: &[u8]) -> Option<StoredRun> {
     let format = format_of(bytes)?;
     let body = str::from_utf8(unsealed(format, bytes)?).ok()?;
     let body = if format == FORMAT { body.to_owned() } else { migrate::run(format, body)? };
-    let Body { key, engine, seed, pinned, outcome, wall_seconds, asked, missing, verified_ms, defined } =
-        ron::from_str(&body).ok()?;
+    let Body {
+        key,
+        engine,
+        seed,
+        pinned,
+        outcome,
+        wall_seconds,
+        asked,
+        missing,
+        verified_ms,
+        defined,
+        growth,
+    } = ron::from_str(&body).ok()?;
     let outcome = match outcome {
         StoredOutcome::Done { digest, metrics: numbers, warnings } => {
-            let metrics = NamedValues { numbers, missing, defined }.into();
+            let metrics = NamedValues { numbers, missing, defined, growth }.into();
             RunOutcome::Done { digest, metrics, warnings }
         }
         StoredOutcome::Failed { error } => RunOutcome::Failed { error },
@@ -123,7 +138,10 @@ mod tests {
         let RunOutcome::Done { metrics: values, warnings, .. } = &mut done.outcome else {
             panic!("a failed run")
         };
-        *values = values.clone().with(metrics::FINAL_P95_MS, Value::Missing(Missing::Censored));
+        *values = values
+            .clone()
+            .with(metrics::FINAL_P95_MS, Value::Missing(Missing::Censored))
+            .with_growth(metrics::VERIFIED_P95_MS, 0.25);
         warnings.push(RunWarning::new(RunWarningKind::Drift, "It ends like a kind: [reverts]"));
         let failed = RunFile { outcome: RunOutcome::Failed { error: "no graph".to_owned() }, ..done.clone() };
         for run in [done, failed] {

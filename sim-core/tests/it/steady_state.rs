@@ -1,10 +1,9 @@
-//! A run that still drifts says so, and a search lengthens it.
+//! A run that still drifts says so, and a metric that grows without bound has no number.
 
 use crate::common::uniform::summary_of;
 use sim_core::Changes;
-use sim_core::sweep::find::{
-    Asked, CellAnswer, Doubt, Extras, Note, Progress, Question, answer, page, sentence,
-};
+use sim_core::sweep::find::{Asked, CellAnswer, Extras, Progress, Question, answer, page};
+use sim_report::metrics::Missing;
 use sim_report::warnings::RunWarningKind;
 use std::num::NonZeroUsize;
 
@@ -85,7 +84,7 @@ fn a_backlog_behind_offers_below_the_base_fee_names_them() {
     );
 }
 
-fn search(range: &str, longer_by: u32) -> CellAnswer {
+fn search(range: &str) -> CellAnswer {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("line.ron");
     std::fs::write(&file, LINE).expect("written");
@@ -98,45 +97,20 @@ fn search(range: &str, longer_by: u32) -> CellAnswer {
         precision_ppm: 20_000,
     };
     let mut extras = Extras::default();
-    (extras.skips_gains, extras.longer_by) = (true, Some(longer_by));
+    (extras.skips_gains, extras.longer_by) = (true, Some(1));
     let question = Question::read_with(&file, &asked, &extras).expect("a question");
     let store = page::open(&folder.path().join("find")).expect("a folder");
-    let mut answers =
-        answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0).expect("an answer");
-    let sentence = sentence::of_limits(&question, &answers);
-    assert!(sentence.ends_with("read the caveats before quoting this."), "{sentence}");
-    answers.remove(0)
+    let answers = answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0);
+    answers.expect("an answer").remove(0)
 }
 
-/// The eighth block of s MB arrives after 8 s - 7 seconds, so eight blocks allow 1.25 MB. The steady limit is 1 MB.
+/// The eighth block of s MB arrives after 8 s - 7 seconds, so eight blocks would allow 1.25 MB. The link carries 1 MB.
 #[test]
-fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
-    let [short, long] = [1, 16].map(|longer_by| search("500 kB..2 MB", longer_by));
-    let [short_mb, long_mb] =
-        [&short, &long].map(|answer| answer.limit.as_ref().expect("a limit").ends().0 / 1e6);
-    assert!(
-        (1.2..1.3).contains(&short_mb)
-            && short
-                .notes
-                .iter()
-                .any(|note| matches!(note, Note::TooShort(_, Doubt::Drift | Doubt::OneBlock))),
-        "{short:?}"
-    );
-    assert!(
-        (0.97..1.07).contains(&long_mb) && long.notes.iter().any(|note| matches!(note, Note::Lengthened(..))),
-        "{long:?}"
-    );
-}
-
-/// Eight blocks hide that limit in a range that ends below 1.25 MB.
-#[test]
-fn a_search_lengthens_runs_whose_drift_hides_the_limit() {
-    let [short, long] = [1, 16].map(|longer_by| search("500 kB..1200 kB", longer_by));
-    assert!(
-        short.limit.is_err()
-            && short.notes.iter().any(|note| matches!(note, Note::TooShort(_, Doubt::DriftAtEnd))),
-        "{short:?}"
-    );
-    let limit_mb = long.limit.as_ref().expect("a limit").ends().0 / 1e6;
-    assert!((0.97..1.07).contains(&limit_mb), "{long:?}");
+fn a_search_finds_the_capacity_without_longer_runs() {
+    for range in ["500 kB..2 MB", "500 kB..1200 kB"] {
+        let answer = search(range);
+        let limit = answer.limit.as_ref().expect("a limit");
+        assert!((0.97..1.03).contains(&(limit.ends().0 / 1e6)), "{answer:?}");
+        assert_eq!(limit.missing_beyond, Some(Missing::Unbounded));
+    }
 }

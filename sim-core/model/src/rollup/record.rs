@@ -114,7 +114,12 @@ pub struct FleetRecord {
     pub sustained_interval_ns: Option<u64>,
     /// What the holders of express lanes gained after gas, gwei; `None` without a holder, or without a price for gains.
     pub lane_gain_gwei: Option<u64>,
+    /// The same as `follower_lag_p95_ns` for the blocks of each of these equal parts of the measured time.
+    pub follower_lags_ns: [Option<u64>; LAG_PARTS],
 }
+
+/// The number of parts of the measured time for which the followers' lag is recorded.
+pub const LAG_PARTS: usize = 8;
 
 /// Why a transaction was dropped.
 pub const DROP_REASONS: [&str; 5] =

@@ -14,6 +14,8 @@ pub struct Values {
     /// In the order of [`REGISTRY`].
     built_in: Vec<Value>,
     defined: Vec<DefinedValue>,
+    /// See [`Values::growth`]. By name, for the metrics that are unbounded.
+    growth: BTreeMap<String, f64>,
 }
 
 /// A defined metric in one run.
@@ -35,7 +37,7 @@ impl Default for Values {
 impl Values {
     /// A run with these values of the built-in metrics.
     pub fn from_fn(value: impl FnMut(&Metric) -> Value) -> Self {
-        Self { built_in: REGISTRY.iter().map(value).collect(), defined: Vec::new() }
+        Self { built_in: REGISTRY.iter().map(value).collect(), defined: Vec::new(), growth: BTreeMap::new() }
     }
 
     /// The value of a metric. A defined one is not applicable to a run that does not define it in the same way.
@@ -51,9 +53,28 @@ impl Values {
         self.get(metric).number()
     }
 
+    /// The seconds by which the wait behind a metric grows per second. It is zero if the metric has a number, and `None` if it
+    /// lacks one for another reason than [`Missing::Unbounded`].
+    pub fn growth(&self, metric: &Metric) -> Option<f64> {
+        match self.get(metric) {
+            Value::Number(_) => Some(0.0),
+            Value::Missing(Missing::Unbounded) => self.growth.get(metric.name()).copied(),
+            Value::Missing(_) => None,
+        }
+    }
+
+    /// The same run, in which a metric is unbounded and has this [growth](Values::growth).
+    #[must_use]
+    pub fn with_growth(self, metric: &Metric, growth: f64) -> Self {
+        let mut values = self.with(metric, Value::Missing(Missing::Unbounded));
+        values.growth.insert(metric.to_string(), growth);
+        values
+    }
+
     /// The same run with another value of one of its metrics.
     #[must_use]
     pub fn with(mut self, metric: &Metric, value: Value) -> Self {
+        self.growth.remove(metric.name());
         match self.defined.iter_mut().find(|measured| measured.metric == *metric) {
             Some(measured) => measured.value = value,
             None if metric.definition().is_none() => self.built_in[metric.position] = value,
@@ -75,7 +96,20 @@ pub(super) fn value_among(defined: &[DefinedValue], metric: &Metric) -> Value {
 
 /// The values of all metrics of a run.
 pub fn values_of(summary: &ArmSummary) -> Values {
-    Values { defined: summary.metrics.defined.clone(), ..Values::from_fn(|metric| metric.read(summary)) }
+    let read =
+        |measured: &DefinedValue| DefinedValue { value: measured.metric.read(summary), ..measured.clone() };
+    Values {
+        defined: summary.metrics.defined.iter().map(read).collect(),
+        growth: summary.metrics.metric_growth.clone(),
+        ..Values::from_fn(|metric| metric.read(summary))
+    }
+}
+
+/// The same runs with a metric's [growth](Values::growth) in place of its value, so that runs that do not keep up can be compared.
+pub fn as_growth(metric: &Metric, runs: &[Values]) -> Vec<Values> {
+    let replaced =
+        |run: &Values| run.clone().with(metric, run.growth(metric).map_or(run.get(metric), Value::Number));
+    runs.iter().map(replaced).collect()
 }
 
 /// The built-in metrics, and then those that any of these runs defines, by name.
@@ -96,11 +130,14 @@ pub struct NamedValues {
     pub missing: BTreeMap<String, Missing>,
     /// The metrics that the scenario defines, each with its sample size.
     pub defined: Vec<(MetricDefinition, f64)>,
+    /// The [growth](Values::growth) of the metrics that are unbounded.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub growth: BTreeMap<String, f64>,
 }
 
 impl From<Values> for NamedValues {
     fn from(values: Values) -> Self {
-        let mut named = Self::default();
+        let mut named = Self { growth: values.growth.clone(), ..Self::default() };
         for metric in &of_runs([&values]) {
             named.numbers.insert(metric.to_string(), values.number(metric));
             named.missing.extend(values.get(metric).missing().map(|reason| (metric.to_string(), reason)));
@@ -120,6 +157,10 @@ impl From<NamedValues> for Values {
             let metric = Metric::defined(definition);
             DefinedValue { value: value(&metric), metric, sample_size: *sample_size }
         };
-        Self { defined: named.defined.iter().map(measured).collect(), ..Self::from_fn(value) }
+        Self {
+            defined: named.defined.iter().map(measured).collect(),
+            growth: named.growth.clone(),
+            ..Self::from_fn(value)
+        }
     }
 }

@@ -11,6 +11,7 @@ use sim_model::records::record::{
     RollupsRecord, RunRecord, Stages, StateGrowth,
 };
 use sim_model::rollup::liquidity::record::{Books, Moved, Trade};
+use sim_model::rollup::record::LAG_PARTS;
 use sim_model::rollup::venue::paid::RollupPaid;
 use sim_model::workload::economy::RESERVE;
 use std::borrow::Cow;
@@ -64,6 +65,10 @@ pub(super) fn fleet_chain(run: &RunRecord, name: Option<&str>) -> Result<u32, &'
 
 fn wei(eth: Option<f64>) -> u128 {
     (eth.unwrap_or(0.0) * 1e18) as u128
+}
+
+fn lag_columns() -> [String; LAG_PARTS] {
+    std::array::from_fn(|part| format!("follower_lag_{}_ns", part + 1))
 }
 
 columns! {
@@ -146,6 +151,7 @@ columns! {
             "gwei", "what the winners of Timeboost's auction gained after gas, which is the most that they would bid; null: no bidder, or no `worth_eth`";
         field demand_until_ns, "ns", "until when its users sent transactions; null: not recorded";
         field sustained_interval_ns, "ns", "longest time between the confirmations of a rollup at the end; null: `sustain` has not lengthened it";
+        field follower_lags_ns[n in lag_columns()], "ns", "`follower_lag_p95_ns` of the blocks of one eighth of the measured time";
     }
 
     fn read_fleet(run) {

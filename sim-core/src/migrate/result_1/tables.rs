@@ -61,6 +61,7 @@ const ADDED: &[(&str, Fill, &str, &str)] = &[
         "sequencer_utilisation writer_utilisation contention_share demand_until_ns sustained_interval_ns",
     ),
     ("rollups", Fill::Null, "follower_", "utilisation link_utilisation lag_p95_ns"),
+    ("rollups", Fill::Null, "follower_lag_", "1_ns 2_ns 3_ns 4_ns 5_ns 6_ns 7_ns 8_ns"),
     ("rollups", Fill::Null, "", GROWTH),
     ("rollups", Fill::Null, "sequencer_", STAGES),
     ("rollups", Fill::Null, "follower_", STAGES),

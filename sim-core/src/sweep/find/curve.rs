@@ -60,7 +60,7 @@ impl<'a> MetricCurve<'a> {
     pub fn missing_values(&self, plan_at: impl Fn(u64) -> Option<Model>) -> Vec<String> {
         let mut notes = Vec::new();
         for condition in &self.question.until {
-            for reason in [Missing::Censored, Missing::Failed, Missing::NotApplicable] {
+            for reason in [Missing::Censored, Missing::Unbounded, Missing::Failed, Missing::NotApplicable] {
                 let steps =
                     self.steps.iter().filter(|(_, runs)| missing(runs, &condition.metric) == Some(reason));
                 let written =

@@ -397,7 +397,9 @@ impl Search<'_> {
             let Findings { notes, advised_seeds, tried, beyond } = findings;
             let mut notes: Vec<Note> = notes.into_iter().map(Note::Remark).collect();
             notes.extend(advised_seeds.map(Note::TooWide));
-            if let Some((doubt, value)) = search.doubt(cell, &limit, &beyond) {
+            if let Some((doubt, value)) =
+                limit.as_ref().ok().and_then(|limit| search.doubt(cell, limit, &beyond))
+            {
                 let model = question.model(cell, value, None, 0)?;
                 let (length, longer_by) =
                     (Length::of(&model), question.longer_by.unwrap_or(steady::LONGER_BY));
@@ -781,6 +783,7 @@ pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
     match reason {
         Missing::NotApplicable => "has no value",
         Missing::Censored => "is censored (the run ended first)",
+        Missing::Unbounded => "grows without bound (the run does not keep up)",
         Missing::Failed => "is never reached",
         Missing::Undefined => "is undefined",
     }

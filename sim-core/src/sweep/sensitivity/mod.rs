@@ -317,7 +317,9 @@ fn evaluate(
     let Some(base_values) = values(0) else {
         let name = question.metric.to_string();
         return Err(match missing(numbers[0], &question.metric) {
-            Some(reason @ (Missing::Censored | Missing::Failed)) => FindError::Missing(name, reason),
+            Some(reason @ (Missing::Censored | Missing::Unbounded | Missing::Failed)) => {
+                FindError::Missing(name, reason)
+            }
             _ => FindError::NoNumber(name),
         });
     };

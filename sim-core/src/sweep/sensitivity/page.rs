@@ -113,6 +113,7 @@ pub fn lines(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Vec<S
     let (low, high) = sensitivity.range(question);
     let never = match effects_of(VariationKind::Doubt).filter_map(|effect| effect.missing).max() {
         Some(Missing::Failed) => ", or never",
+        Some(Missing::Unbounded) => ", or without bound because the run does not keep up",
         Some(_) => ", or not measured because the run ended first",
         None => "",
     };

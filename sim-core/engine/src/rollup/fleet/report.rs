@@ -14,7 +14,7 @@ use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
 use sim_model::rollup::dependencies::Awaited;
 use sim_model::rollup::record::{
-    BatchRecord, DROP_REASONS, Fate, FleetRecord, Party, RollupTxRecord, RollupsRecord,
+    BatchRecord, DROP_REASONS, Fate, FleetRecord, LAG_PARTS, Party, RollupTxRecord, RollupsRecord,
 };
 use sim_model::rollup::settled::{Origin, Outcomes, Settled};
 use sim_model::workload::application::record::ApplicationRecord;
@@ -60,7 +60,15 @@ impl RollupFleet {
             .growth
             .range(from..until.max(from))
             .fold(StateGrowth::default(), |sum, (_, slot_growth)| sum + *slot_growth);
+        let part_ns = measured[1].saturating_sub(measured[0]) / LAG_PARTS as u64;
+        let lag_ns = |part: usize| {
+            self.site
+                .rollups
+                .followers
+                .lag_p95_ns([part, part + 1].map(|at| measured[0] + at as u64 * part_ns))
+        };
         into.fleets.push(FleetRecord {
+            follower_lags_ns: std::array::from_fn(lag_ns),
             growth: Some(growth),
             growth_ns: until.saturating_sub(from) * core.config.slot_ns,
             sequencer_stages: core.dedicated.mean(MachineRole::Sequencer, from..until.max(from)),
