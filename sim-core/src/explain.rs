@@ -79,6 +79,7 @@ pub fn explain(key: &str) -> Result<Explanation, UnknownKey> {
         "network.protocols.",
         "chain.validation.of.",
         "chain.steps.of.",
+        "rollups.steps.",
         "chain.data_columns.observers.",
         "host.classes.",
     ] {

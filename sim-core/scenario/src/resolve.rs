@@ -154,6 +154,7 @@ pub(super) fn audited(
             index,
         )?;
     }
+    super::sections::steps::resolve_of_fleets(&context, fleets, &mut model)?;
     gossip::follow_mempool(&context, &mut model)?;
     gossip::check(&context, &model)?;
     building::check(&context, &model)?;

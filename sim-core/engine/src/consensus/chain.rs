@@ -27,7 +27,7 @@ pub(crate) mod publication;
 mod rpc_nodes;
 pub(crate) mod sidecars;
 mod slices;
-pub(crate) mod steps;
+mod steps;
 mod validators;
 mod voting;
 mod writing;
@@ -41,6 +41,7 @@ use super::ledger::{GENESIS, Ledger};
 use super::protocols::Protocol;
 use super::slots::epochs::Epochs;
 use super::slots::{SlotsState, inclusion};
+use super::step_times::StepTimes;
 use super::votes::{Aggregate, Vote};
 use super::{Consensus, Host, PassOn, RunError, l1};
 use crate::chain::offer::Offer;
@@ -77,7 +78,7 @@ use sim_model::kernel::time::{SimDuration, SimTime};
 use sim_model::net::message::{MessageKind, Topic};
 use slices::{SLICE, Slices};
 use std::ops::RangeInclusive;
-use steps::{ResolvedStep, Steps};
+use steps::Steps;
 use voting::Voting;
 
 /// Up to this many nodes, first arrivals of aggregates are kept for the decomposition of time to finality.
@@ -244,9 +245,9 @@ impl Chain {
         }
     }
 
-    /// Sets the steps, the check before forwarding among them, and the speed of each hardware class. Before the first event.
-    pub(crate) fn set_steps(&mut self, steps: Vec<ResolvedStep>, hardware_ppm: Vec<u64>) {
-        self.core.steps = Steps::new(steps, hardware_ppm);
+    /// Sets the steps, the check before forwarding among them. Before the first event.
+    pub(crate) fn set_steps(&mut self, times: StepTimes) {
+        self.core.steps = Steps::new(times);
     }
 
     /// Sets how blocks are built, with the workload if that is opaque. Before the first event.

@@ -44,7 +44,7 @@
 //! | `chain/sidecars.rs` | messages that accompany a block, such as proofs and separate access lists |
 //! | `chain/executing.rs`, `chain/validators.rs` | when a node executes a block; how long its class of validation takes |
 //! | `chain/held.rs` | blocks whose execution waits for their certificate or their finality |
-//! | `chain/steps.rs` | the times that a scenario states for a block, and the check before forwarding |
+//! | `step_times.rs`, `chain/steps.rs` | the times that a scenario states for a block; how they hold it on its path |
 //! | `chain/batches.rs` | batches of transactions, to which blocks refer |
 //! | `chain/catch_up.rs` | the synchronisation of nodes that have missed blocks |
 //! | `chain/offers.rs` | the inclusion of rollups' batches, and blob fees |
@@ -79,6 +79,7 @@ pub mod node;
 pub mod protocols;
 mod signers;
 pub mod slots;
+pub(crate) mod step_times;
 pub(crate) mod verifiers;
 pub mod votes;
 

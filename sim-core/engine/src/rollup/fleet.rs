@@ -41,6 +41,7 @@ use super::venue::sequencing::Sequencing;
 use super::venue::{Rollups, conservation};
 use crate::chain::schedule::Schedule;
 use crate::consensus::l1::L1View;
+use crate::consensus::step_times::StepTimes;
 use crate::execution::builder::BlockExecutor;
 use crate::execution::host::{FleetTimer, Host, RunError, Timer};
 use crate::execution::state::WorldState;
@@ -75,6 +76,8 @@ pub struct FleetSetup {
     pub executor: BlockExecutor,
     /// The cost model of their execution.
     pub pricing: Pricing,
+    /// The costs that the scenario states.
+    pub(crate) steps: StepTimes,
     /// RPC nodes with their regions and relative numbers of users.
     pub gateways: Vec<(NodeId, u32, u64)>,
     /// Nodes of sequencers and batchers.
@@ -203,7 +206,7 @@ impl RollupFleet {
             batcher: Batcher::new(&config),
             derivation: Derivation::default(),
             labels,
-            core: FleetCore::new(config, last_ns, rpc_nodes, setup.executor, setup.pricing),
+            core: FleetCore::new(config, last_ns, rpc_nodes, setup.executor, setup.pricing, setup.steps),
         };
         let site = FleetSite { rollups, markets, accounts };
         Ok(Self {
@@ -421,7 +424,14 @@ impl RollupFleet {
                         .map(|stages| stages.pace_ns(cx.core.pricing.backlog()))
                         .collect(),
                 );
-                self.site.rollups.derivation.add_block(L2Block { rollup, txs, durations, height, state });
+                self.site.rollups.derivation.add_block(L2Block {
+                    rollup,
+                    txs,
+                    durations,
+                    facts: block.feed.facts,
+                    height,
+                    state,
+                });
             }
             self.site.rollups.batcher.on_sealed(cx, place, &block);
             self.site.rollups.sequencing.await_block(cx, place);
@@ -490,6 +500,7 @@ impl RollupFleet {
 
     /// Replaces the cost model for blocks built from now on.
     pub fn set_pricing(&mut self, pricing: Pricing) {
+        self.site.rollups.core.steps.price(&pricing);
         self.site.rollups.core.pricing = pricing;
     }
 

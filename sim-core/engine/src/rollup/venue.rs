@@ -6,7 +6,7 @@
 //! |---|---|
 //! | taking transactions | `rpc` makes them; [`resend`] retransmits; `admission` refuses as Nitro does |
 //! | ordering | `sequencing` passes them to a [`sequencer`] and its `queue`, a `shared` one, the L1's proposers (`based`), or the L1 itself (`native`) |
-//! | executing | `filling`, `fees`, `metering`, `paid`, `throttle` and `sustain` make blocks; `conservation` audits them |
+//! | executing | `filling`, `fees`, `metering`, `paid`, `throttle` and `sustain` make blocks; `steps` add stated costs; `conservation` audits them |
 //! | quoting | `pressure` counts what full blocks leave behind, and raises tips |
 //! | replying | `replies` come from a sequencer, or by a `carrier`; [`labels`] follow the L1 |
 //! | replicating | `followers` get the blocks; `derive` takes them from the L1 |
@@ -38,6 +38,7 @@ pub(crate) mod sequencing;
 pub(crate) mod shared;
 pub(crate) mod sizes;
 pub(crate) mod stages;
+pub(crate) mod steps;
 pub mod sustain;
 pub(crate) mod targets;
 pub(crate) mod throttle;

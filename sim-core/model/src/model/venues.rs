@@ -102,6 +102,7 @@ impl Model {
             data_layer: None,
             metering,
             lanes: chain.lanes.clone(),
+            steps: Vec::new(),
             ..common.clone()
         };
         venue.application.clone_from(&chain.application);

@@ -16,6 +16,7 @@ use crate::chain::fee_market::resources::ResourceMarket;
 use crate::chain::fee_market::windows::Windows;
 use crate::chain::fork::Fork;
 use crate::chain::lanes::Lanes;
+use crate::consensus::steps::Step;
 use crate::execution::params::ExecutionPlan;
 use crate::execution::state_model::StateModel;
 use crate::kernel::sorted::SortedSet;
@@ -145,6 +146,9 @@ pub struct FleetModel {
     /// The shares of its blocks that are reserved for some transactions.
     #[serde(default, skip_serializing_if = "Lanes::is_empty")]
     pub lanes: Lanes,
+    /// The costs of its blocks that the scenario states.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub steps: Vec<Step>,
 }
 
 /// Users who choose their rollup by expected cost, with logit probabilities.

@@ -4,7 +4,7 @@ use sim_model::consensus::formula::{BLOBS, Facts, share_of, without_contents};
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::execution::params::Algorithm;
 use sim_model::model::intervention::Change;
-use sim_model::model::{ChainModel, Model};
+use sim_model::model::{ChainModel, FleetModel, Model};
 use sim_model::workload::fill;
 use sim_model::workload::fill::layout::FillLayout;
 use sim_model::workload::params::{FillPlan, UsersPlan, WorkloadPlan};
@@ -16,6 +16,10 @@ const RECORDED: Volume =
 /// A light user transaction, which gives an upper bound on the number that fit into a block.
 const USER: Volume =
     Volume { transactions: 1.0, gas: 30_000.0, bytes: 160.0, wire_bytes: 110.0, accesses: 6.0 };
+
+const TRANSFER: Volume = Volume { gas: 21_000.0, bytes: 110.0, accesses: 4.0, ..USER };
+/// The gas of a byte of calldata that is zero.
+const BYTE_GAS: u64 = 4;
 
 /// The highest gas limit that a chain has during the run.
 pub fn peak_gas_limit(model: &Model, chain: &ChainModel) -> u64 {
@@ -55,18 +59,19 @@ pub fn largest_block(model: &Model, chain: &ChainModel) -> Volume {
 
 /// Roughly what an expression sees of such a block: an access takes 30 B of an access list, and a unit of gas 1 ns.
 pub(crate) fn facts(chain: &ChainModel, block: Volume) -> Facts {
+    let blobs = chain.blobs.as_ref().map_or(0, |blobs| blobs.max_blobs().into());
+    facts_of(block, chain.gas_limit, chain.has_access_lists(), blobs)
+}
+
+fn facts_of(block: Volume, gas_limit: u64, has_access_list: bool, blobs: u64) -> Facts {
     let [bytes, count, gas, keys] =
         [block.wire_bytes, block.transactions, block.gas, block.accesses].map(|amount| amount.ceil() as u64);
-    let list_bytes = if chain.has_access_lists() { (30 * keys).min(bytes / 2) } else { 0 };
-    let blobs = chain.blobs.as_ref().map_or(0, |blobs| blobs.max_blobs().into());
-    [list_bytes, bytes.max(1), count, gas, chain.gas_limit, 1, gas, blobs, keys, keys.div_ceil(2), 2 * keys]
+    let list_bytes = if has_access_list { (30 * keys).min(bytes / 2) } else { 0 };
+    [list_bytes, bytes.max(1), count, gas, gas_limit, 1, gas, blobs, keys, keys.div_ceil(2), 2 * keys]
 }
 
 /// The extremes of the blocks that a chain's limits allow, whatever its workload, and some between them. Each has words for messages.
 pub(crate) fn blocks_within_limits(model: &Model, chain: &ChainModel) -> Vec<(&'static str, Facts)> {
-    /// The gas of a byte of calldata that is zero.
-    const BYTE_GAS: u64 = 4;
-    const TRANSFER: Volume = Volume { gas: 21_000.0, bytes: 110.0, accesses: 4.0, ..USER };
     let (gas_limit, room) = (peak_gas_limit(model, chain), chain.block_limits().room());
     let (largest, bytes) =
         (facts(chain, largest_block(model, chain)), room.bytes.min(gas_limit / BYTE_GAS) as f64);
@@ -84,6 +89,24 @@ pub(crate) fn blocks_within_limits(model: &Model, chain: &ChainModel) -> Vec<(&'
             "a data-filled",
             facts(chain, Volume { gas: bytes * BYTE_GAS as f64, bytes, wire_bytes: bytes, ..USER }),
         ),
+    ]
+}
+
+/// The same for the blocks of a rollup, of which the empty one comes first.
+pub(crate) fn blocks_of_rollup(fleet: &FleetModel) -> Vec<(&'static str, Facts)> {
+    /// Under `sustain`, the gas limit is only a bound, which may be far above any block.
+    const SUSTAINED_GAS_MAX: u64 = 1_000_000_000;
+    let gas_limit = fleet.rules.gas_limit.min(fleet.sustain_ppm.map_or(u64::MAX, |_| SUSTAINED_GAS_MAX));
+    let facts = |block: Volume| facts_of(block, gas_limit, false, 0);
+    let size_bytes = Some(fleet.limits().size_bytes).filter(|bytes| *bytes > 0).unwrap_or(u64::MAX);
+    let bytes = size_bytes.min(gas_limit / BYTE_GAS) as f64;
+    let transfers = facts(TRANSFER.times((gas_limit as f64 / TRANSFER.gas).min(bytes / TRANSFER.bytes)));
+    vec![
+        ("an empty", without_contents(&transfers, 1)),
+        ("a transfer-filled", transfers),
+        ("a half-full", share_of(&transfers, 2)),
+        ("a compute-filled", facts(Volume { gas: gas_limit as f64, ..USER })),
+        ("a data-filled", facts(Volume { gas: bytes * BYTE_GAS as f64, bytes, wire_bytes: bytes, ..USER })),
     ]
 }
 

@@ -96,8 +96,8 @@ pub struct ChainRulesSpec {
     /// Classes of nodes that do not execute on their own state (EIP-8025, EIP-8142). A later entry overrides an earlier one. Default: none.
     pub validation: Option<Vec<ValidationSpec>>,
     /// Costs of a block that you have measured. `[(at: InsteadOfExecution, time: "432 ms")]` sets its execution time or verification
-    /// time. `[(time: "40 ms * size_bytes / 1 MB")]` adds work before execution, such as a call of the Engine API. Steps do not apply to
-    /// the blocks of rollups. Allowed: up to 16. Default: none.
+    /// time. `[(time: "40 ms * size_bytes / 1 MB")]` adds work before execution, such as a call of the Engine API. The blocks of rollups
+    /// take `rollups.steps`. Allowed: up to 16. Default: none.
     pub steps: Option<Vec<StepSpec>>,
 }
 

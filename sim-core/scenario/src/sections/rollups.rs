@@ -18,6 +18,7 @@ use super::blobs::SCHEDULE;
 use super::economy::{self, ClassPolicySpec, EconomySpec, VenueSpec};
 use super::fees;
 use super::markets::ONE_TOKEN;
+use super::steps::{self, StepSpec};
 use super::workload::{self, UsersSpec};
 use crate::error::ScenarioError;
 use crate::library::duration;
@@ -119,6 +120,10 @@ pub struct FleetSpec {
     pub proof: Option<ProofSpec>,
     /// How the fleet's sequencers, followers and derivers execute blocks. Default: the scenario's `execution`.
     pub execution: FleetExecutionSpec,
+    /// Costs of its blocks that you have measured. `[(at: InsteadOfBuilding, time: "80 ms")]` sets the sequencer's time per block or
+    /// flashblock. `[(time: "0.3 ms * transactions")]` adds to that of followers and derivers. Allowed: up to 16, on the execution
+    /// cores, at building or execution. Default: none.
+    pub steps: Option<Vec<StepSpec>>,
     /// Its place in the scenario's `economy`, if it has no `demand` of its own.
     pub venue: VenueSpec,
     /// What followers get of each block: `Blocks`, which they execute, or `StateDiffs`, which they apply. Default: Blocks.
@@ -342,6 +347,7 @@ impl SectionResolver<'_> {
             pool_fee_bp: None,
             metering,
             lanes: Default::default(),
+            steps: Vec::new(),
             arbitrageur_regions: Vec::new(),
             compresses_all: spec.batch.exact.unwrap_or(false),
             name: spec.name.clone().unwrap_or_else(|| name.to_owned()),
@@ -587,7 +593,8 @@ pub(crate) fn written(fleet: &FleetModel, scenario: &Model) -> Node {
         "proof",
         fleet.proof.as_ref().map_or_else(|| choice("Off"), |proof| GroupBuilder::of(proof).choice("On")),
     )
-    .maybe("execution", written_execution(fleet, l1));
+    .maybe("execution", written_execution(fleet, l1))
+    .maybe("steps", (!fleet.steps.is_empty()).then(|| steps::written(&fleet.steps, scenario)));
     options::written(group, fleet, &scenario.network.latency).choice("Fleet")
 }
 

@@ -5,7 +5,7 @@ use super::rollups::{MachinesSpec, SectionResolver, machines};
 use crate::WarningKind;
 use crate::consensus::{ConsensusSpec, PayloadSpec, SlotsSpec};
 use crate::error::ScenarioError;
-use crate::estimate::contents::{facts, largest_block};
+use crate::estimate::contents::{blocks_of_rollup, facts, largest_block};
 use crate::resolve::Context;
 use crate::warnings::if_written;
 use sim_model::chain::limits::MESSAGE_BYTES_MAX;
@@ -21,7 +21,7 @@ use sim_model::keys::tree::Node;
 use sim_model::keys::units::Duration;
 use sim_model::keys::{Keys, SpecOf};
 use sim_model::model::formula::Measure;
-use sim_model::model::{ChainModel, Model, PathModel};
+use sim_model::model::{ChainModel, FleetModel, Model, PathModel};
 
 const KEY: &str = "chain.sidecars";
 const LIST_SIZE: &str = "access_list_bytes";
@@ -70,10 +70,11 @@ pub(super) fn provers(
     Ok(provers)
 }
 
-/// Checks the expressions of one chain.
+/// Checks the expressions of one chain, or of a fleet on it.
 pub(super) struct Formulas<'a> {
     context: &'a Context<'a>,
     chain: &'a ChainModel,
+    is_of_fleet: bool,
     has_trie: bool,
     /// The extremes of its blocks, as estimated.
     blocks: Vec<(&'static str, Facts)>,
@@ -86,7 +87,13 @@ impl<'a> Formulas<'a> {
         chain: &'a ChainModel,
         blocks: Vec<(&'static str, Facts)>,
     ) -> Self {
-        Self { context, chain, has_trie: model.nodes.runs(&chain.execution.profile, follows_trie), blocks }
+        let has_trie = model.nodes.runs(&chain.execution.profile, follows_trie);
+        Self { context, chain, is_of_fleet: false, has_trie, blocks }
+    }
+
+    pub fn of_fleet(context: &'a Context<'a>, model: &'a Model, fleet: &FleetModel) -> Self {
+        let (chain, has_trie) = (&model.chains[fleet.l1 as usize], follows_trie(&fleet.execution.profile));
+        Self { context, chain, is_of_fleet: true, has_trie, blocks: blocks_of_rollup(fleet) }
     }
 
     /// The largest value of an expression.
@@ -100,6 +107,9 @@ impl<'a> Formulas<'a> {
                 "only a cost profile that follows the trie counts keys and trie nodes".to_owned(),
             )
             .help("see `execution.profile`"));
+        }
+        if self.is_of_fleet && formula.columns.iter().any(|fact| [0, BLOBS].contains(fact)) {
+            return Err(error("the blocks of rollups have no access lists and no blobs".to_owned()));
         }
         if !self.chain.has_access_lists() && formula.columns.contains(&0) {
             return Err(error("these blocks have no access lists".to_owned())

@@ -1,11 +1,12 @@
-//! `chain.steps`: the keys, and how they are resolved, checked, written back and described.
+//! `chain.steps` and `rollups.steps`: the keys, and how they are resolved, checked, written back and described.
 
 use super::interventions::{ScopeSpec, selector};
+use super::rollups::RollupsSpec;
 use super::sidecars::Formulas;
 use crate::error::ScenarioError;
-use crate::estimate::contents::{blocks_within_limits, facts, largest_block};
+use crate::estimate::contents::{blocks_of_rollup, blocks_within_limits, facts, largest_block};
 use crate::resolve::Context;
-use crate::warnings::{WarningKind, if_minor, if_written};
+use crate::warnings::{Message, WarningKind, if_minor, if_written};
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::consensus::steps::{Step, StepPlace, StepResource};
 use sim_model::gossip::params::{ForwardRule, GossipPlan};
@@ -16,7 +17,7 @@ use sim_model::keys::{Keys, Settings};
 use sim_model::model::formula::{Measure, unmatched_divisor};
 use sim_model::model::intervention::Change;
 use sim_model::model::population::{Population, written_scope};
-use sim_model::model::{ChainModel, Model};
+use sim_model::model::{ChainModel, FleetModel, Model};
 use sim_model::net::params::{Role, Scope, Selector};
 use std::cell::LazyCell;
 
@@ -68,12 +69,72 @@ pub(crate) fn resolve(
         if_written(context, KEY, "`Broadcast` has no blocks");
         return Ok(Vec::new());
     }
-    context.at_most(KEY, specs.len(), STEPS_MAX, "steps")?;
     let formulas = Formulas::new(context, model, chain, blocks_within_limits(model, chain));
+    let steps = read(context, KEY, specs, &formulas, model, |step| refusal(step, model, chain))?;
+    for (position, step) in steps.iter().enumerate() {
+        for (name, message) in doubts(step, model, chain) {
+            context.warn(&format!("{KEY}.{position}.{name}"), message);
+        }
+    }
+    // Rollups inherit the keys of execution.
+    if model.rollups.is_empty() {
+        let varies = steps.iter().any(|step| step.on == StepResource::ReferenceCores);
+        let of_hosts = ["host.execution_p90", "host.machine_p90"]
+            .into_iter()
+            .filter(|_| !varies && model.chains.len() == 1);
+        warn_of_replaced(context, KEY, &steps, OF_EXECUTION.into_iter().chain(of_hosts).map(str::to_owned));
+    }
+    Ok(steps)
+}
+
+/// Gives the fleets their steps.
+pub(crate) fn resolve_of_fleets(
+    context: &Context<'_>,
+    specs: &[RollupsSpec],
+    model: &mut Model,
+) -> Result<(), ScenarioError> {
+    for (index, RollupsSpec::Fleet(spec)) in specs.iter().enumerate() {
+        let Some(specs) = spec.steps.as_deref().filter(|specs| !specs.is_empty()) else { continue };
+        let (fleet, path) = (&model.rollups[index], format!("rollups.{index}.steps"));
+        let formulas = Formulas::of_fleet(context, model, fleet);
+        let steps = read(context, &path, specs, &formulas, model, refusal_of_fleet)?;
+        for (position, step) in steps.iter().enumerate() {
+            for (name, message) in doubts_of_fleet(step, model, fleet) {
+                context.warn(&format!("{path}.{position}.{name}"), message);
+            }
+        }
+        warn_of_replaced(
+            context,
+            &path,
+            &steps,
+            OF_EXECUTION.iter().map(|key| format!("rollups.{index}.{key}")),
+        );
+        model.rollups[index].steps = steps;
+    }
+    if !model.rollups.is_empty()
+        && !model.chains[0].path.steps.is_empty()
+        && model.rollups.iter().all(|fleet| fleet.steps.is_empty())
+    {
+        let message = "these steps apply to the blocks of the L1; those of its rollups take `rollups.steps`";
+        context.warn(KEY, WarningKind::Note.message(message));
+    }
+    Ok(())
+}
+
+/// Reads the list of steps at `path`.
+fn read(
+    context: &Context<'_>,
+    path: &str,
+    specs: &[StepSpec],
+    formulas: &Formulas<'_>,
+    model: &Model,
+    refusal: impl Fn(&Step) -> Option<Refusal>,
+) -> Result<Vec<Step>, ScenarioError> {
+    context.at_most(path, specs.len(), STEPS_MAX, "steps")?;
     let population = LazyCell::new(|| Population::of(model));
     let mut steps = Vec::new();
     for (position, spec) in specs.iter().enumerate() {
-        let key = |name: &str| format!("{KEY}.{position}.{name}");
+        let key = |name: &str| format!("{path}.{position}.{name}");
         let time = context.given(&key("time"), spec.time.clone())?;
         let longest_ns = formulas.largest(&key("time"), Measure::Time, &time)?;
         if let Some(divisor) = unmatched_divisor(&time) {
@@ -82,8 +143,7 @@ pub(crate) fn resolve(
             return Err(error.help("write `size_bytes / 1 MB` or `gas_used / 1 Mgas`"));
         }
         if longest_ns > TIME_MAX_NS {
-            let problem =
-                format!("`{time}` can be {} for a block within the chain's limits", Duration(longest_ns));
+            let problem = format!("`{time}` can be {} for a block within the limits", Duration(longest_ns));
             return Err(context.error(&key("time"), problem + "; allowed: 0 s to 1 h"));
         }
         let of = spec.of.as_ref().unwrap_or(&ScopeSpec::All);
@@ -94,37 +154,76 @@ pub(crate) fn resolve(
             population.inexact(of, model).into_iter().for_each(|message| context.warn(&key("of"), message));
         }
         let step = Step { time, at: spec.at, of, on: spec.on };
-        if let Some((name, problem, help)) = refusal(&step, model, chain) {
+        if let Some((name, problem, help)) = refusal(&step) {
             return Err(context.error(&key(name), problem).help(help));
         }
-        doubts(&step, model, chain).for_each(|(name, message)| context.warn(&key(name), message));
         steps.push(step);
     }
-    warn_of_replaced(context, &steps, model);
-    if !model.rollups.is_empty() && context.prefix.is_empty() {
-        context.warn(
-            KEY,
-            WarningKind::Note.message("steps apply to the blocks of the L1, and not to those of its rollups"),
-        );
+    for (position, step) in steps.iter().enumerate().filter(|(_, step)| step.at.replaces()) {
+        let overrides = |later: &Step| later.at == step.at && [Scope::All, step.of].contains(&later.of);
+        if steps[position + 1..].iter().any(overrides) {
+            let why = "a later step replaces the same time at all its nodes";
+            if_minor(context, &format!("{path}.{position}"), why);
+        }
     }
     Ok(steps)
 }
 
-/// The key at which a step cannot be taken on a chain, why not, and what to do.
-fn refusal(
-    step: &Step,
-    model: &Model,
-    chain: &ChainModel,
-) -> Option<(&'static str, &'static str, &'static str)> {
+/// The key at which a step cannot be taken, why not, and what to do.
+type Refusal = (&'static str, &'static str, &'static str);
+
+fn refusal_of_fleet(step: &Step) -> Option<Refusal> {
+    if matches!(step.at, StepPlace::BeforeForwarding | StepPlace::BeforeVote) {
+        let problem = "the machines of a rollup only build and execute its blocks";
+        Some(("at", problem, "use `Building` for the sequencer, or `BeforeExecution` for the followers"))
+    } else if !step.on.is_of_execution() {
+        Some(("on", "the steps of a rollup take its execution cores", "use `Cores` or `ReferenceCores`"))
+    } else {
+        None
+    }
+}
+
+/// The keys of a fleet's step that may not do what their author expects, with a warning for each.
+fn doubts_of_fleet(step: &Step, model: &Model, fleet: &FleetModel) -> Vec<(&'static str, Message)> {
+    let mut doubts = Vec::new();
+    let population = Population::of(model);
+    let selected = population.select(step.of);
+    let selects = |role: Role| {
+        let with_role = population.select(Selector { role: Some(role), ..Selector::default() }.into());
+        with_role.iter().zip(&selected).any(|(has_role, is_selected)| *has_role && *is_selected)
+    };
+    let is_built = step.at != StepPlace::BeforeExecution && (fleet.is_based() || selects(Role::Sequencer));
+    let is_executed =
+        !step.at.is_of_building() && (fleet.derivers > 0 || fleet.followers > 0 && selects(Role::Follower));
+    if !is_built && !is_executed && selected.contains(&true) {
+        let message = match step.at {
+            StepPlace::BeforeExecution => {
+                "no follower or deriver takes this step; for the sequencer, write `at: Building`"
+            }
+            _ => "none of the selected nodes builds or executes the fleet's blocks at this place",
+        };
+        doubts.push(("at", message.into()));
+    }
+    let empty = blocks_of_rollup(fleet)[0].1;
+    let fixed_ns = Measure::Time.parse(&step.time).ok().and_then(|time| time.value(&empty).ok()).unwrap_or(0);
+    let (fixed, interval) = (Duration(fixed_ns), Duration(fleet.rules.soft_ns));
+    if fixed_ns > fleet.rules.soft_ns {
+        let message =
+            format!("this is {fixed} for an empty block, but confirmations are due every {interval}");
+        doubts.push(("time", message.into()));
+    } else if fixed_ns >= 1_000 && fleet.rules.soft_ns < fleet.rules.block_ns {
+        let message = format!("each flashblock counts as a block, so this takes {fixed} every {interval}");
+        doubts.push(("time", WarningKind::Note.message(&message)));
+    }
+    doubts
+}
+
+fn refusal(step: &Step, model: &Model, chain: &ChainModel) -> Option<Refusal> {
     let defers = |change: &Change| matches!(change, Change::Pipeline(pipeline) if pipeline.is_deferred());
     let is_deferred = chain.execution.pipeline.is_deferred()
         || model.interventions.iter().any(|made| defers(made.change.unscoped()));
     Some(if matches!(Selector::from(step.of).role, Some(Role::Sequencer | Role::Follower)) {
-        (
-            "of",
-            "steps apply to the blocks of a chain, and not to those of rollups",
-            "give the rollups an `execution.speed` or an `execution.profile` of their own",
-        )
+        ("of", "these steps apply to the blocks of a chain", "the blocks of rollups take `rollups.steps`")
     } else if step.at.replaces() && !step.on.is_of_execution() {
         ("on", "building and execution take place on the execution cores", "use `Cores` or `ReferenceCores`")
     } else if step.at == StepPlace::Building && step.on == StepResource::OtherCore {
@@ -193,33 +292,15 @@ fn doubts(step: &Step, model: &Model, chain: &ChainModel) -> impl Iterator<Item 
     too_long.into_iter().chain(of_place.map(|(key, message)| (key, message.to_owned())))
 }
 
-/// Warns of the steps and the keys of execution whose time a step replaces.
-fn warn_of_replaced(context: &Context<'_>, steps: &[Step], model: &Model) {
-    for (position, step) in steps.iter().enumerate().filter(|(_, step)| step.at.replaces()) {
-        let overrides = |later: &Step| later.at == step.at && [Scope::All, step.of].contains(&later.of);
-        if steps[position + 1..].iter().any(overrides) {
-            if_minor(
-                context,
-                &format!("{KEY}.{position}"),
-                "a later step replaces the same time at all its nodes",
-            );
-        }
-        if (step.at, step.of) == (StepPlace::InsteadOfExecution, Scope::All)
+/// Warns of those `keys` of execution that are written although a step at `path` replaces its time at all nodes.
+fn warn_of_replaced(context: &Context<'_>, path: &str, steps: &[Step], keys: impl Iterator<Item = String>) {
+    let replaces = |step: &Step| {
+        (step.at, step.of) == (StepPlace::InsteadOfExecution, Scope::All)
             && !step.time.contains("scheduled_ns")
-        {
-            let varies = steps.iter().any(|step| step.on == StepResource::ReferenceCores);
-            let of_hosts = ["host.execution_p90", "host.machine_p90"]
-                .into_iter()
-                .filter(|_| !varies && model.chains.len() == 1);
-            // Rollups inherit these keys.
-            for key in OF_EXECUTION.into_iter().chain(of_hosts).filter(|_| model.rollups.is_empty()) {
-                if_minor(
-                    context,
-                    key,
-                    &format!("`{KEY}.{position}` replaces the time that this would change"),
-                );
-            }
-        }
+    };
+    let Some(position) = steps.iter().position(replaces) else { return };
+    for key in keys {
+        if_minor(context, &key, &format!("`{path}.{position}` replaces the time that this would change"));
     }
 }
 

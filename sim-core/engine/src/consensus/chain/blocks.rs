@@ -276,7 +276,11 @@ impl Chain {
             votes_stake: 0,
             closed: false,
         };
-        self.core.steps.times().try_for_each(|time| block.evaluate(time).map(drop))?;
+        self.core.steps.times.check(&facts).map_err(|reason| RunError::Execution {
+            chain: self.chain,
+            slot,
+            reason,
+        })?;
         let inserted = self.ledger.insert(block, parent);
         debug_assert_eq!(inserted, ix, "blocks are numbered in turn");
         self.source.built(ix, after);

@@ -83,7 +83,7 @@ impl ChainCore {
     /// Notes the costs of a block that its ledger entry lacks.
     pub fn price(&mut self, ix: BlockIx, trace: &BlockTrace, pricing: &Pricing) {
         self.writing.price(ix, trace, pricing);
-        self.steps.price(pricing);
+        self.steps.times.price(pricing);
         self.execution.threads = (0..pricing.machines.len()).map(|class| pricing.threads(class)).collect();
         if self.sidecars.has(SidecarContents::AccessList) || self.sidecars.has(SidecarContents::Witness) {
             self.validators.price(ix, trace, pricing);

@@ -264,7 +264,7 @@ impl Chain {
 
     /// The time of a block's execution, if a step replaces it at all nodes, ns.
     pub(crate) fn stated_execution_ns(&self, ix: BlockIx) -> Option<u64> {
-        self.core.steps.stated_execution_ns(self.ledger.get(ix))
+        self.core.steps.times.stated_execution_ns(&self.ledger.get(ix).facts)
     }
 
     /// The record of a block's execution. A stated time cannot be divided, so it counts as the block's fixed cost.

@@ -1,11 +1,10 @@
 //! Steps: times that a scenario states for a block, at a place in its path.
 //!
 //! **Captures.** A step on the execution cores lengthens or replaces a block's turn on them if it belongs to building or to execution,
-//! so it overlaps with the arrival of slices as these do. Any other step holds the block until a timer fires. The steps of one place
-//! follow each other. Of those that replace a time at a node, the last one counts. A step before forwarding is taken for each message
-//! of the block, with that message's share of the contents.
+//! so it overlaps with the arrival of slices as these do. Any other step holds the block until a timer fires. A step before
+//! forwarding is taken for each message of the block, with that message's share of the contents.
 //!
-//! **Leaves out** the blocks of rollups. A replaced execution still has the background writes of its cost profile.
+//! **Leaves out** measured writes: a replaced execution still has the background writes of its cost profile.
 //!
 //! **Parameters.** [`Step`](sim_model::consensus::steps::Step). **Checked against** times worked out by hand in `tests/it/steps.rs`.
 
@@ -14,11 +13,11 @@ use super::executing::Start;
 use crate::chain::tree::BlockIx;
 use crate::consensus::PassOn;
 use crate::consensus::ledger::{GENESIS, LedgerBlock};
+use crate::consensus::step_times::{Handling, StepTimes, StepWork, scaled};
 use crate::execution::host::ChainTimer;
 use crate::net::fabric::Fabric;
-use crate::workload::Pricing;
-use sim_model::consensus::formula::{Facts, Formula, share_of, without_contents};
-use sim_model::consensus::steps::{StepPlace, StepResource};
+use sim_model::consensus::formula::{Facts, share_of, without_contents};
+use sim_model::consensus::steps::StepPlace;
 use sim_model::gossip::params::ForwardRule;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
@@ -28,16 +27,6 @@ use sim_model::kernel::time::{SimDuration, SimTime};
 const BLOCK_BITS: u32 = 30;
 /// A block whose parent's step was stretched by an outage looks again after this long.
 const RETRY: SimDuration = SimDuration::from_millis(1);
-
-/// A step with its expression parsed and its nodes selected.
-#[derive(Clone, Debug)]
-pub(crate) struct ResolvedStep {
-    pub time: Formula,
-    pub at: StepPlace,
-    pub on: StepResource,
-    /// By node; `None` if all take it.
-    pub nodes: Option<Vec<bool>>,
-}
 
 /// What waits at a node while steps hold a block.
 #[derive(Clone, Copy, Debug)]
@@ -73,26 +62,6 @@ pub(in crate::consensus) struct Turn {
     pub added_ns: u64,
 }
 
-/// The time of some steps at a node, by resource, ns.
-#[derive(Clone, Copy, Debug, Default)]
-struct Work {
-    cores_ns: u64,
-    /// On the execution cores too, but the node's host has yet to vary it.
-    varying_ns: u64,
-    other_core_ns: u64,
-    delay_ns: u64,
-}
-
-impl Work {
-    fn on_cores_ns(self) -> u64 {
-        self.cores_ns + self.varying_ns
-    }
-
-    fn total_ns(self) -> u64 {
-        self.on_cores_ns() + self.other_core_ns + self.delay_ns
-    }
-}
-
 /// The time for which steps hold a block at a node.
 #[derive(Clone, Copy, Debug)]
 struct Hold {
@@ -107,12 +76,9 @@ struct Hold {
 /// The steps of a chain, and the blocks that are in them.
 #[derive(Clone, Debug, Default)]
 pub(in crate::consensus) struct Steps {
-    kinds: Vec<ResolvedStep>,
+    pub times: StepTimes,
     /// Whether any step concerns more than forwarding. If none does, the others cost a run nothing.
     is_used: bool,
-    /// The speed of each hardware class, and that of each cost class with `execution.speed`.
-    hardware_ppm: Vec<u64>,
-    machines_ppm: Vec<u64>,
     holds: SortedMap<(BlockIx, NodeId, u32), Hold>,
     /// By node: its holds that are not over.
     pending: SortedMap<NodeId, u32>,
@@ -120,67 +86,10 @@ pub(in crate::consensus) struct Steps {
     turns: SortedMap<(BlockIx, NodeId), Turn>,
 }
 
-/// `ns` times a ratio.
-fn scaled(ns: u64, numerator: u64, denominator: u64) -> u64 {
-    (u128::from(ns) * u128::from(numerator) / u128::from(denominator.max(1))).min(1 << 56) as u64
-}
-
 impl Steps {
-    pub fn new(kinds: Vec<ResolvedStep>, hardware_ppm: Vec<u64>) -> Self {
-        let is_used = kinds.iter().any(|step| step.at != StepPlace::BeforeForwarding);
-        Self { kinds, is_used, hardware_ppm, ..Self::default() }
-    }
-
-    /// Notes the speeds of the cost classes, which interventions change.
-    pub fn price(&mut self, pricing: &Pricing) {
-        self.machines_ppm.clear();
-        self.machines_ppm.extend(pricing.machines.iter().map(|machine| machine.speed_ppm));
-    }
-
-    /// The expressions, each of which must have a value for every block.
-    pub fn times(&self) -> impl Iterator<Item = &Formula> {
-        self.kinds.iter().map(|step| &step.time)
-    }
-
-    /// Adds a step's time on a machine of a hardware class and a cost class.
-    fn add(&self, work: &mut Work, step: &ResolvedStep, facts: &Facts, [hardware, class]: [usize; 2]) {
-        // A whole block has a value, and a part of it that has none costs nothing.
-        let ns = step.time.value(facts).unwrap_or(0);
-        let hardware_ppm = self.hardware_ppm[hardware];
-        let machine_ppm = self.machines_ppm.get(class).copied().unwrap_or(hardware_ppm);
-        match step.on {
-            StepResource::Cores => work.cores_ns += scaled(ns, hardware_ppm, machine_ppm),
-            StepResource::ReferenceCores => work.varying_ns += scaled(ns, 1_000_000, machine_ppm),
-            StepResource::OtherCore => work.other_core_ns += ns,
-            StepResource::Delay => work.delay_ns += ns,
-        }
-    }
-
-    /// The time of a node's steps at a place; `None` if it has none there.
-    fn work(&self, fabric: &Fabric, node: NodeId, at: StepPlace, facts: &Facts) -> Option<Work> {
-        let is_taken = |step: &&ResolvedStep| {
-            step.at == at && step.nodes.as_ref().is_none_or(|nodes| nodes[node.index()])
-        };
-        let counted = if at.replaces() { 1 } else { usize::MAX };
-        let mut work = None;
-        for step in self.kinds.iter().rev().filter(is_taken).take(counted) {
-            self.add(
-                work.get_or_insert_default(),
-                step,
-                facts,
-                [fabric.class(node), fabric.cost_class(node)],
-            );
-        }
-        work
-    }
-
-    /// The time of a block's execution on the first hardware class, if a step replaces it at all nodes, ns.
-    pub fn stated_execution_ns(&self, block: &LedgerBlock) -> Option<u64> {
-        let is_for_all =
-            |step: &&ResolvedStep| step.at == StepPlace::InsteadOfExecution && step.nodes.is_none();
-        let mut work = Work::default();
-        self.add(&mut work, self.kinds.iter().rfind(is_for_all)?, &block.facts, [0; 2]);
-        Some(work.total_ns())
+    pub fn new(times: StepTimes) -> Self {
+        let is_used = times.all().iter().any(|step| step.at != StepPlace::BeforeForwarding);
+        Self { times, is_used, ..Self::default() }
     }
 
     /// The time in which an idle node on an ideal host executes a block that takes `modelled_ns` without steps, ns.
@@ -188,9 +97,8 @@ impl Steps {
         if !self.is_used {
             return modelled_ns;
         }
-        let total_ns = |at| self.work(fabric, node, at, facts).map(Work::total_ns);
-        total_ns(StepPlace::InsteadOfExecution).unwrap_or(modelled_ns)
-            + total_ns(StepPlace::BeforeExecution).unwrap_or(0)
+        let (stated, added) = self.times.of_handling(fabric, node, Handling::Importing, facts);
+        stated.map_or(modelled_ns, StepWork::total_ns) + added.total_ns()
     }
 
     /// The time in which a node builds a block: on its cores, and as a delay after that, ns. `modelled_ns` is the time without steps;
@@ -205,15 +113,14 @@ impl Steps {
         if !self.is_used {
             return [modelled_ns.unwrap_or(0), 0];
         }
-        let at_own_speed = |work: Work| Work {
+        let at_own_speed = |work: StepWork| StepWork {
             varying_ns: scaled(work.varying_ns, 1_000_000, fabric.host_speed_ppm(node)),
             ..work
         };
-        let work = |at| self.work(fabric, node, at, facts).map(at_own_speed);
-        let stated = work(StepPlace::InsteadOfBuilding)
-            .or_else(|| modelled_ns.and(work(StepPlace::InsteadOfExecution)));
-        let added = work(StepPlace::Building).unwrap_or_default();
-        [stated.map(Work::total_ns).or(modelled_ns).unwrap_or(0) + added.on_cores_ns(), added.delay_ns]
+        let handling = if modelled_ns.is_some() { Handling::Building } else { Handling::Ordering };
+        let (stated, added) = self.times.of_handling(fabric, node, handling, facts);
+        let (stated, added) = (stated.map(at_own_speed), at_own_speed(added));
+        [stated.map(StepWork::total_ns).or(modelled_ns).unwrap_or(0) + added.on_cores_ns(), added.delay_ns]
     }
 
     /// A block's turn on a node's cores. It takes `modelled_ns` without steps, and `on_host` applies the host's variation.
@@ -228,9 +135,8 @@ impl Steps {
         if !self.is_used {
             return Turn { ns: on_host(fabric, modelled_ns), added_ns: 0 };
         }
-        let modelled = Work { varying_ns: modelled_ns, ..Work::default() };
-        let execution = self.work(fabric, node, StepPlace::InsteadOfExecution, facts).unwrap_or(modelled);
-        let added = self.work(fabric, node, StepPlace::BeforeExecution, facts).unwrap_or_default();
+        let (stated, added) = self.times.of_handling(fabric, node, Handling::Importing, facts);
+        let execution = stated.unwrap_or(StepWork { varying_ns: modelled_ns, ..StepWork::default() });
         let usual_ns = execution.varying_ns + added.varying_ns;
         let varied_ns = on_host(fabric, usual_ns);
         Turn {
@@ -247,7 +153,7 @@ impl Steps {
     }
 
     /// Queues work on the node's resources. Returns when it is done, and how long it takes without the wait for the execution cores, ns.
-    fn run(cx: &mut ChainContext<'_>, ix: BlockIx, work: Work) -> (SimTime, u64) {
+    fn run(cx: &mut ChainContext<'_>, ix: BlockIx, work: StepWork) -> (SimTime, u64) {
         let (now, node) = (cx.now.time, cx.node);
         let mut end_ns = now.0;
         if work.other_core_ns > 0 {
@@ -274,7 +180,7 @@ impl Steps {
         if cx.core.execution.forward_rule() == ForwardRule::AfterExecution {
             return unchecked;
         }
-        if cx.core.steps.kinds.is_empty() {
+        if cx.core.steps.times.all().is_empty() {
             return PassOn::Now;
         }
         let (ix, count) = cx.core.slices.part_of(content).unwrap_or((GENESIS, 1));
@@ -282,7 +188,7 @@ impl Steps {
             true => share_of(&cx.ledger.get(ix).facts, count),
             false => Self::voted_on(cx, ix),
         };
-        let work = cx.core.steps.work(cx.fabric, cx.node, StepPlace::BeforeForwarding, &facts);
+        let work = cx.core.steps.times.work(cx.fabric, cx.node, StepPlace::BeforeForwarding, &facts);
         match work.filter(|work| work.total_ns() > 0) {
             Some(work) => PassOn::After((Self::run(cx, ix, work).0 - cx.now.time).0),
             None => PassOn::Now,
@@ -297,8 +203,9 @@ impl Steps {
 
     /// The time of an idle node's steps before its vote for a block, ns.
     pub fn before_vote_ns(cx: &ChainContext<'_>, ix: BlockIx, node: NodeId) -> u64 {
-        let work = cx.core.steps.work(&*cx.fabric, node, StepPlace::BeforeVote, &Self::voted_on(cx, ix));
-        work.map_or(0, Work::total_ns)
+        let work =
+            cx.core.steps.times.work(&*cx.fabric, node, StepPlace::BeforeVote, &Self::voted_on(cx, ix));
+        work.map_or(0, StepWork::total_ns)
     }
 
     /// A block has reached a gate at the node. Returns whether steps hold it; if so, a timer brings it to the gate again.
@@ -315,10 +222,11 @@ impl Steps {
         let work = match gate {
             Gate::Execution(Start::Building(_)) => None,
             Gate::Execution(_) if cx.core.validators.of(node).executes() => steps
+                .times
                 .work(cx.fabric, node, StepPlace::BeforeExecution, &block.facts)
-                .map(|work| Work { cores_ns: 0, varying_ns: 0, ..work }),
+                .map(|work| StepWork { cores_ns: 0, varying_ns: 0, ..work }),
             Gate::Acceptance | Gate::Verification if block.publisher != node && !block.closed => {
-                steps.work(cx.fabric, node, StepPlace::BeforeVote, &Self::voted_on(cx, ix))
+                steps.times.work(cx.fabric, node, StepPlace::BeforeVote, &Self::voted_on(cx, ix))
             }
             _ => None,
         };

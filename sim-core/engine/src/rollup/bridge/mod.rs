@@ -40,6 +40,7 @@ use super::directory::{TxRef, Venues, VenuesView};
 use super::venue::context::FleetContext;
 use super::venue::followers::Unverified;
 use super::venue::stages::MachineRole;
+use crate::consensus::step_times::Handling;
 use crate::execution::host::RunError;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
@@ -132,10 +133,16 @@ impl Bridges {
         let (site, machines, now) = venues.open(first);
         let cx = &mut FleetContext::new(&mut site.rollups.core, machines, now);
         if cx.config().followers.contains(&node.0) {
-            site.rollups.followers.execute(cx, node, &block.stages);
+            site.rollups.followers.execute(cx, node, &block.feed);
             return;
         }
-        let (work, _) = cx.run_dedicated(node, MachineRole::Sequencer, &block.stages);
+        let (work, _) = cx.run_dedicated(
+            node,
+            MachineRole::Sequencer,
+            Handling::Importing,
+            &block.feed.stages,
+            &block.feed.facts,
+        );
         site.rollups.sequencing.note_work(node, work);
         for number in self.unverified.remove(&((source, block.number), node)).unwrap_or_default() {
             self.transfers.schedule(venues, work.end_ns - venues.now_ns, node, BridgeTimer::Verified(number));

@@ -30,6 +30,7 @@ use crate::chain::schedule::Schedule;
 use crate::chain::tree::BlockIx;
 use crate::consensus::chain::offers::L1Fees;
 use crate::consensus::l1::{L1View, executed_head};
+use crate::consensus::step_times::Handling;
 use crate::execution::host::{FleetTimer, RunError};
 use crate::execution::state::WorldState;
 use crate::net::message::CONTROL_BYTES;
@@ -100,6 +101,8 @@ struct Built {
     /// Kept until it lands, if users or bridges react to that.
     block: Option<NewBlock>,
     execution_ns: u64,
+    /// The part of it that steps take for an empty block too.
+    fixed_ns: u64,
     raw_bytes: u64,
     ready_ns: u64,
     txs: Vec<u32>,
@@ -380,22 +383,30 @@ impl Based {
         };
         let burnt_wei = core.auditor.check_block(&core.config, &parent, &filled.executed, 0)?;
         core.note_usage(&filled, &parent, header.time_ns, class);
+        let stages = core.pricing.stages(&filled.executed.trace);
+        let facts = filled.facts(height, config.plan.rules.gas_limit, stages.importing[0]);
+        core.check_steps(slot, &facts)?;
         let Filled { txs: chosen, bodies, executed, used, metered, no_room, .. } = filled;
         let paid = core.charge(&parent, &chosen, bodies, &executed);
-        let stages = core.pricing.stages(&executed.trace);
         // These machines have no queue of writes, so each block pays what it would wait in a long run.
         let [durations, building_ns]: [Vec<u64>; 2] = [&stages.importing, &stages.building]
             .map(|by_class| by_class.iter().map(|stages| stages.pace_ns(core.pricing.backlog())).collect());
         let usual = stages.building[class];
         let proposer_stages = Stages { writing_ns: building_ns[class] - usual.total_ns(), ..usual };
         core.dedicated.note(MachineRole::Sequencer, cx.now_ns / core.config.slot_ns, &proposer_stages);
-        let work = cx.run(node, &building_ns);
+        let (work, time) = cx.run(node, Handling::Building, &building_ns, &[facts]);
         let state = executed.state.clone().expect("a block on a state leads to a state");
         let batch = Batch::new(rollup, slot, chosen.len(), raw_bytes, packed.bytes, cx.now_ns);
         let post = batcher.add_based(cx.config(), node, batch, packed, fees);
         cx.timer(work.end_ns - cx.now_ns, node, FleetTimer::Built, post);
-        let block =
-            L2Block { rollup, txs: chosen.clone(), durations, height: height.into(), state: state.id() };
+        let block = L2Block {
+            rollup,
+            txs: chosen.clone(),
+            durations,
+            facts,
+            height: height.into(),
+            state: state.id(),
+        };
         let built = Built {
             rollup,
             batch: batcher.post(post).batches[0],
@@ -415,6 +426,7 @@ impl Based {
                 parent,
             }),
             execution_ns: work.duration_ns,
+            fixed_ns: time.fixed_steps_ns,
             raw_bytes,
             ready_ns: work.end_ns,
             txs: chosen,
@@ -493,6 +505,7 @@ impl Based {
             let Some(block) = built.block.take() else { continue };
             let totals = &mut core.active[place].totals;
             totals.execution_ns += built.execution_ns;
+            totals.fixed_ns += built.fixed_ns;
             totals.raw_bytes += built.raw_bytes;
             let (paid, next) = (built.paid.clone(), built.prices_after(&core.config, 1));
             landings.push(Landing {

@@ -4,12 +4,15 @@
 
 use super::core::{Config, FleetCore};
 use super::stages::MachineRole;
+use super::steps::{HostTime, StatedTime};
+use crate::consensus::step_times::Handling;
 use crate::execution::host::{FleetTimer, Host, Task};
 use crate::execution::pipeline::CpuState;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::fabric::{DirectMessage, Fabric};
 use crate::net::message::Channel;
+use sim_model::consensus::formula::Facts;
 use sim_model::execution::stages::{Stages, Stretch};
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::time::SimDuration;
@@ -101,16 +104,25 @@ impl<'a> FleetContext<'a> {
         &mut self,
         node: NodeId,
         role: MachineRole,
+        handling: Handling,
         stages: &[Stages],
-    ) -> (CpuWork, Stretch) {
-        let usual = self.stages_at(node, stages);
-        let (usual_ns, number) = (usual.total_ns(), self.core.dedicated.blocks_of(node));
-        let stretch = Stretch { usual_ns, taken_ns: self.on_host_ns(node, 2 * number, usual_ns) };
-        let (mut stretched, core) = (usual.stretched(stretch), &mut *self.core);
-        let work = core.dedicated.run(node, self.now_ns, &mut stretched, core.pricing.backlog());
+        facts: &Facts,
+    ) -> (CpuWork, HostTime) {
+        let (usual, number) = (self.stages_at(node, stages), self.core.dedicated.blocks_of(node));
+        let stated = self.stated(node, handling, std::slice::from_ref(facts));
+        let time = stated.on_host(usual.total_ns(), |ns| self.on_host_ns(node, 2 * number, ns));
+        let (mut stretched, core) = (usual.stretched(time.stretch), &mut *self.core);
+        stretched.fixed_ns += time.fixed_steps_ns;
+        let backlog = core.pricing.backlog();
+        let work = core.dedicated.run(node, self.now_ns, &mut stretched, time.variable_steps_ns(), backlog);
         core.dedicated.note(role, self.now_ns / core.config.slot_ns, &stretched);
         self.machines.fabric().witness(node, work.end_ns);
-        (work, stretch)
+        (work, time)
+    }
+
+    /// The time of a node's steps for these blocks.
+    fn stated(&mut self, node: NodeId, handling: Handling, blocks: &[Facts]) -> StatedTime {
+        StatedTime::of(&self.core.steps, self.machines.fabric(), node, handling, blocks)
     }
 
     /// When a machine has executed the block that [`Self::run_dedicated`] has queued, ns. A flashblock does not wait for its part of
@@ -144,14 +156,17 @@ impl<'a> FleetContext<'a> {
         self.machines.fabric().entry_at(node, stages).unwrap_or_default()
     }
 
-    /// Like [`Self::stages_at`], scaled to its host's mean speed.
-    pub fn mean_stages_at(&mut self, node: NodeId, stages: &[Stages]) -> Stages {
-        let usual = self.stages_at(node, stages);
-        let usual_ns = usual.total_ns();
-        usual.stretched(Stretch {
-            usual_ns,
-            taken_ns: self.machines.fabric().mean_execution_ns(node, usual_ns),
-        })
+    /// The time of a block at the mean speed of a node's host.
+    pub fn mean_time(
+        &mut self,
+        node: NodeId,
+        handling: Handling,
+        stages: &[Stages],
+        facts: &Facts,
+    ) -> HostTime {
+        let modelled_ns = self.stages_at(node, stages).total_ns();
+        let stated = self.stated(node, handling, std::slice::from_ref(facts));
+        stated.on_host(modelled_ns, |ns| self.machines.fabric().mean_execution_ns(node, ns))
     }
 
     /// The cost class of a node.
@@ -164,12 +179,21 @@ impl<'a> FleetContext<'a> {
         self.machines.fabric().rates_of(node).transfer_ns(bytes)
     }
 
-    /// Queues work on the CPU with which a node executes the L1. `durations` holds its time by hardware class, ns, and is empty for no work.
-    pub fn run(&mut self, node: NodeId, durations: &[u64]) -> CpuWork {
-        let usual_ns = self.machines.fabric().entry_at(node, durations).unwrap_or(0);
-        let duration_ns = self.on_host_ns(node, 2 * (self.now_ns / self.core.config.slot_ns) + 1, usual_ns);
+    /// Queues blocks on the CPU with which a node executes the L1. `durations` holds their time by hardware class, ns, and is empty for none.
+    pub fn run(
+        &mut self,
+        node: NodeId,
+        handling: Handling,
+        durations: &[u64],
+        blocks: &[Facts],
+    ) -> (CpuWork, HostTime) {
+        let modelled_ns = self.machines.fabric().entry_at(node, durations).unwrap_or(0);
+        let (stated, number) =
+            (self.stated(node, handling, blocks), 2 * (self.now_ns / self.core.config.slot_ns) + 1);
+        let time = stated.on_host(modelled_ns, |ns| self.on_host_ns(node, number, ns));
+        let duration_ns = time.stretch.of(modelled_ns) + time.steps_ns;
         let (start_ns, end_ns) = self.machines.cpu(node).run(self.now_ns, duration_ns);
-        CpuWork { duration_ns, start_ns, end_ns }
+        (CpuWork { duration_ns, start_ns, end_ns }, time)
     }
 
     /// Mixes the time, a rollup and a value into a node's digest.

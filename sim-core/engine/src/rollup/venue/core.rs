@@ -14,6 +14,7 @@ use crate::chain::log::Log;
 use crate::chain::transaction::Transaction;
 use crate::chain::tree::BlockIx;
 use crate::consensus::l1::L1View;
+use crate::consensus::step_times::StepTimes;
 use crate::execution::block_time::ByRole;
 use crate::execution::builder::{BlockExecutor, ExecutedBlock};
 use crate::execution::host::RunError;
@@ -27,6 +28,7 @@ use sim_model::chain::fee_market::{FeeMarketPlan, KeyedBy, MarketState, local};
 use sim_model::chain::fork::Fork;
 use sim_model::chain::transaction::SignatureSize;
 use sim_model::consensus::behaviour::Behaviour;
+use sim_model::consensus::formula::Facts;
 use sim_model::execution::growth::StateGrowth;
 use sim_model::execution::stages::Stages;
 use sim_model::kernel::ids::NodeId;
@@ -261,7 +263,7 @@ pub(crate) struct RollupTotals {
     pub execution_ns: u64,
     /// Of that, under parallel execution: the longest chains of dependent transactions.
     pub critical_path_ns: u64,
-    /// Of the execution time, for a venue of an economy with a sequencer: what its blocks would take if they were empty.
+    /// Of the execution time, for a venue of an economy: what its blocks would take if they were empty. Of based ones, only steps count.
     pub fixed_ns: u64,
     pub raw_bytes: u64,
     /// Transactions in sealed blocks.
@@ -327,6 +329,8 @@ pub(crate) struct Feed {
     pub bytes: u64,
     /// The time to execute or apply it, by hardware class.
     pub stages: Arc<[Stages]>,
+    /// What steps see of the block.
+    pub facts: Facts,
 }
 
 /// The state that the parts of a fleet share.
@@ -358,6 +362,7 @@ pub(crate) struct FleetCore {
     pub dedicated: Dedicated,
     pub executor: BlockExecutor,
     pub pricing: Pricing,
+    pub steps: StepTimes,
     pub auditor: Auditor,
     /// What the application's calls used in all executed blocks.
     pub usage: UsageSums,
@@ -380,7 +385,9 @@ impl FleetCore {
         rpc_nodes: Vec<RpcNode>,
         executor: BlockExecutor,
         pricing: Pricing,
+        mut steps: StepTimes,
     ) -> Self {
+        steps.price(&pricing);
         Self {
             places: vec![NONE; config.plan.count as usize],
             auditor: Auditor::new(&config),
@@ -401,6 +408,7 @@ impl FleetCore {
             dedicated: Dedicated::default(),
             executor,
             pricing,
+            steps,
             usage: UsageSums::default(),
             wallets: SortedMap::new(),
             calls: SortedMap::new(),
@@ -465,6 +473,15 @@ impl FleetCore {
                 UsageSums::of(application, transactions, &block.executed, parent.beneficiary, timer, cores);
             self.usage.add(&usage);
         }
+    }
+
+    /// Fails if the time of a step has no value for a block.
+    pub fn check_steps(&self, slot: u32, facts: &Facts) -> Result<(), RunError> {
+        self.steps.check(facts).map_err(|reason| RunError::Execution {
+            chain: self.config.chain,
+            slot,
+            reason,
+        })
     }
 
     /// Fails if a wallet on a rollup could not make a transaction.

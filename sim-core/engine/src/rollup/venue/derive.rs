@@ -19,11 +19,13 @@ use super::core::Config;
 use crate::chain::tree::BlockIx;
 use crate::consensus::chain::offers::{Notice, OFFER_BYTES};
 use crate::consensus::l1::L1View;
+use crate::consensus::step_times::Handling;
 use crate::execution::host::FleetTimer;
 use crate::net::message::CONTROL_BYTES;
 use parallel_evm::B256;
 use sim_model::chain::blob::Sampling;
 use sim_model::chain::fee_market::blob::BLOB_BYTES;
+use sim_model::consensus::formula::Facts;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw};
@@ -74,6 +76,7 @@ pub(crate) struct L2Block {
     pub txs: Vec<u32>,
     /// Execution by hardware class, ns.
     pub durations: Vec<u64>,
+    pub facts: Facts,
     pub height: u64,
     pub state: B256,
 }
@@ -83,6 +86,8 @@ pub(crate) struct L2Block {
 struct Content {
     /// Execution by hardware class, ns; empty: it completes no block.
     durations: Vec<u64>,
+    /// What steps see of each block.
+    facts: Vec<Facts>,
     blocks: u32,
     transactions: u32,
     /// The height and the state of the last block.
@@ -119,6 +124,7 @@ impl Content {
             self.durations = vec![0; block.durations.len()];
         }
         self.durations.iter_mut().zip(&block.durations).for_each(|(sum, ns)| *sum += ns);
+        self.facts.push(block.facts);
         self.blocks += 1;
         self.transactions += block.txs.len() as u32;
         (self.height, self.state) = (block.height, block.state);
@@ -274,7 +280,9 @@ impl Derivation {
                 return;
             }
             queue.pop_front();
-            let work = cx.run(node, self.contents.get(&job.batch).map_or(&[], |content| &content.durations));
+            let nothing = Content::default();
+            let content = self.contents.get(&job.batch).unwrap_or(&nothing);
+            let (work, _) = cx.run(node, Handling::Importing, &content.durations, &content.facts);
             (job.here_ns, job.execution_ns) = (Some(cx.now_ns), work.duration_ns);
             cx.timer(work.end_ns - cx.now_ns, node, FleetTimer::Derived, number);
         }
@@ -348,7 +356,14 @@ mod tests {
 
     fn block(txs: std::ops::Range<u32>, ns: u64, height: u64) -> L2Block {
         let state = B256::with_last_byte(height as u8);
-        L2Block { rollup: 7, txs: txs.collect(), durations: vec![ns, 2 * ns], height, state }
+        L2Block {
+            rollup: 7,
+            txs: txs.collect(),
+            durations: vec![ns, 2 * ns],
+            facts: Facts::default(),
+            height,
+            state,
+        }
     }
 
     #[test]

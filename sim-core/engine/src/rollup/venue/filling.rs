@@ -20,6 +20,8 @@ use crate::execution::state::WorldState;
 use parallel_evm::{Address, BlockEnv, ExecuteError, U256};
 use sim_model::chain::fee_market::{BlockUse, resources};
 use sim_model::chain::fork::Rules;
+use sim_model::consensus::formula::Facts;
+use sim_model::execution::stages::Stages;
 use sim_model::rollup::params::Metering;
 use sim_model::rollup::record::{Fate, INVALID};
 use sim_model::rollup::venue::paid::RollupPaid;
@@ -45,6 +47,26 @@ pub(crate) struct Filled {
     /// With earlier flashblocks: what it has taken of each lane.
     pub by_lane: Vec<Space>,
     pub no_room: NoRoom,
+}
+
+impl Filled {
+    /// What expressions see of the block with this number and gas limit, whose import has these stages.
+    pub fn facts(&self, number: u32, gas_limit: u64, importing: Stages) -> Facts {
+        let state = importing.state.unwrap_or_default();
+        [
+            0,
+            self.used.bytes,
+            self.txs.len() as u64,
+            self.executed.output.gas_used,
+            gas_limit,
+            number.into(),
+            importing.total_ns(),
+            0,
+            state.read_keys,
+            state.changed_keys,
+            state.trie_nodes,
+        ]
+    }
 }
 
 /// The result of an attempt to fill a block.

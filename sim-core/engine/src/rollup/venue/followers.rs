@@ -12,11 +12,13 @@ use super::busy::BusyTime;
 use super::context::{FleetContext, Mailbox, Port};
 use super::core::{Config, Feed, FleetCore, SealedBlock};
 use super::stages::MachineRole;
+use crate::consensus::step_times::Handling;
 use crate::execution::block_time::ByRole;
 use crate::execution::builder::ExecutedBlock;
 use crate::execution::trace::BlockTrace;
 use crate::net::message::CONTROL_BYTES;
 use parallel_evm::{AccountChange, AccountDelta};
+use sim_model::consensus::formula::Facts;
 use sim_model::execution::stages::Stages;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedSet;
@@ -48,7 +50,7 @@ pub(crate) struct Unverified {
     pub node: NodeId,
     pub rollup: u32,
     pub number: u64,
-    pub stages: Arc<[Stages]>,
+    pub feed: Feed,
 }
 
 /// What followers get of a block with `raw_bytes` of transactions.
@@ -58,10 +60,11 @@ pub(crate) fn feed(
     trace: &BlockTrace,
     raw_bytes: u64,
     stages: &ByRole<Vec<Stages>>,
+    facts: Facts,
 ) -> Feed {
     if !core.config.plan.applies_diffs {
         let stages = if core.config.has_flashblocks() { &stages.building } else { &stages.importing };
-        return Feed { bytes: raw_bytes, stages: stages.as_slice().into() };
+        return Feed { bytes: raw_bytes, stages: stages.as_slice().into(), facts };
     }
     let bytes = |account: &AccountDelta| {
         let fields = if account.info == AccountChange::Unchanged { 0 } else { ACCOUNT_BYTES };
@@ -72,6 +75,7 @@ pub(crate) fn feed(
     Feed {
         bytes: diff.accounts.values().map(bytes).sum::<u64>() + code_bytes as u64,
         stages: core.pricing.stages(&trace.changes()).importing.into(),
+        facts,
     }
 }
 
@@ -149,19 +153,20 @@ impl Followers {
     pub fn on_block(&mut self, cx: &mut FleetContext<'_>, node: NodeId, content: u32) -> Option<Unverified> {
         let (block, at) = self.blocks.take(content);
         self.send(cx, node, Some(at), &block);
-        let ((rollup, number), stages) = (block.id, &block.feed.stages);
+        let (rollup, number) = block.id;
         let Some(position) = block.receivers[at].1 else {
-            return Some(Unverified { node, rollup, number, stages: Arc::clone(stages) });
+            return Some(Unverified { node, rollup, number, feed: block.feed.clone() });
         };
-        self.deliveries[position].1 = Some(self.execute(cx, node, stages));
+        self.deliveries[position].1 = Some(self.execute(cx, node, &block.feed));
         None
     }
 
     /// Queues a block on a follower's CPU. Returns when it is executed, ns.
-    pub fn execute(&mut self, cx: &mut FleetContext<'_>, node: NodeId, stages: &[Stages]) -> u64 {
-        let (work, stretch) = cx.run_dedicated(node, MachineRole::Follower, stages);
+    pub fn execute(&mut self, cx: &mut FleetContext<'_>, node: NodeId, feed: &Feed) -> u64 {
+        let (work, time) =
+            cx.run_dedicated(node, MachineRole::Follower, Handling::Importing, &feed.stages, &feed.facts);
         self.cpus.note(node, work);
-        cx.executed_ns(node, stages, work, stretch)
+        cx.executed_ns(node, &feed.stages, work, time.stretch)
     }
 
     /// The utilisation of the busiest follower over a span, parts per million.

@@ -23,6 +23,7 @@ use super::sustain::{LimitingResource, Pace};
 use super::throttle::Compression;
 use super::{followers, metering, pressure};
 use crate::chain::lanes::{LaneMeter, Space};
+use crate::consensus::step_times::Handling;
 use crate::execution::block_time::ByRole;
 use crate::execution::flashblocks::Flashblocks;
 use crate::execution::host::{FleetTimer, RunError};
@@ -31,6 +32,7 @@ use crate::execution::trace::BlockTrace;
 use crate::execution::virtual_cores::bounds;
 use parallel_evm::Address;
 use sim_model::chain::fee_market::{BlockUse, MarketState};
+use sim_model::consensus::formula::Facts;
 use sim_model::execution::machine::stretch;
 use sim_model::execution::params::Algorithm;
 use sim_model::execution::stages::Stages;
@@ -105,6 +107,7 @@ pub(crate) struct CandidateBlock {
     /// Its trace, which is that of a part of a block if it is a flashblock.
     trace: Arc<BlockTrace>,
     stages: ByRole<Vec<Stages>>,
+    facts: Facts,
     /// When it can be confirmed, ns.
     pub end_ns: u64,
 }
@@ -527,18 +530,21 @@ impl Sequencers {
             Arc::clone(&filled.executed.trace)
         };
         let stages = cx.core.pricing.stages(&trace);
-        let (work, stretch) = cx.run_dedicated(node, MachineRole::Sequencer, &stages.building);
-        let class = cx.class(node);
+        let facts = filled.facts(sequencer.height, cx.core.active[place].gas_limit, stages.importing[0]);
+        let (work, time) =
+            cx.run_dedicated(node, MachineRole::Sequencer, Handling::Building, &stages.building, &facts);
+        let (class, stretch) = (cx.class(node), time.stretch);
         cx.core.active[place].totals.critical_path_ns += stretch.of(critical_path_ns(cx.core, &trace, class));
         cx.core.active[place].totals.execution_ns += work.duration_ns;
         if cx.config().plan.venue.is_some() {
-            cx.core.active[place].totals.fixed_ns += stretch.of(cx.empty_ns(node, &stages.building));
+            cx.core.active[place].totals.fixed_ns +=
+                stretch.of(cx.empty_ns(node, &stages.building)) + time.fixed_steps_ns;
         }
         sequencer.executions.retain(|earlier| earlier.end_ns > cx.now_ns);
         sequencer.executions.push(work);
         self.busy.note(node, work);
         let end_ns = cx.executed_ns(node, &stages.building, work, stretch);
-        Attempt::Executed(Box::new(CandidateBlock { place, filled, trace, stages, end_ns }))
+        Attempt::Executed(Box::new(CandidateBlock { place, filled, trace, stages, facts, end_ns }))
     }
 
     /// Commits to an executed block, which is under execution from now until it is sealed.
@@ -551,13 +557,14 @@ impl Sequencers {
         candidate: CandidateBlock,
     ) -> Result<NewBlock, RunError> {
         let class = cx.class(cx.core.sequencer(candidate.place));
-        let (core, CandidateBlock { place, filled, trace, stages, .. }) = (&mut *cx.core, candidate);
+        let (core, CandidateBlock { place, filled, trace, stages, facts, .. }) = (&mut *cx.core, candidate);
+        core.check_steps(self.by_place[place].height, &facts)?;
         let parent = parent(core, place);
         let burnt_wei = core.auditor.check_block(&core.config, &parent, &filled.executed, 0)?;
         core.note_usage(&filled, &parent, cx.now_ns, class);
         let (raw, ends) = core.encode_all(&filled);
         let Filled { txs, bodies, executed, used, metered, by_lane, no_room } = filled;
-        let feed = followers::feed(core, &executed, &trace, raw.len() as u64, &stages);
+        let feed = followers::feed(core, &executed, &trace, raw.len() as u64, &stages, facts);
         let paid = core.charge(&parent, &txs, bodies, &executed);
         txs.iter().zip(paid).for_each(|(tx, paid)| core.txs[*tx as usize].paid = Some(paid));
         core.active[place].totals.note_limits(no_room);

@@ -26,10 +26,18 @@ pub(crate) struct Dedicated {
 }
 
 impl Dedicated {
-    /// Queues a block on a machine. Its wait for earlier writes counts as a part of the work. `limit` is that of the backlog.
-    pub fn run(&mut self, node: NodeId, now_ns: u64, stages: &mut Stages, limit: Option<usize>) -> CpuWork {
+    /// Queues a block on a machine. Its wait for earlier writes counts as a part of the work. Steps take `steps_ns` beside its
+    /// stages, and `limit` is that of the backlog.
+    pub fn run(
+        &mut self,
+        node: NodeId,
+        now_ns: u64,
+        stages: &mut Stages,
+        steps_ns: u64,
+        limit: Option<usize>,
+    ) -> CpuWork {
         let ((cpu, backlog, blocks), duration_ns) =
-            (self.machines.entry(node).or_default(), stages.total_ns());
+            (self.machines.entry(node).or_default(), stages.total_ns() + steps_ns);
         *blocks += 1;
         stages.writing_ns = limit.map_or(0, |limit| backlog.hold(cpu, now_ns, limit));
         let (start_ns, end_ns) = cpu.run(now_ns, duration_ns);
@@ -37,7 +45,7 @@ impl Dedicated {
             let [start_ns, end_ns] = backlog.write(end_ns, stages.background_ns());
             self.writers.note(node, CpuWork { duration_ns: end_ns - start_ns, start_ns, end_ns });
         }
-        CpuWork { duration_ns: stages.total_ns(), start_ns: start_ns - stages.writing_ns, end_ns }
+        CpuWork { duration_ns: stages.total_ns() + steps_ns, start_ns: start_ns - stages.writing_ns, end_ns }
     }
 
     /// How many blocks a machine has been given.

@@ -11,6 +11,8 @@
 use super::context::FleetContext;
 use super::core::{Feed, SealedBlock};
 use super::followers::{children, receivers};
+use crate::consensus::step_times::Handling;
+use sim_model::consensus::formula::Facts;
 use sim_model::execution::stages::{Stages, Stretch};
 use sim_model::kernel::ids::NodeId;
 use sim_model::rollup::venue::sustain::{least_ns, merged_ns};
@@ -43,16 +45,23 @@ struct Work {
 }
 
 /// A block's stages at a node's mean speed. Only the time of an empty block counts as fixed, because the rest grows with the gas.
-fn mean_stages(cx: &mut FleetContext<'_>, node: NodeId, stages: &[Stages]) -> Stages {
-    let mean = cx.mean_stages_at(node, stages);
-    let stretch = Stretch { usual_ns: cx.stages_at(node, stages).fixed_ns, taken_ns: mean.fixed_ns };
-    let fixed_ns = stretch.of(cx.empty_ns(node, stages));
-    Stages { fixed_ns, evm_ns: mean.evm_ns + mean.fixed_ns - fixed_ns, ..mean }
+fn mean_stages(
+    cx: &mut FleetContext<'_>,
+    node: NodeId,
+    handling: Handling,
+    stages: &[Stages],
+    facts: &Facts,
+) -> Stages {
+    let (usual, time) = (cx.stages_at(node, stages), cx.mean_time(node, handling, stages, facts));
+    let mean = usual.stretched(time.stretch);
+    let stretch = Stretch { usual_ns: usual.fixed_ns, taken_ns: mean.fixed_ns };
+    let fixed_ns = stretch.of(cx.empty_ns(node, stages)) + time.fixed_steps_ns;
+    Stages { fixed_ns, evm_ns: mean.evm_ns + mean.fixed_ns + time.steps_ns - fixed_ns, ..mean }
 }
 
 impl Work {
     fn of(cx: &mut FleetContext<'_>, rollup: u32, block: &SealedBlock) -> Self {
-        let Feed { bytes, ref stages } = block.feed;
+        let Feed { bytes, ref stages, ref facts } = block.feed;
         let (config, plan) = (cx.config(), &cx.config().plan);
         let (sequencer, nodes) = (config.sequencer(rollup), receivers(config, rollup));
         let (fanout, count) = (plan.fanout, nodes.len());
@@ -61,14 +70,15 @@ impl Work {
         let followed = (u64::from(plan.count) * u64::from(plan.followers))
             .div_ceil(config.followers.len().max(1) as u64)
             .max(verified);
-        let mut cpus = vec![(mean_stages(cx, sequencer, &block.stages.building), hosted.max(verified))];
+        let building = mean_stages(cx, sequencer, Handling::Building, &block.stages.building, facts);
+        let mut cpus = vec![(building, hosted.max(verified))];
         let mut slowest_link_ns =
             cx.link_ns(sequencer, bytes)[0] * children(fanout, None, count).len() as u64 * hosted;
         for (at, node) in nodes.into_iter().enumerate() {
             let [up_ns, down_ns] = cx.link_ns(node, bytes);
             let forwarding_ns = up_ns * children(fanout, Some(at), count).len() as u64;
             slowest_link_ns = slowest_link_ns.max(down_ns.max(forwarding_ns) * followed);
-            cpus.push((mean_stages(cx, node, stages), followed));
+            cpus.push((mean_stages(cx, node, Handling::Importing, stages, facts), followed));
         }
         Self { cpus, slowest_link_ns }
     }

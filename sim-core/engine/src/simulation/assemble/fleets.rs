@@ -73,6 +73,7 @@ impl Builder<'_> {
                 &fleet_model.execution,
                 &fleet_model.state,
             )?,
+            steps: super::path::step_times(self.model, &fleet_model.steps).map_err(SetupError::Invalid)?,
             // The first RPC node operates the L1's bridges.
             sequencers: self
                 .machines

@@ -1,8 +1,8 @@
-//! The sidecars, the steps and the classes of validation of a chain.
+//! The sidecars and the classes of validation of a chain, and the steps of chains and fleets.
 
 use crate::consensus::chain::Chain;
 use crate::consensus::chain::sidecars::Sidecar;
-use crate::consensus::chain::steps::ResolvedStep;
+use crate::consensus::step_times::{ResolvedStep, StepTimes};
 use sim_model::consensus::path::SidecarModel;
 use sim_model::consensus::steps::Step;
 use sim_model::kernel::ids::NodeId;
@@ -36,12 +36,17 @@ pub(super) fn add(
         validation_classes(model, chain),
         [optional(&chain.path.reveal_at)?, optional(&chain.path.due_at)?],
     );
-    let population = LazyCell::new(|| Population::of(model));
-    let step = |step: Step| {
-        let nodes = (step.of != Scope::All).then(|| population.select(step.of));
-        Ok(ResolvedStep { time: time(&step.time)?, at: step.at, on: step.on, nodes })
-    };
-    let steps = model.steps_of(chain).into_iter().map(step).collect::<Result<_, String>>()?;
-    state.set_steps(steps, model.nodes.hardware.iter().map(|(class, _)| class.speed_ppm).collect());
+    state.set_steps(step_times(model, &model.steps_of(chain))?);
     Ok(())
+}
+
+pub(super) fn step_times(model: &Model, steps: &[Step]) -> Result<StepTimes, String> {
+    let population = LazyCell::new(|| Population::of(model));
+    let resolved = |step: &Step| {
+        let time = Measure::Time.parse(&step.time).map_err(|problem| problem.text)?;
+        let nodes = (step.of != Scope::All).then(|| population.select(step.of));
+        Ok(ResolvedStep { time, at: step.at, on: step.on, nodes })
+    };
+    let steps = steps.iter().map(resolved).collect::<Result<_, String>>()?;
+    Ok(StepTimes::new(steps, model.nodes.hardware.iter().map(|(class, _)| class.speed_ppm).collect()))
 }

@@ -82,11 +82,12 @@ pub(crate) fn described(fleet: &FleetModel) -> String {
             format!("{} to an external layer of {}", Size(layer.batch_bytes), BitRate(layer.throughput_bps))
         },
     );
+    let steps = crate::sections::steps::described(&fleet.steps);
     let wasm = in_wasm(&fleet.demand.wasm);
     let bridges = named_list("bridges", fleet.bridges.iter().map(|bridge| &bridge.name));
     let travellers = named_list("travellers", fleet.travellers.iter().map(|travellers| &travellers.name));
     format!(
-        "{} ({}) on {} nodes, {demand}; blocks of {}{soft} and {}{limits}; batches after {} or {full}, brotli {}{}; {proof}{liquidity}{pools}{wasm}{market}{bridges}{travellers}",
+        "{} ({}) on {} nodes, {demand}; blocks of {}{soft} and {}{limits}; batches after {} or {full}, brotli {}{}; {proof}{steps}{liquidity}{pools}{wasm}{market}{bridges}{travellers}",
         thousands(fleet.count.into()),
         fleet.preset,
         thousands(fleet.sequencers.into()),
