@@ -7,15 +7,18 @@
 //! **Leaves out.** Contents, execution, votes. **Parameters.** [`BroadcastPlan`].
 //! **Checked against** flood duplicates, rumour hops and fork probability in `validation`.
 
-use super::Host;
+use super::step_times::{StepTimes, StepWork};
+use super::{Host, PassOn};
 use crate::chain::schedule::Schedule;
 use crate::execution::host::ChainTimer;
 use crate::gossip::Dissemination;
 use crate::kernel::event::Moment;
 use crate::net::fabric::Fabric;
 use crate::net::items::ItemHandle;
+use sim_model::consensus::formula::Facts;
 use sim_model::consensus::measurement::{Ending, Measurement};
 use sim_model::consensus::params::BroadcastPlan;
+use sim_model::consensus::steps::StepPlace;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::random::{Purpose, draw, exponential_duration};
 use sim_model::kernel::time::SimDuration;
@@ -49,6 +52,8 @@ pub struct BroadcastProtocol {
     pub payloads: Vec<BroadcastPayload>,
     /// Payloads at the start that are not measured.
     pub warm_up: u32,
+    /// The check before forwarding, which is the only step that a payload takes.
+    pub(crate) steps: StepTimes,
     last_measured: u32,
     schedule: Arc<Schedule>,
     seed: u64,
@@ -73,6 +78,7 @@ impl BroadcastProtocol {
             times: Vec::new(),
             payloads: Vec::new(),
             warm_up: measured.start() - 1,
+            steps: StepTimes::default(),
             last_measured: *measured.end(),
             schedule: Arc::new(schedule.clone()),
             seed,
@@ -90,6 +96,15 @@ impl BroadcastProtocol {
         let mean = SimDuration(self.plan.interval_ns);
         let gap = if self.plan.poisson { exponential_duration(random, mean) } else { mean };
         self.times.push(((self.last_ns() + gap.0).max(earliest_ns), self.schedule.proposer(number)));
+    }
+
+    /// When a node forwards a payload that it has received.
+    pub(crate) fn forwarding(&self, fabric: &Fabric, node: NodeId) -> PassOn {
+        if !fabric.forwards(node) {
+            return PassOn::Later;
+        }
+        let work = self.steps.work(fabric, node, StepPlace::BeforeForwarding, &Facts::default());
+        work.map(StepWork::total_ns).map_or(PassOn::Now, PassOn::After)
     }
 
     /// Adds an unmeasured payload.

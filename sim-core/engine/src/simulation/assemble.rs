@@ -38,7 +38,6 @@ use sim_model::consensus::params::ConsensusPlan;
 use sim_model::execution::params::ExecutionPlan;
 use sim_model::execution::profile::ProfileError;
 use sim_model::execution::state_model::StateModel;
-use sim_model::gossip::params::ForwardRule;
 use sim_model::kernel::time::{SimDuration, SimTime};
 use sim_model::keys::thousands;
 use sim_model::model::placement::{Machines, place};
@@ -130,10 +129,6 @@ pub fn assemble<D: Dissemination>(
     let l1_venue =
         model.l1_venue().map(|venue| builder.fleet(chains.len() as u32, &venue, &mut chains)).transpose()?;
     let economy = builder.economy(&chains, l1_venue.as_deref())?;
-    let check_ns = match model.network.forward_rule() {
-        ForwardRule::AfterHeaderCheck { check_ns } => check_ns,
-        ForwardRule::AfterExecution => 0,
-    };
     let archive = Archive::new(model, &fabric);
     let gossip = protocol(&fabric);
     for intervention in &model.interventions {
@@ -145,7 +140,6 @@ pub fn assemble<D: Dissemination>(
         chains,
         l1_venue,
         economy,
-        forward_check_ns: check_ns,
         horizon: Horizon::new(model, SimTime(end)),
         meter: Meter::new(model),
         archive,
@@ -194,7 +188,7 @@ impl Builder<'_> {
                 let schedule =
                     self.with_proposers(chain, Schedule::new(model.seed, index, self.stakes, 1))?;
                 let causes = self.resources.causes;
-                let state = BroadcastProtocol::new(
+                let mut state = BroadcastProtocol::new(
                     index,
                     broadcast.clone(),
                     &schedule,
@@ -203,6 +197,7 @@ impl Builder<'_> {
                     measured,
                     causes,
                 );
+                state.steps = path::step_times(model, &model.steps_of(chain)).map_err(SetupError::Invalid)?;
                 let end = state.last_ns() + broadcast.drain_ns();
                 Ok((ChainState::Broadcast(Box::new(state)), end))
             }

@@ -79,7 +79,6 @@ pub struct World<D> {
     l1_venue: Option<Box<RollupFleet>>,
     /// An error of an event that cannot return one.
     failure: Option<RunError>,
-    forward_check_ns: u64,
     /// Everything before this has happened.
     now: SimTime,
     next_barrier: SimTime,
@@ -106,7 +105,6 @@ pub(super) struct WorldParts<D> {
     pub chains: Vec<ChainState>,
     pub l1_venue: Option<Box<RollupFleet>>,
     pub economy: Option<Box<RunningEconomy>>,
-    pub forward_check_ns: u64,
     pub horizon: Horizon,
     pub meter: Meter,
     pub archive: Archive,
@@ -125,7 +123,6 @@ impl<D: Dissemination> World<D> {
             chains,
             l1_venue,
             economy,
-            forward_check_ns,
             horizon,
             meter,
             archive,
@@ -144,7 +141,6 @@ impl<D: Dissemination> World<D> {
             economy,
             l1_venue,
             failure: None,
-            forward_check_ns,
             now: SimTime(0),
             next_barrier: SimTime(BARRIER_NS),
             horizon,
@@ -345,9 +341,7 @@ impl<D: Dissemination> World<D> {
                 pass_on
             }
             ChainState::Fleet(_) => PassOn::Now,
-            ChainState::Broadcast(_) if !self.fabric.forwards(node) => PassOn::Later,
-            ChainState::Broadcast(_) if self.forward_check_ns == 0 => PassOn::Now,
-            ChainState::Broadcast(_) => PassOn::After(self.forward_check_ns),
+            ChainState::Broadcast(broadcast) => broadcast.forwarding(&self.fabric, node),
         }
     }
 
