@@ -88,7 +88,7 @@ pub struct Interim {
     pub cpu_s: Option<f64>,
     /// The table of the finished ones.
     pub table: Table,
-    /// The seeds in that table, and all.
+    /// The seeds in that table, and those that are planned so far.
     pub seeds: [usize; 2],
 }
 

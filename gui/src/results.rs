@@ -273,7 +273,8 @@ impl Runs for Answering {
         let tell = |table, done: usize| {
             let (question, cpu_s) =
                 (scenario.comment.join("\n"), Some(replicated::estimated_cpu_s(&scenario)));
-            watch.tell(Interim { question, cpu_s, table, seeds: [done, scenario.replications as usize] });
+            let seeds = [done, done.max(replicated::first_seeds(&scenario) as usize)];
+            watch.tell(Interim { question, cpu_s, table, seeds });
         };
         tell(Table::default(), 0);
         let so_far = |table: &sim_report::outcome::OutcomeTable| tell(Table::of(table), table.seeds.len());
@@ -357,7 +358,7 @@ impl Folder {
             arms: arms.to_vec(),
             warnings: Vec::new(),
             answer: self.summary.table.metrics.first().map(|name| metric_of(Some(name), base).to_string()),
-            replications: 1,
+            replications: Some(1),
         })
     }
 }

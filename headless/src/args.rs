@@ -198,7 +198,7 @@ struct RunArgs {
     /// Plots without titles, for a paper (the report keeps them)
     #[arg(long)]
     plain_plots: bool,
-    /// Repeat every arm with this many seeds, for confidence intervals [default: run.replications, or 1]
+    /// Repeat every arm with this many seeds [default: run.replications, or until the answer is resolved]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=REPLICATIONS_MAX.cast_signed()))]
     replications: Option<u32>,
     /// Measure the bottleneck with probe runs, regardless of their cost [default: only if they are cheap]

@@ -460,8 +460,8 @@ pub struct SideTask {
 pub struct CompareTask {
     /// What is compared.
     pub sides: [SideTask; 2],
-    /// Pairs of runs.
-    pub replications: u32,
+    /// Pairs of runs, if their number is fixed.
+    pub replications: Option<u32>,
     /// Pairs at a time, if specified.
     pub jobs: Option<NonZeroUsize>,
     /// Where the page goes.

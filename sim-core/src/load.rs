@@ -59,8 +59,8 @@ pub struct Scenario {
     pub warnings: Vec<Warning>,
     /// Name of its main metric, if it sets one.
     pub answer: Option<String>,
-    /// The number of seeds with which `lightcone run` repeats every arm.
-    pub replications: u32,
+    /// The number of seeds with which `lightcone run` repeats every arm; `None` adds seeds until the answer is resolved.
+    pub replications: Option<u32>,
 }
 
 impl Scenario {
@@ -140,8 +140,10 @@ impl Scenario {
             return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));
         }
         // Resolving the base has checked its range.
-        let replications =
-            sim_scenario::extensions::spec::<Spec>(&tree, &sources, "")?.run.replications.unwrap_or(1) as u32;
+        let replications = sim_scenario::extensions::spec::<Spec>(&tree, &sources, "")?
+            .run
+            .replications
+            .map(|seeds| seeds as u32);
         Ok(Self {
             path: path.to_path_buf(),
             comment,

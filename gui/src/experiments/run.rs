@@ -144,7 +144,7 @@ impl Call<'_> {
         [a, b]: &[PathBuf; 2],
         key: &str,
         names: &[String; 2],
-        pairs: u32,
+        fixed: Option<u32>,
         out: &Path,
         warnings: &mut Vec<String>,
     ) -> Ended {
@@ -171,15 +171,18 @@ impl Call<'_> {
         let (store, moved) = compare::page::open(out, sides)?;
         let options = RunOptions { retry_failed: true, ..self.options };
         let [wanted, done] = &self.progress.pairs;
-        wanted.store(pairs as usize, Ordering::Relaxed);
+        let metric = &metric_of(answer.as_deref(), sides[0].model());
         // A call cannot be cancelled, but it reuses the pairs of the one before. So each asks for one more pair per core.
-        let mut count = 0;
+        let (mut count, mut pairs) = (0, fixed.unwrap_or(1));
         while !self.progress.is_cancelled() {
+            wanted.store(pairs as usize, Ordering::Relaxed);
             count = pairs.min(count + options.jobs.get() as u32);
-            let replicated = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
+            let mut replicated = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
             done.store(count as usize, Ordering::Relaxed);
+            if count == pairs && fixed.is_none() {
+                pairs = replicated.judge(sides, metric).unwrap_or(pairs);
+            }
             if count == pairs {
-                let metric = &metric_of(answer.as_deref(), sides[0].model());
                 let mut placed =
                     compare::page::write_about(out, sides, &replicated, metric, &self.command, false)?;
                 placed.moved.extend(moved);

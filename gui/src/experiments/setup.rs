@@ -97,8 +97,8 @@ pub struct Setup {
     pub along: Vec<(String, String)>,
     /// Whether the limit is also searched for the scenario's arms.
     pub with_arms: bool,
-    /// Seeds per value.
-    pub seeds: u32,
+    /// Seeds per value; `None` adds seeds until the answer is resolved.
+    pub seeds: Option<u32>,
     /// The metrics that the scenario defines.
     pub defined: Vec<MetricDefinition>,
 }
@@ -156,7 +156,7 @@ impl Setup {
             until,
             along: Vec::new(),
             with_arms: false,
-            seeds: 3,
+            seeds: None,
             defined: defined_metrics(text),
         }
     }
@@ -192,7 +192,7 @@ impl Setup {
         }
     }
 
-    /// The number of its runs; `None` for a search, which does not know it.
+    /// The number of its runs with the first seeds; `None` for a search, which does not know it.
     pub fn runs(&self) -> Option<usize> {
         let count = |row: &Row, values: &str| swept(row, values).ok().map(|values| values.len());
         let points = match self.kind {
@@ -203,7 +203,12 @@ impl Setup {
             }
             Kind::Find => return None,
         };
-        Some(points * self.seeds as usize)
+        Some(points * self.first_seeds() as usize)
+    }
+
+    /// The seeds that each value gets before its answer can count as resolved.
+    pub fn first_seeds(&self) -> u32 {
+        self.seeds.unwrap_or(sim_report::seeds::SEEDS_MIN)
     }
 
     /// What is wrong with it, as far as is known without resolving the scenario.

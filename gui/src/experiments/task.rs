@@ -34,7 +34,7 @@ pub type Inputs = Vec<(PathBuf, String)>;
 #[derive(Debug)]
 pub enum Task {
     /// `lightcone compare`: the two scenarios, the key in which they differ, and its values.
-    Compare { sides: [PathBuf; 2], path: String, names: [String; 2], replications: u32, out: PathBuf },
+    Compare { sides: [PathBuf; 2], path: String, names: [String; 2], replications: Option<u32>, out: PathBuf },
     /// `lightcone sweep run` and `lightcone sweep report`.
     Sweep { file: PathBuf, out: PathBuf },
     /// `lightcone find`.
@@ -151,9 +151,11 @@ impl Task {
                     Some((row, _)) => (format!("{path} and {}", row.path), "do"),
                     None => (path.clone(), "does"),
                 };
+                let fixed = replications
+                    .map_or_else(String::new, |seeds| format!("  replications: Fixed({seeds}),\n"));
                 let text = format!(
                     "// Question: how {verb} {fields} affect {}?\n(\n  version: 2,\n  scenario: {stored:?},\n  \
-                     axes: [\n{}  ],\n  replications: Fixed({replications}),\n  metrics: [{:?}],\n)\n",
+                     axes: [\n{}  ],\n{fixed}  metrics: [{:?}],\n)\n",
                     format::name(&source.name()),
                     axes.collect::<Result<String, String>>()?,
                     metric_of(scenario.answer.as_deref(), &scenario.base).name(),
@@ -197,12 +199,15 @@ impl Task {
     /// The command for a POSIX shell.
     pub fn command(&self) -> String {
         let path = |path: &Path| quoted(&path.to_string_lossy());
+        let fixed =
+            |seeds: Option<u32>| seeds.map_or_else(String::new, |seeds| format!(" --replications {seeds}"));
         match self {
             Self::Compare { sides: [a, b], replications, out, .. } => {
                 format!(
-                    "lightcone compare {} {} --replications {replications} --out {}",
+                    "lightcone compare {} {}{} --out {}",
                     path(a),
                     path(b),
+                    fixed(*replications),
                     path(out)
                 )
             }
@@ -219,11 +224,11 @@ impl Task {
                     values.iter().map(move |value| format!(" --{option} {}", quoted(value)))
                 });
                 format!(
-                    "lightcone find {} {}{} --replications {} --out {}",
+                    "lightcone find {} {}{}{} --out {}",
                     quoted(&asked.field),
                     path(scenario),
                     options.collect::<String>(),
-                    asked.replications,
+                    fixed(asked.replications),
                     path(out)
                 )
             }

@@ -29,11 +29,8 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, experiment: &mut Experiment) -> Option
     heading(ui, tokens, &setup.title());
     let until: Vec<String> = setup.until.iter().map(Bound::text).collect();
     let until = if setup.kind == Kind::Find { format!(", {}", until.join(" and ")) } else { String::new() };
-    note(
-        ui,
-        tokens.faint,
-        &format!("{}, {} seeds{until}", format::name(&experiment.source.name()), setup.seeds),
-    );
+    let seeds = setup.seeds.map_or_else(String::new, |seeds| format!(", {seeds} seeds"));
+    note(ui, tokens.faint, &format!("{}{seeds}{until}", format::name(&experiment.source.name())));
     let document = &cx.files.document;
     if experiment.source.text != document.text() {
         note(

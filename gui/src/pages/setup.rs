@@ -51,16 +51,27 @@ pub fn show(
         note(ui, tokens.error, problem);
     } else if let Some(cpu_s) = run_cpu_s {
         let text = match setup.runs() {
+            Some(runs) if setup.seeds.is_none() => {
+                format!("Its first {runs} runs take {}", format::cost(cpu_s * runs as f64))
+            }
             Some(runs) => format!("Its {runs} runs take {}", format::cost(cpu_s * runs as f64)),
             None => {
-                format!("Each value that is tried takes {}", format::cost(cpu_s * f64::from(setup.seeds)))
+                format!(
+                    "Each value that is tried takes {}",
+                    format::cost(cpu_s * f64::from(setup.first_seeds()))
+                )
             }
         };
         note(ui, tokens.faint, &format!("{text}, if they cost as much as the scenario itself."));
     }
     let buttons = ui.horizontal(|ui| {
-        let label = ui.label("Seeds per value");
-        ui.add(DragValue::new(&mut setup.seeds).range(2..=10_000).speed(0.1)).labelled_by(label.id);
+        let (mut adds_seeds, mut seeds) = (setup.seeds.is_none(), setup.first_seeds());
+        ui.checkbox(&mut adds_seeds, "Add seeds until resolved");
+        if !adds_seeds {
+            let label = ui.label("Seeds per value");
+            ui.add(DragValue::new(&mut seeds).range(2..=10_000).speed(0.1)).labelled_by(label.id);
+        }
+        setup.seeds = (!adds_seeds).then_some(seeds);
         let start = ui.add_enabled(problem.is_none(), main_button(tokens, "Start")).clicked();
         let close = ui.button("Discard").clicked();
         start.then_some(Action::Start).or(close.then_some(Action::Close))

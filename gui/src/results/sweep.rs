@@ -105,7 +105,7 @@ impl Opened {
             arms: Vec::new(),
             warnings: Vec::new(),
             answer: None,
-            replications: 1,
+            replications: Some(1),
         })
     }
 }

@@ -29,7 +29,7 @@ pub struct Bottleneck {
 pub struct Probed {
     base: Model,
     metric: String,
-    replications: u32,
+    replications: Option<u32>,
 }
 
 impl Runs for Probed {

@@ -48,9 +48,9 @@ impl DiffArgs {
 pub struct CompareArgs {
     #[command(flatten)]
     sides: Sides,
-    /// Number of paired runs
-    #[arg(long, value_name = "N", default_value = "10")]
-    replications: NonZeroU32,
+    /// Number of paired runs [default: until the answer is resolved]
+    #[arg(long, value_name = "N")]
+    replications: Option<NonZeroU32>,
     /// Number of pairs to run in parallel; never changes a result [default: all cores]
     #[arg(long, value_name = "N", visible_alias = "threads")]
     jobs: Option<NonZeroUsize>,
@@ -70,7 +70,7 @@ impl CompareArgs {
     pub fn meant(self) -> Task {
         let Self { sides, replications, jobs, out, plain_plots, quiet } = self;
         let out = out.unwrap_or_else(|| PathBuf::from("results/compare"));
-        let (sides, replications) = (sides.meant(), replications.get());
+        let (sides, replications) = (sides.meant(), replications.map(NonZeroU32::get));
         let command_line = command_line();
         Task::Compare(CompareTask { sides, replications, jobs, out, plain_plots, quiet, command_line })
     }

@@ -32,9 +32,9 @@ pub struct FindArgs {
     /// execution.cores=1,4,16 (give it twice for a two-dimensional map)
     #[arg(long, value_name = "PATH=VALUES")]
     along: Vec<String>,
-    /// Number of runs per value, each with a different seed
-    #[arg(long, value_name = "N", default_value = "3")]
-    replications: u32,
+    /// Number of runs per value, each with a different seed [default: 3, and more until the limit is resolved]
+    #[arg(long, value_name = "N")]
+    replications: Option<u32>,
     /// Maximum relative gap between the two values that bracket the limit
     #[arg(long, value_name = "SHARE", default_value = "5 %", value_parser = Factor::parse)]
     precision: Factor,

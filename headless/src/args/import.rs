@@ -88,7 +88,7 @@ pub struct ImportStateArgs {
     /// Block whose state is forked [default: the file's, or the newest]
     #[arg(long, value_name = "N")]
     block: Option<u64>,
-    /// Fetch what this many seeds read [default: run.replications, or 1]
+    /// Fetch what this many seeds read [default: the seeds that `run` uses]
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=REPLICATIONS_MAX.cast_signed()))]
     replications: Option<u32>,
     /// Timeout per request, in seconds

@@ -16,9 +16,9 @@ pub struct SensitivityArgs {
     /// the main metric that `run` chooses]
     #[arg(long, value_name = "METRIC")]
     metric: Option<String>,
-    /// Number of runs per variation, each with a different seed
-    #[arg(long, value_name = "N", default_value = "5")]
-    replications: u32,
+    /// Number of runs per variation, each with a different seed [default: 4, and more until the answer is resolved]
+    #[arg(long, value_name = "N")]
+    replications: Option<u32>,
     #[command(flatten)]
     runs: RunsArgs,
 }

@@ -5,6 +5,7 @@ use crate::failure::Failure;
 use crate::memory;
 use crate::task::CheckTask;
 use sim_core::cost::{self, ExperimentCost};
+use sim_core::sweep::budget::seeds_max;
 use sim_core::sweep::replicated::is_cheap;
 use sim_core::{Model, Scenario};
 use sim_engine::simulation::graph;
@@ -76,8 +77,12 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
             false => "no probes of the bottleneck, unless `--probes` is given".to_owned(),
         };
         let seeds = match scenario.replications {
-            1 => String::new(),
-            seeds => format!("; all of it for each of {seeds} seeds"),
+            Some(1) => String::new(),
+            Some(seeds) => format!("; all of it for each of {seeds} seeds"),
+            None => match seeds_max(&scenario.base, &scenario.arms) {
+                1 => "; the budget pays for one seed".to_owned(),
+                seeds => format!("; all of it for each of up to {seeds} seeds, until the answer is resolved"),
+            },
         };
         line("in addition", &format!("{probes}{seeds}"))?;
     }

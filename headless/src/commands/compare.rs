@@ -14,7 +14,7 @@ use sim_core::sweep::store::StoreError;
 use sim_model::records::format::visible;
 use sim_report::slots::single_slot_note;
 use std::io::Write;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 
 /// A larger gain from pairing only says that the difference is the same with every seed.
 const GAIN_MAX: f64 = 1e6;
@@ -28,13 +28,22 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
         let held = task.out.display();
         writeln!(out, "note: {held} held another comparison, which is now in {}", moved.display())?;
     }
-    let done = AtomicUsize::new(0);
+    let (done, wanted) = (AtomicUsize::new(0), AtomicU32::new(task.replications.unwrap_or(1)));
     let redraw = |bar: &ProgressBar| {
-        bar.set_length(task.replications.into());
+        bar.set_length(wanted.load(Ordering::Relaxed).into());
         bar.set_position(done.load(Ordering::Relaxed) as u64);
     };
     let options = RunOptions { retry_failed: true, ..RunOptions::new(jobs_or_cores(task.jobs), &|| 0.0) };
-    let work = || replicate_in(&store, [&a, &b], task.replications, &options, &done);
+    let work = || loop {
+        let mut outcome = replicate_in(&store, [&a, &b], wanted.load(Ordering::Relaxed), &options, &done);
+        let more = match &mut outcome {
+            Ok(Ok(comparison)) if task.replications.is_none() => comparison.judge([&a, &b], &metric),
+            _ => None,
+        };
+        let Some(pairs) = more else { break outcome };
+        wanted.store(pairs, Ordering::Relaxed);
+        done.store(0, Ordering::Relaxed);
+    };
     let outcome = with_progress("pairs, about {eta} left", task.quiet, redraw, work)
         .map_err(|_| Failure::Failed("the simulator panicked, which is a bug".to_owned()))?;
     let comparison = outcome.map_err(|e| of_folder(&e))?.map_err(|error| match error {

@@ -42,7 +42,7 @@ pub fn import_state(mut task: ImportStateTask, out: &mut dyn Write) -> Result<()
 
 fn run(task: &ImportStateTask, fork: &Fork) -> Result<(), Failure> {
     let mut scenario = Scenario::load_with(&task.file, &task.changes)?;
-    scenario.replications = task.replications.unwrap_or(scenario.replications);
+    scenario.replications = task.replications.or(scenario.replications);
     let models = scenario.models();
     if !models
         .iter()

@@ -30,7 +30,7 @@ const STEPS: u64 = 1_000;
 
 pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let mut scenario = Scenario::load_with(&task.file, &task.changes)?;
-    scenario.replications = task.replications.unwrap_or(scenario.replications);
+    scenario.replications = task.replications.or(scenario.replications);
     scenario.warnings.retain(|warning| !is_note(warning));
     affordable(&scenario, task.threads)?;
     for line in columns(&scenario)? {

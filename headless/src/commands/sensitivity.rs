@@ -13,7 +13,7 @@ pub fn sensitivity(task: &SensitivityTask, out: &mut dyn Write) -> Result<(), Fa
     if let Some(emit) = runs.emit {
         let mut arguments = vec!["sensitivity".to_owned()];
         arguments.extend(repeated("--metric", &asked.metric));
-        arguments.extend(repeated("--replications", [asked.replications]));
+        arguments.extend(repeated("--replications", asked.replications));
         let size = format!("The runs of {} variations", question.variations.len());
         return runs.emit(emit, arguments, file, &asked.changes, size, out);
     }

@@ -5,6 +5,7 @@ use super::bottleneck::Bottleneck;
 use super::measure::{ArmSummary, summarise};
 use super::outcome::{ArmRuns, OutcomeTable, metric_of, values_of};
 use super::saturation;
+use super::seeds::Resolution;
 use serde::Serialize;
 use sim_model::kernel::stats::{Sample, percentile, relative_change};
 use sim_model::records::format::visible;
@@ -24,6 +25,9 @@ pub struct Analysis {
     pub table: OutcomeTable,
     /// The base's bottleneck.
     pub bottleneck: Bottleneck,
+    /// What the seeds leave open, unless their number was fixed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resolution: Option<Resolution>,
     /// One entry per run; the first is the base.
     pub arms: Vec<ArmSummary>,
     /// One entry per run but the first, in the same order.
@@ -111,7 +115,8 @@ pub fn analyse(records: &[RunRecord]) -> Analysis {
     let refitted =
         records.iter().skip(1).filter(|arm| arm.model.has_appeals_of(&records[0].model) == Some(false));
     let refitted_arms = refitted.map(|arm| arm.model.name.clone()).collect();
-    let mut analysis = Analysis { answer, table, bottleneck, arms, comparisons, found, refitted_arms };
+    let mut analysis =
+        Analysis { answer, table, bottleneck, resolution: None, arms, comparisons, found, refitted_arms };
     if let Some(RunRecord { model, .. }) = records.first() {
         let metric = &metric_of(None, model);
         let arms: Vec<ArmRuns> =

@@ -14,6 +14,7 @@
 //! | `bottleneck.rs` | chooses and evaluates probes, which are runs with one resource improved; `sweep` runs them |
 //! | `checksums.rs` | distinguishes the files that a command wrote from those that the user added or edited |
 //! | `precision.rs` | confidence intervals by kind of metric, using the statistics of `inference.rs` |
+//! | `seeds.rs` | the rule that adds seeds until an answer is resolved |
 //! | `metrics.rs` | the built-in metrics as constants, and those that scenarios define over the rows of `tables/scan.rs` |
 //! | `slots.rs`, `rollup_summary.rs` | the values of the metrics of mainnet's mechanisms, and of rollups |
 //! | `warnings.rs` | the warnings of a run, in addition to those that the engine has recorded |
@@ -54,6 +55,7 @@ pub mod markets;
 mod rollup_summary;
 pub mod rollups;
 pub mod saturation;
+pub mod seeds;
 pub mod sentence;
 pub mod slots;
 pub mod tables;

@@ -5,6 +5,7 @@ use super::answer::facts::{capital, list};
 use super::bottleneck::{Bottleneck, NONE};
 use super::metrics::Metric;
 use super::outcome::{ArmRow, Estimate, OutcomeTable, TROUBLE, TROUBLES};
+use super::seeds::Resolution;
 use sim_model::model::metrics::Better;
 use sim_model::model::notes::Notes;
 use sim_model::records::format::visible;
@@ -24,6 +25,8 @@ impl Analysis {
         let Some(answer) = sentence(&self.table, &self.bottleneck, comment) else {
             return self.answer.headline.clone();
         };
+        let open = self.resolution.as_ref().and_then(Resolution::sentence);
+        let answer = answer + &open.map_or_else(String::new, |open| format!(" {open}"));
         if self.refitted_arms.is_empty() {
             return answer;
         }

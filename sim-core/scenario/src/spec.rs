@@ -67,8 +67,8 @@ pub struct Spec {
 pub struct RunSpec {
     #[key(flatten)]
     pub(super) keys: SpecOf<RunPlan>,
-    /// Seeds with which `lightcone run` repeats every arm, for confidence intervals. The first is `seed`. Sweeps, `find`,
-    /// `sensitivity` and `compare` have their own `--replications`.
-    #[key(default = 1, range = "1..=10_000")]
+    /// A fixed number of seeds with which `lightcone run` repeats every arm. The first is `seed`. Sweeps, `find`, `sensitivity`
+    /// and `compare` have their own `--replications`. Default: seeds are added until the answer is resolved.
+    #[key(range = "1..=10_000")]
     pub replications: Option<u64>,
 }

@@ -7,7 +7,7 @@ use crate::sweep::runner::{RunRequest, RunnerInputs};
 use crate::sweep::store::{RunOutcome, StoreError};
 use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::workers::lock;
-use crate::sweep::{RunOptions, Store, warnings};
+use crate::sweep::{RunOptions, Store, budget, warnings};
 use sim_engine::simulation::SetupError;
 use sim_engine::simulation::experiment::{ExperimentError, Monitor, run_models, same_contents};
 use sim_model::kernel::cold_sort::ColdSort;
@@ -21,6 +21,7 @@ use sim_report::metrics::{self, Metric, Prominence, Values};
 use sim_report::outcome::Estimate;
 use sim_report::precision::{Bounds, Observation, Pairs, has_t_interval, least_relative, range};
 use sim_report::report::warnings::of_runs;
+use sim_report::seeds::{BUDGET, Resolution};
 use sim_report::sentence::on_appeals;
 use sim_report::warnings::RunWarningKind;
 use std::collections::BTreeMap;
@@ -111,9 +112,23 @@ pub struct ReplicatedComparison {
     pub pairs: Vec<RunPair>,
     /// Every metric that some pair has on both sides.
     pub rows: Vec<MetricComparison>,
+    /// What the seeds leave open, unless their number was fixed.
+    pub resolution: Option<Resolution>,
 }
 
 impl ReplicatedComparison {
+    /// Judges how far the pairs resolve a metric. Returns the number of pairs to continue with, if there should be more.
+    pub fn judge(&mut self, sides: [&Side; 2], metric: &Metric) -> Option<u32> {
+        let runs = |side: usize| -> Vec<Values> {
+            self.pairs.iter().map(|pair| pair.runs[side].metrics.clone()).collect()
+        };
+        let arms = [0, 1].map(|side| (self.labels[side].clone(), runs(side)));
+        let events =
+            |side: usize| budget::events(sides[side].model(), self.pinned && side == 1, &arms[side].1);
+        let resolution = Resolution::of(metric, &arms, events(0) + events(1));
+        self.resolution.insert(resolution).next(BUDGET)
+    }
+
     /// As [`MetricComparison::relative`], with Fieller's interval from the pairs.
     pub fn relative(&self, row: &MetricComparison) -> Option<[Option<f64>; 3]> {
         let (metric, mut relative) = (&row.metric, row.relative()?);
@@ -156,8 +171,10 @@ impl ReplicatedComparison {
             }
         };
         let appeals = on_appeals(self.keeps_appeals);
+        let open = self.resolution.as_ref().and_then(Resolution::sentence);
+        let open = open.map_or_else(String::new, |open| format!(" {open}"));
         format!(
-            "The {label} is {} with \"{a}\", and {change}{}.{appeals}",
+            "The {label} is {} with \"{a}\", and {change}{}.{open}{appeals}",
             before.text(metric),
             self.among(row)
         )
@@ -297,6 +314,7 @@ pub fn replicate_in(
         pinned,
         keeps_appeals,
         rows: rows(&pairs),
+        resolution: None,
         pairs,
     }))
 }

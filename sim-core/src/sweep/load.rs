@@ -6,7 +6,7 @@ mod reading;
 use super::axis::{AxisValue, SweepAxis};
 use super::spec::{RandomNumbers, SweepSpec};
 use super::store::SweepManifest;
-use super::{asked, inputs};
+use super::{asked, budget, inputs};
 use crate::migrate::scenario_1::{self, StoredChanges};
 use reading::{AxisValues, SweepReader};
 use sim_model::kernel::cold_sort::ColdSort;
@@ -102,6 +102,11 @@ impl SweepPoint {
 pub enum Replications {
     /// A fixed number of replications.
     Fixed(u32),
+    /// The default: seeds are added until the point's value is resolved, or until its budget of events ends.
+    UntilResolved {
+        /// Maximum number of replications.
+        max: u32,
+    },
     /// Stops when the confidence interval's half-width is at most `relative` times the mean.
     UntilWidth {
         /// The metric.
@@ -122,6 +127,7 @@ impl Replications {
     pub fn bounds(&self) -> (u32, u32) {
         match *self {
             Self::Fixed(n) => (n, n),
+            Self::UntilResolved { max } => (1, max),
             Self::UntilWidth { min, max, .. } => (min, max),
         }
     }
@@ -168,6 +174,8 @@ pub struct Sweep {
     pub warnings: Vec<Warning>,
     /// The estimated cost of one run of each point.
     pub estimates: Vec<CostEstimate>,
+    /// The least that one run of each point counts for in its budget, if it has one.
+    pub(super) estimated_events: Vec<u64>,
     metrics: Vec<Metric>,
     /// The scenario's `answer`, unless the file names its metrics.
     answer: Option<Metric>,
@@ -299,7 +307,7 @@ impl Sweep {
         let reading = SweepReader { root: &root, spec: &spec, template: &template };
         let axes = reading.axes()?;
         let constraints = reading.constraints(&axes)?;
-        let replications = match changes.replications {
+        let mut replications = match changes.replications {
             Some(n) if !(1..=REPLICATIONS_MAX).contains(&n) => {
                 let problem = format!("{n} replications; allowed: 1 to {REPLICATIONS_MAX}");
                 return Err(ScenarioError::new(
@@ -331,7 +339,7 @@ impl Sweep {
             return Err(reading.at("constraints", "Sobol indices need the whole cube: no constraints"));
         }
         let (points, rows) = distinct(&axes, kept);
-        reading.check_budget(points.len(), &replications)?;
+        reading.check_budget(points.len(), &mut replications)?;
         let random_numbers = spec.random_numbers.unwrap_or_default();
         if spec.pin_contents && random_numbers != RandomNumbers::Common {
             return Err(reading.at("pin_contents", "pinned contents need `random_numbers: Common`"));
@@ -373,6 +381,7 @@ impl Sweep {
             drawn,
             warnings: Vec::new(),
             estimates: Vec::new(),
+            estimated_events: Vec::new(),
             metrics,
             answer,
             scenario_text,
@@ -418,6 +427,9 @@ impl Sweep {
         for point in &self.points {
             let (model, point_warnings) = self.resolve(&point.changes())?;
             self.estimates.push(estimate(&model));
+            if matches!(self.replications, Replications::UntilResolved { .. }) {
+                self.estimated_events.push(budget::events(&model, self.pin_contents, &[]));
+            }
             lacking.retain_mut(|(metric, _, why)| {
                 let applies = metric.check_applies([&model]);
                 applies.map_err(|reason| *why = reason).is_err()

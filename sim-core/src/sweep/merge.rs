@@ -3,6 +3,7 @@
 //! The stop rule, applied to the replications in order, decides which of them count. Other runs in a folder, and which process
 //! wrote them, do not matter.
 
+use super::budget;
 use super::contents::Recipe;
 use super::engines::{Maker, Others, Whose};
 use super::load::{Replications, Sweep};
@@ -188,6 +189,11 @@ fn known(makers: &[Maker]) -> String {
 
 /// Looks up the runs of a point.
 pub(super) trait Finder {
+    /// Whether this program can make the runs that it does not find.
+    fn can_be_continued(&self) -> bool {
+        false
+    }
+
     /// Returns the run if it exists, and records other findings in `merged`.
     fn find(
         &mut self,
@@ -254,17 +260,19 @@ pub fn merge_of(sweep: &Sweep, stores: &[Store], whose: &Whose) -> Result<Merged
 fn gather(sweep: &Sweep, finder: &mut dyn Finder) -> Result<Merged, MergeError> {
     let mut merged = Merged::default();
     let (min, max) = sweep.replications.bounds();
+    // Another version may have had another default, so all the runs that it made count.
+    let takes_all =
+        matches!(sweep.replications, Replications::UntilResolved { .. }) && !finder.can_be_continued();
     for point in 0..sweep.points.len() {
         let mut runs: Vec<RunFile> = Vec::new();
         let mut whole = true;
         for replication in 0..max {
-            if replication >= min
-                && (!whole || enough(&sweep.replications, &numbers_of(&sweep.replications, runs.iter())))
-            {
+            if replication >= min && (!whole || !takes_all && has_enough(sweep, point, runs.iter())) {
                 break;
             }
             match finder.find(point, replication, &mut merged)? {
                 Some(run) => runs.push(run),
+                None if takes_all && replication >= min => break,
                 None => {
                     whole = false;
                     merged.missing.push((point, replication));
@@ -284,6 +292,10 @@ struct ThisEngine<'s> {
 }
 
 impl Finder for ThisEngine<'_> {
+    fn can_be_continued(&self) -> bool {
+        true
+    }
+
     fn find(
         &mut self,
         point: usize,
@@ -350,21 +362,26 @@ impl Store {
     }
 }
 
-/// The stop rule's metric over runs.
-pub(super) fn numbers_of<'r>(rule: &Replications, runs: impl Iterator<Item = &'r RunFile>) -> Vec<RunMetric> {
-    match rule {
-        Replications::Fixed(_) => runs.map(|_| RunMetric::Absent).collect(),
-        Replications::UntilWidth { metric, .. } => runs.map(|run| RunMetric::of(run, metric)).collect(),
+/// Whether these replications of a point, in their order, are all that it needs.
+pub(super) fn has_enough<'r>(sweep: &Sweep, point: usize, runs: impl Iterator<Item = &'r RunFile>) -> bool {
+    match &sweep.replications {
+        Replications::UntilResolved { .. } => budget::is_enough(sweep, point, &runs.collect::<Vec<_>>()),
+        rule => enough(rule, &numbers_of(rule, runs)),
     }
 }
 
-/// Whether these replications, in their order, are enough.
-pub(super) fn enough(rule: &Replications, so_far: &[RunMetric]) -> bool {
-    let n = so_far.len() as u32;
-    match *rule {
-        Replications::Fixed(wanted) => n >= wanted,
-        Replications::UntilWidth { min, max, .. } => n >= max || (n >= min && is_settled(rule, so_far)),
+/// The stop rule's metric over runs.
+pub(super) fn numbers_of<'r>(rule: &Replications, runs: impl Iterator<Item = &'r RunFile>) -> Vec<RunMetric> {
+    match rule {
+        Replications::UntilWidth { metric, .. } => runs.map(|run| RunMetric::of(run, metric)).collect(),
+        _ => runs.map(|_| RunMetric::Absent).collect(),
     }
+}
+
+/// Whether these replications, in their order, are enough for a written rule.
+fn enough(rule: &Replications, so_far: &[RunMetric]) -> bool {
+    let (n, (min, max)) = (so_far.len() as u32, rule.bounds());
+    n >= max || (n >= min && is_settled(rule, so_far))
 }
 
 /// Whether further replications are useless: the confidence interval is narrow enough, or every run failed. If a run lacks the

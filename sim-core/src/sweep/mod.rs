@@ -20,6 +20,7 @@
 //! | file | job |
 //! |---|---|
 //! | `run_file.rs` | the format of a stored run, which holds metrics by name |
+//! | `budget.rs` | what runs cost in events, and whether a point needs further seeds |
 //! | `inputs.rs` | the copies of input files that a folder keeps |
 //! | `outputs.rs` | writes tables and reports, and moves aside what they do not contain |
 //! | `warnings.rs` | the warnings of stored runs |
@@ -39,6 +40,8 @@ pub mod alike;
 mod asked;
 #[doc(hidden)]
 pub mod axis;
+#[doc(hidden)]
+pub mod budget;
 #[doc(hidden)]
 pub mod changed;
 mod claims;

@@ -2,6 +2,7 @@
 //!
 //! Must never be true: that replications or probes change a record of the first seed, which is the scenario's own.
 
+use super::budget::{self, shares_blocks};
 use super::load::replication_seed;
 use crate::Scenario;
 use sim_engine::simulation::Resources;
@@ -14,6 +15,7 @@ use sim_report::analysis::{Analysis, analyse};
 use sim_report::bottleneck::{self, Bottleneck, Probe, screening};
 use sim_report::measure::{ArmSummary, summarise};
 use sim_report::outcome::{ArmRuns, OutcomeTable, Values, metric_of, values_of};
+use sim_report::seeds::{BUDGET, Resolution, SEEDS_MIN};
 use sim_report::warnings::RunWarningKind;
 use sim_scenario::estimate::cpu_s;
 use std::num::NonZeroUsize;
@@ -34,13 +36,9 @@ pub enum Probing {
     Never,
 }
 
-/// Whether the probes of a base are cheap over this many seeds. It depends on the model alone, not on the machine.
-pub fn is_cheap(base: &Model, seeds: u32) -> bool {
-    probes_cpu_s(base) * f64::from(seeds) <= CHEAP_S
-}
-
-fn shares_blocks(model: &Model) -> bool {
-    model.rollups.is_empty() && model.chains.iter().all(|chain| chain.workload.users().is_some())
+/// Whether the probes of a base are cheap over a fixed number of seeds, or else over the first. It depends on the model alone, not on the machine.
+pub fn is_cheap(base: &Model, seeds: Option<u32>) -> bool {
+    probes_cpu_s(base) * f64::from(seeds.unwrap_or(1)) <= CHEAP_S
 }
 
 fn probes_cpu_s(base: &Model) -> f64 {
@@ -52,7 +50,12 @@ pub fn estimated_cpu_s(scenario: &Scenario) -> f64 {
     let arms: f64 = scenario.arms.iter().map(|arm| cpu_s(arm, shares_blocks(arm))).sum();
     let probes =
         if is_cheap(&scenario.base, scenario.replications) { probes_cpu_s(&scenario.base) } else { 0.0 };
-    (cpu_s(&scenario.base, false) + arms + probes) * f64::from(scenario.replications)
+    (cpu_s(&scenario.base, false) + arms + probes) * f64::from(first_seeds(scenario))
+}
+
+/// The seeds that a scenario gets before its answer can count as resolved.
+pub fn first_seeds(scenario: &Scenario) -> u32 {
+    scenario.replications.unwrap_or_else(|| budget::seeds_max(&scenario.base, &scenario.arms).min(SEEDS_MIN))
 }
 
 /// The runs of a scenario.
@@ -124,7 +127,12 @@ pub fn run_previewing(
     so_far: &dyn Fn(&OutcomeTable, &str),
 ) -> Result<Replicated, ExperimentError> {
     let of_seeds = |table: &OutcomeTable| {
-        so_far(table, &format!("{} of {} seeds", table.seeds.len(), scenario.replications))
+        let basis = match (table.seeds.len(), scenario.replications) {
+            (done, Some(all)) => format!("{done} of {all} seeds"),
+            (1, None) => "the first seed".to_owned(),
+            (done, None) => format!("{done} seeds"),
+        };
+        so_far(table, &basis);
     };
     run_watched(scenario, probing, hosting, monitor, Some(&of_seeds), Some(so_far))
 }
@@ -224,8 +232,30 @@ fn run_watched(
             (0..probes.len()).filter(|at| contenders.contains(at) || is_arm(*at)).collect()
         },
     );
-    let further = if missing.is_empty() { 1..scenario.replications } else { 0..0 };
-    for replication in further {
+    let mut wanted = scenario.replications.unwrap_or(1);
+    for replication in if missing.is_empty() { 1..u32::MAX } else { 0..0 } {
+        if replication == wanted {
+            if scenario.replications.is_some() {
+                break;
+            }
+            let probes = probes.as_deref().unwrap_or_default();
+            let further = chosen.iter().filter_map(|at| probes.get(*at));
+            let further = further.filter(|probe| !scenario.plans().any(|arm| is_same_run(arm, &probe.model)));
+            let of_arms = scenario.arms.iter().zip(&arms[1..]).map(|(model, (_, runs))| (model, runs));
+            let repeating = of_arms.chain(further.map(|probe| (&probe.model, &probe.runs)));
+            let events: u64 =
+                repeating.map(|(model, runs)| budget::events(model, shares_blocks(model), runs)).sum();
+            let mut resolution =
+                Resolution::of(metric, &arms, events + budget::events(&scenario.base, false, &arms[0].1));
+            if !probes.is_empty() {
+                resolution = resolution.with_bottleneck(&Bottleneck::measured(metric, &arms[0].1, probes));
+            }
+            let Some(seeds) = resolution.next(BUDGET) else {
+                analysis.resolution = Some(resolution);
+                break;
+            };
+            wanted = seeds;
+        }
         let models: Vec<Model> = scenario.plans().map(|model| seeded(model, replication)).collect();
         let made = base_of(replication).and_then(|(record, base)| {
             let mut arm_runs = vec![measured(&record)];
@@ -265,8 +295,8 @@ fn run_watched(
     }
     runs += again.len();
     let seeds = arms[0].1.len();
-    if seeds < scenario.replications as usize {
-        missing.push(format!("the results have {seeds} of {} seeds", scenario.replications));
+    if seeds < wanted as usize {
+        missing.push(format!("the results have {seeds} of {wanted} seeds"));
     }
     let bottleneck = match probes {
         Ok(probes) if is_probed => Bottleneck::measured(metric, &arms[0].1, &probes),

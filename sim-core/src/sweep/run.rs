@@ -3,8 +3,8 @@
 pub use super::runner::run_key;
 
 use super::contents::Recipe;
-use super::load::{Replications, Sweep};
-use super::merge::{RunMetric, enough, is_settled, numbers_of};
+use super::load::Sweep;
+use super::merge::{RunMetric, has_enough, is_settled, numbers_of};
 use super::runner::{RunOrigin, RunRequest, RunnerInputs};
 use super::store::{RunFile, RunOutcome, Store, StoreError};
 use super::workers::lock;
@@ -129,7 +129,7 @@ struct Job {
 
 /// A call's results so far.
 struct Tally<'a> {
-    rule: &'a Replications,
+    sweep: &'a Sweep,
     progress: &'a SweepProgress,
     /// The replications of unfinished points, in order from 0; `None` while pending.
     done: SortedMap<usize, Vec<Option<RunFile>>>,
@@ -153,8 +153,7 @@ pub fn run(
     let jobs: Vec<Job> = points.clone().flat_map(replications).collect();
     progress.wanted.store(jobs.len(), Ordering::Relaxed);
     let done = points.map(|point| (point, vec![None; min as usize])).collect();
-    let tally =
-        Mutex::new(Tally { rule: &sweep.replications, progress, done, summary: RunSummary::default() });
+    let tally = Mutex::new(Tally { sweep, progress, done, summary: RunSummary::default() });
 
     let started_s = (options.clock_s)();
     let should_stop = || {
@@ -223,13 +222,14 @@ impl Tally<'_> {
         if done.iter().any(Option::is_none) {
             return None;
         }
-        let so_far = numbers_of(self.rule, done.iter().flatten());
-        if !enough(self.rule, &so_far) {
+        if !has_enough(self.sweep, point, done.iter().flatten()) {
             done.push(None);
             self.progress.wanted.fetch_add(1, Ordering::Relaxed);
             return Some(Job { point, replication: done.len() as u32 - 1 });
         }
-        if matches!(self.rule, Replications::UntilWidth { .. }) && !is_settled(self.rule, &so_far) {
+        let rule = &self.sweep.replications;
+        let so_far = numbers_of(rule, done.iter().flatten());
+        if !is_settled(rule, &so_far) {
             let without = so_far.iter().filter(|number| **number == RunMetric::Absent).count();
             self.summary.wide.push((point, without));
         }

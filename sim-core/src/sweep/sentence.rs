@@ -1,8 +1,9 @@
 //! The answer of a sweep in one sentence: the range of a metric, and the strongest effects on it.
 
 use super::alike::{Alike, Levels, Over, alike_seeds, combination, grouped};
+use super::budget;
 use super::effects::VALUES_SHOWN;
-use super::load::{Design, Sweep};
+use super::load::{Design, Replications, Sweep};
 use super::merge::{Merged, PointRuns};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::SortedMap;
@@ -12,6 +13,7 @@ use sim_report::answer::facts::list;
 use sim_report::metrics::Metric;
 use sim_report::outcome::Estimate;
 use sim_report::precision::Observation;
+use sim_report::seeds::{Resolution, remedy};
 use sim_report::sentence::{by, largest, on_appeals};
 use sim_report::slots::single_slot_note;
 
@@ -49,6 +51,9 @@ pub fn main_metric<'a>(sweep: &'a Sweep, merged: &Merged) -> Option<&'a Metric> 
 /// has no value anywhere, a sentence on that comes first.
 pub fn sentence(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
     let mut said = of_metric(sweep, merged, metric) + on_appeals(keeps_appeals(sweep));
+    if let Some(open) = unresolved(sweep, merged) {
+        said = format!("{said} {open}");
+    }
     let first = metric.needs_finality.then(|| sweep.model(0, 0).ok()).flatten();
     if let Some(note) = first.and_then(|model| single_slot_note(metric, &model)) {
         said = format!("{said} {note}");
@@ -57,6 +62,30 @@ pub fn sentence(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
         Some(answer) => format!("{} {said}", of_metric(sweep, merged, answer)),
         None => said,
     }
+}
+
+/// A sentence on the points whose budget ended before they were resolved, if there are any.
+fn unresolved(sweep: &Sweep, merged: &Merged) -> Option<String> {
+    let is_default = matches!(sweep.replications, Replications::UntilResolved { .. });
+    if !is_default || merged.maker.is_some() || !merged.is_complete() {
+        return None;
+    }
+    let of_point = |point: &PointRuns| budget::of_point(sweep, point.point, point.runs.iter());
+    let all: Vec<Resolution> = merged.points.iter().filter_map(of_point).collect();
+    let open: Vec<&Resolution> = all.iter().filter(|point| !point.open.is_empty()).collect();
+    let needed = open.iter().try_fold(0, |most, point| Some(point.seeds_needed()?.max(most)));
+    let further_events = |seeds: u32| -> f64 {
+        all.iter()
+            .map(|point| f64::from(seeds.saturating_sub(point.seeds)) * point.events_per_seed as f64)
+            .sum()
+    };
+    (!open.is_empty()).then(|| {
+        format!(
+            "At {} of the points, the budget ends before the value is resolved; {}.",
+            open.len(),
+            remedy(needed.map(|seeds| (seeds, further_events(seeds))))
+        )
+    })
 }
 
 /// Whether the first and the last point, which differ on every axis, have the same fitted appeals.

@@ -24,9 +24,9 @@ pub struct SweepSpec {
     /// Combinations that are left out. Default: none.
     #[serde(default)]
     pub constraints: Vec<ConstraintSpec>,
-    /// How often each point is run. Default: once.
+    /// How often each point is run. Default: until its value is resolved.
     #[serde(default)]
-    pub replications: ReplicationsSpec,
+    pub replications: Option<ReplicationsSpec>,
     /// Root of the seeds of all runs. Default: the scenario's seed.
     #[serde(default)]
     pub seed: Option<u64>,
@@ -159,12 +159,6 @@ pub enum ReplicationsSpec {
         /// Most replications.
         max: u32,
     },
-}
-
-impl Default for ReplicationsSpec {
-    fn default() -> Self {
-        Self::Fixed(1)
-    }
 }
 
 /// Whether points share their random numbers.

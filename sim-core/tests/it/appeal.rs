@@ -246,7 +246,7 @@ fn a_search_says_whether_it_kept_the_appeals() {
             until: vec!["effective_venues >= 1.2".to_owned()],
             along: Vec::new(),
             changes: Changes::default(),
-            replications: 2,
+            replications: Some(2),
             precision_ppm: 50_000,
         };
         let question = Question::read(&path, &asked).unwrap();

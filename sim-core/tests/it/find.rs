@@ -18,7 +18,7 @@ fn asked(field: &str, until: &str, along: &[&str]) -> Asked {
         until: vec![until.to_owned()],
         along: along.iter().map(|text| (*text).to_owned()).collect(),
         changes: Changes::default(),
-        replications: 2,
+        replications: Some(2),
         precision_ppm: 50_000,
     }
 }
@@ -226,7 +226,7 @@ fn what_binds_at_a_limit_also_binds_the_blocks_of_a_run_there() {
     fs::write(&file, FULL.replace("SPEED", "1x").replace("50x", "1x")).expect("written");
     // Two seeds leave the bottleneck unresolved.
     let asked = Asked {
-        replications: 4,
+        replications: Some(4),
         ..asked("chain.gas_limit", "verified_p95 <= 500 ms", &["execution.speed=0.02x,50x"])
     };
     let question = Question::read(&file, &asked).expect("a question");
@@ -316,7 +316,7 @@ fn what_has_no_limit_and_what_cannot_be_asked_is_told() {
         let Err(Open::Refused(why)) = &answers[0].limit else { panic!("{field}: {answers:?}") };
         assert!(why.contains(told), "{field}, {until}: {why}");
     }
-    let once = Asked { replications: 1, ..asked(range, "verified_p95 <= 1 s", &[]) };
+    let once = Asked { replications: Some(1), ..asked(range, "verified_p95 <= 1 s", &[]) };
     let error = answers(folder.path(), &scenario, &once, 1).expect_err("refused").to_string();
     assert!(error.contains("at least 2"), "{error}");
 }
@@ -329,7 +329,7 @@ const NOISY: &str = r#"(version: 2, base: "broadcast", run: (blocks: 2, warm_up:
 
 fn noisy(dir: &Path, range: &str, seed: u64, replications: u32) -> CellAnswer {
     let mut asked = asked(&format!("consensus.payload={range}"), "arrived_p50 <= 1 s", &[]);
-    (asked.replications, asked.changes.seed) = (replications, Some(seed));
+    (asked.replications, asked.changes.seed) = (Some(replications), Some(seed));
     answers(dir, NOISY, &asked, 2).expect("an answer").0.remove(0)
 }
 
@@ -399,7 +399,7 @@ fn mean_at(question: &Question, answer: &CellAnswer, value: u64) -> f64 {
 fn a_limit_takes_few_runs_and_its_gains_follow_the_formula() {
     let dir = tempfile::tempdir().expect("a folder");
     let asked = Asked {
-        replications: 5,
+        replications: Some(5),
         precision_ppm: 200_000,
         ..asked("consensus.payload", "arrived_p95 <= 1 s", &[])
     };

@@ -163,7 +163,7 @@ fn a_run_between_the_points_of_a_search_just_meets_its_condition() {
         until: vec!["accepted_p95 <= 3 s".to_owned()],
         along: vec!["execution.speed=1,4".to_owned()],
         changes: changes(&[&full[..], &["chain.frontier=None", "chain.blobs.others=1"]].concat()),
-        replications: 2,
+        replications: Some(2),
         precision_ppm: 50_000,
     };
     asked.changes.vs.push("chain.blobs.others=9".to_owned());

@@ -83,7 +83,7 @@ fn ask(
         until,
         along: Vec::new(),
         changes: changes(set),
-        replications: 2,
+        replications: Some(2),
         precision_ppm: 100_000,
     };
     let question = Question::read_with(&file, &asked, extras).map_err(|error| error.to_string())?;
@@ -312,7 +312,7 @@ fn sweeps_and_sensitivity_are_about_the_rollups() {
     let (dir, ..) =
         ask("execution: (speed: 0.5)", "execution.speed=1..2", &["soft_p95 <= 4 s"], &Extras::default(), &[])
             .expect("a question");
-    let asked = sensitivity::Asked { metric: None, changes: Changes::default(), replications: 2 };
+    let asked = sensitivity::Asked { metric: None, changes: Changes::default(), replications: Some(2) };
     let question =
         sensitivity::SensitivityQuestion::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
     assert_eq!(question.subject(), "soft p95");

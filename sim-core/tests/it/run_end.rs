@@ -65,8 +65,13 @@ impl File {
 
     fn find(&self, field: &str, until: &str) -> (find::Question, CellAnswer, PathBuf) {
         let (field, until) = (field.to_owned(), vec![until.to_owned()]);
-        let asked =
-            find::Asked { field, until, replications: 3, precision_ppm: 50_000, ..find::Asked::default() };
+        let asked = find::Asked {
+            field,
+            until,
+            replications: Some(3),
+            precision_ppm: 50_000,
+            ..find::Asked::default()
+        };
         let question = find::Question::read(&self.path, &asked).expect("a question");
         let store = find::page::open(&self.folder.path().join("find")).expect("a folder");
         let mut answers = find::answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0)
@@ -241,7 +246,7 @@ fn sensitivity_says_why_a_metric_has_no_value() {
     let file = File::new(&format!("run: (blocks: 4, warm_up: 0), {SLOTS}, {FOUR_NODES}, {halt}"));
     let asked = sensitivity::Asked {
         metric: Some("verified_p95".to_owned()),
-        replications: 2,
+        replications: Some(2),
         changes: Changes::default(),
     };
     let question = sensitivity::SensitivityQuestion::read(&file.path, &asked).expect("a question");
@@ -353,12 +358,12 @@ fn the_scenario_at_a_limit_is_saved_with_the_users_own_tables_and_without_warnin
 #[test]
 fn replications_beyond_the_limit_are_refused_and_half_of_two_nodes_is_one() {
     let file = File::new(COPIES);
-    let asked = |replications| sensitivity::Asked { replications, ..sensitivity::Asked::default() };
+    let asked = |seeds| sensitivity::Asked { replications: Some(seeds), ..sensitivity::Asked::default() };
     let until = vec!["arrived_p95 <= 1 s".to_owned()];
     let search = find::Asked {
         field: "nodes.count".to_owned(),
         until,
-        replications: u32::MAX,
+        replications: Some(u32::MAX),
         precision_ppm: 50_000,
         ..find::Asked::default()
     };

@@ -69,7 +69,7 @@ fn limit(file: &Path, field: &str, out: &Path) -> (String, Vec<RunWarningKind>) 
     let asked = find::Asked {
         field: field.to_owned(),
         until: vec!["user_included_p95 <= 4 s".to_owned()],
-        replications: 2,
+        replications: Some(2),
         precision_ppm: 500_000,
         ..find::Asked::default()
     };
@@ -113,7 +113,7 @@ fn a_sweep_has_the_warnings_of_its_runs() {
 #[test]
 fn a_sensitivity_analysis_has_the_warnings_of_its_runs() {
     let (folder, file) = scenario();
-    let asked = sensitivity::Asked { replications: 2, ..sensitivity::Asked::default() };
+    let asked = sensitivity::Asked { replications: Some(2), ..sensitivity::Asked::default() };
     let question = sensitivity::SensitivityQuestion::read(&file, &asked).expect("a question");
     let store = find::page::open(&folder.path().join("out")).expect("a folder");
     let result =

@@ -73,7 +73,7 @@ fn the_quickstart_means_what_it_says() {
     let base = &scenario.base;
     assert_eq!((base.name.as_str(), base.seed), ("base", 7));
     assert_eq!(base.run, RunPlan { blocks: 20, warm_up: 4, partitions: 1 });
-    assert_eq!(scenario.replications, 3);
+    assert_eq!(scenario.replications, Some(3));
     assert_eq!(base.nodes.count, 1000);
     let classes: Vec<_> = base.nodes.hardware.iter().map(|(c, w)| (c.name.as_str(), *w)).collect();
     assert_eq!(classes, [("datacenter", 40), ("home-staker", 60)]);

@@ -26,7 +26,7 @@ fn question(dir: &Path, text: &str, metric: Option<&str>) -> Result<SensitivityQ
     std::fs::write(&file, format!("(version: 1, host: None, seed: 3, {text})"))
         .expect("a folder to write to");
     let metric = metric.map(str::to_owned);
-    let asked = Asked { metric, changes: Changes::default(), replications: 2 };
+    let asked = Asked { metric, changes: Changes::default(), replications: Some(2) };
     SensitivityQuestion::read(&file, &asked).map_err(|error| error.to_string())
 }
 
@@ -101,7 +101,7 @@ fn hosts_are_in_doubt_unless_they_are_ideal() {
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("mine.ron");
         std::fs::write(&file, format!("(version: 1, {host} nodes: (count: 100))")).expect("a file");
-        let asked = Asked { metric: None, changes: Changes::default(), replications: 2 };
+        let asked = Asked { metric: None, changes: Changes::default(), replications: Some(2) };
         let variations = SensitivityQuestion::read(&file, &asked).expect("a sound question").variations;
         let hosts = variations.iter().filter(|variation| variation.subject == "hosts");
         Vec::from_iter(

@@ -93,7 +93,7 @@ fn search(range: &str) -> CellAnswer {
         until: vec!["arrived_p95 <= 3 s".to_owned()],
         along: Vec::new(),
         changes: Changes::default(),
-        replications: 2,
+        replications: Some(2),
         precision_ppm: 20_000,
     };
     let mut extras = Extras::default();

@@ -53,7 +53,7 @@ impl Limits {
             until: self.until.clone(),
             along: self.along.clone(),
             changes: Changes { set: self.set.clone(), ..Changes::default() },
-            replications: self.seeds,
+            replications: Some(self.seeds),
             precision_ppm: self.precision_percent * 10_000,
         };
         // The table does not show them.

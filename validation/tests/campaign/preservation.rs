@@ -27,7 +27,7 @@ const COMMANDS: [(&str, Command); 3] = [("run", run), ("sweep", sweep), ("compar
 
 fn run(file: &Path, seeds: u32, out: &Path) -> Outcome {
     let mut scenario = Scenario::load(file)?;
-    scenario.replications = seeds;
+    scenario.replications = Some(seeds);
     let runs = replicated::run(&scenario, Probing::Never, NonZeroUsize::MIN, &Monitor::new(1))?;
     place_results(out, &runs.records, &runs.analysis, &ReportMeta::default().into(), Earlier::MoveAside)?;
     Ok(())

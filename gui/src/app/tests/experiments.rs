@@ -122,7 +122,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
             set: shorter.into_iter().chain(changed).map(str::to_owned).collect(),
             ..Changes::default()
         },
-        replications: 3,
+        replications: Some(3),
         precision_ppm: 50_000,
         along: Vec::new(),
     };

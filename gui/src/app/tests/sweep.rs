@@ -136,7 +136,7 @@ fn a_map_of_limits_is_opened_and_the_scenario_at_a_limit_is_run() {
             set: vec!["run.blocks=2".to_owned(), "network.connections=()".to_owned()],
             ..Changes::default()
         },
-        replications: 2,
+        replications: Some(2),
         precision_ppm: 500_000,
     };
     let question = Question::read(&scenario, &asked).expect("a sound question");

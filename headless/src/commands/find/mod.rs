@@ -97,6 +97,8 @@ fn details(shown: &[Reading], notes: &[Note], answers: usize, out: &mut dyn Writ
     notes.iter().try_for_each(|note| match note.warning() {
         Some(warning) if warning.kind.is_remark() || answers > 1 && !warning.kind.is_serious() => Ok(()),
         Some(warning) => writeln!(out, "    warning: {warning}"),
+        // The first sentence has it.
+        None if answers == 1 && note.resolution().is_some() => Ok(()),
         None => writeln!(out, "    {note}"),
     })
 }
@@ -109,7 +111,7 @@ fn arguments(FindTask { asked, extras, network_models, .. }: &FindTask) -> Vec<S
     arguments.extend(repeated("--maximize", &extras.maximize));
     arguments.extend(repeated("--show", &extras.show));
     arguments.extend(repeated("--along", &asked.along));
-    arguments.extend(repeated("--replications", [asked.replications]));
+    arguments.extend(repeated("--replications", asked.replications));
     arguments.extend(repeated("--precision", [Factor(asked.precision_ppm)]));
     arguments.extend(repeated("--longer-by", extras.longer_by));
     arguments.extend(extras.skips_gains.then(|| "--no-gains".to_owned()));

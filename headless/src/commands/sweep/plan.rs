@@ -4,6 +4,7 @@ use super::load;
 use crate::failure::Failure;
 use crate::memory;
 use crate::task::SweepTarget;
+use sim_core::sweep::budget::POINT_BUDGET;
 use sim_core::sweep::contents;
 use sim_core::sweep::load::{Replications, Sweep};
 use sim_core::sweep::merge::merge;
@@ -118,6 +119,10 @@ fn replications(rule: &Replications) -> String {
     match *rule {
         Replications::Fixed(1) => "1: no intervals".to_owned(),
         Replications::Fixed(n) => n.to_string(),
+        Replications::UntilResolved { max } => format!(
+            "1 to {max}, until a point's value is resolved or it has cost {} M events",
+            POINT_BUDGET / 1_000_000
+        ),
         Replications::UntilWidth { ref metric, relative, confidence, min, max } => format!(
             "{min} to {max}, until the half-width of the {:.0} % confidence interval of {} is at most {:.1} % of its mean",
             confidence * 100.0,

@@ -18,7 +18,7 @@ pub(super) fn figure(question: &Question, answers: &[CellAnswer], condition: usi
     let title = format!("The {} against {}", metric.label(), question.path);
     let mut canvas = Canvas::column(
         &title,
-        &format!("Mean over {} seeds, with 95 % confidence intervals", question.replications),
+        &format!("Mean over {} seeds, with 95 % confidence intervals", question.seeds()),
     );
     let drawn = &answers[..answers.len().min(DRAWN)];
     let item = |(n, answer): (usize, &CellAnswer)| {

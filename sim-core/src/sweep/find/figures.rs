@@ -173,7 +173,7 @@ pub fn figure(question: &Question, answers: &[CellAnswer]) -> SweepFigure {
         Some(_) => format!("Minimum {}", asked(question)),
         None => format!("No limit of {}", asked(question)),
     };
-    let of_seeds = format!("Mean over {} seeds; coloured by bottleneck", question.replications);
+    let of_seeds = format!("Mean over {} seeds; coloured by bottleneck", question.seeds());
     let mut canvas = Canvas::column(&title, &of_seeds);
     let resources = [
         ("execution", Resource::Execution),

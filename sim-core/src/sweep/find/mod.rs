@@ -13,6 +13,7 @@
 //! to it. **Parameters** [`Asked`]. **Checked against** closed forms (`tests/it/find.rs`).
 //!
 //! * [`question`]: the query. [`condition`]: the conditions. [`border`]: the search.
+//! * `resolve`: repeats a cell's search with more seeds until it is resolved.
 //! * [`optimum`]: minimises or maximises a metric, instead of finding a limit.
 //! * [`figures`], [`page`]: the output. [`kept`]: stored answers. [`Note`]: what qualifies an answer.
 //!
@@ -32,6 +33,7 @@ mod optimum_page;
 pub mod page;
 pub mod question;
 mod reading;
+mod resolve;
 pub mod sentence;
 mod steady;
 mod note;
@@ -63,12 +65,13 @@ use sim_report::measure::overrun_ns;
 use sim_report::metrics::{self, Metric, Missing, Needs, Value, Values};
 use sim_report::report::warnings::of_runs;
 use sim_report::saturation;
+use sim_report::seeds::Resolution;
 use sim_report::slots::single_slot_note;
 use sim_report::warnings::RunWarningKind;
 use sim_scenario::ScenarioError;
 use std::num::NonZeroUsize;
 use std::ops::Range;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 pub use note::Note;
 pub use steady::{Doubt, Length};
@@ -293,12 +296,12 @@ pub(super) fn answer_again(
 ) -> Result<Vec<CellAnswer>, FindError> {
     progress.wanted.fetch_add(earlier.len(), Ordering::Relaxed);
     progress.call(store, options, &question.path, &question.comment).run(|runner| {
-        let search = Search { question, runner, progress, cancel };
+        let search = Search { question, runner, progress, cancel, spent: None };
         let again = |at: usize| {
             let CellAnswer { cell, limit, .. } = earlier[at];
             let mut before =
                 limit.as_ref().ok().map(|limit| Previous { value: limit.ends().0 as u64, trend: None });
-            let answer = search.steady_answer(cell, &mut before);
+            let answer = search.steady_answer(cell, &mut before).map(|(answer, _)| answer);
             progress.done.fetch_add(1, Ordering::Relaxed);
             answer
         };
@@ -321,7 +324,7 @@ fn search_rows<T: Send>(
     let chosen: Vec<usize> = (0..rows.len()).filter(|row| shard.holds(*row)).collect();
     progress.wanted.store(chosen.len() * question.row_length(), Ordering::Relaxed);
     let answers = progress.call(store, options, &question.path, &question.comment).run(|runner| {
-        let search = Search { question, runner, progress, cancel: None };
+        let search = Search { question, runner, progress, cancel: None, spent: None };
         runner
             .run_searches(chosen, |row| of_row(&search, rows[row]))?
             .into_iter()
@@ -358,6 +361,8 @@ struct Search<'a> {
     runner: &'a Runner<'a>,
     progress: &'a Progress,
     cancel: Option<&'a AtomicBool>,
+    /// Counts what its runs cost in events, if it has a budget.
+    spent: Option<&'a AtomicU64>,
 }
 
 impl Search<'_> {
@@ -365,25 +370,30 @@ impl Search<'_> {
         if self.cancel.is_some_and(|cancel| cancel.load(Ordering::Relaxed)) {
             return Err(FindError::Cancelled);
         }
-        measure(self.runner, models, &self.question.deciding().collect::<Vec<_>>())
+        let counted = if self.spent.is_some() { models.clone() } else { Vec::new() };
+        let runs = measure(self.runner, models, &self.question.deciding().collect::<Vec<_>>())?;
+        self.count(&counted, &runs);
+        Ok(runs)
     }
 
     fn row(&self, cells: &[SearchCell]) -> Result<Vec<CellAnswer>, FindError> {
         let mut before = None;
         let mut answers = Vec::with_capacity(cells.len());
         for cell in cells {
-            answers.push(self.steady_answer(cell, &mut before)?);
+            let (mut answer, open) = self.until_resolved(|search| search.steady_answer(cell, &mut before))?;
+            answer.notes.extend(open);
+            answers.push(answer);
             self.progress.done.fetch_add(1, Ordering::Relaxed);
         }
         Ok(answers)
     }
 
-    /// A cell's answer from runs that are as long as it needs, or as the budget allows.
+    /// A cell's answer from runs that are as long as it needs, or as `--longer-by` allows, and how far their seeds resolve its limit.
     fn steady_answer(
         &self,
         cell: &SearchCell,
         before: &mut Option<Previous>,
-    ) -> Result<CellAnswer, FindError> {
+    ) -> Result<(CellAnswer, Option<Resolution>), FindError> {
         let (mut first, mut lengthened): (Option<Length>, Option<(Length, Doubt)>) = (None, None);
         loop {
             let question = &self.question.with_length(lengthened.map(|(length, _)| length));
@@ -394,7 +404,7 @@ impl Search<'_> {
                 }
                 limit => limit?,
             };
-            let Findings { notes, advised_seeds, tried, beyond } = findings;
+            let Findings { notes, advised_seeds, resolution, tried, beyond } = findings;
             let mut notes: Vec<Note> = notes.into_iter().map(Note::Remark).collect();
             notes.extend(advised_seeds.map(Note::TooWide));
             if let Some((doubt, value)) =
@@ -420,7 +430,7 @@ impl Search<'_> {
                 .and_then(|model| question.deciding().find_map(|metric| single_slot_note(metric, &model)));
             notes.extend(of_finality.map(|note| Note::Remark(note.to_owned())));
             search.add_warnings(cell, decisive.into_iter(), &mut notes);
-            return Ok(CellAnswer { cell: cell.clone(), limit, notes, tried });
+            return Ok((CellAnswer { cell: cell.clone(), limit, notes, tried }, resolution));
         }
     }
 
@@ -451,7 +461,7 @@ impl Search<'_> {
         &self,
         cell: &SearchCell,
         before: &mut Option<Previous>,
-        Findings { notes, advised_seeds, tried, beyond: runs_beyond }: &mut Findings,
+        Findings { notes, advised_seeds, resolution, tried, beyond: runs_beyond }: &mut Findings,
     ) -> Result<Result<Limit, Open>, FindError> {
         let question = self.question;
         let (ground, beyond) = question.ground(cell)?;
@@ -542,6 +552,10 @@ impl Search<'_> {
             }));
         }
         *advised_seeds = curve.advised_seeds(&log);
+        // Further seeds narrow only this part of the interval.
+        let of_seeds = curve.interval(border, log.mean, 0.0).half.filter(|_| !is_beside_zero);
+        let of_limit = Resolution::of_limit(question.replications, of_seeds.unwrap_or(0.0), 0);
+        *resolution = Some(bottleneck.iter().fold(of_limit, Resolution::with_bottleneck));
         let shown = question.shown.iter().map(|metric| Reading::of(&runs, metric)).collect();
         Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups, bottleneck }))
     }
@@ -751,6 +765,8 @@ struct Findings {
     notes: Vec<String>,
     /// See [`Note::TooWide`].
     advised_seeds: Option<usize>,
+    /// How far the seeds resolve the limit, if there is one.
+    resolution: Option<Resolution>,
     tried: Vec<(u64, Vec<Reading>)>,
     /// The runs just beyond the limit.
     beyond: Runset,

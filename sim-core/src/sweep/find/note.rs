@@ -2,6 +2,7 @@
 
 use super::steady::{Doubt, Length};
 use sim_model::records::warnings::RunWarning;
+use sim_report::seeds::Resolution;
 use std::fmt;
 
 /// Something to read before quoting a limit or an optimum.
@@ -17,6 +18,8 @@ pub enum Note {
     TooShort(Length, Doubt),
     /// The limit's confidence interval is wider than the range that was searched. This many seeds are advised.
     TooWide(usize),
+    /// The budget ended before the result was resolved.
+    Unresolved(Resolution),
 }
 
 impl Note {
@@ -25,12 +28,17 @@ impl Note {
         if let Self::Warning(warning) = self { Some(warning) } else { None }
     }
 
+    /// What the seeds leave open, if it says that.
+    pub fn resolution(&self) -> Option<&Resolution> {
+        if let Self::Unresolved(resolution) = self { Some(resolution) } else { None }
+    }
+
     /// The name of the reason why the result should not be quoted, if it is one.
     pub(super) fn doubt(&self) -> Option<&'static str> {
         match self {
             Self::TooShort(..) => Some("too_short"),
             Self::TooWide(_) => Some("too_wide"),
-            Self::Remark(_) | Self::Warning(_) | Self::Lengthened(..) => None,
+            Self::Remark(_) | Self::Warning(_) | Self::Lengthened(..) | Self::Unresolved(_) => None,
         }
     }
 
@@ -45,6 +53,7 @@ impl fmt::Display for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Remark(sentence) => f.write_str(sentence),
+            Self::Unresolved(resolution) => f.write_str(&resolution.sentence().unwrap_or_default()),
             Self::Warning(warning) => write!(f, "{warning} [{}]", warning.kind.name()),
             Self::Lengthened(Length { warm_up, blocks }, doubt) => write!(
                 f,

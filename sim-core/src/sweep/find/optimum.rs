@@ -13,6 +13,7 @@ use sim_model::kernel::sorted::SortedMap;
 use sim_report::inference::Intervals;
 use sim_report::metrics::Metric;
 use sim_report::precision::{Observation, Pairs};
+use sim_report::seeds::Resolution;
 use std::sync::atomic::Ordering;
 
 /// Values that are tried first.
@@ -100,7 +101,12 @@ pub fn optimise(
     let goal = question.goal.as_ref().expect("a question with a goal");
     search_rows(question, store, options, progress, |search, cells| {
         let of_cell = |cell: &SearchCell| {
-            let result = match optimum(search, cell, goal) {
+            let resolved = search.until_resolved(|search| optimum(search, cell, goal));
+            let resolved = resolved.map(|(mut optimum, open)| {
+                optimum.notes.extend(open);
+                optimum
+            });
+            let result = match resolved {
                 Err(FindError::Scenario(error)) => Ok(Optimum {
                     cell: cell.clone(),
                     candidates: Vec::new(),
@@ -116,7 +122,12 @@ pub fn optimise(
     })
 }
 
-fn optimum(search: &Search<'_>, cell: &SearchCell, goal: &Goal) -> Result<Optimum, FindError> {
+/// The optimum of a cell, and how far the seeds resolve it from the values that may be as good.
+fn optimum(
+    search: &Search<'_>,
+    cell: &SearchCell,
+    goal: &Goal,
+) -> Result<(Optimum, Option<Resolution>), FindError> {
     let question = search.question;
     let (ground, _) = question.ground(cell)?;
     let mut values: Vec<u64> =
@@ -194,9 +205,16 @@ fn optimum(search: &Search<'_>, cell: &SearchCell, goal: &Goal) -> Result<Optimu
     let decisive = tried.keys().copied().filter(|value| best.is_none_or(|best| best == *value));
     let mut notes = notes.into_iter().map(Note::Remark).collect();
     search.add_warnings(cell, decisive, &mut notes);
+    let resolution = best.map(|best| {
+        let rivals = candidates.iter().filter(|rival| rival.may_be_best && rival.value != best);
+        let values = std::iter::once(best).chain(rivals.map(|rival| rival.value));
+        let arms: Vec<_> =
+            values.map(|value| (question.written(value as f64), tried[&value].clone())).collect();
+        Resolution::of(metric, &arms, 0)
+    });
     let none = || format!("none of the {} values that were tried is feasible", candidates.len());
     let best = candidates.iter().position(|candidate| Some(candidate.value) == best).ok_or_else(none);
-    Ok(Optimum { cell: cell.clone(), candidates, best, notes })
+    Ok((Optimum { cell: cell.clone(), candidates, best, notes }, resolution))
 }
 
 /// The middle one of the values strictly between two others.

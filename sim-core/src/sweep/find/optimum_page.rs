@@ -61,14 +61,14 @@ fn fill(
     page::write_question(dir, question, asked, command)?;
     let detail = format!(
         "{} runs per value, with the same seeds for all. The 95 % confidence intervals follow ± or stand in parentheses.",
-        question.replications
+        question.seeds()
     );
     let body = html! {
         h1 { (figures[0].title) }
         p.answer { (sentence) }
         (method(&detail, question.seed, command))
         ul { @for place in &places { li { b { (place.name(&question.along_names())) ": " } (place.told) } } }
-        (sections(&figures, question.replications, question.seed))
+        (sections(&figures, question.seeds(), question.seed))
         p.files { (file_link("limits.csv")) ", " (file_link("values.csv")) }
     };
     Ok(document(&figures[0].title, "optimum", body))
@@ -176,7 +176,7 @@ fn figure(question: &Question, optima: &[Optimum]) -> SweepFigure {
     let x =
         if axis_unit.is_empty() { question.path.clone() } else { format!("{} ({axis_unit})", question.path) };
     let title = figures::asked(question);
-    let subtitle = format!("Mean over {} seeds, with 95 % confidence intervals", question.replications);
+    let subtitle = format!("Mean over {} seeds, with 95 % confidence intervals", question.seeds());
     let tried = optima
         .iter()
         .flat_map(|optimum| &optimum.candidates)

@@ -137,7 +137,7 @@ pub(super) fn write_question(
         "set": asked.changes.set,
         "vs": asked.changes.vs,
         "precision": asked.precision_ppm as f64 / 1e6,
-        "replications": question.replications,
+        "replications": asked.replications,
         "seed": question.seed,
     });
     write_whole(&dir.join("question.json"), format!("{about:#}\n").as_bytes())
@@ -176,7 +176,7 @@ fn html(question: &Question, answers: &[CellAnswer], figures: &[SweepFigure], co
     let detail = format!(
         "{} runs per value near the limit, with the same seeds for all. The limit lies between two values that differ by the requested \
          precision, where linear interpolation of the metric crosses its bound. Parentheses hold a 95 % confidence interval.",
-        question.replications
+        question.seeds()
     );
     let title = &figures[0].title;
     let body = html! {
@@ -191,7 +191,7 @@ fn html(question: &Question, answers: &[CellAnswer], figures: &[SweepFigure], co
         } }
         @for warning in question.warnings() { div.warnings { (prose(&warning)) } }
         (method(&detail, question.seed, command))
-        (sections(figures, question.replications, question.seed))
+        (sections(figures, question.seeds(), question.seed))
         p.files { (file_link("limits.csv")) ", " (file_link("limits.parquet")) }
     };
     document(title, "limit", body)
@@ -210,7 +210,11 @@ pub(super) fn method(detail: &str, seed: u64, command: &str) -> Markup {
 }
 
 /// The figures of an answer, each with the seeds in its caption.
-pub(in crate::sweep) fn sections(figures: &[SweepFigure], replications: u32, seed: u64) -> Markup {
+pub(in crate::sweep) fn sections(
+    figures: &[SweepFigure],
+    replications: impl std::fmt::Display,
+    seed: u64,
+) -> Markup {
     let version = env!("CARGO_PKG_VERSION");
     section::numbered(figures, &format!("Lightcone {version}. {replications} seeds from {seed}."))
 }

@@ -42,6 +42,8 @@ const NAMES: [&str; 2] = ["seed", "version"];
 const STEPS: &str = "5";
 /// Maximum number of axes; two are drawn as a map.
 const ALONG_MAX: usize = 2;
+/// The seeds with which a search begins, whatever they cost.
+const FIRST_SEEDS: u32 = 3;
 
 /// An unparsed question, as given on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -54,8 +56,8 @@ pub struct Asked {
     pub along: Vec<String>,
     /// Overrides of the scenario.
     pub changes: Changes,
-    /// Runs per value, each with a different seed.
-    pub replications: u32,
+    /// Runs per value, each with a different seed; `None` adds seeds until each limit is resolved.
+    pub replications: Option<u32>,
     /// Relative distance between the two values that bracket the border, parts per million.
     pub precision_ppm: u64,
 }
@@ -109,6 +111,8 @@ pub struct Question {
     pub arms: Vec<Arm>,
     /// Runs per value.
     pub replications: u32,
+    /// Whether a cell is searched again with more seeds while it is unresolved.
+    pub(super) adds_seeds: bool,
     /// The scenario's header comment.
     pub comment: Vec<String>,
     /// Root of all seeds.
@@ -254,7 +258,8 @@ impl Question {
             until,
             along,
             arms,
-            replications: asked.replications,
+            replications: asked.replications.unwrap_or(FIRST_SEEDS),
+            adds_seeds: asked.replications.is_none(),
             comment: template.comment.clone(),
             seed: model.seed,
             kind,
@@ -269,7 +274,7 @@ impl Question {
 
     /// The same question about another network model, without the runs that measure gains and the bottleneck.
     pub(in crate::sweep) fn assuming(&self, assumption: Assumption) -> Self {
-        Self { assumption: Some(assumption), skips_gains: true, ..self.clone() }
+        Self { assumption: Some(assumption), skips_gains: true, adds_seeds: false, ..self.clone() }
     }
 
     pub(super) fn wants_bottleneck(&self) -> bool {
@@ -279,6 +284,16 @@ impl Question {
     /// The same question with runs of another length, if one is given.
     pub(super) fn with_length(&self, length: Option<Length>) -> Self {
         Self { length: length.or(self.length), ..self.clone() }
+    }
+
+    /// The same question with this many runs per value.
+    pub(super) fn with_seeds(&self, replications: u32) -> Self {
+        Self { replications, ..self.clone() }
+    }
+
+    /// The number of runs per value, in words.
+    pub(super) fn seeds(&self) -> String {
+        format!("{}{}", self.replications, if self.adds_seeds { " or more" } else { "" })
     }
 
     /// The metrics that decide the answer.
@@ -732,7 +747,8 @@ impl Question {
 }
 
 /// Rejects a number of replications that gives no confidence interval or is impractically large.
-pub(in crate::sweep) fn check_replications(replications: u32) -> Result<(), ScenarioError> {
+pub(in crate::sweep) fn check_replications(replications: Option<u32>) -> Result<(), ScenarioError> {
+    let Some(replications) = replications else { return Ok(()) };
     let problem = match replications {
         2..=REPLICATIONS_MAX => return Ok(()),
         0 | 1 => format!(

@@ -94,9 +94,12 @@ fn scaled<'a>(question: &Question, cells: impl Iterator<Item = &'a SearchCell>) 
 
 /// A clause as a sentence, with what the notes of its searches say against it.
 fn with_caveats<'a>(clause: &str, notes: impl Iterator<Item = &'a Note>) -> String {
-    let notes: Vec<Note> = notes.cloned().collect();
+    let (open, notes): (Vec<Note>, Vec<Note>) = notes.cloned().partition(|note| note.resolution().is_some());
+    let hardest =
+        open.iter().max_by_key(|note| note.resolution().map(|open| open.seeds_needed().unwrap_or(u32::MAX)));
+    let open = hardest.map_or_else(String::new, |note| format!(" {note}"));
     let doubt = if notes.iter().any(Note::is_caveat) { "; read the caveats before quoting this" } else { "" };
-    capital(&format!("{}{clause}{doubt}.", caveat(&notes)))
+    capital(&format!("{}{clause}{doubt}.{open}", caveat(&notes)))
 }
 
 /// The best value, or the lowest and the highest of several.

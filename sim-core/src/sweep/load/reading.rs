@@ -7,6 +7,7 @@ use crate::sweep::design;
 use crate::sweep::spec::{DesignSpec, ReplicationsSpec, SweepSpec};
 use sim_model::keys::tree::{Node, TreeValue};
 use sim_report::metrics::{self, Metric};
+use sim_report::seeds::SEEDS_MAX;
 use sim_scenario::Template;
 use sim_scenario::error::ScenarioError;
 
@@ -103,8 +104,9 @@ impl SweepReader<'_> {
             _ => Err(self.at(path, format!("{n} replications; allowed: 1 to {REPLICATIONS_MAX}"))),
         };
         match &self.spec.replications {
-            ReplicationsSpec::Fixed(n) => Ok(Replications::Fixed(bounded(*n)?)),
-            ReplicationsSpec::UntilWidth { metric, relative, confidence, min, max } => {
+            None => Ok(Replications::UntilResolved { max: SEEDS_MAX }),
+            Some(ReplicationsSpec::Fixed(n)) => Ok(Replications::Fixed(bounded(*n)?)),
+            Some(ReplicationsSpec::UntilWidth { metric, relative, confidence, min, max }) => {
                 let (min, max) = (min.unwrap_or(3), bounded(*max)?);
                 if min < 2 || min > max {
                     let problem = format!(
@@ -207,11 +209,16 @@ impl SweepReader<'_> {
         Ok(())
     }
 
+    /// Refuses more runs than `budget.runs`. Without written replications, the points share these runs evenly.
     pub(super) fn check_budget(
         &self,
         points: usize,
-        replications: &Replications,
+        replications: &mut Replications,
     ) -> Result<(), ScenarioError> {
+        if let (Replications::UntilResolved { max }, Some(runs)) = (&mut *replications, self.spec.budget.runs)
+        {
+            *max = (runs / points as u64).clamp(1, u64::from(*max)) as u32;
+        }
         let (min, max) = replications.bounds();
         let (least, most) = (points as u64 * u64::from(min), points as u64 * u64::from(max));
         match self.spec.budget.runs {

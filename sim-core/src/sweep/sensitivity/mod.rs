@@ -19,7 +19,7 @@ use super::load::replication_seed;
 use super::run::{RunOptions, Shard};
 use super::store::Store;
 use super::tables::CONFIDENCE;
-use super::{inputs, warnings};
+use super::{budget, inputs, warnings};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math;
 use sim_model::kernel::stats::mean;
@@ -33,6 +33,7 @@ use sim_report::metrics::{self, Metric, Missing, Values};
 use sim_report::outcome::metric_of;
 use sim_report::precision::{Bounds, Observation, Pairs, range};
 use sim_report::report::warnings::{Warned, of_runs};
+use sim_report::seeds::{BUDGET, Resolution, SEEDS_MIN};
 use sim_scenario::ScenarioError;
 use sim_scenario::error::SourceLocation;
 use sim_scenario::library::InputFiles;
@@ -50,8 +51,8 @@ pub struct Asked {
     pub metric: Option<String>,
     /// Overrides of the scenario.
     pub changes: Changes,
-    /// Runs per variation, each with a different seed.
-    pub replications: u32,
+    /// Runs per variation, each with a different seed; `None` adds seeds until the answer is resolved.
+    pub replications: Option<u32>,
 }
 
 /// A parsed and validated question.
@@ -61,6 +62,8 @@ pub struct SensitivityQuestion {
     pub metric: Metric,
     /// Runs per variation.
     pub replications: u32,
+    /// Whether further seeds follow while the answer is unresolved.
+    adds_seeds: bool,
     /// The scenario's header comment.
     pub comment: Vec<String>,
     /// Root of all seeds.
@@ -105,9 +108,22 @@ impl SensitivityQuestion {
             return refuse(format!("--metric {metric}"), problem);
         }
         let Variations { all: variations, untried } = Variations::of(&template, &base);
-        let (replications, comment, seed) = (asked.replications, template.comment.clone(), base.seed);
+        let adds_seeds = asked.replications.is_none();
+        let (replications, comment, seed) =
+            (asked.replications.unwrap_or(SEEDS_MIN), template.comment.clone(), base.seed);
         let input_files = template.library.input_files();
-        Ok(Self { metric, replications, comment, seed, variations, untried, base, warnings, input_files })
+        Ok(Self {
+            metric,
+            replications,
+            adds_seeds,
+            comment,
+            seed,
+            variations,
+            untried,
+            base,
+            warnings,
+            input_files,
+        })
     }
 
     /// The warnings of the scenario and of its runs in a folder, the most serious first. Variations add only serious ones.
@@ -194,6 +210,8 @@ pub struct Sensitivity {
     pub effects: Vec<Effect>,
     /// The joint effects of pairs of controllable parameters.
     pub pairs: Vec<Pair>,
+    /// What the seeds leave open, unless their number was fixed.
+    pub resolution: Option<Resolution>,
 }
 
 impl Sensitivity {
@@ -259,11 +277,27 @@ pub fn answer(
     Ok(sensitivity.expect("all runs were asked for"))
 }
 
-/// As [`answer`]. A shard other than [`Shard::ALL`] only performs its share of the runs, and returns `None`.
+/// As [`answer`]. A shard other than [`Shard::ALL`] only performs its share of the runs of the first seeds, and returns `None`.
 ///
 /// # Errors
 /// As [`answer`].
 pub fn answer_with(
+    question: &SensitivityQuestion,
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
+) -> Result<Option<Sensitivity>, FindError> {
+    let mut question = question.clone();
+    loop {
+        let answer = with_its_seeds(&question, store, options, progress)?;
+        match answer.as_ref().and_then(|answer| answer.resolution.as_ref()?.next(BUDGET)) {
+            Some(seeds) => question.replications = seeds,
+            None => return Ok(answer),
+        }
+    }
+}
+
+fn with_its_seeds(
     question: &SensitivityQuestion,
     store: &Store,
     options: &RunOptions<'_>,
@@ -275,10 +309,10 @@ pub fn answer_with(
     let models =
         [&question.base].into_iter().chain(varied).chain(pairs.iter().map(|(_, model)| model)).chain(&probes);
     let seeded = |model: &Model| question.seeded(model);
-    let all = models.flat_map(seeded);
+    let all = models.clone().flat_map(seeded);
     let chosen: Vec<Model> =
         all.enumerate().filter(|(at, _)| options.shard.holds(*at)).map(|(_, model)| model).collect();
-    progress.wanted.store(chosen.len(), Ordering::Relaxed);
+    progress.wanted.fetch_add(chosen.len(), Ordering::Relaxed);
     progress.call(store, options, "sensitivity", &question.comment).run(|runner| {
         let numbers = measure(runner, chosen, &[&question.metric])?;
         if options.shard != Shard::ALL {
@@ -295,10 +329,22 @@ pub fn answer_with(
                 measure(runner, seeded(model), &[&question.metric])
             }
         };
+        let resolution = question.adds_seeds.then(|| {
+            let events = models
+                .clone()
+                .zip(numbers.chunks(seeds))
+                .map(|(model, runs)| budget::events(model, false, runs));
+            let names = std::iter::once("base".to_owned())
+                .chain(question.variations.iter().map(|variation| variation.name.clone()));
+            let arms: Vec<_> = names.zip(numbers.chunks(seeds).map(<[_]>::to_vec)).collect();
+            Resolution::of(metric, &arms, events.sum())
+        });
         let base = &numbers[..seeds];
         let probes =
             bottleneck::probe(&question.base, metric, base, |models| models.iter().map(run).collect())?;
         sensitivity.bottleneck = Bottleneck::measured(metric, base, &probes);
+        sensitivity.resolution =
+            resolution.map(|resolution| resolution.with_bottleneck(&sensitivity.bottleneck));
         Ok(Some(sensitivity))
     })
 }
@@ -371,7 +417,15 @@ fn evaluate(
     }
     let second = binds_but(numbers[0], first);
     let close = second.filter(|second| first.is_some_and(|first| !leads(numbers[0], first, *second)));
-    Ok(Sensitivity { base, bottleneck: Bottleneck::default(), binds: first, close, effects, pairs: together })
+    Ok(Sensitivity {
+        base,
+        bottleneck: Bottleneck::default(),
+        binds: first,
+        close,
+        effects,
+        pairs: together,
+        resolution: None,
+    })
 }
 
 /// For each run, the share of blocks whose delay a resource dominates.

@@ -23,6 +23,7 @@ use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme;
 use sim_report::precision::{Bounds, range};
 use sim_report::report::{document, warnings};
+use sim_report::seeds::Resolution;
 use sim_report::slots::single_slot_note;
 use std::path::PathBuf;
 
@@ -79,8 +80,9 @@ pub fn lines(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Vec<S
     let mut lines = vec![
         format!("{}: {}", question.subject(), written(base)),
         format!("{} {}", sensitivity.bottleneck.verdict(), sensitivity.bottleneck.evidence()),
-        "Sensitivity to parameters:".to_owned(),
     ];
+    lines.extend(sensitivity.resolution.as_ref().and_then(Resolution::sentence));
+    lines.push("Sensitivity to parameters:".to_owned());
     let line = |effect: &Effect| {
         let told = match &effect.change {
             Some(change) => difference(question, base, change),
@@ -282,14 +284,14 @@ pub fn write(
     let detail = format!(
         "{} {} runs per variation, with the same seeds for all.",
         asked_for.map_or("", String::as_str),
-        question.replications
+        sensitivity.base.n
     );
     let warnings = question.warnings(store);
     let body = html! {
         (introduction(&title, detail.trim(), question.seed, command))
         (warnings::markup(&warnings))
         pre { (lines(question, sensitivity).join("\n")) }
-        (sections(&figures, question.replications, question.seed))
+        (sections(&figures, sensitivity.base.n, question.seed))
     };
     write_answer(&dir, &question.input_files, |dir| {
         write_files(dir, &figures, plain)?;

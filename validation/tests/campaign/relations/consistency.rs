@@ -251,7 +251,7 @@ fn a_limit_satisfies_its_condition(trial: &Trial<'_>) -> Checked {
         until: vec![format!("arrived_p50 <= {} ns", own_ns * 3 / 2)],
         along: Vec::new(),
         changes: Changes::default(),
-        replications: 2,
+        replications: Some(2),
         precision_ppm: 500_000,
     };
     let mut extras = find::Extras::default();
