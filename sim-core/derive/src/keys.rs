@@ -1,6 +1,7 @@
 //! `#[derive(Keys)]`: a table of the keys or choices of a type, and the reading and the schema that follow from it.
 
 use crate::attributes::{Key, comment, is_number, names_key, optional};
+use crate::costs;
 use proc_macro2::TokenStream;
 use quote::{format_ident, quote};
 use syn::ext::IdentExt;
@@ -54,7 +55,8 @@ fn of_group(name: &Ident, help: &str, fields: &Fields) -> Result<TokenStream> {
                 read = quote!(map.next_value_seed(Self::table().key(#key_name).in_range::<#value>())?);
             }
         }
-        rows.push(quote!(keys.push(#row);));
+        let cost = costs::of_row(member, value, key.formula.is_some(), &field.attrs)?;
+        rows.push(quote!(keys.push(#row #cost);));
         let default = match &key.default {
             Some(_) if is_optional => quote!(None),
             Some(_) if is_number(value) => quote!(Self::table().key(#key_name).default_value()),
@@ -112,10 +114,12 @@ fn of_choice(name: &Ident, help: &str, choice: &DataEnum) -> Result<TokenStream>
     for variant in &choice.variants {
         let (member, variant_name) = (&variant.ident, variant.ident.to_string());
         let variant_help = Key::of(&variant.attrs)?.unwrap_or_default().help(&variant.attrs);
+        let mut cost = TokenStream::new();
         let (payload, reader) = match &variant.fields {
             Fields::Unit => (None, quote!(payload.unit_variant().map(|()| Self::#member))),
             Fields::Unnamed(fields) => {
                 let of = &fields.unnamed[0].ty;
+                cost = costs::of_row(member, of, false, &variant.attrs)?;
                 (Some(quote!(#of)), quote!(payload.newtype_variant().map(Self::#member)))
             }
             Fields::Named(fields) => {
@@ -128,7 +132,7 @@ fn of_choice(name: &Ident, help: &str, choice: &DataEnum) -> Result<TokenStream>
                 (Some(quote!(#group)), reader)
             }
         };
-        rows.push(choice_row(&variant_name, &variant_help, payload));
+        rows.push(choice_row(&variant_name, &variant_help, payload, &cost));
         readers.push(quote!(#variant_name => #reader,));
     }
     let declared = declared(name, help, &rows, &quote!(choice_schema));
@@ -156,9 +160,9 @@ fn of_choice(name: &Ident, help: &str, choice: &DataEnum) -> Result<TokenStream>
 }
 
 /// The statement that adds a choice to its table.
-pub fn choice_row(name: &str, help: &str, payload: Option<TokenStream>) -> TokenStream {
+pub fn choice_row(name: &str, help: &str, payload: Option<TokenStream>, cost: &TokenStream) -> TokenStream {
     let schema = some(payload.map(|of| quote!(crate::keys::schema_of::<#of>)));
-    quote!(keys.push(crate::keys::Key::choice(#name, #help, #schema));)
+    quote!(keys.push(crate::keys::Key::choice(#name, #help, #schema) #cost);)
 }
 
 /// The table of a type, and its schema. A type without help is the payload of a choice, and is described in its place.

@@ -1,6 +1,7 @@
 //! `#[derive(Settings)]`: the written form of a type of the model, its resolution, and the way back.
 
 use crate::attributes::{Key, comment, is_named, names_key, optional};
+use crate::costs;
 use crate::keys::{choice_row, declared, some};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote};
@@ -13,7 +14,7 @@ pub fn derive(input: &DeriveInput) -> Result<TokenStream> {
     let (spec, written_form, resolve, written) = match &input.data {
         Data::Enum(choice) if choice.variants.iter().all(|variant| variant.fields.is_empty()) => {
             let row = |variant: &syn::Variant| {
-                choice_row(&variant.ident.to_string(), &comment(&variant.attrs), None)
+                choice_row(&variant.ident.to_string(), &comment(&variant.attrs), None, &TokenStream::new())
             };
             let rows: Vec<_> = choice.variants.iter().map(row).collect();
             let table = declared(name, &help, &rows, &quote!(choice_schema));
@@ -35,8 +36,10 @@ pub fn derive(input: &DeriveInput) -> Result<TokenStream> {
         }
         Data::Union(_) => return Err(Error::new(name.span(), "keys are declared on a struct or an enum")),
     };
+    let costs = costs::derive(input)?;
     Ok(quote! {
         #written_form
+        #costs
 
         #[allow(unused_variables, clippy::all)]
         impl crate::keys::Settings for #name {
@@ -125,7 +128,8 @@ fn of_choice(
                 let setting = Setting { name: member.clone(), member: member.clone(), field, key };
                 let unit = setting.unit().ok_or_else(|| Error::new(member.span(), "this is not a number"))?;
                 let value = setting.number(&unit, &quote!(Some(*spec)), &quote!(path), &quote!(None), &[])?;
-                variants.push(quote!(#[doc = #doc] #member(#unit)));
+                let cost = costs::among(&variant.attrs);
+                variants.push(quote!(#[doc = #doc] #(#cost)* #member(#unit)));
                 resolvers.push(quote!(#spec::#member(spec) => Self::#member { #number: crate::keys::given(#value, path)? },));
                 let written = quote!(<#unit as crate::keys::Number>::KIND.written(*value as u64));
                 writers.push(
@@ -291,8 +295,9 @@ impl<'a> Setting<'a> {
         let range = self.key.range.iter().map(|[low, high]| format!("{low}..={high}"));
         let required = self.key.is_required.then(|| quote!(required));
         let formula = self.key.formula.iter();
+        let cost = costs::among(&self.field.attrs);
         let written_as = self.unit().unwrap_or_else(|| quote!(crate::keys::SpecOf<#of>));
-        quote!(#(#docs)* #[key(resolved, #(default = #default,)* #(range = #range,)* #(formula = #formula,)* #required)] pub #name: Option<#written_as>)
+        quote!(#(#docs)* #(#cost)* #[key(resolved, #(default = #default,)* #(range = #range,)* #(formula = #formula,)* #required)] pub #name: Option<#written_as>)
     }
 
     /// The statement that binds the field's name to its value.

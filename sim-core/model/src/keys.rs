@@ -8,10 +8,12 @@
 //! pub struct GossipsubPlan {
 //!     /// Time between heartbeats.
 //!     #[key(heartbeat: Duration, default = "700 ms", range = "10 ms..=1 min")]
+//!     #[cost(None)]
 //!     pub heartbeat_ns: u64,
 //! }
 //! ```
-//! The macro declares `GossipsubSpec`, which holds the keys as they were written, and implements [`Settings`].
+//! The macro declares `GossipsubSpec`, which holds the keys as they were written, and implements [`Settings`]. A time, a rate or a
+//! capacity also declares its [`cost`].
 //!
 //! | argument of `key` | meaning |
 //! |---|---|
@@ -39,6 +41,7 @@
 //! `required`, `formula`, `flatten`, `Name: Type` for a key that is not called like its field, and
 //! `overrides = "GROUP"` for flattened keys that change those of another group.
 
+pub mod cost;
 pub mod group;
 mod number;
 mod read;
@@ -51,7 +54,7 @@ pub mod units;
 pub use number::{Number, NumberKind, thousands};
 pub use read::{ReadChoice, ReadGroup, read_choice, read_group, required};
 pub use sim_derive::{Keys, Settings};
-pub use table::{Declared, Key, KeyTable, TAKES_EXPRESSIONS, schema_of};
+pub use table::{COST, Declared, Key, KeyTable, TAKES_EXPRESSIONS, schema_of};
 
 use tree::Node;
 

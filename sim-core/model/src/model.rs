@@ -36,6 +36,7 @@ mod origin;
 
 pub use crate::consensus::path::PathModel;
 use crate::consensus::steps::{Step, StepPlace, StepResource};
+use crate::keys::cost::Costs;
 pub use crate::rollup::economy::params::{
     ClassModel, EconomyModel, EquilibriumModel, L1VenueModel, LogNormalWei, Policy, VenueBridge, VenueModel,
 };
@@ -55,7 +56,7 @@ use crate::workload::application::ApplicationPlan;
 use serde::{Deserialize, Serialize};
 
 /// One run, fully described.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Costs)]
 #[serde(deny_unknown_fields)]
 pub struct Model {
     /// The arm's name: `base`, or the name given under `compare`.
@@ -84,6 +85,7 @@ pub struct Model {
     pub economy: Option<EconomyModel>,
     /// The base whose equilibrium this one continues from or is compared with. It is solved with this model's seed.
     #[serde(default)]
+    #[cost(None)]
     pub origin: Option<Box<Model>>,
     /// How the machines depart from ideal ones.
     #[serde(default)]

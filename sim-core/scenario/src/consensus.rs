@@ -67,10 +67,12 @@ pub struct LaterSpec {
     /// When builders reveal the payload, measured from the start of the slot. It may be an expression over the block, such as
     /// "5 s - 1 s * size_bytes / 1 MB". Allowed: less than `due`. Default: `chain.attest_by`.
     #[key(formula = Duration)]
+    #[cost(None)]
     reveal: Option<String>,
     /// Deadline by which the payload must reach a node to count as timely. An expression over the block, such as
     /// "4 s + 1 s * size_bytes / 1 MB", gives a variable PTC deadline. Allowed: after `chain.attest_by`. Default: half of the slot.
     #[key(formula = Duration)]
+    #[cost(None)]
     due: Option<String>,
 }
 

@@ -35,6 +35,7 @@ pub struct BlobPlan {
     /// Excess blob gas at the start, which sets the first price. Allowed: 0 to 60 times the update fraction. Default: that of
     /// the reserve price of EIP-7918, a sixteenth of `chain.base_fee`; 0 before "osaka".
     #[key(excess: u64)]
+    #[cost(Blobs, Capacity)]
     pub initial_excess: u64,
     /// How blobs propagate.
     pub sampling: Sampling,

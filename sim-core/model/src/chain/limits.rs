@@ -59,11 +59,13 @@ pub struct BlockLimits {
     /// `monad`.
     // Every preset has a size limit, so a missing one was lifted with `None`.
     #[key(size_limit: Size, default = "1 GB", range = "1 kB..=1 GB")]
+    #[cost(SizeLimit, Capacity)]
     pub size_bytes: u64,
     /// Maximum number of transactions in a block. It holds for every workload. Allowed: 1 to 10,000,000; `None` lifts it.
     /// Default: none; 3750 in the preset `monad`.
     // The maximum is more than the largest block holds.
     #[key(transaction_limit: u64, range = "1..=10_000_000", write_none)]
+    #[cost(TransactionLimit, Capacity)]
     pub transactions: Option<u32>,
     /// The hard fork whose gas prices, cap on a transaction and block gas accounting apply. Recorded blocks keep their own. Rollups
     /// have their own `fork`, but their batches follow this one. Default: Osaka, unless the preset has its own.
@@ -79,6 +81,7 @@ pub struct BlockLimits {
     /// messages, blocks, size limits and batches, does not compress, and costs no gas. The default is that of ECDSA.
     #[key(signature_size: Size, default = "65 B", range = "0..=200 kB", omit_default)]
     #[serde(default = "ecdsa_bytes", skip_serializing_if = "is_ecdsa")]
+    #[cost(Bandwidth, Indirect)]
     pub signature_bytes: u64,
 }
 

@@ -4,12 +4,13 @@ use super::measured_slots::{DrawnSlots, ReplayedSlots};
 use super::params::SlotsPlan;
 use crate::kernel::random::Empirical;
 use crate::keys::Settings;
+use crate::keys::cost::{Amount, Costs};
 use crate::net::params::{MachinesPlan, Scope};
 use serde::{Deserialize, Serialize};
 
 /// The mechanisms that a chain of slots has beyond [`SlotsPlan`]. Start from the default and assign to the fields.
 /// With it, even if it is the default, a run has a record of each slot.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Costs)]
 #[serde(default)]
 pub struct BeaconPlan {
     /// When proposers publish.
@@ -43,6 +44,7 @@ impl BeaconPlan {
 #[settings(PublicationKeys)]
 pub struct PublicationPlan {
     /// The rule of the proposers that wait.
+    #[cost(Publication)]
     pub time: PublicationTime,
     /// Share of the slots whose proposer follows this rule; the others publish at once.
     #[key(share: Real, default = 1, range = "0..=1")]
@@ -57,6 +59,7 @@ pub struct PublicationPlan {
     /// Default: "14 ms" with `slots: "mainnet"`, as measured within one operator; otherwise "0 s".
     #[key(per_blob: Duration, range = "0..=1 s")]
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[cost(Publication)]
     pub per_blob_ns: u64,
 }
 
@@ -111,6 +114,15 @@ impl PublicationTime {
     }
 }
 
+impl Amount for PublicationTime {
+    fn scale_amount(&mut self, scale: &dyn Fn(u64) -> u64) {
+        if let Self::Drawn(slots) = self {
+            slots.per_blob_ns = scale(slots.per_blob_ns);
+        }
+        self.scale(scale);
+    }
+}
+
 fn is_zero(value: &u64) -> bool {
     *value == 0
 }
@@ -124,6 +136,7 @@ pub struct EpochsPlan {
     pub slots: u32,
     /// The work at an epoch's start on the reference core. A node takes no block of the epoch before it is done.
     #[key(transition: Duration, default = "500 ms", range = "0..=1 h")]
+    #[cost(Attestations)]
     pub transition_ns: u64,
     /// Whether the run continues until its measured blocks are final, which takes up to three more epochs. Default: true if
     /// `run.blocks` is at least two epochs, `answer` is a metric of finality, or execution waits for finality.
@@ -146,6 +159,7 @@ pub struct EpochsPlan {
     /// `chain.attestations.import`. Default: three times that key, fitted; 0 if an epoch has one slot.
     #[key(first_block: Duration, default = 0, range = "0..=1 min")]
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[cost(Attestations)]
     pub first_block_ns: u64,
     /// Share of the validators that are offline or out of sync, and never attest. They are spread over the nodes in proportion to stake,
     /// so they lower `head_votes_share` and `participation_share`, but do not count in `missed_votes_share`. Default: the preset's, or else 0.
@@ -202,29 +216,36 @@ pub struct AttestationsPlan {
     pub subnets_per_node: u32,
     /// Time to verify an attestation on the reference core.
     #[key(verify: Duration, default = "1 ms", range = "0..=1 min")]
+    #[cost(Attestations)]
     pub verify_ns: u64,
     /// Time to verify an aggregate on the reference core.
     #[key(verify_aggregate: Duration, default = "3 ms", range = "0..=1 min")]
+    #[cost(Attestations)]
     pub verify_aggregate_ns: u64,
     /// Time to add one attestation to an aggregate on the reference core.
     #[key(aggregation: Duration, default = "2 us", range = "0..=1 min")]
+    #[cost(Attestations)]
     pub aggregation_ns: u64,
     /// Median time that a consensus client needs to import a block on the reference core, apart from execution. It is drawn for each node
     /// and block (log-normal). The default is fitted.
     #[key(import: Duration, default = "70 ms", range = "0..=1 min")]
+    #[cost(Attestations)]
     pub import_ns: u64,
     /// Ratio of the p90 of `import` to its median. The default is fitted.
     #[key(import_p90: Factor, default = 3, range = "1..=100")]
+    #[cost(Attestations, Indirect)]
     pub import_p90_ppm: u64,
     /// Share of the nodes that attest at the deadline even if they have the block earlier.
     #[key(waiting: Real, default = 0.27, range = "0..=1")]
     pub waiting_ppm: u64,
     /// Attestations and other consensus data in each block; under ePBS, see `consensus.payload.block`.
     #[key(in_block: Size, default = "8 kB", range = "0..=100 MB")]
+    #[cost(Bandwidth, Indirect)]
     pub block_bytes: u64,
     /// Small attestations and aggregates are simulated in bundles up to this size; "0 B" simulates each message, which is much
     /// slower.
     #[key(bundle: Size, default = "20 kB", range = "0..=1 MB")]
+    #[cost(None)]
     pub bundle_bytes: u64,
     /// The consensus clients of the nodes; if empty, all have the factors 1.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -233,6 +254,7 @@ pub struct AttestationsPlan {
     /// times the median. Default: "330 ms", fitted; at most a sixth of the time from `chain.attest_by` to `consensus.aggregate_by`.
     #[key(signing: Duration, default = "330 ms", range = "0..=1 min")]
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[cost(Attestations)]
     pub signing_ns: u64,
 }
 
@@ -346,15 +368,19 @@ pub struct DataColumnsPlan {
     pub smallest_stake_eth: u64,
     /// Time to verify a column, apart from its cells.
     #[key(verify: Duration, default = "3.7 ms", range = "0..=1 min")]
+    #[cost(DataColumns)]
     pub verify_ns: u64,
     /// Further time for each of its cells, one per blob.
     #[key(verify_cell: Duration, default = "450 us", range = "0..=1 min")]
+    #[cost(DataColumns)]
     pub verify_cell_ns: u64,
     /// Time to compute the cells of a blob from the blobpool.
     #[key(extend: Duration, default = "7 ms", range = "0..=1 min")]
+    #[cost(DataColumns)]
     pub extend_ns: u64,
     /// Time to recover the cells and proofs of a blob from half of the columns.
     #[key(reconstruct: Duration, default = "340 ms", range = "0..=1 min")]
+    #[cost(DataColumns)]
     pub reconstruct_ns: u64,
     /// The nodes whose first sightings of columns are recorded.
     #[serde(default, skip_serializing_if = "Option::is_none")]

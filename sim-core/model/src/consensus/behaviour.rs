@@ -24,9 +24,11 @@ pub struct Behaviour {
     pub skips_forwarding: bool,
     /// In `Behave`: they publish their blocks this much later. Allowed: 0 to 1 h; less than `chain.slot` under `Slots`.
     #[key(publishes_late: Duration, default = 0, omit_default, range = "0..=1 h")]
+    #[cost(None)]
     pub publication_delay_ns: u64,
     /// In `Behave`: they send their votes this much later. Allowed: 0 to 1 h; less than `chain.slot` under `Slots`.
     #[key(votes_late: Duration, default = 0, omit_default, range = "0..=1 h")]
+    #[cost(None)]
     pub vote_delay_ns: u64,
     /// In `Behave`: the share of the messages from them that never arrive, except those within rollups.
     // Only the intervention applies this to the network.

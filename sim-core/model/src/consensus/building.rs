@@ -15,6 +15,7 @@ pub struct BuildingPlan {
     pub slices: Option<u32>,
     /// A block holds only as much gas as its builder expects to execute in this time, and at most `chain.gas_limit`. Default: none.
     #[key(build_time: Duration, range = "1 ms..=1 h", write_none)]
+    #[cost(Execution, Indirect)]
     pub build_time_ns: Option<u64>,
     /// Those who build in place of the proposers.
     pub builders: Option<BuildersPlan>,
@@ -58,6 +59,7 @@ pub struct BuildersPlan {
     /// with a deadline that an intervention changes. Allowed: 0 to `chain.slot`. Default: `chain.attest_by`.
     #[key(cutoff: Duration)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cost(None)]
     pub cutoff_ns: Option<u64>,
     /// With 0 `relays`, whether the proposer executes a bid before it signs it. Otherwise it does so after publishing, and cannot
     /// append the latest transactions to a bid. Default: true, unless execution is deferred.

@@ -236,6 +236,7 @@ pub struct SlotsPlan {
     /// When aggregators publish their aggregates, measured from the start of the slot. Allowed: after `chain.attest_by`,
     /// before the slot ends. Default: half-way between the deadline and the slot's end.
     #[key(aggregate_by: Duration)]
+    #[cost(None)]
     pub aggregate_by_ns: u64,
     /// Number of vote committees per slot, each with an aggregator. Allowed: 1 to 4096, at most `nodes.count`. Default: 4. With
     /// `chain.epochs`, the default is 64, and there may be more than nodes.
@@ -243,9 +244,11 @@ pub struct SlotsPlan {
     pub committees: u32,
     /// Size of one vote on the wire.
     #[key(vote: Size, default = "240 B", range = "1 B..=1 MB")]
+    #[cost(Bandwidth, Indirect)]
     pub vote_bytes: u64,
     /// Size of an aggregate without its bitfield (one bit per committee member is added). Default: "320 B"; "500 B" with `chain.epochs`.
     #[key(aggregate: Size, default = "320 B", range = "1 B..=1 MB")]
+    #[cost(Bandwidth, Indirect)]
     pub aggregate_bytes: u64,
     /// Proposer boost: the fork-choice weight of a timely block until its slot ends, as a share of the stake. Above 0,
     /// proposers also reorg a late block that has less than 20 % of the votes. Ethereum uses 0.4.
@@ -274,10 +277,12 @@ pub struct InclusionPlan {
     pub committee: u32,
     /// Size of one inclusion list.
     #[key(inclusion_list: Size, default = "8 KiB", range = "1 B..=1 MB")]
+    #[cost(Bandwidth, Indirect)]
     pub list_bytes: u64,
     /// The deadline before which an inclusion list must reach an attester, measured from the start of the slot. Lists are published
     /// a twelfth of the slot earlier. Allowed: before the slot ends. Default: two thirds of the slot.
     #[key(inclusion_by: Duration)]
+    #[cost(None)]
     pub due_ns: u64,
 }
 
@@ -312,12 +317,14 @@ pub struct PayloadPlan {
     /// When the payload timeliness committee votes. Allowed: `due` or later, before the slot ends. Default: three quarters
     /// of the slot.
     #[key(votes: Duration)]
+    #[cost(None)]
     pub votes_ns: u64,
     /// Seats on the payload timeliness committee, sampled by stake; a node may hold several.
     #[key(default = 512, range = "1..=65_536")]
     pub committee: u32,
     /// Size of the consensus block alone.
     #[key(block: Size, default = "32 KiB", range = "1 B..=1 GB")]
+    #[cost(Bandwidth, Indirect)]
     pub block_bytes: u64,
     /// Whether the payload includes a block-level access list (EIP-7928): all state that its transactions access, and the
     /// values they write. `chain.sidecars: [(holds: AccessList)]` sends it separately.
@@ -334,12 +341,14 @@ pub struct PayloadPlan {
 pub struct BroadcastPlan {
     /// Mean time between payloads. Default: `chain.slot`.
     #[key(interval: Duration, range = "1 ms..=24 h")]
+    #[cost(None)]
     pub interval_ns: u64,
     /// Use exponentially distributed intervals instead of fixed ones.
     #[key(default = false)]
     pub poisson: bool,
     /// Size of a payload.
     #[key(payload: Size, default = "128 KiB", range = "1 B..=1 GB")]
+    #[cost(Bandwidth, Indirect)]
     pub payload_bytes: u64,
 }
 
@@ -352,11 +361,13 @@ pub struct BftPlan {
     /// View timeout: after this long without progress, nodes move on to the next leader. Allowed: more than `chain.slot`,
     /// up to 1 h. Default: four times `chain.slot`, at least "1 s".
     #[key(timeout: Duration)]
+    #[cost(None)]
     pub timeout_ns: u64,
     /// Whether a block is reproposed if its votes were lost with a failed leader.
     pub recovers: bool,
     /// Size of one vote or certificate on the wire.
     #[key(vote: Size, default = "240 B", range = "1 B..=1 MB")]
+    #[cost(Bandwidth, Indirect)]
     pub vote_bytes: u64,
 }
 

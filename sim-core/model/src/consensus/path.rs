@@ -2,11 +2,12 @@
 
 use super::steps::Step;
 use crate::keys::Settings;
+use crate::keys::cost::Costs;
 use crate::net::params::Scope;
 use serde::{Deserialize, Serialize};
 
 /// The sidecars of a chain, its classes of validation, and the times that depend on a block. Texts are expressions over the block.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Costs)]
 #[serde(default)]
 pub struct PathModel {
     /// The messages that accompany a block.
@@ -58,16 +59,20 @@ pub struct SidecarModel {
     /// The size of each sender's message, or an expression over the block. Allowed: up to 1 GB. Default: "access_list_bytes" for an
     /// access list.
     #[key(formula = Size)]
+    #[cost(Bandwidth, Indirect)]
     pub size: String,
     /// The time from when a sender has what `after` names until it sends, or an expression over the block. Allowed: 0 to 24 h.
     #[key(formula = Duration, default = "0 s")]
+    #[cost(Sidecars)]
     pub delay: String,
     /// The time to verify a message before it counts and is forwarded, or an expression over the block. Allowed: 0 to 24 h.
     #[key(formula = Duration, default = "0 s")]
+    #[cost(Sidecars)]
     pub verify: String,
     /// Under ePBS, the payload timeliness committee (PTC) denies a payload whose sidecar comes later than this after the slot's start.
     /// It may be an expression over the block. Allowed: 0 to 24 h. Default: none; the payload's deadline for an access list.
     #[key(formula = Duration)]
+    #[cost(None)]
     pub due: Option<String>,
 }
 

@@ -2,13 +2,15 @@
 
 use crate::gossip::params::ForwardRule;
 use crate::keys::Settings;
+use crate::keys::cost::Costs;
 use crate::net::params::Scope;
 use serde::{Deserialize, Serialize};
 
 /// A time that some nodes spend on each block.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Costs)]
 pub struct Step {
     /// An expression over the block.
+    #[cost(Steps)]
     pub time: String,
     /// Its place in the block's path.
     pub at: StepPlace,

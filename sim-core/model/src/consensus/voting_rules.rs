@@ -78,12 +78,15 @@ pub struct VotingRules {
     pub paces_votes: bool,
     /// The factor on the timeout for each leader that was skipped since the last final block, up to eight times in all.
     #[key(growth: Factor, default = 1, range = "1..=8")]
+    #[cost(None)]
     pub growth_ppm: u64,
     /// Time for verifying one vote or certificate, on cores that execute no blocks.
     #[key(verify: Duration, default = 0, range = "0..=1 s")]
+    #[cost(Votes)]
     pub verify_ns: u64,
     /// Cores that verify votes.
     #[key(default = 1, range = "1..=1024")]
+    #[cost(Votes, Indirect)]
     pub verify_cores: u32,
     /// Whether a leader takes transactions and sends slices for all of `chain.slot`, from when its parent is ready, as in Solana.
     /// `optimistic: Always` is then a fast handover.
@@ -94,6 +97,7 @@ pub struct VotingRules {
     /// validators that keeps blocks coming, and `timeout` says when a vote is late. Default: none.
     #[key(backups: Duration, range = "1 ms..=1 h")]
     #[serde(default, skip_serializing_if = "is_default")]
+    #[cost(None)]
     pub backups_ns: Option<u64>,
 }
 

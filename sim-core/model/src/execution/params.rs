@@ -16,6 +16,7 @@ pub struct ExecutionPlan {
     pub cores: Option<u32>,
     /// Multiplier for every node's execution speed.
     #[key(speed: Factor, range = "0.001..=1000")]
+    #[cost(Execution, Capacity)]
     pub speed_ppm: u64,
     /// The moment at which nodes start to execute a block, and which votes wait for it.
     #[key]
@@ -31,10 +32,12 @@ pub struct ExecutionPlan {
     /// Multiplier for the speed of the EVM only, excluding disk reads and the state root computation.
     #[key(evm: Factor, default = 1, range = "0.001..=1000")]
     #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[cost(Execution, Indirect)]
     pub evm_ppm: u64,
     /// Multiplier for the speed of WASM programs, where 1 is native speed.
     #[key(wasm: Factor, default = 1, range = "0.001..=1000")]
     #[serde(default = "one", skip_serializing_if = "is_one")]
+    #[cost(Execution, Indirect)]
     pub wasm_ppm: u64,
     /// Number of concurrent prefetch reads, issued ahead of the transactions that need them. Applies to reads that wait for a
     /// disk, also while building. Default: none; builders read on demand, and importers as a profile that follows the trie says.
@@ -51,6 +54,7 @@ pub struct ExecutionPlan {
     /// of the sender, and runs on the same cores. Default: what the cost profile needs to recover a sender.
     #[key(signature_time: Duration, range = "0..=100 ms")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cost(Execution, Indirect)]
     pub signature_ns: Option<u64>,
 }
 

@@ -60,6 +60,7 @@ pub struct StateModel {
     pub contracts: Option<u64>,
     /// Memory for cached keys and trie nodes, with the operating system's. The default is that of geth and of reth.
     #[key(state.cache: Size, default = "4 GiB", range = "0..=1_000_000 GiB")]
+    #[cost(Execution, Indirect)]
     pub cache_bytes: Option<u64>,
     /// Zipf exponent of the keys' popularity, from which the cache's hit rate follows; with 0, all keys are equally likely. The default
     /// is fitted. `Fill` of transfers, storage accesses or `Worst` has 0 instead.
@@ -71,13 +72,16 @@ pub struct StateModel {
     /// Latency of one read. The default is an NVMe drive's.
     // Data sheets give 45 to 59 us with one read at a time.
     #[key(disk.latency: Duration, default = "60 us", range = "0..=100 ms")]
+    #[cost(Execution, Indirect)]
     pub latency_ns: Option<u64>,
     /// The most reads per second, however many are in flight.
     // Measured on a consumer NVMe drive (rob.tech/blog/introducing-nomt). EIP-7870 asks for 50,000.
     #[key(disk.iops: u64, default = 600_000, range = "100..=1_000_000_000")]
+    #[cost(Execution, Indirect)]
     pub iops: Option<u64>,
     /// Write bandwidth. The default is that of EIP-7870.
     #[key(disk.write: BitRate, default = "500 MB/s", range = "100 kbit/s..=1000 Gbit/s")]
+    #[cost(Execution, Indirect)]
     pub write_bps: Option<u64>,
     /// Number of executed but unwritten blocks at which the next one waits; with 1, executing and writing take turns. The default is
     /// reth's backpressure threshold.

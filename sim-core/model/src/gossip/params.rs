@@ -2,11 +2,12 @@
 
 use crate::kernel::ExtensionPlan;
 use crate::keys::Settings;
+use crate::keys::cost::Costs;
 use crate::net::message::Topic;
 use serde::{Deserialize, Serialize};
 
 /// How items propagate over the topology.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Costs)]
 pub enum GossipPlan {
     /// Push to every neighbour but the one it came from.
     #[default]
@@ -91,10 +92,12 @@ pub struct AnnouncePlan {
     /// A node asks another neighbour if the answer is not complete after this time. The first request stays open, so a
     /// timeout shorter than a transfer costs up to one duplicate per neighbour.
     #[key(timeout: Duration, default = "1 min", range = "10 ms..=1 h")]
+    #[cost(None)]
     pub timeout_ns: u64,
     /// Size of the announcement of one gossiped transaction. The default is that of eth/68: a hash, a type and a size.
     #[key(announcement: Size, default = "38 B", range = "1 B..=10 kB", omit_default)]
     #[serde(default = "usual_announcement_bytes")]
+    #[cost(Bandwidth, Indirect)]
     pub announcement_bytes: u64,
     /// Blocks go without the transactions that the receiver has.
     #[key(flatten)]
@@ -162,6 +165,7 @@ pub struct Pushing {
     pub peers: u32,
     /// With `push`, a node requests a chunk from another peer after this time.
     #[key(timeout: Duration, default = "200 ms", range = "10 ms..=1 min")]
+    #[cost(None)]
     pub timeout_ns: u64,
 }
 
@@ -198,16 +202,19 @@ pub struct CodedPlan {
     /// Chunk size. It is reduced so that chunks are equal and a small message has enough relays. A message that is one set
     /// has no more chunks than there are nodes, or 256; beyond that, chunks grow.
     #[key(part: Size, default = "1400 B", range = "100 B..=10 MB")]
+    #[cost(None)]
     pub part_bytes: u64,
     /// Number of nodes to which a node forwards each chunk, less than `nodes.count`. Default: to all.
     #[key(or_zero, range = "1..=10_000")]
     pub fan_out: u32,
     /// Delay after which a node requests missing chunks from other nodes. Default: never.
     #[key(repair: Duration, or_zero, range = "10 ms..=1 min")]
+    #[cost(None)]
     pub repair_ns: u64,
     /// Decoding time per megabyte. A node decodes one message at a time. The default follows the published benchmarks of the `raptorq` crate.
     // Its README (`027dd4f`) has 2.1 to 2.3 Gbit/s for 100 to 2,000 symbols, on a Core i5-6600K.
     #[key(decode: Duration, default = "4 ms", range = "0..=10 s")]
+    #[cost(Coding)]
     pub decode_ns_a_mb: u64,
 }
 
@@ -230,6 +237,7 @@ pub struct GossipsubPlan {
     pub lazy: u32,
     /// Time between heartbeats.
     #[key(heartbeat: Duration, default = "700 ms", range = "10 ms..=1 min")]
+    #[cost(None)]
     pub heartbeat_ns: u64,
     /// Number of heartbeats for which a message is announced (mcache_gossip). Default: 3.
     #[key(default = { history_length.min(3) }, range = "1..=history_length")]
@@ -242,6 +250,7 @@ pub struct GossipsubPlan {
     pub idontwant: bool,
     /// Minimum message size for sending IDONTWANT.
     #[key(idontwant_threshold: Size, default = "1 KiB", range = "0..=1 GB")]
+    #[cost(None)]
     pub idontwant_threshold_bytes: u64,
     /// The publisher pushes its own messages to all neighbours, not only to its mesh. For large messages this is slower,
     /// because the copies share one uplink.
@@ -257,6 +266,7 @@ pub enum ForwardRule {
     AfterHeaderCheck {
         /// How long the check takes. It is short for a step of `chain.steps` with `at: BeforeForwarding, on: Delay`.
         #[key(check: Duration, default = "1 ms", range = "0..=10 s")]
+        #[cost(Forwarding)]
         check_ns: u64,
     },
     /// Only after the block was executed.

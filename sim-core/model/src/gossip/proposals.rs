@@ -1,6 +1,7 @@
 //! The parameters of the proposals for dissemination, which are extensions that every program has.
 
 use crate::kernel::ExtensionPlan;
+use crate::keys::cost::{Cost, Costs, Role, Scale};
 use crate::keys::units::{Duration, Size};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -139,6 +140,11 @@ impl Default for Rlnc {
 }
 
 impl Rlnc {
+    /// The parameters of an extension, if it is this one.
+    fn of(extension: &ExtensionPlan) -> Option<Self> {
+        (extension.name == "Rlnc").then(|| serde_json::from_value(extension.parameters.clone()).ok())?
+    }
+
     /// The chunks that a node needs of a message, the peers that it sends to, and the chunks that each of them gets.
     fn counts(&self) -> [u32; 3] {
         [self.chunks, self.peers.unwrap_or(self.chunks.saturating_mul(4).min(255)), self.per_peer]
@@ -197,8 +203,19 @@ pub struct RlncRules {
 
 /// If an extension is network coding: the chunks that a node needs of a message, and those that it sends.
 pub fn coded_chunks(extension: &ExtensionPlan) -> Option<[u32; 2]> {
-    let rlnc =
-        (extension.name == "Rlnc").then(|| serde_json::from_value::<Rlnc>(extension.parameters.clone()).ok());
-    let [chunks, peers, per_peer] = rlnc??.counts();
+    let [chunks, peers, per_peer] = Rlnc::of(extension)?.counts();
     Some([chunks, peers * per_peer])
+}
+
+/// The parameters of extensions are opaque, so only those of the built-in ones have costs.
+impl Costs for ExtensionPlan {
+    fn scale_cost(&mut self, cost: Cost, scale: Scale<'_>) {
+        let Some(rlnc) = Rlnc::of(self).filter(|_| cost == Cost::Coding) else { return };
+        let Ok(rules) = rlnc.rules() else { return };
+        let [commit, verify, encode, decode] =
+            [rules.commit_ns, rules.verify_ns, rules.encode_ns, rules.decode_ns]
+                .map(|ns| Duration(scale(Role::Burden, ns)));
+        let scaled = Rlnc { commit, verify: Some(verify), encode, decode: Some(decode), ..rlnc };
+        self.parameters = serde_json::to_value(scaled).expect("the parameters are plain data");
+    }
 }

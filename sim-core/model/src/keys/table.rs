@@ -1,5 +1,6 @@
 //! The table of a group's keys or of a choice's alternatives, and the JSON Schema that follows from it.
 
+use super::cost::{Cost, Role};
 use super::read::InRange;
 use super::{Number, NumberKind};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -8,6 +9,9 @@ use std::marker::PhantomData;
 
 /// The keyword with which the schema marks a quantity that may be written as an expression.
 pub const TAKES_EXPRESSIONS: &str = "x-expression";
+
+/// The keyword with which the schema names the cost whose probe changes a key.
+pub const COST: &str = "x-cost";
 
 type SchemaOf = fn(&mut SchemaGenerator) -> Schema;
 
@@ -47,6 +51,7 @@ pub struct Key {
     default: Option<u64>,
     range: Option<[u64; 2]>,
     is_whole: bool,
+    cost: Option<Cost>,
 }
 
 impl Key {
@@ -63,6 +68,7 @@ impl Key {
             is_required: false,
             takes_expressions: false,
             is_whole: false,
+            cost: None,
             help,
             schema,
             default,
@@ -76,6 +82,12 @@ impl Key {
         let default = default.map(|text| kind.stated(text));
         let range = range.map(|ends| ends.map(|text| kind.stated(text)));
         Self { default, range, is_whole: kind == NumberKind::Whole, ..self }
+    }
+
+    /// Adds the declaration of its cost.
+    #[must_use]
+    pub fn costing(self, cost: Cost, role: Role) -> Self {
+        Self { cost: (role != Role::Indirect).then_some(cost), ..self }
     }
 
     /// The same key where an expression may stand for its quantity.
@@ -128,6 +140,9 @@ impl KeyTable {
             let mut schema = key.schema.map(|schema_of| schema_of(generator)).unwrap_or_default();
             if key.takes_expressions {
                 schema.insert(TAKES_EXPRESSIONS.to_owned(), json!(true));
+            }
+            if let Some(cost) = key.cost {
+                schema.insert(COST.to_owned(), json!(format!("{cost:?}")));
             }
             // A schema cannot bound a quantity, which is a text.
             if let Some([low, high]) = key.range.filter(|_| key.is_whole) {

@@ -13,6 +13,7 @@ struct Queue {
     reserved: u32,
     /// Its timeout.
     #[key(timeout: Duration, default = "2 s", range = "1 s..=1 min", step = 1_000_000)]
+    #[cost(None)]
     timeout_ms: u64,
     /// Whether it refuses what does not fit.
     #[key(refuses: bool, negated, default = true)]

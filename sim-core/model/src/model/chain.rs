@@ -12,6 +12,7 @@ use crate::consensus::params::ConsensusPlan;
 use crate::consensus::voting_rules::VotingRules;
 use crate::execution::params::{Algorithm, ExecutionPlan};
 use crate::execution::state_model::StateModel;
+use crate::keys::cost::Costs;
 use crate::keys::units::Size;
 use crate::model::contradictions;
 use crate::net::params::MachinesPlan;
@@ -21,7 +22,7 @@ use crate::workload::params::WorkloadPlan;
 use serde::{Deserialize, Serialize};
 
 /// One chain: a value with its own rules, state, fee market and workload.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Costs)]
 #[serde(deny_unknown_fields)]
 pub struct ChainModel {
     /// Name shown in reports.
@@ -29,6 +30,7 @@ pub struct ChainModel {
     /// The consensus protocol.
     pub consensus: ConsensusPlan,
     /// Gas limit of a block.
+    #[cost(GasLimit, Capacity)]
     pub gas_limit: u64,
     /// The stated base fee, wei per gas. It is that of the first block, unless there is a `demand_curve`.
     pub initial_base_fee_wei: u64,
@@ -68,6 +70,7 @@ pub struct ChainModel {
     pub state: StateModel,
     /// The frontier from which `gas_limit` and `blobs` were taken. A run does not read it; probes take other limits from it.
     #[serde(default)]
+    #[cost(None)]
     pub frontier: Option<FrontierModel>,
     /// Sidecars, classes of validation, and times that depend on the block.
     #[serde(default)]

@@ -16,12 +16,14 @@ const SHORTEST_NS: u64 = 1_000_000;
 pub enum Times {
     /// Always this long.
     #[key(time: Duration, range = "10 ms..=365 days")]
+    #[cost(None)]
     Fixed {
         /// The duration, ns.
         ns: u64,
     },
     /// Exponential with this mean.
     #[key(mean: Duration, range = "10 ms..=365 days")]
+    #[cost(None)]
     Exponential {
         /// The mean, ns.
         mean_ns: u64,
@@ -30,9 +32,11 @@ pub enum Times {
     LogNormal {
         /// The median.
         #[key(median: Duration, required, range = "10 ms..=365 days")]
+        #[cost(None)]
         median_ns: u64,
         /// The p90. Allowed: the median to 1000 times that.
         #[key(p90: Duration, required)]
+        #[cost(None)]
         p90_ns: u64,
     },
     /// Without end, for nodes without churn.

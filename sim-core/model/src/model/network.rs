@@ -19,11 +19,13 @@ pub struct NetworkModel {
     pub latency: LatencyTable,
     /// Multiplier for every base latency in the table.
     #[key(latency_scale: Factor, range = "0.001..=1000")]
+    #[cost(Latency)]
     pub latency_scale_ppm: u64,
     /// Random part of the latency.
     pub jitter: JitterPlan,
     /// Multiplier for the upload and download bandwidth of every hardware class.
     #[key(bandwidth: Factor, range = "0.001..=1000")]
+    #[cost(Bandwidth, Capacity)]
     pub bandwidth_scale_ppm: u64,
     /// How messages share the access links.
     #[key]

@@ -20,6 +20,7 @@ pub struct ConnectionsPlan {
     /// Packet loss rate of every connection. A lost packet is retransmitted one round trip later, but a lost erasure-coded chunk
     /// is not. A preset's `class_loss` applies as far as it exceeds half of this. Default: 0.
     #[key(loss: Real, or_zero, range = "0..=0.2")]
+    #[cost(Loss)]
     pub loss_ppm: u64,
     /// Header overhead, as a share of message bytes.
     #[key(headers: Real, default = 0, omit_default, range = "0..=1")]
@@ -27,6 +28,7 @@ pub struct ConnectionsPlan {
     /// Background traffic on every link, in both directions, that is not simulated as messages, such as "1.4 Mbit/s".
     /// It takes at most half of a link's bandwidth. Allowed: less than the bandwidth of the slowest link. Default: none.
     #[key(background: BitRate, or_zero)]
+    #[cost(Bandwidth, Indirect)]
     pub background_bps: u64,
 }
 

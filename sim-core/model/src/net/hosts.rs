@@ -2,6 +2,7 @@
 
 use crate::kernel::math;
 use crate::keys::Settings;
+use crate::keys::cost::{Cost, Costs, Scale};
 use crate::net::params::Scope;
 use serde::{Deserialize, Serialize};
 
@@ -12,29 +13,36 @@ pub struct HostChanges {
     /// Median duration of a pause, in which a node takes no messages. Durations are log-normal. Allowed: 0 to `pause_every`.
     /// Default: the preset's, or else "0 s".
     #[key(pause: Duration, default = 0, range = "0..=1 h")]
+    #[cost(Host)]
     pub pause_ns: Option<u64>,
     /// Ratio of the p90 of `pause` to its median.
     #[key(pause_p90: Factor, default = 6, range = "1..=100")]
+    #[cost(Host, Indirect)]
     pub pause_p90_ppm: Option<u64>,
     /// A node pauses once in each such period, at a random time.
     #[key(pause_every: Duration, default = "200 ms", range = "1 ms..=1 h")]
+    #[cost(None)]
     pub pause_every_ns: Option<u64>,
     /// How one machine's execution time varies from block to block: the p90 of a log-normal factor with median 1. It is drawn anew for
     /// each second of a block's work. Building a block of an L1 does not vary. Default: the preset's, or else 1.
     #[key(execution_p90: Factor, default = 1, range = "1..=10")]
+    #[cost(Host, Spread)]
     pub execution_p90_ppm: Option<u64>,
     /// How machines differ from each other: the p90 of a log-normal factor with median 1 on executing and building, which a node keeps for the
     /// whole run. Builders, relays, provers, sequencers and followers have none.
     /// Default: the preset's if `nodes.hardware` has several classes, or else 1.
     #[key(machine_p90: Factor, default = 1, range = "1..=10")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cost(Host, Spread)]
     pub machine_p90_ppm: Option<u64>,
     /// CPU time of a received message on the reference core, before the node uses or forwards it. Duplicates and control messages of
     /// gossip are free.
     #[key(per_message: Duration, default = "0 s", range = "0..=1 s")]
+    #[cost(Host)]
     pub per_message_ns: Option<u64>,
     /// Further CPU time per MB of the message, for decoding, hashing and storing. Default: the preset's, or else "0 s".
     #[key(per_mb: Duration, default = 0, range = "0..=1 min")]
+    #[cost(Host)]
     pub per_mb_ns: Option<u64>,
 }
 
@@ -85,6 +93,14 @@ impl From<HostRule> for HostChanges {
             per_message_ns: Some(rule.per_message_ns),
             per_mb_ns: Some(rule.per_mb_ns),
         }
+    }
+}
+
+impl Costs for HostRule {
+    fn scale_cost(&mut self, cost: Cost, scale: Scale<'_>) {
+        let mut keys = HostChanges::from(*self);
+        keys.scale_cost(cost, scale);
+        *self = keys.into();
     }
 }
 
@@ -141,7 +157,7 @@ impl HostRule {
 }
 
 /// The hosts of all nodes. The default is ideal.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, Costs)]
 #[serde(default)]
 pub struct HostModel {
     /// What every node begins with.
@@ -168,18 +184,5 @@ impl HostModel {
         for (_, class) in &mut self.classes {
             (class.execution_p90_ppm, class.machine_p90_ppm) = (None, None);
         }
-    }
-
-    /// Divides pauses, CPU times and the spread of execution by a factor.
-    pub fn improve(&mut self, factor: u64) {
-        let narrower = |ppm: u64| (1e6 * math::pow(ppm as f64 / 1e6, 1.0 / factor as f64)).round() as u64;
-        let mut all = HostChanges::from(self.all);
-        for class in self.classes.iter_mut().map(|(_, class)| class).chain([&mut all]) {
-            let times = [&mut class.pause_ns, &mut class.per_message_ns, &mut class.per_mb_ns];
-            times.into_iter().flatten().for_each(|ns| *ns /= factor);
-            class.execution_p90_ppm = class.execution_p90_ppm.map(narrower);
-            class.machine_p90_ppm = class.machine_p90_ppm.map(narrower);
-        }
-        self.all = all.into();
     }
 }

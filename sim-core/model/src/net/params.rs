@@ -2,6 +2,7 @@
 
 pub use super::selection::{Role, Selector, ShareOf};
 use crate::keys::Settings;
+use crate::keys::cost::Costs;
 use crate::net::connections::Stack;
 use serde::{Deserialize, Serialize};
 
@@ -110,11 +111,13 @@ pub struct TransportPlan {
     pub stack: Stack,
     /// The time for which an access link's buffer holds packets before it drops them. It needs `transport`.
     #[key(buffer: Duration, default = "100 ms", range = "1 ms..=10 s")]
+    #[cost(None)]
     pub buffer_ns: u64,
     /// Connections start as if they had carried messages of this size before, which has opened their windows. It needs
     /// `transport`. Default: the size of their first large message.
     #[key(warm: Size, or_zero, range = "0 B..=1 GB")]
     #[serde(default)]
+    #[cost(None)]
     pub warm_bytes: u64,
     /// Packet loss on the access links of some hardware classes.
     #[serde(default)]
@@ -126,6 +129,7 @@ pub struct TransportPlan {
     /// Default: the stack's.
     #[key(window: Size, or_zero, range = "1 kB..=1 GB")]
     #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
+    #[cost(Window, Capacity)]
     pub window_bytes: u64,
     /// The share of the connections that use `Tcp` instead of `transport`. Their windows shrink between blocks.
     #[key(tcp: Share, default = 0, omit_default, range = "0..=1")]
@@ -165,11 +169,12 @@ impl TransportPlan {
 }
 
 /// Packet loss on the access link of a hardware class, in each direction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Costs)]
 pub struct ClassLoss {
     /// The class, as in [`Scope::Hardware`].
     pub class: u16,
     /// Lost packets, parts per million.
+    #[cost(Loss)]
     pub loss_ppm: u32,
 }
 
@@ -217,15 +222,18 @@ pub struct HardwareClass {
     pub name: String,
     /// Upload bandwidth of the access link, shared by all connections.
     #[key(up: BitRate, required, range = "1 kbit/s..=1000 Gbit/s")]
+    #[cost(Bandwidth, Indirect)]
     pub up_bps: u64,
     /// Download bandwidth of the access link, shared by all connections.
     #[key(down: BitRate, required, range = "1 kbit/s..=1000 Gbit/s")]
+    #[cost(Bandwidth, Indirect)]
     pub down_bps: u64,
     /// Cores for the messages that `host` charges, and for execution when `execution.cores` is not given.
     #[key(required, range = "1..=1024")]
     pub cores: u32,
     /// Speed of one core relative to the reference core of the cost profile.
     #[key(speed: Factor, default = 1, range = "0.001..=1000")]
+    #[cost(Execution, Indirect)]
     pub speed_ppm: u64,
     /// Where the numbers come from.
     pub source: String,

@@ -20,6 +20,7 @@ use crate::consensus::steps::Step;
 use crate::execution::params::ExecutionPlan;
 use crate::execution::state_model::StateModel;
 use crate::kernel::sorted::SortedSet;
+use crate::keys::cost::Costs;
 use crate::net::params::MachinesPlan;
 use crate::rollup::params::Metering;
 use crate::workload::application::{ApplicationPlan, ChainSoftware, Site};
@@ -28,7 +29,7 @@ use parallel_evm::contracts::amm::Fee;
 use serde::{Deserialize, Serialize};
 
 /// Rollups of one kind on one L1.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Costs)]
 #[serde(deny_unknown_fields)]
 pub struct FleetModel {
     /// Name shown in reports.
@@ -106,6 +107,7 @@ pub struct FleetModel {
     pub da_footprint: Option<u64>,
     /// The maximum bytes of signed transactions in a block; 0 means no such limit, and `None` the preset's.
     #[serde(default)]
+    #[cost(SizeLimit, Capacity)]
     pub block_size_bytes: Option<u64>,
     /// The users' median tip, wei per gas; `None` means the minimum base fee.
     #[serde(default)]

@@ -6,6 +6,7 @@ use crate::chain::fee_market::local::LocalPrice;
 use crate::chain::fee_market::windows::Target;
 use crate::chain::fee_market::{Eip1559, KeyedBy};
 use crate::keys::Settings;
+use crate::keys::cost::Costs;
 use crate::workload::economy::RESERVE;
 use parallel_evm::U256;
 use serde::{Deserialize, Serialize};
@@ -95,9 +96,11 @@ pub enum SharesPlan {
 pub struct RulesPlan {
     /// Time between blocks. Default: the preset's.
     #[key(block: Duration, range = "10 ms..=1 h")]
+    #[cost(None)]
     pub block_ns: u64,
     /// Time between soft confirmations (flashblocks); a part of the block time. Default: the preset's, or `block` where that is given.
     #[key(flashblock: Duration, range = "1 ms..=block")]
+    #[cost(None)]
     pub soft_ns: u64,
     /// Start a block when a transaction is waiting, instead of at fixed intervals. Default: the preset's.
     // It still begins at least `block_ns` after the previous one.
@@ -105,6 +108,7 @@ pub struct RulesPlan {
     pub on_demand: bool,
     /// Gas limit of a block. Default: the preset's.
     #[key(gas_limit: GasAmount, range = "21000 gas..=1000 Ggas")]
+    #[cost(GasLimit, Capacity)]
     pub gas_limit: u64,
     /// The transaction ordering policy. Default: the preset's.
     #[key]
@@ -118,6 +122,7 @@ pub struct RulesPlan {
     pub queue_max: u32,
     /// Time after which a queued transaction is dropped; 0 means never. Default: the preset's.
     #[key(timeout: Duration, range = "0..=24 h")]
+    #[cost(None)]
     pub timeout_ns: u64,
     /// The base fee mechanism.
     pub fees: FeesPlan,
@@ -127,7 +132,7 @@ pub struct RulesPlan {
 }
 
 /// The base fee mechanism of a rollup.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Costs)]
 pub enum FeesPlan {
     /// The base fee follows the previous block's gas usage.
     Eip1559(Eip1559),
@@ -155,6 +160,7 @@ pub enum OrderPlan {
     Timeboost {
         /// Delay for transactions outside the express lane.
         #[key(delay: Duration, default = "200 ms", range = "0..=10 s")]
+        #[cost(None)]
         delay_ns: u64,
         /// Share of the users' transactions in the express lane. One arbitrageur or searcher has it for all of its own.
         #[key(express: Real, default = 0.05, range = "0..=1")]
@@ -176,6 +182,7 @@ pub enum SequencingPlan {
         /// How long before its slot a proposer builds. Allowed: 10 ms to less than a slot. Default: "1 s", but less than half a slot, or
         /// than a quarter on an L1 without `Slots`.
         #[key(lead: Duration)]
+        #[cost(None)]
         lead_ns: u64,
     },
     /// One sequencer node for the whole fleet. All rollups produce blocks on the same clock, and a cross-rollup bundle is
@@ -203,6 +210,7 @@ pub enum Atomic {
 pub struct BatcherPlan {
     /// A batch is due this long after its first transaction.
     #[key(max_delay: Duration, range = "1 s..=30 days")]
+    #[cost(None)]
     pub max_delay_ns: u64,
     /// A batch is due earlier once it is expected to fill this many blobs.
     #[key(range = "1..=max_blobs")]
@@ -221,6 +229,7 @@ pub struct BatcherPlan {
     pub max_blob_fee_median_wei: u64,
     /// Ratio of the p90 of `max_blob_fee` to its median.
     #[key(max_blob_fee_p90: Factor, range = "1..=1000")]
+    #[cost(None)]
     pub max_blob_fee_p90_ppm: u64,
     /// Tip per gas at first: median over rollups.
     // It is log-normal, with a p90 of twice the median.
@@ -228,6 +237,7 @@ pub struct BatcherPlan {
     pub tip_wei: u64,
     /// Interval at which the tip doubles until the batch is included.
     #[key(tip_doubles: Duration, range = "1 s..=30 days")]
+    #[cost(None)]
     pub tip_doubles_ns: u64,
     /// Limits the size of the sequencers' blocks when posting falls behind.
     pub throttle: Option<ThrottlePlan>,
@@ -245,12 +255,14 @@ pub enum DataPlan {
     /// Batches are posted as calldata, up to this size each.
     // Nodes do not forward a larger transaction (geth: 128 KiB per slot, 4 slots).
     #[key(size: Size, range = "1 kB..=500 kB")]
+    #[cost(None)]
     Calldata {
         /// Maximum bytes per batch.
         max_bytes: u32,
     },
     /// Batches are posted in blobs, or as calldata (up to this size each) if that is cheaper at the observed fees.
     #[key(size: Size, range = "1 kB..=500 kB")]
+    #[cost(None)]
     Cheaper {
         /// Maximum bytes of calldata per batch.
         max_bytes: u32,
@@ -273,14 +285,17 @@ pub struct ProofPlan {
     /// Time until the proof is ready. Default: the preset's.
     // It counts from when the prover has executed the batch's L1 block.
     #[key(latency: Duration, range = "0..=30 days")]
+    #[cost(Proving)]
     pub latency_ns: u64,
     /// Gas of its transaction. Default: the preset's.
     #[key(gas: GasAmount, range = "21000 gas..=16 Mgas")]
+    #[cost(None)]
     pub gas: u64,
     /// Size of that transaction, bytes.
     pub bytes: u64,
     /// From its finality until it takes effect (dispute window, execution delay); added by rule. Default: the preset's.
     #[key(window: Duration, range = "0..=60 days")]
+    #[cost(None)]
     pub window_ns: u64,
 }
 

@@ -202,6 +202,7 @@ pub struct CallPlan {
     pub weight: u64,
     /// Its gas limit. Allowed: 21000 to 16777216 gas, or to 1073741824 under Amsterdam. Default: estimated for each call, plus 15 %.
     #[key(gas: GasAmount)]
+    #[cost(None)]
     pub gas_limit: Option<u64>,
     /// Whether reverts are intended. Otherwise they give a warning, or an error if most calls revert.
     #[key(default = false)]

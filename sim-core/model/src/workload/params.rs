@@ -37,12 +37,15 @@ pub enum WorkloadPlan {
 pub struct OpaquePlan {
     /// Opaque transactions per second, summed over all validators.
     #[key(rate: TxRate, default = "10 ktx/s", range = "0.001 tx/s..=10_000_000 tx/s")]
+    #[cost(None)]
     pub rate_milli_tps: u64,
     /// Size of an opaque transaction.
     #[key(size: Size, default = "300 B", range = "1 B..=1 MB")]
+    #[cost(None)]
     pub size_bytes: u64,
     /// Time between a validator's batches.
     #[key(bundle: Duration, default = "100 ms", range = "1 ms..=1 min")]
+    #[cost(None)]
     pub bundle_ns: u64,
 }
 
@@ -218,6 +221,7 @@ impl FillPlan {
 pub struct UsersPlan {
     /// Transactions sent per second, summed over all regions (Poisson arrivals). On `mainnet`, `chain.demand` varies them around this mean.
     #[key(rate: TxRate, default = "20 tx/s", range = "0.001 tx/s..=10_000_000 tx/s")]
+    #[cost(None)]
     pub rate_milli_tps: u64,
     /// Number of accounts.
     // The largest number takes about 20 GB.
@@ -239,6 +243,7 @@ pub struct UsersPlan {
     pub max_fee_median_wei: u64,
     /// Ratio of the p90 of the willingness to pay to its median.
     #[key(max_fee_p90: Factor, default = 3, range = "1..=1000")]
+    #[cost(None)]
     pub max_fee_p90_ppm: u64,
     /// How transactions get from RPC nodes to proposers. Default: Gossip if blocks are compact, or else Leaders(2).
     #[key(default = { Delivery::Leaders { ahead: 2 } })]
@@ -247,6 +252,7 @@ pub struct UsersPlan {
     /// reality and, with Gossip, costs proportionally more events. Default: "100 ms" with Leaders; with Gossip, half the block
     /// interval, from 100 ms to 1 s.
     #[key(bundle: Duration, default = "100 ms", range = "1 ms..=1 min")]
+    #[cost(None)]
     pub bundle_ns: u64,
     /// Number of RPC nodes per region; users connect to one in their own region.
     #[key(default = 1, range = "1..=1000")]
@@ -273,6 +279,7 @@ pub struct TradePlan {
     pub median_ppm: u64,
     /// Ratio of the p90 to the median. Default: where `trade` is given, 10.
     #[key(p90: Factor, default = 10, range = "1..=1000")]
+    #[cost(None)]
     pub p90_ppm: u64,
     /// Number of arbitrageurs, each with an inventory of every token, in addition to the users' accounts.
     pub arbitrageurs: u32,
@@ -341,12 +348,15 @@ pub struct BurstPlan {
     pub instance: u32,
     /// When it begins, from the start of the run.
     #[key(from: Duration, required)]
+    #[cost(None)]
     pub from_ns: u64,
     /// When it ends. Allowed: after `from`.
     #[key(until: Duration, required)]
+    #[cost(None)]
     pub until_ns: u64,
     /// Demand during the burst, as a multiple of normal demand. Allowed: more than 1, at most 1000.
     #[key(factor: Factor, required, range = "1.000001..=1000")]
+    #[cost(None)]
     pub factor_ppm: u64,
     /// Number of accounts that send the burst's transactions; they send nothing else. Default: as many as `accounts`.
     #[key(range = "1..=100_000_000")]

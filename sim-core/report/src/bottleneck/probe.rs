@@ -6,6 +6,7 @@ use sim_model::chain::limits::LimitKind;
 use sim_model::consensus::beacon::{BeaconPlan, PublicationTime};
 use sim_model::consensus::steps::StepResource;
 use sim_model::gossip::params::ForwardRule;
+use sim_model::keys::cost::{Cost, Costs};
 use sim_model::model::chain::mean_other_blobs;
 use sim_model::model::limits::SCALE_PPM;
 use sim_model::model::{FleetModel, Model, frontier};
@@ -276,7 +277,7 @@ impl Lever {
                 }
             }
             Self::Host => {
-                model.host.improve(factor);
+                model.host.improve(Cost::Host, factor);
                 let steps = model.chains.iter_mut().flat_map(|chain| &mut chain.path.steps);
                 steps
                     .filter(|step| step.on == StepResource::OtherCore)

@@ -38,12 +38,15 @@ pub struct PublicationSpec {
     /// drawn instead. Default: "mainnet" under `Slots`, unless another key gives the times.
     pub slots: Option<String>,
     /// A fixed time after the slot's start at which proposers sign. Allowed: less than `chain.slot`. Default: none.
+    #[cost(Publication)]
     pub at: Option<Duration>,
     /// Proposers publish as late as is safe: at the deadline, less this margin, `per_mb` for the block's size, and the latency,
     /// import and execution time of two thirds of the stake. Allowed: less than `chain.slot`. Default: none.
+    #[cost(None)]
     pub margin: Option<Duration>,
     /// With `margin`, the propagation time that proposers expect per MB. The default is mainnet's p95.
     #[key(default = "2.5 s", range = "0..=1 h")]
+    #[cost(None)]
     pub per_mb: Duration,
     #[key(flatten)]
     keys: SpecOf<PublicationPlan>,
@@ -70,8 +73,10 @@ pub struct BlobPoolSpec {
     #[key(flatten)]
     keys: SpecOf<BlobPoolPlan>,
     /// The least age of a transaction when its block is due. Allowed: 0 to `max_age`. Default: "500 ms", assumed.
+    #[cost(None)]
     pub min_age: Option<Duration>,
     /// The greatest such age; ages are uniform between the two. Allowed: 0 to `chain.slot`. Default: "12 s", or a shorter slot; assumed.
+    #[cost(None)]
     pub max_age: Option<Duration>,
 }
 

@@ -37,6 +37,7 @@ pub struct RelayerKeys {
     /// `confirmations` of `Fast`, and from the stage `wait` of `Standard`. The relayers of a fleet's own economy have none.
     /// Allowed: 0 to 1 h; up to 7 days for `Standard`. Default: "1 s" with relayers, "6 s" for `Fast`, and "0 s" for `Standard`.
     #[key(default = "1 s", range = "0..=1 h")]
+    #[cost(Bridges)]
     pub delay: Duration,
 }
 
@@ -62,6 +63,7 @@ pub enum BridgeSpec {
         /// Delay from a relayer's payment to its reimbursement, and from a missed deadline to the refund.
         // An advance in a block of the deadline's own second must be known before the repayment.
         #[key(default = "2 h", range = "5 s..=30 days")]
+        #[cost(None)]
         repay: Duration,
     },
     /// Burn-and-mint bridge whose attester waits for confirmations on the source rollup.
@@ -74,6 +76,7 @@ pub enum BridgeSpec {
         confirmations: u64,
         /// Time to attest after those confirmations.
         #[key(default = "6 s", range = "0..=1 h")]
+        #[cost(Bridges)]
         delay: Duration,
         /// The bridge's fee, as a share of the amount.
         #[key(default = 0.0001, range = "0..=0.5")]
@@ -86,6 +89,7 @@ pub enum BridgeSpec {
         keys: BridgeKeys,
         /// Delay from the stage `wait` to the attestation.
         #[key(default = "0 s", range = "0..=7 days")]
+        #[cost(Bridges)]
         delay: Duration,
         /// The stage of the batch that the attester waits for. Finality takes epochs only with `chain.epochs`, as in the preset `mainnet`.
         #[key(default = Final)]

@@ -37,16 +37,20 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, PartialEq, Keys)]
 pub struct ChainRulesSpec {
     /// Time between blocks. Allowed: 1 ms to 1 h; up to 24 h under `Broadcast`.
+    #[cost(None)]
     pub slot: Option<Duration>,
     /// Attestation deadline after the slot's start: a block executed later gets no vote. Allowed: more than
     /// 0, less than `chain.slot`. Default: a third of the slot.
+    #[cost(None)]
     pub attest_by: Option<Duration>,
     /// How long before their slot proposers begin to build, if they have executed the parent by then. `Slots` only.
     /// Default: 0; 4 s in the preset `ideal-ethereum`.
     #[key(range = "0..=24 h")]
+    #[cost(None)]
     pub build_ahead: Option<Duration>,
     /// Block gas limit.
     #[key(range = "21000 gas..=1000 Ggas")]
+    #[cost(GasLimit, Capacity)]
     pub gas_limit: Option<GasAmount>,
     #[key(flatten)]
     pub(crate) limits: SpecOf<BlockLimits>,
@@ -66,6 +70,7 @@ pub struct ChainRulesSpec {
     /// base fee starts and stays where they fill the gas target. 0 means no such demand. Default:
     /// "2.5 Mgas" in the preset `mainnet`, the preset's gas target with rollups, and 0 without them.
     #[key(range = "0..=1000 Ggas")]
+    #[cost(None)]
     pub gas_demand: Option<GasAmount>,
     /// When proposers publish (timing games). Default: at the slot's start; as measured in the preset `mainnet`.
     pub publication: Option<PublicationSpec>,

@@ -62,6 +62,7 @@ pub struct EconomySpec {
     pub demand: Option<UsersSpec>,
     /// A factor on the rates of `demand` and of every class, as in "10x". Default: "1x", which is today's demand.
     #[key(default = "1x", range = "0.001..=1000")]
+    #[cost(None)]
     pub demand_scale: Factor,
     /// What an action is worth to its user. Default: `(median: "100000 gwei", p90: 10)`.
     pub value: AmountSpec,
@@ -77,6 +78,7 @@ pub struct EconomySpec {
     pub substitution: Real,
     /// Time between the quotes of a venue.
     #[key(default = "500 ms", range = "10 ms..=1 min")]
+    #[cost(None)]
     pub quotes: Duration,
     /// Kinds of the mix that exist on one venue only, each with its fleet, as in `{ "mint": "base" }`. It is the fleet's first rollup.
     /// Default: none.
@@ -141,6 +143,7 @@ pub struct AmountSpec {
     pub median: Option<Price>,
     /// The ratio of the p90 to the median. Allowed: 1 to 100; from 1.5 for `value`.
     #[key(range = "1..=100")]
+    #[cost(None)]
     pub p90: Option<Factor>,
 }
 

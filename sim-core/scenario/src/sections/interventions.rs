@@ -35,6 +35,7 @@ pub struct InterventionSpec {
     /// Time from the start of the run. The change precedes all other events at that instant, and has no effect after the
     /// run ends.
     #[key(required)]
+    #[cost(None)]
     pub at: Duration,
     /// What changes. Factors are relative to the scenario's own value, so that a factor of 1 undoes a change.
     #[key(required)]
@@ -49,23 +50,28 @@ pub enum ChangeSpec {
     Bandwidth {
         /// Factor on the scenario's own rates. Allowed: 0.001 to 1000, links from 1 kbit/s to 1000 Gbit/s.
         #[key(required)]
+        #[cost(None)]
         factor: Factor,
         /// The nodes affected, selected as for `Kill`. Default: All.
         of: Option<ScopeSpec>,
     },
     /// Multiplies all base latencies, for messages whose last bit is sent after the change; messages in flight are
     /// unaffected. Allowed: 0.001 to 1000.
+    #[cost(None)]
     Latency(Factor),
     /// A factor on the speed of execution, for blocks whose execution begins from then on. Allowed: 0.001 to
     /// 1000.
+    #[cost(None)]
     ExecutionSpeed(Factor),
     /// Cores used on every node, for blocks whose execution begins from then on. Allowed: 1 to 1024.
     Cores(u64),
     /// Scheduling algorithm, Serial or BlockStm, for blocks whose execution begins from then on.
     Algorithm(Algorithm),
     /// Gas limit of blocks built after the change. Allowed: 21000 gas to 1000 Ggas.
+    #[cost(None)]
     GasLimit(GasAmount),
     /// A factor on the users' rate, for arrivals from then on. Allowed: 0.001 to 1000.
+    #[cost(None)]
     Load(Factor),
     /// Takes nodes offline: All, Region("name"), Node(number), Nodes(share: "30 %"), Stake(share: "30 %"), Client("name"),
     /// Hardware("name") or Where(role: Builder, ..). They keep their state but do not send, receive, execute, vote or propose. A
@@ -77,8 +83,10 @@ pub enum ChangeSpec {
     /// Changes `execution.pipeline`, for blocks that nodes process after the change.
     Pipeline(PipelineSpec),
     /// Changes the vote deadline `chain.attest_by`, starting with the slot after next.
+    #[cost(None)]
     VotesBy(Duration),
     /// Changes the payload deadline under ePBS, measured from the start of the slot, starting with the slot after next.
+    #[cost(None)]
     PayloadDue(Duration),
     /// Limits a change to some nodes, as in `Only(of: Client("geth"), change: ExecutionSpeed(0.1))`. A later change of the same
     /// kind for all nodes replaces it.
@@ -126,16 +134,20 @@ pub struct LimitedChange(#[schemars(with = "NodeChangeSpec")] Box<ChangeSpec>);
 enum NodeChangeSpec {
     /// A factor on the base latencies of messages from or to the nodes. If both ends have one, the larger applies. Allowed:
     /// 0.001 to 1000.
+    #[cost(None)]
     Latency(Factor),
     /// A factor on the speed of their execution. Allowed: 0.001 to 1000.
+    #[cost(None)]
     ExecutionSpeed(Factor),
     /// The cores that they use. Allowed: 1 to 1024.
     Cores(u64),
     /// Their scheduling algorithm.
     Algorithm(Algorithm),
     /// A factor on the rate of the users whose RPC nodes they are. Allowed: 0.001 to 1000.
+    #[cost(None)]
     Load(Factor),
     /// The gas limit of the blocks of the L1 that they propose. Allowed: 21000 gas to 1000 Ggas.
+    #[cost(None)]
     GasLimit(GasAmount),
 }
 

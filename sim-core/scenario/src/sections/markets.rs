@@ -47,6 +47,7 @@ pub struct MarketSpec {
     pub jump: Real,
     /// Time between reference price updates.
     #[key(default = "1 s", range = "100 ms..=1 h")]
+    #[cost(None)]
     pub step: Duration,
     /// Number of arbitrageurs. Each watches all rollups, at most 10,000, from its own node and holds inventory on each. Allowed: 0 to 100,
     /// at most `nodes.count`. Default: 2, and 1 in a fleet's own economy.
@@ -76,6 +77,7 @@ pub struct ProvidersSpec {
     pub count: u64,
     /// Approximate period over which returns are summed. A provider makes at most one decision per pool in this period.
     #[key(default = "1 min", range = "1 s..=1 h")]
+    #[cost(None)]
     pub window: Duration,
     /// Withdrawal threshold: a provider withdraws a quarter of what it had when its loss versus rebalancing over the window
     /// exceeds this share of its position in the pool.
@@ -95,6 +97,7 @@ pub struct SearchersSpec {
     pub tip: Option<Price>,
     /// Gains are averaged over about this long, and each rollup is probed at least once in it.
     #[key(default = "30 s", range = "1 s..=1 h")]
+    #[cost(None)]
     pub window: Duration,
     /// Required expected profit of a probe, as a multiple of its cost.
     #[key(default = 0, range = "0..=100")]

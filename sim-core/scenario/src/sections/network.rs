@@ -81,11 +81,14 @@ pub enum JitterSpec {
         /// 90th percentile of the factor: 1.1 means that one pair in ten takes over 10 % longer than the
         /// base latency.
         #[key(required, range = "1..=100")]
+        #[cost(Latency, Indirect)]
         p90: Factor,
         /// Lower bound of the factor.
         #[key(default = 0.9, range = "0.1..=1")]
+        #[cost(Latency, Indirect)]
         floor: Factor,
         /// Upper bound of the factor. Allowed: p90 to 1000. Default: 10, or p90 if that is larger.
+        #[cost(Latency, Indirect)]
         cap: Option<Factor>,
     },
 }

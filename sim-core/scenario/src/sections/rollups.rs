@@ -94,6 +94,7 @@ pub struct FleetSpec {
     pub da_footprint: Option<u64>,
     /// The most bytes of signed transactions in a block. Allowed: 0 (no such limit), or 1 kB to 1 GB. Default: "95 kB" for
     /// "arbitrum-like", else 0.
+    #[cost(SizeLimit, Capacity)]
     pub size_limit: Option<Size>,
     /// The fork by whose rules gas is charged and counted. Default: Arbitrum for "arbitrum-like", else Osaka, whatever the L1's.
     pub fork: Option<Fork>,
@@ -172,9 +173,11 @@ pub struct BatchSpec {
     pub exact: Option<bool>,
     /// Backlog of executed but unposted bytes above which blocks are throttled; 0 means never. Default: "10 MB" before compression
     /// under `Step`, and "3.2 MB" after it under `Quadratic`; never in presets without a throttle.
+    #[cost(Blobs, Indirect)]
     pub throttle_at: Option<Size>,
     /// Estimated compressed bytes of a throttled block, at least 100 B per transaction. Default: "21 kB" under `Step`, and "130 kB"
     /// under `Quadratic`.
+    #[cost(Blobs, Indirect)]
     pub throttle_block: Option<Size>,
     /// How a throttled block's size follows the backlog. Default: Quadratic.
     pub controller: Option<Controller>,

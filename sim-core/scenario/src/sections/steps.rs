@@ -44,6 +44,7 @@ pub struct StepSpec {
     /// Its time, or an expression over the block with a cost per transaction, per byte, per gas or per blob, such as
     /// "5 ms + 20 us * transactions + 40 ms * size_bytes / 1 MB + 2 ms * gas_used / 1 Mgas + 3 ms * blobs". Allowed: 0 to 1 h.
     #[key(formula = Duration)]
+    #[cost(Steps)]
     pub time: Option<String>,
     /// Its place in the block's path. Steps of one place add up; of those that replace a time at a node, the last one counts.
     #[key(default = BeforeExecution)]

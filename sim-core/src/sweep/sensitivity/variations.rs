@@ -2,6 +2,7 @@
 
 use sim_model::execution::params::{Algorithm, ExecutionPlan};
 use sim_model::gossip::params::GossipPlan;
+use sim_model::keys::cost::{Cost, Costs};
 use sim_model::model::{Model, frontier};
 use sim_model::net::connections::Stack;
 use sim_model::net::hosts::HostModel;
@@ -93,7 +94,9 @@ const DOUBTS: [(&str, &str, Change); 7] = [
         transport.stack = Stack::Tcp;
         Some("TCP instead of QUIC".to_owned())
     }),
-    ("hosts", HOSTS, |model| hosts(model, |host| host.improve(2)).then(|| "host delays halved".to_owned())),
+    ("hosts", HOSTS, |model| {
+        hosts(model, |host| host.improve(Cost::Host, 2)).then(|| "host delays halved".to_owned())
+    }),
     ("hosts", HOSTS, |model| {
         let executes = model.chains.iter().any(|chain| chain.consensus.executes());
         (executes && hosts(model, HostModel::widen_execution)).then(|| "execution with a p90 of 3".to_owned())

@@ -37,15 +37,18 @@ pub const SCHEDULES: [(&str, BlobMarket); 5] = [
 pub struct BlobMarket {
     /// Target number of blobs per block, at which the blob base fee is stable.
     #[key(target: u64, range = "1..=max")]
+    #[cost(Blobs, Capacity)]
     pub target_blobs: u64,
     /// Maximum number of blobs per block.
     #[key(max: u64, range = "1..=4096")]
+    #[cost(Blobs, Capacity)]
     pub max_blobs: u64,
     /// Maximum number of blobs per transaction.
     #[key(max_per_transaction: u64, range = "1..=max")]
     pub max_blobs_per_tx: u64,
     /// Excess blob gas that multiplies the price by e. Default: the schedule's, scaled by `max`, as every fork since Cancun has done.
     #[key(range = "1..=1_000_000_000_000")]
+    #[cost(Blobs, Capacity)]
     pub update_fraction: u64,
     /// Lowest price, wei per blob gas.
     pub min_fee_wei: u64,

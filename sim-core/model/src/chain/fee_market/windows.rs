@@ -45,9 +45,11 @@ pub struct Windows {
 pub struct Target {
     /// Target gas per second.
     #[key(per_second: GasAmount, required, range = "1 gas..=1000 Ggas")]
+    #[cost(GasLimit, Capacity)]
     pub gas_per_s: u64,
     /// Time in which usage at twice the target multiplies the base fee by e. Allowed: 1 s to 30 days, whole seconds.
     #[key(window: Duration, required, range = "1 s..=30 days", step = 1_000_000_000)]
+    #[cost(None)]
     pub window_s: u64,
 }
 

@@ -1,10 +1,11 @@
 //! Parameters of bridges and of users who cross them: plain data, as a model carries them.
 
+use crate::keys::cost::Costs;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A bridge between the rollups of a fleet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Costs)]
 pub struct BridgePlan {
     /// Name shown in reports.
     pub name: String,
@@ -15,7 +16,7 @@ pub struct BridgePlan {
 }
 
 /// How a bridge works.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Costs)]
 pub enum BridgeKind {
     /// Through the L1: proven and claimed there, then derived at the destination.
     Canonical,
@@ -35,6 +36,7 @@ pub enum BridgeKind {
         /// The source blocks to wait for.
         confirmations: u32,
         /// From then until the attestation, ns.
+        #[cost(Bridges)]
         attest_ns: u64,
         /// The fee, parts per billion.
         fee_ppb: u64,
@@ -42,6 +44,7 @@ pub enum BridgeKind {
     /// Burn and mint, with an attester who waits for the L1.
     Standard {
         /// From the finality of the batch on the L1 until the attestation, ns.
+        #[cost(Bridges)]
         after_final_ns: u64,
     },
     /// The destination's sequencer trusts the source's.
@@ -53,6 +56,7 @@ pub enum BridgeKind {
         /// The stage that the batch must reach.
         stage: L1Stage,
         /// From then until the attestation, ns.
+        #[cost(Bridges)]
         after_ns: u64,
     },
 }

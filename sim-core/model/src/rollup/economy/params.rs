@@ -4,6 +4,7 @@ use super::state::Start;
 use crate::kernel::encode::is_default;
 use crate::kernel::math;
 use crate::keys::Settings;
+use crate::keys::cost::Costs;
 use crate::rollup::bridge::params::{BridgeKind, BridgePlan, TravellersPlan};
 use crate::rollup::economy::venue::Venue;
 use crate::rollup::model::FleetModel;
@@ -13,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 /// Common users, bridges and arbitrageurs of all fleets that have a [`VenueModel`]. Those fleets have the same contracts,
 /// mix and market, and each has its initial part of the rate.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Costs)]
 pub struct EconomyModel {
     /// Actions that users consider per second, in thousandths, without those of `classes`.
     pub rate_milli_tps: u64,
@@ -203,7 +204,7 @@ pub fn sigma(p90_ppm: u64) -> f64 {
 }
 
 /// A bridge between venues.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Costs)]
 pub struct VenueBridge {
     /// The positions of the fleets that it connects; `None` means all.
     pub between: Option<Vec<u32>>,
@@ -212,6 +213,7 @@ pub struct VenueBridge {
     /// Its fee per transfer, wei.
     pub flat_wei: u64,
     /// How long the relayer waits after the deposit's confirmation, ns.
+    #[cost(Bridges)]
     pub delay_ns: u64,
     /// How it works, which then includes its fee; `None` means intents with an unlimited inventory.
     #[serde(default, skip_serializing_if = "Option::is_none")]

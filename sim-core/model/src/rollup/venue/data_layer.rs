@@ -19,15 +19,18 @@ pub const CERTIFICATE_BYTES: u64 = 1_000;
 pub struct DataLayerModel {
     /// The rate at which it takes the fleet's compressed batches.
     #[key(throughput: BitRate, required, range = "1 kbit/s..=1000 Gbit/s")]
+    #[cost(DataLayer, Capacity)]
     pub throughput_bps: u64,
     /// Time from the end of an upload until its certificate.
     #[key(latency: Duration, default = "10 s", range = "0..=24 h")]
+    #[cost(DataLayer)]
     pub latency_ns: u64,
     /// Its price per megabyte.
     #[key(price: Price, default = 0, range = "0..=1 eth")]
     pub wei_per_mb: u64,
     /// A batch is due once it has this many compressed bytes.
     #[key(size: Size, default = "16 MB", range = "10 kB..=1 GB")]
+    #[cost(None)]
     pub batch_bytes: u64,
 }
 

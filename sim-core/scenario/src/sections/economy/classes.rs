@@ -26,6 +26,7 @@ pub struct ClassSpec {
     /// Name shown in reports; unique, and not "users". Default: "class 1" and so on, and the strategy in words in a fleet's own economy.
     pub name: Option<String>,
     /// The actions that they consider. Allowed: from 0. Default: "10 tx/s", and "1 tx/s" for the travellers of a fleet.
+    #[cost(None)]
     pub rate: Option<TxRate>,
     /// In place of `rate`, the share of the fleet's `demand` that they make up. Only in a fleet's own economy. Default: all of it under
     /// the policy `Choice`.

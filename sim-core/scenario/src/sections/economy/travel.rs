@@ -29,14 +29,17 @@ pub struct TravelSpec {
     pub size: Option<Real>,
     /// The ratio of the amount's p90 to its median. Default: as `economy.demand.trade`, and 5 in a fleet's own economy.
     #[key(range = "1..=1000")]
+    #[cost(None)]
     pub size_p90: Option<Factor>,
     /// The time allowed for an operation; relayers advance nothing after it.
     #[key(default = "2 min", range = "1 s..=60 days")]
+    #[cost(None)]
     pub deadline: Duration,
     /// The slippage tolerance, relative to the quote at the start.
     #[key(default = 0.01, range = "0..=1")]
     pub slippage: Real,
     /// The latest start of an operation, from the start of the run. Only in a fleet's own economy. Default: as long as other users send.
+    #[cost(None)]
     pub until: Option<Duration>,
     /// Number of accounts, used in rotation. Each belongs to one of at most 8 nodes, with at least one per node. Only in a fleet's own
     /// economy.

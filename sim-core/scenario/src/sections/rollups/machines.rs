@@ -23,12 +23,15 @@ pub struct MachinesSpec {
     /// the mix of `nodes.hardware`. With `up`, `down`, `cores` or `speed`, it is "datacenter"; for followers, "attester".
     pub hardware: Option<String>,
     /// Uplink, in place of that of the class. Allowed: 1 kbit/s to 1000 Gbit/s.
+    #[cost(Bandwidth, Indirect)]
     pub up: Option<BitRate>,
     /// Downlink, in place of that of the class. Allowed: 1 kbit/s to 1000 Gbit/s.
+    #[cost(Bandwidth, Indirect)]
     pub down: Option<BitRate>,
     /// Cores, in place of those of the class. `execution.cores` overrides them. Allowed: 1 to 1024.
     pub cores: Option<u64>,
     /// Speed of one core, in place of that of the class. `execution.speed` multiplies it. Allowed: 0.001 to 1000.
+    #[cost(Execution, Indirect)]
     pub speed: Option<Factor>,
     /// Regions of the latency table, taken in turn, as in `["us-east-1", "eu-central-1"]`. Default: drawn like `nodes.regions`.
     pub regions: Option<Vec<String>>,
@@ -45,6 +48,7 @@ pub struct FleetExecutionSpec {
     pub cores: Option<u64>,
     /// Factor on each machine's execution speed, in place of the scenario's. Default: `execution.speed`.
     #[key(range = "0.001..=1000")]
+    #[cost(Execution, Indirect)]
     pub speed: Option<Factor>,
     /// The cost profile of its client. Default: `execution.profile`.
     pub profile: Option<String>,
