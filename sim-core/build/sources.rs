@@ -34,6 +34,7 @@ const NOT_IN_RUNS: [&str; 10] = [
 ];
 /// Left out: what chooses plans (a run's plan is in its name), schedules runs, or only reads finished runs.
 pub const LEFT_OUT: &[&str] = &[
+    "data/model-error.json",
     "engine/src/execution/fit",
     "engine/src/execution/fit.rs",
     "report/src/analysis.rs",
@@ -44,6 +45,7 @@ pub const LEFT_OUT: &[&str] = &[
     "report/src/error.rs",
     "report/src/figures",
     "report/src/json.rs",
+    "report/src/model_error.rs",
     "report/src/outcome.rs",
     "report/src/place.rs",
     "report/src/plot",

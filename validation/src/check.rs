@@ -2,6 +2,7 @@
 
 use crate::known_misses;
 use serde::Serialize;
+use sim_report::metrics::Quantity;
 
 /// How much work a check may do. The questions are the same; samples differ, and tolerances follow them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,6 +90,21 @@ impl Expected {
     }
 }
 
+/// What a row shows about the model's realism, unless it is an input or fitted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub enum Evidence {
+    /// Its reference is no measurement, but a calculation, another simulator or another model of Lightcone.
+    CrossCheck,
+    /// Its reference is a further sample of a source to which rows of the same kind are fitted.
+    BesideFit,
+    /// It predicts a measured mean, median or single value of this quantity.
+    Typical(Quantity),
+    /// It predicts a measured percentile from the p90 on, or a maximum.
+    Tail(Quantity),
+    /// It predicts a measurement to which no metric corresponds.
+    Other,
+}
+
 /// One measured number.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Row {
@@ -102,6 +118,8 @@ pub struct Row {
     pub unit: &'static str,
     /// How many observations the number rests on, in words.
     pub sample: String,
+    /// What it shows about the model.
+    pub evidence: Evidence,
 }
 
 impl Row {
@@ -113,7 +131,20 @@ impl Row {
         unit: &'static str,
         sample: impl Into<String>,
     ) -> Self {
-        Self { case: case.into(), measured, expected, unit, sample: sample.into() }
+        Self {
+            case: case.into(),
+            measured,
+            expected,
+            unit,
+            sample: sample.into(),
+            evidence: Evidence::CrossCheck,
+        }
+    }
+
+    /// The same row as other evidence than a cross-check.
+    #[must_use]
+    pub fn counts_as(self, evidence: Evidence) -> Self {
+        Self { evidence, ..self }
     }
 
     /// Whether the measurement is as expected.

@@ -26,6 +26,9 @@ struct Arguments {
     /// Rewrites the tables of the checks in this page, which is `docs/validation.md`.
     #[arg(long, conflicts_with = "quick")]
     manual: Option<PathBuf>,
+    /// Writes the errors of that page's predictions to this file, which is `sim-core/data/model-error.json`.
+    #[arg(long, requires = "manual")]
+    model_error: Option<PathBuf>,
     /// Checks carried out at the same time. Never changes a number.
     #[arg(long, default_value_t = 2)]
     threads: usize,
@@ -71,7 +74,13 @@ fn go(arguments: &Arguments) -> Result<ExitCode, String> {
     write::page(&arguments.out, &html, &json).map_err(|e| e.to_string())?;
     if let Some(path) = &arguments.manual {
         let text = manual::updated(&read(path)?.replace("\r\n", "\n"), &outcomes);
-        std::fs::write(path, text).map_err(|e| format!("{}: {e}", path.display()))?;
+        let write = |path: &PathBuf, text: &str| {
+            std::fs::write(path, text).map_err(|e| format!("{}: {e}", path.display()))
+        };
+        write(path, &text)?;
+        if let Some(path) = &arguments.model_error {
+            write(path, &manual::error_data(&text))?;
+        }
     }
     let page = arguments.out.join("index.html");
     let _ = writeln!(std::io::stdout(), "The page: {}", page.display());

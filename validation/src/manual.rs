@@ -2,7 +2,10 @@
 //!
 //! The page is also the record of what was ever fitted: a row that is fitted there stays so, whatever its check says later.
 
+mod errors;
 mod roles;
+
+pub use errors::error_data;
 
 use crate::check::{Expected, Outcome, Row};
 use crate::known_misses;
@@ -11,8 +14,10 @@ use roles::Role;
 use sim_model::records::format::three_digits;
 use std::ops::Range;
 
-/// The name of the table that counts the others' rows.
+/// The names of the parts that summarise the checks' tables.
+const SHARE: &str = "share";
 const SUMMARY: &str = "predictions";
+const ERRORS: &str = "model-error";
 const MISS: &str = "†";
 
 fn reference(row: &Row) -> String {
@@ -39,25 +44,32 @@ fn rows_in(text: &str, role: Role) -> impl Iterator<Item = &str> {
     text.lines().filter(move |line| line.ends_with(&last_cell))
 }
 
-/// How many predictions hold, in each section that has some and on the whole page.
+/// How many of the rows with these roles hold, in a part of the page; `None` if it has none.
+fn holding(text: &str, roles: &[Role]) -> Option<String> {
+    let rows = || roles.iter().flat_map(|role| rows_in(text, *role));
+    let (all, held) = (rows().count(), rows().filter(|row| !row.contains(MISS)).count());
+    let percent = (100 * held + all / 2).checked_div(all)?;
+    Some(format!("{held} of {all} ({percent} %)"))
+}
+
+/// The sentence with which the page begins.
+fn share(page: &str) -> String {
+    let held = holding(page, &[Role::Predicted]).unwrap_or_else(|| "none".to_owned());
+    format!("**Of Lightcone's predictions of real measurements, {held} are within their tolerance.**\n")
+}
+
+/// The rows by their role, in each section that has some and on the whole page.
 fn summary(page: &str) -> String {
     let sections = page.split("\n#").filter_map(|text| text.trim_start_matches(['#', ' ']).split_once('\n'));
     let rows = sections.chain([("**all**", page)]).filter_map(|(title, text)| {
-        let counts = |role| {
-            [rows_in(text, role).count(), rows_in(text, role).filter(|row| row.contains(MISS)).count()]
-        };
-        let [[predicted, missed], fitted, inputs] = [Role::Predicted, Role::Fitted, Role::Input].map(counts);
-        let held = predicted - missed;
-        let percent = (100 * held + predicted / 2).checked_div(predicted)?;
-        let others = [fitted[0], inputs[0], missed + fitted[1] + inputs[1]].map(|count| count.to_string());
-        Some(
-            [title.to_owned(), format!("{held} of {predicted} ({percent} %)")]
-                .into_iter()
-                .chain(others)
-                .collect(),
-        )
+        let shares = [holding(text, &[Role::Predicted]), holding(text, &[Role::CrossCheck, Role::BesideFit])];
+        let counts = [Role::Fitted, Role::Input].map(|role| rows_in(text, role).count().to_string());
+        let has_rows = shares.iter().any(Option::is_some);
+        let cells = [title.to_owned()].into_iter().chain(shares.map(Option::unwrap_or_default)).chain(counts);
+        has_rows.then(|| cells.collect())
     });
-    table(&["section", "predictions that hold", "fitted rows", "inputs", "known misses in all rows"], rows)
+    let weaker = "cross-checks and rows beside a fit that hold";
+    table(&["section", "predictions that hold", weaker, "fitted rows", "inputs"], rows)
 }
 
 /// The page with new tables for those of the checks that it names and that have measured something.
@@ -67,18 +79,27 @@ pub fn updated(page: &str, outcomes: &[Outcome]) -> String {
         let Some(finding) = finding.as_ref().ok().filter(|finding| !finding.skipped) else { continue };
         let Some(old) = place(&page, check.name) else { continue };
         let rows = finding.rows.iter().filter(|row| !known_misses::is_pin(row)).map(|row| {
-            let (role, case) = Role::of(check.name, &row.case);
+            let (role, case) = Role::of(check.name, row);
             let was_fitted = rows_in(&page[old.clone()], Role::Fitted)
                 .any(|line| line.starts_with(&format!("| {case} |")));
             let role = if was_fitted { Role::Fitted } else { role };
             let value = three_digits(row.measured) + if row.holds() { "" } else { MISS };
-            vec![case.to_owned(), reference(row), value, row.unit.to_owned(), role.word().to_owned()]
+            let figure = errors::figure(row).filter(|_| role == Role::Predicted);
+            let figure = figure.map_or_else(String::new, |figure| figure.to_string());
+            vec![case.to_owned(), reference(row), value, row.unit.to_owned(), figure, role.word().to_owned()]
         });
-        let new = table(&[&format!("`{}`", check.name), "reference", "Lightcone", "unit", "role"], rows);
+        let new = table(
+            &[&format!("`{}`", check.name), "reference", "Lightcone", "unit", "kind of figure", "role"],
+            rows,
+        );
         page.replace_range(old, &new);
     }
-    if let Some(old) = place(&page, SUMMARY) {
-        page.replace_range(old, &summary(&page));
+    for (name, text) in
+        [(SHARE, share(&page)), (SUMMARY, summary(&page)), (ERRORS, errors::error_table(&page))]
+    {
+        if let Some(old) = place(&page, name) {
+            page.replace_range(old, &text);
+        }
     }
     page
 }
@@ -86,8 +107,10 @@ pub fn updated(page: &str, outcomes: &[Outcome]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::check::Finding;
+    use crate::check::{Evidence, Finding};
     use crate::checks::tails::BLOBS;
+    use sim_report::metrics::Quantity;
+    use sim_report::model_error::{self, FigureKind, ModelError};
 
     #[test]
     fn a_table_replaces_its_predecessor_and_marks_a_miss() {
@@ -115,21 +138,56 @@ mod tests {
         let check = BLOBS;
         let with = |page: &str, last: &str| {
             let cases = [("a", 3.0), ("predicted: b", 7.0), ("mostly input: c", 7.0), (last, 3.0)];
-            let rows =
-                cases.map(|(case, value)| Row::new(case, value, Expected::AtMost(5.0), "%", "")).to_vec();
+            let rows = cases
+                .map(|(case, value)| {
+                    Row::new(case, value, Expected::AtMost(5.0), "%", "").counts_as(Evidence::Other)
+                })
+                .to_vec();
             updated(page, &[Outcome { check, finding: Ok(Finding { rows, ..Finding::default() }) }])
         };
         let empty = format!("{START}{SUMMARY} -->\n{END}\n## Blobs\n{START}{} -->\n{END}\n", check.name);
         let predicted = with(&empty, "predicted: d");
-        assert!(predicted.contains("| Blobs | 2 of 3 (67 %) | 0 | 1 | 2 |"), "{predicted}");
+        assert!(predicted.contains("| Blobs | 2 of 3 (67 %) |  | 0 | 1 |"), "{predicted}");
         let fitted = with(&predicted, "d, fitted");
-        assert!(fitted.contains("| Blobs | 1 of 2 (50 %) | 1 | 1 | 2 |"), "{fitted}");
+        assert!(fitted.contains("| Blobs | 1 of 2 (50 %) |  | 1 | 1 |"), "{fitted}");
         assert_eq!(with(&fitted, "predicted: d"), fitted);
     }
 
     #[test]
-    fn the_manual_counts_its_own_rows() {
+    fn only_predictions_of_measured_values_make_the_model_error() {
+        let (near, tail) =
+            (Expected::Near { value: 10.0, tolerance: 3.0 }, Evidence::Tail(Quantity::Propagation));
+        let rows = [
+            ("a", 12.0, near, tail),
+            ("b", 5.0, near, tail),
+            ("c", 30.0, near, tail),
+            ("bound", 1.0, Expected::AtMost(10.0), tail),
+            ("fitted: d", 10.0, near, tail),
+            ("input: e", 10.0, near, tail),
+            ("another simulator", 10.0, near, Evidence::CrossCheck),
+            ("another day", 10.0, near, Evidence::BesideFit),
+        ];
+        let rows = rows.map(|(case, value, expected, evidence)| {
+            Row::new(case, value, expected, "", "").counts_as(evidence)
+        });
+        let finding = Ok(Finding { rows: rows.to_vec(), ..Finding::default() });
+        let page =
+            updated(&format!("{START}{} -->\n{END}\n", BLOBS.name), &[Outcome { check: BLOBS, finding }]);
+        assert_eq!(holding(&page, &[Role::Predicted]).unwrap(), "2 of 4 (50 %)");
+        // The factors are 1.2, 2 and 3.
+        let figure = FigureKind { quantity: Quantity::Propagation, is_tail: true };
+        assert_eq!(
+            serde_json::from_str::<Vec<ModelError>>(&error_data(&page)).unwrap(),
+            [ModelError { figure, cases: 3, typical_factor: 2.0, worst_factor: 3.0 }]
+        );
+    }
+
+    #[test]
+    fn the_summaries_and_the_model_error_follow_from_the_rows_of_the_manual() {
         let page = include_str!("../../docs/validation.md").replace("\r\n", "\n");
-        assert_eq!(page[place(&page, SUMMARY).expect("a summary")], summary(&page));
+        let advice = "run `validation` with `--manual` and `--model-error`, as in validation/README.md";
+        assert!([SHARE, SUMMARY, ERRORS].iter().all(|name| place(&page, name).is_some()));
+        assert!(updated(&page, &[]) == page, "{advice}");
+        assert_eq!(model_error::DATA.replace("\r\n", "\n"), error_data(&page), "{advice}");
     }
 }

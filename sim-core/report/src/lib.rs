@@ -13,6 +13,7 @@
 //! | `sentence.rs`, `outcome.rs` | the answer's first sentence; its table of arms |
 //! | `bottleneck.rs` | chooses and evaluates probes, which are runs with one resource improved; `sweep` runs them |
 //! | `checksums.rs` | distinguishes the files that a command wrote from those that the user added or edited |
+//! | `model_error.rs` | the error of a metric against real measurements, from the validation |
 //! | `precision.rs` | confidence intervals by kind of metric, using the statistics of `inference.rs` |
 //! | `seeds.rs` | the rule that adds seeds until an answer is resolved |
 //! | `metrics.rs` | the built-in metrics as constants, and those that scenarios define over the rows of `tables/scan.rs` |
@@ -45,6 +46,7 @@ pub mod inference;
 pub mod json;
 pub mod measure;
 pub mod metrics;
+pub mod model_error;
 pub mod outcome;
 pub mod place;
 pub mod plot;

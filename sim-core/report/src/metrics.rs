@@ -15,6 +15,7 @@
 //! | `built_in.rs` | declares every built-in metric, with the functions of `declaration.rs` |
 //! | `reading.rs`, `values.rs` | read a metric from a run's summary; keep the values of a run without it |
 //! | `names.rs`, `needs.rs` | find a metric by its name; check that a scenario can give it a value |
+//! | `quantity.rs` | the quantities of which a metric consists, which decide its model error |
 //! | `rows.rs` | computes a defined metric, with `evaluation.rs`, `rates.rs` and `statistic.rs` |
 
 pub mod built_in;
@@ -22,6 +23,7 @@ mod declaration;
 mod evaluation;
 mod names;
 mod needs;
+mod quantity;
 mod rates;
 mod reading;
 pub(super) mod rows;
@@ -49,6 +51,7 @@ pub(super) use declaration::STAGES_FIGURE;
 pub use names::meant_by;
 pub use names::{find, named};
 pub use needs::Needs;
+pub use quantity::Quantity;
 pub(crate) use values::DefinedValue;
 pub use values::NamedValues;
 pub use values::{Values, as_growth, of_runs, values_of};
@@ -179,6 +182,8 @@ pub struct Metric {
     pub(super) trials: Option<Trials>,
     /// The name of the figure that shows it.
     pub(super) figure: Option<&'static str>,
+    /// The measurable quantities of which it consists.
+    pub(super) quantities: &'static [Quantity],
     source: Source,
     /// The name of a built-in metric, and its index in [`REGISTRY`].
     name: &'static str,

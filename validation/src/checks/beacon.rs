@@ -4,7 +4,7 @@
 //! version of the model was fitted stays fitted, so a new prediction needs new data.
 
 use super::reality::within;
-use crate::check::{Check, Effort, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Finding, Row};
 use crate::nets;
 use anyhow::{Context, Result};
 use sim_core::{Changes, Library, RunRecord, Scenario};
@@ -12,6 +12,7 @@ use sim_model::kernel::stats;
 use sim_model::net::message::MessageKind;
 use sim_model::records::record::{BlockRecord, NodeRecord};
 use sim_report::metrics;
+use sim_report::metrics::Quantity;
 use std::path::Path;
 
 /// Arrival, votes, attestations and traffic.
@@ -170,13 +171,10 @@ fn by_arrival(blocks: &[&BlockRecord], effort: Effort, sample: &str) -> Vec<Row>
             in_class().map(|block| 100.0 * (1.0 - block.timely_stake as f64 / block.total_stake as f64)),
         );
         let role = if to.is_finite() { "predicted" } else { "fitted" };
-        rows.push(Row::new(
-            format!("{role}: arrival {name}, wrong head"),
-            missed,
-            within(wrong, 0.4),
-            "%",
-            sample,
-        ));
+        rows.push(
+            Row::new(format!("{role}: arrival {name}, wrong head"), missed, within(wrong, 0.4), "%", sample)
+                .counts_as(Evidence::Typical(Quantity::MissedVotes)),
+        );
     }
     rows
 }
@@ -190,16 +188,24 @@ fn slots(effort: Effort) -> Result<Finding> {
         records.iter().flat_map(|record| &record.blocks).filter(|block| block.measured).collect();
     let sample = format!("{} blocks on {nodes} nodes", blocks.len());
     let mut rows = Vec::new();
-    for (case, name, measured, share, unit) in [
-        ("input: publication, median", "published_p50_ms", 1_540.0, 0.25, "ms"),
-        ("input: publication, p90", "published_p90_ms", 2_510.0, 0.4, "ms"),
-        ("input: blobs per block", "blobs_per_block", 4.9, 0.25, ""),
-        ("fitted: gas per second", "gas_per_second", 2.5e6, 0.25, "gas/s"),
-        ("fitted: attestations, median", "attested_p50_ms", 2_916.0, 0.25, "ms"),
-        ("predicted: attestations, p95", "attested_p95_ms", 4_971.0, 0.4, "ms"),
+    let (other, attestations) = (Evidence::Other, Quantity::Attestations);
+    for (case, name, measured, share, unit, evidence) in [
+        ("input: publication, median", "published_p50_ms", 1_540.0, 0.25, "ms", other),
+        ("input: publication, p90", "published_p90_ms", 2_510.0, 0.4, "ms", other),
+        ("input: blobs per block", "blobs_per_block", 4.9, 0.25, "", other),
+        ("fitted: gas per second", "gas_per_second", 2.5e6, 0.25, "gas/s", other),
+        (
+            "fitted: attestations, median",
+            "attested_p50_ms",
+            2_916.0,
+            0.25,
+            "ms",
+            Evidence::Typical(attestations),
+        ),
+        ("predicted: attestations, p95", "attested_p95_ms", 4_971.0, 0.4, "ms", Evidence::Tail(attestations)),
     ] {
         let values = records.iter().map(|record| metric(record, name)).collect::<Result<Vec<_>>>()?;
-        rows.push(Row::new(case, mean(values), within(measured, share), unit, &sample));
+        rows.push(Row::new(case, mean(values), within(measured, share), unit, &sample).counts_as(evidence));
     }
     let canonical: Vec<&BlockRecord> = blocks.iter().copied().filter(|block| !block.is_stale()).collect();
     rows.extend(by_arrival(&canonical, effort, &sample));
@@ -208,13 +214,16 @@ fn slots(effort: Effort) -> Result<Finding> {
     };
     let median_to_head_ms = median(canonical.iter().filter_map(to_head_ms).collect());
     // The clients' factors on `import` come from these times, but their level does not.
-    rows.push(Row::new(
-        "predicted: from arrival to head, median",
-        median_to_head_ms,
-        within(345.0, 0.25),
-        "ms",
-        &sample,
-    ));
+    rows.push(
+        Row::new(
+            "predicted: from arrival to head, median",
+            median_to_head_ms,
+            within(345.0, 0.25),
+            "ms",
+            &sample,
+        )
+        .counts_as(Evidence::Typical(Quantity::Execution)),
+    );
 
     let (nodes, slots) = effort.pick((300, 2), (1_000, 6));
     let sample = format!("{slots} slots on {nodes} nodes");
@@ -239,7 +248,10 @@ fn slots(effort: Effort) -> Result<Finding> {
             &[accounts, "chain.blob_pool=None", &format!("chain.blobs.others={blobs}")],
         )?;
         let case = format!("predicted: received with {blobs} blobs");
-        rows.push(Row::new(case, received_mb(&record), within(measured, 0.25), "MB", &sample));
+        rows.push(
+            Row::new(case, received_mb(&record), within(measured, 0.25), "MB", &sample)
+                .counts_as(Evidence::Typical(Quantity::Traffic)),
+        );
     }
     let stale = blocks.len() - canonical.len();
     let note = format!(
@@ -277,7 +289,8 @@ fn incident(effort: Effort) -> Result<Finding> {
             within(2.0, 0.0),
             "",
             &sample,
-        ),
+        )
+        .counts_as(Evidence::Other),
     ];
     Ok(Finding { rows, ..Finding::default() })
 }

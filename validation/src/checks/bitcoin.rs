@@ -5,7 +5,7 @@
 
 use super::beacon::median;
 use super::reality::within;
-use crate::check::{Check, Effort, Expected, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Expected, Finding, Row};
 use crate::nets::{Study, arrivals, machine, run};
 use anyhow::{Context, Result, ensure};
 use sim_core::{Model, RunRecord, Simulation};
@@ -16,6 +16,7 @@ use sim_model::model::run::{PlacedPlan, StakePlan};
 use sim_model::net::params::{HardwareClass, TopologyPlan};
 use sim_model::records::record::BlockRecord;
 use sim_model::workload::params::{FillPlan, WorkloadPlan};
+use sim_report::metrics::Quantity;
 
 /// The grid of Gervais et al.
 pub const GERVAIS: Check = Check {
@@ -341,16 +342,17 @@ fn measured(effort: Effort) -> Result<Finding> {
     let cases = [(early, Pools::Connected), (late, Pools::Connected), (relayed, Pools::AtOnce)];
     for ((case, kilobytes, seconds), pools) in cases.into_iter().take(effort.pick(1, cases.len())) {
         let record = run(network(nodes, kilobytes * 1_000, 600, SEED, pools)?)?;
-        for ((who, share), seconds) in [("half", 0.5), ("nine tenths", 0.9)].into_iter().zip(seconds) {
+        let shares = [
+            ("half", 0.5, Evidence::Typical(Quantity::Propagation)),
+            ("nine tenths", 0.9, Evidence::Tail(Quantity::Propagation)),
+        ];
+        for ((who, share, evidence), seconds) in shares.into_iter().zip(seconds) {
             let name = format!("{case}: {who}");
             let sample = format!("{BLOCKS} blocks, {nodes} nodes");
-            finding.rows.push(Row::new(
-                name,
-                median(reached(&record, share)?),
-                within(seconds, 0.25),
-                "s",
-                &sample,
-            ));
+            finding.rows.push(
+                Row::new(name, median(reached(&record, share)?), within(seconds, 0.25), "s", &sample)
+                    .counts_as(evidence),
+            );
         }
     }
     Ok(finding)

@@ -4,7 +4,7 @@
 
 use super::beacon::median;
 use super::reality::{PEERS, Wires, mainnet_gossip, published_by_relays, within};
-use crate::check::{Check, Effort, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Finding, Row};
 use crate::nets::{Study, gossipsub};
 use crate::watch::{Sighting, Watched};
 use anyhow::{Context, Result};
@@ -15,6 +15,7 @@ use sim_model::consensus::params::{ConsensusPlan, SlotsPlan};
 use sim_model::kernel::random::{Purpose, draw};
 use sim_model::net::message::MessageKind;
 use sim_model::net::params::TopologyPlan;
+use sim_report::metrics::Quantity;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
@@ -131,17 +132,20 @@ fn columns(effort: Effort) -> Result<Finding> {
     let (one, few, many) = (one?, few?, many?);
     for (blobs, columns, gap_ms) in [(3, few, 50.0), (20, many, 114.0)] {
         let case = format!("{blobs} blobs: first to last column");
-        finding.rows.push(Row::new(case, columns.gap_ms, within(gap_ms, 0.25), "ms", &sample));
+        finding.rows.push(
+            Row::new(case, columns.gap_ms, within(gap_ms, 0.25), "ms", &sample)
+                .counts_as(Evidence::Tail(Quantity::Columns)),
+        );
     }
     let later = many.all_ms - one.all_ms;
-    finding.rows.push(Row::new(
-        "20 blobs against one: all columns",
-        later,
-        within(323.0, 0.25),
-        "ms",
-        &sample,
-    ));
+    finding.rows.push(
+        Row::new("20 blobs against one: all columns", later, within(323.0, 0.25), "ms", &sample)
+            .counts_as(Evidence::Tail(Quantity::Columns)),
+    );
     let case = "20 blobs: duplicates";
-    finding.rows.push(Row::new(case, many.duplicates, within(7.2, 0.25), "a column", &sample));
+    finding.rows.push(
+        Row::new(case, many.duplicates, within(7.2, 0.25), "a column", &sample)
+            .counts_as(Evidence::Typical(Quantity::Duplicates)),
+    );
     Ok(finding)
 }

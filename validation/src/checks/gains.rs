@@ -2,7 +2,7 @@
 
 use super::mix::{Mix, execution};
 use super::reality::within;
-use crate::check::{Check, Effort, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Finding, Row};
 use anyhow::Result;
 use parallel_evm::{
     Address, Block, BlockEnv, Executor, MemoryState, PreState, TxEnv, TxKind, U256, evm_block,
@@ -143,8 +143,10 @@ fn compare(_: Effort) -> Result<Finding> {
         let loaded = evm_block::read(folder.join(format!("{name}.json.gz")))?;
         traced(&loaded.block, &loaded.pre_state)
     };
-    let mut row = |case: String, measured, published, sample: &str| {
-        finding.rows.push(Row::new(case, measured, within(published, TOLERANCE), "x", sample));
+    let mut row = |case: String, measured, published, sample: &str, evidence| {
+        finding
+            .rows
+            .push(Row::new(case, measured, within(published, TOLERANCE), "x", sample).counts_as(evidence));
     };
     let block_stm = timer("BlockStm")?;
     for (kind, sample, count, role, [pevm, grevm]) in [
@@ -154,16 +156,16 @@ fn compare(_: Effort) -> Result<Finding> {
     ] {
         let (gain, sample) =
             (speed_up(&block_stm, &[independent(&sample, count)], 32), "1 Ggas without conflicts, 32 cores");
-        row(format!("{role}: pevm, {kind}"), gain, pevm, sample);
-        row(format!("predicted: grevm, {kind}"), gain, grevm, sample);
+        row(format!("{role}: pevm, {kind}"), gain, pevm, sample, Evidence::Other);
+        row(format!("predicted: grevm, {kind}"), gain, grevm, sample, Evidence::Other);
     }
     let gain = speed_up(&block_stm, &[recorded("synth_univ3_onepool")?], 32);
-    row("predicted: pevm, swaps in one pool".to_owned(), gain, 0.71, "400 swaps, 32 cores");
+    row("predicted: pevm, swaps in one pool".to_owned(), gain, 0.71, "400 swaps, 32 cores", Evidence::Other);
     for (first, role) in ["fitted", "predicted"].into_iter().enumerate() {
         let (blocks, mut gains) = (MAINNET[first..].iter().step_by(2), Vec::new());
         for (number, published) in blocks.clone() {
             let gain = speed_up(&block_stm, &[recorded(&number.to_string())?], 12);
-            row(format!("{role}: pevm, block {number}"), gain, *published, "12 cores");
+            row(format!("{role}: pevm, block {number}"), gain, *published, "12 cores", Evidence::BesideFit);
             gains.push(gain);
         }
         let sample = format!("{} blocks, 12 cores", gains.len());
@@ -173,6 +175,7 @@ fn compare(_: Effort) -> Result<Finding> {
             geometric_mean(gains.into_iter()),
             published,
             &sample,
+            Evidence::BesideFit,
         );
     }
     // With access lists, conflicts do not matter.
@@ -191,6 +194,7 @@ fn compare(_: Effort) -> Result<Finding> {
                 speed_up(&listed, &blocks, cores),
                 published[at],
                 "13,000 transactions of the mainnet-like mix",
+                Evidence::Other,
             );
         }
     }

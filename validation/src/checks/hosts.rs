@@ -2,10 +2,11 @@
 
 use super::beacon::{mean, run};
 use super::reality::within;
-use crate::check::{Check, Effort, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Finding, Row};
 use crate::nets;
 use anyhow::Result;
 use sim_core::{Changes, Library, RunRecord, Scenario};
+use sim_report::metrics::Quantity;
 use std::path::Path;
 
 /// Execution whose time varies.
@@ -88,7 +89,8 @@ fn execution(effort: Effort) -> Result<Finding> {
                 "",
                 &sample,
             ),
-            Row::new(format!("{role}: {name}: p99"), tail_ms, within(p99_ms, 0.4), "ms", &sample),
+            Row::new(format!("{role}: {name}: p99"), tail_ms, within(p99_ms, 0.4), "ms", &sample)
+                .counts_as(Evidence::Tail(Quantity::Execution)),
         ]);
     }
     rows.extend(one_machine(effort)?);

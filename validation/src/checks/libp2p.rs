@@ -3,7 +3,7 @@
 use super::reality::{
     SHADOW_STACK, Wires, World, duplicates, mainnet_gossip, published_from_fast_links, study, there, within,
 };
-use crate::check::{Check, Effort, Expected, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Expected, Finding, Row};
 use crate::nets::machine;
 use crate::reference::packets::{self, Load, Network};
 use crate::reference::simulated_ms;
@@ -11,6 +11,7 @@ use anyhow::Result;
 use sim_core::Model;
 use sim_model::gossip::params::{ChunksPlan, GossipPlan, Pushing};
 use sim_model::net::params::TopologyPlan;
+use sim_report::metrics::Quantity;
 
 /// One stream over a long, fast path.
 pub const STREAM: Check = Check {
@@ -94,15 +95,21 @@ fn stream(effort: Effort) -> Result<Finding> {
     })?;
     let (quic, tcp) = (model("Quic")?, model("Tcp")?);
     let rows = [
-        ("Quic: the range of the measured stacks", quic, Expected::Within { low: 570.0, high: 1_398.0 }),
-        ("Quic: quinn without CPU time", quic, within(reference, 0.25)),
-        ("Quic: rust-libp2p", quic, within(570.0, 0.25)),
-        ("QuicGo: go-libp2p", model("QuicGo")?, within(843.0, 0.25)),
-        ("Tcp: rust-libp2p", tcp, within(1_398.0, 0.25)),
-        ("Tcp: go-libp2p", tcp, within(872.0, 0.25)),
+        (
+            "Quic: the range of the measured stacks",
+            quic,
+            Expected::Within { low: 570.0, high: 1_398.0 },
+            Evidence::Other,
+        ),
+        ("Quic: quinn without CPU time", quic, within(reference, 0.25), Evidence::CrossCheck),
+        ("Quic: rust-libp2p", quic, within(570.0, 0.25), Evidence::Other),
+        ("QuicGo: go-libp2p", model("QuicGo")?, within(843.0, 0.25), Evidence::Other),
+        ("Tcp: rust-libp2p", tcp, within(1_398.0, 0.25), Evidence::Other),
+        ("Tcp: go-libp2p", tcp, within(872.0, 0.25), Evidence::Other),
     ];
-    let rows =
-        rows.map(|(case, rate_mbps, expected)| Row::new(case, rate_mbps, expected, "Mbit/s", "one stream"));
+    let rows = rows.map(|(case, rate_mbps, expected, evidence)| {
+        Row::new(case, rate_mbps, expected, "Mbit/s", "one stream").counts_as(evidence)
+    });
     Ok(Finding { rows: rows.into(), ..Finding::default() })
 }
 
@@ -150,7 +157,10 @@ fn segments(effort: Effort) -> Result<Finding> {
                 let median_s = simulated_ms(&wires.run(there(&FIVE_REGIONS, &study)?)?)?[0] / 1e3;
                 let (case, sample) =
                     (format!("{kibibytes} KiB, {name}{model}: median"), format!("{messages} messages"));
-                finding.rows.push(Row::new(case, median_s, within(expected_s, 0.25), "s", sample));
+                finding.rows.push(
+                    Row::new(case, median_s, within(expected_s, 0.25), "s", sample)
+                        .counts_as(Evidence::Typical(Quantity::Propagation)),
+                );
             }
         }
     }
@@ -191,15 +201,15 @@ fn bursts(effort: Effort) -> Result<Finding> {
             "one publication, as in the source".to_owned(),
         );
         let duplicates_per_node = duplicates(&record) / count as f64;
-        finding.rows.push(Row::new(
-            case("duplicates"),
-            duplicates_per_node,
-            within(expected, 0.25),
-            "per node",
-            &sample,
-        ));
+        finding.rows.push(
+            Row::new(case("duplicates"), duplicates_per_node, within(expected, 0.25), "per node", &sample)
+                .counts_as(Evidence::Typical(Quantity::Duplicates)),
+        );
         if count == 16 {
-            finding.rows.push(Row::new(case("p95"), p95_ms / 1e3, Expected::AtMost(4.0), "s", &sample));
+            finding.rows.push(
+                Row::new(case("p95"), p95_ms / 1e3, Expected::AtMost(4.0), "s", &sample)
+                    .counts_as(Evidence::Tail(Quantity::Propagation)),
+            );
         }
     }
     Ok(finding)

@@ -4,13 +4,14 @@
 //! in its own, and two farther ones there. Links are bidirectional here, but unidirectional in the cluster.
 
 use super::reality::within;
-use crate::check::{Check, Effort, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Finding, Row};
 use crate::nets::{Study, arrivals, machine, run};
 use anyhow::{Context, Result};
 use sim_model::gossip::params::{ANNOUNCEMENT_BYTES, AnnouncePlan, ForwardRule, GossipPlan, Unasked};
 use sim_model::model::run::PlacedPlan;
 use sim_model::net::connections::Stack;
 use sim_model::net::params::{LatencyTable, LinkDiscipline, Region, TopologyPlan, TransportPlan};
+use sim_report::metrics::Quantity;
 use std::collections::BTreeSet;
 
 /// How long blocks take to reach the cluster's nodes.
@@ -100,13 +101,15 @@ fn cluster(effort: Effort) -> Result<Finding> {
         }
         let mean_s = sum_ns as f64 / f64::from(blocks) / 1e9;
         let sample = format!("{blocks} blocks");
-        finding.rows.push(Row::new(
-            format!("{share} % of the nodes"),
-            mean_s,
-            within(seconds, 0.25),
-            "s",
-            &sample,
-        ));
+        let evidence = if share < 90 {
+            Evidence::Typical(Quantity::Propagation)
+        } else {
+            Evidence::Tail(Quantity::Propagation)
+        };
+        finding.rows.push(
+            Row::new(format!("{share} % of the nodes"), mean_s, within(seconds, 0.25), "s", &sample)
+                .counts_as(evidence),
+        );
     }
     Ok(finding)
 }

@@ -2,7 +2,7 @@
 
 use super::libp2p::shadow_network;
 use super::reality::{SHADOW_STACK, Wires, crawled, duplicates, mainnet_gossip, study, vac_network, within};
-use crate::check::{Check, Effort, Expected, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Expected, Finding, Row};
 use crate::nets::{ENDLESS_BPS, machine, run};
 use crate::reference::simulated_ms;
 use anyhow::Result;
@@ -46,6 +46,7 @@ fn saving(case: &str, [base, proposed]: &[RunRecord; 2], expected: f64) -> Row {
         "%",
         format!("{} messages", proposed.blocks.len()),
     )
+    .counts_as(Evidence::Other)
 }
 
 fn announcing(effort: Effort) -> Result<Vec<Row>> {
@@ -67,7 +68,10 @@ fn announcing(effort: Effort) -> Result<Vec<Row>> {
         rows.push(saving(&case, &runs, expected));
         if count > 1 {
             let p95_s = simulated_ms(&runs[1])?[1] / 1e3;
-            rows.push(Row::new(format!("{case}: p95"), p95_s, Expected::AtMost(4.0), "s", "one burst"));
+            rows.push(
+                Row::new(format!("{case}: p95"), p95_s, Expected::AtMost(4.0), "s", "one burst")
+                    .counts_as(Evidence::Other),
+            );
         }
     }
     Ok(rows)
@@ -85,13 +89,16 @@ fn preambles(effort: Effort) -> Result<Vec<Row>> {
         let (case, runs) = (format!("Preamble, {kilobytes} kB"), [wires.run(base)?, wires.run(proposed)?]);
         let time_ratio = super::reality::last_node_s(&runs[1])? / super::reality::last_node_s(&runs[0])?;
         rows.push(saving(&case, &runs, saved));
-        rows.push(Row::new(
-            format!("{case}: last node"),
-            time_ratio,
-            within(ratio, 0.25),
-            "x",
-            format!("{messages} messages"),
-        ));
+        rows.push(
+            Row::new(
+                format!("{case}: last node"),
+                time_ratio,
+                within(ratio, 0.25),
+                "x",
+                format!("{messages} messages"),
+            )
+            .counts_as(Evidence::Other),
+        );
     }
     Ok(rows)
 }
@@ -128,7 +135,8 @@ fn coding(effort: Effort) -> Result<Vec<Row>> {
     Ok(vec![
         Row::new("Rlnc, 1 MB without CPU time: p95", once?, within(0.42, 0.25), "x", &sample),
         Row::new("the same with ten chunks per peer", always?, within(0.42, 0.25), "x", &sample),
-        Row::new("Rlnc, 2.5 MB on the devnet: median", one?, within(1.37, 0.25), "x", &sample),
+        Row::new("Rlnc, 2.5 MB on the devnet: median", one?, within(1.37, 0.25), "x", &sample)
+            .counts_as(Evidence::Other),
         Row::new("the same with a quarter of the CPU time", four?, within(1.37, 0.25), "x", &sample),
     ])
 }

@@ -7,13 +7,14 @@ mod blocks;
 
 use super::clients::{CORES, MEDIANS_MS, Stream};
 use super::reality::within;
-use crate::check::{Check, Effort, Expected, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Expected, Finding, Row};
 use anyhow::{Context, Result};
 use blocks::{Blocks, Worst};
 use sim_model::execution::params::{Algorithm, CostProfile};
 use sim_model::execution::profile;
 use sim_model::execution::state_model::Root;
 use sim_model::records::record::Stages;
+use sim_report::metrics::Quantity;
 use std::collections::BTreeMap;
 
 /// Stages and whole blocks by profile.
@@ -37,6 +38,8 @@ pub const STAGES: Check = Check {
     run: compare,
 };
 
+const WHOLE: Evidence = Evidence::Typical(Quantity::Execution);
+const STAGE: Evidence = Evidence::Typical(Quantity::Stages);
 const DEFAULT: &str = "trie-2026";
 /// The entries of `unit_ps` that share the cost which ordinary blocks have beyond their opcodes.
 const ACCESS: &[&str] = &["account_cold", "storage_read_cold", "transaction"];
@@ -61,6 +64,7 @@ pub struct Figure {
     /// Its value under some profiles.
     pub simulated: Box<dyn Fn(&Profiles) -> f64>,
     unit: &'static str,
+    evidence: Evidence,
 }
 
 /// The built-in profiles.
@@ -104,11 +108,25 @@ impl Figures {
             fits,
             simulated: Box::new(move |all| simulated(&all[&name])),
             unit,
+            evidence: WHOLE,
         });
     }
 
-    /// The same for a part of the mean time of some blocks, ms.
-    fn time(
+    /// Declares that the last figure is not that of whole blocks or transactions.
+    fn last_is(&mut self, evidence: Evidence) {
+        if let Some(figure) = self.0.last_mut() {
+            figure.evidence = evidence;
+        }
+    }
+
+    /// Adds the mean time of some whole blocks, ms.
+    fn time(&mut self, name: &str, case: &str, ms: f64, fitted: &'static [&'static str], blocks: &Blocks) {
+        let blocks = blocks.clone();
+        self.add(name, case, ms, "ms", fitted, move |profile| blocks.mean_ms(profile, whole));
+    }
+
+    /// The same for a part of that time.
+    fn stage(
         &mut self,
         name: &str,
         case: &str,
@@ -119,6 +137,7 @@ impl Figures {
     ) {
         let blocks = blocks.clone();
         self.add(name, case, ms, "ms", fitted, move |profile| blocks.mean_ms(profile, part));
+        self.last_is(STAGE);
     }
 
     /// Galxe's 6,000 token transfers on 16 virtual cores, with reth 1.4.8 and with Gravity's parallel execution and root.
@@ -136,8 +155,8 @@ impl Figures {
                 if accounts == 100 { [CHILD, &["trie_serial_ppm"]] } else { [&[], &[]] };
             let (one, all) =
                 (blocks.on(Algorithm::Serial, 16).rooted(Root::Serial), blocks.on(Algorithm::BlockStm, 16));
-            self.time(DEFAULT, &format!("serial root, {accounts}k accounts"), reth_ms, child, &one, root);
-            self.time(
+            self.stage(DEFAULT, &format!("serial root, {accounts}k accounts"), reth_ms, child, &one, root);
+            self.stage(
                 DEFAULT,
                 &format!("parallel root, {accounts}k accounts"),
                 gravity_ms,
@@ -173,6 +192,7 @@ impl Figures {
             slowed(&blocks, profile)
                 .mean_ms(profile, |stages| stages.recovery_ns + stages.reads_ns + stages.evm_ns)
         });
+        self.last_is(STAGE);
         Ok(())
     }
 
@@ -210,18 +230,11 @@ impl Figures {
         let usual = Blocks::new(stream.blocks(30.0))?;
         for (client, median_ms) in MEDIANS_MS {
             let fitted = if client == "erigon" { FIXED } else { ACCESS };
-            self.time(client, "30 Mgas", median_ms, fitted, &usual, whole);
+            self.time(client, "30 Mgas", median_ms, fitted, &usual);
         }
         let large = Blocks::new(vec![stream.block(0, 300.0)])?.on(Algorithm::Serial, 16);
         // Its median over its gain of 1.8.
-        self.time(
-            "reth",
-            "30 Mgas with access lists",
-            22.2,
-            FIXED,
-            &usual.on(Algorithm::AccessList, CORES),
-            whole,
-        );
+        self.time("reth", "30 Mgas with access lists", 22.2, FIXED, &usual.on(Algorithm::AccessList, CORES));
         for (client, case, blocks, cores, gain) in [
             ("reth", "gain from access lists, 300 Mgas, second hand", &large, 16, 2.65),
             ("ethrex", "gain from access lists", &usual, CORES, 1.8),
@@ -231,29 +244,30 @@ impl Figures {
             self.add(client, case, gain, "x", &[], move |profile| {
                 without.mean_ms(profile, whole) / with.mean_ms(profile, whole)
             });
+            self.last_is(Evidence::Other);
         }
         let listed = large.on(Algorithm::AccessList, 16);
-        self.time("reth", "300 Mgas, second hand", 300.0 / 1.285, &[], &large, whole);
-        self.time("reth", "300 Mgas with access lists", 106.0, &[], &listed, whole);
-        self.time("reth", "writing 300 Mgas", 270.0, WRITE, &listed, written);
+        self.time("reth", "300 Mgas, second hand", 300.0 / 1.285, &[], &large);
+        self.time("reth", "300 Mgas with access lists", 106.0, &[], &listed);
+        self.stage("reth", "writing 300 Mgas", 270.0, WRITE, &listed, written);
         let [geth, besu, monad] = [41.8, 59.0, 14.2].map(|mgas| Blocks::new(stream.blocks(mgas)));
         let (geth, besu, monad) = (geth?, besu?, monad?.on(Algorithm::BlockStm, 16));
-        self.time("geth", "block 24038081, root", 10.9, CHILD, &geth.in_memory(), root);
-        self.time("geth", "block 24038081", 97.6, &[], &geth, whole);
-        self.time("geth", "block 24038081, EVM", 73.2, &[], &geth, evm);
-        self.time("geth", "block 24038081, reads", 6.0, &[], &geth, |stages| stages.reads_ns);
-        self.time("besu", "block 24545545, root", 43.4, CHILD, &besu.in_memory(), root);
-        self.time("besu", "block 24545545", 633.0, &[], &besu, whole);
-        self.time("besu", "block 24545545, reads", 200.0, &[], &besu, |stages| stages.reads_ns);
-        self.time("erigon", "EVM", 42.0, ACCESS, &usual, evm);
-        self.time("erigon", "root", 117.0, &[], &usual, root);
-        self.time("erigon", "writing", 409.0, WRITE, &usual, written);
-        self.time(DEFAULT, "Monad's block 19000099", 62.9, &[], &monad, whole);
-        self.time(DEFAULT, "Monad's block 19000099, senders", 2.3, &[], &monad, |stages| stages.recovery_ns);
-        self.time(DEFAULT, "Monad's block 19000099, execution", 42.8, &[], &monad, |stages| {
+        self.stage("geth", "block 24038081, root", 10.9, CHILD, &geth.in_memory(), root);
+        self.time("geth", "block 24038081", 97.6, &[], &geth);
+        self.stage("geth", "block 24038081, EVM", 73.2, &[], &geth, evm);
+        self.stage("geth", "block 24038081, reads", 6.0, &[], &geth, |stages| stages.reads_ns);
+        self.stage("besu", "block 24545545, root", 43.4, CHILD, &besu.in_memory(), root);
+        self.time("besu", "block 24545545", 633.0, &[], &besu);
+        self.stage("besu", "block 24545545, reads", 200.0, &[], &besu, |stages| stages.reads_ns);
+        self.stage("erigon", "EVM", 42.0, ACCESS, &usual, evm);
+        self.stage("erigon", "root", 117.0, &[], &usual, root);
+        self.stage("erigon", "writing", 409.0, WRITE, &usual, written);
+        self.time(DEFAULT, "Monad's block 19000099", 62.9, &[], &monad);
+        self.stage(DEFAULT, "Monad's block 19000099, senders", 2.3, &[], &monad, |stages| stages.recovery_ns);
+        self.stage(DEFAULT, "Monad's block 19000099, execution", 42.8, &[], &monad, |stages| {
             stages.reads_ns + stages.evm_ns
         });
-        self.time(DEFAULT, "Monad's block 19000099, root", 13.25, &[], &monad, root);
+        self.stage(DEFAULT, "Monad's block 19000099, root", 13.25, &[], &monad, root);
         for (mgas, published) in [(21.0, 93.0), (30.0, 123.0), (57.0, 188.0)] {
             let blocks = Blocks::new(stream.blocks(mgas))?;
             let mean = move |all: &Profiles| {
@@ -264,7 +278,14 @@ impl Figures {
                     / 6.0
             };
             let case = format!("all clients, {mgas} Mgas");
-            self.0.push(Figure { case, published, fits: None, simulated: Box::new(mean), unit: "ms" });
+            self.0.push(Figure {
+                case,
+                published,
+                fits: None,
+                simulated: Box::new(mean),
+                unit: "ms",
+                evidence: WHOLE,
+            });
         }
         Ok(())
     }
@@ -273,24 +294,22 @@ impl Figures {
     /// or `Fill` has, on a healthy node. Unless they say otherwise, they are of mainnet on 8 cores.
     fn later(&mut self, stream: &Stream) -> Result<()> {
         for (client, source, mgas, ms, part) in [
-            ("geth", "35404", 30.1, 134.4, whole as Part),
-            ("geth", "35473 and 35638", 28.0, 76.8, whole),
-            ("reth", "23955", 29.9, 31.9, whole),
-            ("ethrex", "5999", 34.5, 64.0, whole),
-            ("nethermind", "12339", 18.3, 25.7, whole),
-            ("nethermind", "12339, EVM", 18.3, 19.8, evm),
-            ("erigon", "19589", 30.0, 102.0, whole),
-            ("erigon", "21454", 30.0, 160.9, whole),
-            ("erigon", "21454, root", 30.0, 67.6, root),
+            ("geth", "35404", 30.1, 134.4, None),
+            ("geth", "35473 and 35638", 28.0, 76.8, None),
+            ("reth", "23955", 29.9, 31.9, None),
+            ("ethrex", "5999", 34.5, 64.0, None),
+            ("nethermind", "12339", 18.3, 25.7, None),
+            ("nethermind", "12339, EVM", 18.3, 19.8, Some(evm as Part)),
+            ("erigon", "19589", 30.0, 102.0, None),
+            ("erigon", "21454", 30.0, 160.9, None),
+            ("erigon", "21454, root", 30.0, 67.6, Some(root as Part)),
         ] {
-            self.time(
-                client,
-                &format!("later: {mgas} Mgas in {source}"),
-                ms,
-                &[],
-                &Blocks::new(stream.blocks(mgas))?,
-                part,
-            );
+            let (case, blocks) =
+                (format!("later: {mgas} Mgas in {source}"), Blocks::new(stream.blocks(mgas))?);
+            match part {
+                None => self.time(client, &case, ms, &[], &blocks),
+                Some(part) => self.stage(client, &case, ms, &[], &blocks, part),
+            }
         }
         // Larger blocks are compared by their rate.
         let large = Blocks::new(vec![stream.block(0, 300.0)])?;
@@ -371,12 +390,13 @@ fn without_assumptions(mut profile: CostProfile) -> CostProfile {
 fn compare(_: Effort) -> Result<Finding> {
     let (mut finding, profiles, stream) = (Finding::default(), profiles()?, Stream::new()?);
     let [mut predictions, mut hits] = [0, 0];
-    for Figure { case, published, fits, simulated, unit } in of_stream(&stream)? {
+    for Figure { case, published, fits, simulated, unit, evidence } in of_stream(&stream)? {
         let (role, expected) = match fits {
             Some(_) => ("fitted", within(published, 0.15)),
             None => ("predicted", Expected::Factor { value: published, factor: 1.5 }),
         };
-        let row = Row::new(format!("{role}: {case}"), simulated(&profiles), expected, unit, "see the manual");
+        let row = Row::new(format!("{role}: {case}"), simulated(&profiles), expected, unit, "see the manual")
+            .counts_as(evidence);
         if fits.is_none() {
             (predictions, hits) = (predictions + 1, hits + u32::from(row.holds()));
         }

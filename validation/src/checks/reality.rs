@@ -4,7 +4,7 @@
 //! ([`Wires`]), whose `warm` and `validation` were fitted to the median of mainnet's large blocks. The other rows are predictions.
 //! A miss stays in the page with its reason.
 
-use crate::check::{Check, Effort, Expected, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Expected, Finding, Row};
 use crate::nets::{Study, arrivals, gossipsub, machine, run};
 use anyhow::{Context, Result};
 use sim_core::{Changes, Library, Model, RunRecord, Scenario};
@@ -17,6 +17,7 @@ use sim_model::net::hosts::HostRule;
 use sim_model::net::params::{
     HardwareClass, LatencyTable, LinkDiscipline, Region, TopologyPlan, TransportPlan,
 };
+use sim_report::metrics::Quantity;
 use std::path::Path;
 
 /// Gossipsub as measured in Shadow.
@@ -287,8 +288,14 @@ fn shadow(effort: Effort) -> Result<Finding> {
         let (latest, copies) = (last_node_s(&record)?, duplicates(&record));
         let sample = format!("{messages} messages");
         let case = |what: &str| format!("{nodes} nodes, {kilobytes} kB: {what}");
-        finding.rows.push(Row::new(case("last node"), latest, within(last_s, 0.4), "s", &sample));
-        finding.rows.push(Row::new(case("duplicates"), copies, within(in_vain, 0.25), "a node", &sample));
+        finding.rows.push(
+            Row::new(case("last node"), latest, within(last_s, 0.4), "s", &sample)
+                .counts_as(Evidence::Tail(Quantity::Propagation)),
+        );
+        finding.rows.push(
+            Row::new(case("duplicates"), copies, within(in_vain, 0.25), "a node", &sample)
+                .counts_as(Evidence::Typical(Quantity::Duplicates)),
+        );
     }
     finding.notes.push(
         "Lines and places are drawn apart from each other; in the emulated network they go together."
@@ -355,7 +362,10 @@ fn relays(effort: Effort) -> Result<Finding> {
     let messages = effort.pick(10, 60);
     let p95_ms = publish_to_seen(&Wires::mainnet(&[])?, 107, messages)?;
     let sample = format!("{messages} blocks, 1500 nodes");
-    finding.rows.push(Row::new("107 kB: 95 %", p95_ms, within(800.0, 0.25), "ms", &sample));
+    finding.rows.push(
+        Row::new("107 kB: 95 %", p95_ms, within(800.0, 0.25), "ms", &sample)
+            .counts_as(Evidence::Tail(Quantity::Propagation)),
+    );
     Ok(finding)
 }
 
@@ -370,11 +380,20 @@ fn mainnet(_: Effort) -> Result<Finding> {
         let sample = format!("{messages} blocks, 1500 nodes");
         let case = |what: &str| format!("{kilobytes} kB: {what}");
         let name = case(if kilobytes == 238 { "median, fitted" } else { "median" });
-        finding.rows.push(Row::new(name, delays.median, within(median_ms, 0.25), "ms", &sample));
+        finding.rows.push(
+            Row::new(name, delays.median, within(median_ms, 0.25), "ms", &sample)
+                .counts_as(Evidence::Typical(Quantity::Propagation)),
+        );
         let name = case(if kilobytes == 9 { "p99, fitted" } else { "p99" });
-        finding.rows.push(Row::new(name, delays.p99, within(p99_ms, 0.4), "ms", &sample));
+        finding.rows.push(
+            Row::new(name, delays.p99, within(p99_ms, 0.4), "ms", &sample)
+                .counts_as(Evidence::Tail(Quantity::Propagation)),
+        );
         let expected = Expected::Within { low: 2.0, high: 6.0 };
-        finding.rows.push(Row::new(case("duplicates"), delays.duplicates, expected, "a node", &sample));
+        finding.rows.push(
+            Row::new(case("duplicates"), delays.duplicates, expected, "a node", &sample)
+                .counts_as(Evidence::Typical(Quantity::Duplicates)),
+        );
     }
     let [median, p95] = [0, 1].map(|n| (percentiles[1][n] - percentiles[0][n]) / (238.0 - 9.0));
     finding.rows.push(Row::new(
@@ -384,7 +403,10 @@ fn mainnet(_: Effort) -> Result<Finding> {
         "ms/kB",
         "both sizes",
     ));
-    finding.rows.push(Row::new("growth of the p95", p95, within(2.5, 0.4), "ms/kB", "both sizes"));
+    finding.rows.push(
+        Row::new("growth of the p95", p95, within(2.5, 0.4), "ms/kB", "both sizes")
+            .counts_as(Evidence::Tail(Quantity::Propagation)),
+    );
     finding.notes.push(
         "The preset's `warm` and `host.per_mb` were fitted to the median at 238 kB and its growth, and `host.pause` to the p99 at 9 kB.".to_owned(),
     );

@@ -6,7 +6,7 @@
 
 use super::beacon::{median, run};
 use super::reality::within;
-use crate::check::{Check, Effort, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Finding, Row};
 use anyhow::Result;
 use sim_model::records::record::SlotRecord;
 
@@ -82,7 +82,10 @@ fn columns(effort: Effort) -> Result<Finding> {
             for (at, (name, share)) in [("median", 0.25), ("p95", 0.4)].into_iter().enumerate() {
                 let ms = median(slot_delays_ms.iter().map(|delays_ms| delays_ms[at]).collect());
                 let case = format!("{role}: {day}, blobs {blobs}: {name}");
-                rows.push(Row::new(case, ms, within(expected_ms[at], share), "ms", &sample));
+                rows.push(
+                    Row::new(case, ms, within(expected_ms[at], share), "ms", &sample)
+                        .counts_as(Evidence::BesideFit),
+                );
             }
         }
     }

@@ -4,11 +4,12 @@
 
 use super::beacon::{mean, median, metric, received_per_slot_mb, run};
 use super::reality::within;
-use crate::check::{Check, Effort, Expected, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Expected, Finding, Row};
 use anyhow::Result;
 use sim_core::RunRecord;
 use sim_model::net::message::MessageKind;
 use sim_model::records::record::BlockRecord;
+use sim_report::metrics::Quantity;
 
 /// Votes and orphans by publication time.
 pub const LATE_BLOCKS: Check = Check {
@@ -104,13 +105,16 @@ fn late_blocks(effort: Effort) -> Result<Finding> {
     {
         let blocks = canonical(&records).filter(between(from_ms, from_ms + 200));
         let case = format!("{role}: published from {:.1} s, wrong head", from_ms as f64 / 1e3);
-        rows.push(Row::new(
-            case,
-            mean(blocks.clone().map(wrong_head_percent)),
-            within(wrong, 0.4),
-            "%",
-            sample(blocks.count()),
-        ));
+        rows.push(
+            Row::new(
+                case,
+                mean(blocks.clone().map(wrong_head_percent)),
+                within(wrong, 0.4),
+                "%",
+                sample(blocks.count()),
+            )
+            .counts_as(Evidence::Typical(Quantity::MissedVotes)),
+        );
     }
     let orphans = [(3_500, 3_700, Expected::AtMost(5.0)), (3_800, 4_000, within(44.0, 0.4))];
     // The quick sample has too few blocks for a share near one half.
@@ -122,7 +126,10 @@ fn late_blocks(effort: Effort) -> Result<Finding> {
             to_ms as f64 / 1e3
         );
         let share = mean(blocks.clone().map(|block| if block.is_stale() { 100.0 } else { 0.0 }));
-        rows.push(Row::new(case, share, expected, "%", sample(blocks.count())));
+        rows.push(
+            Row::new(case, share, expected, "%", sample(blocks.count()))
+                .counts_as(Evidence::Typical(Quantity::StaleBlocks)),
+        );
     }
     Ok(Finding { rows, ..Finding::default() })
 }
@@ -140,13 +147,16 @@ fn slot_kinds(effort: Effort) -> Result<Finding> {
         // Both figures are made by a few late blocks, which the quick sample lacks.
         if effort == Effort::Full {
             let blocks = canonical(&records).filter(|block| (block.slot % EPOCH == 0) == is_first);
-            rows.push(Row::new(
-                case,
-                mean(blocks.clone().map(wrong_head_percent)),
-                within(wrong, 0.4),
-                "%",
-                sample(blocks.count()),
-            ));
+            rows.push(
+                Row::new(
+                    case,
+                    mean(blocks.clone().map(wrong_head_percent)),
+                    within(wrong, 0.4),
+                    "%",
+                    sample(blocks.count()),
+                )
+                .counts_as(Evidence::Typical(Quantity::MissedVotes)),
+            );
         }
     }
     let built = |is_local: bool, measure: fn(&BlockRecord) -> u64| {
@@ -171,13 +181,10 @@ fn slot_kinds(effort: Effort) -> Result<Finding> {
         ));
     }
     let ratio = built(false, |block| block.size_bytes) / built(true, |block| block.size_bytes);
-    rows.push(Row::new(
-        "predicted: relayed over local block, bytes",
-        ratio,
-        within(165.0 / 70.0, 0.25),
-        "",
-        &all,
-    ));
+    rows.push(
+        Row::new("predicted: relayed over local block, bytes", ratio, within(165.0 / 70.0, 0.25), "", &all)
+            .counts_as(Evidence::Other),
+    );
     Ok(Finding { rows, ..Finding::default() })
 }
 
@@ -192,13 +199,10 @@ fn blobs(effort: Effort) -> Result<Finding> {
             let role = if *blobs == 1 { "fitted" } else { "predicted" };
             let case = format!("{role}: blobs {blobs}, wrong head, p{percent}");
             let sample = format!("{} blocks on 200 nodes", wrong.len());
-            rows.push(Row::new(
-                case,
-                wrong[wrong.len() * percent / 100],
-                within(*expected, 0.4),
-                "%",
-                sample,
-            ));
+            rows.push(
+                Row::new(case, wrong[wrong.len() * percent / 100], within(*expected, 0.4), "%", sample)
+                    .counts_as(Evidence::Typical(Quantity::MissedVotes)),
+            );
         }
     }
     let (nodes, slots, seeds) = effort.pick((64, 16, 1), (200, 64, 2));
@@ -226,20 +230,26 @@ fn blobs(effort: Effort) -> Result<Finding> {
         Ok(median(supernodes.map(|node| received_per_slot_mb(&record, node, kinds)).collect()))
     };
     let columns = received_mb(&["chain.blobs.others=21", "chain.blob_pool=None"], &[MessageKind::Blob])?;
-    rows.push(Row::new(
-        "predicted: columns that a supernode receives, 21 blobs",
-        columns,
-        within(8.2 * 5.577, 0.25),
-        "MB",
-        &sample,
-    ));
+    rows.push(
+        Row::new(
+            "predicted: columns that a supernode receives, 21 blobs",
+            columns,
+            within(8.2 * 5.577, 0.25),
+            "MB",
+            &sample,
+        )
+        .counts_as(Evidence::Typical(Quantity::Traffic)),
+    );
     let all = received_mb(&["chain.blobs.others=14"], &MessageKind::ALL)?;
-    rows.push(Row::new(
-        "predicted: traffic of a supernode, 14 blobs",
-        all * 8.0 / 12.0,
-        within(100.0, 0.25),
-        "Mbit/s",
-        &sample,
-    ));
+    rows.push(
+        Row::new(
+            "predicted: traffic of a supernode, 14 blobs",
+            all * 8.0 / 12.0,
+            within(100.0, 0.25),
+            "Mbit/s",
+            &sample,
+        )
+        .counts_as(Evidence::Typical(Quantity::Traffic)),
+    );
     Ok(Finding { rows, ..Finding::default() })
 }

@@ -1,11 +1,12 @@
 //! The presets of fast chains against their published latencies.
 
 use super::reality::within;
-use crate::check::{Check, Effort, Expected, Finding, Row};
+use crate::check::{Check, Effort, Evidence, Expected, Finding, Row};
 use crate::nets::run;
 use anyhow::{Context, Result};
 use sim_core::{Changes, Library, Scenario, summarise};
 use sim_report::metrics;
+use sim_report::metrics::Quantity;
 use std::path::Path;
 
 /// Block intervals and times to finality. No parameter was fitted to them.
@@ -47,21 +48,24 @@ fn latencies(effort: Effort) -> Result<Finding> {
     let finality = |preset: &str, set: &[&str]| metric(preset, blocks, set, "final_p50_ms");
     let uniform =
         [empty, r#"network.latency="uniform-100ms""#, "network.latency_scale=1.2", r#"nodes.regions="even""#];
+    let (calculated, measured) = (Evidence::CrossCheck, Evidence::Typical(Quantity::Finality));
     let mut rows = vec![
         (
             "solana-alpenglow: finality of an empty block",
             // The last slice leaves at the end of the slot.
             finality("solana-alpenglow", &[empty])? - 200.0,
             within(150.0, 0.25),
+            calculated,
         ),
-        ("bsc: finality at a delay of 120 ms", finality("bsc", &uniform)?, within(690.0, 0.25)),
-        ("bsc: finality", finality("bsc", &[])?, Expected::Within { low: 450.0, high: 1_125.0 }),
+        ("bsc: finality at a delay of 120 ms", finality("bsc", &uniform)?, within(690.0, 0.25), calculated),
+        ("bsc: finality", finality("bsc", &[])?, Expected::Within { low: 450.0, high: 1_125.0 }, calculated),
         (
             "monad: block interval",
             metric("monad", blocks, &[empty], "block_interval_ms")?,
             within(302.0, 0.25),
+            Evidence::Other,
         ),
-        ("monad: finality", finality("monad", &[empty])?, within(600.0, 0.25)),
+        ("monad: finality", finality("monad", &[empty])?, within(600.0, 0.25), calculated),
     ];
     if effort.pick(false, true) {
         let (spread, certified) = (r#"nodes.regions="even""#, opaque("10 ktx/s", "chain.batches=Certified")?);
@@ -70,13 +74,19 @@ fn latencies(effort: Effort) -> Result<Finding> {
                 "aptos: cost of certified batches",
                 certified - opaque("10 ktx/s", "chain.batches=Optimistic")?,
                 within(180.0, 0.25),
+                Evidence::Other,
             ),
-            ("aptos against Raptr: 10,000 tx/s", opaque("10 ktx/s", spread)?, within(610.0, 0.25)),
-            ("aptos against Raptr: 250,000 tx/s", opaque("250 ktx/s", spread)?, within(755.0, 0.25)),
+            ("aptos against Raptr: 10,000 tx/s", opaque("10 ktx/s", spread)?, within(610.0, 0.25), measured),
+            (
+                "aptos against Raptr: 250,000 tx/s",
+                opaque("250 ktx/s", spread)?,
+                within(755.0, 0.25),
+                measured,
+            ),
         ]);
     }
-    let rows = rows
-        .into_iter()
-        .map(|(case, ms, expected)| Row::new(case, ms, expected, "ms", format!("{blocks} blocks")));
+    let rows = rows.into_iter().map(|(case, ms, expected, evidence)| {
+        Row::new(case, ms, expected, "ms", format!("{blocks} blocks")).counts_as(evidence)
+    });
     Ok(Finding { rows: rows.collect(), ..Finding::default() })
 }

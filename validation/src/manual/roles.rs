@@ -1,4 +1,6 @@
-//! Which rows of the manual are evidence: each is an input, fitted or predicted.
+//! Which rows of the manual are evidence: only the predictions of real measurements.
+
+use crate::check::{Evidence, Row};
 
 /// How a row's reference has influenced the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -7,6 +9,11 @@ pub(super) enum Role {
     Input,
     /// A parameter or a choice of some version of the model was made to match it.
     Fitted,
+    /// The reference is not a measurement.
+    CrossCheck,
+    /// It is a further sample of a source to which rows of the same kind are fitted.
+    BesideFit,
+    /// It is a measurement that has not influenced the model.
     Predicted,
 }
 
@@ -39,18 +46,26 @@ impl Role {
         match self {
             Self::Input => "input",
             Self::Fitted => "fitted",
+            Self::CrossCheck => "cross-check",
+            Self::BesideFit => "beside a fit",
             Self::Predicted => "predicted",
         }
     }
 
-    /// The role of a check's case, and its name without a label.
-    pub fn of<'a>(check: &str, case: &'a str) -> (Self, &'a str) {
+    /// The role of a check's row, and its case without a label.
+    pub fn of<'a>(check: &str, row: &'a Row) -> (Self, &'a str) {
+        let case = row.case.as_str();
         let labelled = LABELS
             .iter()
             .find_map(|(label, role)| Some((*role, case.strip_prefix(label).or(case.strip_suffix(label))?)));
         let (role, name) = labelled.unwrap_or((Self::Predicted, case));
         let exception =
             EXCEPTIONS.iter().find(|(check_name, part, _)| *check_name == check && name.contains(part));
-        (exception.map_or(role, |exception| exception.2), name)
+        let role = match (exception.map_or(role, |exception| exception.2), row.evidence) {
+            (Self::Predicted, Evidence::CrossCheck) => Self::CrossCheck,
+            (Self::Predicted, Evidence::BesideFit) => Self::BesideFit,
+            (role, _) => role,
+        };
+        (role, name)
     }
 }

@@ -16,7 +16,7 @@ use super::reading::{
     block_interval, burst, calls, included_share, of_application, of_blocks, of_disk, of_growth, of_stage,
     of_usage, published, received,
 };
-use super::{Kind, Metric, MetricScope, Missing, STAGES_FIGURE, Value};
+use super::{Kind, Metric, MetricScope, Missing, Quantity, STAGES_FIGURE, Value};
 use sim_model::execution::stages::ExecutionStage;
 use sim_model::model::metrics::Better::{Less, More, Neither};
 use sim_model::model::metrics::Unit::{self, BitsPerSecond, GasPerSecond, Gwei, Number, PerSecond};
@@ -29,12 +29,15 @@ use sim_model::workload::params::Group;
 
 // The distributions of which several percentiles are metrics.
 const VERIFIED: Metric = block_times("time to verify a block", Milestone::Verified)
+    .validated_as(&[Quantity::Propagation, Quantity::Execution])
     .figure("time-breakdown")
     .means("time from slot start until a node has received and executed the block");
 const ARRIVED: Metric = block_times("time to receive a block", Milestone::Arrived)
+    .validated_as(&[Quantity::Propagation])
     .figure("propagation")
     .means("time from slot start until a node holds the whole block");
 const FINAL: Metric = block_times("time to finality", Milestone::Final).awaits_finality()
+    .validated_as(&[Quantity::Finality])
     .means("time from slot start until the block is final at a node (by single-slot finality under `Slots` without `chain.epochs`)");
 const USER_INCLUDED: Metric = time("wait for inclusion")
     .needs(Users)
@@ -42,12 +45,14 @@ const USER_INCLUDED: Metric = time("wait for inclusion")
     .means("time from submission until the user's node has verified the block")
     .ranks(|run| Some(&run.user_included));
 const USER_FINAL: Metric = time("wait for finality")
+    .validated_as(&[Quantity::Finality])
     .needs(Users)
     .awaits_finality()
     .figure("confirmation")
     .means("time from submission until the including block is final at the user's node")
     .ranks(|run| Some(&run.user_final));
 const ACCEPTED: Metric = block_times("time until a node can vote", Milestone::Accepted)
+    .validated_as(&[Quantity::Propagation, Quantity::Execution])
     .means("time from slot start until a node can vote for the block");
 const SOFT: Metric = time("time to soft confirmation")
     .needs(Rollups)
@@ -101,12 +106,14 @@ metrics! {
         .means("number of measured blocks on the canonical chain")
         .reads(|run| (run.blocks_canonical as f64).into());
     STALE_SHARE = share("share of stale blocks").counted(BLOCKS_MEASURED).better(Less).key()
+        .validated_as(&[Quantity::StaleBlocks])
         .means("share of measured blocks that are stale (not on the canonical chain)")
         .reads(|run| of_blocks(run, run.blocks_measured, run.stale_share));
     EMPTY_SHARE = share("share of missed payloads").counted(BLOCKS_CANONICAL).better(Less).key()
         .means("share of canonical blocks with a missed payload")
         .reads(|run| of_blocks(run, run.blocks_canonical, run.empty_share));
     MISSED_VOTES_SHARE = share("share of missed or late votes").per_block(SLOTS_MEASURED).better(Less).key()
+        .validated_as(&[Quantity::MissedVotes])
         .needs(Votes).figure("missed-votes")
         .means("share of the nodes' due votes that were missed or late, without `chain.epochs.offline`; under `Slots`, a slot without a block counts as missed by all")
         .reads(|run| (run.votes_due > 0).then_some(run.missed_votes_share).into());
@@ -114,9 +121,11 @@ metrics! {
         .means("bits of measured canonical blocks that a node received per second")
         .reads(|run| run.goodput_bps.into());
     RECEIVED_BPS = rate(BitsPerSecond, "download rate of a node").key()
+        .validated_as(&[Quantity::Traffic])
         .means("bits that a node received per second of measured time, of all kinds and with duplicates, but without headers and background traffic")
         .reads(|run| of_usage(run, run.received_bps));
     DUPLICATES_PER_ITEM = level(Number, "number of duplicates per message").better(Less).key()
+        .validated_as(&[Quantity::Duplicates])
         .means("number of duplicates per delivered message")
         .reads(|run| run.duplicates_per_item.into());
     MESH_DEGREE = level(Number, "mean mesh degree").key()
@@ -146,7 +155,8 @@ metrics! {
     MEAN_FORWARD_CHECK_MS = cause("mean forward check delay", Part::ForwardCheck);
     MEAN_PROTOCOL_WAIT_MS = cause("mean protocol wait", Part::Protocol);
     MEAN_CPU_WAIT_MS = cause("mean CPU wait", Part::CpuWait);
-    MEAN_EXECUTION_MS = cause("mean execution time", Part::Execution);
+    MEAN_EXECUTION_MS = cause("mean execution time", Part::Execution)
+        .validated_as(&[Quantity::Execution]);
     MEAN_VOTE_WAIT_MS = cause("mean vote wait", Part::VoteWait);
     MEAN_VOTE_AGGREGATION_MS = cause("mean vote aggregation delay", Part::Aggregation);
     MEAN_OFFLINE_MS = cause("mean time offline", Part::Offline);
@@ -296,6 +306,7 @@ metrics! {
         .means("p90 of the time from slot start until the block is published")
         .reads(|run| published(run, 900));
     HEAD_VOTES_SHARE = share("share of correct head votes").per_block(SLOTS_MEASURED).better(More).needs(Slots)
+        .validated_as(&[Quantity::MissedVotes])
         .means("share of the stake that can vote for a block by its slot's deadline, as a mean over the measured blocks")
         .reads_slots(|slots| slots.head_votes_share.into());
     LATEST_PUBLICATION_MS = time("latest safe publication").better(More).needs(Slots)
@@ -314,15 +325,18 @@ metrics! {
         .means("share of the lookups of a block's blobs in which the node's blobpool lacks some")
         .reads_slots(|slots| slots.pool_miss_share.into());
     COLUMNS_P95_MS = time("p95 time to receive the columns").percentile(95).key().needs(Columns)
+        .validated_as(&[Quantity::Columns])
         .means("time from slot start until 95 % of the nodes have their columns, as a median over the blocks with published blobs")
         .reads_slots(|slots| slots.columns_p95_ms);
     PROOFS_P95_MS = time("p95 time to verify the proofs").percentile(95).key().needs(Proofs)
         .means("time from slot start until 95 % of the nodes have verified the proofs that they need (all, if they need none), as a median over blocks")
         .reads_slots(|slots| slots.proofs_p95_ms);
     ATTESTED_P50_MS = time("median time to verify an attestation").percentile(50).needs(Epochs)
+        .validated_as(&[Quantity::Attestations])
         .means("median time from slot start until a member of its subnet has verified an attestation, as a median over slots")
         .reads_slots(|slots| slots.attested_p50_ms);
     ATTESTED_P95_MS = time("p95 time to verify an attestation").percentile(95).key().needs(Epochs)
+        .validated_as(&[Quantity::Attestations])
         .means("p95 of the time from slot start until a member of its subnet has verified an attestation, as a median over slots")
         .reads_slots(|slots| slots.attested_p95_ms);
     QUORUM_P50_MS = time("median time to a quorum").percentile(50).key().needs(Epochs)
@@ -336,6 +350,7 @@ metrics! {
         .means("largest distance in epochs between a slot and the finalised checkpoint; 2 in a healthy chain")
         .reads_slots(|slots| slots.epochs_since_finality.into());
     RECEIVED_PER_SLOT_BYTES = level(Number, "number of bytes received per slot").better(Less).needs(Beacon)
+        .validated_as(&[Quantity::Traffic])
         .means("bytes that the median node received per slot of measured time, of all kinds and with duplicates; needs one of the mechanisms of the preset `mainnet`")
         .reads_slots(|slots| slots.received_per_slot_bytes.into());
     BLOCKS_MEASURED = level(Number, "number of measured blocks")
@@ -479,6 +494,7 @@ metrics! {
         .means("number of leaders' turns in the measured slots of all chains; a turn has `consensus.window` slots")
         .reads(|run| Some(run.chains.iter().map(|chain| chain.turns as f64).sum::<f64>()).into());
     BLOCK_EXECUTION_MS = time("time to execute a block").figure(STAGES_FIGURE)
+        .validated_as(&[Quantity::Execution])
         .means("mean time to execute a measured canonical block on an ideal host of the first hardware class, over its clients by their shares, with the wait for earlier writes")
         .reads(|run| of_stage(run, MetricScope::Chain, None));
     STAGE_RECOVERY_MS = stage("sender recovery", ExecutionStage::Recovery).means("recovering the senders");
@@ -488,6 +504,7 @@ metrics! {
     STAGE_FIXED_MS = stage("the client's fixed cost", ExecutionStage::Fixed).means("the client's fixed cost");
     STAGE_WRITING_MS = stage("waiting for writes", ExecutionStage::Writing).means("waiting until earlier blocks are written");
     ROLLUP_BLOCK_EXECUTION_MS = time("time to execute a rollup block").needs(Rollups).figure(STAGES_FIGURE)
+        .validated_as(&[Quantity::Execution])
         .means("mean time to execute a rollup block on the sequencers or on the followers, whichever take longest in any fleet, with the wait for earlier writes")
         .reads(|run| of_stage(run, MetricScope::Fleet, None));
     ROLLUP_STAGE_RECOVERY_MS = on_rollups(STAGE_RECOVERY_MS);
@@ -526,6 +543,7 @@ metrics! {
         .means("part of `received_bps`: announcements, requests and other control messages")
         .reads(|run| received(run, MessageKind::Control));
     RECEIVED_BLOB_BPS = rate(BitsPerSecond, "download rate of blobs").redefinable()
+        .validated_as(&[Quantity::Traffic])
         .means("part of `received_bps`: blobs, their columns and the offers of their transactions")
         .reads(|run| received(run, MessageKind::Blob));
     BASE_FEE_MEAN_GWEI = level(Gwei, "mean base fee").better(Less).redefinable()

@@ -1,7 +1,7 @@
 //! The functions with which `built_in.rs` declares metrics: one for each kind and each family, and methods for the rest.
 
 use super::needs::Needs;
-use super::{BLOCKS_DECOMPOSED, Kind, Metric, MetricScope, Prominence, Source, Trials, Value};
+use super::{BLOCKS_DECOMPOSED, Kind, Metric, MetricScope, Prominence, Quantity, Source, Trials, Value};
 use crate::economy::EconomySummary;
 use crate::measure::ArmSummary;
 use crate::rollup_summary::RollupSummary;
@@ -62,6 +62,7 @@ pub(super) const fn metric(kind: Kind, unit: Unit, label: &'static str) -> Metri
         may_be_redefined: false,
         trials: None,
         figure: None,
+        quantities: &[],
         source: Source::Scenario,
         definition: None,
     }
@@ -116,7 +117,7 @@ pub(super) const fn bound_by(resource: Resource) -> Metric {
 
 /// The time of a stage in the execution of a chain's mean block.
 pub(super) const fn stage(label: &'static str, stage: ExecutionStage) -> Metric {
-    time(label).figure(STAGES_FIGURE).sourced(Source::Stage(stage))
+    time(label).figure(STAGES_FIGURE).validated_as(&[Quantity::Stages]).sourced(Source::Stage(stage))
 }
 
 /// A [`stage`] of a rollup's mean block.
@@ -183,6 +184,12 @@ impl Metric {
     /// The name of the figure with which a report about it begins.
     pub(super) const fn figure(mut self, name: &'static str) -> Self {
         self.figure = Some(name);
+        self
+    }
+
+    /// The quantities whose predictions give its model error. Without any, it is not validated.
+    pub(super) const fn validated_as(mut self, quantities: &'static [Quantity]) -> Self {
+        self.quantities = quantities;
         self
     }
 
