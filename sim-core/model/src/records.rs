@@ -8,6 +8,7 @@
 //! | `verdict.rs` | the largest part of the delay |
 //! | `tally.rs`, `histogram.rs` | the histogram per block that large runs keep in place of a row per node |
 //! | `spool.rs` | the transactions that a long run has moved to disk |
+//! | `packed.rs` | a whole record as bytes, for the cache of runs |
 //! | `usage.rs` | what a node's links and cores did in the measured time |
 //! | `outages.rs` | when each node was offline |
 //! | `warnings.rs` | the warnings that the engine stores in a record |
@@ -17,6 +18,7 @@ pub mod format;
 pub mod histogram;
 pub mod latency;
 pub mod outages;
+mod packed;
 mod partial;
 pub mod physics;
 pub mod record;

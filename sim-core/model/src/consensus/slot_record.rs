@@ -2,9 +2,10 @@
 
 use crate::kernel::math::nearest_rank;
 use crate::kernel::time::SimTime;
+use serde::{Deserialize, Serialize};
 
 /// One slot, with or without a block. Times are ns after its start, and are `None` if they were not reached.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SlotRecord {
     /// Chain index.
     pub chain: u32,
@@ -50,7 +51,7 @@ pub struct SlotRecord {
 }
 
 /// When any observer first had the columns of a subnet, in ns after the slot's start.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sighting {
     /// It had received them by gossip.
     pub seen_ns: Option<u64>,

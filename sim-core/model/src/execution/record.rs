@@ -2,10 +2,11 @@
 
 use super::growth::StateGrowth;
 use super::stages::Stages;
+use serde::{Deserialize, Serialize};
 
 /// Execution of one block in simulated time, on a node of speed 1 with the plan's cores (or the first
 /// hardware class's).
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ExecutionRecord {
     /// All transactions one after the other, with commit and state root, ns.
     pub serial_ns: u64,
@@ -32,7 +33,7 @@ pub struct ExecutionRecord {
 }
 
 /// What a transaction paid, wei per gas.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Paid {
     /// Gas paid for: the gas used, or the gas limit on a chain that counts those.
     pub gas_used: u64,

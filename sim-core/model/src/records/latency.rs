@@ -10,9 +10,10 @@ use super::tally::BlockTally;
 use super::verdict::groups;
 use crate::kernel::stats::{Distribution, Sample};
 use crate::model::{ChainModel, Model};
+use serde::{Deserialize, Serialize};
 
 /// How far a block has got at a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Milestone {
     /// The block has arrived.
     Arrived,

@@ -22,7 +22,7 @@ use crate::execution::params::Pipeline;
 use crate::model::Model;
 use crate::net::geography::{FIBRE_NS_PER_M, great_circle_m};
 use crate::net::params::HardwareClass;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The actual times of blocks and their lower bounds, on average over the measured canonical blocks.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
@@ -59,7 +59,7 @@ fn total(terms: &Terms) -> u64 {
 }
 
 /// The lower bounds of one block.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Bound {
     /// Until two thirds of the stake have executed it, ns by resource.
     pub verified_ns: Terms,

@@ -127,7 +127,7 @@ impl RunRecord {
 }
 
 /// One node. Its counters of traffic and work cover the whole run; rates are computed from `measured`.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeRecord {
     /// Region index.
     pub region: u32,
@@ -319,7 +319,7 @@ impl Breakdown {
 }
 
 /// One block.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BlockRecord {
     /// Chain index.
     pub chain: u32,
@@ -391,7 +391,7 @@ impl BlockRecord {
 }
 
 /// One block at one node. Times are absolute; 0 in `*_ns` never occurs after the genesis.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeBlockRecord {
     /// Index into `RunRecord::blocks`.
     pub block: u32,
@@ -428,7 +428,7 @@ pub struct NodeBlockRecord {
 }
 
 /// One user transaction.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TransactionRecord {
     /// Chain index.
     pub chain: u32,

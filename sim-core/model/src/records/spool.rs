@@ -68,6 +68,11 @@ impl Spool {
         Self { positions, ..self }
     }
 
+    /// Drops the transactions of chains.
+    pub(super) fn forget_rows(&mut self) {
+        self.segments.clear();
+    }
+
     /// All rows, with `measured` unset.
     pub fn rows(&self) -> impl Iterator<Item = TransactionRecord> {
         self.segments.iter().flat_map(move |segment| {

@@ -10,6 +10,7 @@ use super::record::{BlockRecord, Breakdown, NodeBlockRecord, Part, RunRecord};
 use super::rows::two_thirds_accepted_ns;
 use super::verdict::{by_resource, closing_node, closing_position, groups};
 use crate::model::Model;
+use serde::{Deserialize, Serialize};
 use std::num::NonZeroU64;
 
 /// The bins of nodes without a time, which follow those of all times.
@@ -17,7 +18,7 @@ const CENSORED: u16 = u16::MAX - 1;
 const NEVER: u16 = u16::MAX;
 
 /// Nodes that reached a milestone at about the same time, or did not reach it for the same reason.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Bin {
     /// What the nodes have reached.
     pub milestone: Milestone,
@@ -53,7 +54,7 @@ impl Bin {
 }
 
 /// One block at all nodes.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct BlockTally {
     /// Empty if the block was never published. A `Broadcast` chain has only arrivals.
     pub bins: Vec<Bin>,

@@ -2,9 +2,10 @@
 
 use super::record::{NodeRecord, RunRecord};
 use crate::net::message::MessageKind;
+use serde::{Deserialize, Serialize};
 
 /// What a node's links and cores did in a span of time.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Usage {
     /// The length of the span, ns; 0 if nothing was measured.
     pub duration_ns: u64,

@@ -10,7 +10,7 @@ use parallel_evm::B256;
 use serde::{Deserialize, Serialize};
 
 /// One fleet.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FleetRecord {
     /// Name.
     pub name: String,
@@ -149,7 +149,7 @@ pub enum Fate {
 }
 
 /// One transaction on a rollup. Times are what the user's node saw, ns.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RollupTxRecord {
     /// Chain number of the fleet.
     pub chain: u32,
@@ -244,7 +244,7 @@ impl Party {
 }
 
 /// One batch.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchRecord {
     /// Chain number of the fleet.
     pub chain: u32,
@@ -302,7 +302,7 @@ pub struct BlobBlockRecord {
 }
 
 /// A batch at a node that derives its rollup, from one L1 block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DerivationRecord {
     /// Chain number of the fleet.
     pub chain: u32,
@@ -336,7 +336,7 @@ pub struct DerivationRecord {
 
 /// What was checked in a fleet (see `conservation`). A run in which it does not hold ends with an
 /// error.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConservationRecord {
     /// Chain number of the fleet.
     pub chain: u32,
@@ -352,11 +352,12 @@ pub struct ConservationRecord {
 }
 
 /// All records of a run's rollups.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RollupsRecord {
     /// One entry per fleet.
     pub fleets: Vec<FleetRecord>,
     /// By fleet, RPC node and order of submission, without those that a run has streamed; `RunRecord::rollup_transactions` has all.
+    #[serde(skip)]
     pub transactions: Vec<RollupTxRecord>,
     /// By fleet, rollup and number.
     pub batches: Vec<BatchRecord>,

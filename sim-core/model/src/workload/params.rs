@@ -404,7 +404,7 @@ impl OpaquePlan {
 }
 
 /// A transaction's relation to the bursting application.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Group {
     /// It calls that application.
     Hot,

@@ -43,7 +43,7 @@ pub enum Outcome {
 }
 
 /// One cross-rollup operation and its outcome.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TripRecord {
     /// Chain number of the fleet.
     pub chain: u32,
@@ -127,7 +127,7 @@ impl Stage {
 }
 
 /// One transfer over a bridge.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct CrossingRecord {
     /// Chain number of the fleet.
     pub chain: u32,
@@ -162,7 +162,7 @@ pub struct CrossingRecord {
 }
 
 /// One bridge.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct BridgeRecord {
     /// Chain number of the fleet.
     pub chain: u32,
@@ -181,7 +181,7 @@ pub struct BridgeRecord {
 }
 
 /// The relayers' inventory at a time, relative to a pool with all liquidity; summed over rollups and tokens.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct InventoryRecord {
     /// Chain number of the fleet.
     pub chain: u32,

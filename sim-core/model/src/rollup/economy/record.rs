@@ -4,7 +4,7 @@ use crate::kernel::math;
 use serde::{Deserialize, Serialize};
 
 /// Actions, and the sums over those that were served, wei.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ActionTotals {
     /// Actions that users began.
     pub begun: u64,
@@ -62,7 +62,7 @@ impl std::iter::Sum for ActionTotals {
 }
 
 /// The users of one class, one region and one venue.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct DemandRecord {
     /// Chain number of the venue's fleet.
     pub chain: u32,
@@ -81,7 +81,7 @@ pub struct DemandRecord {
 }
 
 /// One venue.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct VenueRecord {
     /// Chain number of its fleet, or of the L1.
     pub chain: u32,
@@ -133,7 +133,7 @@ pub fn departs(share: f64, expected: f64, actions: f64) -> bool {
 }
 
 /// How the equilibrium was found.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct EquilibriumRecord {
     /// The runs that the solver made, from both starts.
     pub runs: u32,
@@ -152,7 +152,7 @@ pub struct EquilibriumRecord {
 }
 
 /// The outcome of a second start.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SecondStart {
     /// None was tried.
     #[default]
