@@ -210,7 +210,7 @@ struct RunArgs {
     /// Repeat the runs under other plausible models of the network and the hosts, and give the range of the main metric
     #[arg(long)]
     network_models: bool,
-    /// Also print every arm, every fleet of rollups and every warning in full
+    /// Also print further metrics, the findings in words, every fleet of rollups and every warning
     #[arg(long)]
     details: bool,
     /// Host threads to use; never changes a result [default: all cores]

@@ -24,6 +24,7 @@ use crate::failure::Failure;
 use crate::task::Task;
 use crate::terminal;
 use sim_model::records::warnings::RunWarning;
+use sim_report::report::warnings::is_printed;
 use sim_scenario::shipped;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -76,12 +77,17 @@ fn refuse_renamed_preset(name: &str) -> Result<(), Failure> {
 /// The most warnings about runs that follow an answer.
 const WARNINGS_SHOWN: usize = 5;
 
-/// Prints the first of some warnings about runs. Remarks are left to the report.
+/// Prints the warnings about runs that can make an answer wrong. The others are left to the report.
 fn warn(warnings: &[RunWarning], out: &mut dyn Write) -> std::io::Result<()> {
-    let warnings: Vec<&RunWarning> = warnings.iter().filter(|warning| !warning.kind.is_remark()).collect();
+    let printed = warnings.iter().filter(|warning| is_printed(warning.kind));
+    print_warnings(&printed.map(ToString::to_string).collect::<Vec<_>>(), out)
+}
+
+/// Prints the first of some warnings.
+fn print_warnings(warnings: &[String], out: &mut dyn Write) -> std::io::Result<()> {
     warnings.iter().take(WARNINGS_SHOWN).try_for_each(|warning| writeln!(out, "warning: {warning}"))?;
     if warnings.len() > WARNINGS_SHOWN {
-        writeln!(out, "The report has all {} warnings.", warnings.len())?;
+        writeln!(out, "The report has further warnings.")?;
     }
     Ok(())
 }

@@ -40,14 +40,11 @@ fn assert_has(text: &str, parts: &[&str]) {
 fn a_run_answers_with_one_and_reports_all() {
     let folder = folder();
     let text = printed(folder.path(), 0, "run|a.ron|--replications|2|--probes|--out|out");
-    assert_has(
-        &text,
-        &["Metric: slowest_ms, the maximum of", "fast_share", "100 % (63 to 100 %)", "Effect on slowest_ms"],
-    );
+    assert_has(&text, &["  slowest_ms ", "fast_share", "100 % (63 to 100 %)", "Effect on slowest_ms"]);
     let read = |file: &str| fs::read_to_string(folder.path().join("out").join(file)).unwrap();
     let summary: serde_json::Value = serde_json::from_str(&read("summary.json")).unwrap();
     assert_eq!(summary["arms"][0]["metrics"]["headroom"], -20.0);
-    assert_has(&read("report.html"), &["<td>headroom</td>"]);
+    assert_has(&read("report.html"), &["<td>headroom</td>", "the maximum of"]);
     // The stored model has the definitions.
     assert_has(
         &printed(folder.path(), 0, "diff|out|a.ron|--set|chain.gas_limit=30 Mgas"),

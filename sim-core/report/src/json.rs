@@ -3,6 +3,7 @@
 //! Everything but the manifest's `host` and `wall_seconds` depends on the records alone.
 
 use super::analysis::Analysis;
+use super::model_error::{self, ModelError};
 use super::report::warnings;
 use crate::report::ReportMeta;
 use serde::Serialize;
@@ -31,6 +32,7 @@ struct Summary<'a> {
     scenario_warnings: &'a [String],
     first_seed_only: [&'static str; 5],
     shown: Shown,
+    model_error: Vec<ModelError>,
     #[serde(flatten)]
     analysis: &'a Analysis,
 }
@@ -39,6 +41,7 @@ struct Summary<'a> {
 #[derive(Serialize)]
 struct Shown {
     sentence: String,
+    model_error: String,
     /// Row by row, the headings first.
     table: Vec<Vec<String>>,
     warnings: Vec<String>,
@@ -106,9 +109,17 @@ pub fn marked_summary(
     table[0] = analysis.table.headings();
     let warnings =
         partial.map(str::to_owned).into_iter().chain(meta.warnings.iter().cloned()).chain(of_runs).collect();
+    let metric = analysis.table.main_metric();
     pretty(&Summary {
         first_seed_only: ["answer", "arms", "comparisons", "findings", "limits"],
-        shown: Shown { sentence: analysis.sentence(&meta.question), table, warnings, figures },
+        shown: Shown {
+            sentence: analysis.sentence(&meta.question),
+            model_error: model_error::line(metric),
+            table,
+            warnings,
+            figures,
+        },
+        model_error: metric.map(model_error::of).unwrap_or_default(),
         format: FORMAT,
         scenario: &meta.scenario_name,
         question: &meta.question,

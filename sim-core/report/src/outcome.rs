@@ -353,6 +353,28 @@ impl OutcomeTable {
             .then(|| Self { arms, ..Self::of(&metrics, &seeds, &[]) })
     }
 
+    /// The table without the companions, as the terminal shows it. It keeps the metrics that the scenario defines, the main one over
+    /// online nodes, and frequent failures, without which the main one would mislead.
+    #[must_use]
+    pub fn brief(&self) -> Self {
+        let online = self.main_metric().and_then(Metric::at_online_nodes);
+        let is_kept = |column: &usize| {
+            let metric = &self.metrics[*column];
+            let is_frequent = self.arms.iter().any(|row| row.estimates[*column].mean > Some(TROUBLE));
+            *column == 0
+                || metric.is_scenarios_own()
+                || Some(metric) == online
+                || TROUBLES.contains(&metric) && is_frequent
+        };
+        let kept: Vec<usize> = (0..self.metrics.len()).filter(is_kept).collect();
+        let mut brief = self.clone();
+        brief.metrics = kept.iter().map(|column| self.metrics[*column].clone()).collect();
+        for row in &mut brief.arms {
+            row.estimates = kept.iter().map(|column| row.estimates[*column].clone()).collect();
+        }
+        brief
+    }
+
     /// The scenario's own metric.
     pub fn main_metric(&self) -> Option<&Metric> {
         self.metrics.first()
@@ -463,6 +485,22 @@ mod tests {
         assert_eq!(cells[3][2], "+5 % (no bounds) (not significant)");
         // 100 / (200 + 248) - 1.
         assert_eq!(cells[4][2], "-50 % (-78 % or more) (not significant)");
+    }
+
+    #[test]
+    fn a_brief_table_keeps_only_a_frequent_failure_beside_its_metric() {
+        let columns =
+            [metrics::MEAN_BUILD_MS, metrics::UNCLE_SHARE, metrics::STALE_SHARE, metrics::EMPTY_SHARE];
+        let run = |numbers: [f64; 4]| {
+            let pairs = columns.iter().zip(numbers);
+            vec![pairs.fold(Values::default(), |values, (metric, number)| values.with(metric, number.into()))]
+        };
+        let arms =
+            [("base".to_owned(), run([5.0, 0.9, 0.2, 0.0])), ("late".to_owned(), run([6.0, 0.9, 0.2, 0.3]))];
+        assert_eq!(
+            OutcomeTable::of(&columns, &[1], &arms).brief(),
+            OutcomeTable::of(&[columns[0], columns[3]], &[1], &arms)
+        );
     }
 
     #[test]

@@ -1,19 +1,19 @@
 //! What `run` prints about its result.
 
-use crate::commands::WARNINGS_SHOWN;
+use crate::commands::print_warnings;
 use crate::wrap;
 use sim_core::{Analysis, RunRecord};
+use sim_report::answer::calls;
 use sim_report::report::warnings;
-use sim_report::{rollups, slots};
+use sim_report::{model_error, rollups, slots};
 use std::io::Write;
 
-/// The most limits that are printed for arms other than the base.
-const LIMITS_SHOWN: usize = 3;
 /// What the line `Bottleneck:` means for a metric that has none.
 const NO_DIRECTION: &str =
     "Neither more nor less of this metric is better, so this only names what moves it, not a limit.";
 
-/// The answer, on one screen unless `details` are wanted.
+/// The sentence, the table of its metric, the bottleneck, the model error and the warnings. `ranges` are sentences on other network
+/// models. With `details`, the table is whole, and all findings and warnings follow.
 pub fn answer(
     records: &[RunRecord],
     analysis: &Analysis,
@@ -23,60 +23,48 @@ pub fn answer(
     out: &mut dyn Write,
 ) -> std::io::Result<()> {
     let Analysis { answer, table, .. } = analysis;
-    writeln!(out, "{}\n", analysis.sentence(question))?;
-    let slots = slots::figures(&records[0], &analysis.arms[0]);
+    let shown = if details { table.clone() } else { table.brief() };
     let width = wrap::terminal_width().unwrap_or(u16::MAX.into());
-    writeln!(out, "{table:width$}\n\n{}\n{}\n", table.subject().unwrap_or_default(), table.precision())?;
-    if !ranges.is_empty() {
-        writeln!(out, "{}\n", ranges.join("\n"))?;
-    }
-    if !slots.is_empty() {
-        let seed = if table.seeds.len() > 1 { ", with the first seed" } else { "" };
-        writeln!(out, "The slots of the base{seed}. Times count from the slot's start.")?;
-        let width = slots.iter().map(|row| row.label.chars().count()).max().unwrap_or(0);
-        for row in slots {
-            writeln!(
-                out,
-                "  {:6}  {:width$}  {}",
-                if row.is_input { "input" } else { "result" },
-                row.label,
-                row.value
-            )?;
-        }
-        writeln!(out)?;
-    }
+    writeln!(out, "{}\n\n{shown:width$}\n\n{}\n", analysis.sentence(question), table.precision())?;
     if details {
-        writeln!(out, "{answer}")?;
+        findings(&records[0], analysis, out)?;
     } else {
         // Scripts read this line, so it stays where the metric has no bottleneck.
         let evidence = if analysis.has_bottleneck() { &answer.evidence } else { NO_DIRECTION };
         writeln!(out, "{}\n  {evidence}", answer.bottleneck)?;
-        let base = analysis.arms.first().map(|base| &base.name);
-        let (of_base, of_others): (Vec<_>, Vec<_>) =
-            analysis.found.limits.iter().partition(|limit| limit.arms.first() == base);
-        let seed = if table.seeds.len() > 1 { ", with the first seed" } else { "" };
-        writeln!(out, "In the base{seed}:")?;
-        let limits = of_base.iter().map(|limit| limit.sentence(limit.arms.len()));
-        let finality = (!answer.finality.is_empty()).then(|| answer.finality.clone());
-        for sentence in answer.base.iter().cloned().chain(limits).chain(finality) {
-            writeln!(out, "  {sentence}")?;
-        }
-        if !of_others.is_empty() {
-            writeln!(out, "In other arms{seed}:")?;
-        }
-        for limit in of_others.iter().take(LIMITS_SHOWN) {
-            writeln!(out, "  {}", limit.sentence(analysis.arms.len()))?;
-        }
+        // A contract's bottleneck is its most contended slot, which no probe finds.
+        calls::sentences(&records[0]).iter().try_for_each(|sentence| writeln!(out, "  {sentence}"))?;
     }
-    let [warnings, remarks] = warnings::with_remarks(analysis);
-    let shown = if details { warnings.len() } else { WARNINGS_SHOWN };
-    for warning in warnings.iter().take(shown) {
-        writeln!(out, "warning: {warning}")?;
+    writeln!(out, "{}", model_error::line(table.main_metric()))?;
+    ranges.iter().try_for_each(|range| writeln!(out, "{range}"))?;
+    if details {
+        let [all, remarks] = warnings::with_remarks(analysis);
+        all.iter().try_for_each(|warning| writeln!(out, "warning: {warning}"))?;
+        return remarks.iter().try_for_each(|remark| writeln!(out, "note: {remark}"));
     }
-    if warnings.len() > shown {
-        writeln!(out, "The report and `--details` have all {} warnings.", warnings.len())?;
+    if let Some(note) =
+        table.main_metric().and_then(|metric| slots::single_slot_note(metric, &records[0].model))
+    {
+        writeln!(out, "note: {note}")?;
     }
-    remarks.iter().filter(|_| details).try_for_each(|remark| writeln!(out, "note: {remark}"))
+    print_warnings(&warnings::printed(analysis), out)
+}
+
+/// The definition of the metric, the slots of the `base`, and the answer in words.
+fn findings(base: &RunRecord, analysis: &Analysis, out: &mut dyn Write) -> std::io::Result<()> {
+    writeln!(out, "{}\n", analysis.table.subject().unwrap_or_default())?;
+    let slots = slots::figures(base, &analysis.arms[0]);
+    if !slots.is_empty() {
+        let seed = if analysis.table.seeds.len() > 1 { ", with the first seed" } else { "" };
+        writeln!(out, "The slots of the base{seed}. Times count from the slot's start.")?;
+        let width = slots.iter().map(|row| row.label.chars().count()).max().unwrap_or(0);
+        for row in slots {
+            let origin = if row.is_input { "input" } else { "result" };
+            writeln!(out, "  {origin:6}  {:width$}  {}", row.label, row.value)?;
+        }
+        writeln!(out)?;
+    }
+    writeln!(out, "{}", analysis.answer)
 }
 
 /// What was run: the `records`, of `runs` in all, in `seconds` of wall time.
@@ -94,7 +82,7 @@ pub fn work(
     };
     let noun = if records.len() == 1 { "run" } else { "runs" };
     writeln!(out, "\n{} {noun}, {events} events, {seconds:.1} s{further}", records.len())?;
-    if records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
+    if details && records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
         writeln!(out, "{}", recorded_line(&records[0]))?;
     }
     records.iter().filter(|_| details).flat_map(rollups::lines).try_for_each(|line| writeln!(out, "{line}"))

@@ -68,6 +68,11 @@ fn sentence(record: &RunRecord, application: &ApplicationRecord) -> Option<Strin
     ))
 }
 
+/// A sentence on each application of a run.
+pub fn sentences(record: &RunRecord) -> Vec<String> {
+    record.applications.iter().filter_map(|application| sentence(record, application)).collect()
+}
+
 impl Subject for Calls {
     fn name(&self) -> &'static str {
         "calls"
@@ -82,7 +87,7 @@ impl Subject for Calls {
     }
 
     fn sentences(&self, run: &Run<'_>, _: &[Statement]) -> Vec<String> {
-        run.record.applications.iter().filter_map(|application| sentence(run.record, application)).collect()
+        sentences(run.record)
     }
 
     fn how(&self, _: &Run<'_>) -> Option<String> {

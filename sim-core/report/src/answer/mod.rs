@@ -11,7 +11,7 @@
 pub mod blocks;
 pub mod bounds;
 pub mod burst;
-mod calls;
+pub mod calls;
 mod chains;
 mod economy;
 pub mod facts;

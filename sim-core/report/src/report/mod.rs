@@ -18,6 +18,7 @@ pub use document::file_link;
 use super::analysis::Analysis;
 use super::answer::facts::capital;
 use super::figures::{Figure, chosen};
+use super::model_error;
 use super::plot::theme;
 use maud::{Markup, html};
 use section::Section;
@@ -97,6 +98,7 @@ pub fn page(
     let body = html! {
         (heading(report, &notes))
         p.answer { (prose(&analysis.sentence(&meta.question))) }
+        p.small { (prose(&model_error::line(analysis.table.main_metric()))) }
         (table(analysis, warnings.len()))
         (sections.next().unwrap_or_default())
         (contents(&shown, !warnings.is_empty()))

@@ -21,6 +21,19 @@ pub fn told(analysis: &Analysis) -> Vec<String> {
     together(&analysis.arms.iter().map(|arm| (arm.name.clone(), arm.warnings.clone())).collect::<Vec<_>>())
 }
 
+/// Whether the terminal shows warnings of this kind: the serious ones, and the one that the model error may not apply.
+pub fn is_printed(kind: RunWarningKind) -> bool {
+    kind.is_serious() || kind == RunWarningKind::LargeMessages
+}
+
+/// The part of [`told`] that the terminal shows.
+pub fn printed(analysis: &Analysis) -> Vec<String> {
+    let of_arm = |arm: &ArmSummary| -> Warned {
+        (arm.name.clone(), arm.warnings.iter().filter(|warning| is_printed(warning.kind)).cloned().collect())
+    };
+    together(&analysis.arms.iter().map(of_arm).collect::<Vec<_>>())
+}
+
 /// [`told`] in two parts: the warnings, and the remarks that no reader has to check. An arm has one warning about undelivered blocks,
 /// one about few blocks only if the answer is a tail percentile, and one about extrapolation only if the base has none.
 pub fn with_remarks(analysis: &Analysis) -> [Vec<String>; 2] {
