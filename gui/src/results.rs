@@ -25,6 +25,8 @@ use pair::Delays;
 use serde::{Deserialize, Serialize};
 use sim_core::folder::place_results;
 use sim_core::reader::{Manifest, read_bottleneck, read_sentence, read_table};
+use sim_report::place::spool_folder;
+use crate::worker::cache_folder;
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::{Analysis, Model, ReportMeta, RunRecord, Scenario, analyse, read_results, run_models};
 use sim_engine::simulation::experiment::Hosting;
@@ -267,8 +269,8 @@ impl Runs for Answering {
         let mut hosting = Hosting::from(all_cores());
         if has_files {
             check_place(&out, Earlier::MoveAside).map_err(|error| error.to_string())?;
-            (hosting.spool, hosting.streams_rollups) =
-                (out.ancestors().skip(1).find(|ancestor| ancestor.is_dir()).map(Path::to_owned), true);
+            (hosting.spool, hosting.streams_rollups) = (Some(spool_folder(&out)), true);
+            hosting.cache = cache_folder();
         }
         let tell = |table, done: usize| {
             let (question, cpu_s) =

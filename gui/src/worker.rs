@@ -48,6 +48,11 @@ pub(crate) fn spool_folder() -> Option<PathBuf> {
     cfg!(not(target_family = "wasm")).then(std::env::temp_dir)
 }
 
+/// The cache of runs that the GUI shares with the command. Tests and browsers have none.
+pub(crate) fn cache_folder() -> Option<PathBuf> {
+    if cfg!(any(test, target_family = "wasm")) { None } else { sim_core::sweep::user_cache() }
+}
+
 /// What the GUI asks of the worker.
 #[derive(Serialize, Deserialize)]
 pub enum Order {

@@ -70,6 +70,7 @@ pub const LEFT_OUT: &[&str] = &[
     "src/sweep/asked.rs",
     "src/sweep/axis.rs",
     "src/sweep/budget.rs",
+    "src/sweep/cache.rs",
     "src/sweep/changed.rs",
     "src/sweep/claims.rs",
     "src/sweep/constraint.rs",

@@ -81,11 +81,7 @@ pub fn place_results(
     report: &Report,
     earlier: Earlier,
 ) -> Result<Placed, OutputError> {
-    let mut staging = staged(dir, Earlier::Keep, records, analysis, report, None)?;
-    match staging.publish(earlier) {
-        Err(_) if !staging.is_published() => staging.publish(Earlier::Keep),
-        done => done,
-    }
+    staged(dir, Earlier::Keep, records, analysis, report, None)?.place(earlier)
 }
 
 /// The text of `report.html`.

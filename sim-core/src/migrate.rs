@@ -82,6 +82,11 @@ pub(crate) fn run(format: &str, body: &str) -> Option<String> {
     Some(run.to_string())
 }
 
+/// The seed that releases up to 0.5.0 used in place of this one of a sweep, if it differs. They also drew the first seed.
+pub(crate) fn earlier_seed(root: u64, seed: u64) -> Option<u64> {
+    (seed == root).then(|| crate::sweep::load::drawn_seed(root, 0, 0))
+}
+
 /// Brings the `answers.json` of a search up to date. Until release 0.4.0, it had no sentence.
 pub(crate) fn limits(answers: &mut Value) {
     if let Some(fields) = answers.as_object_mut() {

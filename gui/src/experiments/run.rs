@@ -6,7 +6,10 @@ use crate::format;
 use crate::results::outcome::Outcome;
 use crate::worker::available_bytes;
 use sim_core::Changes;
-use sim_core::compare::replications::replicate_in;
+use sim_core::compare::replications::{PairProgress, replicate};
+use crate::worker::cache_folder;
+use sim_engine::simulation::experiment::{ExperimentError, Hosting};
+use sim_report::place::spool_folder;
 use sim_core::compare::{self, Side};
 use sim_core::sweep::find::{self, Asked, Question};
 use sim_core::sweep::network_models::{self, RangeScope};
@@ -25,12 +28,11 @@ use web_time::Instant;
 pub struct Progress {
     limits: find::Progress,
     runs: SweepProgress,
-    /// Wanted and done.
-    pairs: [AtomicUsize; 2],
+    pairs: PairProgress,
 }
 
 impl Progress {
-    /// Starts no further runs. Those in progress are finished and stored.
+    /// Starts no further runs. The finished ones are kept.
     pub fn cancel(&self) {
         self.runs.cancel.store(true, Ordering::Relaxed);
     }
@@ -54,8 +56,8 @@ impl Progress {
         } else if get(&runs.wanted) > 0 {
             let reused = get(&runs.skipped);
             (get(&runs.wanted), get(&runs.made) + reused, "run", format!(", {reused} reused"))
-        } else if get(&self.pairs[0]) > 0 {
-            (get(&self.pairs[0]), get(&self.pairs[1]), "pair", " of runs".to_owned())
+        } else if get(&self.pairs.wanted) > 0 {
+            (get(&self.pairs.wanted), get(&self.pairs.done), "pair", " of runs".to_owned())
         } else {
             return (None, "no runs yet".to_owned());
         };
@@ -108,7 +110,7 @@ struct Call<'a> {
 impl Call<'_> {
     fn find(&self, scenario: &Path, asked: &Asked, out: &Path) -> Ended {
         let question = Question::read(scenario, asked)?;
-        let (store, Progress { limits, runs, .. }) = (find::page::open(out)?, self.progress);
+        let (store, Progress { limits, runs, .. }) = (find::page::open(out)?.with_cache(cache_folder()), self.progress);
         let answers = find::answer_until_cancelled(&question, &store, &self.options, limits, &runs.cancel)?;
         let Some(mut answers) = answers else { return Ok(None) };
         match network_models::add_ranges(
@@ -131,7 +133,7 @@ impl Call<'_> {
         for (point, cost) in sweep.points.iter().zip(&sweep.estimates) {
             cost.check(&point.describe(&sweep.axes), available_bytes())?;
         }
-        let store = Store::create(out, &sweep)?;
+        let store = Store::create(out, &sweep)?.with_cache(cache_folder());
         if sweep::run(&sweep, &store, &self.options, &self.progress.runs)?.left > 0 {
             return Ok(None);
         }
@@ -168,27 +170,15 @@ impl Call<'_> {
         let sides = [&first, &side(b, &names[1], Some(&first))?];
         warnings.sort();
         warnings.dedup();
-        let (store, moved) = compare::page::open(out, sides)?;
-        let options = RunOptions { retry_failed: true, ..self.options };
-        let [wanted, done] = &self.progress.pairs;
-        let metric = &metric_of(answer.as_deref(), sides[0].model());
-        // A call cannot be cancelled, but it reuses the pairs of the one before. So each asks for one more pair per core.
-        let (mut count, mut pairs) = (0, fixed.unwrap_or(1));
-        while !self.progress.is_cancelled() {
-            wanted.store(pairs as usize, Ordering::Relaxed);
-            count = pairs.min(count + options.jobs.get() as u32);
-            let mut replicated = replicate_in(&store, sides, count, &options, &AtomicUsize::new(0))??;
-            done.store(count as usize, Ordering::Relaxed);
-            if count == pairs && fixed.is_none() {
-                pairs = replicated.judge(sides, metric).unwrap_or(pairs);
-            }
-            if count == pairs {
-                let mut placed =
-                    compare::page::write_about(out, sides, &replicated, metric, &self.command, false)?;
-                placed.moved.extend(moved);
-                return Ok(Some(report_of(placed, warnings)));
-            }
-        }
-        Ok(None)
+        compare::page::check_writable(out)?;
+        let (spool, cache) = (Some(spool_folder(out)), cache_folder());
+        let hosting = Hosting { spool, streams_rollups: true, cache, ..self.options.jobs.into() };
+        let (metric, progress) = (&metric_of(answer.as_deref(), sides[0].model()), self.progress);
+        let replicated = match replicate(sides, fixed, metric, &hosting, &progress.pairs, &progress.runs.cancel) {
+            Err(ExperimentError::Cancelled) => return Ok(None),
+            replicated => replicated?,
+        };
+        let placed = compare::page::write_about(out, sides, &replicated, metric, &self.command, false)?;
+        Ok(Some(report_of(placed, warnings)))
     }
 }

@@ -1,7 +1,7 @@
 //! The bottleneck of the open scenario, measured in the background by the probes of `lightcone run`.
 
 use crate::job::{Running, Runs, Watch};
-use crate::worker::spool_folder;
+use crate::worker::{cache_folder, spool_folder};
 use serde::{Deserialize, Serialize};
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::{Model, Scenario};
@@ -49,7 +49,7 @@ impl Runs for Probed {
             replications: self.replications,
         };
         let mut hosting = Hosting::from(NonZeroUsize::MIN);
-        hosting.spool = spool_folder();
+        (hosting.spool, hosting.cache) = (spool_folder(), cache_folder());
         let runs = replicated::run_hosted(&scenario, Probing::Always, &hosting, watch.monitor(1)?);
         let bottleneck = runs.map_err(|error| error.to_string())?.analysis.bottleneck;
         let alone = bottleneck.effects.iter().filter(|effect| effect.resources.len() == 1);

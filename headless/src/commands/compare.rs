@@ -7,14 +7,13 @@ use crate::failure::Failure;
 use crate::task::CompareTask;
 use indicatif::ProgressBar;
 use sim_core::ExperimentError;
-use sim_core::compare::replications::{MetricComparison, gain_of_pairing, replicate_in};
+use sim_core::compare::replications::{MetricComparison, PairProgress, gain_of_pairing, replicate};
 use sim_core::compare::{ReplicatedComparison, page};
-use sim_core::sweep::RunOptions;
 use sim_core::sweep::store::StoreError;
 use sim_model::records::format::visible;
 use sim_report::slots::single_slot_note;
 use std::io::Write;
-use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// A larger gain from pairing only says that the difference is the same with every seed.
 const GAIN_MAX: f64 = 1e6;
@@ -23,30 +22,17 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
     let ([a, b], metric) = side::load(&task.sides, out)?;
     side::affordable(&a)?;
     side::affordable(&b)?;
-    let (store, moved) = page::open(&task.out, [&a, &b]).map_err(|e| of_folder(&e))?;
-    if let Some(moved) = moved {
-        let held = task.out.display();
-        writeln!(out, "note: {held} held another comparison, which is now in {}", moved.display())?;
-    }
-    let (done, wanted) = (AtomicUsize::new(0), AtomicU32::new(task.replications.unwrap_or(1)));
+    page::check_writable(&task.out).map_err(|e| of_folder(&e))?;
+    let progress = PairProgress::default();
     let redraw = |bar: &ProgressBar| {
-        bar.set_length(wanted.load(Ordering::Relaxed).into());
-        bar.set_position(done.load(Ordering::Relaxed) as u64);
+        bar.set_length(progress.wanted.load(Ordering::Relaxed) as u64);
+        bar.set_position(progress.done.load(Ordering::Relaxed) as u64);
     };
-    let options = RunOptions { retry_failed: true, ..RunOptions::new(jobs_or_cores(task.jobs), &|| 0.0) };
-    let work = || loop {
-        let mut outcome = replicate_in(&store, [&a, &b], wanted.load(Ordering::Relaxed), &options, &done);
-        let more = match &mut outcome {
-            Ok(Ok(comparison)) if task.replications.is_none() => comparison.judge([&a, &b], &metric),
-            _ => None,
-        };
-        let Some(pairs) = more else { break outcome };
-        wanted.store(pairs, Ordering::Relaxed);
-        done.store(0, Ordering::Relaxed);
-    };
+    let hosting = super::run::hosting(jobs_or_cores(task.jobs), &task.out);
+    let work = || replicate([&a, &b], task.replications, &metric, &hosting, &progress, &AtomicBool::new(false));
     let outcome = with_progress("pairs, about {eta} left", task.quiet, redraw, work)
         .map_err(|_| Failure::Failed("the simulator panicked, which is a bug".to_owned()))?;
-    let comparison = outcome.map_err(|e| of_folder(&e))?.map_err(|error| match error {
+    let comparison = outcome.map_err(|error| match error {
         ExperimentError::Setup { .. } => Failure::BadInput(error.to_string()),
         _ => Failure::Failed(error.to_string()),
     })?;
@@ -58,7 +44,7 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
             writeln!(out, "note: {}: {note}", visible(&side.label))?;
         }
     }
-    super::warn(&comparison.warnings(&store, [&a, &b]), out)?;
+    super::warn(&comparison.warnings(), out)?;
     let placed =
         page::write_about(&task.out, [&a, &b], &comparison, &metric, &task.command_line, task.plain_plots)
             .map_err(|e| of_folder(&e))?;

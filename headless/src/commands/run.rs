@@ -9,10 +9,11 @@ use crate::terminal;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use signal_hook::consts::SIGINT;
 use sim_core::folder::place_results;
-use sim_core::sweep::network_models;
+use sim_core::sweep::{network_models, user_cache};
 use sim_core::sweep::replicated::{self, Probing, Replicated};
 use sim_core::{ExperimentError, Library, Model, Monitor, ReportMeta, Scenario};
 use sim_engine::simulation::experiment::Hosting;
+use sim_report::place::spool_folder;
 use sim_report::{Earlier, OutputError, Placed, Report, check_place};
 use sim_scenario::warnings::is_note;
 use std::io::Write;
@@ -52,9 +53,7 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let threads = task.threads.or_else(|| thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN);
     let monitor = Monitor::new(1 + scenario.arms.len());
     let started = Instant::now();
-    let mut hosting = Hosting::from(threads);
-    (hosting.spool, hosting.keeps_partial) = (Some(spool_folder(&destination)), true);
-    hosting.streams_rollups = true;
+    let hosting = Hosting { keeps_partial: true, ..hosting(threads, &destination) };
     let (probing, quiet, interrupted) = (task.probing, task.quiet, on_interrupt()?);
     let varies = task.network_models;
     let watched =
@@ -111,9 +110,10 @@ fn on_interrupt() -> Result<Arc<AtomicBool>, Failure> {
     Ok(flag)
 }
 
-/// The nearest folder above the results that exists. The system's temporary folder may be in memory.
-fn spool_folder(destination: &Path) -> PathBuf {
-    destination.ancestors().skip(1).find(|folder| folder.is_dir()).unwrap_or(Path::new(".")).to_owned()
+/// How the runs of a result at `destination` use this machine.
+pub(super) fn hosting(threads: NonZeroUsize, destination: &Path) -> Hosting {
+    let spool = Some(spool_folder(destination));
+    Hosting { spool, streams_rollups: true, cache: user_cache(), ..threads.into() }
 }
 
 fn partial_destination(destination: &Path) -> PathBuf {

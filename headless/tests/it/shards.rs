@@ -88,7 +88,7 @@ impl Bench {
 
     /// Replaces the outcome of one stored run.
     fn overwrite(&self, out: &str, outcome: RunOutcome) {
-        let store = Store { dir: self.path(out) };
+        let store = Store::at(&self.path(out));
         let RunLookup::Run(run) = store.find(&self.keys(out)[0]).unwrap() else { panic!("no run") };
         store.keep(&RunFile { outcome, ..*run }).unwrap();
     }

@@ -4,8 +4,8 @@
 //! is deleted, and checked again once no other process can reach it. So runs that end at the same moment neither overwrite nor lose
 //! each other's results.
 //!
-//! A folder is deleted only if its checksums show that nothing in it was added or edited, and if it holds the same result
-//! as the new one or the caller asked to replace it.
+//! A folder is deleted only if its checksums show that nothing in it was added or edited, and if the new result contains the old one
+//! or the caller asked to replace it.
 
 use super::checksums::Checksums;
 use super::error::OutputError;
@@ -19,7 +19,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 /// The name under which a result's checksums are stored.
 const RESULT: &str = "result";
 /// Files that hold the command or the host, and therefore differ between two folders of the same result.
-const PROVENANCE: [&str; 3] = ["manifest.json", "question.json", "report.html"];
+const PROVENANCE: [&str; 4] = ["manifest.json", "question.json", "compare.json", "report.html"];
 
 /// The number of attempts at an empty destination.
 const ATTEMPTS: u32 = 10;
@@ -82,16 +82,23 @@ pub fn replace_folder<const N: usize>(
     staging.publish(Earlier::Replace).map(drop)
 }
 
-/// Writes a folder atomically at `dir`, or beside it if something else is there, and returns its path.
+/// Writes a folder atomically at `dir`, or beside it if something is in the way. `basis` lists what its files were computed from.
 pub fn write_folder<E>(
     dir: &Path,
+    contents: FolderContents<'_>,
+    earlier: Earlier,
+    basis: BTreeSet<String>,
     fill: impl FnOnce(&Path) -> Result<(), E>,
     of_output: impl Fn(OutputError) -> E,
-) -> Result<PathBuf, E> {
-    let mut staging = Staging::new(dir, FolderContents::Results, Earlier::Keep).map_err(&of_output)?;
+) -> Result<Placed, E> {
+    let mut staging = Staging::new(dir, contents, Earlier::Keep).map_err(&of_output)?;
     fill(staging.path())?;
-    let placed = staging.seal(BTreeSet::new()).and_then(|()| staging.publish(Earlier::Keep));
-    Ok(placed.map_err(of_output)?.path)
+    staging.seal(basis).and_then(|()| staging.place(earlier)).map_err(of_output)
+}
+
+/// The nearest folder above `dir` that exists, for the temporary files of its runs. The system's temporary folder may be in memory.
+pub fn spool_folder(dir: &Path) -> PathBuf {
+    dir.ancestors().skip(1).find(|folder| folder.is_dir()).unwrap_or(Path::new(".")).to_owned()
 }
 
 /// What a folder holds, and so how an earlier one is recognised.
@@ -99,6 +106,8 @@ pub fn write_folder<E>(
 pub enum FolderContents<'a> {
     /// A result, with its checksums.
     Results,
+    /// A comparison, with its checksums.
+    Comparison,
     /// Files of these names and no others.
     Files(&'a [&'a str]),
 }
@@ -157,8 +166,11 @@ fn occupant(dir: &Path, contents: FolderContents<'_>) -> Result<Occupant, Output
             None => Occupant::Results,
         });
     }
-    let manifest = fs::read_to_string(dir.join("manifest.json")).unwrap_or_default();
-    if manifest.contains("lightcone-result/") {
+    let (manifest, format) = match contents {
+        FolderContents::Comparison => ("compare.json", "lightcone-compare/"),
+        _ => ("manifest.json", "lightcone-result/"),
+    };
+    if fs::read_to_string(dir.join(manifest)).is_ok_and(|text| text.contains(format)) {
         return Ok(Occupant::Results);
     }
     let name = names.iter().find(|name| !name.starts_with('.')).unwrap_or(&names[0]);
@@ -181,6 +193,11 @@ fn permit(dir: &Path, contents: FolderContents<'_>, earlier: Earlier) -> Result<
 fn is_same_result(old: &Checksums, new: &Checksums) -> bool {
     let is_result = |(name, _): &(&String, &String)| !PROVENANCE.contains(&name.as_str());
     old.basis == new.basis && old.files.iter().filter(is_result).eq(new.files.iter().filter(is_result))
+}
+
+/// Whether a result rests on everything that an earlier one did, and on more.
+fn extends(new: &Checksums, old: &Checksums) -> bool {
+    !old.basis.is_empty() && old.basis.len() < new.basis.len() && old.basis.is_subset(&new.basis)
 }
 
 /// Creates the missing folders of a path, and records them, innermost first.
@@ -259,15 +276,18 @@ impl<'a> Staging<'a> {
         &self.dir
     }
 
-    /// Whether it has been moved to its destination.
-    pub fn is_published(&self) -> bool {
-        self.published
-    }
-
     /// Adds the checksums to the finished folder. `basis` distinguishes results that their files do not.
     pub fn seal(&mut self, basis: BTreeSet<String>) -> Result<(), OutputError> {
         self.checksums = Checksums::of_folder(&self.path, basis).map_err(io_error("write", &self.dir))?;
         self.checksums.write(&self.path, RESULT).map_err(io_error("write", &self.dir))
+    }
+
+    /// Like [`Staging::publish`], but if the destination has become occupied, it goes beside it, so that finished work is never lost.
+    pub fn place(&mut self, earlier: Earlier) -> Result<Placed, OutputError> {
+        match self.publish(earlier) {
+            Err(_) if !self.published => self.publish(Earlier::Keep),
+            done => done,
+        }
     }
 
     /// Moves the finished folder to its destination.
@@ -278,8 +298,9 @@ impl<'a> Staging<'a> {
         // What may be deleted, once no other process can reach it.
         let spent = |path: &Path| match contents {
             FolderContents::Files(_) => matches!(occupant(path, contents), Ok(Occupant::Results)),
-            FolderContents::Results => Checksums::read(path, RESULT).is_some_and(|old| {
-                (earlier == Earlier::Replace || is_same(&old)) && old.accounts_for(path, RESULT)
+            FolderContents::Results | FolderContents::Comparison => Checksums::read(path, RESULT).is_some_and(|old| {
+                let is_extended = earlier == Earlier::MoveAside && extends(&self.checksums, &old);
+                (earlier == Earlier::Replace || is_same(&old) || is_extended) && old.accounts_for(path, RESULT)
             }),
         };
         let (mut place, mut names, mut moved) = (self.dir.clone(), 2.., Vec::new());
@@ -356,7 +377,7 @@ impl<'a> Staging<'a> {
 }
 
 /// Gives a folder the first free name beside `dir`; nothing if it is gone.
-pub fn move_aside(folder: &Path, dir: &Path) -> Result<Option<PathBuf>, OutputError> {
+fn move_aside(folder: &Path, dir: &Path) -> Result<Option<PathBuf>, OutputError> {
     let mut names = (2..).map(|n| numbered(dir, n));
     loop {
         let free = names.find(|path| fs::symlink_metadata(path).is_err()).unwrap_or_default();

@@ -64,7 +64,7 @@ pub(super) fn entries() -> Vec<RegisteredExtension> {
 }
 
 /// The number of extensions that the program has registered.
-pub(super) fn registered() -> usize {
+pub fn registered() -> usize {
     ENTRIES.read().unwrap_or_else(PoisonError::into_inner).len()
 }
 

@@ -3,7 +3,7 @@
 use super::replications::{MetricComparison, ReplicatedComparison, STEPS, mean_distribution};
 use super::side::Side;
 use crate::sweep::figures::{SweepFigure, named, write_files};
-use crate::sweep::store::{ENGINE, Store, StoreError, has_format, io_error, write_whole};
+use crate::sweep::store::{ENGINE, StoreError, has_format, hash, io_error, write_whole};
 use crate::sweep::{inputs, outputs};
 use maud::{Markup, html};
 use serde::Serialize;
@@ -15,7 +15,7 @@ use sim_report::Placed;
 use sim_report::metrics::built_in::VERIFIED_P50_MS;
 use sim_report::metrics::{self, Metric};
 use sim_report::outcome::metric_of;
-use sim_report::place::move_aside;
+use sim_report::place::{Earlier, FolderContents, Staging, write_folder};
 use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::{Canvas, LegendItem, Panel, Swatch};
 use sim_report::plot::scale::Scale;
@@ -24,14 +24,11 @@ use sim_report::plot::{line, theme};
 use sim_report::report::{document, section, warnings};
 use sim_scenario::inputs::Changed;
 use sim_scenario::settings::different_settings;
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// Marks `compare.json`.
 const FORMAT: &str = "lightcone-compare/1";
-/// The name under which the checksums of the page and its files are stored.
-const REPORT: &str = "report";
 /// The maximum number of changed inputs that are listed.
 const LISTED: usize = 200;
 /// Metrics of which the relative difference is drawn.
@@ -88,32 +85,14 @@ pub fn check_destination(dir: &Path) -> Result<(), StoreError> {
     Err(StoreError::Foreign { path: dir.to_owned() })
 }
 
-/// The folder of a comparison that is about to run, and where the comparison that it held was moved.
+/// Like [`check_destination`], and also checks that it can be written, so that no work is wasted.
 ///
 /// # Errors
 /// Something else is there, or it cannot be written.
-pub fn open(dir: &Path, sides: [&Side; 2]) -> Result<(Store, Option<PathBuf>), StoreError> {
+pub fn check_writable(dir: &Path) -> Result<(), StoreError> {
     check_destination(dir)?;
-    let seed = sides[0].model().seed;
-    let moved = make_room(dir, sides, seed)?;
-    if !dir.join("compare.json").exists() {
-        let models = encode::json_value(&sides.map(Side::model)).expect("plans can be written");
-        let text = serde_json::json!({ "format": FORMAT, "seed": seed, "plans": models });
-        let mark = |staging: &Path| write_whole(&staging.join("compare.json"), text.to_string().as_bytes());
-        outputs::update(dir, REPORT, BTreeSet::new(), mark)?;
-    }
-    Ok((Store { dir: dir.to_owned() }, moved))
-}
-
-/// Moves the comparison in a folder aside, unless it is of the same two models and seed; returns where it is now.
-fn make_room(dir: &Path, sides: [&Side; 2], seed: u64) -> Result<Option<PathBuf>, StoreError> {
-    let Ok(text) = fs::read_to_string(dir.join("compare.json")) else { return Ok(None) };
-    let there: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
-    let models = encode::json_value(&sides.map(Side::model)).unwrap_or_default();
-    if there["plans"] == models && there["seed"] == seed {
-        return Ok(None);
-    }
-    move_aside(dir, dir).map_err(|error| io_error("move aside", dir)(io::Error::other(error)))
+    let staging = Staging::new(dir, FolderContents::Comparison, Earlier::MoveAside);
+    staging.map(drop).map_err(|error| io_error("write", dir)(io::Error::other(error)))
 }
 
 /// Writes the folder; returns the page's path.
@@ -144,8 +123,8 @@ pub fn write_plots(
         .map(|placed| placed.path.join("report.html"))
 }
 
-/// Like [`write_plots`], with the metric that the page's first sentence is about. Earlier files move aside if they were
-/// edited or show pairs that `comparison` lacks.
+/// Like [`write_plots`], with the metric that the page's first sentence is about. An earlier folder moves aside if it was
+/// edited or has pairs that `comparison` lacks.
 ///
 /// # Errors
 /// It cannot be written.
@@ -172,15 +151,16 @@ pub fn write_about(
         plans: sides.map(Side::model),
     };
     let text = encode::pretty_json(&manifest).map_err(io::Error::other).map_err(io_error("write", dir))?;
-    let warnings = comparison.warnings(&Store { dir: dir.to_owned() }, sides);
+    let warnings = comparison.warnings();
     let (sentence, names) =
         (comparison.sentence(metric), figures.iter().map(|figure| &figure.name).collect::<Vec<_>>());
     let shown =
         serde_json::json!({ "sentence": sentence, "figures": names, "table": comparison.cells(metric) });
     let summary = format!("{:#}\n", serde_json::json!({ "shown": shown }));
     let pairs = manifest.digests.iter().map(|[a, b]| format!("{ENGINE}/{a}/{b}"));
-    let basis = pairs.chain([outputs::plot_style(plain), metric.to_string()]).collect();
-    let moved = outputs::update(dir, REPORT, basis, |dir| {
+    let models = hash(encode::json(&(manifest.labels, manifest.plans)).expect("a model can be written").as_bytes());
+    let basis = pairs.chain([models, outputs::plot_style(plain), metric.to_string()]).collect();
+    let fill = |dir: &Path| {
         inputs::copy(&sides[0].input_files, dir, "a")?;
         inputs::copy(&sides[1].input_files, dir, "b")?;
         write_files(dir, &figures, plain)?;
@@ -190,8 +170,9 @@ pub fn write_about(
         write_whole(&dir.join("summary.json"), summary.as_bytes())?;
         let page = html(sides, comparison, &sentence, &figures, &warnings, command);
         write_whole(&dir.join("report.html"), page.as_bytes())
-    })?;
-    Ok(Placed { path: dir.to_owned(), moved: moved.into_iter().collect() })
+    };
+    let of_output = |error| io_error("write", dir)(io::Error::other(error));
+    write_folder(dir, FolderContents::Comparison, Earlier::MoveAside, basis, fill, of_output)
 }
 
 fn figures(comparison: &ReplicatedComparison) -> Vec<SweepFigure> {

@@ -3,13 +3,10 @@
 
 use super::side::Side;
 use crate::sweep::load::replication_seed;
-use crate::sweep::runner::{RunRequest, RunnerInputs};
-use crate::sweep::store::{RunOutcome, StoreError};
+use crate::sweep::paired::Experiment;
 use crate::sweep::tables::CONFIDENCE;
-use crate::sweep::workers::lock;
-use crate::sweep::{RunOptions, Store, budget, warnings};
-use sim_engine::simulation::SetupError;
-use sim_engine::simulation::experiment::{ExperimentError, Monitor, run_models, same_contents};
+use crate::sweep::{budget, workers};
+use sim_engine::simulation::experiment::{ExperimentError, Hosting, repeats_blocks};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math::sqrt;
 use sim_model::kernel::stats::mean;
@@ -24,24 +21,11 @@ use sim_report::report::warnings::of_runs;
 use sim_report::seeds::{BUDGET, Resolution};
 use sim_report::sentence::on_appeals;
 use sim_report::warnings::RunWarningKind;
-use std::collections::BTreeMap;
 use std::num::NonZeroUsize;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
-/// Steps of a plotted distribution, from the minimum to the maximum.
-pub const STEPS: usize = 100;
-
-/// What is kept of one run.
-#[derive(Clone, Debug, PartialEq)]
-pub struct RunExcerpt {
-    /// Digest of the run.
-    pub digest: String,
-    /// The values of its metrics.
-    pub metrics: Values,
-    /// Quantiles of the time until verified at 0, 1/[`STEPS`], ... 1, ms; empty if no block was.
-    pub verified_ms: Vec<f64>,
-}
+pub use crate::sweep::paired::RunExcerpt;
+pub use crate::sweep::producer::STEPS;
 
 /// One pair of runs.
 #[derive(Clone, Debug, PartialEq)]
@@ -118,7 +102,7 @@ pub struct ReplicatedComparison {
 
 impl ReplicatedComparison {
     /// Judges how far the pairs resolve a metric. Returns the number of pairs to continue with, if there should be more.
-    pub fn judge(&mut self, sides: [&Side; 2], metric: &Metric) -> Option<u32> {
+    fn judge(&mut self, sides: [&Side; 2], metric: &Metric) -> Option<u32> {
         let runs = |side: usize| -> Vec<Values> {
             self.pairs.iter().map(|pair| pair.runs[side].metrics.clone()).collect()
         };
@@ -206,14 +190,12 @@ impl ReplicatedComparison {
         [["metric".to_owned(), a, b, "change".to_owned()]].into_iter().chain(cells).collect()
     }
 
-    /// The warnings of its runs, which [`replicate_in`] has stored in `store`, the most serious first.
-    pub fn warnings(&self, store: &Store, sides: [&Side; 2]) -> Vec<RunWarning> {
-        let runs = (0..2).flat_map(|side| self.pairs.iter().map(move |pair| (side, pair.seed)));
-        let stored = runs.filter_map(|(side, seed)| {
-            let source = (self.pinned && side == 1).then(|| model_of(sides[0], seed));
-            warnings::stored(store, &self.labels[side], &model_of(sides[side], seed), source.as_ref())
-        });
-        let mut all = of_runs(&stored.collect::<Vec<_>>());
+    /// The warnings of its runs, the most serious first.
+    pub fn warnings(&self) -> Vec<RunWarning> {
+        let of_side = |side: usize| {
+            self.pairs.iter().map(move |pair| (self.labels[side].clone(), pair.runs[side].warnings.clone()))
+        };
+        let mut all = of_runs(&(0..2).flat_map(of_side).collect::<Vec<_>>());
         all.extend((0..2).filter_map(|side| self.missing_values(side)));
         all.cold_sort_by_key(|warning| warning.kind);
         all
@@ -250,73 +232,56 @@ fn model_of(side: &Side, seed: u64) -> Model {
     Model { name: side.label.clone(), seed, ..side.model().clone() }
 }
 
-/// Runs `count` pairs; `done` counts the finished ones. The runs are kept in `store`, where earlier calls may have left some.
+/// The progress of a comparison, readable from another thread.
+#[derive(Debug, Default)]
+pub struct PairProgress {
+    /// The pairs that are required so far.
+    pub wanted: AtomicUsize,
+    /// The pairs that are finished.
+    pub done: AtomicUsize,
+}
+
+/// Runs `count` pairs, or else as many as resolve `metric`. Each thread of `hosting` runs one pair at a time.
 ///
 /// # Errors
-/// The outer one: the folder cannot be written. The inner one: the first failure of a run, by replication.
-pub fn replicate_in(
-    store: &Store,
+/// The first failure of a run, by replication, or `cancel` was set. The finished runs are in the cache, if there is one.
+pub fn replicate(
     sides: [&Side; 2],
-    count: u32,
-    options: &RunOptions<'_>,
-    done: &AtomicUsize,
-) -> Result<Result<ReplicatedComparison, ExperimentError>, StoreError> {
+    count: Option<u32>,
+    metric: &Metric,
+    hosting: &Hosting,
+    progress: &PairProgress,
+    cancel: &AtomicBool,
+) -> Result<ReplicatedComparison, ExperimentError> {
     let root = sides[0].model().seed;
-    let seed = |replication: u32| replication_seed(root, 0, replication);
-    let model_for = |side: usize, seed| model_of(sides[side], seed);
-    let has_users = sides[0].model().chains.iter().any(|c| c.workload.users().is_some());
-    let pinned = has_users && same_contents(&model_for(0, root), &model_for(1, root));
-    let request = |&(replication, side): &(u32, usize)| {
-        let source = (pinned && side == 1).then(|| model_for(0, seed(replication)));
-        Ok::<_, StoreError>(RunRequest { model: model_for(side, seed(replication)), source, asked: None })
+    let one_thread = Hosting { threads: NonZeroUsize::MIN, ..hosting.clone() };
+    let experiment = Experiment::new(&one_thread, cancel, true);
+    let pair = |replication: &mut u32, _| {
+        let seed = replication_seed(root, 0, *replication);
+        let [first, second] = sides.map(|side| model_of(side, seed));
+        let paired = experiment.paired(first.clone());
+        let runs = [paired.run(&first)?, paired.run(&second)?];
+        progress.done.fetch_add(1, Ordering::Relaxed);
+        Ok::<_, ExperimentError>(Some(RunPair { seed, runs }))
     };
-    let (runs, counter) = (Mutex::new(BTreeMap::new()), AtomicUsize::new(0));
-    let call = RunnerInputs {
-        store,
-        options,
-        made: &counter,
-        found: &counter,
-        name: "",
-        comment: &[],
-        pair_steps: Some(STEPS),
-    };
-    call.run(|runner| {
-        let firsts = (0..count).map(|replication| (replication, 0)).collect();
-        runner.run_jobs(firsts, &|| false, request, |&(replication, side), run| {
-            let (stored, _) = run?;
-            let RunOutcome::Done { digest, metrics, .. } = stored.run.outcome else { return None };
-            lock(&runs)
-                .insert((replication, side), RunExcerpt { digest, metrics, verified_ms: stored.verified_ms });
-            done.fetch_add(side, Ordering::Relaxed);
-            (side == 0).then_some((replication, 1))
-        })
-    })?;
-    let pair = |replication: u32| {
-        let seed = seed(replication);
-        if let [Some(a), Some(b)] = [0, 1].map(|side| lock(&runs).remove(&(replication, side))) {
-            return Ok(RunPair { seed, runs: [a, b] });
-        }
-        // A stored failure is only text. Repeating the pair recovers its kind.
-        let repeated =
-            run_models(&[model_for(0, seed), model_for(1, seed)], NonZeroUsize::MIN, &Monitor::new(2));
-        let problem = "an earlier call failed where this one does not; choose another folder".to_owned();
-        Err(repeated.err().unwrap_or(ExperimentError::Setup {
-            arm: sides[0].label.clone(),
-            error: Box::new(SetupError::Invalid(problem)),
-        }))
-    };
-    let labels = sides.map(|side| side.label.clone());
-    let pairs: Result<Vec<RunPair>, _> = (0..count).map(pair).collect();
-    let keeps_appeals = sides[1].model().has_appeals_of(sides[0].model());
-    Ok(pairs.map(|pairs| ReplicatedComparison {
-        labels,
+    let mut comparison = ReplicatedComparison {
+        labels: sides.map(|side| side.label.clone()),
         seed: root,
-        pinned,
-        keeps_appeals,
-        rows: rows(&pairs),
+        pinned: repeats_blocks(sides[0].model(), &model_of(sides[1], root)),
+        keeps_appeals: sides[1].model().has_appeals_of(sides[0].model()),
+        pairs: Vec::new(),
+        rows: Vec::new(),
         resolution: None,
-        pairs,
-    }))
+    };
+    let mut wanted = count.or(Some(1));
+    while let Some(pairs) = wanted {
+        progress.wanted.store(pairs as usize, Ordering::Relaxed);
+        let further = workers::map(comparison.pairs.len() as u32..pairs, hosting.threads, pair)?;
+        comparison.pairs.extend(further);
+        wanted = if count.is_none() { comparison.judge(sides, metric) } else { None };
+    }
+    comparison.rows = rows(&comparison.pairs);
+    Ok(comparison)
 }
 
 fn metrics_of(pairs: &[RunPair]) -> Vec<Metric> {

@@ -1,6 +1,6 @@
 //! A name for a run that is derived from its input files, by which another engine finds it again.
 //!
-//! A run file is named by its resolved model ([`run_key`](crate::sweep::runner::run_key)), and a later engine resolves the same files
+//! A run file is named by its resolved model ([`run_key`](crate::sweep::key::run_key)), and a later engine resolves the same files
 //! to another model, whereas the files stay the same. The name covers everything that identifies the run: the scenario without
 //! comments, its overrides, and the seed.
 
@@ -29,11 +29,14 @@ impl Sweep {
     /// The name of a run by its inputs.
     #[doc(hidden)]
     pub fn asked(&self, point: usize, replication: u32) -> String {
-        let point = &self.points[point];
-        let changes = point.changes();
+        self.asked_with(point, self.seed_of(&self.points[point], replication))
+    }
+
+    /// The name of a point's run with this seed.
+    pub(super) fn asked_with(&self, point: usize, seed: u64) -> String {
+        let changes = self.points[point].changes();
         let written: Vec<String> =
             changes.iter().map(|c| format!("{}={}", c.path, c.value.to_ron())).collect();
-        let seed = self.seed_of(point, replication);
         hash(format!("{}\n{}\n{seed}", self.common, written.join("\n")).as_bytes())
     }
 }

@@ -3,7 +3,7 @@
 
 use super::axis::{AxisValue, SweepAxis};
 use super::load::{Sweep, SweepPoint};
-use super::runner::run_key;
+use super::key::run_key;
 use sim_scenario::ScenarioError;
 use sim_scenario::overrides::Override;
 use sim_scenario::settings::different_settings;

@@ -5,18 +5,19 @@
 //! gas limit each get contents made for theirs. Kept in the folder, so that every process pays once.
 
 use super::claims::Claims;
+use super::key::run_key;
 use super::load::Sweep;
-use super::runner::{run_key, simulate};
+use super::producer::Producer;
+use super::run_file::StoredRun;
+use super::runner::{guarded, simulate};
 use super::store::{ENGINE, Store, StoreError, io_error, sealed, unsealed, write_whole};
 use super::workers::{self, lock};
 use sim_engine::chain::transaction::TxId;
-use sim_engine::simulation::Resources;
-use sim_engine::simulation::experiment::same_contents;
-use sim_engine::workload::users::Pinned;
+use sim_engine::simulation::experiment::{Contents, Role, same_contents};
 use sim_model::model::Model;
 use sim_scenario::ScenarioError;
 use sim_scenario::overrides::Override;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
@@ -25,76 +26,86 @@ const FORMAT: &str = "lightcone-contents/1";
 /// The prefix of claims on contents.
 const CLAIM: &str = "contents-";
 
-type Shared = Arc<Vec<Arc<Pinned>>>;
-type Slot = Arc<Mutex<Option<Result<Shared, String>>>>;
+/// What a call knows of a source run.
+#[derive(Default)]
+struct Source {
+    contents: Option<Result<Contents, String>>,
+    /// The run, if this call has made it.
+    made_run: Option<StoredRun>,
+}
 
 pub(super) struct ContentsCache<'a> {
     store: &'a Store,
-    resources: Resources,
+    producer: &'a Producer<'a>,
     claims: &'a Claims,
-    made: Mutex<BTreeMap<String, Slot>>,
+    sources: Mutex<BTreeMap<String, Arc<Mutex<Source>>>>,
 }
 
 impl<'a> ContentsCache<'a> {
-    pub(super) fn new(store: &'a Store, resources: &Resources, claims: &'a Claims) -> Self {
-        Self { store, resources: resources.clone(), claims, made: Mutex::default() }
+    pub(super) fn new(store: &'a Store, producer: &'a Producer<'a>, claims: &'a Claims) -> Self {
+        Self { store, producer, claims, sources: Mutex::default() }
     }
 
-    /// The contents of a source run: from memory, from the folder, or made now; another call that makes them is waited
-    /// for.
-    pub(super) fn get(&self, source: &Model) -> Result<Result<Shared, String>, StoreError> {
-        let key = run_key(source, None);
-        let slot = Arc::clone(lock(&self.made).entry(key.clone()).or_default());
+    /// The contents of a source run: from memory, from the folder, from the cache, or made now; another call that makes them is
+    /// waited for.
+    pub(super) fn get(&self, model: &Model) -> Result<Result<Contents, String>, StoreError> {
+        let key = run_key(model, None);
+        let source = Arc::clone(lock(&self.sources).entry(key.clone()).or_default());
         // Held throughout, so that the other threads of this call wait here.
-        let mut slot = lock(&slot);
-        if let Some(known) = &*slot {
+        let mut source = lock(&source);
+        if let Some(known) = &source.contents {
             return Ok(known.clone());
         }
-        let make = || {
-            let made = simulate(source, &self.resources, Some(&self.store.dir), |simulation| {
-                Arc::new(simulation.contents())
-            });
-            made.iter().try_for_each(|contents| self.write(&key, contents))?;
-            Ok(made)
+        let file = path(self.store, &key);
+        let find = || {
+            let in_folder = std::fs::read(&file).ok().and_then(|bytes| decode(&bytes));
+            Ok(in_folder.or_else(|| self.producer.find_contents(&key)).map(|contents| (Ok(contents), None)))
+        };
+        let make = || match guarded(|| simulate(self.producer, &key, model, Role::Base)) {
+            Ok(made) => {
+                let contents = made.contents.unwrap_or_default();
+                if let Some(folder) = file.parent() {
+                    std::fs::create_dir_all(folder).map_err(io_error("create", folder))?;
+                }
+                write_whole(&file, &encode(&contents))?;
+                Ok((Ok(contents), Some(made.run)))
+            }
+            Err(error) => Ok((Err(error), None)),
         };
         let mut results = workers::map([format!("{CLAIM}{key}")], NonZeroUsize::MIN, |claim, _| {
-            self.claims.find_or_make(claim, || Ok(self.read(&key).map(Ok)), make)
+            self.claims.find_or_make(claim, find, make)
         })?;
-        Ok(slot.insert(results.remove(0)).clone())
+        let (contents, made_run) = results.remove(0);
+        *source = Source { contents: Some(contents.clone()), made_run };
+        Ok(contents)
     }
 
-    /// Keeps the contents of a run that this call has made, so that it is not simulated again as a source.
-    pub(super) fn offer(&self, key: &str, contents: Vec<Arc<Pinned>>) {
-        let slot = Arc::new(Mutex::new(Some(Ok(Arc::new(contents)))));
-        lock(&self.made).entry(key.to_owned()).or_insert(slot);
+    /// The run of this name, if this call has made it for its contents. It waits for one that is being made.
+    pub(super) fn made_run(&self, key: &str) -> Option<StoredRun> {
+        let source = Arc::clone(lock(&self.sources).get(key)?);
+        lock(&source).made_run.clone()
     }
+}
 
-    fn read(&self, key: &str) -> Option<Shared> {
-        let bytes = std::fs::read(path(self.store, key)).ok()?;
-        let body = unsealed(FORMAT, &bytes)?;
-        type Written = Vec<BTreeMap<u32, Vec<(u32, u64)>>>;
-        let written: Written = serde_json::from_slice(body).ok()?;
-        let id = |(producer, sequence)| TxId { producer, sequence };
-        let chain = |chain: BTreeMap<u32, Vec<(u32, u64)>>| {
-            Arc::new(chain.into_iter().map(|(slot, ids)| (slot, ids.into_iter().map(id).collect())).collect())
-        };
-        Some(Arc::new(written.into_iter().map(chain).collect()))
-    }
+/// By chain and slot, the producer and the sequence number of each transaction.
+type Written = Vec<BTreeMap<u32, Vec<(u32, u64)>>>;
 
-    fn write(&self, key: &str, contents: &Shared) -> Result<(), StoreError> {
-        let path = path(self.store, key);
-        if let Some(folder) = path.parent() {
-            std::fs::create_dir_all(folder).map_err(io_error("create", folder))?;
-        }
-        let ids = |ids: &Arc<[TxId]>| ids.iter().map(|id| (id.producer, id.sequence)).collect::<Vec<_>>();
-        let chains: Vec<BTreeMap<u32, Vec<(u32, u64)>>> = contents
-            .iter()
-            .map(|chain| chain.iter().map(|(slot, list)| (*slot, ids(list))).collect())
-            .collect();
-        let body =
-            serde_json::to_vec(&chains).map_err(std::io::Error::other).map_err(io_error("write", &path))?;
-        write_whole(&path, &sealed(FORMAT, &body))
-    }
+/// The bytes of a file of contents.
+pub(super) fn encode(contents: &Contents) -> Vec<u8> {
+    let ids = |ids: &Arc<[TxId]>| ids.iter().map(|id| (id.producer, id.sequence)).collect::<Vec<_>>();
+    let written: Written =
+        contents.iter().map(|chain| chain.iter().map(|(slot, list)| (*slot, ids(list))).collect()).collect();
+    sealed(FORMAT, &serde_json::to_vec(&written).expect("numbers can be written"))
+}
+
+/// Reads a file of contents; `None` if it is damaged.
+pub(super) fn decode(bytes: &[u8]) -> Option<Contents> {
+    let written: Written = serde_json::from_slice(unsealed(FORMAT, bytes)?).ok()?;
+    let id = |(producer, sequence)| TxId { producer, sequence };
+    let chain = |chain: BTreeMap<u32, Vec<(u32, u64)>>| {
+        Arc::new(chain.into_iter().map(|(slot, ids)| (slot, ids.into_iter().map(id).collect())).collect())
+    };
+    Some(Arc::new(written.into_iter().map(chain).collect()))
 }
 
 fn path(store: &Store, key: &str) -> PathBuf {
@@ -134,21 +145,21 @@ impl Recipe {
     }
 }
 
-/// Of each point, the first one that repeats the same contents, which are made by a run of their own; `None` for a point
-/// that makes its own.
+/// For each point, how many runs of one replication execute new blocks, and how many repeat blocks. Points share the run that makes
+/// their contents, which may be one of them.
 ///
 /// # Errors
 /// A model cannot be made.
-pub fn repeated(sweep: &Sweep) -> Result<Vec<Option<usize>>, ScenarioError> {
-    let mut first: BTreeMap<String, usize> = BTreeMap::new();
-    let source_point = |point: usize| -> Result<Option<usize>, ScenarioError> {
-        if !sweep.pin_contents {
-            return Ok(None);
-        }
-        let source = Recipe::new(sweep, point)?.source;
-        Ok(source.map(|source| *first.entry(run_key(&source, None)).or_insert(point)))
+pub fn runs_by_point(sweep: &Sweep) -> Result<Vec<[u32; 2]>, ScenarioError> {
+    let mut sources = BTreeSet::new();
+    let runs = |point: usize| -> Result<[u32; 2], ScenarioError> {
+        let Recipe { model, source, .. } = Recipe::new(sweep, point)?;
+        let Some(source) = source else { return Ok([1, 0]) };
+        let key = run_key(&source, None);
+        let repeats = key != run_key(&model, None);
+        Ok([sources.insert(key), repeats].map(u32::from))
     };
-    (0..sweep.points.len()).map(source_point).collect()
+    (0..sweep.points.len()).map(runs).collect()
 }
 
 /// The run whose contents a run of a sweep repeats; `None` if it makes its own.

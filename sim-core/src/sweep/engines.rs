@@ -110,18 +110,19 @@ impl<'s> Shelf<'s> {
         replication: u32,
         key: &dyn Fn() -> Option<String>,
     ) -> Option<usize> {
-        if let Some(position) = self.by_asked.get(&sweep.asked(point, replication)) {
-            return Some(*position);
-        }
-        let seed = sweep.seed_of(&sweep.points[point], replication);
         let is_seed_shared = sweep.random_numbers == RandomNumbers::Common && sweep.points.len() > 1;
-        self.unnamed.find(point, replication, seed, is_seed_shared, key)
+        let with_seed = |seed: u64| {
+            let named = self.by_asked.get(&sweep.asked_with(point, seed)).copied();
+            named.or_else(|| self.unnamed.find(point, replication, seed, is_seed_shared, key))
+        };
+        let seed = sweep.seed_of(&sweep.points[point], replication);
+        with_seed(seed).or_else(|| with_seed(migrate::earlier_seed(sweep.seed, seed)?))
     }
 }
 
 /// Saves the table of another engine's runs next to them before this engine's table replaces it.
 pub(super) fn keep_list(dir: &Path) -> Result<(), StoreError> {
-    let store = Store { dir: dir.to_owned() };
+    let store = Store::at(dir);
     for (engine, _) in store.other_engines() {
         if let Some([list, copy]) = migrate::list_to_keep(dir, &store.runs_of(&engine)) {
             write_whole(&copy, &fs::read(&list).map_err(io_error("read", &list))?)?;

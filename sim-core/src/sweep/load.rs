@@ -517,8 +517,15 @@ impl Sweep {
     }
 }
 
-/// The seed of a replication, derived from (root, point, replication). It has 48 bits, so every language can read it exactly.
+/// The seed of a replication, which is the same for every command. `point` is 0 unless the points of a sweep are independent.
+///
+/// The first is the root itself, so that it repeats a single run of the scenario.
 pub fn replication_seed(root: u64, point: u64, replication: u32) -> u64 {
+    if (point, replication) == (0, 0) { root } else { drawn_seed(root, point, replication) }
+}
+
+/// A seed of 48 bits, which every language can read exactly.
+pub(crate) fn drawn_seed(root: u64, point: u64, replication: u32) -> u64 {
     draw(root, SEEDS, point, (1 << 40) | u64::from(replication)) >> 16
 }
 

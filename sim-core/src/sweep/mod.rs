@@ -7,14 +7,16 @@
 //! * [`spec`]: the file format. [`load`]: parsing, validation and expansion into points.
 //! * [`axis`], [`design`]: the varied parameters and their combinations. [`changed`]: whether two files specify the same runs.
 //! * [`store`]: the folder. [`run`]: selects a sweep's runs.
-//! * `runner`: turns models into stored runs. `workers`: its threads. `claims`: assigns runs to calls.
+//! * `producer`: finds a run in the `cache` by its `key`, or makes it. `paired`: the runs of one seed.
+//! * `runner`: fills a folder with runs. `workers`: its threads. `claims`: assigns runs to calls.
 //! * [`replicated`]: a scenario over several seeds, with its bottleneck probes.
 //! * [`engines`], `asked`: runs of other engine versions. `pairing`: common random numbers.
 //! * [`find`]: a parameter's maximum or minimum under conditions. [`sensitivity`]: a metric's sensitivity and uncertainty.
 //! * [`merge`](mod@merge): selects the runs that count. [`alike`]: selects comparable runs.
 //! * [`stats`], [`effects`], [`grid`], [`tables`], [`figures`], [`sentence()`], [`report`]: analysis and output.
 //!
-//! Sweeps, `find`, `sensitivity` and `compare` only choose models, and leave the runs to `runner`. The bottleneck's probes are run
+//! Every command only chooses models, and gets their runs from `producer`: `run` and `compare` through `paired`, and those whose folders
+//! keep their runs through `runner`. The bottleneck's probes are run
 //! by `replicated` for `lightcone run` and the GUI, and by `sensitivity` and `find` for themselves.
 //!
 //! | file | job |
@@ -44,6 +46,7 @@ pub mod axis;
 pub mod budget;
 #[doc(hidden)]
 pub mod changed;
+mod cache;
 mod claims;
 mod constraint;
 #[doc(hidden)]
@@ -60,13 +63,16 @@ pub mod find;
 #[doc(hidden)]
 pub mod grid;
 pub(crate) mod inputs;
+mod key;
 #[doc(hidden)]
 pub mod load;
 #[doc(hidden)]
 pub mod merge;
 
 pub(crate) mod outputs;
+pub(crate) mod paired;
 mod pairing;
+pub(crate) mod producer;
 #[doc(hidden)]
 pub mod network_models;
 #[doc(hidden)]
@@ -90,6 +96,7 @@ pub mod tables;
 pub mod warnings;
 pub(crate) mod workers;
 
+pub use cache::user_cache;
 #[doc(inline)]
 pub use engines::{Maker, Whose};
 #[doc(inline)]

@@ -1,4 +1,4 @@
-//! Writes tables and reports beside the runs that they were computed from, without losing earlier ones.
+//! Writes a sweep's tables and report beside its runs, without losing earlier ones.
 //!
 //! Such a folder cannot move aside as a whole, because other processes may be at work in it. Single files move to
 //! `earlier/OUTPUT-N` instead, unless they are unedited and the new output rests on all of their runs.

@@ -4,9 +4,10 @@
 
 use super::budget::{self, shares_blocks};
 use super::load::replication_seed;
+use super::paired::{Experiment, RunExcerpt};
 use crate::Scenario;
-use sim_engine::simulation::Resources;
-use sim_engine::simulation::experiment::{Base, ExperimentError, Hosting, Monitor, RunProgress};
+use sim_engine::simulation::experiment::{ExperimentError, Hosting, Monitor, Watch};
+use sim_model::kernel::threads::in_parallel;
 use sim_model::keys::units::Duration;
 use sim_model::model::Model;
 use sim_model::records::record::RunRecord;
@@ -14,11 +15,13 @@ use sim_model::records::warnings::RunWarning;
 use sim_report::analysis::{Analysis, analyse};
 use sim_report::bottleneck::{self, Bottleneck, Probe, screening};
 use sim_report::measure::{ArmSummary, summarise};
-use sim_report::outcome::{ArmRuns, OutcomeTable, Values, metric_of, values_of};
+use sim_report::metrics::Metric;
+use sim_report::outcome::{ArmRuns, OutcomeTable, metric_of, values_of};
 use sim_report::seeds::{BUDGET, Resolution, SEEDS_MIN};
 use sim_report::warnings::RunWarningKind;
 use sim_scenario::estimate::cpu_s;
 use std::num::NonZeroUsize;
+use std::ops::Range;
 use std::sync::atomic::Ordering;
 
 /// The estimated CPU time up to which probes run unasked, s.
@@ -67,8 +70,10 @@ pub struct Replicated {
     pub analysis: Analysis,
     /// The values of all metrics, by arm and seed.
     pub arms: Vec<ArmRuns>,
-    /// The number of runs that were made, probes included.
+    /// The number of runs, probes included.
     pub runs: usize,
+    /// How many of them came from the cache.
+    pub found: usize,
     /// A sentence on what is missing, if the runs were cancelled.
     pub partial: Option<String>,
 }
@@ -86,7 +91,7 @@ pub fn run(
     run_hosted(scenario, probing, &threads.into(), monitor)
 }
 
-/// Like [`run`], with control over how the machine is used.
+/// Like [`run`], with control over how the machine is used, and with a [cache](Hosting::cache) of runs.
 ///
 /// # Errors
 /// As [`run`]. Where partial results are wanted, it is cancelled only if no block has been measured yet.
@@ -149,14 +154,14 @@ fn run_watched(
 ) -> Result<Replicated, ExperimentError> {
     let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
     let table = |arms: &[ArmRuns]| {
-        let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| seed_of(&scenario.base, n)).collect();
+        let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| replication_seed(scenario.base.seed, 0, n)).collect();
         OutcomeTable::about(metric, &seeds, arms)
     };
     let is_probed = probing == Probing::Always
         || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
-    let (threads, is_repeated) = (hosting.threads, is_probed || !scenario.arms.is_empty());
-    let shared = Resources::default();
-    let of_base = |record: &RunRecord| table(&[(record.model.name.clone(), vec![measured(record).0])]);
+    let experiment = Experiment::new(hosting, &monitor.cancel, is_probed || !scenario.arms.is_empty());
+    let paired = |replication: u32| experiment.paired(seeded(&scenario.base, replication));
+    let of_base = |record: &RunRecord| table(&[(record.model.name.clone(), vec![values_of(&summarise(record))])]);
     let show = |record: &RunRecord| {
         // A chain that has made no block for a while counts all its slots, although the run may still change them.
         let part = measured_slots(record).filter(|[slots, planned]| slots < planned);
@@ -164,10 +169,9 @@ fn run_watched(
             preview(&of_base(record), &format!("{slots} of {planned} slots of the base"));
         }
     };
-    let (progress, cancel) = (&monitor.runs[0], &monitor.cancel);
-    let show = preview.map(|_| &show as &dyn Fn(&RunRecord));
-    let (record, base) =
-        Base::previewed(&scenario.base, hosting, &shared, is_repeated, progress, cancel, show)?;
+    let watch = |run: usize| Watch::new(&monitor.runs[run], &monitor.cancel);
+    let (first, preview) = (paired(0), preview.map(|_| &show as &dyn Fn(&RunRecord)));
+    let record = first.record(&scenario.base, Watch { keeps_partial: hosting.keeps_partial, preview, ..watch(0) })?;
     let mut missing = Vec::new();
     if !monitor.runs[0].done.load(Ordering::Relaxed) {
         missing.push(measured_part(&record).ok_or(ExperimentError::Cancelled)?);
@@ -176,7 +180,8 @@ fn run_watched(
         so_far(&of_base(&record));
     }
     let mut records = vec![record];
-    for (model, outcome) in scenario.arms.iter().zip(base.each_arm(&scenario.arms, threads, monitor)) {
+    let outcomes = in_parallel(scenario.arms.len(), hosting.threads, |at| first.record(&scenario.arms[at], watch(at + 1)));
+    for (model, outcome) in scenario.arms.iter().zip(outcomes) {
         match outcome {
             Err(ExperimentError::Cancelled) if hosting.keeps_partial => {
                 missing.push(format!("the arm `{}` is missing", model.name));
@@ -188,112 +193,54 @@ fn run_watched(
     let mut arms: Vec<ArmRuns> =
         analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
     so_far.inspect(|so_far| so_far(&table(&arms)));
-    let mut runs = records.len();
 
-    // An arm that is the same run as a probe is not made twice.
-    let mut values = |base: &Base, models: &[Model], known: &[(&Model, &Values)]| {
-        let made = |model: &Model| {
-            known.iter().find(|(arm, _)| is_same_run(arm, model)).map(|(_, values)| (*values).clone())
-        };
-        let new: Vec<Model> = models.iter().filter(|model| made(model).is_none()).cloned().collect();
-        runs += new.len();
-        let mut new = base.map(&new, threads, &monitor.cancel, |record| measured(&record))?.into_iter();
-        Ok::<Vec<Measured>, ExperimentError>(
-            models
-                .iter()
-                .filter_map(|model| made(model).map(|values| (values, Vec::new())).or_else(|| new.next()))
-                .collect(),
-        )
-    };
     // A probe that fails must not cost the user the runs that were asked for.
-    let mut probes: Result<Vec<Probe>, ExperimentError> = Ok(Vec::new());
-    if is_probed && !missing.is_empty() {
-        probes = Err(ExperimentError::Cancelled);
-    } else if is_probed {
-        let known: Vec<_> = scenario.plans().zip(arms.iter().map(|(_, runs)| &runs[0])).collect();
-        probes = bottleneck::probe(&scenario.base, metric, &arms[0].1, |models| {
-            Ok::<_, ExperimentError>(
-                values(&base, models, &known)?.into_iter().map(|(values, _)| vec![values]).collect(),
-            )
-        });
-    }
-    drop(base);
-    let whole = Hosting { keeps_partial: false, ..hosting.clone() };
-    let base_of = |replication| {
-        let model = seeded(&scenario.base, replication);
-        Base::hosted(&model, &whole, &shared, is_repeated, &RunProgress::default(), &monitor.cancel)
+    let mut probes = match is_probed {
+        true if missing.is_empty() => probed(scenario, metric, &arms, |_, models| first.runs(models)),
+        true => Err(ExperimentError::Cancelled),
+        false => Ok(Vec::new()),
     };
-    // A probe that equals an arm costs nothing, so it gets all seeds.
-    let chosen = probes.as_deref().map_or_else(
-        |_| Vec::new(),
-        |probes| {
-            let contenders = screening::contenders(metric, &arms[0].1, probes);
-            let is_arm = |at: usize| scenario.plans().any(|arm| is_same_run(arm, &probes[at].model));
-            (0..probes.len()).filter(|at| contenders.contains(at) || is_arm(*at)).collect()
-        },
-    );
+    drop(first);
     let mut wanted = scenario.replications.unwrap_or(1);
-    for replication in if missing.is_empty() { 1..u32::MAX } else { 0..0 } {
-        if replication == wanted {
+    let mut is_stopped = !missing.is_empty();
+    while !is_stopped {
+        let done = arms[0].1.len() as u32;
+        let known = probes.as_deref().unwrap_or_default();
+        if done >= wanted {
             if scenario.replications.is_some() {
                 break;
             }
-            let probes = probes.as_deref().unwrap_or_default();
-            let further = chosen.iter().filter_map(|at| probes.get(*at));
-            let further = further.filter(|probe| !scenario.plans().any(|arm| is_same_run(arm, &probe.model)));
-            let of_arms = scenario.arms.iter().zip(&arms[1..]).map(|(model, (_, runs))| (model, runs));
-            let repeating = of_arms.chain(further.map(|probe| (&probe.model, &probe.runs)));
-            let events: u64 =
-                repeating.map(|(model, runs)| budget::events(model, shares_blocks(model), runs)).sum();
-            let mut resolution =
-                Resolution::of(metric, &arms, events + budget::events(&scenario.base, false, &arms[0].1));
-            if !probes.is_empty() {
-                resolution = resolution.with_bottleneck(&Bottleneck::measured(metric, &arms[0].1, probes));
-            }
+            let resolution = resolution(scenario, metric, &arms, known);
             let Some(seeds) = resolution.next(BUDGET) else {
                 analysis.resolution = Some(resolution);
                 break;
             };
             wanted = seeds;
         }
-        let models: Vec<Model> = scenario.plans().map(|model| seeded(model, replication)).collect();
-        let made = base_of(replication).and_then(|(record, base)| {
-            let mut arm_runs = vec![measured(&record)];
-            drop(record);
-            arm_runs.extend(values(&base, &models[1..], &[])?);
-            Ok((base, arm_runs))
-        });
-        let (base, arm_runs) = match made {
-            Err(ExperimentError::Cancelled) if hosting.keeps_partial => break,
-            made => made?,
-        };
-        let (arm_values, warnings): (Vec<Values>, Vec<_>) = arm_runs.into_iter().unzip();
-        for ((arm, model), warnings) in analysis.arms.iter_mut().zip(&models).zip(warnings) {
-            let known = arm.warnings.iter().map(|warning| warning.kind).collect::<Vec<_>>();
-            for RunWarning { kind, message } in warnings {
-                if kind.is_serious() && !known.contains(&kind) {
-                    warn(arm, kind, format!("With seed {}: {message}", model.seed));
+        let continuing = continuing(scenario, metric, &arms, known);
+        for replication in done..wanted {
+            let paired = paired(replication);
+            let models: Vec<Model> = scenario.plans().map(|model| seeded(model, replication)).collect();
+            let runs = match paired.run(&models[0]).and_then(|_| paired.runs(&models)) {
+                Err(ExperimentError::Cancelled) if hosting.keeps_partial => {
+                    is_stopped = true;
+                    break;
                 }
+                runs => runs?,
+            };
+            for ((arm, (_, values)), run) in analysis.arms.iter_mut().zip(&mut arms).zip(runs) {
+                add_serious_warnings(arm, run.warnings, models[0].seed);
+                values.push(run.metrics);
             }
+            so_far.inspect(|so_far| so_far(&table(&arms)));
+            // They run now, while this seed's executed blocks are in memory. A failure recurs below.
+            let models: Vec<Model> = continuing.iter().map(|probe| seeded(&probe.model, replication)).collect();
+            let _ = paired.runs(&models);
         }
-        let known: Vec<_> = models.iter().zip(&arm_values).collect();
-        probes = probes.and_then(|probes| {
-            add_seed(probes, &chosen, replication, |models| values(&base, models, &known))
-        });
-        arms.iter_mut().zip(arm_values).for_each(|((_, runs), values)| runs.push(values));
-        so_far.inspect(|so_far| so_far(&table(&arms)));
+        if is_probed && probes.is_ok() {
+            probes = probed(scenario, metric, &arms, |replication, models| paired(replication).runs(models));
+        }
     }
-    let reopened = probes
-        .as_deref()
-        .map_or_else(|_| Vec::new(), |probes| screening::reopened(metric, &arms[0].1, probes));
-    // Keeping the bases of all seeds for this rare case would take too much memory, so they run again.
-    let again = if reopened.is_empty() { 0..0 } else { 1..arms[0].1.len() as u32 };
-    for replication in again.clone() {
-        probes = probes.and_then(|probes| {
-            add_seed(probes, &reopened, replication, |models| values(&base_of(replication)?.1, models, &[]))
-        });
-    }
-    runs += again.len();
     let seeds = arms[0].1.len();
     if seeds < wanted as usize {
         missing.push(format!("the results have {seeds} of {wanted} seeds"));
@@ -320,27 +267,70 @@ fn run_watched(
     };
     analysis.conclude(table(&arms), bottleneck);
     let partial = (!missing.is_empty()).then(|| format!("This result is partial: {}.", missing.join("; ")));
-    Ok(Replicated { records, analysis, arms, runs: runs + seeds.saturating_sub(1), partial })
+    let [made, found] = [&experiment.made, &experiment.found].map(|count| count.load(Ordering::Relaxed));
+    Ok(Replicated { records, analysis, arms, runs: made + found, found, partial })
 }
 
-/// Adds a run with the seed of a replication to the `chosen` probes.
-fn add_seed(
-    mut probes: Vec<Probe>,
-    chosen: &[usize],
-    replication: u32,
-    run: impl FnOnce(&[Model]) -> Result<Vec<Measured>, ExperimentError>,
+/// The probes of the base over the seeds of `arms`. `run` gives the runs of some models in a replication.
+fn probed(
+    scenario: &Scenario,
+    metric: &Metric,
+    arms: &[ArmRuns],
+    run: impl Fn(u32, &[Model]) -> Result<Vec<RunExcerpt>, ExperimentError>,
 ) -> Result<Vec<Probe>, ExperimentError> {
-    let models: Vec<Model> = chosen.iter().map(|at| seeded(&probes[*at].model, replication)).collect();
-    chosen.iter().zip(run(&models)?).for_each(|(at, (values, _))| probes[*at].runs.push(values));
+    let over_seeds = |models: &[Model], replications: Range<usize>| {
+        let mut by_model = vec![Vec::new(); models.len()];
+        for replication in replications.map(|position| position as u32) {
+            let models: Vec<Model> = models.iter().map(|model| seeded(model, replication)).collect();
+            let runs = run(replication, &models)?;
+            by_model.iter_mut().zip(runs).for_each(|(values, run)| values.push(run.metrics));
+        }
+        Ok::<_, ExperimentError>(by_model)
+    };
+    let mut probes = bottleneck::probe_screened(&scenario.base, metric, &arms[0].1, over_seeds)?;
+    // A probe that equals an arm costs nothing, so it gets all seeds.
+    for probe in &mut probes {
+        if let Some(arm) = equal_arm(scenario, probe) {
+            probe.runs.clone_from(&arms[arm].1);
+        }
+    }
     Ok(probes)
 }
 
-/// What is kept of a run whose record is not.
-type Measured = (Values, Vec<RunWarning>);
+/// The position of the base or arm that is the same run as a probe.
+fn equal_arm(scenario: &Scenario, probe: &Probe) -> Option<usize> {
+    scenario.plans().position(|arm| Model { name: arm.name.clone(), ..probe.model.clone() } == *arm)
+}
 
-fn measured(record: &RunRecord) -> Measured {
-    let summary = summarise(record);
-    (values_of(&summary), summary.warnings)
+/// The probes for which a further seed costs a run.
+fn continuing<'p>(scenario: &Scenario, metric: &Metric, arms: &[ArmRuns], probes: &'p [Probe]) -> Vec<&'p Probe> {
+    let contenders = screening::contenders(metric, &arms[0].1, probes);
+    let has_all_seeds = |at: &usize| probes[*at].runs.len() > 1 || contenders.contains(at);
+    let continuing = (0..probes.len()).filter(has_all_seeds).map(|at| &probes[at]);
+    continuing.filter(|probe| equal_arm(scenario, probe).is_none()).collect()
+}
+
+/// How far the seeds so far resolve the answer, and what a further one costs.
+fn resolution(scenario: &Scenario, metric: &Metric, arms: &[ArmRuns], probes: &[Probe]) -> Resolution {
+    let of_arms = scenario.arms.iter().zip(&arms[1..]).map(|(model, (_, runs))| (model, runs));
+    let of_probes = continuing(scenario, metric, arms, probes).into_iter().map(|probe| (&probe.model, &probe.runs));
+    let repeating = of_arms.chain(of_probes).map(|(model, runs)| budget::events(model, shares_blocks(model), runs));
+    let events = budget::events(&scenario.base, false, &arms[0].1) + repeating.sum::<u64>();
+    let resolution = Resolution::of(metric, arms, events);
+    if probes.is_empty() {
+        return resolution;
+    }
+    resolution.with_bottleneck(&Bottleneck::measured(metric, &arms[0].1, probes))
+}
+
+/// Adds the serious warnings of a further seed whose kinds an arm does not have yet.
+fn add_serious_warnings(arm: &mut ArmSummary, warnings: Vec<RunWarning>, seed: u64) {
+    let known: Vec<RunWarningKind> = arm.warnings.iter().map(|warning| warning.kind).collect();
+    for RunWarning { kind, message } in warnings {
+        if kind.is_serious() && !known.contains(&kind) {
+            warn(arm, kind, format!("With seed {seed}: {message}"));
+        }
+    }
 }
 
 fn warn(arm: &mut ArmSummary, kind: RunWarningKind, message: String) {
@@ -363,14 +353,6 @@ fn measured_slots(record: &RunRecord) -> Option<[u32; 2]> {
     Some([measured.last_slot + 1 - measured.first_slot, record.model.slots_of(&record.model.chains[0]).1])
 }
 
-fn seed_of(model: &Model, replication: u32) -> u64 {
-    if replication == 0 { model.seed } else { replication_seed(model.seed, 0, replication) }
-}
-
 fn seeded(model: &Model, replication: u32) -> Model {
-    Model { seed: seed_of(model, replication), ..model.clone() }
-}
-
-fn is_same_run(a: &Model, b: &Model) -> bool {
-    Model { name: b.name.clone(), ..a.clone() } == *b
+    Model { seed: replication_seed(model.seed, 0, replication), ..model.clone() }
 }

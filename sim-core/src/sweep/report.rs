@@ -149,7 +149,7 @@ fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Markup {
             summary { "Every run, and how to repeat it" }
             p { @if sweep.pin_contents {
                 "Contents are pinned: a run takes its blocks from another. " code { "lightcone run" }
-                " with these values and the seed makes blocks of its own and ends with another digest; "
+                " with these values and the seed makes blocks of its own, and may end with another digest; "
                 code { "lightcone sweep run --reports" } " repeats runs as they were and writes a report of each."
             } @else {
                 code { "lightcone run SCENARIO --set FIELD=VALUE --seed N" } ", with a " code { "--set" }

@@ -1,6 +1,6 @@
 //! Selects a sweep's runs: the initial replications of each point in a shard, then those that the stop rule requires.
 
-pub use super::runner::run_key;
+pub use super::key::run_key;
 
 use super::contents::Recipe;
 use super::load::Sweep;
@@ -73,7 +73,7 @@ impl<'a> RunOptions<'a> {
 pub struct SweepProgress {
     /// Runs required so far; grows when a stop rule requires more.
     pub wanted: AtomicUsize,
-    /// Of these, found in the folder.
+    /// Of these, found in the folder or in the cache.
     pub skipped: AtomicUsize,
     /// Runs performed by this call.
     pub made: AtomicUsize,
@@ -88,7 +88,7 @@ pub struct SweepProgress {
 /// The outcome of a call.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RunSummary {
-    /// Runs found in the folder.
+    /// Runs found in the folder or in the cache.
     pub skipped: usize,
     /// Runs performed.
     pub made: usize,
@@ -178,7 +178,6 @@ pub fn run(
         found: reused,
         name: &sweep.name,
         comment: &sweep.comment,
-        pair_steps: None,
     }
     .run(|runner| {
         runner.run_jobs(jobs, &should_stop, request, |job, run| {
@@ -193,7 +192,7 @@ pub fn run(
         let mut summary = std::mem::take(&mut lock(&tally).summary);
         summary.failed.cold_sort();
         summary.wide.cold_sort();
-        let executions = &runner.resources.executions;
+        let executions = &runner.resources().executions;
         Ok(RunSummary { executed: executions.executed(), executions_saved: executions.stats().1, ..summary })
     })
 }

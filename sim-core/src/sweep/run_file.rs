@@ -14,12 +14,12 @@ use std::collections::BTreeMap;
 pub(super) const FORMAT: &str = "lightcone-run/3";
 
 /// The contents of a run file.
+#[derive(Clone)]
 pub(crate) struct StoredRun {
     pub(crate) run: RunFile,
     /// The name by which another engine finds the run; see [`Sweep::asked`](crate::sweep::load::Sweep::asked).
     pub(super) asked: Option<String>,
-
-    /// Evenly spaced quantiles of the time until verified, ms, if they were asked for.
+    /// Evenly spaced quantiles of the time until verified, ms.
     pub(crate) verified_ms: Vec<f64>,
 }
 

@@ -1,5 +1,5 @@
-//! Turns models into stored runs. Sweeps, `find`, `sensitivity` and `compare` choose the models; the runner looks for each in
-//! the folder, claims it, simulates it and stores it.
+//! Fills the folder of a sweep or a search. Sweeps, `find` and `sensitivity` choose the models; the runner looks for each in the
+//! folder, claims it, gets it from the producer and stores it.
 //!
 //! A run that fails or panics is stored with its error. A folder that cannot be written ends the call. A run that another
 //! call has claimed is postponed and waited for.
@@ -8,29 +8,24 @@
 
 use super::claims::Claims;
 use super::contents::{ContentsCache, is_made};
+use super::key::run_key;
 use super::outputs::back_up;
+use super::producer::{Made, Producer};
 use super::run::RunOptions;
 use super::run_file::StoredRun;
-use super::store::{ENGINE, RunFile, RunLookup, RunOutcome, Store, StoreError, hash};
+use super::store::{ENGINE, RunFile, RunLookup, RunOutcome, Store, StoreError};
 use super::workers::{self, lock};
 use crate::{WriteOptions, write_results};
-use sim_engine::simulation::{Resources, Simulation, is_long};
-use sim_model::kernel::cold_sort::ColdSort;
-use sim_model::kernel::encode;
+use sim_engine::simulation::Resources;
+use sim_engine::simulation::experiment::{ExperimentError, Hosting, Role, RunProgress, Watch};
 use sim_model::model::Model;
 use sim_model::records::record::RunRecord;
-use sim_model::records::rows::to_verified_ns;
-use sim_model::workload::params::WorkloadPlan;
 use sim_report::analyse;
-use sim_report::measure::{measured_node_blocks, summarise};
-use sim_report::metrics::values_of;
 use sim_report::report::ReportMeta;
-use std::borrow::Cow;
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Condvar, Mutex, PoisonError};
 
 /// What a command gives the runner.
@@ -39,15 +34,12 @@ pub(crate) struct RunnerInputs<'a> {
     pub options: &'a RunOptions<'a>,
     /// Counts the runs that this call makes.
     pub made: &'a AtomicUsize,
-    /// Counts the runs that it finds in the folder.
+    /// Counts the runs that it finds in the folder or in the cache.
     pub found: &'a AtomicUsize,
     /// The title of the runs' own reports.
     pub name: &'a str,
     /// The question in these reports, by line.
     pub comment: &'a [String],
-    /// The runs come in pairs that follow each other on a thread. They share contents and executions in memory, and each
-    /// stores the distribution of the time until verified in this many steps.
-    pub pair_steps: Option<usize>,
 }
 
 /// A run that is wanted.
@@ -62,13 +54,13 @@ pub(crate) struct RunRequest {
 /// Where a run came from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RunOrigin {
-    /// It was in the folder.
+    /// It was in the folder or in the cache.
     Found,
     /// Another call made it while this one waited.
     Shared,
     /// This call made it.
     Made,
-    /// This call made it in place of a damaged file.
+    /// This call put it in place of a damaged file.
     Repaired,
 }
 
@@ -76,7 +68,7 @@ pub(crate) struct Runner<'a> {
     call: &'a RunnerInputs<'a>,
     claims: &'a Claims,
     contents: ContentsCache<'a>,
-    pub resources: Resources,
+    producer: &'a Producer<'a>,
     slots: Slots,
 }
 
@@ -89,14 +81,14 @@ impl RunnerInputs<'_> {
         let store = self.store;
         store.create_runs()?;
         let claims = Claims::join(store.claims())?;
-        let mut resources = Resources::default();
-        if self.pair_steps.is_none() {
-            resources.executions = store.executions();
-        }
-        let contents = ContentsCache::new(store, &resources, &claims);
+        let mut hosting = Hosting::from(NonZeroUsize::MIN);
+        (hosting.spool, hosting.streams_rollups) = (Some(store.dir.clone()), true);
+        hosting.cache.clone_from(&store.cache);
+        let producer = &Producer::new(&hosting, Resources { executions: store.executions(), ..Resources::default() });
+        let contents = ContentsCache::new(store, producer, &claims);
         let slots = Slots { free: Mutex::new(self.options.jobs.get()), freed: Condvar::new() };
         let result =
-            claims.while_alive(|| work(&Runner { call: self, claims: &claims, contents, resources, slots }));
+            claims.while_alive(|| work(&Runner { call: self, claims: &claims, contents, producer, slots }));
         claims.leave(|claim| is_made(store, claim));
         result
     }
@@ -105,6 +97,11 @@ impl RunnerInputs<'_> {
 impl Runner<'_> {
     pub(super) fn store(&self) -> &Store {
         self.call.store
+    }
+
+    /// What its runs share.
+    pub(super) fn resources(&self) -> &Resources {
+        &self.producer.resources
     }
 
     /// The runs of `models`, in their order.
@@ -155,7 +152,7 @@ impl Runner<'_> {
         postponed: bool,
         should_stop: &dyn Fn() -> bool,
     ) -> Result<Option<Option<(StoredRun, RunOrigin)>>, StoreError> {
-        let RunnerInputs { store, options, made, found: reused, .. } = self.call;
+        let RunnerInputs { store, options, made, found, .. } = self.call;
         let key = run_key(&request.model, request.source.as_ref());
         let is_wanted_again = |run: &RunFile| match run.outcome {
             RunOutcome::Failed { .. } => options.retry_failed,
@@ -164,7 +161,7 @@ impl Runner<'_> {
         let damaged = Cell::new(false);
         let find = || match store.find_stored(&key)? {
             Ok(stored) if !is_wanted_again(&stored.run) => {
-                reused.fetch_add(1, Ordering::Relaxed);
+                found.fetch_add(1, Ordering::Relaxed);
                 Ok(Some(Some((stored, if postponed { RunOrigin::Shared } else { RunOrigin::Found }))))
             }
             other => {
@@ -173,81 +170,75 @@ impl Runner<'_> {
             }
         };
         let make = || {
-            let stored = self.make(request, &key)?;
+            let (mut stored, origin) = self.obtain(request, &key)?;
+            stored.asked.clone_from(&request.asked);
             if damaged.get() {
                 back_up(&store.dir, "run", &store.run_path(&key))?;
             }
             store.keep_stored(&stored)?;
-            made.fetch_add(1, Ordering::Relaxed);
-            Ok(Some((stored, if damaged.get() { RunOrigin::Repaired } else { RunOrigin::Made })))
+            let origin = if damaged.get() { RunOrigin::Repaired } else { origin };
+            (if origin == RunOrigin::Found { found } else { made }).fetch_add(1, Ordering::Relaxed);
+            Ok(Some((stored, origin)))
         };
         // The slot comes first, so that a claimed run never waits here while another call is idle.
         let _slot = self.slots.take();
         self.claims.find_or_make(&key, find, make)
     }
 
-    fn make(&self, request: &RunRequest, key: &str) -> Result<StoredRun, StoreError> {
-        let RunRequest { model, source, asked } = request;
-        let clock_s = self.call.options.clock_s;
-        let started_s = clock_s();
-        let contents = source.as_ref().map(|source| self.contents.get(source)).transpose()?.transpose();
-        let (outcome, verified_ms) = contents
-            .map_err(|error| format!("the run whose blocks it repeats: {error}"))
-            .and_then(|pinned| self.measure(model, &Resources { pinned, ..self.resources.clone() }, key))
-            .unwrap_or_else(|error| (RunOutcome::Failed { error }, Vec::new()));
-        let run = RunFile {
-            key: key.to_owned(),
-            engine: ENGINE.to_owned(),
-            seed: model.seed,
-            pinned: source.is_some(),
-            outcome,
-            wall_seconds: clock_s() - started_s,
+    /// A run that the folder lacks.
+    fn obtain(&self, request: &RunRequest, key: &str) -> Result<(StoredRun, RunOrigin), StoreError> {
+        let RunOptions { reports, clock_s, .. } = *self.call.options;
+        let (model, started_s) = (&request.model, clock_s());
+        let timed = |mut stored: StoredRun| {
+            stored.run.wall_seconds = clock_s() - started_s;
+            (stored, RunOrigin::Made)
         };
-        Ok(StoredRun { run, asked: asked.clone(), verified_ms })
-    }
-
-    /// The outcome of a model, and its [`StoredRun::verified_ms`].
-    fn measure(
-        &self,
-        model: &Model,
-        resources: &Resources,
-        key: &str,
-    ) -> Result<(RunOutcome, Vec<f64>), String> {
-        let record = simulate(model, resources, Some(&self.call.store.dir), |simulation| {
-            if self.call.pair_steps.is_some() && resources.pinned.is_none() {
-                self.contents.offer(key, simulation.contents());
+        let is_source = request.source.as_ref().is_some_and(|source| run_key(source, None) == key);
+        // A report needs the whole record.
+        if !reports {
+            if self.contents.made_run(key).is_none()
+                && let Some(found) = self.producer.find(key)
+            {
+                return Ok((found, RunOrigin::Found));
             }
-            simulation.finish()
-        })?;
-        let verified_ms = self.call.pair_steps.map(|steps| verified_quantiles_ms(&record, steps));
-        if self.call.options.reports {
-            let records = std::slice::from_ref(&record);
-            let meta = ReportMeta {
-                scenario_name: self.call.name.to_owned(),
-                question: self.call.comment.join("\n"),
-                version: env!("CARGO_PKG_VERSION").to_owned(),
-                ..ReportMeta::default()
-            };
-            let options = WriteOptions { overwrite: true, ..WriteOptions::default() };
-            // The run counts even if its report cannot be written.
-            let _ =
-                write_results(&self.call.store.report_path(key), records, &analyse(records), &meta, &options);
+            if is_source {
+                // If that fails, so does the run below, with its own message.
+                drop(self.contents.get(model)?);
+            }
+            if let Some(made) = self.contents.made_run(key) {
+                return Ok(timed(made));
+            }
         }
-        let summary = summarise(&record);
-        let metrics = values_of(&summary);
-        let warnings = summary.warnings.clone();
-        let outcome = RunOutcome::Done { digest: record.digest, metrics, warnings };
-        Ok((outcome, verified_ms.unwrap_or_default()))
+        let source = request.source.as_ref().filter(|_| !is_source);
+        let made = (source.map(|source| self.contents.get(source)).transpose()?.transpose())
+            .map_err(|error| format!("the run whose blocks it repeats: {error}"))
+            .and_then(|pinned| guarded(|| self.make(key, model, Role::Arm(pinned))));
+        Ok(timed(made.unwrap_or_else(|error| {
+            let (key, engine, outcome) = (key.to_owned(), ENGINE.to_owned(), RunOutcome::Failed { error });
+            let run = RunFile { key, engine, seed: model.seed, pinned: source.is_some(), outcome, wall_seconds: 0.0 };
+            StoredRun { run, asked: None, verified_ms: Vec::new() }
+        })))
     }
-}
 
-/// Quantiles at 0, 1/`steps`, ... 1; none if no block was verified.
-fn verified_quantiles_ms(record: &RunRecord, steps: usize) -> Vec<f64> {
-    let times = measured_node_blocks(record).filter_map(|(nb, block)| to_verified_ns(record, nb, block));
-    let mut times: Vec<u64> = times.collect();
-    times.cold_sort();
-    let Some(last) = times.len().checked_sub(1) else { return Vec::new() };
-    (0..=steps).map(|step| times[step * last / steps] as f64 / 1e6).collect()
+    fn make(&self, key: &str, model: &Model, role: Role) -> Result<StoredRun, String> {
+        let Made { run, record, .. } = simulate(self.producer, key, model, role)?;
+        if self.call.options.reports {
+            self.write_report(key, &[record]);
+        }
+        Ok(run)
+    }
+
+    fn write_report(&self, key: &str, records: &[RunRecord]) {
+        let meta = ReportMeta {
+            scenario_name: self.call.name.to_owned(),
+            question: self.call.comment.join("\n"),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            ..ReportMeta::default()
+        };
+        let options = WriteOptions { overwrite: true, ..WriteOptions::default() };
+        // The run counts even if its report cannot be written.
+        let _ = write_results(&self.call.store.report_path(key), records, &analyse(records), &meta, &options);
+    }
 }
 
 /// A semaphore: concurrent searches must not make more than [`RunOptions::jobs`] runs at a time between them.
@@ -275,59 +266,23 @@ impl Drop for Slot<'_> {
     }
 }
 
-/// Runs a model to its end and `read`s the simulation. A long run streams to the folder `spool`.
-pub(super) fn simulate<T>(
-    model: &Model,
-    resources: &Resources,
-    spool: Option<&Path>,
-    read: impl FnOnce(Simulation) -> T,
-) -> Result<T, String> {
-    guarded(|| {
-        let mut simulation =
-            Simulation::with_resources(model.clone(), resources).map_err(|e| e.to_string())?;
-        if let Some(folder) = spool.filter(|_| is_long(model)) {
-            simulation.stream_to(folder, resources.pinned.is_none());
-        }
-        spool.into_iter().for_each(|folder| simulation.stream_rollups_to(folder));
-        simulation.run().map_err(|e| e.to_string())?;
-        Ok(read(simulation))
+/// Makes a run that cannot be cancelled. Its error is a text that a folder can keep.
+pub(super) fn simulate(producer: &Producer<'_>, key: &str, model: &Model, role: Role) -> Result<Made, String> {
+    let (progress, cancel) = (RunProgress::default(), AtomicBool::new(false));
+    producer.make(key, model, role, Watch::new(&progress, &cancel)).map_err(|error| match error {
+        ExperimentError::Setup { error, .. } => error.to_string(),
+        ExperimentError::Run { error, .. } => error.to_string(),
+        ExperimentError::Cancelled => ExperimentError::Cancelled.to_string(),
     })
 }
 
 /// Calls `f`; a panic inside becomes an error that says where.
-fn guarded<T>(f: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
+pub(super) fn guarded<T>(f: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
     catch_unwind(AssertUnwindSafe(f)).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().map(String::as_str);
         let text = text.or_else(|| panic.downcast_ref::<&str>().copied()).unwrap_or("no message");
         Err(format!("the simulator panicked, which is a bug: {text}"))
     })
-}
-
-/// Name of a run: a hash of what determines its result, except for the engine.
-pub fn run_key(model: &Model, source: Option<&Model>) -> String {
-    let mut model = Cow::Borrowed(model);
-    // Recorded blocks count by their contents, so that a folder finds its runs wherever the files are.
-    if model.chains.iter().any(|chain| chain.workload.recorded().is_some()) {
-        for chain in &mut model.to_mut().chains {
-            if let WorkloadPlan::Blocks(recorded) | WorkloadPlan::Fused(recorded) = &mut chain.workload {
-                recorded.files.iter_mut().for_each(|file| *file = file_hash(Path::new(file)));
-            }
-        }
-    }
-    let mut text = encode::json(&*model).unwrap_or_default();
-    if let Some(source) = source {
-        text.push_str("\npinned ");
-        text.push_str(&run_key(source, None));
-    }
-    hash(text.as_bytes())
-}
-
-/// The cached hash of a file's bytes, or of its absence if it cannot be read.
-fn file_hash(path: &Path) -> String {
-    static KNOWN: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
-    let mut known = lock(&KNOWN);
-    let read = || std::fs::read(path).map_or_else(|_| "absent".to_owned(), |bytes| hash(&bytes));
-    known.entry(path.to_owned()).or_insert_with(read).clone()
 }
 
 #[cfg(test)]

@@ -141,7 +141,7 @@ pub struct RunFile {
     pub pinned: bool,
     /// Its result.
     pub outcome: RunOutcome,
-    /// Wall time, s. It depends on the host and appears in no table.
+    /// Wall time, s; 0 for a run from the cache. It depends on the host and appears in no table.
     pub wall_seconds: f64,
 }
 
@@ -188,6 +188,8 @@ pub enum RunLookup {
 pub struct Store {
     /// Its path.
     pub dir: PathBuf,
+    /// The cache from which it takes the runs that it lacks, and to which it adds new ones.
+    pub(super) cache: Option<PathBuf>,
 }
 
 /// The contents of `sweep.json`.
@@ -233,12 +235,24 @@ impl SweepManifest {
 }
 
 impl Store {
+    /// A folder of runs, without checking what it holds.
+    #[doc(hidden)]
+    pub fn at(dir: &Path) -> Self {
+        Self { dir: dir.to_owned(), cache: None }
+    }
+
+    /// The same folder, sharing its runs with a cache, such as [`user_cache`](super::user_cache). It still gets a copy of every run.
+    #[must_use]
+    pub fn with_cache(self, cache: Option<PathBuf>) -> Self {
+        Self { cache, ..self }
+    }
+
     /// Opens the folder for running a sweep, and creates it if absent. Fails if it holds something else.
     ///
     /// # Errors
     /// [`StoreError`]; nothing is overwritten.
     pub fn create(dir: &Path, sweep: &Sweep) -> Result<Self, StoreError> {
-        let store = Self { dir: dir.to_owned() };
+        let store = Self::at(dir);
         let asked = sweep;
         let sweep = &*store.begun(sweep);
         let (mut engines, mut unedited) = (BTreeMap::new(), None);
@@ -345,7 +359,7 @@ impl Store {
     /// # Errors
     /// The folder does not exist, or holds something else.
     pub fn open_for(dir: &Path, sweep: &Sweep) -> Result<Self, StoreError> {
-        let store = Self { dir: dir.to_owned() };
+        let store = Self::at(dir);
         store.check_same(&store.manifest()?, &store.begun(sweep))?;
         Ok(store)
     }
@@ -355,7 +369,7 @@ impl Store {
     /// # Errors
     /// The folder does not exist, or holds something else.
     pub fn open(dir: &Path) -> Result<Self, StoreError> {
-        let store = Self { dir: dir.to_owned() };
+        let store = Self::at(dir);
         store.manifest().map(|_| store)
     }
 
@@ -475,7 +489,6 @@ impl Store {
         self.keep_stored(&run_file::StoredRun {
             run: run.clone(),
             asked: asked.map(str::to_owned),
-
             verified_ms: Vec::new(),
         })
     }

@@ -2,7 +2,7 @@
 
 use super::load::Sweep;
 use super::merge::Merged;
-use super::runner::run_key;
+use super::key::run_key;
 use super::store::{RunFile, RunLookup, RunOutcome, Store, StoreError, write_whole};
 use sim_model::kernel::encode;
 use sim_model::model::Model;
@@ -33,7 +33,7 @@ pub fn of_sweep(sweep: &Sweep, merged: &Merged) -> Vec<RunWarning> {
 }
 
 /// The warnings of a model's stored run, under a name; `None` if the folder lacks the run.
-pub(crate) fn stored(store: &Store, name: &str, model: &Model, source: Option<&Model>) -> Option<Warned> {
+pub(super) fn stored(store: &Store, name: &str, model: &Model, source: Option<&Model>) -> Option<Warned> {
     let Ok(RunLookup::Run(run)) = store.find(&run_key(model, source)) else { return None };
     Some((name.to_owned(), run.warnings()))
 }

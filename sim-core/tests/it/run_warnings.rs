@@ -1,6 +1,6 @@
 //! The warnings of a run have a kind, and reach every answer that rests on the run.
 
-use sim_core::compare::replications::replicate_in;
+use sim_core::compare::replications::{PairProgress, replicate};
 use sim_core::compare::{self, Side};
 use sim_core::sweep::find::figures::answer_in_words;
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress, find, sensitivity};
@@ -12,7 +12,7 @@ use sim_report::warnings::RunWarningKind;
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::AtomicBool;
 use tempfile::TempDir;
 
 /// Calls that run out of the gas that was estimated for them.
@@ -131,18 +131,16 @@ fn a_comparison_has_the_warnings_of_both_sides() {
             .expect("a side")
     };
     let (a, b, out) = (side("a", &[]), side("b", &["execution.speed=2"]), folder.path().join("out"));
-    let (store, _) = compare::page::open(&out, [&a, &b]).expect("a folder");
-    let comparison = replicate_in(&store, [&a, &b], 2, &options(), &AtomicUsize::new(0))
-        .expect("a folder")
-        .expect("it runs");
+    let (hosting, progress, cancel) = (NonZeroUsize::MIN.into(), PairProgress::default(), AtomicBool::new(false));
+    let comparison = replicate([&a, &b], Some(2), FINAL_P95_MS, &hosting, &progress, &cancel).expect("it runs");
     assert_warns_of_reverts(&compare::page::write(&out, [&a, &b], &comparison, "").expect("a report"));
     // A warning that some runs lack would begin with their number.
-    assert!(comparison.pinned && comparison.warnings(&store, [&a, &b])[0].message.starts_with("On `"));
+    assert!(comparison.pinned && comparison.warnings()[0].message.starts_with("On `"));
 
     let mut lacking = comparison.clone();
     let values = &mut lacking.pairs[1].runs[1].metrics;
     *values = values.clone().with(FINAL_P95_MS, None.into());
-    let warnings = lacking.warnings(&store, [&a, &b]);
+    let warnings = lacking.warnings();
     let missing = warnings.iter().find(|warning| warning.kind == RunWarningKind::MissingValues);
     assert!(
         missing.is_some_and(|warning| warning.message.contains("not compared: final_p95_ms.")),

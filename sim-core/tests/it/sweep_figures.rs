@@ -221,7 +221,7 @@ fn text_from_the_sweep_file_and_from_failed_runs_stays_text_in_the_page() {
     sweep.comment = vec![text.to_owned(); 2];
     sweep.axes[0].name = text.to_owned();
     let folder = tempfile::tempdir().expect("a folder");
-    let store = Store { dir: folder.path().to_owned() };
+    let store = Store::at(folder.path());
     let page = fs::read_to_string(report::write(&sweep, &merged, &store).expect("written")).expect("a page");
     assert!(!page.contains("<script") && !page.contains('\u{1b}'));
     assert!(page.contains("replication 0: &lt;script&gt;\\u{1b}</li>") && page.contains("<b>Figure 1. "));

@@ -5,19 +5,20 @@
 use super::case::Case;
 use super::features::PRESETS;
 use super::{check_all, folder};
-use sim_core::compare::replications::replicate_in;
+use sim_core::compare::replications::{PairProgress, replicate};
 use sim_core::compare::{self, Side};
 use sim_core::folder::place_results;
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
 use sim_core::{Monitor, ReportMeta, Scenario};
 use sim_report::Earlier;
+use sim_report::outcome::metric_of;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::fs;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::AtomicBool;
 
 type Outcome = Result<(), Box<dyn Error>>;
 /// Writes the result of a scenario file with a number of seeds into a folder, as its command does.
@@ -50,9 +51,9 @@ fn sweep(file: &Path, seeds: u32, out: &Path) -> Outcome {
 
 fn compare(file: &Path, seeds: u32, out: &Path) -> Outcome {
     let side = Side::of("case", vec![(Scenario::load(file)?.base, None)], None)?;
-    let (store, _) = compare::page::open(out, [&side; 2])?;
-    let options = RunOptions::new(NonZeroUsize::MIN, &|| 0.0);
-    let pairs = replicate_in(&store, [&side; 2], seeds, &options, &AtomicUsize::new(0))??;
+    let (metric, hosting) = (metric_of(None, side.model()), NonZeroUsize::MIN.into());
+    let (progress, cancel) = (PairProgress::default(), AtomicBool::new(false));
+    let pairs = replicate([&side; 2], Some(seeds), &metric, &hosting, &progress, &cancel)?;
     compare::page::write(out, [&side; 2], &pairs, "")?;
     Ok(())
 }

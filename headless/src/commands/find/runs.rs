@@ -8,7 +8,7 @@ use crate::task::{JobArray, QuestionRuns};
 use sim_core::Changes;
 use sim_core::sweep::find::{FindError, Progress, page};
 use sim_core::sweep::store::StoreError;
-use sim_core::sweep::{RunOptions, Shard, Store};
+use sim_core::sweep::{RunOptions, Shard, Store, user_cache};
 use sim_scenario::shipped;
 use std::io::Write;
 use std::num::NonZeroUsize;
@@ -87,9 +87,9 @@ impl QuestionRuns {
                 "--from {dir}: it holds no runs; specify the --out folder of a shard"
             )));
         }
-        let store = page::open(&self.out).map_err(of_store)?;
+        let store = page::open(&self.out).map_err(of_store)?.with_cache(user_cache());
         for dir in &self.from {
-            let other = Store { dir: dir.clone() };
+            let other = Store::at(dir);
             let copied = store.copy_runs_from(&other).map_err(of_merge)?;
             writeln!(out, "{copied} runs copied from {}", dir.display())?;
             for (engine, count) in other.other_engines() {

@@ -36,7 +36,7 @@ fn load(target: &SweepTarget, out: &mut dyn Write) -> Result<Sweep, Failure> {
 
 /// Reads a sweep file, or the sweep stored in a folder; `parts` are further folders with its runs.
 fn load_for(target: &SweepTarget, parts: &[PathBuf], out: &mut dyn Write) -> Result<Sweep, Failure> {
-    let manifest = |dir: &Path| Store { dir: dir.to_owned() }.manifest();
+    let manifest = |dir: &Path| Store::at(dir).manifest();
     let mut sweep = if target.file.is_dir() {
         let mut kept = manifest(&target.file).map_err(of_store)?;
         kept.set.extend(target.changes.set.iter().cloned());
@@ -162,7 +162,7 @@ fn merge_runs(task: &MergeTask, out: &mut dyn Write) -> Result<(), Failure> {
         // The folder needs the runs for its report.
         let store = Store::create(&target.out, &sweep).map_err(of_store)?;
         for dir in from {
-            store.copy_runs_from(&Store { dir: dir.clone() }).map_err(of_merge)?;
+            store.copy_runs_from(&Store::at(dir)).map_err(of_merge)?;
         }
     }
     let moved = tables::write(&sweep, &merged, &target.out).map_err(of_store)?;

@@ -69,7 +69,9 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
         && let Ok(merged) = merge(&sweep, &[store])
     {
         let made: Vec<f64> = merged.points.iter().flat_map(|p| &p.runs).map(|r| r.wall_seconds).collect();
-        if let Some(each) = mean(&made) {
+        // A run from the cache has taken no time.
+        let timed: Vec<f64> = made.iter().copied().filter(|seconds| *seconds > 0.0).collect();
+        if let Some(each) = mean(&timed) {
             let left = duration(each * merged.missing.len() as f64 / cores as f64);
             line = format!(
                 "{} runs done, {} missing: about {left} on {cores} cores at the measured {} per run",
@@ -100,17 +102,12 @@ pub fn affordable(sweep: &Sweep) -> Result<u64, Failure> {
     Ok(events)
 }
 
-/// Time of one replication of every point on one core. Blocks that several points repeat are executed once, by a run of
-/// its own.
+/// Time of one replication of every point on one core. Blocks that several points repeat are executed once.
 fn seconds(sweep: &Sweep) -> Result<f64, Failure> {
     let mut seconds = 0.0;
-    for (point, first) in contents::repeated(sweep)?.into_iter().enumerate() {
+    for (point, [executing, repeating]) in contents::runs_by_point(sweep)?.into_iter().enumerate() {
         let model = sweep.model(point, 0)?;
-        seconds += match first {
-            None => cpu_s(&model, false),
-            Some(first) if first == point => cpu_s(&model, false) + cpu_s(&model, true),
-            Some(_) => cpu_s(&model, true),
-        };
+        seconds += f64::from(executing) * cpu_s(&model, false) + f64::from(repeating) * cpu_s(&model, true);
     }
     Ok(seconds + sweep.points.len() as f64 * FILE_S)
 }

@@ -7,7 +7,7 @@ use crate::task::SweepRunTask;
 use indicatif::ProgressBar;
 use sim_core::sweep::run::{RunOptions, SweepError, SweepProgress, run as run_sweep};
 use sim_core::sweep::store::Store;
-use sim_core::sweep::{Maker, Replications};
+use sim_core::sweep::{Maker, Replications, user_cache};
 use std::io::Write;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -15,7 +15,7 @@ use std::time::Instant;
 pub fn run(task: &SweepRunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let sweep = load(&task.target, out)?;
     plan::affordable(&sweep)?;
-    let store = Store::create(&task.target.out, &sweep).map_err(of_store)?;
+    let store = Store::create(&task.target.out, &sweep).map_err(of_store)?.with_cache(user_cache());
     other_engines(&store, &Maker::this(), out)?;
     let jobs = jobs_or_cores(task.jobs);
     let started = Instant::now();

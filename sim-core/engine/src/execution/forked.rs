@@ -22,6 +22,11 @@ pub fn connect(block_hash: B256, node: Node) {
     *CONNECTED.write().unwrap_or_else(PoisonError::into_inner) = Some((block_hash, node));
 }
 
+/// Whether a node has been [connected](connect).
+pub fn is_connected() -> bool {
+    CONNECTED.read().unwrap_or_else(PoisonError::into_inner).is_some()
+}
+
 /// The part of a chain's state that a file holds.
 #[derive(Debug)]
 pub(crate) struct Forked {

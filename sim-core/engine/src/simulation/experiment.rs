@@ -59,6 +59,16 @@ pub struct RunProgress {
     pub done: AtomicBool,
 }
 
+impl RunProgress {
+    /// Shows a run that need not be simulated as finished.
+    pub fn finish(&self, record: &RunRecord) {
+        self.now_ns.store(record.end_ns, Ordering::Relaxed);
+        self.events.store(record.events, Ordering::Relaxed);
+        self.done.store(true, Ordering::Relaxed);
+        self.end_ns.store(record.end_ns, Ordering::Relaxed);
+    }
+}
+
 /// An experiment's progress and cancellation flag.
 #[derive(Debug)]
 pub struct Monitor {
@@ -86,11 +96,13 @@ pub struct Hosting {
     pub keeps_partial: bool,
     /// Whether all runs also [stream the transactions of rollups](Simulation::stream_rollups_to) to `spool`.
     pub streams_rollups: bool,
+    /// The folder in which finished runs are kept and found again. The engine itself does not use it.
+    pub cache: Option<PathBuf>,
 }
 
 impl From<NonZeroUsize> for Hosting {
     fn from(threads: NonZeroUsize) -> Self {
-        Self { threads, spool: None, keeps_partial: false, streams_rollups: false }
+        Self { threads, spool: None, keeps_partial: false, streams_rollups: false, cache: None }
     }
 }
 
@@ -212,168 +224,122 @@ pub fn run_models(
     monitor: &Monitor,
 ) -> Result<Vec<RunRecord>, ExperimentError> {
     let Some((base, arms)) = models.split_first() else { return Ok(Vec::new()) };
-    let (record, base) = Base::run(base, threads, monitor)?;
-    Ok([record].into_iter().chain(base.arms(arms, threads, monitor)?).collect())
-}
-
-/// A finished base run, with which further runs are paired.
-pub struct Base {
-    model: Model,
-    /// The contents of its blocks, if it has users.
-    contents: Option<Arc<Vec<Arc<Pinned>>>>,
-    resources: Resources,
-    spool: Option<PathBuf>,
-    rollup_spool: Option<PathBuf>,
-}
-
-impl Base {
-    /// Runs a base, which is the first entry of `monitor`.
-    ///
-    /// # Errors
-    /// The run failed or was cancelled.
-    pub fn run(
-        model: &Model,
-        threads: NonZeroUsize,
-        monitor: &Monitor,
-    ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::hosted(model, &threads.into(), &Resources::default(), true, &monitor.runs[0], &monitor.cancel)
-    }
-
-    /// Runs a base. If it `is_repeated`, it keeps what its arms need. Where partial results are wanted, a cancelled run is cut short,
-    /// which leaves [`RunProgress::done`] unset. It takes from `shared` what does not depend on the seed: genesis states and
-    /// recorded blocks.
-    pub fn hosted(
-        model: &Model,
-        hosting: &Hosting,
-        shared: &Resources,
-        is_repeated: bool,
-        progress: &RunProgress,
-        cancel: &AtomicBool,
-    ) -> Result<(RunRecord, Self), ExperimentError> {
-        Self::previewed(model, hosting, shared, is_repeated, progress, cancel, None)
-    }
-
-    /// Like [`Base::hosted`]. `preview` is given the records of a few [beginnings](Previews) of the run.
-    pub fn previewed(
-        model: &Model,
-        hosting: &Hosting,
-        shared: &Resources,
-        is_repeated: bool,
-        progress: &RunProgress,
-        cancel: &AtomicBool,
-        preview: Option<&dyn Fn(&RunRecord)>,
-    ) -> Result<(RunRecord, Self), ExperimentError> {
-        let resources = Resources {
-            economies: Arc::clone(&shared.economies),
-            recorded: Arc::clone(&shared.recorded),
-            execution_threads: hosting.threads,
-            ..Resources::default()
-        };
-        let mut simulation = set_up(model, &resources)?;
-        if let Some(folder) = hosting.spool.as_ref().filter(|_| !is_repeated || is_long(model)) {
-            simulation.stream_to(folder, is_repeated);
-        }
-        let rollup_spool = hosting.spool.clone().filter(|_| hosting.streams_rollups);
-        rollup_spool.iter().for_each(|folder| simulation.stream_rollups_to(folder));
-        let mut previews = preview.map(|show| Previews::new(model, show));
-        let mut look =
-            |simulation: &Simulation| previews.iter_mut().for_each(|previews| previews.look_at(simulation));
-        match advance(&mut simulation, progress, cancel, &mut look) {
-            Err(ExperimentError::Cancelled) if hosting.keeps_partial => {}
-            other => other?,
-        }
-        let has_users = model.chains.iter().any(|c| c.workload.users().is_some());
-        let contents = has_users.then(|| Arc::new(simulation.contents()));
-        let record = simulation.finish_early();
-        let resources = Resources { execution_threads: NonZeroUsize::MIN, ..resources };
-        Ok((
-            record,
-            Self { model: model.clone(), contents, resources, spool: hosting.spool.clone(), rollup_spool },
-        ))
-    }
-
-    /// Runs its arms, which follow the base in `monitor`, on up to `threads` threads.
-    ///
-    /// # Errors
-    /// The first failure, in the order of the models.
-    pub fn arms(
-        &self,
-        arms: &[Model],
-        threads: NonZeroUsize,
-        monitor: &Monitor,
-    ) -> Result<Vec<RunRecord>, ExperimentError> {
-        self.each_arm(arms, threads, monitor).into_iter().collect()
-    }
-
-    /// Like [`Base::arms`], with the outcome of every arm.
-    pub fn each_arm(
-        &self,
-        arms: &[Model],
-        threads: NonZeroUsize,
-        monitor: &Monitor,
-    ) -> Vec<Result<RunRecord, ExperimentError>> {
-        in_parallel(arms.len(), threads, |index| {
-            self.arm(&arms[index], &monitor.runs[index + 1], &monitor.cancel)
-        })
-    }
-
-    /// Runs further arms without reporting progress, and maps each record with `keep`.
-    ///
-    /// # Errors
-    /// As [`Base::arms`].
-    pub fn map<T: Send>(
-        &self,
-        arms: &[Model],
-        threads: NonZeroUsize,
-        cancel: &AtomicBool,
-        keep: impl Fn(RunRecord) -> T + Sync,
-    ) -> Result<Vec<T>, ExperimentError> {
-        let job = |index: usize| self.arm(&arms[index], &RunProgress::default(), cancel).map(&keep);
-        in_parallel(arms.len(), threads, job).into_iter().collect()
-    }
-
-    fn arm(
-        &self,
-        arm: &Model,
-        progress: &RunProgress,
-        cancel: &AtomicBool,
-    ) -> Result<RunRecord, ExperimentError> {
-        let pinned = self.contents.clone().filter(|_| same_contents(&self.model, arm));
-        let has_other_blocks = self.contents.is_some() && pinned.is_none();
-        if cancel.load(Ordering::Relaxed) {
-            return Err(ExperimentError::Cancelled);
-        }
-        let mut simulation = set_up(arm, &Resources { pinned, ..self.resources.clone() })?;
-        if let Some(folder) = self.spool.as_ref().filter(|_| is_long(arm)) {
-            simulation.stream_to(folder, false);
-        }
-        self.rollup_spool.iter().for_each(|folder| simulation.stream_rollups_to(folder));
-        advance(&mut simulation, progress, cancel, &mut |_| ())?;
-        let mut record = simulation.finish();
-        if has_other_blocks {
-            record.warnings.push(RunWarning::new(RunWarningKind::Unpaired, OTHER_BLOCKS));
-        }
+    let (hosting, resources) = (Hosting::from(threads), Resources::default());
+    let watch = |index: usize| Watch::new(&monitor.runs[index], &monitor.cancel);
+    let (record, contents) = run_one(base, Role::Base, &resources, &hosting, watch(0))?;
+    let arms = in_parallel(arms.len(), threads, |index| {
+        let pinned = contents.clone().filter(|_| repeats_blocks(base, &arms[index]));
+        let (mut record, _) = run_one(&arms[index], Role::Arm(pinned), &resources, &hosting, watch(index + 1))?;
+        note_other_blocks(base, &mut record);
         Ok(record)
+    });
+    [Ok(record)].into_iter().chain(arms).collect()
+}
+
+fn has_users(model: &Model) -> bool {
+    model.chains.iter().any(|chain| chain.workload.users().is_some())
+}
+
+/// Whether an arm repeats the contents of its base's blocks.
+pub fn repeats_blocks(base: &Model, arm: &Model) -> bool {
+    has_users(base) && same_contents(base, arm)
+}
+
+/// Adds a warning to the record of an arm that cannot repeat the transactions of its base's users.
+pub fn note_other_blocks(base: &Model, arm: &mut RunRecord) {
+    if has_users(base) && !same_contents(base, &arm.model) {
+        arm.warnings.push(RunWarning::new(RunWarningKind::Unpaired, OTHER_BLOCKS));
     }
 }
 
-fn set_up(model: &Model, resources: &Resources) -> Result<Simulation, ExperimentError> {
-    let failed = |error| ExperimentError::Setup { arm: model.name.clone(), error: Box::new(error) };
-    Simulation::with_resources(model.clone(), resources).map_err(failed)
+/// The contents of a run's blocks, by chain.
+pub type Contents = Arc<Vec<Arc<Pinned>>>;
+
+/// What a run shares with others.
+pub enum Role {
+    /// No other run needs its executions, so it streams even if it is short.
+    Alone {
+        /// Whether its contents are wanted.
+        keeps_contents: bool,
+    },
+    /// Other runs repeat its contents.
+    Base,
+    /// It runs on one thread, beside others, and repeats these contents if there are any.
+    Arm(Option<Contents>),
 }
 
-/// Runs a simulation to its end, unless it is cancelled. `look` is called between slices.
-fn advance(
-    simulation: &mut Simulation,
-    progress: &RunProgress,
-    cancel: &AtomicBool,
-    look: &mut dyn FnMut(&Simulation),
-) -> Result<(), ExperimentError> {
+/// How a run is followed and stopped.
+#[derive(Clone, Copy)]
+pub struct Watch<'a> {
+    /// Its progress.
+    pub progress: &'a RunProgress,
+    /// Cancels it.
+    pub cancel: &'a AtomicBool,
+    /// Whether a cancelled run is cut short, which leaves [`RunProgress::done`] unset, instead of failing.
+    pub keeps_partial: bool,
+    /// Is given the records of a few [beginnings](Previews) of the run.
+    pub preview: Option<&'a dyn Fn(&RunRecord)>,
+}
+
+impl<'a> Watch<'a> {
+    /// A watch without previews or partial results.
+    pub fn new(progress: &'a RunProgress, cancel: &'a AtomicBool) -> Self {
+        Self { progress, cancel, keeps_partial: false, preview: None }
+    }
+
+    /// Fails if the run is cancelled.
+    ///
+    /// # Errors
+    /// [`ExperimentError::Cancelled`].
+    pub fn check(&self) -> Result<(), ExperimentError> {
+        if self.cancel.load(Ordering::Relaxed) { Err(ExperimentError::Cancelled) } else { Ok(()) }
+    }
+}
+
+/// Runs a model. Also returns the contents of its blocks, if it has users and its role keeps them.
+///
+/// # Errors
+/// The run failed or was cancelled.
+pub fn run_one(
+    model: &Model,
+    role: Role,
+    resources: &Resources,
+    hosting: &Hosting,
+    watch: Watch<'_>,
+) -> Result<(RunRecord, Option<Contents>), ExperimentError> {
+    watch.check()?;
+    let streams = is_long(model) || matches!(role, Role::Alone { .. });
+    let (keeps_contents, pinned, execution_threads) = match role {
+        Role::Alone { keeps_contents } => (keeps_contents, None, hosting.threads),
+        Role::Base => (true, None, hosting.threads),
+        Role::Arm(pinned) => (false, pinned, NonZeroUsize::MIN),
+    };
+    let failed = |error| ExperimentError::Setup { arm: model.name.clone(), error: Box::new(error) };
+    let resources = Resources { pinned, execution_threads, ..resources.clone() };
+    let mut simulation = Simulation::with_resources(model.clone(), &resources).map_err(failed)?;
+    if let Some(folder) = &hosting.spool {
+        if streams {
+            simulation.stream_to(folder, keeps_contents);
+        }
+        if hosting.streams_rollups {
+            simulation.stream_rollups_to(folder);
+        }
+    }
+    match advance(&mut simulation, watch) {
+        Err(ExperimentError::Cancelled) if watch.keeps_partial => {}
+        other => other?,
+    }
+    let contents = (keeps_contents && has_users(model)).then(|| Arc::new(simulation.contents()));
+    Ok((simulation.finish_early(), contents))
+}
+
+/// Runs a simulation to its end, unless it is cancelled.
+fn advance(simulation: &mut Simulation, watch: Watch<'_>) -> Result<(), ExperimentError> {
+    let progress = watch.progress;
+    let mut previews = watch.preview.map(|show| Previews::new(simulation.model(), show));
     progress.end_ns.store(simulation.end().0, Ordering::Relaxed);
     while !simulation.is_finished() {
-        if cancel.load(Ordering::Relaxed) {
-            return Err(ExperimentError::Cancelled);
-        }
+        watch.check()?;
         let until = SimTime(simulation.now().0 + SLICE_NS);
         if let Err(error) = simulation.run_until(until, u64::MAX) {
             return Err(ExperimentError::Run { arm: simulation.model().name.clone(), error });
@@ -381,7 +347,9 @@ fn advance(
         progress.end_ns.store(simulation.end().0, Ordering::Relaxed);
         progress.now_ns.store(simulation.now().0, Ordering::Relaxed);
         progress.events.store(simulation.events(), Ordering::Relaxed);
-        look(simulation);
+        if let Some(previews) = &mut previews {
+            previews.look_at(simulation);
+        }
     }
     progress.done.store(true, Ordering::Relaxed);
     Ok(())

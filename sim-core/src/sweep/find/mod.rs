@@ -218,7 +218,7 @@ pub struct Progress {
     pub done: AtomicUsize,
     /// Runs performed.
     pub made: AtomicUsize,
-    /// Runs found in the folder.
+    /// Runs found in the folder or in the cache.
     pub found: AtomicUsize,
 }
 
@@ -231,7 +231,7 @@ impl Progress {
         name: &'a str,
         comment: &'a [String],
     ) -> RunnerInputs<'a> {
-        RunnerInputs { store, options, made: &self.made, found: &self.found, name, comment, pair_steps: None }
+        RunnerInputs { store, options, made: &self.made, found: &self.found, name, comment }
     }
 }
 

@@ -14,11 +14,12 @@ use crate::sweep::store::{ENGINE, Store, StoreError, has_format, hash, io_error,
 use maud::{Markup, html};
 use serde_json::json;
 use sim_model::records::format::prose;
-use sim_report::place::write_folder;
+use sim_report::place::{Earlier, FolderContents, write_folder};
 use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::report::{document, file_link, section};
 use sim_report::tables::{Get, column, writer};
 use sim_scenario::library::InputFiles;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -51,7 +52,7 @@ pub fn open(dir: &Path) -> Result<Store, StoreError> {
     if !ours {
         write_whole(&mark, format!("{{ \"format\": \"{FORMAT}\" }}\n").as_bytes())?;
     }
-    Ok(Store { dir: dir.to_owned() })
+    Ok(Store::at(dir))
 }
 
 /// Writes the page of a question; returns its path.
@@ -91,7 +92,8 @@ pub(in crate::sweep) fn write_answer(
         Ok(write_whole(&staging.join("report.html"), fill(staging)?.as_bytes())?)
     };
     let of_output = |error| FindError::from(io_error("write", dir)(io::Error::other(error)));
-    Ok(write_folder(dir, fill, of_output)?.join("report.html"))
+    let placed = write_folder(dir, FolderContents::Results, Earlier::Keep, BTreeSet::new(), fill, of_output)?;
+    Ok(placed.path.join("report.html"))
 }
 
 /// The folder of a question's answer.

@@ -1,0 +1,99 @@
+//! The one place where commands get a run: it is found in the cache, or simulated and put there.
+//!
+//! Must never be true: that a run which was found differs from one which was made.
+
+use super::cache::{Cache, Entry};
+use super::contents;
+use super::run_file::{self, StoredRun};
+use super::store::{ENGINE, RunFile, RunOutcome, sealed, unsealed};
+use sim_engine::simulation::Resources;
+use sim_engine::simulation::experiment::{Contents, ExperimentError, Hosting, Role, Watch, run_one};
+use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::model::Model;
+use sim_model::records::record::RunRecord;
+use sim_model::records::rows::to_verified_ns;
+use sim_report::measure::{measured_node_blocks, summarise};
+use sim_report::metrics::values_of;
+use std::sync::atomic::Ordering;
+
+/// Steps of a stored distribution, from the minimum to the maximum.
+pub const STEPS: usize = 100;
+const RECORD_FORMAT: &str = "lightcone-record/1";
+
+/// Finds and makes runs that share their executions.
+pub(super) struct Producer<'a> {
+    pub hosting: &'a Hosting,
+    pub resources: Resources,
+    cache: Cache,
+}
+
+/// A run that was just simulated.
+pub(super) struct Made {
+    pub run: StoredRun,
+    pub record: RunRecord,
+    /// The contents of its blocks, if its role keeps them.
+    pub contents: Option<Contents>,
+}
+
+impl<'a> Producer<'a> {
+    pub fn new(hosting: &'a Hosting, resources: Resources) -> Self {
+        Self { hosting, resources, cache: Cache::open(hosting.cache.as_deref()) }
+    }
+
+    pub fn has_cache(&self) -> bool {
+        self.cache.is_on()
+    }
+
+    pub fn find(&self, key: &str) -> Option<StoredRun> {
+        run_file::decode(&self.cache.read(key, Entry::Run)?)
+    }
+
+    pub fn find_contents(&self, key: &str) -> Option<Contents> {
+        contents::decode(&self.cache.read(key, Entry::Contents)?)
+    }
+
+    pub fn find_record(&self, key: &str, model: &Model) -> Option<RunRecord> {
+        let bytes = self.cache.read(&record_key(key, model), Entry::Record)?;
+        RunRecord::unpacked(unsealed(RECORD_FORMAT, &bytes)?, model)
+    }
+
+    pub fn keep_record(&self, key: &str, record: &RunRecord) {
+        let encode = || Some(sealed(RECORD_FORMAT, &record.packed()?));
+        self.cache.write(&record_key(key, &record.model), Entry::Record, encode);
+    }
+
+    /// Simulates the run that has this `key`, and keeps it with its contents, unless it was cut short.
+    pub fn make(&self, key: &str, model: &Model, role: Role, watch: Watch<'_>) -> Result<Made, ExperimentError> {
+        let pinned = matches!(role, Role::Arm(Some(_)));
+        let (record, contents) = run_one(model, role, &self.resources, self.hosting, watch)?;
+        let summary = summarise(&record);
+        let metrics = values_of(&summary);
+        let outcome = RunOutcome::Done { digest: record.digest.clone(), metrics, warnings: summary.warnings };
+        let (engine, seed) = (ENGINE.to_owned(), model.seed);
+        let run = StoredRun {
+            run: RunFile { key: key.to_owned(), engine, seed, pinned, outcome, wall_seconds: 0.0 },
+            asked: None,
+            verified_ms: verified_quantiles_ms(&record),
+        };
+        if watch.progress.done.load(Ordering::Relaxed) {
+            self.cache.write(key, Entry::Contents, || contents.as_ref().map(contents::encode));
+            self.cache.write(key, Entry::Run, || run_file::encode(&run).ok());
+        }
+        Ok(Made { run, record, contents })
+    }
+}
+
+/// A record also holds the names of recorded blocks, which come from their files.
+fn record_key(key: &str, model: &Model) -> String {
+    let recorded = model.chains.iter().filter_map(|chain| chain.workload.recorded());
+    recorded.flat_map(|recorded| &recorded.files).fold(key.to_owned(), |key, file| key + "\n" + file)
+}
+
+/// Quantiles at 0, 1/[`STEPS`], ... 1; none if no block was verified.
+fn verified_quantiles_ms(record: &RunRecord) -> Vec<f64> {
+    let times = measured_node_blocks(record).filter_map(|(nb, block)| to_verified_ns(record, nb, block));
+    let mut times: Vec<u64> = times.collect();
+    times.cold_sort();
+    let Some(last) = times.len().checked_sub(1) else { return Vec::new() };
+    (0..=STEPS).map(|step| times[step * last / STEPS] as f64 / 1e6).collect()
+}
