@@ -5,17 +5,17 @@ use crate::files::check;
 use crate::format;
 use crate::results::outcome::Outcome;
 use crate::worker::available_bytes;
+use crate::worker::cache_folder;
 use sim_core::Changes;
 use sim_core::compare::replications::{PairProgress, replicate};
-use crate::worker::cache_folder;
-use sim_engine::simulation::experiment::{ExperimentError, Hosting};
-use sim_report::place::spool_folder;
 use sim_core::compare::{self, Side};
 use sim_core::sweep::find::{self, Asked, Question};
 use sim_core::sweep::network_models::{self, RangeScope};
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
+use sim_engine::simulation::experiment::{ExperimentError, Hosting};
 use sim_report::Placed;
 use sim_report::outcome::metric_of;
+use sim_report::place::spool_folder;
 use sim_scenario::estimate::estimate;
 use std::error::Error;
 use std::num::NonZeroUsize;
@@ -110,7 +110,8 @@ struct Call<'a> {
 impl Call<'_> {
     fn find(&self, scenario: &Path, asked: &Asked, out: &Path) -> Ended {
         let question = Question::read(scenario, asked)?;
-        let (store, Progress { limits, runs, .. }) = (find::page::open(out)?.with_cache(cache_folder()), self.progress);
+        let (store, Progress { limits, runs, .. }) =
+            (find::page::open(out)?.with_cache(cache_folder()), self.progress);
         let answers = find::answer_until_cancelled(&question, &store, &self.options, limits, &runs.cancel)?;
         let Some(mut answers) = answers else { return Ok(None) };
         match network_models::add_ranges(
@@ -174,10 +175,11 @@ impl Call<'_> {
         let (spool, cache) = (Some(spool_folder(out)), cache_folder());
         let hosting = Hosting { spool, streams_rollups: true, cache, ..self.options.jobs.into() };
         let (metric, progress) = (&metric_of(answer.as_deref(), sides[0].model()), self.progress);
-        let replicated = match replicate(sides, fixed, metric, &hosting, &progress.pairs, &progress.runs.cancel) {
-            Err(ExperimentError::Cancelled) => return Ok(None),
-            replicated => replicated?,
-        };
+        let replicated =
+            match replicate(sides, fixed, metric, &hosting, &progress.pairs, &progress.runs.cancel) {
+                Err(ExperimentError::Cancelled) => return Ok(None),
+                replicated => replicated?,
+            };
         let placed = compare::page::write_about(out, sides, &replicated, metric, &self.command, false)?;
         Ok(Some(report_of(placed, warnings)))
     }

@@ -29,7 +29,8 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
         bar.set_position(progress.done.load(Ordering::Relaxed) as u64);
     };
     let hosting = super::run::hosting(jobs_or_cores(task.jobs), &task.out);
-    let work = || replicate([&a, &b], task.replications, &metric, &hosting, &progress, &AtomicBool::new(false));
+    let work =
+        || replicate([&a, &b], task.replications, &metric, &hosting, &progress, &AtomicBool::new(false));
     let outcome = with_progress("pairs, about {eta} left", task.quiet, redraw, work)
         .map_err(|_| Failure::Failed("the simulator panicked, which is a bug".to_owned()))?;
     let comparison = outcome.map_err(|error| match error {

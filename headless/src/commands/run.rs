@@ -9,8 +9,8 @@ use crate::terminal;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use signal_hook::consts::SIGINT;
 use sim_core::folder::place_results;
-use sim_core::sweep::{network_models, user_cache};
 use sim_core::sweep::replicated::{self, Probing, Replicated};
+use sim_core::sweep::{network_models, user_cache};
 use sim_core::{ExperimentError, Library, Model, Monitor, ReportMeta, Scenario};
 use sim_engine::simulation::experiment::Hosting;
 use sim_report::place::spool_folder;
@@ -59,7 +59,7 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
     let watched =
         Watched { scenario: &scenario, monitor: &monitor, probing, varies, quiet, started, interrupted };
     let (result, wall_seconds) = watched.run(&hosting);
-    let (Replicated { records, analysis, runs, partial, .. }, ranges) = result.map_err(failure)?;
+    let (Replicated { records, analysis, runs, found, partial, .. }, ranges) = result.map_err(failure)?;
     // A partial result never takes the place of a whole one.
     let (destination, earlier) = if partial.is_some() {
         (partial_destination(&destination), Earlier::Keep)
@@ -85,7 +85,7 @@ pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
         .map_err(|e| Failure::Failed(e.to_string()))?;
     let seconds = started.elapsed().as_secs_f64();
     output::answer(&records, &analysis, &report.meta.question, &ranges, task.details, out)?;
-    output::work(&records, runs, seconds, task.details, out)?;
+    output::work(&records, runs, found, seconds, task.details, out)?;
     print_placement(&destination, &placed, earlier == Earlier::Keep, out)?;
     writeln!(out, "digest {}", records[0].digest)?;
     writeln!(out, "report {}", placed.path.join("report.html").display())?;

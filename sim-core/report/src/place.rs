@@ -298,10 +298,12 @@ impl<'a> Staging<'a> {
         // What may be deleted, once no other process can reach it.
         let spent = |path: &Path| match contents {
             FolderContents::Files(_) => matches!(occupant(path, contents), Ok(Occupant::Results)),
-            FolderContents::Results | FolderContents::Comparison => Checksums::read(path, RESULT).is_some_and(|old| {
-                let is_extended = earlier == Earlier::MoveAside && extends(&self.checksums, &old);
-                (earlier == Earlier::Replace || is_same(&old) || is_extended) && old.accounts_for(path, RESULT)
-            }),
+            FolderContents::Results | FolderContents::Comparison => Checksums::read(path, RESULT)
+                .is_some_and(|old| {
+                    let is_extended = earlier == Earlier::MoveAside && extends(&self.checksums, &old);
+                    (earlier == Earlier::Replace || is_same(&old) || is_extended)
+                        && old.accounts_for(path, RESULT)
+                }),
         };
         let (mut place, mut names, mut moved) = (self.dir.clone(), 2.., Vec::new());
         let mut attempts = 0;

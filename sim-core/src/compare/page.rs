@@ -158,7 +158,8 @@ pub fn write_about(
         serde_json::json!({ "sentence": sentence, "figures": names, "table": comparison.cells(metric) });
     let summary = format!("{:#}\n", serde_json::json!({ "shown": shown }));
     let pairs = manifest.digests.iter().map(|[a, b]| format!("{ENGINE}/{a}/{b}"));
-    let models = hash(encode::json(&(manifest.labels, manifest.plans)).expect("a model can be written").as_bytes());
+    let models =
+        hash(encode::json(&(manifest.labels, manifest.plans)).expect("a model can be written").as_bytes());
     let basis = pairs.chain([models, outputs::plot_style(plain), metric.to_string()]).collect();
     let fill = |dir: &Path| {
         inputs::copy(&sides[0].input_files, dir, "a")?;

@@ -139,8 +139,10 @@ fn trim(dir: &Path, bytes_max: u64) {
         Some((file.accessed().ok().max(file.modified().ok()), entry.path(), FILE_BYTES_MIN.max(file.len())))
     };
     let entries = fs::read_dir(dir).into_iter().flatten().flatten();
-    let mut files: Vec<_> =
-        entries.filter(|entry| is_cache_file(&entry.file_name().to_string_lossy())).filter_map(described).collect();
+    let mut files: Vec<_> = entries
+        .filter(|entry| is_cache_file(&entry.file_name().to_string_lossy()))
+        .filter_map(described)
+        .collect();
     files.cold_sort();
     let mut bytes = 0;
     for (_, path, file_bytes) in files.into_iter().rev() {
@@ -183,8 +185,8 @@ mod tests {
     #[test]
     fn other_code_does_not_find_a_run() {
         let folder = tempfile::tempdir().unwrap();
-        let [this, other] =
-            ["this", "other"].map(|code| Cache { dir: Some(folder.path().to_owned()), code: code.to_owned() });
+        let [this, other] = ["this", "other"]
+            .map(|code| Cache { dir: Some(folder.path().to_owned()), code: code.to_owned() });
         this.write("key", Entry::Run, || Some(vec![7]));
         assert_eq!([&this, &other].map(|cache| cache.read("key", Entry::Run)), [Some(vec![7]), None]);
     }

@@ -2,8 +2,8 @@
 //! differ: they change no run that is there.
 
 use super::axis::{AxisValue, SweepAxis};
-use super::load::{Sweep, SweepPoint};
 use super::key::run_key;
+use super::load::{Sweep, SweepPoint};
 use sim_scenario::ScenarioError;
 use sim_scenario::overrides::Override;
 use sim_scenario::settings::different_settings;

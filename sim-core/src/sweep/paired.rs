@@ -122,14 +122,17 @@ impl Paired<'_> {
 
     /// The runs of several models, made side by side. Of several failures, that of the earliest model is returned.
     pub fn runs(&self, models: &[Model]) -> Result<Vec<RunExcerpt>, ExperimentError> {
-        in_parallel(models.len(), self.producer.hosting.threads, |at| self.run(&models[at])).into_iter().collect()
+        in_parallel(models.len(), self.producer.hosting.threads, |at| self.run(&models[at]))
+            .into_iter()
+            .collect()
     }
 
     /// The whole record of a run.
     pub fn record(&self, model: &Model, watch: Watch<'_>) -> Result<RunRecord, ExperimentError> {
         watch.check()?;
         let (experiment, key) = (self.experiment, self.key(model));
-        let found = self.producer.find(&key).and_then(|run| Some((run, self.producer.find_record(&key, model)?)));
+        let found =
+            self.producer.find(&key).and_then(|run| Some((run, self.producer.find_record(&key, model)?)));
         let mut record = if let Some((run, record)) = found {
             experiment.remember(&key, run, &experiment.found);
             watch.progress.finish(&record);
@@ -148,7 +151,12 @@ impl Paired<'_> {
         Ok(record)
     }
 
-    fn make(&self, key: &str, model: &Model, watch: Watch<'_>) -> Result<(RunExcerpt, RunRecord), ExperimentError> {
+    fn make(
+        &self,
+        key: &str,
+        model: &Model,
+        watch: Watch<'_>,
+    ) -> Result<(RunExcerpt, RunRecord), ExperimentError> {
         let experiment = self.experiment;
         let role = if key != self.base_key {
             Role::Arm(repeats_blocks(&self.base, model).then(|| self.contents()).transpose()?)
@@ -174,7 +182,8 @@ impl Paired<'_> {
         }
         if contents.is_none() {
             let progress = RunProgress::default();
-            let made = self.producer.make(key, &self.base, Role::Base, Watch::new(&progress, experiment.cancel))?;
+            let made =
+                self.producer.make(key, &self.base, Role::Base, Watch::new(&progress, experiment.cancel))?;
             experiment.remember(key, made.run, &experiment.made);
             *contents = made.contents;
         }

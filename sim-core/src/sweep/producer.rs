@@ -63,7 +63,13 @@ impl<'a> Producer<'a> {
     }
 
     /// Simulates the run that has this `key`, and keeps it with its contents, unless it was cut short.
-    pub fn make(&self, key: &str, model: &Model, role: Role, watch: Watch<'_>) -> Result<Made, ExperimentError> {
+    pub fn make(
+        &self,
+        key: &str,
+        model: &Model,
+        role: Role,
+        watch: Watch<'_>,
+    ) -> Result<Made, ExperimentError> {
         let pinned = matches!(role, Role::Arm(Some(_)));
         let (record, contents) = run_one(model, role, &self.resources, self.hosting, watch)?;
         let summary = summarise(&record);

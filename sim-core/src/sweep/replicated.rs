@@ -154,14 +154,16 @@ fn run_watched(
 ) -> Result<Replicated, ExperimentError> {
     let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
     let table = |arms: &[ArmRuns]| {
-        let seeds: Vec<u64> = (0..arms[0].1.len() as u32).map(|n| replication_seed(scenario.base.seed, 0, n)).collect();
+        let seeds: Vec<u64> =
+            (0..arms[0].1.len() as u32).map(|n| replication_seed(scenario.base.seed, 0, n)).collect();
         OutcomeTable::about(metric, &seeds, arms)
     };
     let is_probed = probing == Probing::Always
         || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
     let experiment = Experiment::new(hosting, &monitor.cancel, is_probed || !scenario.arms.is_empty());
     let paired = |replication: u32| experiment.paired(seeded(&scenario.base, replication));
-    let of_base = |record: &RunRecord| table(&[(record.model.name.clone(), vec![values_of(&summarise(record))])]);
+    let of_base =
+        |record: &RunRecord| table(&[(record.model.name.clone(), vec![values_of(&summarise(record))])]);
     let show = |record: &RunRecord| {
         // A chain that has made no block for a while counts all its slots, although the run may still change them.
         let part = measured_slots(record).filter(|[slots, planned]| slots < planned);
@@ -171,7 +173,8 @@ fn run_watched(
     };
     let watch = |run: usize| Watch::new(&monitor.runs[run], &monitor.cancel);
     let (first, preview) = (paired(0), preview.map(|_| &show as &dyn Fn(&RunRecord)));
-    let record = first.record(&scenario.base, Watch { keeps_partial: hosting.keeps_partial, preview, ..watch(0) })?;
+    let record =
+        first.record(&scenario.base, Watch { keeps_partial: hosting.keeps_partial, preview, ..watch(0) })?;
     let mut missing = Vec::new();
     if !monitor.runs[0].done.load(Ordering::Relaxed) {
         missing.push(measured_part(&record).ok_or(ExperimentError::Cancelled)?);
@@ -180,7 +183,9 @@ fn run_watched(
         so_far(&of_base(&record));
     }
     let mut records = vec![record];
-    let outcomes = in_parallel(scenario.arms.len(), hosting.threads, |at| first.record(&scenario.arms[at], watch(at + 1)));
+    let outcomes = in_parallel(scenario.arms.len(), hosting.threads, |at| {
+        first.record(&scenario.arms[at], watch(at + 1))
+    });
     for (model, outcome) in scenario.arms.iter().zip(outcomes) {
         match outcome {
             Err(ExperimentError::Cancelled) if hosting.keeps_partial => {
@@ -234,7 +239,8 @@ fn run_watched(
             }
             so_far.inspect(|so_far| so_far(&table(&arms)));
             // They run now, while this seed's executed blocks are in memory. A failure recurs below.
-            let models: Vec<Model> = continuing.iter().map(|probe| seeded(&probe.model, replication)).collect();
+            let models: Vec<Model> =
+                continuing.iter().map(|probe| seeded(&probe.model, replication)).collect();
             let _ = paired.runs(&models);
         }
         if is_probed && probes.is_ok() {
@@ -303,7 +309,12 @@ fn equal_arm(scenario: &Scenario, probe: &Probe) -> Option<usize> {
 }
 
 /// The probes for which a further seed costs a run.
-fn continuing<'p>(scenario: &Scenario, metric: &Metric, arms: &[ArmRuns], probes: &'p [Probe]) -> Vec<&'p Probe> {
+fn continuing<'p>(
+    scenario: &Scenario,
+    metric: &Metric,
+    arms: &[ArmRuns],
+    probes: &'p [Probe],
+) -> Vec<&'p Probe> {
     let contenders = screening::contenders(metric, &arms[0].1, probes);
     let has_all_seeds = |at: &usize| probes[*at].runs.len() > 1 || contenders.contains(at);
     let continuing = (0..probes.len()).filter(has_all_seeds).map(|at| &probes[at]);
@@ -313,8 +324,10 @@ fn continuing<'p>(scenario: &Scenario, metric: &Metric, arms: &[ArmRuns], probes
 /// How far the seeds so far resolve the answer, and what a further one costs.
 fn resolution(scenario: &Scenario, metric: &Metric, arms: &[ArmRuns], probes: &[Probe]) -> Resolution {
     let of_arms = scenario.arms.iter().zip(&arms[1..]).map(|(model, (_, runs))| (model, runs));
-    let of_probes = continuing(scenario, metric, arms, probes).into_iter().map(|probe| (&probe.model, &probe.runs));
-    let repeating = of_arms.chain(of_probes).map(|(model, runs)| budget::events(model, shares_blocks(model), runs));
+    let of_probes =
+        continuing(scenario, metric, arms, probes).into_iter().map(|probe| (&probe.model, &probe.runs));
+    let repeating =
+        of_arms.chain(of_probes).map(|(model, runs)| budget::events(model, shares_blocks(model), runs));
     let events = budget::events(&scenario.base, false, &arms[0].1) + repeating.sum::<u64>();
     let resolution = Resolution::of(metric, arms, events);
     if probes.is_empty() {

@@ -171,30 +171,28 @@ pub fn run(
         Ok(RunRequest { model, source, asked: Some(sweep.asked(point, replication)) })
     };
     let (made, reused) = (&progress.made, &progress.skipped);
-    RunnerInputs {
-        store,
-        options,
-        made,
-        found: reused,
-        name: &sweep.name,
-        comment: &sweep.comment,
-    }
-    .run(|runner| {
-        runner.run_jobs(jobs, &should_stop, request, |job, run| {
-            let mut tally = lock(&tally);
-            let Some((stored, origin)) = run else {
-                tally.summary.left += 1;
-                return None;
-            };
-            tally.count(*job, &stored.run, origin);
-            tally.next(*job, stored.run)
-        })?;
-        let mut summary = std::mem::take(&mut lock(&tally).summary);
-        summary.failed.cold_sort();
-        summary.wide.cold_sort();
-        let executions = &runner.resources().executions;
-        Ok(RunSummary { executed: executions.executed(), executions_saved: executions.stats().1, ..summary })
-    })
+    RunnerInputs { store, options, made, found: reused, name: &sweep.name, comment: &sweep.comment }.run(
+        |runner| {
+            runner.run_jobs(jobs, &should_stop, request, |job, run| {
+                let mut tally = lock(&tally);
+                let Some((stored, origin)) = run else {
+                    tally.summary.left += 1;
+                    return None;
+                };
+                tally.count(*job, &stored.run, origin);
+                tally.next(*job, stored.run)
+            })?;
+            let mut summary = std::mem::take(&mut lock(&tally).summary);
+            summary.failed.cold_sort();
+            summary.wide.cold_sort();
+            let executions = &runner.resources().executions;
+            Ok(RunSummary {
+                executed: executions.executed(),
+                executions_saved: executions.stats().1,
+                ..summary
+            })
+        },
+    )
 }
 
 impl Tally<'_> {

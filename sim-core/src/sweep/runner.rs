@@ -84,7 +84,8 @@ impl RunnerInputs<'_> {
         let mut hosting = Hosting::from(NonZeroUsize::MIN);
         (hosting.spool, hosting.streams_rollups) = (Some(store.dir.clone()), true);
         hosting.cache.clone_from(&store.cache);
-        let producer = &Producer::new(&hosting, Resources { executions: store.executions(), ..Resources::default() });
+        let producer =
+            &Producer::new(&hosting, Resources { executions: store.executions(), ..Resources::default() });
         let contents = ContentsCache::new(store, producer, &claims);
         let slots = Slots { free: Mutex::new(self.options.jobs.get()), freed: Condvar::new() };
         let result =
@@ -215,7 +216,14 @@ impl Runner<'_> {
             .and_then(|pinned| guarded(|| self.make(key, model, Role::Arm(pinned))));
         Ok(timed(made.unwrap_or_else(|error| {
             let (key, engine, outcome) = (key.to_owned(), ENGINE.to_owned(), RunOutcome::Failed { error });
-            let run = RunFile { key, engine, seed: model.seed, pinned: source.is_some(), outcome, wall_seconds: 0.0 };
+            let run = RunFile {
+                key,
+                engine,
+                seed: model.seed,
+                pinned: source.is_some(),
+                outcome,
+                wall_seconds: 0.0,
+            };
             StoredRun { run, asked: None, verified_ms: Vec::new() }
         })))
     }
@@ -267,7 +275,12 @@ impl Drop for Slot<'_> {
 }
 
 /// Makes a run that cannot be cancelled. Its error is a text that a folder can keep.
-pub(super) fn simulate(producer: &Producer<'_>, key: &str, model: &Model, role: Role) -> Result<Made, String> {
+pub(super) fn simulate(
+    producer: &Producer<'_>,
+    key: &str,
+    model: &Model,
+    role: Role,
+) -> Result<Made, String> {
     let (progress, cancel) = (RunProgress::default(), AtomicBool::new(false));
     producer.make(key, model, role, Watch::new(&progress, &cancel)).map_err(|error| match error {
         ExperimentError::Setup { error, .. } => error.to_string(),

@@ -1,8 +1,8 @@
 //! Collects the warnings of stored runs for the answers that rest on them.
 
+use super::key::run_key;
 use super::load::Sweep;
 use super::merge::Merged;
-use super::key::run_key;
 use super::store::{RunFile, RunLookup, RunOutcome, Store, StoreError, write_whole};
 use sim_model::kernel::encode;
 use sim_model::model::Model;

@@ -275,8 +275,7 @@ fn a_run_whose_leading_probe_is_not_significant_gives_all_seeds_to_the_others() 
     let bottleneck = &replicated.analysis.bottleneck;
     assert_eq!(bottleneck.name(), "unresolved");
     assert!(bottleneck.effects.iter().all(|effect| !effect.is_ruled_out), "{}", bottleneck.evidence());
-    // The second seed's base ran twice.
-    assert_eq!(replicated.runs, 2 * (1 + bottleneck.effects.len()) + 1);
+    assert_eq!(replicated.runs, 2 * (1 + bottleneck.effects.len()));
 }
 
 #[test]

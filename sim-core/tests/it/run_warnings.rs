@@ -131,8 +131,10 @@ fn a_comparison_has_the_warnings_of_both_sides() {
             .expect("a side")
     };
     let (a, b, out) = (side("a", &[]), side("b", &["execution.speed=2"]), folder.path().join("out"));
-    let (hosting, progress, cancel) = (NonZeroUsize::MIN.into(), PairProgress::default(), AtomicBool::new(false));
-    let comparison = replicate([&a, &b], Some(2), FINAL_P95_MS, &hosting, &progress, &cancel).expect("it runs");
+    let (hosting, progress, cancel) =
+        (NonZeroUsize::MIN.into(), PairProgress::default(), AtomicBool::new(false));
+    let comparison =
+        replicate([&a, &b], Some(2), FINAL_P95_MS, &hosting, &progress, &cancel).expect("it runs");
     assert_warns_of_reverts(&compare::page::write(&out, [&a, &b], &comparison, "").expect("a report"));
     // A warning that some runs lack would begin with their number.
     assert!(comparison.pinned && comparison.warnings()[0].message.starts_with("On `"));

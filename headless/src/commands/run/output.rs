@@ -67,10 +67,11 @@ fn findings(base: &RunRecord, analysis: &Analysis, out: &mut dyn Write) -> std::
     writeln!(out, "{}", analysis.answer)
 }
 
-/// What was run: the `records`, of `runs` in all, in `seconds` of wall time.
+/// What was run: the `records`, of `runs` in all, of which the cache had `found`, in `seconds` of wall time.
 pub fn work(
     records: &[RunRecord],
     runs: usize,
+    found: usize,
     seconds: f64,
     details: bool,
     out: &mut dyn Write,
@@ -80,8 +81,10 @@ pub fn work(
         0 => String::new(),
         more => format!(", with {more} more for further seeds and probes"),
     };
+    let cached =
+        if found > 0 { format!("; {found} of all {runs} came from the cache") } else { String::new() };
     let noun = if records.len() == 1 { "run" } else { "runs" };
-    writeln!(out, "\n{} {noun}, {events} events, {seconds:.1} s{further}", records.len())?;
+    writeln!(out, "\n{} {noun}, {events} events, {seconds:.1} s{further}{cached}", records.len())?;
     if details && records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
         writeln!(out, "{}", recorded_line(&records[0]))?;
     }

@@ -229,7 +229,8 @@ pub fn run_models(
     let (record, contents) = run_one(base, Role::Base, &resources, &hosting, watch(0))?;
     let arms = in_parallel(arms.len(), threads, |index| {
         let pinned = contents.clone().filter(|_| repeats_blocks(base, &arms[index]));
-        let (mut record, _) = run_one(&arms[index], Role::Arm(pinned), &resources, &hosting, watch(index + 1))?;
+        let (mut record, _) =
+            run_one(&arms[index], Role::Arm(pinned), &resources, &hosting, watch(index + 1))?;
         note_other_blocks(base, &mut record);
         Ok(record)
     });
