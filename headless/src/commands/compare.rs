@@ -11,6 +11,8 @@ use sim_core::compare::replications::{MetricComparison, PairProgress, gain_of_pa
 use sim_core::compare::{ReplicatedComparison, page};
 use sim_core::sweep::store::StoreError;
 use sim_model::records::format::visible;
+use sim_report::metrics::Metric;
+use sim_report::model_error;
 use sim_report::slots::single_slot_note;
 use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -38,10 +40,12 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
         _ => Failure::Failed(error.to_string()),
     })?;
     writeln!(out, "{}\n", comparison.sentence(&metric))?;
-    table(&comparison, out)?;
+    let rows = shown_rows(&comparison, &metric);
+    table(&comparison, &rows, out)?;
+    writeln!(out, "\n{}", model_error::line([&metric]))?;
     for side in [&a, &b] {
         let model = side.arm.as_ref().unwrap_or(&side.base);
-        if let Some(note) = comparison.rows.iter().find_map(|row| single_slot_note(&row.metric, model)) {
+        if let Some(note) = rows.iter().find_map(|row| single_slot_note(&row.metric, model)) {
             writeln!(out, "note: {}: {note}", visible(&side.label))?;
         }
     }
@@ -64,7 +68,16 @@ fn of_folder(error: &StoreError) -> Failure {
     }
 }
 
-fn table(comparison: &ReplicatedComparison, out: &mut dyn Write) -> Result<(), Failure> {
+/// The rows of the `main` metric and of those that the scenarios define. The report and `differences.csv` have all.
+fn shown_rows<'a>(comparison: &'a ReplicatedComparison, main: &Metric) -> Vec<&'a MetricComparison> {
+    comparison.rows.iter().filter(|row| row.metric == *main || row.metric.is_scenarios_own()).collect()
+}
+
+fn table(
+    comparison: &ReplicatedComparison,
+    rows: &[&MetricComparison],
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
     let [a, b] = comparison.labels.each_ref().map(|label| visible(label));
     let contents =
         if comparison.pinned { "with equal block contents" } else { "with different block contents" };
@@ -73,11 +86,10 @@ fn table(comparison: &ReplicatedComparison, out: &mut dyn Write) -> Result<(), F
         n => format!("{n} pairs"),
     };
     writeln!(out, "{pairs}, {contents}; a = {a}, b = {b}")?;
-    let (equal, rest): (Vec<&MetricComparison>, Vec<&MetricComparison>) = comparison
-        .rows
-        .iter()
-        .partition(|r| r.difference.interval.mean == 0.0 && r.difference.effect.is_none());
-    let widest = rest.iter().map(|r| r.metric.name().len()).max().unwrap_or(0);
+    if rows.is_empty() {
+        return Ok(());
+    }
+    let widest = rows.iter().map(|r| r.metric.name().len()).max().unwrap_or(0);
     let last =
         if comparison.pairs.len() > 1 { "95 % confidence interval of b - a; * significant" } else { "" };
     writeln!(
@@ -85,7 +97,7 @@ fn table(comparison: &ReplicatedComparison, out: &mut dyn Write) -> Result<(), F
         "{}",
         format!("  {:widest$}  {:>14}  {:>14}  {:>14}  {last}", "", "a", "b", "b - a").trim_end()
     )?;
-    for row in rest {
+    for row in rows {
         let metric = &row.metric;
         let told = |value: f64| number(value, metric.unit.symbol());
         let i = row.difference_bounds();
@@ -108,5 +120,5 @@ fn table(comparison: &ReplicatedComparison, out: &mut dyn Write) -> Result<(), F
             told(i.mean)
         )?;
     }
-    Ok(writeln!(out, "  {} metrics are equal in every pair", equal.len())?)
+    Ok(())
 }

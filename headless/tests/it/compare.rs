@@ -143,9 +143,12 @@ fn pairs_find_a_difference_of_a_percent_and_none_where_there_is_none() {
     bench.file("a.ron", &scenario(""));
     let text = bench.fine(&["compare", "a.ron", "a.ron", "--replications", "3", "--out", "none"]);
     let clear = text.lines().filter(|line| line.contains("%) *")).count();
+    assert!(text.contains("3 pairs") && clear == 0, "{text}");
+    let differences = fs::read_to_string(bench.path("none/differences.csv")).unwrap();
+    let difference = |row: &str| row.split(',').nth(5).unwrap().parse::<f64>().unwrap();
     assert!(
-        text.contains("3 pairs") && clear == 0 && text.contains("metrics are equal in every pair"),
-        "{text}"
+        differences.lines().count() > 10 && differences.lines().skip(1).all(|row| difference(row) == 0.0),
+        "{differences}"
     );
     bench.file("b.ron", &scenario("").replace("jitter: Measured", "jitter: Measured, bandwidth: \"1.1x\""));
     let compare = |out: &str, jobs: &str| {

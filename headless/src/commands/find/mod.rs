@@ -42,14 +42,9 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     writeln!(out, "{}\n\n{}", sentence::of_limits(&question, &answers), asked(&question))?;
     for answer in &answers {
         writeln!(out, "  {}: {}", question.place(&answer.cell), answer_in_words(&question, answer))?;
-        details(answer.limit.as_ref().map_or(&[], |limit| &limit.shown), &answer.notes, answers.len(), out)?;
+        details(answer.limit.as_ref().map_or(&[], |limit| &limit.shown), &answer.notes, out)?;
     }
-    let mut warnings = answers.iter().flat_map(|answer| &answer.notes).filter_map(Note::warning);
-    if let Some(warning) =
-        warnings.find(|warning| warning.kind == RunWarningKind::LargeMessages && answers.len() > 1)
-    {
-        writeln!(out, "warning: {warning}")?;
-    }
+    model_error(&question, answers.iter().flat_map(|answer| &answer.notes), out)?;
     writeln!(out, "{counts}")?;
     let page = page::write(&store, &question, &task.asked, &answers, &runs.command_line, runs.plain_plots);
     let page = page.map_err(failure)?;
@@ -77,8 +72,9 @@ fn optimum(task: &FindTask, question: &Question, out: &mut dyn Write) -> Result<
     writeln!(out, "{}\n\n{}", sentence::of_optima(question, &optima), asked(question))?;
     for optimum in &optima {
         writeln!(out, "  {}: {}", question.place(&optimum.cell), optimum.in_words(question))?;
-        details(optimum.winner().map_or(&[], |best| &best.shown), &optimum.notes, optima.len(), out)?;
+        details(optimum.winner().map_or(&[], |best| &best.shown), &optimum.notes, out)?;
     }
+    model_error(question, optima.iter().flat_map(|optimum| &optimum.notes), out)?;
     writeln!(out, "{counts}")?;
     let page =
         page::write_optimum(&store, question, &task.asked, &optima, &runs.command_line, runs.plain_plots);
@@ -91,16 +87,24 @@ fn optimum(task: &FindTask, question: &Question, out: &mut dyn Write) -> Result<
     }
 }
 
-/// The other metrics at a value, then the caveats. With several `answers`, the warnings that only describe runs are left to the report.
-fn details(shown: &[Reading], notes: &[Note], answers: usize, out: &mut dyn Write) -> std::io::Result<()> {
+/// The other metrics at a value, then the caveats. The warnings that only describe runs are left to the report.
+fn details(shown: &[Reading], notes: &[Note], out: &mut dyn Write) -> std::io::Result<()> {
     shown.iter().try_for_each(|reading| writeln!(out, "    {reading}"))?;
-    notes.iter().try_for_each(|note| match note.warning() {
-        Some(warning) if warning.kind.is_remark() || answers > 1 && !warning.kind.is_serious() => Ok(()),
+    notes.iter().filter(|note| note.is_caveat()).try_for_each(|note| match note.warning() {
         Some(warning) => writeln!(out, "    warning: {warning}"),
-        // The first sentence has it.
-        None if answers == 1 && note.resolution().is_some() => Ok(()),
         None => writeln!(out, "    {note}"),
     })
+}
+
+/// The model error, and once for all searches the warning that it may not apply.
+fn model_error<'a>(
+    question: &Question,
+    notes: impl Iterator<Item = &'a Note>,
+    out: &mut dyn Write,
+) -> std::io::Result<()> {
+    writeln!(out, "{}", sentence::of_model_error(question))?;
+    let large = notes.filter_map(Note::warning).find(|warning| warning.kind == RunWarningKind::LargeMessages);
+    large.map_or(Ok(()), |warning| writeln!(out, "warning: {warning}"))
 }
 
 /// The question as arguments, without its scenario.

@@ -13,6 +13,7 @@ use sim_core::sweep::load::Sweep;
 use sim_core::sweep::merge::{MergeError, Merged, merge_of};
 use sim_core::sweep::store::{Store, StoreError};
 use sim_core::sweep::{Maker, main_metric, report, sentence, tables, warnings};
+use sim_report::model_error;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -206,7 +207,7 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
     let merged = merged(&sweep, std::slice::from_ref(&store), target, out)?;
     require_runs(&merged, target)?;
     if let Some(metric) = main_metric(&sweep, &merged) {
-        writeln!(out, "{}\n", sentence(&sweep, &merged, metric))?;
+        writeln!(out, "{}\n\n{}", sentence(&sweep, &merged, metric), model_error::line([metric]))?;
     }
     if !merged.is_complete() {
         writeln!(
