@@ -25,7 +25,7 @@ use outcome::Outcome;
 use pair::Delays;
 use serde::{Deserialize, Serialize};
 use sim_core::folder::place_results;
-use sim_core::reader::{Manifest, read_bottleneck, read_sentence, read_table};
+use sim_core::reader::{Manifest, read_bottleneck, read_model_error, read_sentence, read_table};
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::{Analysis, Model, ReportMeta, RunRecord, Scenario, analyse, read_results, run_models};
 use sim_engine::simulation::experiment::Hosting;
@@ -335,6 +335,8 @@ impl Folder {
         let mut folder = Self::new(read.path, meta, &read.records, &analysis);
         // The bottleneck that may lead the sentence was measured by probes, which the records lack.
         folder.summary.answer.sentence = read_sentence(path).unwrap_or_else(|| analysis.sentence(""));
+        // The error is that of the model which made the runs.
+        folder.summary.answer.model_error = read_model_error(path).unwrap_or_default();
         folder.warnings.splice(0..0, partial);
         if lacks_table {
             let warning =

@@ -7,7 +7,7 @@ use sim_model::kernel::stats::relative_change;
 use sim_model::records::record::Resource;
 use sim_report::metrics::{self, Missing};
 use sim_report::outcome::OutcomeTable;
-use sim_report::saturation;
+use sim_report::{model_error, saturation};
 use std::collections::BTreeMap;
 
 /// The analysis of a base and its arms.
@@ -26,6 +26,8 @@ pub struct Summary {
 pub struct Answer {
     /// The answer in one sentence.
     pub sentence: String,
+    /// The model error of its metric, in one line.
+    pub model_error: String,
     /// Whether the metric can have a bottleneck.
     pub has_bottleneck: bool,
     /// The bottleneck and the main result.
@@ -43,7 +45,7 @@ pub struct Answer {
 pub struct Table {
     /// The names of its metrics, the scenario's first.
     pub metrics: Vec<String>,
-    /// The rows as the command prints them, the header first.
+    /// The rows as `run --details` prints them, the header first.
     pub cells: Vec<Vec<String>>,
     /// The header in words.
     pub headings: Vec<String>,
@@ -102,6 +104,7 @@ impl Summary {
         Self {
             answer: Answer {
                 sentence: analysis.sentence(comment),
+                model_error: model_error::line(table.main_metric()),
                 has_bottleneck: analysis.has_bottleneck(),
                 headline: answer.headline.clone(),
                 bottleneck: answer.bottleneck.clone(),

@@ -208,6 +208,11 @@ pub fn read_sentence(dir: &Path) -> Option<String> {
     read_summary(dir)?["shown"]["sentence"].as_str().map(str::to_owned)
 }
 
+/// The line on the model error that stands beside that sentence, if the folder has one.
+pub fn read_model_error(dir: &Path) -> Option<String> {
+    read_summary(dir)?["shown"]["model_error"].as_str().map(str::to_owned)
+}
+
 fn read_summary(dir: &Path) -> Option<serde_json::Value> {
     let mut summary = serde_json::from_str(&fs::read_to_string(dir.join("summary.json")).ok()?).ok()?;
     migrate::summary(&mut summary);

@@ -175,7 +175,7 @@ impl App {
             }
         };
         let findings = answer.headline.replacen(&answer.bottleneck, "", 1);
-        Some([sentence, format!("{}\n\n{}", findings.trim_start(), answer.detail)])
+        Some([sentence, format!("{}\n\n{}\n\n{}", answer.model_error, findings.trim_start(), answer.detail)])
     }
 
     /// The bottleneck of the whole run, if the metric has one and it is known.

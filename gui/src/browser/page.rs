@@ -142,7 +142,7 @@ impl Hosted {
             }
             (Page::Results, Some(folder)) => {
                 let answer = &folder.summary.answer;
-                lines.push(answer.sentence.clone());
+                lines.extend([answer.sentence.clone(), answer.model_error.clone()]);
                 lines.extend(answer.has_bottleneck.then(|| answer.bottleneck.clone()));
                 lines.extend(folder.summary.table.cells.iter().map(|row| row.join(" ")));
             }

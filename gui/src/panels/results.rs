@@ -137,7 +137,7 @@ fn so_far(ui: &mut Ui, tokens: &Tokens, interim: &Interim) {
 /// The question, its sentence, the table of a run or a comparison, and the warnings.
 fn answer(ui: &mut Ui, cx: &Cx<'_>, path: &Path) {
     let tokens = cx.tokens;
-    let lead = |ui: &mut Ui, asked: &str, sentence: &str| {
+    let lead = |ui: &mut Ui, asked: &str, sentence: &str, model_error: &str| {
         question(ui, tokens, asked);
         text(
             ui,
@@ -146,15 +146,19 @@ fn answer(ui: &mut Ui, cx: &Cx<'_>, path: &Path) {
                 .color(tokens.ink)
                 .strong(),
         );
+        if !model_error.is_empty() {
+            text(ui, small(tokens, &format::line(model_error, 1_000)));
+        }
     };
     if let Some(folder) = cx.results.shown_folder() {
-        lead(ui, &Notes::of(&folder.question).question, &folder.summary.answer.sentence);
+        let answer = &folder.summary.answer;
+        lead(ui, &Notes::of(&folder.question).question, &answer.sentence, &answer.model_error);
         arms(ui, tokens, &folder.summary.table);
         text(ui, small(tokens, &format::advice(&folder.summary.table.caption)));
         warnings(ui, tokens, &folder.warnings);
     }
     if let Some(outcome) = cx.results.outcomes.iter().find(|outcome| outcome.path == path) {
-        lead(ui, &outcome.question, &outcome.sentence);
+        lead(ui, &outcome.question, &outcome.sentence, &outcome.model_error);
         if let View::Comparison(cells) = &outcome.view {
             comparison(ui, tokens, cells);
         }
@@ -176,7 +180,7 @@ fn warnings(ui: &mut Ui, tokens: &Tokens, warnings: &[String]) {
     }
 }
 
-/// The table of an answer, with the cells that the command prints. The tooltips of its headings are the metrics' identifiers.
+/// The table of an answer, with the cells that `run --details` prints. The tooltips of its headings are the metrics' identifiers.
 pub fn arms(ui: &mut Ui, tokens: &Tokens, table: &Table) {
     let Some((names, rows)) = table.cells.split_first() else { return };
     grid(ui, tokens, "arms", [&table.headings, names], rows);

@@ -21,6 +21,8 @@ pub struct Outcome {
     pub question: String,
     /// The answer in one sentence.
     pub sentence: String,
+    /// The model error in one line, or empty.
+    pub model_error: String,
     /// Caveats to read before quoting it.
     pub warnings: Vec<String>,
     /// The most informative one first.
@@ -73,14 +75,17 @@ impl Outcome {
         let question =
             if kept.sentence.is_empty() { format!("the limit of {}", kept.question) } else { String::new() };
         let warnings = stored_warnings(path);
+        let model_error = kept.model_error.clone();
         let view = View::Limits(kept, is_single.then_some(0));
-        Ok(Self { path: path.to_owned(), question, sentence, warnings, figures, view })
+        Ok(Self { path: path.to_owned(), question, sentence, model_error, warnings, figures, view })
     }
 
     fn of_comparison(path: &Path) -> Result<Self, String> {
         #[derive(Deserialize)]
         struct Shown {
             sentence: String,
+            #[serde(default)]
+            model_error: String,
             figures: Vec<String>,
             table: Vec<Vec<String>>,
         }
@@ -101,6 +106,7 @@ impl Outcome {
             path: path.to_owned(),
             question: String::new(),
             sentence: shown.sentence,
+            model_error: shown.model_error,
             warnings: stored_warnings(path),
             figures,
             view: View::Comparison(shown.table),
@@ -118,6 +124,7 @@ impl Outcome {
             path: path.to_owned(),
             question: sweep.question().unwrap_or(&sweep.name).to_owned(),
             sentence: opened.sentence(),
+            model_error: opened.model_error(),
             warnings: warnings.chain(report::notes_on_numbers(sweep, merged)).collect(),
             figures: opened.figures(),
             view: View::Sweep(Box::new(opened)),
@@ -129,6 +136,7 @@ impl Outcome {
         if let View::Sweep(opened) = &mut self.view {
             opened.choose(metric);
             (self.sentence, self.figures) = (opened.sentence(), opened.figures());
+            self.model_error = opened.model_error();
         }
     }
 }

@@ -8,6 +8,7 @@ use sim_core::sweep::grid::Grid;
 use sim_core::sweep::{Merged, Store, Sweep, Whose, figures, main_metric, merge_of, sentence, tables};
 use sim_report::inference::Intervals;
 use sim_report::metrics::{self, Metric};
+use sim_report::model_error;
 use std::path::{Path, PathBuf};
 
 /// A sweep's folder, as it is drawn.
@@ -71,6 +72,11 @@ impl Opened {
     /// The sweep's finding about the metric that is drawn.
     pub fn sentence(&self) -> String {
         sentence(&self.sweep, &self.merged, &self.metric)
+    }
+
+    /// The model error of that metric. It is empty if another engine made the runs.
+    pub fn model_error(&self) -> String {
+        model_error::line(self.merged.maker.is_none().then_some(&self.metric))
     }
 
     /// The report's figures of that metric, the most informative one first.

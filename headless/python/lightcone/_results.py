@@ -92,6 +92,8 @@ class _Folder:
 
     sentence: str = ""
     """The answer in one sentence, over all seeds. Empty if the folder has none."""
+    model_error: str = ""
+    """How far the model has missed measurements of that kind of figure, in one line. Empty if the folder has none."""
     _figures: tuple[str, ...] = ()
 
     def __init__(self, path: str | os.PathLike[str], *identifying: str) -> None:
@@ -165,11 +167,16 @@ class _Folder:
         name = next(iter([*self._figures, *self.plots]), "") if name is None else name
         return Plot(self._file("plot", name, self.plots, f"plots/{name}.svg"))
 
+    def _reserves(self) -> list[str]:
+        """The lines that follow an answer: the model error and the warnings."""
+        return [*filter(None, [self.model_error]), *self._warning_lines()]
+
     def _warning_lines(self) -> list[str]:
         return [f"warning: {message}" for message in dict.fromkeys(warning.message for warning in self.warnings)]
 
     def _show(self, shown: dict[str, Any]) -> None:
         self.sentence, self._figures = shown.get("sentence", ""), tuple(shown.get("figures", ()))
+        self.model_error = shown.get("model_error", "")
 
     def _html(self, opening: str, table: list[list[str]]) -> str:
         """A notebook's display: the answer, its table, the warnings, the first figure and a link to the report."""
@@ -187,7 +194,7 @@ class _Folder:
             [
                 f"<p><b>{html.escape(opening)}</b></p>",
                 f"<table>{''.join(f'<tr>{row}</tr>' for row in rows)}</table>" if table else "",
-                *(f"<p>{html.escape(line)}</p>" for line in self._warning_lines()),
+                *(f"<p>{html.escape(line)}</p>" for line in self._reserves()),
                 f'{figure}<p><a href="{report}" target="_blank">{report}</a></p>',
             ]
         )
@@ -281,7 +288,7 @@ class Run(_Folder):
         table: list[list[str]] = self._shown.get("table", [])
         widths = [max(map(len, column)) for column in zip(*table, strict=True)]
         rows = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in table)
-        return "\n".join([self._opening(), *rows, *self._warning_lines(), str(self.path / "report.html")])
+        return "\n".join([self._opening(), *rows, *self._reserves(), str(self.path / "report.html")])
 
     def _repr_html_(self) -> str:
         return self._html(self._opening(), self._shown.get("table", []))
@@ -342,7 +349,7 @@ class Limits(_Folder):
     def __repr__(self) -> str:
         """The answer, the question and one line per result."""
         found = (f"{', '.join([place['arm'], *place['values']])}: {place['told']}" for place in self.places)
-        return "\n".join(filter(None, [self.sentence, self.question, *found]))
+        return "\n".join(filter(None, [self.sentence, self.question, *found, self.model_error]))
 
     def _repr_html_(self) -> str:
         rows = [[", ".join([place["arm"], *place["values"]]), place["told"]] for place in self.places]
@@ -362,7 +369,7 @@ class Sweep(_Folder):
 
     def __repr__(self) -> str:
         """The sweep's path, its answer and its warnings."""
-        return "\n".join(filter(None, [f"<Sweep {self.path}>", self.sentence, *self._warning_lines()]))
+        return "\n".join(filter(None, [f"<Sweep {self.path}>", self.sentence, *self._reserves()]))
 
     def _repr_html_(self) -> str:
         return self._html(self.sentence or f"Sweep {self.path}", [])

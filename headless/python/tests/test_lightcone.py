@@ -51,6 +51,7 @@ def test_estimates_are_the_means_over_the_seeds_that_the_table_shows(frames: Lit
     shown = run._repr_html_()
     assert "<td>&lt;far&gt;</td>" in shown and run.plot("changes").svg in shown and "<far>" not in shown
     assert repr(run).startswith(run.sentence)
+    assert run.model_error and run.model_error in repr(run) and run.model_error in shown
 
 
 def test_a_preset_has_the_digest_of_a_scenario_that_only_names_it() -> None:
@@ -132,6 +133,7 @@ def test_limits_are_found_along_a_field_and_opened_again() -> None:
     assert [place["values"] for place in limits.places] == [["1x"], ["2x"]]
     assert limits.tables == ["limits"] and limits.plots == ["limits", "metric-1"]
     assert "network.bandwidth with which" in repr(limits)
+    assert limits.model_error and limits.model_error in repr(limits)
     assert lightcone.Limits(limits.path).places == limits.places
     with pytest.raises(lightcone.InputError, match="no limits"):
         lightcone.Limits("results")
@@ -163,6 +165,7 @@ def test_a_sweep_of_a_scenario_is_run_once_and_found_again(capfd: pytest.Capture
     assert sweep.report.is_file() and sweep.plots
     assert "over all 4 points: " in sweep.sentence and "network.gossip" in sweep.sentence
     assert sweep.plot().svg in sweep._repr_html_()
+    assert sweep.model_error and sweep.model_error in repr(sweep)
     files = {file: file.stat().st_mtime_ns for file in sweep.path.glob("runs/*/*")}
     again = lightcone.sweep("quickstart", axes=axes, set=TINY, replications=2)
     assert again.path == sweep.path

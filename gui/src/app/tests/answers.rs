@@ -186,10 +186,11 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
         }
         let summary = &answered(&mut window).summary;
         let (answer, rows) = (summary.answer.clone(), summary.table.cells.clone());
-        for said in [&answer.sentence, &answer.bottleneck] {
+        for said in [&answer.sentence, &answer.bottleneck, &answer.model_error] {
             assert!(words(&printed).contains(&words(said)), "{}: {said}\n{printed}", listed.name);
         }
         window.get_by_label(&format::advice(&answer.sentence));
+        window.get_by_label(&answer.model_error);
         assert_eq!(
             window.query_by_label(&answer.bottleneck).is_some(),
             answer.has_bottleneck,
