@@ -14,6 +14,7 @@ use sim_model::records::warnings::RunWarning;
 use sim_report::Placed;
 use sim_report::metrics::built_in::VERIFIED_P50_MS;
 use sim_report::metrics::{self, Metric};
+use sim_report::model_error;
 use sim_report::outcome::metric_of;
 use sim_report::place::{Earlier, FolderContents, Staging, write_folder};
 use sim_report::plot::bars::RowPanel;
@@ -154,8 +155,9 @@ pub fn write_about(
     let warnings = comparison.warnings();
     let (sentence, names) =
         (comparison.sentence(metric), figures.iter().map(|figure| &figure.name).collect::<Vec<_>>());
+    let (error, cells) = (model_error::line([metric]), comparison.cells(metric));
     let shown =
-        serde_json::json!({ "sentence": sentence, "figures": names, "table": comparison.cells(metric) });
+        serde_json::json!({ "sentence": sentence, "model_error": error, "figures": names, "table": cells });
     let summary = format!("{:#}\n", serde_json::json!({ "shown": shown }));
     let pairs = manifest.digests.iter().map(|[a, b]| format!("{ENGINE}/{a}/{b}"));
     let models =
@@ -169,7 +171,7 @@ pub fn write_about(
         write_whole(&dir.join("compare.json"), text.as_bytes())?;
         crate::sweep::warnings::write(dir, &warnings)?;
         write_whole(&dir.join("summary.json"), summary.as_bytes())?;
-        let page = html(sides, comparison, &sentence, &figures, &warnings, command);
+        let page = html(sides, comparison, [&sentence, &error], &figures, &warnings, command);
         write_whole(&dir.join("report.html"), page.as_bytes())
     };
     let of_output = |error| io_error("write", dir)(io::Error::other(error));
@@ -375,7 +377,7 @@ fn parts(comparison: &ReplicatedComparison) -> Option<SweepFigure> {
 fn html(
     sides: [&Side; 2],
     comparison: &ReplicatedComparison,
-    sentence: &str,
+    [sentence, error]: [&str; 2],
     figures: &[SweepFigure],
     warnings: &[RunWarning],
     command: &str,
@@ -401,6 +403,7 @@ fn html(
     let body = html! {
         h1 { "A: " (a) span.rest { "B: " (b) } }
         p.answer { (sentence) }
+        p.small { (error) }
         p.detail {
             (pairs) ". Both runs of a pair draw from the same seed; " (contents) ". Engine " (ENGINE) ", seeds from " (comparison.seed) "."
         }

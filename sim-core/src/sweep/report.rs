@@ -13,6 +13,7 @@ use sim_model::model::notes::Notes;
 use sim_model::records::format::prose;
 use sim_report::Placed;
 use sim_report::metrics::Metric;
+use sim_report::model_error;
 use sim_report::report::{document, section, warnings};
 use std::path::PathBuf;
 
@@ -38,7 +39,9 @@ pub fn write_plots(sweep: &Sweep, merged: &Merged, store: &Store, plain: bool) -
         main_metric(sweep, merged).map(|metric| sentence(sweep, merged, metric)).unwrap_or_default();
     let shown: Vec<&str> =
         figures::chosen(sweep, merged, &figures).iter().map(|figure| figure.name.as_str()).collect();
-    let summary = serde_json::json!({ "shown": { "sentence": sentence, "figures": shown } });
+    let error = model_error::line(main_metric(sweep, merged));
+    let shown = serde_json::json!({ "sentence": sentence, "model_error": error, "figures": shown });
+    let summary = serde_json::json!({ "shown": shown });
     let mut basis = merged.run_names();
     basis.insert(outputs::plot_style(plain));
     let moved = outputs::update(&store.dir, "report", basis, |dir| {
@@ -58,6 +61,7 @@ fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: 
     let body = html! {
         h1 { @if question.is_empty() { "Sweep " (sweep.name) } @else { (question) } }
         p.answer { (prose(sentence)) }
+        p.small { (prose(&model_error::line(main_metric(sweep, merged)))) }
         p.detail {
             (format!("{:?}", sweep.design)) " design, " (sweep.points.len()) " points, " (merged.runs()) " runs, "
             (merged.missing.len()) " missing, " (failed.len()) " failed. Engine " (merged.made_by().to_string())

@@ -9,6 +9,7 @@ use sim_core::{Changes, ExperimentError, Model, Monitor, Scenario, SetupError};
 use sim_model::records::warnings::{RunWarning, RunWarningKind};
 use sim_report::figures;
 use sim_report::metrics::{self, Metric};
+use sim_report::model_error;
 use sim_report::outcome::{OutcomeTable, Values};
 use sim_scenario::tree::Sources;
 use std::collections::BTreeMap;
@@ -170,9 +171,11 @@ impl Arms {
             }
             _ => String::new(),
         };
+        let error =
+            if is_as_printed { model_error::line(outcome.main_metric()) + "\n\n" } else { String::new() };
         let changes: String = self.set.iter().map(|change| format!(" with `{change}`")).collect();
         Ok(format!(
-            "{sentence}{}\n{bottleneck}{} For `{}`{changes}, the base's digest with seed {} is `{}`.{}",
+            "{sentence}{}\n{bottleneck}{error}{} For `{}`{changes}, the base's digest with seed {} is `{}`.{}",
             markdown(cells(&outcome)),
             outcome.precision(),
             self.scenario,

@@ -32,6 +32,9 @@ pub struct Kept {
     pub question: String,
     /// The answer in one sentence, or empty.
     pub sentence: String,
+    /// The model error in one line, or empty.
+    #[serde(default)]
+    pub model_error: String,
     /// Fields along which the limit was searched.
     pub along: Vec<String>,
     /// The results, arm by arm; the last field varies fastest.
@@ -166,6 +169,7 @@ pub(super) fn write<'a>(
         format: FORMAT.to_owned(),
         question: asked(question),
         sentence,
+        model_error: super::sentence::of_model_error(question),
         along: question.along_names(),
         places,
     };

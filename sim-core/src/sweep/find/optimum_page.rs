@@ -66,6 +66,7 @@ fn fill(
     let body = html! {
         h1 { (figures[0].title) }
         p.answer { (sentence) }
+        p.small { (super::sentence::of_model_error(question)) }
         (method(&detail, question.seed, command))
         ul { @for place in &places { li { b { (place.name(&question.along_names())) ": " } (place.told) } } }
         (sections(&figures, question.seeds(), question.seed))

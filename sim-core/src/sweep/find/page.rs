@@ -184,6 +184,7 @@ fn html(question: &Question, answers: &[CellAnswer], figures: &[SweepFigure], co
     let body = html! {
         h1 { (title) }
         p.answer { (prose(&sentence::of_limits(question, answers))) }
+        p.small { (prose(&sentence::of_model_error(question))) }
         dl.more { @for answer in answers {
             dt { (question.place(&answer.cell)) }
             dd {

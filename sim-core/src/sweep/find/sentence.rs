@@ -8,7 +8,14 @@ use super::{CellAnswer, Limit, Note, Open};
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::answer::facts::{capital, list};
 use sim_report::bottleneck::NONE;
+use sim_report::model_error;
 use sim_report::sentence::on_appeals;
+
+/// The model error of the metrics that decide the answer to a question.
+pub fn of_model_error(question: &Question) -> String {
+    let conditions = question.until.iter().map(|condition| &condition.metric);
+    model_error::line(question.goal.iter().map(|goal| &goal.metric).chain(conditions))
+}
 
 /// The conditions of a question in words.
 fn conditions(question: &Question) -> String {

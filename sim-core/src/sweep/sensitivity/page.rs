@@ -17,6 +17,7 @@ use sim_report::answer::facts::capital;
 use sim_report::inference::Interval;
 use sim_report::metrics;
 use sim_report::metrics::Missing;
+use sim_report::model_error;
 use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
 use sim_report::plot::table::{DataCell, DataTable};
@@ -82,6 +83,7 @@ pub fn lines(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Vec<S
         format!("{} {}", sensitivity.bottleneck.verdict(), sensitivity.bottleneck.evidence()),
     ];
     lines.extend(sensitivity.resolution.as_ref().and_then(Resolution::sentence));
+    lines.push(model_error::line([&question.metric]));
     lines.push("Sensitivity to parameters:".to_owned());
     let line = |effect: &Effect| {
         let told = match &effect.change {
