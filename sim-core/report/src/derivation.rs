@@ -3,6 +3,9 @@
 //! Pure functions of records. A transaction counts once for each node that derives its rollup; if a node has not reached it, it ranks
 //! after all others.
 
+use crate::drift::derivers_fall_behind;
+use crate::metrics::Missing;
+use crate::rollup_summary::Fleet;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::SortedSet;
 use sim_model::kernel::stats::{Sample, ratio};
@@ -32,6 +35,8 @@ pub struct DerivationSummary {
     pub execution_ns: u64,
     /// The share of one node's time that it takes to keep up with one rollup.
     pub busy: f64,
+    /// Whether they keep up. Otherwise `since` and `behind` grow with the length of the run.
+    pub keeps_up: bool,
 }
 
 /// The summary of a fleet's deriving nodes; `None` if it has none.
@@ -74,6 +79,7 @@ pub fn summarise(run: &RunRecord, fleet: &FleetRecord) -> Option<DerivationSumma
         in_vain: done(false),
         execution_ns,
         busy,
+        keeps_up: !derivers_fall_behind(Fleet { run, record: fleet, model: fleet_model }),
     })
 }
 
@@ -105,11 +111,15 @@ pub fn lines(run: &RunRecord, fleet: &FleetRecord) -> Vec<String> {
     let Some(summary) = summarise(run, fleet) else { return Vec::new() };
     let three = |sample: &Sample| [500, 950, 990].map(|p| duration_or_never(sample.percentile(p)));
     let ([p50, p95, p99], behind) = (three(&summary.behind), &summary.behind);
+    let lag = match summary.keeps_up {
+        true => format!("p50 {p50}, p95 {p95}, p99 {p99}"),
+        false => Missing::Unbounded.word().to_owned(),
+    };
     let [here, here95, _] = three(&summary.bytes);
     let each_ns = summary.execution_ns.checked_div(summary.batches + summary.in_vain);
     vec![
         format!(
-            "    derived from the L1 at {} nodes per rollup, after {}: p50 {p50}, p95 {p95}, p99 {p99} ({} of {})",
+            "    derived from the L1 at {} nodes per rollup, after {}: {lag} ({} of {})",
             summary.derivers,
             summary.label,
             count(behind.len() - behind.missing()),

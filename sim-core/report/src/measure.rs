@@ -4,7 +4,8 @@
 //! Times run from the start of the block's slot. All percentiles follow the rule in [`super::stats`](sim_model::kernel::stats).
 
 use super::burst::BurstSummary;
-use super::metrics::{MetricScope, MetricValues, REGISTRY, rows};
+use super::drift::Drift;
+use super::metrics::{MetricScope, MetricValues, REGISTRY, rows, with_built_in};
 use super::rollup_summary::Fleet;
 use super::slots::SlotSummary;
 use super::warnings;
@@ -293,13 +294,13 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         metrics: MetricValues::default(),
         warnings: Vec::new(),
     };
-    let fleets = Fleet::all(record);
+    let (fleets, mut drift) = (Fleet::all(record), Drift::of(record));
     for fleet in &fleets {
         summary.rollups = RollupSummary::of(std::slice::from_ref(fleet));
-        let metrics = MetricValues::among(
-            &summary,
-            REGISTRY.iter().filter(|metric| metric.scope == MetricScope::Fleet),
-        );
+        let of_fleets = REGISTRY.iter().filter(|metric| metric.scope == MetricScope::Fleet);
+        summary.metrics.metric_growth =
+            drift.unbounded(of_fleets.clone(), &summary, std::slice::from_ref(fleet));
+        let metrics = MetricValues::among(&summary, of_fleets);
         summary.fleets.push(FleetMetrics { name: fleet.record.name.clone(), metrics });
     }
     if fleets.len() > 1 {
@@ -311,9 +312,11 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     summary.metrics.at_median = median_ns.and_then(|ns| verdict::bottleneck_near(record, ns));
     summary.metrics.waits_for_parts = waits_for_parts(record);
     let of_defined;
-    (summary.metrics.defined, of_defined) = rows::measure(record);
+    (summary.metrics.defined, of_defined) = rows::measure(record, &mut drift);
+    let all = with_built_in(summary.metrics.defined.iter().map(|measured| &measured.metric));
+    summary.metrics.metric_growth = drift.unbounded(all, &summary, &fleets);
     summary.metrics = MetricValues::of(&summary);
-    summary.warnings = warnings::all(record, &summary).into_iter().chain(of_defined).collect();
+    summary.warnings = warnings::all(record, &summary, &drift).into_iter().chain(of_defined).collect();
     summary
 }
 

@@ -16,13 +16,14 @@
 //! | `reading.rs`, `values.rs` | read a metric from a run's summary; keep the values of a run without it |
 //! | `names.rs`, `needs.rs` | find a metric by its name; check that a scenario can give it a value |
 //! | `quantity.rs` | the quantities of which a metric consists, which decide its model error |
-//! | `rows.rs` | computes a defined metric, with `evaluation.rs`, `rates.rs` and `statistic.rs` |
+//! | `rows.rs` | computes a defined metric, with `evaluation.rs`, `over_time.rs`, `rates.rs` and `statistic.rs` |
 
 pub mod built_in;
 mod declaration;
 mod evaluation;
 mod names;
 mod needs;
+mod over_time;
 mod quantity;
 mod rates;
 mod reading;
@@ -30,6 +31,7 @@ pub(super) mod rows;
 mod statistic;
 mod values;
 
+use super::drift::Course;
 use super::economy::EconomySummary;
 use super::measure::ArmSummary;
 use super::rollup_summary::RollupSummary;
@@ -184,6 +186,9 @@ pub struct Metric {
     pub(super) figure: Option<&'static str>,
     /// The measurable quantities of which it consists.
     pub(super) quantities: &'static [Quantity],
+    /// The times of its own that a queue can delay, and a metric that is part of it. They decide whether it can be unbounded.
+    pub(super) course: Option<Course>,
+    pub(super) includes: Option<&'static Metric>,
     source: Source,
     /// The name of a built-in metric, and its index in [`REGISTRY`].
     name: &'static str,
@@ -499,7 +504,7 @@ pub fn with_defined(defined: &[MetricDefinition]) -> Vec<Metric> {
 }
 
 /// The built-in metrics that none of the `defined` ones replaces, and then those.
-fn with_built_in<'a>(
+pub(super) fn with_built_in<'a>(
     defined: impl Iterator<Item = &'a Metric> + Clone,
 ) -> impl Iterator<Item = &'a Metric> + Clone {
     let own = defined.clone();

@@ -3,6 +3,7 @@
 //! Code that reacts to a warning uses its [kind](RunWarningKind), never its text.
 
 use super::chain_summary::{ChainSummary, overrun_ns};
+use super::drift::Drift;
 use super::measure::ArmSummary;
 use RunWarningKind as Kind;
 use sim_model::gossip::params::GossipPlan;
@@ -16,12 +17,12 @@ pub use sim_model::records::warnings::RunWarningKind;
 use sim_model::workload::params::WorkloadPlan;
 
 /// All warnings of a run: those in its record, then those about its summary.
-pub(super) fn all(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
-    [record.warnings.clone(), of_summary(record, summary)].concat()
+pub(super) fn all(record: &RunRecord, summary: &ArmSummary, drift: &Drift<'_>) -> Vec<RunWarning> {
+    [record.warnings.clone(), of_summary(record, summary, drift)].concat()
 }
 
 /// Warnings in addition to the run's own: empty runs, inconsistent sums, unverified blocks.
-fn of_summary(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
+fn of_summary(record: &RunRecord, summary: &ArmSummary, drift: &Drift<'_>) -> Vec<RunWarning> {
     let mut warnings = Vec::new();
     if record.blocks.is_empty() {
         warnings.push(RunWarning::new(Kind::NothingMeasured, "The run produced no block."));
@@ -34,7 +35,7 @@ fn of_summary(record: &RunRecord, summary: &ArmSummary) -> Vec<RunWarning> {
         warnings.push(RunWarning::new(Kind::NothingMeasured, "No measured block is on the canonical chain."));
     }
     warnings.extend(of_chains(record, &summary.chains));
-    warnings.extend(super::drift::warnings(record));
+    warnings.extend(drift.warning(summary));
     warnings.extend(of_large_messages(record));
     warnings.extend(never_verified(summary));
     let broken = timed_node_blocks(record)

@@ -17,6 +17,7 @@ use super::reading::{
     of_usage, published, received,
 };
 use super::{Kind, Metric, MetricScope, Missing, Quantity, STAGES_FIGURE, Value};
+use crate::drift::{Course, Queue};
 use sim_model::execution::stages::ExecutionStage;
 use sim_model::model::metrics::Better::{Less, More, Neither};
 use sim_model::model::metrics::Unit::{self, BitsPerSecond, GasPerSecond, Gwei, Number, PerSecond};
@@ -42,6 +43,7 @@ const FINAL: Metric = block_times("time to finality", Milestone::Final).awaits_f
 const USER_INCLUDED: Metric = time("wait for inclusion")
     .needs(Users)
     .figure("confirmation")
+    .follows(Course::Inclusion)
     .means("time from submission until the user's node has verified the block")
     .ranks(|run| Some(&run.user_included));
 const USER_FINAL: Metric = time("wait for finality")
@@ -57,6 +59,7 @@ const ACCEPTED: Metric = block_times("time until a node can vote", Milestone::Ac
 const SOFT: Metric = time("time to soft confirmation")
     .needs(Rollups)
     .figure("rollup-labels")
+    .follows(Course::Rollups(|fleet, tx| fleet.confirmed_ns(tx), Queue::Sequencer))
     .means(
         "time from submission until the user has the sequencer's confirmation (based rollups: the L1 block)",
     )
@@ -64,6 +67,7 @@ const SOFT: Metric = time("time to soft confirmation")
 const POSTED: Metric = time("time until posted on the L1")
     .needs(Rollups)
     .figure("rollup-labels")
+    .follows(Course::Rollups(|_, tx| tx.posted_ns, Queue::Posting))
     .means("time from submission until the user's node has executed the L1 block with the batch")
     .ranks(|run| Some(&run.rollups.as_ref()?.posted));
 const ROLLUP_FINAL: Metric = time("time to finality on the L1")
@@ -76,9 +80,11 @@ const PROVEN: Metric = time("time until proven")
     .needs(RollupProofs)
     .awaits_finality()
     .figure("rollup-labels")
+    .follows(Course::Rollups(|_, tx| tx.proven_ns, Queue::Proving))
     .means("time from submission until the proof is final on the L1 and its window is over")
     .ranks(|run| Some(&run.rollups.as_ref()?.proven));
 const JOURNEY: Metric = time("time of a cross-rollup operation").needs(Travellers).figure("journeys")
+    .follows(Course::Journeys)
     .means("duration of a cross-rollup operation (journey); failed operations rank last, and `Bridge()` travellers who stay at home are left out")
     .ranks(|run| Some(&run.rollups.as_ref()?.journeys));
 
@@ -91,8 +97,8 @@ metrics! {
     FINAL_P95_MS = FINAL.percentile(95).key();
     USER_INCLUDED_P50_MS = USER_INCLUDED.percentile(50).key();
     USER_INCLUDED_P95_MS = USER_INCLUDED.percentile(95).key();
-    USER_FINAL_P50_MS = USER_FINAL.percentile(50).key();
-    USER_FINAL_P95_MS = USER_FINAL.percentile(95);
+    USER_FINAL_P50_MS = USER_FINAL.percentile(50).key().includes(USER_INCLUDED_P50_MS);
+    USER_FINAL_P95_MS = USER_FINAL.percentile(95).includes(USER_INCLUDED_P95_MS);
     GAS_PER_SECOND = rate(GasPerSecond, "gas throughput").better(More).key().figure("gas")
         .means("gas in measured canonical blocks per second of measured time")
         .reads(|run| run.gas_per_second.into());
@@ -164,9 +170,11 @@ metrics! {
     ACCEPTED_P50_MS = ACCEPTED.percentile(50);
     ACCEPTED_P95_MS = ACCEPTED.percentile(95);
     CERTIFIED_P50_MS = time("median time to a certificate").percentile(50)
+        .follows(Course::Blocks(|block| block.certified_quantiles_ns[0]))
         .means("time from slot start until half of the nodes know of a two-thirds quorum for the block (Voting), median over blocks")
         .reads(|run| run.to_certified_p50_ns.map(|ns| ns as f64 / 1e6).into());
     TIMES_PHYSICS = level(Number, "ratio to the physical lower bound").better(Less).key()
+        .includes(VERIFIED_P50_MS)
         .means("time until two thirds of the stake executed a block, divided by its physical lower bound")
         .reads(|run| run.physics.as_ref().and_then(Physics::ratio).into());
     ARRIVED_P99_MS = ARRIVED.percentile(99);
@@ -174,6 +182,7 @@ metrics! {
         .means("share of the measured blocks that are stale and referenced as uncles by the canonical chain")
         .reads(|run| of_blocks(run, run.blocks_measured, run.uncle_share));
     BLOCK_INTERVAL_MS = time("achieved block interval").key()
+        .follows(Course::Bounded)
         .means("measured time per canonical block of the first chain, halts included")
         .reads(block_interval);
     BURST_UNRELATED_PRICE_RATIO = level(Number, "gas price ratio of unrelated transactions in the burst").better(Less)
@@ -190,12 +199,12 @@ metrics! {
         .reads(|run| burst(run, Group::Unrelated).map(|group| group.burst.inclusion).into());
     SOFT_P50_MS = SOFT.percentile(50).key();
     SOFT_P95_MS = SOFT.percentile(95).key();
-    POSTED_P50_MS = POSTED.percentile(50);
-    POSTED_P95_MS = POSTED.percentile(95).key();
-    ROLLUP_FINAL_P50_MS = ROLLUP_FINAL.percentile(50);
-    ROLLUP_FINAL_P95_MS = ROLLUP_FINAL.percentile(95);
-    PROVEN_P50_MS = PROVEN.percentile(50);
-    PROVEN_P95_MS = PROVEN.percentile(95);
+    POSTED_P50_MS = POSTED.percentile(50).includes(SOFT_P50_MS);
+    POSTED_P95_MS = POSTED.percentile(95).key().includes(SOFT_P95_MS);
+    ROLLUP_FINAL_P50_MS = ROLLUP_FINAL.percentile(50).includes(POSTED_P50_MS);
+    ROLLUP_FINAL_P95_MS = ROLLUP_FINAL.percentile(95).includes(POSTED_P95_MS);
+    PROVEN_P50_MS = PROVEN.percentile(50).includes(POSTED_P50_MS);
+    PROVEN_P95_MS = PROVEN.percentile(95).includes(POSTED_P95_MS);
     ROLLUP_SERVED_SHARE = share("share of transactions served").per_block(ROLLUP_TRANSACTIONS_MEASURED).better(More)
         .key().needs(Rollups)
         .means("share of users' transactions that are in a rollup block when the run ends, at least three slots after the last submission")
@@ -205,6 +214,7 @@ metrics! {
         .means("users' transactions that rollups executed per second of measured time; a block that straddles an end of it counts in proportion")
         .reads_rollups(|rollups| rollups.tx_per_second.into());
     ROLLUP_BACKLOG = level(Number, "backlog at sequencers").better(Less).needs(Rollups)
+        .follows(Course::Of(Queue::Sequencer))
         .means("number of user transactions waiting for a block at the end of the measured time")
         .reads_rollups(|rollups| rollups.backlog.into());
     ROLLUP_BACKLOG_GROWTH = metric(Kind::Growth, PerSecond, "backlog growth per second").better(Less).key()
@@ -226,6 +236,7 @@ metrics! {
         .means("share of the measured time for which the busiest follower executed rollup blocks")
         .reads_rollups(|rollups| rollups.follower_utilisation.into());
     FOLLOWER_LAG_P95_MS = time("p95 follower lag").percentile(95).key().needs(Followers)
+        .follows(Course::Of(Queue::Followers))
         .means("p95 of the time from a block's confirmation until a follower has received and executed it, in the slowest fleet")
         .reads_rollups(|rollups| rollups.follower_lag_p95_ms);
     BLOB_UTILISATION = utilisation("share of the blob capacity used").key().needs(Rollups).figure("blobs")
@@ -244,6 +255,7 @@ metrics! {
         .means("share of the gas in rollup blocks that searchers' probes used")
         .reads_rollups(|rollups| rollups.spam_share.into());
     ACTION_COST_GWEI = level(Gwei, "total cost per action").better(Less).key().needs(Worth)
+        .includes(ACTION_WAITING_COST_GWEI)
         .means("mean cost of a user's transaction or journey: the sum of the next five")
         .reads_rollups(|rollups| rollups.cost.total());
     ACTION_GAS_COST_GWEI = level(Gwei, "gas cost per action").better(Less).key().needs(Rollups)
@@ -259,6 +271,7 @@ metrics! {
         .means("part of `action_cost_gwei`: bridge fees; needs `economy.worth_eth`")
         .reads_rollups(|rollups| rollups.cost.bridge);
     ACTION_WAITING_COST_GWEI = level(Gwei, "waiting cost per action").better(Less).key().needs(Rollups)
+        .includes(ROLLUP_BACKLOG)
         .means("part of `action_cost_gwei`: the time until confirmation, or of the journey, at the rate `economy.waiting`")
         .reads_rollups(|rollups| rollups.cost.waiting);
     FOLLOWER_LINK_UTILISATION = utilisation("utilisation of the busiest link to followers").key().needs(Followers)
@@ -300,9 +313,11 @@ metrics! {
         .means("serial execution time of the transactions in those blocks over their critical path")
         .reads(|run| of_application(run, MetricScope::Fleet, ApplicationRecord::parallelism));
     PUBLISHED_P50_MS = time("median time to publication").percentile(50).better(Neither)
+        .follows(Course::Blocks(|block| block.published_ns.checked_sub(block.slot_start_ns)))
         .means("median time from slot start until the block is published")
         .reads(|run| published(run, 500));
     PUBLISHED_P90_MS = time("p90 time to publication").percentile(90).better(Neither)
+        .follows(Course::Blocks(|block| block.published_ns.checked_sub(block.slot_start_ns)))
         .means("p90 of the time from slot start until the block is published")
         .reads(|run| published(run, 900));
     HEAD_VOTES_SHARE = share("share of correct head votes").per_block(SLOTS_MEASURED).better(More).needs(Slots)
@@ -310,6 +325,7 @@ metrics! {
         .means("share of the stake that can vote for a block by its slot's deadline, as a mean over the measured blocks")
         .reads_slots(|slots| slots.head_votes_share.into());
     LATEST_PUBLICATION_MS = time("latest safe publication").better(More).needs(Slots)
+        .includes(ACCEPTED_P50_MS)
         .means("latest time in the slot at which a proposer can sign so that two thirds of the stake vote for the block, as a median over blocks")
         .reads_slots(|slots| slots.latest_publication_ms);
     MISSED_SLOTS_SHARE = share("share of slots without a block").counted(SLOTS_MEASURED).better(Less).needs(Slots)
@@ -326,20 +342,25 @@ metrics! {
         .reads_slots(|slots| slots.pool_miss_share.into());
     COLUMNS_P95_MS = time("p95 time to receive the columns").percentile(95).key().needs(Columns)
         .validated_as(&[Quantity::Columns])
+        .follows(Course::Slots(|slot| slot.columns_ns[1]))
         .means("time from slot start until 95 % of the nodes have their columns, as a median over the blocks with published blobs")
         .reads_slots(|slots| slots.columns_p95_ms);
     PROOFS_P95_MS = time("p95 time to verify the proofs").percentile(95).key().needs(Proofs)
+        .follows(Course::Slots(|slot| slot.proofs_ns[1]))
         .means("time from slot start until 95 % of the nodes have verified the proofs that they need (all, if they need none), as a median over blocks")
         .reads_slots(|slots| slots.proofs_p95_ms);
     ATTESTED_P50_MS = time("median time to verify an attestation").percentile(50).needs(Epochs)
         .validated_as(&[Quantity::Attestations])
+        .follows(Course::Slots(|slot| slot.attested_ns[0]))
         .means("median time from slot start until a member of its subnet has verified an attestation, as a median over slots")
         .reads_slots(|slots| slots.attested_p50_ms);
     ATTESTED_P95_MS = time("p95 time to verify an attestation").percentile(95).key().needs(Epochs)
         .validated_as(&[Quantity::Attestations])
+        .follows(Course::Slots(|slot| slot.attested_ns[2]))
         .means("p95 of the time from slot start until a member of its subnet has verified an attestation, as a median over slots")
         .reads_slots(|slots| slots.attested_p95_ms);
     QUORUM_P50_MS = time("median time to a quorum").percentile(50).key().needs(Epochs)
+        .follows(Course::Slots(|slot| slot.quorum_ns[0]))
         .means("time from slot start until half of the nodes have verified aggregates with two thirds of the slot's attestations, as a median over slots")
         .reads_slots(|slots| slots.quorum_p50_ms);
     PARTICIPATION_SHARE = share("participation").per_block(SLOTS_MEASURED).better(More).key().needs(Epochs)
@@ -461,12 +482,15 @@ metrics! {
         .means("share of `economy_cost_gwei` that is data fees, in an equilibrium whose blob fee is above 1.5 times its reserve price, and otherwise 0")
         .reads_economy(|economy| economy.congestion_shares[4].into());
     CONFIRMED_P50_MS = time("median time to fast confirmation").percentile(50).needs(Epochs)
+        .follows(Course::Slots(|slot| slot.confirmed_ns[0]))
         .means("time from slot start until the fast confirmation rule, or finality, has confirmed a block at half of the nodes, as a median over canonical blocks")
         .reads_slots(|slots| slots.confirmed_p50_ms);
     HEAD_RECOVERY_MS = time("time to recovery of the head").needs(Slots)
+        .follows(Course::Bounded)
         .means("time from the last `Restore` or `Heal` until the start of the first slot whose canonical block two thirds of the stake accept before the deadline")
         .reads_slots(|slots| slots.head_recovery_ms);
     FINALITY_RECOVERY_MS = time("time to recovery of finality").awaits_finality()
+        .follows(Course::Bounded)
         .means("time from the last `Restore` or `Heal` until a block of a later slot is final at half of the nodes; missing if nodes have finalised conflicting blocks, and not applicable if a partition lasts until the end")
         .reads(|run| run.chains.first().and_then(|chain| chain.finality_recovery_ms).unwrap_or(Value::Missing(Missing::NotApplicable)));
     STATE_GROWTH_GIB_PER_YEAR = metric(Kind::Growth, Number, "state growth in GiB per year").better(Less)
@@ -495,6 +519,7 @@ metrics! {
         .reads(|run| Some(run.chains.iter().map(|chain| chain.turns as f64).sum::<f64>()).into());
     BLOCK_EXECUTION_MS = time("time to execute a block").figure(STAGES_FIGURE)
         .validated_as(&[Quantity::Execution])
+        .follows(Course::Bounded)
         .means("mean time to execute a measured canonical block on an ideal host of the first hardware class, over its clients by their shares, with the wait for earlier writes")
         .reads(|run| of_stage(run, MetricScope::Chain, None));
     STAGE_RECOVERY_MS = stage("sender recovery", ExecutionStage::Recovery).means("recovering the senders");
@@ -505,6 +530,7 @@ metrics! {
     STAGE_WRITING_MS = stage("waiting for writes", ExecutionStage::Writing).means("waiting until earlier blocks are written");
     ROLLUP_BLOCK_EXECUTION_MS = time("time to execute a rollup block").needs(Rollups).figure(STAGES_FIGURE)
         .validated_as(&[Quantity::Execution])
+        .follows(Course::Bounded)
         .means("mean time to execute a rollup block on the sequencers or on the followers, whichever take longest in any fleet, with the wait for earlier writes")
         .reads(|run| of_stage(run, MetricScope::Fleet, None));
     ROLLUP_STAGE_RECOVERY_MS = on_rollups(STAGE_RECOVERY_MS);
@@ -514,9 +540,11 @@ metrics! {
     ROLLUP_STAGE_FIXED_MS = on_rollups(STAGE_FIXED_MS);
     ROLLUP_STAGE_WRITING_MS = on_rollups(STAGE_WRITING_MS);
     DISK_WAIT_MS = time("time by which the disk delays a block")
+        .follows(Course::Bounded)
         .means("what `block_execution_ms` would lose if no key or trie node were read from the disk")
         .reads(|run| of_disk(run, MetricScope::Chain));
     ROLLUP_DISK_WAIT_MS = time("time by which the disk delays a rollup block").needs(Rollups)
+        .follows(Course::Bounded)
         .means("what `rollup_block_execution_ms` would lose if no key or trie node were read from the disk")
         .reads(|run| of_disk(run, MetricScope::Fleet));
     L1_CONGESTION_SHARE = share("share of users' costs from a congested L1").better(Less).needs(Rollups)

@@ -2,6 +2,7 @@
 
 use super::needs::Needs;
 use super::{BLOCKS_DECOMPOSED, Kind, Metric, MetricScope, Prominence, Quantity, Source, Trials, Value};
+use crate::drift::Course;
 use crate::economy::EconomySummary;
 use crate::measure::ArmSummary;
 use crate::rollup_summary::RollupSummary;
@@ -63,6 +64,8 @@ pub(super) const fn metric(kind: Kind, unit: Unit, label: &'static str) -> Metri
         trials: None,
         figure: None,
         quantities: &[],
+        course: None,
+        includes: None,
         source: Source::Scenario,
         definition: None,
     }
@@ -92,7 +95,7 @@ pub(super) const fn level(unit: Unit, label: &'static str) -> Metric {
 
 /// The times at which blocks reach a milestone at the nodes. Each [`Metric::percentile`] of them is a metric.
 pub(super) const fn block_times(label: &'static str, milestone: Milestone) -> Metric {
-    time(label).sourced(Source::Blocks(milestone))
+    time(label).follows(Course::Nodes(milestone)).sourced(Source::Blocks(milestone))
 }
 
 /// A percentile of [`block_times`] over the nodes that were up.
@@ -107,7 +110,16 @@ pub(super) const fn online(of_all_nodes: &'static Metric) -> Metric {
 
 /// The mean part that a cause has in the time until a block is verified.
 pub(super) const fn cause(label: &'static str, part: Part) -> Metric {
-    time(label).sourced(Source::Cause(part))
+    let course = match part {
+        Part::Build
+        | Part::SerialisationUp
+        | Part::SerialisationDown
+        | Part::Propagation
+        | Part::Execution
+        | Part::Offline => Course::Bounded,
+        _ => Course::Cause(part),
+    };
+    time(label).follows(course).sourced(Source::Cause(part))
 }
 
 /// The share of the blocks that a resource delays most.
@@ -117,7 +129,11 @@ pub(super) const fn bound_by(resource: Resource) -> Metric {
 
 /// The time of a stage in the execution of a chain's mean block.
 pub(super) const fn stage(label: &'static str, stage: ExecutionStage) -> Metric {
-    time(label).figure(STAGES_FIGURE).validated_as(&[Quantity::Stages]).sourced(Source::Stage(stage))
+    time(label)
+        .follows(Course::Bounded)
+        .figure(STAGES_FIGURE)
+        .validated_as(&[Quantity::Stages])
+        .sourced(Source::Stage(stage))
 }
 
 /// A [`stage`] of a rollup's mean block.
@@ -193,6 +209,18 @@ impl Metric {
         self
     }
 
+    /// The times that it is made of, by which it is tested for growth without bound. Every time needs this or [`Metric::includes`].
+    pub(super) const fn follows(mut self, course: Course) -> Self {
+        self.course = Some(course);
+        self
+    }
+
+    /// Another metric is part of it, so it is unbounded whenever that one is.
+    pub(super) const fn includes(mut self, part: &'static Self) -> Self {
+        self.includes = Some(part);
+        self
+    }
+
     pub(super) const fn reads(self, read: fn(&ArmSummary) -> Value) -> Self {
         self.sourced(Source::Run(read))
     }
@@ -226,6 +254,10 @@ impl Metric {
         assert!(
             !self.meaning.is_empty() || matches!(self.source, Source::Cause(_) | Source::BoundBy(_)),
             "a metric must say what it means"
+        );
+        assert!(
+            !matches!(self.unit, Unit::Milliseconds) || self.course.is_some() || self.includes.is_some(),
+            "a time must say what it follows or includes"
         );
         (self.name, self.position) = (name, position);
         self

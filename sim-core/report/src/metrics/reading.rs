@@ -18,6 +18,19 @@ const NOT_APPLICABLE: Value = Value::Missing(Missing::NotApplicable);
 impl Metric {
     /// Its value in a run. A defined metric is not applicable to a run that does not define it in the same way.
     pub fn read(&self, summary: &ArmSummary) -> Value {
+        match self.in_measured_time(summary) {
+            Value::Number(_) | Value::Missing(Missing::Censored)
+                if summary.metrics.metric_growth.contains_key(self.name()) =>
+            {
+                Value::Missing(Missing::Unbounded)
+            }
+            value => value,
+        }
+    }
+
+    /// What the measured time of a run gives for it, even if it is [unbounded](Missing::Unbounded). Such a number depends on the
+    /// length of the run, so it serves to check a calculation, and not as a result.
+    pub fn in_measured_time(&self, summary: &ArmSummary) -> Value {
         let rollups = summary.rollups.as_ref();
         match self.source {
             Source::Run(read) => read(summary),
@@ -37,7 +50,7 @@ impl Metric {
                 Milestone::Final => &summary.to_final,
             }),
             Source::Online(of_all_nodes) => match (&summary.metrics.online, self.milestone()) {
-                (None, _) => of_all_nodes.read(summary),
+                (None, _) => of_all_nodes.in_measured_time(summary),
                 (Some(online), Some(Milestone::Arrived)) => self.percentile_of(&online.arrived),
                 (Some(online), Some(Milestone::Final)) => self.percentile_of(&online.finalised),
                 (Some(online), _) => self.percentile_of(&online.verified),

@@ -2,9 +2,11 @@
 //! whether their missing times are censored. `docs/user-metrics.md` states the rules.
 
 use super::evaluation::ExpressionRow;
+use super::over_time::OverTime;
 use super::rates::{Covered, columns_to_read};
 use super::statistic::{Accumulator, Term};
 use super::{DefinedValue, Metric, Missing, Value};
+use crate::drift::{Drift, Series};
 use crate::tables::scan::{Cell, Table};
 use crate::warnings::RunWarningKind;
 use sim_model::kernel::expression::{Cells as _, Datum, Expression};
@@ -22,8 +24,8 @@ use sim_model::workload::params::WorkloadPlan;
 const MOMENTS: &str = "accepted arrived derived derived_first derived_last ended executed final here included late next_down \
                        posted proven published ready received sent settled soft two_thirds_accepted verified";
 
-/// The metrics that a run's model defines, and the warnings about them.
-pub(crate) fn measure(record: &RunRecord) -> (Vec<DefinedValue>, Vec<RunWarning>) {
+/// The metrics that a run's model defines, and the warnings about them. It has each tested for `drift`.
+pub(crate) fn measure(record: &RunRecord, drift: &mut Drift<'_>) -> (Vec<DefinedValue>, Vec<RunWarning>) {
     let (mut measured, mut warnings) = (Vec::new(), Vec::new());
     let model = record.model.clone();
     for (index, definition) in by_name::with_defined(&model).iter().enumerate() {
@@ -72,7 +74,10 @@ pub(crate) fn measure(record: &RunRecord) -> (Vec<DefinedValue>, Vec<RunWarning>
                 format!("No row adds to `{name}`, so its interval cannot tell how much a rare one would.");
             warn(RunWarningKind::SmallSample, message);
         }
-        measured.push(DefinedValue { metric: Metric::defined(definition), value, sample_size });
+        let metric = Metric::defined(definition);
+        rows.over_time.iter().for_each(|series| drift.test_defined(&metric, series, rows.is_of_times));
+        rows.followed_fleets.iter().for_each(|chain| drift.test_followers(&metric, *chain));
+        measured.push(DefinedValue { metric, value, sample_size });
     }
     (measured, warnings)
 }
@@ -151,7 +156,7 @@ struct Computed {
     rows: Rows,
 }
 
-/// What its filter did.
+/// The rows behind it.
 #[derive(Default)]
 struct Rows {
     kept: u64,
@@ -159,6 +164,10 @@ struct Rows {
     dropped: u64,
     /// Whether the metric's value is made of times, so that the longest ones are missing from it.
     is_of_times: bool,
+    /// The metric in successive parts of the measured time, if its rows have a time.
+    over_time: Option<Series>,
+    /// The chain numbers of the fleets whose followers' lag it reads from their totals.
+    followed_fleets: Vec<u32>,
 }
 
 /// The key of a definition that gives no value, and why.
@@ -183,6 +192,7 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
     let per_row =
         if definition.table == "transactions" { transactions_per_row(record, model) } else { Vec::new() };
     let mut formula = definition.formula().map_err(|(key, problem)| (key, problem.text))?;
+    let mut over_time = OverTime::new(definition, &mut formula, record);
     let context = Context::new(definition, &mut formula, record, model)?;
     let columns = &formula.columns.used;
     let is_moment = |column: &ColumnDefinition| {
@@ -199,6 +209,7 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
     };
     let (mut accumulator, mut rows, mut has_rows) = (Accumulator::new(statistic), 0_u64, false);
     let mut turns = SortedSet::new();
+    let reads_lag = formula.value.reads(&|at| columns[at].name == "follower_lag_p95_ns");
     let mut filtered =
         Rows { is_of_times: formula.value.reads(&|at| columns[at].unit == "ns"), ..Rows::default() };
     scan(formula.columns.table, &columns_to_read(definition, columns, record), record, |cells| {
@@ -253,6 +264,11 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
         }
         if let Some((value, weight)) = late {
             filtered.kept += 1;
+            let fleet = record.rollups.fleets.get(rows as usize - 1).filter(|_| reads_lag);
+            filtered.followed_fleets.extend(fleet.map(|fleet| fleet.chain));
+            if let Some(over_time) = &mut over_time {
+                over_time.add(cells, Term { value, weight, is_censored: false });
+            }
             if let Some(turn) = context.turn(cells) {
                 turns.insert(turn);
             }
@@ -280,7 +296,7 @@ fn compute(definition: &MetricDefinition, record: &RunRecord, model: &Model) -> 
     let value = accumulator.finish().ok_or(("value", "its sum is too large".to_owned()))?;
     // If the filter leaves none of the rows, their sum is zero. Without any rows, nothing was measured.
     let value = if has_rows { value } else { Value::Missing(Missing::NotApplicable) };
-    Ok(Computed { value, sample_size, rows: filtered })
+    Ok(Computed { value, sample_size, rows: Rows { over_time: over_time.map(OverTime::finish), ..filtered } })
 }
 
 /// Whether a column holds a time that a row is expected to reach.
