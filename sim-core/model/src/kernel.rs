@@ -4,7 +4,7 @@
 //! | file | job |
 //! |---|---|
 //! | `time.rs` | time in integer nanoseconds, and integer sizes and link capacities |
-//! | `random.rs` | draws from a counter-based generator (Philox), tested against golden vectors |
+//! | `random.rs` | draws from a counter-based generator (Philox), tested against golden vectors, and stratified draws |
 //! | `math.rs` | transcendental functions from `libm`, which give the same bits on every platform |
 //! | `stats.rs` | means, quantiles and the rule for percentiles |
 //! | `digest.rs` | digests, and their trail per node group and simulated second, which locates where two runs diverge |

@@ -137,6 +137,7 @@ mod simulation;
 mod snapshot;
 mod snapshot_health;
 mod steady_state;
+mod strata;
 mod streaming;
 mod surroundings;
 mod sweep_engine;

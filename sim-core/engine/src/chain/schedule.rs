@@ -1,8 +1,10 @@
 //! Proposers, committees and aggregators: pure functions of the seed and the slot.
+//!
+//! What varies from slot to slot is [`stratified`]. Proposers are not, because a node would then hardly ever have two slots in a row.
 
 use sim_model::chain::schedule::ReplayedSlot;
 use sim_model::kernel::ids::NodeId;
-use sim_model::kernel::random::{Purpose, STRATA, draw, stratified_ppm, uniform_below};
+use sim_model::kernel::random::{Purpose, STRATA, draw, stratified, uniform_below};
 use std::sync::Arc;
 
 /// The quantities that are drawn once per slot.
@@ -14,6 +16,8 @@ pub(crate) enum Varying {
     Relayed,
     Blobs,
     Demand,
+    Builder,
+    Relay,
 }
 
 /// The duties of every slot of one chain.
@@ -118,10 +122,19 @@ impl Schedule {
         Some(self.replayed[(row as usize).checked_rem(self.replayed.len())?])
     }
 
-    /// A stratified number below a million for something that varies from slot to slot.
-    pub(crate) fn varying_ppm(&self, what: Varying, slot: u32) -> u64 {
+    /// A stratified number below `n` for something that varies from slot to slot.
+    pub(crate) fn varying(&self, what: Varying, slot: u32, n: u64) -> u64 {
+        // The time of publication decides which blocks form a tail, so the properties of a block are balanced along it.
+        let leader =
+            if matches!(what, Varying::Waiting | Varying::Missed) { what } else { Varying::Publication };
+        let [leader, entity] = [leader, what].map(|quantity| self.entity(quantity as u64));
         let index = u64::from(slot) + STRATA - u64::from(self.first_measured_slot) % STRATA;
-        stratified_ppm(self.seed, Purpose::SLOT, self.entity(what as u64), index)
+        uniform_below(stratified(self.seed, Purpose::SLOT, leader, entity, index), n)
+    }
+
+    /// The same below a million.
+    pub(crate) fn varying_ppm(&self, what: Varying, slot: u32) -> u64 {
+        self.varying(what, slot, 1_000_000)
     }
 
     /// 64 random bits for the `number`-th choice of a kind in a slot. Kinds are numbered from 16 to 255.
@@ -229,6 +242,19 @@ mod tests {
             assert!([some.proposer(slot), NodeId(1)].contains(&all.proposer(slot)));
         }
         assert!(counts[1] == 0 && (29_500..30_500).contains(&counts[2]), "{counts:?}");
+    }
+
+    #[test]
+    fn measured_slots_with_neighbouring_times_have_opposite_demands() {
+        let schedule = Schedule::new(1, 0, &[1], 1).measured_from(3);
+        let drawn =
+            |slot| [Varying::Publication, Varying::Demand].map(|what| schedule.varying_ppm(what, slot));
+        let mut slots: Vec<[u64; 2]> = (3..35).map(drawn).collect();
+        slots.sort_unstable();
+        assert!(
+            (0..32).step_by(2).all(|lower| slots[lower][1] + slots[lower + 1][1] == 999_999),
+            "{slots:?}"
+        );
     }
 
     #[test]

@@ -13,12 +13,14 @@
 mod empirical;
 mod philox;
 mod samplers;
+mod strata;
 
 use super::math;
 use super::time::SimDuration;
-pub use empirical::{Empirical, STRATA, stratified_ppm};
+pub use empirical::Empirical;
 use rand::rand_core::{Infallible, TryRng};
 pub use samplers::{Weighted, WeightsError, Zipf};
+pub use strata::{STRATA, stratified};
 
 /// What a draw is for. Open: a protocol outside this crate may define its own, from
 /// [`Purpose::FIRST_CUSTOM`] on.

@@ -4,12 +4,7 @@ use crate::chain::schedule::{Schedule, Varying};
 use crate::net::fabric::Fabric;
 use sim_model::consensus::building::BuildersPlan;
 use sim_model::kernel::ids::NodeId;
-use sim_model::kernel::random::uniform_below;
 use sim_model::kernel::time::SimDuration;
-
-/// Kinds of [`Schedule::choice`].
-const BUILDER: u64 = 16;
-const RELAY: u64 = 17;
 
 /// The party that publishes a builder's block.
 #[derive(Clone, Debug, Default)]
@@ -86,10 +81,9 @@ impl Builders {
         let available =
             |nodes: &[NodeId]| Vec::from_iter(nodes.iter().copied().filter(|node| is_available(*node)));
         // The proposer asks all, so one of those that answer has the best bid.
-        let drawn = |kind: u64, nodes: Vec<NodeId>| {
-            nodes
-                .get(uniform_below(schedule.choice(kind, slot, 0), nodes.len().max(1) as u64) as usize)
-                .copied()
+        let drawn = |what: Varying, nodes: Vec<NodeId>| match nodes.len() {
+            0 | 1 => nodes.first().copied(),
+            count => Some(nodes[schedule.varying(what, slot, count as u64) as usize]),
         };
         let mut builders = available(&self.nodes);
         if self.are_bidding() {
@@ -97,10 +91,10 @@ impl Builders {
             let nearest_ns = builders.iter().map(round_trip_ns).min()?;
             builders.retain(|builder| *builder != proposer && round_trip_ns(builder) == nearest_ns);
         }
-        let builder = drawn(BUILDER, builders)?;
+        let builder = drawn(Varying::Builder, builders)?;
         let publisher = match &self.publisher {
             Publisher::Builder => builder,
-            Publisher::Relays(nodes, _) => drawn(RELAY, available(nodes))?,
+            Publisher::Relays(nodes, _) => drawn(Varying::Relay, available(nodes))?,
             Publisher::Proposer { .. } => proposer,
         };
         Some([builder, publisher])

@@ -1,20 +1,8 @@
-//! Distributions given by measured quantiles, and stratified draws from them.
+//! Distributions given by measured quantiles.
 
-use super::{Purpose, draw, uniform_below};
 use serde::{Deserialize, Serialize};
 
-/// The number of consecutive draws of [`stratified_ppm`] that cover the unit interval evenly.
-pub const STRATA: u64 = 32;
 const MILLION: u64 = 1_000_000;
-
-/// A number below a million for the `index`-th of a series. Each is uniform, and each run of [`STRATA`] from index 0 has one
-/// in every stratum, in random order (Latin hypercube sampling). A short series therefore represents its distribution.
-pub fn stratified_ppm(seed: u64, purpose: Purpose, entity: u64, index: u64) -> u64 {
-    let key = |index: u64| (draw(seed, purpose, entity, 2 * index), index);
-    let (first, index_key) = (index - index % STRATA, key(index));
-    let stratum = (first..first + STRATA).filter(|other| key(*other) < index_key).count() as u64;
-    (stratum * MILLION + uniform_below(draw(seed, purpose, entity, 2 * index + 1), MILLION)) / STRATA
-}
 
 /// A distribution of whole numbers, as a quantile function that is linear between points and constant beyond them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,18 +68,5 @@ mod tests {
         );
         // 10 % at 10, 40 % at a mean of 30, and 50 % at 90.
         assert_eq!((distribution.mean(), distribution.max()), (58.0, 90));
-    }
-
-    #[test]
-    fn each_run_of_draws_has_one_in_every_stratum_in_another_order() {
-        let strata = |first: u64| -> Vec<u64> {
-            (first..first + STRATA)
-                .map(|n| stratified_ppm(7, Purpose::TIMER, 3, n) * STRATA / MILLION)
-                .collect()
-        };
-        let (mut first, second) = (strata(0), strata(STRATA));
-        assert_ne!(first, second);
-        first.sort_unstable();
-        assert_eq!(first, (0..STRATA).collect::<Vec<_>>());
     }
 }
