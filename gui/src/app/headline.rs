@@ -54,6 +54,10 @@ impl App {
                 {
                     self.reveal("health");
                 }
+                if let Some(whole) = self.session.whole().filter(|_| sentence.is_some()) {
+                    let text = RichText::new(&whole.summary.answer.model_error).size(size::SMALL);
+                    ui.add(Label::new(text.color(tokens.faint)).truncate());
+                }
             });
         });
     }
@@ -175,7 +179,7 @@ impl App {
             }
         };
         let findings = answer.headline.replacen(&answer.bottleneck, "", 1);
-        Some([sentence, format!("{}\n\n{}\n\n{}", answer.model_error, findings.trim_start(), answer.detail)])
+        Some([sentence, format!("{}\n\n{}", findings.trim_start(), answer.detail)])
     }
 
     /// The bottleneck of the whole run, if the metric has one and it is known.

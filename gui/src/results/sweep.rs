@@ -74,9 +74,9 @@ impl Opened {
         sentence(&self.sweep, &self.merged, &self.metric)
     }
 
-    /// The model error of that metric. It is empty if another engine made the runs.
+    /// The model error of that metric.
     pub fn model_error(&self) -> String {
-        model_error::line(self.merged.maker.is_none().then_some(&self.metric))
+        model_error::line([&self.metric])
     }
 
     /// The report's figures of that metric, the most informative one first.

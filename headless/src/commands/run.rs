@@ -188,7 +188,7 @@ impl Watched<'_> {
         let mut runs = match interim {
             None => replicated::run_hosted(scenario, probing, hosting, monitor)?,
             Some(bar) => replicated::run_previewing(scenario, probing, hosting, monitor, &|table, basis| {
-                let width = terminal::progress_width();
+                let (table, width) = (table.brief(), terminal::progress_width());
                 bar.set_message(
                     terminal::shown(&format!("\nSo far, from {basis}:\n{table:width$}")).into_owned(),
                 );

@@ -197,9 +197,18 @@ fn every_shipped_scenario_has_the_headline_and_the_table_that_the_command_prints
             "{}",
             listed.name
         );
+        let stored = std::fs::read_to_string(folder.join("summary.json")).expect("the command's summary");
+        let stored: serde_json::Value = serde_json::from_str(&stored).expect("JSON");
+        // The terminal leaves out most columns after the metric and its change.
+        let always_printed = if rows.len() > 2 { 3 } else { 2 };
         for (n, row) in rows.iter().enumerate() {
             assert!(
-                printed.lines().any(|line| words(line) == words(&row.join(" "))),
+                n == 0 || stored["shown"]["table"][n] == serde_json::json!(row),
+                "{}: {row:?}",
+                listed.name
+            );
+            assert!(
+                printed.lines().any(|line| words(line).starts_with(&words(&row[..always_printed].join(" ")))),
                 "{}: {row:?}\n{printed}",
                 listed.name
             );
