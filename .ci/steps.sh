@@ -5,6 +5,8 @@
 # Usage: SCRIPT [--list | --restart] [STEP...]
 # A step that prints "skipped: " has left something out, so the script then does not end in "all green".
 set -euo pipefail
+# Checks simulate every run, and leave the cache of whoever starts them alone.
+export LIGHTCONE_CACHE=off
 exec </dev/null
 script=".ci/$(basename "$0")"
 cd "$(dirname "${BASH_SOURCE[0]}")/.."

@@ -30,6 +30,8 @@ SECONDS = {"second": 1, "s": 1, "min": 60, "h": 3600}
 FURTHER_RUNS = "more for further seeds and probes"
 NO_DATA = "LIGHTCONE_DATA is not set"
 SAMPLE_EVERY_S = 0.1
+# A run from the cache would measure nothing.
+os.environ["LIGHTCONE_CACHE"] = "off"
 
 
 @dataclass(frozen=True)

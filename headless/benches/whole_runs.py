@@ -20,6 +20,8 @@ TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve()
 RELEASE = "283972c"
 # Transfers among few accounts, so that the EVM's state does not grow.
 FIXED_STATE = 'workload=Users(rate: "24 tx/s", accounts: 5000, mix: { "transfer": 1 })'
+# A run from the cache would measure nothing.
+os.environ["LIGHTCONE_CACHE"] = "off"
 
 
 @dataclass(frozen=True)

@@ -49,7 +49,7 @@ impl Runs for Probed {
             replications: self.replications,
         };
         let mut hosting = Hosting::from(NonZeroUsize::MIN);
-        (hosting.spool, hosting.cache) = (spool_folder(), cache_folder());
+        (hosting.spool, hosting.streams_rollups, hosting.cache) = (spool_folder(), true, cache_folder());
         let runs = replicated::run_hosted(&scenario, Probing::Always, &hosting, watch.monitor(1)?);
         let bottleneck = runs.map_err(|error| error.to_string())?.analysis.bottleneck;
         let alone = bottleneck.effects.iter().filter(|effect| effect.resources.len() == 1);

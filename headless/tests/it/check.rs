@@ -1,10 +1,8 @@
 //! `check` reports in advance the warnings and errors of a run, and its cost.
 
-use std::process::Command;
-
 /// (exit code, output, errors) of the program.
 fn program(args: &[&str]) -> (i32, String, String) {
-    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
+    let output = crate::command()
         .args(args)
         .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
         .output()

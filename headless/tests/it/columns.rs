@@ -1,7 +1,5 @@
 //! `check` and `run` say how they read the user's tables.
 
-use std::process::Command;
-
 #[test]
 fn check_and_run_name_the_columns_of_each_file_once() {
     let folder = tempfile::tempdir().expect("a folder");
@@ -15,7 +13,7 @@ fn check_and_run_name_the_columns_of_each_file_once() {
         std::fs::write(folder.path().join(name), text).expect("a file");
     }
     for command in ["check", "run"] {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        let mut program = crate::command();
         let output =
             program.args([command, "s.ron"]).current_dir(&folder).output().expect("the program starts");
         assert!(output.status.success(), "{output:?}");
@@ -43,7 +41,7 @@ fn check_and_run_name_the_column_unit_form_and_median_of_each_distribution_once(
         std::fs::write(folder.path().join(name), text).expect("a file");
     }
     for command in [&["check"][..], &["run", "--no-probes"]] {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        let mut program = crate::command();
         let output =
             program.args(command).arg("s.ron").current_dir(&folder).output().expect("the program starts");
         assert!(output.status.success(), "{output:?}");

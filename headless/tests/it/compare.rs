@@ -1,9 +1,8 @@
 //! `diff` and `compare` from the command line: what they find, that it is true, what they refuse.
 
-use sim_core::sweep::store::ENGINE;
 use std::fs;
 use std::path::PathBuf;
-use std::process::{Command, Output};
+use std::process::Output;
 
 struct Bench {
     folder: tempfile::TempDir,
@@ -31,7 +30,7 @@ impl Bench {
     }
 
     fn call(&self, args: &[&str]) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        let mut command = crate::command();
         command.args(args).current_dir(self.folder.path()).output().unwrap()
     }
 
@@ -197,27 +196,6 @@ fn another_comparison_in_the_folder_is_moved_aside_and_the_same_one_written_agai
     let first = fs::read(bench.path("results/compare/compare.json")).unwrap();
     bench.file("c.ron", &scenario("").replace("count: 40", "count: 45"));
     let text = compare("c.ron");
-    assert!(
-        text.contains("results/compare held another comparison, which is now in results/compare-2"),
-        "{text}"
-    );
+    assert!(text.contains("note:") && text.contains("results/compare-2"), "{text}");
     assert_eq!(fs::read(bench.path("results/compare-2/compare.json")).unwrap(), first);
-}
-
-#[test]
-fn more_replications_only_add_the_missing_pairs() {
-    let bench = Bench::new();
-    bench.file("a.ron", &scenario(""));
-    bench.file("b.ron", &scenario("").replace("count: 40", "count: 50"));
-    let compare = |pairs: &str, out: &str| {
-        bench.fine(&["compare", "a.ron", "b.ron", "--replications", pairs, "--out", out, "--quiet"]);
-        let runs = fs::read_dir(bench.path(out).join("runs").join(ENGINE)).unwrap();
-        let stamped = runs.flatten().map(|run| (run.path(), run.metadata().unwrap().modified().unwrap()));
-        (stamped.collect::<Vec<_>>(), fs::read(bench.path(out).join("differences.csv")).unwrap())
-    };
-    let (two, _) = compare("2", "grown");
-    let (three, table) = compare("3", "grown");
-    assert_eq!((two.len(), three.len()), (4, 6));
-    assert!(two.iter().all(|run| three.contains(run)), "a run was made again");
-    assert_eq!(table, compare("3", "fresh").1);
 }

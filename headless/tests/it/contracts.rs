@@ -4,7 +4,6 @@
 
 use serde_json::Value;
 use std::path::PathBuf;
-use std::process::Command;
 
 fn scenario(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(format!("tests/applications/{name}.ron"))
@@ -13,7 +12,7 @@ fn scenario(name: &str) -> PathBuf {
 /// What a command prints, and its `summary.json` if it writes one.
 fn lightcone(command: &[&str], name: &str, options: &[&str]) -> (String, Value) {
     let out = tempfile::tempdir().unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
+    let output = crate::command()
         .args(command)
         .arg(scenario(name))
         .args(options)
@@ -71,7 +70,7 @@ fn blocks_hold_what_the_real_chains_hold() {
         assert!(expected.contains(&value), "{name}: {value}\n{text}");
     }
     // Monad counts gas limits. Its blocks are counted, because their intervals vary in so short a run.
-    let mut export = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+    let mut export = crate::command();
     let exported = export.arg("export").arg(scenario("monad-gas-limit")).output().unwrap();
     let exported: Value = serde_json::from_slice(&exported.stdout).unwrap();
     let blocks = exported["chains"][0]["blocks"].as_array().unwrap();

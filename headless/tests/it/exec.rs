@@ -3,7 +3,6 @@
 use alloy_primitives::{Address, B256, Bytes, address, keccak256};
 use parallel_evm::contracts::programs;
 use serde_json::{Value, json};
-use std::process::Command;
 
 const SENDER: Address = Address::repeat_byte(0xa0);
 const CALLEE: Address = Address::repeat_byte(0xc0);
@@ -57,7 +56,7 @@ fn exec(block: &Value, flags: &[&str]) -> Run {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("one.json");
     std::fs::write(&path, block.to_string()).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+    let mut command = crate::command();
     let output = command.arg("exec").args(flags).arg(path).args(["--threads", "2"]).output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     Run { code: output.status.code(), out: text(output.stdout), err: text(output.stderr) }

@@ -10,7 +10,7 @@ const LONG: &str = r#"(version: 1, run: (blocks: 90000, warm_up: 2), nodes: (cou
     workload: Users(rate: "5 tx/s", accounts: 500, mix: { "transfer": 1 }), compare: [("fast", { "execution.speed": 2 })])"#;
 
 fn command(folder: &Path) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+    let mut command = crate::command();
     command.args(["run", "long.ron", "--out", "out", "--overwrite", "--no-probes"]).current_dir(folder);
     command
 }
@@ -65,7 +65,7 @@ fn a_kill_leaves_nothing_and_ctrl_c_a_partial_result_beside_the_earlier_one() {
         warnings.contains("Metrics cover all nodes") && !warnings.contains("had not finished"),
         "{warnings}"
     );
-    let mut diff = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+    let mut diff = crate::command();
     let diff = diff.args(["diff", "out-partial", "long.ron"]).current_dir(folder).output().expect("it runs");
     assert!(diff.status.code() == Some(2) && String::from_utf8_lossy(&diff.stderr).contains(partial));
     // Rates are those of the measured time, and the transactions include those that were streamed.

@@ -2,7 +2,7 @@
 
 use crate::sample;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
 const SMALL: [&str; 12] = [
     "how-fast",
@@ -20,13 +20,7 @@ const SMALL: [&str; 12] = [
 ];
 
 fn find(folder: &Path, question: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_lightcone"))
-        .arg("find")
-        .args(question)
-        .args(SMALL)
-        .current_dir(folder)
-        .output()
-        .unwrap()
+    crate::command().arg("find").args(question).args(SMALL).current_dir(folder).output().unwrap()
 }
 
 #[test]
@@ -76,7 +70,7 @@ fn what_has_no_limit_is_bad_input() {
 fn large_blocks_draw_a_warning_and_the_range_over_network_models_is_given_on_request() {
     let folder = tempfile::tempdir().unwrap();
     let run = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        let mut command = crate::command();
         command.args([
             "run",
             "payload-in-parts",

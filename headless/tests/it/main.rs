@@ -1,5 +1,6 @@
 //! The integration tests, in one binary so that they are linked once.
 
+mod cache;
 mod check;
 mod ci_steps;
 mod columns;
@@ -24,6 +25,20 @@ mod shards;
 mod sweep;
 mod user_metrics;
 mod workspace;
+
+use std::process::Command;
+
+/// The command `lightcone`. It has no cache, so every run of a test is simulated.
+fn command() -> Command {
+    without_cache(env!("CARGO_BIN_EXE_lightcone"))
+}
+
+/// A program that may start `lightcone`, such as a shell.
+fn without_cache(program: &str) -> Command {
+    let mut command = Command::new(program);
+    command.env("LIGHTCONE_CACHE", "off");
+    command
+}
 
 /// The size of a sample: `large` with `LIGHTCONE_SAMPLES=large`, as in `.ci/full`, and `small` otherwise.
 fn sample<T>(small: T, large: T) -> T {

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_lightcone");
 
@@ -20,8 +19,12 @@ pub fn assert_current(name: &str, text: &str) {
 
 /// The help of a command, followed by that of its subcommands.
 fn help(command: &[&str]) -> String {
-    let output =
-        Command::new(PROGRAM).args(command).arg("-h").env("COLUMNS", "140").output().expect("it starts");
+    let output = crate::without_cache(PROGRAM)
+        .args(command)
+        .arg("-h")
+        .env("COLUMNS", "140")
+        .output()
+        .expect("it starts");
     let usage = String::from_utf8(output.stdout).expect("text");
     let listed =
         usage.lines().skip_while(|line| *line != "Commands:").skip(1).take_while(|line| !line.is_empty());
@@ -47,7 +50,7 @@ fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
     let (script, home) = (blocks.collect::<String>(), tempfile::tempdir().expect("a folder"));
     let programs = Path::new(PROGRAM).parent().expect("a folder").display();
     let path = format!("{programs}:{}", std::env::var("PATH").unwrap_or_default());
-    let output = Command::new("sh")
+    let output = crate::without_cache("sh")
         .args(["-ec", &script])
         .env("PATH", path)
         .current_dir(&home)

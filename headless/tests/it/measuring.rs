@@ -1,15 +1,10 @@
 //! Commands that measure this machine.
 
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 
 fn called_in(folder: &Path, args: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_lightcone"))
-        .args(args)
-        .current_dir(folder)
-        .env_remove("LIGHTCONE_DATA")
-        .output()
-        .unwrap()
+    crate::command().args(args).current_dir(folder).env_remove("LIGHTCONE_DATA").output().unwrap()
 }
 
 fn fine(folder: &Path, args: &[&str]) -> String {

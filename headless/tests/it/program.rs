@@ -2,7 +2,7 @@
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::Output;
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -13,12 +13,7 @@ fn lightcone(args: &[&str]) -> Output {
 }
 
 fn called_in(folder: &Path, args: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_lightcone"))
-        .args(args)
-        .current_dir(folder)
-        .env_remove("LIGHTCONE_DATA")
-        .output()
-        .unwrap()
+    crate::command().args(args).current_dir(folder).env_remove("LIGHTCONE_DATA").output().unwrap()
 }
 
 fn fine(args: &[&str]) -> String {
@@ -163,7 +158,7 @@ fn a_full_disk_fails_the_run_with_one_message_and_leaves_nothing() {
     let script = "mount -t tmpfs -o size=32k tmpfs \"$0\" || exit 99
         \"$1\" run \"$2\" --out \"$0/out\"; code=$?
         ls -A \"$0\"; exit $code";
-    let output = Command::new("unshare")
+    let output = crate::without_cache("unshare")
         .args(["--user", "--map-root-user", "--mount", "sh", "-c", script])
         .args([disk.as_os_str(), env!("CARGO_BIN_EXE_lightcone").as_ref(), scenario.as_ref()])
         .current_dir(root())
@@ -274,7 +269,7 @@ fn of_two_runs_at_once_none_is_lost() {
     let folder = tempfile::tempdir().unwrap();
     file(&folder, "mine.ron", &small(FULL_MESH));
     let start = |seed: u32, out: &[&str]| {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        let mut program = crate::command();
         let seed = seed.to_string();
         program.args(["run", "mine.ron", "--quiet", "--seed", &seed]).args(ONCE);
         program.args(out).current_dir(folder.path());
@@ -376,7 +371,7 @@ fn a_run_is_finished_though_nobody_reads_what_it_says() {
         "mine.ron",
         &small("network: (topology: FullMesh), compare: [(\"same\", { \"nodes.count\": 4 })],"),
     );
-    let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+    let mut program = crate::command();
     program.args(["run", "mine", "--quiet"]).args(ONCE).current_dir(folder.path());
     let mut running = program.stdout(std::process::Stdio::piped()).spawn().unwrap();
     drop(running.stdout.take());
@@ -388,7 +383,7 @@ fn a_run_is_finished_though_nobody_reads_what_it_says() {
 fn progress_is_told_as_json_to_a_program_that_asks() {
     let folder = tempfile::tempdir().unwrap();
     file(&folder, "mine.ron", &small(FULL_MESH));
-    let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+    let mut program = crate::command();
     program.args(["run", "mine"]).current_dir(folder.path()).env("LIGHTCONE_PROGRESS", "json");
     let (code, _, lines) = told(program.output().unwrap());
     assert_eq!(code, Some(0));
@@ -402,7 +397,7 @@ fn progress_is_told_as_json_to_a_program_that_asks() {
 fn rows_are_shown_while_a_run_goes_on_and_change_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let run = |out: &str, progress: &str| {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        let mut program = crate::command();
         program.args(["run", "quickstart", "--no-probes", "--threads", "1", "--out", out]);
         for change in ["nodes.count=100", "workload=Users(rate: \"5 tx/s\", accounts: 100)"] {
             program.args(["--set", change]);
@@ -523,7 +518,7 @@ fn check_lists_the_keys_of_a_preset_that_have_lost_their_effect() {
 
 #[test]
 fn a_variable_sets_the_available_memory() {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+    let mut command = crate::command();
     let output = command.args(["check", "quickstart"]).env("LIGHTCONE_MEMORY_MIB", "1").output().unwrap();
     let message = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.code() == Some(2) && message.contains("memory"), "{message}");

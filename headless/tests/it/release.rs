@@ -17,7 +17,6 @@ use std::ffi::OsString;
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 /// The engine of the first release.
 const ENGINE: &str = "4019c3ea697bf09c";
@@ -56,10 +55,8 @@ fn fine(arguments: &str, paths: &[&Path]) -> String {
         "{}" => paths.next().expect("a path for each").as_os_str().to_owned(),
         word => OsString::from(word),
     };
-    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
-        .args(arguments.split(' ').map(argument).collect::<Vec<_>>())
-        .output()
-        .unwrap();
+    let output =
+        crate::command().args(arguments.split(' ').map(argument).collect::<Vec<_>>()).output().unwrap();
     assert!(output.status.success(), "{arguments}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }
@@ -178,7 +175,7 @@ fn sweep_folders_are_looked_at_merged_and_reported_with_the_engine_named() {
         copy(&written, &sweep);
         // By its file, as it was run, and by the folder alone.
         let by_file = |verb: &str| {
-            let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
+            let output = crate::command()
                 .args(["sweep", verb])
                 .arg(&file)
                 .arg("--out")

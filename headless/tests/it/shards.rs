@@ -5,7 +5,7 @@ use sim_core::sweep::store::{ENGINE, RunFile, RunLookup, RunOutcome};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::time::Duration;
 
 const SCENARIO: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 2, warm_up: 0), nodes: (count: 30), \
@@ -52,7 +52,7 @@ impl Bench {
     }
 
     fn start(&self, out: &str, more: &[&str]) -> Child {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        let mut command = crate::command();
         spawn(
             command.current_dir(&self.folder).args(self.question.split('|')).args(["--out", out]).args(more),
         )
@@ -182,7 +182,7 @@ fn the_parts_of_a_job_file_make_all_runs_and_its_last_command_answers() {
             assert!(job.contains("--array=1-3") && !bench.path(engine).exists(), "{job}");
             // In another working directory than that of the call.
             let shell = |script: &str, part: &str| {
-                spawn(Command::new("bash").args(["-c", script]).env(variable, part))
+                spawn(crate::without_cache("bash").args(["-c", script]).env(variable, part))
             };
             for part in ["1", "2", "3"].map(|part| shell(&job, part)) {
                 ended(part, 0);

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 const SCENARIO: &str = r#"(
   version: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 6, hardware: "datacenter"), network: (topology: FullMesh),
@@ -22,11 +21,7 @@ fn folder() -> tempfile::TempDir {
 
 /// What a command prints; its arguments are separated by `|`.
 fn printed(folder: &Path, code: i32, args: &str) -> String {
-    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
-        .args(args.split('|'))
-        .current_dir(folder)
-        .output()
-        .unwrap();
+    let output = crate::command().args(args.split('|')).current_dir(folder).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.code(), Some(code), "{args}: {text}");
     text

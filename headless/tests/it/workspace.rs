@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
-use std::process::{Command, Output};
+use std::process::Output;
 
 pub const SMALL: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 4, warm_up: 1),
   nodes: (count: 30), network: (topology: RandomRegular(degree: 10)), workload: Users(rate: "5 tx/s", accounts: 500))"#;
@@ -14,17 +14,25 @@ pub const REPLAY: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (
 pub const REPLAY_SWEEP: &str = r#"(version: 2, scenario: "replay.ron", axes: [(path: "network.latency_scale", values: [1, 2])], replications: Fixed(2))"#;
 pub const TIMES: &str = "published_ms\n500\n600\n700\n800\n";
 
-pub struct Workspace(tempfile::TempDir);
+pub struct Workspace {
+    folder: tempfile::TempDir,
+    has_cache: bool,
+}
 
 impl Workspace {
     pub fn with(files: &[(&str, &str)]) -> Self {
-        let workspace = Self(tempfile::tempdir().unwrap());
+        let workspace = Self { folder: tempfile::tempdir().unwrap(), has_cache: false };
         files.iter().for_each(|(name, text)| workspace.write(name, text));
         workspace
     }
 
+    /// The same, with the folder `cache` as the cache of its commands.
+    pub fn cached(self) -> Self {
+        Self { has_cache: true, ..self }
+    }
+
     pub fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
+        self.folder.path().join(name)
     }
 
     pub fn read(&self, name: &str) -> Vec<u8> {
@@ -95,7 +103,10 @@ impl Workspace {
     }
 
     fn output(&self, command: &str) -> Output {
-        let mut program = Command::new(env!("CARGO_BIN_EXE_lightcone"));
-        program.args(command.split_whitespace()).current_dir(self.0.path()).output().unwrap()
+        let mut program = crate::command();
+        if self.has_cache {
+            program.env("LIGHTCONE_CACHE", self.path("cache"));
+        }
+        program.args(command.split_whitespace()).current_dir(self.folder.path()).output().unwrap()
     }
 }

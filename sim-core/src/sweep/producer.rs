@@ -52,14 +52,22 @@ impl<'a> Producer<'a> {
         contents::decode(&self.cache.read(key, Entry::Contents)?)
     }
 
+    /// A record also depends on the names of the files of recorded blocks. The memory that it reports for rollups depends on whether they stream.
+    fn record_key(&self, key: &str, model: &Model) -> String {
+        let files: Vec<_> = model.chains.iter().filter_map(|chain| chain.workload.recorded()).collect();
+        let streams =
+            !model.rollups.is_empty() && self.hosting.spool.is_some() && self.hosting.streams_rollups;
+        format!("{key} {files:?} {streams}")
+    }
+
     pub fn find_record(&self, key: &str, model: &Model) -> Option<RunRecord> {
-        let bytes = self.cache.read(&record_key(key, model), Entry::Record)?;
+        let bytes = self.cache.read(&self.record_key(key, model), Entry::Record)?;
         RunRecord::unpacked(unsealed(RECORD_FORMAT, &bytes)?, model)
     }
 
     pub fn keep_record(&self, key: &str, record: &RunRecord) {
         let encode = || Some(sealed(RECORD_FORMAT, &record.packed()?));
-        self.cache.write(&record_key(key, &record.model), Entry::Record, encode);
+        self.cache.write(&self.record_key(key, &record.model), Entry::Record, encode);
     }
 
     /// Simulates the run that has this `key`, and keeps it with its contents, unless it was cut short.
@@ -87,12 +95,6 @@ impl<'a> Producer<'a> {
         }
         Ok(Made { run, record, contents })
     }
-}
-
-/// A record also holds the names of recorded blocks, which come from their files.
-fn record_key(key: &str, model: &Model) -> String {
-    let recorded = model.chains.iter().filter_map(|chain| chain.workload.recorded());
-    recorded.flat_map(|recorded| &recorded.files).fold(key.to_owned(), |key, file| key + "\n" + file)
 }
 
 /// Quantiles at 0, 1/[`STEPS`], ... 1; none if no block was verified.

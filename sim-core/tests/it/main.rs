@@ -15,6 +15,7 @@ mod bottleneck;
 mod builders;
 mod building;
 mod building_costs;
+mod cache;
 mod chain_costs;
 mod chain_nodes;
 mod chain_properties;

@@ -159,6 +159,7 @@ fn bad_input_gets_one_clear_message() {
 /// Runs this crate's program in a folder, and returns its output.
 fn program(folder: &Path, arguments: &[&str]) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_example-extensions"))
+        .env("LIGHTCONE_CACHE", "off")
         .current_dir(folder)
         .args(arguments)
         .output()

@@ -3,7 +3,6 @@
 use super::node::{Answer, Node};
 use serde_json::{Value, json};
 use std::path::Path;
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -13,8 +12,7 @@ const CONTRACT: &str = "0x00000000000000000000000000000000000000c0";
 const CODE: &str = "0x5f54600714636b36ec80421116601157fe5b3354600101335500";
 
 fn lightcone(folder: &Path, args: &[&str]) -> (Option<i32>, String) {
-    let output =
-        Command::new(env!("CARGO_BIN_EXE_lightcone")).args(args).current_dir(folder).output().unwrap();
+    let output = crate::command().args(args).current_dir(folder).output().unwrap();
     (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
 }
 

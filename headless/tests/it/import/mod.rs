@@ -14,12 +14,12 @@ use node::{Answer, Node};
 use recorded::{CALLS, TRANSFER, answer_from, fixture, recorded, rpc_block, traces};
 use serde_json::{Value, json};
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 fn lightcone(args: &[&str]) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_lightcone")).args(args).output().unwrap()
+    crate::command().args(args).output().unwrap()
 }
 
 fn text(bytes: &[u8]) -> String {

@@ -3,7 +3,6 @@
 use super::node::{Answer, Node};
 use super::{Outcome, chain, import, text};
 use serde_json::{Value, json};
-use std::process::Command;
 use std::sync::{Mutex, mpsc};
 
 fn answers() -> impl Fn(&str, &Value) -> Answer + Send + Sync + use<> {
@@ -56,7 +55,7 @@ fn a_killed_import_keeps_its_finished_blocks_and_resumes() {
         (request["params"][0] == "0x2").then(|| reached.send(()).map(|()| Answer::Never).unwrap())
     };
     let node = Node::behind(hangs_at_2, answers());
-    let mut child = Command::new(env!("CARGO_BIN_EXE_lightcone"))
+    let mut child = crate::command()
         .args(["import-block", "--rpc", &node.url, "1..2", "--allow-unproven", "--dir"])
         .arg(folder.path())
         .stdout(std::process::Stdio::null())
@@ -99,7 +98,7 @@ fn progress_shows_the_blocks_of_a_range_and_a_wait() {
     let busy = Mutex::new(Some(Answer::Http(429, "retry-after: 1\r\n", String::new())));
     let node = Node::behind(move |_| busy.lock().unwrap().take(), answers());
     let folder = tempfile::tempdir().unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
+    let output = crate::command()
         .args(["import-block", "--rpc", &node.url, "1..2", "--allow-unproven", "--dir"])
         .arg(folder.path())
         .env("LIGHTCONE_PROGRESS", "json")

@@ -6,7 +6,6 @@ use sim_core::sweep::find::kept::Kept;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use tempfile::TempDir;
 
 /// The bytes of all files below a folder.
@@ -39,8 +38,7 @@ fn replace(file: &Path, from: &str, to: &str) {
 /// The command takes its input as invalid, names the `version`, and changes no file.
 fn assert_refused(folder: &Path, arguments: &[&str], version: &str) {
     let before = contents(folder);
-    let output =
-        Command::new(env!("CARGO_BIN_EXE_lightcone")).args(arguments).current_dir(folder).output().unwrap();
+    let output = crate::command().args(arguments).current_dir(folder).output().unwrap();
     let message = String::from_utf8_lossy(&output.stderr);
     assert!(
         output.status.code() == Some(2) && message.contains(version),

@@ -224,15 +224,24 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
             grid = home.path().join("grid.ron");
             fs::write(&grid, text).unwrap();
         }
-        fine(&format!("sweep run {{}} --quiet --out {{}}{}", former(&release, "grid")), &[&grid, &again]);
+        let (stored, mut options) = (tables(&release.join("sweep")), former(&release, "grid"));
+        // The first seed of paired points is now the sweep's own. The changelog's upgrade step repeats a sweep that has no other.
+        if stored["runs.replication"].iter().all(|replication| replication == "0") {
+            options += &format!(" --set seed={}", stored["runs.seed"][0]);
+        }
+        fine(&format!("sweep run {{}} --quiet --out {{}}{options}"), &[&grid, &again]);
         fine("sweep merge {}", &[&again]);
-        let (stored, now) = (tables(&release.join("sweep")), tables(&again));
-        for column in ["runs.point", "runs.replication", "runs.seed"] {
+        let now = tables(&again);
+        for column in ["runs.point", "runs.replication"] {
             assert_eq!(now[column], stored[column], "{column}");
         }
+        let (kept, moved): (Vec<usize>, Vec<usize>) =
+            (0..now["runs.seed"].len()).partition(|row| now["runs.seed"][*row] == stored["runs.seed"][*row]);
+        assert!(kept.len() >= moved.len() && moved.iter().all(|row| now["runs.replication"][*row] == "0"));
         let values = key_metrics().flat_map(|metric| {
             let column = format!("runs.{}", metric.name());
             let rows = stored.get(&column).into_iter().flatten().zip(&now[&column]).enumerate();
+            let rows = rows.filter(|(row, _)| kept.contains(row));
             rows.map(move |(row, (then, now))| {
                 (format!("run {row}"), metric, then.parse().ok(), now.parse().ok())
             })

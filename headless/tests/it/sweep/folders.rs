@@ -3,7 +3,7 @@
 use super::{Bench, SCENARIO, SWEEP, made_and_found};
 use sim_core::sweep::store::ENGINE;
 use std::fs;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 #[test]
@@ -30,7 +30,7 @@ fn other_peoples_folders_are_left_alone() {
     assert_eq!(fs::read_dir(bench.path("mine")).unwrap().count(), 1);
     bench.fine("run", "out", &["--shard", "1/8"]);
     fs::copy(bench.path("sweep.ron"), bench.path("other.ron")).unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
+    let output = crate::command()
         .args(["sweep", "run"])
         .arg(bench.path("other.ron"))
         .arg("--out")
@@ -234,11 +234,7 @@ fn a_folder_alone_tells_what_was_swept() {
     for (verb, says) in
         [("status", "16 there, 0 missing"), ("merge", "16 runs of 8 points"), ("report", "report ")]
     {
-        let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
-            .args(["sweep", verb])
-            .arg(bench.path("out"))
-            .output()
-            .unwrap();
+        let output = crate::command().args(["sweep", verb]).arg(bench.path("out")).output().unwrap();
         let text = String::from_utf8(output.stdout).unwrap();
         assert!(
             output.status.success() && text.contains(says),
@@ -247,10 +243,6 @@ fn a_folder_alone_tells_what_was_swept() {
         );
     }
     fs::create_dir(bench.path("empty")).unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
-        .args(["sweep", "status"])
-        .arg(bench.path("empty"))
-        .output()
-        .unwrap();
+    let output = crate::command().args(["sweep", "status"]).arg(bench.path("empty")).output().unwrap();
     assert!(String::from_utf8_lossy(&output.stderr).contains("there is no sweep in"));
 }

@@ -39,7 +39,7 @@ impl Bench {
     }
 
     fn command(&self, verb: &str, out: &str, more: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_lightcone"));
+        let mut command = crate::command();
         command.args(["sweep", verb]).arg(self.path("sweep.ron")).arg("--out").arg(self.path(out)).args(more);
         command
     }

@@ -3,7 +3,7 @@
 use super::{Bench, SWEEP};
 use std::fs;
 use std::io::Write;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 use std::time::Duration;
 
 #[test]
@@ -129,7 +129,7 @@ fn a_full_disk_ends_the_call_with_a_message_and_nothing_half_written() {
     fs::create_dir(&small).unwrap();
     let script = "mount -t tmpfs -o size=60k none \"$1\" || exit 77; \"$0\" sweep run \"$2\" --out \"$1/out\" --quiet; \
                   status=$?; cp -a \"$1/out\" \"$3\"; exit $status";
-    let output = Command::new("unshare")
+    let output = crate::without_cache("unshare")
         .args(["--user", "--map-root-user", "--mount", "bash", "-c", script, env!("CARGO_BIN_EXE_lightcone")])
         .args([&small, &bench.path("sweep.ron"), &out])
         .output();
@@ -310,7 +310,7 @@ fn job_files_name_every_shard() {
         ("hyperqueue", ["#HQ --array=1-4", "--shard \"$HQ_TASK_ID/4\""]),
         ("gnu-parallel", ["seq 4 | parallel -j 100%", "--shard {}/4"]),
     ] {
-        let output = Command::new(env!("CARGO_BIN_EXE_lightcone"))
+        let output = crate::command()
             .args(["sweep", "emit", engine])
             .arg(bench.path("sweep.ron"))
             .args(["--shards", "4"])
@@ -323,7 +323,7 @@ fn job_files_name_every_shard() {
     // The line a Slurm array runs, run by a shell as Slurm would.
     let output = bench.call("emit", "out", &["--shards", "4"]);
     assert_eq!(output.status.code(), Some(2), "the engine comes first");
-    let script = Command::new(env!("CARGO_BIN_EXE_lightcone"))
+    let script = crate::command()
         .args(["sweep", "emit", "slurm"])
         .arg(bench.path("sweep.ron"))
         .arg("--out")
@@ -333,7 +333,7 @@ fn job_files_name_every_shard() {
         .unwrap();
     fs::write(bench.path("job.sh"), script.stdout).unwrap();
     for task in 1..=4 {
-        let mut shell = Command::new("bash");
+        let mut shell = crate::without_cache("bash");
         shell.arg(bench.path("job.sh")).env("SLURM_ARRAY_TASK_ID", task.to_string());
         let done = shell.output().unwrap();
         assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));

@@ -233,8 +233,28 @@ fn streaming_changes_nothing(trial: &Trial<'_>) -> Checked {
             "other transactions on rollups"
         );
         has_streamed &= !streamed.streamed.is_empty();
+        if !is_watched {
+            is_the_same_from_the_cache(RunRecord::clone(kept), streamed)?;
+        }
     }
     Ok(has_streamed)
+}
+
+/// A record loses nothing in the cache of runs, and has the same transactions there whether it was streamed or not.
+fn is_the_same_from_the_cache(mut kept: RunRecord, mut streamed: RunRecord) -> Checked {
+    let cached = [&mut kept, &mut streamed].map(|record| {
+        record.gather_transactions();
+        record.packed().map(|bytes| RunRecord::unpacked(&bytes, &record.model))
+    });
+    let [Some(unpacked), Some(of_streamed)] = cached else { return Ok(false) };
+    let (unpacked, of_streamed) = unpacked.zip(of_streamed).ok_or("a packed record cannot be read")?;
+    ensure!(format!("{unpacked:?}") == format!("{kept:?}"), "another record from the cache");
+    ensure!(of_streamed.transactions == kept.transactions, "other transactions from the cache");
+    ensure!(
+        of_streamed.rollup_transactions().eq(kept.rollup_transactions()),
+        "other transactions on rollups"
+    );
+    Ok(true)
 }
 
 fn a_limit_satisfies_its_condition(trial: &Trial<'_>) -> Checked {
