@@ -38,6 +38,7 @@ fn a_limit_is_told_and_kept_and_asking_again_runs_nothing() {
     let first = told(find(folder.path(), &question));
     assert_eq!(first.matches("\n  base, execution.speed 0.").count(), 2, "{first}");
     assert!(first.contains("up to ") && first.contains("bottleneck: "), "{first}");
+    assert!(first.contains("\nModel error: "), "{first}");
     assert!(first.starts_with("The highest chain.gas_limit with which the "), "{first}");
     let again = told(find(folder.path(), &question));
     assert!(again.contains("\n0 runs made"), "{again}");

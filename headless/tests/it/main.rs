@@ -1,6 +1,7 @@
 //! The integration tests, in one binary so that they are linked once.
 
 mod cache;
+mod answer;
 mod check;
 mod ci_steps;
 mod columns;
