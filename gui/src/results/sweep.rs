@@ -89,10 +89,13 @@ impl Opened {
         all.into_iter().map(Figure::from).collect()
     }
 
-    /// A metric at a point, with its confidence interval; `None` without a value.
+    /// A metric at a point, with its confidence interval, or that it does not keep up; `None` if it has no value otherwise.
     pub fn value(&self, point: usize, metric: &Metric) -> Option<String> {
-        let bounds =
-            self.merged.points.get(point)?.bounds(metric, &mut Intervals::new(tables::CONFIDENCE))?;
+        let runs = self.merged.points.get(point)?;
+        if runs.is_unbounded(metric) {
+            return Some(sim_report::metrics::Missing::Unbounded.word().to_owned());
+        }
+        let bounds = runs.bounds(metric, &mut Intervals::new(tables::CONFIDENCE))?;
         Some(metric.format_interval(bounds.mean, bounds.low().zip(bounds.high()).map(Into::into)))
     }
 

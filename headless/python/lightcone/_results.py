@@ -233,6 +233,10 @@ class Run(_Folder):
 
         It is `None` where it has no value.
         """
+        self.missing: dict[str, dict[str, str]] = {
+            arm["name"]: arm.get("missing_metrics", {}) for arm in self.summary["arms"]
+        }
+        """Why those are `None`, such as `censored`, or `unbounded` if the run does not keep up."""
         self._shown: dict[str, Any] = self.summary.get("shown", {})
         self._show(self._shown)
 

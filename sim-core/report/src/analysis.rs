@@ -3,6 +3,7 @@
 use super::answer::{self, Findings};
 use super::bottleneck::Bottleneck;
 use super::measure::{ArmSummary, summarise};
+use super::metrics::{self, Metric};
 use super::outcome::{ArmRuns, OutcomeTable, metric_of, values_of};
 use super::saturation;
 use super::seeds::Resolution;
@@ -160,14 +161,14 @@ fn paired(base: &BTreeMap<(u32, u32), u64>, arm: &BTreeMap<(u32, u32), u64>) -> 
 }
 
 fn compare(base: &ArmSummary, arm: &ArmSummary, paired: Option<Paired>) -> Comparison {
-    let times = |base: Option<u64>, arm: Option<u64>| relative_change(base? as f64, arm? as f64);
+    let change = |metric: &Metric| relative_change(metric.read(base).number()?, metric.read(arm).number()?);
     Comparison {
         arm: arm.name.clone(),
-        p95_change: times(base.to_verified.p95_ns, arm.to_verified.p95_ns),
-        p50_change: times(base.to_verified.p50_ns, arm.to_verified.p50_ns),
-        final_p95_change: times(base.to_final.p95_ns, arm.to_final.p95_ns),
+        p95_change: change(metrics::VERIFIED_P95_MS),
+        p50_change: change(metrics::VERIFIED_P50_MS),
+        final_p95_change: change(metrics::FINAL_P95_MS),
         gas_per_second_change: relative_change(base.gas_per_second, arm.gas_per_second),
-        user_included_p50_change: times(base.user_included.p50_ns, arm.user_included.p50_ns),
+        user_included_p50_change: change(metrics::USER_INCLUDED_P50_MS),
         missed_votes_difference: arm.missed_votes_share - base.missed_votes_share,
         stale_difference: arm.stale_share - base.stale_share,
         paired,

@@ -5,7 +5,7 @@
 
 use super::burst::BurstSummary;
 use super::drift::Drift;
-use super::metrics::{MetricScope, MetricValues, REGISTRY, rows, with_built_in};
+use super::metrics::{Metric, MetricScope, MetricValues, REGISTRY, rows, with_built_in};
 use super::rollup_summary::Fleet;
 use super::slots::SlotSummary;
 use super::warnings;
@@ -15,7 +15,7 @@ use sim_model::net::message::MessageKind;
 use sim_model::records::latency::{Latencies, Milestone, is_timed, timed_node_blocks};
 use sim_model::records::physics::Physics;
 use sim_model::records::record::{
-    BlockRecord, Breakdown, NodeBlockRecord, NodeRecord, Part, RunRecord, Usage,
+    BlockRecord, Breakdown, FleetRecord, NodeBlockRecord, NodeRecord, Part, RunRecord, Usage,
 };
 use sim_model::records::rows::{counts, is_broadcast, to_verified_ns};
 use sim_model::records::tally::{AtNodes, at_nodes};
@@ -141,6 +141,11 @@ impl ArmSummary {
     /// Whether some node was down during the run, so that the metrics over online nodes can differ from those over all.
     pub fn has_outages(&self) -> bool {
         self.metrics.online.is_some()
+    }
+
+    /// Whether a metric grows without bound in one fleet.
+    pub(crate) fn is_unbounded_in(&self, fleet: &FleetRecord, metric: &Metric) -> bool {
+        self.fleets.iter().any(|other| other.name == fleet.name && other.metrics.is_unbounded(metric))
     }
 }
 

@@ -574,6 +574,11 @@ pub struct MetricValues {
 }
 
 impl MetricValues {
+    /// Whether a metric grows without bound.
+    pub fn is_unbounded(&self, metric: &Metric) -> bool {
+        self.metric_growth.contains_key(metric.name())
+    }
+
     /// Reads all metrics of a run.
     pub fn of(summary: &ArmSummary) -> Self {
         let Self { online, defined, at_median, waits_for_parts, stages, .. } = summary.metrics.clone();

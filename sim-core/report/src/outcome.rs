@@ -91,6 +91,9 @@ pub struct Estimate {
     /// `None` if the seeds do not bound it. There are none with one seed, or if the base's mean is not positive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub relative_ends: Option<[Option<f64>; 2]>,
+    /// The estimate of the metric's [growth](Values::growth), if it is unbounded in this arm or in the base.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub growth: Option<Box<Self>>,
 }
 
 /// A difference from the base.
@@ -106,6 +109,15 @@ pub struct ChangeFromBase {
 impl Estimate {
     /// The estimate of a metric from an arm's runs, seed by seed, and its difference from those of a `base`.
     pub fn of(metric: &Metric, runs: &[Values], base: Option<&[Values]>) -> Self {
+        let grows = |runs: &[Values]| runs.iter().any(|run| run.growth(metric) > Some(0.0));
+        let growth = (grows(runs) || base.is_some_and(grows)).then(|| {
+            let base = base.map(|base| metrics::as_growth(metric, base));
+            Box::new(Self::of_values(metric, &metrics::as_growth(metric, runs), base.as_deref()))
+        });
+        Self { growth, ..Self::of_values(metric, runs, base) }
+    }
+
+    fn of_values(metric: &Metric, runs: &[Values], base: Option<&[Values]>) -> Self {
         let (after, before) =
             (Observation::of_runs(metric, runs), base.and_then(|base| Observation::of_runs(metric, base)));
         let missing = runs.iter().filter_map(|run| run.get(metric).missing()).max();
@@ -128,6 +140,7 @@ impl Estimate {
             mean: bounds.map(|bounds| bounds.mean),
             half_width: bounds.and_then(|bounds| bounds.reach()),
             missing: None,
+            growth: None,
             difference: difference.map(|interval| interval.mean),
             difference_half_width: difference.and_then(|interval| interval.half),
             significant: difference.and_then(|interval| Some(interval.mean.abs() > interval.half?)),
@@ -143,6 +156,22 @@ impl Estimate {
             return self.missing.map_or("", |reason| metric.word(reason)).to_owned();
         };
         metric.format_interval(mean, self.low.zip(self.high).map(Into::into))
+    }
+
+    /// Whether the metric grows without bound.
+    pub fn is_unbounded(&self) -> bool {
+        self.missing == Some(Missing::Unbounded)
+    }
+
+    /// What an arm changes if the base does not keep up: `keeps up`, or `growth -40 %`. It is empty for other arms.
+    fn growth_text(&self, metric: &Metric) -> String {
+        let is_compared = |growth: &&Self| growth.change(metric).is_some_and(|change| change.is_relative);
+        match self.growth.as_deref().filter(is_compared) {
+            None => String::new(),
+            Some(_) if self.mean.is_some() => "keeps up".to_owned(),
+            Some(growth) if growth.difference == Some(0.0) => "grows as fast".to_owned(),
+            Some(growth) => format!("growth {}", growth.change_text(metric)),
+        }
     }
 
     /// The same as if it came from one seed.
@@ -174,7 +203,7 @@ impl Estimate {
     /// The difference from the base, relative to it or, for shares, in percentage points; empty if there is no base to compare with.
     pub fn change_text(&self, metric: &Metric) -> String {
         let Some(ChangeFromBase { is_relative, size, ends }) = self.change(metric) else {
-            return String::new();
+            return self.growth_text(metric);
         };
         if size == 0.0 && self.difference_half_width.is_none_or(|half| half <= 0.0) {
             return "none".to_owned();

@@ -3,7 +3,7 @@
 //! Pure functions of records. Times to a label are taken over all measured transactions that were not dropped;
 //! one that never got the label counts as later than all that did (see [`super::stats`](sim_model::kernel::stats)).
 
-use super::metrics::Missing;
+use super::metrics::{self, Metric, Missing};
 use super::rollup_summary::Fleet;
 use super::{bridges, derivation, dispersion, markets, welfare};
 use sim_model::chain::fee_market::blob::BLOB_BYTES;
@@ -15,6 +15,13 @@ use sim_model::records::record::{
 
 /// The labels of a transaction, in their order.
 pub const LABELS: [&str; 4] = ["soft", "posted", "L1-final", "proven"];
+/// The median and the p95 of the time until each.
+const LABEL_METRICS: [[&Metric; 2]; 4] = [
+    [metrics::SOFT_P50_MS, metrics::SOFT_P95_MS],
+    [metrics::POSTED_P50_MS, metrics::POSTED_P95_MS],
+    [metrics::ROLLUP_FINAL_P50_MS, metrics::ROLLUP_FINAL_P95_MS],
+    [metrics::PROVEN_P50_MS, metrics::PROVEN_P95_MS],
+];
 
 /// The statistics of a fleet.
 #[derive(Clone, Debug)]
@@ -165,6 +172,7 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         wei(data.fee_wei[2]),
         wei(data.fee_wei[1]),
     ));
+    let whole = super::measure::summarise(run);
     for summary in fleets(run) {
         let fleet = summary.fleet;
         let dropped: u64 = fleet.dropped.iter().sum();
@@ -215,11 +223,15 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         let has_proofs = Fleet::all(run)
             .iter()
             .any(|other| other.record.chain == fleet.chain && other.model.proof.is_some());
-        for (label, sample) in LABELS.iter().zip(&summary.labels) {
+        for ((label, sample), [median, tail]) in LABELS.iter().zip(&summary.labels).zip(LABEL_METRICS) {
             let missing =
                 if *label == "proven" && !has_proofs { Missing::NotApplicable } else { Missing::Censored };
-            let [p50, p95, p99] =
-                [500, 950, 990].map(|p| sample.percentile(p).map_or(missing.word().to_owned(), duration));
+            let [p50, p95, p99] = [(500, median), (950, tail), (990, tail)].map(|(permille, metric)| {
+                match whole.is_unbounded_in(fleet, metric) {
+                    true => Missing::Unbounded.word().to_owned(),
+                    false => sample.percentile(permille).map_or(missing.word().to_owned(), duration),
+                }
+            });
             let got = sample.len() - sample.missing();
             let without = if dropped > 0 { ", dropped ones not counted" } else { "" };
             lines.push(format!(

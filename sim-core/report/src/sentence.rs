@@ -47,17 +47,13 @@ impl Analysis {
 fn sentence(table: &OutcomeTable, bottleneck: &Bottleneck, comment: &str) -> Option<String> {
     let (metric, (base, arms)) = (table.main_metric()?, table.arms.split_first()?);
     let base_estimate = &base.estimates[0];
-    let value = format!(
-        "{} {}",
-        if base_estimate.mean.is_some() { "is" } else { "has no value" },
-        in_words(metric, base_estimate)
-    );
+    let value = predicate(metric, base_estimate);
     let question = Notes::of(comment).question.replace(['“', '”'], "\"");
     let (asked, others): (Vec<&ArmRow>, Vec<&ArmRow>) =
         arms.iter().partition(|row| question.contains(&format!("\"{}\"", row.arm)));
     let result = match base_estimate.mean {
         _ if arms.is_empty() => value,
-        None => format!("{value} in the base, {}", without_base(metric, arms, &asked)),
+        None => format!("{value} in the base, {}", without_base(metric, base_estimate, arms, &asked)),
         _ if asked.is_empty() => format!("{value} in the base, and {}", changes(metric, &others, arms.len())),
         _ => format!("{value} in the base{}", asked_for(metric, &asked, &others)),
     };
@@ -100,6 +96,15 @@ fn other_failure(table: &OutcomeTable, asked: &[&ArmRow]) -> Option<String> {
     [&rows[..1], asked, &rows[1..]].into_iter().find_map(worst)
 }
 
+/// What follows the name of a metric in a sentence: `is 5 ms`, or why it has no value.
+pub fn predicate(metric: &Metric, estimate: &Estimate) -> String {
+    format!("{} {}", if estimate.mean.is_some() { "is" } else { lack(estimate) }, in_words(metric, estimate))
+}
+
+fn lack(estimate: &Estimate) -> &'static str {
+    if estimate.is_unbounded() { "grows without bound" } else { "has no value" }
+}
+
 /// A value with its interval, or in parentheses why there is none.
 fn in_words(metric: &Metric, estimate: &Estimate) -> String {
     if estimate.mean.is_some() { estimate.text(metric) } else { format!("({})", estimate.text(metric)) }
@@ -126,7 +131,11 @@ pub fn by(estimate: &Estimate, metric: &Metric) -> String {
 /// An arm's value and its name.
 fn item(metric: &Metric, row: &ArmRow) -> String {
     let estimate = &row.estimates[0];
-    let lacks = if estimate.mean.is_some() { "" } else { "without a value " };
+    let lacks = match estimate.mean {
+        Some(_) => "",
+        None if estimate.is_unbounded() => "unbounded ",
+        None => "without a value ",
+    };
     let is_noise = estimate.significant == Some(false) && estimate.difference != Some(0.0);
     let noise = if is_noise { " (not significantly different from the base)" } else { "" };
     format!("{lacks}{} with {}{noise}", in_words(metric, estimate), quoted(row))
@@ -198,13 +207,12 @@ fn changes(metric: &Metric, arms: &[&ArmRow], count: usize) -> String {
         1 => " and one more arm".to_owned(),
         count => format!(" and {count} more arms"),
     };
-    let lacking =
-        format!("it has no value {} with {}{more}", in_words(metric, &first.estimates[0]), quoted(first));
+    let lacking = format!("it {} with {}{more}", predicate(metric, &first.estimates[0]), quoted(first));
     if valued.is_empty() { lacking } else { format!("{lacking}; {change}") }
 }
 
 /// The arms that the question names and the best one, for a metric that has no value in the base.
-fn without_base(metric: &Metric, arms: &[ArmRow], asked: &[&ArmRow]) -> String {
+fn without_base(metric: &Metric, base: &Estimate, arms: &[ArmRow], asked: &[&ArmRow]) -> String {
     let sign = if metric.better == Better::More { -1.0 } else { 1.0 };
     let valued = arms.iter().filter_map(|row| Some((sign * row.estimates[0].mean?, row)));
     match valued.min_by(|a, b| a.0.total_cmp(&b.0)) {
@@ -214,6 +222,15 @@ fn without_base(metric: &Metric, arms: &[ArmRow], asked: &[&ArmRow]) -> String {
                 named.partition(|row| row.estimates[0].mean.is_some());
             let items: Vec<String> = valued.into_iter().chain(lost).map(|row| item(metric, row)).collect();
             format!("but is {}", list(&items))
+        }
+        None if base.is_unbounded() => {
+            let rates = arms.iter().filter_map(|row| Some((row, row.estimates[0].growth.as_deref()?)));
+            let slower = largest(rates.filter(|(_, growth)| growth.difference < Some(0.0)), |pair| pair.1);
+            let slower = slower.map_or_else(String::new, |(row, growth)| {
+                let doubt = if growth.significant.is_none() { ONE_SEED } else { "" };
+                format!(", but {} changes its growth by {}{doubt}", quoted(row), by(growth, metric))
+            });
+            format!("and has a value in no arm{slower}")
         }
         None => "nor in any arm".to_owned(),
     }

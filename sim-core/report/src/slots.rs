@@ -1,7 +1,7 @@
 //! The slots of a run's first chain: publication, votes, finality by epochs, blobs and proofs.
 
 use super::measure::ArmSummary;
-use super::metrics::{Metric, Missing, Value};
+use super::metrics::{self, Metric, Missing, Value};
 use sim_model::consensus::beacon::BeaconPlan;
 use sim_model::consensus::params::SlotsPlan;
 use sim_model::kernel::stats::{Sample, mean};
@@ -303,13 +303,14 @@ pub fn figures(run: &RunRecord, summary: &ArmSummary) -> Vec<SlotFigure> {
         return Vec::new();
     };
     let time = |value: Value| match value {
-        Value::Number(ms) => Some(duration((ms * 1e6) as u64)),
+        Value::Number(ms) => Some(duration((ms * 1e6).round() as u64)),
         Value::Missing(Missing::NotApplicable) => None,
         Value::Missing(reason) => Some(reason.word().to_owned()),
     };
     let times = |all: &[Option<u64>]| {
         all.iter().map(|ns| ns.map(duration)).collect::<Option<Vec<_>>>().map(|all| all.join(" / "))
     };
+    let read = |metric: &Metric| metric.read(summary);
     let both = |first: Value, second: Value| Some(format!("{} / {}", time(first)?, time(second)?));
     let canonical = || period.blocks().filter(|block| counts(block) && !block.empty);
     let mean = |get: fn(&BlockRecord) -> u64| share(canonical().map(get).sum(), canonical().count() as u64);
@@ -346,14 +347,17 @@ pub fn figures(run: &RunRecord, summary: &ArmSummary) -> Vec<SlotFigure> {
         .map(|share| format!("{} (stale blocks: {})", percent(share), percent(summary.stale_share)));
     let results = [
         ("slots without a canonical block", missed),
-        ("arrival, p50 / p95", times(&[summary.to_arrived.p50_ns, summary.to_arrived.p95_ns])),
+        ("arrival, p50 / p95", both(read(metrics::ARRIVED_P50_MS), read(metrics::ARRIVED_P95_MS))),
         ("blobs per block", blobs.filter(|_| has_batchers)),
         ("blobpool misses", slots.pool_miss_share.map(percent)),
-        ("median slot: columns, p95", time(slots.columns_p95_ms)),
-        ("median slot: proofs, p95", time(slots.proofs_p95_ms)),
-        ("median slot: attestations, p50 / p95", both(slots.attested_p50_ms, slots.attested_p95_ms)),
+        ("median slot: columns, p95", time(read(metrics::COLUMNS_P95_MS))),
+        ("median slot: proofs, p95", time(read(metrics::PROOFS_P95_MS))),
+        (
+            "median slot: attestations, p50 / p95",
+            both(read(metrics::ATTESTED_P50_MS), read(metrics::ATTESTED_P95_MS)),
+        ),
         ("participation", slots.participation_share.map(percent)),
-        ("median block: fast confirmation", time(slots.confirmed_p50_ms)),
+        ("median block: fast confirmation", time(read(metrics::CONFIRMED_P50_MS))),
         ("recovery of the head / of finality", both(slots.head_recovery_ms, slots.finality_recovery_ms)),
         ("received per slot, median node", slots.received_per_slot_bytes.map(size)),
     ];
@@ -417,6 +421,9 @@ pub fn finality(run: &RunRecord, summary: &ArmSummary) -> Option<String> {
         (summary.chains.first()?, if online.is_some() { " at the online nodes" } else { "" });
     let to_final = online.as_ref().map_or(&chain.to_final, |online| &online.finalised);
     Some(match (to_final.p50_ns, to_final.p95_ns, slots.participation_share) {
+        _ if summary.metrics.is_unbounded(metrics::ONLINE_FINAL_P95_MS) => {
+            format!("Blocks were final{place} later and later, because the chain does not keep up.{lag}")
+        }
         (Some(p50_ns), Some(p95_ns), _) => format!(
             "Blocks were final{place} after {} (median) and {} (p95).{lag}",
             minutes(p50_ns),

@@ -19,7 +19,7 @@ use sim_report::outcome::Estimate;
 use sim_report::precision::{Bounds, Observation, Pairs, has_t_interval, least_relative, range};
 use sim_report::report::warnings::of_runs;
 use sim_report::seeds::{BUDGET, Resolution};
-use sim_report::sentence::on_appeals;
+use sim_report::sentence::{on_appeals, predicate};
 use sim_report::warnings::RunWarningKind;
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -131,9 +131,26 @@ impl ReplicatedComparison {
         [estimate(&before, None), estimate(&after, Some(&before))]
     }
 
+    /// The estimates of a metric over all pairs, if it is unbounded on a side. It then has no row.
+    fn unbounded(&self, metric: &Metric) -> Option<[Estimate; 2]> {
+        is_unbounded(&self.pairs, metric).then(|| {
+            let [before, after] = [0, 1].map(|side| -> Vec<Values> {
+                self.pairs.iter().map(|pair| pair.runs[side].metrics.clone()).collect()
+            });
+            [Estimate::of(metric, &before, None), Estimate::of(metric, &after, Some(&before))]
+        })
+    }
+
     /// What the comparison says about a metric, in one sentence.
     pub fn sentence(&self, metric: &Metric) -> String {
         let ([a, b], label) = (self.labels.each_ref().map(|label| visible(label)), metric.label());
+        if let Some([before, after]) = self.unbounded(metric) {
+            let growth =
+                Some(after.change_text(metric)).filter(|text| after.is_unbounded() && !text.is_empty());
+            let growth = growth.map_or_else(String::new, |text| format!(": {text}"));
+            let [before, after] = [before, after].map(|estimate| predicate(metric, &estimate));
+            return format!("The {label} {before} with \"{a}\", and {after} with \"{b}\"{growth}.");
+        }
         let Some(row) = self.rows.iter().find(|row| row.metric == *metric) else {
             let has = |side: usize| {
                 self.pairs.iter().any(|pair| Observation::of(metric, &pair.runs[side].metrics).is_some())
@@ -186,8 +203,11 @@ impl ReplicatedComparison {
             let change = after.change_text(metric) + &self.among(row);
             [metric.label(), before.text(metric), after.text(metric), change]
         });
+        let unbounded = self.unbounded(main).map(|[before, after]| {
+            [main.label(), before.text(main), after.text(main), after.change_text(main)]
+        });
         let [a, b] = self.labels.clone();
-        [["metric".to_owned(), a, b, "change".to_owned()]].into_iter().chain(cells).collect()
+        [["metric".to_owned(), a, b, "change".to_owned()]].into_iter().chain(unbounded).chain(cells).collect()
     }
 
     /// The warnings of its runs, the most serious first.
@@ -288,6 +308,11 @@ fn metrics_of(pairs: &[RunPair]) -> Vec<Metric> {
     metrics::of_runs(pairs.iter().flat_map(|pair| &pair.runs).map(|run| &run.metrics))
 }
 
+/// Whether a metric grows without bound in some run. A mean over the other runs would hide that.
+fn is_unbounded(pairs: &[RunPair], metric: &Metric) -> bool {
+    pairs.iter().flat_map(|pair| &pair.runs).any(|run| run.metrics.growth(metric) > Some(0.0))
+}
+
 /// A metric on both sides of the pairs that have it on both.
 fn observations(pairs: &[RunPair], metric: &Metric) -> (Vec<Observation>, Vec<Observation>) {
     let read = |run: &RunExcerpt| Observation::of(metric, &run.metrics);
@@ -298,7 +323,7 @@ fn observations(pairs: &[RunPair], metric: &Metric) -> (Vec<Observation>, Vec<Ob
 fn rows(pairs: &[RunPair]) -> Vec<MetricComparison> {
     let mut intervals = Intervals::new(CONFIDENCE);
     let mut rows = Vec::new();
-    for metric in &metrics_of(pairs) {
+    for metric in metrics_of(pairs).iter().filter(|metric| !is_unbounded(pairs, metric)) {
         let (before, after) = observations(pairs, metric);
         let means = [&before, &after].map(|runs| Bounds::of(metric, runs, &mut intervals));
         let difference = Pairs { metric, before: &before, after: &after }.difference(&mut intervals);

@@ -11,7 +11,7 @@ use super::outputs::back_up;
 use super::run::run_key;
 use super::store::{ENGINE, RunFile, RunLookup, RunOutcome, Store, StoreError};
 use sim_report::inference::{Interval, Intervals};
-use sim_report::metrics::{self, Metric};
+use sim_report::metrics::{self, Metric, Missing};
 use sim_report::precision::{Bounds, Observation};
 use sim_scenario::ScenarioError;
 use std::borrow::Cow;
@@ -46,6 +46,20 @@ impl PointRuns {
     /// The number of successful runs without a value, such as an unreached percentile or the mean of no samples.
     pub fn without(&self, metric: &Metric) -> usize {
         self.runs.iter().filter(|run| RunMetric::of(run, metric) == RunMetric::Absent).count()
+    }
+
+    /// Why some successful run has no value of a metric. A failure outweighs the other reasons.
+    pub fn missing(&self, metric: &Metric) -> Option<Missing> {
+        let of_run = |run: &RunFile| match &run.outcome {
+            RunOutcome::Done { metrics, .. } => metrics.get(metric).missing(),
+            RunOutcome::Failed { .. } => None,
+        };
+        self.runs.iter().filter_map(of_run).max()
+    }
+
+    /// Whether a metric grows without bound at this point.
+    pub fn is_unbounded(&self, metric: &Metric) -> bool {
+        self.missing(metric) == Some(Missing::Unbounded)
     }
 
     /// Whether there is a successful run and all such runs have the metric. Otherwise no mean is reported, because omitting

@@ -132,9 +132,12 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
             1 => String::new(),
             n => format!("; the same applies to {} more points", n - 1),
         };
-        notes.push(format!(
-            "{name} has no mean at {values}: {without} of {runs} runs never reached it or have nothing to measure{more}"
-        ));
+        let why = if first.is_unbounded(metric) {
+            "do not keep up"
+        } else {
+            "never reached it or have nothing to measure"
+        };
+        notes.push(format!("{name} has no mean at {values}: {without} of {runs} runs {why}{more}"));
     }
     notes
 }

@@ -97,13 +97,19 @@ fn keeps_appeals(sweep: &Sweep) -> Option<bool> {
 
 fn of_metric(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
     let (means, points) = (means(merged, metric), sweep.points.len());
+    let unbounded = match merged.points.iter().filter(|point| point.is_unbounded(metric)).count() {
+        0 => String::new(),
+        count => format!(" (the runs do not keep up at {count} of the points)"),
+    };
     let (Some(low), Some(high)) =
         (means.iter().copied().reduce(f64::min), means.iter().copied().reduce(f64::max))
     else {
-        return format!("The {} has no value at any point.", metric.label());
+        return format!("The {} has no value at any point{unbounded}.", metric.label());
     };
     let among = match means.len() {
-        known if known < points => format!("the {known} of {points} points at which it has a value"),
+        known if known < points => {
+            format!("the {known} of {points} points at which it has a value{unbounded}")
+        }
         _ => format!("all {points} points"),
     };
     if metric.format(low) == metric.format(high) {

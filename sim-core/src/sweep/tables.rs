@@ -8,7 +8,7 @@ use super::store::{RunFile, RunOutcome, StoreError, io_error, write_whole};
 use super::{effects, outputs, warnings};
 use sim_model::kernel::stats::{deviation, quantile_of};
 use sim_report::inference::Intervals;
-use sim_report::metrics::Metric;
+use sim_report::metrics::{Metric, Missing};
 use sim_report::precision::Bounds;
 use sim_report::tables::{Column, Get, column, describe, writer};
 use std::io;
@@ -44,6 +44,7 @@ pub struct PointRow {
     values: Vec<f64>,
     /// Successful runs that do not have the metric.
     without: usize,
+    missing: Option<Missing>,
     mean: Option<f64>,
     ends: Option<[f64; 2]>,
 }
@@ -189,6 +190,11 @@ fn point_columns(sweep: &Sweep) -> Vec<Column<PointRow>> {
     columns.push(number("median", "median", |r: &PointRow| r.quantile(0.5)));
     columns.push(number("p90", "quantile at 90 %, interpolated", |r: &PointRow| r.quantile(0.9)));
     columns.push(number("max", "greatest", |r: &PointRow| r.quantile(1.0)));
+    columns.push(text(
+        "missing",
+        "why there is no mean, as in `missing_metrics` of summary.json",
+        |r: &PointRow| Some(serde_json::to_value(r.missing?).ok()?.as_str()?.to_owned()),
+    ));
     columns
 }
 
@@ -222,6 +228,7 @@ fn point_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = 
             runs: point.runs.len(),
             values: point.values(metric),
             without: point.without(metric),
+            missing: point.missing(metric),
             mean: interval.map(|i| i.mean),
             ends: interval.and_then(|i| i.ends),
         }

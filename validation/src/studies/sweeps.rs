@@ -78,7 +78,7 @@ impl Swept {
         for metric in &shown {
             let text = |point: &PointRuns| match point.bounds(metric, &mut Intervals::new(0.95)) {
                 Some(bounds) => metric.format_interval(bounds.mean, bounds.ends),
-                None => "no value".to_owned(),
+                None => point.missing(metric).map_or("no value", |reason| metric.word(reason)).to_owned(),
             };
             for points in merged.points.chunks(last.values.len()) {
                 let values = others.iter().zip(sweep.points[points[0].point].values.iter().flatten());

@@ -3,6 +3,7 @@
 use super::facts::{Statement, percent};
 use super::{Reported, Run, Subject, bounds};
 use crate::measure::ArmSummary;
+use crate::metrics::{Metric, Missing, VERIFIED_P50_MS, VERIFIED_P95_MS};
 use sim_model::consensus::voting_rules::TWO_THIRDS_PPM;
 use sim_model::kernel::stats::relative_change;
 use sim_model::model::{ChainModel, Model};
@@ -62,6 +63,9 @@ pub(super) fn beyond(run: &Run<'_>) -> Vec<String> {
 
 /// `p95 -38 %`.
 fn change_text(base: &ArmSummary, arm: &ArmSummary) -> String {
+    if [base, arm].iter().any(|run| run.metrics.is_unbounded(VERIFIED_P95_MS)) {
+        return format!("p95 {} (base: {})", VERIFIED_P95_MS.text(arm), VERIFIED_P95_MS.text(base));
+    }
     let (before, after) = (base.to_verified.p95_ns, arm.to_verified.p95_ns);
     let change = before.zip(after).and_then(|(before, after)| relative_change(before as f64, after as f64));
     match (change, before, after) {
@@ -173,13 +177,16 @@ impl Subject for Blocks {
             );
         }
         let missing = if d.censored == d.missing { "censored" } else { "not reached" };
-        let reached = |ns: Option<u64>| ns.map_or_else(|| missing.to_owned(), format::duration);
+        let reached = |metric: &Metric, ns: Option<u64>| match base.metrics.is_unbounded(metric) {
+            true => Missing::Unbounded.word().to_owned(),
+            false => ns.map_or_else(|| missing.to_owned(), format::duration),
+        };
         Some(format!(
             "p95 = time from slot start until a node has {} the block; base: {} (median {}; {} samples from {} blocks \
              at {} of {} nodes).",
             if base.executes { "received and executed" } else { "received" },
-            reached(d.p95_ns),
-            reached(d.p50_ns),
+            reached(VERIFIED_P95_MS, d.p95_ns),
+            reached(VERIFIED_P50_MS, d.p50_ns),
             format::count(d.samples),
             format::count(d.samples / base.observed_nodes.max(1)),
             format::count(base.observed_nodes),

@@ -43,6 +43,12 @@ impl Fact {
         Self { what, verb, value, rest: rest.into(), number, unit: "s", slack: 0.0, quiet: false }
     }
 
+    /// The same time, unless it `grows` with the length of the run.
+    #[must_use]
+    pub fn unless_unbounded(self, grows: bool) -> Self {
+        if grows { Self { value: "longer and longer".to_owned(), number: None, ..self } } else { self }
+    }
+
     /// A share of cases, rounded to 1 %. Differences below 2 points are ignored, and a share below 1 % is not reported.
     pub fn share(what: &'static str, verb: &'static str, share: f64, rest: impl Into<String>) -> Self {
         let quiet = share < 0.01;

@@ -3,6 +3,7 @@
 use super::facts::{Fact, Statement};
 use super::{Run, Subject};
 use crate::bridges::{self, TravellersSummary};
+use crate::metrics::JOURNEY_P50_MS;
 use sim_model::model::Model;
 use sim_model::records::format::count;
 use sim_model::records::record::{OUTCOMES, Outcome};
@@ -14,10 +15,11 @@ pub struct Journeys;
 const MANY: f64 = 0.05;
 
 /// The results of one group of cross-rollup users.
-fn tell(travellers: &TravellersSummary, several: bool) -> Statement {
+fn tell(travellers: &TravellersSummary, several: bool, grows: bool) -> Statement {
     let ended: u64 = travellers.outcomes.iter().sum();
     let share = |outcome: Outcome| travellers.outcomes[outcome as usize] as f64 / ended as f64;
-    let takes = (travellers.started > 0).then(|| Fact::time("take", "take", typical_ns(travellers), ""));
+    let takes = (travellers.started > 0)
+        .then(|| Fact::time("take", "take", typical_ns(travellers), "").unless_unbounded(grows));
     let mut facts: Vec<Fact> = takes.into_iter().collect();
     if travellers.together && ended > 0 {
         let (whole, partial) = (share(Outcome::Done), share(Outcome::Partial));
@@ -66,7 +68,8 @@ impl Subject for Journeys {
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {
         let summaries = bridges::travellers(run.record);
         let several = summaries.len() > 1;
-        summaries.iter().map(|travellers| tell(travellers, several)).collect()
+        let grows = run.summary.metrics.is_unbounded(JOURNEY_P50_MS);
+        summaries.iter().map(|travellers| tell(travellers, several, grows)).collect()
     }
 
     fn how(&self, run: &Run<'_>) -> Option<String> {

@@ -5,6 +5,7 @@
 
 use super::facts::{Fact, Statement, time};
 use super::{Run, Subject};
+use crate::metrics::{PROVEN_P50_MS, ROLLUP_FINAL_P50_MS, SOFT_P50_MS, SOFT_P95_MS};
 use sim_model::kernel::stats::{Sample, ratio};
 use sim_model::model::{FleetModel, Model};
 use sim_model::records::format::count;
@@ -68,7 +69,10 @@ impl Subject for Users {
                     false => "have it final on the L1 after",
                 };
             let half = |label: usize| fleet.labels[label].percentile(500);
-            let later = |label: usize, what, verb| half(label).map(|ns| Fact::time(what, verb, Some(ns), ""));
+            let grows = |metric| run.summary.is_unbounded_in(fleet.fleet, metric);
+            let later = |label: usize, metric, what, verb| {
+                half(label).filter(|_| !grows(metric)).map(|ns| Fact::time(what, verb, Some(ns), ""))
+            };
             let (mut all, mut left_out) = (0, 0);
             let people =
                 run.record.fleet_transactions(fleet.fleet.chain).filter(|tx| tx.measured && tx.of_people());
@@ -79,9 +83,10 @@ impl Subject for Users {
             let facts = [
                 (!fleet.labels[0].is_empty()).then(|| {
                     wait(fleet_model.rules.sequencing, half(acts_on(fleet_model.rules.sequencing).0))
+                        .unless_unbounded(grows(SOFT_P50_MS))
                 }),
-                later(2, "final after", final_after),
-                later(3, "proven after", "have it proven after"),
+                later(2, ROLLUP_FINAL_P50_MS, "final after", final_after),
+                later(3, PROVEN_P50_MS, "proven after", "have it proven after"),
                 fees.percentile(500).map(|wei| fee(wei as f64)),
                 fleet.data_cost_gwei().map(|gwei| data(gwei * 1e9)),
                 Some(unserved(ratio(left_out, all))),
@@ -103,7 +108,13 @@ impl Subject for Users {
             .map(|(_, p95)| *p95)
             .collect::<Option<Vec<_>>>()
             .and_then(|all| all.into_iter().max());
-        let slow = most.map_or("not measured because the run ended first".to_owned(), time);
+        let slow = match run
+            .fleets_of(is_general)
+            .any(|(fleet, _)| run.summary.is_unbounded_in(fleet.fleet, SOFT_P95_MS))
+        {
+            true => "unbounded".to_owned(),
+            false => most.map_or("not measured because the run ended first".to_owned(), time),
+        };
         let all = samples.iter().map(|(many, _)| many).sum::<u64>();
         (all > 0).then(|| {
             let all = count(all);

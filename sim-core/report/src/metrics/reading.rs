@@ -19,9 +19,7 @@ impl Metric {
     /// Its value in a run. A defined metric is not applicable to a run that does not define it in the same way.
     pub fn read(&self, summary: &ArmSummary) -> Value {
         match self.in_measured_time(summary) {
-            Value::Number(_) | Value::Missing(Missing::Censored)
-                if summary.metrics.metric_growth.contains_key(self.name()) =>
-            {
+            Value::Number(_) | Value::Missing(Missing::Censored) if summary.metrics.is_unbounded(self) => {
                 Value::Missing(Missing::Unbounded)
             }
             value => value,

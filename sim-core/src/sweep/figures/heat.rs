@@ -3,9 +3,9 @@
 use super::{SweepFigure, named, unit_of};
 use crate::sweep::grid::{Grid, NAMES_MAX};
 use crate::sweep::load::Sweep;
-use crate::sweep::merge::Merged;
+use crate::sweep::merge::{Merged, PointRuns};
 use sim_model::records::format::Scaled;
-use sim_report::metrics::Metric;
+use sim_report::metrics::{Metric, Missing};
 use sim_report::plot::bars::{ROW_LABEL, label_width};
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::map::colour_bar;
@@ -83,7 +83,10 @@ pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Sweep
     }
     for ((row, column), _) in cells().zip(&bounds).filter(|(_, estimate)| estimate.is_none()) {
         let (x, y) = centre((column as f64, row as f64));
-        canvas.svg.optional_text((x, y + 4.0), TextStyle::NOTE.at(Anchor::Middle), "no value");
+        let is_inside = |point: &&PointRuns| grid.fields[row][column].points.contains(&point.point);
+        let grows = merged.points.iter().filter(is_inside).any(|point| point.is_unbounded(metric));
+        let text = if grows { Missing::Unbounded.word() } else { "no value" };
+        canvas.svg.optional_text((x, y + 4.0), TextStyle::NOTE.at(Anchor::Middle), text);
     }
     for (text, places) in &contours {
         _ = places.iter().any(|(x, y)| {
