@@ -1,15 +1,13 @@
 //! Pure functions that compute metrics and the answer from records.
 
 use super::answer::{self, Findings};
-use super::bottleneck::Bottleneck;
+use super::bottleneck::{Bottleneck, Congested, Improvement, congested, congested_in_words};
 use super::measure::{ArmSummary, summarise};
 use super::metrics::{self, Metric};
 use super::outcome::{ArmRuns, OutcomeTable, metric_of, values_of};
-use super::saturation;
 use super::seeds::Resolution;
 use serde::Serialize;
 use sim_model::kernel::stats::{Sample, percentile, relative_change};
-use sim_model::records::format::visible;
 use sim_model::records::record::RunRecord;
 use sim_model::records::rows::{counts, is_broadcast, to_verified_ns};
 use sim_model::records::tally::{AtNodes, at_nodes};
@@ -26,6 +24,9 @@ pub struct Analysis {
     pub table: OutcomeTable,
     /// The base's bottleneck.
     pub bottleneck: Bottleneck,
+    /// The bottleneck of each other arm that is congested.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub congested: Vec<Congested>,
     /// What the seeds leave open, unless their number was fixed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resolution: Option<Resolution>,
@@ -39,20 +40,16 @@ pub struct Analysis {
     /// The arms whose appeals are fitted again.
     #[serde(skip)]
     pub(crate) refitted_arms: Vec<String>,
+    /// For each arm after the base, the one cost that it improves.
+    #[serde(skip)]
+    improvements: Vec<Option<Improvement>>,
 }
 
 impl Analysis {
     /// Replaces the table and the bottleneck, for example by those of further seeds and probes.
     pub fn conclude(&mut self, table: OutcomeTable, bottleneck: Bottleneck) {
-        let congested = self.arms.iter().skip(1).filter_map(|arm| {
-            let (saturated, _) = saturation::of(arm)?;
-            Some(format!(
-                " With \"{}\", the rollups' bottleneck is {}.",
-                visible(&arm.name),
-                saturated.name()
-            ))
-        });
-        let verdict = bottleneck.verdict() + &congested.collect::<String>();
+        let bottleneck = bottleneck.checked_against(&table, &self.improvements);
+        let verdict = bottleneck.verdict() + &congested_in_words(&self.congested);
         let answer = &mut self.answer;
         let rest = answer.headline.strip_prefix(&answer.bottleneck).unwrap_or(&answer.headline).trim_start();
         answer.headline = format!("{verdict} {rest}");
@@ -116,8 +113,22 @@ pub fn analyse(records: &[RunRecord]) -> Analysis {
     let refitted =
         records.iter().skip(1).filter(|arm| arm.model.has_appeals_of(&records[0].model) == Some(false));
     let refitted_arms = refitted.map(|arm| arm.model.name.clone()).collect();
-    let mut analysis =
-        Analysis { answer, table, bottleneck, resolution: None, arms, comparisons, found, refitted_arms };
+    let others = || records.iter().zip(&arms).skip(1);
+    let congested = others().filter_map(|(record, arm)| congested(&record.model, arm)).collect();
+    let improvements =
+        others().map(|(record, _)| Improvement::of(&records[0].model, &record.model)).collect();
+    let mut analysis = Analysis {
+        congested,
+        improvements,
+        answer,
+        table,
+        bottleneck,
+        resolution: None,
+        arms,
+        comparisons,
+        found,
+        refitted_arms,
+    };
     if let Some(RunRecord { model, .. }) = records.first() {
         let metric = &metric_of(None, model);
         let arms: Vec<ArmRuns> =

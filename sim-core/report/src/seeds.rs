@@ -114,7 +114,7 @@ impl Resolution {
     /// Also judges a measured bottleneck.
     #[must_use]
     pub fn with_bottleneck(mut self, bottleneck: &Bottleneck) -> Self {
-        let needed = bottleneck.open_effect.map(|effect| bottleneck.effects[effect].replications_needed);
+        let needed = bottleneck.is_open().then(|| bottleneck.replications_needed());
         self.open.extend(needed.map(|seeds_needed| OpenPart { part: AnswerPart::Bottleneck, seeds_needed }));
         self
     }

@@ -2,7 +2,7 @@
 
 use super::analysis::Analysis;
 use super::answer::facts::{capital, list};
-use super::bottleneck::{Bottleneck, NONE};
+use super::bottleneck::{Bottleneck, NONE, UNRESOLVED};
 use super::metrics::Metric;
 use super::outcome::{ArmRow, Estimate, OutcomeTable, TROUBLE, TROUBLES};
 use super::seeds::Resolution;
@@ -62,6 +62,11 @@ fn sentence(table: &OutcomeTable, bottleneck: &Bottleneck, comment: &str) -> Opt
     let whose = if asked.is_empty() { "the" } else { "the base's" };
     let opening = match (bottleneck.measured, bottleneck.resource == NONE) {
         _ if !is_asked => String::new(),
+        (false, _) if bottleneck.resource == UNRESOLVED => String::new(),
+        (true, false) if bottleneck.has_one_seed() => {
+            format!("one seed suggests that {whose} bottleneck is {}: ", bottleneck.name())
+        }
+        (true, true) if bottleneck.has_one_seed() => String::new(),
         (true, false) => format!("{whose} bottleneck is {}: ", bottleneck.name()),
         (true, true) => format!("no resource is {whose} bottleneck: "),
         (false, false) => format!("{whose} estimated bottleneck is {}: ", bottleneck.name()),

@@ -1,7 +1,8 @@
 //! Which probes need further seeds. A probe that gains far less than another with the first seed cannot be named as the
 //! bottleneck, provided that the other one keeps its lead with all seeds.
 
-use super::{COMPARABLE, NEAR, Probe, ProbeEffect, effects};
+use super::effects::effects;
+use super::{COMPARABLE, NEAR, Probe, ProbeEffect};
 use crate::metrics::Metric;
 use crate::outcome::Values;
 

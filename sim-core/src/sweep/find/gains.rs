@@ -1,4 +1,4 @@
-//! How far a limit moves when a resource is improved by 10 %.
+//! How far a limit moves when a resource is improved by 10 %, and what that says about its bottleneck.
 
 use super::approach::{Approach, Trend};
 use super::border::Border;
@@ -6,7 +6,41 @@ use super::locate::sample;
 use super::question::{Push, SearchCell};
 use super::{FindError, MetricCurve, Runset, Search, mean};
 use sim_model::kernel::math;
+use sim_model::keys::cost::Cost;
+use sim_report::bottleneck::Bottleneck;
 use sim_report::metrics::Value;
+
+/// A resource that moves a limit by this share is its bottleneck if no probe names another.
+const MOVES: f64 = 0.02;
+
+/// Whether probes leave a choice to the gains. A metric that is mostly a fixed time hides its bottleneck from them.
+pub(super) fn are_needed(bottleneck: &Bottleneck) -> bool {
+    bottleneck.second_resource.is_some() || bottleneck.kind().is_none() && bottleneck.open_effect.is_none()
+}
+
+/// Lets the resource that moves the limit most lead a pair, or be the bottleneck if probes have found none.
+pub(super) fn settle(bottleneck: &mut Bottleneck, gains: [Option<f64>; 3]) {
+    let costs = Push::ALL.map(|push| match push {
+        Push::Execution => Cost::Execution,
+        Push::Bandwidth => Cost::Bandwidth,
+        Push::Latency => Cost::Latency,
+    });
+    let gain = |cost: Cost| costs.into_iter().zip(gains).find(|(other, _)| *other == cost)?.1;
+    // Gains have no intervals, so they settle what is unresolved only if one is far ahead.
+    let lead = if bottleneck.open_effect.is_some() { 4.0 } else { 1.0 };
+    let is_leading = |cost: &Cost| {
+        let mut others = costs.into_iter().filter(|other| other != cost).filter_map(gain);
+        gain(*cost).is_some_and(|best| best >= MOVES && others.all(|other| best >= lead * other))
+    };
+    let leader = match bottleneck.costs()[..] {
+        [first, second] => gain(second).zip(gain(first)).is_some_and(|(a, b)| a > b).then_some(second),
+        [] if bottleneck.kind().is_none() => costs.into_iter().find(is_leading),
+        _ => None,
+    };
+    if let Some(cost) = leader {
+        bottleneck.lead_with(cost);
+    }
+}
 
 /// The relative outward shift of the `border` of a curve; `None` if there is no border any more, or if the scenario has as much
 /// of the resource as there can be.

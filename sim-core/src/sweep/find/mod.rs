@@ -56,7 +56,7 @@ use sim_model::model::Model;
 use sim_model::model::metrics::Unit;
 use sim_model::model::population::Population;
 use sim_model::net::params::Selector;
-use sim_model::records::format::duration;
+use sim_model::records::format::{duration, percent};
 use sim_model::records::record::Resource;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::bottleneck::{self, Bottleneck};
@@ -484,6 +484,11 @@ impl Search<'_> {
             let greatest = question.written(question.value(&ground, *step) as f64);
             notes.push(format!("With {greatest}, {}.", reading::cause(runs)));
         }
+        if located == SearchOutcome::Everywhere
+            && let Some((step, runs)) = curve.steps.last_key_value()
+        {
+            notes.extend(unfilled(question, question.value(&ground, *step), runs));
+        }
         let border = match located {
             SearchOutcome::Border(border) => border,
             SearchOutcome::Everywhere
@@ -512,10 +517,10 @@ impl Search<'_> {
         let mut bottleneck = (!is_count && question.wants_bottleneck())
             .then(|| self.bottleneck(cell, fails, failing, metric))
             .transpose()?;
-        let is_tied = bottleneck.as_ref().is_some_and(|bottleneck| bottleneck.second_resource.is_some());
+        let needs_gains = bottleneck.as_ref().is_some_and(gains::are_needed);
         let mut gains = [None; 3];
         if let Some(trend) =
-            trend.filter(|_| !is_count && !is_beside_zero && (is_tied || !question.skips_gains))
+            trend.filter(|_| !is_count && !is_beside_zero && (needs_gains || !question.skips_gains))
         {
             for (gain, push) in
                 gains.iter_mut().zip(Push::ALL).filter(|(_, push)| push.path() != question.path)
@@ -523,7 +528,7 @@ impl Search<'_> {
                 *gain = gains::gain(self, cell, &curve, border, trend, push)?;
             }
         }
-        bottleneck.iter_mut().for_each(|bottleneck| order_by_gain(bottleneck, gains));
+        bottleneck.iter_mut().for_each(|bottleneck| gains::settle(bottleneck, gains));
         notes.extend(bottleneck.as_ref().and_then(Bottleneck::doubt));
         let confirmed = match is_beside_zero {
             true => Confirmed { value: holds, runs: curve.steps[&border.holds].clone(), slack: 0.0 },
@@ -535,6 +540,7 @@ impl Search<'_> {
         if question.until.iter().all(|until| until.metric != *metrics::BLOCK_INTERVAL_MS) {
             notes.extend(overrun(&question.model(cell, value, None, 0)?, &runs));
         }
+        notes.extend(unfilled(question, value, &runs).filter(|_| is_greatest));
         let missing_beyond = missing(failing, metric);
         let mut log = curve.interval(border, math::ln(value as f64), slack);
         if !is_selected && curve.jumps_beyond(border, &runs, &question.until[condition]) {
@@ -576,7 +582,10 @@ impl Search<'_> {
             Ok::<_, FindError>(self.measure(all.collect())?.chunks(seeds.len()).map(<[_]>::to_vec).collect())
         };
         let base = question.model(cell, value, None, 0)?;
-        Ok(Bottleneck::measured(metric, runs, &bottleneck::probe_screened(&base, metric, runs, run)?))
+        let mut probes = bottleneck::probe_screened(&base, metric, runs, run)?;
+        // That the searched limit decides its own border says nothing.
+        probes.retain(|probe| !probe.raises(&question.path));
+        Ok(Bottleneck::measured(metric, runs, &probes))
     }
 
     /// Why rollups fail the conditions with this value: the hardware that is saturated in its `runs`, or else the resource
@@ -743,16 +752,6 @@ impl Search<'_> {
     }
 }
 
-/// If two resources help equally, puts the one with the larger of the `gains` first.
-fn order_by_gain(bottleneck: &mut Bottleneck, gains: [Option<f64>; 3]) {
-    let gain = |name: &str| Push::ALL.into_iter().zip(gains).find(|(push, _)| push.name() == name)?.1;
-    if let Some(second) = &mut bottleneck.second_resource
-        && gain(second).zip(gain(&bottleneck.resource)).is_some_and(|(second, first)| second > first)
-    {
-        std::mem::swap(second, &mut bottleneck.resource);
-    }
-}
-
 /// The values tried for a limit, as shares of the way from the interpolated value back to the neighbour that holds.
 const BACK_OFF: [f64; 4] = [0.0, 0.125, 0.25, 0.5];
 
@@ -803,6 +802,21 @@ pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
         Missing::Failed => "is never reached",
         Missing::Undefined => "is undefined",
     }
+}
+
+/// A note if the question is about the gas limit, and the blocks with this value were not full.
+fn unfilled(question: &Question, value: u64, runs: &Runset) -> Option<String> {
+    /// Blocks with this share of their limit count as full, because their last transaction need not fit.
+    const FULL: f64 = 0.8;
+    let used = mean(runs, metrics::GAS_UTILISATION, None).filter(|_| question.path == "chain.gas_limit")?;
+    (used < FULL).then(|| {
+        format!(
+            "The blocks were not full: with {}, they used {} of the gas limit. To test full ones, use `--set \
+             'workload=Fill(Mainnet)'` and raise any other limit that ends them.",
+            question.written(value as f64),
+            percent(used)
+        )
+    })
 }
 
 /// A note if the chain at a limit does not achieve its `chain.slot`.

@@ -7,7 +7,7 @@ use super::question::{Question, SearchCell};
 use super::{CellAnswer, Limit, Note, Open};
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::answer::facts::{capital, list};
-use sim_report::bottleneck::NONE;
+use sim_report::bottleneck::{Bottleneck, NONE};
 use sim_report::model_error;
 use sim_report::sentence::on_appeals;
 
@@ -66,7 +66,9 @@ fn limits_in_words(question: &Question, answers: &[CellAnswer]) -> String {
     } else if bottleneck == NONE {
         format!("is {}", in_words(question, limit))
     } else {
-        format!("is {}, and the bottleneck there is {bottleneck}", in_words(question, limit))
+        let has_one_seed = limit.bottleneck.as_ref().is_some_and(Bottleneck::has_one_seed);
+        let reserve = if has_one_seed { "one seed suggests that " } else { "" };
+        format!("is {}, and {reserve}the bottleneck there is {bottleneck}", in_words(question, limit))
     };
     let scaled = scaled(question, limits.iter().map(|(answer, _)| &answer.cell));
     with_caveats(
