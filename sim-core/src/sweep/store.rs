@@ -539,7 +539,7 @@ pub(super) fn unsealed<'b>(format: &str, bytes: &'b [u8]) -> Option<&'b [u8]> {
 }
 
 /// 128 bits of Keccak-256, as hex.
-pub(super) fn hash(bytes: &[u8]) -> String {
+pub(crate) fn hash(bytes: &[u8]) -> String {
     keccak256(bytes).iter().take(16).map(|b| format!("{b:02x}")).collect()
 }
 
