@@ -78,7 +78,7 @@ pub fn advice(text: &str) -> String {
         ("`--longer-by`, ", ""),
         ("`--set ", "`"),
         ("(`--replications ", "(`"),
-        ("`--replications 5`", "raising `run.replications`"),
+        ("; `--replications ", "; setting the seeds to `"),
         ("`--replications`", "seeds"),
         ("; `--probes` does that with further runs", ""),
         (" `--network-models` gives the range.", ""),

@@ -23,6 +23,7 @@ RUNS = {
         "run.blocks=3",
         "run.warm_up=1",
         'workload.rate="50 tx/s"',
+        'chain.gas_limit="120 Mgas"',
         FEW_ACCOUNTS,
         "compare=[]",
     ],

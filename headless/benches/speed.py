@@ -27,8 +27,10 @@ def command_s(program: Path, *words: str) -> float:
 
 
 def quickstart_s(program: Path, *words: str) -> float:
-    """The CPU time of the quickstart with its arms, seeds and probes."""
-    return command_s(program, "run", "quickstart", "--threads", "1", *words)
+    """The CPU time of the quickstart with its arms and probes, at one size for every release."""
+    size = ["nodes.count=300", "run.warm_up=2", "workload.rate=100 tx/s", "chain.gas_limit=30 Mgas"]
+    changes = [word for change in size for word in ("--set", change)]
+    return command_s(program, "run", "quickstart", "--threads", "1", "--replications", "8", *changes, *words)
 
 
 def slot_s(program: Path) -> float:

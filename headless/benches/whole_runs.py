@@ -65,10 +65,10 @@ def run_command(program: Path, scenario: str, threads: int, changes: Sequence[st
 
 
 def run(program: Path, scenario: str, threads: int = 1, changes: Sequence[str] = ()) -> Run:
-    """Runs a scenario without probes."""
+    """Runs one seed of a scenario without probes."""
     command = run_command(program, scenario, threads, changes)
     if "--no-probes" in subprocess.run([program, "run", "--help"], capture_output=True, text=True, check=True).stdout:
-        command.append("--no-probes")
+        command += ["--no-probes", "--replications", "1"]
     with tempfile.TemporaryDirectory() as folder:
         own = cost([*command, "--out", f"{folder}/out"])
         base = json.loads(Path(folder, "out/manifest.json").read_text())["arms"][0]

@@ -30,7 +30,8 @@ def run(
     `scenario` is a file, or the name of a built-in scenario. `set` overrides values by path.
     `compare` maps arm names to their overrides. By default the scenario's own arms are run; `{}` runs none.
 
-    `replications` is the number of seeds per arm, for confidence intervals; it defaults to `run.replications`.
+    `replications` fixes the number of seeds per arm, as `run.replications` does. By default, seeds are added
+    until the answer is resolved.
     `probes=True` measures the bottleneck with probe runs and `probes=False` only estimates it. By default, probes
     are run if they are cheap.
 
@@ -62,8 +63,8 @@ def sweep(
 ) -> Sweep:
     """Executes the missing runs of a sweep and merges the results.
 
-    `sweep` is a file, or the name of a built-in sweep. With `axes` it is a scenario, run three
-    times at every combination of their values: `lightcone.sweep("quickstart", axes={"execution.cores": [1, 8]})`.
+    `sweep` is a file, or the name of a built-in sweep. With `axes` it is a scenario, which is
+    run at every combination of their values: `lightcone.sweep("quickstart", axes={"execution.cores": [1, 8]})`.
 
     Completed runs are reused. They are stored in `out`, or in a folder under `results/sweeps` specific to this
     sweep, these changes and these replications.
@@ -138,7 +139,6 @@ def _sweep_file(scenario: Path, axes: Mapping[str, Sequence[Value]]) -> str:
         "scenario": exact(next((path.resolve() for path in files if path.is_file()), scenario)),
         "axes": f"[{', '.join(values)}]",
         "design": exact("Grid"),
-        "replications": exact({"Fixed": 3}),
         "random_numbers": exact("Common"),
     }
     return mapping(fields) + "\n"

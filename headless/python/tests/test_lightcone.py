@@ -9,7 +9,13 @@ from typing import Any, Literal
 import lightcone
 import pytest
 
-TINY: dict[str, lightcone.Value] = {"nodes.count": 30, "run.blocks": 3, "run.warm_up": 1, "workload": "Empty"}
+TINY: dict[str, lightcone.Value] = {
+    "nodes.count": 30,
+    "run.blocks": 3,
+    "run.warm_up": 1,
+    "run.replications": 3,
+    "workload": "Empty",
+}
 ONCE = TINY | {"run.replications": 1}
 
 
@@ -98,11 +104,12 @@ def test_a_run_of_ten_seeds_keeps_its_result_after_a_run_of_one() -> None:
     Path("small.ron").write_text("(version: 1, run: (blocks: 3), nodes: (count: 30), workload: Empty)", "utf-8")
     ten = lightcone.run("small.ron", replications=10, probes=False, quiet=True)
     before = (ten.report.read_bytes(), ten.plot().svg)
-    one = lightcone.run("small.ron", probes=False, quiet=True)
+    one = lightcone.run("small.ron", replications=1, probes=False, quiet=True)
     assert ten.path != one.path
     assert (ten.report.read_bytes(), ten.plot().svg) == before
     # The command moves the folder aside.
-    subprocess.run([sys.executable, "-m", "lightcone", "run", "small.ron", "--no-probes", "--quiet"], check=True)
+    once = ["run", "small.ron", "--no-probes", "--replications", "1", "--quiet"]
+    subprocess.run([sys.executable, "-m", "lightcone", *once], check=True)
     assert (ten.report.read_bytes(), ten.plot().svg) == before
 
 
@@ -204,5 +211,5 @@ def test_warnings_reach_runs_sweeps_and_limits_with_their_kinds() -> None:
     sweep = lightcone.sweep("quickstart", set=TINY, axes={"nodes.count": [30, 32]}, replications=1, quiet=True)
     assert "small_sample" in {own.kind for own in sweep.warnings}
     until = "verified_p95 <= 300 ms"
-    limits = lightcone.find("network.latency=0x..8x", "quickstart", set=TINY, compare={}, until=until, quiet=True)
+    limits = lightcone.find("network.latency=0x..8x", "quickstart", set=TINY, compare={}, until=until, replications=3)
     assert "small_sample" in {own.kind for own in limits.warnings}

@@ -3,7 +3,7 @@
 #[test]
 fn check_and_run_name_the_columns_of_each_file_once() {
     let folder = tempfile::tempdir().expect("a folder");
-    let scenario = r#"(version: 2, base: "broadcast", run: (blocks: 1, warm_up: 0), nodes: (from: "nodes.csv"),
+    let scenario = r#"(version: 2, base: "broadcast", run: (blocks: 1, warm_up: 0, replications: 1), nodes: (from: "nodes.csv"),
         network: (topology: File("edges.csv")), compare: [("slow", { "network.bandwidth": 0.5 })])"#;
     for (name, text) in [
         ("s.ron", scenario),
@@ -30,7 +30,7 @@ fn check_and_run_name_the_columns_of_each_file_once() {
 #[test]
 fn check_and_run_name_the_column_unit_form_and_median_of_each_distribution_once() {
     let folder = tempfile::tempdir().expect("a folder");
-    let scenario = r#"(version: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 4), network: (topology: FullMesh),
+    let scenario = r#"(version: 1, run: (blocks: 1, warm_up: 0, replications: 1), nodes: (count: 4), network: (topology: FullMesh),
         chain: (publication: (slots: "times.csv"), demand: "mainnet"), workload: Users(rate: "1 tx/s", accounts: 10),
         compare: [("same times", { "network.bandwidth": 0.5 }), ("own demand", { "chain.demand": "load.csv" })])"#;
     for (name, text) in [

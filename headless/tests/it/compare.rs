@@ -11,7 +11,7 @@ struct Bench {
 /// A network that runs quickly, with extra keys.
 fn scenario(more: &str) -> String {
     format!(
-        "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 4, warm_up: 1), nodes: (count: 40), network: (links: Fifo, topology: \
+        "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 4, warm_up: 1, replications: 1), nodes: (count: 40), network: (links: Fifo, topology: \
          RandomRegular(degree: 4), jitter: Measured), {more})"
     )
 }
@@ -104,7 +104,7 @@ fn a_result_folder_is_run_again_and_said_to_be_as_recorded() {
 #[test]
 fn an_arm_that_executes_the_bases_blocks_is_made_again_with_them() {
     let bench = Bench::new();
-    let small = "(version: 2, base: \"ideal-ethereum\", seed: 3, run: (blocks: 3, warm_up: 1), nodes: (count: 40), workload: \
+    let small = "(version: 2, base: \"ideal-ethereum\", seed: 3, run: (blocks: 3, warm_up: 1, replications: 1), nodes: (count: 40), workload: \
                  Users(rate: \"40 tx/s\"), compare: [(\"fast\", { \"network.bandwidth\": \"10x\" })])";
     bench.file("users.ron", small);
     bench.fine(&["run", "users.ron", "--out", "found", "--quiet", "--no-probes"]);

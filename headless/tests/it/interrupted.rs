@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// A run that would take hours.
-const LONG: &str = r#"(version: 1, run: (blocks: 90000, warm_up: 2), nodes: (count: 12), network: (topology: FullMesh),
+const LONG: &str = r#"(version: 1, run: (blocks: 90000, warm_up: 2, replications: 1), nodes: (count: 12), network: (topology: FullMesh),
     workload: Users(rate: "5 tx/s", accounts: 500, mix: { "transfer": 1 }), compare: [("fast", { "execution.speed": 2 })])"#;
 
 fn command(folder: &Path) -> Command {

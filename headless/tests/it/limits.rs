@@ -83,7 +83,7 @@ fn large_blocks_draw_a_warning_and_the_range_over_network_models_is_given_on_req
             "run.blocks=1",
         ]);
         let output = command
-            .args(["--no-probes", "--quiet"])
+            .args(["--no-probes", "--replications", "1", "--quiet"])
             .args(arguments)
             .current_dir(folder.path())
             .output()

@@ -60,8 +60,7 @@ fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
     assert!(output.status.success(), "{printed}{}", String::from_utf8_lossy(&output.stderr));
     // What the tutorial says that the reader will see.
     for expected in [
-        "come from one seed",
-        "means over 5 seeds",
+        " seeds, with 95 % confidence intervals",
         "\nBottleneck: bandwidth.",
         "not significant",
         "base: up to ",

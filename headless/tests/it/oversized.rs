@@ -3,8 +3,7 @@
 /// Exit code and all output of `check` or `run` on one block and ten nodes, with 2.5 GB of address space.
 fn limited(verb: &str, set: &[&str]) -> (Option<i32>, String) {
     let folder = tempfile::tempdir().expect("a folder");
-    let text =
-        "(version: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 10), network: (topology: FullMesh))";
+    let text = "(version: 1, run: (blocks: 1, warm_up: 0, replications: 1), nodes: (count: 10), network: (topology: FullMesh))";
     std::fs::write(folder.path().join("large.ron"), text).expect("a file");
     let output = crate::without_cache("sh")
         .args([

@@ -100,7 +100,7 @@ fn a_scenario_without_its_data_says_what_to_do() {
 /// A quick run, with one more line.
 fn small(line: &str) -> String {
     format!(
-        "(\n  version: 2, base: \"broadcast\", seed: 1,\n  run: (blocks: 2, warm_up: 0),\n  \
+        "(\n  version: 2, base: \"broadcast\", seed: 1,\n  run: (blocks: 2, warm_up: 0, replications: 1),\n  \
          nodes: (count: 4),\n  {line}\n)"
     )
 }
@@ -398,7 +398,17 @@ fn rows_are_shown_while_a_run_goes_on_and_change_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let run = |out: &str, progress: &str| {
         let mut program = crate::command();
-        program.args(["run", "quickstart", "--no-probes", "--threads", "1", "--out", out]);
+        program.args([
+            "run",
+            "quickstart",
+            "--no-probes",
+            "--replications",
+            "3",
+            "--threads",
+            "1",
+            "--out",
+            out,
+        ]);
         for change in ["nodes.count=100", "workload=Users(rate: \"5 tx/s\", accounts: 100)"] {
             program.args(["--set", change]);
         }

@@ -66,7 +66,7 @@ fn scenario_files_run_and_say_what_scripts_read() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().join("small");
     assert!(fine("check {}", &[&fixture("small.ron")]).contains("\nfine"));
-    let text = fine("run {} --quiet --out {}", &[&fixture("small.ron"), &out]);
+    let text = fine("run {} --replications 1 --quiet --out {}", &[&fixture("small.ron"), &out]);
     assert!(
         text.lines().any(|line| line.strip_prefix("digest ").is_some_and(|digest| digest.len() == 32)),
         "{text}"

@@ -49,7 +49,7 @@ fn files_of_axes_overrides_and_other_folders_are_kept() {
     let profile = fs::read(data.join("profiles/bases/revm43-memory-2026.ron")).unwrap();
     workspace.write("study/costs/mine.ron", profile);
     let sweep = format!(
-        r#"(version: 2, scenario: "replay.ron", set: {{ "nodes.regions": {:?} }},
+        r#"(version: 2, scenario: "replay.ron", replications: Fixed(1), set: {{ "nodes.regions": {:?} }},
             axes: [(path: "chain.publication.slots", values: ["times.csv", "../times.csv"])])"#,
         workspace.path("mix.csv")
     );

@@ -5,10 +5,10 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::Output;
 
-pub const SMALL: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 4, warm_up: 1),
+pub const SMALL: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 4, warm_up: 1, replications: 1),
   nodes: (count: 30), network: (topology: RandomRegular(degree: 10)), workload: Users(rate: "5 tx/s", accounts: 500))"#;
 /// A scenario that reads [`TIMES`] from `times.csv`.
-pub const REPLAY: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 3, warm_up: 1),
+pub const REPLAY: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 3, warm_up: 1, replications: 1),
   nodes: (count: 30), network: (topology: RandomRegular(degree: 10)),
   chain: (publication: (slots: "times.csv")), workload: Empty)"#;
 pub const REPLAY_SWEEP: &str = r#"(version: 2, scenario: "replay.ron", axes: [(path: "network.latency_scale", values: [1, 2])], replications: Fixed(2))"#;

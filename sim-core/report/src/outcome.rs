@@ -419,7 +419,7 @@ impl OutcomeTable {
     pub fn precision(&self) -> String {
         match self.seeds.len() {
             0 | 1 => {
-                "The values come from one seed; `--replications 5` adds confidence intervals.".to_owned()
+                "The values come from one seed; `--replications 4` adds confidence intervals.".to_owned()
             }
             seeds => format!(
                 "The values are means over {seeds} seeds, with 95 % confidence intervals after ± or in parentheses."

@@ -109,7 +109,7 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
     let mut notes = Vec::new();
     if !merged.is_replicated() {
         let why = "differences cannot be distinguished from noise";
-        notes.push(format!("one replication, so no intervals: {why}; `--replications 5` adds runs"));
+        notes.push(format!("one replication, so no intervals: {why}; `--replications 4` adds runs"));
     } else if !merged.points.iter().all(PointRuns::has_sample_sizes) {
         notes.push(
             "these runs were stored without sample sizes, so their intervals are plain t intervals, which are too \

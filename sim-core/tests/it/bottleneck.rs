@@ -10,7 +10,7 @@ use std::convert::Infallible;
 use std::num::NonZeroUsize;
 
 /// A chain that has plenty of everything.
-const AMPLE: &str = r#"(version: 1, host: None, run: (blocks: 4, warm_up: 1),
+const AMPLE: &str = r#"(version: 1, host: None, run: (blocks: 4, warm_up: 1, replications: 1),
     nodes: (count: 16, stake: Equal, hardware: { "same": (up: "1 Gbit/s", down: "1 Gbit/s", cores: 4) }),
     network: (topology: RandomRegular(degree: 6), connections: None, latency_scale: 0.05),
     chain: (slot: "4 s", attest_by: "2 s", gas_limit: "3 Mgas"), execution: (algorithm: Serial),

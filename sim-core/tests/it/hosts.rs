@@ -358,6 +358,7 @@ fn the_lower_bound_holds_where_execution_varies() {
 fn a_network_model_is_left_out_if_it_changes_nothing_or_erases_what_is_compared() {
     let models = |arms: &str| -> Vec<&'static str> {
         let set = [
+            "run.replications=1",
             "network.links=MaxMin",
             "network.connections=(transport: Quic)",
             "consensus.payload=10 kB",

@@ -30,6 +30,7 @@ fn run(text: &str, set: &[&str], probing: Probing) -> Replicated {
     let changes = Changes { set: set.iter().map(ToString::to_string).collect(), ..Changes::default() };
     let scenario =
         Scenario::parse(text, "test.ron".as_ref(), &Library::default(), &changes).expect("a scenario");
+    let scenario = Scenario { replications: scenario.replications.or(Some(1)), ..scenario };
     replicated::run(&scenario, probing, NonZeroUsize::MIN, &Monitor::new(1 + scenario.arms.len()))
         .expect("it runs")
 }

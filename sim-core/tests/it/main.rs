@@ -131,6 +131,7 @@ mod scenario_files;
 mod scenario_meaning;
 mod scenario_written;
 mod selectors;
+mod seeds;
 mod sensitivity;
 mod shipped_sweeps;
 mod signatures;

@@ -72,16 +72,16 @@ fn the_quickstart_means_what_it_says() {
     let scenario = load("quickstart.ron");
     let base = &scenario.base;
     assert_eq!((base.name.as_str(), base.seed), ("base", 7));
-    assert_eq!(base.run, RunPlan { blocks: 20, warm_up: 4, partitions: 1 });
-    assert_eq!(scenario.replications, Some(3));
-    assert_eq!(base.nodes.count, 1000);
+    assert_eq!(base.run, RunPlan { blocks: 20, warm_up: 2, partitions: 1 });
+    assert_eq!(scenario.replications, None);
+    assert_eq!(base.nodes.count, 300);
     let classes: Vec<_> = base.nodes.hardware.iter().map(|(c, w)| (c.name.as_str(), *w)).collect();
     assert_eq!(classes, [("datacenter", 40), ("home-staker", 60)]);
     assert_eq!(base.network.latency.name, "aws-2026");
     let GossipPlan::Gossipsub(gossip) = &base.network.gossip else { panic!("gossipsub") };
     assert_eq!((gossip.mesh, gossip.mesh_low, gossip.mesh_high, gossip.idontwant), (8, 6, 12, true));
     let chain = &base.chains[0];
-    assert_eq!((chain.name.as_str(), chain.gas_limit), ("main", 120_000_000));
+    assert_eq!((chain.name.as_str(), chain.gas_limit), ("main", 30_000_000));
     let ConsensusPlan::Slots(slots) = &chain.consensus else { panic!("slots") };
     assert_eq!(slots.slot_ns, 2_000_000_000);
     assert_eq!(slots.attest_by_ns, 1_000_000_000);
@@ -89,7 +89,7 @@ fn the_quickstart_means_what_it_says() {
     assert_eq!(chain.execution.algorithm, Algorithm::BlockStm);
     assert_eq!((chain.execution.cores, chain.execution.speed_ppm), (Some(8), 1_000_000));
     let WorkloadPlan::Users(users) = &chain.workload else { panic!("users") };
-    assert_eq!((users.rate_milli_tps, users.zipf_ppm), (400_000, 800_000));
+    assert_eq!((users.rate_milli_tps, users.zipf_ppm), (100_000, 800_000));
     assert_eq!(users.mix, [(TxKind::Erc20, 50), (TxKind::Swap, 30), (TxKind::Compute, 20)]);
 }
 

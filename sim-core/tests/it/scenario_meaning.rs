@@ -191,12 +191,12 @@ fn json_means_the_same_as_ron() {
     let json = load(
         r#"{
           "version": 1, "base": "ideal-ethereum", "seed": 7,
-          "run": {"blocks": 20, "warm_up": 4},
-          "nodes": {"count": 1000, "regions": "ethereum-2026"},
+          "run": {"blocks": 20, "warm_up": 2},
+          "nodes": {"count": 300, "regions": "ethereum-2026"},
           "network": {"latency": "aws-2026", "redundant": "Counted"},
-          "chain": {"slot": "2 s", "attest_by": "1 s", "gas_limit": "120 Mgas", "base_fee": "1 gwei"},
+          "chain": {"slot": "2 s", "attest_by": "1 s", "gas_limit": "30 Mgas", "base_fee": "1 gwei"},
           "execution": {"algorithm": "BlockStm", "cores": 8, "speed": 1.0, "pipeline": "BeforeVoting"},
-          "workload": {"Users": {"rate": "400 tx/s", "hot_spot": {"Zipf": 0.8},
+          "workload": {"Users": {"rate": "100 tx/s", "hot_spot": {"Zipf": 0.8},
                                  "mix": {"erc20": 50, "swap": 30, "compute": 20}}},
           "compare": [["10x execution speed", {"execution.speed": 10.0}], ["2x bandwidth", {"network.bandwidth": "2x"}],
                       ["3x bandwidth", {"network.bandwidth": "3x"}], ["half latency", {"network.latency": "0.5x"}]]

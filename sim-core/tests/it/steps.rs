@@ -234,7 +234,7 @@ fn a_node_that_fails_within_a_step_finishes_it_later() {
 fn a_step_that_takes_most_of_a_metric_is_the_bottleneck() {
     for on in ["Cores", "OtherCore", "Delay"] {
         let steps = format!(r#"(time: "1 ms", at: Building), (time: "2 s", on: {on})"#);
-        let scenario = parse(&steps, &[SLOTS, "run.blocks=12"]).expect("a scenario");
+        let scenario = parse(&steps, &[SLOTS, "run.blocks=12", "run.replications=1"]).expect("a scenario");
         let runs = replicated::run(&scenario, Probing::Always, NonZeroUsize::MIN, &Monitor::new(1))
             .expect("it runs");
         let measured = runs.analysis.bottleneck;

@@ -22,7 +22,10 @@ fn load(rest: &str) -> Sweep {
     let path = folder.path().join("sweep.ron");
     fs::write(&path, format!("(version: 1, scenario: \"base.ron\", metrics: [\"{METRIC}\"], {rest})"))
         .expect("written");
-    Sweep::load(&path, &SweepChanges::default()).unwrap_or_else(|e| panic!("{e}"))
+    // The runs are made up, so no rule has asked for them.
+    let replications = (!rest.contains("replications")).then_some(1);
+    Sweep::load(&path, &SweepChanges { replications, ..SweepChanges::default() })
+        .unwrap_or_else(|e| panic!("{e}"))
 }
 
 /// Three axes of two values each.
@@ -265,8 +268,11 @@ fn a_sweep_is_about_its_scenarios_answer_unless_it_names_its_metrics() {
         fs::write(folder.path().join("base.ron"), scenario).expect("written");
         let (path, axes) =
             (folder.path().join("sweep.ron"), r#"axes: [(path: "nodes.count", values: [20, 30])]"#);
-        fs::write(&path, format!(r#"(version: 1, scenario: "base.ron", {metrics} {axes})"#))
-            .expect("written");
+        fs::write(
+            &path,
+            format!(r#"(version: 1, scenario: "base.ron", replications: Fixed(1), {metrics} {axes})"#),
+        )
+        .expect("written");
         Sweep::load(&path, &SweepChanges::default()).unwrap_or_else(|e| panic!("{e}"))
     };
     // Every metric grows with the nodes, except that `lacking` has no value.

@@ -119,7 +119,8 @@ fn a_printed_cost_includes_data() {
     let text = rollup(
         r#"followers: 0, demand: (rate: "1 tx/s"), batch: (max_delay: "30 s", data: Calldata("120 kB"))"#,
     );
-    let set = ["chain.base_fee=1 gwei", "run.blocks=12", "answer=action_data_cost_gwei"];
+    let set =
+        ["chain.base_fee=1 gwei", "run.blocks=12", "run.replications=1", "answer=action_data_cost_gwei"];
     let runs = replicated::run(
         &parse(&text, &set).expect("a scenario"),
         Probing::Never,
@@ -161,7 +162,7 @@ fn remarks_are_those_that_the_answer_does_not_rest_on() {
             r#"(version: 1, {SMALL}, answer: "{answer}", workload: Fill(Transfers), chain: (gas_limit: "1 Mgas"),
                 execution: (algorithm: BlockStm, cores: {cores}), compare: [("more", {{ "execution.cores": 16 }})])"#
         );
-        let scenario = parse(&text, &[]).unwrap();
+        let scenario = parse(&text, &["run.replications=1"]).unwrap();
         let runs = replicated::run(&scenario, Probing::Never, NonZeroUsize::MIN, &Monitor::new(2)).unwrap();
         let parts = warnings::with_remarks(&runs.analysis).map(|lines| lines.concat());
         move |words: &str| parts.each_ref().map(|part| part.contains(words))

@@ -98,7 +98,7 @@ fn the_newcomer_is_made_faster_watched_added_as_an_arm_and_its_figure_exported()
 
 #[test]
 fn an_arm_is_added_in_the_form_and_a_wrong_value_keeps_its_text() {
-    let (mut window, _folder) = form_of(TINY);
+    let (mut window, _folder) = form_of(&TINY.replace("warm_up: 0", "warm_up: 0, replications: 1"));
     click(&mut window, "Add an arm");
     until_shown(&mut window, "Key of change 1 of arm 1");
     enter(&mut window, "Key of change 1 of arm 1", "network.latency");

@@ -108,6 +108,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     enter(&mut window, "rollups.0.execution.speed", "0.04");
     click(&mut window, "Find the limit of rollups.0.count");
     enter(&mut window, "Range: to", "8");
+    click(&mut window, "Add seeds until resolved");
     click(&mut window, "Start");
     finished(&mut window);
     super::idle::rests(&mut window);
@@ -122,7 +123,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
             set: shorter.into_iter().chain(changed).map(str::to_owned).collect(),
             ..Changes::default()
         },
-        replications: Some(3),
+        replications: Some(4),
         precision_ppm: 50_000,
         along: Vec::new(),
     };
@@ -141,7 +142,7 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     assert!(has(&window, "lightcone find rollups.0.count=1..8 "));
     assert!(has(
         &window,
-        "--set 'compare=[]' --until 'soft_p95_ms <= 4 s' --until 'follower_lag_p95_ms <= 4 s' --replications 3"
+        "--set 'compare=[]' --until 'soft_p95_ms <= 4 s' --until 'follower_lag_p95_ms <= 4 s' --replications 4"
     ));
 
     click(&mut window, "Show the result");
@@ -178,7 +179,9 @@ fn bsc_is_swept_over_execution_speed_and_bandwidth_read_in_a_sentence_and_export
     enter(&mut window, "Search the settings", "");
     click(&mut window, "Sweep execution.speed");
     click(&mut window, "Sweep network.bandwidth");
-    until_shown(&mut window, "Its 27 runs take about");
+    until_shown(&mut window, "Its first 36 runs take about");
+    click(&mut window, "Add seeds until resolved");
+    until_shown(&mut window, "Its 36 runs take about");
     super::answers::screenshot(&mut window, "bsc-1-setup");
     click(&mut window, "Start");
     let View::Sweep(opened) = finished(&mut window) else { panic!("it is a sweep") };
@@ -299,8 +302,11 @@ fn every_kind_of_experiment_is_cancelled_and_resumed() {
     let rows = rows::of(TINY).expect("it can be read");
     let row = rows::find(&rows, "network.bandwidth").expect("a row");
     for kind in Kind::ALL {
-        let setup =
-            Setup { seeds: 2, range: ["1x", "2x"].map(str::to_owned), ..Setup::new(kind, row, TINY, &rows) };
+        let setup = Setup {
+            seeds: Some(2),
+            range: ["1x", "2x"].map(str::to_owned),
+            ..Setup::new(kind, row, TINY, &rows)
+        };
         let task = Task::prepare(&setup, &source).expect("its files are written");
         let cancelled = Progress::default();
         cancelled.cancel();

@@ -15,7 +15,7 @@ fn sweep(name: &str) -> PathBuf {
 fn sweep_of(name: &str, design: &str) -> PathBuf {
     file(&format!("{name}-base.ron"), SMALL);
     let text = format!(
-        "// Question: what do wires buy?\n(version: 1, {design}scenario: \"{name}-base.ron\", set: {{ \"run.blocks\": 2 }}, axes: [\
+        "// Question: what do wires buy?\n(version: 1, replications: Fixed(1), {design}scenario: \"{name}-base.ron\", set: {{ \"run.blocks\": 2 }}, axes: [\
          (path: \"execution.cores\", values: [1, 8]), (path: \"network.bandwidth\", values: [\"1x\", \"4x\"])], \
          metrics: [\"arrived_p95_ms\"])"
     );

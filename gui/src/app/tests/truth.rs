@@ -362,7 +362,7 @@ fn the_bottleneck_is_the_one_that_the_command_line_measures() {
     use sim_core::Monitor;
     use sim_core::sweep::replicated::{Probing, run};
     // Execution takes the most time, but votes do not wait for it.
-    let text = r#"(version: 1, answer: "accepted_p50_ms", run: (blocks: 6, warm_up: 1), nodes: (count: 24, hardware: "datacenter", stake: Equal),
+    let text = r#"(version: 1, answer: "accepted_p50_ms", run: (blocks: 6, warm_up: 1, replications: 1), nodes: (count: 24, hardware: "datacenter", stake: Equal),
         execution: (speed: 0.01, pipeline: Deferred(blocks: 3)), workload: Users(rate: "5 tx/s", accounts: 100, instances: 1))"#;
     let scenario = Scenario::load(file("deferred.ron", text)).expect("it is sound");
     let expected =

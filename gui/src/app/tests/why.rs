@@ -104,7 +104,7 @@ fn the_effect_of_a_change_is_measured_by_a_paired_run() {
 fn no_control_moves_through_an_outage_and_a_sliders_effect_appears_under_it() {
     let (mut window, _folder) = super::experiments::start_page();
     window.state_mut().session.is_probing = true;
-    window.state_mut().open(&file("calm.ron", SMALL));
+    window.state_mut().open(&file("calm.ron", &SMALL.replace("warm_up: 1", "warm_up: 1, replications: 1")));
     window.state_mut().turn_to(Page::Live);
     paused(&mut window);
     let places = |window: &Harness<'_, App>| {

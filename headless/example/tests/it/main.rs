@@ -179,7 +179,7 @@ fn the_program_runs_arms_a_sweep_and_find_over_a_parameter_of_its_own() {
     )
     .expect("written");
     assert!(program(dir, &["explain", "consensus"]).contains("Minimmit"));
-    program(dir, &["run", "a.ron", "--out", "run", "--quiet"]);
+    program(dir, &["run", "a.ron", "--replications", "1", "--out", "run", "--quiet"]);
 
     // A view takes two delays of 100 ms. With a shorter timeout no node votes to finalise.
     let found = program(

@@ -109,15 +109,19 @@ fn source(release: &Path, name: &str) -> String {
     format!("{}/{name}", release.file_name().unwrap().display())
 }
 
+/// The option that keeps the one seed which a scenario or a sweep had unless it stated a number.
+fn former_seeds(file: &Path) -> &'static str {
+    if fs::read_to_string(file).unwrap().contains("replications") { "" } else { " --replications 1" }
+}
+
 /// The stored results of a scenario and those of running it again, in a folder that has to be kept.
 fn run_again(release: &Path, name: &str, former: &str, set: &[&str]) -> (TempDir, [PathBuf; 2]) {
     let home = tempfile::tempdir().unwrap();
     let again = home.path().join(name);
     let changes: String = set.iter().map(|change| format!(" --set {change}")).collect();
-    fine(
-        &format!("run {{}} --quiet --no-probes --out {{}}{changes}{former}"),
-        &[&release.join(format!("{name}.ron")), &again],
-    );
+    let file = release.join(format!("{name}.ron"));
+    let seeds = former_seeds(&file);
+    fine(&format!("run {{}} --quiet --no-probes --out {{}}{changes}{former}{seeds}"), &[&file, &again]);
     (home, [release.join("results").join(name), again])
 }
 
@@ -221,6 +225,7 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
             let text =
                 fs::read_to_string(&grid).unwrap().replace("design:", "random_numbers: Independent, design:");
             fs::copy(release.join("hosts.ron"), home.path().join("hosts.ron")).unwrap();
+            options += former_seeds(&grid);
             grid = home.path().join("grid.ron");
             fs::write(&grid, text).unwrap();
         }
@@ -260,7 +265,7 @@ fn searches_find_the_stored_limit_or_optimum() {
             "small.ron",
             format!("{latency} --until verified_p50_ms<=500ms --replications 2 --precision 20%"),
         ),
-        (kept("d97e6862"), "voting.ron", format!("{latency} --until final_p50_ms<=2s --set compare=[]")),
+        (kept("d97e6862"), "voting.ron", format!("{latency} --until final_p50_ms<=2s --set compare=[] --replications 3")),
         (
             kept("000d4c03"),
             "hosts.ron",

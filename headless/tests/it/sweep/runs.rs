@@ -87,6 +87,24 @@ fn shards_in_folders_of_their_own_merge_to_the_same_bytes_in_any_order() {
     assert!(bench.fine("merge", "2-3", &["--partial"]).contains("9 runs of 8 points merged, 15 missing"));
 }
 
+#[test]
+fn by_default_each_point_gets_its_own_seeds_however_the_sweep_is_run() {
+    // The 8 points may have 8 runs each.
+    let bench = Bench::new(&SWEEP.replace("replications: Fixed(3)", "budget: (runs: 64)"));
+    bench.fine("run", "whole", &[]);
+    bench.fine("merge", "whole", &[]);
+    assert!((33..=64).contains(&bench.run_files("whole").len()));
+    assert_eq!(bench.distinct_seeds("whole"), 8);
+    // Runs that are missing, or that the rule does not ask for, change nothing.
+    bench.fine("run", "parts", &["--replications", "2"]);
+    bench.fine("run", "parts", &["--replications", "8", "--shard", "1/8"]);
+    for shard in ["2/2", "1/2"] {
+        bench.fine("run", "parts", &["--shard", shard, "--jobs", "2"]);
+    }
+    bench.fine("merge", "parts", &[]);
+    assert_eq!(bench.tables("parts"), bench.tables("whole"));
+}
+
 /// An arbitrary number from 0 to 1.
 fn dice() -> f64 {
     use std::hash::{BuildHasher, RandomState};
@@ -206,13 +224,13 @@ fn every_design_runs_from_file_to_report() {
         ("OneAtATime", 7),
     ];
     for (design, points) in designs {
-        let bench = Bench::new(&SWEEP.replace("replications: Fixed(3)", &format!("design: {design}")));
+        let bench = Bench::new(&SWEEP.replace("Fixed(3)", &format!("Fixed(1), design: {design}")));
         assert!(bench.fine("run", "out", &[]).starts_with(&format!("{points} points:")), "{design}");
         bench.fine("merge", "out", &[]);
         bench.fine("report", "out", &[]);
     }
     // 2 x (2 + 2) rows of two axes; some repeat others.
-    let bench = Bench::new(&SWEEP.replace("replications: Fixed(3)", "design: SobolIndices(base: 2)"));
+    let bench = Bench::new(&SWEEP.replace("Fixed(3)", "Fixed(1), design: SobolIndices(base: 2)"));
     bench.fine("run", "out", &[]);
     bench.fine("merge", "out", &[]);
     bench.fine("report", "out", &[]);
@@ -262,7 +280,8 @@ fn a_damaged_run_file_is_found_and_made_again() {
 #[test]
 fn a_point_that_cannot_run_is_recorded_with_its_error_and_the_rest_goes_on() {
     // A disconnected graph is only detected when it is built.
-    let sweep = "(version: 1, scenario: \"base.ron\", set: { \"nodes.count\": 5 }, axes: [
+    let sweep =
+        "(version: 1, scenario: \"base.ron\", replications: Fixed(1), set: { \"nodes.count\": 5 }, axes: [
         (path: \"network.topology\", values: [FullMesh, File(\"two.csv\")])])";
     let bench = Bench::new(sweep);
     fs::write(bench.path("two.csv"), "0,1\n2,3\n3,4\n").unwrap();

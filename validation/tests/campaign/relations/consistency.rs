@@ -305,6 +305,7 @@ fn probes_can_be_run_and_change_no_record(trial: &Trial<'_>) -> Checked {
     let changes = Changes { set: set.into_iter().collect(), ..Changes::default() };
     let scenario = Scenario::parse(&trial.case.text(), &path, &Library::of(&path), &changes)
         .map_err(|error| error.to_string())?;
+    let scenario = Scenario { replications: Some(1), ..scenario };
     let outcome =
         replicated::run(&scenario, replicated::Probing::Always, NonZeroUsize::MIN, &Monitor::new(1));
     let outcome = outcome.map_err(|error| error.to_string())?;
