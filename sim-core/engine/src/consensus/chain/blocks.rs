@@ -5,6 +5,7 @@
 use super::executing::{Start, begin_wait, end_wait, execute, execute_released};
 use super::offers::IncludedOffers;
 use super::payload::{PAYLOAD, block_of};
+use super::publication::has_bid_arrived;
 use super::sidecars::Sidecars;
 use super::slices::Slices;
 use super::steps::{Gate, Steps};
@@ -121,6 +122,13 @@ impl Chain {
         Some(span)
     }
 
+    /// Whether blocks hold what has been sent to their proposers by then, instead of what the workload prescribes.
+    pub(super) fn takes_transactions(&self) -> bool {
+        self.offers.as_ref().is_some_and(|offers| offers.has_based)
+            || self.opaque.is_some()
+            || matches!(self.source, BlockSource::Users(_))
+    }
+
     /// The builder and the publisher of a block that a node proposes in a slot, unless it builds that itself.
     fn route(
         &self,
@@ -152,8 +160,16 @@ impl Chain {
         let among = |is_available: &dyn Fn(NodeId) -> bool| {
             builders.choose(fabric, &self.schedule, slot, node, is_available)
         };
+        // The bid is taken to be like its parent, because its contents depend on who builds it.
+        let is_in_time = |[builder, _]: &[NodeId; 2]| {
+            !(builders.are_executed() && self.takes_transactions())
+                || has_bid_arrived(&self.core, &self.ledger, fabric, [*builder, node], [parent; 2], now.time)
+        };
         match self.core.validators.has_state(node) {
-            true => builders.are_wanted(&self.schedule, slot, node).then(|| among(&is_available))?,
+            true => builders
+                .are_wanted(&self.schedule, slot, node)
+                .then(|| among(&is_available))?
+                .filter(is_in_time),
             // If no builder answers, the block or its payload is never published.
             false => among(&is_available).or_else(|| among(&|_| true)),
         }

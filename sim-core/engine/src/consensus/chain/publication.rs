@@ -12,8 +12,9 @@
 //! Without relays, the proposer takes the relay's place. It executes the builder's block before it signs, or after it has published
 //! it, as in BNB Smart Chain's BEP-675. Builders push their bids, and the proposer appends its own transactions (bsc,
 //! `miner/bid_simulator.go`). So if the builder had the parent in time, the bid has arrived when the proposer chooses the block's
-//! transactions, and its bytes are sent afterwards; other traffic does not delay it. Otherwise the proposer asks the builder and waits
-//! for its answer. It always does so if it signs without executing.
+//! transactions, and its bytes are sent afterwards; other traffic does not delay it. If it has not, the proposer seals a block of its own
+//! (`commitWork` in `miner/worker.go`). It asks the builder and waits for the answer only if it signs without executing, if the workload
+//! prescribes the block, or if the block is so much larger than its parent that the bid is late after all.
 //!
 //! **Leaves out.** Bids and their value; transactions that arrive while the proposer waits; the delivery of transactions to builders (they
 //! choose from what has reached the proposer); the cutoff for requests, which are all made at the slot's start; several relays that publish
@@ -24,6 +25,7 @@
 
 use super::blob_pool::OtherBlobs;
 use super::builders::{Builders, Publisher};
+use super::context::ChainCore;
 use super::offers::Offers;
 use super::steps::Steps;
 use super::{ChainContext, Next, ROUTED};
@@ -216,8 +218,9 @@ impl Publication {
         ix: BlockIx,
     ) -> Option<Next> {
         if let Some(route) = self.routes.get_mut(&ix) {
-            route.is_pushed =
-                route.is_executed && self.builders.are_executed() && has_bid_arrived(cx, route.builder, ix);
+            let (ends, blocks) = ([route.builder, cx.node], [cx.ledger.get(ix).built_on, ix]);
+            route.is_pushed = route.is_executed
+                && has_bid_arrived(cx.core, cx.ledger, cx.fabric, ends, blocks, cx.now.time);
             let Route { builder, is_pushed, .. } = *route;
             // Nothing is published before the signature.
             self.send(cx, market, builder, Step::Request, ix, CONTROL_BYTES);
@@ -389,13 +392,19 @@ pub(super) fn bid_latency_ns(fabric: &Fabric, [builder, proposer]: [NodeId; 2], 
     fabric.base_latency_ns(builder, proposer) + sending_ns + lost_ns
 }
 
-/// Whether the builder had the parent's state so long ago that it could execute the block and send it to this node.
-fn has_bid_arrived(cx: &ChainContext<'_>, builder: NodeId, ix: BlockIx) -> bool {
-    let block = cx.ledger.get(ix);
-    let needed_ns = cx.core.building_ns(cx.fabric, builder, block)
-        + bid_latency_ns(cx.fabric, [builder, cx.node], block.block.size_bytes);
-    cx.ledger.is_verified(block.built_on, builder)
-        && cx.ledger.view(block.built_on, builder).verified_ns + needed_ns < cx.now.time.0
+/// Whether the builder had the parent's state so long ago that it could build a block like `bid` and send it to the proposer.
+pub(super) fn has_bid_arrived(
+    core: &ChainCore,
+    ledger: &Ledger,
+    fabric: &Fabric,
+    [builder, proposer]: [NodeId; 2],
+    [parent, bid]: [BlockIx; 2],
+    now: SimTime,
+) -> bool {
+    let bid = ledger.get(bid);
+    let needed_ns = core.building_ns(fabric, builder, bid)
+        + bid_latency_ns(fabric, [builder, proposer], bid.block.size_bytes);
+    ledger.is_verified(parent, builder) && ledger.view(parent, builder).verified_ns + needed_ns < now.0
 }
 
 /// The delay that two thirds of the stake do not exceed.

@@ -146,14 +146,9 @@ impl ChainOutlook<'_> {
             until_ns = until_ns
                 .min(views.deadline_ns(node).saturating_sub(now_ns) + u64::from(between) * interval_ns);
         }
-        // With bids, a leader chooses the contents earlier. It assumes that the parent will arrive as early as its head did.
-        let due_ns = ledger.slot_start(head).0 + interval_ns;
+        // With bids, a leader chooses the contents earlier.
         let is_leader = node == self.0.schedule.proposer(slot) && ledger.is_accepted(head, node);
-        Some(until_ns.saturating_sub(if is_leader {
-            self.lead_ns(fabric, node, slot, head, due_ns)
-        } else {
-            0
-        }))
+        Some(until_ns.saturating_sub(if is_leader { self.lead_ns(fabric, node, slot, head) } else { 0 }))
     }
 
     /// The last slot whose block will have been built when a message from `node` reaches its leader. Fast views are ahead of
@@ -215,7 +210,7 @@ impl ChainOutlook<'_> {
         self.0.ledger.tree.ancestors(root).find(|ix| self.0.ledger.is_verified(*ix, node)).unwrap_or(GENESIS)
     }
 
-    /// How long before its slot, which starts at `due_ns`, a leader chooses the transactions of a block on `parent`, ns. It takes them
+    /// How long before its slot a leader chooses the transactions of a block on `parent`, ns. It takes them
     /// for as long as the block can still be on time, judging by that parent. Where it waits for none, it starts at once.
     pub(in crate::consensus) fn lead_ns(
         &self,
@@ -223,30 +218,26 @@ impl ChainOutlook<'_> {
         leader: NodeId,
         slot: u32,
         parent: BlockIx,
-        due_ns: u64,
     ) -> u64 {
         let builders = &self.0.publication.builders;
         if !builders.are_bidding() {
             return 0;
         }
-        let has_based = self.0.offers.as_ref().is_some_and(|offers| offers.has_based);
-        if !has_based && self.0.opaque.is_none() && !matches!(self.0.source, BlockSource::Users(_)) {
+        if !self.0.takes_transactions() {
             return u64::MAX;
         }
         let block = self.0.ledger.get(parent);
-        let execution_ns = |node: NodeId| self.0.core.execution_ns(fabric, node, block);
         // A margin for jitter and for a larger block.
         let with_margin = |ns: u64| ns + ns / 4;
-        let leader_ns =
-            with_margin(if builders.are_executed() { execution_ns(leader) } else { 0 }).max(BID_CUTOFF_NS);
+        if builders.are_executed() {
+            return with_margin(self.0.core.execution_ns(fabric, leader, block)).max(BID_CUTOFF_NS);
+        }
         let route = builders.choose(fabric, &self.0.schedule, slot, leader, &|node| !fabric.is_down(node));
         let bid_ns = route.map_or(0, |[builder, _]| {
             fabric.base_latency_ns(leader, builder)
                 + self.0.core.building_ns(fabric, builder, block)
                 + bid_latency_ns(fabric, [builder, leader], block.block.size_bytes)
         });
-        let asked_ns = with_margin(bid_ns) + leader_ns;
-        let has_slack = self.0.ledger.accepted_ns(parent, leader) + asked_ns <= due_ns;
-        if has_slack && builders.are_executed() { leader_ns } else { asked_ns }
+        with_margin(bid_ns) + BID_CUTOFF_NS
     }
 }

@@ -128,7 +128,7 @@ impl Backups {
         let delay_ns = self.delays_ns.as_ref()?.1.get(&at.node)? + missed_ns;
         let due_ns = at.chain.ledger.slot_start(head).0 + self.plan.pace_ns + delay_ns;
         if is_leader && delay_ns == 0 {
-            let lead_ns = ChainOutlook(at.chain).lead_ns(at.host.fabric, at.node, slot, head, due_ns);
+            let lead_ns = ChainOutlook(at.chain).lead_ns(at.host.fabric, at.node, slot, head);
             return Some([due_ns.saturating_sub(lead_ns), due_ns]);
         }
         // A node that catches up does not mistake every old block for an outage.

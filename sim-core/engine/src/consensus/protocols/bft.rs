@@ -397,13 +397,8 @@ impl Bft {
         let Some(lead) = &self.nodes[at.node.index()].lead else { return };
         at.chain.prepare(lead.tip, at.node, self.next_slot(lead));
         if let Some(due_ns) = self.due_ns(at.chain, at.node, lead) {
-            let lead_ns = ChainOutlook(at.chain).lead_ns(
-                at.host.fabric,
-                at.node,
-                self.next_slot(lead),
-                lead.tip,
-                due_ns,
-            );
+            let lead_ns =
+                ChainOutlook(at.chain).lead_ns(at.host.fabric, at.node, self.next_slot(lead), lead.tip);
             let delay_ns = due_ns.saturating_sub(lead_ns).saturating_sub(at.now.time.0);
             at.timer(delay_ns, ViewTimer::Turn, lead.turn.view);
         }
@@ -416,8 +411,7 @@ impl Bft {
             return Ok(());
         };
         let Some(due_ns) = self.due_ns(at.chain, node, &lead) else { return Ok(()) };
-        let lead_ns =
-            ChainOutlook(at.chain).lead_ns(at.host.fabric, node, self.next_slot(&lead), lead.tip, due_ns);
+        let lead_ns = ChainOutlook(at.chain).lead_ns(at.host.fabric, node, self.next_slot(&lead), lead.tip);
         if due_ns.saturating_sub(lead_ns) > now_ns {
             // An intervention may have shortened a bid's latency since the timer was set.
             if lead_ns > 0 {
