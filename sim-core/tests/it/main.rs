@@ -123,6 +123,7 @@ mod rollup_ranges;
 mod rollup_scenarios;
 mod rollup_searchers;
 mod rollup_shared;
+mod rollup_steps;
 mod run_end;
 mod run_warnings;
 mod scenario_check;

@@ -98,6 +98,17 @@ fn the_uplinks_of_bsc_carry_about_2500_large_transactions_per_second() {
     assert!((doubled / 3_200.0 - 1.0).abs() < 0.05, "{doubled}");
 }
 
+/// Blocks have 2.2 MB and take as long as those of `BSC`. A leader that waited for its bids needed 949 ms, and lost 45 % of its blocks.
+#[test]
+fn a_leader_of_bsc_builds_its_own_block_when_a_bid_is_late() {
+    let text = r#"(version: 2, base: "bsc", run: (blocks: 32, warm_up: 16), chain: (signature_size: "49 kB"),
+        execution: (signature_time: "1200 us", speed: 0.1), workload: Users(rate: "100 tx/s", mix: { "transfer": 1 }))"#;
+    let [with_bids, local] = [&[][..], &["chain.builders=None"][..]].map(|set| summary_of(text, set));
+    assert_eq!(number(&with_bids, "stale_share"), 0.0);
+    let [with_bids_ms, local_ms] = [&with_bids, &local].map(|summary| number(summary, "block_interval_ms"));
+    assert!(with_bids_ms < 1.1 * local_ms, "{with_bids_ms} and {local_ms} ms");
+}
+
 #[test]
 fn signatures_that_are_absurd_or_unused_are_reported() {
     for set in ["chain.signature_size=1 GB", "execution.signature_time=-1 ms", "execution.signature_time=1 h"]
