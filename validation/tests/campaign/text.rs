@@ -624,6 +624,13 @@ impl Writer<'_> {
         ];
         let external = external.iter().filter(|_| case.has("external layer and diffs"));
         external.chain(options).for_each(|(key, value)| self.set(&format!("rollups.0.{key}"), value));
+        if case.has("steps") {
+            let on = case.variant(&["Cores", "ReferenceCores"]);
+            let is_followed = case.has_any(&["own machines", "verified interop", "external layer and diffs"]);
+            let of_followers = if is_followed { r#"(time: "10 us * transactions")"# } else { "" };
+            let of_sequencers = format!(r#"(time: "100 us + 1 us * transactions", at: Building, on: {on})"#);
+            self.set("rollups.0.steps", format!("[{of_sequencers}, {of_followers}]"));
+        }
         let markets = [
             "Resources()",
             "Local(target: 0.001, key: WriteSet)",

@@ -51,6 +51,16 @@ const STRESSES: &[(&str, &[&str])] = &[
     ("chain.sidecars.", &["interventions=[]", r#"~delay="300 ms""#, "~awaited_by=Verification"]),
     // A step is long, and shares the cores with other work.
     ("chain.steps.", &["interventions=[]", "workload=Fill(Transfers)", r#"~time="300 ms""#, "run.blocks=8"]),
+    // A rollup has blocks, and its hosts vary their time.
+    (
+        "rollups.0.steps.",
+        &[
+            "interventions=[]",
+            "host.execution_p90=1.5",
+            r#"rollups.0.demand.rate="10 tx/s""#,
+            r#"economy.demand.rate="10 tx/s""#,
+        ],
+    ),
     // Nodes pause often, and have something to execute.
     (
         "host.",
