@@ -180,6 +180,14 @@ def test_a_sweep_of_a_scenario_is_run_once_and_found_again(capfd: pytest.Capture
     assert capfd.readouterr().err == ""
 
 
+def test_a_sweep_gives_the_answer_of_an_arm() -> None:
+    arms: dict[str, dict[str, lightcone.Value]] = {"far": {"network.latency_scale": 2}}
+    run = lightcone.run("quickstart", set=TINY, compare=arms, replications=2, probes=False, quiet=True)
+    runs = lightcone.sweep("quickstart", axes={"network.latency_scale": [1, 2]}, set=TINY, replications=2).table("runs")
+    times = list(runs["verified_p95_ms"])
+    assert list(run.estimates()["mean"])[:2] == pytest.approx([sum(times[:2]) / 2, sum(times[2:]) / 2])
+
+
 def test_a_shipped_sweep_runs_by_name() -> None:
     sweep = lightcone.sweep("mesh-degree", set={**TINY, "network.gossip": "Gossipsub(mesh: 3)"}, replications=1)
     assert len(sweep.table("points")["point"].unique()) == 6

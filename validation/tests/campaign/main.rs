@@ -7,6 +7,7 @@
 
 mod case;
 mod features;
+mod interfaces;
 mod keys;
 mod overriding;
 mod pairs;
@@ -15,6 +16,7 @@ mod regressions;
 mod relations;
 mod run_length;
 mod text;
+mod waits;
 
 use case::Case;
 use sim_core::Resources;

@@ -327,6 +327,41 @@ fn every_kind_of_experiment_is_cancelled_and_resumed() {
 }
 
 #[test]
+fn a_comparison_gives_the_answer_of_an_arm() {
+    use crate::experiments::setup::{Kind, Setup};
+    use crate::experiments::task::{Source, Task};
+    use crate::experiments::{Progress, run};
+    use sim_core::sweep::replicated::{self, Probing};
+    use sim_core::{Library, Monitor};
+    use sim_report::outcome::Estimate;
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let (reference, results) = (folder.path().join("tiny.ron"), folder.path().join("results"));
+    let source = Source { text: TINY.to_owned(), reference, results };
+    let rows = rows::of(TINY).expect("it can be read");
+    let row = rows::find(&rows, "network.bandwidth").expect("a row");
+    let setup =
+        Setup { seeds: Some(3), values: "2x".to_owned(), ..Setup::new(Kind::Compare, row, TINY, &rows) };
+    let task = Task::prepare(&setup, &source).expect("its files are written");
+    let outcome = run(&task, &Progress::default()).expect("no error").expect("it ends");
+    let View::Comparison(cells) = &outcome.view else { panic!("it is a comparison") };
+    let shown = cells.iter().find(|cells| cells[0] == ARRIVED_P95_MS.label()).expect("payloads arrive");
+
+    let changes = Changes { vs: vec!["network.bandwidth=2x".to_owned()], ..Changes::default() };
+    let mut scenario =
+        Scenario::parse(TINY, &source.reference, &Library::default(), &changes).expect("a scenario");
+    scenario.replications = Some(3);
+    let arms = replicated::run(&scenario, Probing::Never, NonZeroUsize::MIN, &Monitor::new(2))
+        .expect("it runs")
+        .arms;
+    let base = Estimate::of(ARRIVED_P95_MS, &arms[0].1, None);
+    let arm = Estimate::of(ARRIVED_P95_MS, &arms[1].1, Some(arms[0].1.as_slice()));
+    assert_eq!(
+        shown[1..],
+        [base.text(ARRIVED_P95_MS), arm.text(ARRIVED_P95_MS), arm.change_text(ARRIVED_P95_MS)]
+    );
+}
+
+#[test]
 fn a_click_on_the_map_of_the_study_runs_that_cell() {
     let (mut window, _folder) = start_page();
     let place = "1x demand, 10x speed and 30x bandwidth";
