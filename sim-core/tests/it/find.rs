@@ -387,12 +387,14 @@ fn metric_of(question: &Question, model: Model) -> Option<f64> {
     question.until[0].metric.read(&summarise(&simulation.finish())).number()
 }
 
-/// Its mean over whole runs of all seeds.
-fn mean_at(question: &Question, answer: &CellAnswer, value: u64) -> f64 {
+/// Its mean over whole runs of all seeds, if each has a number.
+fn mean_at(question: &Question, answer: &CellAnswer, value: u64) -> Option<f64> {
     let models =
         (0..question.replications).map(|n| question.model(&answer.cell, value, None, n).expect("a model"));
-    models.map(|model| metric_of(question, model).expect("a number")).sum::<f64>()
-        / f64::from(question.replications)
+    Some(
+        models.map(|model| metric_of(question, model)).sum::<Option<f64>>()?
+            / f64::from(question.replications),
+    )
 }
 
 #[test]
@@ -415,27 +417,29 @@ fn a_limit_takes_few_runs_and_its_gains_follow_the_formula() {
     assert!((bandwidth - 0.1).abs() < 0.01 && latency.abs() < 0.005, "{bandwidth}, {latency}");
 }
 
-/// Large payloads take longer than their interval, so the queue grows with the run and a short run looks better.
+/// Large payloads take longer than their interval, so the queue grows. Previews of two blocks do not show that, and allow 3.5 MB.
 #[test]
 fn previews_that_mislead_do_not_move_the_limit() {
-    let scenario = LINE.replace("blocks: 4", "blocks: 16").replace("60 s", "1 s");
     for (field, until) in [
         ("consensus.payload", "arrived_p95 <= 6 s"),
         // Previews hold in all of this range.
-        ("consensus.payload=1 MB..2.2 MB", "arrived_p95 <= 6 s"),
+        ("consensus.payload=0.5 MB..2.2 MB", "arrived_p95 <= 6 s"),
         // They put the limit between two other of the first five values.
-        ("consensus.payload=1.1 MB..9 MB", "arrived_p95 <= 17 s"),
+        ("consensus.payload=0.8 MB..40 MB", "arrived_p95 <= 17 s"),
     ] {
         let dir = tempfile::tempdir().expect("a folder");
-        let asked = asked(field, until, &[]);
-        let (results, _) = answers(dir.path(), &scenario, &asked, 1).expect("a limit");
+        let asked = Asked { precision_ppm: 10_000, ..asked(field, until, &[]) };
+        let (results, _) = answers(dir.path(), crate::steady_state::LINE, &asked, 1).expect("a limit");
         let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
         let limit = values(&results)[0] as u64;
-        let holds = |value| question.until[0].holds(Some(mean_at(&question, &results[0], value)));
+        let holds = |value| question.until[0].holds(mean_at(&question, &results[0], value));
         assert!(holds(limit) && !holds(limit + limit / 50), "{field}: {limit}");
         for (value, readings) in &results[0].tried {
             let Ok(read) = readings[0].value else { continue };
-            assert!((read.mean - mean_at(&question, &results[0], *value)).abs() < 1e-6, "{field}: {value}");
+            assert!(
+                mean_at(&question, &results[0], *value).is_some_and(|mean| (read.mean - mean).abs() < 1e-6),
+                "{field}: {value}"
+            );
         }
     }
 }

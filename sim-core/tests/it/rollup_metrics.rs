@@ -152,8 +152,8 @@ fn beyond_the_gas_limit_the_backlog_grows_by_the_excess() {
     assert_near(&summary, "rollup_tx_per_second", 5.0, 0.02);
     assert_near(&summary, "rollup_backlog_growth", 15.0, 0.12);
     assert_near(&summary, "rollup_full_blocks_share", 1.0, 0.02);
-    for name in ["soft_p95_ms", "action_cost_gwei"] {
-        assert_eq!(value(&summary, name), Value::Missing(Missing::Censored), "{name}");
+    for name in ["soft_p95_ms", "rollup_backlog", "action_cost_gwei"] {
+        assert_eq!(value(&summary, name), Value::Missing(Missing::Unbounded), "{name}");
     }
     let (_, dropping) =
         run(r#"gas_limit: "105000 gas", da_footprint: 0, fees: Eip1559(elasticity: 1), queue: 20"#, &[]);

@@ -1,14 +1,15 @@
 //! A run that still drifts says so, and a metric that grows without bound has no number.
 
-use crate::common::uniform::summary_of;
-use sim_core::Changes;
+use crate::common::uniform::{number, run_text, summary_of};
 use sim_core::sweep::find::{Asked, CellAnswer, Extras, Progress, Question, answer, page};
-use sim_report::metrics::Missing;
+use sim_core::{ArmSummary, Changes, analyse, summarise};
+use sim_report::derivation;
+use sim_report::metrics::{self, Missing, Value};
 use sim_report::warnings::RunWarningKind;
 use std::num::NonZeroUsize;
 
 /// One node sends a payload to another every second, over a link that carries 1 MB in that time.
-const LINE: &str = r#"(version: 2, base: "broadcast", run: (blocks: 8, warm_up: 0),
+pub const LINE: &str = r#"(version: 2, base: "broadcast", run: (blocks: 8, warm_up: 0),
     nodes: (count: 2, regions: { "eu-central-1": 1 }, stake: ByHardware({ "sender": 1, "receiver": 0 }), hardware: {
         "sender": (share: 1, up: "8 Mbit/s", down: "8 Mbit/s", cores: 1), "receiver": (share: 1, up: "8 Mbit/s", down: "8 Mbit/s", cores: 1) }),
     network: (links: Fifo, topology: FullMesh), consensus: Broadcast(payload: "900 kB", interval: "1 s"))"#;
@@ -26,6 +27,103 @@ fn a_growing_queue_is_a_drift() {
     }
 }
 
+/// Checks that a metric has no number, and by how many seconds per second the wait behind it grows.
+#[track_caller]
+fn assert_grows(summary: &ArmSummary, name: &str, expected: f64, tolerance: f64) {
+    let values = &summary.metrics;
+    assert_eq!(
+        (values.metrics[name], values.missing_metrics.get(name)),
+        (None, Some(&Missing::Unbounded)),
+        "{name}"
+    );
+    assert!((values.metric_growth[name] - expected).abs() <= tolerance, "{name}: {:?}", values.metric_growth);
+    assert!(summary.warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift));
+}
+
+/// Each payload of 1.2 MB waits 0.2 s longer than the one before. Its own 1.2 s count for one of the two nodes.
+#[test]
+fn only_the_times_that_include_a_growing_queue_lose_their_number() {
+    let defined = r#"metrics=[(name: "delay_ms", table: "node_blocks", statistic: Max, value: "(arrived_ns - slot_start_ns) / 1e6"),
+        (name: "delay_s", table: "blocks", statistic: Mean, value: "arrival_p100_ns / 1e9"),
+        (name: "size", table: "blocks", statistic: Mean, value: "size_bytes")]"#;
+    for warm_up in ["run.warm_up=0", "run.warm_up=100"] {
+        let summary = summary_of(LINE, &["consensus.payload=1200 kB", defined, warm_up]);
+        for name in ["arrived_p95_ms", "verified_p95_ms", "mean_uplink_queue_ms", "delay_ms", "delay_s"] {
+            assert_grows(&summary, name, 0.2, 0.005);
+        }
+        assert!((number(&summary, "mean_uplink_serialisation_ms") - 600.0).abs() < 1.0);
+        assert!(
+            (number(&summary, "size") / 1.2e6 - 1.0).abs() < 0.001
+                && number(&summary, "uplink_utilisation") > 0.45
+        );
+    }
+    assert!(summary_of(LINE, &[defined]).metrics.metric_growth.is_empty());
+}
+
+/// Payloads of 1.4, 1.2 and 0.9 MB add 0.4 s, 0.2 s and nothing to the queue.
+#[test]
+fn an_arm_shows_that_it_keeps_up_or_grows_more_slowly() {
+    let records = [1_400, 1_200, 900].map(|size| run_text(LINE, &[&format!("consensus.payload={size} kB")]));
+    let table = analyse(&records).table;
+    let [base, slower, steady] = [0, 1, 2].map(|arm| &table.arms[arm].estimates[0]);
+    assert!(base.is_unbounded() && slower.is_unbounded() && base.mean.or(slower.mean).is_none());
+    assert!((steady.mean.expect("it keeps up") - 902.0).abs() < 2.0);
+    for (arm, expected) in [(slower, -0.5), (steady, -1.0)] {
+        let change = arm.growth.as_ref().and_then(|growth| growth.change(metrics::ARRIVED_P95_MS));
+        assert!((change.expect("a change of the growth").size - expected).abs() < 0.01, "{arm:?}");
+    }
+}
+
+/// The follower needs 2.9 s for the 80 transactions of a block, and a block comes every 2 s.
+const FOLLOWER: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 4, warm_up: 1), host: None, workload: Empty,
+    nodes: (count: 4, regions: { "eu-central-1": 1 }, hardware: "datacenter", stake: Equal),
+    network: (topology: FullMesh, gossip: Flood), chain: (fee_market: Eip1559(denominator: 1000000)),
+    rollups: [Fleet(proof: Off, batch: (max_delay: "20 s", compression: 0), demand: (rate: "40 tx/s", mix: { "erc20": 1 }),
+        followers: 1, follower: (hardware: "datacenter", speed: 0.0013))])"#;
+
+#[test]
+fn followers_with_a_slow_cpu_do_not_keep_up() {
+    let defined =
+        r#"metrics=[(name: "lag_ms", table: "rollups", statistic: Max, value: "follower_lag_p95_ns / 1e6")]"#;
+    for blocks in ["run.blocks=4", "run.blocks=12"] {
+        let summary = summary_of(FOLLOWER, &[blocks, defined]);
+        assert_grows(&summary, "follower_lag_p95_ms", 0.45, 0.15);
+        assert_grows(&summary, "lag_ms", 0.45, 0.15);
+        assert!(number(&summary, "soft_p95_ms") < 2_100.0);
+    }
+    assert!(
+        number(&summary_of(FOLLOWER, &["rollups.0.demand.rate=20 tx/s"]), "follower_lag_p95_ms") < 2_900.0
+    );
+}
+
+/// The blocks have 120 kbit/s. On the slowest link, hardly any of the measured ones arrives before the run ends.
+#[test]
+fn followers_with_a_slow_link_do_not_keep_up() {
+    let lag = |kbit: u32| {
+        let link = format!("rollups.0.follower.down={kbit} kbit/s");
+        metrics::FOLLOWER_LAG_P95_MS.read(&summary_of(FOLLOWER, &["rollups.0.follower.speed=1", &link]))
+    };
+    assert!(lag(200).number().is_some());
+    assert_eq!([90, 40, 10].map(lag), [Value::Missing(Missing::Unbounded); 3]);
+}
+
+/// At the lower speed, a deriver needs 1.5 s for the transactions of a second.
+#[test]
+fn derivers_with_a_slow_cpu_do_not_keep_up() {
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 16, warm_up: 1), host: None, workload: Empty,
+        nodes: (count: 24, regions: { "eu-central-1": 1 }, hardware: "datacenter", stake: Equal), network: (topology: FullMesh),
+        rollups: [Fleet(proof: Off, batch: (max_delay: "12 s"), demand: (rate: "20 tx/s", mix: { "erc20": 1 }), followers: 0,
+            derivers: 1, execution: (speed: 0.001), sequencer: (speed: 100))],
+        metrics: [(name: "derived_ms", table: "rollup_transactions", statistic: Mean, filter: "!is_null(derived_first_ns)",
+            value: "(derived_first_ns - soft_ns) / 1e6")])"#;
+    let keeps_up = |set: &[&str]| {
+        let record = run_text(text, set);
+        let derivers = derivation::summarise(&record, &record.rollups.fleets[0]).expect("a deriver");
+        [derivers.keeps_up, !summarise(&record).metrics.metric_growth.contains_key("derived_ms")]
+    };
+    assert_eq!([keeps_up(&["rollups.0.execution.speed=0.004"]), keeps_up(&[])], [[true; 2], [false; 2]]);
+}
+
 #[test]
 fn the_end_of_a_fault_is_no_drift() {
     let slow_at_first =
@@ -35,11 +133,17 @@ fn the_end_of_a_fault_is_no_drift() {
 
 /// Blocks hold 23 transfers, and take the best tips at once however many others wait.
 #[test]
-fn a_backlog_behind_full_blocks_is_a_drift() {
+fn a_backlog_behind_full_blocks_does_not_keep_up() {
     let text = r#"(version: 2, base: "hotstuff", run: (blocks: 24, warm_up: 8), nodes: (count: 24),
         chain: (gas_limit: "500 kgas", fee_market: Eip1559(denominator: 1000000)),
         workload: Users(rate: "15 tx/s", accounts: 2000, mix: { "transfer": 1 }, max_fee: "1000 gwei"))"#;
-    assert_eq!([drifts(text, &[]), drifts(text, &["workload.rate=30 tx/s"])], [false, true]);
+    assert!(!drifts(text, &[]));
+    assert_grows(
+        &summary_of(text, &["workload.rate=30 tx/s"]),
+        "user_included_p95_ms",
+        30.0 / 23.0 - 1.0,
+        0.15,
+    );
 }
 
 /// The DA footprint allows 21 transfers in 2 s. Blocks take the best tips, so the median wait stays short.
@@ -84,13 +188,13 @@ fn a_backlog_behind_offers_below_the_base_fee_names_them() {
     );
 }
 
-fn search(range: &str) -> CellAnswer {
+fn search(text: &str, field: &str, until: &str) -> CellAnswer {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("line.ron");
-    std::fs::write(&file, LINE).expect("written");
+    std::fs::write(&file, text).expect("written");
     let asked = Asked {
-        field: format!("consensus.payload={range}"),
-        until: vec!["arrived_p95 <= 3 s".to_owned()],
+        field: field.to_owned(),
+        until: vec![until.to_owned()],
         along: Vec::new(),
         changes: Changes::default(),
         replications: Some(2),
@@ -108,9 +212,18 @@ fn search(range: &str) -> CellAnswer {
 #[test]
 fn a_search_finds_the_capacity_without_longer_runs() {
     for range in ["500 kB..2 MB", "500 kB..1200 kB"] {
-        let answer = search(range);
+        let answer = search(LINE, &format!("consensus.payload={range}"), "arrived_p95 <= 3 s");
         let limit = answer.limit.as_ref().expect("a limit");
         assert!((0.97..1.03).contains(&(limit.ends().0 / 1e6)), "{answer:?}");
         assert_eq!(limit.missing_beyond, Some(Missing::Unbounded));
     }
+}
+
+/// The follower sustains 40 * 2 / 2.9 = 27.6 tx/s, but the lag of so short a run stays below 20 s up to 37 tx/s. The number of its
+/// transactions has a standard deviation of 3 %.
+#[test]
+fn a_search_finds_what_a_follower_sustains() {
+    let answer = search(FOLLOWER, "rollups.0.demand.rate=20 tx/s..40 tx/s", "follower_lag_p95 <= 20 s");
+    let limit = answer.limit.as_ref().expect("a limit");
+    assert!((25.0..30.5).contains(&(limit.ends().0 / 1e3)), "{answer:?}");
 }

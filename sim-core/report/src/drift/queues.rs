@@ -380,13 +380,22 @@ fn of_followers(Fleet { run, record, model }: Fleet<'_>) -> Option<Finding> {
     Some(Finding { ends: None, queue: Some(Queue::Followers), overload, ..lags.finding(false) })
 }
 
+/// The lag counts from the L1 block's slot, because a node that is behind with batches also executes that block late.
 pub(super) fn of_derivers(fleet: Fleet<'_>) -> Option<Finding> {
-    let (run, chain) = (fleet.run, fleet.record.chain);
-    let mut lags = Samples::new(Period::of_slots(run, fleet.model.l1 as usize));
-    for work in run.rollups.derivations.iter().filter(|work| work.chain == chain && work.canonical) {
-        lags.add(work.slot.into(), work.l1_ns, work.derived_ns.map(|ns| ns.saturating_sub(work.l1_ns)));
+    let Fleet { run, record, model } = fleet;
+    let (mut lags, mut execution_ns) = (Samples::new(Period::of_slots(run, model.l1 as usize)), 0);
+    for work in run.rollups.derivations.iter().filter(|work| work.chain == record.chain && work.canonical) {
+        let at = run.blocks.partition_point(|block| (block.chain, block.slot) < (model.l1, work.slot));
+        let start_ns = run.blocks.get(at)?.slot_start_ns;
+        lags.add(work.slot.into(), start_ns, work.derived_ns.map(|ns| ns.saturating_sub(start_ns)));
+        execution_ns += work.execution_ns;
     }
     let lags = Quantity::time("the lag of the nodes that derive a rollup", lags.series(0.95));
-    let scale = Scale { variation: slot_ns(fleet) as f64, ..Scale::of_blocks(slot_ns(fleet)) };
-    lags.queue((Queue::Derivers, chain), scale, |[first, last]| last - first > scale.interval)
+    let available_ns = record
+        .demand_until_ns
+        .unwrap_or(run.end_ns)
+        .saturating_mul(u64::from(model.derivers) * record.active);
+    let is_saturated = execution_ns >= available_ns;
+    let scale = Scale { variation: slot_ns(fleet) as f64, is_saturated, ..Scale::of_blocks(slot_ns(fleet)) };
+    lags.queue((Queue::Derivers, record.chain), scale, |[first, last]| last - first > scale.interval)
 }

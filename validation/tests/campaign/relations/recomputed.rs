@@ -57,12 +57,22 @@ fn run(
     Ok(simulation.finish_early())
 }
 
+/// The metrics of a run. Those that are unbounded have what the measured time gives, as their formulas do.
+fn as_measured(record: &RunRecord) -> MetricValues {
+    let summary = summarise(record);
+    let mut values = summary.metrics.clone();
+    for metric in of_model(&record.model).iter().filter(|metric| summary.metrics.is_unbounded(metric)) {
+        values.metrics.insert(metric.to_string(), metric.in_measured_time(&summary).number());
+    }
+    values
+}
+
 /// Returns the metrics of the run.
 fn check(model: &Model, mode: Mode, resources: &Resources) -> Result<MetricValues, String> {
     let home = tempfile::tempdir().expect("a folder");
     let record = run(model, mode, 1, resources, home.path())?;
     tables::write(home.path(), &record);
-    let (values, written) = (summarise(&record).metrics, Tables::read(home.path()));
+    let (values, written) = (as_measured(&record), Tables::read(home.path()));
     let unreached = written.all("node_blocks").iter().filter(|row| row.get("arrived_ns").is_none());
     if unreached.flat_map(|row| [row.get("hops"), row.get("executing_ns")]).any(|cell| cell.is_some()) {
         return Err("a block that never arrived has hops or an execution time".to_owned());
@@ -119,7 +129,7 @@ fn check(model: &Model, mode: Mode, resources: &Resources) -> Result<MetricValue
     compare(&values, 0.0)?;
     if mode.is_sampled {
         let sampled = run(model, mode, 3, resources, home.path())?;
-        let sampled_values = summarise(&sampled).metrics;
+        let sampled_values = as_measured(&sampled);
         compare(&sampled_values, RELATIVE_ERROR)
             .map_err(|problem| format!("with a third of the rows, {problem}"))?;
         let missing = |values: &MetricValues| -> Vec<(String, Missing)> {
@@ -130,7 +140,7 @@ fn check(model: &Model, mode: Mode, resources: &Resources) -> Result<MetricValue
         }
         tables::write(home.path(), &sampled);
         let read = read_results(home.path()).map_err(|error| error.to_string())?;
-        let read = summarise(&read.records[0]).metrics;
+        let read = as_measured(&read.records[0]);
         if read != sampled_values {
             return Err(format!("{sampled_values:?} was read back as {read:?}"));
         }
