@@ -3,7 +3,7 @@
 //! **Captures** every [`Cost`] that keys declare. A resource is named only if its effect and its lead over the others are
 //! significant; otherwise the bottleneck is unresolved. **Leaves out** deadlines, timers, cores and the choice of protocols; the
 //! parameters of extensions; caps of further chains; three resources that only help together. **Checked against** generated scenarios
-//! with one scarce resource (`tests/it/bottleneck.rs`), and stated costs (`tests/it/costs.rs`).
+//! with one scarce resource (`tests/it/bottleneck.rs`), and `tests/it/bottleneck_verdicts.rs`.
 //!
 //! | file | job |
 //! |---|---|

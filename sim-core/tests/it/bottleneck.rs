@@ -188,23 +188,23 @@ fn bottleneck_if(time_ms: impl Fn([f64; 3]) -> Option<f64>) -> Bottleneck {
 #[test]
 fn a_bottleneck_is_one_resource_a_pair_or_none() {
     let sum = bottleneck_if(|[bytes, hops, cpu]| Some(10.0 * bytes + 70.0 * hops + 20.0 * cpu));
-    assert_eq!((sum.verdict().as_str(), sum.effects.len()), ("Bottleneck: latency.", 3));
+    assert_eq!((sum.name().as_str(), sum.effects.len(), sum.has_one_seed()), ("latency", 3, true));
     assert!(
         sum.evidence()
             .contains("1/2 latency gives -35 %; 2x execution speed gives -10 %; 2x bandwidth gives -5 %")
     );
     let either = bottleneck_if(|[bytes, hops, _]| Some(52.0 * bytes + 48.0 * hops));
-    assert_eq!(either.verdict(), "Bottleneck: bandwidth and latency; each helps about as much.");
+    assert_eq!((either.name().as_str(), either.needs_both), ("bandwidth and latency", false));
     let both = bottleneck_if(|[bytes, _, cpu]| Some(100.0 * bytes.max(cpu)));
-    assert_eq!(both.verdict(), "Bottleneck: bandwidth and execution together; neither helps alone.");
-    assert_eq!(bottleneck_if(|[_, hops, _]| Some(100.0 + hops)).verdict(), "Bottleneck: none.");
-    assert_eq!(bottleneck_if(|_| None).verdict(), "Bottleneck: none.");
+    assert_eq!((both.name().as_str(), both.needs_both), ("bandwidth and execution", true));
+    assert_eq!(bottleneck_if(|[_, hops, _]| Some(100.0 + hops)).name(), "none");
+    assert_eq!(bottleneck_if(|_| None).name(), "none");
 }
 
 #[test]
 fn an_overload_that_a_factor_of_two_does_not_relieve_is_found() {
     let bottleneck = bottleneck_if(|[_, hops, cpu]| (cpu < 0.2).then_some(100.0 + hops));
-    assert_eq!(bottleneck.verdict(), "Bottleneck: execution.");
+    assert_eq!(bottleneck.name(), "execution");
     assert!(
         bottleneck
             .evidence()
@@ -257,9 +257,10 @@ fn only_probes_that_can_be_named_get_further_seeds() {
 
 #[test]
 fn a_leader_that_does_not_keep_its_lead_reopens_the_others() {
-    for later in [99.0, 88.0, f64::NAN] {
+    // Three seeds cannot tell the two apart, unless bandwidth has no value.
+    for (later, name) in [(99.0, "unresolved"), (88.0, "unresolved"), (f64::NAN, "latency")] {
         let (bottleneck, made) = screened([70.0, later, 80.0], [86.0, 80.0, 82.0]);
-        assert!(made > 3 + 3 && bottleneck.name().contains("latency"), "{later}: {}", bottleneck.name());
+        assert!(made > 3 + 3 && bottleneck.name() == name, "{later}: {}", bottleneck.name());
     }
 }
 

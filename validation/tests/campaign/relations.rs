@@ -11,6 +11,7 @@ macro_rules! ensure {
     };
 }
 
+mod bottleneck;
 mod consistency;
 mod faults;
 mod formulas;
@@ -48,9 +49,16 @@ type Checked = Result<bool, String>;
 type Relation = (&'static str, fn(&Trial<'_>) -> Checked);
 
 pub fn all() -> impl Iterator<Item = Relation> {
-    [consistency::RELATIONS, health::RELATIONS, users::RELATIONS, faults::RELATIONS, resources::RELATIONS]
-        .concat()
-        .into_iter()
+    [
+        consistency::RELATIONS,
+        health::RELATIONS,
+        users::RELATIONS,
+        faults::RELATIONS,
+        resources::RELATIONS,
+        bottleneck::RELATIONS,
+    ]
+    .concat()
+    .into_iter()
 }
 
 /// Checks all relations, and returns the names of those that applied.

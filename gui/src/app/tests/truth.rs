@@ -367,7 +367,7 @@ fn the_bottleneck_is_the_one_that_the_command_line_measures() {
     let scenario = Scenario::load(file("deferred.ron", text)).expect("it is sound");
     let expected =
         run(&scenario, Probing::IfCheap, std::num::NonZeroUsize::MIN, &Monitor::new(1)).expect("it runs");
-    assert_eq!(expected.analysis.answer.bottleneck, "Bottleneck: latency.");
+    assert_eq!(expected.analysis.bottleneck.name(), "latency");
     let mut window = window("deferred.ron", text);
     until(&mut window, "it is open", |app| app.session.is_ready());
     let session = &mut window.state_mut().session;
@@ -378,7 +378,7 @@ fn the_bottleneck_is_the_one_that_the_command_line_measures() {
         app.session.bottleneck().is_some() && app.session.whole().is_some_and(|whole| whole.finished)
     });
     window.run_steps(2);
-    window.get_by_label("Bottleneck: latency.");
+    window.get_by_label(&expected.analysis.answer.bottleneck);
     window.get_by_label("Largest part of the delay: execution");
 }
 

@@ -33,6 +33,7 @@ const REACHED: f64 = 0.9;
 const UNEXPLAINED: f64 = 10.0;
 
 /// What an estimate names.
+#[derive(Clone, Copy)]
 enum Named {
     Lever(Lever),
     Other(&'static str),
@@ -56,6 +57,12 @@ impl Bottleneck {
         let is_unbounded = metric.read(base).missing() == Some(Missing::Unbounded);
         let work = Work::of(metric, model, &[values_of(base)]);
         let mut bottleneck = Self { metric: metric.clone(), work, ..Self::default() };
+        let named = match named {
+            Named::Other(NONE | UNRESOLVED) => {
+                missing_deadline(metric, model, base).map_or(named, |cost| Some(cost).into())
+            }
+            named => named,
+        };
         match named {
             Named::Lever(lever) => bottleneck.set(vec![lever], NONE),
             // Something limits a run that does not keep up.
@@ -64,6 +71,18 @@ impl Bottleneck {
         }
         bottleneck
     }
+}
+
+/// The resources other than the protocol.
+const PHYSICAL: [Resource; 4] =
+    [Resource::Uplink, Resource::Downlink, Resource::Execution, Resource::Latency];
+
+/// The cost that alone makes blocks miss the deadline for votes, if a metric of the chain is left without a value.
+fn missing_deadline(metric: &Metric, model: &Model, base: &ArmSummary) -> Option<Cost> {
+    let has_no_value = metric.read(base).missing().is_some_and(|reason| reason != Missing::NotApplicable);
+    let deadline_ns = model.chains.first()?.consensus.votes_by_ns()? as f64;
+    let resource = longest(base, &PHYSICAL).filter(|_| has_no_value && metric.scope == MetricScope::Chain)?;
+    cost_of(resource).filter(|_| total_ns(base, resource) > deadline_ns)
 }
 
 fn cost_of(resource: Resource) -> Option<Cost> {
@@ -253,8 +272,7 @@ fn of_capacity(model: &Model, base: &ArmSummary) -> Option<Cost> {
     }
     // If the blocks' own bytes or work set the pace, larger blocks only come less often.
     let is_overrun = interval_ms.and_then(|ms| overrun_ns(&chain.consensus, ms * 1e6)).is_some();
-    let physical = [Resource::Uplink, Resource::Downlink, Resource::Execution, Resource::Latency];
-    let pace = longest(base, &physical).filter(|resource| is_overrun && *resource != Resource::Latency);
+    let pace = longest(base, &PHYSICAL).filter(|resource| is_overrun && *resource != Resource::Latency);
     pace.and_then(cost_of).or(Some(limit))
 }
 
@@ -278,10 +296,12 @@ fn beside_blocks(metric: &Metric, model: &Model, base: &ArmSummary) -> Option<Na
 
 /// The one of these resources that takes the most time, over all nodes.
 fn longest(base: &ArmSummary, resources: &[Resource]) -> Option<Resource> {
-    let total_ns = |resource: &Resource| -> f64 {
-        Part::ALL.iter().filter(|part| part.resource() == *resource).map(|part| mean_ns(base, &[*part])).sum()
-    };
-    resources.iter().copied().max_by(|a, b| total_ns(a).total_cmp(&total_ns(b)))
+    resources.iter().copied().max_by(|a, b| total_ns(base, *a).total_cmp(&total_ns(base, *b)))
+}
+
+/// The mean time that a resource adds until a block is verified, ns.
+fn total_ns(base: &ArmSummary, resource: Resource) -> f64 {
+    Part::ALL.iter().filter(|part| part.resource() == resource).map(|part| mean_ns(base, &[*part])).sum()
 }
 
 /// The bottleneck of most blocks, unless those are the fast ones: then the resource that takes the most time. A median does not

@@ -1,11 +1,12 @@
 //! The resource use that a run reports agrees with what the resources did.
 
+use super::bottleneck::improved;
 use super::{Checked, Relation, Trial, simulate};
-use sim_core::{ArmSummary, Model, RunRecord, summarise};
+use sim_core::{ArmSummary, RunRecord, summarise};
 use sim_model::gossip::params::GossipPlan;
 use sim_model::net::message::MessageKind;
 use sim_model::records::record::Part;
-use sim_report::bottleneck::{Bottleneck, first_probes};
+use sim_report::bottleneck::Bottleneck;
 use sim_report::metrics;
 use sim_scenario::estimate::estimate;
 
@@ -68,19 +69,6 @@ fn idle_cores_delay_nothing(trial: &Trial<'_>) -> Checked {
     Ok(true)
 }
 
-/// The consensus clients take half the time.
-fn with_faster_clients(mut model: Model) -> Model {
-    for epochs in model.chains.iter_mut().filter_map(|chain| chain.beacon.as_mut()?.epochs.as_mut()) {
-        let (client, epoch_costs_ns) =
-            (&mut epochs.attestations, [&mut epochs.first_block_ns, &mut epochs.transition_ns]);
-        epoch_costs_ns
-            .into_iter()
-            .chain([&mut client.import_ns, &mut client.verify_ns])
-            .for_each(|ns| *ns /= 2);
-    }
-    model
-}
-
 /// The mean time until a measured block is verified at a node that was not down meanwhile.
 fn online_mean_ns(record: &RunRecord) -> f64 {
     let times =
@@ -93,10 +81,9 @@ fn online_mean_ns(record: &RunRecord) -> f64 {
 
 fn a_named_bottleneck_responds_to_its_probe(trial: &Trial<'_>) -> Checked {
     let metric = metrics::find("verified_p50_ms").expect("a metric");
-    let named = Bottleneck::estimated(metric, &trial.model, &trial.summary).resource;
-    let probe = first_probes(&trial.record.model).into_iter().find(|probe| probe.name.contains(&named));
-    let probe =
-        probe.or_else(|| (named == "chain.attestations").then(|| with_faster_clients(trial.model.clone())));
+    let estimated = Bottleneck::estimated(metric, &trial.model, &trial.summary);
+    let probe = estimated.costs().first().map(|cost| improved(&trial.model, *cost));
+    let named = estimated.resource;
     // Latency is named most often.
     let Some(probe) = probe.filter(|_| trial.is_one_of(if named == "latency" { 5 } else { 1 })) else {
         return Ok(false);
