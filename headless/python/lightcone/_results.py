@@ -315,7 +315,7 @@ def _estimate(stored: dict[str, Any]) -> dict[str, Any]:
     mean, difference = stored["mean"], stored["difference"]
     # An interval without ends is symmetric.
     low, high = (stored["low"], stored["high"]) if "low" in stored else around(mean, stored["half_width"])
-    least, most = around(difference, stored["difference_half_width"])
+    least, most = stored.get("difference_ends") or around(difference, stored["difference_half_width"])
     change_low, change_high = stored.get("relative_ends") or (None, None)
     has_change = mean is not None and difference is not None and mean > difference
     return {

@@ -7,7 +7,7 @@ use crate::failure::Failure;
 use crate::task::CompareTask;
 use indicatif::ProgressBar;
 use sim_core::ExperimentError;
-use sim_core::compare::replications::{MetricComparison, PairProgress, gain_of_pairing, replicate};
+use sim_core::compare::replications::{MetricComparison, PairProgress, replicate};
 use sim_core::compare::{ReplicatedComparison, page};
 use sim_core::sweep::store::StoreError;
 use sim_model::records::format::visible;
@@ -100,13 +100,13 @@ fn table(
     for row in rows {
         let metric = &row.metric;
         let told = |value: f64| number(value, metric.unit.symbol());
-        let i = row.difference_bounds();
-        let relative = row.relative().and_then(|r| r[0]);
+        let i = row.difference.interval;
+        let relative = row.relative.and_then(|r| r[0]);
         let interval = match (i.low(), i.high()) {
             (Some(low), Some(high)) => {
-                let star = if row.is_clear() { " *" } else { "" };
+                let star = if i.excludes_zero() { " *" } else { "" };
                 let share = relative.map_or_else(String::new, |r| format!(" ({:+.1} %)", r * 100.0));
-                let gain = gain_of_pairing(row).filter(|g| (2.0..GAIN_MAX).contains(g));
+                let gain = row.gain_of_pairing.filter(|g| (2.0..GAIN_MAX).contains(g));
                 let gain = gain.map_or_else(String::new, |g| format!(", pairing is worth {g:.0}x the runs"));
                 format!("{} to {}{share}{star}{gain}", told(low), told(high))
             }

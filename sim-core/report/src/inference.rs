@@ -1,5 +1,5 @@
-//! Statistics over replications: Student's t, intervals, differences, effect sizes. Pure; transcendental
-//! functions through `kernel::math`, so the same numbers on every machine.
+//! Statistics over replications: Student's t, the jackknife and exact binomial bounds. [`super::precision`] makes the intervals of
+//! metrics from them. Transcendental functions go through `kernel::math`, so every machine gets the same numbers.
 
 use sim_model::kernel::math;
 use sim_model::kernel::stats::{deviation, mean};
@@ -39,6 +39,13 @@ pub fn binomial_bounds(events: f64, trials: f64, confidence: f64) -> [f64; 2] {
 }
 
 fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
+    // Most shares have no event or only events, and these have closed forms.
+    if a == 1.0 {
+        return 1.0 - math::exp(math::ln_1p(-p) / b);
+    }
+    if b == 1.0 {
+        return math::exp(math::ln(p) / a);
+    }
     let (mut low, mut high) = (0.0, 1.0);
     for _ in 0..50 {
         let middle = 0.5 * (low + high);
@@ -135,42 +142,10 @@ impl Intervals {
         Some(Interval { n, mean: mean(values)?, half })
     }
 
-    /// Mean of `b - a` for values paired by position, with its interval and its effect size.
-    pub fn paired(&mut self, a: &[f64], b: &[f64]) -> Option<Difference> {
-        let differences: Vec<f64> = a.iter().zip(b).map(|(a, b)| b - a).collect();
-        let interval = self.of(&differences)?;
-        let effect = deviation(&differences).filter(|s| *s > 0.0).map(|s| interval.mean / s);
-        Some(Difference { interval, effect })
+    /// Half the width of the jackknife interval of an estimate, from its values with each seed left out in turn.
+    pub fn jackknife(&mut self, left_out: &[f64]) -> Option<f64> {
+        Some(self.of(left_out)?.half? * (left_out.len() - 1) as f64)
     }
-
-    /// Mean of b minus mean of a for independent samples: Welch's interval, with Cohen's d on the pooled deviation.
-    pub fn independent(&mut self, a: &[f64], b: &[f64]) -> Option<Difference> {
-        let difference = mean(b)? - mean(a)?;
-        let n = a.len().min(b.len());
-        let (Some(sa), Some(sb)) = (deviation(a), deviation(b)) else {
-            return Some(Difference { interval: Interval { n, mean: difference, half: None }, effect: None });
-        };
-        let (na, nb) = (a.len() as f64, b.len() as f64);
-        let (va, vb) = (sa * sa / na, sb * sb / nb);
-        let half = if va + vb == 0.0 {
-            0.0
-        } else {
-            let freedom = (va + vb) * (va + vb) / (va * va / (na - 1.0) + vb * vb / (nb - 1.0));
-            t_quantile(0.5 + self.confidence / 2.0, freedom) * math::sqrt(va + vb)
-        };
-        let pooled = math::sqrt(((na - 1.0) * sa * sa + (nb - 1.0) * sb * sb) / (na + nb - 2.0));
-        let effect = (pooled > 0.0).then(|| difference / pooled);
-        Some(Difference { interval: Interval { n, mean: difference, half: Some(half) }, effect })
-    }
-}
-
-/// A difference with its interval.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Difference {
-    /// Mean difference.
-    pub interval: Interval,
-    /// Difference over the standard deviation (of the differences, if paired); `None` where that is zero or unknown.
-    pub effect: Option<f64>,
 }
 
 #[cfg(test)]
@@ -230,22 +205,9 @@ mod tests {
     }
 
     #[test]
-    fn pairing_removes_what_both_share() {
-        let a = [10.0, 20.0, 30.0, 40.0];
-        let b = [11.0, 21.5, 30.5, 41.0];
-        let mut intervals = Intervals::new(0.95);
-        let (paired, alone) = (intervals.paired(&a, &b).unwrap(), intervals.independent(&a, &b).unwrap());
-        assert_eq!((paired.interval.mean, alone.interval.mean), (1.0, 1.0));
-        assert!(paired.interval.half.unwrap() < 0.7 && alone.interval.half.unwrap() > 20.0);
-        assert!(paired.effect.unwrap() > 2.0 && alone.effect.unwrap() < 0.1);
-    }
-
-    /// Welch's approximation: variances 1 and 4 over 3 values each give 2.94 degrees of freedom.
-    #[test]
-    fn welch_uses_its_own_degrees_of_freedom() {
-        let (a, b) = ([-1.0, 0.0, 1.0], [8.0, 10.0, 12.0]);
-        let half = Intervals::new(0.95).independent(&a, &b).unwrap().interval.half.unwrap();
-        let freedom = (1.0_f64 + 4.0) * 5.0 / 9.0 / ((1.0 / 9.0 + 16.0 / 9.0) / 2.0);
-        assert!((half - t_quantile(0.975, freedom) * math::sqrt(5.0 / 3.0)).abs() < 1e-9);
+    fn the_jackknife_interval_of_a_mean_is_its_t_interval() {
+        let (values, mut intervals) = ([3.0, 4.0, 8.0], Intervals::new(0.95));
+        let half = intervals.jackknife(&values.map(|value| (15.0 - value) / 2.0)).unwrap();
+        assert!((half - intervals.of(&values).unwrap().half.unwrap()).abs() < 1e-9);
     }
 }

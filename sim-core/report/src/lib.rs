@@ -14,7 +14,7 @@
 //! | `bottleneck.rs` | chooses and evaluates probes, which are runs with one resource improved; `sweep` runs them |
 //! | `checksums.rs` | distinguishes the files that a command wrote from those that the user added or edited |
 //! | `model_error.rs` | the error of a metric against real measurements, from the validation |
-//! | `precision.rs` | confidence intervals by kind of metric, using the statistics of `inference.rs` |
+//! | `precision.rs` | the confidence intervals of all metrics and their changes, by kind of metric, using the statistics of `inference.rs` |
 //! | `seeds.rs` | the rule that adds seeds until an answer is resolved |
 //! | `metrics.rs` | the built-in metrics as constants, and those that scenarios define over the rows of `tables/scan.rs` |
 //! | `slots.rs`, `rollup_summary.rs` | the values of the metrics of mainnet's mechanisms, and of rollups |

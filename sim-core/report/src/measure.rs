@@ -6,6 +6,7 @@
 use super::burst::BurstSummary;
 use super::drift::Drift;
 use super::metrics::{Metric, MetricScope, MetricValues, REGISTRY, rows, with_built_in};
+use super::precision::tail_excess_ms;
 use super::rollup_summary::Fleet;
 use super::slots::SlotSummary;
 use super::warnings;
@@ -123,6 +124,9 @@ pub struct ArmSummary {
     /// The mean base fee of the first chain's measured canonical blocks, gwei.
     #[serde(skip)]
     pub(super) base_fee_gwei: Option<f64>,
+    /// What the slow blocks say about the uncertainty of the tails; see [`tail_excess_ms`].
+    #[serde(skip)]
+    pub(super) tail_excess_ms: BTreeMap<String, f64>,
     /// The source of the metrics over all rollups.
     #[serde(skip)]
     pub rollups: Option<RollupSummary>,
@@ -294,6 +298,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         physics: physics::physics(record),
         chains,
         fleets: Vec::new(),
+        tail_excess_ms: BTreeMap::new(),
         rollups: None,
         slots: SlotSummary::of(record),
         metrics: MetricValues::default(),
@@ -321,6 +326,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     let all = with_built_in(summary.metrics.defined.iter().map(|measured| &measured.metric));
     summary.metrics.metric_growth = drift.unbounded(all, &summary, &fleets);
     summary.metrics = MetricValues::of(&summary);
+    summary.tail_excess_ms = tail_excess_ms(record, &summary);
     summary.warnings = warnings::all(record, &summary, &drift).into_iter().chain(of_defined).collect();
     summary
 }

@@ -34,6 +34,7 @@ mod values;
 use super::drift::Course;
 use super::economy::EconomySummary;
 use super::measure::ArmSummary;
+use super::precision::Sampling;
 use super::rollup_summary::RollupSummary;
 use super::slots::SlotSummary;
 use serde::{Deserialize, Serialize, Serializer};
@@ -180,8 +181,10 @@ pub struct Metric {
     pub needs_finality: bool,
     /// Whether a scenario may define a metric of the same name, which then takes its place.
     pub may_be_redefined: bool,
-    /// Set for a built-in share of events.
-    pub(super) trials: Option<Trials>,
+    /// The count on which its value depends.
+    pub(super) sampling: Sampling,
+    /// For a built-in share of events, the metric that gives the number of trials.
+    pub(super) trials: Option<&'static Metric>,
     /// The name of the figure that shows it.
     pub(super) figure: Option<&'static str>,
     /// The measurable quantities of which it consists.
@@ -197,15 +200,6 @@ pub struct Metric {
     label: &'static str,
     meaning: &'static str,
     definition: Option<Arc<MetricDefinition>>,
-}
-
-/// The trials among which a share counts events.
-#[derive(Clone, Copy)]
-pub(super) struct Trials {
-    /// The metric that gives their number.
-    pub size: &'static Metric,
-    /// Whether a block affects many of them together.
-    pub are_grouped: bool,
 }
 
 /// Where a metric's value comes from: a function of a part of the run's summary, or a family of metrics.
@@ -268,14 +262,17 @@ impl Metric {
             (_, Unit::Milliseconds) => Kind::Time,
             _ => Kind::Level,
         };
-        let needs = Needs::of(definition);
+        let (needs, formula) = (Needs::of(definition), definition.formula().ok());
         Self {
             better: definition.better,
             scope: if definition.describes_rollups() { MetricScope::Fleet } else { MetricScope::Chain },
             prominence: if definition.is_built_in { Prominence::Detail } else { Prominence::Key },
             percent,
             needs,
-            needs_finality: definition.formula().is_ok_and(|formula| formula.needs_finality()),
+            needs_finality: formula.as_ref().is_some_and(|formula| formula.needs_finality()),
+            sampling: formula
+                .as_ref()
+                .map_or(Sampling::Continuous, |formula| Sampling::of_definition(definition, formula)),
             figure: (needs == Needs::Economy).then_some("venue-shares"),
             definition: Some(Arc::new(definition.clone())),
             ..declaration::metric(kind, definition.unit, "")
@@ -418,7 +415,20 @@ impl Metric {
 
     /// Formats a mean with the ends of its confidence interval, in one unit: `1.3 ± 0.5 ETH`, `550 ms (457 to 803 ms)`.
     pub fn format_interval(&self, mean: f64, ends: Option<[f64; 2]>) -> String {
-        match ends.filter(|[low, high]| high - low > 1e-6 * mean.abs()) {
+        /// An interval is written with ± if its two sides differ by at most this share of its width.
+        const NEARLY: f64 = 0.1;
+        let evened = |[low, high]: [f64; 2]| {
+            let reach = (mean - low).max(high - mean);
+            let is_even =
+                self.unit != Unit::Share && (low + high - 2.0 * mean).abs() <= NEARLY * (high - low);
+            // An interval that does not pass zero must not seem to.
+            if is_even && (reach < mean.abs() || low * high < 0.0) {
+                [mean - reach, mean + reach]
+            } else {
+                [low, high]
+            }
+        };
+        match ends.filter(|[low, high]| high - low > 1e-6 * mean.abs()).map(evened) {
             Some(ends) => self.scaled(if mean == 0.0 { ends[1] } else { mean }).interval(mean, ends),
             None => self.format(mean),
         }
@@ -616,6 +626,7 @@ mod tests {
         assert_eq!(around("proven_p50_ms", 604_800e3, 0.0), "7.00 days");
         assert_eq!(around("stale_share", 0.997, 0.002), "99.7 ± 0.2 %");
         assert_eq!(text("stale_share", 0.0, [0.0, 0.116]), "0 % (0 to 12 %)");
+        assert_eq!(text("verified_p95_ms", 100.0, [95.2, 105.0]), "100 ± 5 ms");
         assert_eq!(text("verified_p95_ms", 950.0, [857.0, 1_203.0]), "950 ms (857 to 1203 ms)");
     }
 }

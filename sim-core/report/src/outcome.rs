@@ -1,8 +1,8 @@
 //! The table of an answer: for every arm, the scenario's metric and a few others, with confidence intervals over the seeds.
 
-use super::inference::{Interval, Intervals};
+use super::inference::Intervals;
 use super::metrics::{self, HEADLINE, Metric, Missing, ROLLUP_HEADLINE};
-use super::precision::{Bounds, Observation, Pairs};
+use super::precision::{Bounds, Observation, Pairs, range};
 use super::saturation;
 use serde::{Deserialize, Serialize};
 use sim_model::kernel::cold_sort::ColdSort;
@@ -79,8 +79,11 @@ pub struct Estimate {
     pub missing: Option<Missing>,
     /// The mean of the paired differences from the base, in the metric's unit.
     pub difference: Option<f64>,
-    /// Half the width of its 95 % confidence interval.
+    /// The distance from it to the farther end of its 95 % confidence interval.
     pub difference_half_width: Option<f64>,
+    /// The ends of that interval. Where a stored result lacks them, it is symmetric.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub difference_ends: Option<[f64; 2]>,
     /// Whether that interval excludes zero; `None` with one seed.
     pub significant: Option<bool>,
     /// The lower end of the mean's 95 % confidence interval; see [`super::precision`]. `None` with one seed.
@@ -133,8 +136,7 @@ impl Estimate {
         let mut intervals = Intervals::new(CONFIDENCE);
         let bounds = after.and_then(|after| Bounds::of(metric, after, &mut intervals));
         let pairs = before.zip(after).map(|(before, after)| Pairs { metric, before, after });
-        let difference: Option<Interval> =
-            pairs.and_then(|pairs| Some(pairs.difference(&mut intervals)?.interval));
+        let difference = pairs.and_then(|pairs| Some(pairs.difference(&mut intervals)?.interval));
         let relative_ends = pairs.and_then(|pairs| pairs.relative_ends(&mut intervals));
         Self {
             mean: bounds.map(|bounds| bounds.mean),
@@ -142,8 +144,9 @@ impl Estimate {
             missing: None,
             growth: None,
             difference: difference.map(|interval| interval.mean),
-            difference_half_width: difference.and_then(|interval| interval.half),
-            significant: difference.and_then(|interval| Some(interval.mean.abs() > interval.half?)),
+            difference_half_width: difference.and_then(|interval| interval.reach()),
+            difference_ends: difference.and_then(|interval| interval.ends),
+            significant: difference.and_then(|interval| interval.ends.map(|_| interval.excludes_zero())),
             low: bounds.and_then(|bounds| bounds.low()),
             high: bounds.and_then(|bounds| bounds.high()),
             relative_ends: relative_ends.map(|ends| ends.map(|end| end.is_finite().then_some(end))),
@@ -176,23 +179,30 @@ impl Estimate {
 
     /// The same as if it came from one seed.
     pub fn without_interval(&self) -> Self {
-        Self { difference_half_width: None, significant: None, relative_ends: None, ..self.clone() }
+        Self {
+            difference_half_width: None,
+            difference_ends: None,
+            significant: None,
+            relative_ends: None,
+            ..self.clone()
+        }
     }
 
     /// The difference from the base, as it is shown; `None` if there is no base to compare with.
     pub fn change(&self, metric: &Metric) -> Option<ChangeFromBase> {
         let (difference, half) = (self.difference?, self.difference_half_width.filter(|half| *half > 0.0));
-        let (base, interval) = (self.mean? - difference, Interval { n: 0, mean: difference, half });
-        let ends = |bounds: Bounds| bounds.ends.map(|ends| ends.map(Some));
+        let (base, [least, most]) = (self.mean? - difference, range(metric));
+        let ends = half.map(|half| self.difference_ends.unwrap_or([difference - half, difference + half]));
         if metric.unit == Unit::Share || base <= 0.0 {
+            let possible = |end: f64| Some(end.clamp(least - most, most - least));
             return Some(ChangeFromBase {
                 is_relative: false,
                 size: difference,
-                ends: ends(Bounds::of_difference(metric, &interval)),
+                ends: ends.map(|ends| ends.map(possible)),
             });
         }
         // Without an interval of its own, the change has that of the difference.
-        let stored = || ends(Bounds::of_relative_difference(metric, &interval, base));
+        let stored = || ends.map(|ends| ends.map(|end| Some(end.max(least - base) / base)));
         Some(ChangeFromBase {
             is_relative: true,
             size: difference / base,
@@ -498,7 +508,8 @@ mod tests {
 
     #[test]
     fn differences_are_paired_and_marked_if_their_interval_includes_zero() {
-        let metric = metrics::find("mean_build_ms").unwrap();
+        // A rate of rollups has the plain t interval.
+        let metric = metrics::ROLLUP_TX_PER_SECOND;
         let arms = [
             ("base", [100.0, 200.0, 300.0]),
             ("faster", [81.0, 180.0, 279.0]),
@@ -508,7 +519,7 @@ mod tests {
         .map(|(name, numbers)| (name.to_owned(), runs(metric, &numbers)));
         // t(0.975, 2) = 4.303. The deviations are 100 for the base, and 1 and 20 for the differences.
         let cells = OutcomeTable::about(metric, &[1, 2, 3], &arms).cells();
-        assert_eq!(cells[1], ["base", "200 ms (0 to 448 ms)", ""]);
+        assert_eq!(cells[1], ["base", "200 (0 to 448)", ""]);
         // The base's mean may be near zero, so a constant difference may be any share of it.
         assert_eq!(cells[2][2], "-10 % (-100 % to -5 %)");
         assert_eq!(cells[3][2], "+5 % (no bounds) (not significant)");

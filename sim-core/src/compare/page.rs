@@ -206,7 +206,7 @@ pub fn table(rows: &[MetricComparison]) -> DataTable {
         "effect",
     ]);
     for row in rows {
-        let (metric, i) = (&row.metric, row.difference_bounds());
+        let (metric, i) = (&row.metric, row.difference.interval);
         table.push(vec![
             DataCell::Text(metric.to_string()),
             DataCell::Text(metric.unit.symbol().to_owned()),
@@ -216,7 +216,7 @@ pub fn table(rows: &[MetricComparison]) -> DataTable {
             DataCell::Num(i.mean),
             DataCell::maybe(i.low()),
             DataCell::maybe(i.high()),
-            DataCell::maybe(row.relative().and_then(|r| r[0])),
+            DataCell::maybe(row.relative.and_then(|r| r[0])),
             DataCell::maybe(row.difference.effect),
         ]);
     }
@@ -229,7 +229,7 @@ fn relative(comparison: &ReplicatedComparison) -> Option<SweepFigure> {
         .iter()
         .filter_map(|metric| comparison.rows.iter().find(|row| row.metric == **metric))
         .chain(comparison.rows.iter().filter(|row| row.metric.is_scenarios_own()))
-        .filter_map(|row| Some((row, comparison.relative(row)?)))
+        .filter_map(|row| Some((row, row.relative?)))
         .collect();
     let percent = |share: f64| share * 100.0;
     let all = rows.iter().flat_map(|(_, r)| r.iter().flatten()).map(|share| percent(*share));
@@ -243,7 +243,8 @@ fn relative(comparison: &ReplicatedComparison) -> Option<SweepFigure> {
     let plot = RowPanel::around_zero(&mut canvas, &labels, all, 0.5, "difference (% of A)");
     let mut table = DataTable::new(["metric", "difference_percent", "low_percent", "high_percent"]);
     for (n, (row, relative)) in rows.iter().enumerate() {
-        let colour = if row.is_clear() { theme::series_colour(1) } else { theme::AXIS };
+        let colour =
+            if row.difference.interval.excludes_zero() { theme::series_colour(1) } else { theme::AXIS };
         let [middle, low, high] = relative.map(|share| share.map(percent));
         if let Some(middle) = middle {
             // An end that the seeds do not bound gets an arrowhead.
@@ -347,7 +348,7 @@ fn parts(comparison: &ReplicatedComparison) -> Option<SweepFigure> {
     let mut table = DataTable::new(["part", "run", "mean_ms", "low_ms", "high_ms"]);
     for (n, (row, name)) in rows.iter().zip(&names).enumerate() {
         let top = plot.middle(n) - 13.0;
-        for (side, interval) in row.bounds().iter().enumerate() {
+        for (side, interval) in row.means.iter().enumerate() {
             let (y, colour) = (top + 13.0 * side as f64, theme::series_colour(side));
             let width = (panel.px(interval.mean) - panel.px(0.0)).max(0.5);
             let tip = format!("{}: {} ms", comparison.labels[side], three_digits(interval.mean));

@@ -8,15 +8,14 @@ use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::{budget, workers};
 use sim_engine::simulation::experiment::{ExperimentError, Hosting, repeats_blocks};
 use sim_model::kernel::cold_sort::ColdSort;
-use sim_model::kernel::math::sqrt;
 use sim_model::kernel::stats::mean;
 use sim_model::model::Model;
 use sim_model::records::format::visible;
 use sim_model::records::warnings::RunWarning;
-use sim_report::inference::{Difference, Interval, Intervals};
+use sim_report::inference::Intervals;
 use sim_report::metrics::{self, Metric, Prominence, Values};
 use sim_report::outcome::Estimate;
-use sim_report::precision::{Bounds, Observation, Pairs, has_t_interval, least_relative, range};
+use sim_report::precision::{Bounds, Difference, Observation, Pairs};
 use sim_report::report::warnings::of_runs;
 use sim_report::seeds::{BUDGET, Resolution};
 use sim_report::sentence::{on_appeals, predicate};
@@ -42,43 +41,14 @@ pub struct MetricComparison {
     /// The metric.
     pub metric: Metric,
     /// Mean of the first and of the second, over pairs in which both have it.
-    pub means: [Interval; 2],
+    pub means: [Bounds; 2],
     /// Second minus first, by pair.
     pub difference: Difference,
-}
-
-impl MetricComparison {
-    /// The difference over the first's mean, with the ends of an interval that allows for any correlation between the two; `None`
-    /// where the mean is zero. An end is `None` if the seeds do not bound it. [`ReplicatedComparison::relative`] is narrower.
-    pub fn relative(&self) -> Option<[Option<f64>; 3]> {
-        let (base, difference) = (self.means[0].mean.abs(), &self.difference.interval);
-        let bases = self.means[0].half.map(|half| [(base - half).max(0.0), base + half]);
-        let end = |end: Option<f64>, pick: fn(f64, f64) -> f64| {
-            let (end, [least, most]) = end.zip(bases)?;
-            Some(pick(end / least, end / most))
-        };
-        let least = least_relative(&self.metric, difference.mean / base);
-        let ends =
-            [end(difference.low(), f64::min).map(|low| low.max(least)), end(difference.high(), f64::max)];
-        let [low, high] = ends.map(|end| end.filter(|end| end.is_finite()));
-        (base > 0.0).then_some([Some(difference.mean / base), low, high])
-    }
-
-    /// The means with their intervals, cut to the range of the metric.
-    pub fn bounds(&self) -> [Bounds; 2] {
-        self.means.map(|mean| Bounds::from(mean).within(range(&self.metric)))
-    }
-
-    /// The difference with its interval, cut to what is possible.
-    pub fn difference_bounds(&self) -> Bounds {
-        Bounds::of_difference(&self.metric, &self.difference.interval)
-    }
-
-    /// Whether the confidence interval of the difference excludes zero.
-    pub fn is_clear(&self) -> bool {
-        let i = &self.difference.interval;
-        matches!((i.low(), i.high()), (Some(low), Some(high)) if low > 0.0 || high < 0.0)
-    }
+    /// The difference over the first's mean, and the ends of its interval; `None` where that mean is zero. An end is `None` if the
+    /// seeds do not bound it.
+    pub relative: Option<[Option<f64>; 3]>,
+    /// See [`Pairs::gain_of_pairing`].
+    pub gain_of_pairing: Option<f64>,
 }
 
 /// All pairs of a comparison.
@@ -111,17 +81,6 @@ impl ReplicatedComparison {
             |side: usize| budget::events(sides[side].model(), self.pinned && side == 1, &arms[side].1);
         let resolution = Resolution::of(metric, &arms, events(0) + events(1));
         self.resolution.insert(resolution).next(BUDGET)
-    }
-
-    /// As [`MetricComparison::relative`], with Fieller's interval from the pairs.
-    pub fn relative(&self, row: &MetricComparison) -> Option<[Option<f64>; 3]> {
-        let (metric, mut relative) = (&row.metric, row.relative()?);
-        let (before, after) = observations(&self.pairs, metric);
-        let mut intervals = Intervals::new(CONFIDENCE);
-        if let Some(ends) = (Pairs { metric, before: &before, after: &after }).relative_ends(&mut intervals) {
-            [relative[1], relative[2]] = ends.map(|end| end.is_finite().then_some(end));
-        }
-        Some(relative)
     }
 
     /// The estimates of a metric on both sides, over the pairs in which both have it. The second has the difference.
@@ -326,12 +285,17 @@ fn rows(pairs: &[RunPair]) -> Vec<MetricComparison> {
     for metric in metrics_of(pairs).iter().filter(|metric| !is_unbounded(pairs, metric)) {
         let (before, after) = observations(pairs, metric);
         let means = [&before, &after].map(|runs| Bounds::of(metric, runs, &mut intervals));
-        let difference = Pairs { metric, before: &before, after: &after }.difference(&mut intervals);
-        if let ([Some(first), Some(second)], Some(difference)) = (means, difference) {
+        let paired = Pairs { metric, before: &before, after: &after };
+        if let ([Some(first), Some(second)], Some(difference)) = (means, paired.difference(&mut intervals)) {
+            let ends = paired.relative_ends(&mut intervals);
+            let [low, high] = ends.map_or([None; 2], |ends| ends.map(|end| end.is_finite().then_some(end)));
+            let share = Some(difference.interval.mean / first.mean.abs());
             rows.push(MetricComparison {
                 metric: metric.clone(),
-                means: [first.into(), second.into()],
+                means: [first, second],
                 difference,
+                relative: (first.mean != 0.0).then_some([share, low, high]),
+                gain_of_pairing: paired.gain_of_pairing(),
             });
         }
     }
@@ -344,16 +308,4 @@ pub fn mean_distribution(pairs: &[RunPair], side: usize) -> Vec<f64> {
         pairs.iter().map(|p| &p.runs[side].verified_ms).filter(|list| !list.is_empty()).collect();
     let step = |n: usize| mean(&lists.iter().map(|list| list[n]).collect::<Vec<_>>());
     (0..=STEPS).map_while(step).collect()
-}
-
-/// How many times fewer pairs this needs than as many independent runs for an interval of the same width: the variance
-/// of a difference of independent runs over that of the paired ones. `None` where either is unknown or zero, as for counts and tails.
-pub fn gain_of_pairing(row: &MetricComparison) -> Option<f64> {
-    // The intervals of other metrics are wider than their variance makes them.
-    let [a, b] = row.means.map(|i| i.half.filter(|_| has_t_interval(&row.metric)));
-    let (a, b, paired) = (a?, b?, row.difference.interval.half?);
-    (paired > 0.0).then(|| {
-        let apart = sqrt(a * a + b * b) / paired;
-        apart * apart
-    })
 }

@@ -7,7 +7,7 @@ use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
-use sim_report::inference::{Interval, Intervals};
+use sim_report::inference::Intervals;
 use sim_report::metrics::Metric;
 use sim_report::precision::{Bounds, Observation};
 use std::fmt;
@@ -127,7 +127,7 @@ impl fmt::Display for Over {
 }
 
 /// Groups of points with what is known of a metric in each.
-pub struct Alike<I = Interval> {
+pub struct Alike<I> {
     /// Mean and interval of each group; `None` where nothing comparable is there.
     pub intervals: Vec<Option<I>>,
     /// The number of points in each.
@@ -142,22 +142,6 @@ type Keyed<'a> = (usize, Vec<Option<&'a str>>);
 pub(super) fn combination<'a>(sweep: &'a Sweep, point: usize, axes: &[usize]) -> Vec<Option<&'a str>> {
     let values = &sweep.points[point].values;
     axes.iter().map(|axis| values[*axis].as_ref().map(|v| v.label.as_str())).collect()
-}
-
-/// [`alike_bounds`] with plain t intervals.
-pub fn alike(
-    sweep: &Sweep,
-    groups: &[Vec<&PointRuns>],
-    varied: &[usize],
-    metric: &Metric,
-    intervals: &mut Intervals,
-) -> Alike {
-    let Alike { intervals, points, over } = alike_bounds(sweep, groups, varied, metric, intervals);
-    Alike {
-        intervals: intervals.into_iter().map(|bounds| bounds.map(|bounds| bounds.student())).collect(),
-        points,
-        over,
-    }
 }
 
 /// Averages a metric over groups of points. `varied` are the axes that tell the groups apart. Intervals are over the

@@ -6,9 +6,9 @@ use super::merge::{Merged, PointRuns};
 use super::spec::RandomNumbers;
 use sim_model::kernel::random::{Purpose, draw, uniform_below};
 use sim_model::kernel::stats::{mean, quantile};
-use sim_report::inference::{Difference, Intervals};
+use sim_report::inference::Intervals;
 use sim_report::metrics::Metric;
-use sim_report::precision::{Bounds, Observation, Pairs, unpaired_difference};
+use sim_report::precision::{Bounds, Difference, Observation, Pairs, unpaired_difference};
 
 /// Values of an axis shown one by one; with more, they are put into ranges.
 pub(super) const VALUES_SHOWN: usize = 12;

@@ -4,7 +4,7 @@ use super::alike::{Levels, Over, alike_bounds, grouped};
 use super::load::Sweep;
 use super::merge::Merged;
 use super::tables::CONFIDENCE;
-use sim_report::inference::{Interval, Intervals};
+use sim_report::inference::Intervals;
 use sim_report::metrics::Metric;
 use sim_report::precision::Bounds;
 
@@ -14,8 +14,8 @@ pub const NAMES_MAX: usize = 24;
 /// One field of the grid.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Field {
-    /// Mean, with a plain t interval where there are replications; `None` where nothing comparable is there.
-    pub interval: Option<Interval>,
+    /// Mean, with a confidence interval where there are replications; `None` where nothing comparable is there.
+    pub interval: Option<Bounds>,
     /// Points with both values, in the order of the design; several where there are further axes.
     pub points: Vec<usize>,
 }
@@ -44,15 +44,6 @@ pub struct Grid {
 impl Grid {
     /// The grid of a metric.
     pub fn new(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Self {
-        Self::with_bounds(sweep, merged, metric).0
-    }
-
-    /// The grid, whose intervals are plain t intervals, and the bounds of its fields, row by row.
-    pub(super) fn with_bounds(
-        sweep: &Sweep,
-        merged: &Merged,
-        metric: &Metric,
-    ) -> (Self, Vec<Option<Bounds>>) {
         let two = sweep.axes.len() > 1;
         let rows = two.then(|| Levels::new(sweep, 0, NAMES_MAX));
         let columns = Levels::new(sweep, usize::from(two), NAMES_MAX);
@@ -65,18 +56,15 @@ impl Grid {
         let groups = grouped(merged, names.len() * width, place);
         let varied: &[usize] = if two { &[0, 1] } else { &[0] };
         let alike = alike_bounds(sweep, &groups, varied, metric, &mut Intervals::new(CONFIDENCE));
-        let mut fields: Vec<Field> = alike
-            .intervals
-            .iter()
-            .map(|bounds| Field { interval: bounds.map(|bounds| bounds.student()), points: Vec::new() })
-            .collect();
+        let mut fields: Vec<Field> =
+            alike.intervals.iter().map(|bounds| Field { interval: *bounds, points: Vec::new() }).collect();
         for point in 0..sweep.points.len() {
             if let Some(field) = place(point) {
                 fields[field].points.push(point);
             }
         }
         let fields = fields.chunks(width.max(1)).map(<[Field]>::to_vec).collect();
-        (Self { rows: names, columns: columns.names, fields, over: alike.over }, alike.intervals)
+        Self { rows: names, columns: columns.names, fields, over: alike.over }
     }
 
     /// Minimum and maximum mean; `None` if no field has one.

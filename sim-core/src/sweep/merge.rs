@@ -10,7 +10,7 @@ use super::load::{Replications, Sweep};
 use super::outputs::back_up;
 use super::run::run_key;
 use super::store::{ENGINE, RunFile, RunLookup, RunOutcome, Store, StoreError};
-use sim_report::inference::{Interval, Intervals};
+use sim_report::inference::Intervals;
 use sim_report::metrics::{self, Metric, Missing};
 use sim_report::precision::{Bounds, Observation};
 use sim_scenario::ScenarioError;
@@ -77,11 +77,6 @@ impl PointRuns {
     /// Whether the runs have the sample sizes that the intervals of shares and tails need.
     pub(super) fn has_sample_sizes(&self) -> bool {
         self.without(metrics::BLOCKS_MEASURED) == 0
-    }
-
-    /// The mean of a metric with its plain t interval. Prefer [`PointRuns::bounds`], which also holds for rare events and tails.
-    pub fn interval(&self, metric: &Metric, intervals: &mut Intervals) -> Option<Interval> {
-        self.bounds(metric, intervals).map(|bounds| bounds.student())
     }
 }
 

@@ -112,8 +112,7 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
         notes.push(format!("one replication, so no intervals: {why}; `--replications 4` adds runs"));
     } else if !merged.points.iter().all(PointRuns::has_sample_sizes) {
         notes.push(
-            "these runs were stored without sample sizes, so their intervals are plain t intervals, which are too \
-             narrow for rare events and tail percentiles"
+            "these runs were stored without sample sizes, so their intervals are too narrow for rare events and tail percentiles"
                 .to_owned(),
         );
     }

@@ -43,6 +43,9 @@ struct Body {
     /// How fast the waits behind the unbounded metrics grow.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     growth: BTreeMap<String, f64>,
+    /// What the slow blocks say about the uncertainty of the tails.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    tail_excess_ms: BTreeMap<String, f64>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -55,7 +58,7 @@ enum StoredOutcome {
 pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
     let StoredRun { run, asked, verified_ms } = stored;
     let RunFile { key, engine, seed, pinned, outcome, wall_seconds } = run.clone();
-    let (outcome, NamedValues { missing, defined, growth, .. }) = match outcome {
+    let (outcome, NamedValues { missing, defined, growth, tail_excess_ms, .. }) = match outcome {
         RunOutcome::Done { digest, metrics, warnings } => {
             let mut named = NamedValues::from(metrics);
             (StoredOutcome::Done { digest, metrics: std::mem::take(&mut named.numbers), warnings }, named)
@@ -74,6 +77,7 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
         verified_ms: verified_ms.clone(),
         defined,
         growth,
+        tail_excess_ms,
     };
     Ok(sealed(FORMAT, encode::ron(&body)?.as_bytes()))
 }
@@ -95,10 +99,11 @@ pub(super) fn decode(bytes: &[u8]) -> Option<StoredRun> {
         verified_ms,
         defined,
         growth,
+        tail_excess_ms,
     } = ron::from_str(&body).ok()?;
     let outcome = match outcome {
         StoredOutcome::Done { digest, metrics: numbers, warnings } => {
-            let metrics = NamedValues { numbers, missing, defined, growth }.into();
+            let metrics = NamedValues { numbers, missing, defined, growth, tail_excess_ms }.into();
             RunOutcome::Done { digest, metrics, warnings }
         }
         StoredOutcome::Failed { error } => RunOutcome::Failed { error },

@@ -9,7 +9,6 @@ use super::{effects, outputs, warnings};
 use sim_model::kernel::stats::{deviation, quantile_of};
 use sim_report::inference::Intervals;
 use sim_report::metrics::{Metric, Missing};
-use sim_report::precision::Bounds;
 use sim_report::tables::{Column, Get, column, describe, writer};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -288,10 +287,7 @@ fn difference_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
     for point in others {
         for metric in sweep.metrics() {
             let Some(d) = effects::difference(sweep, first, point, metric, &mut intervals) else { continue };
-            let i = match first.has_sample_sizes() {
-                true => Bounds::of_difference(metric, &d.interval),
-                false => d.interval.into(),
-            };
+            let i = d.interval;
             rows.push(Row {
                 texts: vec![metric.to_string(), sweep.points[point.point].describe(&sweep.axes)],
                 counts: vec![point.point as u64, i.n as u64],

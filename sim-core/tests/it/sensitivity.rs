@@ -4,7 +4,7 @@ use sim_core::Changes;
 use sim_core::sweep::find::Progress;
 use sim_core::sweep::find::page::open;
 use sim_core::sweep::sensitivity::variations::VariationKind;
-use sim_core::sweep::sensitivity::{Asked, Sensitivity, SensitivityQuestion, answer, is_clear, page};
+use sim_core::sweep::sensitivity::{Asked, Sensitivity, SensitivityQuestion, answer, page};
 use sim_model::records::record::Resource;
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -50,7 +50,7 @@ fn moved(question: &SensitivityQuestion, sensitivity: &Sensitivity, name: &str) 
     let effect =
         sensitivity.effects.iter().find(|effect| question.variations[effect.variation].name.contains(name));
     let change = effect.unwrap_or_else(|| panic!("nothing is called {name}")).change.expect("it was reached");
-    is_clear(&change).then(|| change.mean / sensitivity.base.mean)
+    change.excludes_zero().then(|| change.mean / sensitivity.base.mean)
 }
 
 #[test]

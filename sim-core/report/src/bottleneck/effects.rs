@@ -97,10 +97,9 @@ pub(super) fn effects(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec
         let runs = compared(metric, base, &probe.runs);
         let judged = Estimate::of(metric, &runs, base_runs.get(..runs.len()));
         let (helpful, of_probe) = (helpful_gain(probe.factor), Observation::of_runs(metric, &runs));
-        let (difference, half) =
-            (judged.difference.unwrap_or(0.0), judged.difference_half_width.unwrap_or(0.0));
-        let may_help =
-            [-half, half].iter().any(|end| gain(metric, before, before + difference + end) >= helpful);
+        let difference = judged.difference.unwrap_or(0.0);
+        let ends = judged.difference_ends.unwrap_or([difference; 2]);
+        let may_help = ends.iter().any(|end| gain(metric, before, before + end) >= helpful);
         let pairs =
             of_base.as_ref().zip(of_probe.as_ref()).map(|(before, after)| Pairs { metric, before, after });
         let open = pairs.filter(|pairs| {
@@ -157,7 +156,8 @@ pub(super) fn standing(
         (Pairs { metric, before: &before, after: &after }, Estimate::of(metric, &ahead, Some(&behind[..])));
     let (Some(mean), Some(difference)) = (lead.mean, lead.difference) else { return Standing::Behind };
     let margin = (1.0 - COMPARABLE) * (mean - reference(metric, base, probes)).abs();
-    if !pairs.differ() || difference.abs() + lead.difference_half_width.unwrap_or(0.0) <= margin {
+    let ends = lead.difference_ends.unwrap_or([difference; 2]);
+    if !pairs.differ() || ends.iter().all(|end| end.abs() <= margin) {
         Standing::Level
     } else if lead.significant == Some(false) {
         Standing::Open(

@@ -108,7 +108,7 @@ metrics! {
     GAS_UTILISATION = utilisation("share of the gas limit used").key().figure("gas")
         .means("ratio of gas used to the gas limit in measured canonical blocks")
         .reads(|run| of_blocks(run, run.blocks_canonical, run.gas_utilisation));
-    BLOCKS_CANONICAL = level(Number, "number of canonical blocks").better(More)
+    BLOCKS_CANONICAL = level(Number, "number of canonical blocks").of_filled_slots().better(More)
         .means("number of measured blocks on the canonical chain")
         .reads(|run| (run.blocks_canonical as f64).into());
     STALE_SHARE = share("share of stale blocks").counted(BLOCKS_MEASURED).better(Less).key()
@@ -137,10 +137,10 @@ metrics! {
     MESH_DEGREE = level(Number, "mean mesh degree").key()
         .means("number of peers in a node's mesh when it forwards a message")
         .reads(|run| run.mesh_degree.into());
-    UPLINK_UTILISATION = utilisation("mean uplink utilisation").key()
+    UPLINK_UTILISATION = utilisation("mean uplink utilisation").of_filled_slots().key()
         .means("share of the measured time for which a node's uplink was busy, of the bandwidth that background traffic leaves")
         .reads(|run| of_usage(run, run.uplink_utilisation));
-    EXECUTION_UTILISATION = utilisation("mean core utilisation").key()
+    EXECUTION_UTILISATION = utilisation("mean core utilisation").of_filled_slots().key()
         .means("share of the measured time for which a node's cores were executing")
         .reads(|run| of_usage(run, run.execution_utilisation));
     EVENTS = level(Number, "number of events")
@@ -181,7 +181,7 @@ metrics! {
     UNCLE_SHARE = share("share of uncles").counted(BLOCKS_MEASURED)
         .means("share of the measured blocks that are stale and referenced as uncles by the canonical chain")
         .reads(|run| of_blocks(run, run.blocks_measured, run.uncle_share));
-    BLOCK_INTERVAL_MS = time("achieved block interval").key()
+    BLOCK_INTERVAL_MS = time("achieved block interval").per_filled_slot().key()
         .follows(Course::Bounded)
         .means("measured time per canonical block of the first chain, halts included")
         .reads(block_interval);
@@ -493,7 +493,7 @@ metrics! {
         .follows(Course::Bounded)
         .means("time from the last `Restore` or `Heal` until a block of a later slot is final at half of the nodes; missing if nodes have finalised conflicting blocks, and not applicable if a partition lasts until the end")
         .reads(|run| run.chains.first().and_then(|chain| chain.finality_recovery_ms).unwrap_or(Value::Missing(Missing::NotApplicable)));
-    STATE_GROWTH_GIB_PER_YEAR = metric(Kind::Growth, Number, "state growth in GiB per year").better(Less)
+    STATE_GROWTH_GIB_PER_YEAR = metric(Kind::Growth, Number, "state growth in GiB per year").of_filled_slots().better(Less)
         .means("net growth of the state by measured canonical blocks, in GiB per 365 days, at 120 bytes per account and 64 per slot (EIP-8037)")
         .reads(|run| of_growth(run, |growth| growth.gib_per_year));
     NEW_ACCOUNTS_PER_SECOND = rate(PerSecond, "number of new accounts per second").better(Less)

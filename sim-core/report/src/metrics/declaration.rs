@@ -1,10 +1,11 @@
 //! The functions with which `built_in.rs` declares metrics: one for each kind and each family, and methods for the rest.
 
 use super::needs::Needs;
-use super::{BLOCKS_DECOMPOSED, Kind, Metric, MetricScope, Prominence, Quantity, Source, Trials, Value};
+use super::{BLOCKS_DECOMPOSED, Kind, Metric, MetricScope, Prominence, Quantity, Source, Value};
 use crate::drift::Course;
 use crate::economy::EconomySummary;
 use crate::measure::ArmSummary;
+use crate::precision::Sampling;
 use crate::rollup_summary::RollupSummary;
 use crate::slots::SlotSummary;
 use sim_model::execution::stages::ExecutionStage;
@@ -61,6 +62,7 @@ pub(super) const fn metric(kind: Kind, unit: Unit, label: &'static str) -> Metri
         needs: Needs::Nothing,
         needs_finality: false,
         may_be_redefined: false,
+        sampling: Sampling::Continuous,
         trials: None,
         figure: None,
         quantities: &[],
@@ -86,7 +88,7 @@ pub(super) const fn utilisation(label: &'static str) -> Metric {
 }
 
 pub(super) const fn rate(unit: Unit, label: &'static str) -> Metric {
-    metric(Kind::Rate, unit, label)
+    metric(Kind::Rate, unit, label).of_filled_slots()
 }
 
 pub(super) const fn level(unit: Unit, label: &'static str) -> Metric {
@@ -187,13 +189,25 @@ impl Metric {
 
     /// It is a share of independent events, among as many trials as another metric gives.
     pub(super) const fn counted(mut self, size: &'static Self) -> Self {
-        self.trials = Some(Trials { size, are_grouped: false });
+        (self.sampling, self.trials) = (Sampling::Counted, Some(size));
         self
     }
 
     /// Like [`Metric::counted`], for events that a block affects together, such as votes.
     pub(super) const fn per_block(mut self, size: &'static Self) -> Self {
-        self.trials = Some(Trials { size, are_grouped: true });
+        (self.sampling, self.trials) = (Sampling::PerBlock, Some(size));
+        self
+    }
+
+    /// It is proportional to the share of the slots that have a block, so its interval allows for missed slots that no run had.
+    pub(super) const fn of_filled_slots(mut self) -> Self {
+        self.sampling = Sampling::FilledSlots;
+        self
+    }
+
+    /// Like [`Metric::of_filled_slots`], if it is inversely proportional to that share.
+    pub(super) const fn per_filled_slot(mut self) -> Self {
+        self.sampling = Sampling::PerFilledSlot;
         self
     }
 

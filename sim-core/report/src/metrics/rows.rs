@@ -9,7 +9,7 @@ use super::{DefinedValue, Metric, Missing, Value};
 use crate::drift::{Drift, Series};
 use crate::tables::scan::{Cell, Table};
 use crate::warnings::RunWarningKind;
-use sim_model::kernel::expression::{Cells as _, Datum, Expression};
+use sim_model::kernel::expression::{Cells as _, Datum, Expression, Operation};
 use sim_model::kernel::sorted::SortedSet;
 use sim_model::model::metrics::columns::{ColumnDefinition, JOINED};
 use sim_model::model::metrics::{MetricDefinition, MetricFormula, Statistic, by_name};
@@ -68,7 +68,7 @@ pub(crate) fn measure(record: &RunRecord, drift: &mut Drift<'_>) -> (Vec<Defined
             && value == Value::Number(0.0)
             && sample_size == 0.0
             && definition.filter.is_some()
-            && amount(definition).is_none()
+            && definition.formula().is_ok_and(|formula| amount(&formula.value).is_none())
         {
             let message =
                 format!("No row adds to `{name}`, so its interval cannot tell how much a rare one would.");
@@ -83,15 +83,16 @@ pub(crate) fn measure(record: &RunRecord, drift: &mut Drift<'_>) -> (Vec<Defined
 }
 
 /// What a row adds to a metric if it adds anything, where the value states that: `5`, `if(.., 5, 0)` or `if(.., 0, 5)`.
-pub(crate) fn amount(definition: &MetricDefinition) -> Option<f64> {
-    let number = |text: &str| text.trim().replace('_', "").parse::<f64>().ok();
-    number(&definition.value).or_else(|| {
-        let operands =
-            definition.value.trim().strip_prefix("if")?.trim_start().strip_prefix('(')?.strip_suffix(')')?;
-        let mut branches = operands.rsplit(',').map(number);
-        let (otherwise, then) = (branches.next()??, branches.next()??);
-        (then == 0.0 || otherwise == 0.0).then_some(then + otherwise)
-    })
+pub(crate) fn amount(value: &Expression) -> Option<f64> {
+    match value {
+        Expression::Number(number) => Some(*number),
+        Expression::Apply(Operation::Negate, operands) => amount(operands.first()?).map(|amount| -amount),
+        Expression::Apply(Operation::If, operands) => {
+            let (then, otherwise) = (amount(operands.get(1)?)?, amount(operands.get(2)?)?);
+            (then == 0.0 || otherwise == 0.0).then_some(then + otherwise)
+        }
+        _ => None,
+    }
 }
 
 /// Whether the rows of a metric's table are blocks at nodes.

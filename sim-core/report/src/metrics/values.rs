@@ -16,6 +16,8 @@ pub struct Values {
     defined: Vec<DefinedValue>,
     /// See [`Values::growth`]. By name, for the metrics that are unbounded.
     growth: BTreeMap<String, f64>,
+    /// See [`Values::tail_excess_ms`]. By name, for the tails that have any.
+    tail_excess_ms: BTreeMap<String, f64>,
 }
 
 /// A defined metric in one run.
@@ -37,7 +39,12 @@ impl Default for Values {
 impl Values {
     /// A run with these values of the built-in metrics.
     pub fn from_fn(value: impl FnMut(&Metric) -> Value) -> Self {
-        Self { built_in: REGISTRY.iter().map(value).collect(), defined: Vec::new(), growth: BTreeMap::new() }
+        Self {
+            built_in: REGISTRY.iter().map(value).collect(),
+            defined: Vec::new(),
+            growth: BTreeMap::new(),
+            tail_excess_ms: BTreeMap::new(),
+        }
     }
 
     /// The value of a metric. A defined one is not applicable to a run that does not define it in the same way.
@@ -75,12 +82,18 @@ impl Values {
     #[must_use]
     pub fn with(mut self, metric: &Metric, value: Value) -> Self {
         self.growth.remove(metric.name());
+        self.tail_excess_ms.remove(metric.name());
         match self.defined.iter_mut().find(|measured| measured.metric == *metric) {
             Some(measured) => measured.value = value,
             None if metric.definition().is_none() => self.built_in[metric.position] = value,
             None => {}
         }
         self
+    }
+
+    /// By how much a tail of the blocks' times would rise if the run had a few more of its slow blocks, ms.
+    pub(crate) fn tail_excess_ms(&self, metric: &Metric) -> f64 {
+        self.tail_excess_ms.get(metric.name()).copied().unwrap_or(0.0)
     }
 
     /// The sample size of a metric that the run defines.
@@ -101,6 +114,7 @@ pub fn values_of(summary: &ArmSummary) -> Values {
     Values {
         defined: summary.metrics.defined.iter().map(read).collect(),
         growth: summary.metrics.metric_growth.clone(),
+        tail_excess_ms: summary.tail_excess_ms.clone(),
         ..Values::from_fn(|metric| metric.read(summary))
     }
 }
@@ -133,11 +147,18 @@ pub struct NamedValues {
     /// The [growth](Values::growth) of the metrics that are unbounded.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub growth: BTreeMap<String, f64>,
+    /// By how much the tails of the blocks' times would rise with a few more of the run's slow blocks, ms.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub tail_excess_ms: BTreeMap<String, f64>,
 }
 
 impl From<Values> for NamedValues {
     fn from(values: Values) -> Self {
-        let mut named = Self { growth: values.growth.clone(), ..Self::default() };
+        let mut named = Self {
+            growth: values.growth.clone(),
+            tail_excess_ms: values.tail_excess_ms.clone(),
+            ..Self::default()
+        };
         for metric in &of_runs([&values]) {
             named.numbers.insert(metric.to_string(), values.number(metric));
             named.missing.extend(values.get(metric).missing().map(|reason| (metric.to_string(), reason)));
@@ -160,6 +181,7 @@ impl From<NamedValues> for Values {
         Self {
             defined: named.defined.iter().map(measured).collect(),
             growth: named.growth.clone(),
+            tail_excess_ms: named.tail_excess_ms.clone(),
             ..Self::from_fn(value)
         }
     }

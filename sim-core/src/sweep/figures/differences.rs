@@ -6,13 +6,13 @@ use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
 use crate::sweep::spec::RandomNumbers;
 use sim_model::kernel::cold_sort::ColdSort;
-use sim_report::inference::{Difference, Intervals};
+use sim_report::inference::Intervals;
 use sim_report::metrics::Metric;
 use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme;
-use sim_report::precision::Bounds;
+use sim_report::precision::Difference;
 
 /// Points drawn; the table has all.
 const DRAWN: usize = 40;
@@ -53,9 +53,8 @@ pub fn figure(
     let caption = with_intervals(&format!("Difference {kind}"), ", mean with 95 % CI", replicated);
     let mut canvas = Canvas::column(&title, &(caption + &cut));
     canvas.note(&format!("Point 0: {}", sweep.points[first.point].describe(&sweep.axes)));
-    let bounds = |d: &Difference| Bounds::of_difference(metric, &d.interval);
     let ends = |d: &Difference| {
-        let i = bounds(d);
+        let i = d.interval;
         [i.low().unwrap_or(i.mean), i.high().unwrap_or(i.mean)]
     };
     let labels: Vec<String> = drawn.iter().map(|(point, _)| short(sweep, *point)).collect();
@@ -69,7 +68,8 @@ pub fn figure(
         &unit.axis("difference"),
     );
     for (n, (_, d)) in drawn.iter().enumerate() {
-        let (i, colour) = (bounds(d), if is_clear(d) { theme::series_colour(1) } else { theme::AXIS });
+        let (i, colour) =
+            (d.interval, if d.interval.excludes_zero() { theme::series_colour(1) } else { theme::AXIS });
         rows.estimate(
             &mut canvas.svg,
             rows.middle(n),
@@ -81,7 +81,7 @@ pub fn figure(
     let mut table =
         DataTable::new(["point", "values", "difference", "low", "high", "replications", "effect size"]);
     for (point, d) in &all {
-        let i = bounds(d);
+        let i = d.interval;
         table.push(vec![
             DataCell::Int(*point as u64),
             DataCell::Text(sweep.points[*point].describe(&sweep.axes)),
@@ -105,11 +105,6 @@ pub fn figure(
         .into(),
         table,
     })
-}
-
-/// Whether the confidence interval excludes zero.
-fn is_clear(d: &Difference) -> bool {
-    matches!((d.interval.low(), d.interval.high()), (Some(low), Some(high)) if low > 0.0 || high < 0.0)
 }
 
 /// A point's values; with the axes' names where it leaves some as they are.

@@ -21,7 +21,8 @@ const LOGARITHMIC_FROM: f64 = 20.0;
 /// Mean of a metric over the first two axes; `None` where they do not span a grid.
 pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<SweepFigure> {
     let [up, across, ..] = &sweep.axes[..] else { return None };
-    let (grid, bounds) = Grid::with_bounds(sweep, merged, metric);
+    let grid = Grid::new(sweep, merged, metric);
+    let bounds: Vec<Option<Bounds>> = grid.fields.iter().flatten().map(|field| field.interval).collect();
     let (rows, columns, (least, most)) = (&grid.rows, &grid.columns, grid.ends()?);
     if rows.len() < 2 || columns.len() < 2 || rows.len().max(columns.len()) > NAMES_MAX || grid.known() < 0.5
     {

@@ -11,12 +11,17 @@ use sim_model::kernel::math;
 use sim_model::kernel::sorted::SortedMap;
 use sim_model::model::Model;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
-use sim_report::inference::{Interval, t_quantile};
+use sim_report::inference::{Interval, Intervals};
 use sim_report::metrics::Missing;
+use sim_report::precision::{Observation, allowance};
 
 /// A metric is flat if it has gone less than this share of the way to its bound, and jumps if it passes the bound by this factor.
 const FLAT: f64 = 0.25;
 const JUMP: f64 = 2.0;
+
+/// The allowance for rare events widens the interval of a limit by at most this factor. A metric that is almost flat would leave it
+/// without bounds.
+const ALLOWANCE_MAX: f64 = 4.0;
 
 /// A metric that has no value at this many steps is assumed never to have one.
 const WITHOUT: usize = 3;
@@ -122,15 +127,27 @@ impl<'a> MetricCurve<'a> {
         }
     }
 
-    /// The jackknife confidence interval of a border at `log`, over the seeds, widened by `slack`.
+    /// The jackknife confidence interval of a border at `log`, over the seeds, widened by the allowance for rare events and by `slack`.
     pub fn interval(&self, border: Border, log: f64, slack: f64) -> Interval {
         let n = self.question.replications as usize;
         let others: Vec<f64> = (0..n).map(|seed| self.without(seed, border)).collect();
-        let mean = others.iter().sum::<f64>() / n as f64;
-        let squares: f64 = others.iter().map(|other| (other - mean) * (other - mean)).sum();
-        let error = math::sqrt(squares * (n - 1) as f64 / n as f64);
-        let half = t_quantile(0.5 + CONFIDENCE / 2.0, (n - 1) as f64) * error;
-        Interval { n, mean: log, half: Some(half + slack) }
+        let mut intervals = Intervals::new(CONFIDENCE);
+        let of_rare_events = self.allowance(border, &mut intervals).unwrap_or(0.0);
+        Interval {
+            n,
+            mean: log,
+            half: intervals.jackknife(&others).map(|half| half + of_rare_events + slack),
+        }
+    }
+
+    /// How far the logarithm of a border moves if its metric is off by its [`allowance`].
+    fn allowance(&self, border: Border, intervals: &mut Intervals) -> Option<f64> {
+        let condition = &self.question.until[self.crossing(border, None).1];
+        let runs = Observation::of_runs(&condition.metric, &self.steps[&border.holds])?;
+        let rise = self.mean(border.fails, condition, None)? - self.mean(border.holds, condition, None)?;
+        let slope = (rise / (self.log_at(border.fails) - self.log_at(border.holds))).abs();
+        let shift = allowance(&condition.metric, &runs, intervals) / slope;
+        (slope > 0.0).then(|| shift.min(math::ln(ALLOWANCE_MAX)))
     }
 
     /// Whether a metric is still flat in the `runs` at a limit, and far beyond its bound at the neighbour that fails. It then

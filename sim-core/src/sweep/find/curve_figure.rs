@@ -49,7 +49,7 @@ pub(super) fn figure(question: &Question, answers: &[CellAnswer], condition: usi
         let points = answer
             .tried
             .iter()
-            .map(|(value, readings)| Some((*value as f64 / x_scale, readings[condition].bounds?)));
+            .map(|(value, readings)| Some((*value as f64 / x_scale, readings[condition].value.ok()?)));
         let means: Vec<_> =
             points.clone().map(|point| point.map(|(x, bounds)| (x, bounds.mean / unit.size))).collect();
         line::draw(&mut canvas.svg, &panel, &means, colour, 2.0, theme::series_dash(n));

@@ -171,7 +171,8 @@ fn optimum(
             shown: question.shown.iter().map(|metric| Reading::of(runs, metric)).collect(),
             is_feasible: score(runs).is_some(),
             may_be_best: difference.is_some_and(|difference| {
-                difference.interval.mean.abs() <= difference.interval.half.unwrap_or(0.0)
+                let [low, high] = difference.interval.ends.unwrap_or([difference.interval.mean; 2]);
+                (low..=high).contains(&0.0)
             }),
         }
     };

@@ -151,7 +151,7 @@ fn figure(question: &Question, optima: &[Optimum]) -> SweepFigure {
     let means = optima
         .iter()
         .flat_map(|optimum| &optimum.candidates)
-        .filter_map(|candidate| Some(candidate.goal.bounds?.mean.abs()));
+        .filter_map(|candidate| Some(candidate.goal.value.ok()?.mean.abs()));
     let (y_unit, mut series) = (metric.scaled(means.fold(0.0, f64::max)), Vec::new());
     for (n, optimum) in optima.iter().enumerate() {
         let feasible = || optimum.candidates.iter().filter(|candidate| candidate.is_feasible);
@@ -159,7 +159,7 @@ fn figure(question: &Question, optima: &[Optimum]) -> SweepFigure {
             Some([candidate.value as f64 / axis_scale, candidate.goal.value.ok()?.mean / y_unit.size])
         };
         let bar = |candidate: &TriedValue| {
-            let ends = candidate.goal.bounds.map_or([None; 2], |interval| [interval.low(), interval.high()]);
+            let ends = candidate.goal.value.map_or([None; 2], |interval| [interval.low(), interval.high()]);
             let [low, high] = ends.map(|end| Some([candidate.value as f64 / axis_scale, end? / y_unit.size]));
             [low, high, None]
         };

@@ -3,7 +3,7 @@
 use super::{Runset, mean, missing};
 use crate::sweep::tables::CONFIDENCE;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
-use sim_report::inference::{Interval, Intervals};
+use sim_report::inference::Intervals;
 use sim_report::metrics::{Metric, Missing, Values};
 use sim_report::plot::table::DataCell;
 use sim_report::precision::{Bounds, Observation};
@@ -16,18 +16,16 @@ use std::fmt;
 pub struct Reading {
     /// The metric.
     pub metric: Metric,
-    /// Its mean with the symmetric interval that contains `bounds`, or why some run has no value.
-    pub value: Result<Interval, Missing>,
-    /// Its mean with the 95 % confidence interval, if every run has a value.
-    pub bounds: Option<Bounds>,
+    /// Its mean with the 95 % confidence interval, or why some run has no value.
+    pub value: Result<Bounds, Missing>,
 }
 
 impl Reading {
     pub(in crate::sweep) fn of(runs: &[Values], metric: &Metric) -> Self {
         let bounds = Observation::of_runs(metric, runs)
             .and_then(|runs| Bounds::of(metric, &runs, &mut Intervals::new(CONFIDENCE)));
-        let value = bounds.map(Interval::from).ok_or(missing(runs, metric).unwrap_or(Missing::NotApplicable));
-        Self { metric: metric.clone(), value, bounds }
+        let value = bounds.ok_or(missing(runs, metric).unwrap_or(Missing::NotApplicable));
+        Self { metric: metric.clone(), value }
     }
 
     /// The headings of [`Reading::cells`] for a metric.
@@ -37,7 +35,7 @@ impl Reading {
 
     /// The mean and the ends of its interval.
     pub(super) fn cells(&self) -> [DataCell; 3] {
-        self.bounds
+        self.value
             .map_or([None; 3], |bounds| [Some(bounds.mean), bounds.low(), bounds.high()])
             .map(DataCell::maybe)
     }
@@ -46,12 +44,12 @@ impl Reading {
 impl fmt::Display for Reading {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = self.metric.name();
-        match (self.bounds, self.value) {
-            (Some(bounds), _) => {
+        match self.value {
+            Ok(bounds) => {
                 write!(f, "{name} = {}", self.metric.format_interval(bounds.mean, bounds.ends))
             }
-            (None, value) => {
-                write!(f, "{name}: {}", value.err().map_or("", |reason| self.metric.word(reason)))
+            Err(reason) => {
+                write!(f, "{name}: {}", self.metric.word(reason))
             }
         }
     }

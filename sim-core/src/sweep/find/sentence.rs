@@ -130,7 +130,7 @@ fn optima_in_words(question: &Question, optima: &[Optimum]) -> String {
     let subject =
         format!("{} that {verb} the {}{under}{}", question.path, metric.label(), conditions(question));
     let alone = |only: &Optimum| {
-        let (value, bounds) = (only.best_value(question)?, only.winner()?.goal.bounds?);
+        let (value, bounds) = (only.best_value(question)?, only.winner()?.goal.value.ok()?);
         Some(format!("is {value}, which gives {}", metric.format_interval(bounds.mean, bounds.ends)))
     };
     let result = match optima {

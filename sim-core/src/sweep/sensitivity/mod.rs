@@ -28,7 +28,7 @@ use sim_model::model::changes::Changes;
 use sim_model::records::record::Resource;
 use sim_model::records::warnings::RunWarning;
 use sim_report::bottleneck::{self, Bottleneck};
-use sim_report::inference::{Interval, Intervals};
+use sim_report::inference::Intervals;
 use sim_report::metrics::{self, Metric, Missing, Values};
 use sim_report::outcome::metric_of;
 use sim_report::precision::{Bounds, Observation, Pairs, range};
@@ -158,7 +158,7 @@ pub struct Effect {
     /// Position of the variation.
     pub variation: usize,
     /// The metric's difference from the base; `None` if a run had no value.
-    pub change: Option<Interval>,
+    pub change: Option<Bounds>,
     /// Why it had none.
     pub missing: Option<Missing>,
     /// The resource that dominates the delay of most blocks. It differs from the base's only if its lead is significant.
@@ -171,9 +171,9 @@ pub struct Pair {
     /// Positions among [`LEVERS`].
     pub levers: [usize; 2],
     /// Their combined effect.
-    pub change: Interval,
+    pub change: Bounds,
     /// Their interaction: the combined effect minus the separate effects.
-    pub beyond: Interval,
+    pub beyond: Bounds,
 }
 
 impl Pair {
@@ -186,20 +186,15 @@ impl Pair {
     pub fn matters(&self) -> bool {
         /// An interaction below this share of the combined effect is negligible.
         const LITTLE: f64 = 0.1;
-        is_clear(&self.beyond) && self.beyond.mean.abs() > LITTLE * self.change.mean.abs()
+        self.beyond.excludes_zero() && self.beyond.mean.abs() > LITTLE * self.change.mean.abs()
     }
-}
-
-/// Whether the confidence interval excludes zero.
-pub fn is_clear(interval: &Interval) -> bool {
-    matches!((interval.low(), interval.high()), (Some(low), Some(high)) if low > 0.0 || high < 0.0)
 }
 
 /// The result of a sensitivity analysis.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Sensitivity {
-    /// The metric in the unchanged scenario, with the symmetric interval that contains its confidence interval.
-    pub base: Interval,
+    /// The metric in the unchanged scenario, with its confidence interval.
+    pub base: Bounds,
     /// The bottleneck of the metric, by the probes of `lightcone run`.
     pub bottleneck: Bottleneck,
     /// The resource that is the largest part of the delay in most of its blocks.
@@ -218,8 +213,8 @@ impl Sensitivity {
     /// The metric's plausible range, assuming independent uncertainties. It combines the seed noise with each uncertain
     /// parameter's largest effect in each direction.
     pub fn range(&self, question: &SensitivityQuestion) -> (f64, f64) {
-        let seeds = self.base.half.unwrap_or(0.0);
-        let mut squares = [seeds * seeds; 2];
+        let of_seeds = self.base.ends.map_or([0.0; 2], |ends| ends.map(|end| end - self.base.mean));
+        let mut squares = of_seeds.map(|distance| distance * distance);
         let moved: Vec<(&str, f64)> = self
             .doubts(question)
             .filter_map(|(variation, effect)| Some((variation.subject, effect.change?.mean)))
@@ -372,7 +367,7 @@ fn evaluate(
     let mut intervals = Intervals::new(CONFIDENCE);
     let metric = &question.metric;
     let before = Observation::of_runs(metric, numbers[0]).expect("every run has the metric");
-    let base = Bounds::of(metric, &before, &mut intervals).expect("there are runs").into();
+    let base = Bounds::of(metric, &before, &mut intervals).expect("there are runs");
     // The bottleneck of the L1's blocks says nothing about rollups.
     let binds = |runs| binds(runs).filter(|_| !question.metric.describes_rollups());
     let first = binds(numbers[0]);
@@ -412,7 +407,7 @@ fn evaluate(
             .map(|((both, base), (a, b))| both + base - a - b)
             .collect();
         if let (Some(change), Some(beyond)) = (difference(at), Intervals::new(CONFIDENCE).of(&beyond)) {
-            together.push(Pair { levers: *levers, change, beyond });
+            together.push(Pair { levers: *levers, change, beyond: beyond.into() });
         }
     }
     let second = binds_but(numbers[0], first);
@@ -436,10 +431,9 @@ fn shares(runs: &[Values], resource: Resource) -> Option<Vec<f64>> {
 
 /// Whether one resource dominates significantly more blocks than another.
 fn leads(runs: &[Values], one: Resource, other: Resource) -> bool {
-    let difference = shares(runs, other)
-        .zip(shares(runs, one))
-        .and_then(|(other, one)| Intervals::new(CONFIDENCE).paired(&other, &one));
-    difference.is_some_and(|difference| difference.interval.low().is_some_and(|low| low > 0.0))
+    let Some((one, other)) = shares(runs, one).zip(shares(runs, other)) else { return false };
+    let leads: Vec<f64> = one.iter().zip(other).map(|(one, other)| one - other).collect();
+    Intervals::new(CONFIDENCE).of(&leads).is_some_and(|lead| lead.low() > Some(0.0))
 }
 
 /// The resource that dominates the most blocks of these runs.

@@ -1,7 +1,7 @@
 //! The results as text, and as a page with figures and tables.
 
 use super::variations::{Variation, VariationKind};
-use super::{Asked, Effect, Pair, Sensitivity, SensitivityQuestion, is_clear};
+use super::{Asked, Effect, Pair, Sensitivity, SensitivityQuestion};
 use crate::sweep::figures::{SweepFigure, named, write_files};
 use crate::sweep::find;
 use crate::sweep::find::FindError;
@@ -14,7 +14,6 @@ use sim_model::model::metrics::Unit;
 use sim_model::records::format::three_digits;
 use sim_model::records::record::Resource;
 use sim_report::answer::facts::capital;
-use sim_report::inference::Interval;
 use sim_report::metrics;
 use sim_report::metrics::Missing;
 use sim_report::model_error;
@@ -22,7 +21,7 @@ use sim_report::plot::bars::RowPanel;
 use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
 use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::plot::theme;
-use sim_report::precision::{Bounds, range};
+use sim_report::precision::Bounds;
 use sim_report::report::{document, warnings};
 use sim_report::seeds::Resolution;
 use sim_report::slots::single_slot_note;
@@ -61,8 +60,7 @@ fn signed(question: &SensitivityQuestion, base: f64, value: f64) -> String {
 }
 
 /// A difference with its interval.
-fn difference(question: &SensitivityQuestion, base: f64, interval: &Interval) -> String {
-    let bounds = change_bounds(question, base, interval);
+fn difference(question: &SensitivityQuestion, base: f64, bounds: &Bounds) -> String {
     let [low, high] = bounds.ends.unwrap_or([bounds.mean; 2]);
     if [bounds.mean, low, high].into_iter().all(|end| signed(question, base, end) == "0") {
         return "no effect".to_owned();
@@ -70,7 +68,7 @@ fn difference(question: &SensitivityQuestion, base: f64, interval: &Interval) ->
     // The base is uncertain too, so the ends of a difference are no shares of it.
     let (mean, [low, high]) =
         (signed(question, base, bounds.mean), [low, high].map(|end| signed(question, 0.0, end)));
-    let chance = if is_clear(interval) { "" } else { ", not significant" };
+    let chance = if bounds.excludes_zero() { "" } else { ", not significant" };
     format!("{mean} ({low} to {high}){chance}")
 }
 
@@ -105,13 +103,12 @@ pub fn lines(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Vec<S
     }
     lines.push("Uncertainty:".to_owned());
     lines.extend(single_slot_note(&question.metric, &question.base).map(|note| format!("  {note}")));
-    let bounds = base_bounds(question, sensitivity);
-    match (bounds.asymmetric_ends(), bounds.reach()) {
-        (Some([low, high]), _) => lines.push(format!("  other seeds: {} to {}", written(low), written(high))),
-        (None, half) => {
-            lines.extend(half.map(|half| format!("  other seeds: ± {}", amount(question, base, half))))
-        }
-    }
+    lines.extend(
+        sensitivity
+            .base
+            .ends
+            .map(|[low, high]| format!("  other seeds: {} to {}", written(low), written(high))),
+    );
     lines.extend(effects_of(VariationKind::Doubt).map(line));
     lines.extend(question.untried.iter().map(|(name, why)| format!("  {name}: not tried, because {why}")));
     let (low, high) = sensitivity.range(question);
@@ -128,15 +125,6 @@ pub fn lines(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Vec<S
     ));
     lines.extend((!question.metric.describes_rollups()).then(|| bottleneck_in_words(question, sensitivity)));
     lines
-}
-
-/// A change of the metric, cut to what is possible from the base.
-fn change_bounds(question: &SensitivityQuestion, base: f64, change: &Interval) -> Bounds {
-    Bounds::from(*change).within(range(&question.metric).map(|end| end - base))
-}
-
-fn base_bounds(question: &SensitivityQuestion, sensitivity: &Sensitivity) -> Bounds {
-    Bounds::from(sensitivity.base).within(range(&question.metric))
 }
 
 /// Why a variation has no difference.
@@ -199,8 +187,7 @@ fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: Vari
         LegendItem::new("clear", clear, Swatch::Dot),
         LegendItem::new("not significant", grey, Swatch::Dot),
     ]);
-    let bounds = |change: &Interval| change_bounds(question, sensitivity.base.mean, change);
-    let ends = |change: &Interval| bounds(change).ends.unwrap_or([change.mean; 2]);
+    let ends = |change: &Bounds| change.ends.unwrap_or([change.mean; 2]);
     let all = rows.iter().filter_map(|effect| effect.change.as_ref()).flat_map(ends);
     let labels: Vec<String> = rows.iter().map(|effect| question.of(effect).name.clone()).collect();
     let plot = RowPanel::around_zero(
@@ -224,7 +211,7 @@ fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: Vari
     let bottleneck = |binds: Option<Resource>| {
         binds.map_or(DataCell::Empty, |binds| DataCell::Text(binds.name().to_owned()))
     };
-    let base = base_bounds(question, sensitivity);
+    let base = sensitivity.base;
     table.push(vec![
         DataCell::Text("none: the base's own value".to_owned()),
         DataCell::Num(base.mean),
@@ -238,7 +225,7 @@ fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: Vari
         let y = plot.middle(n);
         let variation = question.of(effect);
         if let Some(change) = &effect.change {
-            let colour = if is_clear(change) { clear } else { grey };
+            let colour = if change.excludes_zero() { clear } else { grey };
             let at = panel.px(change.mean);
             let tip = three_digits(change.mean);
             canvas.svg.rect((zero.min(at), y - 7.0, (at - zero).abs(), 14.0), colour, &tip);
@@ -248,8 +235,8 @@ fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: Vari
         table.push(vec![
             DataCell::Text(variation.name.clone()),
             DataCell::maybe(effect.change.map(|change| change.mean)),
-            DataCell::maybe(effect.change.and_then(|change| bounds(&change).low())),
-            DataCell::maybe(effect.change.and_then(|change| bounds(&change).high())),
+            DataCell::maybe(effect.change.and_then(|change| change.low())),
+            DataCell::maybe(effect.change.and_then(|change| change.high())),
             DataCell::maybe(
                 effect.change.map(|change| change.mean / base.mean).filter(|share| share.is_finite()),
             ),
