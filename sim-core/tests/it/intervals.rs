@@ -1,6 +1,6 @@
 //! Confidence intervals cover the truth as often as they say, and a bottleneck is named only if the seeds show it.
 
-use crate::common::uniform::parse;
+use crate::common::uniform::{parse, summary_of};
 use crate::common::{draw, sample};
 use sim_core::sweep::replicated::{self, Probing, Replicated};
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
@@ -9,8 +9,8 @@ use sim_model::kernel::math;
 use sim_model::kernel::stats::mean;
 use sim_report::bottleneck::{Bottleneck, UNRESOLVED};
 use sim_report::inference::Intervals;
-use sim_report::metrics::{self, Metric, Value};
-use sim_report::outcome::{Estimate, Values};
+use sim_report::metrics::{self, Metric, NamedValues, Value};
+use sim_report::outcome::{Estimate, Values, values_of};
 use sim_report::precision::{Bounds, Observation};
 use std::num::NonZeroUsize;
 
@@ -21,6 +21,9 @@ const COVERAGE_MIN: f64 = 0.9;
 const WITHHOLDING: &str = r#"(version: 2, base: "ideal-glamsterdam", seed: 1, answer: "empty_share", workload: Empty,
     run: (blocks: 10, warm_up: 1, replications: 3), nodes: (count: 24), chain: (builders: (count: 4)),
     consensus: Slots(aggregate_by: "6 s", boost: 0.4, payload: Later(due: "6 s", votes: "9 s", withheld: 0.03)))"#;
+
+/// A metric whose interval is the plain t interval.
+const PLAIN: &str = "rollup_tx_per_second";
 
 fn metric(name: &str) -> &'static Metric {
     metrics::find(name).expect("a metric")
@@ -75,8 +78,8 @@ fn shares_of_blocks_and_of_votes_are_covered() {
 fn a_skewed_p95_is_covered_where_a_t_interval_is_not() {
     let lognormal =
         |uniform: &mut dyn FnMut() -> f64| 500.0 + 50.0 * math::exp(math::normal_quantile(uniform()));
-    let [tail, plain] = ["verified_p95_ms", "mean_build_ms"]
-        .map(|name| coverage(name, 500.0 + 50.0 * math::exp(0.5), lognormal));
+    let [tail, plain] =
+        ["verified_p95_ms", PLAIN].map(|name| coverage(name, 500.0 + 50.0 * math::exp(0.5), lognormal));
     assert!(tail >= COVERAGE_MIN && plain < COVERAGE_MIN, "{tail} and {plain}");
 }
 
@@ -90,8 +93,8 @@ fn coverage_of_runs(metric: &Metric, runs: &[Values], truth: f64) -> f64 {
 }
 
 /// How often the interval of a relative change contains the truth, in 1,000 tables of three seeds. The base is 56 ± 13.
-fn coverage_of_change(truth: f64, arm: impl Fn(f64, f64) -> f64) -> f64 {
-    let (metric, random, mut counter) = (metric("mean_build_ms"), draw(2), 0..);
+fn coverage_of_change(name: &str, truth: f64, arm: impl Fn(f64, f64) -> f64) -> f64 {
+    let (metric, random, mut counter) = (metric(name), draw(2), 0..);
     let mut normal = || {
         math::normal_quantile(
             ((random(counter.next().expect("endless")) >> 11) as f64 + 0.5) / (1_u64 << 53) as f64,
@@ -110,12 +113,118 @@ fn coverage_of_change(truth: f64, arm: impl Fn(f64, f64) -> f64) -> f64 {
 
 #[test]
 fn a_change_from_the_base_is_covered_and_not_too_often() {
-    let coverages = [
-        coverage_of_change(500.0 / 56.0, |base, _| base + 500.0),
-        coverage_of_change(-0.5, |_, noise| 28.0 + 0.2 * noise),
-        coverage_of_change(0.2, |base, noise| 1.2 * base + noise),
-    ];
-    assert!(coverages.iter().all(|covered| (COVERAGE_MIN..0.99).contains(covered)), "{coverages:?}");
+    let coverages = |name: &str| {
+        [
+            coverage_of_change(name, 500.0 / 56.0, |base, _| base + 500.0),
+            coverage_of_change(name, -0.5, |_, noise| 28.0 + 0.2 * noise),
+            coverage_of_change(name, 0.2, |base, noise| 1.2 * base + noise),
+        ]
+    };
+    let (plain, of_time) = (coverages(PLAIN), coverages("mean_build_ms"));
+    assert!(plain.iter().all(|covered| (COVERAGE_MIN..0.99).contains(covered)), "{plain:?}");
+    // The interval of a mean time allows for skew, which these values lack.
+    assert!(of_time.iter().all(|covered| *covered >= COVERAGE_MIN), "{of_time:?}");
+}
+
+/// One block in 14 has a slow proposer, so 27 % of the tables of 18 blocks have none. The arm saves 47 % of such a block's time,
+/// and 12 % of the others'.
+#[test]
+fn a_change_in_a_tail_is_covered_although_most_of_it_is_in_rare_blocks() {
+    let (p95, random, mut counter) = (metrics::VERIFIED_P95_MS, draw(4), 0..);
+    let mut uniform =
+        || ((random(counter.next().expect("endless")) >> 11) as f64 + 0.5) / (1_u64 << 53) as f64;
+    let mut block = || {
+        let usual_ms = 500.0 * math::exp(0.15 * math::normal_quantile(uniform()));
+        let noise = math::exp(0.03 * math::normal_quantile(uniform()));
+        let [base, arm] = if uniform() < 0.07 { [6.0, 6.0 * 0.53] } else { [1.0, 0.88] };
+        [base * usual_ms, arm * usual_ms * noise]
+    };
+    let slowest = |_| (0..6).map(|_| block()).fold([0.0_f64; 2], |[a, b], [c, d]| [a.max(c), b.max(d)]);
+    let seeds: Vec<[f64; 2]> = (0..3_000).map(slowest).collect();
+    let [base, arm] = [0, 1].map(|side| seeds.iter().map(|seed| seed[side]).sum::<f64>());
+    let truth = arm / base - 1.0;
+    let covers = |table: &&[[f64; 2]]| {
+        let [before, after] =
+            [0, 1].map(|side| Vec::from_iter(table.iter().map(|seed| Observation::sized(seed[side], 6.0))));
+        let ends = Estimate::of_observations(p95, Some(&after[..]), Some(&before[..])).relative_ends;
+        let [low, high] = ends.expect("an interval").map(|end| end.expect("a time is bounded"));
+        (low..=high).contains(&truth)
+    };
+    let covered = seeds.chunks(3).filter(covers).count() as f64 / 1_000.0;
+    assert!(truth < -0.3 && covered >= COVERAGE_MIN, "{covered} of the intervals contain {truth}");
+}
+
+/// The p95 of six blocks is that of the slowest, and a few proposers have residential connections.
+const RARE_SLOW_PROPOSERS: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 6, warm_up: 1), nodes: (count: 30),
+    chain: (gas_limit: "20 Mgas"), workload: Fill(Calldata), compare: [("2x bandwidth", { "network.bandwidth": 2 })])"#;
+
+/// Asserts for each of the `times` that the intervals of any three consecutive seeds are positive and cover what all seeds give.
+fn assert_times_are_covered(set: &[&str], times: &[&Metric]) {
+    let arms = run(RARE_SLOW_PROPOSERS, set, Probing::Never).arms;
+    let (base, arm) = (&arms[0].1[..], &arms[1].1[..]);
+    for metric in times {
+        let all = Estimate::of(metric, arm, Some(base));
+        let (value, difference) = (all.mean.expect("a mean"), all.difference.expect("a change"));
+        let mut counts = [0; 3];
+        for (base, arm) in base.windows(3).zip(arm.windows(3)) {
+            let estimate = Estimate::of(metric, arm, Some(base));
+            let of_value = [estimate.low, estimate.high].map(|end| end.expect("an interval"));
+            let relative = estimate.relative_ends.expect("an interval").map(|end| end.expect("a bound"));
+            assert!(of_value[0] > 0.0 && relative[0] > -1.0, "{metric}: {estimate:?}");
+            let cases = [
+                (of_value, value),
+                (estimate.difference_ends.expect("an interval"), difference),
+                (relative, difference / (value - difference)),
+            ];
+            for (count, ([low, high], truth)) in counts.iter_mut().zip(cases) {
+                *count += usize::from((low..=high).contains(&truth));
+            }
+        }
+        let coverages = counts.map(|count| count as f64 / (base.len() - 2) as f64);
+        println!("{metric}, {set:?}: {coverages:?} for the value, the difference and the relative change");
+        assert!(coverages.iter().all(|covered| *covered >= COVERAGE_MIN), "{metric}: {coverages:?}");
+    }
+}
+
+#[test]
+fn a_simulated_tail_and_its_change_are_covered_and_positive() {
+    let seeds = format!("run.replications={}", sample(48, 300));
+    assert_times_are_covered(&[&seeds], &[metrics::VERIFIED_P95_MS, metrics::FINAL_P95_MS]);
+}
+
+#[test]
+#[ignore = "1,200 runs; the step `coverage` of .ci/full"]
+fn nominal_95_percent_intervals_of_tails_and_their_changes_cover_the_truth() {
+    for blocks in ["run.blocks=6", "run.blocks=30"] {
+        assert_times_are_covered(&[blocks, "run.replications=300"], &[metrics::VERIFIED_P95_MS]);
+    }
+}
+
+#[test]
+fn a_slow_block_that_is_too_rare_to_set_a_tail_widens_its_interval() {
+    let one_late_block = r#"(version: 2, host: None, base: "ideal-ethereum", seed: 1, nodes: (count: 24), workload: Empty,
+        run: (blocks: 30, warm_up: 0), chain: (publication: (at: "0 s", missed: 0)),
+        interventions: [(at: "54 s", change: Behave(of: All, publishes_late: "2 s")),
+            (at: "66 s", change: Behave(of: All, publishes_late: "0 s"))])"#;
+    let (p95, measured) = (metrics::VERIFIED_P95_MS, values_of(&summary_of(one_late_block, &[])));
+    let (p95_ms, late) = (measured.number(p95).expect("a value"), Values::from(NamedValues::from(measured)));
+    let punctual = late.clone().with(p95, p95_ms.into());
+    let estimate = Estimate::of(p95, &[late, punctual.clone(), punctual], None);
+    // The block is more than 5 times the p95 later, which is the most that counts, in 2 of 4 runs.
+    let factor = estimate.high.expect("an interval") / p95_ms;
+    assert!(p95_ms < 330.0 && (factor - (1.0 + 5.0 * 2.0 / 4.0)).abs() < 1e-6, "{estimate:?}");
+}
+
+/// One of 30 equal validators is down, and 44 % of the tables of 24 slots have none of its slots.
+#[test]
+fn a_throughput_is_covered_although_no_seed_has_a_missed_slot() {
+    let text = r#"(version: 2, base: "ideal-ethereum", seed: 1, answer: "gas_per_second", run: (blocks: 8, warm_up: 1),
+        nodes: (count: 30, hardware: "datacenter", stake: Equal), chain: (gas_limit: "6 Mgas"), workload: Fill(Hashes),
+        interventions: [(at: "0 s", change: Kill(Node(7)))])"#;
+    let seeds = format!("run.replications={}", sample(30, 180));
+    let runs = run(text, &[&seeds], Probing::Never).arms.remove(0).1;
+    let covered = coverage_of_runs(metrics::GAS_PER_SECOND, &runs, 6e6 / 12.0 * 29.0 / 30.0);
+    assert!(covered >= COVERAGE_MIN, "{covered}");
 }
 
 #[test]
@@ -123,9 +232,13 @@ fn a_constant_delay_is_an_uncertain_share_of_an_uncertain_base() {
     let text = r#"(version: 2, host: None, base: "ideal-ethereum", seed: 1, answer: "arrived_p50_ms", nodes: (count: 24), workload: Empty,
         run: (blocks: 3, warm_up: 0, replications: 3), chain: (publication: (at: "0 s", missed: 0)),
         compare: [("later", { "chain.publication.at": "500 ms" })])"#;
-    let table = run(text, &[], Probing::Never).analysis.table;
-    let (base, later) = (&table.arms[0].estimates[0], &table.arms[1].estimates[0]);
-    let expected = [base.high, base.low].map(|ms| 500.0 / ms.expect("an interval"));
+    let Replicated { analysis, arms, .. } = run(text, &[], Probing::Never);
+    let (base, later) = (&analysis.table.arms[0].estimates[0], &analysis.table.arms[1].estimates[0]);
+    let values: Vec<f64> = arms[0].1.iter().filter_map(|run| run.number(metrics::ARRIVED_P50_MS)).collect();
+    let plain = Intervals::new(0.95).of(&values).expect("a mean");
+    let [least, most] = [plain.high(), plain.low()].map(|ms| 500.0 / ms.expect("an interval").max(0.0));
+    // The base's own interval is on a logarithmic scale, and limits how large the share can be.
+    let expected = [least, most.min(later.high.expect("an interval") / base.low.expect("an interval") - 1.0)];
     let ends = later.relative_ends.expect("an interval").map(|end| end.expect("a bound"));
     assert!(ends.iter().zip(expected).all(|(a, b)| (a / b - 1.0).abs() < 1e-3), "{ends:?}, {expected:?}");
 }
@@ -140,8 +253,8 @@ fn a_change_in_a_share_of_votes_is_covered() {
             || counter.by_ref().take(10).filter(|nth| random(*nth).is_multiple_of(20)).count() as f64 / 10.0;
         let arm = [(); 3].map(|()| run(0.05 + 0.95 * empty_share()));
         let estimate = Estimate::of(metric, &arm, Some(&[0.0; 3].map(run)));
-        (estimate.difference.expect("a change") - 0.0975).abs()
-            <= estimate.difference_half_width.expect("an interval")
+        let [low, high] = estimate.difference_ends.expect("an interval");
+        (low..=high).contains(&0.0975)
     };
     let covered = (0..1_000).filter(covers).count() as f64 / 1_000.0;
     assert!(covered >= COVERAGE_MIN, "{covered}");
@@ -156,6 +269,7 @@ fn shares_and_counts_of_what_one_leader_causes_are_covered() {
         metrics: [
             (name: "late_share", table: "blocks", statistic: Share, value: "published_ns - slot_start_ns > 2e8"),
             (name: "some_share", table: "blocks", statistic: Mean, value: "if(published_ns - slot_start_ns > 2e8, 1, 0)", filter: "slot > 3"),
+            (name: "bracketed_share", table: "blocks", statistic: Mean, value: "(if(published_ns - slot_start_ns > 2e8, 1, 0))"),
             (name: "late_cost", table: "blocks", statistic: Sum, value: "if(published_ns - slot_start_ns > 2e8, 1000, 0)"),
             (name: "late_blocks", table: "blocks", statistic: Sum, value: "1", filter: "published_ns - slot_start_ns > 2e8"),
             (name: "slow_share", table: "transactions", statistic: Share, value: "included_ns - submitted_ns > 1.25e9"),
@@ -166,7 +280,8 @@ fn shares_and_counts_of_what_one_leader_causes_are_covered() {
         let set = [&set[..], &[&seeds]].concat();
         let (scenario, runs) =
             (parse(text, &set).expect("a scenario"), run(text, &set, Probing::Never).arms.remove(0).1);
-        for name in ["late_share", "some_share", "late_cost", "late_blocks", "slow_share"] {
+        for name in ["late_share", "some_share", "bracketed_share", "late_cost", "late_blocks", "slow_share"]
+        {
             let metric = &metrics::of_model(&scenario.base)
                 .into_iter()
                 .find(|metric| metric.name() == name)
