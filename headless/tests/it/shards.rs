@@ -5,7 +5,7 @@ use sim_core::sweep::store::{ENGINE, RunFile, RunLookup, RunOutcome};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
-use std::process::{Child, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 const SCENARIO: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 2, warm_up: 0), nodes: (count: 30), \

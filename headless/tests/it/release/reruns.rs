@@ -220,6 +220,7 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
     {
         let home = tempfile::tempdir().unwrap();
         let (again, mut grid) = (home.path().join("sweep"), release.join("grid.ron"));
+        let (stored, mut options) = (tables(&release.join("sweep")), former(&release, "grid"));
         if release.ends_with("000d4c03") {
             // Its points were not paired, which now takes the changelog's upgrade step.
             let text =
@@ -229,7 +230,6 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
             grid = home.path().join("grid.ron");
             fs::write(&grid, text).unwrap();
         }
-        let (stored, mut options) = (tables(&release.join("sweep")), former(&release, "grid"));
         // The first seed of paired points is now the sweep's own. The changelog's upgrade step repeats a sweep that has no other.
         if stored["runs.replication"].iter().all(|replication| replication == "0") {
             options += &format!(" --set seed={}", stored["runs.seed"][0]);

@@ -234,7 +234,7 @@ fn streaming_changes_nothing(trial: &Trial<'_>) -> Checked {
         );
         has_streamed &= !streamed.streamed.is_empty();
         if !is_watched {
-            is_the_same_from_the_cache(RunRecord::clone(kept), streamed)?;
+            is_the_same_from_the_cache(kept.clone(), streamed)?;
         }
     }
     Ok(has_streamed)
