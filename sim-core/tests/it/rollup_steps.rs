@@ -4,6 +4,7 @@ use crate::common::uniform::{self, run_text};
 use crate::rollup_metrics::{assert_near, parse, run, value};
 use sim_engine::simulation::Forecaster;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
+use sim_report::bottleneck::first_probes;
 
 const MS: u64 = 1_000_000;
 
@@ -85,6 +86,17 @@ fn a_forecast_has_the_capacity_that_the_steps_leave() {
         assert!((venue.txs_per_s / 100.0 - 1.0).abs() < 0.03, "{venue:?}");
     }
     assert_eq!(forecast.bottlenecks()[0], RollupBottleneck::Sequencer);
+}
+
+#[test]
+fn each_step_has_a_probe_of_its_own() {
+    let base = parse(r#"steps: [(at: Building, time: "80 ms"), (time: "1 ms * transactions")]"#, &[])
+        .expect("a scenario")
+        .base;
+    let changed =
+        |probe: &sim_core::Model| [0, 1].map(|at| probe.rollups[0].steps[at] != base.rollups[0].steps[at]);
+    let probes: Vec<[bool; 2]> = first_probes(&base).iter().map(changed).collect();
+    assert!(probes.contains(&[true, false]) && probes.contains(&[false, true]), "{probes:?}");
 }
 
 #[test]

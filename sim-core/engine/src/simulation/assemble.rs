@@ -215,7 +215,7 @@ impl Builder<'_> {
                 source.set_room(chain.block_limits().room());
                 let given_fees_wei = source.given_base_fees_wei();
                 let ledger = Ledger::new(genesis_block(index, chain), count);
-                let forward = model.network.forward_rule();
+                let forward = model.network.forward;
                 let payloads = clock.payload.clone().map(Payloads::new);
                 let [builders, relays, ..] = self.machines.services[index as usize].clone();
                 let protocol = match consensus {

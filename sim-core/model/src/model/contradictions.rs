@@ -89,7 +89,7 @@ pub fn pipeline_contradiction(model: &Model, chain: &ChainModel, pipeline: Pipel
     let refusals = [
         (least.is_none(), "only `Voting` certifies a block before it is final; use `AfterFinality`"),
         (
-            model.network.forward_rule() == ForwardRule::AfterExecution,
+            model.network.forward == ForwardRule::AfterExecution,
             "execution would wait for itself: under `network.forward: AfterExecution`, the nodes that decide on a block get it \
              only after it was executed",
         ),

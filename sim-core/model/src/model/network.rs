@@ -107,16 +107,6 @@ impl NetworkModel {
         self.all_protocols(|protocol| matches!(protocol, GossipPlan::Direct | GossipPlan::Coded(_)))
     }
 
-    /// The rule that a run follows. Where nothing is forwarded, no timer waits for a check.
-    pub fn forward_rule(&self) -> ForwardRule {
-        match self.forward {
-            ForwardRule::AfterHeaderCheck { .. } if self.skips_neighbours() => {
-                ForwardRule::AfterHeaderCheck { check_ns: 0 }
-            }
-            rule => rule,
-        }
-    }
-
     /// The column parameters, if blocks or payloads propagate as columns.
     pub fn columns(&self) -> Option<&ColumnsPlan> {
         self.gossip.columns_among(&self.protocols)

@@ -85,7 +85,7 @@ pub(super) fn resolve(
 /// Refuses what contradicts the network or the rollups.
 pub(crate) fn check(context: &Context<'_>, model: &Model) -> Result<(), ScenarioError> {
     if model.chains.iter().any(|chain| chain.building.slices.is_some())
-        && model.network.forward_rule() == ForwardRule::AfterExecution
+        && model.network.forward == ForwardRule::AfterExecution
     {
         return Err(context.error(
             "chain.slices",
