@@ -124,7 +124,7 @@ impl Resolution {
         let seeds_needed = match reach {
             Some(reach) if reach <= tolerance => return,
             Some(reach) if self.seeds > 1 => seeds_to_narrow(self.seeds, tolerance / reach),
-            _ => Some(SEEDS_MIN),
+            _ => Some(SEEDS_MIN).filter(|least| *least > self.seeds),
         };
         self.open.push(OpenPart { part, seeds_needed });
     }
@@ -167,8 +167,9 @@ impl Resolution {
         };
         let needed = self.seeds_needed();
         let more = needed.map(|seeds| f64::from(seeds - self.seeds) * self.events_per_seed as f64);
+        let cause = if self.seeds < SEEDS_MAX { "The budget ends" } else { "The default stops" };
         Some(format!(
-            "The budget ends after {} seeds, and {parts} still unresolved; {}.",
+            "{cause} after {} seeds, and {parts} still unresolved; {}.",
             self.seeds,
             remedy(needed.zip(more))
         ))

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
-const TIME: &Metric = metrics::MEAN_EXECUTION_MS;
+const TIME: &Metric = metrics::ARRIVED_P50_MS;
 /// A run of a few milliseconds, whose median varies by more than 10 % between seeds.
 const NOISY: &str = r#"(version: 2, base: "broadcast", seed: 1, answer: "arrived_p50_ms", run: (blocks: 1, warm_up: 0),
     nodes: (count: 16), network: (links: Fifo, topology: RandomRegular(degree: 4)))"#;
@@ -172,7 +172,7 @@ fn a_comparison_gets_the_seeds_of_the_same_run() {
         .map(|model| Side::of(&model.name, vec![(model.clone(), None)], None).expect("a side"));
     let (hosting, progress, cancel) =
         (NonZeroUsize::MIN.into(), PairProgress::default(), AtomicBool::new(false));
-    let comparison = replicate([&base, &far], None, metrics::ARRIVED_P50_MS, &hosting, &progress, &cancel);
+    let comparison = replicate([&base, &far], None, TIME, &hosting, &progress, &cancel);
     let comparison = comparison.expect("it runs");
     assert_continued(comparison.resolution.as_ref());
     assert_eq!(comparison.pairs.len(), run(&scenario, Probing::Never, 1).analysis.table.seeds.len());

@@ -221,12 +221,12 @@ fn sweeps_give_the_stored_points_seeds_and_key_metrics() {
         let home = tempfile::tempdir().unwrap();
         let (again, mut grid) = (home.path().join("sweep"), release.join("grid.ron"));
         let (stored, mut options) = (tables(&release.join("sweep")), former(&release, "grid"));
+        options += former_seeds(&grid);
         if release.ends_with("000d4c03") {
             // Its points were not paired, which now takes the changelog's upgrade step.
             let text =
                 fs::read_to_string(&grid).unwrap().replace("design:", "random_numbers: Independent, design:");
             fs::copy(release.join("hosts.ron"), home.path().join("hosts.ron")).unwrap();
-            options += former_seeds(&grid);
             grid = home.path().join("grid.ron");
             fs::write(&grid, text).unwrap();
         }
