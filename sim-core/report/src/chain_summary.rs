@@ -37,6 +37,9 @@ pub struct ChainSummary {
     /// The leaders' turns in its measured slots.
     #[serde(skip)]
     pub(crate) turns: u64,
+    /// Whether the p95 of `to_verified`, and that of `to_final`, grows without bound.
+    #[serde(skip)]
+    pub(crate) is_unbounded: [bool; 2],
     /// Only of the first chain, if it has blocks.
     #[serde(skip)]
     pub(crate) finality_recovery_ms: Option<Value>,
@@ -57,6 +60,7 @@ impl ChainSummary {
                 .slots()
                 .div_ceil(record.model.chains[index].slots_per_turn())
                 .into(),
+            is_unbounded: [false; 2],
             name: record.model.chains[index].name.clone(),
             measurement: record.measurement(index),
             blocks_canonical: canonical,

@@ -305,6 +305,10 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         warnings: Vec::new(),
     };
     let (fleets, mut drift) = (Fleet::all(record), Drift::of(record));
+    for (index, chain) in summary.chains.iter_mut().enumerate() {
+        chain.is_unbounded =
+            [Milestone::Verified, Milestone::Final].map(|milestone| drift.delays(index, milestone));
+    }
     for fleet in &fleets {
         summary.rollups = RollupSummary::of(std::slice::from_ref(fleet));
         let of_fleets = REGISTRY.iter().filter(|metric| metric.scope == MetricScope::Fleet);

@@ -3,6 +3,7 @@
 use super::facts::Statement;
 use super::{Reported, Run, Subject};
 use crate::measure::{ChainSummary, overrun_ns};
+use crate::metrics::Missing;
 use sim_model::kernel::stats::{Distribution, relative_change};
 use sim_model::model::{ChainModel, Model};
 use sim_model::records::format::{change, count, duration};
@@ -10,17 +11,25 @@ use sim_model::records::format::{change, count, duration};
 /// The chains of a model, one by one.
 pub(super) struct Chains;
 
+/// The p95 of a time (ns), or why it has none.
+type Tail = Result<u64, Missing>;
+
 /// The percentiles that describe a chain, with their names.
-fn latencies<'a>(chain: &'a ChainSummary, chain_model: &ChainModel) -> Vec<(&'static str, &'a Distribution)> {
+fn latencies(chain: &ChainSummary, chain_model: &ChainModel) -> Vec<(&'static str, Tail)> {
+    let tail = |times: &Distribution, is_unbounded: bool| match times.p95_ns {
+        None if times.censored < times.missing => Err(Missing::Failed),
+        _ if is_unbounded => Err(Missing::Unbounded),
+        ns => ns.ok_or(Missing::Censored),
+    };
+    let verified = tail(&chain.to_verified, chain.is_unbounded[0]);
     match chain_model.consensus.executes() {
-        true => vec![("verified", &chain.to_verified), ("final", &chain.to_final)],
-        false => vec![("arrived", &chain.to_verified)],
+        true => vec![("verified", verified), ("final", tail(&chain.to_final, chain.is_unbounded[1]))],
+        false => vec![("arrived", verified)],
     }
 }
 
-fn p95(times: &Distribution) -> String {
-    let missing = if times.censored == times.missing { "censored" } else { "never" };
-    times.p95_ns.map_or_else(|| missing.to_owned(), duration)
+fn p95(tail: Tail) -> String {
+    tail.map_or_else(|reason| reason.word().to_owned(), duration)
 }
 
 impl Subject for Chains {
@@ -50,7 +59,7 @@ impl Subject for Chains {
             }
             let times: Vec<String> = latencies(chain, chain_model)
                 .iter()
-                .map(|(name, times)| format!("{name} p95 {}", p95(times)))
+                .map(|(name, times)| format!("{name} p95 {}", p95(*times)))
                 .collect();
             let (blocks, interval) = (count(chain.blocks_canonical), duration(interval_ns as u64));
             Some(format!(
@@ -71,8 +80,8 @@ impl Subject for Chains {
                 return (duration(before_ns as u64) != duration(after_ns as u64))
                     .then(|| format!("a block every {}", duration(after_ns as u64)));
             }
-            let relative = |((name, before), (_, after)): ((&str, &Distribution), (&str, &Distribution))| {
-                let both = before.p95_ns.zip(after.p95_ns);
+            let relative = |((name, before), (_, after)): ((&str, Tail), (&str, Tail))| {
+                let both = before.ok().zip(after.ok());
                 let relative = both.and_then(|(before, after)| relative_change(before as f64, after as f64));
                 format!("{name} p95 {}", relative.map_or_else(|| p95(after), change))
             };

@@ -40,16 +40,24 @@ pub(super) fn fastest(rates: impl IntoIterator<Item = Option<f64>>) -> Option<f6
 }
 
 impl Drift<'_> {
+    /// The growth of a chain's queues up to the `last`, if some times rise with it.
+    fn raising(&self, chain: usize, last: Queue, times: impl FnOnce() -> Series) -> Option<f64> {
+        let growth = self.growth(|overload| overload.chain as usize == chain && overload.queue <= last)?;
+        (times().change_with(growth)? > 0.0).then_some(growth)
+    }
+
+    /// Whether the p95 of the time until the blocks of one chain reach a milestone is unbounded.
+    pub fn delays(&self, chain: usize, milestone: Milestone) -> bool {
+        self.raising(chain, Queue::Duties, || at_share_of_nodes(self.record, chain, milestone, 0.95))
+            .is_some()
+    }
+
     /// The growth of the queue behind a metric's own times, on the chains or in these fleets.
     pub(super) fn of_course(&self, metric: &Metric, is_censored: bool, fleets: &[Fleet<'_>]) -> Option<f64> {
         let record = self.record;
         let share = f64::from(metric.percent.unwrap_or(50)) / 100.0;
         let of_chains = |last: Queue, series: &dyn Fn(usize) -> Series| {
-            fastest((0..record.model.chains.len()).map(|chain| {
-                let growth =
-                    self.growth(|overload| overload.chain as usize == chain && overload.queue <= last)?;
-                (series(chain).change_with(growth)? > 0.0).then_some(growth)
-            }))
+            fastest((0..record.model.chains.len()).map(|chain| self.raising(chain, last, || series(chain))))
         };
         // Where high tips go first, the others wait until the run ends, so their waits fall over time or are censored.
         let of_users = |own: Option<f64>, earlier: Option<f64>, series: &dyn Fn() -> Series| {
