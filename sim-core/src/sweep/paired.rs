@@ -54,7 +54,7 @@ pub(crate) struct Experiment<'a> {
     /// Its genesis states and recorded blocks serve all seeds.
     shared: Resources,
     known: Mutex<BTreeMap<String, RunExcerpt>>,
-    /// The contents of its bases, if no cache has them.
+    /// The contents of its bases, for later probes. Those of long runs would take too much memory.
     contents: Mutex<BTreeMap<String, SharedContents>>,
     /// The number of runs that it has simulated.
     pub made: AtomicUsize,
@@ -76,7 +76,7 @@ impl<'a> Experiment<'a> {
             ..Resources::default()
         };
         let (producer, base_key) = (Producer::new(self.hosting, resources), run_key(&base, None));
-        let contents = if producer.has_cache() || base.is_long() {
+        let contents = if base.is_long() {
             SharedContents::default()
         } else {
             Arc::clone(lock(&self.contents).entry(base_key.clone()).or_default())
