@@ -10,8 +10,10 @@ use super::load::{Replications, Sweep};
 use super::outputs::back_up;
 use super::run::run_key;
 use super::store::{ENGINE, RunFile, RunLookup, RunOutcome, Store, StoreError};
+use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::inference::Intervals;
 use sim_report::metrics::{self, Metric, Missing};
+use sim_report::outcome::rollup_bottleneck;
 use sim_report::precision::{Bounds, Observation};
 use sim_scenario::ScenarioError;
 use std::borrow::Cow;
@@ -55,6 +57,16 @@ impl PointRuns {
             RunOutcome::Failed { .. } => None,
         };
         self.runs.iter().filter_map(of_run).max()
+    }
+
+    /// The resource that the point's rollups saturate on average, if there is one.
+    pub(super) fn rollup_bottleneck(&self) -> Option<RollupBottleneck> {
+        let values = |run: &RunFile| match &run.outcome {
+            RunOutcome::Done { metrics, .. } => Some(metrics.clone()),
+            RunOutcome::Failed { .. } => None,
+        };
+        let runs: Vec<_> = self.runs.iter().filter_map(values).collect();
+        Some(rollup_bottleneck(&runs)).filter(|saturated| *saturated != RollupBottleneck::Nothing)
     }
 
     /// Whether a metric grows without bound at this point.

@@ -1,6 +1,7 @@
 //! What a sweep file means, and what is refused in one.
 
 use super::{Bench, SCENARIO, SWEEP, made_and_found};
+use sim_core::record::RollupBottleneck;
 use sim_core::sweep::{Store, Sweep, SweepChanges, merge};
 use sim_report::inference::Intervals;
 use sim_report::metrics::ARRIVED_P95_MS;
@@ -191,4 +192,27 @@ fn a_scenario_file_wins_over_the_shipped_one_of_its_name_and_the_sweep_says_so()
         told.contains("quickstart.ron` is used, not the scenario `quickstart` that comes with"),
         "{told}"
     );
+}
+
+#[test]
+fn each_point_names_the_resource_that_its_rollups_saturate() {
+    // The second limit has room for 10 of the 40 transfers per block.
+    let bench = Bench::new(
+        r#"(version: 2, scenario: "base.ron", metrics: ["soft_p95_ms"], replications: Fixed(1),
+            axes: [(path: "rollups.0.gas_limit", values: ["30 Mgas", "210 kgas"])])"#,
+    );
+    let scenario = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 1), nodes: (count: 24), workload: Empty,
+        rollups: [Fleet(followers: 0, proof: Off, demand: (rate: "20 tx/s", mix: { "transfer": 1 }))])"#;
+    fs::write(bench.path("base.ron"), scenario).unwrap();
+    for verb in ["run", "merge"] {
+        bench.fine(verb, "out", &[]);
+    }
+    let mut named = Vec::new();
+    reader::read(&bench.path("out/points.parquet"), |group| {
+        named.extend_from_slice(group.texts("rollup_bottleneck")?);
+        Ok(())
+    })
+    .unwrap();
+    named.dedup();
+    assert_eq!(named, [None, Some(RollupBottleneck::GasLimit.name().to_owned())]);
 }
