@@ -10,7 +10,7 @@
 //! | `queues.rs` | the queues and fees of a run |
 //! | `course.rs` | the times that built-in metrics are made of; `metrics/over_time.rs` has those of defined ones |
 //!
-//! **Leaves out** runs that an intervention or a burst changes on purpose while they are measured.
+//! **Leaves out** runs with a burst of demand, and the time before the last intervention.
 
 mod course;
 mod queues;
@@ -22,6 +22,7 @@ use super::rollup_summary::Fleet;
 use super::warnings::RunWarningKind;
 use course::fastest;
 use queues::{Finding, Overload};
+use series::last_change_ns;
 use sim_model::model::metrics::Unit;
 use sim_model::records::format::count;
 use sim_model::records::record::RunRecord;
@@ -41,16 +42,16 @@ pub(crate) struct Drift<'a> {
     defined: BTreeMap<String, f64>,
 }
 
-/// Whether a run is meant to be steady, because nothing changes it on purpose while it is measured.
+/// Whether nothing changes a run on purpose in the second half of its measured time, so that its queues can be tested for growth.
 fn is_tested(record: &RunRecord) -> bool {
-    let model = &record.model;
-    let is_changed = model.interventions.iter().enumerate().any(|(index, made)| {
-        let earlier = model.interventions[..index].iter().map(|earlier| &earlier.change);
-        made.at_ns > record.measurement(0).from_ns
-            && made.at_ns < record.end_ns
-            && !made.change.is_void_after(earlier)
-    });
-    !is_changed && !model.has_burst()
+    let measured = record.measurement(0);
+    let middle_ns = measured.from_ns.midpoint(measured.to_ns);
+    !record.model.has_burst() && last_change_ns(record).is_none_or(|ns| ns <= middle_ns)
+}
+
+/// Whether a transient is unexpected, because nothing changes a run on purpose while it is measured.
+fn should_be_steady(record: &RunRecord) -> bool {
+    !record.model.has_burst() && last_change_ns(record).is_none()
 }
 
 /// Whether the nodes that derive a fleet's rollups fall further and further behind.
@@ -66,12 +67,15 @@ fn can_grow(value: Value) -> bool {
 impl<'a> Drift<'a> {
     /// Tests the queues and the fees of a run.
     pub fn of(record: &'a RunRecord) -> Self {
-        let mut findings = Vec::new();
+        let mut findings: Vec<Finding> = Vec::new();
         if is_tested(record) {
             findings.extend((0..record.model.chains.len()).flat_map(|chain| queues::of_chain(record, chain)));
             if !record.model.rollups.is_empty() {
                 findings.extend(queues::of_rollups(record));
             }
+        }
+        if !should_be_steady(record) {
+            findings.iter_mut().for_each(|finding| finding.drifts = false);
         }
         Self { record, findings, defined: BTreeMap::new() }
     }
@@ -84,17 +88,24 @@ impl<'a> Drift<'a> {
 
     /// Tests a defined metric by its values over time, in ns if it has the unit ms. Only one that `is_of_times` can be unbounded.
     pub fn test_defined(&mut self, metric: &Metric, series: &Series, is_of_times: bool) {
-        let growth = self.growth(|_| is_of_times).filter(|growth| {
-            let change = match metric.unit {
-                Unit::Milliseconds => series.change_with(*growth),
-                _ => series.steady_change(),
+        let Some(definition) = metric.definition() else { return };
+        let can_include = |queue: Queue| match definition.table.as_str() {
+            _ if definition.describes_rollups() => queue != Queue::Mempool && queue != Queue::Followers,
+            "transactions" => queue <= Queue::Mempool,
+            _ => queue < Queue::Mempool,
+        };
+        let growth = self.growth(|overload| is_of_times && can_include(overload.queue)).filter(|growth| {
+            let (steady, along) = (series.steady_change(), series.change_with(*growth));
+            let [rising, falling] = match metric.unit {
+                Unit::Milliseconds => [along, along.and(steady)],
+                _ => [steady; 2],
             };
             // Under epochs, the time to finality falls from slot to slot in any case.
-            change.is_some_and(|change| change > 0.0 || !metric.needs_finality)
+            rising > Some(0.0) || falling.is_some() && !metric.needs_finality
         });
         self.defined.extend(growth.map(|growth| (metric.to_string(), growth)));
-        let has_warm_up = metric.definition().is_some_and(|definition| definition.whole_run);
-        if let Some(ends) = series.drift().filter(|_| !has_warm_up && is_tested(self.record)) {
+        if let Some(ends) = series.drift().filter(|_| !definition.whole_run && should_be_steady(self.record))
+        {
             let per_unit = if metric.unit == Unit::Milliseconds { 1e6 } else { 1.0 };
             let ends = Some(ends.map(|value| metric.format(value / per_unit)));
             self.findings.push(Finding {

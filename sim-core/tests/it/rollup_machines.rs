@@ -227,7 +227,9 @@ fn interventions_reach_followers() {
         |change: &str| run(fleet, &[&format!(r#"interventions=[(at: "20 s", change: {change})]"#)]).1;
     let usual = number(&run(fleet, &[]).1, "follower_lag_p95_ms");
     let slowed = at_20_s(r#"Bandwidth(factor: 0.01, of: Hardware("laggy"))"#);
-    assert!(number(&slowed, "follower_lag_p95_ms") > 30.0 * usual);
+    // The slowed link need not keep up.
+    let lag_ms = sim_report::metrics::FOLLOWER_LAG_P95_MS.in_measured_time(&slowed).number();
+    assert!(lag_ms > Some(30.0 * usual), "{lag_ms:?}");
     let killed = at_20_s(r#"Kill(Hardware("laggy"))"#);
     assert!(value(&killed, "follower_lag_p95_ms").number().is_none());
     assert_eq!(killed.missed_votes_share, 0.0);

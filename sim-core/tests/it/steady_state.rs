@@ -124,6 +124,13 @@ fn derivers_with_a_slow_cpu_do_not_keep_up() {
     assert_eq!([keeps_up(&["rollups.0.execution.speed=0.004"]), keeps_up(&[])], [[true; 2], [false; 2]]);
 }
 
+/// The links are halved after a third of the run, so each payload of 900 kB then takes 1.8 s.
+#[test]
+fn a_queue_that_grows_after_an_intervention_does_not_keep_up() {
+    let halved = r#"interventions=[(at: "4 s", change: Bandwidth(factor: 0.5, of: All))]"#;
+    assert_grows(&summary_of(LINE, &["run.blocks=12", halved]), "arrived_p95_ms", 0.8, 0.05);
+}
+
 #[test]
 fn the_end_of_a_fault_is_no_drift() {
     let slow_at_first =

@@ -175,7 +175,8 @@ fn mean_ns(record: &RunRecord, block: &BlockRecord, nodes: AtNodes<'_>, part: Pa
 fn inclusion(record: &RunRecord, chain: usize, share: f64) -> Series {
     // Within one slot, waits fall with the time of submission in any case.
     let slots = record.measurement(chain).slots().saturating_sub(1) as usize;
-    let mut samples = Samples::new(Period::of_time(record.submission_window_ns(chain), PARTS.min(slots)));
+    let mut samples =
+        Samples::new(Period::of_time(record, record.submission_window_ns(chain), PARTS.min(slots)));
     for tx in record.all_transactions().filter(|tx| tx.chain as usize == chain) {
         samples.add(
             tx.submitted_ns,

@@ -237,7 +237,7 @@ fn backlogs(record: &RunRecord, chain: usize, blocks: &[&BlockRecord]) -> impl I
 
 /// The time in which the users of rollups are measured.
 pub(super) fn rollup_period(record: &RunRecord) -> Period {
-    Period::of_time(record.planned_window_ns(0), PARTS)
+    Period::of_time(record, record.planned_window_ns(0), PARTS)
 }
 
 /// A quantile of the durations of the journeys that succeeded.
@@ -362,7 +362,7 @@ fn of_followers(Fleet { run, record, model }: Fleet<'_>) -> Option<Finding> {
     let lags =
         record.follower_lags_ns.iter().enumerate().map(|(part, ns)| ns.map(|ns| (end_ns(part), ns as f64)));
     let lags =
-        Quantity::time("the followers' lag", Period::of_time([from_ns, to_ns], LAG_PARTS).series(lags));
+        Quantity::time("the followers' lag", Period::of_time(run, [from_ns, to_ns], LAG_PARTS).series(lags));
     let is_saturated = record.follower_busy_ppm.max(record.follower_link_ppm) >= Some(SATURATED_PPM);
     let scale = Scale { is_saturated, ..Scale::of_blocks(model.rules.block_ns) };
     let finding =

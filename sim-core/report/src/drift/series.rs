@@ -35,13 +35,33 @@ pub(crate) struct Period {
     parts: usize,
     /// The length of the run up to its last measured moment, as a multiple of the measured time.
     whole_run: f64,
+    /// What was measured before this time is left out, ns.
+    since_ns: u64,
+}
+
+/// The time of the last intervention that changes a run while it is measured, ns.
+pub(super) fn last_change_ns(record: &RunRecord) -> Option<u64> {
+    let all = &record.model.interventions;
+    let changes = all.iter().enumerate().filter(|(index, made)| {
+        made.at_ns > record.measurement(0).from_ns
+            && made.at_ns < record.end_ns
+            && !made.change.is_void_after(all[..*index].iter().map(|earlier| &earlier.change))
+    });
+    changes.map(|(_, made)| made.at_ns).max()
 }
 
 impl Period {
     /// A span of time.
-    pub fn of_time([from_ns, to_ns]: [u64; 2], parts: usize) -> Self {
+    pub fn of_time(record: &RunRecord, [from_ns, to_ns]: [u64; 2], parts: usize) -> Self {
         let span_ns = to_ns.saturating_sub(from_ns).max(1);
-        Self { from: from_ns, group: 1, groups: span_ns, parts, whole_run: to_ns as f64 / span_ns as f64 }
+        Self {
+            from: from_ns,
+            group: 1,
+            groups: span_ns,
+            parts,
+            whole_run: to_ns as f64 / span_ns as f64,
+            since_ns: last_change_ns(record).unwrap_or(0),
+        }
     }
 
     /// The measured slots of a chain. A leader's turn is never divided.
@@ -54,6 +74,7 @@ impl Period {
             groups: turns.into(),
             parts: PARTS.min(turns as usize),
             whole_run: f64::from(measured.last_slot) / f64::from(measured.slots().max(1)),
+            since_ns: last_change_ns(record).unwrap_or(0),
         }
     }
 
@@ -73,6 +94,7 @@ impl Period {
     pub fn series(self, by_part: impl IntoIterator<Item = Option<(f64, f64)>>) -> Series {
         let point = |(part, known): (usize, Option<(f64, f64)>)| {
             let share_of_run = self.whole_run - 1.0 + (part as f64 + 0.5) / self.parts as f64;
+            let known = known.filter(|(at_ns, _)| *at_ns >= self.since_ns as f64);
             known.map(|(at_ns, value)| Point { at_ns, log_time: math::ln(share_of_run), value })
         };
         Series(by_part.into_iter().enumerate().filter_map(point).collect())
@@ -233,10 +255,18 @@ mod tests {
     /// The series of the times of consecutive blocks, which follow a warm-up.
     fn of_blocks(warm_up: usize, times_ns: impl Iterator<Item = f64>) -> Series {
         let times_ns: Vec<f64> = times_ns.skip(warm_up).collect();
-        let span_ns = [warm_up, warm_up + times_ns.len()].map(|slot| slot as u64 * SLOT_NS);
-        let mut samples = Samples::new(Period::of_time(span_ns, PARTS.min(times_ns.len())));
-        for (slot, time_ns) in (warm_up as u64..).zip(times_ns) {
-            samples.add(slot * SLOT_NS, slot * SLOT_NS, Some(time_ns as u64));
+        let (from, blocks) = (warm_up as u64, times_ns.len());
+        let whole_run = (warm_up + blocks) as f64 / blocks as f64;
+        let mut samples = Samples::new(Period {
+            from,
+            group: 1,
+            groups: blocks as u64,
+            parts: PARTS.min(blocks),
+            whole_run,
+            since_ns: 0,
+        });
+        for (slot, time_ns) in (from..).zip(times_ns) {
+            samples.add(slot, slot * SLOT_NS, Some(time_ns as u64));
         }
         samples.series(0.5)
     }

@@ -35,10 +35,14 @@ impl OverTime {
         let unit_ns = if formula.columns.used[column].unit == "ns" { 1 } else { slot_ns };
         let (measured, turns) = (record.measurement(0), Period::of_slots(record, 0).parts());
         let period = match definition.table.as_str() {
-            _ if definition.describes_rollups() => Period::of_time(record.planned_window_ns(0), PARTS),
+            _ if definition.describes_rollups() => {
+                Period::of_time(record, record.planned_window_ns(0), PARTS)
+            }
             // Users stop in the last measured slot.
-            "transactions" => Period::of_time(record.submission_window_ns(0), turns.saturating_sub(1)),
-            _ => Period::of_time([measured.from_ns, measured.to_ns], turns),
+            "transactions" => {
+                Period::of_time(record, record.submission_window_ns(0), turns.saturating_sub(1))
+            }
+            _ => Period::of_time(record, [measured.from_ns, measured.to_ns], turns),
         };
         let parts = (0..period.parts()).map(|_| (Span::default(), Accumulator::new(definition.statistic)));
         let factor = if definition.unit == Unit::Milliseconds { 1e6 } else { 1.0 };
