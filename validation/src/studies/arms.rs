@@ -77,7 +77,7 @@ impl Stored {
             seeds: replicated.analysis.table.seeds.clone(),
             runs: replicated.arms.iter().map(|(_, runs)| runs.clone()).collect(),
             sentence: replicated.analysis.sentence(&scenario.comment.join("\n")),
-            printed: replicated.analysis.table.metrics.iter().map(Metric::to_string).collect(),
+            printed: replicated.analysis.table.brief().metrics.iter().map(Metric::to_string).collect(),
             bottleneck: format!("{} {}", bottleneck.verdict(), bottleneck.evidence()),
             digest: replicated.records[0].digest.to_string(),
             plots: figures::all(&replicated.records)
