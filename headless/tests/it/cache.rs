@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
-const SWEEP: &str = r#"(version: 2, scenario: "small.ron", replications: Fixed(2),
+const SWEEP: &str = r#"(version: 2, scenario: "small.ron", replications: Fixed(2), pin_contents: true,
   axes: [(path: "network.latency_scale", values: [1, 2])])"#;
 const RUN: &str = "run small.ron --no-probes --replications 2";
 const ARM: &str = "--vs network.latency_scale=2";
