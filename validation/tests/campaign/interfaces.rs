@@ -12,7 +12,7 @@ use sim_core::sweep::replicated::{self, Probing};
 use sim_core::sweep::store::RunOutcome;
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
 use sim_core::{Changes, Monitor, Scenario};
-use sim_report::metrics::{REGISTRY, Values};
+use sim_report::metrics::{Values, of_runs};
 use sim_report::outcome::metric_of;
 use std::error::Error;
 use std::fs;
@@ -84,11 +84,12 @@ fn check(file: &Path, question: Question) -> Result<(), Box<dyn Error>> {
     }
     for (name, interface) in OTHERS {
         let actual = interface(file, question)?;
-        if actual != expected {
+        // As files store them, in which the order of the scenario's own metrics does not matter.
+        if serde_json::to_value(&actual)? != serde_json::to_value(&expected)? {
             let runs = || expected.iter().flatten().zip(actual.iter().flatten());
-            let differing =
-                REGISTRY.iter().filter(|metric| runs().any(|(a, b)| a.get(metric) != b.get(metric)));
-            let names: Vec<_> = differing.map(|metric| metric.name()).collect();
+            let mut differing = of_runs(expected.iter().flatten());
+            differing.retain(|metric| runs().any(|(a, b)| a.get(metric) != b.get(metric)));
+            let names: Vec<_> = differing.iter().map(ToString::to_string).collect();
             return Err(format!("for `{key}`, {name} differs from `--vs` in {names:?}").into());
         }
     }
