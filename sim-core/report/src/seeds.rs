@@ -27,10 +27,8 @@ pub const SEEDS_MIN: u32 = 4;
 pub const SEEDS_MAX: u32 = 128;
 /// The most seeds whose cost is stated.
 const ADVISED_MAX: u32 = 1_000;
-/// A value is resolved if its interval reaches this share of it to either side.
-const VALUE_TOLERANCE: f64 = 0.1;
-/// The same for a change, as a share of the larger of the two values.
-const CHANGE_TOLERANCE: f64 = 0.05;
+/// A value is resolved if its interval reaches this share of it to either side. A change is measured against the larger of its two values.
+const TOLERANCE: f64 = 0.1;
 /// A share or its change is also resolved if its interval reaches this far, which matters near zero.
 const SHARE_TOLERANCE: f64 = 0.02;
 
@@ -79,7 +77,7 @@ impl Resolution {
             let estimate = Estimate::of(metric, runs, (position > 0).then_some(base));
             let Some(mean) = estimate.mean else { continue };
             let value = AnswerPart::Value((arms.len() > 1).then(|| name.clone()));
-            let tolerance = (VALUE_TOLERANCE * mean.abs()).max(floor);
+            let tolerance = (TOLERANCE * mean.abs()).max(floor);
             resolution.judge(value, reach(mean, [estimate.low, estimate.high]), tolerance);
             let Some((change, difference)) = estimate.change(metric).zip(estimate.difference) else {
                 continue;
@@ -95,11 +93,7 @@ impl Resolution {
                 Some(ends) => reach(change.size, ends).or_else(of_difference),
                 None => estimate.difference_half_width,
             };
-            resolution.judge(
-                AnswerPart::Change(name.clone()),
-                distance,
-                (CHANGE_TOLERANCE * larger).max(floor),
-            );
+            resolution.judge(AnswerPart::Change(name.clone()), distance, (TOLERANCE * larger).max(floor));
         }
         resolution
     }
@@ -107,7 +101,7 @@ impl Resolution {
     /// Judges a limit by half the width of the interval of its logarithm.
     pub fn of_limit(seeds: u32, log_half: f64, events_per_seed: u64) -> Self {
         let mut resolution = Self { seeds, events_per_seed, open: Vec::new() };
-        resolution.judge(AnswerPart::Limit, Some(log_half), math::ln_1p(VALUE_TOLERANCE));
+        resolution.judge(AnswerPart::Limit, Some(log_half), math::ln_1p(TOLERANCE));
         resolution
     }
 

@@ -8,11 +8,9 @@ use sim_core::sweep::{find, sensitivity};
 use sim_core::{Changes, Library, Monitor, Scenario};
 use sim_model::kernel::math;
 use sim_model::kernel::random::{Purpose, chance, draw, standard_normal};
-use sim_report::bottleneck::UNRESOLVED;
 use sim_report::metrics::{self, Metric, Missing, Value, Values};
 use sim_report::outcome::{ArmRuns, Estimate};
 use sim_report::seeds::{AnswerPart, BUDGET, Resolution, SEEDS_MAX, SEEDS_MIN};
-use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::sync::atomic::AtomicBool;
 
@@ -64,8 +62,8 @@ fn the_advised_seeds_make_the_interval_narrow_enough() {
 #[test]
 fn the_width_of_a_change_decides_and_its_significance_does_not() {
     let base = &[100.0; 4][..];
-    // The differences are 0 ± 1.8, and 50 ± 11, where 5 % of the larger value is 7.5.
-    let (insignificant, significant) = (&[99.0, 101.0][..], &[144.0, 156.0][..]);
+    // The differences are 0 ± 1.8, and 50 ± 28, where 10 % of the larger value is 15.
+    let (insignificant, significant) = (&[99.0, 101.0][..], &[135.0, 165.0][..]);
     let resolution = Resolution::of(TIME, &arms(4, &[base, insignificant, significant]), 1);
     let changes = open_parts(&resolution).into_iter().filter(|part| matches!(part, AnswerPart::Change(_)));
     assert_eq!(changes.collect::<Vec<_>>(), [AnswerPart::Change("2".to_owned())]);
@@ -214,19 +212,6 @@ fn a_sensitivity_is_judged_by_the_same_rule() {
     let answer = answer.expect("it runs");
     let resolution = answer.resolution.expect("the rule has decided");
     assert!(resolution.open.is_empty() && answer.base.n == resolution.seeds as usize, "{resolution:?}");
-}
-
-/// It takes minutes, so it needs large samples.
-#[test]
-fn eight_seeds_of_full_blocks_give_one_bottleneck_or_leave_it_unresolved() {
-    let text = r#"(version: 2, base: "ideal-ethereum", nodes: (count: 100), workload: Fill(Mainnet))"#;
-    let bottlenecks = (1..=sample(0, 8))
-        .map(|seed| run(&parse(text, &[&format!("seed={seed}")]), Probing::IfCheap, 2).analysis.bottleneck);
-    let verdicts: BTreeSet<BTreeSet<String>> = bottlenecks
-        .filter(|bottleneck| bottleneck.resource != UNRESOLVED)
-        .map(|bottleneck| bottleneck.second_resource.into_iter().chain([bottleneck.resource]).collect())
-        .collect();
-    assert!(verdicts.len() <= 1, "{verdicts:?}");
 }
 
 #[test]

@@ -38,7 +38,7 @@ fn is_steady(values: &[f64]) -> bool {
 }
 
 /// The positions of the probes that were left behind and need the other seeds after all: the leader's effect is not
-/// significant, it or the base varies much between seeds, or with some seed it is not clearly larger than theirs.
+/// significant, the base varies much between seeds, or the leader's lead is small for how much its gain varies.
 pub fn reopened(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<usize> {
     let is_shown = |effect: &ProbeEffect| effect.helps() && !effect.is_unresolved;
     let of_base: Option<Vec<f64>> = base.iter().map(|run| run.number(metric)).collect();
@@ -46,8 +46,12 @@ pub fn reopened(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<usize
         .filter(|_| of_base.is_some_and(|values| is_steady(&values)))
         .filter(|(leader, _)| effects(metric, base, std::slice::from_ref(leader)).iter().all(is_shown))
         .and_then(|(leader, _)| (0..base.len()).map(|seed| gain(metric, base, leader, seed)).collect())
-        .filter(|gains: &Vec<f64>| is_steady(gains))
-        .and_then(|gains| gains.into_iter().reduce(f64::min));
+        .and_then(|gains: Vec<f64>| {
+            let (least, most) =
+                (gains.iter().copied().reduce(f64::min)?, gains.into_iter().reduce(f64::max)?);
+            // Another probe's gain may vary between seeds by the same factor.
+            (least > 0.0).then(|| least * least / most)
+        });
     let is_settled = |probe: &Probe| {
         probe.runs.len() == base.len()
             || gain(metric, base, probe, 0)
