@@ -288,5 +288,8 @@ fn a_first_seed_with_fast_proposers_does_not_rule_out_bandwidth() {
         consensus: Broadcast(payload: "400 kB", interval: "12 s"), answer: "arrived_p95_ms")"#;
     let scenario = Scenario::parse(text, "test.ron".as_ref(), &Library::default(), &Changes::default());
     let bottleneck = run(&scenario.expect("a scenario"), Probing::Always).analysis.bottleneck;
-    assert_eq!(bottleneck.name(), "bandwidth", "{}", bottleneck.evidence());
+    // Eight seeds put it ahead, although they do not tell it from latency.
+    let leader = &bottleneck.effects[0];
+    assert!(leader.resources == ["bandwidth"] && !leader.is_ruled_out, "{}", bottleneck.evidence());
+    assert_ne!(bottleneck.name(), "latency");
 }

@@ -82,6 +82,9 @@ fn a_size_limit_is_not_the_bottleneck_where_the_bytes_set_the_pace() {
         "answer=tx_per_second",
     ];
     assert_eq!(named(LEADERS, &set), ["bandwidth"; 2]);
+    let bsc = r#"(version: 2, base: "bsc", answer: "tx_per_second", run: (blocks: 32, warm_up: 4, replications: 1),
+        chain: (gas_limit: "400 Mgas"), workload: Fill(Calldata))"#;
+    assert_eq!(analysis(bsc, &[], Probing::Never).bottleneck.name(), "bandwidth");
 }
 
 #[test]

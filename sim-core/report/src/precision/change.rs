@@ -78,8 +78,13 @@ impl Pairs<'_> {
         values(self.before) != values(self.after)
     }
 
-    /// Whether the runs differ in so few events that no number of seeds behind them would make that significant.
+    /// Whether the runs differ in so few events that no number of seeds behind them would make that significant. Rates of runs that
+    /// fill the same slots differ by the contents of their blocks, and not in events.
     pub fn differ_in_few_events(self, intervals: &mut Intervals) -> bool {
+        let is_rate = matches!(self.metric.sampling, Sampling::FilledSlots | Sampling::PerFilledSlot);
+        if is_rate && self.before.iter().zip(self.after).all(|(before, after)| before.slots == after.slots) {
+            return false;
+        }
         let least = normal(intervals) * self.count_error(1.0);
         self.difference(intervals).is_some_and(|difference| {
             !difference.interval.excludes_zero() && difference.interval.mean.abs() < least
