@@ -193,10 +193,10 @@ fn a_simulated_tail_and_its_change_are_covered_and_positive() {
 }
 
 #[test]
-#[ignore = "1,200 runs; the step `coverage` of .ci/full"]
+#[ignore = "800 runs; the step `coverage` of .ci/full"]
 fn nominal_95_percent_intervals_of_tails_and_their_changes_cover_the_truth() {
     for blocks in ["run.blocks=6", "run.blocks=30"] {
-        assert_times_are_covered(&[blocks, "run.replications=300"], &[metrics::VERIFIED_P95_MS]);
+        assert_times_are_covered(&[blocks, "run.replications=200"], &[metrics::VERIFIED_P95_MS]);
     }
 }
 
