@@ -79,7 +79,7 @@ const FOLLOWER: &str = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 4, 
     nodes: (count: 4, regions: { "eu-central-1": 1 }, hardware: "datacenter", stake: Equal),
     network: (topology: FullMesh, gossip: Flood), chain: (fee_market: Eip1559(denominator: 1000000)),
     rollups: [Fleet(proof: Off, batch: (max_delay: "20 s", compression: 0), demand: (rate: "40 tx/s", mix: { "erc20": 1 }),
-        followers: 1, follower: (hardware: "datacenter", speed: 0.0013))])"#;
+        followers: 1, follower: (hardware: "datacenter"), steps: [(time: "36 ms * transactions")])])"#;
 
 #[test]
 fn followers_with_a_slow_cpu_do_not_keep_up() {
@@ -101,7 +101,7 @@ fn followers_with_a_slow_cpu_do_not_keep_up() {
 fn followers_with_a_slow_link_do_not_keep_up() {
     let lag = |kbit: u32| {
         let link = format!("rollups.0.follower.down={kbit} kbit/s");
-        metrics::FOLLOWER_LAG_P95_MS.read(&summary_of(FOLLOWER, &["rollups.0.follower.speed=1", &link]))
+        metrics::FOLLOWER_LAG_P95_MS.read(&summary_of(FOLLOWER, &["rollups.0.steps=[]", &link]))
     };
     assert!(lag(200).number().is_some());
     assert_eq!([90, 40, 10].map(lag), [Value::Missing(Missing::Unbounded); 3]);

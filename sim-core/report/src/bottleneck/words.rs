@@ -97,6 +97,9 @@ impl Bottleneck {
             if self.is_unbounded && effect.gain > 0.0 {
                 return format!("{} slows its growth by {}", effect.change, percent(effect.gain));
             }
+            if self.is_unbounded && effect.estimate.is_unbounded() {
+                return format!("{} does not slow its growth", effect.change);
+            }
             let change = effect.estimate.change_text(metric);
             let change = match change.as_str() {
                 "" if effect.estimate.mean.is_none() => {
