@@ -468,6 +468,8 @@ pub struct CompareTask {
     pub out: PathBuf,
     /// Plots without titles.
     pub plain_plots: bool,
+    /// Whether every metric is printed.
+    pub details: bool,
     /// No progress line.
     pub quiet: bool,
     /// The command as typed.

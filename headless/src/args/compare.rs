@@ -60,6 +60,9 @@ pub struct CompareArgs {
     /// Format plots for a paper: no titles, and a paper's font and width
     #[arg(long)]
     plain_plots: bool,
+    /// Print every metric
+    #[arg(long)]
+    details: bool,
     /// Do not show progress
     #[arg(long, short)]
     quiet: bool,
@@ -68,10 +71,19 @@ pub struct CompareArgs {
 impl CompareArgs {
     /// What is to be done.
     pub fn meant(self) -> Task {
-        let Self { sides, replications, jobs, out, plain_plots, quiet } = self;
+        let Self { sides, replications, jobs, out, plain_plots, details, quiet } = self;
         let out = out.unwrap_or_else(|| PathBuf::from("results/compare"));
         let (sides, replications) = (sides.meant(), replications.map(NonZeroU32::get));
         let command_line = command_line();
-        Task::Compare(CompareTask { sides, replications, jobs, out, plain_plots, quiet, command_line })
+        Task::Compare(CompareTask {
+            sides,
+            replications,
+            jobs,
+            out,
+            plain_plots,
+            details,
+            quiet,
+            command_line,
+        })
     }
 }

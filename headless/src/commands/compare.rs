@@ -11,7 +11,6 @@ use sim_core::compare::replications::{MetricComparison, PairProgress, replicate}
 use sim_core::compare::{ReplicatedComparison, page};
 use sim_core::sweep::store::StoreError;
 use sim_model::records::format::visible;
-use sim_report::metrics::Metric;
 use sim_report::model_error;
 use sim_report::slots::single_slot_note;
 use std::io::Write;
@@ -40,7 +39,9 @@ pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
         _ => Failure::Failed(error.to_string()),
     })?;
     writeln!(out, "{}\n", comparison.sentence(&metric))?;
-    let rows = shown_rows(&comparison, &metric);
+    let is_shown =
+        |row: &&MetricComparison| task.details || row.metric == metric || row.metric.is_scenarios_own();
+    let rows: Vec<_> = comparison.rows.iter().filter(is_shown).collect();
     table(&comparison, &rows, out)?;
     writeln!(out, "\n{}", model_error::line([&metric]))?;
     for side in [&a, &b] {
@@ -66,11 +67,6 @@ fn of_folder(error: &StoreError) -> Failure {
         )),
         other => Failure::Failed(other.to_string()),
     }
-}
-
-/// The rows of the `main` metric and of those that the scenarios define. The report and `differences.csv` have all.
-fn shown_rows<'a>(comparison: &'a ReplicatedComparison, main: &Metric) -> Vec<&'a MetricComparison> {
-    comparison.rows.iter().filter(|row| row.metric == *main || row.metric.is_scenarios_own()).collect()
 }
 
 fn table(

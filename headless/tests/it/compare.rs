@@ -143,6 +143,9 @@ fn pairs_find_a_difference_of_a_percent_and_none_where_there_is_none() {
     let text = bench.fine(&["compare", "a.ron", "a.ron", "--replications", "3", "--out", "none"]);
     let clear = text.lines().filter(|line| line.contains("%) *")).count();
     assert!(text.contains("3 pairs") && clear == 0, "{text}");
+    let details =
+        bench.fine(&["compare", "a.ron", "a.ron", "--replications", "3", "--out", "none", "--details"]);
+    assert_eq!([&text, &details].map(|text| text.contains("received_bps")), [false, true]);
     let differences = fs::read_to_string(bench.path("none/differences.csv")).unwrap();
     let difference = |row: &str| row.split(',').nth(5).unwrap().parse::<f64>().unwrap();
     assert!(

@@ -407,9 +407,7 @@ impl Search<'_> {
             let Findings { notes, advised_seeds, resolution, tried, beyond } = findings;
             let mut notes: Vec<Note> = notes.into_iter().map(Note::Remark).collect();
             notes.extend(advised_seeds.map(Note::TooWide));
-            if let Some((doubt, value)) =
-                limit.as_ref().ok().and_then(|limit| search.doubt(cell, limit, &beyond))
-            {
+            if let Some((doubt, value)) = search.doubt(cell, &limit, &beyond) {
                 let model = question.model(cell, value, None, 0)?;
                 let (length, longer_by) =
                     (Length::of(&model), question.longer_by.unwrap_or(steady::LONGER_BY));

@@ -67,8 +67,9 @@ impl fmt::Display for Note {
             ),
             Self::TooShort(Length { warm_up, blocks }, doubt) => write!(
                 f,
-                "Do not quote this limit: {} with {blocks} blocks after a warm-up of {warm_up}, and they could not be lengthened \
+                "Do not quote this {}: {} with {blocks} blocks after a warm-up of {warm_up}, and they could not be lengthened \
                  further. Raise `--longer-by`, `run.blocks` or `run.warm_up`.",
+                if *doubt == Doubt::DriftAtEnd { "result" } else { "limit" },
                 doubt.clause(),
             ),
         }

@@ -2,7 +2,7 @@
 
 use super::condition::Condition;
 use super::question::{Question, SearchCell};
-use super::{CellAnswer, Limit, Note, Runset, Search};
+use super::{CellAnswer, Limit, Note, Open, Runset, Search};
 use crate::sweep::tables::CONFIDENCE;
 use crate::sweep::warnings;
 use sim_model::kernel::stats::quantile;
@@ -28,8 +28,10 @@ pub struct Length {
 /// Why runs are too short for a limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Doubt {
-    /// A run at the limit is not in a steady state, although it seems to keep up.
+    /// A run at the limit is not in a steady state.
     Drift,
+    /// There seems to be no limit, but a run at an end of the range is not in a steady state, so a longer one may fail.
+    DriftAtEnd,
     /// The condition fails beyond the limit only because of a block or two in one run.
     OneBlock,
 }
@@ -38,6 +40,7 @@ impl Doubt {
     pub(super) fn clause(self) -> &'static str {
         match self {
             Self::Drift => "the runs at the limit were not in a steady state",
+            Self::DriftAtEnd => "the runs at an end of the range were not in a steady state",
             Self::OneBlock => "a single block decided the limit",
         }
     }
@@ -64,7 +67,9 @@ impl Length {
         let spare = (first.slots() * u64::from(longer_by)).saturating_sub(self.slots());
         let more = |wanted: u32| Some(spare.min(wanted.into()) as u32).filter(|more| 2 * more >= self.blocks);
         Some(match doubt {
-            Doubt::Drift => Self { warm_up: self.warm_up + more(self.warm_up + self.blocks)?, ..self },
+            Doubt::Drift | Doubt::DriftAtEnd => {
+                Self { warm_up: self.warm_up + more(self.warm_up + self.blocks)?, ..self }
+            }
             Doubt::OneBlock => Self { blocks: self.blocks + more(2 * self.blocks)?, ..self },
         })
     }
@@ -109,15 +114,29 @@ pub(super) fn may_fail(condition: &Condition, runs: &Runset) -> bool {
 }
 
 impl Search<'_> {
-    /// Why the runs are too short for a limit, and at which value, given the runs just `beyond` it.
-    pub(super) fn doubt(&self, cell: &SearchCell, limit: &Limit, beyond: &Runset) -> Option<(Doubt, u64)> {
-        let value = limit.ends().0 as u64;
-        if self.drifts(cell, value) {
-            return Some((Doubt::Drift, value));
+    /// Why the runs are too short for an outcome, and at which value, given the runs just `beyond` a limit.
+    pub(super) fn doubt(
+        &self,
+        cell: &SearchCell,
+        outcome: &Result<Limit, Open>,
+        beyond: &Runset,
+    ) -> Option<(Doubt, u64)> {
+        match outcome {
+            Ok(limit) => {
+                let value = limit.ends().0 as u64;
+                if self.drifts(cell, value) {
+                    return Some((Doubt::Drift, value));
+                }
+                let blocks = self.question.model(cell, value, None, 0).ok()?.run.blocks;
+                is_decided_by_one_block(&self.question.until[limit.condition], beyond, blocks)
+                    .then_some((Doubt::OneBlock, value))
+            }
+            Err(Open::Everywhere(tried)) => {
+                let end = [tried.least, tried.greatest].into_iter().find(|end| self.drifts(cell, *end))?;
+                Some((Doubt::DriftAtEnd, end))
+            }
+            Err(_) => None,
         }
-        let blocks = self.question.model(cell, value, None, 0).ok()?.run.blocks;
-        is_decided_by_one_block(&self.question.until[limit.condition], beyond, blocks)
-            .then_some((Doubt::OneBlock, value))
     }
 
     /// Whether a stored run with this value is not in a steady state.
