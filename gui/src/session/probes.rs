@@ -73,7 +73,7 @@ pub struct Probes {
 impl Probes {
     /// Whether `lightcone run` would make them by default.
     pub fn are_cheap(scenario: &Scenario) -> bool {
-        replicated::is_cheap(&scenario.base, scenario.replications)
+        replicated::is_cheap(&scenario.base)
     }
 
     /// Starts the probes of a scenario's base. `wake` is called when they are done.

@@ -72,7 +72,7 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
     let cost = cost_of(scenario, None);
     if let Ok(cost) = &cost {
         line("cost", &in_words(cost))?;
-        let probes = match is_cheap(&scenario.base, scenario.replications) {
+        let probes = match is_cheap(&scenario.base) {
             true => format!("at least {} probes of the bottleneck", first_probes(&scenario.base).len()),
             false => "no probes of the bottleneck, unless `--probes` is given".to_owned(),
         };

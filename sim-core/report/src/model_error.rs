@@ -78,8 +78,11 @@ pub fn line<'a>(metrics: impl IntoIterator<Item = &'a Metric>) -> String {
             add(&mut unvalidated, format!("the {}", metric.label()));
         }
         for ModelError { figure, cases, typical_factor, worst_factor } in errors {
-            let basis =
-                if cases == 1 { "1 case".to_owned() } else { format!("{cases} cases, worst {worst_factor}") };
+            let basis = if cases == 1 {
+                "from only 1 case".to_owned()
+            } else {
+                format!("{cases} cases, worst {worst_factor}")
+            };
             add(&mut factors, format!("{typical_factor} for {figure} ({basis})"));
         }
     }

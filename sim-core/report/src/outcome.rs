@@ -97,6 +97,9 @@ pub struct Estimate {
     /// The estimate of the metric's [growth](Values::growth), if it is unbounded in this arm or in the base.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub growth: Option<Box<Self>>,
+    /// In how many seeds the metric is unbounded, and the number of all seeds, if the others have a value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unbounded_seeds: Option<[usize; 2]>,
 }
 
 /// A difference from the base.
@@ -117,7 +120,9 @@ impl Estimate {
             let base = base.map(|base| metrics::as_growth(metric, base));
             Box::new(Self::of_values(metric, &metrics::as_growth(metric, runs), base.as_deref()))
         });
-        Self { growth, ..Self::of_values(metric, runs, base) }
+        let keeping_up = runs.iter().filter(|run| run.number(metric).is_some()).count();
+        let unbounded_seeds = (grows(runs) && keeping_up > 0).then(|| [runs.len() - keeping_up, runs.len()]);
+        Self { growth, unbounded_seeds, ..Self::of_values(metric, runs, base) }
     }
 
     fn of_values(metric: &Metric, runs: &[Values], base: Option<&[Values]>) -> Self {
@@ -143,6 +148,7 @@ impl Estimate {
             half_width: bounds.and_then(|bounds| bounds.reach()),
             missing: None,
             growth: None,
+            unbounded_seeds: None,
             difference: difference.map(|interval| interval.mean),
             difference_half_width: difference.and_then(|interval| interval.reach()),
             difference_ends: difference.and_then(|interval| interval.ends),
@@ -156,7 +162,11 @@ impl Estimate {
     /// The value with its interval: `420 ± 12 ms`, or `0 % (0 to 12 %)`.
     pub fn text(&self, metric: &Metric) -> String {
         let Some(mean) = self.mean else {
-            return self.missing.map_or("", |reason| metric.word(reason)).to_owned();
+            let reason = self.missing.map_or("", |reason| metric.word(reason));
+            return match self.unbounded_seeds.filter(|_| self.is_unbounded()) {
+                Some([some, all]) => format!("{reason} in {some} of {all} seeds"),
+                None => reason.to_owned(),
+            };
         };
         metric.format_interval(mean, self.low.zip(self.high).map(Into::into))
     }

@@ -1,7 +1,7 @@
 //! The rule by which every command adds seeds until its answer is resolved.
 //!
 //! The seeds double until the confidence intervals are narrow, or until the budget ends. The rule looks at their widths and never at
-//! whether a change is significant, because stopping at the first significant result would report noise.
+//! whether an arm's change is significant, because stopping at the first significant result would report noise.
 //!
 //! **Source.** The fixed-width intervals of Chow and Robbins (1965). Such a rule favours samples that happen to vary little, which a
 //! larger first sample and fewer looks limit. **Checked against** the coverage of known means (`sim-core/tests/it/seeds.rs`).
@@ -10,8 +10,8 @@
 
 use super::bottleneck::Bottleneck;
 use super::inference::t_quantile;
-use super::metrics::Metric;
-use super::outcome::{ArmRuns, CONFIDENCE, Estimate};
+use super::metrics::{Metric, ROLLUP_BACKLOG_GROWTH, ROLLUP_TX_PER_SECOND};
+use super::outcome::{ArmRuns, CONFIDENCE, Estimate, mean_of};
 use serde::{Deserialize, Serialize};
 use sim_model::kernel::math;
 use sim_model::model::metrics::Unit;
@@ -72,7 +72,14 @@ impl Resolution {
     pub fn of(metric: &Metric, arms: &[ArmRuns], events_per_seed: u64) -> Self {
         let base = arms.first().map_or(&[][..], |(_, runs)| runs.as_slice());
         let mut resolution = Self { seeds: base.len() as u32, events_per_seed, open: Vec::new() };
-        let floor = if metric.unit == Unit::Share { SHARE_TOLERANCE } else { 0.0 };
+        let floor = match metric.unit {
+            Unit::Share => SHARE_TOLERANCE,
+            // It is zero in a steady state, so it is measured against the throughput.
+            _ if metric == ROLLUP_BACKLOG_GROWTH => {
+                SHARE_TOLERANCE * mean_of(ROLLUP_TX_PER_SECOND, base).unwrap_or(0.0)
+            }
+            _ => 0.0,
+        };
         for (position, (name, runs)) in arms.iter().enumerate() {
             let estimate = Estimate::of(metric, runs, (position > 0).then_some(base));
             let Some(mean) = estimate.mean else { continue };

@@ -38,6 +38,8 @@ pub struct SlotSummary {
     pub(super) proofs_p95_ms: Value,
     pub(super) participation_share: Option<f64>,
     pub(super) epochs_since_finality: Option<f64>,
+    /// Whether the run ends in an inactivity leak, with the largest of these distances.
+    pub(super) ends_in_leak: bool,
     /// From the last return of nodes or the end of a partition.
     pub(super) head_recovery_ms: Value,
     pub(super) finality_recovery_ms: Value,
@@ -271,16 +273,21 @@ impl SlotSummary {
                 sum(|slot| slot.included),
                 sum(|slot| slot.included.and(slot.attestations)),
             ),
-            epochs_since_finality: run
-                .slots
-                .iter()
-                .filter(|slot| slot.chain == 0)
-                .filter_map(|slot| slot.epochs_since_finality)
-                .max()
-                .map(|epochs| epochs as f64),
+            epochs_since_finality: lags(run).max().map(|epochs| epochs as f64),
+            ends_in_leak: lags(run)
+                .next_back()
+                .is_some_and(|last| last > LEAK_AFTER && Some(last) == lags(run).max()),
             received_per_slot_bytes: period.received_per_slot_bytes(),
         })
     }
+}
+
+/// The epochs without finality after which the inactivity leak begins (`MIN_EPOCHS_TO_INACTIVITY_PENALTY`).
+const LEAK_AFTER: u64 = 4;
+
+/// The epochs since finality in each slot of the first chain.
+fn lags(run: &RunRecord) -> impl DoubleEndedIterator<Item = u64> {
+    run.slots.iter().filter(|slot| slot.chain == 0).filter_map(|slot| slot.epochs_since_finality)
 }
 
 /// A row of the table that describes a run's slots.

@@ -1,10 +1,11 @@
 //! What runs cost against the budget of [`sim_report::seeds`], and that rule for the points of a sweep.
 
 use super::load::Sweep;
+use super::merge::PointRuns;
 use super::store::{RunFile, RunOutcome};
 use sim_model::model::Model;
-use sim_report::metrics::{self, Values};
-use sim_report::seeds::{self, BUDGET, EVENT_S, Resolution};
+use sim_report::metrics::{self, Metric, Values};
+use sim_report::seeds::{self, AnswerPart, BUDGET, EVENT_S, OpenPart, Resolution};
 use sim_scenario::estimate::cpu_s;
 
 /// The events that the seeds of one point may cost. A point has neither arms nor probes.
@@ -32,28 +33,46 @@ pub fn seeds_max(base: &Model, arms: &[Model]) -> u32 {
     seeds::affordable(BUDGET, events(base, false, &[]) + of_arms)
 }
 
-/// How far the runs of a point resolve the most important metric that it has; `None` if one of them has failed.
-pub(super) fn of_point<'a>(
-    sweep: &Sweep,
-    point: usize,
-    runs: impl Iterator<Item = &'a RunFile>,
-) -> Option<Resolution> {
-    let values = |run: &RunFile| match &run.outcome {
+/// The values of some runs; `None` if one of them has failed.
+fn values<'a>(runs: impl Iterator<Item = &'a RunFile>) -> Option<Vec<Values>> {
+    let of_run = |run: &RunFile| match &run.outcome {
         RunOutcome::Done { metrics, .. } => Some(metrics.clone()),
         RunOutcome::Failed { .. } => None,
     };
-    let runs: Vec<Values> = runs.map(values).collect::<Option<_>>()?;
-    let first = runs.first()?;
-    let metric = sweep.ranked().find(|metric| first.number(metric).is_some()).or(sweep.ranked().next())?;
+    runs.map(of_run).collect()
+}
+
+/// The most important metric that a run has.
+fn judged<'a>(sweep: &'a Sweep, run: &Values) -> Option<&'a Metric> {
+    sweep.ranked().find(|metric| run.number(metric).is_some()).or(sweep.ranked().next())
+}
+
+/// How far the runs of a point resolve its value.
+fn of_point(sweep: &Sweep, point: usize, runs: Vec<Values>) -> Option<Resolution> {
+    let metric = judged(sweep, runs.first()?)?;
     let events = counted(&runs).max(sweep.estimated_events.get(point).copied().unwrap_or(0));
     Some(Resolution::of(metric, &[(String::new(), runs)], events))
+}
+
+/// The same with its change from the `first` point, which has only the seeds that both have.
+pub(super) fn against(sweep: &Sweep, point: &PointRuns, first: &PointRuns) -> Option<Resolution> {
+    let mut resolution = of_point(sweep, point.point, values(point.runs.iter())?)?;
+    let seeds = point.runs.len().min(first.runs.len());
+    let [before, after] = [first, point].map(|point| values(point.runs[..seeds].iter()));
+    if let Some((before, after)) = before.zip(after).filter(|_| seeds > 0 && point.point != first.point) {
+        let metric = judged(sweep, &after[0])?;
+        let paired = Resolution::of(metric, &[before, after].map(|runs| (String::new(), runs)), 0);
+        let is_change = |open: &OpenPart| matches!(open.part, AnswerPart::Change(_));
+        resolution.open.extend(paired.open.into_iter().filter(is_change));
+    }
+    Some(resolution)
 }
 
 /// Whether these replications of a point, in their order, are all that the rule asks for.
 pub(super) fn is_enough(sweep: &Sweep, point: usize, runs: &[&RunFile]) -> bool {
     let (mut wanted, max) = sweep.replications.bounds();
-    while let Some(judged) = runs.get(..wanted as usize) {
-        let resolution = of_point(sweep, point, judged.iter().copied());
+    while let Some(first) = runs.get(..wanted as usize) {
+        let resolution = values(first.iter().copied()).and_then(|runs| of_point(sweep, point, runs));
         match resolution.and_then(|resolution| resolution.next(POINT_BUDGET)) {
             Some(seeds) if wanted < max => wanted = seeds.min(max),
             _ => return true,

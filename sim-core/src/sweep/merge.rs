@@ -10,10 +10,8 @@ use super::load::{Replications, Sweep};
 use super::outputs::back_up;
 use super::run::run_key;
 use super::store::{ENGINE, RunFile, RunLookup, RunOutcome, Store, StoreError};
-use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::inference::Intervals;
 use sim_report::metrics::{self, Metric, Missing};
-use sim_report::outcome::rollup_bottleneck;
 use sim_report::precision::{Bounds, Observation};
 use sim_scenario::ScenarioError;
 use std::borrow::Cow;
@@ -59,14 +57,13 @@ impl PointRuns {
         self.runs.iter().filter_map(of_run).max()
     }
 
-    /// The resource that the point's rollups saturate on average, if there is one.
-    pub(super) fn rollup_bottleneck(&self) -> Option<RollupBottleneck> {
-        let values = |run: &RunFile| match &run.outcome {
-            RunOutcome::Done { metrics, .. } => Some(metrics.clone()),
+    /// The estimated bottleneck that at least half of its runs have, if they are congested.
+    pub(super) fn bottleneck(&self) -> Option<&str> {
+        let named = self.runs.iter().filter_map(|run| match &run.outcome {
+            RunOutcome::Done { metrics, .. } => metrics.congestion(),
             RunOutcome::Failed { .. } => None,
-        };
-        let runs: Vec<_> = self.runs.iter().filter_map(values).collect();
-        Some(rollup_bottleneck(&runs)).filter(|saturated| *saturated != RollupBottleneck::Nothing)
+        });
+        named.clone().find(|name| 2 * named.clone().filter(|other| other == name).count() >= self.runs.len())
     }
 
     /// Whether a metric grows without bound at this point.

@@ -183,7 +183,9 @@ pub fn of_runs(
     add(OWN, baseline);
     for assumption in assumptions(&scenario.plans().cloned().collect::<Vec<_>>()) {
         let arms = scenario.arms.iter().map(|arm| assumption.applied(arm.clone())).collect();
-        let varied = Scenario { base: assumption.applied(scenario.base.clone()), arms, ..scenario.clone() };
+        let (base, replications) =
+            (assumption.applied(scenario.base.clone()), Some(baseline.arms[0].1.len() as u32));
+        let varied = Scenario { base, arms, replications, ..scenario.clone() };
         let whole = Hosting { keeps_partial: false, ..hosting.clone() };
         add(assumption.name, &replicated::run_hosted(&varied, Probing::Never, &whole, monitor)?);
     }

@@ -24,7 +24,7 @@ use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::sync::atomic::Ordering;
 
-/// The estimated CPU time up to which probes run unasked, s.
+/// The estimated CPU time per seed up to which probes run unasked, s.
 const CHEAP_S: f64 = 60.0;
 
 /// Whether the bottleneck is measured.
@@ -39,9 +39,9 @@ pub enum Probing {
     Never,
 }
 
-/// Whether the probes of a base are cheap over a fixed number of seeds, or else over the first. It depends on the model alone, not on the machine.
-pub fn is_cheap(base: &Model, seeds: Option<u32>) -> bool {
-    probes_cpu_s(base) * f64::from(seeds.unwrap_or(1)) <= CHEAP_S
+/// Whether the probes of a base are cheap. It depends on the model alone, and neither on the machine nor on the number of seeds.
+pub fn is_cheap(base: &Model) -> bool {
+    probes_cpu_s(base) <= CHEAP_S
 }
 
 fn probes_cpu_s(base: &Model) -> f64 {
@@ -51,8 +51,7 @@ fn probes_cpu_s(base: &Model) -> f64 {
 /// A rough estimate of the CPU time of a scenario's arms and seeds, with the probes that run unasked, s. It depends on the models alone.
 pub fn estimated_cpu_s(scenario: &Scenario) -> f64 {
     let arms: f64 = scenario.arms.iter().map(|arm| cpu_s(arm, shares_blocks(arm))).sum();
-    let probes =
-        if is_cheap(&scenario.base, scenario.replications) { probes_cpu_s(&scenario.base) } else { 0.0 };
+    let probes = if is_cheap(&scenario.base) { probes_cpu_s(&scenario.base) } else { 0.0 };
     (cpu_s(&scenario.base, false) + arms + probes) * f64::from(first_seeds(scenario))
 }
 
@@ -158,8 +157,7 @@ fn run_watched(
             (0..arms[0].1.len() as u32).map(|n| replication_seed(scenario.base.seed, 0, n)).collect();
         OutcomeTable::about(metric, &seeds, arms)
     };
-    let is_probed = probing == Probing::Always
-        || probing == Probing::IfCheap && is_cheap(&scenario.base, scenario.replications);
+    let is_probed = probing == Probing::Always || probing == Probing::IfCheap && is_cheap(&scenario.base);
     let experiment = Experiment::new(hosting, &monitor.cancel, is_probed || !scenario.arms.is_empty());
     let paired = |replication: u32| experiment.paired(seeded(&scenario.base, replication));
     let of_base =
@@ -208,9 +206,13 @@ fn run_watched(
     drop(first);
     let mut wanted = scenario.replications.unwrap_or(1);
     let mut is_stopped = !missing.is_empty();
+    // Costly probes keep their one seed, so that they do not leave the table without intervals.
+    let seeds_with = |probes: &[Probe]| resolution(scenario, metric, &arms, probes).next(BUDGET);
+    let repeats_probes = scenario.replications.is_some()
+        || seeds_with(probes.as_deref().unwrap_or_default()) >= seeds_with(&[]);
     while !is_stopped {
         let done = arms[0].1.len() as u32;
-        let known = probes.as_deref().unwrap_or_default();
+        let known = probes.as_deref().ok().filter(|_| repeats_probes).unwrap_or_default();
         if done >= wanted {
             if scenario.replications.is_some() {
                 break;
@@ -243,7 +245,7 @@ fn run_watched(
                 continuing.iter().map(|probe| seeded(&probe.model, replication)).collect();
             let _ = paired.runs(&models);
         }
-        if is_probed && probes.is_ok() {
+        if is_probed && repeats_probes && probes.is_ok() {
             probes = probed(scenario, metric, &arms, |replication, models| paired(replication).runs(models));
         }
     }
@@ -252,7 +254,9 @@ fn run_watched(
         missing.push(format!("the results have {seeds} of {wanted} seeds"));
     }
     let bottleneck = match probes {
-        Ok(probes) if is_probed => Bottleneck::measured(metric, &arms[0].1, &probes),
+        Ok(probes) if is_probed => {
+            Bottleneck::measured(metric, &arms[0].1[..if repeats_probes { seeds } else { 1 }], &probes)
+        }
         unmeasured => {
             match unmeasured {
                 Ok(_) => {}

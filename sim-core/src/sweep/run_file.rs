@@ -46,6 +46,9 @@ struct Body {
     /// What the slow blocks say about the uncertainty of the tails.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     tail_excess_ms: BTreeMap<String, f64>,
+    /// The bottleneck of a run that is congested.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    congestion: Option<String>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -58,7 +61,7 @@ enum StoredOutcome {
 pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
     let StoredRun { run, asked, verified_ms } = stored;
     let RunFile { key, engine, seed, pinned, outcome, wall_seconds } = run.clone();
-    let (outcome, NamedValues { missing, defined, growth, tail_excess_ms, .. }) = match outcome {
+    let (outcome, NamedValues { missing, defined, growth, tail_excess_ms, congestion, .. }) = match outcome {
         RunOutcome::Done { digest, metrics, warnings } => {
             let mut named = NamedValues::from(metrics);
             (StoredOutcome::Done { digest, metrics: std::mem::take(&mut named.numbers), warnings }, named)
@@ -78,6 +81,7 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
         defined,
         growth,
         tail_excess_ms,
+        congestion,
     };
     Ok(sealed(FORMAT, encode::ron(&body)?.as_bytes()))
 }
@@ -100,10 +104,12 @@ pub(super) fn decode(bytes: &[u8]) -> Option<StoredRun> {
         defined,
         growth,
         tail_excess_ms,
+        congestion,
     } = ron::from_str(&body).ok()?;
     let outcome = match outcome {
         StoredOutcome::Done { digest, metrics: numbers, warnings } => {
-            let metrics = NamedValues { numbers, missing, defined, growth, tail_excess_ms }.into();
+            let metrics =
+                NamedValues { numbers, missing, defined, growth, tail_excess_ms, congestion }.into();
             RunOutcome::Done { digest, metrics, warnings }
         }
         StoredOutcome::Failed { error } => RunOutcome::Failed { error },

@@ -64,13 +64,13 @@ pub fn sentence(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
     }
 }
 
-/// A sentence on the points whose budget ended before they were resolved, if there are any.
+/// A sentence on the points that their seeds leave unresolved, if there are any.
 fn unresolved(sweep: &Sweep, merged: &Merged) -> Option<String> {
     let is_default = matches!(sweep.replications, Replications::UntilResolved { .. });
     if !is_default || merged.maker.is_some() || !merged.is_complete() {
         return None;
     }
-    let of_point = |point: &PointRuns| budget::of_point(sweep, point.point, point.runs.iter());
+    let of_point = |point: &PointRuns| budget::against(sweep, point, &merged.points[0]);
     let all: Vec<Resolution> = merged.points.iter().filter_map(of_point).collect();
     let open: Vec<&Resolution> = all.iter().filter(|point| !point.open.is_empty()).collect();
     let needed = open.iter().try_fold(0, |most, point| Some(point.seeds_needed()?.max(most)));
@@ -81,7 +81,7 @@ fn unresolved(sweep: &Sweep, merged: &Merged) -> Option<String> {
     };
     (!open.is_empty()).then(|| {
         format!(
-            "At {} of the points, the budget ends before the value is resolved; {}.",
+            "At {} of the points, the value or its change from the first point is still unresolved; {}.",
             open.len(),
             remedy(needed.map(|seeds| (seeds, further_events(seeds))))
         )
@@ -130,7 +130,12 @@ fn of_metric(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
     };
     effects.cold_sort_by(|a, b| b.0.total_cmp(&a.0));
     let named: Vec<String> = effects.into_iter().take(NAMED).map(|(_, words)| words).collect();
-    let doubt = if merged.is_replicated() { "" } else { " (one seed, so this may be noise)" };
+    // An effect has only as many seeds as the point with the fewest.
+    let doubt = if merged.points.iter().all(|point| point.runs.len() != 1) {
+        ""
+    } else {
+        " (one seed, so this may be noise)"
+    };
     format!("{range}: {}{doubt}.", list(&named))
 }
 

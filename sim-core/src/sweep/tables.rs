@@ -7,7 +7,6 @@ use super::merge::Merged;
 use super::store::{RunFile, RunOutcome, StoreError, io_error, write_whole};
 use super::{effects, outputs, warnings};
 use sim_model::kernel::stats::{deviation, quantile_of};
-use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_report::inference::Intervals;
 use sim_report::metrics::{Metric, Missing};
 use sim_report::tables::{Column, Get, column, describe, writer};
@@ -47,7 +46,7 @@ pub struct PointRow {
     missing: Option<Missing>,
     mean: Option<f64>,
     ends: Option<[f64; 2]>,
-    rollup_bottleneck: Option<RollupBottleneck>,
+    bottleneck: Option<String>,
 }
 
 fn cells(sweep: &Sweep, point: usize) -> Vec<AxisCell> {
@@ -197,9 +196,9 @@ fn point_columns(sweep: &Sweep) -> Vec<Column<PointRow>> {
         |r: &PointRow| Some(serde_json::to_value(r.missing?).ok()?.as_str()?.to_owned()),
     ));
     columns.push(text(
-        "rollup_bottleneck",
-        "the resource that the point's rollups saturate; null if there is none",
-        |r: &PointRow| Some(r.rollup_bottleneck?.name().to_owned()),
+        "bottleneck",
+        "the estimated bottleneck of a point that is congested; null for the others",
+        |r: &PointRow| r.bottleneck.clone(),
     ));
     columns
 }
@@ -224,10 +223,10 @@ fn run_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = Ru
 fn point_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = PointRow> + 'a {
     let mut intervals = Intervals::new(CONFIDENCE);
     let pairs = merged.points.iter().flat_map(|point| {
-        let rollup_bottleneck = point.rollup_bottleneck();
-        sweep.metrics().iter().map(move |metric| (point, metric, rollup_bottleneck))
+        let bottleneck = point.bottleneck();
+        sweep.metrics().iter().map(move |metric| (point, metric, bottleneck))
     });
-    pairs.map(move |(point, metric, rollup_bottleneck)| {
+    pairs.map(move |(point, metric, bottleneck)| {
         let interval = point.bounds(metric, &mut intervals);
         PointRow {
             point: point.point,
@@ -239,7 +238,7 @@ fn point_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = 
             missing: point.missing(metric),
             mean: interval.map(|i| i.mean),
             ends: interval.and_then(|i| i.ends),
-            rollup_bottleneck,
+            bottleneck: bottleneck.map(str::to_owned),
         }
     })
 }

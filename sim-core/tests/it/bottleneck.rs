@@ -152,7 +152,7 @@ fn probes_and_replications_change_no_record_and_reuse_arms() {
 #[test]
 fn costly_probes_run_only_on_request() {
     let large = with(&["nodes.count=10000", "run.blocks=1000"]);
-    assert!(is_cheap(&with(&[]).base, Some(5)) && !is_cheap(&large.base, None));
+    assert!(is_cheap(&with(&[]).base) && !is_cheap(&large.base));
 }
 
 #[test]

@@ -112,6 +112,27 @@ fn an_estimate_that_an_arm_contradicts_is_withdrawn() {
 }
 
 #[test]
+fn a_faster_rollup_does_not_withdraw_the_estimate_of_its_chain() {
+    let set = [
+        "nodes.count=12",
+        "workload=Fill(Transfers)",
+        "execution.speed=0.05",
+        "answer=verified_p95_ms",
+        r#"rollups=[Fleet(followers: 0, proof: Off, demand: (rate: "1 tx/s", mix: { "transfer": 1 }))]"#,
+        r#"compare=[("arm", { "rollups.0.execution.speed": 4 })]"#,
+    ];
+    assert_eq!(analysis(SLOTS, &set, Probing::Never).bottleneck.name(), "execution");
+}
+
+#[test]
+fn the_verification_of_columns_is_the_bottleneck_of_their_time() {
+    let text = r#"(version: 2, base: "mainnet", host: None, answer: "columns_p95_ms", run: (blocks: 3, warm_up: 1, replications: 1),
+        nodes: (count: 12, hardware: "datacenter", stake: Equal), network: (topology: FullMesh), workload: Empty,
+        chain: (publication: (at: "0 s", missed: 0), demand: None, epochs: None, blobs: (others: 14), data_columns: (verify: "100 ms")))"#;
+    assert_eq!(analysis(text, &[], Probing::Always).bottleneck.name(), "chain.data_columns");
+}
+
+#[test]
 fn each_congested_arm_has_its_own_bottleneck() {
     // A block takes 24 ms to execute, and 12 s in the first arm.
     let arms = r#"compare=[("slow", { "execution.speed": 0.002 }), ("fast", { "execution.speed": 2 })]"#;

@@ -125,9 +125,10 @@ fn offline_validators_cast_no_votes() {
     assert_eq!(metric(&record, "head_votes_share"), 0.75);
     assert!(beacon_support::measured(&record).iter().all(|(block, _)| block.votes_stake == 30));
     // Finality needs two thirds.
-    let [healthy, enough, too_few] =
-        [run("0"), record, run("0.4")].map(|record| metric(&record, "epochs_since_finality"));
-    assert!(enough == healthy && too_few > healthy, "{healthy}, {enough}, {too_few}");
+    let [healthy, enough, too_few] = [run("0"), record, run("0.4")]
+        .map(|record| sim_report::metrics::EPOCHS_SINCE_FINALITY.read(&sim_core::summarise(&record)));
+    assert!(enough == healthy && healthy.number().is_some(), "{healthy:?}, {enough:?}");
+    assert_eq!(too_few.missing(), Some(sim_report::metrics::Missing::Censored));
 }
 
 #[test]

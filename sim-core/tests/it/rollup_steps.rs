@@ -26,6 +26,14 @@ fn a_sequencer_takes_the_stated_time_per_block_and_followers_theirs_per_transact
 }
 
 #[test]
+fn a_time_per_transaction_is_part_of_the_execution_of_a_block() {
+    let (_, summary) = run(r#"steps: [(at: InsteadOfExecution, time: "10 ms * transactions")]"#, &[]);
+    // A block comes every second.
+    let tx_per_second = value(&summary, "rollup_tx_per_second").number().expect("transactions");
+    assert_near(&summary, "rollup_block_execution_ms", 10.0 * tx_per_second, 0.1);
+}
+
+#[test]
 fn a_step_follows_the_speed_that_its_resource_names() {
     let faster = r#"interventions=[(at: "1 ms", change: ExecutionSpeed(2))]"#;
     for (on, set, expected_ms) in [

@@ -78,6 +78,28 @@ fn an_arm_without_a_value_is_an_answer() {
     }
 }
 
+#[test]
+fn an_estimate_counts_the_seeds_that_do_not_keep_up_unless_all_do_not() {
+    let (steady, growing) = (time(100.0), Values::default().with_growth(TIME, 0.1));
+    let counted = |runs: &[Values]| Estimate::of(TIME, runs, None).unbounded_seeds;
+    assert_eq!(counted(&[steady.clone(), growing.clone(), steady.clone()]), Some([1, 3]));
+    assert_eq!([counted(&[steady.clone(), steady]), counted(&[growing.clone(), growing])], [None; 2]);
+}
+
+#[test]
+fn a_backlog_that_is_steady_is_resolved() {
+    let run = |growth: f64| {
+        Values::default()
+            .with(metrics::ROLLUP_BACKLOG_GROWTH, growth.into())
+            .with(metrics::ROLLUP_TX_PER_SECOND, 100.0.into())
+    };
+    let is_open = |growth: f64| {
+        let arms = [(String::new(), [growth, -growth, growth, -growth].map(run).to_vec())];
+        !Resolution::of(metrics::ROLLUP_BACKLOG_GROWTH, &arms, 1).open.is_empty()
+    };
+    assert_eq!([0.2, 5.0].map(is_open), [false, true]);
+}
+
 /// A run of 20 blocks, of which these are stale.
 fn with_stale(blocks: usize) -> Values {
     let sizes = [metrics::BLOCKS_MEASURED, metrics::SLOTS_MEASURED, metrics::TURNS_MEASURED];
@@ -220,5 +242,6 @@ fn the_quickstart_is_resolved_within_the_budget() {
         let analysis =
             run(&Scenario::load("quickstart").expect("it is shipped"), Probing::IfCheap, 2).analysis;
         assert_eq!(analysis.resolution.expect("the rule has decided").open, []);
+        assert_eq!(analysis.bottleneck.name(), "latency");
     }
 }

@@ -1,7 +1,7 @@
 //! A run that still drifts says so, and a metric that grows without bound has no number.
 
 use crate::common::uniform::{number, run_text, summary_of};
-use sim_core::sweep::find::{Asked, CellAnswer, Extras, Progress, Question, answer, page};
+use sim_core::sweep::find::{Asked, CellAnswer, Doubt, Extras, Note, Progress, Question, answer, page};
 use sim_core::{ArmSummary, Changes, analyse, summarise};
 use sim_report::derivation;
 use sim_report::metrics::{self, Missing, Value};
@@ -195,7 +195,7 @@ fn a_backlog_behind_offers_below_the_base_fee_names_them() {
     );
 }
 
-fn search(text: &str, field: &str, until: &str) -> CellAnswer {
+fn search(text: &str, field: &str, until: &str, longer_by: u32) -> CellAnswer {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("line.ron");
     std::fs::write(&file, text).expect("written");
@@ -208,7 +208,7 @@ fn search(text: &str, field: &str, until: &str) -> CellAnswer {
         precision_ppm: 20_000,
     };
     let mut extras = Extras::default();
-    (extras.skips_gains, extras.longer_by) = (true, Some(1));
+    (extras.skips_gains, extras.longer_by) = (true, Some(longer_by));
     let question = Question::read_with(&file, &asked, &extras).expect("a question");
     let store = page::open(&folder.path().join("find")).expect("a folder");
     let answers = answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0);
@@ -219,7 +219,7 @@ fn search(text: &str, field: &str, until: &str) -> CellAnswer {
 #[test]
 fn a_search_finds_the_capacity_without_longer_runs() {
     for range in ["500 kB..2 MB", "500 kB..1200 kB"] {
-        let answer = search(LINE, &format!("consensus.payload={range}"), "arrived_p95 <= 3 s");
+        let answer = search(LINE, &format!("consensus.payload={range}"), "arrived_p95 <= 3 s", 1);
         let limit = answer.limit.as_ref().expect("a limit");
         assert!((0.97..1.03).contains(&(limit.ends().0 / 1e6)), "{answer:?}");
         assert_eq!(limit.missing_beyond, Some(Missing::Unbounded));
@@ -230,7 +230,30 @@ fn a_search_finds_the_capacity_without_longer_runs() {
 /// transactions has a standard deviation of 3 %.
 #[test]
 fn a_search_finds_what_a_follower_sustains() {
-    let answer = search(FOLLOWER, "rollups.0.demand.rate=20 tx/s..40 tx/s", "follower_lag_p95 <= 20 s");
+    let answer = search(FOLLOWER, "rollups.0.demand.rate=20 tx/s..40 tx/s", "follower_lag_p95 <= 20 s", 1);
     let limit = answer.limit.as_ref().expect("a limit");
     assert!((25.0..30.5).contains(&(limit.ends().0 / 1e3)), "{answer:?}");
+}
+
+/// The condition's own metric keeps its number while the queue grows. It reaches its bound with 1.4 MB.
+#[test]
+fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
+    for (range, doubt) in [("500 kB..2 MB", Doubt::Drift), ("500 kB..1200 kB", Doubt::DriftAtEnd)] {
+        let [short, long] = [1, 4].map(|longer_by| {
+            search(
+                LINE,
+                &format!("consensus.payload={range}"),
+                "mean_uplink_serialisation <= 700 ms",
+                longer_by,
+            )
+            .notes
+        });
+        let slots = |notes: &[Note]| {
+            notes.iter().find_map(|note| match note {
+                Note::TooShort(length, why) if *why == doubt => Some(length.warm_up + length.blocks),
+                _ => None,
+            })
+        };
+        assert_eq!([slots(&short), slots(&long)], [Some(8), Some(32)], "{short:?}, {long:?}");
+    }
 }

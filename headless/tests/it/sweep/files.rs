@@ -194,25 +194,34 @@ fn a_scenario_file_wins_over_the_shipped_one_of_its_name_and_the_sweep_says_so()
     );
 }
 
-#[test]
-fn each_point_names_the_resource_that_its_rollups_saturate() {
-    // The second limit has room for 10 of the 40 transfers per block.
-    let bench = Bench::new(
-        r#"(version: 2, scenario: "base.ron", metrics: ["soft_p95_ms"], replications: Fixed(1),
-            axes: [(path: "rollups.0.gas_limit", values: ["30 Mgas", "210 kgas"])])"#,
-    );
-    let scenario = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 1), nodes: (count: 24), workload: Empty,
-        rollups: [Fleet(followers: 0, proof: Off, demand: (rate: "20 tx/s", mix: { "transfer": 1 }))])"#;
+/// The bottlenecks of the points of a sweep over one axis.
+fn bottlenecks(scenario: &str, axis: &str) -> Vec<Option<String>> {
+    let bench =
+        Bench::new(&format!(r#"(version: 2, scenario: "base.ron", replications: Fixed(1), axes: [{axis}])"#));
     fs::write(bench.path("base.ron"), scenario).unwrap();
     for verb in ["run", "merge"] {
         bench.fine(verb, "out", &[]);
     }
     let mut named = Vec::new();
     reader::read(&bench.path("out/points.parquet"), |group| {
-        named.extend_from_slice(group.texts("rollup_bottleneck")?);
+        named.extend_from_slice(group.texts("bottleneck")?);
         Ok(())
     })
     .unwrap();
     named.dedup();
+    named
+}
+
+#[test]
+fn each_congested_point_has_its_own_bottleneck() {
+    let rollup = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 1), nodes: (count: 24), workload: Empty,
+        rollups: [Fleet(followers: 0, proof: Off, demand: (rate: "20 tx/s", mix: { "transfer": 1 }))])"#;
+    // The second limit has room for 10 of the 40 transfers per block.
+    let named = bottlenecks(rollup, r#"(path: "rollups.0.gas_limit", values: ["30 Mgas", "210 kgas"])"#);
     assert_eq!(named, [None, Some(RollupBottleneck::GasLimit.name().to_owned())]);
+    let chain = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 6, warm_up: 1), host: None, workload: Fill(Transfers),
+        nodes: (count: 4, hardware: "datacenter", stake: Equal), network: (topology: FullMesh), chain: (gas_limit: "10 Mgas"))"#;
+    // A block takes 24 ms to execute, and 12 s at the second speed.
+    let named = bottlenecks(chain, r#"(path: "execution.speed", values: [1, 0.002])"#);
+    assert_eq!(named, [None, Some("execution".to_owned())]);
 }

@@ -2,7 +2,7 @@
 
 use super::effects::gain;
 use super::estimate::{CORES_SATURATED, executes_too_slowly};
-use super::lever::{Amounts, Lever, Rank};
+use super::lever::{Lever, Rank};
 use super::{Bottleneck, NEAR, UNRESOLVED};
 use crate::answer::facts::list;
 use crate::measure::ArmSummary;
@@ -10,6 +10,7 @@ use crate::metrics::{self, Metric, Missing};
 use crate::outcome::{OutcomeTable, TROUBLE};
 use crate::saturation;
 use serde::Serialize;
+use sim_model::keys::cost::Role;
 use sim_model::model::Model;
 use sim_model::records::format::visible;
 
@@ -71,7 +72,10 @@ pub(crate) fn congested_in_words(arms: &[Congested]) -> String {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Improvement {
     lever: Lever,
+    /// The largest factor among its keys.
     factor: f64,
+    /// Whether all keys of the cost have that factor. Otherwise a small gain says nothing about the others.
+    is_whole: bool,
 }
 
 impl Improvement {
@@ -80,14 +84,19 @@ impl Improvement {
         let [mut before, mut after] =
             [base, arm].map(|model| Model { name: String::new(), origin: None, ..model.clone() });
         let amounts = |lever: Lever| (lever, lever.amounts(&mut before), lever.amounts(&mut after));
-        let changed: Vec<(Lever, Amounts, Amounts)> =
-            levers.into_iter().map(amounts).filter(|(_, from, to)| from != to).collect();
-        let [(lever, from, to)] = changed[..] else { return None };
+        let changed: Vec<_> = levers.into_iter().map(amounts).filter(|(_, from, to)| from != to).collect();
+        let [(lever, from, to)] = &changed[..] else { return None };
         lever.scale(&mut before, &|_, _| 0);
         lever.scale(&mut after, &|_, _| 0);
         let ratio = |more: u64, less: u64| if more == less { 1.0 } else { more as f64 / less as f64 };
-        let factor = ratio(from.burden, to.burden) * ratio(to.capacity, from.capacity);
-        (before == after && factor >= TELLING).then_some(Self { lever, factor })
+        let keys = from.iter().zip(to).filter(|((_, from), (_, to))| *from > 0 || *to > 0);
+        let factors = keys.map(|(&(role, from), &(_, to))| match role {
+            Role::Capacity => ratio(to, from),
+            _ => ratio(from, to),
+        });
+        let (least, factor) = (factors.clone().reduce(f64::min)?, factors.reduce(f64::max)?);
+        let improvement = Self { lever: *lever, factor, is_whole: least >= 0.99 * factor };
+        (before == after && least >= 1.0 && factor >= TELLING).then_some(improvement)
     }
 }
 
@@ -103,10 +112,12 @@ impl Bottleneck {
         // The share of the metric that each improved cost takes.
         let shares: Vec<(Lever, f64)> = (arms.iter().zip(improvements))
             .filter_map(|(arm, improvement)| {
-                let (Improvement { lever, factor }, estimate) = ((*improvement)?, arm.estimates.first()?);
+                let (Improvement { lever, factor, is_whole }, estimate) =
+                    ((*improvement)?, arm.estimates.first()?);
                 let share =
                     gain(&self.metric, base.estimates.first()?.mean?, estimate.mean?) / (1.0 - 1.0 / factor);
-                (share <= MOST || estimate.significant != Some(false)).then_some((lever, share))
+                if share <= MOST { is_whole } else { estimate.significant != Some(false) }
+                    .then_some((lever, share))
             })
             .collect();
         let named = self.levers.first().copied();

@@ -4,7 +4,7 @@ use sim_model::keys::cost::{Cost, Costs, Role, Scale};
 use sim_model::model::chain::mean_other_blobs;
 use sim_model::model::{FleetModel, Model, frontier};
 use sim_model::records::record::Resource;
-use std::cell::Cell;
+use std::cell::RefCell;
 
 /// A cost within a part of the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,15 +33,6 @@ pub(super) enum Rank {
     Minor,
     /// If the run saturates it.
     Cap,
-}
-
-/// The sums of the amounts of a lever's keys.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Amounts {
-    pub burden: u64,
-    pub capacity: u64,
-    /// The excess over 1, parts per million.
-    pub spread: u64,
 }
 
 impl Lever {
@@ -78,7 +69,9 @@ impl Lever {
     pub(super) fn used(model: &Model, rank: Rank) -> Vec<Self> {
         let (mut levers, mut copy) = (Self::all(model), model.clone());
         levers.retain(|lever| {
-            lever.rank() == rank && lever.has_work(model) && lever.amounts(&mut copy) != Amounts::default()
+            lever.rank() == rank
+                && lever.has_work(model)
+                && lever.amounts(&mut copy).iter().any(|(_, amount)| *amount > 0)
         });
         levers
     }
@@ -214,21 +207,16 @@ impl Lever {
         self.part(model).scale_cost(self.cost, scale);
     }
 
-    /// The amounts of its keys in a copy of a model. Reading them keeps the copy's meaning, but may respell its expressions.
-    pub(super) fn amounts(self, copy: &mut Model) -> Amounts {
-        let sums = Cell::new(Amounts::default());
+    /// The amounts of its keys in a copy of a model; for a spread, the excess over 1. Reading them keeps the copy's meaning, but may
+    /// respell its expressions.
+    pub(super) fn amounts(self, copy: &mut Model) -> Vec<(Role, u64)> {
+        let amounts = RefCell::new(Vec::new());
         self.scale(copy, &|role, amount| {
-            let mut amounts = sums.get();
-            match role {
-                Role::Burden => amounts.burden = amounts.burden.saturating_add(amount),
-                Role::Capacity => amounts.capacity = amounts.capacity.saturating_add(amount),
-                Role::Spread => amounts.spread += amount.saturating_sub(1_000_000),
-                Role::Indirect => {}
-            }
-            sums.set(amounts);
+            let least = if role == Role::Spread { 1_000_000 } else { 0 };
+            amounts.borrow_mut().push((role, amount.saturating_sub(least)));
             amount
         });
-        sums.get()
+        amounts.into_inner()
     }
 
     /// Improves a model by a factor.

@@ -47,7 +47,6 @@ const USER_INCLUDED: Metric = time("wait for inclusion")
     .means("time from submission until the user's node has verified the block")
     .ranks(|run| Some(&run.user_included));
 const USER_FINAL: Metric = time("wait for finality")
-    .validated_as(&[Quantity::Finality])
     .needs(Users)
     .awaits_finality()
     .figure("confirmation")
@@ -368,8 +367,11 @@ metrics! {
         .reads_slots(|slots| slots.participation_share.into());
     EPOCHS_SINCE_FINALITY = level(Number, "largest number of epochs since finality").better(Less).key().needs(Epochs)
         .awaits_finality()
-        .means("largest distance in epochs between a slot and the finalised checkpoint; 2 in a healthy chain")
-        .reads_slots(|slots| slots.epochs_since_finality.into());
+        .means("largest distance in epochs between a slot and the finalised checkpoint; 2 in a healthy chain, and censored if it is above 4 and still rises when the run ends")
+        .reads_slots(|slots| match slots.ends_in_leak {
+            true => Value::Missing(Missing::Censored),
+            false => slots.epochs_since_finality.into(),
+        });
     RECEIVED_PER_SLOT_BYTES = level(Number, "number of bytes received per slot").better(Less).needs(Beacon)
         .validated_as(&[Quantity::Traffic])
         .means("bytes that the median node received per slot of measured time, of all kinds and with duplicates; needs one of the mechanisms of the preset `mainnet`")

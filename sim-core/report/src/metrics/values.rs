@@ -18,6 +18,7 @@ pub struct Values {
     growth: BTreeMap<String, f64>,
     /// See [`Values::tail_excess_ms`]. By name, for the tails that have any.
     tail_excess_ms: BTreeMap<String, f64>,
+    congestion: Option<String>,
 }
 
 /// A defined metric in one run.
@@ -44,6 +45,7 @@ impl Values {
             defined: Vec::new(),
             growth: BTreeMap::new(),
             tail_excess_ms: BTreeMap::new(),
+            congestion: None,
         }
     }
 
@@ -96,6 +98,11 @@ impl Values {
         self.tail_excess_ms.get(metric.name()).copied().unwrap_or(0.0)
     }
 
+    /// The run's estimated bottleneck, if it is congested.
+    pub fn congestion(&self) -> Option<&str> {
+        self.congestion.as_deref()
+    }
+
     /// The sample size of a metric that the run defines.
     pub(crate) fn sample_size(&self, metric: &Metric) -> Option<f64> {
         Some(self.defined.iter().find(|measured| measured.metric == *metric)?.sample_size)
@@ -115,6 +122,7 @@ pub fn values_of(summary: &ArmSummary) -> Values {
         defined: summary.metrics.defined.iter().map(read).collect(),
         growth: summary.metrics.metric_growth.clone(),
         tail_excess_ms: summary.tail_excess_ms.clone(),
+        congestion: summary.congestion.clone(),
         ..Values::from_fn(|metric| metric.read(summary))
     }
 }
@@ -150,6 +158,9 @@ pub struct NamedValues {
     /// By how much the tails of the blocks' times would rise with a few more of the run's slow blocks, ms.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub tail_excess_ms: BTreeMap<String, f64>,
+    /// See [`Values::congestion`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub congestion: Option<String>,
 }
 
 impl From<Values> for NamedValues {
@@ -157,6 +168,7 @@ impl From<Values> for NamedValues {
         let mut named = Self {
             growth: values.growth.clone(),
             tail_excess_ms: values.tail_excess_ms.clone(),
+            congestion: values.congestion.clone(),
             ..Self::default()
         };
         for metric in &of_runs([&values]) {
@@ -182,6 +194,7 @@ impl From<NamedValues> for Values {
             defined: named.defined.iter().map(measured).collect(),
             growth: named.growth.clone(),
             tail_excess_ms: named.tail_excess_ms.clone(),
+            congestion: named.congestion.clone(),
             ..Self::from_fn(value)
         }
     }

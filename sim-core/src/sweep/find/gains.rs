@@ -32,9 +32,16 @@ pub(super) fn settle(bottleneck: &mut Bottleneck, gains: [Option<f64>; 3]) {
         let mut others = costs.into_iter().filter(|other| other != cost).filter_map(gain);
         gain(*cost).is_some_and(|best| best >= MOVES && others.all(|other| best >= lead * other))
     };
+    // Gains say nothing about a rival that is none of the three.
+    let is_pushed = |name: &String| Push::ALL.iter().any(|push| push.name() == name);
+    let is_contested = bottleneck.open_effect.is_some()
+        && bottleneck
+            .effects
+            .iter()
+            .any(|effect| effect.gain >= MOVES && !effect.resources.iter().all(is_pushed));
     let leader = match bottleneck.costs()[..] {
         [first, second] => gain(second).zip(gain(first)).is_some_and(|(a, b)| a > b).then_some(second),
-        [] if bottleneck.kind().is_none() => costs.into_iter().find(is_leading),
+        [] if bottleneck.kind().is_none() && !is_contested => costs.into_iter().find(is_leading),
         _ => None,
     };
     if let Some(cost) = leader {

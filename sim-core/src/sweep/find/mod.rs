@@ -63,6 +63,7 @@ use sim_report::bottleneck::{self, Bottleneck};
 use sim_report::inference::Interval;
 use sim_report::measure::overrun_ns;
 use sim_report::metrics::{self, Metric, Missing, Needs, Value, Values};
+use sim_report::outcome::Estimate;
 use sim_report::report::warnings::of_runs;
 use sim_report::saturation;
 use sim_report::seeds::Resolution;
@@ -285,7 +286,7 @@ pub fn answer_until_cancelled(
     }
 }
 
-/// Searches the cells of `earlier` answers again, each from its earlier limit.
+/// Searches the cells of `earlier` answers again, each from its earlier limit and with its seeds.
 pub(super) fn answer_again(
     question: &Question,
     earlier: &[&CellAnswer],
@@ -296,9 +297,11 @@ pub(super) fn answer_again(
 ) -> Result<Vec<CellAnswer>, FindError> {
     progress.wanted.fetch_add(earlier.len(), Ordering::Relaxed);
     progress.call(store, options, &question.path, &question.comment).run(|runner| {
-        let search = Search { question, runner, progress, cancel, spent: None };
         let again = |at: usize| {
             let CellAnswer { cell, limit, .. } = earlier[at];
+            let seeds = limit.as_ref().map_or(0, |limit| limit.log.n as u32).max(question.replications);
+            let search =
+                Search { question: &question.with_seeds(seeds), runner, progress, cancel, spent: None };
             let mut before =
                 limit.as_ref().ok().map(|limit| Previous { value: limit.ends().0 as u64, trend: None });
             let answer = search.steady_answer(cell, &mut before).map(|(answer, _)| answer);
@@ -497,7 +500,10 @@ impl Search<'_> {
                 notes.push(format!("The conditions hold with every value that was tried, up to {most}."));
                 return Ok(Ok(curve.one_rollup()));
             }
-            located => return Ok(Err(curve.open(located, beyond))),
+            located => {
+                *resolution = undecided(question, curve.steps.values());
+                return Ok(Err(curve.open(located, beyond)));
+            }
         };
         *before = Some(Previous { value: question.value(&ground, border.holds), trend });
         let (log, condition) = curve.crossing(border, None);
@@ -762,7 +768,7 @@ struct Findings {
     notes: Vec<String>,
     /// See [`Note::TooWide`].
     advised_seeds: Option<usize>,
-    /// How far the seeds resolve the limit, if there is one.
+    /// How far the seeds resolve the limit, or its absence.
     resolution: Option<Resolution>,
     tried: Vec<(u64, Vec<Reading>)>,
     /// The runs just beyond the limit.
@@ -800,6 +806,16 @@ pub(in crate::sweep) fn missing_in_words(reason: Missing) -> &'static str {
         Missing::Failed => "is never reached",
         Missing::Undefined => "is undefined",
     }
+}
+
+/// How far the seeds resolve a metric whose interval includes its bound at a value that was tried, so that a limit may have been missed.
+fn undecided<'a>(question: &Question, tried: impl Iterator<Item = &'a Runset>) -> Option<Resolution> {
+    let mut all = tried.flat_map(|runs| question.until.iter().map(move |until| (until, runs)));
+    let (until, runs) = all.find(|(until, runs)| {
+        let Estimate { low, high, .. } = Estimate::of(&until.metric, runs, None);
+        until.holds(low) != until.holds(high)
+    })?;
+    Some(Resolution::of(&until.metric, &[(String::new(), runs.clone())], 0))
 }
 
 /// A note if the question is about the gas limit, and the blocks with this value were not full.

@@ -28,9 +28,17 @@ fn values(trial: &Trial<'_>, model: &Model) -> Result<Values, String> {
 /// The case gets one large cost. If halving that saves 30 % of a time, it takes 60 % of it.
 fn a_cost_that_takes_most_is_the_bottleneck(trial: &Trial<'_>) -> Checked {
     const EVERY: u64 = 7;
-    let costs = [Cost::Forwarding, Cost::Latency, Cost::Execution, Cost::Votes, Cost::Latency];
-    let cost = costs[(trial.case.number / EVERY) as usize % costs.len()];
-    let metric = if cost == Cost::Votes { metrics::FINAL_P50_MS } else { metrics::VERIFIED_P50_MS };
+    let of_blocks = [Cost::Forwarding, Cost::Latency, Cost::Execution, Cost::Bandwidth, Cost::Host];
+    let others = [
+        (Cost::Votes, metrics::FINAL_P50_MS),
+        (Cost::Sidecars, metrics::PROOFS_P95_MS),
+        (Cost::DataColumns, metrics::COLUMNS_P95_MS),
+    ];
+    let mut costs = [&of_blocks.map(|cost| (cost, metrics::VERIFIED_P50_MS))[..], &others].concat();
+    costs.retain(|(_, metric)| metric.read(&trial.summary).number().is_some());
+    let Some(&(cost, metric)) = costs.get((trial.case.number / EVERY) as usize % costs.len().max(1)) else {
+        return Ok(false);
+    };
     let Some(usual_ms) = metric.read(&trial.summary).number().filter(|_| trial.is_one_of(EVERY)) else {
         return Ok(false);
     };
@@ -39,6 +47,7 @@ fn a_cost_that_takes_most_is_the_bottleneck(trial: &Trial<'_>) -> Checked {
     model.scale_cost(cost, &|role, amount| match (cost, role) {
         (Cost::Latency, _) => 4 * amount,
         (_, Role::Capacity) => amount / 16,
+        (_, Role::Spread) => amount,
         _ => (2e6 * usual_ms.min(500.0)) as u64,
     });
     let base = [values(trial, &model)?];

@@ -393,8 +393,11 @@ impl Based {
             .map(|by_class| by_class.iter().map(|stages| stages.pace_ns(core.pricing.backlog())).collect());
         let usual = stages.building[class];
         let proposer_stages = Stages { writing_ns: building_ns[class] - usual.total_ns(), ..usual };
-        core.dedicated.note(MachineRole::Sequencer, cx.now_ns / core.config.slot_ns, &proposer_stages);
         let (work, time) = cx.run(node, Handling::Building, &building_ns, &[facts]);
+        let mut taken = proposer_stages.stretched(time.stretch);
+        taken.fixed_ns += time.fixed_steps_ns;
+        taken.evm_ns += time.variable_steps_ns();
+        cx.core.dedicated.note(MachineRole::Sequencer, cx.now_ns / cx.core.config.slot_ns, &taken);
         let state = executed.state.clone().expect("a block on a state leads to a state");
         let batch = Batch::new(rollup, slot, chosen.len(), raw_bytes, packed.bytes, cx.now_ns);
         let post = batcher.add_based(cx.config(), node, batch, packed, fees);

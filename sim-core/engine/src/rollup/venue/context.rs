@@ -115,6 +115,7 @@ impl<'a> FleetContext<'a> {
         stretched.fixed_ns += time.fixed_steps_ns;
         let backlog = core.pricing.backlog();
         let work = core.dedicated.run(node, self.now_ns, &mut stretched, time.variable_steps_ns(), backlog);
+        stretched.evm_ns += time.variable_steps_ns();
         core.dedicated.note(role, self.now_ns / core.config.slot_ns, &stretched);
         self.machines.fabric().witness(node, work.end_ns);
         (work, time)

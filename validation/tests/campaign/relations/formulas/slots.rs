@@ -83,7 +83,8 @@ pub fn set(tables: &Tables, values: &mut Values) {
     values.set("finality_recovery_ms", recovery_ms(&|block| block.get("final_p50_ns")));
     values.set("participation_share", over(total("included"), total("attestations")));
     let lags = all_slots.iter().filter_map(|slot| slot.get("epochs_since_finality"));
-    values.set("epochs_since_finality", lags.reduce(f64::max));
+    let (last, largest) = (lags.clone().next_back(), lags.reduce(f64::max));
+    values.set("epochs_since_finality", largest.filter(|largest| *largest <= 4.0 || last < Some(*largest)));
     let received =
         percentile(tables.all("nodes").iter().map(|node| Some(node.sum("measured_received_"))), 50);
     let measured_slots = tables.all("nodes")[0].number("measured_ns") / consensus.interval_ns() as f64;
