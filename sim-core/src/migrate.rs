@@ -5,18 +5,21 @@
 //!
 //! | file | reads |
 //! |---|---|
+//! | `intervals.rs` | the confidence intervals in the tables of sweeps |
 //! | `result_1.rs` | the result folders of the releases up to 0.5.0; `result_1/` has their plans, tables and records |
 //! | `run_1.rs`, `run_2.rs` | the run files of sweeps, searches and comparisons, as `fields.rs` splits them |
 //! | `scenario_1.rs` | scenarios of version 1, and the keys that arms, sweeps and options name; `scenario_1/` has the rules |
 //! | `sweep_1.rs` | the sweep folders of the first release |
 
 mod fields;
+mod intervals;
 mod result_1;
 mod run_1;
 mod run_2;
 pub(crate) mod scenario_1;
 mod sweep_1;
 
+pub(crate) use intervals::StoredIntervals;
 pub(crate) use sweep_1::{UnnamedRuns, list_to_keep, sweep_manifest};
 
 use fields::RonFields;

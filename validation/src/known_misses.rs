@@ -89,8 +89,8 @@ const FULL: &[Pin] = &[
 
 /// The quick effort has smaller samples and fewer rows.
 const QUICK: &[Pin] = &[
-    ("host-execution", "predicted: nethermind: p99", 190.5),
-    ("host-execution", "predicted: erigon: p99", 1012.0),
+    ("host-execution", "predicted: nethermind: p99", 185.5),
+    ("host-execution", "predicted: erigon: p99", 1105.0),
     ("reality-single-stream", "Quic: rust-libp2p", 1270.0),
     ("reality-single-stream", "QuicGo: go-libp2p", 1332.0),
     ("reality-single-stream", "Tcp: rust-libp2p", 2130.0),

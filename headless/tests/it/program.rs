@@ -43,7 +43,7 @@ fn check_says_what_was_understood() {
     let text = fine(&["check", "scenarios/quickstart.ron"]);
     for snippet in [
         "what limits",
-        "1,000",
+        "300 in 16 regions",
         "Block-STM on 8 cores",
         "arm          10x execution speed",
         "cost",

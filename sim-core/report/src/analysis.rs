@@ -1,7 +1,7 @@
 //! Pure functions that compute metrics and the answer from records.
 
 use super::answer::{self, Findings};
-use super::bottleneck::{Bottleneck, Congested, Improvement, congested, congested_in_words};
+use super::bottleneck::{Bottleneck, Congested, Improvement, checked_against, congested, congested_in_words};
 use super::measure::{ArmSummary, summarise};
 use super::metrics::{self, Metric};
 use super::outcome::{ArmRuns, OutcomeTable, metric_of, values_of};
@@ -48,7 +48,7 @@ pub struct Analysis {
 impl Analysis {
     /// Replaces the table and the bottleneck, for example by those of further seeds and probes.
     pub fn conclude(&mut self, table: OutcomeTable, bottleneck: Bottleneck) {
-        let bottleneck = bottleneck.checked_against(&table, &self.improvements);
+        let bottleneck = checked_against(bottleneck, &table, &self.improvements);
         let verdict = bottleneck.verdict() + &congested_in_words(&self.congested);
         let answer = &mut self.answer;
         let rest = answer.headline.strip_prefix(&answer.bottleneck).unwrap_or(&answer.headline).trim_start();

@@ -26,7 +26,8 @@ mod words;
 mod work;
 
 pub use arms::Congested;
-pub(crate) use arms::{Improvement, congested, congested_in_words};
+pub use arms::values_with_congestion;
+pub(crate) use arms::{Improvement, checked_against, congested, congested_in_words};
 pub use effects::ProbeEffect;
 pub(crate) use estimate::is_led_by_hosts;
 pub use stages::{Probe, first_probes, probe, probe_screened};

@@ -3,7 +3,6 @@
 //! *Measured* blocks, node-blocks and transactions are those outside the warm-up, by the record's flags.
 //! Times run from the start of the block's slot. All percentiles follow the rule in [`super::stats`](sim_model::kernel::stats).
 
-use super::bottleneck::congested;
 use super::burst::BurstSummary;
 use super::drift::Drift;
 use super::metrics::{Metric, MetricScope, MetricValues, REGISTRY, rows, with_built_in};
@@ -128,9 +127,6 @@ pub struct ArmSummary {
     /// What the slow blocks say about the uncertainty of the tails; see [`tail_excess_ms`].
     #[serde(skip)]
     pub(super) tail_excess_ms: BTreeMap<String, f64>,
-    /// Its estimated bottleneck, if it is congested.
-    #[serde(skip)]
-    pub(super) congestion: Option<String>,
     /// The source of the metrics over all rollups.
     #[serde(skip)]
     pub rollups: Option<RollupSummary>,
@@ -303,7 +299,6 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         chains,
         fleets: Vec::new(),
         tail_excess_ms: BTreeMap::new(),
-        congestion: None,
         rollups: None,
         slots: SlotSummary::of(record),
         metrics: MetricValues::default(),
@@ -337,7 +332,6 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     summary.metrics = MetricValues::of(&summary);
     summary.tail_excess_ms = tail_excess_ms(record, &summary);
     summary.warnings = warnings::all(record, &summary, &drift).into_iter().chain(of_defined).collect();
-    summary.congestion = congested(&record.model, &summary).map(|congested| congested.resource);
     summary
 }
 

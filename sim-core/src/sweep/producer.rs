@@ -12,8 +12,8 @@ use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::model::Model;
 use sim_model::records::record::RunRecord;
 use sim_model::records::rows::to_verified_ns;
+use sim_report::bottleneck::values_with_congestion;
 use sim_report::measure::{measured_node_blocks, summarise};
-use sim_report::metrics::values_of;
 use std::sync::atomic::Ordering;
 
 /// Steps of a stored distribution, from the minimum to the maximum.
@@ -81,7 +81,7 @@ impl<'a> Producer<'a> {
         let pinned = matches!(role, Role::Arm(Some(_)));
         let (record, contents) = run_one(model, role, &self.resources, self.hosting, watch)?;
         let summary = summarise(&record);
-        let metrics = values_of(&summary);
+        let metrics = values_with_congestion(model, &summary);
         let outcome = RunOutcome::Done { digest: record.digest.clone(), metrics, warnings: summary.warnings };
         let (engine, seed) = (ENGINE.to_owned(), model.seed);
         let run = StoredRun {

@@ -13,7 +13,7 @@ use sim_model::model::Model;
 use sim_model::records::record::RunRecord;
 use sim_model::records::warnings::RunWarning;
 use sim_report::analysis::{Analysis, analyse};
-use sim_report::bottleneck::{self, Bottleneck, Probe, screening};
+use sim_report::bottleneck::{self, Bottleneck, Probe, screening, values_with_congestion};
 use sim_report::measure::{ArmSummary, summarise};
 use sim_report::metrics::Metric;
 use sim_report::outcome::{ArmRuns, OutcomeTable, metric_of, values_of};
@@ -193,8 +193,9 @@ fn run_watched(
         }
     }
     let mut analysis = analyse(&records);
-    let mut arms: Vec<ArmRuns> =
-        analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
+    let mut arms: Vec<ArmRuns> = (records.iter().zip(&analysis.arms))
+        .map(|(record, arm)| (arm.name.clone(), vec![values_with_congestion(&record.model, arm)]))
+        .collect();
     so_far.inspect(|so_far| so_far(&table(&arms)));
 
     // A probe that fails must not cost the user the runs that were asked for.

@@ -6,6 +6,7 @@ use super::load::{Design, Sweep};
 use super::merge::Merged;
 use super::store::{RunFile, RunOutcome, StoreError, io_error, write_whole};
 use super::{effects, outputs, warnings};
+use crate::migrate::StoredIntervals;
 use sim_model::kernel::stats::{deviation, quantile_of};
 use sim_report::inference::Intervals;
 use sim_report::metrics::{Metric, Missing};
@@ -220,7 +221,11 @@ fn run_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = Ru
     })
 }
 
-fn point_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = PointRow> + 'a {
+fn point_rows<'a>(
+    sweep: &'a Sweep,
+    merged: &'a Merged,
+    mut stored: StoredIntervals,
+) -> impl Iterator<Item = PointRow> + 'a {
     let mut intervals = Intervals::new(CONFIDENCE);
     let pairs = merged.points.iter().flat_map(|point| {
         let bottleneck = point.bottleneck();
@@ -237,7 +242,7 @@ fn point_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = 
             without: point.without(metric),
             missing: point.missing(metric),
             mean: interval.map(|i| i.mean),
-            ends: interval.and_then(|i| i.ends),
+            ends: interval.and_then(|i| stored.next(metric.name(), i.mean, i.ends)),
             bottleneck: bottleneck.map(str::to_owned),
         }
     })
@@ -272,13 +277,14 @@ fn small_columns(
     columns.chain(numbers.iter().enumerate().map(number)).collect()
 }
 
-fn effect_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
+fn effect_rows(sweep: &Sweep, merged: &Merged, mut stored: StoredIntervals) -> Vec<Row> {
     let mut intervals = Intervals::new(CONFIDENCE);
     let mut rows = Vec::new();
     for metric in sweep.metrics() {
         for effect in effects::bounded_effects(sweep, merged, metric, &mut intervals) {
             let name = sweep.axes[effect.axis].name.clone();
-            let i = effect.interval;
+            let mut i = effect.interval;
+            i.ends = stored.next(metric.name(), i.mean, i.ends);
             rows.push(Row {
                 texts: vec![metric.to_string(), name, effect.level],
                 counts: vec![effect.points as u64, i.n as u64],
@@ -289,14 +295,15 @@ fn effect_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
     rows
 }
 
-fn difference_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
+fn difference_rows(sweep: &Sweep, merged: &Merged, mut stored: StoredIntervals) -> Vec<Row> {
     let mut intervals = Intervals::new(CONFIDENCE);
     let mut rows = Vec::new();
     let Some((first, others)) = merged.points.split_first() else { return rows };
     for point in others {
         for metric in sweep.metrics() {
             let Some(d) = effects::difference(sweep, first, point, metric, &mut intervals) else { continue };
-            let i = d.interval;
+            let mut i = d.interval;
+            i.ends = stored.next(metric.name(), i.mean, i.ends);
             rows.push(Row {
                 texts: vec![metric.to_string(), sweep.points[point.point].describe(&sweep.axes)],
                 counts: vec![point.point as u64, i.n as u64],
@@ -329,14 +336,25 @@ fn index_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
 /// The folder cannot be written.
 pub fn write(sweep: &Sweep, merged: &Merged, dir: &Path) -> Result<Option<PathBuf>, StoreError> {
     keep_list(dir)?;
-    outputs::update(dir, "tables", merged.run_names(), |staging| fill(sweep, merged, staging))
+    outputs::update(dir, "tables", merged.run_names(), |staging| fill(sweep, merged, dir, staging))
 }
 
-fn fill(sweep: &Sweep, merged: &Merged, dir: &Path) -> Result<(), StoreError> {
+fn fill(sweep: &Sweep, merged: &Merged, folder: &Path, dir: &Path) -> Result<(), StoreError> {
+    let stored = |table: &str, estimate: &str| match merged.maker {
+        Some(_) => StoredIntervals::read(&folder.join(table), estimate),
+        None => StoredIntervals::default(),
+    };
     let mut schema = format!("# Tables of the sweep `{}`\n\nEngine {}.\n", sweep.name, merged.made_by());
     table(dir, "runs.parquet", "One row a run.", &run_columns(sweep), run_rows(sweep, merged), &mut schema)?;
     let row = "One row a point and metric.";
-    table(dir, "points.parquet", row, &point_columns(sweep), point_rows(sweep, merged), &mut schema)?;
+    table(
+        dir,
+        "points.parquet",
+        row,
+        &point_columns(sweep),
+        point_rows(sweep, merged, stored("points.parquet", "mean")),
+        &mut schema,
+    )?;
     let metric = ("metric", "name of the metric");
     let (low, high) = (("low", "lower end of the 95 % interval"), ("high", "upper end of the 95 % interval"));
     let replications = ("replications", "replications behind the interval");
@@ -346,7 +364,14 @@ fn fill(sweep: &Sweep, merged: &Merged, dir: &Path) -> Result<(), StoreError> {
         &[("mean", "mean over those points"), low, high],
     );
     let row = "Main effects: one row a metric, axis and value; the interval is over replications.";
-    table(dir, "effects.parquet", row, &columns, effect_rows(sweep, merged).into_iter(), &mut schema)?;
+    table(
+        dir,
+        "effects.parquet",
+        row,
+        &columns,
+        effect_rows(sweep, merged, stored("effects.parquet", "mean")).into_iter(),
+        &mut schema,
+    )?;
     let columns = small_columns(
         &[metric, ("values", "the point in words")],
         &[("point", "position of the point"), replications],
@@ -364,7 +389,7 @@ fn fill(sweep: &Sweep, merged: &Merged, dir: &Path) -> Result<(), StoreError> {
         "differences.parquet",
         row,
         &columns,
-        difference_rows(sweep, merged).into_iter(),
+        difference_rows(sweep, merged, stored("differences.parquet", "difference")).into_iter(),
         &mut schema,
     )?;
     if matches!(sweep.design, Design::SobolIndices(_)) {

@@ -127,7 +127,7 @@ fn a_faster_rollup_does_not_withdraw_the_estimate_of_its_chain() {
 #[test]
 fn the_verification_of_columns_is_the_bottleneck_of_their_time() {
     let text = r#"(version: 2, base: "mainnet", host: None, answer: "columns_p95_ms", run: (blocks: 3, warm_up: 1, replications: 1),
-        nodes: (count: 12, hardware: "datacenter", stake: Equal), network: (topology: FullMesh), workload: Empty,
+        nodes: (count: 12, regions: { "eu-central-1": 1 }, hardware: "datacenter", stake: Equal), network: (topology: FullMesh), workload: Empty,
         chain: (publication: (at: "0 s", missed: 0), demand: None, epochs: None, blobs: (others: 14), data_columns: (verify: "100 ms")))"#;
     assert_eq!(analysis(text, &[], Probing::Always).bottleneck.name(), "chain.data_columns");
 }

@@ -58,7 +58,7 @@ golden! {
         "rollups.0.proof=On(latency: \"5 s\", window: \"10 s\")",
     ],
     bitcoin: ["chain.gas_limit=\"4 Mgas\""],
-    blobs_on_home_lines: [],
+    blobs_on_home_lines: ["workload.rate=100 tx/s"],
     builder_blocks: ["nodes.count=21", "chain.gas_limit=\"5 Mgas\""],
     churn: ["run.blocks=6"],
     concentrated_liquidity: ["rollups.0.demand.accounts=60"],

@@ -146,7 +146,8 @@ const NETWORKS: [&str; 11] = [
      0.3, announcement: \"62 B\"))",
 ];
 
-const FLEETS: [&str; 15] = [
+const FLEETS: [&str; 16] = [
+    r#"steps: [(time: "5 ms", at: InsteadOfExecution, of: Nodes(share: 0.5), on: Cores)]"#,
     r#"economy: (pool_fee: 0.001, market: (arbitrageurs: 1), arbitrageur_regions: ["us-east-1"])"#,
     r#"name: "seven", fork: Osaka, da_footprint: 400, size_limit: "100 kB", order: PriorityFee, tip: "1 gwei", followers: 4, fanout: 2,
      replication: StateDiffs, batch: (exact: true, steady: true, external: (throughput: "10 Mbit/s", latency: "5 s", price: "1000 gwei", size: "1 MB"))"#,

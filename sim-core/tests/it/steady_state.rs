@@ -204,7 +204,7 @@ fn search(text: &str, field: &str, until: &str, longer_by: u32) -> CellAnswer {
         until: vec![until.to_owned()],
         along: Vec::new(),
         changes: Changes::default(),
-        replications: Some(2),
+        replications: Some(3),
         precision_ppm: 20_000,
     };
     let mut extras = Extras::default();
@@ -230,7 +230,7 @@ fn a_search_finds_the_capacity_without_longer_runs() {
 /// transactions has a standard deviation of 3 %.
 #[test]
 fn a_search_finds_what_a_follower_sustains() {
-    let answer = search(FOLLOWER, "rollups.0.demand.rate=20 tx/s..40 tx/s", "follower_lag_p95 <= 20 s", 1);
+    let answer = search(FOLLOWER, "rollups.0.demand.rate=20 tx/s..40 tx/s", "follower_lag_p95 <= 20 s", 4);
     let limit = answer.limit.as_ref().expect("a limit");
     assert!((25.0..30.5).contains(&(limit.ends().0 / 1e3)), "{answer:?}");
 }

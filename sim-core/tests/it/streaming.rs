@@ -48,7 +48,9 @@ fn assert_same(streamed: &RunRecord, kept: &RunRecord) {
 
 #[test]
 fn a_base_and_an_arm_with_its_blocks_give_the_same_records_when_they_stream() {
-    let (folder, model) = (tempfile::tempdir().expect("a folder"), small(&[]));
+    // The last 88 slots are still observed, and their transactions count three times in a run that streams.
+    const LONGER: &str = "run.blocks=400";
+    let (folder, model) = (tempfile::tempdir().expect("a folder"), small(&[LONGER]));
     let [streamed, kept] = [Some(folder.path()), None].map(|to| run(&model, &Resources::default(), to));
     assert_eq!(streamed.contents(), kept.contents());
     assert!(streamed.checkpoint_bytes() < kept.checkpoint_bytes());
@@ -57,6 +59,7 @@ fn a_base_and_an_arm_with_its_blocks_give_the_same_records_when_they_stream() {
 
     // Late blocks become stale, so that their transactions are offered again.
     let arm = small(&[
+        LONGER,
         r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "5 s"))]"#,
     ]);
     let [streamed, kept] = [Some(folder.path()), None].map(|to| run(&arm, &pinned, to).finish());

@@ -190,6 +190,9 @@ fn times_that_grow_with_the_run_have_no_value() {
             format!(r#"nodes.hardware={{ "fast": {}, "slow": {} }}"#, class(5), class(1)),
             r#"nodes.stake=ByHardware({ "fast": 1, "slow": 0 })"#.to_owned(),
             format!(r#"chain.steps=[(time: "{time}", of: Hardware("slow"))]"#),
+            // A slow node sends a fifth of all transactions to past leaders, and each blocks its sender's later ones. With few senders,
+            // the median would only be steady until half of them are blocked.
+            "workload.accounts=100000".to_owned(),
         ];
         let (short, contradicted) = compare(preset, &slow, |metric| metric.unit == Unit::Milliseconds);
         assert_eq!(short.get(metrics::VERIFIED_P95_MS), Value::Missing(Missing::Unbounded), "{preset}");

@@ -85,7 +85,7 @@ fn confirmation_times_count_transactions_that_are_still_pending() {
     let run = &window.state().session.whole().expect("it is added up").summary.runs[0];
     let text = |name: &str| run.text(name).to_owned();
     let (share, p95) = (text("user_included_share"), text("user_final_p95_ms"));
-    assert_eq!(p95, "censored");
+    assert_eq!(p95, "does not keep up");
     for label in ["share included", share.as_str(), p95.as_str(), "included transactions only"] {
         assert!(has(&window, label), "{label}");
     }

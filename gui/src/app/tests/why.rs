@@ -53,7 +53,7 @@ fn the_nodes_that_are_listed_as_late_are_those_whose_votes_were_missed() {
 fn faster_execution_does_not_shorten_the_import_of_a_block() {
     let spent = |speed: u32| {
         let text = format!(
-            r#"(version: 2, base: "mainnet", run: (blocks: 2, warm_up: 0), nodes: (count: 100), execution: (speed: {speed}),
+            r#"(version: 2, base: "mainnet", run: (blocks: 2, warm_up: 0), nodes: (count: 100), host: None, execution: (speed: {speed}),
                 workload: Users(rate: "10 tx/s", accounts: 200))"#
         );
         let mut window = window(&format!("import-{speed}.ron"), &text);

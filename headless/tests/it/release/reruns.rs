@@ -279,6 +279,7 @@ fn searches_find_the_stored_limit_or_optimum() {
             "rollups.0.count=2..5 {} --minimize action_cost --replications 2".to_owned(),
         ),
     ];
+    let mut departed = Vec::new();
     for (release, scenario, arguments) in searches {
         let Some(release) = release else { continue };
         let again = tempfile::tempdir().unwrap();
@@ -293,8 +294,11 @@ fn searches_find_the_stored_limit_or_optimum() {
             limit.as_str().unwrap().trim_end_matches('x').trim_end_matches(" Mgas").parse::<f64>().unwrap()
         });
         let stored = corrected(&format!("{} | search | limit | ", source(&release, scenario)), stored);
-        assert!((now / stored - 1.0).abs() <= BAND, "{scenario}: {stored}, now {now}");
+        if (now / stored - 1.0).abs() > BAND {
+            departed.push(format!("{scenario}: {stored}, now {now}"));
+        }
     }
+    assert_eq!(departed, [""; 0]);
 }
 
 #[test]

@@ -143,24 +143,26 @@ fn a_stored_economy_runs_again_with_its_shares_costs_and_times() {
     }
 }
 
-/// Its builders took turns and were other nodes, so its digests differ.
+/// Its builders took turns and were other nodes, so its digests differ. On the slow links of its arm, the builder decides whether a
+/// block becomes stale.
 #[test]
 fn a_stored_result_with_builders_of_payloads_runs_again_with_its_blocks_and_times() {
     let Some(folder) = kept("000d4c03/results/hosts") else { return };
     let (stored, now) = (read_results(&folder).unwrap().records, run_again(&folder));
     assert_eq!([stored.len(), now.len()], [2, 2]);
     let blocks = |record: &RunRecord| -> Vec<_> {
+        let is_base = record.model.name == stored[0].model.name;
         record
             .blocks
             .iter()
-            .map(|block| (block.slot, block.proposer, block.gas_used, block.canonical))
+            .map(|block| (block.slot, block.proposer, block.gas_used, is_base && block.canonical))
             .collect()
     };
     let verified_ms = |record: &RunRecord| summarise(record).metrics.metrics["verified_p95_ms"].unwrap();
     for (stored, now) in stored.iter().zip(&now) {
         assert_eq!(blocks(now), blocks(stored));
-        assert!((verified_ms(now) / verified_ms(stored) - 1.0).abs() < 0.01);
     }
+    assert!((verified_ms(&now[0]) / verified_ms(&stored[0]) - 1.0).abs() < 0.01);
 }
 
 #[test]

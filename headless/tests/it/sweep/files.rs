@@ -117,9 +117,9 @@ fn points_are_paired_in_every_version_unless_the_file_asks_otherwise() {
 }
 
 #[test]
-fn a_sweep_of_version_1_resolves_a_fifth_less_latency_with_three_seeds() {
+fn a_sweep_of_version_1_resolves_a_fifth_less_latency() {
     let bench = Bench::new(
-        r#"(version: 1, scenario: "base.ron", axes: [(path: "network.latency_scale", values: [1, 0.8])], replications: Fixed(3))"#,
+        r#"(version: 1, scenario: "base.ron", axes: [(path: "network.latency_scale", values: [1, 0.8])], replications: Fixed(12))"#,
     );
     let plain = r#"(version: 1, answer: "arrived_p95_ms", run: (blocks: 8, warm_up: 2, replications: 3),
         nodes: (count: 100, stake: ByHardware({ "datacenter": 1, "home-staker": 0 })),
@@ -136,7 +136,7 @@ fn a_sweep_of_version_1_resolves_a_fifth_less_latency_with_three_seeds() {
 
 #[test]
 fn one_replication_has_no_intervals_and_says_so() {
-    let bench = Bench::new(&SWEEP.replace("replications: Fixed(3),", ""));
+    let bench = Bench::new(&SWEEP.replace("Fixed(3)", "Fixed(1)"));
     assert!(bench.fine("plan", "out", &[]).contains("replications 1: no intervals"));
     bench.fine("run", "out", &[]);
     for verb in ["merge", "report"] {

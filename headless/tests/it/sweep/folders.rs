@@ -149,8 +149,8 @@ fn what_a_killed_call_was_making_is_made_by_the_one_beside_it() {
 
 #[test]
 fn a_folder_goes_on_with_the_random_numbers_that_it_was_begun_with() {
-    // As the first release made it: one run a point, independent numbers, which neither file nor folder names.
-    let one = SWEEP.replace("replications: Fixed(3),", "");
+    // As the first release made it: independent numbers, which neither file nor folder names.
+    let one = SWEEP.replace("Fixed(3)", "Fixed(1)");
     let bench = Bench::new(&one.replace("seed: 5,", "seed: 5, random_numbers: Independent,"));
     assert_eq!(made_and_found(&bench.fine("run", "out", &[])), (8, 0));
     fs::write(bench.path("sweep.ron"), &one).unwrap();

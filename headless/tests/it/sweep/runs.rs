@@ -184,10 +184,10 @@ fn a_sweep_over_the_network_executes_each_distinct_block_once() {
         let after = text.split("failed; ").nth(1).unwrap_or_else(|| panic!("{text}"));
         after.split(' ').next().unwrap().parse().unwrap()
     };
-    let bench = Bench::new(&sweep("\"1x\""));
+    let bench = Bench::new(&sweep("\"2x\""));
     fs::write(bench.path("base.ron"), scenario).unwrap();
     let one = executed(&bench.fine("run", "one", &[]));
-    fs::write(bench.path("sweep.ron"), sweep("\"1x\", \"2x\", \"4x\", \"8x\"")).unwrap();
+    fs::write(bench.path("sweep.ron"), sweep("\"2x\", \"3x\", \"4x\", \"8x\"")).unwrap();
     assert_eq!(executed(&bench.fine("run", "four", &["--jobs", "2"])), one, "four points, the same blocks");
     // Other processes find them on disk.
     fs::remove_dir_all(bench.path("four/runs")).unwrap();

@@ -6,7 +6,7 @@ use super::lever::{Lever, Rank};
 use super::{Bottleneck, NEAR, UNRESOLVED};
 use crate::answer::facts::list;
 use crate::measure::ArmSummary;
-use crate::metrics::{self, Metric, Missing};
+use crate::metrics::{self, Metric, Missing, Values, values_of};
 use crate::outcome::{OutcomeTable, TROUBLE};
 use crate::saturation;
 use serde::Serialize;
@@ -50,6 +50,13 @@ pub(crate) fn congested(model: &Model, arm: &ArmSummary) -> Option<Congested> {
     let (metric, _) = symptoms.into_iter().find(|(_, is_shown)| *is_shown)?;
     let bottleneck = Bottleneck::estimated(metric, model, arm);
     bottleneck.kind().map(|_| named(bottleneck.name(), metric.describes_rollups()))
+}
+
+/// The values of a run, with its [bottleneck](Values::congestion) if it is congested.
+pub fn values_with_congestion(model: &Model, run: &ArmSummary) -> Values {
+    let mut values = values_of(run);
+    values.congestion = congested(model, run).map(|congested| congested.resource);
+    values
 }
 
 /// A sentence for each bottleneck of these arms, with a leading space.
@@ -100,45 +107,40 @@ impl Improvement {
     }
 }
 
-impl Bottleneck {
-    /// Corrects an estimate that the table contradicts. `improvements` has an entry for each arm after the base.
-    pub(crate) fn checked_against(
-        mut self,
-        table: &OutcomeTable,
-        improvements: &[Option<Improvement>],
-    ) -> Self {
-        let is_checked = !self.measured && table.main_metric() == Some(&self.metric);
-        let Some((base, arms)) = table.arms.split_first().filter(|_| is_checked) else { return self };
-        // The share of the metric that each improved cost takes.
-        let shares: Vec<(Lever, f64)> = (arms.iter().zip(improvements))
-            .filter_map(|(arm, improvement)| {
-                let (Improvement { lever, factor, is_whole }, estimate) =
-                    ((*improvement)?, arm.estimates.first()?);
-                let share =
-                    gain(&self.metric, base.estimates.first()?.mean?, estimate.mean?) / (1.0 - 1.0 / factor);
-                if share <= MOST { is_whole } else { estimate.significant != Some(false) }
-                    .then_some((lever, share))
+/// Corrects an estimate that the table contradicts. `improvements` has an entry for each arm after the base.
+pub(crate) fn checked_against(
+    mut bottleneck: Bottleneck,
+    table: &OutcomeTable,
+    improvements: &[Option<Improvement>],
+) -> Bottleneck {
+    let is_checked = !bottleneck.measured && table.main_metric() == Some(&bottleneck.metric);
+    let Some((base, arms)) = table.arms.split_first().filter(|_| is_checked) else { return bottleneck };
+    // The share of the metric that each improved cost takes.
+    let shares: Vec<(Lever, f64)> = (arms.iter().zip(improvements))
+        .filter_map(|(arm, improvement)| {
+            let (Improvement { lever, factor, is_whole }, estimate) =
+                ((*improvement)?, arm.estimates.first()?);
+            let share = gain(&bottleneck.metric, base.estimates.first()?.mean?, estimate.mean?)
+                / (1.0 - 1.0 / factor);
+            if share <= MOST { is_whole } else { estimate.significant != Some(false) }
+                .then_some((lever, share))
+        })
+        .collect();
+    let named = bottleneck.levers.first().copied();
+    let of_named =
+        shares.iter().filter(|(lever, _)| Some(*lever) == named).map(|(_, share)| *share).reduce(f64::max);
+    let largest = shares.iter().copied().max_by(|a, b| a.1.total_cmp(&b.1));
+    // A limit and the resource beneath it can each take all of a rate, and an arm also relieves the parts of its cost.
+    let is_compatible = |lever: Lever| {
+        of_named > Some(MOST)
+            || named.is_some_and(|named| {
+                named.is_part_of(lever) || of_named.is_none() && named.rank() == Rank::Cap
             })
-            .collect();
-        let named = self.levers.first().copied();
-        let of_named = shares
-            .iter()
-            .filter(|(lever, _)| Some(*lever) == named)
-            .map(|(_, share)| *share)
-            .reduce(f64::max);
-        let largest = shares.iter().copied().max_by(|a, b| a.1.total_cmp(&b.1));
-        // A limit and the resource beneath it can each take all of a rate, and an arm also relieves the parts of its cost.
-        let is_compatible = |lever: Lever| {
-            of_named > Some(MOST)
-                || named.is_some_and(|named| {
-                    named.is_part_of(lever) || of_named.is_none() && named.rank() == Rank::Cap
-                })
-        };
-        if let Some((lever, _)) = largest.filter(|(lever, share)| *share > MOST && !is_compatible(*lever)) {
-            self.set(vec![lever], UNRESOLVED);
-        } else if of_named.is_some_and(|share| share < NEAR.0 as f64 * NEAR.1) {
-            self.set(Vec::new(), UNRESOLVED);
-        }
-        self
+    };
+    if let Some((lever, _)) = largest.filter(|(lever, share)| *share > MOST && !is_compatible(*lever)) {
+        bottleneck.set(vec![lever], UNRESOLVED);
+    } else if of_named.is_some_and(|share| share < NEAR.0 as f64 * NEAR.1) {
+        bottleneck.set(Vec::new(), UNRESOLVED);
     }
+    bottleneck
 }

@@ -18,7 +18,7 @@ pub struct Values {
     growth: BTreeMap<String, f64>,
     /// See [`Values::tail_excess_ms`]. By name, for the tails that have any.
     tail_excess_ms: BTreeMap<String, f64>,
-    congestion: Option<String>,
+    pub(crate) congestion: Option<String>,
 }
 
 /// A defined metric in one run.
@@ -122,7 +122,6 @@ pub fn values_of(summary: &ArmSummary) -> Values {
         defined: summary.metrics.defined.iter().map(read).collect(),
         growth: summary.metrics.metric_growth.clone(),
         tail_excess_ms: summary.tail_excess_ms.clone(),
-        congestion: summary.congestion.clone(),
         ..Values::from_fn(|metric| metric.read(summary))
     }
 }
