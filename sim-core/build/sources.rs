@@ -49,7 +49,6 @@ pub const LEFT_OUT: &[&str] = &[
     "report/src/outcome.rs",
     "report/src/place.rs",
     "report/src/plot",
-    "report/src/precision.rs",
     "report/src/provision.rs",
     "report/src/report",
     "report/src/seeds.rs",

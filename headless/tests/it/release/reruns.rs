@@ -201,16 +201,17 @@ fn mainnet_of_the_third_release_differs_only_where_payloads_were_withheld() {
     assert!(missed(&stored) >= 3 && missed(&now) == 0);
     // The proposer of this slot builds locally. Such blocks had times of their own, which a table can no longer give.
     const LOCAL_SLOT: u32 = 7;
-    let proposals = |records: &[RunRecord]| -> Vec<_> {
-        records
-            .iter()
-            .flat_map(measured)
-            .map(|block| {
-                (block.slot, block.proposer, (block.slot != LOCAL_SLOT).then_some(block.published_ns))
-            })
-            .collect()
-    };
-    assert_eq!(proposals(&now), proposals(&stored));
+    let [stored, now] = [&stored, &now].map(|records| Vec::from_iter(records.iter().flat_map(measured)));
+    assert_eq!(now.len(), stored.len());
+    for (now, stored) in now.iter().zip(&stored) {
+        assert_eq!((now.slot, now.proposer), (stored.slot, stored.proposer));
+        // A time stays in its stratum, which is at most 60 ms wide here, but may have the antithetic place in it.
+        assert!(
+            now.slot == LOCAL_SLOT || now.published_ns.abs_diff(stored.published_ns) < 60_000_000,
+            "slot {}",
+            now.slot
+        );
+    }
 }
 
 #[test]
