@@ -97,9 +97,21 @@ pub struct Estimate {
     /// The estimate of the metric's [growth](Values::growth), if it is unbounded in this arm or in the base.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub growth: Option<Box<Self>>,
-    /// In how many seeds the metric is unbounded, and the number of all seeds, if the others have a value.
+    /// The seeds that keep up, if others do not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub unbounded_seeds: Option<[usize; 2]>,
+    pub keeping_up: Option<KeepingUp>,
+}
+
+/// The seeds with a value, in an arm so near its capacity that the metric seems to grow in others.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeepingUp {
+    /// Their number.
+    pub seeds: usize,
+    /// The number of all seeds.
+    pub of: usize,
+    /// Their mean, which leaves out the worst seeds.
+    pub mean: f64,
 }
 
 /// A difference from the base.
@@ -120,9 +132,11 @@ impl Estimate {
             let base = base.map(|base| metrics::as_growth(metric, base));
             Box::new(Self::of_values(metric, &metrics::as_growth(metric, runs), base.as_deref()))
         });
-        let keeping_up = runs.iter().filter(|run| run.number(metric).is_some()).count();
-        let unbounded_seeds = (grows(runs) && keeping_up > 0).then(|| [runs.len() - keeping_up, runs.len()]);
-        Self { growth, unbounded_seeds, ..Self::of_values(metric, runs, base) }
+        let (estimate, values) =
+            (Self::of_values(metric, runs, base), runs.iter().filter_map(|run| run.number(metric)));
+        let values: Vec<f64> = values.filter(|_| estimate.is_unbounded()).collect();
+        let keeping_up = mean(&values).map(|mean| KeepingUp { seeds: values.len(), of: runs.len(), mean });
+        Self { growth, keeping_up, ..estimate }
     }
 
     fn of_values(metric: &Metric, runs: &[Values], base: Option<&[Values]>) -> Self {
@@ -148,7 +162,7 @@ impl Estimate {
             half_width: bounds.and_then(|bounds| bounds.reach()),
             missing: None,
             growth: None,
-            unbounded_seeds: None,
+            keeping_up: None,
             difference: difference.map(|interval| interval.mean),
             difference_half_width: difference.and_then(|interval| interval.reach()),
             difference_ends: difference.and_then(|interval| interval.ends),
@@ -162,10 +176,11 @@ impl Estimate {
     /// The value with its interval: `420 ± 12 ms`, or `0 % (0 to 12 %)`.
     pub fn text(&self, metric: &Metric) -> String {
         let Some(mean) = self.mean else {
-            let reason = self.missing.map_or("", |reason| metric.word(reason));
-            return match self.unbounded_seeds.filter(|_| self.is_unbounded()) {
-                Some([some, all]) => format!("{reason} in {some} of {all} seeds"),
-                None => reason.to_owned(),
+            return match self.keeping_up {
+                Some(KeepingUp { seeds, of, mean }) => {
+                    format!("keeps up in only {seeds} of {of} seeds, with {}", metric.format(mean))
+                }
+                None => self.missing.map_or("", |reason| metric.word(reason)).to_owned(),
             };
         };
         metric.format_interval(mean, self.low.zip(self.high).map(Into::into))

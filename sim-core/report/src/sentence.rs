@@ -107,7 +107,11 @@ pub fn predicate(metric: &Metric, estimate: &Estimate) -> String {
 }
 
 fn lack(estimate: &Estimate) -> &'static str {
-    if estimate.is_unbounded() { "grows without bound" } else { "has no value" }
+    match estimate.is_unbounded() {
+        true if estimate.keeping_up.is_some() => "is unresolved without longer runs",
+        true => "grows without bound",
+        false => "has no value",
+    }
 }
 
 /// A value with its interval, or in parentheses why there is none.
@@ -138,6 +142,7 @@ fn item(metric: &Metric, row: &ArmRow) -> String {
     let estimate = &row.estimates[0];
     let lacks = match estimate.mean {
         Some(_) => "",
+        None if estimate.keeping_up.is_some() => "unresolved ",
         None if estimate.is_unbounded() => "unbounded ",
         None => "without a value ",
     };
@@ -207,10 +212,12 @@ fn changes(metric: &Metric, arms: &[&ArmRow], count: usize) -> String {
         None => format!("no{others} arm changes it significantly"),
     };
     let Some((first, more)) = lost.split_first() else { return change };
+    let is_alike = more.iter().all(|row| lack(&row.estimates[0]) == lack(&first.estimates[0]));
+    let and = if is_alike { " and" } else { ", and has no value with" };
     let more = match more.len() {
         0 => String::new(),
-        1 => " and one more arm".to_owned(),
-        count => format!(" and {count} more arms"),
+        1 => format!("{and} one more arm"),
+        count => format!("{and} {count} more arms"),
     };
     let lacking = format!("it {} with {}{more}", predicate(metric, &first.estimates[0]), quoted(first));
     if valued.is_empty() { lacking } else { format!("{lacking}; {change}") }

@@ -184,7 +184,8 @@ impl ReplicatedComparison {
     fn missing_values(&self, side: usize) -> Option<RunWarning> {
         let lacks = |pair: &RunPair, metric: &Metric| {
             let number = |side: usize| pair.runs[side].metrics.number(metric);
-            number(side).is_none() && number(1 - side).is_some()
+            // A run that does not keep up has its own warning.
+            pair.runs[side].metrics.growth(metric).is_none() && number(1 - side).is_some()
         };
         let mut lacking = metrics_of(&self.pairs);
         // Two scenarios may well have different venues and classes.

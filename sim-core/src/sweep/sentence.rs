@@ -73,7 +73,9 @@ fn unresolved(sweep: &Sweep, merged: &Merged) -> Option<String> {
     let of_point = |point: &PointRuns| budget::against(sweep, point, &merged.points[0]);
     let all: Vec<Resolution> = merged.points.iter().filter_map(of_point).collect();
     let open: Vec<&Resolution> = all.iter().filter(|point| !point.open.is_empty()).collect();
-    let needed = open.iter().try_fold(0, |most, point| Some(point.seeds_needed()?.max(most)));
+    // Fewer seeds than a point has would drop some of its runs.
+    let present = all.iter().map(|point| point.seeds).max().unwrap_or(0);
+    let needed = open.iter().try_fold(present, |most, point| Some(point.seeds_needed()?.max(most)));
     let further_events = |seeds: u32| -> f64 {
         all.iter()
             .map(|point| f64::from(seeds.saturating_sub(point.seeds)) * point.events_per_seed as f64)
@@ -81,7 +83,7 @@ fn unresolved(sweep: &Sweep, merged: &Merged) -> Option<String> {
     };
     (!open.is_empty()).then(|| {
         format!(
-            "At {} of the points, the value or its change from the first point is still unresolved; {}.",
+            "At {} of the points, the value or its change from the first point is still unresolved; with `sweep run` and `sweep report`, {}.",
             open.len(),
             remedy(needed.map(|seeds| (seeds, further_events(seeds))))
         )
@@ -164,14 +166,15 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: &Metric, axis: usize) -> Optio
     let is_lost = |group: &Vec<&PointRuns>| {
         group.iter().any(|point| !point.runs.is_empty()) && !group.iter().any(|point| point.has(metric))
     };
-    if let Some((lost, _)) = names.clone().zip(&groups).find(|(_, group)| is_lost(group)) {
-        return Some((f64::INFINITY, format!("{name} at {} leaves it without a value", level(lost))));
-    }
+    let lost = names.clone().zip(&groups).find(|(_, group)| is_lost(group)).map(|(lost, _)| level(lost));
     let known: Vec<_> = names
         .zip(&groups)
         .zip(seeds)
         .filter_map(|((name, group), seeds)| Some((name, group, seeds?)))
         .collect();
+    if let Some(lost) = lost.as_ref().filter(|_| known.len() < 2) {
+        return Some((f64::INFINITY, format!("{name} at {lost} leaves it without a value")));
+    }
     let [(from, first, before), others @ ..] = &known[..] else {
         return Some((-1.0, format!("{name} has no comparable points")));
     };
@@ -180,8 +183,12 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: &Metric, axis: usize) -> Optio
         if levels.binned { None } else { spread(sweep, metric, axis, [first, group]) }
     };
     let words = |(_, range): (f64, String)| format!(" on average ({range}, depending on the other axes)");
-    Some(match largest(estimates, |(_, _, estimate)| estimate) {
+    let (size, clause) = match largest(estimates, |(_, _, estimate)| estimate) {
         Some((to, group, estimate)) => {
+            let counts = || first.iter().chain(group.iter()).map(|point| point.runs.len());
+            let shared = counts().min().filter(|fewest| Some(*fewest) < counts().max());
+            let within =
+                shared.map_or(within.clone(), |seeds| format!("{within} (over the first {seeds} seeds)"));
             let (from, to, spread) = (level(from), level(to), varying(group).map(words).unwrap_or_default());
             let clause =
                 format!("{name} from {from} to {to} changes it by {}{spread}{within}", by(&estimate, metric));
@@ -197,7 +204,10 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: &Metric, axis: usize) -> Optio
                 format!("{name} has no significant effect{}{within}", widest.map(words).unwrap_or_default()),
             )
         }
-    })
+    };
+    Some(lost.map_or((size, clause.clone()), |lost| {
+        (f64::INFINITY, format!("{clause}, but at {lost} leaves it without a value"))
+    }))
 }
 
 /// The change between two series of seeds.

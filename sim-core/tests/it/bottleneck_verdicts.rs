@@ -63,6 +63,18 @@ fn a_follower_that_waits_for_its_disk_is_limited_by_execution() {
 }
 
 #[test]
+fn a_step_that_takes_most_of_the_followers_lag_is_its_bottleneck() {
+    // It takes 1 s of every block, and all else less than 0.1 s.
+    let set = [
+        "nodes.count=12",
+        "workload=Empty",
+        "answer=follower_lag_p95_ms",
+        r#"rollups=[Fleet(preset: "op-like", proof: Off, demand: (rate: "20 tx/s", mix: { "transfer": 1 }), steps: [(time: "25 ms * transactions")])]"#,
+    ];
+    assert_eq!(named(SLOTS, &set), ["rollups.0.steps.0"; 2]);
+}
+
+#[test]
 fn the_verification_of_votes_has_a_probe() {
     // Five verifications of 20 ms lie between a block and its finality, and all else takes 5 ms.
     let text = r#"(version: 2, base: "hotstuff", host: None, answer: "final_p50_ms", run: (blocks: 12, warm_up: 4, replications: 1),

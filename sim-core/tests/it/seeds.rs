@@ -79,10 +79,12 @@ fn an_arm_without_a_value_is_an_answer() {
 }
 
 #[test]
-fn an_estimate_counts_the_seeds_that_do_not_keep_up_unless_all_do_not() {
+fn an_estimate_has_the_seeds_that_keep_up_if_others_do_not() {
     let (steady, growing) = (time(100.0), Values::default().with_growth(TIME, 0.1));
-    let counted = |runs: &[Values]| Estimate::of(TIME, runs, None).unbounded_seeds;
-    assert_eq!(counted(&[steady.clone(), growing.clone(), steady.clone()]), Some([1, 3]));
+    let counted = |runs: &[Values]| {
+        Estimate::of(TIME, runs, None).keeping_up.map(|some| (some.seeds, some.of, some.mean))
+    };
+    assert_eq!(counted(&[steady.clone(), growing.clone(), steady.clone()]), Some((2, 3, 100.0)));
     assert_eq!([counted(&[steady.clone(), steady]), counted(&[growing.clone(), growing])], [None; 2]);
 }
 

@@ -9,12 +9,14 @@ use crate::measure::{ArmSummary, overrun_ns};
 use crate::metrics::{self, Metric, MetricScope, Missing, Needs};
 use crate::outcome::values_of;
 use crate::saturation;
+use sim_model::consensus::formula::Facts;
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::consensus::steps::StepPlace;
 use sim_model::execution::stages::ExecutionStage;
 use sim_model::keys::cost::Cost;
 use sim_model::keys::units::Duration;
 use sim_model::model::Model;
+use sim_model::model::formula::Measure;
 use sim_model::model::intervention::Change;
 use sim_model::model::metrics::{Better, Unit};
 use sim_model::net::hosts::HostRule;
@@ -51,7 +53,12 @@ impl Bottleneck {
     pub fn estimated(metric: &Metric, model: &Model, base: &ArmSummary) -> Self {
         let named =
             beyond_resources(metric, model, base).map(Named::Other).unwrap_or_else(|| match metric.scope {
-                MetricScope::Fleet => of_rollups(metric, model, base),
+                MetricScope::Fleet => match of_rollups(metric, model, base) {
+                    Named::Lever(lever) if lever.cost == Cost::Execution => {
+                        Named::Lever(leading_fleet_step(model, base).unwrap_or(lever))
+                    }
+                    named => named,
+                },
                 MetricScope::Chain => of_chain(metric, model, base),
             });
         let is_unbounded = metric.read(base).missing() == Some(Missing::Unbounded);
@@ -171,8 +178,32 @@ fn of_rollups(metric: &Metric, model: &Model, base: &ArmSummary) -> Named {
         Some(saturated) => cost_of(saturated.resource()).into(),
         None if is_of_execution(metric) || executes_too_slowly(model, base) => Some(Cost::Execution).into(),
         None if metrics::FOLLOWER_LAG_P95_MS.read(base).missing() == Some(Missing::Unbounded) => busiest(),
+        None if metric == metrics::FOLLOWER_LAG_P95_MS
+            && read(metrics::ROLLUP_BLOCK_EXECUTION_MS)
+                .zip(read(metric))
+                .is_some_and(|(ms, lag_ms)| 2.0 * ms > lag_ms) =>
+        {
+            Some(Cost::Execution).into()
+        }
         None => Named::Other(NONE),
     }
+}
+
+/// The step of the only fleet that takes most of a block's execution, judging by the mean number of transactions.
+fn leading_fleet_step(model: &Model, base: &ArmSummary) -> Option<Lever> {
+    /// The position of `transactions` among a block's facts.
+    const TRANSACTIONS: usize = 2;
+    let [fleet] = &model.rollups[..] else { return None };
+    let (block_ns, soft_ns) = (fleet.rules.block_ns as f64, fleet.rules.soft_ns as f64);
+    let per_second = metrics::ROLLUP_TX_PER_SECOND.read(base).number()? / f64::from(fleet.count);
+    let mut facts = Facts::default();
+    facts[TRANSACTIONS] = (per_second * soft_ns / 1e9).round() as u64;
+    let execution_ns = 1e6 * metrics::ROLLUP_BLOCK_EXECUTION_MS.read(base).number()?;
+    let position = fleet.steps.iter().position(|step| {
+        let step_ns = Measure::Time.parse(&step.time).ok().and_then(|time| time.value(&facts).ok());
+        step_ns.is_some_and(|ns| 2.0 * ns as f64 * block_ns / soft_ns > execution_ns)
+    })?;
+    Some(Lever::of_fleet_step(0, position))
 }
 
 /// Whether a rollup's block takes longer than the time between blocks. A backlog of writes can hide that from the utilisation.

@@ -50,6 +50,10 @@ impl Lever {
         Self { cost: Cost::Steps, place: Place::ChainStep(chain, position) }
     }
 
+    pub(super) fn of_fleet_step(fleet: usize, position: usize) -> Self {
+        Self { cost: Cost::Steps, place: Place::FleetStep(fleet, position) }
+    }
+
     /// Every cost in each of its places, whether or not the model uses it.
     pub(super) fn all(model: &Model) -> Vec<Self> {
         let mut levers: Vec<Self> =
@@ -58,8 +62,7 @@ impl Lever {
             levers.extend((0..chain.path.steps.len()).map(|position| Self::of_step(number, position)));
         }
         for (number, fleet) in model.rollups.iter().enumerate() {
-            let places = (0..fleet.steps.len()).map(|position| Place::FleetStep(number, position));
-            levers.extend(places.map(|place| Self { cost: Cost::Steps, place }));
+            levers.extend((0..fleet.steps.len()).map(|position| Self::of_fleet_step(number, position)));
             levers.extend([Cost::GasLimit, Cost::SizeLimit].map(|cost| Self::of_fleet(cost, number)));
         }
         levers

@@ -49,8 +49,12 @@ pub fn named(name: &str, defined: &[MetricDefinition]) -> Result<Metric, String>
         (None, []) => {
             let names: Vec<&str> = all.iter().map(Metric::name).collect();
             let keys: Vec<String> = names.iter().map(|name| words(name).join(" ")).collect();
-            let near =
-                closest(&wanted.join(" "), &keys).and_then(|near| keys.iter().position(|key| *key == near));
+            // A truncated optional word would count as a further word.
+            let truncated =
+                names.iter().position(|other| other.len() <= name.len() + 2 && other.starts_with(name));
+            let near = truncated.or_else(|| {
+                closest(&wanted.join(" "), &keys).and_then(|near| keys.iter().position(|key| *key == near))
+            });
             Err(match near.filter(|_| !wanted.is_empty()) {
                 Some(near) => format!("there is no metric `{name}`; did you mean `{}`?", names[near]),
                 None => format!("there is no metric `{name}`. All of them: {}", names.join(", ")),

@@ -131,6 +131,7 @@ mod tests {
     fn what_is_wrong_with_a_condition_is_said() {
         let problem = |text| Condition::parse(text).expect_err(text);
         assert!(problem("missed_votes 1%").contains("not a condition"));
+        assert!(problem("stale_shar <= 1%").contains("did you mean `stale_share`"));
         assert!(problem("mised_votes_share <= 1%").contains("did you mean `missed_votes_share`"));
         assert!(problem("final_p95_ms <= 2").contains("has no unit"));
         assert!(problem("missed_votes <= 2 s").contains("not a unit"));
