@@ -233,9 +233,6 @@ fn different_seeds_of_full_blocks_give_one_verdict_or_none() {
 
 /// Searches the gas limit between 10 and 20 Mgas.
 fn search(text: &str, set: &[&str], until: &str, precision_ppm: u64) -> CellAnswer {
-    let folder = tempfile::tempdir().expect("a folder");
-    let file = folder.path().join("scenario.ron");
-    std::fs::write(&file, text).expect("written");
     let asked = Asked {
         field: "chain.gas_limit=10 Mgas..20 Mgas".to_owned(),
         until: vec![until.to_owned()],
@@ -244,7 +241,14 @@ fn search(text: &str, set: &[&str], until: &str, precision_ppm: u64) -> CellAnsw
         replications: Some(2),
         precision_ppm,
     };
-    let question = Question::read(&file, &asked).expect("a question");
+    answer_to(text, &asked)
+}
+
+fn answer_to(text: &str, asked: &Asked) -> CellAnswer {
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = folder.path().join("scenario.ron");
+    std::fs::write(&file, text).expect("written");
+    let question = Question::read(&file, asked).expect("a question");
     let store = page::open(&folder.path().join("find")).expect("a folder");
     answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0).expect("an answer").remove(0)
 }
@@ -254,6 +258,15 @@ fn the_resource_that_moves_a_limit_is_its_bottleneck_although_the_metric_has_a_f
     // The interval cannot fall below the slot, so no probe gains more than 2 %.
     let limit = search(LEADERS, &[], "block_interval <= 1010 ms", 10_000).limit.expect("a limit");
     assert_eq!(limit.bottleneck_name(), "bandwidth");
+    if sample(false, true) {
+        let bsc = r#"(version: 2, base: "bsc", run: (blocks: 32, warm_up: 16), workload: Opaque(rate: "2000 tx/s", size: "2500 B"))"#;
+        let asked = Asked {
+            field: "workload.rate=500 tx/s..6000 tx/s".to_owned(),
+            until: vec!["block_interval <= 460 ms".to_owned()],
+            ..Asked::default()
+        };
+        assert_eq!(answer_to(bsc, &asked).limit.expect("a limit").bottleneck_name(), "bandwidth");
+    }
 }
 
 #[test]

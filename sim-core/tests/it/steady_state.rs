@@ -1,5 +1,6 @@
 //! A run that still drifts says so, and a metric that grows without bound has no number.
 
+use crate::common::sample;
 use crate::common::uniform::{number, run_text, summary_of};
 use sim_core::sweep::find::{Asked, CellAnswer, Doubt, Extras, Note, Progress, Question, answer, page};
 use sim_core::{ArmSummary, Changes, analyse, summarise};
@@ -25,6 +26,12 @@ fn a_growing_queue_is_a_drift() {
             .map(|size| drifts(LINE, &[size, warm_up]));
         assert_eq!(drifting, [false, true], "{warm_up}");
     }
+}
+
+#[test]
+fn mainnet_is_in_a_steady_state() {
+    let text = r#"(version: 2, nodes: (count: 30), chain: (blobs: (others: 0)))"#;
+    assert!(!drifts(text, &[sample("run.blocks=12", "run.blocks=640")]));
 }
 
 /// Checks that a metric has no number, and by how many seconds per second the wait behind it grows.
