@@ -56,7 +56,7 @@ pub(super) fn if_minor(context: &Context<'_>, path: &str, why: &str) {
 }
 
 /// The fields of a group, also of one that belongs to a choice.
-fn fields(group: &Node) -> &[MapEntry] {
+pub(super) fn fields(group: &Node) -> &[MapEntry] {
     match &group.value {
         TreeValue::Variant(_, Some(inner)) => inner.entries(),
         _ => group.entries(),

@@ -288,12 +288,35 @@ fn mechanisms_that_nobody_uses_draw_a_warning() {
         &[r#"chain.sidecars=[(from: Provers(2), size: "1 kB", prover: (speed: 2))]"#]
     ));
     assert!(warns("chain.blobs", &["consensus=Broadcast()", r#"chain.blobs="bpo2""#]));
+    let proven =
+        |holds: &str| format!(r#"chain.sidecars=[(holds: {holds}, from: Provers(2), size: "1 kB")]"#);
+    assert!(warns("chain.sidecars.0.holds", &[&proven("Witness")]));
+    assert!(!warns("chain.sidecars.0.holds", &[&proven("Proof")]));
+    let payloads = r#"consensus=Slots(payload: Later(reveal: "1 s", due: "2 s"))"#;
+    let timed = idle(SMALL, &[payloads, "chain.builders=(count: 2, share: 1)", &proven("Proof")]);
+    assert!(!timed.iter().any(|key| key.starts_with("consensus.payload")), "{timed:?}");
+    let users = format!("workload={USERS}");
+    for (fee, is_named) in [("chain.base_fee=0 gwei", true), ("chain.base_fee=1 gwei", false)] {
+        assert_eq!(warns("chain.gas_demand", &[&users, "chain.gas_demand=1 Mgas", fee]), is_named);
+    }
+    let censor = r#"interventions=[(at: "0 s", change: Behave(of: Node(2), proposes: false, censors: 0.5))]"#;
+    assert!(warns(
+        "interventions.0.change.censors",
+        &[&users, "consensus=Slots(inclusion_lists: 2)", censor]
+    ));
 }
 
 #[test]
 fn a_key_that_is_set_inside_an_idle_choice_of_the_preset_draws_the_warning() {
     let text = r#"base: "aptos", nodes: (count: 30), consensus: Broadcast()"#;
     assert!(idle(text, &["execution.pipeline.blocks=2"]).contains(&"execution.pipeline.blocks".to_owned()));
+    assert!(idle(text, &["workload.rate=5 tx/s"]).contains(&"workload.rate".to_owned()));
+    for workload in ["workload=Users()", "workload=Opaque()"] {
+        assert!(parse(text, &[workload]).base == parse(text, &["workload=Empty"]).base, "{workload}");
+    }
+    let capped = r#"base: "solana-alpenglow", nodes: (count: 30), workload: Empty, chain: (blobs: "bpo2")"#;
+    let warnings = parse(capped, &["chain.fee_market.cap=0.8"]).warnings;
+    assert!(warnings.iter().any(|warning| warning.path == "chain.fee_market.cap"), "{warnings:?}");
     assert!(idle(CODED, &[r#"network.forward.check="5 ms""#]).contains(&"network.forward.check".to_owned()));
 }
 

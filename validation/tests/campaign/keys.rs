@@ -73,6 +73,13 @@ fn is_named(scenario: &Scenario, key: &Key) -> bool {
     })
 }
 
+/// A changed economy continues from the equilibrium of its base, and that further step moves it within the solver's tolerance whatever
+/// the change is. Only two economies that are solved from the same start can be exactly equal.
+fn solved_like(mut scenario: Scenario, base: &Scenario) -> Scenario {
+    scenario.base.origin.clone_from(&base.base.origin);
+    scenario
+}
+
 impl<'a> Bench<'a> {
     /// Whether the preset sets a key that has an effect there, and nothing says that it has lost it. Another `value` for it is denied.
     fn is_silenced(&self, key: &Key, value: &str) -> bool {
@@ -150,13 +157,16 @@ impl<'a> Bench<'a> {
             if key.text.as_ref() == Some(&value) {
                 continue;
             }
-            let scenario = changed(&value).expect("it was accepted");
+            let mut scenario = changed(&value).expect("it was accepted");
             is_warned |= is_named(&scenario, key);
             let denial = denial(&scenario, key).cloned();
             let is_other_plan = scenario.base != base.base;
             // A name may stand for what the scenario has already.
             if !is_other_plan && matches!(key.takes, Type::Name(_)) {
                 continue;
+            }
+            if denial.is_some() {
+                scenario = solved_like(scenario, &base);
             }
             let mut other = self.trace(scenario);
             if let Some(Warning { path, message, .. }) = denial {
@@ -165,7 +175,8 @@ impl<'a> Bench<'a> {
                 }
                 // Setting a key turns on the group around it, and `None` does only that.
                 let bare = (!key.is_set && path == key.path).then(|| changed("None"));
-                let mut bare = bare.and_then(Result::ok).map(|scenario| self.trace(scenario));
+                let mut bare =
+                    bare.and_then(Result::ok).map(|scenario| self.trace(solved_like(scenario, &base)));
                 let reference =
                     bare.as_mut().or(if is_own_idle { Some(&mut *baseline) } else { first_idle.as_mut() });
                 let is_admitted = |metric: &str| message.contains(&format!("behind `{metric}` changes"));
@@ -337,7 +348,11 @@ fn every_value_that_a_scenario_sets_is_a_key_to_examine() {
     for case in super::COVERING.iter().step_by(3) {
         let keys = keys_of(case, folder.path());
         let covers = |key: &Key, leaf: &str| {
-            key.path == leaf || matches!(key.takes, Type::Name(_)) && is_within(leaf, &key.path)
+            // `Broadcast` drops its workload, which is then examined as a whole.
+            let is_dropped =
+                key.path == "workload" && key.value.as_ref().is_some_and(|node| node.to_ron() == "Empty");
+            key.path == leaf
+                || (is_dropped || matches!(key.takes, Type::Name(_))) && is_within(leaf, &key.path)
         };
         for leaf in leaves("", &reader::read(&case.text(), 0).expect("a scenario")) {
             assert!(keys.iter().any(|key| key.is_set && covers(key, &leaf)), "case {}: {leaf}", case.number);

@@ -13,7 +13,7 @@ use crate::consensus::{self, ConsensusSpec};
 use crate::error::ScenarioError;
 use crate::merge;
 use crate::resolve::Context;
-use crate::warnings::{CheckedChain, broadcasts, if_minor, if_unreached, if_written};
+use crate::warnings::{CheckedChain, broadcasts, fields, if_minor, if_unreached, if_written};
 use sim_model::chain::fee_market::{Eip1559, FeeMarketPlan, FeeMarketSpec};
 use sim_model::chain::fork::Fork;
 use sim_model::chain::limits::{BlockLimits, GasCounted};
@@ -153,8 +153,13 @@ pub(crate) fn resolve(
     let moved = |spec| frontier::resolve(context, spec, position, &mut gas_limit, blobs.as_mut());
     let frontier = frontier.map(moved).transpose()?;
     let block_limits = context.settings("chain", &rules.limits)?;
-    let (workload, application) =
+    let (mut workload, mut application) =
         workload::resolve(context, spec.workload.as_ref(), gas_limit, block_limits, base_fee_wei)?;
+    // The model must not keep an idle workload, because measurements and reports would expect its transactions.
+    if !consensus.executes() && workload != WorkloadPlan::Empty {
+        if_written(context, "workload", "with Broadcast nothing but its payload is sent");
+        (workload, application) = (WorkloadPlan::Empty, None);
+    }
     if blobs.is_some() && !matches!(fee_market.eip1559(), Some(Eip1559 { elasticity: 2, .. })) {
         let problem = "a chain with blobs prices gas as Ethereum does, by EIP-1559 with elasticity 2";
         return Err(context.error("chain.fee_market", problem));
@@ -332,9 +337,6 @@ pub(crate) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
         if context.written("consensus.interval") {
             idle(&["chain.slot"], "Broadcast has its own interval");
         }
-        if !matches!(chain.workload, WorkloadPlan::Empty) {
-            idle(&["workload"], "with Broadcast nothing but its payload is sent");
-        }
         return;
     }
     consensus::warnings(context, &chain.consensus);
@@ -441,11 +443,16 @@ pub(crate) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
         if_minor(context, "chain.gas_counted", "an extension chooses the transactions of its blocks itself");
     }
     if chain.workload.users().is_none() && !matches!(chain.fee_market, FeeMarketPlan::Eip1559(_)) {
-        if_minor(
-            context,
-            "chain.fee_market",
-            "this market needs `Users`; without them, the base fee follows EIP-1559",
-        );
+        let why = "this market needs `Users`; without them, the base fee follows EIP-1559";
+        if_minor(context, "chain.fee_market", why);
+        // `--set` writes single keys into the market of the preset.
+        if !context.written("chain.fee_market")
+            && let Some(market) = context.tree.find("chain.fee_market")
+        {
+            for field in fields(market).iter().filter(|field| field.key != "base") {
+                if_minor(context, &format!("chain.fee_market.{}", field.key), why);
+            }
+        }
     }
     if chain.initial_base_fee_wei == 0 {
         if_minor(

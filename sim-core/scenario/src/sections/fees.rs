@@ -3,7 +3,7 @@
 use crate::error::ScenarioError;
 use crate::estimate::people;
 use crate::resolve::Context;
-use crate::warnings::if_written;
+use crate::warnings::{if_minor, if_written};
 use sim_model::chain::fee_market::demand::DemandCurve;
 use sim_model::chain::fee_market::eip1559::Eip1559;
 use sim_model::chain::fee_market::windows::{Target, WindowsSpec};
@@ -47,6 +47,13 @@ pub(crate) fn demand_curve(
             "it needs `Eip1559` or `Cap`, with `Users` or with empty blocks and blobs, on a chain that is no venue",
         );
         return None;
+    }
+    if chain.initial_base_fee_wei == 0 && given.is_some_and(|gas| gas.0 > 0) {
+        if_minor(
+            context,
+            KEY,
+            "it is the demand at `chain.base_fee`, which is 0, so its amount moves no fee",
+        );
     }
     let target_of_preset = || {
         let GasAmount(limit) = context.in_preset("chain.gas_limit")?;

@@ -126,7 +126,8 @@ impl<'a> Formulas<'a> {
 
     /// A time after the slot's start that matters to the payload timeliness committee.
     fn in_slot(&self, path: &str, text: Option<&String>) -> Result<Option<String>, ScenarioError> {
-        let Some((text, payload)) = text.zip(self.chain.consensus.clock().payload) else {
+        let Some(text) = text else { return Ok(None) };
+        let Some(payload) = self.chain.consensus.clock().payload else {
             if_written(self.context, path, "only ePBS has a payload timeliness committee; see `awaited_by`");
             return Ok(None);
         };
@@ -321,7 +322,8 @@ pub(super) fn warn_of_idle_keys(context: &Context<'_>, model: &Model, chain: &Ch
         };
         // The metrics of proofs measure what provers send, even if it is optional.
         let is_measured = rule.from.are_provers();
-        match class.filter(|by| !path.has_class(*by) && !is_measured) {
+        let is_measured_proof = is_measured && rule.holds == SidecarContents::Proof;
+        match class.filter(|by| !path.has_class(*by) && !is_measured_proof) {
             Some(by) if is_awaited => {
                 note("holds", &format!("no node validates by `{by:?}`, so this saves no work"))
             }

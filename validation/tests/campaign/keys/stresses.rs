@@ -74,6 +74,8 @@ const STRESSES: &[(&str, &[&str])] = &[
     ("chain.validation.", &["interventions=[]", "nodes.from=None", "nodes.count=24", "run.blocks=4"]),
     // The default degree leaves some nodes unconnected.
     ("network.topology", &["interventions=[]", "nodes.from=None", "nodes.count=24", "run.blocks=4"]),
+    // A relay has transactions to execute before it publishes.
+    ("chain.builders.relay.", &["interventions=[]", "workload=Fill(Transfers)"]),
     // Some blocks are built locally.
     ("chain.builders.private", &["interventions=[]", "chain.builders.share=0.5"]),
     // Blocks have enough keys for their state root to take time.

@@ -28,6 +28,12 @@ const READ_THE_PLAN: &[&str] = &[
     "rollup_gas_limit_per_second",
 ];
 
+/// While a node waits for a sidecar and for its CPU at once, the time counts as the protocol's. No event shows the shorter wait, so
+/// only the sum of the two follows from the events.
+const OVERLAPPING_WAITS: [&str; 2] = ["mean_cpu_wait_ms", "mean_protocol_wait_ms"];
+/// Each mean may be rounded to a nanosecond.
+const ROUNDING_MS: f64 = 1e-5;
+
 /// The state of a run after a step.
 #[derive(Clone, PartialEq)]
 enum Mark {
@@ -85,7 +91,14 @@ impl<'a> Trace<'a> {
         };
         let differing =
             values.metrics.iter().filter(|(name, value)| a == b && other.metrics.get(*name) != Some(value));
-        let may_differ = |name: &String| READ_THE_PLAN.iter().any(|start| name.starts_with(start));
+        let waits_ms = |values: &MetricValues| -> f64 {
+            OVERLAPPING_WAITS.iter().filter_map(|name| *values.metrics.get(*name)?).sum()
+        };
+        let waits_as_long = (waits_ms(values) - waits_ms(other)).abs() <= ROUNDING_MS;
+        let may_differ = |name: &String| {
+            READ_THE_PLAN.iter().any(|start| name.starts_with(start))
+                || waits_as_long && OVERLAPPING_WAITS.contains(&name.as_str())
+        };
         differing.map(|(name, _)| name.to_string()).filter(|name| !may_differ(name)).collect()
     }
 

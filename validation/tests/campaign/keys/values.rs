@@ -74,7 +74,9 @@ fn bounds(key: &Key, kind: NumberKind, accepts: Accepts<'_>) -> Vec<String> {
     let current = own_number(key, kind);
     let is_valid = |value: u64| accepts(&written(kind, value)).is_ok();
     let usual = current.filter(|number| *number > 0).unwrap_or_else(|| example(kind));
-    let examples = || [usual, usual / 100, usual * 100].into_iter().find(|number| is_valid(*number));
+    // The example of a factor is a half, and some factors begin at 1.
+    let examples =
+        || [usual, usual / 100, usual * 100, usual * 2].into_iter().find(|number| is_valid(*number));
     let Some(valid) = current.filter(|number| *number > 0).or_else(examples).or(current) else {
         return Vec::new();
     };

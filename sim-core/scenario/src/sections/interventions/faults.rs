@@ -37,16 +37,18 @@ pub(super) fn behaviour(
         context.warn(&format!("{path}.publishes_late"), "these nodes propose no block that could be late");
     }
     // Builders and the authors of inclusion lists censor without proposing.
-    let has_other_authors = |chain: &ChainModel| chain.has_builders() || has_lists(chain);
     if behaviour.skips_proposals
         && behaviour.censored_ppm > 0
         && !scope.names_sequencers()
-        && !model.chains.iter().any(has_other_authors)
+        && !model.chains.iter().any(ChainModel::has_builders)
     {
-        context.warn(
-            &format!("{path}.censors"),
-            "these nodes propose no block that could leave out a transaction",
-        );
+        let message = match model.chains.iter().any(has_lists) {
+            true => {
+                "these nodes censor only in their inclusion lists, which matters only if another node's block leaves out a transaction"
+            }
+            false => "these nodes propose no block that could leave out a transaction",
+        };
+        context.warn(&format!("{path}.censors"), message);
     }
     if behaviour.skips_votes && behaviour.vote_delay_ns > 0 {
         context
