@@ -116,6 +116,19 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"~write="100 kbit/s""#,
         ],
     ),
+    // Without a trie, that takes many more accounts.
+    (
+        "rollups.0.execution.disk.backlog",
+        &[
+            "interventions=[]",
+            "run.blocks=2",
+            r#"economy.demand.rate="400 tx/s""#,
+            "economy.demand.accounts=5000",
+            r#"rollups.0.demand.rate="400 tx/s""#,
+            "rollups.0.demand.accounts=5000",
+            r#"~write="100 kbit/s""#,
+        ],
+    ),
     // One callee gets more calls than its cap admits.
     (
         "rollups.0.fees.cap",
