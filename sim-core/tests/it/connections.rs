@@ -29,6 +29,7 @@ fn only_datagrams_go_without_congestion_control() {
         assert_eq!(stack(preset.name, ""), expected, "{}", preset.name);
     }
     assert_eq!(stack("monad", "network: (gossip: Gossipsub())"), Some(Stack::Quic));
+    assert_eq!(stack("monad", "network: (gossip: Gossipsub(), links: MaxMin)"), Some(Stack::Quic));
     assert_eq!(stack("monad", "network: (connections: (transport: Tcp))"), Some(Stack::Tcp));
     for off in ["links: Fifo", "connections: None", "connections: (transport: None)"] {
         assert_eq!(stack("monad", &format!("network: (gossip: Gossipsub(), {off})")), None, "{off}");

@@ -55,9 +55,10 @@ pub(super) fn resolve(
     let has_written_links = context.written("network.links");
     if !context.mentioned(&path("transport")) {
         let is_turned_off = context.mentioned(PATH) && !context.written(PATH);
-        // A preset has `Fifo` only for its datagrams.
+        // A preset has `Fifo` only for its datagrams. Writing the `MaxMin` that replaces it must not lose the transport.
+        let of_preset = context.in_preset::<LinkDiscipline>("network.links").unwrap_or(network.links);
         let lost_datagrams =
-            network.links == LinkDiscipline::Fifo && !matches!(network.gossip, GossipPlan::Coded(_));
+            of_preset == LinkDiscipline::Fifo && !matches!(network.gossip, GossipPlan::Coded(_));
         if has_written_links && network.links == LinkDiscipline::Fifo {
             spec.congestion.transport = None;
         } else if spec.congestion.window.is_some() || lost_datagrams && !is_turned_off {
