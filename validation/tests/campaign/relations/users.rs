@@ -58,7 +58,18 @@ impl Trial<'_> {
         let has_lists = self.consensus().slots().is_some_and(|slots| slots.inclusion_lists.is_some());
         let is_due =
             |tx: &&TransactionRecord| tx.measured && (tx.group != Some(Group::Censored) || has_lists);
-        let is_idle = self.is_healthy() && !self.case.has("congested");
+        // With rollups, the demand of a fast preset meets the case's small gas target: Monad's 100 gwei become 3,333, which prices out
+        // 42 % of the offers. Below a twentieth of the median offer, 0.02 % are.
+        let offer_wei =
+            self.model.chains[0].workload.users().map_or(u64::MAX, |users| users.max_fee_median_wei);
+        let is_dear = self.model.chains[0].demand_curve.is_some()
+            && self
+                .record
+                .blocks
+                .iter()
+                .find(|block| block.chain == 0)
+                .is_some_and(|block| block.base_fee_wei > offer_wei / 20);
+        let is_idle = self.is_healthy() && !self.case.has("congested") && !is_dear;
         self.record.transactions.iter().filter(|_| is_idle).filter(is_due).collect()
     }
 }
