@@ -60,7 +60,8 @@ fn a_base_and_an_arm_with_its_blocks_give_the_same_records_when_they_stream() {
     // Late blocks become stale, so that their transactions are offered again.
     let arm = small(&[
         LONGER,
-        r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.5), publishes_late: "5 s"))]"#,
+        "chain.builders.cutoff=11 s",
+        r#"interventions=[(at: "0 s", change: Behave(of: Nodes(share: 0.2), publishes_late: "5 s"))]"#,
     ]);
     let [streamed, kept] = [Some(folder.path()), None].map(|to| run(&arm, &pinned, to).finish());
     assert!(kept.blocks.iter().any(|block| block.is_stale()));
