@@ -15,6 +15,9 @@ use sim_model::workload::params::WorkloadPlan;
 const FEE_FACTOR: f64 = 2.0;
 /// The utilisation from which a machine or a link counts as never idle, parts per million.
 const SATURATED_PPM: u64 = 990_000;
+/// A sequencer that is this busy, and gets this multiple of what it executes, does not keep up.
+const SWAMPED_PPM: u64 = 950_000;
+const SWAMPING: f64 = 1.2;
 /// The minimum growth of a rollup's backlog that counts, as a share of the measured transactions.
 const BACKLOG_SHARE_MIN: f64 = 0.02;
 
@@ -321,11 +324,20 @@ fn of_fleet(fleet: Fleet<'_>, waits: &mut Samples, fees: &mut Samples) -> Vec<Fi
     };
     let backlog =
         pending.queue((Queue::Sequencer, record.chain), scale, |[first, last]| last - first > variation);
-    // The users of an economy avoid a venue with a long queue, so that queue levels off.
-    let backlog = backlog.map(|finding| match model.venue {
-        Some(_) => Finding { overload: None, ..finding },
-        None => finding,
-    });
+    // A sequencer that is far behind makes few, long blocks, so its backlog rises in steps that are too uneven for a trend.
+    let is_swamped = record.sequencer_busy_ppm >= Some(SWAMPED_PPM)
+        && arrived > SWAMPING * served
+        && pending.series.ends().is_some_and(|[first, last]| last - first > variation);
+    let backlog = match backlog {
+        // The users of an economy avoid a venue with a long queue, so that queue levels off.
+        _ if model.venue.is_some() => backlog.map(|finding| Finding { overload: None, ..finding }),
+        Some(Finding { overload: None, .. }) | None if is_swamped => {
+            let (queue, growth) = (Queue::Sequencer, arrived / served.max(1.0) - 1.0);
+            let overload = Some(Overload { queue, chain: record.chain, growth });
+            Some(Finding { queue: Some(queue), overload, ..pending.finding(true) })
+        }
+        backlog => backlog,
+    };
 
     // In a steady state too, these times vary by the interval between two batches.
     let scale = Scale::of_sawtooth((u64::from(longest_gap_slots(run, record.chain)) + 1) * slot_ns(fleet));
