@@ -99,7 +99,7 @@ pub fn totals<T: CostSource>(model: &Model, shared: bool, trials: &mut T) -> Res
         let of_streams = streams::events(model, chain);
         events += nodes * slots * (rhythm.busy + saturated + large + beacon.small + of_streams);
         // Every node sends its batches to all others at once, so each of their events changes the rates of many streams.
-        work_ns += chain.building.batches.map_or(0.0, |_| nodes * slots * of_streams * STREAM_NS);
+        work_ns += chain.building.batches.map_or(0.0, |_| nodes * slots * of_streams * SATURATED_NS);
         let load = sending.longest_s * 1e9 / views::interval_ns(model, chain) as f64;
         let saturated_ns = SATURATED_NS * (OVERLOAD_MAX * load).clamp(1.0, OVERLOAD_MAX);
         let stream_ns =
