@@ -105,6 +105,13 @@ fn extensions_work_together_with_users_and_on_a_second_chain() {
 }
 
 #[test]
+fn an_l1_that_is_a_venue_refuses_the_workload_of_an_extension() {
+    let text = r#"(version: 2, economy: (l1: ()), rollups: [Fleet(preset: "op-like")])"#;
+    assert!(resolved(text, &["workload=Empty"]).is_ok());
+    assert!(resolved(text, &["workload=HotAccount()"]).is_err_and(|error| error.contains("economy.l1")));
+}
+
+#[test]
 fn a_hot_account_saves_reads_of_cold_state() {
     let execution_ms = |share: &str| {
         metric(

@@ -278,7 +278,10 @@ pub(crate) fn prepare_l1(
     spec: &mut EconomySpec,
     main: &mut ChainSpec,
 ) -> Result<(), ScenarioError> {
-    if has_written(context, "workload") && main.workload != Some(WorkloadSpec::Empty) {
+    // An extension is read as `Empty`.
+    let has_own_users = main.workload != Some(WorkloadSpec::Empty)
+        || crate::extensions::resolve(context, "workload")?.is_some();
+    if has_written(context, "workload") && has_own_users {
         let error = context.error("workload", "with `economy.l1`, the L1 has the users of the economy");
         return Err(error.help(
             "leave it out; users who stay on the L1 are a class with `home: \"main\"` and `policy: Home`",
