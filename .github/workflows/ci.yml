@@ -16,7 +16,7 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  RUSTUP_TOOLCHAIN: "1.95"
+  RUSTUP_TOOLCHAIN: "1.100"
   LIGHTCONE_CHROMIUM: google-chrome
 
 defaults:
@@ -32,6 +32,9 @@ jobs:
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
       - name: Install a software renderer for the GUI's tests
         run: sudo apt-get update && sudo apt-get install -y --no-install-recommends mesa-vulkan-drivers valgrind
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: .ci/run
 
   web:
@@ -40,6 +43,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy --target wasm32-unknown-unknown
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: .ci/full wasm32 browser
 
   golden:
@@ -69,6 +75,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: .ci/release ${{ matrix.parts }}
       - uses: actions/upload-artifact@v4
         with:

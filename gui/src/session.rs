@@ -395,8 +395,9 @@ impl Session {
             link: self.selection.link.or(self.selection.hovered_link),
             group: Some(self.selection.nodes.iter().copied().collect())
                 .filter(|g: &Arc<[u32]>| !g.is_empty()),
-            fleet: Some(FleetRequest { index: self.selection.fleet, follow: self.selection.followed })
-                .filter(|_| self.has_rollups()),
+            fleet: self
+                .has_rollups()
+                .then_some(FleetRequest { index: self.selection.fleet, follow: self.selection.followed }),
             ..Request::default()
         };
         if request != self.watched {
@@ -541,7 +542,7 @@ impl Session {
     pub fn whole(&self) -> Option<&Whole> {
         let whole = &self.whole;
         let same = (whole.generation, whole.epoch) == (self.frame.generation, self.frame.epoch);
-        Some(&**whole).filter(|_| same && self.is_ready())
+        (same && self.is_ready()).then_some(&**whole)
     }
 
     /// The scenario's metric in the shown run, once it has a value. It says until when, unless the run is over.

@@ -95,8 +95,9 @@ impl Summary {
     /// Reduces the analysis of `records`. `comment` is the scenario's header, with its question.
     pub fn of(analysis: &Analysis, records: &[RunRecord], comment: &str) -> Self {
         let Analysis { answer, table, arms, .. } = analysis;
-        let sentences = Some(&answer.evidence)
-            .filter(|_| analysis.has_bottleneck())
+        let sentences = analysis
+            .has_bottleneck()
+            .then_some(&answer.evidence)
             .into_iter()
             .chain(&answer.base)
             .chain(&answer.limits)

@@ -24,7 +24,7 @@ mod messages {
 
     /// Encodes a message of a worker.
     pub fn reply(message: &impl Serialize) -> Vec<u8> {
-        postcard::to_extend(message, Vec::new()).expect(SAME_BUILD)
+        postcard::to_vec(message).expect(SAME_BUILD)
     }
 
     /// Decodes it.

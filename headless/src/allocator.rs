@@ -9,11 +9,6 @@ use std::alloc::{GlobalAlloc, Layout};
 /// From this size on, mimalloc needs entirely free chunks of its arena, bytes.
 const VERY_LARGE_BYTES: usize = 32 << 20;
 
-// SAFETY: this is the declaration in `mimalloc.h`. Any thread may call the function at any time.
-unsafe extern "C" {
-    safe fn mi_collect(force: bool);
-}
-
 pub(crate) struct Allocator;
 
 // SAFETY: every method forwards its arguments to `MiMalloc` unchanged.
@@ -21,7 +16,7 @@ unsafe impl GlobalAlloc for Allocator {
     #[inline(always)]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         if layout.size() >= VERY_LARGE_BYTES {
-            mi_collect(true);
+            mimalloc::collect(true);
         }
         // SAFETY: the caller keeps the same contract.
         unsafe { MiMalloc.alloc(layout) }

@@ -187,7 +187,7 @@ impl<'a> Output<'a> {
 impl Write for Output<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.left
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(bytes.len() as u64))
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(bytes.len() as u64))
             .map_err(|_| io::ErrorKind::StorageFull)?;
         self.file.write_all(bytes).map(|()| bytes.len())
     }

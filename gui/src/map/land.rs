@@ -22,7 +22,7 @@ impl Land {
     }
 
     fn read(data: &[u8]) -> Option<Self> {
-        let mut words = data.chunks_exact(2).map(|w| u16::from_le_bytes([w[0], w[1]]));
+        let mut words = data.as_chunks().0.iter().copied().map(u16::from_le_bytes);
         let rings = words.next()?;
         let mut ends = Vec::new();
         let mut total = 0;
@@ -80,7 +80,7 @@ mod tests {
     fn the_bundled_land_covers_what_is_land() {
         let land = Land::bundled();
         let inside = |lon: f32, lat: f32| {
-            land.triangles.chunks_exact(3).any(|t| {
+            land.triangles.as_chunks::<3>().0.iter().any(|t| {
                 let [a, b, c] = [t[0], t[1], t[2]].map(|i| land.points[i as usize]);
                 let side = |p: LonLat, q: LonLat| (q[0] - p[0]) * (lat - p[1]) - (q[1] - p[1]) * (lon - p[0]);
                 let sides = [side(a, b), side(b, c), side(c, a)];

@@ -93,7 +93,7 @@ impl Side {
     pub fn of(source: &str, runs: Vec<(Model, Option<String>)>, arm: Option<&str>) -> Result<Self, NoArm> {
         let known: Vec<String> = runs.iter().map(|(model, _)| model.name.clone()).collect();
         let at = match arm {
-            None => Some(0).filter(|_| !runs.is_empty()),
+            None => (!runs.is_empty()).then_some(0),
             Some(name) => known.iter().position(|known| known == name),
         };
         let Some(at) = at else {

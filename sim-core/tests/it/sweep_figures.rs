@@ -113,7 +113,7 @@ fn a_field_with_more_replications_at_one_of_its_points_weighs_its_points_alike()
     // A replication that failed somewhere counts nowhere.
     let merged = made_up(&sweep, |at, r| {
         let value = f64::from(r) * 100.0 + if at[2] == "1x" { 10.0 } else { 30.0 };
-        (r < 2).then_some(Some(value).filter(|_| r == 0 || *at != ["30", "2x", "1x"]))
+        (r < 2).then_some((r == 0 || *at != ["30", "2x", "1x"]).then_some(value))
     });
     assert_eq!(means(&sweep, &merged), [Some(20.0); 4]);
 }
@@ -282,8 +282,7 @@ fn a_sweep_is_about_its_scenarios_answer_unless_it_names_its_metrics() {
             let RunOutcome::Done { metrics: values, .. } = &mut point.runs[0].outcome else {
                 panic!("no run fails")
             };
-            *values =
-                metrics::Values::from_fn(|metric| Some(nodes).filter(|_| metric.name() != lacking).into());
+            *values = metrics::Values::from_fn(|metric| (metric.name() != lacking).then_some(nodes).into());
         }
         sweep::main_metric(sweep, &merged).and_then(|metric| Some(metrics::find(metric.name())?.name()))
     };

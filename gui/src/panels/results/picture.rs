@@ -57,8 +57,7 @@ impl Picture {
 }
 
 fn render(svg: &str) -> Result<ColorImage, String> {
-    let (fonts, mut options) = (FontDefinitions::default(), usvg::Options::default());
-    let database = options.fontdb_mut();
+    let (fonts, mut database) = (FontDefinitions::default(), usvg::fontdb::Database::new());
     // The monospace font has the mathematical signs that the other lacks.
     for family in [FontFamily::Proportional, FontFamily::Monospace] {
         let first = fonts.families.get(&family).and_then(|names| fonts.font_data.get(names.first()?));
@@ -66,7 +65,10 @@ fn render(svg: &str) -> Result<ColorImage, String> {
     }
     let family = database.faces().next().and_then(|face| Some(face.families.first()?.0.clone()));
     database.set_sans_serif_family(family.ok_or("there is no font")?);
-    let tree = usvg::Tree::from_str(svg, &options).map_err(|error| error.to_string())?;
+    let font = &usvg::FontdbResolver::new(|| database);
+    let resolvers = usvg::Resolvers { font, ..Default::default() };
+    let tree =
+        usvg::Tree::from_str(svg, &Default::default(), &resolvers).map_err(|error| error.to_string())?;
     let size = [tree.size().width(), tree.size().height()];
     let scale = SCALE.min(SIDE_MAX / size[0].max(size[1]));
     let [width, height] = size.map(|side| (side * scale) as u32);

@@ -129,7 +129,7 @@ fn list(ui: &mut Ui, cx: &mut Cx<'_>, view: &FleetView) {
                 }
                 let chosen = cx.session.selection.followed == Some(followed);
                 if ui.selectable_label(chosen, RichText::new(text).size(size::SMALL)).clicked() {
-                    cx.session.selection.followed = Some(followed).filter(|_| !chosen);
+                    cx.session.selection.followed = (!chosen).then_some(followed);
                 }
             }
         });

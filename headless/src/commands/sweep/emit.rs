@@ -120,7 +120,7 @@ impl JobFile {
                  # Afterwards: {afterwards}\n\
                  set -euo pipefail\n\
                  seq {shards} | parallel -j {}% --halt never --retries 3 \"$@\" {}\n",
-                (100 / jobs.get()).max(1),
+                (100 / jobs).max(1),
                 quoted(&run(&format!("{{}}/{shards}")))
             ),
         };

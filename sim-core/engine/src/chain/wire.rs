@@ -42,7 +42,7 @@ pub fn sign(transaction: &Transaction, out: &mut Vec<u8>) {
     let from: [u8; 8] = transaction.from[12..].try_into().unwrap_or_default();
     let sender = u64::from_be_bytes(from);
     let mut words = [[0_u8; 32]; 2];
-    for (index, half) in words.iter_mut().flat_map(|word| word.chunks_exact_mut(16)).enumerate() {
+    for (index, half) in words.as_flattened_mut().as_chunks_mut::<16>().0.iter_mut().enumerate() {
         let [high, low] = draw_pair(sender, Purpose::CONTENT, index as u64, transaction.nonce);
         half[..8].copy_from_slice(&high.to_be_bytes());
         half[8..].copy_from_slice(&low.to_be_bytes());

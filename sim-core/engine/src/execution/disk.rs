@@ -189,9 +189,7 @@ impl Writer {
                 }
             }
         }
-        self.bytes(
-            &postcard::to_extend(&trace.accesses, Vec::<u8>::new()).expect("numbers can always be written"),
-        );
+        self.bytes(&postcard::to_vec(&trace.accesses).expect("numbers can always be written"));
     }
 }
 
@@ -295,7 +293,7 @@ impl<'b> Reader<'b> {
             })?,
             contract_address: {
                 let created = self.flag()?;
-                Some(self.address()?).filter(|_| created)
+                created.then_some(self.address()?)
             },
             output: self.bytes()?,
         })

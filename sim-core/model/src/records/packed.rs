@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 const TRANSACTIONS_MAX: usize = 300_000;
 
 fn put<T: Serialize>(bytes: &mut Vec<u8>, value: &T) -> Option<()> {
-    *bytes = postcard::to_extend(value, std::mem::take(bytes)).ok()?;
+    postcard::to_extend(value, bytes).ok()?;
     Some(())
 }
 

@@ -69,8 +69,8 @@ fn pairing<F: Fn(u64) -> u64>(nodes: usize, degree: usize, stream: &mut Stream<F
     }
     let mut rows = vec![0u32; nodes * degree];
     let mut filled = vec![0u32; nodes];
-    for pair in stubs.chunks_exact(2) {
-        for (from, to) in [(pair[0], pair[1]), (pair[1], pair[0])] {
+    for &[one, other] in stubs.as_chunks().0 {
+        for (from, to) in [(one, other), (other, one)] {
             rows[from as usize * degree + filled[from as usize] as usize] = to;
             filled[from as usize] += 1;
         }

@@ -19,7 +19,7 @@ const WINDOW_BITS: RangeInclusive<u32> = 18..=22;
 /// Appends a transaction as it was signed; `seed` and `number` determine the signature.
 pub fn encode(transaction: &Transaction, seed: u64, number: u64, out: &mut Vec<u8>) {
     let mut words = [[0_u8; 32]; 2];
-    for (index, half) in words.iter_mut().flat_map(|w| w.chunks_exact_mut(16)).enumerate() {
+    for (index, half) in words.as_flattened_mut().as_chunks_mut::<16>().0.iter_mut().enumerate() {
         let [high, low] = draw_pair(seed, Purpose::CONTENT, index as u64, number);
         half[..8].copy_from_slice(&high.to_be_bytes());
         half[8..].copy_from_slice(&low.to_be_bytes());

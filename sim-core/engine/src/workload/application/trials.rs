@@ -264,7 +264,7 @@ fn returned(output: &[u8]) -> Option<ContractCall> {
     let [Value::Uint(to, _), Value::Uint(value, _), Value::Bytes(input), gas @ ..] = &values[..] else {
         return None;
     };
-    let to = Some(Address::from_word((*to).into())).filter(|_| to.bit_len() <= 160)?;
+    let to = (to.bit_len() <= 160).then(|| Address::from_word((*to).into()))?;
     let gas_limit = gas.first().and_then(Value::as_uint).map_or(0, |(gas, _)| gas.saturating_to());
     Some(ContractCall {
         to,

@@ -52,7 +52,7 @@ impl SpoolFile {
 
     /// Encodes values and appends them.
     pub fn append_values<T: Serialize>(&mut self, values: &[T]) -> io::Result<Segment> {
-        self.append(&postcard::to_extend(values, Vec::new()).map_err(io::Error::other)?)
+        self.append(&postcard::to_vec(values).map_err(io::Error::other)?)
     }
 
     /// # Panics

@@ -33,7 +33,7 @@ pub struct RollupSpool {
 }
 
 fn encode(tx: &Settled, out: &mut Vec<u8>) {
-    *out = postcard::to_extend(tx, std::mem::take(out)).expect("a vector takes all bytes");
+    postcard::to_extend(tx, out).expect("a vector takes all bytes");
 }
 
 fn decode(bytes: Cow<'_, [u8]>) -> impl Iterator<Item = Settled> {
