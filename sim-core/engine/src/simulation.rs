@@ -21,7 +21,7 @@
 //! | `world/interventions.rs` | applies interventions through `net::fabric` and `consensus::chain` |
 //! | `assemble.rs` | builds a world from a model; `assemble/beacon.rs` gives nodes their roles on a mainnet-like chain |
 //! | `equilibrium.rs` | alternates short runs and an economy's solver before the run, so no code that runs models knows of the iteration |
-//! | `equilibrium/forecaster.rs` | solves many models from one run of `equilibrium/calibration.rs`, without runs of their own |
+//! | `equilibrium/forecaster.rs` | solves many models from the short runs of `calibration.rs` and `capacity.rs`, without runs of their own |
 //! | `worst.rs` | the search of `Fill(Worst)`, which runs trial simulations while a world is assembled |
 //! | `registry.rs` | the code of the registered extensions |
 //! | `experiment.rs`, `lockstep.rs` | share work between arms; run arms on one clock |

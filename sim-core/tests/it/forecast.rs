@@ -1,5 +1,6 @@
 //! Steady states from a calibration, against closed forms and full runs.
 
+use crate::common::sample;
 use crate::common::uniform::parse;
 use sim_core::{RunRecord, Simulation};
 use sim_engine::simulation::Forecaster;
@@ -105,6 +106,52 @@ fn a_full_run_agrees_that_a_link_is_the_bottleneck() {
     let simulated = VenueView::all(&record).next().unwrap();
     assert_eq!([expected.bottlenecks()[0], simulated.bottleneck()], [RollupBottleneck::FollowerLinks; 2]);
     assert_near(simulated.share().unwrap(), expected.venues[0].share, 0.1);
+}
+
+/// A rollup whose machines set its gas limit, with the default client and mix, and with more demand than it can serve.
+const CROWDED: &str = r#"(version: 2, base: "ideal-ethereum", seed: 1, run: (blocks: 3, warm_up: 1), network: (topology: FullMesh), workload: Empty,
+    nodes: (count: 8, hardware: "datacenter"), chain: (slot: "4 s"), execution: (state: (keys: 2000000000)),
+    economy: (demand: (rate: "6000 tx/s"), equilibrium: Solve(two_starts: false), fit_appeal: true),
+    rollups: [Fleet(preset: "base-like", sustain: 0.8, gas_limit: "100 Ggas", fees: Eip1559(elasticity: 5), followers: 0, proof: Off,
+      batch: (compression: 1, throttle_at: "0 B", external: (throughput: "10 Gbit/s")))])"#;
+
+#[test]
+fn the_capacity_is_that_of_a_full_run_for_every_engine_and_interval() {
+    // Each demand is about twice the capacity. A far higher one would price out the large transactions, which changes the mix.
+    let engines = [("Serial", 8, 500.0), ("BlockStm", 8, 3_000.0), ("BlockStm", 64, 3_000.0)];
+    let all =
+        engines.into_iter().flat_map(|engine| ["50 ms", "200 ms", "2 s"].map(|interval| (engine, interval)));
+    let speed = sample(0.25, 1.0);
+    // The last case has the largest blocks, and so the largest gain over those of a light load.
+    for ((algorithm, cores, demand_per_s), interval) in all.skip(sample(8, 0)) {
+        let set = [
+            format!("execution.algorithm={algorithm}"),
+            format!("rollups.0.sequencer.cores={cores}"),
+            format!("rollups.0.flashblock={interval}"),
+            format!("execution.speed={speed}"),
+            format!("economy.demand.rate={} tx/s", demand_per_s * speed),
+        ];
+        let model = as_today(parse(CROWDED, &set.each_ref().map(String::as_str)).unwrap().base);
+        let expected = Forecaster::default().forecast(&model).unwrap();
+        let forecast_gas_per_s = expected.venues[0].capacity_gas_per_s;
+        // The gas target is a fifth of the limit, and a block takes 2 s.
+        let run_gas_per_s = run(model).rollups.venues[0].gas_limit / 5.0 / 2.0;
+        println!("{set:?}: forecast {forecast_gas_per_s:.3e} gas/s, full run {run_gas_per_s:.3e} gas/s");
+        assert_eq!(expected.bottlenecks()[0], RollupBottleneck::Sequencer);
+        assert_near(forecast_gas_per_s, run_gas_per_s, 0.15);
+    }
+}
+
+#[test]
+fn each_rollup_of_a_fleet_has_the_capacity_of_large_blocks() {
+    let capacities = |count: u32| {
+        let set =
+            ["execution.algorithm=BlockStm", "execution.speed=0.1", &format!("rollups.0.count={count}")];
+        let forecast = Forecaster::default().forecast(&as_today(parse(CROWDED, &set).unwrap().base)).unwrap();
+        forecast.venues.iter().map(|venue| venue.capacity_gas_per_s).collect::<Vec<_>>()
+    };
+    let alone = capacities(1)[0];
+    capacities(3).into_iter().for_each(|capacity| assert_near(capacity, alone, 0.1));
 }
 
 #[test]

@@ -10,6 +10,7 @@
 //! Must never be true: that a run starts from a state that has not converged.
 
 mod calibration;
+mod capacity;
 mod forecaster;
 mod origin;
 
@@ -183,14 +184,18 @@ impl<'a> Search<'a> {
 
     fn measure(&mut self, mut model: Model) -> Result<Observed, SetupError> {
         model.run = RunPlan { blocks: self.settings.blocks, warm_up: 0, partitions: 1 };
+        let l1 = &model.chains[0];
+        let end = SimTime(l1.consensus.interval_ns() * u64::from(model.last_slot_of(l1)) + DRAIN_NS);
+        self.measure_until(model, end)
+    }
+
+    fn measure_until(&mut self, mut model: Model, end: SimTime) -> Result<Observed, SetupError> {
         model.interventions.clear();
         model
             .rollups
             .iter_mut()
             .filter_map(|fleet| fleet.demand.burst.as_mut())
             .for_each(|burst| burst.until_ns = 0);
-        let l1 = &model.chains[0];
-        let end = SimTime(l1.consensus.interval_ns() * u64::from(model.last_slot_of(l1)) + DRAIN_NS);
         let mut simulation = Simulation::with_resources(model, &self.resources)?;
         let failed = |error| SetupError::Invalid(format!("a run towards the equilibrium failed: {error}"));
         while !simulation.run_until(end, EVENTS_PER_POLL).map_err(failed)? {

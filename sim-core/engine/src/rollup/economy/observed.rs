@@ -36,6 +36,13 @@ pub(crate) struct Conditions {
 }
 
 impl Conditions {
+    /// Keeps its waits, and takes what depends on the size of the blocks from a run under another load.
+    pub fn take_load(&mut self, loaded: &Self) {
+        let Self { arbitrage_round_trip_s, idle_s, queue_s, .. } = *self;
+        let round_trips_s = std::mem::take(&mut self.round_trips_s);
+        *self = Self { round_trips_s, arbitrage_round_trip_s, idle_s, queue_s, ..*loaded };
+    }
+
     /// The sequencer's time per gas if its blocks are full.
     pub fn loaded_s_per_gas(&self) -> f64 {
         self.execution_s_per_gas + self.fixed_s / self.gas_limit.max(1.0)

@@ -259,7 +259,7 @@ impl RunningEconomy {
             // `sustain` lowers the gas limit only after a block, so earlier quotes have its maximum.
             let gas_limit = match self.schedule.measured_ns[0] < 2 * venue.plan.rules.block_ns {
                 true if rollups(at).slowest(venue.rollup).is_some() => latest.gas_limit as f64,
-                _ => self.mean_quoted(at, |sums| sums.gas_limit, venue.plan.rules.gas_limit as f64),
+                _ => self.mean_quoted(at, |sums| sums.gas_limit, latest.gas_limit as f64),
             };
             Conditions {
                 round_trips_s,

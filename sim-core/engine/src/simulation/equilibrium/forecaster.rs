@@ -1,6 +1,6 @@
 //! Steady states of many economies from few runs.
 
-use super::{Converged, Main, Search, calibration, not_found, origin, unmeasured};
+use super::{Converged, Main, Search, calibration, capacity, not_found, origin, unmeasured};
 use crate::rollup::economy::observed::Observed;
 use crate::rollup::economy::solver::Solver;
 use crate::simulation::{Resources, SetupError};
@@ -38,7 +38,7 @@ impl<Key: PartialEq, T: Clone> Memo<Key, T> {
 
 /// Solves economies without running them at their demand.
 ///
-/// One short run under a light load measures the machines and the network. This calibration serves all models that differ only in the
+/// Short runs measure the network under a light load, and the machines at their capacity. This calibration serves all models that differ only in the
 /// size of their demand (unless it is below that load), the users' values, `substitution`, and the fees and delay of the default bridge.
 /// No result depends on which other models were solved. `docs/forecasts.md` has the limits.
 #[derive(Default)]
@@ -83,8 +83,11 @@ impl Forecaster {
         let mut search = Search::new(model, &self.resources, &mut go_on)?.ok_or_else(|| {
             SetupError::Invalid("a forecast needs an economy with `equilibrium: Solve()`".to_owned())
         })?;
-        let key = (calibration::model(model), search.settings.blocks);
-        let measured = self.calibrations.get(key, || calibration::measure(&mut search))?;
+        let light = calibration::model(model);
+        let measured = self.calibrations.get((light.clone(), search.settings.blocks), || {
+            let seen = calibration::measure(&mut search)?;
+            capacity::measure(&mut search, &light, seen)
+        })?;
         let seen = calibration::applied(&search, measured)?;
         let (solver, (start, fits)) = (Solver::new(&seen, search.settings), search.start(&seen, base));
         let state = if fits { solver.fit(start, &mut |_| ()) } else { solver.solve(start) };

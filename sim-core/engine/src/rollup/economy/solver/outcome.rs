@@ -68,6 +68,14 @@ impl Solver<'_> {
         costs_wei.map(|wei| wei / all_wei)
     }
 
+    /// The actions per second that a venue carries, if its machines or their links are its limit.
+    pub fn machine_actions_per_s(&self, at: usize) -> Option<f64> {
+        let (terms, (target, capacity)) = (&self.seen.terms, self.limits(at));
+        let gas = self.seen.venues[at].gas_ratio * terms.mean(|usage| usage.gas(terms.venues[at].plan.fork));
+        matches!(self.congested(at), Congested::Sequencer | Congested::Follower | Congested::Link)
+            .then_some(target.min(capacity) / gas)
+    }
+
     /// What limits a venue.
     fn congested(&self, at: usize) -> Congested {
         let (plan, seen, (target, capacity)) =
