@@ -263,6 +263,7 @@ fn the_resource_that_moves_a_limit_is_its_bottleneck_although_the_metric_has_a_f
         let asked = Asked {
             field: "workload.rate=500 tx/s..6000 tx/s".to_owned(),
             until: vec!["block_interval <= 460 ms".to_owned()],
+            precision_ppm: 50_000,
             ..Asked::default()
         };
         assert_eq!(answer_to(bsc, &asked).limit.expect("a limit").bottleneck_name(), "bandwidth");
