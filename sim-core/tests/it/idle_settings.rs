@@ -315,8 +315,10 @@ fn a_key_that_is_set_inside_an_idle_choice_of_the_preset_draws_the_warning() {
         assert!(parse(text, &[workload]).base == parse(text, &["workload=Empty"]).base, "{workload}");
     }
     let capped = r#"base: "solana-alpenglow", nodes: (count: 30), workload: Empty, chain: (blobs: "bpo2")"#;
-    let warnings = parse(capped, &["chain.fee_market.cap=0.8"]).warnings;
-    assert!(warnings.iter().any(|warning| warning.path == "chain.fee_market.cap"), "{warnings:?}");
+    for (key, value) in [("chain.fee_market.cap", "0.8"), ("chain.fee_market", "Eip1559()")] {
+        let warnings = parse(capped, &[&format!("{key}={value}")]).warnings;
+        assert!(warnings.iter().any(|warning| warning.path == key), "{warnings:?}");
+    }
     assert!(idle(CODED, &[r#"network.forward.check="5 ms""#]).contains(&"network.forward.check".to_owned()));
 }
 

@@ -453,6 +453,14 @@ pub(crate) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
                 if_minor(context, &format!("chain.fee_market.{}", field.key), why);
             }
         }
+    } else if chain.workload.users().is_none()
+        && context.tree.find("chain.fee_market").is_some_and(|market| fields(market).is_empty())
+    {
+        if_minor(
+            context,
+            "chain.fee_market",
+            "without `Users`, the base fee follows EIP-1559 under every market",
+        );
     }
     if chain.initial_base_fee_wei == 0 {
         if_minor(
