@@ -388,10 +388,9 @@ impl Command {
             Self::ToStart => app.session.seek(0),
             Self::Results => app.choose_results(),
             Self::Answer => app.answer(context),
-            Self::AnswerShipped(n) => shipped::all()
-                .nth(n.into())
-                .into_iter()
-                .for_each(|scenario| app.request(Intent::Answer(scenario))),
+            Self::AnswerShipped(n) => shipped::all().nth(n.into()).into_iter().for_each(|scenario| {
+                app.request(Intent::Answer { name: scenario.name.to_owned(), text: scenario.text.to_owned() })
+            }),
             Self::Vary(setting, doubles) => app.vary(setting, doubles),
             Self::KeepAsArm | Self::DropVariation => app.end_variation(self == Self::KeepAsArm),
             Self::ReplayBlock => app.session.replay_block(),
@@ -424,8 +423,7 @@ impl Command {
             Self::RunMapCell(n) => {
                 match study_map::cells().get(usize::from(n)).map(study_map::Cell::scenario) {
                     Some(Ok(text)) => {
-                        app.pages.shown = Page::Live;
-                        app.request(Intent::Text { name: format!("{}-cell", study_map::SCENARIO), text });
+                        app.request(Intent::Answer { name: format!("{}-cell", study_map::SCENARIO), text });
                     }
                     Some(Err(why)) => app.notices.warning(format!("This cell cannot be run: {why}")),
                     None => {}

@@ -251,7 +251,10 @@ impl Session {
     /// Runs the base of a scenario from its start, and returns the number of that run.
     pub fn start(&mut self, scenario: Scenario, play: bool) -> u64 {
         self.end_hurry();
-        let model = Arc::new(scenario.base.clone());
+        let mut model = scenario.base.clone();
+        // The worker shows a full run in place of a forecast.
+        model.run.is_forecast = false;
+        let model = Arc::new(model);
         self.generation = self.next_generation();
         let slot_ns = slot_ns(&model);
         // The warm-up is run at once.

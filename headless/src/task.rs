@@ -418,6 +418,8 @@ pub struct SweepRunTask {
     pub retry_failed: bool,
     /// A result folder for every run.
     pub reports: bool,
+    /// The points whose forecasts are checked with full runs.
+    pub check: Vec<usize>,
     /// No progress line.
     pub quiet: bool,
 }

@@ -110,7 +110,7 @@ fn model_of(network: &Network, blocks: u32) -> Model {
     Model {
         name: "base".into(),
         seed: SEED,
-        run: RunPlan { blocks, warm_up: 0, partitions: 1 },
+        run: RunPlan { blocks, warm_up: 0, partitions: 1, is_forecast: false },
         nodes: NodesModel {
             count: network.n_nodes,
             region_weights: (0..regions).map(|r| (r, 1)).collect(),

@@ -21,6 +21,7 @@ use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 
 const HOOKS: Hooks = Hooks {
+    defers_frontier: false,
     upgrade: scenario_1::file,
     check_change: scenario_1::check_change,
     built_in: |name| Some(metrics::meant_by(name).filter(|metric| !metric.may_be_redefined)?.name()),

@@ -99,7 +99,7 @@ impl Study {
         Ok(Model {
             name: "study".to_owned(),
             seed: self.seed,
-            run: RunPlan { blocks: self.payloads, warm_up: 0, partitions: 1 },
+            run: RunPlan { blocks: self.payloads, warm_up: 0, partitions: 1, is_forecast: false },
             nodes: NodesModel {
                 count: self.nodes,
                 region_weights,

@@ -178,11 +178,8 @@ impl Document {
         }
         let (same, is_original) = (run.text == self.text, run.model.interventions == **list);
         let model = Model { interventions: list.to_vec(), ..(*run.model).clone() };
-        let text = if is_original {
-            Some(run.original.clone())
-        } else {
-            save::with_interventions(&run.original, &model)
-        };
+        let text =
+            if is_original { Some(run.original.clone()) } else { with_interventions(&run.original, &model) };
         let Some(text) = text else {
             self.apart = true;
             return;
@@ -191,7 +188,7 @@ impl Document {
         if same {
             self.text.clone_from(&run.text);
         } else if written(&self.text) == run.written
-            && let Some(text) = save::with_interventions(&self.text, &model)
+            && let Some(text) = with_interventions(&self.text, &model)
         {
             self.text = text;
         } else {
@@ -200,6 +197,16 @@ impl Document {
         }
         run.written = written(&self.text);
         self.version += 1;
+    }
+}
+
+/// The text with the model's interventions, which turn a forecast into a full run.
+fn with_interventions(text: &str, model: &Model) -> Option<String> {
+    let text = save::with_interventions(text, model)?;
+    if model.run.is_forecast {
+        crate::form::text::set(&text, "run.forecast", "false").ok()
+    } else {
+        Some(text)
     }
 }
 
@@ -242,6 +249,18 @@ mod tests {
         document.follow(1, &Arc::default());
         assert_eq!(document.text(), TEXT);
         assert!(document.is_running() && !document.is_dirty());
+    }
+
+    #[test]
+    fn an_intervention_turns_a_forecast_into_a_full_run_until_it_is_undone() {
+        let text = "(version: 2, run: (forecast: true), economy: (), rollups: [Fleet(count: 2)])";
+        let mut document = Document::new("a", text);
+        document.runs(1, model(text), text.to_owned());
+        document.follow(1, &Arc::new(vec![made(7, 2)]));
+        let changed = model(document.text());
+        assert_eq!((changed.run.is_forecast, changed.interventions.len()), (false, 1));
+        document.follow(1, &Arc::default());
+        assert_eq!(document.text(), text);
     }
 
     #[test]

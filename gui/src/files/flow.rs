@@ -133,8 +133,8 @@ impl App {
             Intent::Shipped(shipped) => {
                 self.carry_out(Intent::Text { name: shipped.name.to_owned(), text: shipped.text.to_owned() });
             }
-            Intent::Answer(Shipped { name, text }) => {
-                self.files.document.replace(None, name, text.to_owned(), text.to_owned());
+            Intent::Answer { name, text } => {
+                self.files.document.replace(None, &name, text.clone(), text);
                 self.files.wants_answer = true;
             }
             Intent::Text { name, text } => {
@@ -314,6 +314,7 @@ impl App {
         for warning in &scenario.warnings {
             self.notices.warning(warning.to_string());
         }
+        let model = Arc::new(scenario.base.clone());
         let generation = self.session.start(scenario, true);
         let number = self.files.document.number();
         if let Some((_, warning)) = self.files.linked.take().filter(|(linked, _)| *linked == number) {
@@ -322,9 +323,7 @@ impl App {
             warning.into_iter().for_each(|warning| self.notices.error(About::Other, warning));
         }
         self.reveal_run();
-        if let Some(model) = self.session.model() {
-            self.files.document.runs(generation, Arc::clone(model), text);
-        }
+        self.files.document.runs(generation, model, text);
     }
 
     /// Handles the events since the last frame: answers, dropped files, and close requests.

@@ -16,10 +16,10 @@ pub enum Intent {
     Open(PathBuf),
     /// Open a shipped scenario.
     Shipped(Shipped),
-    /// The same, and run it for its answer.
-    Answer(Shipped),
     /// Open a text that has no file, under a name.
     Text { name: String, text: String },
+    /// The same, and run it for its answer.
+    Answer { name: String, text: String },
     /// Open the scenario of a link, and run it to its digest.
     Link(Link),
     /// Revert to the saved text.
@@ -90,7 +90,7 @@ fn unsaved(ui: &mut Ui, tokens: &Tokens, name: &str, intent: &Intent, reply: &mu
         Intent::Quit => "Lightcone is about to close.",
         Intent::Open(_)
         | Intent::Shipped(_)
-        | Intent::Answer(_)
+        | Intent::Answer { .. }
         | Intent::Text { .. }
         | Intent::Link(_)
         | Intent::Restore(_) => "Another scenario is about to be opened.",

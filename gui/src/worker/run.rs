@@ -297,7 +297,9 @@ impl Runner {
         }
     }
 
-    fn made(&mut self, models: Vec<Model>) -> Result<Live, String> {
+    fn made(&mut self, mut models: Vec<Model>) -> Result<Live, String> {
+        // A forecast has nothing to watch.
+        models.iter_mut().for_each(|model| model.run.is_forecast = false);
         let mut left = self.limits.available_bytes;
         for model in &models {
             let cost = estimate(model);

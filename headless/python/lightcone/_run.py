@@ -57,6 +57,7 @@ def sweep(
     axes: Mapping[str, Sequence[Value]] | None = None,
     set: Mapping[str, Value] | None = None,
     replications: int | None = None,
+    check: Sequence[int] = (),
     jobs: int | None = None,
     out: str | os.PathLike[str] | None = None,
     quiet: bool = False,
@@ -65,6 +66,8 @@ def sweep(
 
     `sweep` is a file, or the name of a built-in sweep. With `axes` it is a scenario, which is
     run at every combination of their values: `lightcone.sweep("quickstart", axes={"execution.cores": [1, 8]})`.
+
+    `check` lists the points whose forecasts are checked with full runs.
 
     Completed runs are reused. They are stored in `out`, or in a folder under `results/sweeps` specific to this
     sweep, these changes and these replications.
@@ -81,7 +84,8 @@ def sweep(
         out = next(folder for folder in _numbered(first) if _is_free_for(folder, [os.fspath(file), *options]))
     target = [os.fspath(file), "--out", os.fspath(out), *options]
     parallel = [] if jobs is None else ["--jobs", str(jobs)]
-    said = call(["sweep", "run", *target, *parallel], quiet=quiet, tolerated=[3])
+    checked = [f"--check={point}" for point in check]
+    said = call(["sweep", "run", *target, *parallel, *checked], quiet=quiet, tolerated=[3])
     failed = [line for line in said if line.startswith("failed: ")]
     if failed:
         warnings.warn("\n".join(failed), stacklevel=2)

@@ -13,7 +13,7 @@ pub enum SweepCommand {
         #[command(flatten)]
         target: TargetArgs,
     },
-    /// Execute the missing runs; can be interrupted and resumed at any time
+    /// Execute the missing runs and write the report; can be interrupted and resumed at any time
     Run {
         #[command(flatten)]
         target: TargetArgs,
@@ -29,6 +29,9 @@ pub enum SweepCommand {
         /// Write a result folder with a report for every run that lacks one, rerunning it if necessary
         #[arg(long)]
         reports: bool,
+        /// Check the forecasts of these points with full runs, such as 3,7; `sweep plan` lists their numbers
+        #[arg(long, value_name = "POINTS", value_delimiter = ',')]
+        check: Vec<usize>,
         /// Do not show progress
         #[arg(long, short)]
         quiet: bool,
@@ -141,9 +144,9 @@ impl SweepCommand {
     pub fn meant(self) -> Task {
         Task::Sweep(match self {
             Self::Plan { target } => SweepTask::Plan(target.meant()),
-            Self::Run { target, jobs, shard, retry_failed, reports, quiet } => {
+            Self::Run { target, jobs, shard, retry_failed, reports, check, quiet } => {
                 let (target, shard) = (target.meant(), shard.unwrap_or(Shard::ALL));
-                SweepTask::Run(SweepRunTask { target, jobs, shard, retry_failed, reports, quiet })
+                SweepTask::Run(SweepRunTask { target, jobs, shard, retry_failed, reports, check, quiet })
             }
             Self::Status { target, engine } => SweepTask::Status(target.looked_at(engine)),
             Self::Merge { target, from, partial, engine } => {

@@ -31,7 +31,11 @@ pub fn diff(sides: &[SideTask; 2], out: &mut dyn Write) -> Result<(), Failure> {
         )?;
     }
     going_in(&different_settings(a.model(), b.model()), out)?;
-    parting(&diff, out)?;
+    if [&a, &b].iter().any(|side| side.model().run.is_forecast) {
+        writeln!(out, "histories: not comparable: a forecast has none")?;
+    } else {
+        parting(&diff, out)?;
+    }
     print_outputs(&diff, out)
 }
 

@@ -83,7 +83,7 @@ mod world;
 mod worst;
 
 pub use crate::rollup::look::FleetMachines;
-pub use equilibrium::Forecaster;
+pub use equilibrium::{Calibrations, Forecaster};
 pub use observer::Observer;
 pub use streaming::is_long;
 
@@ -201,6 +201,8 @@ pub struct Resources {
     pub economies: Arc<Economies>,
     /// Parsed and executed recorded blocks, by file.
     pub recorded: Arc<RecordedBlocks>,
+    /// What forecasts have measured.
+    pub calibrations: Arc<Calibrations>,
     /// Threads for executing one block.
     pub execution_threads: NonZeroUsize,
     /// Contents of blocks to repeat, by chain.
@@ -219,6 +221,7 @@ impl Default for Resources {
             executions: Arc::new(ExecutionCache::new(CACHED_BLOCKS)),
             economies: Arc::default(),
             recorded: Arc::default(),
+            calibrations: Arc::default(),
             execution_threads: NonZeroUsize::MIN,
             pinned: None,
             causes: true,
@@ -260,11 +263,13 @@ trait Run: Send {
     fn finish(self: Box<Self>, model: Model, is_early: bool) -> RunRecord;
 }
 
-/// A simulation that can be run, stepped, saved and restored.
+/// A simulation that can be run, stepped, saved and restored. That of a model with `run.forecast` is finished from the start.
 pub struct Simulation {
     world: Box<dyn Run>,
     model: Model,
     iteration: Option<Arc<Iteration>>,
+    /// The result of a model that asks for a forecast. Its world never runs.
+    forecast: Option<Box<RunRecord>>,
 }
 
 /// The node properties and topology, which are fixed during a run.
@@ -355,9 +360,19 @@ impl Simulation {
         go_on: equilibrium::GoOn<'_>,
         protocol: impl FnOnce(&Fabric) -> D,
     ) -> Result<Self, SetupError> {
-        let (solved, iteration) = equilibrium::solved(&model, resources, go_on)?.unzip();
+        if let Some(refusal) = model.chains.iter().find_map(|chain| chain.frontier.as_ref()?.refusal.clone())
+        {
+            return Err(SetupError::Invalid(refusal));
+        }
+        let (solved, iteration, forecast) = if model.run.is_forecast {
+            let (solved, record) = equilibrium::recorded(&model, resources, go_on)?;
+            (Some(solved), None, Some(Box::new(record)))
+        } else {
+            let (solved, iteration) = equilibrium::solved(&model, resources, go_on)?.unzip();
+            (solved, iteration.map(Arc::new), None)
+        };
         let world: World<D> = assemble::assemble(solved.as_ref().unwrap_or(&model), resources, protocol)?;
-        let mut simulation = Self { world: Box::new(world), model, iteration: iteration.map(Arc::new) };
+        let mut simulation = Self { world: Box::new(world), model, iteration, forecast };
         simulation.copy_interventions();
         Ok(simulation)
     }
@@ -418,12 +433,12 @@ impl Simulation {
 
     /// The expected end of the run. It moves, up to [`Model::latest_end_ns`], if measured blocks need more time.
     pub fn end(&self) -> SimTime {
-        self.world.end()
+        if self.forecast.is_some() { self.now() } else { self.world.end() }
     }
 
     /// Whether the run has finished.
     pub fn is_finished(&self) -> bool {
-        self.world.now() >= self.world.end()
+        self.now() >= self.end()
     }
 
     /// Events handled so far.
@@ -451,7 +466,7 @@ impl Simulation {
     /// # Errors
     /// [`RunError`] if the run cannot continue.
     pub fn step(&mut self) -> Result<(), RunError> {
-        self.world.run_until(SimTime::MAX, 1).map(|_| ())
+        self.run_until(SimTime::MAX, 1).map(|_| ())
     }
 
     /// Runs until `until` or the end, handling at most about `budget` events. Returns whether that time was reached.
@@ -459,7 +474,7 @@ impl Simulation {
     /// # Errors
     /// [`RunError`] if the run cannot continue.
     pub fn run_until(&mut self, until: SimTime, budget: u64) -> Result<bool, RunError> {
-        self.world.run_until(until, budget)
+        if self.forecast.is_some() { Ok(true) } else { self.world.run_until(until, budget) }
     }
 
     /// Runs to the end.
@@ -467,7 +482,7 @@ impl Simulation {
     /// # Errors
     /// [`RunError`] if the run cannot continue.
     pub fn run(&mut self) -> Result<(), RunError> {
-        self.world.run_until(SimTime::MAX, u64::MAX).map(|_| ())
+        self.run_until(SimTime::MAX, u64::MAX).map(|_| ())
     }
 
     /// Applies a change and returns it with its time. It takes effect when the run continues: after the last handled event and
@@ -553,7 +568,7 @@ impl Simulation {
 
     /// Overwrites `into` with the current state, reusing its memory. The simulation is unchanged.
     pub fn snapshot(&self, observer: &mut Observer, request: &Request, into: &mut Snapshot) {
-        into.end_ns = self.world.end().0;
+        into.end_ns = self.end().0;
         self.world.observe(observer, request, into);
     }
 
@@ -590,12 +605,12 @@ impl Simulation {
 
     /// Ends the run and returns its record.
     pub fn finish(self) -> RunRecord {
-        self.world.finish(self.model, false)
+        self.forecast.map_or_else(|| self.world.finish(self.model, false), |record| *record)
     }
 
     /// Like [`Simulation::finish`], for a run that may not have reached its end. Only the blocks that have had time to finish are measured.
     pub fn finish_early(self) -> RunRecord {
         let is_early = !self.is_finished();
-        self.world.finish(self.model, is_early)
+        self.forecast.map_or_else(|| self.world.finish(self.model, is_early), |record| *record)
     }
 }

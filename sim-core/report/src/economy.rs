@@ -99,12 +99,16 @@ impl<'a> VenueView<'a> {
             let is_full = self.is_dear_l1() || has_queue && !has_outage(self.run);
             return if is_full { RollupBottleneck::L1Blocks } else { RollupBottleneck::Nothing };
         };
-        let (rules, fleet) = (&self.run.model.rollups[at].rules, &self.run.rollups.fleets[at]);
+        let rules = &self.run.model.rollups[at].rules;
         let is_dear = self.record.base_fee_wei + self.record.surcharge_wei
             > RAISED * rules.base_fee_min_wei.max(1) as f64;
         if !has_queue && !is_dear {
             return RollupBottleneck::Nothing;
         }
+        if let Some(limit) = self.record.limit {
+            return limit;
+        }
+        let fleet = &self.run.rollups.fleets[at];
         let machines = [
             (fleet.sequencer_busy_ppm, RollupBottleneck::Sequencer),
             (fleet.follower_busy_ppm, RollupBottleneck::FollowerExecution),

@@ -5,6 +5,7 @@
 
 use super::burst::BurstSummary;
 use super::drift::Drift;
+use super::economy::EconomySummary;
 use super::metrics::{Metric, MetricScope, MetricValues, REGISTRY, rows, with_built_in};
 use super::precision::tail_excess_ms;
 use super::rollup_summary::Fleet;
@@ -130,6 +131,9 @@ pub struct ArmSummary {
     /// The source of the metrics over all rollups.
     #[serde(skip)]
     pub rollups: Option<RollupSummary>,
+    /// The source of the metrics of a forecast.
+    #[serde(skip)]
+    pub(super) forecast: Option<EconomySummary>,
     /// The source of the metrics of slots, if the first chain has them.
     #[serde(skip)]
     pub slots: Option<SlotSummary>,
@@ -142,6 +146,11 @@ pub struct ArmSummary {
 }
 
 impl ArmSummary {
+    /// Whether it describes a forecast, which has only the metrics of the economy.
+    pub fn is_forecast(&self) -> bool {
+        self.forecast.is_some()
+    }
+
     /// Whether some node was down during the run, so that the metrics over online nodes can differ from those over all.
     pub fn has_outages(&self) -> bool {
         self.metrics.online.is_some()
@@ -300,6 +309,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         fleets: Vec::new(),
         tail_excess_ms: BTreeMap::new(),
         rollups: None,
+        forecast: record.model.run.is_forecast.then(|| EconomySummary::of(record)).flatten(),
         slots: SlotSummary::of(record),
         metrics: MetricValues::default(),
         warnings: Vec::new(),

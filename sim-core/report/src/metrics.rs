@@ -181,6 +181,8 @@ pub struct Metric {
     pub needs_finality: bool,
     /// Whether a scenario may define a metric of the same name, which then takes its place.
     pub may_be_redefined: bool,
+    /// Whether its values are forecasts, which its label then says.
+    is_forecast: bool,
     /// The count on which its value depends.
     pub(super) sampling: Sampling,
     /// For a built-in share of events, the metric that gives the number of trials.
@@ -297,8 +299,29 @@ impl Metric {
         }
     }
 
+    /// The same metric as these models give it: as a forecast if one of them is one.
+    #[must_use]
+    pub fn given_by<'m>(&self, models: impl IntoIterator<Item = &'m Model>) -> Self {
+        Self { is_forecast: models.into_iter().any(|model| model.run.is_forecast), ..self.clone() }
+    }
+
+    /// The same metric as a forecast gives it, if one does.
+    #[must_use]
+    pub fn as_forecast(&self) -> Self {
+        Self { is_forecast: self.can_be_forecast(), ..self.clone() }
+    }
+
+    /// Whether it is [given by](Metric::given_by) forecasts.
+    pub fn is_forecast(&self) -> bool {
+        self.is_forecast
+    }
+
     /// Its name in words, for headings, axes and sentences.
     pub fn label(&self) -> String {
+        if self.is_forecast { format!("forecast {}", self.plain_label()) } else { self.plain_label() }
+    }
+
+    fn plain_label(&self) -> String {
         let (label, name) = (self.label, self.name());
         match (self.source, self.percent) {
             (Source::Times(_) | Source::Blocks(_), Some(50)) => format!("median {label}"),

@@ -64,7 +64,7 @@ pub fn metric_of(answer: Option<&str>, base: &Model) -> Metric {
         _ => HEADLINE,
     };
     let named = metrics::of_model(base).into_iter().find(|metric| Some(metric.name()) == answer);
-    named.unwrap_or_else(|| usual.clone())
+    named.as_ref().unwrap_or(usual).given_by([base])
 }
 
 /// A metric of one arm over the seeds.
@@ -452,14 +452,21 @@ impl OutcomeTable {
 
     /// How far the numbers can be trusted, as a sentence.
     pub fn precision(&self) -> String {
-        match self.seeds.len() {
+        let is_forecast = self.main_metric().is_some_and(Metric::is_forecast);
+        let basis = if is_forecast {
+            " An arm with `run.forecast=false` is a full run, which checks the forecasts."
+        } else {
+            ""
+        };
+        let seeds = match self.seeds.len() {
             0 | 1 => {
                 "The values come from one seed; `--replications 4` adds confidence intervals.".to_owned()
             }
             seeds => format!(
                 "The values are means over {seeds} seeds, with 95 % confidence intervals after ± or in parentheses."
             ),
-        }
+        };
+        seeds + basis
     }
 
     /// The first row of [`OutcomeTable::cells`] in words, without identifiers.

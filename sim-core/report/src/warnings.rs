@@ -18,6 +18,9 @@ use sim_model::workload::params::WorkloadPlan;
 
 /// All warnings of a run: those in its record, then those about its summary.
 pub(super) fn all(record: &RunRecord, summary: &ArmSummary, drift: &Drift<'_>) -> Vec<RunWarning> {
+    if summary.is_forecast() {
+        return record.warnings.clone();
+    }
     [record.warnings.clone(), of_summary(record, summary, drift)].concat()
 }
 

@@ -25,6 +25,8 @@ pub struct Hooks {
     pub deploy: fn(&ApplicationPlan, &UsersPlan, Site) -> Result<Deployment, ApplicationError>,
     /// The highest gas limit of each kind of the users' mix; none if its contracts cannot be deployed.
     pub most_gas: fn(UsersPlan, Fork) -> Vec<u64>,
+    /// Whether a model beyond its frontier resolves and then fails to run, so that one such point does not end a sweep.
+    pub defers_frontier: bool,
 }
 
 /// What deploying an application has shown.

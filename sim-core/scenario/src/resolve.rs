@@ -124,6 +124,11 @@ pub(super) fn audited(
         let problem = "the users of rollups are measured from the first measured block to the last, so one block measures nothing";
         return Err(context.error("run.blocks", problem).help("use at least 2"));
     }
+    if model.run.is_forecast && model.equilibrium().is_none() {
+        let problem =
+            "a forecast gives the steady state of an economy that is solved, and this scenario has none";
+        return Err(context.error("run.forecast", problem).help("see `economy` and `economy.equilibrium`"));
+    }
     lanes::resolve_of_fleets(&context, fleets, &mut model)?;
     blobs::check(&context, &model.chains, &model.nodes, &model.network)?;
     execution::check(&context, &model)?;
@@ -131,6 +136,10 @@ pub(super) fn audited(
         model.host = host::resolve(&context, host_spec, &model)?;
     }
     model.interventions = interventions::resolve(&context, spec.interventions.as_deref(), &model)?;
+    if model.run.is_forecast && (!model.interventions.is_empty() || model.has_burst()) {
+        let problem = "a forecast gives a steady state, which has neither interventions nor bursts of demand";
+        return Err(context.error("run.forecast", problem).help("remove them, or make a full run"));
+    }
     for (index, chain_context) in std::iter::once(&first).chain(&further).enumerate() {
         let spec = if index == 0 {
             main.clone()

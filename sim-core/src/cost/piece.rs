@@ -140,7 +140,7 @@ impl CostSource for Pieces<'_> {
     fn rhythm(&mut self, model: &Model, chain: &ChainModel) -> Result<Rhythm, SetupError> {
         let mut small = fewer_nodes(model);
         small.name = String::new();
-        small.run = RunPlan { blocks: 1, warm_up: 0, partitions: 1 };
+        small.run = RunPlan { blocks: 1, warm_up: 0, partitions: 1, is_forecast: false };
         (small.rollups, small.economy) = (Vec::new(), None);
         small.chains = vec![quiet(chain, small.nodes.count)];
         if let Some((_, rhythm)) = self.rhythms.iter().find(|(known, _)| *known == small) {
@@ -226,7 +226,7 @@ impl CostSource for Pieces<'_> {
             fleet.derivers = fleet.derivers.min(small.nodes.count - 1);
         }
         let slots = (span_ns / slot_ns).ceil() as u32 + 2;
-        small.run = RunPlan { blocks: slots, warm_up: 0, partitions: 1 };
+        small.run = RunPlan { blocks: slots, warm_up: 0, partitions: 1, is_forecast: false };
         let nodes = f64::from(small.nodes.count);
         let mut simulation = Simulation::with_resources(small, &self.resources)?;
         let _ = simulation.run_until(SimTime(span_ns as u64), u64::MAX);

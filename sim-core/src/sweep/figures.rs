@@ -71,6 +71,8 @@ pub(crate) fn write_files(dir: &Path, figures: &[SweepFigure], plain: bool) -> R
 
 /// Maximum number of values along the lines.
 const ALONG_MAX: usize = 200;
+/// The same if they are names, each of which needs room below the axis.
+const NAMED_MAX: usize = 8;
 /// Maximum number of lines in parallel coordinates.
 const LINES_MAX: usize = 2_000;
 
@@ -103,6 +105,8 @@ pub(super) fn chosen<'a>(sweep: &Sweep, merged: &Merged, figures: &'a [SweepFigu
 /// The most informative figure of a metric.
 pub fn best<'a>(sweep: &Sweep, metric: &Metric, figures: &'a [SweepFigure]) -> Option<&'a SweepFigure> {
     let kinds = match sweep.axes.len() {
+        // Contours between named levels mean nothing.
+        2 if last_numeric_axis(sweep).is_none() => ["indices", "lines", "heat", "differences"],
         ..=2 => ["indices", "heat", "lines", "differences"],
         _ => ["indices", "effects", "tornado", "differences"],
     };
@@ -129,22 +133,27 @@ pub fn named(metric: &Metric) -> String {
     }
 }
 
+fn last_numeric_axis(sweep: &Sweep) -> Option<usize> {
+    let is_numeric = |axis: &usize| {
+        sweep.points.iter().all(|p| p.values[*axis].as_ref().is_none_or(|v| v.number.is_some()))
+    };
+    (0..sweep.axes.len()).rev().find(is_numeric)
+}
+
 fn axis_name(axis: &SweepAxis) -> String {
     if axis.unit.is_empty() { axis.name.clone() } else { format!("{} ({})", axis.name, axis.unit) }
 }
 
-/// A metric along the last axis with numbers, one line for each value of the axis before it.
+/// A metric along the last axis with numbers, or else along the last one, with one line for each value of the first other axis.
 fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Intervals) -> Option<SweepFigure> {
-    let numeric = |axis: &usize| {
-        sweep.points.iter().all(|p| p.values[*axis].as_ref().is_none_or(|v| v.number.is_some()))
-    };
-    let x_axis = (0..sweep.axes.len()).rev().find(numeric)?;
+    let numeric_axis = last_numeric_axis(sweep);
+    let x_axis = numeric_axis.or((sweep.axes.len() == 2).then_some(1))?;
     let series_axis = (0..sweep.axes.len()).find(|axis| *axis != x_axis);
     let along = Levels::new(sweep, x_axis, ALONG_MAX);
     let series = series_axis.map(|axis| Levels::new(sweep, axis, NAMES_MAX));
     let names = series.as_ref().map_or_else(|| vec![None], |s| s.names.iter().map(Some).collect());
     let width = along.names.len();
-    if width < 2 || along.binned || names.len() > NAMES_MAX {
+    if width < 2 || along.binned || names.len() > NAMES_MAX || numeric_axis.is_none() && width > NAMED_MAX {
         return None;
     }
     let place = |point: usize| {
@@ -165,7 +174,8 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Interv
         "replications".to_owned(),
         "points".to_owned(),
     ]);
-    let xs: Vec<f64> = along.sizes.iter().map(|size| size.unwrap_or(0.0)).collect();
+    let xs: Vec<f64> =
+        (0..).zip(&along.sizes).map(|(at, size)| numeric_axis.and(*size).unwrap_or(at.into())).collect();
     for (n, label) in names.iter().enumerate() {
         let mut line = Vec::new();
         for (at, x) in xs.iter().enumerate() {
@@ -174,11 +184,10 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Interv
                 let label = DataCell::Text(label.cloned().unwrap_or_default());
                 let (low, high) = (DataCell::maybe(i.low()), DataCell::maybe(i.high()));
                 let counts = [i.n, alike.points[n * width + at]].map(|n| DataCell::Int(n as u64));
+                let place = numeric_axis
+                    .map_or_else(|| DataCell::Text(along.names[at].clone()), |_| DataCell::Num(*x));
                 table.push(
-                    [label, DataCell::Num(*x), DataCell::Num(i.mean), low, high]
-                        .into_iter()
-                        .chain(counts)
-                        .collect(),
+                    [label, place, DataCell::Num(i.mean), low, high].into_iter().chain(counts).collect(),
                 );
             }
             line.push(interval.map(|i| (*x, i)));
@@ -191,12 +200,19 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Interv
     all().next()?;
     let (least, most) = (xs[0], xs[xs.len() - 1]);
     let log = least > 0.0 && most / least >= 8.0;
-    let x = if log {
+    let x = if numeric_axis.is_none() {
+        Scale::Linear { low: -0.5, high: most + 0.5 }
+    } else if log {
         Scale::Log { low: least / 1.1, high: most * 1.1 }
     } else {
         Scale::Linear { low: least, high: most }
     };
-    let title = format!("The {} along {}", metric.label(), sweep.axes[x_axis].name);
+    let title = format!(
+        "The {} {} {}",
+        metric.label(),
+        if numeric_axis.is_some() { "along" } else { "by" },
+        sweep.axes[x_axis].name
+    );
     let unit = unit_of(metric, [lowest, highest]);
     let replicated = merged.is_replicated();
     let averaged = alike.over.told(replicated);
@@ -214,7 +230,16 @@ fn lines(sweep: &Sweep, merged: &Merged, metric: &Metric, intervals: &mut Interv
     let panel =
         Panel::below(&mut canvas, 220.0, x, Scale::including_zero(lowest / unit.size, highest / unit.size));
     panel.draw_y(&mut canvas.svg, &unit.axis(&metric.label()));
-    panel.draw_x(&mut canvas.svg, &axis_name(&sweep.axes[x_axis]));
+    if numeric_axis.is_some() {
+        panel.draw_x(&mut canvas.svg, &axis_name(&sweep.axes[x_axis]));
+    } else {
+        panel.draw_floor(&mut canvas.svg, "");
+        for (x, name) in xs.iter().zip(&along.names) {
+            let (at, style) = ((panel.px(*x), panel.bottom() + 16.0), TextStyle::NOTE.at(Anchor::Middle));
+            // A paragraph allows for wider letters than names have on average.
+            canvas.svg.paragraph(at, style, name, 1.15 * panel.width / width as f64);
+        }
+    }
     for (n, line) in drawn.iter().enumerate() {
         let colour = theme::series_colour(n);
         let points: Vec<Option<(f64, f64)>> =

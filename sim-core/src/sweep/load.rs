@@ -39,6 +39,9 @@ const DRAWN: [&Metric; 3] =
 /// The default plotted metrics for a scenario with rollups.
 const DRAWN_OF_ROLLUPS: [&Metric; 3] =
     [metrics::SOFT_P95_MS, metrics::ROLLUP_TX_PER_SECOND, metrics::ROLLUP_SERVED_SHARE];
+/// The same if all points are forecasts.
+const DRAWN_OF_FORECASTS: [&Metric; 3] =
+    [metrics::EFFECTIVE_VENUES, metrics::DEMAND_SERVED_SHARE, metrics::ECONOMY_COST_GWEI];
 
 /// Which combinations are run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -99,6 +102,7 @@ impl SweepPoint {
 
 /// The stop rule for a point's replications.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "a sweep has only one")]
 pub enum Replications {
     /// A fixed number of replications.
     Fixed(u32),
@@ -176,6 +180,8 @@ pub struct Sweep {
     pub estimates: Vec<CostEstimate>,
     /// The least that one run of each point counts for in its budget, if it has one.
     pub(super) estimated_events: Vec<u64>,
+    /// Whether each point is a forecast.
+    pub(super) forecasts: Vec<bool>,
     metrics: Vec<Metric>,
     /// The scenario's `answer`, unless the file names its metrics.
     answer: Option<Metric>,
@@ -287,6 +293,7 @@ impl Sweep {
         };
         let library = Library { inputs: Some(InputFiles::with_copies(copies)), ..Library::of(&scenario) };
         let mut template = crate::parse_template(&scenario_text, &scenario, &library, sources)?;
+        template.hooks.defers_frontier = true;
         let change = |entry: &MapEntry| Override {
             path: entry.key.clone(),
             span: entry.span,
@@ -349,7 +356,14 @@ impl Sweep {
         let fleets = template.value("rollups", &[])?;
         let has_rollups =
             fleets.is_some_and(|node| matches!(&node.value, TreeValue::List(all) if !all.is_empty()));
-        let (drawn, answer) = reading.drawn(has_rollups)?;
+        let is_forecast =
+            template.value("run.forecast", &[])?.is_some_and(|node| node.value == TreeValue::Bool(true));
+        let usual = match (is_forecast, has_rollups) {
+            (true, _) => DRAWN_OF_FORECASTS,
+            (false, true) => DRAWN_OF_ROLLUPS,
+            (false, false) => DRAWN,
+        };
+        let (drawn, answer) = reading.drawn(usual)?;
         let named = spec
             .metrics
             .iter()
@@ -382,6 +396,7 @@ impl Sweep {
             warnings: Vec::new(),
             estimates: Vec::new(),
             estimated_events: Vec::new(),
+            forecasts: Vec::new(),
             metrics,
             answer,
             scenario_text,
@@ -400,12 +415,22 @@ impl Sweep {
             sweep.unresolved = edited.or(resolved.err());
             if sweep.unresolved.is_some() {
                 (sweep.seed, sweep.input_checksums) = (manifest.seed, manifest.inputs.clone());
+                sweep.forecasts =
+                    (0..sweep.points.len()).map(|point| manifest.forecasts.contains(&point)).collect();
             }
         } else {
             resolved?;
         }
+        if sweep.forecasts.contains(&true) {
+            let metrics = sweep.drawn.iter_mut().chain(&mut sweep.answer).chain(&mut sweep.metrics);
+            metrics.for_each(|metric| *metric = metric.as_forecast());
+        }
         sweep.warnings.extend(shadowed);
         Ok(sweep)
+    }
+
+    pub(super) fn is_forecast(&self, point: usize) -> bool {
+        self.forecasts.get(point) == Some(&true)
     }
 
     /// Resolves every point, and fills in what depends on the models. Some point must have each `required` metric, or the
@@ -427,6 +452,7 @@ impl Sweep {
         for point in &self.points {
             let (model, point_warnings) = self.resolve(&point.changes())?;
             self.estimates.push(estimate(&model));
+            self.forecasts.push(model.run.is_forecast);
             if matches!(self.replications, Replications::UntilResolved { .. }) {
                 self.estimated_events.push(budget::events(&model, self.pin_contents, &[]));
             }

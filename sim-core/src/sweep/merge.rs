@@ -58,7 +58,7 @@ impl PointRuns {
     }
 
     /// The estimated bottleneck that at least half of its runs have, if they are congested.
-    pub(super) fn bottleneck(&self) -> Option<&str> {
+    pub fn bottleneck(&self) -> Option<&str> {
         let named = self.runs.iter().filter_map(|run| match &run.outcome {
             RunOutcome::Done { metrics, .. } => metrics.congestion(),
             RunOutcome::Failed { .. } => None,

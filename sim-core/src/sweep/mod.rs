@@ -23,6 +23,7 @@
 //! |---|---|
 //! | `run_file.rs` | the format of a stored run, which holds metrics by name |
 //! | `budget.rs` | what runs cost in events, and whether a point needs further seeds |
+//! | `checks.rs` | the full runs that check forecasts |
 //! | `inputs.rs` | the copies of input files that a folder keeps |
 //! | `outputs.rs` | writes tables and reports, and moves aside what they do not contain |
 //! | `warnings.rs` | the warnings of stored runs |
@@ -47,6 +48,8 @@ pub mod budget;
 #[doc(hidden)]
 pub mod changed;
 mod cache;
+#[doc(hidden)]
+pub mod checks;
 mod claims;
 mod constraint;
 #[doc(hidden)]

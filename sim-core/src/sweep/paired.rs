@@ -73,6 +73,7 @@ impl<'a> Experiment<'a> {
         let resources = Resources {
             economies: Arc::clone(&self.shared.economies),
             recorded: Arc::clone(&self.shared.recorded),
+            calibrations: Arc::clone(&self.shared.calibrations),
             ..Resources::default()
         };
         let (producer, base_key) = (Producer::new(self.hosting, resources), run_key(&base, None));

@@ -41,7 +41,8 @@ pub enum Probing {
 
 /// Whether the probes of a base are cheap. It depends on the model alone, and neither on the machine nor on the number of seeds.
 pub fn is_cheap(base: &Model) -> bool {
-    probes_cpu_s(base) <= CHEAP_S
+    // Each probe of a forecast needs a calibration, and its solver already knows what is congested.
+    !base.run.is_forecast && probes_cpu_s(base) <= CHEAP_S
 }
 
 fn probes_cpu_s(base: &Model) -> f64 {
@@ -151,7 +152,7 @@ fn run_watched(
     so_far: Option<&dyn Fn(&OutcomeTable)>,
     preview: Option<Preview<'_>>,
 ) -> Result<Replicated, ExperimentError> {
-    let metric = &metric_of(scenario.answer.as_deref(), &scenario.base);
+    let metric = &metric_of(scenario.answer.as_deref(), &scenario.base).given_by(scenario.plans());
     let table = |arms: &[ArmRuns]| {
         let seeds: Vec<u64> =
             (0..arms[0].1.len() as u32).map(|n| replication_seed(scenario.base.seed, 0, n)).collect();

@@ -5,9 +5,9 @@ use super::engines::Maker;
 use super::figures::{self, SweepFigure};
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
-use super::outputs;
 use super::sentence::{main_metric, sentence};
 use super::store::{RunOutcome, Store, StoreError, write_whole};
+use super::{checks, outputs};
 use maud::{Markup, html};
 use sim_model::model::notes::Notes;
 use sim_model::records::format::prose;
@@ -71,6 +71,14 @@ fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: 
         @for note in notes(sweep, merged) { p.detail { (prose(&note)) } }
         (section::numbered(shown.iter().copied(), &format!("Sweep {}, seed {}.", sweep.name, sweep.seed)))
         (section::links(others.map(|other| (other.name.as_str(), other.title.as_str()))))
+        @if let [headings, rows @ ..] = &checks::table(sweep, merged, store)[..] {
+            h2 { "Full runs" }
+            p { (checks::CAPTION) }
+            div.scroll { table.numbers {
+                thead { tr { @for heading in headings { th { (heading) } } } }
+                tbody { @for row in rows { tr { @for cell in row { td { (cell) } } } } }
+            } }
+        }
         @if !paragraphs.is_empty() || !remarks.is_empty() {
             h2 { "Notes" }
             @for text in paragraphs.into_iter().chain(remarks.into_iter().map(|remark| remark.message)) { p.note { (text) } }
@@ -110,7 +118,7 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
     if !merged.is_replicated() {
         let why = "differences cannot be distinguished from noise";
         notes.push(format!("one replication, so no intervals: {why}; `--replications 4` adds runs"));
-    } else if !merged.points.iter().all(PointRuns::has_sample_sizes) {
+    } else if !merged.points.iter().all(|point| sweep.is_forecast(point.point) || point.has_sample_sizes()) {
         notes.push(
             "these runs were stored without sample sizes, so their intervals are too narrow for rare events and tail percentiles"
                 .to_owned(),

@@ -226,6 +226,9 @@ pub struct SweepManifest {
     /// The checksums of the copies in `inputs`, by path.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub inputs: BTreeMap<String, String>,
+    /// The points that are forecasts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub forecasts: Vec<usize>,
 }
 
 impl SweepManifest {
@@ -300,6 +303,7 @@ impl Store {
             random_numbers: sweep.random_numbers,
             engines,
             inputs: sweep.input_checksums.clone(),
+            forecasts: (0..sweep.points.len()).filter(|point| sweep.is_forecast(*point)).collect(),
         };
         let (path, text) = (dir.join("sweep.json"), manifest.json().map_err(io_error("write", dir))?);
         let stored = fs::read_to_string(&path).ok();

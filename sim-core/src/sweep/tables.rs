@@ -22,6 +22,7 @@ pub struct RunRow {
     point: usize,
     replication: usize,
     axes: Vec<AxisCell>,
+    is_forecast: Option<bool>,
     run: RunFile,
     /// The values of the sweep's metrics, in its order.
     numbers: Vec<Option<f64>>,
@@ -39,6 +40,7 @@ type AxisCell = (Option<String>, Option<f64>);
 pub struct PointRow {
     point: usize,
     axes: Vec<AxisCell>,
+    is_forecast: Option<bool>,
     metric: Metric,
     runs: usize,
     values: Vec<f64>,
@@ -85,6 +87,12 @@ fn axis_columns<R>(
     columns
 }
 
+/// A column that marks forecasts, if the sweep has any.
+fn forecast_column<R>(sweep: &Sweep, is_forecast: fn(&R) -> Option<bool>) -> Option<Column<R>> {
+    let meaning = "whether the values are forecasts, and not those of full runs";
+    sweep.forecasts.contains(&true).then(|| column("forecast", "-", meaning, Get::OptBool(is_forecast)))
+}
+
 fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
     let mut columns = vec![
         column(
@@ -96,6 +104,7 @@ fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
         column("replication", "-", "from 0", Get::U64(|r: &RunRow| r.replication as u64)),
     ];
     columns.extend(axis_columns(sweep, |r: &RunRow, n| r.axes[n].0.clone(), |r: &RunRow, n| r.axes[n].1));
+    columns.extend(forecast_column(sweep, |r: &RunRow| r.is_forecast));
     columns.push(column("seed", "-", "seed of the run", Get::U64(|r: &RunRow| r.run.seed)));
     columns.push(column(
         "key",
@@ -155,6 +164,7 @@ fn point_columns(sweep: &Sweep) -> Vec<Column<PointRow>> {
         Get::U64(|r: &PointRow| r.point as u64),
     )];
     columns.extend(axis_columns(sweep, |r: &PointRow, n| r.axes[n].0.clone(), |r: &PointRow, n| r.axes[n].1));
+    columns.extend(forecast_column(sweep, |r: &PointRow| r.is_forecast));
     let text = |name, meaning, get| column(name, "-", meaning, Get::OptText(get));
     columns.push(text("metric", "name of the metric", |r: &PointRow| Some(r.metric.to_string())));
     columns.push(text("unit", "its unit", |r: &PointRow| Some(r.metric.unit.symbol().to_owned())));
@@ -210,6 +220,7 @@ fn run_rows<'a>(sweep: &'a Sweep, merged: &'a Merged) -> impl Iterator<Item = Ru
             point: point.point,
             replication,
             axes: cells(sweep, point.point),
+            is_forecast: sweep.forecasts.get(point.point).copied(),
             run: run.clone(),
             numbers: match &run.outcome {
                 RunOutcome::Done { metrics, .. } => {
@@ -236,6 +247,7 @@ fn point_rows<'a>(
         PointRow {
             point: point.point,
             axes: cells(sweep, point.point),
+            is_forecast: sweep.forecasts.get(point.point).copied(),
             metric: metric.clone(),
             runs: point.runs.len(),
             values: point.values(metric),

@@ -1,11 +1,13 @@
 //! Steady states from a calibration, against closed forms and full runs.
 
 use crate::common::sample;
-use crate::common::uniform::parse;
-use sim_core::{RunRecord, Simulation};
+use crate::common::uniform::{number, parse};
+use sim_core::{RunRecord, Simulation, summarise};
 use sim_engine::simulation::Forecaster;
+use sim_model::records::warnings::RunWarningKind;
 use sim_model::rollup::economy::forecast::{Forecast, RollupBottleneck};
-use sim_report::economy::VenueView;
+use sim_report::economy::{VenueView, actions};
+use sim_report::metrics::{self, Missing};
 
 /// Transfers that cost only their gas and data. The gas target of each rollup is 100 of them per second.
 const BASE: &str = r#"(version: 2, base: "ideal-ethereum", host: None, seed: 5, run: (blocks: 3, warm_up: 1), network: (topology: FullMesh), workload: Empty,
@@ -152,6 +154,167 @@ fn each_rollup_of_a_fleet_has_the_capacity_of_large_blocks() {
     };
     let alone = capacities(1)[0];
     capacities(3).into_iter().for_each(|capacity| assert_near(capacity, alone, 0.1));
+}
+
+#[test]
+fn one_measurement_of_the_machines_serves_every_link() {
+    let venue = |mbit_per_s: f64| {
+        let link = format!("rollups.0.follower.down={mbit_per_s} Mbit/s");
+        let set = [
+            "run.forecast=true",
+            "execution.speed=0.5",
+            "execution.algorithm=BlockStm",
+            "rollups.0.followers=1",
+            &link,
+        ];
+        run(as_today(parse(CROWDED, &set).unwrap().base)).rollups.venues.remove(0)
+    };
+    let [slow, faster] = [3.0, 4.6].map(venue);
+    // Background traffic takes 1.4 Mbit/s, and headers add 4 %. Full blocks may take 80 % of the rest, and the gas target is a fifth of them.
+    assert_near(slow.follower_bps.unwrap(), 1.6e6 / 1.04 * 0.8 / 5.0, 0.01);
+    assert_near(faster.capacity_gas_per_s.unwrap(), 2.0 * slow.capacity_gas_per_s.unwrap(), 0.001);
+    assert_eq!(slow.limit, Some(RollupBottleneck::FollowerLinks));
+}
+
+#[test]
+fn a_full_run_without_appeals_finds_the_capacity_of_a_flooded_rollup() {
+    let set = ["economy.fit_appeal=false", "economy.demand.rate=1500 tx/s", "execution.speed=0.25"];
+    let model = as_today(parse(CROWDED, &set).unwrap().base);
+    let capacity_gas_per_s = Forecaster::default().forecast(&model).unwrap().venues[0].capacity_gas_per_s;
+    // Prices turn away the large transactions, which changes the time per gas.
+    assert_near(run(model).rollups.venues[0].gas_limit / 5.0 / 2.0, capacity_gas_per_s, 0.25);
+}
+
+#[test]
+fn a_forecast_is_a_run_with_only_the_metrics_of_the_economy() {
+    let own = r#"metrics=[(name: "served", table: "demand", statistic: Rate, value: "served")]"#;
+    let record = run(arm(
+        &["run.forecast=true", own],
+        r#""economy.demand.rate": "400 tx/s", "economy.fit_appeal": false"#,
+    ));
+    let summary = summarise(&record);
+    // The price is the median value m. The mean surplus is m (exp(s^2 / 2) N(s) - 1/2), with s = ln(10) / 1.2816.
+    for (metric, expected) in [
+        ("effective_venues", 2.0),
+        ("demand_served_share", 0.5),
+        ("users.served_share", 0.5),
+        ("economy_cost_gwei", 1e5),
+        ("economy_surplus_gwei", 4.341e5),
+        ("a.revenue_eth_per_day", 100.0 * 86_400.0 * 1e-4),
+        ("actions_considered", 400.0 * 86_400.0),
+        ("served", 200.0),
+    ] {
+        let metric =
+            metrics::of_model(&record.model).into_iter().find(|known| known.name() == metric).unwrap();
+        assert_near(metric.read(&summary).number().unwrap(), expected, 0.02);
+    }
+    assert!(
+        number(&summary, "block_congestion_share") > 0.99 && summary.warnings.is_empty(),
+        "{:?}",
+        summary.warnings
+    );
+    for metric in [metrics::GAS_PER_SECOND, metrics::VERIFIED_P95_MS, metrics::EQUILIBRIUM_RESIDUAL] {
+        assert_eq!(metric.read(&summary).missing(), Some(Missing::NotApplicable), "{metric}");
+    }
+}
+
+#[test]
+fn a_full_run_beside_a_forecast_has_its_own_transactions_on_the_l1() {
+    let set = [
+        "run.forecast=true",
+        r#"workload=Users(rate: "5 tx/s")"#,
+        r#"compare=[("full", { "run.forecast": false })]"#,
+    ];
+    let scenario = parse(BASE, &set).unwrap();
+    let records =
+        sim_core::run_models(&scenario.models(), std::num::NonZeroUsize::MIN, &sim_core::Monitor::new(2))
+            .unwrap();
+    assert_eq!(records[1].digest, run(scenario.arms[0].clone()).digest);
+    assert!(
+        records
+            .iter()
+            .all(|record| record.warnings.iter().all(|warning| warning.kind != RunWarningKind::Unpaired))
+    );
+}
+
+#[test]
+fn each_kind_of_user_pays_in_a_forecast_what_it_pays_in_a_full_run() {
+    // Users of `a` save more by bridging to `b` than the bridge costs.
+    let set = [
+        "economy.fit_appeal=false",
+        "economy.equilibrium=Solve(two_starts: false, funds: false)",
+        "economy.demand.rate=20 tx/s",
+        r#"economy.waiting=(median: "500 gwei", p90: 1.5)"#,
+        r#"economy.value=(median: "1 eth", p90: 2)"#,
+        r#"economy.bridges=[Relayed(flat: "1000 gwei", delay: "1 s")]"#,
+        r#"economy.demand.mix={"compute": 1}"#,
+        r#"economy.classes=[(name: "anywhere", rate: "20 tx/s", policy: Choice(scale: "50 gwei")), (name: "home", rate: "20 tx/s", policy: Home)]"#,
+        "rollups.*.gas_limit=400 Mgas",
+        // After a payout, a run waits a whole interval and a forecast half of one.
+        "rollups.*.flashblock=200 ms",
+        "rollups.0.base_fee=0.5 gwei",
+        "run.blocks=8",
+    ];
+    let [forecast, full] = ["run.forecast=true", "run.forecast=false"]
+        .map(|way| run(as_today(parse(BASE, &[&set[..], &[way]].concat()).unwrap().base)));
+    for class in 0..3 {
+        let [expected, measured] = [&forecast, &full].map(|record| {
+            let all = actions(record, |row| row.class == class);
+            [all.bridged as f64, all.gas_wei, all.bridge_wei, all.waiting_wei]
+                .map(|sum| sum / all.served as f64)
+        });
+        assert_eq!(expected[0] > 0.5, class == 0, "{expected:?}");
+        for (expected, measured) in expected.into_iter().zip(measured) {
+            assert!(
+                (expected - measured).abs() <= 0.15 * measured,
+                "class {class}: {expected} against {measured}"
+            );
+        }
+    }
+}
+
+#[test]
+fn what_a_forecast_cannot_give_is_refused_by_its_name() {
+    let error = |change: &str| parse(BASE, &["run.forecast=true", change]).err().unwrap_or_default();
+    assert_eq!(error("answer=users.cost_gwei"), "");
+    assert!(error("answer=soft_p95_ms").contains("`soft_p95_ms`"));
+    assert!(error("answer=equilibrium_residual").contains("`equilibrium_residual`"));
+    for (table, column) in [("demand", "served"), ("equilibria", "residual")] {
+        let own = format!(r#"metrics=[(name: "own", table: "{table}", statistic: Sum, value: "{column}")]"#);
+        assert!(
+            parse(BASE, &["run.forecast=true", &own, "answer=own"])
+                .is_err_and(|error| error.contains("`own`"))
+        );
+    }
+    for change in ["economy.equilibrium=Off", r#"interventions=[(at: "5 s", change: Load(2))]"#] {
+        assert!(
+            parse(BASE, &["run.forecast=true", "economy.fit_appeal=false", change])
+                .is_err_and(|error| error.contains("run.forecast")),
+            "{change}"
+        );
+    }
+}
+
+#[test]
+fn a_forecast_is_refused_where_a_full_run_is_throttled() {
+    // Each rollup posts about 3 kB per second in batches of 4 s, and waits about as long again for the L1.
+    for (threshold, is_throttled) in [("5 kB", true), ("500 kB", false)] {
+        let batch = format!(
+            r#"rollups.*.batch=(max_delay: "4 s", throttle_at: "{threshold}", throttle_block: "2 kB")"#
+        );
+        let model = parse(BASE, &[&batch, "economy.fit_appeal=false"]).unwrap().base;
+        let refusal = Forecaster::default().forecast(&model).err().map(|error| error.to_string());
+        assert_eq!(
+            refusal.is_some_and(|text| text.contains("batch.throttle_at")),
+            is_throttled,
+            "{threshold}"
+        );
+        assert_eq!(
+            number(&summarise(&run(model)), "rollup_throttled_share") > 0.0,
+            is_throttled,
+            "{threshold}"
+        );
+    }
 }
 
 #[test]

@@ -203,22 +203,29 @@ fn faster_validators_make_the_blobs_of_rollups_cheaper() {
 }
 
 #[test]
-fn the_studys_scenario_takes_todays_blobs_from_the_built_in_table() {
-    let blobs = |set: &[&str]| {
-        let model = Scenario::load_with("speed-and-bandwidth", &changes(set)).expect("it is shipped").base;
-        model.chains[0].blobs.as_ref().map(|blobs| [blobs.market.target_blobs, blobs.market.max_blobs])
+fn each_built_in_table_gives_the_blobs_of_its_protocol() {
+    let scenario = |preset: &str, rule: &str, set: &[&str]| {
+        let frontier = format!(r#"(table: "{preset}", rule: {rule}, share: "48 %")"#);
+        let text = format!(r#"(version: 2, base: "{preset}", chain: (frontier: {frontier}))"#);
+        Scenario::parse(&text, "a.ron".as_ref(), &Library::default(), &changes(set)).expect("a scenario")
     };
-    assert_eq!(blobs(&[]), Some([14, 21]));
-    for (change, is_warned) in [("seed=2", false), ("network.latency_scale=2", true)] {
-        let warnings =
-            Scenario::load_with("speed-and-bandwidth", &changes(&[change])).expect("it is shipped").warnings;
-        assert_eq!(
-            warnings.iter().any(|warning| warning.message.contains("holds only for these")),
-            is_warned,
-            "{change}"
-        );
-    }
-    assert!(blobs(&["execution.speed=3"]) > blobs(&[]) && blobs(&["network.bandwidth=3"]) > blobs(&[]));
+    let most = |scenario: Scenario| scenario.base.chains[0].blobs.as_ref().expect("blobs").market.max_blobs;
+    let [today, later] =
+        [("mainnet", "Proportional"), ("mainnet-glamsterdam", "Blobs")].map(|(preset, rule)| {
+            for (change, is_warned) in [("seed=2", false), ("network.latency_scale=2", true)] {
+                let warnings = scenario(preset, rule, &[change]).warnings;
+                assert_eq!(
+                    warnings.iter().any(|warning| warning.message.contains("holds only for these")),
+                    is_warned,
+                    "{change}"
+                );
+            }
+            ["seed=1", "execution.speed=3", "network.bandwidth=3"]
+                .map(|change| most(scenario(preset, rule, &[change])))
+        });
+    assert!(today[0] == 21 && today[1] > 21 && today[2] > 21, "{today:?}");
+    // After Glamsterdam, blobs do not wait for execution. These are 48 % of 269 and of 282.
+    assert_eq!(later, [129, 129, 135]);
 }
 
 #[test]

@@ -148,7 +148,11 @@ golden! {
     stylus_vs_evm: ["workload.rate=\"10 tx/s\"", "workload.accounts=300", "workload.compute_iterations=50"],
     timing_games: ["chain.gas_limit=\"5 Mgas\""],
     gas_and_blobs: ["run.blocks=2", "run.warm_up=0", r#"chain.gas_limit="5 Mgas""#, "compare=[]"],
-    speed_and_bandwidth: [r#"economy.demand.rate="30 tx/s""#, "economy.classes=[]", r#"compare=[("3x speed", { "execution.speed": 3 })]"#],
+    speed_and_bandwidth: [
+        r#"economy.demand.rate="30 tx/s""#,
+        "run.forecast=false",
+        r#"compare=[("3x speed", { "execution.speed": 3 }), ("forecast", { "run.forecast": true })]"#,
+    ],
     todays_rollups: [r#"economy.demand.rate="30 tx/s""#, r#"economy.classes.0.rate="30 tx/s""#, r#"economy.classes.1.rate="10 tx/s""#, "nodes.count=24"],
     uncapped_blocks: ["nodes.count=20", "run.blocks=8", "chain.gas_limit=\"100 Mgas\"", "chain.build_time=\"100 ms\"", "compare=[]"],
     where_small_trades_go: ["run.blocks=8", "rollups.0.demand.accounts=60"],

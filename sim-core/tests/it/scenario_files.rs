@@ -72,7 +72,7 @@ fn the_quickstart_means_what_it_says() {
     let scenario = load("quickstart.ron");
     let base = &scenario.base;
     assert_eq!((base.name.as_str(), base.seed), ("base", 7));
-    assert_eq!(base.run, RunPlan { blocks: 20, warm_up: 2, partitions: 1 });
+    assert_eq!(base.run, RunPlan { blocks: 20, warm_up: 2, partitions: 1, is_forecast: false });
     assert_eq!(scenario.replications, None);
     assert_eq!(base.nodes.count, 300);
     let classes: Vec<_> = base.nodes.hardware.iter().map(|(c, w)| (c.name.as_str(), *w)).collect();

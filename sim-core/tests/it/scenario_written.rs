@@ -218,7 +218,8 @@ const SECTIONS: [&str; 8] = [
      value: (median: "5000 gwei", p90: 4), waiting: (median: "10 gwei", p90: 4),
      bridges: [Relayed(between: ["a", "b"], delay: "2 s", fee: 0.001, flat: "100 gwei"), Relayed()],
      worth_eth: 500, market: (arbitrageurs: 2, inventory: 0.04, step: "2 s", volatility: 0.1),
-     equilibrium: Solve(blocks: 4, funds: true, iterations: 6, liquidity: true, tolerance: 0.02, two_starts: true), closing: true, fit_appeal: true)"#,
+     equilibrium: Solve(blocks: 4, funds: true, iterations: 6, liquidity: true, tolerance: 0.02, two_starts: true), closing: true, fit_appeal: true),
+     run: (forecast: true)"#,
 ];
 
 /// Scenarios in which every group of keys is given somewhere.

@@ -1,25 +1,23 @@
 //! The study `mainnet-frontier`: the gas and the blobs that mainnet's nodes sustain, by execution speed and network.
 //!
-//! `find` moves one key and pools its seeds. This search moves two together, and gives each seed a frontier of its own, so that
-//! the intervals of the study `fragmentation` include its error.
+//! `find` moves one key and pools its seeds. This search moves two together, and gives each seed a frontier of its own.
 
 use super::cases::scenario;
 use super::{Lab, Results, Study, markdown, with_interval};
-use anyhow::{Context, Result};
+use anyhow::Result;
 use sim_core::{Model, Resources, Simulation, summarise};
 use sim_model::kernel::math;
 use sim_model::kernel::stats::mean;
 use sim_report::metrics;
-use std::fs;
 
-pub(super) const SEEDS: [u64; 3] = [1, 2, 3];
+const SEEDS: [u64; 3] = [1, 2, 3];
 /// Factors on execution speed, and on bandwidth.
-pub(super) const FACTORS: [f64; 5] = [0.3, 1.0, 3.0, 10.0, 30.0];
-pub(super) const LATENCIES: [f64; 5] = [2.0, 1.0, 0.5, 0.25, 0.1];
-pub(super) const TODAY: &str = "today";
-pub(super) const FAST_KZG: &str = "10x faster KZG";
-pub(super) const AFTER_VOTING: &str = "execution after the vote";
-pub(super) const TODAYS_BLOBS: f64 = 21.0;
+const FACTORS: [f64; 5] = [0.3, 1.0, 3.0, 10.0, 30.0];
+const LATENCIES: [f64; 5] = [2.0, 1.0, 0.5, 0.25, 0.1];
+const TODAY: &str = "today";
+const FAST_KZG: &str = "10x faster KZG";
+const AFTER_VOTING: &str = "execution after the vote";
+const TODAYS_BLOBS: f64 = 21.0;
 
 const FILE: &str = "mainnet-frontier.csv";
 const DEADLINE_MS: f64 = 4_000.0;
@@ -27,7 +25,7 @@ const DEADLINE_MS: f64 = 4_000.0;
 const STEP: f64 = 1.25;
 const POWERS: std::ops::RangeInclusive<i32> = -10..=14;
 
-pub(super) fn at_latency(latency: f64) -> String {
+fn at_latency(latency: f64) -> String {
     if latency == 1.0 { TODAY.to_owned() } else { format!("{latency}x latency") }
 }
 
@@ -150,13 +148,6 @@ impl Row {
 }
 
 const HEADINGS: &str = "speed,bandwidth,blobs,gas_limit_mgas,open\n";
-
-/// The table of one variant and seed, from the stored results.
-pub(super) fn table_of(lab: &Lab, variant: &str, seed: u64) -> Result<String> {
-    let (text, prefix) = (fs::read_to_string(lab.file(FILE)).context(FILE)?, format!("{variant},{seed},"));
-    let lines = text.lines().filter_map(|line| line.strip_prefix(&prefix));
-    Ok(lines.fold(HEADINGS.to_owned(), |table, line| table + line + "\n"))
-}
 
 /// A delay without a value counts as an hour.
 fn delay_ms(lab: &Lab, resources: &Resources, model: &Model) -> Result<f64> {

@@ -14,7 +14,6 @@
 mod arms;
 mod cases;
 mod episodes;
-mod fragmentation;
 mod frontier;
 mod gossipsub;
 mod jobs;

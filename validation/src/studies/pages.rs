@@ -3,7 +3,6 @@
 use super::arms::Arms;
 use super::cases::Cases;
 use super::episodes::Episodes;
-use super::fragmentation::Fragmentation;
 use super::limits::Limits;
 use super::sweeps::Swept;
 use super::{Lab, Results, Study};
@@ -35,8 +34,6 @@ enum Part {
     Sweep(Swept),
     /// A table of one metric under changes by row and by column.
     Cases(Cases),
-    /// A part of the study of that name.
-    Fragmentation(Fragmentation),
     /// A table of responses to past changes, compared with their measurements.
     Episodes(Episodes),
 }
@@ -68,7 +65,6 @@ impl Study for Page {
                 Part::Limits(part) => part.samples(lab, &self.sample)?,
                 Part::Sweep(part) => part.samples(lab, &self.sample)?,
                 Part::Cases(part) => part.samples(lab, &self.sample)?,
-                Part::Fragmentation(part) => part.samples(lab, &self.sample)?,
                 Part::Episodes(part) => part.samples(lab, &self.sample)?,
             });
         }
@@ -86,7 +82,6 @@ impl Study for Page {
                 Part::Limits(part) => part.table(lab, files),
                 Part::Sweep(part) => part.table(lab, files),
                 Part::Cases(part) => part.table(lab),
-                Part::Fragmentation(part) => part.part(lab, files),
                 Part::Episodes(part) => part.table(lab),
             };
             results.parts.push((marker.clone(), text.with_context(|| format!("{}, {marker}", self.page))?));

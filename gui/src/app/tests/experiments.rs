@@ -362,20 +362,20 @@ fn a_comparison_gives_the_answer_of_an_arm() {
 }
 
 #[test]
-fn a_click_on_the_map_of_the_study_runs_that_cell() {
+fn a_click_on_the_map_of_the_study_forecasts_that_cell() {
     let (mut window, _folder) = start_page();
-    let place = "1x demand, 10x speed and 30x bandwidth";
+    let place = "hypothetical, 2x that and links of 25 Mbit/s";
     window.get_by_label_contains(place).click();
-    until(&mut window, "it runs", |app| app.session.opened.is_some());
+    until(&mut window, "it runs", |app| app.results.busy().is_some());
     let app = window.state();
-    let scenario = &app.session.opened.as_ref().expect("it runs").scenario;
+    let checked = crate::files::check::check(app.files.document.text(), Path::new("cell.ron"));
     let today = Scenario::load_with("speed-and-bandwidth", &Changes::default()).expect("it is shipped").base;
-    let cell = &scenario.base;
-    assert!(app.pages.shown == Page::Live && cell.has_appeals_of(&today) == Some(true));
-    assert_eq!(
-        [cell.chains[0].execution.speed_ppm, cell.network.bandwidth_scale_ppm],
-        [10_000_000, 30_000_000]
+    let cell = &checked.scenario.expect("a scenario").base;
+    assert!(
+        app.pages.shown == Page::Results && cell.run.is_forecast && cell.has_appeals_of(&today) == Some(true)
     );
+    let link_bps = cell.rollups[0].follower.hardware.as_ref().map(|class| class.down_bps);
+    assert_eq!((cell.rollups[0].execution.speed_ppm, link_bps), (2_000_000, Some(25_000_000)));
 }
 
 #[test]

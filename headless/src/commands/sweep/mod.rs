@@ -12,7 +12,7 @@ use crate::task::{MergeTask, SweepReportTask, SweepTarget, SweepTask};
 use sim_core::sweep::load::Sweep;
 use sim_core::sweep::merge::{MergeError, Merged, merge_of};
 use sim_core::sweep::store::{Store, StoreError};
-use sim_core::sweep::{Maker, main_metric, report, sentence, tables, warnings};
+use sim_core::sweep::{Maker, checks, main_metric, report, sentence, tables, warnings};
 use sim_report::model_error;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -204,10 +204,30 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
     let target = &task.target;
     let sweep = load(target, out)?;
     let store = Store::open_for(&target.out, &sweep).map_err(of_store)?;
-    let merged = merged(&sweep, std::slice::from_ref(&store), target, out)?;
+    answer(&sweep, &store, target, task.plain_plots, out)
+}
+
+/// Prints what the runs in a folder say, and writes their report.
+fn answer(
+    sweep: &Sweep,
+    store: &Store,
+    target: &SweepTarget,
+    plain_plots: bool,
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
+    let merged = merged(sweep, std::slice::from_ref(store), target, out)?;
     require_runs(&merged, target)?;
-    if let Some(metric) = main_metric(&sweep, &merged) {
-        writeln!(out, "{}\n\n{}", sentence(&sweep, &merged, metric), model_error::line([metric]))?;
+    if let Some(metric) = main_metric(sweep, &merged) {
+        writeln!(out, "{}\n\n{}", sentence(sweep, &merged, metric), model_error::line([metric]))?;
+    }
+    if let [headings, rows @ ..] = &checks::table(sweep, &merged, store)[..] {
+        writeln!(out, "{}", checks::CAPTION)?;
+        for row in rows {
+            let entries: Vec<String> =
+                headings.iter().zip(row).skip(2).map(|(name, entry)| format!("{name} {entry}")).collect();
+            writeln!(out, "  point {} ({}): {}", row[0], row[1], entries.join("; "))?;
+        }
+        super::warn(&checks::warnings(sweep, store), out)?;
     }
     if !merged.is_complete() {
         writeln!(
@@ -216,8 +236,8 @@ fn write_report(task: &SweepReportTask, out: &mut dyn Write) -> Result<(), Failu
             merged.missing.len()
         )?;
     }
-    print_notes(&sweep, &merged, out)?;
-    let placed = report::write_plots(&sweep, &merged, &store, task.plain_plots).map_err(of_store)?;
+    print_notes(sweep, &merged, out)?;
+    let placed = report::write_plots(sweep, &merged, store, plain_plots).map_err(of_store)?;
     super::note_moved(&target.out, &placed.moved, out)?;
     Ok(writeln!(out, "report {}", placed.path.join("report.html").display())?)
 }

@@ -2,6 +2,7 @@
 
 mod files;
 mod folders;
+mod forecasts;
 mod runs;
 
 use sim_report::tables::reader;

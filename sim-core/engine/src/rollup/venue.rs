@@ -99,6 +99,11 @@ impl Rollups {
         self.sequencing.sequencer(self.core.place(number))?.slowest()
     }
 
+    /// What the blocks of a rollup with `sustain` have cost its machines.
+    pub(crate) fn machine_costs(&self, number: u32) -> Option<sustain::MachineCosts> {
+        self.sequencing.sequencer(self.core.place(number))?.machine_costs()
+    }
+
     /// The quote of a rollup. One that `follows_block` has the prices of the next block, although that has not begun.
     pub fn quote(&self, number: u32, now_ns: u64, follows_block: bool) -> VenueQuote {
         let (core, config, place) = (&self.core, &self.core.config, self.core.place(number));

@@ -12,9 +12,11 @@
 mod calibration;
 mod capacity;
 mod forecaster;
+mod memo;
 mod origin;
 
-pub use forecaster::Forecaster;
+pub(super) use forecaster::recorded;
+pub use forecaster::{Calibrations, Forecaster};
 
 use super::{Resources, SetupError, Simulation};
 use crate::rollup::economy::observed::Observed;
@@ -152,7 +154,7 @@ impl<'a> Search<'a> {
 
     fn main(&mut self, base: Option<&Main>) -> Result<Main, SetupError> {
         let first = if calibration::is_needed(self.model) {
-            let measured = calibration::measure(self)?;
+            let measured = self.measure(calibration::model(self.model, false))?;
             calibration::applied(self, measured)?
         } else {
             // Even shares put a load on every venue, so that each is measured.
@@ -183,27 +185,32 @@ impl<'a> Search<'a> {
     }
 
     fn measure(&mut self, mut model: Model) -> Result<Observed, SetupError> {
-        model.run = RunPlan { blocks: self.settings.blocks, warm_up: 0, partitions: 1 };
+        model.run = RunPlan { blocks: self.settings.blocks, warm_up: 0, partitions: 1, is_forecast: false };
         let l1 = &model.chains[0];
         let end = SimTime(l1.consensus.interval_ns() * u64::from(model.last_slot_of(l1)) + DRAIN_NS);
-        self.measure_until(model, end)
+        let mut simulation = self.begin(model)?;
+        self.observe_at(&mut simulation, end)
     }
 
-    fn measure_until(&mut self, mut model: Model, end: SimTime) -> Result<Observed, SetupError> {
+    fn begin(&mut self, mut model: Model) -> Result<Simulation, SetupError> {
         model.interventions.clear();
         model
             .rollups
             .iter_mut()
             .filter_map(|fleet| fleet.demand.burst.as_mut())
             .for_each(|burst| burst.until_ns = 0);
-        let mut simulation = Simulation::with_resources(model, &self.resources)?;
+        self.iteration.runs += 1;
+        Simulation::with_resources(model, &self.resources)
+    }
+
+    /// Continues a run, and returns what it has measured until then.
+    fn observe_at(&mut self, simulation: &mut Simulation, end: SimTime) -> Result<Observed, SetupError> {
         let failed = |error| SetupError::Invalid(format!("a run towards the equilibrium failed: {error}"));
         while !simulation.run_until(end, EVENTS_PER_POLL).map_err(failed)? {
             if !(self.go_on)(&self.iteration) {
                 return Err(SetupError::Cancelled);
             }
         }
-        self.iteration.runs += 1;
         Ok(simulation.world.observed_economy().expect("the model has an economy"))
     }
 

@@ -136,6 +136,8 @@ pub fn same_contents(a: &Model, b: &Model) -> bool {
     // What a censor must include depends on the lists that reach it.
     let censors = |made: &Intervention| matches!(made.change, Change::Behave { behaviour, .. } if behaviour.censored_ppm > 0);
     chains
+        // A forecast makes no blocks.
+        && !(a.run.is_forecast || b.run.is_forecast)
         && !a.interventions.iter().any(censors)
         // The users of an economy react to the L1.
         && [a, b].iter().flat_map(|model| &model.economy).all(|economy| economy.l1.is_none())
@@ -238,7 +240,7 @@ pub fn run_models(
 }
 
 fn has_users(model: &Model) -> bool {
-    model.chains.iter().any(|chain| chain.workload.users().is_some())
+    !model.run.is_forecast && model.chains.iter().any(|chain| chain.workload.users().is_some())
 }
 
 /// Whether an arm repeats the contents of its base's blocks.
@@ -248,7 +250,7 @@ pub fn repeats_blocks(base: &Model, arm: &Model) -> bool {
 
 /// Adds a warning to the record of an arm that cannot repeat the transactions of its base's users.
 pub fn note_other_blocks(base: &Model, arm: &mut RunRecord) {
-    if has_users(base) && !same_contents(base, &arm.model) {
+    if has_users(base) && !arm.model.run.is_forecast && !same_contents(base, &arm.model) {
         arm.warnings.push(RunWarning::new(RunWarningKind::Unpaired, OTHER_BLOCKS));
     }
 }

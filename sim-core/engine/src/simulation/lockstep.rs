@@ -96,6 +96,7 @@ impl Lockstep {
             world: run.world.clone_box(),
             model: run.model.clone(),
             iteration: run.iteration.clone(),
+            forecast: run.forecast.clone(),
         };
         self.runs.iter().map(copy).collect()
     }

@@ -97,7 +97,7 @@ fn trial(
 ) -> Result<u64, SetupError> {
     let lag = chain.execution.pipeline.lag().unwrap_or(0);
     let trial = Model {
-        run: RunPlan { blocks: TRIAL_BLOCKS + lag, warm_up: 0, partitions: 1 },
+        run: RunPlan { blocks: TRIAL_BLOCKS + lag, warm_up: 0, partitions: 1, is_forecast: false },
         chains: vec![ChainModel { workload: WorkloadPlan::Fill(kind), ..chain.clone() }],
         rollups: Vec::new(),
         interventions: Vec::new(),

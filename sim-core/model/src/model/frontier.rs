@@ -37,7 +37,7 @@ pub enum FrontierRule {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 #[settings(FrontierSpec)]
 pub struct FrontierModel {
-    /// "mainnet", the `limits.csv` of `lightcone find chain.gas_limit`, or a table with the columns speed, bandwidth, blobs and gas_limit.
+    /// "mainnet", "mainnet-glamsterdam", the `limits.csv` of `lightcone find chain.gas_limit`, or a table with the columns speed, bandwidth, blobs and gas_limit.
     #[key]
     pub table: String,
     /// Which limits move to the frontier.
@@ -50,6 +50,9 @@ pub struct FrontierModel {
     pub curves: Vec<Curve>,
     /// The limits that the scenario specifies, which the rule scales.
     pub given: Capacity,
+    /// Why the table has no limits for this chain, which then cannot run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refusal: Option<String>,
 }
 
 /// The frontier at one speed and bandwidth.

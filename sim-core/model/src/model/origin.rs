@@ -31,7 +31,7 @@ impl Model {
             name,
             interventions,
             metrics,
-            run: RunPlan { blocks: 1, warm_up: 0, partitions: 1 },
+            run: RunPlan { blocks: 1, warm_up: 0, partitions: 1, is_forecast: false },
             ..self.clone()
         }
     }

@@ -18,6 +18,11 @@ pub struct RunPlan {
     pub warm_up: u32,
     /// The number of event queues among which the nodes are divided. It has no key: tests raise it to check that no result changes.
     pub partitions: u32,
+    /// Forecasts the steady state of the `economy` from a short calibration, instead of simulating it at its demand. That takes seconds at
+    /// any demand, but gives only the metrics of the economy.
+    #[key(forecast: bool, default = false)]
+    #[serde(default, skip_serializing_if = "crate::kernel::encode::is_default")]
+    pub is_forecast: bool,
 }
 
 /// Node regions and hardware classes read from a table.

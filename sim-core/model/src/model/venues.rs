@@ -10,6 +10,9 @@ use crate::rollup::economy::venue::Venue;
 use crate::rollup::params::{FeesPlan, Metering, OrderPlan, RulesPlan, SequencingPlan, SharesPlan};
 use crate::workload::params::UsersPlan;
 
+/// The rate of actions per venue under the light load of a calibration.
+pub const LIGHT_MILLI_TPS: u64 = 30_000;
+
 /// Under EIP-1559, a step from this base fee downwards rounds to nothing, wei.
 const L1_FLOOR_WEI: u64 = 7;
 /// A denominator from this one on is meant to hold the base fee, which then does not fall in an equilibrium either.
@@ -122,6 +125,50 @@ impl Model {
     /// The venues of its economy, in order.
     pub fn venues(&self) -> Vec<Venue> {
         Venue::all(&self.fleets_with_l1())
+    }
+
+    /// The actions that the users of its economy consider per 1,000 s.
+    pub fn actions_milli_tps(&self) -> u64 {
+        let classes =
+            self.economy.iter().flat_map(|economy| &economy.classes).map(|class| class.rate_milli_tps);
+        classes.chain(self.economy.iter().map(|economy| economy.rate_milli_tps)).sum()
+    }
+
+    /// Gives all classes of users together this rate, in their present proportions.
+    pub fn set_actions_milli_tps(&mut self, milli_tps: u64) {
+        let total = self.actions_milli_tps().max(1);
+        let scale = |rate: &mut u64| {
+            *rate = (u128::from(*rate) * u128::from(milli_tps)).div_ceil(total.into()) as u64
+        };
+        if let Some(economy) = &mut self.economy {
+            scale(&mut economy.rate_milli_tps);
+            economy.travellers.iter_mut().for_each(|travellers| scale(&mut travellers.rate_milli_tps));
+            economy.classes.iter_mut().for_each(|class| scale(&mut class.rate_milli_tps));
+        }
+    }
+
+    /// The highest rate of actions that each venue gets under the light load of a calibration.
+    pub fn light_milli_tps(&self, is_forecast: bool) -> Vec<u64> {
+        // Other runs measure the machines of such a rollup, so a few transactions suffice to measure its links.
+        let is_loaded_later =
+            |venue: &Venue| is_forecast && venue.plan.sustain_ppm.is_some() && !venue.plan.is_carried();
+        self.venues()
+            .iter()
+            .map(|venue| LIGHT_MILLI_TPS / if is_loaded_later(venue) { 10 } else { 1 })
+            .collect()
+    }
+
+    /// Its essentials under that load, without a base.
+    #[must_use]
+    pub fn lightly_loaded(&self, is_forecast: bool) -> Self {
+        let (mut model, rates) =
+            (Self { origin: None, ..self.essentials() }, self.light_milli_tps(is_forecast));
+        let lowered = self.actions_milli_tps().min(rates.iter().sum()).max(1);
+        model.set_actions_milli_tps(lowered);
+        for fleet in model.rollups.iter_mut().filter(|fleet| fleet.venue.is_some()) {
+            fleet.demand.rate_milli_tps = (lowered * u64::from(fleet.count)).div_ceil(rates.len() as u64);
+        }
+        model
     }
 
     /// The fleet with a chain number, or the one that stands for the L1 with it.

@@ -127,9 +127,7 @@ pub fn of_record(record: &RunRecord) -> Vec<RunWarning> {
         rollup_limits::idle_estimates(record, model)
             .map(|message| RunWarning::new(Kind::SmallSample, message)),
     );
-    warnings.extend(economy::backlog(record).map(|message| RunWarning::new(Kind::Backlog, message)));
-    warnings
-        .extend(economy::messages(record, model).map(|message| RunWarning::new(Kind::Equilibria, message)));
+    warnings.extend(of_economy(record));
     warnings
 }
 
@@ -232,4 +230,11 @@ fn reverts(application: &ApplicationRecord) -> Option<String> {
         call.name,
         call.reason.as_deref()?
     ))
+}
+
+/// The warnings about the equilibrium of a run or a forecast.
+pub fn of_economy(record: &RunRecord) -> impl Iterator<Item = RunWarning> {
+    let backlog = economy::backlog(record).map(|message| RunWarning::new(Kind::Backlog, message));
+    let others = economy::messages(record, &record.model);
+    backlog.into_iter().chain(others.map(|message| RunWarning::new(Kind::Equilibria, message)))
 }

@@ -193,6 +193,10 @@ impl Subject for Economy {
             Some(equilibrium) if equilibrium.backlog_s.is_some() => {
                 "This is no equilibrium: the solver's state leads to a backlog that it does not expect.".to_owned()
             }
+            Some(equilibrium) if run.model.run.is_forecast => format!(
+                "This is the forecast of an equilibrium, with a blob fee of {} gwei. No run has confirmed it.",
+                three_digits(equilibrium.blob_fee_wei / 1e9)
+            ),
             Some(equilibrium) => format!(
                 "This is an equilibrium{}, with a residual of {:.3} after {} runs and a blob fee of {} gwei{}.",
                 if run.model.interventions.is_empty() { "" } else { " only until the first intervention" },
@@ -264,8 +268,11 @@ impl Subject for Economy {
 
     fn how(&self, run: &Run<'_>) -> Option<String> {
         let considered = count(EconomySummary::of(run.record)?.considered as u64);
-        Some(format!(
-            "The economy's figures cover the {considered} actions that users considered in the measured time."
-        ))
+        let when = if run.summary.is_forecast() {
+            "would consider in a day"
+        } else {
+            "considered in the measured time"
+        };
+        Some(format!("The economy's figures cover the {considered} actions that users {when}."))
     }
 }

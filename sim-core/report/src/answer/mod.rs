@@ -198,9 +198,11 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
         let headline = "No answer: no run.".to_owned();
         return (Answer { base: vec![headline.clone()], headline, ..Answer::default() }, Findings::default());
     };
+    // A forecast has nothing to say on any subject but the economy.
+    let has_forecast = summaries.iter().any(ArmSummary::is_forecast);
     let mut reported: Vec<(&dyn Subject, Vec<Vec<Statement>>)> = SUBJECTS
         .into_iter()
-        .filter(|subject| asked(*subject, &runs))
+        .filter(|subject| !has_forecast && asked(*subject, &runs))
         .map(|subject| (subject, runs.iter().map(|run| subject.tell(run)).collect()))
         .collect();
     reported.retain(|(subject, by_run)| !subject.sentences(base, &by_run[0]).is_empty());
@@ -216,7 +218,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
         reported.push((&blocks::Blocks, vec![Vec::new(); runs.len()]));
     }
     // The length of `SUBJECTS` is public.
-    if runs.iter().any(|run| !chains::Chains.sentences(run, &[]).is_empty()) {
+    if !has_forecast && runs.iter().any(|run| !chains::Chains.sentences(run, &[]).is_empty()) {
         reported.push((&chains::Chains, vec![Vec::new(); runs.len()]));
     }
     let asks_for_blocks = reported.iter().any(|(subject, _)| subject.name() == blocks::Blocks.name());
@@ -261,7 +263,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
         arms,
         limits,
         beyond,
-        finality: finality(base, &runs[1..]),
+        finality: if has_forecast { String::new() } else { finality(base, &runs[1..]) },
         ..Answer::default()
     };
     let findings = reported.into_iter().filter(|(_, by_run)| by_run.iter().any(|run| !run.is_empty()));

@@ -89,7 +89,7 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     rows.first()?;
-    let title = "Where users and liquidity are";
+    let title = &labelled(records, "Where users and liquidity are");
     let mut canvas = Canvas::column(title, "Share of each venue");
     canvas.legend(&legend(names.into_iter()));
     stacked_rows(&mut canvas, &rows, "share (%)");
@@ -103,6 +103,11 @@ pub fn shares(records: &[RunRecord]) -> Option<Figure> {
         svg: canvas.finish(8.0, "Shares of the venues, one bar per arm and quantity."),
         table,
     })
+}
+
+fn labelled(records: &[RunRecord], title: &str) -> String {
+    let is_forecast = records.iter().any(|run| run.model.run.is_forecast);
+    format!("{title}{}", if is_forecast { " (forecast)" } else { "" })
 }
 
 /// What an action costs in each region; the first arm with an economy is drawn.
@@ -145,7 +150,7 @@ pub fn regions(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     rows.first()?;
-    let title = "What an action costs, by region";
+    let title = &labelled(records, "What an action costs, by region");
     let mut canvas = Canvas::column(title, &format!("Mean without pool fees; {}", drawn.model.name));
     canvas.legend(&legend(PARTS.into_iter().zip(0..)));
     stacked_rows(&mut canvas, &rows, "cost per action (gwei)");

@@ -50,6 +50,9 @@ pub struct Figure {
 
 /// All figures that apply, in the report's order: what the scenario asks about first.
 pub fn all(records: &[RunRecord]) -> Vec<Figure> {
+    if records.iter().any(|record| record.model.run.is_forecast) {
+        return [economy::shares(records), economy::regions(records)].into_iter().flatten().collect();
+    }
     let chain = [
         breakdown::by_arm(records),
         propagation::figure(records),

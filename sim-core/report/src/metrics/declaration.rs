@@ -62,6 +62,7 @@ pub(super) const fn metric(kind: Kind, unit: Unit, label: &'static str) -> Metri
         needs: Needs::Nothing,
         needs_finality: false,
         may_be_redefined: false,
+        is_forecast: false,
         sampling: Sampling::Continuous,
         trials: None,
         figure: None,

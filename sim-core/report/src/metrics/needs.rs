@@ -1,9 +1,12 @@
 //! What a scenario must have for a metric to have a value.
 
-use super::{Metric, MetricScope};
+use super::{
+    ECONOMY_COST_GWEI, EFFECTIVE_VENUES, EQUILIBRIUM_DEPARTURE, EQUILIBRIUM_RESIDUAL, Metric, MetricScope,
+    OTHER_EFFECTIVE_VENUES, Source,
+};
 use sim_model::consensus::beacon::BeaconPlan;
 use sim_model::execution::params::Algorithm;
-use sim_model::model::metrics::MetricDefinition;
+use sim_model::model::metrics::{MetricDefinition, Statistic};
 use sim_model::model::{ChainModel, FleetModel, Model};
 
 /// A part of a scenario without which a metric is not applicable.
@@ -174,7 +177,34 @@ impl Metric {
                     "`{self}` has no value, because users are measured from the first measured block to the last; set `run.blocks` to at least 2"
                 ))
             }
+            None if !self.can_be_forecast()
+                && !models.is_empty()
+                && models.iter().all(|model| model.run.is_forecast) =>
+            {
+                Err(format!(
+                    "`{self}` has no value, because a forecast gives only the steady state of the economy, such as `{EFFECTIVE_VENUES}` or `{ECONOMY_COST_GWEI}`; set `run.forecast` to false"
+                ))
+            }
             None => Ok(()),
+        }
+    }
+
+    /// Whether the steady state of an economy determines it.
+    pub(crate) fn can_be_forecast(&self) -> bool {
+        match self.definition() {
+            Some(definition) => {
+                // A sum over the actions depends on the length of a run, and the other columns describe its iteration.
+                let is_total = definition.statistic == Statistic::Sum && definition.table == "demand";
+                let is_of_runs = definition.table == "equilibria"
+                    && definition.formula().is_ok_and(|formula| {
+                        formula.columns.used.iter().any(|column| ["runs", "residual"].contains(&column.name))
+                    });
+                matches!(self.needs, Needs::Economy | Needs::Equilibrium) && !is_total && !is_of_runs
+            }
+            None => {
+                matches!(self.source, Source::Economy(_))
+                    && ![EQUILIBRIUM_RESIDUAL, EQUILIBRIUM_DEPARTURE, OTHER_EFFECTIVE_VENUES].contains(&self)
+            }
         }
     }
 }

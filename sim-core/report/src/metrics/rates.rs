@@ -10,6 +10,7 @@ use sim_model::model::metrics::expression::Type;
 use sim_model::model::metrics::{MetricDefinition, MetricFormula, Statistic};
 use sim_model::records::record::{DROP_REASONS, Fate, FleetRecord, Party, RollupTxRecord, RunRecord};
 use sim_model::records::usage;
+use sim_model::rollup::economy::forecast::FORECAST_S;
 use sim_model::rollup::venue::paid::RollupPaid;
 use sim_model::workload::economy::RESERVE;
 
@@ -57,6 +58,7 @@ impl Covered {
             && table == "nodes"
             && formula.value.reads(&|at| measured_twin(&columns[at]).name.starts_with("measured_"));
         let time_ns = |chain: usize| match table {
+            _ if record.model.run.is_forecast => (FORECAST_S * 1e9) as u64,
             _ if definition.whole_run => record.end_ns,
             _ if is_of_usage => usage::duration_ns(record),
             _ if is_of_totals => span_ns(record.planned_window_ns(chain)),

@@ -31,10 +31,11 @@ impl Metric {
     pub fn in_measured_time(&self, summary: &ArmSummary) -> Value {
         let rollups = summary.rollups.as_ref();
         match self.source {
+            _ if summary.is_forecast() && !self.can_be_forecast() => NOT_APPLICABLE,
             Source::Run(read) => read(summary),
             Source::Rollups(read) => rollups.map_or(NOT_APPLICABLE, read),
             Source::Economy(read) => {
-                rollups.and_then(|rollups| rollups.economy.as_ref()).map_or(NOT_APPLICABLE, read)
+                summary.forecast.as_ref().or_else(|| rollups?.economy.as_ref()).map_or(NOT_APPLICABLE, read)
             }
             Source::Slots(read) => summary.slots.as_ref().map_or(NOT_APPLICABLE, read),
             Source::Times(times) => times(summary).map_or(NOT_APPLICABLE, |times| self.percentile_of(times)),

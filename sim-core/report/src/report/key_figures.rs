@@ -62,21 +62,23 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
                         }
                     }
                 }
-                tr {
-                    td { (of_chain("largest part of the delay (share of blocks)")) }
-                    @for arm in &arms { td data-of=(arm.name) { span { (bottleneck(arm)) } } }
-                }
-                @if !further.is_empty() {
+                @if !arms.iter().any(|arm| arm.is_forecast()) {
                     tr {
-                        td { (of_chain("block by block: p95 minus the base's, median (quartiles)")) }
-                        td.none {}
-                        @for &arm in further { td data-of=(analysis.arms[arm].name) { (paired(analysis, arm)) } }
+                        td { (of_chain("largest part of the delay (share of blocks)")) }
+                        @for arm in &arms { td data-of=(arm.name) { span { (bottleneck(arm)) } } }
                     }
-                }
-                tr {
-                    td { (of_chain("samples for p95 (of which missing)")) }
-                    @for arm in &arms {
-                        td data-of=(arm.name) { (count(arm.to_verified.samples)) " (" (count(arm.to_verified.missing)) ")" }
+                    @if !further.is_empty() {
+                        tr {
+                            td { (of_chain("block by block: p95 minus the base's, median (quartiles)")) }
+                            td.none {}
+                            @for &arm in further { td data-of=(analysis.arms[arm].name) { (paired(analysis, arm)) } }
+                        }
+                    }
+                    tr {
+                        td { (of_chain("samples for p95 (of which missing)")) }
+                        @for arm in &arms {
+                            td data-of=(arm.name) { (count(arm.to_verified.samples)) " (" (count(arm.to_verified.missing)) ")" }
+                        }
                     }
                 }
             }

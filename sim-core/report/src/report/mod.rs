@@ -274,6 +274,9 @@ fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report, mean
         0 | 1 => format!(", seed {seed}"),
         _ => format!(", {means_of} seeds from {seed}"),
     });
+    if records.iter().any(|record| record.model.run.is_forecast) {
+        return format!("Lightcone {}, {}: a forecast{seed}.", meta.version, meta.scenario_name);
+    }
     format!(
         "Lightcone {}, {}: {} nodes, {} blocks{seed}{}.",
         meta.version,

@@ -5,10 +5,12 @@ use super::columns::columns;
 use super::rollups::{FLEET, RecordRow, fleet_chain, fleet_name};
 use crate::economy::{self, VenueView};
 use sim_model::records::record::{ActionTotals, DemandRecord, EquilibriumRecord, SecondStart, VenueRecord};
+use sim_model::rollup::economy::forecast::{CONGESTIBLE, RollupBottleneck};
 
 const VENUE: &str = "name of the venue: that of its fleet, followed by `/` and the rollup if the fleet has several; `main` is the L1";
 
 named!(SecondStart, SecondStart::ALL.iter().copied(), SecondStart::name);
+named!(RollupBottleneck, CONGESTIBLE.into_iter(), RollupBottleneck::name);
 
 fn view<'a>(row: &RecordRow<'a, VenueRecord>) -> VenueView<'a> {
     VenueView::new(row.run, row.record)
@@ -37,6 +39,10 @@ columns! {
         field appeal, "-", "its appeal; fitted if the scenario has `economy.fit_appeal`";
         field expected_share, "-", "share of all considered actions that the solver expects users to begin on it; null: no equilibrium";
         field is_link_slowest as "link_slowest", "-", "whether `sustain` found a link to its followers slower than every CPU";
+        field limit, "-", "what limits it once it is full; null: no forecast";
+        field capacity_gas_per_s, "gas/s", "the load above which its base fee or its queue grows; null: no forecast";
+        field gas_per_s, "gas/s", "the gas that it uses; null: no forecast";
+        field follower_bps, "bit/s", "the blocks that each of its followers receives; null: no forecast, no followers or no `sustain`";
     }
     fn read_venue(run) {
         let venue = VenueRecord {
@@ -87,8 +93,8 @@ columns! {
 columns! {
     /// Columns of `equilibria.parquet`.
     pub fn equilibrium_columns for |r: &RecordRow<'a, EquilibriumRecord>| {
-        field runs, "-", "runs that the solver made, from both starts";
-        field residual, "-", "how far the state would move under the measurements of its own run";
+        field runs, "-", "runs that the solver made, from both starts; 0 in a forecast";
+        field residual, "-", "how far the state would move under the measurements of its own run; 0 in a forecast";
         field blob_fee_wei, "wei", "price of blob gas";
         field blob_floor_wei, "wei", "reserve price of blob gas";
         field second_start, "-", "not tried, same, even start differs, concentrated start differs, or not converged";

@@ -48,19 +48,18 @@ pub fn transaction_rows(records: &[RunRecord]) -> impl Iterator<Item = RollupTra
 pub(super) const FLEET: &str = "name of the fleet";
 
 pub(super) fn fleet_name(run: &RunRecord, chain: u32) -> Option<String> {
-    let of_fleet = run.rollups.fleets.iter().find(|fleet| fleet.chain == chain).map(|fleet| &fleet.name);
-    of_fleet.or_else(|| Some(&run.model.chains.get(chain as usize)?.name)).cloned()
+    chain_names(run).nth(chain as usize).cloned()
+}
+
+fn chain_names(run: &RunRecord) -> impl Iterator<Item = &String> {
+    run.model.chains.iter().map(|chain| &chain.name).chain(run.model.rollups.iter().map(|fleet| &fleet.name))
 }
 
 /// The chain number of the fleet or the L1 with this name.
 pub(super) fn fleet_chain(run: &RunRecord, name: Option<&str>) -> Result<u32, &'static str> {
-    let mut names = run
-        .model
-        .chains
-        .iter()
-        .map(|chain| &chain.name)
-        .chain(run.model.rollups.iter().map(|fleet| &fleet.name));
-    Ok(names.position(|known| Some(known.as_str()) == name).ok_or("its fleet is not in the plan")? as u32)
+    Ok(chain_names(run)
+        .position(|known| Some(known.as_str()) == name)
+        .ok_or("its fleet is not in the plan")? as u32)
 }
 
 fn wei(eth: Option<f64>) -> u128 {

@@ -39,6 +39,9 @@ const OUTAGE_NS: f64 = 1_000.0;
 /// The usual number of runs towards an equilibrium, and the solver's time for each per venue, ns on the reference machine.
 const SOLVER_RUNS: f64 = 2.5;
 const SOLVER_NS: f64 = 50e6;
+/// The usual number of transactions with which a forecast measures the capacity of a fleet, and the time for each, ns.
+const LOADED_TRANSACTIONS: f64 = 15_000.0;
+const LOADED_NS: f64 = 50_000.0;
 
 /// The totals of one run.
 #[derive(Clone, Copy, Debug, Default)]
@@ -63,8 +66,29 @@ pub fn guessed(model: &Model, shared: bool) -> Totals {
     totals
 }
 
+/// The cost of a forecast that shares no calibration with another.
+fn of_forecast<T: CostSource>(model: &Model, trials: &mut T) -> Result<Totals, T::Error> {
+    let mut light = model.lightly_loaded(true);
+    let blocks = light
+        .economy
+        .as_mut()
+        .and_then(|economy| economy.equilibrium.take())
+        .map_or(1, |solved| solved.blocks);
+    light.run.blocks = blocks;
+    let mut totals = totals(&light, false, trials)?;
+    for fleet in light.rollups.iter().filter(|fleet| fleet.venue.is_some()) {
+        let loaded = fleet.sustain_ppm.map_or(0.0, |_| LOADED_TRANSACTIONS);
+        totals.reference_ns += loaded * LOADED_NS + f64::from(fleet.count) * SOLVER_NS;
+    }
+    // Its result has no events of its own.
+    Ok(Totals { events: 0.0, ..totals })
+}
+
 /// The cost of a run. If it is `shared`, it repeats blocks that another run has executed.
 pub fn totals<T: CostSource>(model: &Model, shared: bool, trials: &mut T) -> Result<Totals, T::Error> {
+    if model.run.is_forecast {
+        return of_forecast(model, trials);
+    }
     let nodes = f64::from(model.nodes.count);
     let end_ns = end_ns(model);
     let (mut events, mut work_ns, mut transactions) = (0.0, 0.0, 0.0);

@@ -14,6 +14,8 @@ use std::collections::BTreeSet;
 const MAINNET: &str = include_str!("../../../data/mainnet/frontier.csv");
 /// The protocol of the preset `mainnet`, on which that study searches.
 const MAINNET_PROTOCOL: &str = "slots every 12 s / votes by 4 s / execution before voting / osaka";
+/// `docs/frontier.md` has its search.
+const GLAMSTERDAM: &str = include_str!("../../../data/mainnet/frontier-glamsterdam.csv");
 /// Every model holds the whole table.
 const ROWS_MAX: usize = 2_000;
 /// The headings of each column, as words.
@@ -36,6 +38,8 @@ pub(crate) fn read(library: &Library, file: &str) -> Result<FrontierTable, LoadE
     let table = if file == "mainnet" {
         let protocols = BTreeSet::from([MAINNET_PROTOCOL.to_owned()]);
         parse(MAINNET).map(|table| FrontierTable { protocols, ..table })
+    } else if file == "mainnet-glamsterdam" {
+        parse(GLAMSTERDAM)
     } else {
         parse(&library.text(file)?)
     };

@@ -29,12 +29,23 @@ pub(super) fn resolve(
     if blobs.is_none() && model.rule == FrontierRule::Blobs {
         return Err(context.error(RULE, "the chain has no blobs").help("set `chain.blobs`"));
     }
+    let refuse = |key: &str, problem: String, help: Option<String>| {
+        if context.hooks.defers_frontier {
+            let refusal =
+                help.iter().fold(format!("{key}: {problem}"), |text, help| format!("{text}; {help}"));
+            return Ok(FrontierModel { refusal: Some(refusal), ..model.clone() });
+        }
+        Err(help.into_iter().fold(context.error(key, problem), ScenarioError::help))
+    };
     for (axis, key) in AXES.into_iter().enumerate() {
         let ([low, high], value) = (model.range(axis).map(Factor), Factor(at[axis]));
         if !(low.0..=high.0).contains(&value.0) {
-            let error =
-                context.error(TABLE, format!("`{key}` is {value}, and the table covers {low} to {high}"));
-            return Err(error.help(format!("search with further values in `--along {key}=..`")));
+            let help = format!("search with further values in `--along {key}=..`");
+            return refuse(
+                TABLE,
+                format!("`{key}` is {value}, and the table covers {low} to {high}"),
+                Some(help),
+            );
         }
         if 2 * value.0 > high.0 {
             context.warn(
@@ -43,8 +54,10 @@ pub(super) fn resolve(
             );
         }
     }
-    let capacity =
-        model.capacity(at).map_err(|why| context.error(TABLE, format!("the frontier is empty: {why}")))?;
+    let capacity = match model.capacity(at) {
+        Ok(capacity) => capacity,
+        Err(why) => return refuse(TABLE, format!("the frontier is empty: {why}"), None),
+    };
     if let Some(blob_rules) =
         blobs.as_ref().filter(|blob_rules| u64::from(blob_rules.others) > capacity.max_blobs())
     {
@@ -53,7 +66,7 @@ pub(super) fn resolve(
             blob_rules.others,
             capacity.max_blobs()
         );
-        return Err(context.error("chain.blobs.others", problem));
+        return refuse("chain.blobs.others", problem, None);
     }
     if table.doubtful > 0 {
         context.warn(
@@ -86,7 +99,12 @@ pub(super) fn check(context: &Context<'_>, chain: &ChainModel) -> Result<(), Sce
 
 pub(super) fn warnings(context: &Context<'_>, chain: &ChainModel) {
     let is_changed = ["network.latency", "network.latency_scale"].iter().any(|key| context.written(key));
-    if is_changed && chain.frontier.as_ref().is_some_and(|model| model.table == "mainnet") {
+    if is_changed
+        && chain
+            .frontier
+            .as_ref()
+            .is_some_and(|model| ["mainnet", "mainnet-glamsterdam"].contains(&&*model.table))
+    {
         context.warn(TABLE, "it was searched with today's latencies, and holds only for these");
     }
     let moved =

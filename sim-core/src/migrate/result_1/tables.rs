@@ -76,6 +76,7 @@ const ADDED: &[(&str, Fill, &str, &str)] = &[
     ("venues", Fill::Real(1.0), "", "appeal"),
     ("venues", Fill::Null, "", "expected_share"),
     ("venues", Fill::False, "", "link_slowest"),
+    ("venues", Fill::Null, "", "limit capacity_gas_per_s gas_per_s follower_bps"),
     ("demand", Fill::Text("users"), "", "class"),
     ("equilibria", Fill::Null, "", "jump backlog_s"),
 ];

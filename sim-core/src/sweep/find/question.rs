@@ -327,6 +327,11 @@ impl Question {
             };
             self.shown = SHOWN_OF_ROLLUPS.into_iter().filter(is_shown).cloned().collect();
         }
+        let deciding = self.until.iter_mut().map(|condition| &mut condition.metric);
+        for metric in deciding.chain(self.goal.iter_mut().map(|goal| &mut goal.metric)).chain(&mut self.shown)
+        {
+            *metric = metric.given_by(&models);
+        }
         Ok(())
     }
 

@@ -1,6 +1,6 @@
 //! What the fields of a sweep file mean: axes, constraints, the design's rows.
 
-use super::{AXES_MAX, DRAWN, DRAWN_OF_ROLLUPS, Design, POINTS_MAX, REPLICATIONS_MAX, Replications};
+use super::{AXES_MAX, Design, POINTS_MAX, REPLICATIONS_MAX, Replications};
 use crate::sweep::axis::{AxisValue, SweepAxis};
 use crate::sweep::constraint::Constraint;
 use crate::sweep::design;
@@ -77,14 +77,13 @@ impl SweepReader<'_> {
 
     /// The metrics that the file names. Without any, those that the scenario defines, the usual ones and its `answer`, which is
     /// also returned by itself.
-    pub(super) fn drawn(&self, has_rollups: bool) -> Result<(Vec<Metric>, Option<Metric>), ScenarioError> {
+    pub(super) fn drawn(&self, usual: [&Metric; 3]) -> Result<(Vec<Metric>, Option<Metric>), ScenarioError> {
         if let Some(names) = &self.spec.metrics {
             return Ok((
                 names.iter().map(|name| self.metric("metrics", name)).collect::<Result<_, _>>()?,
                 None,
             ));
         }
-        let usual = if has_rollups { DRAWN_OF_ROLLUPS } else { DRAWN };
         let defined = self.template.metrics()?;
         let mut drawn: Vec<Metric> = defined
             .iter()

@@ -107,6 +107,7 @@ impl SensitivityQuestion {
         if let Err(problem) = metric.check_applies([&base]) {
             return refuse(format!("--metric {metric}"), problem);
         }
+        let metric = metric.given_by([&base]);
         let Variations { all: variations, untried } = Variations::of(&template, &base);
         let adds_seeds = asked.replications.is_none();
         let (replications, comment, seed) =

@@ -53,7 +53,7 @@ pub fn small_model(nodes: u32) -> Model {
     Model {
         name: "base".into(),
         seed: 7,
-        run: RunPlan { blocks: 6, warm_up: 1, partitions: 1 },
+        run: RunPlan { blocks: 6, warm_up: 1, partitions: 1, is_forecast: false },
         nodes: NodesModel {
             count: nodes,
             region_weights,

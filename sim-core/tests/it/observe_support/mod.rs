@@ -368,7 +368,7 @@ fn model_of(shape: &Shape) -> Model {
     Model {
         name: shape.name.to_owned(),
         seed: 7,
-        run: RunPlan { blocks: shape.blocks, warm_up: shape.warm_up, partitions: 1 },
+        run: RunPlan { blocks: shape.blocks, warm_up: shape.warm_up, partitions: 1, is_forecast: false },
         nodes: NodesModel {
             count: shape.nodes,
             region_weights: (0..REGIONS.len()).map(|r| (r, 1)).collect(),

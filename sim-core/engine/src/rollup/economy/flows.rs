@@ -230,28 +230,90 @@ fn offers(seen: &Observed, state: &State) -> Vec<VenueOffer> {
     (0..terms.venues.len()).map(offer).collect()
 }
 
-/// Given an action's cost and the certain part of its value: the probability that it is worth the cost, and the mean of the lesser of the two.
-fn acting(value: LogNormalWei) -> impl Fn(f64, f64) -> (f64, f64) {
-    let (median_wei, sigma) = (value.median_wei as f64, value.sigma());
-    let mean_wei = median_wei * math::exp(sigma * sigma / 2.0);
-    let at = move |cost_wei: f64, sure_wei: f64| match cost_wei - sure_wei {
-        ..=0.0 => (1.0, cost_wei),
-        f64::INFINITY => (0.0, sure_wei + mean_wei),
-        rest_wei => {
-            let z = math::ln(rest_wei / median_wei) / sigma;
-            let probability = math::normal_cdf(-z);
-            (probability, sure_wei + rest_wei * probability + mean_wei * math::normal_cdf(z - sigma))
-        }
-    };
-    // A swap that is not even worth its pool's fee forgoes nothing.
-    move |cost_wei, sure_wei| {
-        let (probability, burden_wei) = at(cost_wei, sure_wei);
-        (probability, burden_wei - at(0.0, sure_wei).1)
+/// The values that a class of users puts on its actions.
+#[derive(Clone, Copy)]
+pub(super) struct ActionValues {
+    median_wei: f64,
+    sigma: f64,
+    mean_wei: f64,
+}
+
+impl ActionValues {
+    pub fn new(value: LogNormalWei) -> Self {
+        let (median_wei, sigma) = (value.median_wei as f64, value.sigma());
+        Self { median_wei, sigma, mean_wei: median_wei * math::exp(sigma * sigma / 2.0) }
     }
+
+    fn at(self, cost_wei: f64, sure_wei: f64) -> (f64, f64) {
+        match cost_wei - sure_wei {
+            ..=0.0 => (1.0, cost_wei),
+            f64::INFINITY => (0.0, sure_wei + self.mean_wei),
+            rest_wei => {
+                let z = math::ln(rest_wei / self.median_wei) / self.sigma;
+                let probability = math::normal_cdf(-z);
+                (
+                    probability,
+                    sure_wei + rest_wei * probability + self.mean_wei * math::normal_cdf(z - self.sigma),
+                )
+            }
+        }
+    }
+
+    /// Given the certain part of an action's value, and then its cost: the probability that it is worth the cost, and the mean of the
+    /// lesser of the two.
+    fn acting(self, sure_wei: f64) -> impl Fn(f64) -> (f64, f64) {
+        // A swap that is not even worth its pool's fee forgoes nothing.
+        let unavoidable_wei = self.at(0.0, sure_wei).1;
+        move |cost_wei| {
+            let (probability, burden_wei) = self.at(cost_wei, sure_wei);
+            (probability, burden_wei - unavoidable_wei)
+        }
+    }
+
+    /// The mean value of the actions that are worth a cost, given the probability of that.
+    pub fn mean_of_taken_wei(self, cost_wei: f64, sure_wei: f64, probability: f64) -> f64 {
+        let z = math::ln((cost_wei - sure_wei).max(0.0) / self.median_wei) / self.sigma;
+        sure_wei + self.mean_wei * math::normal_cdf(self.sigma - z) / probability
+    }
+}
+
+/// Users of one group who consider the same action with the same options.
+#[derive(Clone, Copy)]
+pub(super) struct Decision<'a> {
+    /// The position of the group.
+    pub group: usize,
+    pub action: &'a UserAction,
+    pub offers: &'a [VenueOffer],
+    /// Their share of all considered actions.
+    pub weight: f64,
+    /// The cost by which they decide whether to act, and the certain part of the action's value.
+    pub cost_wei: f64,
+    pub sure_wei: f64,
+    /// The probability that they act.
+    pub probability: f64,
+    pub way: Way<'a>,
+}
+
+/// How they choose a venue.
+#[derive(Clone, Copy)]
+pub(super) enum Way<'a> {
+    From(usize, &'a Options),
+    Anywhere(&'a Options),
+    Travel(&'a Journey),
 }
 
 /// `typical` holds the actions of each class.
 pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> Flows {
+    flows_noting(seen, typical, state, |_| ())
+}
+
+/// Like [`flows`], but passes every decision to `note`.
+pub(super) fn flows_noting(
+    seen: &Observed,
+    typical: &[Typical<'_>],
+    state: &State,
+    mut note: impl FnMut(Decision<'_>),
+) -> Flows {
     let (terms, menu, count) = (&*seen.terms, &seen.terms.menu, state.venues.len());
     let (near, mut options, mut bridging) =
         (offers(seen, state), Options::default(), vec![0.0; menu.routes.len()]);
@@ -272,12 +334,28 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
             .iter_mut()
             .zip(&seen.venues)
             .for_each(|(offer, seen)| offer.wait_s = offer.wait_s.map(|s| s + seen.round_trips_s[position]));
-        let acts = acting(class.value);
+        let values = ActionValues::new(class.value);
         let travellers = class.policy.travellers().map(|at| {
             let liquidity = normalised(state.venues.iter().map(|venue| venue.liquidity).collect());
             (terms.plan.travellers[at].policy, routes::ends(&terms.plan.travellers[at], funds, &liquidity))
         });
         for (action, keys, weight) in &typical[group.class] {
+            let mut note = |offers: &[VenueOffer],
+                            way: Way<'_>,
+                            share: f64,
+                            [cost_wei, sure_wei, probability]: [f64; 3]| {
+                let weight = group.weight * weight * share;
+                note(Decision {
+                    group: position,
+                    action,
+                    offers,
+                    weight,
+                    cost_wei,
+                    sure_wei,
+                    probability,
+                    way,
+                });
+            };
             if !menu.keyed.is_empty() {
                 (0..count)
                     .for_each(|at| offers[at].gas_wei[0] = gas_wei(terms, state, at, keys.on(&near[at])));
@@ -296,8 +374,14 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
                     (journey.home, journey.target) = (home, target);
                     routes::lay(&mut journey, menu, &offers);
                     let cost_wei = journey.cost_wei(menu, &offers);
-                    let (probability, burden_wei) = acts(cost_wei, journey.amount_value_wei(menu));
+                    let (probability, burden_wei) = values.acting(journey.amount_value_wei(menu))(cost_wei);
                     flows.served[group.class].add(group.weight * weight * share * probability, cost_wei);
+                    note(
+                        &offers,
+                        Way::Travel(&journey),
+                        share,
+                        [cost_wei, journey.amount_value_wei(menu), probability],
+                    );
                     mean_wei += share * burden_wei;
                     flows.add_journeys(terms, &near, &journey, group.weight * weight * share * probability);
                 }
@@ -313,10 +397,17 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
                 offer.wait_s[0] = offer.wait_s[DEPOSIT] - relief.queue_s;
             }
             options.consider(menu, class.policy, action, &offers);
+            let acts = values.acting(action.swap_value_wei(menu));
             if let Policy::Choice { scale_wei } = class.policy {
                 let cost_wei = options.cost_anywhere(|at| funds[at], scale_wei as f64);
-                let (probability, burden_wei) = acts(cost_wei, action.swap_value_wei(menu));
+                let (probability, burden_wei) = acts(cost_wei);
                 flows.served[group.class].add(group.weight * weight * probability, cost_wei);
+                note(
+                    &offers,
+                    Way::Anywhere(&options),
+                    1.0,
+                    [cost_wei, action.swap_value_wei(menu), probability],
+                );
                 for (at, way) in options.ways.iter().enumerate() {
                     burdens_wei[at] += weight * burden_wei;
                     flows.venues[at].add_actions(
@@ -331,7 +422,13 @@ pub(super) fn flows(seen: &Observed, typical: &[Typical<'_>], state: &State) -> 
             }
             for home in (0..count).filter(|home| offers[*home].is_open) {
                 let cost_wei = options.cost_from(home);
-                let (probability, burden_wei) = acts(cost_wei, action.swap_value_wei(menu));
+                let (probability, burden_wei) = acts(cost_wei);
+                note(
+                    &offers,
+                    Way::From(home, &options),
+                    funds[home],
+                    [cost_wei, action.swap_value_wei(menu), probability],
+                );
                 burdens_wei[home] += weight * burden_wei;
                 let acting = group.weight * weight * funds[home] * probability;
                 flows.served[group.class].add(acting, cost_wei);

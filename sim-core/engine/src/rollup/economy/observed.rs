@@ -1,7 +1,8 @@
 //! What a run measures for the solver: how far away, how fast and how large each venue is.
 
 use super::terms::EconomyTerms;
-use crate::rollup::venue::sustain::LimitingResource;
+use crate::rollup::venue::sustain::{LimitingResource, MachineCosts};
+use sim_model::rollup::model::FleetModel;
 use std::sync::Arc;
 
 /// A venue with fewer transactions says little about its speed, so an earlier measurement is kept.
@@ -20,12 +21,18 @@ pub(crate) struct Conditions {
     pub queue_s: f64,
     /// The number of transactions behind the following measurements.
     pub transactions: f64,
+    /// Those of users among them, on a rollup with a sequencer.
+    pub user_transactions: f64,
+    /// The metered gas of all of them.
+    pub gas: f64,
     /// The mean gas limit, which `sustain` lowers.
     pub gas_limit: f64,
     /// The time between confirmations, which `sustain` lengthens.
     pub interval_s: f64,
     /// The machine from which `sustain` takes the gas limit.
     pub slowest: Option<LimitingResource>,
+    /// What its blocks have cost its machines, if it has `sustain`.
+    pub machine_costs: Option<MachineCosts>,
     /// The sequencer's fixed cost per confirmation.
     pub fixed_s: f64,
     /// The gas that its fee market metered, over what users expected to use. It includes the gas of arbitrageurs.
@@ -36,11 +43,23 @@ pub(crate) struct Conditions {
 }
 
 impl Conditions {
-    /// Keeps its waits, and takes what depends on the size of the blocks from a run under another load.
-    pub fn take_load(&mut self, loaded: &Self) {
+    /// Keeps its waits and its links, and takes what depends on the size of the blocks from another run.
+    pub fn take_load(&mut self, loaded: &Self, plan: &FleetModel) {
         let Self { arbitrage_round_trip_s, idle_s, queue_s, .. } = *self;
         let round_trips_s = std::mem::take(&mut self.round_trips_s);
-        *self = Self { round_trips_s, arbitrage_round_trip_s, idle_s, queue_s, ..*loaded };
+        let machine_costs = loaded
+            .machine_costs
+            .map(|costs| self.machine_costs.map_or(costs, |own| costs.over_links_of(&own)));
+        *self = Self { round_trips_s, arbitrage_round_trip_s, idle_s, queue_s, machine_costs, ..*loaded };
+        self.follow_machines(plan);
+    }
+
+    /// Takes the gas limit from all blocks of the run, and not from its quotes.
+    pub fn follow_machines(&mut self, plan: &FleetModel) {
+        if let Some((costs, share_ppm)) = self.machine_costs.zip(plan.sustain_ppm) {
+            let (slowest, gas) = costs.sustained_in(plan.rules.block_ns as f64 * share_ppm as f64 / 1e6);
+            (self.slowest, self.gas_limit) = (Some(slowest), gas.min(plan.rules.gas_limit as f64));
+        }
     }
 
     /// The sequencer's time per gas if its blocks are full.
@@ -74,9 +93,12 @@ impl Observed {
                 idle_s: mix(old.idle_s, load.idle_s),
                 queue_s: new.queue_s,
                 transactions: load.transactions,
+                user_transactions: load.user_transactions,
+                gas: load.gas,
                 gas_limit: mix(old.gas_limit, load.gas_limit),
                 interval_s: load.interval_s,
                 slowest: load.slowest,
+                machine_costs: load.machine_costs,
                 fixed_s: load.fixed_s,
                 gas_ratio: mix(old.gas_ratio, load.gas_ratio),
                 execution_s_per_gas: mix(old.execution_s_per_gas, load.execution_s_per_gas),

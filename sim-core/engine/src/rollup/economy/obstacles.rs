@@ -2,7 +2,7 @@
 
 use super::flows::{Flows, l1_prices};
 use super::observed::Observed;
-use super::posting::posting;
+use super::posting::{full_bytes, posting};
 use super::running::BACKLOG_MAX;
 use sim_model::rollup::bridge::params::BridgeKind;
 use sim_model::rollup::economy::params::VenueBridge;
@@ -106,4 +106,26 @@ pub(super) fn first(seen: &Observed, state: &State, flows: &Flows) -> Option<Str
         .find_map(of_venue)
         .or_else(|| terms.plan.bridges.iter().enumerate().find_map(of_bridge))
         .or_else(|| Some(of_l1.into_iter().find(|obstacle| obstacle.0)?.1.to_owned()))
+}
+
+/// The first venue whose batcher would throttle its blocks below their load, as a clause. A run shows what follows, but a forecast cannot.
+pub(super) fn throttled(seen: &Observed, state: &State, flows: &Flows) -> Option<String> {
+    let terms = &seen.terms;
+    terms.venues.iter().enumerate().find_map(|(at, venue)| {
+        let (plan, throttle) = (&venue.plan, venue.plan.batcher.throttle.filter(|_| !venue.plan.is_carried())?);
+        let bytes_per_s = flows.venues[at].bytes * terms.rate() * seen.bytes_ratio;
+        // The backlog peaks when a batch has filled, and then waited until it is posted.
+        let backlog_s = (full_bytes(plan) / bytes_per_s).min(plan.batcher.max_delay_ns as f64 / 1e9)
+            + plan.data_layer.map_or(terms.l1.slot_s, |layer| layer.latency_ns as f64 / 1e9);
+        let [raw_bytes, bytes] = [state.venues[at].gas_per_s * seen.venues[at].bytes_per_gas, bytes_per_s]
+            .map(|per_s| (per_s * backlog_s) as u64);
+        let block_bytes = plan.controller().block_bytes(throttle, raw_bytes, bytes)?;
+        ((block_bytes as f64) < bytes_per_s * plan.rules.block_ns as f64 / 1e9).then(|| {
+            format!(
+                "`{}` would be throttled by its batcher, which only a full run can show (`rollups.{}.batch.throttle_at`)",
+                venue.name(),
+                venue.fleet
+            )
+        })
+    })
 }

@@ -35,7 +35,7 @@ impl Batch {
     }
 }
 
-fn full_bytes(venue: &FleetModel) -> f64 {
+pub(super) fn full_bytes(venue: &FleetModel) -> f64 {
     (if venue.is_based() { venue.batch_capacity_bytes() } else { venue.full_batch_bytes() }) as f64
 }
 

@@ -194,6 +194,7 @@ impl RunningEconomy {
                 is_link_slowest: rollups.slowest(rollup) == Some(LimitingResource::Link),
                 expected_share: solution.map(|solution| solution.expected_shares[at]),
                 other_shares: solution.and_then(|solution| Some(solution.other_shares.as_ref()?[at])),
+                ..VenueRecord::default()
             });
             for (position, group) in terms.groups.iter().enumerate() {
                 let streams = population.streams.iter().zip(&population.actions.ledgers);
@@ -259,7 +260,7 @@ impl RunningEconomy {
             // `sustain` lowers the gas limit only after a block, so earlier quotes have its maximum.
             let gas_limit = match self.schedule.measured_ns[0] < 2 * venue.plan.rules.block_ns {
                 true if rollups(at).slowest(venue.rollup).is_some() => latest.gas_limit as f64,
-                _ => self.mean_quoted(at, |sums| sums.gas_limit, latest.gas_limit as f64),
+                _ => self.mean_quoted(at, |sums| sums.gas_limit, venue.plan.rules.gas_limit as f64),
             };
             Conditions {
                 round_trips_s,
@@ -271,6 +272,8 @@ impl RunningEconomy {
                 idle_s: latest.idle_s,
                 queue_s: self.mean_quoted(at, |sums| sums.queue_s, 0.0),
                 transactions: totals.transactions.into(),
+                user_transactions: totals.user_transactions.into(),
+                gas,
                 gas_limit,
                 interval_s: rollups(at).interval_ns(venue.rollup) as f64 / 1e9,
                 gas_ratio: (gas + prior) / (expected[at][0] + prior),
@@ -280,6 +283,7 @@ impl RunningEconomy {
                     0.0,
                 ),
                 slowest: rollups(at).slowest(venue.rollup),
+                machine_costs: rollups(at).machine_costs(venue.rollup),
                 fixed_s: ratio(totals.fixed_ns as f64 / 1e9, totals.blocks as f64, 0.0),
                 bytes_per_gas: ratio(totals.raw_bytes as f64, gas, 0.0),
             }

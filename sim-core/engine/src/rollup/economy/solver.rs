@@ -159,7 +159,18 @@ impl<'a> Solver<'a> {
         obstacles::first(self.seen, state, &self.flows(state))
     }
 
+    /// The same, or else what only a full run would show.
+    pub fn obstacle_to_forecast(&self, state: &State) -> Option<String> {
+        self.obstacle(state).or_else(|| obstacles::throttled(self.seen, state, &self.flows(state)))
+    }
+
     fn profit_wei_per_s(&self, state: &State, flows: &Flows, at: usize) -> f64 {
+        let [_, revenue_wei, posting_wei] = self.accounts_wei_per_s(state, flows, at);
+        revenue_wei - posting_wei - self.seen.terms.venues[at].fixed_wei_per_s()
+    }
+
+    /// A venue's gas fees, its whole revenue, and what it pays for posting.
+    fn accounts_wei_per_s(&self, state: &State, flows: &Flows, at: usize) -> [f64; 3] {
         let (terms, flow) = (&self.seen.terms, &flows.venues[at]);
         let (venue, rate, prices) = (&terms.venues[at], terms.rate(), l1_prices(terms, state));
         let price_wei = |keys: &[Address]| gas_wei(terms, state, at, keys);
@@ -168,7 +179,7 @@ impl<'a> Solver<'a> {
         let gas_fees_wei = flow.gas * price_wei(&[]) + surcharges_wei - flow.relief_wei(&state.venues[at])[0];
         let revenue_wei = rate * (gas_fees_wei + flow.bytes * byte_wei(&venue.plan, prices));
         let posted = posting(&venue.plan, rate * flow.bytes, rate * flow.transactions, prices);
-        revenue_wei - posted.cost_wei - venue.fixed_wei_per_s()
+        [rate * gas_fees_wei, revenue_wei, posted.cost_wei]
     }
 
     /// Steps also end on a tie between venues that any difference would break, so a settled state is pushed and must return.

@@ -24,7 +24,7 @@ const BLUR: f64 = 0.05;
 const NEGLIGIBLE: f64 = 25.0;
 
 /// Positions in the prices and waits of a [`VenueOffer`].
-pub(super) const ACTION: usize = 0;
+pub(crate) const ACTION: usize = 0;
 pub(crate) const DEPOSIT: usize = 1;
 pub(crate) const PAYOUT: usize = 2;
 
@@ -201,16 +201,19 @@ impl UserAction {
 
     /// What it costs a user whose funds are on the venue; infinite if it is not offered there.
     pub fn cost_wei(&self, menu: &Menu, venue: usize, offer: &VenueOffer) -> f64 {
-        let (kind, sold_wei) = (&menu.kinds[self.kind], self.swap_wei * (1.0 - menu.pool_fee));
+        let kind = &menu.kinds[self.kind];
         if !offer.is_open || kind.only.is_some_and(|only| only != venue) {
             return f64::INFINITY;
         }
-        let impact_wei = if sold_wei > 0.0 {
-            sold_wei * sold_wei / (offer.depth * menu.worth_wei + sold_wei)
-        } else {
-            0.0
-        };
-        offer.fees_wei(kind.usage, ACTION) + offer.wait_s[ACTION] * self.waiting_wei_per_s + impact_wei
+        offer.fees_wei(kind.usage, ACTION)
+            + offer.wait_s[ACTION] * self.waiting_wei_per_s
+            + self.impact_wei(menu, offer)
+    }
+
+    /// The price impact of its swap on a venue.
+    pub fn impact_wei(&self, menu: &Menu, offer: &VenueOffer) -> f64 {
+        let sold_wei = self.swap_wei * (1.0 - menu.pool_fee);
+        if sold_wei > 0.0 { sold_wei * sold_wei / (offer.depth * menu.worth_wei + sold_wei) } else { 0.0 }
     }
 
     /// What it is worth beyond the value that every action has.

@@ -268,6 +268,8 @@ pub(crate) struct RollupTotals {
     pub raw_bytes: u64,
     /// Transactions in sealed blocks.
     pub transactions: u32,
+    /// Of these, for a sequenced venue of an economy: those of users.
+    pub user_transactions: u32,
 }
 
 impl RollupTotals {

@@ -19,7 +19,7 @@ use super::filling::{FillOutcome, Filled, Header};
 use super::queue::{self, Budget, InclusionTerms, QueuedTx};
 use super::replies::Replies;
 use super::stages::MachineRole;
-use super::sustain::{LimitingResource, Pace};
+use super::sustain::{LimitingResource, MachineCosts, Pace};
 use super::throttle::Compression;
 use super::{followers, metering, pressure};
 use crate::chain::lanes::{LaneMeter, Space};
@@ -176,6 +176,11 @@ impl Sequencer {
     /// The machine from which `sustain` takes its gas limit.
     pub fn slowest(&self) -> Option<LimitingResource> {
         self.pace.slowest()
+    }
+
+    /// What its blocks have cost its machines, if it has `sustain`.
+    pub fn machine_costs(&self) -> Option<MachineCosts> {
+        self.pace.costs()
     }
 
     /// The expected time until the next block begins, that of its execution, and the time that the backlog adds, ns.
@@ -608,6 +613,11 @@ impl Sequencers {
             let tx = &mut cx.core.txs[*tx as usize];
             (tx.executed_ns, tx.fate, tx.position) = (cx.now_ns, Fate::Included, rollup.totals.transactions);
             rollup.totals.transactions += 1;
+        }
+        if cx.config().plan.venue.is_some() {
+            let of_users =
+                block.txs.iter().filter(|tx| cx.core.rpc_node_of(**tx).party == Party::Person).count();
+            cx.core.active[place].totals.user_transactions += of_users as u32;
         }
         let number = cx.core.active[place].number;
         if let Some(share_ppm) = cx.config().plan.sustain_ppm {

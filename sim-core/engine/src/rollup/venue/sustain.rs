@@ -28,11 +28,45 @@ pub(crate) enum LimitingResource {
     Link,
 }
 
+const MACHINES: [LimitingResource; 3] =
+    [LimitingResource::Sequencer, LimitingResource::Follower, LimitingResource::Link];
+
+/// What a rollup's blocks have cost its machines over a whole run. The first one is left out, because it holds only a part of an interval.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct MachineCosts {
+    /// By kind of [`LimitingResource`], for the slowest of each.
+    by_machine_ns: [f64; 3],
+    gas: f64,
+    /// The size of the blocks that followers receive.
+    feed_bytes: f64,
+}
+
+impl MachineCosts {
+    pub fn feed_bytes_per_gas(&self) -> f64 {
+        self.feed_bytes / self.gas
+    }
+
+    /// The same blocks over the links of another run.
+    pub fn over_links_of(mut self, other: &Self) -> Self {
+        let link = LimitingResource::Link as usize;
+        self.by_machine_ns[link] = self.feed_bytes * other.by_machine_ns[link] / other.feed_bytes;
+        self
+    }
+
+    /// The slowest kind of machine, and the gas that takes it this long.
+    pub fn sustained_in(&self, allowed_ns: f64) -> (LimitingResource, f64) {
+        let machines = MACHINES.into_iter().zip(self.by_machine_ns);
+        let (slowest, ns) = machines.rev().max_by(|a, b| a.1.total_cmp(&b.1)).expect("there are three");
+        (slowest, allowed_ns * self.gas / ns)
+    }
+}
+
 /// The time that recent blocks took the slowest [`LimitingResource`] of each kind, and their gas.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Pace {
     by_machine_ns: [u64; 3],
     gas: u64,
+    all: MachineCosts,
     /// The time between confirmations; 0 before the first block.
     pub interval_ns: u64,
 }
@@ -119,7 +153,13 @@ impl Pace {
         };
         let followers_ns = work.cpus[1..].iter().map(cpu_ns).max().unwrap_or(0);
         let times_ns = [cpu_ns(&work.cpus[0]), followers_ns, work.slowest_link_ns];
+        let mut all = self.all;
+        if self.interval_ns > 0 {
+            all.by_machine_ns.iter_mut().zip(times_ns).for_each(|(sum, ns)| *sum += ns as f64);
+            (all.gas, all.feed_bytes) = (all.gas + gas as f64, all.feed_bytes + block.feed.bytes as f64);
+        }
         *self = Self {
+            all,
             by_machine_ns: std::array::from_fn(|at| self.by_machine_ns[at].saturating_add(times_ns[at])),
             gas: self.gas.saturating_add(gas),
             interval_ns,
@@ -128,10 +168,13 @@ impl Pace {
 
     /// The slowest kind of machine; `None` before the first block.
     pub fn slowest(&self) -> Option<LimitingResource> {
-        let machines = [LimitingResource::Sequencer, LimitingResource::Follower, LimitingResource::Link]
-            .into_iter()
-            .zip(self.by_machine_ns);
+        let machines = MACHINES.into_iter().zip(self.by_machine_ns);
         machines.rev().filter(|(_, ns)| *ns > 0).max_by_key(|(_, ns)| *ns).map(|(machine, _)| machine)
+    }
+
+    /// `None` before the second block.
+    pub fn costs(&self) -> Option<MachineCosts> {
+        (self.all.gas > 0.0 && self.all.feed_bytes > 0.0).then_some(self.all)
     }
 
     /// The gas that takes the slowest machine this share of a block time; `None` before the first block.

@@ -1,52 +1,45 @@
 //! Steady states of many economies from few runs.
 
-use super::{Converged, Main, Search, calibration, capacity, not_found, origin, unmeasured};
-use crate::rollup::economy::observed::Observed;
+use super::memo::Memo;
+use super::{Converged, GoOn, Main, Search, calibration, capacity, not_found, origin, starting, unmeasured};
+use crate::rollup::economy::observed::{Conditions, Observed};
 use crate::rollup::economy::solver::Solver;
 use crate::simulation::{Resources, SetupError};
+use sim_model::consensus::measurement::{Ending, Measurement};
+use sim_model::kernel::digest::DigestFold;
 use sim_model::model::Model;
+use sim_model::records::record::RunRecord;
+use sim_model::records::warnings;
 use sim_model::rollup::economy::forecast::Forecast;
 use sim_model::rollup::economy::record::DISTINCT;
-use std::sync::{Arc, Mutex, PoisonError};
+use sim_model::rollup::economy::state::Start;
+use std::fmt;
+use std::sync::Arc;
 
-type Slot<T> = Arc<Mutex<Option<T>>>;
-
-/// Results by their keys. Each is computed once, also if several threads ask for it.
-struct Memo<Key, T>(Mutex<Vec<(Key, Slot<T>)>>);
-
-impl<Key, T> Default for Memo<Key, T> {
-    fn default() -> Self {
-        Self(Mutex::default())
-    }
+/// What forecasts have measured, and the bases that they have solved. No result depends on which other models were solved.
+#[derive(Default)]
+pub struct Calibrations {
+    /// By the model of the light load and its number of slots.
+    economies: Memo<(Model, u32), Observed>,
+    /// By the model in which a venue is loaded, and its position.
+    pub(super) machines: Memo<(Model, usize), Conditions>,
+    bases: Memo<Model, Main>,
 }
 
-impl<Key: PartialEq, T: Clone> Memo<Key, T> {
-    fn get(&self, key: Key, compute: impl FnOnce() -> Result<T, SetupError>) -> Result<T, SetupError> {
-        let slot = {
-            let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            let at = slots.iter().position(|(known, _)| *known == key).unwrap_or_else(|| {
-                slots.push((key, Slot::default()));
-                slots.len() - 1
-            });
-            Arc::clone(&slots[at].1)
-        };
-        let mut held = slot.lock().unwrap_or_else(PoisonError::into_inner);
-        let value = held.take().map_or_else(compute, Ok)?;
-        Ok(held.insert(value).clone())
+impl fmt::Debug for Calibrations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} calibrations", self.economies.len())
     }
 }
 
 /// Solves economies without running them at their demand.
 ///
-/// Short runs measure the network under a light load, and the machines at their capacity. This calibration serves all models that differ only in the
-/// size of their demand (unless it is below that load), the users' values, `substitution`, and the fees and delay of the default bridge.
-/// No result depends on which other models were solved. `docs/forecasts.md` has the limits.
+/// Short runs measure the network under a light load, and the machines at their capacity. This calibration serves all models that differ
+/// only in the size of their demand (unless it is below that load), the users' values, `substitution`, and the fees and delay of the default
+/// bridge. `docs/forecasts.md` has the limits.
 #[derive(Default)]
 pub struct Forecaster {
     resources: Resources,
-    /// By model and number of slots.
-    calibrations: Memo<(Model, u32), Observed>,
-    bases: Memo<Model, Main>,
 }
 
 impl Forecaster {
@@ -55,46 +48,119 @@ impl Forecaster {
     /// # Errors
     /// The model has no such economy or cannot be set up, or no equilibrium was found.
     pub fn forecast(&self, model: &Model) -> Result<Forecast, SetupError> {
-        let of_base = |base: &Model| self.bases.get(base.essentials(), || self.solve(base, None));
-        let (main, jump) = match model.origin() {
-            None => (of_base(model)?, None),
-            Some(origin) if origin.has_appeal() => {
-                let base = of_base(&origin).map_err(|error| SetupError::InBase(Box::new(error)))?;
-                let main = self.solve(model, Some(&base))?;
-                let jump = origin::miss([&main, &base]);
-                (main, jump)
-            }
-            Some(origin) => {
-                let main = self.solve(model, None)?;
-                let jump = of_base(&origin).ok().and_then(|base| origin::jump(&base, &main));
-                (main, jump)
-            }
-        };
+        let (main, jump) = with_jump(model, &self.resources, &mut |_| true)?;
         Ok(Solver::new(&main.end.seen, main.settings).forecast(&main.end.state, jump > Some(DISTINCT)))
     }
 
     /// The number of calibrations so far.
     pub fn calibrations(&self) -> usize {
-        self.calibrations.0.lock().unwrap_or_else(PoisonError::into_inner).len()
+        self.resources.calibrations.economies.len()
     }
+}
 
-    fn solve(&self, model: &Model, base: Option<&Main>) -> Result<Main, SetupError> {
-        let mut go_on = |_: &_| true;
-        let mut search = Search::new(model, &self.resources, &mut go_on)?.ok_or_else(|| {
-            SetupError::Invalid("a forecast needs an economy with `equilibrium: Solve()`".to_owned())
-        })?;
-        let light = calibration::model(model);
-        let measured = self.calibrations.get((light.clone(), search.settings.blocks), || {
-            let seen = calibration::measure(&mut search)?;
-            capacity::measure(&mut search, &light, seen)
-        })?;
-        let seen = calibration::applied(&search, measured)?;
-        let (solver, (start, fits)) = (Solver::new(&seen, search.settings), search.start(&seen, base));
-        let state = if fits { solver.fit(start, &mut |_| ()) } else { solver.solve(start) };
-        let state = state.map_err(|why| not_found(&why))?;
-        if let Some(why) = unmeasured(&seen).or_else(|| solver.obstacle(&state)) {
-            return Err(not_found(&why));
-        }
-        Ok(search.ending(seen.clone(), Converged { state, seen, residual: 0.0 }))
+/// The model that starts in the forecast state, and the forecast as a record. It has only the rows of the economy.
+pub(in crate::simulation) fn recorded(
+    model: &Model,
+    resources: &Resources,
+    go_on: GoOn<'_>,
+) -> Result<(Model, RunRecord), SetupError> {
+    if !model.interventions.is_empty() {
+        return Err(SetupError::Invalid(
+            "a forecast gives a steady state, which has no interventions".to_owned(),
+        ));
     }
+    let (Main { end, settings, .. }, jump) = with_jump(model, resources, go_on)?;
+    let rollups = Solver::new(&end.seen, settings).rows(&end.state, jump, model.chains.len() as u32);
+    let mut digest = DigestFold::new();
+    digest.absorb_bytes(&postcard::to_vec(&rollups).expect("numbers can always be written"));
+    let nothing = Measurement {
+        first_slot: 1,
+        last_slot: 0,
+        from_ns: 0,
+        to_ns: 0,
+        ending: Ending::Complete,
+        size_limited: None,
+        transaction_limited: None,
+        oversized: None,
+        refused_transactions: 0,
+        has_split: false,
+        omits_stale_blocks: false,
+    };
+    let mut record = RunRecord {
+        model: model.clone(),
+        digest: digest.finish().to_string(),
+        end_ns: 0,
+        measurements: vec![nothing; model.chains.len()],
+        events: 0,
+        topology: Default::default(),
+        mesh: None,
+        nodes: Vec::new(),
+        blocks: Vec::new(),
+        node_blocks: Vec::new(),
+        transactions: Vec::new(),
+        streamed: Default::default(),
+        slots: Vec::new(),
+        rollups,
+        applications: Vec::new(),
+        lost_bytes: Default::default(),
+        observed_every: 1,
+        warnings: Vec::new(),
+    };
+    record.warnings = warnings::of_economy(&record).collect();
+    Ok((starting(model, Start::at(end.state)), record))
+}
+
+/// The equilibrium of a model, and how far it is from the branch of its base's.
+fn with_jump(
+    model: &Model,
+    resources: &Resources,
+    go_on: GoOn<'_>,
+) -> Result<(Main, Option<f64>), SetupError> {
+    let of_base = |base: &Model, go_on: GoOn<'_>| {
+        resources.calibrations.bases.get(base.essentials(), || solve(base, None, resources, go_on))
+    };
+    Ok(match model.origin() {
+        None => (of_base(model, go_on)?, None),
+        Some(origin) if origin.has_appeal() => {
+            let base = of_base(&origin, go_on).map_err(|error| match error {
+                SetupError::Cancelled => error,
+                error => SetupError::InBase(Box::new(error)),
+            })?;
+            let main = solve(model, Some(&base), resources, go_on)?;
+            let jump = origin::miss([&main, &base]);
+            (main, jump)
+        }
+        Some(origin) => {
+            let main = solve(model, None, resources, go_on)?;
+            let jump = match of_base(&origin, go_on) {
+                Err(SetupError::Cancelled) => return Err(SetupError::Cancelled),
+                base => base.ok().and_then(|base| origin::jump(&base, &main)),
+            };
+            (main, jump)
+        }
+    })
+}
+
+fn solve(
+    model: &Model,
+    base: Option<&Main>,
+    resources: &Resources,
+    go_on: GoOn<'_>,
+) -> Result<Main, SetupError> {
+    let mut search = Search::new(model, resources, go_on)?.ok_or_else(|| {
+        SetupError::Invalid("a forecast needs an economy with `equilibrium: Solve()`".to_owned())
+    })?;
+    let (light, calibrations) = (calibration::model(model, true), Arc::clone(&resources.calibrations));
+    let measured = calibrations.economies.get((light.clone(), search.settings.blocks), || {
+        let seen = search.measure(light.clone())?;
+        capacity::measure(&mut search, &light, seen)
+    })?;
+    let seen = calibration::applied(&search, measured)?;
+    let (solver, (start, fits)) = (Solver::new(&seen, search.settings), search.start(&seen, base));
+    let state = if fits { solver.fit(start, &mut |_| ()) } else { solver.solve(start) };
+    let state = state.map_err(|why| not_found(&why))?;
+    if let Some(why) = unmeasured(&seen).or_else(|| solver.obstacle_to_forecast(&state)) {
+        return Err(not_found(&why));
+    }
+    Ok(search.ending(seen.clone(), Converged { state, seen, residual: 0.0 }))
 }

@@ -15,6 +15,9 @@ pub const CONGESTIBLE: [RollupBottleneck; 6] = [
 /// The share of the users' costs from which congestion counts.
 pub const CONGESTED: f64 = 0.05;
 
+/// The counts and sums in the tables of a forecast cover this time, s.
+pub const FORECAST_S: f64 = 86_400.0;
+
 /// The steady state of an economy under the measurements of a calibration. No run has confirmed it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Forecast {
@@ -85,7 +88,7 @@ pub struct ClassForecast {
 }
 
 /// What keeps rollups from serving more.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum RollupBottleneck {
     /// Nothing does.
     Nothing,

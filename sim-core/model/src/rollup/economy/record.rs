@@ -1,5 +1,6 @@
 //! The records of an economy: plain data. Counts and sums cover the actions that began in the measured time.
 
+use super::forecast::RollupBottleneck;
 use crate::kernel::math;
 use serde::{Deserialize, Serialize};
 
@@ -34,6 +35,21 @@ impl ActionTotals {
     /// All costs apart from the pools' fees, which are the same on every venue, wei.
     pub fn cost_wei(&self) -> f64 {
         self.gas_wei + self.data_wei + self.impact_wei + self.bridge_wei + self.waiting_wei
+    }
+
+    /// The same counts with a multiple of each sum.
+    #[must_use]
+    pub fn scaled(self, factor: f64) -> Self {
+        Self {
+            gas_wei: factor * self.gas_wei,
+            data_wei: factor * self.data_wei,
+            pool_fees_wei: factor * self.pool_fees_wei,
+            impact_wei: factor * self.impact_wei,
+            bridge_wei: factor * self.bridge_wei,
+            waiting_wei: factor * self.waiting_wei,
+            value_wei: factor * self.value_wei,
+            ..self
+        }
     }
 }
 
@@ -115,6 +131,14 @@ pub struct VenueRecord {
     pub expected_share: Option<f64>,
     /// Whether `sustain` found a link to its followers slower than every CPU.
     pub is_link_slowest: bool,
+    /// In a forecast: what limits it once it is full.
+    pub limit: Option<RollupBottleneck>,
+    /// In a forecast: the gas per second above which its base fee or its queue grows.
+    pub capacity_gas_per_s: Option<f64>,
+    /// In a forecast: the gas that it uses per second.
+    pub gas_per_s: Option<f64>,
+    /// In a forecast with `sustain`: what each of its followers receives, bit/s.
+    pub follower_bps: Option<f64>,
 }
 
 /// A price counts as raised by congestion from this multiple of its minimum.

@@ -65,7 +65,7 @@ const NAMED: usize = 3;
 pub fn find(runs: &[Run<'_>]) -> Vec<Binding> {
     let mut bindings: Vec<Binding> = Vec::new();
     for rule in RULES {
-        for run in runs {
+        for run in runs.iter().filter(|run| !run.summary.is_forecast()) {
             for limit in rule(run) {
                 let name = run.summary.name.clone();
                 let same =

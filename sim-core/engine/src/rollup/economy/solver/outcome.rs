@@ -1,12 +1,18 @@
 //! A steady state as a forecast. Congestion is judged by the same thresholds as in a run.
 
 use super::Solver;
+use crate::rollup::economy::expected;
 use crate::rollup::economy::flows::{Flows, gas_wei, l1_prices};
 use crate::rollup::economy::posting::byte_wei;
 use crate::rollup::venue::sustain::LimitingResource;
-use sim_model::rollup::economy::forecast::{ClassForecast, Congested, Forecast, VenueForecast};
-use sim_model::rollup::economy::record::{LOWERED, QUEUED_BLOCKS, RAISED};
+use sim_model::rollup::economy::forecast::{
+    CONGESTIBLE, ClassForecast, Congested, FORECAST_S, Forecast, VenueForecast,
+};
+use sim_model::rollup::economy::record::{
+    DemandRecord, EquilibriumRecord, LOWERED, QUEUED_BLOCKS, RAISED, VenueRecord,
+};
 use sim_model::rollup::economy::state::State;
+use sim_model::rollup::record::RollupsRecord;
 
 impl Solver<'_> {
     pub fn forecast(&self, state: &State, has_jumped: bool) -> Forecast {
@@ -41,6 +47,70 @@ impl Solver<'_> {
         }
     }
 
+    /// The same as the rows of a day. The fleets have the chain numbers from `first_fleet` on.
+    pub fn rows(&self, state: &State, jump: Option<f64>, first_fleet: u32) -> RollupsRecord {
+        let (terms, flows, mut rows) = (&self.seen.terms, self.flows(state), RollupsRecord::default());
+        let actions = expected::actions(self.seen, &self.typical, state);
+        for (at, (venue, solved)) in terms.venues.iter().zip(&state.venues).enumerate() {
+            let (seen, (target, capacity)) = (&self.seen.venues[at], self.limits(at));
+            let chain = if venue.plan.is_l1() { venue.plan.l1 } else { first_fleet + venue.fleet as u32 };
+            let [gas_fees_wei_per_s, revenue_wei_per_s, posting_wei_per_s] =
+                self.accounts_wei_per_s(state, &flows, at);
+            let dearest_wei = solved.local_fees_wei.values().copied().fold(solved.base_fee_wei, f64::max);
+            rows.venues.push(VenueRecord {
+                chain,
+                rollup: venue.rollup,
+                is_open: solved.is_open,
+                funds_share: state.funds_on(at, &terms.groups),
+                liquidity_share: solved.liquidity,
+                base_fee_wei: solved.base_fee_wei,
+                surcharge_wei: dearest_wei - solved.base_fee_wei + solved.tip_rise_wei,
+                queue_s: solved.queue_s,
+                gas_limit: seen.gas_limit,
+                gas_fees_wei: gas_fees_wei_per_s * FORECAST_S,
+                revenue_wei_per_s,
+                cost_wei_per_s: if solved.is_open {
+                    posting_wei_per_s + venue.fixed_wei_per_s()
+                } else {
+                    0.0
+                },
+                other_shares: None,
+                appeal: solved.appeal,
+                expected_share: Some(flows.venues[at].actions),
+                is_link_slowest: seen.slowest == Some(LimitingResource::Link),
+                limit: Some(CONGESTIBLE[self.congested(at) as usize]),
+                capacity_gas_per_s: Some(target.min(capacity)),
+                gas_per_s: Some(solved.gas_per_s),
+                follower_bps: seen
+                    .machine_costs
+                    .filter(|_| venue.plan.followers > 0)
+                    .map(|costs| 8.0 * costs.feed_bytes_per_gas() * solved.gas_per_s),
+            });
+            for ((group, funds), by_venue) in terms.groups.iter().zip(&state.funds).zip(&actions) {
+                let (rollup, region, class, (actions, abstained)) =
+                    (venue.rollup, group.region, group.class as u32, by_venue[at]);
+                rows.demand.push(DemandRecord {
+                    chain,
+                    rollup,
+                    region,
+                    class,
+                    funds_share: funds[at],
+                    abstained,
+                    actions,
+                });
+            }
+        }
+        let (blob_fee_wei, blob_floor_wei) =
+            (l1_prices(terms, state).blob_gas_wei, terms.blob_floor_wei(state));
+        rows.equilibria.push(EquilibriumRecord {
+            blob_fee_wei,
+            blob_floor_wei,
+            jump,
+            ..EquilibriumRecord::default()
+        });
+        rows
+    }
+
     fn congestion_shares(&self, state: &State, flows: &Flows) -> [f64; 6] {
         let (terms, prices, mut costs_wei) = (&self.seen.terms, l1_prices(&self.seen.terms, state), [0.0; 6]);
         for (at, (venue, flow)) in terms.venues.iter().zip(&flows.venues).enumerate() {
@@ -68,12 +138,17 @@ impl Solver<'_> {
         costs_wei.map(|wei| wei / all_wei)
     }
 
-    /// The actions per second that a venue carries, if its machines or their links are its limit.
-    pub fn machine_actions_per_s(&self, at: usize) -> Option<f64> {
+    /// The actions per second that a venue can carry.
+    pub fn actions_per_s(&self, at: usize) -> f64 {
         let (terms, (target, capacity)) = (&self.seen.terms, self.limits(at));
         let gas = self.seen.venues[at].gas_ratio * terms.mean(|usage| usage.gas(terms.venues[at].plan.fork));
+        target.min(capacity) / gas
+    }
+
+    /// The same, if its machines or their links are its limit.
+    pub fn machine_actions_per_s(&self, at: usize) -> Option<f64> {
         matches!(self.congested(at), Congested::Sequencer | Congested::Follower | Congested::Link)
-            .then_some(target.min(capacity) / gas)
+            .then(|| self.actions_per_s(at))
     }
 
     /// What limits a venue.
