@@ -138,6 +138,21 @@ fn the_interval_covers_a_jump_beyond_the_interpolated_value() {
     assert!(value < 333_400.0 && high.expect("two seeds") >= 333_300.0, "{value} to {high:?}");
 }
 
+/// Each of three rollups earns 21,000 gas at 0.1 gwei from a third of the transfers, and closes below 2 ether per day.
+#[test]
+fn the_interval_covers_the_step_of_a_count() {
+    const ROLLUPS: &str = r#"(version: 2, base: "ideal-ethereum", run: (forecast: true), nodes: (count: 12), workload: Empty,
+        economy: (demand: (rate: "100 tx/s", mix: { "transfer": 1 })),
+        rollups: [Fleet(count: 3, order: FirstCome, base_fee: "0.1 gwei", venue: (fixed_cost: "2 eth"))])"#;
+    let dir = tempfile::tempdir().expect("a folder");
+    let question = asked("economy.demand.rate=10 tx/s..100 tx/s", "venues_open >= 3", &[]);
+    let (results, _) =
+        answers(dir.path(), ROLLUPS, &Asked { precision_ppm: 400_000, ..question }, 1).expect("an answer");
+    let (value, low, _) = results[0].limit.as_ref().expect("a limit").ends();
+    let low = low.expect("two seeds");
+    assert!(low < 0.9 * value && (low..=value).contains(&35_000.0), "{low} to {value}");
+}
+
 #[test]
 fn the_limit_of_a_share_is_what_whole_nodes_make_of_it() {
     const CRASHED: &str = r#"(version: 2, base: "solana-alpenglow", run: (blocks: 24, warm_up: 8), nodes: (count: 20, stake: Equal),

@@ -158,7 +158,8 @@ impl<'a> MetricCurve<'a> {
         let is_flat = from
             .zip(mean(runs, &condition.metric, None))
             .is_some_and(|(from, at_limit)| (at_limit - from).abs() < FLAT * (bound - from).abs());
-        is_flat && to.is_none_or(|to| to > bound * JUMP || to < bound / JUMP)
+        // A count that rests on its bound leaves it in one step.
+        from == Some(bound) || is_flat && to.is_none_or(|to| to > bound * JUMP || to < bound / JUMP)
     }
 
     /// The seeds to advise if the interval of a limit is wider than the range that was searched.
