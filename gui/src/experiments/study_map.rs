@@ -96,7 +96,9 @@ mod tests {
                 (&expected.rollups, &expected.economy),
                 "{cell:?}"
             );
-            assert_eq!(scenario.base.has_appeals_of(&expected), Some(true));
+            // The cell's machines are written into the file, so its appeals are fitted with them, but at today's demand.
+            let today = scenario.base.origin().filter(|_| scenario.base.inherits_appeal());
+            assert_eq!(today.map(|today| 30 * today.actions_milli_tps()), Some(expected.actions_milli_tps()));
         }
     }
 }

@@ -253,7 +253,7 @@ mod tests {
 
     #[test]
     fn an_intervention_turns_a_forecast_into_a_full_run_until_it_is_undone() {
-        let text = "(version: 2, run: (forecast: true), economy: (), rollups: [Fleet(count: 2)])";
+        let text = r#"(version: 2, run: (forecast: true), economy: (demand: (rate: "10 tx/s")), rollups: [Fleet(count: 2)])"#;
         let mut document = Document::new("a", text);
         document.runs(1, model(text), text.to_owned());
         document.follow(1, &Arc::new(vec![made(7, 2)]));

@@ -369,11 +369,8 @@ fn a_click_on_the_map_of_the_study_forecasts_that_cell() {
     until(&mut window, "it runs", |app| app.results.busy().is_some());
     let app = window.state();
     let checked = crate::files::check::check(app.files.document.text(), Path::new("cell.ron"));
-    let today = Scenario::load_with("speed-and-bandwidth", &Changes::default()).expect("it is shipped").base;
     let cell = &checked.scenario.expect("a scenario").base;
-    assert!(
-        app.pages.shown == Page::Results && cell.run.is_forecast && cell.has_appeals_of(&today) == Some(true)
-    );
+    assert_eq!((app.pages.shown, cell.run.is_forecast, cell.inherits_appeal()), (Page::Results, true, true));
     let link_bps = cell.rollups[0].follower.hardware.as_ref().map(|class| class.down_bps);
     assert_eq!((cell.rollups[0].execution.speed_ppm, link_bps), (2_000_000, Some(25_000_000)));
 }
