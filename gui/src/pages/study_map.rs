@@ -38,7 +38,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>) {
     Grid::new("study map").spacing(vec2(4.0, 4.0)).min_col_width(NAMES.min(width)).show(ui, |ui| {
         ui.label("");
         for (_, cell) in rows[0] {
-            ui.add_sized(vec2(width, 32.0), Label::new(small(&cell.engine)).wrap());
+            ui.add_sized(vec2(width, 32.0), Label::new(small(&cell.engine.replace(", ", ",\n"))).extend());
         }
         for row in rows.iter().rev() {
             ui.end_row();
