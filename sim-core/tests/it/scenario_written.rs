@@ -218,8 +218,7 @@ const SECTIONS: [&str; 8] = [
      value: (median: "5000 gwei", p90: 4), waiting: (median: "10 gwei", p90: 4),
      bridges: [Relayed(between: ["a", "b"], delay: "2 s", fee: 0.001, flat: "100 gwei"), Relayed()],
      worth_eth: 500, market: (arbitrageurs: 2, inventory: 0.04, step: "2 s", volatility: 0.1),
-     equilibrium: Solve(blocks: 4, funds: true, iterations: 6, liquidity: true, tolerance: 0.02, two_starts: true), closing: true, fit_appeal: true),
-     run: (forecast: true)"#,
+     equilibrium: Solve(blocks: 4, funds: true, iterations: 6, liquidity: true, tolerance: 0.02, two_starts: true), closing: true, fit_appeal: true)"#,
 ];
 
 /// Scenarios in which every group of keys is given somewhere.
@@ -243,6 +242,7 @@ fn scenarios() -> Vec<String> {
     let metric = r#"name: "own", table: "blocks", statistic: Percentile(0.9), value: "gas_used", filter: "canonical", weight: "2""#;
     texts.push(format!("(version: 1, metrics: [({metric})])"));
     texts.extend(SECTIONS.map(|sections| format!("(version: 1, {sections})")));
+    texts.push(r#"(version: 2, run: (forecast: true), economy: (demand: (rate: "20 tx/s")), rollups: [Fleet(count: 2)])"#.to_owned());
     texts
 }
 

@@ -139,7 +139,8 @@ impl Arms {
 
     fn chosen(&self, lab: &Lab, more: &[String]) -> Result<Scenario> {
         let mut scenario = self.load(lab, more)?;
-        if let Some(only) = &self.only {
+        // A page's sample may leave out all arms.
+        if let Some(only) = self.only.as_ref().filter(|_| more.is_empty() || !scenario.arms.is_empty()) {
             scenario.arms.retain(|arm| only.contains(&arm.name));
             ensure!(scenario.arms.len() == only.len(), "{} lacks one of the arms {only:?}", self.scenario);
         }
