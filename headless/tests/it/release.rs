@@ -85,6 +85,8 @@ fn shipped_scenarios_of_releases_are_sound_and_run_in_small() {
         .chain(sampled_files("d97e6862/scenarios", 17))
         .chain(sampled_files("000d4c03/scenarios", 23))
         .chain([fourth().join("scenarios/quickstart.ron")])
+        // Its rollups must carry their shares, so it is the first to fail if machines get slower.
+        .chain(kept("000d4c03/scenarios").map(|folder| folder.join("speed-and-bandwidth.ron")))
     {
         assert!(fine("check {}", &[&file]).contains("\nfine"), "{}", file.display());
         let mut set = vec!["run.blocks=2", "run.warm_up=0", "nodes.count=40"];

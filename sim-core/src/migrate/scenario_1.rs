@@ -7,6 +7,7 @@
 //! Invariant: no rule matches anything that version 2 allows. The same rules therefore tell a user of version 2 the new name.
 
 mod builders;
+mod cache;
 mod connections;
 mod consensus;
 mod duplicates;
@@ -60,6 +61,10 @@ pub(crate) fn file(file: &mut Node, sources: &Sources) -> Result<Vec<Warning>, S
     let mut migration = Migration::of(file);
     migration.file(file, sources)?;
     hosts::keep_spreads(file, "");
+    if let Some(cache) = cache::for_fitted_shares(file) {
+        set(file, cache.clone(), sources)?;
+        migration.replaced.push(Replaced { old: cache, new: Vec::new(), effect: Some(cache::EFFECT) });
+    }
     let mut values = vec![("version", TreeValue::Number("2".to_owned()))];
     if file.get("base").is_none_or(|base| base.value == TreeValue::Null) {
         values.push(("base", TreeValue::Text(PRESETS[0].1.to_owned())));

@@ -85,6 +85,27 @@ fn a_comment_follows_its_field_when_another_takes_its_name() {
 }
 
 #[test]
+fn only_fitted_rollups_of_version_1_with_their_own_state_get_a_larger_cache() {
+    const FITTED: &str = r#"(version: 1, economy: (demand: (rate: "10 tx/s"), fit_appeal: true),
+        rollups: [Fleet(count: 2, sustain: 0.8, execution: (state: (keys: 3200000000)))])"#;
+    let upgraded = |text: &str| {
+        let new = sim_core::upgrade::scenario(text, "old.ron".as_ref()).unwrap().expect("it has version 1");
+        let is_announced = new.effects.iter().any(|effect| effect.path == "execution.state.cache");
+        (new.text.contains("32 GiB"), is_announced)
+    };
+    assert_eq!(upgraded(FITTED), (true, true));
+    let others = [
+        ("true", "false"),
+        ("sustain: 0.8, ", ""),
+        ("keys: 3200000000", r#"keys: 3200000000, cache: "8 GiB""#),
+        ("version: 1,", r#"version: 1, execution: (state: (cache: "8 GiB")),"#),
+    ];
+    for (old, new) in others {
+        assert_eq!(upgraded(&FITTED.replace(old, new)), (false, false), "{new}");
+    }
+}
+
+#[test]
 fn only_a_file_of_version_1_starts_from_the_ideal_protocol() {
     let workspace = Workspace::with(&[("1.ron", "(version: 1)"), ("2.ron", "(version: 2)")]);
     let presets = ["1.ron", "2.ron"].map(|name| Scenario::load(workspace.path(name)).unwrap().preset);
