@@ -20,6 +20,9 @@ pub(super) fn for_fitted_shares(file: &Node) -> Option<Override> {
         has("sustain") && has("execution.state.keys") && !has(PATH)
     };
     let value = Node::new(TreeValue::Text(CACHE.to_owned()), fits.span);
-    (file.find(PATH).is_none() && (0..fleets.len()).any(relies_on_it))
-        .then(|| Override { path: PATH.to_owned(), span: fits.span, value })
+    (file.find(PATH).is_none() && (0..fleets.len()).any(relies_on_it)).then(|| Override {
+        path: PATH.to_owned(),
+        span: fits.span,
+        value,
+    })
 }
