@@ -66,6 +66,13 @@ async function command(name) {
   }
 }
 
+async function click(x, y) {
+  for (const act of [() => page.mouse.move(x, y), () => page.mouse.down(), () => page.mouse.up()]) {
+    await act();
+    await frames();
+  }
+}
+
 async function downloaded(act) {
   const [download] = await Promise.all([page.waitForEvent("download"), act()]);
   return [download.suggestedFilename(), readFileSync(await download.path(), "utf8")];
@@ -98,6 +105,23 @@ const SMALL = `// Question: does ${MARKUP} stay text?
 
 try {
   if (screenshots) mkdirSync(screenshots, { recursive: true });
+
+  await step("the map at another demand and assumption is exported, and its address opens it again", async () => {
+    await page.goto(site);
+    const stored = await until("demand: 30x today's");
+    // The sliders of the demand and of the value of an action.
+    await click(1057, 76);
+    await click(1057, 205);
+    const moved = await until("value of an action: 30,000 gwei: ");
+    assert.ok(moved.includes("demand: 10x today's") && moved.split(": ").at(-1) !== stored.split(": ").at(-1), moved);
+    const files = [];
+    page.on("download", (download) => files.push(download));
+    await click(70, 690);
+    while (files.length < 2) await page.waitForTimeout(200);
+    assert.match(readFileSync(await files[1].path(), "utf8"), /10x today/);
+    await page.reload();
+    await until("demand: 10x today's; gas target: a fifth of the limit; blobs per block: as after Glamsterdam; value of an action: 30,000 gwei: ");
+  });
 
   await step("the quickstart's link gives the native digest", async () => {
     const printed = lightcone("run", "quickstart", "--quiet", "--set", "compare=[]", "--replications", "1", "--no-probes");

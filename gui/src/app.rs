@@ -1,5 +1,7 @@
 //! The window: bars at the top and bottom, panels between, dialogs and the palette on top.
 
+mod commands;
+mod files;
 mod headline;
 mod menu;
 mod shortcuts;
@@ -9,21 +11,24 @@ mod timeline;
 mod tests;
 mod transport;
 
-use crate::command::Command;
+use crate::command::{Command, Page};
 use crate::experiments::Experiment;
 use crate::export::{self, Form, Pictures};
-use crate::files::Files;
+use crate::files::{Files, Intent};
 use crate::layout::{self, Layout};
-use crate::notice::Notices;
-use crate::pages::{Page, Pages};
+use crate::notice::{About, Notices};
+use crate::pages::Pages;
 use crate::palette::{Entry, Palette};
-use crate::panels::Cx;
 use crate::results::{Results, history};
-use crate::session::{Focus, Session};
+use crate::session::Session;
 use crate::settings::{self, Settings};
 use crate::theme::{self, Tokens};
+use crate::view::Cx;
 use crate::worker::Limits;
 use eframe::egui::{CentralPanel, Context, Frame, Ui};
+use sim_core::live::frame::Speed;
+use sim_core::live::selection::Focus;
+use std::cell::RefCell;
 use std::path::Path;
 use std::time::Duration;
 
@@ -99,7 +104,6 @@ impl App {
 
     /// Sets the speed in simulated seconds per second; infinite for no limit.
     pub fn set_speed(&mut self, times: f64) {
-        use crate::worker::Speed;
         self.session.set_speed(if times.is_finite() { Speed::Times(times) } else { Speed::Unlimited });
     }
 
@@ -203,15 +207,16 @@ impl App {
 
     /// Starts an entry of the history again.
     pub(crate) fn resume_entry(&mut self, at: usize, context: &Context) {
-        let (history::Entry { title, source, task, .. }, context) =
+        let (history::Entry { title, source, task, map, .. }, context) =
             (self.results.history.0[at].clone(), context.clone());
         let wake = move || context.request_repaint();
-        match task {
-            Some(task) => {
+        match (task, map) {
+            (Some(task), _) => {
                 self.pages.add(Experiment::start(title, source, task, wake));
                 self.turn_to(Page::Experiments);
             }
-            None => self.results.make(source, wake),
+            (_, Some(map)) => self.request(Intent::Map(source, map)),
+            _ => self.results.make(source, wake),
         }
     }
 
@@ -248,7 +253,7 @@ impl App {
         self.results.update(&mut self.notices);
         self.update_files(&context);
         self.pages.update(&mut self.results, &mut self.notices);
-        let (is_live, generation) = (self.pages.shown == Page::Live, self.session.generation());
+        let is_live = self.pages.shown == Page::Live;
         let chosen = self.session.selection.clone();
         let mut commands = Command::pressed(&context, self.palette.is_open() || !is_live);
         self.menu_bar(ui, tokens, &mut commands);
@@ -259,26 +264,16 @@ impl App {
         }
         self.notices.errors(ui, tokens);
         let frame = Frame::new().fill(tokens.window).inner_margin(5);
+        let actions = RefCell::default();
         CentralPanel::default().frame(frame).show(ui, |ui| {
-            let mut cx = Cx {
-                session: &mut self.session,
-                results: &mut self.results,
-                files: &mut self.files,
-                settings: &mut self.settings,
-                notices: &mut self.notices,
-                commands: &mut commands,
-                pictures: &mut self.pictures,
-                tokens,
-            };
-            self.layout.follow(cx.session);
-            if is_live {
-                self.layout.show(ui, &mut cx);
-            } else {
-                self.pages.show(ui, &mut cx, &mut self.layout);
-            }
+            let Self { session, results, files, settings, layout, pages, .. } = self;
+            let cx = &Cx { scene: session, results, files, settings, tokens, actions: &actions };
+            layout.follow(cx.scene);
+            if is_live { layout.show(ui, cx) } else { pages.show(ui, cx, layout) }
         });
-        if !is_live && self.session.generation() != generation {
-            self.reveal_run();
+        commands.extend(actions.into_inner().into_iter().filter_map(|action| action.run(self, &context)));
+        if let Err(why) = self.pages.write(&mut self.files, &mut self.results, &context) {
+            self.notices.error(About::Scenario, why);
         }
         let now = &self.session.selection;
         let same =

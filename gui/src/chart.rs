@@ -1,12 +1,12 @@
 //! Draws a [`Chart`] on the screen. The same description gives the exported SVG.
 
-use crate::format;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Color32, FontId, Response, RichText, Role, Stroke, TextStyle, Ui, WidgetInfo, vec2};
 use egui_plot::{
     AxisHints, Bar, BarChart, Corner, GridMark, HoverPosition, Legend, Line, LineStyle, MarkerShape, Plot,
     PlotUi, Points,
 };
+use sim_core::live::format;
 use sim_report::plot::scale::Scale;
 use sim_report::plot::{Axis, Chart, Colour, Mark, Series};
 

@@ -1,35 +1,35 @@
-//! Comparisons and searches for a limit, each on a thread of its own.
+//! Comparisons and searches for a limit, each in the background.
 //!
-//! - `setup`: what the user asks. `task`: the same as files and a command line.
-//! - `run`: makes the runs with the library code of that command.
-//!
-//! Must never be true: that an experiment's command gives a different result from the GUI, or that a partial result is shown as
-//! complete.
+//! Must never be true: that a partial result is shown as complete.
 
-mod run;
-pub mod setup;
-pub mod task;
-
-pub use run::{Progress, run};
-
-use crate::browser;
-use crate::job::Job;
+use crate::browser::browser;
+use crate::check;
+use crate::files::source::Source;
+use crate::job::{Running, Runs, Watch, all_cores, cache_folder};
 use crate::results::outcome::Outcome;
-use setup::Setup;
+use crate::task::Task;
+use crate::task::setup::Setup;
+use serde::{Deserialize, Serialize};
+use sim_core::request::{Host, Request, Status};
+use sim_core::sweep::RunOptions;
+use sim_core::sweep::find::Trial;
 use std::path::PathBuf;
-use std::sync::Arc;
-use task::{Source, Task};
+use std::sync::atomic::Ordering;
+use web_time::Instant;
+
+/// A search without a range asks before it goes on to more than this many times its first value, because such runs can fill the memory.
+const LEAP: u64 = 8;
 
 /// The state of an experiment.
 pub enum State {
     /// Its runs are in progress.
-    Running(Job<Option<Outcome>>),
-    /// It was cancelled. Its finished runs are stored.
+    Running(Running<Working>),
+    /// It was cancelled.
     Cancelled,
+    /// It has stopped before a much larger value.
+    Asks,
     /// It failed, for this reason.
     Failed(String),
-    /// A browser cannot store its runs, so it is left to its command.
-    NeedsCommand,
     /// It is finished: its folder, and its answer in one sentence.
     Done(PathBuf, String),
 }
@@ -47,48 +47,110 @@ pub struct Experiment {
     /// Its state.
     pub state: State,
     /// Its progress.
-    pub progress: Arc<Progress>,
+    pub status: Status,
+    /// Whether the history has been given it.
+    pub is_listed: bool,
+    /// The largest value that the user has agreed to, in the key's smallest unit.
+    agreed: u64,
 }
 
 impl Experiment {
-    /// Starts it; `wake` is called from another thread when it ends.
+    /// Starts it; `wake` is called from another thread when it has news.
     pub fn start(title: String, source: Source, task: Task, wake: impl Fn() + Send + 'static) -> Self {
+        let (state, status) = (State::Cancelled, Status::default());
         let mut experiment =
-            Self { title, setup: None, source, task, state: State::Cancelled, progress: Arc::default() };
+            Self { title, setup: None, source, task, state, status, is_listed: false, agreed: 0 };
         experiment.resume(wake);
         experiment
     }
 
-    /// Starts it again. Runs that are stored are not repeated.
+    /// Starts it again, also with the value that it has asked about. Runs that are stored are not repeated.
     pub fn resume(&mut self, wake: impl Fn() + Send + 'static) {
-        self.progress = Arc::default();
-        let (task, progress) = (self.task.clone(), Arc::clone(&self.progress));
-        self.state = match browser::browser() {
-            Some(_) => State::NeedsCommand,
-            None => State::Running(Job::start("experiment", wake, move || run(&task, &progress))),
-        };
+        if let (State::Asks, Some(trial)) = (&self.state, largest(&self.status)) {
+            self.agreed = trial.number;
+        }
+        self.state =
+            State::Running(Running::start(Working { task: self.task.clone(), agreed: self.agreed }, wake));
     }
 
     /// Its result, once.
     pub fn update(&mut self) -> Option<Outcome> {
-        let State::Running(job) = &self.state else { return None };
-        let ended = job.poll()?;
-        self.state = match &ended {
+        let State::Running(running) = &self.state else { return None };
+        let ended = running.poll();
+        running.interim().into_iter().for_each(|status| self.status = status);
+        self.state = match ended.as_ref()? {
             Ok(Some(outcome)) => State::Done(outcome.path.clone(), outcome.sentence.clone()),
-            Ok(None) => State::Cancelled,
+            Ok(None) => State::Asks,
             Err(why) => State::Failed(why.clone()),
         };
-        ended.ok()?
+        ended?.ok()?
     }
 
     /// Whether its runs are in progress.
     pub fn is_running(&self) -> bool {
         matches!(self.state, State::Running(_))
     }
+
+    /// Its progress, or how it has ended.
+    pub fn in_words(&self) -> String {
+        let counts = Some(&*self.status.counts).filter(|counts| !counts.is_empty()).unwrap_or("no runs yet");
+        match &self.state {
+            State::Running(_) => format!("Running: {counts}"),
+            State::Cancelled if browser().is_some() => {
+                format!("Cancelled: {counts}. A browser keeps no runs.")
+            }
+            State::Cancelled => format!("Cancelled: {counts}. Finished runs are kept."),
+            State::Asks => {
+                let next = largest(&self.status).map_or("", |trial| &trial.value);
+                format!("Its next value is {next}, whose runs may take much more time and memory.")
+            }
+            State::Failed(text) | State::Done(_, text) => text.clone(),
+        }
+    }
 }
 
-impl Drop for Experiment {
-    fn drop(&mut self) {
-        self.progress.cancel();
+fn largest(status: &Status) -> Option<&Trial> {
+    status.trials.iter().max_by_key(|trial| trial.number)
+}
+
+/// The runs of a task, up to [`LEAP`] times its first value or the `agreed` one.
+#[derive(Serialize, Deserialize)]
+pub struct Working {
+    task: Task,
+    agreed: u64,
+}
+
+impl Runs for Working {
+    const NAME: &'static str = "experiment";
+    /// `None` if it has stopped before a larger value.
+    type Outcome = Option<Outcome>;
+    type Interim = Status;
+
+    fn run(self, watch: &Watch<Status>) -> Result<Option<Outcome>, String> {
+        let (Self { task, agreed }, has_files) = (self, browser().is_none());
+        if has_files {
+            task.write_inputs()?;
+        }
+        let (started, cancel) = (Instant::now(), &watch.monitor(1)?.cancel);
+        let has_range = matches!(&task.request, Request::Find { search, .. } if search.field.contains('='));
+        let first = std::sync::OnceLock::new();
+        let tell = &|status: Status| {
+            let leaps = largest(&status).is_some_and(|trial| {
+                trial.number > LEAP.saturating_mul(agreed.max(*first.get_or_init(|| status.trials[0].number)))
+                    && !has_range
+            });
+            // Nothing is told after the value that it asks about.
+            if !cancel.fetch_or(leaps, Ordering::Relaxed) {
+                watch.tell(status);
+            }
+        };
+        let clock_s = &|| started.elapsed().as_secs_f64();
+        let (options, cache) = (RunOptions::new(all_cores(), clock_s), cache_folder());
+        let answer =
+            task.request.answer(&Host { options, has_files, cache, scenarios: &task.inputs, cancel, tell });
+        // The user has not written the files that an error would quote.
+        let answer = answer
+            .map_err(|error| error.downcast_ref().map_or_else(|| error.to_string(), check::in_words))?;
+        Ok(answer.map(Outcome::from))
     }
 }

@@ -11,10 +11,10 @@ mod mapping;
 pub mod plan;
 
 pub use mapping::{Cell, Mapping, View};
+use std::collections::BTreeSet;
 
-use crate::browser::browser;
-use crate::experiments::task::Source;
-use crate::files::Document;
+use crate::files::source::{Chosen, Source};
+use crate::form::document::Document;
 use crate::job::Running;
 use plan::Plan;
 use sim_core::sweep::explorer::Explorer as Runs;
@@ -76,6 +76,8 @@ pub struct Explorer {
     base_key: Option<String>,
     /// The runs and calibrations of this base.
     runs: Option<Arc<Runs>>,
+    /// The calibrations that its Web Workers have measured, one on each line.
+    measured: BTreeSet<String>,
 }
 
 impl Explorer {
@@ -86,8 +88,23 @@ impl Explorer {
         self.plan = home::plan();
         self.map.follow(self.plan.map(&self.reference));
         self.pair.follow(self.plan.pair(&self.reference));
-        // A Web Worker keeps no calibration, so it would only repeat the stored values.
-        self.is_stopped = browser().is_some();
+    }
+
+    /// The same with the sliders and the cell that give this text, if there are such.
+    pub fn open_cell(&mut self, name: &str, text: &str, document: &mut Document) -> bool {
+        let plan =
+            (name == home::NAME).then(|| cell_text::plan_of(home::plan(), home::scenario(), text)).flatten();
+        let Some(plan) = plan else { return false };
+        self.open_home(document);
+        self.plan = plan;
+        self.write(document).is_ok()
+    }
+
+    /// Explores a document as it was explored before.
+    pub fn resume(&mut self, document: &Document, chosen: &Chosen) {
+        self.follow(document);
+        let named = if self.is_home() { home::plan() } else { Plan::default() };
+        self.plan = named.with(chosen, &self.base);
     }
 
     /// Notes another document, or an edit of this one.
@@ -131,6 +148,9 @@ impl Explorer {
         let is_changed = self.map.follow(self.plan.map(&self.reference))
             | self.pair.follow(self.plan.pair(&self.reference));
         self.is_stopped &= !is_changed;
+        for view in [&mut self.pair.view, &mut self.map.view].into_iter().flatten() {
+            self.measured.extend(std::mem::take(&mut view.measured).split_inclusive('\n').map(str::to_owned));
+        }
         if let Some(key) = self.pair.view.as_ref().and_then(|view| view.cells.first()?.key.as_ref())
             && self.base_key.replace(key.clone()).is_some_and(|earlier| earlier != *key)
         {
@@ -146,7 +166,8 @@ impl Explorer {
                     scenario: self.base.clone(),
                     reference: self.reference.clone(),
                     sweep: sweeping.sweep.clone(),
-                    runs: Some(Arc::clone(self.runs.get_or_insert_with(mapping::runs))),
+                    runs: Some(Arc::clone(self.runs.get_or_insert_with(|| mapping::runs("")))),
+                    measured: self.measured.iter().map(String::as_str).collect(),
                 };
                 sweeping.running = Some(Running::start(mapping, wake.clone()));
             }
@@ -179,10 +200,18 @@ impl Explorer {
         self.base == home::scenario()
     }
 
+    /// Whether it has cells, and is not the map that the app opens on.
+    pub fn is_own(&self) -> bool {
+        !self.is_stored() && self.map.view.as_ref().is_some_and(|view| view.made > 0)
+    }
+
+    fn is_stored(&self) -> bool {
+        self.is_home() && self.map.sweep == home::plan().map(&self.reference)
+    }
+
     /// The map to show. That of the main study is stored, and stands in until its forecasts are made again.
     pub fn view(&self) -> Option<&View> {
-        let is_stored = self.is_home() && self.map.sweep == home::plan().map(&self.reference);
-        if is_stored && !self.map.is_over() { Some(home::stored()) } else { self.map.view.as_ref() }
+        if self.is_stored() && !self.map.is_over() { Some(home::stored()) } else { self.map.view.as_ref() }
     }
 
     /// The command that makes the same map, with the files that it reads written into `source`'s results.

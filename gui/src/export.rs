@@ -1,7 +1,4 @@
-//! Export of a panel: its numbers as CSV, its drawing as SVG, its screenshot as PNG.
-//!
-//! A panel implements [`Exportable`] and has all three, and the table beside it. Numbers, table and drawing are
-//! made from the same [`DataTable`] or from what it was made of.
+//! Writes exported files: numbers as CSV, drawings as SVG, and screenshots as PNG.
 //!
 //! Must never be true: that a panel writes files itself, or that an existing file is overwritten.
 
@@ -10,26 +7,12 @@ mod picture;
 pub use picture::Pictures;
 
 use crate::browser;
-use crate::session::Session;
-use sim_report::plot::table::DataTable;
 use std::fs::{File, create_dir_all};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
 /// The name of the folder that exports go to.
 pub const FOLDER: &str = if cfg!(target_family = "wasm") { "Downloads" } else { "exports" };
-
-/// Something that can be exported.
-pub trait Exportable {
-    /// The name of its files, without an extension.
-    fn stem(&self) -> &str;
-
-    /// The numbers it shows; `None` where there are none (yet).
-    fn numbers(&self, session: &Session) -> Option<DataTable>;
-
-    /// Its drawing on a white background, as an SVG document; `None` if there is nothing to draw (yet).
-    fn drawing(&self, session: &Session) -> Option<String>;
-}
 
 /// An export format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,16 +37,6 @@ impl Form {
             Self::Csv => "Data (CSV)",
         }
     }
-}
-
-/// The drawing or the numbers of a panel: the name of the file and its contents; `None` where there is nothing.
-pub fn document(panel: &dyn Exportable, session: &Session, form: Form) -> Option<(String, Vec<u8>)> {
-    let (ending, text) = match form {
-        Form::Svg => ("svg", panel.drawing(session)?),
-        Form::Csv => ("csv", panel.numbers(session)?.csv()),
-        Form::Png => return None,
-    };
-    Some((format!("{}.{ending}", panel.stem()), text.into_bytes()))
 }
 
 /// Writes a file, adding a number to its name if that is taken. A browser downloads it.

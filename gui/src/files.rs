@@ -1,9 +1,8 @@
 //! Scenario files in the GUI: the open text, its saved version and its running version.
 //!
-//! - `document`: the text; interventions get into it as they are made.
-//! - `flow`: the file commands, step by step.
+//! - `source`: the text as a command would be given it.
 //! - `desk`: the thread for slow operations.
-//! - `disk`, `check`: reading and writing files, finding what is wrong with a text.
+//! - `disk`: reading and writing files.
 //! - `chooser`, `system`: the built-in and the native file dialog.
 //! - `question`, `recovery`: prompts before work could be lost, and crash recovery.
 //! - `shipped`: the scenarios that come with the program. `variation`: changes made from the live run.
@@ -11,31 +10,27 @@
 //! Must never be true: that the GUI waits for a disk or a dialog; that a file is half written, or replaced
 //! without consent; that unsaved work is discarded without a prompt.
 
-pub mod check;
-mod chooser;
-mod desk;
-mod disk;
-mod document;
-mod flow;
-mod question;
-mod recovery;
+pub mod chooser;
+pub mod desk;
+pub mod disk;
+pub mod question;
+pub mod recovery;
 pub mod shipped;
-mod system;
+pub mod source;
+pub mod system;
 pub mod variation;
 
-pub use document::Document;
 pub use question::Intent;
 
-use crate::experiments::task::Source;
-use crate::session::Session;
-use check::Checked;
+use crate::check::{self, Checked};
+use crate::form::document::Document;
 use chooser::{Chooser, Purpose};
 use desk::{Answer, Desk};
 use question::Question;
 use recovery::{Recovery, Work};
-use sim_core::explain::{Explanation, explain};
 use sim_core::link::Link;
-use std::collections::BTreeMap;
+use sim_core::live::scene::Scene;
+use source::Source;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,31 +47,30 @@ pub struct Files {
     /// The folder for the results and exports of a scenario without a file; empty: the current one.
     pub home: PathBuf,
     /// The result of the last check, with the document's number and version.
-    checked: Option<((u64, u64), Checked)>,
+    pub checked: Option<((u64, u64), Checked)>,
     /// The text that is being checked.
-    checking: Option<(u64, u64)>,
+    pub checking: Option<(u64, u64)>,
     /// When the text was last seen to change.
     changed: (u64, Instant),
     /// What is being read, with the document's version when that began.
-    reading: Option<(PathBuf, u64)>,
+    pub reading: Option<(PathBuf, u64)>,
     /// A write is in progress, with the action to follow it.
-    writing: Option<Option<Intent>>,
+    pub writing: Option<Option<Intent>>,
     /// The action to follow saving, while a path is being chosen.
-    after_saving: Option<Intent>,
-    asking_system: bool,
-    desk: Desk,
-    question: Option<Question>,
-    chooser: Option<Chooser>,
+    pub after_saving: Option<Intent>,
+    pub asking_system: bool,
+    pub desk: Desk,
+    pub question: Option<Question>,
+    pub chooser: Option<Chooser>,
     recovery: Recovery,
-    meanings: BTreeMap<String, Option<Box<Explanation>>>,
     /// The last changes made from the live run.
-    variation: Option<Variation>,
+    pub variation: Option<Variation>,
     /// The document was opened to be run for its answer.
     pub wants_answer: bool,
     /// The number of the document that came from a link and has not been started yet, with the link's warning.
-    linked: Option<(u64, Option<&'static str>)>,
+    pub linked: Option<(u64, Option<&'static str>)>,
     /// The window may close.
-    closing: bool,
+    pub closing: bool,
 }
 
 impl Files {
@@ -96,7 +90,6 @@ impl Files {
             question: None,
             chooser: None,
             recovery: Recovery::none(),
-            meanings: BTreeMap::new(),
             variation: None,
             wants_answer: false,
             linked: None,
@@ -140,6 +133,29 @@ impl Files {
         self.variation.as_ref().filter(|variation| variation.after == self.document.text())
     }
 
+    /// Whether the last change of the live run was one of a fleet's settings rather than an intervention.
+    pub fn is_variation_last(&self, scene: &Scene) -> bool {
+        let earlier = self.variation().and_then(|variation| variation.earlier.as_ref());
+        scene.comparison.is_none() && earlier.is_some_and(|(_, list)| list == scene.interventions())
+    }
+
+    /// Takes that change back, and runs the scenario again.
+    pub fn undo_variation(&mut self) {
+        let Some((earlier, _)) = self.variation.take().and_then(|variation| variation.earlier) else {
+            return;
+        };
+        self.document.set_text(earlier.after.clone());
+        self.variation = Some(*earlier).filter(|earlier| !earlier.changes.is_empty());
+        self.check(true);
+    }
+
+    /// The text has edits that were never saved. They are compared with the shipped scenario of its name, if there is one.
+    #[cfg(target_family = "wasm")]
+    pub fn counts_as_edited(&mut self) {
+        let shipped = shipped::all().find(|shipped| shipped.name == self.document.name());
+        self.document.was_saved_as(shipped.map_or("", |shipped| shipped.text));
+    }
+
     /// The operation in progress, in words, if any.
     pub fn busy(&self) -> Option<String> {
         let reading = self.reading.as_ref().map(|(path, _)| {
@@ -163,27 +179,8 @@ impl Files {
             .map(|(_, checked)| checked)
     }
 
-    /// A field's explanation, once it is known; requests it. `path` may be deeper than the fields.
-    pub fn meaning(&mut self, path: &str) -> Option<&Explanation> {
-        if !self.meanings.contains_key(path) {
-            self.meanings.insert(path.to_owned(), None);
-            let path = path.to_owned();
-            self.desk.ask(move || {
-                // The nearest field with an explanation.
-                let mut shorter = Some(path.as_str());
-                let mut meaning = None;
-                while let Some(key) = shorter.filter(|_| meaning.is_none()) {
-                    meaning = explain(key).ok().filter(|e| e.path == key).map(Box::new);
-                    shorter = key.rfind('.').map(|at| &key[..at]);
-                }
-                Answer::Explained { path, meaning }
-            });
-        }
-        self.meanings.get(path)?.as_deref()
-    }
-
     /// Checks the text when typing pauses, and backs up unsaved work.
-    fn look_after(&mut self) {
+    pub fn look_after(&mut self) {
         let now = (self.document.number(), self.document.version());
         if self.changed.0 != now.1 {
             self.changed = (now.1, Instant::now());
@@ -204,7 +201,7 @@ impl Files {
     }
 
     /// Checks the text now, and runs it if it is valid.
-    fn check(&mut self, run: bool) {
+    pub fn check(&mut self, run: bool) {
         let (number, version) = (self.document.number(), self.document.version());
         let (text, path) = (self.document.text().to_owned(), self.document.reference());
         self.checking = Some((number, version));
@@ -222,7 +219,7 @@ impl Files {
     }
 
     /// Opens the dialog for a path.
-    fn choose(&mut self, purpose: Purpose, system: bool, start: PathBuf) {
+    pub fn choose(&mut self, purpose: Purpose, system: bool, start: PathBuf) {
         if self.asking_system || self.chooser.is_some() {
             return;
         }
@@ -242,7 +239,7 @@ impl Files {
     }
 
     /// The initial folder of a dialog.
-    fn folder(&self, recent: &[PathBuf]) -> PathBuf {
+    pub fn folder(&self, recent: &[PathBuf]) -> PathBuf {
         let last = self.document.path.as_deref().or(recent.first().map(PathBuf::as_path));
         let folder = last.and_then(Path::parent).map(Path::to_path_buf);
         folder.or_else(|| std::env::current_dir().ok()).unwrap_or_else(|| PathBuf::from("/"))
@@ -256,15 +253,15 @@ pub fn title(files: &Files) -> String {
 }
 
 /// Writes the simulation's interventions into the text.
-pub fn follow(files: &mut Files, session: &Session) {
-    if session.comparison.is_none() {
-        files.document.runs_only_in(session.generation());
+pub fn follow(files: &mut Files, scene: &Scene) {
+    if scene.comparison.is_none() {
+        files.document.runs_only_in(scene.generation);
     }
-    if session.is_ready() {
-        let list = Arc::clone(&session.frame.interventions);
+    if scene.is_ready() {
+        let list = Arc::clone(&scene.frame.interventions);
         let was_varied = files.variation().is_some();
-        files.document.follow(session.generation(), &list);
-        if let Some((varied, model)) = files.variation.as_mut().filter(|_| was_varied).zip(session.model()) {
+        files.document.follow(scene.generation, &list);
+        if let Some((varied, model)) = files.variation.as_mut().filter(|_| was_varied).zip(scene.model()) {
             varied.follow(files.document.text(), model, &list);
         }
     }

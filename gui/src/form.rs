@@ -1,20 +1,21 @@
 //! The scenario as a form: rows generated from the schema, and edits that go into the text.
 //!
 //! - `schema`: the shape of every key. `rows`: the shapes with a scenario's values.
-//! - `arms`: the arms as they are typed.
+//! - `arms`: the arms as they are typed. `document`: the text; interventions get into it as they are made.
 //! - `value`: values as they are typed and shown. `text`: edits of a scenario's text that keep its comments.
 //!
 //! Must never be true: that the form holds a value which is not in the text without marking it as a draft, or that an edit
 //! leaves a text which cannot be read.
 
 pub mod arms;
+pub mod document;
 pub mod rows;
 pub mod schema;
 pub mod text;
 pub mod value;
 
-use crate::files::Document;
 use arms::Arm;
+use document::Document;
 use rows::Row;
 use sim_model::keys::tree::Node;
 use std::cmp::Ordering;

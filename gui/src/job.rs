@@ -1,10 +1,14 @@
 //! Work in the background, whose result the GUI polls.
 
-use crate::{browser, worker};
+use crate::browser;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim_core::Monitor;
+use sim_engine::simulation::experiment::Hosting;
+use std::any::Any;
+use std::num::NonZeroUsize;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
 use std::sync::OnceLock;
 use std::sync::mpsc::{Receiver, TryRecvError, channel};
 
@@ -17,6 +21,40 @@ mod web;
 pub use thread::Running;
 #[cfg(target_family = "wasm")]
 pub use web::Running;
+
+/// The spool folder of long runs. A browser has none.
+pub fn spool_folder() -> Option<PathBuf> {
+    cfg!(not(target_family = "wasm")).then(std::env::temp_dir)
+}
+
+/// The cache of runs that the GUI shares with the command. Tests and browsers have none.
+pub fn cache_folder() -> Option<PathBuf> {
+    if cfg!(any(test, target_family = "wasm")) { None } else { sim_core::sweep::user_cache() }
+}
+
+/// One thread, with that spool and that cache.
+pub fn hosting() -> Hosting {
+    Hosting {
+        spool: spool_folder(),
+        streams_rollups: true,
+        cache: cache_folder(),
+        ..NonZeroUsize::MIN.into()
+    }
+}
+
+/// The number of runs that are made at once.
+pub fn all_cores() -> NonZeroUsize {
+    std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN)
+}
+
+/// The message of a panic.
+pub fn words(panic: &(dyn Any + Send)) -> &str {
+    panic
+        .downcast_ref::<&str>()
+        .copied()
+        .or_else(|| panic.downcast_ref::<String>().map(String::as_str))
+        .unwrap_or("no message")
+}
 
 /// Does `work` on a new thread, or at once in a browser. False if no thread can be spawned.
 pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> bool {
@@ -38,9 +76,8 @@ impl<T: Send + 'static> Job<T> {
         work: impl FnOnce() -> Result<T, String> + Send + 'static,
     ) -> Self {
         let (sender, outcome) = channel();
-        let panicked = |panic: Box<dyn std::any::Any + Send>| {
-            Err(format!("the simulator panicked: {}", worker::words(panic.as_ref())))
-        };
+        let panicked =
+            |panic: Box<dyn Any + Send>| Err(format!("the simulator panicked: {}", words(panic.as_ref())));
         // Without a thread the sender is dropped, which `poll` notices.
         spawn(name, move || {
             // The job may have been dropped.
@@ -60,7 +97,7 @@ impl<T: Send + 'static> Job<T> {
     }
 }
 
-/// Simulations as data, so that a thread or a Web Worker can run them. `browser::worker::receive` lists all kinds.
+/// Simulations as data, so that a thread or a Web Worker can run them. `web::worker::receive` lists all kinds.
 pub trait Runs: Serialize + DeserializeOwned + Send + 'static {
     /// Names the thread, or the message to the Web Worker.
     const NAME: &'static str;

@@ -3,7 +3,7 @@
 //! Exit codes: 0 success, 1 no window could be opened, 2 bad arguments.
 
 use crate::app::{App, NAME};
-use crate::pages::Page;
+use crate::command::Page;
 use std::ffi::OsString;
 use std::io::Write;
 use std::path::PathBuf;

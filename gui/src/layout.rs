@@ -1,10 +1,10 @@
 //! The layout of panels: tiles that can be dragged, stacked and resized, saved between sessions.
 
-use crate::export::{self, Form};
+use crate::export::Form;
 use crate::numbers::Numbers;
-use crate::panels::{Cx, Panel, REGISTRY, Subject, registered};
-use crate::session::{Selection, Session};
+use crate::panels::{REGISTRY, Subject, registered};
 use crate::theme::{DARK, LIGHT, Tokens, size};
+use crate::view::{self, Action, Cx, Panel};
 use eframe::egui::containers::menu::MenuButton;
 use eframe::egui::{
     Button, Color32, Frame, Id, Margin, Panel as Side, Rect, RichText, Role, Stroke, Style, Ui, Vec2,
@@ -14,6 +14,8 @@ use egui_tiles::{
     Behavior, Container, Linear, LinearDir, SimplificationOptions, TabState, Tile, TileId, Tiles, Tree,
     UiResponse,
 };
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::Selection;
 use sim_engine::simulation::snapshot::Followed;
 use sim_report::metrics::MetricScope;
 use std::collections::{BTreeMap, BTreeSet};
@@ -157,10 +159,10 @@ impl Layout {
     }
 
     /// The files of all panels in the window in one form: names and contents.
-    pub fn documents(&self, session: &Session, form: Form) -> Vec<(String, Vec<u8>)> {
+    pub fn documents(&self, scene: &Scene, form: Form) -> Vec<(String, Vec<u8>)> {
         let shown = REGISTRY.iter().filter(|r| self.tree.tiles.find_pane(&r.id.to_owned()).is_some());
         let panels = shown.filter_map(|r| self.panels.get(r.id));
-        panels.filter_map(|panel| export::document(&**panel, session, form)).collect()
+        panels.filter_map(|panel| view::document(&**panel, scene, form)).collect()
     }
 
     /// The state to store.
@@ -174,9 +176,9 @@ impl Layout {
     }
 
     /// Switches to the layout for the current run, and hides the panels that would stay empty.
-    pub fn follow(&mut self, session: &Session) {
-        let mode = match session.opened.as_ref().map(|opened| opened.metric.scope) {
-            _ if session.comparison.is_some() => Mode::Comparison,
+    pub fn follow(&mut self, scene: &Scene) {
+        let mode = match scene.opened.as_ref().map(|opened| opened.metric.scope) {
+            _ if scene.comparison.is_some() => Mode::Comparison,
             Some(MetricScope::Fleet) => Mode::Rollups,
             _ => Mode::Chain,
         };
@@ -187,7 +189,7 @@ impl Layout {
         }
         let is_filled = |id: &String| {
             self.asked.contains(id)
-                || registered(id).zip(session.model()).is_none_or(|(panel, model)| panel.subject.is_in(model))
+                || registered(id).zip(scene.model()).is_none_or(|(panel, model)| panel.subject.is_in(model))
         };
         if let Some(root) = self.tree.root() {
             hide_empty(&mut self.tree.tiles, root, &is_filled);
@@ -242,16 +244,16 @@ impl Layout {
     }
 
     /// Draws one panel, outside the tiles.
-    pub fn show_alone(&mut self, id: &str, ui: &mut Ui, cx: &mut Cx<'_>) {
+    pub fn show_alone(&mut self, id: &str, ui: &mut Ui, cx: &Cx<'_>) {
         if let Some(panel) = self.panels.get_mut(id) {
             panel.show(ui, cx);
         }
     }
 
     /// Draws all panels.
-    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    pub fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         self.is_small = (ui.ctx().content_rect().size() - ROOMY).min_elem() < 0.0;
-        self.follow(cx.session);
+        self.follow(cx.scene);
         let (panels, with_numbers, numbers) = (&mut self.panels, &mut self.with_numbers, &mut self.numbers);
         let crowded = crowded_tabs(&self.tree.tiles);
         self.tree.ui(&mut Tiled { panels, with_numbers, numbers, crowded, cx }, ui);
@@ -315,16 +317,16 @@ fn beside(room: Vec2) -> Option<(Place, f32)> {
     }
 }
 
-struct Tiled<'a, 'b> {
+struct Tiled<'a> {
     panels: &'a mut BTreeMap<&'static str, Box<dyn Panel>>,
     with_numbers: &'a mut BTreeSet<String>,
     numbers: &'a mut BTreeMap<&'static str, Numbers>,
     crowded: Vec<TileId>,
-    cx: &'a mut Cx<'b>,
+    cx: &'a Cx<'a>,
 }
 
 /// A number that changes with what the panels show.
-fn state_of(session: &Session) -> u64 {
+fn state_of(scene: &Scene) -> u64 {
     let hasher = |selection: &Selection| {
         let block = selection.block.map_or(0, |b| u64::from(b.slot) << 32 | u64::from(b.proposer));
         let (node, link) = (selection.node.unwrap_or(u32::MAX), selection.link.unwrap_or([u32::MAX; 2]));
@@ -337,16 +339,16 @@ fn state_of(session: &Session) -> u64 {
         let followed = u64::from(selection.fleet) << 40 | followed;
         [block, node.into(), link[0].into(), link[1].into(), nodes, selection.focus as u64, followed]
     };
-    let parts = hasher(&session.selection).into_iter().chain([
-        session.frame.number,
-        session.frame.generation,
-        session.lane() as u64,
-        session.whole().map_or(0, |whole| whole.at_ns),
+    let parts = hasher(&scene.selection).into_iter().chain([
+        scene.frame.number,
+        scene.frame.generation,
+        scene.lane() as u64,
+        scene.whole().map_or(0, |whole| whole.at_ns),
     ]);
     parts.fold(1469598103934665603, |h, v| (h ^ v).wrapping_mul(1099511628211))
 }
 
-impl Tiled<'_, '_> {
+impl Tiled<'_> {
     /// A panel's export actions.
     fn export_menu(&mut self, ui: &mut Ui, id: &'static str, title: &str, rect: Option<Rect>) {
         let text = RichText::new("Save").size(10.0).color(self.cx.tokens.faint);
@@ -355,19 +357,18 @@ impl Tiled<'_, '_> {
                 ui.set_min_width(150.0);
                 let Some(panel) = self.panels.get(id) else { return };
                 let has_drawing =
-                    registered(id).is_some_and(|r| r.is_plot) || panel.drawing(self.cx.session).is_some();
+                    registered(id).is_some_and(|r| r.is_plot) || panel.drawing(self.cx.scene).is_some();
                 for form in Form::ALL.into_iter().filter(|form| *form != Form::Svg || has_drawing) {
                     if !ui.button(form.name()).clicked() {
                         continue;
                     }
                     ui.close();
                     if form == Form::Png {
-                        self.cx.pictures.take(format!("{}.png", panel.stem()), rect);
-                    } else if let Some((name, bytes)) = export::document(&**panel, self.cx.session, form) {
-                        let written = export::write(&self.cx.files.beside(export::FOLDER), &name, &bytes);
-                        self.cx.notices.written(written.map(|path| path.display().to_string()));
+                        self.cx.ask(Action::Screenshot(format!("{}.png", panel.stem()), rect));
+                    } else if let Some(file) = view::document(&**panel, self.cx.scene, form) {
+                        self.cx.ask(Action::Export(vec![file]));
                     } else {
-                        self.cx.notices.warning(format!("{title}: there is nothing to save yet"));
+                        self.cx.ask(Action::Warning(format!("{title}: there is nothing to save yet")));
                     }
                 }
             });
@@ -378,7 +379,7 @@ impl Tiled<'_, '_> {
     }
 }
 
-impl Behavior<String> for Tiled<'_, '_> {
+impl Behavior<String> for Tiled<'_> {
     fn pane_ui(&mut self, ui: &mut Ui, _: TileId, pane: &mut String) -> UiResponse {
         let frame = Frame::new().fill(self.cx.tokens.panel).inner_margin(Margin::same(size::INSET));
         frame.show(ui, |ui| {
@@ -388,10 +389,10 @@ impl Behavior<String> for Tiled<'_, '_> {
                 return;
             };
             let numbers = self.numbers.entry(registration.id).or_default();
-            let (session, tokens, title) = (&*self.cx.session, self.cx.tokens, registration.title);
+            let (scene, tokens, title) = (self.cx.scene, self.cx.tokens, registration.title);
             let id = Id::unique(("numbers of", registration.id));
             let mut draw = |ui: &mut Ui| {
-                numbers.show(ui, tokens, title, state_of(session), || panel.numbers(session));
+                numbers.show(ui, tokens, title, state_of(scene), || panel.numbers(scene));
             };
             let Some((side, half)) = beside(ui.available_size()) else {
                 // No room for both: the numbers take the plot's place.
@@ -448,7 +449,7 @@ impl Behavior<String> for Tiled<'_, '_> {
         };
         let subject = tiles.get_pane(&tile).and_then(|pane| registered(pane)).map(|panel| panel.subject);
         let is_of_l1 =
-            matches!(subject, Some(Subject::Blocks | Subject::Execution)) && self.cx.session.has_rollups();
+            matches!(subject, Some(Subject::Blocks | Subject::Execution)) && self.cx.scene.has_rollups();
         RichText::new(format!("{}{shown}", if is_of_l1 { "L1: " } else { "" })).size(12.5).into()
     }
 

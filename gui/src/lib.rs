@@ -1,30 +1,30 @@
 //! Lightcone's desktop app, which also runs in a browser. It maps a metric over two inputs, starts experiments from a form, and shows a
 //! running scenario, with controls for interventions and a seekable timeline.
 //!
+//! [`sim_core::live`] computes what a live run shows, and this crate draws it. Each module may import only those listed before it.
+//!
 //! | module | contents |
 //! |---|---|
-//! | `worker` | the thread that owns the simulation: it receives orders and publishes immutable frames through one `Arc`; pacing, checkpoints, undo |
-//! | `session` | the GUI's view of the simulation: the latest frame, the selection, the displayed time, health and delay in words, late voters, and paired runs that measure a change |
-//! | `change` | descriptions of interventions, and the settings in effect at a given time |
-//! | `compare` | runs side by side: the available runs, their metrics and differences |
-//! | `results` | the folders of runs, sweeps, searches and comparisons, as one page shows them; two runs compared |
-//! | `job` | work on a background thread or in a Web Worker |
-//! | `summary` | an analysis, reduced to the plain data that is shown |
-//! | `rollups`, `venues` | what users of rollups get; the rollups one by one, reduced to what the map, the timeline and their panel draw |
-//! | `files` | the scenario text: opening, editing, checking, atomic saving, and recovery after a crash |
-//! | `form` | rows generated from the scenario schema, and edits of the text that keep its comments |
-//! | `experiments` | comparisons and searches on background threads, each with the library calls of its command |
-//! | `explorer` | the map of a metric over two inputs, which is a sweep whose selected cell is the open scenario |
-//! | `pages` | the map, the questions, and the form with its experiments |
-//! | `panels`, `layout` | the views, one file each, which implement `Panel` and are listed in `REGISTRY`; their positions, saved between sessions |
-//! | `chart` | draws an ordinary chart from the description that also gives its SVG |
-//! | `export`, `numbers` | export as PNG, SVG and CSV (`Exportable`); the data table next to a plot |
-//! | `app` | the main window: menus, headline, transport bar and timeline |
-//! | `command` | the single list of actions, from which menus, shortcuts and the palette are built |
-//! | `browser`, `wire` | the entry points of the page and its Web Workers, and what replaces files there; their messages |
 //! | `theme`, `paint`, `map` | all colours and sizes; batching of small shapes into one mesh; coastlines and projection |
+//! | `widgets`, `chart`, `bars`, `nodes`, `numbers` | what several panels draw: labels and tables, charts, times by cause, nodes, and a plot's data |
+//! | `wire`, `browser` | the messages of Web Workers; what replaces files and threads in a browser |
+//! | `job` | work on a background thread or in a Web Worker |
+//! | `notice`, `settings`, `export` | notifications; the user's settings; writes PNG, SVG and CSV files |
+//! | `worker` | the thread that owns the simulation: it receives orders and publishes immutable frames through one `Arc`; pacing, checkpoints, undo |
+//! | `session` | the GUI's end of that thread, and the runs that measure a change or the bottleneck |
+//! | `check`, `form` | what is wrong with a scenario's text; that text, its rows, and edits that keep its comments |
+//! | `files` | opening, atomic saving, and recovery after a crash |
+//! | `task`, `results` | an experiment as its command would be given it; runs, sweeps, searches and comparisons as one page shows them, and their history |
+//! | `experiments` | comparisons and searches in the background |
+//! | `explorer` | the map of a metric over two inputs, which is a sweep whose selected cell is the open scenario |
+//! | `command`, `palette` | the list of commands, from which menus and shortcuts are built; the search for one |
+//! | `view` | what panels and pages see, and the actions that they return |
+//! | `panels`, `layout` | the views of a live run, which are listed in `REGISTRY`; their positions, saved between sessions |
+//! | `pages` | the map, the questions, and the form with its experiments |
+//! | `app` | the main window, which carries out commands and actions |
+//! | `launch`, `web` | the entry points on a desktop and in a browser |
 //!
-//! Must never be true: that drawing waits for the simulation, that a panel looks into another one, that a
+//! Must never be true: that drawing waits for the simulation, that a panel changes anything but itself, or that a
 //! colour is written down outside `theme`.
 //!
 //! # Life of a frame
@@ -50,22 +50,22 @@
 //! never yields.
 
 pub mod app;
+mod bars;
 mod browser;
-mod change;
 mod chart;
+mod check;
 mod command;
-mod compare;
 mod experiments;
 mod explorer;
 mod export;
 mod files;
 mod form;
-mod format;
 mod job;
 #[cfg(not(target_family = "wasm"))]
 mod launch;
 mod layout;
 mod map;
+mod nodes;
 mod notice;
 mod numbers;
 mod pages;
@@ -73,12 +73,15 @@ mod paint;
 mod palette;
 mod panels;
 mod results;
-mod rollups;
 mod session;
 mod settings;
-mod summary;
+mod task;
 mod theme;
-mod venues;
+mod view;
+#[cfg(target_family = "wasm")]
+mod web;
+mod widgets;
+#[cfg(any(test, target_family = "wasm"))]
 mod wire;
 mod worker;
 

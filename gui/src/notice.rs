@@ -1,11 +1,11 @@
 //! Notifications. They cover nothing: errors appear in full above the transport bar, and stay until they are
 //! resolved or closed; the others appear for a while on a line at the bottom of the window.
 
-use crate::format;
 use crate::theme::{Tokens, size};
 use eframe::egui::{
     Frame, Label, Margin, Panel, Popup, RichText, Role, ScrollArea, Sense, Ui, WidgetInfo, vec2,
 };
+use sim_core::live::format;
 use std::time::Duration;
 use web_time::Instant;
 

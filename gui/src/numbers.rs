@@ -1,9 +1,10 @@
 //! The table of numbers beside a plot: sorted by a click on a column, copied with a button.
 
 use crate::theme::{Tokens, size};
-use crate::{format, panels};
+use crate::widgets::nothing;
 use eframe::egui::{Align, Button, Label, Layout, RichText, Role, ScrollArea, Ui, WidgetInfo};
 use egui_extras::{Column, TableBuilder};
+use sim_core::live::format;
 use sim_report::plot::table::{DataCell, DataTable};
 use std::cmp::Ordering;
 use std::time::Duration;
@@ -42,7 +43,7 @@ impl Numbers {
         }
         let mut pressed = None;
         let Some(table) = self.table.as_ref().filter(|t| !t.rows.is_empty()) else {
-            panels::nothing(ui, tokens, "No data yet");
+            nothing(ui, tokens, "No data yet");
             return;
         };
         ui.horizontal(|ui| {

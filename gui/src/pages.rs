@@ -10,53 +10,22 @@ mod map;
 mod setup;
 mod start;
 
-use crate::command::Command;
-use crate::experiments::setup::Setup;
-use crate::experiments::task::Task;
+use crate::command::Page;
 use crate::experiments::{Experiment, State};
 use crate::explorer::Explorer;
-use crate::form::{Form, rows};
-use crate::format;
+use crate::files::Files;
+use crate::files::source::Source;
+use crate::form::Form;
+use crate::form::rows::{self, Row};
 use crate::layout::Layout;
-use crate::notice::{About, Notices};
-use crate::panels::Cx;
+use crate::notice::Notices;
 use crate::results::Results;
-use crate::theme::{Tokens, size};
-use eframe::egui::{
-    Button, CentralPanel, Frame, Label, Panel, Response, RichText, Role, ScrollArea, TextEdit, Ui, WidgetInfo,
-};
-
-/// What fills the window.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Page {
-    /// A metric over two inputs.
-    Map,
-    /// The shipped questions.
-    Start,
-    /// The form and its experiments.
-    Experiments,
-    /// The panels of the running simulation.
-    #[default]
-    Live,
-    /// The answer of a run, or another folder of results.
-    Results,
-}
-
-impl Page {
-    /// In the order of the menu bar.
-    pub const ALL: [Self; 5] = [Self::Map, Self::Start, Self::Experiments, Self::Live, Self::Results];
-
-    /// Its name.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Map => "Explore",
-            Self::Start => "Questions",
-            Self::Experiments => "Experiments",
-            Self::Live => "Live run",
-            Self::Results => "Results",
-        }
-    }
-}
+use crate::task::Task;
+use crate::task::setup::Setup;
+use crate::theme::size;
+use crate::view::Cx;
+use crate::widgets::card;
+use eframe::egui::{CentralPanel, Context, Frame, Label, Panel, RichText, ScrollArea, Ui};
 
 /// The state of the pages.
 #[derive(Default)]
@@ -72,8 +41,12 @@ pub struct Pages {
     map: map::Map,
     start: start::Start,
     fields: form::Fields,
+    /// What was done in the form in this frame.
+    edits: Option<form::Edits>,
     /// The experiment that is being set up, and the number of its document.
     setup: Option<(Setup, u64)>,
+    /// Whether it is to be started after this frame.
+    is_starting: bool,
     /// Whether the text is shown beside the form, in place of the experiments.
     shows_text: bool,
 }
@@ -85,7 +58,16 @@ impl Pages {
             self.explorer.leave();
         }
         for experiment in &mut self.experiments {
-            let Some(outcome) = experiment.update() else { continue };
+            if !std::mem::replace(&mut experiment.is_listed, true) {
+                results.history.begin(&experiment.source, Some((&experiment.title, &experiment.task)));
+            }
+            let (was_running, outcome) = (experiment.is_running(), experiment.update());
+            let Some(outcome) = outcome else {
+                if was_running && !experiment.is_running() {
+                    notices.warning(format!("{}: stopped", experiment.title));
+                }
+                continue;
+            };
             notices.info(format!("{}: finished", experiment.title));
             results.history.finish(&experiment.source, Some(&experiment.task), &outcome.path);
             let looked_at = results.shown.clone();
@@ -97,7 +79,7 @@ impl Pages {
     }
 
     /// Draws the page that is shown, unless it is the live run. The text editor is that of `layout`.
-    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, layout: &mut Layout) {
+    pub fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>, layout: &mut Layout) {
         let frame = Frame::new().fill(cx.tokens.panel).inner_margin(size::INSET);
         if self.shown == Page::Map {
             return self.map.show(ui, cx, &mut self.explorer, frame);
@@ -113,18 +95,7 @@ impl Pages {
         self.setup.take_if(|(_, number)| *number != cx.files.document.number());
         let width = (ui.available_width() * 0.46).min(680.0);
         Panel::left("form").exact_size(width).resizable(false).frame(frame).show(ui, |ui| {
-            match self.fields.show(ui, cx, &mut self.form) {
-                Some((Some(kind), row, rows)) => {
-                    let setup = Setup::new(kind, &row, cx.files.document.text(), &rows);
-                    (self.setup, self.shows_text) = (Some((setup, cx.files.document.number())), false);
-                }
-                Some((None, row, _)) => {
-                    self.explorer.follow(&cx.files.document);
-                    self.explorer.plan.add_axis(&row);
-                    cx.commands.push(Command::Show(Page::Map));
-                }
-                None => {}
-            }
+            self.edits = self.fields.show(ui, cx, &mut self.form);
         });
         CentralPanel::default().frame(frame).show(ui, |ui| {
             ui.horizontal(|ui| {
@@ -140,6 +111,67 @@ impl Pages {
         });
     }
 
+    /// Writes the edits of the form or the selected cell into the scenario, after the page is drawn.
+    pub fn write(
+        &mut self,
+        files: &mut Files,
+        results: &mut Results,
+        context: &Context,
+    ) -> Result<(), String> {
+        let (version, document) = (files.document.version(), &mut files.document);
+        let wanted = self.edits.take().map(|edits| edits.apply(&mut self.form, document)).transpose();
+        let wanted = wanted.map_err(|why| format!("The scenario was not changed: {why}"))?.flatten();
+        if wanted.is_some() || document.version() != version {
+            context.request_repaint();
+        }
+        match wanted {
+            // What was still being typed is part of the experiment, or keeps it from starting.
+            None if std::mem::take(&mut self.is_starting) && self.form.refused().next().is_none() => {
+                let rows = self.form.rows(document).unwrap_or_default();
+                self.start(files.source(), &rows, context)
+                    .map_err(|why| format!("Nothing was started: {why}"))?;
+            }
+            Some((Some(kind), row, rows)) => {
+                let setup = Setup::new(kind, &row, document.text(), &rows);
+                (self.setup, self.shows_text) = (Some((setup, document.number())), false);
+            }
+            Some((None, row, _)) => {
+                self.explorer.follow(document);
+                self.explorer.plan.add_axis(&row);
+                self.shown = Page::Map;
+            }
+            // Editing the text takes longer than a frame, so it waits for the end of a drag.
+            None if self.shown == Page::Map && context.dragged_id().is_none() => {
+                self.explorer.follow(document);
+                self.explorer
+                    .write(document)
+                    .map_err(|why| format!("The scenario is not the selected cell: {why}"))?;
+                if self.explorer.is_own() {
+                    let source = Source { text: self.explorer.base().to_owned(), ..files.source() };
+                    results.history.note_map(source, self.explorer.plan.chosen());
+                }
+            }
+            None => {}
+        }
+        Ok(())
+    }
+
+    fn start(&mut self, source: Source, rows: &[Row], context: &Context) -> Result<(), String> {
+        let Some((setup, _)) = &mut self.setup else { return Ok(()) };
+        rows::all(rows)
+            .into_iter()
+            .find(|row| row.id() == setup.row.id())
+            .into_iter()
+            .for_each(|row| setup.row = row.clone());
+        let (task, context) = (Task::prepare(setup, &source)?, context.clone());
+        context.request_repaint();
+        let mut experiment =
+            Experiment::start(setup.title(), source, task, move || context.request_repaint());
+        experiment.setup = self.setup.take().map(|(setup, _)| setup);
+        self.add(experiment);
+        Ok(())
+    }
+
     /// Lists an experiment in place of an equal one, and of those that have failed, of which it is usually the correction.
     pub fn add(&mut self, experiment: Experiment) {
         self.experiments
@@ -147,7 +179,7 @@ impl Pages {
         self.experiments.push(experiment);
     }
 
-    fn results(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn results(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         // A new set-up or experiment appears at the top, so the list starts there again.
         let top =
             (self.setup.as_ref().map(|(setup, _)| setup.kind.title(&setup.row)), self.experiments.len());
@@ -162,15 +194,9 @@ impl Pages {
             for (index, shown) in self.experiments.iter_mut().enumerate().rev() {
                 let tokens = cx.tokens;
                 match ui.push_id(index, |ui| card(ui, tokens, |ui| experiment::show(ui, cx, shown))).inner {
-                    Some(experiment::Action::Close) => closed = Some(index),
-                    Some(experiment::Action::Again) => {
+                    Some(experiment::Wish::Close) => closed = Some(index),
+                    Some(experiment::Wish::Again) => {
                         self.setup = shown.setup.clone().map(|setup| (setup, cx.files.document.number()));
-                    }
-                    Some(experiment::Action::Show(folder)) => {
-                        if cx.results.outcomes.iter().all(|outcome| outcome.path != folder) {
-                            cx.results.open_experiment(&folder, || ());
-                        }
-                        (cx.results.shown, self.shown) = (Some(folder), Page::Results);
                     }
                     None => {}
                 }
@@ -179,7 +205,7 @@ impl Pages {
         });
     }
 
-    fn set_up(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn set_up(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let Some((setup, _)) = &mut self.setup else { return };
         let rows = self.form.rows(&cx.files.document).unwrap_or_default();
         // The field's own value may have been changed since.
@@ -194,65 +220,9 @@ impl Pages {
         };
         let run_cpu_s = cx.files.checked().and_then(|checked| Some(checked.cpu_s?[0]));
         match card(ui, cx.tokens, |ui| setup::show(ui, cx.tokens, setup, &rows, obstacle, run_cpu_s)) {
-            Some(setup::Action::Start) => {
-                let (source, context) = (cx.files.source(), ui.ctx().clone());
-                let task = match Task::prepare(setup, &source) {
-                    Ok(task) => task,
-                    Err(why) => {
-                        return cx.notices.error(About::Scenario, format!("Nothing was started: {why}"));
-                    }
-                };
-                cx.results.history.begin(&source, Some((&setup.title(), &task)));
-                let mut experiment =
-                    Experiment::start(setup.title(), source, task, move || context.request_repaint());
-                experiment.setup = self.setup.take().map(|(setup, _)| setup);
-                self.add(experiment);
-            }
-            Some(setup::Action::Close) => self.setup = None,
+            Some(setup::Wish::Start) => self.is_starting = true,
+            Some(setup::Wish::Close) => self.setup = None,
             None => {}
         }
     }
-}
-
-/// Contents within a border, as wide as there is room.
-fn card<R>(ui: &mut Ui, tokens: &Tokens, contents: impl FnOnce(&mut Ui) -> R) -> R {
-    let frame = Frame::new().stroke((1.0, tokens.line)).corner_radius(size::CORNER).inner_margin(size::INSET);
-    let shown = frame.show(ui, |ui| {
-        ui.set_width(ui.available_width());
-        contents(ui)
-    });
-    shown.inner
-}
-
-/// A heading that wraps.
-fn heading(ui: &mut Ui, tokens: &Tokens, text: &str) {
-    ui.add(Label::new(RichText::new(format::prose(text)).size(16.0).color(tokens.ink).strong()).wrap());
-}
-
-/// Small text that wraps.
-fn note(ui: &mut Ui, colour: eframe::egui::Color32, text: &str) -> Response {
-    ui.add(Label::new(RichText::new(format::prose(text)).size(size::SMALL).color(colour)).wrap())
-}
-
-/// A small button whose name for screen readers says what it belongs to.
-fn small_button(ui: &mut Ui, text: &str, name: &str) -> Response {
-    let response = ui.add(Button::new(RichText::new(text).size(size::SMALL)).small());
-    response.widget_info(|| WidgetInfo::labeled(Role::Button, ui.is_enabled(), name));
-    response
-}
-
-/// A card's primary button.
-fn main_button<'a>(tokens: &Tokens, text: &str) -> Button<'a> {
-    Button::new(RichText::new(text).color(tokens.on_accent)).fill(tokens.accent)
-}
-
-/// A line of text to edit, with a name for screen readers.
-fn line(ui: &mut Ui, text: &mut String, name: &str, hint: &str, width: f32) -> Response {
-    let edit = TextEdit::singleline(text).id_salt(name).hint_text(hint).desired_width(width);
-    let response = ui.add(edit);
-    response.widget_info(|| WidgetInfo {
-        label: Some(name.to_owned()),
-        ..WidgetInfo::text_edit(true, &*text, &*text, hint)
-    });
-    response
 }

@@ -1,8 +1,7 @@
 //! The panels of the window, one file each.
 //!
-//! A panel draws one view of the session. It is listed in [`REGISTRY`], and the layout decides its
-//! position. A panel may change the session and request commands, but may not access other panels:
-//! shared state (the selection, the hovered item) is in the session.
+//! A panel is listed in [`REGISTRY`], and the layout decides its position. It changes nothing but itself, and returns
+//! [actions](crate::view::Action). What panels share, such as the selection, is in the scene.
 
 mod compare;
 mod controls;
@@ -23,45 +22,9 @@ mod tree;
 mod users;
 mod venues;
 
-pub use throughput::standing;
-
-use crate::command::Command;
-use crate::export::{Exportable, Pictures};
-use crate::files::Files;
-use crate::notice::Notices;
-use crate::results::Results;
-use crate::session::Session;
-use crate::settings::Settings;
-use crate::theme::{Tokens, size};
-use eframe::egui::{RichText, Ui};
+use crate::view::Panel;
 use sim_core::Model;
 use sim_model::workload::params::WorkloadPlan;
-
-/// What a panel may see and change.
-pub struct Cx<'a> {
-    /// The running simulation.
-    pub session: &'a mut Session,
-    /// Finished result folders.
-    pub results: &'a mut Results,
-    /// Scenario files.
-    pub files: &'a mut Files,
-    /// Settings.
-    pub settings: &'a mut Settings,
-    /// Notifications.
-    pub notices: &'a mut Notices,
-    /// Commands to run after all panels are drawn.
-    pub commands: &'a mut Vec<Command>,
-    /// Screenshots to take.
-    pub pictures: &'a mut Pictures,
-    /// Colours.
-    pub tokens: &'static Tokens,
-}
-
-/// An exportable view of the session.
-pub trait Panel: Exportable {
-    /// Draws it into all of `ui`.
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>);
-}
 
 /// What a panel shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,11 +111,4 @@ const fn other(id: &'static str, title: &'static str, make: fn() -> Box<dyn Pane
 /// The registration of a stored name.
 pub fn registered(id: &str) -> Option<&'static Registration> {
     REGISTRY.iter().find(|r| r.id == id)
-}
-
-/// Text where a panel has nothing to show yet.
-pub fn nothing(ui: &mut Ui, tokens: &Tokens, text: &str) {
-    ui.centered_and_justified(|ui| {
-        ui.label(RichText::new(text).size(size::BODY).color(tokens.faint));
-    });
 }

@@ -16,18 +16,17 @@ pub mod sweep;
 pub use figure::Figure;
 
 use crate::browser::{browser, instead};
-use crate::experiments::task::{Source, quoted};
-use crate::files::check;
-use crate::format;
-use crate::job::{Job, Running, Runs, Watch};
+use crate::check;
+use crate::files::source::Source;
+use crate::job::{Job, Running, Runs, Watch, all_cores, cache_folder};
 use crate::notice::{About, Notices};
-use crate::summary::{Summary, Table};
-use crate::worker::cache_folder;
 use history::History;
 use outcome::Outcome;
 use pair::Delays;
 use serde::{Deserialize, Serialize};
 use sim_core::folder::place_results;
+use sim_core::live::format::{self, quoted};
+use sim_core::live::summary::{Summary, Table};
 use sim_core::reader::{Manifest, read_bottleneck, read_model_error, read_sentence, read_table};
 use sim_core::sweep::replicated::{self, Probing};
 use sim_core::{Analysis, Model, ReportMeta, RunRecord, Scenario, analyse, read_results, run_models};
@@ -37,7 +36,6 @@ use sim_report::place::spool_folder;
 use sim_report::report::warnings;
 use sim_report::{Earlier, check_place, figures};
 use sim_scenario::warnings::is_note;
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 /// A result folder, as it is shown.
@@ -86,7 +84,7 @@ pub struct Interim {
 /// The models of a folder, the base first, each with the digest that it is expected to give.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Reproducing {
-    #[serde(with = "crate::wire::as_json")]
+    #[serde(with = "sim_core::live::as_json")]
     models: Vec<Model>,
     pub digests: Vec<String>,
 }
@@ -114,10 +112,6 @@ pub struct Results {
 enum Read {
     Run(Box<Folder>),
     Experiment(Box<Outcome>),
-}
-
-fn all_cores() -> NonZeroUsize {
-    std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN)
 }
 
 impl Results {

@@ -1,215 +1,65 @@
-//! The GUI's view of the running simulation: the latest frame, the selection, and the displayed time.
+//! The GUI's end of the running simulation: it gives the worker its orders, and keeps the [`Scene`] that panels draw.
 
 mod clock;
-pub mod effects;
-pub mod late;
-pub mod probes;
-mod seen;
-pub mod status;
-pub mod terms;
-pub mod ways;
+mod effects;
+mod probes;
 
 use crate::browser::{browser, instead};
-use crate::change::{Change, Intervention};
-use crate::compare::{Comparison, Lane, slot_ns};
-use crate::format;
 use crate::notice::{About, Notices};
-use crate::venues::{Venue, Venues};
-use crate::worker::{Frame, Limits, Order, Report, Speed, Whole, Worker};
+use crate::worker::{Limits, Order, Report, Worker};
 use clock::DisplayClock;
 use effects::Effects;
-use probes::{Bottleneck, Probes};
-use seen::Seen;
-use sim_core::{Model, Scenario, Snapshot};
-use sim_engine::simulation::Placement;
-use sim_engine::simulation::snapshot::{
-    BlockKey, BlockSummary, FleetRequest, Followed, NodeState, RecentDelay, RecentHealth, Request, Spent,
-    slot_states,
-};
-use sim_model::rollup::economy::record::Iteration;
-use sim_report::metrics::Metric;
+use probes::Probes;
+use sim_core::live::comparison::{Comparison, slot_ns};
+use sim_core::live::format;
+use sim_core::live::frame::{Frame, Speed};
+use sim_core::live::scene::{Opened, Scene};
+use sim_core::live::selection::Pick;
+use sim_core::{Change, Model, Scenario};
+use sim_engine::simulation::snapshot::{FleetRequest, Request};
 use sim_report::outcome::metric_of;
-use std::collections::BTreeSet;
+use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
-use terms::Terms;
 
-/// A scenario that is open.
-pub struct Opened {
-    /// The scenario, arms included.
-    pub scenario: Scenario,
-    /// The model that runs.
-    pub model: Arc<Model>,
-    /// The metric that the scenario is about.
-    pub metric: Metric,
-    /// The placement of the nodes, once the simulation is set up.
-    pub placement: Option<Arc<Placement>>,
-}
-
-/// A link by its two ends, the lower first.
-pub type Ends = [u32; 2];
-
-/// The latest selection, which the inspector shows.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Focus {
-    /// The block that is shown.
-    #[default]
-    Block,
-    /// The selected node.
-    Node,
-    /// The selected link.
-    Link,
-    /// The nodes that were brushed.
-    Group,
-}
-
-/// The selection.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Selection {
-    /// The part that the inspector shows.
-    pub focus: Focus,
-    /// Selected node.
-    pub node: Option<u32>,
-    /// Selected link.
-    pub link: Option<Ends>,
-    /// Block that is shown; `None`: the newest.
-    pub block: Option<BlockKey>,
-    /// Nodes that were brushed.
-    pub nodes: BTreeSet<u32>,
-    /// Fleet of rollups that is shown, counted from 0.
-    pub fleet: u32,
-    /// Its transaction or cross-rollup operation that is followed.
-    pub followed: Option<Followed>,
-    /// Node under the pointer, in any panel; reset in every frame.
-    pub hovered: Option<u32>,
-    /// Link under the pointer, likewise.
-    pub hovered_link: Option<Ends>,
-    /// Block under the pointer, likewise.
-    pub hovered_block: Option<BlockKey>,
-    absent: Absent,
-}
-
-/// The parts of a selection that the shown run does not have. Compared runs share one selection, but may differ in size.
-#[derive(Clone, Debug, Default, PartialEq)]
-struct Absent {
-    node: Option<u32>,
-    link: Option<Ends>,
-    nodes: BTreeSet<u32>,
-    fleet: Option<(u32, Option<Followed>)>,
-    hovered: Option<u32>,
-    hovered_link: Option<Ends>,
-}
-
-impl Selection {
-    /// Selects a node, or none.
-    pub fn choose_node(&mut self, node: Option<u32>) {
-        (self.node, self.link, self.absent.node, self.absent.link) = (node, None, None, None);
-        self.refocus(Focus::Node);
-    }
-
-    /// Selects the link between two nodes.
-    pub fn choose_link(&mut self, a: u32, b: u32) {
-        self.link = Some([a.min(b), a.max(b)]);
-        self.refocus(Focus::Link);
-    }
-
-    /// Selects a block, or deselects it if it is selected.
-    pub fn choose_block(&mut self, block: BlockKey) {
-        self.block = Some(block).filter(|b| self.block != Some(*b));
-        self.refocus(Focus::Block);
-    }
-
-    /// Selects a fleet of rollups.
-    pub fn choose_fleet(&mut self, fleet: u32) {
-        self.absent.fleet = None;
-        if self.fleet != fleet {
-            (self.fleet, self.followed) = (fleet, None);
-        }
-    }
-
-    /// Selects nodes.
-    pub fn choose_nodes(&mut self, nodes: BTreeSet<u32>) {
-        (self.nodes, self.absent.nodes) = (nodes, BTreeSet::new());
-        self.refocus(Focus::Group);
-    }
-
-    /// Shows what a run with this many nodes and fleets has of it, and keeps the rest for a larger run.
-    fn fit(&mut self, nodes: u32, fleets: u32) {
-        fn part<T: Copy>(shown: &mut Option<T>, absent: &mut Option<T>, exists: impl Fn(&T) -> bool) {
-            let chosen = shown.or(*absent);
-            (*shown, *absent) = (chosen.filter(&exists), chosen.filter(|value| !exists(value)));
-        }
-        let (has_node, has_link) = (|node: &u32| *node < nodes, |ends: &Ends| ends[0].max(ends[1]) < nodes);
-        let absent = &mut self.absent;
-        part(&mut self.node, &mut absent.node, has_node);
-        part(&mut self.hovered, &mut absent.hovered, has_node);
-        part(&mut self.link, &mut absent.link, has_link);
-        part(&mut self.hovered_link, &mut absent.hovered_link, has_link);
-        self.nodes.append(&mut absent.nodes);
-        absent.nodes = self.nodes.split_off(&nodes);
-        let fleet = absent.fleet.take().unwrap_or((self.fleet, self.followed));
-        absent.fleet = Some(fleet).filter(|(index, _)| *index >= fleets.max(1));
-        (self.fleet, self.followed) = if absent.fleet.is_some() { (0, None) } else { fleet };
-    }
-
-    /// The focus: `wanted` if it is selected, or else what is.
-    fn refocus(&mut self, wanted: Focus) {
-        let there = |focus: &Focus| match focus {
-            Focus::Block => true,
-            Focus::Node => self.node.is_some(),
-            Focus::Link => self.link.is_some(),
-            Focus::Group => !self.nodes.is_empty(),
-        };
-        let order = [wanted, Focus::Link, Focus::Node, Focus::Group, Focus::Block];
-        self.focus = order.into_iter().find(there).unwrap_or_default();
-    }
-
-    /// Whether a node is among those that are brushed, or none are.
-    pub fn includes(&self, node: u32) -> bool {
-        self.nodes.is_empty() || self.nodes.contains(&node)
-    }
-}
-
-/// The simulation as the GUI sees it.
+/// The simulation as the GUI controls it.
 pub struct Session {
+    scene: Scene,
     worker: Worker,
-    /// The number of the shown simulation; never reused.
-    generation: u64,
     generations: u64,
-    /// Which of the compared runs the panels show; 0: the base, or the only one.
-    lane: usize,
-    /// Runs side by side, if any.
-    pub comparison: Option<Comparison>,
-    /// The scenario, if one is open.
-    pub opened: Option<Opened>,
-    /// The latest frame.
-    pub frame: Arc<Frame>,
-    /// The selection.
-    pub selection: Selection,
     clock: DisplayClock,
     watched: Request,
-    hovered_next: (Option<u32>, Option<Ends>, Option<BlockKey>),
-    seek_target: Option<u64>,
+    hovered_next: Vec<Pick>,
+    /// The target of the current seek, ns.
+    pub seek_target: Option<u64>,
     speed: Speed,
     /// The speed is unlimited only until this run has its digest.
     is_hurried: bool,
-    /// Why the simulation stopped for good, if it did.
-    pub failed: Option<String>,
-    /// The measured effects of the changes.
-    pub effects: Effects,
+    /// Measures the effects of the changes.
+    pub measuring: Effects,
     /// The times that the timeline shows, ns; `None`: the whole run.
     pub zoomed: Option<[u64; 2]>,
     /// The looped range of time, ns.
     pub looped: Option<[u64; 2]>,
-    /// A change that came after the end of the run, where it has no effect.
-    pub too_late: Option<Change>,
     /// The latest frame beyond the loop for which a rewind has been ordered.
     returning_from: Option<Arc<Frame>>,
-    whole: Arc<Whole>,
-    seen: Seen,
     /// Whether opening a scenario measures its bottleneck, and a change its effect. Tests that do not ask for it save the CPU time.
     pub is_probing: bool,
     probes: Option<Probes>,
     wake: Arc<dyn Fn() + Send + Sync>,
+}
+
+impl Deref for Session {
+    type Target = Scene;
+
+    fn deref(&self) -> &Scene {
+        &self.scene
+    }
+}
+
+impl DerefMut for Session {
+    fn deref_mut(&mut self) -> &mut Scene {
+        &mut self.scene
+    }
 }
 
 impl Session {
@@ -222,27 +72,18 @@ impl Session {
             is_probing: !cfg!(test),
             probes: None,
             wake,
-            generation: 0,
+            scene: Scene::default(),
             generations: 0,
-            lane: 0,
-            comparison: None,
-            opened: None,
-            frame: Arc::default(),
-            selection: Selection::default(),
             clock: DisplayClock::default(),
             watched: Request::default(),
-            hovered_next: Default::default(),
+            hovered_next: Vec::new(),
             seek_target: None,
             speed: Speed::default(),
             is_hurried: false,
-            failed: None,
-            effects: Effects::default(),
+            measuring: Effects::default(),
             zoomed: None,
             looped: None,
-            too_late: None,
             returning_from: None,
-            whole: Arc::default(),
-            seen: Seen::default(),
         }
     }
 
@@ -270,43 +111,12 @@ impl Session {
         let is_same = self.opened.as_ref().is_some_and(|opened| opened.scenario.path == scenario.path);
         let fleet =
             Some(self.selection.fleet).filter(|fleet| is_same && (*fleet as usize) < model.rollups.len());
-        self.opened = Some(Opened { scenario, model, metric, placement: None });
-        self.selection = Selection { fleet: fleet.unwrap_or(0), ..Selection::default() };
-        (self.effects, self.probes, self.zoomed, self.looped) = Default::default();
-        self.clock = DisplayClock::default();
-        self.failed = None;
-        self.seek_target = None;
-        (self.comparison, self.lane, self.too_late) = (None, 0, None);
-        self.generation
-    }
-
-    /// The measured bottleneck of the shown run with its interventions. Arms have none.
-    pub fn bottleneck(&self) -> Option<&Bottleneck> {
-        self.probes
-            .as_ref()
-            .filter(|probes| self.lane == 0 && probes.are_of(self.interventions()))?
-            .bottleneck()
-    }
-
-    /// The interventions of the shown run, including future ones.
-    pub fn interventions(&self) -> &[Intervention] {
-        self.shown_lane().map_or(&self.frame.interventions, |lane| &lane.model.interventions)
-    }
-
-    /// The scenario's base and then its arms, without those of its interventions that have been undone.
-    pub fn models(&self) -> Vec<Model> {
-        let Some(Opened { scenario, .. }) = &self.opened else { return Vec::new() };
-        let mut models: Vec<Model> = scenario.plans().cloned().collect();
-        let inherits =
-            |model: &&mut Model| self.is_ready() && model.interventions == scenario.base.interventions;
-        for model in models.iter_mut().filter(inherits) {
-            model.interventions.retain(|made| self.frame.interventions.contains(made));
-        }
-        models
-    }
-
-    /// The number of the run that was started last.
-    pub fn generation(&self) -> u64 {
+        let mut scene = Scene::default();
+        scene.opened = Some(Arc::new(Opened { scenario, model, metric, placement: None }));
+        (scene.generation, scene.selection.fleet) = (generation, fleet.unwrap_or(0));
+        (scene.frame, self.clock) = (Arc::clone(&self.frame), DisplayClock::default());
+        (self.measuring, self.probes, self.zoomed, self.looped, self.seek_target) = Default::default();
+        self.scene = scene;
         self.generation
     }
 
@@ -339,48 +149,24 @@ impl Session {
 
     /// Other runs are shown.
     fn changed(&mut self) {
-        (self.lane, self.seek_target, self.looped, self.too_late) = (0, None, None, None);
+        (self.seek_target, self.looped, self.too_late) = (None, None, None);
         self.clock = DisplayClock::default();
-        self.fit_selection();
+        self.look_at(0);
     }
 
     /// Goes to the first moment at which an arm diverges from the base.
     pub fn find_divergence(&mut self, arm: usize) {
-        if let Some(comparison) = &mut self.comparison {
+        if let Some(comparison) = &mut self.scene.comparison {
             comparison.searching = true;
             self.worker.send(Order::FindDivergence(arm));
         }
     }
 
-    /// Which of the compared runs the panels show; 0: the base, or the only one.
-    pub fn lane(&self) -> usize {
-        self.lane
-    }
-
-    /// Shows another of the compared runs.
-    pub fn look_at(&mut self, lane: usize) {
-        self.lane = lane.min(self.comparison.as_ref().map_or(0, |c| c.lanes.len() - 1));
-        self.fit_selection();
-    }
-
-    /// Limits the selection to what the shown run has, so that panels may index that run by it.
-    pub fn fit_selection(&mut self) {
-        let nodes = self.placement().map_or(0, |placement| placement.regions.len());
-        let fleets = self.model().map_or(0, |model| model.rollups.len());
-        self.selection.fit(nodes as u32, fleets as u32);
-    }
-
-    fn shown_lane(&self) -> Option<&Lane> {
-        self.comparison.as_ref()?.lanes.get(self.lane)
-    }
-
     /// Processes the worker's reports since the last frame. `dt` is the time since then, s.
     pub fn update(&mut self, dt: f32, notices: &mut Notices) {
-        let selection = &mut self.selection;
         // The worker describes the whole selection, in each run as far as that has it.
-        selection.fit(u32::MAX, u32::MAX);
-        (selection.hovered, selection.hovered_link, selection.hovered_block) =
-            std::mem::take(&mut self.hovered_next);
+        self.scene.selection.fit(u32::MAX, u32::MAX);
+        self.scene.selection.hover(self.hovered_next.drain(..));
         let latest = self.worker.latest();
         if (latest.generation, latest.epoch) != (self.frame.generation, self.frame.epoch) {
             notices.clear_errors(About::Change);
@@ -389,11 +175,12 @@ impl Session {
         while let Some(report) = self.worker.report() {
             self.hear(report, notices);
         }
-        self.whole = self.worker.whole();
-        self.seen.see(&self.frame);
-        self.seen.see_whole(&self.whole);
+        let Scene { analysed, seen, frame, .. } = &mut self.scene;
+        *analysed = self.worker.whole();
+        seen.see(frame);
+        seen.see_whole(analysed);
         self.probes.iter_mut().for_each(Probes::update);
-        self.effects.poll();
+        self.measuring.poll();
         if !self.frame.finished {
             self.too_late = None;
         }
@@ -404,15 +191,21 @@ impl Session {
             self.seek_target = None;
         }
         self.clock.update(dt, &frame);
-        if let Some(opened) =
-            self.opened.as_ref().filter(|_| self.is_probing && self.comparison.is_none() && self.is_ready())
+        if let Some(opened) = self
+            .scene
+            .opened
+            .as_ref()
+            .filter(|_| self.is_probing && self.comparison.is_none() && self.is_ready())
         {
-            self.effects.update(&opened.model, &opened.metric, &frame.interventions, &self.wake);
+            self.measuring.update(&opened.model, &opened.metric, &frame.interventions, &self.wake);
             self.probes.take_if(|probes| !probes.are_of(&frame.interventions));
-            if self.probes.is_none() && !self.effects.is_busy() {
+            if self.probes.is_none() && !self.measuring.is_busy() {
                 self.probes = Some(Probes::start(opened, &frame.interventions, Arc::clone(&self.wake)));
             }
         }
+        (self.shown_ns, self.effects) = (self.clock.shown_ns(), self.measuring.states());
+        let probes = self.probes.as_ref().filter(|probes| probes.are_of(self.interventions()));
+        self.probed = probes.and_then(|probes| probes.bottleneck.clone());
         self.repeat();
         let request = Request {
             block: self.selection.block,
@@ -479,7 +272,7 @@ impl Session {
                     comparison.set_up(placements, &paired);
                     notices.clear_errors(About::Comparison);
                 } else if let Some(opened) = &mut self.opened {
-                    opened.placement = placements.into_iter().next();
+                    Arc::make_mut(opened).placement = placements.into_iter().next();
                     notices.clear_errors(About::Run);
                 }
             }
@@ -509,6 +302,12 @@ impl Session {
                 let lines = [format!("The run stopped: {reason}")].into_iter().chain(instead);
                 notices.error(About::Run, lines.collect::<Vec<_>>().join(". "));
             }
+            Report::Stopped => {
+                self.generation =
+                    self.comparison.take().map_or(self.generation, |comparison| comparison.alone);
+                self.failed = Some("It was cancelled. Restart runs it again.".to_owned());
+                self.changed();
+            }
             Report::ChangeRefused { reason } => notices.error(About::Change, reason),
             Report::TooLate { change } => self.too_late = Some(change),
             Report::NotAddedUp { reason } => {
@@ -533,15 +332,14 @@ impl Session {
                 }
             }
             Report::Diverged { arm, found } => {
-                let Some(comparison) = &mut self.comparison else { return };
+                let Scene { comparison: Some(comparison), selection, .. } = &mut self.scene else { return };
                 let Some(diverged) = found else {
                     let name = &comparison.lanes[arm].name;
                     notices.info(format!("{name} does not diverge from the base"));
                     return;
                 };
-                self.selection.node = diverged.nodes.first().copied();
-                self.selection.block = diverged.block;
-                self.selection.nodes.clear();
+                (selection.node, selection.block) = (diverged.nodes.first().copied(), diverged.block);
+                selection.nodes.clear();
                 notices.info(comparison.diverged(arm, diverged));
             }
             Report::Replayed { .. }
@@ -551,170 +349,14 @@ impl Session {
         }
     }
 
-    /// The latest snapshot.
-    pub fn snapshot(&self) -> &Snapshot {
-        self.snapshot_of(self.lane)
-    }
-
-    /// The delay of the latest blocks since anything was changed, or before that while there is none since.
-    pub fn delay(&self) -> Option<RecentDelay> {
-        let snapshot = self.snapshot();
-        let made = self.interventions().iter().map(|i| i.at_ns).filter(|at_ns| *at_ns <= snapshot.now_ns);
-        snapshot.recent_delay(made.max().unwrap_or(0)).or_else(|| snapshot.recent_delay(0))
-    }
-
-    /// The whole run so far, in the report's words and numbers; `None` until it is analysed.
-    pub fn whole(&self) -> Option<&Whole> {
-        let whole = &self.whole;
-        let same = (whole.generation, whole.epoch) == (self.frame.generation, self.frame.epoch);
-        (same && self.is_ready()).then_some(&**whole)
-    }
-
-    /// The same as far as the run has ever been computed.
-    pub fn furthest_whole(&self) -> Option<&Whole> {
-        self.seen.whole(&self.frame).filter(|_| self.is_ready())
-    }
-
-    /// From each time on until now, ns: the numbers of the shown run's nodes that are down, and that are back but behind.
-    pub fn absences(&self) -> &[(u64, [u32; 2])] {
-        let steps =
-            self.whole().and_then(|whole| whole.absences.get(self.lane)).map_or(&[][..], Vec::as_slice);
-        &steps[..steps.partition_point(|(at_ns, _)| *at_ns <= self.frame.now_ns)]
-    }
-
-    /// The scenario's metric in the shown run, once it has a value. It says until when, unless the run is over.
-    pub fn main_value(&self) -> Option<String> {
-        let (whole, name) =
-            (self.whole().filter(|whole| whole.summary.has_answer())?, self.opened.as_ref()?.metric.name());
-        let run = whole.summary.runs.get(self.lane).filter(|run| run.value(name).is_some())?;
-        let until =
-            if whole.finished { String::new() } else { format!(" (until {})", format::clock(whole.at_ns)) };
-        Some(format!("{}{until}", run.text(name)))
-    }
-
-    /// The rollups of the shown run, once it has some.
-    pub fn venues(&self) -> Option<&Venues> {
-        self.whole()?.venues.get(self.lane).filter(|venues| !venues.list.is_empty())
-    }
-
-    /// Its iteration towards equilibrium, as far as that is known.
-    pub fn iteration(&self) -> Option<&Iteration> {
-        self.frame.iterations.get(self.lane).filter(|_| self.frame.generation == self.generation)?.as_deref()
-    }
-
-    /// The mean times of the shown block at the selected nodes and at the others, where they are known.
-    pub fn groups(&self) -> Vec<(&'static str, Spent)> {
-        let groups = self.snapshot().groups.as_deref().into_iter().flatten();
-        let named = [("selected", true), ("others", false)].into_iter().zip(groups);
-        let spent = named.map(|((name, inside), group)| {
-            (
-                name,
-                self.snapshot()
-                    .imports
-                    .of_group(group, |node| self.selection.nodes.contains(&node) == inside),
-            )
-        });
-        spent.filter(|(_, spent)| spent.total_ns() > 0).collect()
-    }
-
-    /// Digests of the runs' records, the base's first, once all are over: what the command line prints.
-    pub fn digests(&self) -> &[String] {
-        self.whole().filter(|_| self.frame.finished).map_or(&[], |whole| &whole.digests)
-    }
-
-    /// The recent health of the shown chain; `None` without slots.
-    pub fn health(&self) -> Option<RecentHealth> {
-        RecentHealth::now(&slot_states(self.snapshot(), self.model()?))
-    }
-
-    /// Blocks of the shown run which were computed before going back, and lie ahead of the present.
-    pub fn ahead(&self) -> impl Iterator<Item = &Arc<BlockSummary>> {
-        self.seen.ahead(&self.frame, self.lane)
-    }
-
-    /// The latest snapshot of one of the compared runs.
-    pub fn snapshot_of(&self, lane: usize) -> &Snapshot {
-        lane.checked_sub(1).and_then(|arm| self.frame.arms.get(arm)).unwrap_or(&self.frame.snapshot)
-    }
-
-    /// Whether frames belong to the open scenario, and there is something to see.
-    pub fn is_ready(&self) -> bool {
-        self.frame.generation == self.generation && self.frame.snapshot.nodes > 0 && self.opened.is_some()
-    }
-
-    /// The placement of the nodes.
-    pub fn placement(&self) -> Option<&Arc<Placement>> {
-        match self.shown_lane() {
-            Some(lane) => lane.placement.as_ref(),
-            None => self.opened.as_ref()?.placement.as_ref(),
-        }
-    }
-
-    /// The model that runs.
-    pub fn model(&self) -> Option<&Arc<Model>> {
-        match self.shown_lane() {
-            Some(lane) => Some(&lane.model),
-            None => self.opened.as_ref().map(|o| &o.model),
-        }
-    }
-
-    /// Time between the shown run's blocks, ns.
-    pub fn slot_ns(&self) -> u64 {
-        self.model().map_or(1, |model| slot_ns(model))
-    }
-
-    /// The terms that fit the running model.
-    pub fn terms(&self) -> Terms {
-        Terms::of(self.model().map(|model| &**model))
-    }
-
-    /// Whether the running model has rollups.
-    pub fn has_rollups(&self) -> bool {
-        self.model().is_some_and(|model| !model.rollups.is_empty())
-    }
-
-    /// The block that is shown.
-    pub fn block(&self) -> Option<&Arc<BlockSummary>> {
-        let snapshot = self.snapshot();
-        snapshot.focus.and_then(|at| snapshot.blocks.get(at))
-    }
-
-    /// The state of a node for that block, if the node is listed.
-    pub fn state(&self, node: u32) -> Option<&NodeState> {
-        let snapshot = self.snapshot();
-        let every = snapshot.states_every.max(1);
-        node.is_multiple_of(every).then(|| snapshot.states.get((node / every) as usize)).flatten()
-    }
-
-    /// Whether the sequencer of a rollup is known to be down.
-    pub fn is_down(&self, venue: &Venue) -> bool {
-        venue.sequencer.and_then(|node| self.state(node)).is_some_and(|state| state.down)
-    }
-
-    /// Simulated time that is drawn, ns: a little behind the simulation while time passes, so that copies
-    /// can be drawn in flight.
-    pub fn shown_ns(&self) -> u64 {
-        self.clock.shown_ns()
-    }
-
     /// Whether anything on the screen moves.
     pub fn is_moving(&self) -> bool {
         self.frame.playing || self.frame.busy.is_some() || self.clock.is_moving()
     }
 
-    /// Notes the node under the pointer; seen by all panels in the next frame.
-    pub fn hover(&mut self, node: u32) {
-        self.hovered_next.0 = Some(node);
-    }
-
-    /// Notes the link under the pointer.
-    pub fn hover_link(&mut self, a: u32, b: u32) {
-        self.hovered_next.1 = Some([a.min(b), a.max(b)]);
-    }
-
-    /// Notes the block under the pointer.
-    pub fn hover_block(&mut self, block: BlockKey) {
-        self.hovered_next.2 = Some(block);
+    /// Notes a part under the pointer, which all panels see in the next frame.
+    pub fn hover(&mut self, pick: Pick) {
+        self.hovered_next.push(pick);
     }
 
     /// Plays or pauses.
@@ -761,11 +403,6 @@ impl Session {
             self.seek_target = Some(at_ns);
             self.worker.send(Order::Seek(at_ns));
         }
-    }
-
-    /// The target of the current seek, ns.
-    pub fn seek_target(&self) -> Option<u64> {
-        self.seek_target
     }
 
     /// Goes to the publication of the previous block.

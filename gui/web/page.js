@@ -1,4 +1,4 @@
-// Loads the module, and gives it what `gui/src/browser/{page,channel}.rs` import as `host`.
+// Loads the module, and gives it what `gui/src/browser/{host,channel}.rs` import as `host`.
 import init, { openFile, openLink, start, wake } from "./lightcone.js";
 
 const element = (id) => document.getElementById(id);
@@ -42,13 +42,14 @@ async function read(file) {
 }
 
 function followLink() {
-  if (location.hash.length > 1) openLink(location.hash);
+  if (location.hash.length > 1) openLink(location.hash, history.state?.isUnsaved ?? false);
 }
 
 globalThis.host = {
   Channel,
   address: () => location.href,
-  setFragment: (fragment) => history.replaceState(null, "", location.href.split("#")[0] + fragment),
+  // The state belongs to this tab, and outlives a reload.
+  setFragment: (fragment, isUnsaved) => history.replaceState({ isUnsaved }, "", location.href.split("#")[0] + fragment),
   announce(title, status) {
     document.title = title;
     element("status").textContent = status;

@@ -1,4 +1,4 @@
-// Runs simulations for the page, and gives the module what `gui/src/browser/worker.rs` imports as `host`.
+// Runs simulations for the page, and gives the module what `gui/src/browser/host.rs` imports as `host`.
 import { initSync, receive } from "./lightcone.js";
 
 let panic;

@@ -44,12 +44,16 @@ pub mod extension;
 pub mod folder;
 #[doc(hidden)]
 pub mod link;
+#[doc(hidden)]
+pub mod live;
 mod load;
 mod migrate;
 pub mod model;
 #[doc(hidden)]
 pub mod reader;
 pub mod record;
+#[doc(hidden)]
+pub mod request;
 pub mod sweep;
 #[doc(hidden)]
 pub mod upgrade;

@@ -1,13 +1,13 @@
 //! The bar at the top: menus, the open scenario, the palette's button.
 
 use super::App;
-use crate::command::{Command, Menu};
+use crate::browser;
+use crate::command::{Command, Menu, Page};
 use crate::files::shipped::Shipped;
-use crate::pages::Page;
 use crate::theme::{Tokens, size};
-use crate::{browser, format};
 use eframe::egui::text::LayoutJob;
 use eframe::egui::{Button, FontId, Frame, Label, Margin, MenuBar, Panel, RichText, Sense, Ui};
+use sim_core::live::format;
 
 impl App {
     pub(super) fn menu_bar(&mut self, ui: &mut Ui, tokens: &Tokens, commands: &mut Vec<Command>) {

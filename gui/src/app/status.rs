@@ -1,10 +1,10 @@
 //! The status line at the bottom of the window: the latest notice, and the run's digest.
 
 use super::App;
-use crate::format;
-use crate::pages::Page;
+use crate::command::Page;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Align, Frame, Layout, Margin, Panel, RichText, Ui};
+use sim_core::live::format;
 
 /// Height of the line.
 const HEIGHT: f32 = 24.0;

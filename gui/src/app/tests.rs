@@ -21,11 +21,11 @@ mod truth;
 mod why;
 
 use super::*;
-use crate::change::{Change, Scope};
-use crate::worker::Speed;
 use eframe::egui::{Key, Modifiers, Role, vec2};
 use egui_kittest::Harness;
 use egui_kittest::kittest::Queryable;
+use sim_core::live::change::{Change, Scope};
+use sim_core::live::frame::Speed;
 use sim_core::{SimTime, Simulation};
 use std::io::Write;
 use std::path::PathBuf;

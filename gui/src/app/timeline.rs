@@ -6,12 +6,13 @@ mod lanes;
 
 use crate::session::Session;
 use crate::theme::Tokens;
-use crate::venues::SHOWN_MAX;
-use crate::{change, format, panels};
 use eframe::egui::{
     Align2, FontId, PointerButton, Pos2, Rect, Response, Sense, Shape, Stroke, StrokeKind, Ui, WidgetInfo,
     pos2, vec2,
 };
+use sim_core::live::selection::Pick;
+use sim_core::live::venues::SHOWN_MAX;
+use sim_core::live::{change, format, status};
 use sim_engine::simulation::snapshot::{BlockSummary, Standing};
 use std::sync::Arc;
 
@@ -147,7 +148,7 @@ impl Timeline {
                 painter.add(Shape::convex_polygon(diamond, tokens.accent, Stroke::new(1.0, tokens.panel)));
             }
         }
-        let shown = session.seek_target().unwrap_or_else(|| session.shown_ns().min(known));
+        let shown = session.seek_target.unwrap_or_else(|| session.shown_ns.min(known));
         let at = x(shown);
         painter.vline(at, track.top() - 4.0..=all.bottom() + 5.0, Stroke::new(2.0, tokens.ink));
         painter.circle_filled(pos2(at, track.top() - 3.0), 4.0, tokens.ink);
@@ -194,7 +195,7 @@ impl Timeline {
             let block = session.snapshot().blocks.iter().rev().find(before).cloned().filter(|_| past);
             let ahead = session.ahead().filter(before).max_by_key(|b| b.slot_start_ns).cloned();
             if let Some(block) = &block {
-                session.hover_block(block.key);
+                session.hover(Pick::Block(block.key));
                 if response.secondary_clicked() {
                     session.selection.choose_block(block.key);
                 }
@@ -202,7 +203,7 @@ impl Timeline {
             response.clone().on_hover_ui_at_pointer(|ui| {
                 ui.strong(format::clock(ns));
                 if let Some(block) = &block {
-                    let standing = panels::standing(block);
+                    let standing = status::standing(block);
                     ui.label(format!("block {}, slot {}, {standing}", block.height, block.key.slot));
                 } else if let Some(block) = &ahead {
                     ui.label(format!("block {}, slot {}, already computed", block.height, block.key.slot));

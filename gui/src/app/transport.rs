@@ -3,11 +3,12 @@
 use super::App;
 use crate::command::Command;
 use crate::theme::{Tokens, size};
-use crate::worker::Speed;
-use crate::{format, worker};
+use crate::worker;
 use eframe::egui::{
     Align, Button, Frame, Layout, Margin, Panel, ProgressBar, RichText, Shape, Slider, Ui, pos2, vec2,
 };
+use sim_core::live::format;
+use sim_core::live::frame::Speed;
 
 /// Height of the bar.
 const HEIGHT: f32 = 96.0;
@@ -32,9 +33,9 @@ impl App {
                 ui.horizontal(|ui| {
                     self.buttons(ui, tokens, commands);
                     ui.add_space(14.0);
-                    let time = RichText::new(format::clock(self.session.shown_ns())).monospace().size(17.0);
+                    let time = RichText::new(format::clock(self.session.shown_ns)).monospace().size(17.0);
                     ui.add_sized(
-                        [if self.session.shown_ns() < format::HOUR_NS { 92.0 } else { 134.0 }, 24.0],
+                        [if self.session.shown_ns < format::HOUR_NS { 92.0 } else { 134.0 }, 24.0],
                         eframe::egui::Label::new(time.color(tokens.ink)),
                     );
                     ui.add_space(10.0);

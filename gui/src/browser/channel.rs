@@ -30,7 +30,7 @@ impl Channel {
         Self(Port::new())
     }
 
-    /// Sends a message of a kind that `worker::receive` knows.
+    /// Sends a message of a kind that `web::worker::receive` knows.
     pub fn send(&self, kind: &str, message: &impl Serialize) {
         self.0.send(kind, &wire::request(message));
     }

@@ -23,6 +23,20 @@ pub fn with(base: &str, changes: &[Change]) -> Result<String, String> {
     each.try_fold(base.to_owned(), |cell, (path, ron)| text::set(&cell, &path, ron))
 }
 
+/// The plan with those of its levels that turn `base` into the text of a `cell`, if there are such.
+pub fn plan_of(mut plan: Plan, base: &str, cell: &str) -> Option<Plan> {
+    for input in &mut plan.inputs {
+        let paths =
+            input.levels.iter().flat_map(|level| &level.changes).flat_map(|(path, _)| expanded(base, path));
+        let paths: std::collections::BTreeSet<String> = paths.collect();
+        let gives_cell =
+            |text: String| paths.iter().all(|path| text::written(&text, path) == text::written(cell, path));
+        input.at =
+            Some(input.levels.iter().position(|level| with(base, &level.changes).is_ok_and(gives_cell))?);
+    }
+    (with(base, &plan.changes()).ok()? == cell).then_some(plan)
+}
+
 /// The base of a `cell` that has been `edited`, which has the edits but not the cell's values. Where an edit changes a key of an input,
 /// the edit counts: the input returns to the scenario's value, or goes if the names of its levels may no longer be true.
 ///

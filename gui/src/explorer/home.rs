@@ -114,8 +114,10 @@ pub fn stored() -> &'static View {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::check::check;
     use crate::explorer::cell_text;
-    use crate::files::check::check;
+    use crate::explorer::mapping::SHIPPED;
+    use crate::job::{all_cores, hosting};
     use sim_core::Model;
     use sim_core::sweep::{Sweep, SweepChanges};
     use std::path::Path;
@@ -146,6 +148,41 @@ mod tests {
             let today = cell.origin().filter(|_| cell.inherits_appeal());
             assert_eq!(today.map(|today| 30 * today.actions_milli_tps()), Some(expected.actions_milli_tps()));
         }
+    }
+
+    /// `LIGHTCONE_BLESS=1` writes them again.
+    #[test]
+    fn the_shipped_calibrations_are_those_of_this_engine() {
+        let is_set = |name, value: &str| std::env::var(name).is_ok_and(|set| set == value);
+        let (blesses, mut plan) = (is_set("LIGHTCONE_BLESS", "1"), plan());
+        let is_whole = blesses || is_set("LIGHTCONE_SAMPLES", "large");
+        let mut sweeps = vec![plan.map(NAME.as_ref()), plan.pair(NAME.as_ref())];
+        if !is_whole {
+            // Today's serial EVM, and the fastest parallel one.
+            (plan.inputs[1].at, plan.seeds) = (Some(4), Some(1));
+            sweeps = vec![plan.pair(NAME.as_ref())];
+        }
+        let runs = sim_core::sweep::explorer::Explorer::new(hosting());
+        for sweep in sweeps {
+            runs.fill(&parsed(&sweep), all_cores(), &Default::default(), &|_| ()).expect("it resolves");
+        }
+        let measured = runs.measured();
+        if blesses {
+            let file = concat!(env!("CARGO_MANIFEST_DIR"), "/data/calibrations.txt");
+            return std::fs::write(file, measured).expect("written");
+        }
+        let stale = measured.lines().filter(|line| !SHIPPED.lines().any(|shipped| shipped == *line)).count();
+        assert!(!measured.is_empty() && stale == 0, "{stale} differ; run this test with LIGHTCONE_BLESS=1");
+    }
+
+    #[test]
+    fn the_text_of_a_cell_gives_its_sliders_back() {
+        let mut chosen = plan();
+        chosen.inputs.iter_mut().zip([0, 3, 2, 1, 0, 3]).for_each(|(input, at)| input.at = Some(at));
+        let text = cell_text::with(scenario(), &chosen.changes()).expect("a text");
+        let found = |text: &str| cell_text::plan_of(plan(), scenario(), text).map(|plan| plan.chosen());
+        assert_eq!(found(&text), Some(chosen.chosen()));
+        assert_eq!(found(&text::set(&text, "seed", "2").expect("a text")), None);
     }
 
     #[test]

@@ -1,21 +1,20 @@
 //! Makes the runs of a map's sweep, and reduces them to the plain data that is shown.
 
-use crate::files::check;
-use crate::job::{Runs, Watch};
+use crate::check;
+use crate::job::{Runs, Watch, all_cores, hosting};
 use crate::results::Figure;
-use crate::worker::{available_bytes, cache_folder, spool_folder};
 use serde::{Deserialize, Serialize};
 use sim_core::sweep::explorer::{Explorer, Shares};
 use sim_core::sweep::merge::PointRuns;
 use sim_core::sweep::{Merged, Sweep, figures, main_metric, report, sentence, tables, warnings};
-use sim_engine::simulation::experiment::Hosting;
 use sim_report::inference::Intervals;
 use sim_report::metrics::{self, Metric};
 use sim_report::model_error;
-use sim_scenario::estimate::cpu_s;
-use std::num::NonZeroUsize;
+use sim_scenario::estimate::{available_bytes, cpu_s};
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use web_time::Instant;
 
 /// Beside the metric of the map, a cell shows those of these that it has.
 const BESIDE: [&Metric; 6] = [
@@ -30,6 +29,9 @@ const BESIDE: [&Metric; 6] = [
 /// An interval that is narrower than this share of its mean would only add digits.
 const NARROW: f64 = 0.001;
 
+/// The least time between two views with further seeds.
+const PAUSE: Duration = Duration::from_millis(300);
+
 /// A sweep to be run.
 #[derive(Serialize, Deserialize)]
 pub struct Mapping {
@@ -38,9 +40,10 @@ pub struct Mapping {
     pub reference: PathBuf,
     /// Its text.
     pub sweep: String,
-    /// What earlier sweeps have left; a Web Worker has nothing.
+    /// What earlier sweeps have left; a Web Worker gets only their calibrations.
     #[serde(skip)]
     pub runs: Option<Arc<Explorer>>,
+    pub measured: String,
 }
 
 /// A point of a sweep.
@@ -83,6 +86,8 @@ pub struct View {
     pub warnings: Vec<String>,
     /// Its figure, once every cell has a run.
     pub figure: Option<Figure>,
+    /// The calibrations that a Web Worker has measured.
+    pub measured: String,
 }
 
 impl View {
@@ -97,15 +102,12 @@ impl View {
     }
 }
 
-/// A store for the runs of a scenario's maps, over the user's cache.
-pub fn runs() -> Arc<Explorer> {
-    let hosting = Hosting::from(NonZeroUsize::MIN);
-    Arc::new(Explorer::new(Hosting {
-        spool: spool_folder(),
-        streams_rollups: true,
-        cache: cache_folder(),
-        ..hosting
-    }))
+/// The calibrations of the main study's map, without which its first slider would take minutes. A test of `home` makes them.
+pub const SHIPPED: &str = include_str!("../../data/calibrations.txt");
+
+/// A store for the runs of a scenario's maps, over the shipped calibrations, further ones and the user's cache.
+pub fn runs(measured: &str) -> Arc<Explorer> {
+    Arc::new(Explorer::calibrated(hosting(), &[SHIPPED, measured].concat()))
 }
 
 impl Runs for Mapping {
@@ -123,15 +125,23 @@ impl Runs for Mapping {
         let cost = |point| sweep.model(point, 0).map(|model| cpu_s(&model, false));
         let cpu_s = (0..sweep.points.len()).map(cost).sum::<Result<f64, _>>().map_err(in_words)?;
         watch.tell(View { cpu_s, open: sweep.points.len(), ..View::default() });
-        let (runs, cancel) = (self.runs.unwrap_or_else(runs), &watch.monitor(1)?.cancel);
-        let jobs = std::thread::available_parallelism().unwrap_or(NonZeroUsize::MIN);
-        let view = |merged: &Merged| View { cpu_s, ..view(&sweep, merged, &runs) };
+        let is_apart = self.runs.is_none();
+        let (runs, cancel) = (self.runs.unwrap_or_else(|| runs(&self.measured)), &watch.monitor(1)?.cancel);
+        let measured = || if is_apart { runs.measured() } else { String::new() };
+        let view = |merged: &Merged| View { cpu_s, measured: measured(), ..view(&sweep, merged, &runs) };
+        let shown = Mutex::new(Instant::now());
         let show = |merged: &Merged| {
-            if !merged.is_complete() {
+            // A view takes longer than a cheap run, so further seeds are shown only a few times per second.
+            let is_first = merged.runs() <= merged.points.len();
+            if let Ok(mut shown) = shown.lock()
+                && !merged.is_complete()
+                && (is_first || shown.elapsed() > PAUSE)
+            {
                 watch.tell(view(merged));
+                *shown = Instant::now();
             }
         };
-        let merged = runs.fill(&sweep, jobs, cancel, &show).map_err(in_words)?;
+        let merged = runs.fill(&sweep, all_cores(), cancel, &show).map_err(in_words)?;
         Ok(view(&merged.ok_or("cancelled")?))
     }
 }

@@ -1,9 +1,10 @@
 //! The inputs of a map, and the sweeps that they stand for.
 
+use crate::files::source::Chosen;
 use crate::form::rows::{self, Row};
 use crate::form::schema::Shape;
 use crate::form::value;
-use crate::format;
+use sim_core::live::format;
 use std::path::Path;
 
 /// A path as `--set` takes it, and its value in RON.
@@ -148,6 +149,28 @@ impl Plan {
             self.inputs.swap(0, 1);
             self.inputs.swap(1, at);
         }
+    }
+
+    /// What the user has chosen of it.
+    pub fn chosen(&self) -> Chosen {
+        let typed = |input: &Input| input.key.as_ref().map(|(_, values)| values.clone()).unwrap_or_default();
+        let inputs = self.inputs.iter().map(|input| (input.name.clone(), typed(input), input.at)).collect();
+        Chosen { inputs, metric: self.metric.clone() }
+    }
+
+    /// The plan with the chosen inputs, which are among its own or are keys of a scenario's text.
+    pub fn with(self, chosen: &Chosen, text: &str) -> Self {
+        let rows = rows::of(text).unwrap_or_default();
+        let input = |(name, typed, at): &(String, String, Option<usize>)| {
+            let own = self.inputs.iter().find(|input| input.name == *name).cloned();
+            let mut input = own.or_else(|| rows::find(&rows, name).map(Input::of))?;
+            input.set_values(typed).ok()?;
+            Some(Input { at: at.filter(|at| *at < input.levels.len()), ..input })
+        };
+        let inputs = chosen.inputs.iter().filter_map(input).collect();
+        let mut plan = Self { inputs, metric: chosen.metric.clone(), ..self };
+        plan.fit(text);
+        plan
     }
 
     /// The changes that make the scenario the selected cell.

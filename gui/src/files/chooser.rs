@@ -51,10 +51,8 @@ pub fn list(folder: &Path) -> Listing {
         Ok(entries)
     };
     let entries = read().map_err(|e: std::io::Error| format!("{}: {e}", folder.display()));
-    let folders = entries
-        .iter()
-        .flatten()
-        .filter(|(name, is_folder)| *is_folder && super::flow::holds_results(&folder.join(name)));
+    let folders =
+        entries.iter().flatten().filter(|(name, is_folder)| *is_folder && holds_results(&folder.join(name)));
     Listing {
         folder: folder.to_path_buf(),
         results: folders.map(|(name, _)| name.clone()).collect(),
@@ -320,6 +318,17 @@ fn expanded(typed: &str) -> PathBuf {
 /// A file name without an extension gets one.
 pub fn with_ending(path: PathBuf) -> PathBuf {
     if path.extension().is_some() { path } else { path.with_extension("ron") }
+}
+
+/// The file that marks the folder of a comparison.
+pub const COMPARISON: &str = "compare.json";
+
+/// Whether a folder is that of a run, a sweep, a search or one of its answers.
+pub fn holds_results(folder: &Path) -> bool {
+    ["manifest.json", "sweep.json", sim_core::sweep::find::kept::FILE, COMPARISON]
+        .iter()
+        .any(|file| folder.join(file).is_file())
+        || folder.join("answers").is_dir()
 }
 
 #[cfg(test)]

@@ -1,13 +1,12 @@
 //! A thread for slow operations: disk access, parsing, explaining. Jobs run in order; each has one
 //! answer. The GUI never waits for it.
 
-use super::check::Checked;
 use super::chooser::{Listing, Purpose};
 use super::disk::Unwritten;
 use super::recovery::Kept;
 use super::system::Asked;
-use crate::{browser, worker};
-use sim_core::explain::Explanation;
+use crate::check::Checked;
+use crate::{browser, job};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -32,8 +31,6 @@ pub enum Answer {
     Found(Vec<Kept>),
     /// Unsaved work could not be backed up.
     NotKept(String),
-    /// What a field means.
-    Explained { path: String, meaning: Option<Box<Explanation>> },
     /// Done, with nothing to report.
     Done,
     /// A job panicked.
@@ -44,7 +41,7 @@ type Job = Box<dyn FnOnce() -> Answer + Send>;
 
 fn answer_of(job: impl FnOnce() -> Answer) -> Answer {
     catch_unwind(AssertUnwindSafe(job))
-        .unwrap_or_else(|panic| Answer::Panicked(worker::words(panic.as_ref()).to_owned()))
+        .unwrap_or_else(|panic| Answer::Panicked(job::words(panic.as_ref()).to_owned()))
 }
 
 /// The GUI's handle to the thread.

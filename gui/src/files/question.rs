@@ -2,6 +2,7 @@
 
 use super::recovery::Kept;
 use super::shipped::Shipped;
+use super::source::{Chosen, Source};
 use crate::theme::{Tokens, size};
 use eframe::egui::{Button, Context, Id, Modal, RichText, Ui};
 use sim_core::link::Link;
@@ -16,6 +17,8 @@ pub enum Intent {
     Open(PathBuf),
     /// Open the map of the main study.
     Home,
+    /// Open a scenario with a map that it had.
+    Map(Source, Chosen),
     /// Open a shipped scenario.
     Shipped(Shipped),
     /// Open a text that has no file, under a name.
@@ -90,14 +93,8 @@ fn unsaved(ui: &mut Ui, tokens: &Tokens, name: &str, intent: &Intent, reply: &mu
     heading(ui, tokens, &format!("Save the changes to {name}?"));
     let what = match intent {
         Intent::Quit => "Lightcone is about to close.",
-        Intent::Open(_)
-        | Intent::Home
-        | Intent::Shipped(_)
-        | Intent::Answer { .. }
-        | Intent::Text { .. }
-        | Intent::Link(_)
-        | Intent::Restore(_) => "Another scenario is about to be opened.",
         Intent::Revert => "The text is about to be replaced by the saved file.",
+        _ => "Another scenario is about to be opened.",
     };
     let text = format!("{what} Unsaved text and interventions would be lost.");
     ui.label(RichText::new(text).color(tokens.faint));

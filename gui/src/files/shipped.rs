@@ -17,7 +17,7 @@ pub fn all() -> impl Iterator<Item = Shipped> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::files::check::check;
+    use crate::check::check;
     use std::path::Path;
 
     #[test]

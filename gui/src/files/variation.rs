@@ -1,10 +1,8 @@
 //! Settings of a fleet that were changed from the live run. They can be reverted, or become an arm of the original scenario.
 
-use super::Files;
 use crate::form::arms::Arm;
 use crate::form::text;
-use crate::format;
-use crate::session::Session;
+use sim_core::live::format;
 use sim_core::{Intervention, Model};
 use sim_model::keys::units::{Duration, Real, TxRate};
 use sim_scenario::save;
@@ -83,27 +81,9 @@ pub struct Variation {
     /// The scenario's metric without them, in words, if the live run had measured it.
     pub former: Option<String>,
     /// By path: the value, and the change in words.
-    changes: BTreeMap<String, [String; 2]>,
+    pub(super) changes: BTreeMap<String, [String; 2]>,
     /// The same before the last change, and the run's interventions at that change.
-    earlier: Option<(Box<Self>, Vec<Intervention>)>,
-}
-
-impl Files {
-    /// Whether the last change of the live run was one of a fleet's settings rather than an intervention.
-    pub fn is_variation_last(&self, session: &Session) -> bool {
-        let earlier = self.variation().and_then(|variation| variation.earlier.as_ref());
-        session.comparison.is_none() && earlier.is_some_and(|(_, list)| list == session.interventions())
-    }
-
-    /// Takes that change back, and runs the scenario again.
-    pub fn undo_variation(&mut self) {
-        let Some((earlier, _)) = self.variation.take().and_then(|variation| variation.earlier) else {
-            return;
-        };
-        self.document.set_text(earlier.after.clone());
-        self.variation = Some(*earlier).filter(|earlier| !earlier.changes.is_empty());
-        self.check(true);
-    }
+    pub(super) earlier: Option<(Box<Self>, Vec<Intervention>)>,
 }
 
 impl Variation {
@@ -186,7 +166,7 @@ impl Variation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::files::check::check;
+    use crate::check::check;
 
     #[test]
     fn a_doubled_flashblock_still_divides_its_block() {

@@ -2,8 +2,8 @@
 
 use super::schema::{self, Field, Shape, Variant};
 use super::{text, value};
-use crate::format;
 use sim_core::explain::NumberKind;
+use sim_core::live::format;
 use sim_model::keys::tree::{Node, TreeValue};
 use sim_scenario::tree::Sources;
 
@@ -298,7 +298,7 @@ impl Row {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::files::check;
+    use crate::check;
     use sim_core::explain;
     use sim_scenario::reader;
     use sim_scenario::shipped::Shipped;

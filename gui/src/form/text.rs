@@ -2,7 +2,7 @@
 //! upgraded by its first edit.
 
 use super::value;
-use crate::files::check;
+use crate::check;
 use sim_core::Library;
 use sim_model::keys::tree::Span;
 use sim_model::model::notes::Notes;

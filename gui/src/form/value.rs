@@ -2,6 +2,7 @@
 
 use super::schema::{Shape, Variant};
 use sim_model::keys::tree::{Node, TreeValue};
+use sim_model::keys::units::{Dimension, Real, Share};
 use sim_scenario::reader;
 use sim_scenario::tokens::tokens;
 
@@ -33,6 +34,11 @@ pub fn written(node: &Node) -> String {
     node.to_ron().replace(": ()", ": None")
 }
 
+/// Whether a quantity is a number without any unit.
+pub fn is_plain_number(dimension: &Dimension) -> bool {
+    dimension.units == Real::DIMENSION.units
+}
+
 /// What was typed, in RON.
 ///
 /// # Errors
@@ -53,6 +59,12 @@ pub fn ron(shape: &Shape, typed: &str) -> Result<String, String> {
         Shape::Quantity(dimension) => {
             // Messages and help quote their examples.
             let typed = typed.trim_matches('"');
+            if typed.ends_with('%') && is_plain_number(dimension) {
+                return Share::DIMENSION
+                    .parse(typed)
+                    .map(|ppm| Real(ppm).to_string())
+                    .map_err(|error| error.to_string());
+            }
             dimension.parse(typed).map_err(|error| error.to_string())?;
             Ok(if dimension.bare.is_some() && is_number(typed) { typed.to_owned() } else { quoted(typed) })
         }

@@ -2,7 +2,7 @@
 
 use super::Runs;
 use crate::browser::channel::Channel;
-use crate::browser::worker::{INTERIM, OUTCOME};
+use crate::browser::host::{INTERIM, OUTCOME};
 use std::marker::PhantomData;
 
 /// Runs in the background. Dropping it cancels them.

@@ -1,11 +1,11 @@
 //! The scenario's arms in the form.
 
-use super::{line, note, small_button};
 use crate::form::Form;
 use crate::form::arms::Arm;
-use crate::format;
 use crate::theme::Tokens;
+use crate::widgets::{line, note, small_button};
 use eframe::egui::{CollapsingHeader, RichText, Ui};
+use sim_core::live::format;
 
 /// The actions requested while drawing.
 #[derive(Default)]

@@ -1,19 +1,21 @@
 //! The scenario's fields, each with its help, its errors and the experiments on it.
 
-use super::{arms, line, main_button, note, small_button};
+use super::arms;
 use crate::command::Command;
-use crate::experiments::setup::{Kind, Recommended};
+use crate::form::document::Document;
 use crate::form::rows::{self, Row};
 use crate::form::schema::Shape;
+use crate::form::value;
 use crate::form::{Edit, Form, QUESTION};
-use crate::format;
-use crate::notice::About;
-use crate::panels::Cx;
+use crate::task::setup::{Kind, Recommended};
 use crate::theme::Tokens;
+use crate::view::Cx;
+use crate::widgets::{line, main_button, note, small_button};
 use eframe::egui::{
     Align, Button, CollapsingHeader, Color32, ComboBox, FontId, Frame, Key, Label, Layout, Panel, RichText,
     Role, ScrollArea, TextEdit, Ui, WidgetInfo, vec2,
 };
+use sim_core::live::format;
 use sim_model::keys::tree::Node;
 use sim_model::model::notes::Notes;
 use sim_scenario::tree::Sources;
@@ -29,6 +31,9 @@ const FIELD: f32 = 150.0;
 const HELP: f32 = 84.0;
 /// Results of a search that are shown.
 const FOUND_MAX: usize = 40;
+
+/// What an economy assumes about its users.
+const ASSUMPTIONS: [&str; 3] = ["economy.substitution", "economy.value.median", "economy.demand.rate"];
 
 /// What the form remembers between frames.
 #[derive(Default)]
@@ -52,6 +57,12 @@ struct Drawing<'a> {
     in_effect: Option<&'a Node>,
     /// Errors and warnings with the ids of their rows.
     problems: Vec<(String, Color32, String)>,
+    edits: Edits,
+}
+
+/// What was done in the form in one frame.
+#[derive(Default)]
+pub struct Edits {
     focused: Option<String>,
     edit: Option<(Row, Edit)>,
     /// An experiment on a row, or without a kind, its map.
@@ -59,14 +70,27 @@ struct Drawing<'a> {
     removed_arm: Option<usize>,
 }
 
+/// The same with the row as it is after the edits, and all rows.
+type Wanted = (Option<Kind>, Row, Arc<[Row]>);
+
+impl Edits {
+    /// Writes them into the text. Returns an experiment or a map that was asked for.
+    pub fn apply(self, form: &mut Form, document: &mut Document) -> Result<Option<Wanted>, String> {
+        let Self { focused, edit, wanted, removed_arm } = self;
+        form.commit(document, focused.as_deref().filter(|_| wanted.is_none()));
+        let edited = edit.map(|(row, edit)| form.edit(document, &row, edit));
+        edited.or_else(|| removed_arm.map(|at| form.remove_arm(document, at))).transpose()?;
+        Ok(wanted.and_then(|(kind, row)| {
+            let rows = form.rows(document).ok()?;
+            let row = rows::all(&rows).into_iter().find(|candidate| candidate.id() == row.id())?.clone();
+            Some((kind, row, rows))
+        }))
+    }
+}
+
 impl Fields {
-    /// Draws the form and writes its changes into the text. Returns an experiment or a map that was asked for, with all rows.
-    pub fn show(
-        &mut self,
-        ui: &mut Ui,
-        cx: &mut Cx<'_>,
-        form: &mut Form,
-    ) -> Option<(Option<Kind>, Row, Arc<[Row]>)> {
+    /// Draws the form, unless the text cannot be read.
+    pub fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>, form: &mut Form) -> Option<Edits> {
         let (tokens, document) = (cx.tokens, &cx.files.document);
         form.follow(cx.files.checked().and_then(|checked| checked.in_effect.as_ref()));
         let rows = match form.rows(document) {
@@ -81,13 +105,17 @@ impl Fields {
         if self.leading.take_if(|(number, _)| *number != document.number()).is_some() {
             self.search.clear();
         }
-        let leading =
+        let mut leading =
             self.leading.get_or_insert_with(|| (document.number(), key_settings(document.text()))).1.clone();
+        if rows::find(&rows, "economy").is_some_and(|row| row.value.is_some()) {
+            leading.retain(|path| !ASSUMPTIONS.contains(&path.as_str()));
+            leading.splice(0..0, ASSUMPTIONS.map(str::to_owned));
+        }
         let notes = Notes::of(&reader::head_comment(document.text()).join("\n"));
         let is_asking = question(ui, form, &notes.question);
         ui.horizontal(|ui| {
             if ui.add(main_button(tokens, "Run")).on_hover_text("Run the base and all arms").clicked() {
-                cx.commands.push(Command::Answer);
+                cx.ask(Command::Answer);
             }
             line(ui, &mut self.search, "Search the settings", "Search the settings", 200.0);
             let (undo, redo) = form.can_step(document);
@@ -95,7 +123,7 @@ impl Fields {
                 [(Command::Undo, undo), (Command::Redo, redo), (Command::Save, document.is_dirty())]
             {
                 if ui.add_enabled(enabled, Button::new(command.info().name)).clicked() {
-                    cx.commands.push(command);
+                    cx.ask(command);
                 }
             }
         });
@@ -105,6 +133,11 @@ impl Fields {
             tokens.faint,
             &cpu_s.map(|[_, all]| format!("Its runs take {}.", format::cost(all))).unwrap_or_default(),
         );
+        let economy = rows::find(&rows, "economy")
+            .filter(|row| row.value.is_none() && rows::find(&rows, "rollups.0").is_some());
+        let economy = economy.filter(|_| ui.button("Let the rollups compete for users").clicked());
+        // It has a default for everything but its demand.
+        let edit = economy.map(|row| (row.clone(), Edit::Set(r#"(demand: (rate: "100 tx/s"))"#.to_owned())));
         let mut problems: Vec<_> =
             form.refused().map(|(row, why)| (row.id(), tokens.error, why.to_owned())).collect();
         for problem in cx.files.checked().iter().flat_map(|checked| &checked.problems) {
@@ -127,10 +160,7 @@ impl Fields {
             rows: &rows,
             in_effect: cx.files.checked().and_then(|checked| checked.in_effect.as_ref()),
             problems,
-            focused: None,
-            edit: None,
-            wanted: None,
-            removed_arm: None,
+            edits: Edits { edit, ..Edits::default() },
         };
         ScrollArea::vertical().id_salt(document.number()).auto_shrink(false).show(ui, |ui| {
             if drawing.fields.search.is_empty() && !notes.paragraphs.is_empty() {
@@ -144,20 +174,12 @@ impl Fields {
             }
             drawing.all(ui, &leading);
         });
-        let Drawing { focused, edit, wanted, removed_arm, .. } = drawing;
+        let mut edits = drawing.edits;
         if self.explained != explained {
             ui.ctx().request_repaint();
         }
-        let document = &mut cx.files.document;
-        let focused = focused.or_else(|| is_asking.then(|| QUESTION.to_owned()));
-        form.commit(document, focused.as_deref().filter(|_| wanted.is_none()));
-        let edited = edit.map(|(row, edit)| form.edit(document, &row, edit));
-        if let Some(Err(why)) = edited.or_else(|| removed_arm.map(|at| form.remove_arm(document, at))) {
-            cx.notices.error(About::Scenario, format!("The scenario was not changed: {why}"));
-        }
-        let ((kind, row), rows) = (wanted?, form.rows(document).ok()?);
-        let row = rows::all(&rows).into_iter().find(|candidate| candidate.id() == row.id())?.clone();
-        Some((kind, row, rows))
+        edits.focused = edits.focused.or_else(|| is_asking.then(|| QUESTION.to_owned()));
+        Some(edits)
     }
 
     fn help(&self, ui: &mut Ui, tokens: &Tokens) {
@@ -228,8 +250,9 @@ impl Drawing<'_> {
                 wanted.split_whitespace().all(|word| text.contains(word))
             };
             let mut matches = rows::all(rows);
-            matches.retain(|row| row.has_field() && (has(&row.path) || has(row.help)));
-            matches.sort_by_key(|row| !has(&row.path));
+            let is_assumed = |row: &Row| ASSUMPTIONS.contains(&row.path.as_str()) && has("assumptions");
+            matches.retain(|row| row.has_field() && (has(&row.path) || has(row.help) || is_assumed(row)));
+            matches.sort_by_key(|row| !has(&row.path) && !is_assumed(row));
             matches.iter().take(FOUND_MAX).for_each(|row| self.field(ui, row, &rows::named(rows, &row.id())));
             match matches.len() {
                 0 => _ = note(ui, self.tokens.faint, "No setting of this scenario contains this text."),
@@ -249,7 +272,8 @@ impl Drawing<'_> {
         });
         ui.separator();
         let actions = arms::show(ui, self.tokens, self.form, leading.last().map_or("", String::as_str));
-        (self.focused, self.removed_arm) = (self.focused.take().or(actions.focused), actions.removed);
+        (self.edits.focused, self.edits.removed_arm) =
+            (self.edits.focused.take().or(actions.focused), actions.removed);
         ui.separator();
         ui.label(RichText::new("All settings").color(self.tokens.ink).strong());
         for row in rows {
@@ -288,10 +312,10 @@ impl Drawing<'_> {
     fn group(&mut self, ui: &mut Ui, row: &Row) {
         ui.horizontal_wrapped(|ui| {
             if row.is_list_of_rows() && small_button(ui, "Add", &format!("Add to {}", row.path)).clicked() {
-                self.edit = Some((row.clone(), Edit::Append));
+                self.edits.edit = Some((row.clone(), Edit::Append));
             }
             if row.is_written && small_button(ui, "Remove", &format!("Remove {}", row.id())).clicked() {
-                self.edit = Some((row.clone(), Edit::Remove));
+                self.edits.edit = Some((row.clone(), Edit::Remove));
             }
             note(ui, self.tokens.faint, first_sentence(row.help));
         });
@@ -343,7 +367,7 @@ impl Drawing<'_> {
             self.problems_of(ui, row);
             ui.add_space(2.0);
         });
-        if ui.rect_contains_pointer(drawn.response.rect) || self.focused.as_ref() == Some(&id) {
+        if ui.rect_contains_pointer(drawn.response.rect) || self.edits.focused.as_ref() == Some(&id) {
             self.explain(row);
         }
     }
@@ -372,7 +396,7 @@ impl Drawing<'_> {
                     let item = ui.selectable_label(name == chosen, name);
                     let item = if help.is_empty() { item } else { item.on_hover_text(help) };
                     if item.clicked() && name != chosen {
-                        self.edit = row.ron(name).ok().map(|ron| (row.clone(), Edit::Set(ron)));
+                        self.edits.edit = row.ron(name).ok().map(|ron| (row.clone(), Edit::Set(ron)));
                     }
                 }
             })
@@ -397,7 +421,7 @@ impl Drawing<'_> {
         if response.lost_focus() && ui.input(|input| input.key_pressed(Key::Escape)) {
             self.form.discard(row);
         } else if response.has_focus() {
-            self.focused = Some(row.id());
+            self.edits.focused = Some(row.id());
         }
     }
 
@@ -416,13 +440,13 @@ impl Drawing<'_> {
                 self.explain(row);
             }
             if button.on_hover_text(&title).on_disabled_hover_text(refusal.unwrap_or_default()).clicked() {
-                self.wanted = Some((kind, row.clone()));
+                self.edits.wanted = Some((kind, row.clone()));
             }
         }
         if row.is_written && row.within.is_empty() {
             let button = small_button(ui, "\u{d7}", &format!("Remove {}", row.id()));
             if button.on_hover_text("Remove it from the scenario").clicked() {
-                self.edit = Some((row.clone(), Edit::Remove));
+                self.edits.edit = Some((row.clone(), Edit::Remove));
             }
         }
     }
@@ -456,6 +480,8 @@ fn units(row: &Row) -> String {
     let names: Vec<&str> =
         dimension.units.iter().map(|(name, _)| *name).filter(|name| !name.is_empty()).collect();
     match dimension.bare {
+        // The example of a plain number may be outside the bounds of this key.
+        Some(_) if value::is_plain_number(dimension) => String::new(),
         Some(_) => format!("For example {}.", dimension.example),
         None => format!("In {}.", names.join(", ")),
     }

@@ -5,18 +5,18 @@
 mod cell;
 mod grid;
 
-use super::{heading, line, note, small_button};
-use crate::command::Command;
+use crate::command::{Command, Page};
 use crate::explorer::plan::{Plan, separator};
 use crate::explorer::{Explorer, View};
 use crate::form::rows::{self, Row};
 use crate::notice::About;
-use crate::panels::Cx;
 use crate::theme::{Tokens, size};
-use crate::{export, format};
+use crate::view::{Action, Cx};
+use crate::widgets::{heading, line, note, small_button};
 use eframe::egui::{
     Button, CentralPanel, ComboBox, Frame, Grid, Panel, RichText, Role, ScrollArea, Slider, Ui, WidgetInfo,
 };
+use sim_core::live::format;
 use sim_model::model::notes::Notes;
 use sim_scenario::reader;
 
@@ -39,7 +39,7 @@ pub struct Map {
 
 impl Map {
     /// Draws it.
-    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, explorer: &mut Explorer, frame: Frame) {
+    pub fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>, explorer: &mut Explorer, frame: Frame) {
         let (tokens, context) = (cx.tokens, ui.ctx().clone());
         let wake = move || context.request_repaint();
         explorer.follow(&cx.files.document);
@@ -50,7 +50,7 @@ impl Map {
                 // What was computed for other inputs must not be drawn, even for one frame.
                 explorer.update(wake.clone());
                 ui.separator();
-                cx.commands.extend(cell::show(ui, tokens, explorer));
+                cell::show(ui, tokens, explorer).into_iter().for_each(|command| cx.ask(command));
             });
         });
         CentralPanel::default().frame(frame).show(ui, |ui| {
@@ -65,12 +65,6 @@ impl Map {
                 ui.ctx().request_repaint();
             }
         });
-        // Editing the text takes longer than a frame, so it waits for the end of a drag.
-        if ui.ctx().dragged_id().is_none()
-            && let Err(why) = explorer.write(&mut cx.files.document)
-        {
-            cx.notices.error(About::Scenario, format!("The scenario is not the selected cell: {why}"));
-        }
     }
 
     fn follow(&mut self, explorer: &Explorer) {
@@ -187,21 +181,19 @@ impl Map {
 }
 
 /// The progress, what can be done with the map, and what it says.
-fn finding(ui: &mut Ui, cx: &mut Cx<'_>, explorer: &mut Explorer) {
+fn finding(ui: &mut Ui, cx: &Cx<'_>, explorer: &mut Explorer) {
     let tokens = cx.tokens;
     ui.add_space(size::GAP / 2.0);
     ui.horizontal(|ui| {
         let figure = explorer.view().and_then(|view| view.figure.as_ref());
         if ui.add_enabled(figure.is_some(), Button::new("Export the map")).clicked() {
-            figure
-                .into_iter()
-                .for_each(|figure| cx.notices.written(figure.export(&cx.files.beside(export::FOLDER))));
+            figure.into_iter().for_each(|figure| cx.ask(Action::Export(figure.files())));
         }
         let copy =
             ui.button("Copy the command").on_hover_text("It makes the same runs, with tables and a report.");
         match copy.clicked().then(|| explorer.command(cx.files.source())) {
             Some(Ok(command)) => ui.ctx().copy_text(command),
-            Some(Err(why)) => cx.notices.error(About::Other, why),
+            Some(Err(why)) => cx.ask(Action::Error(About::Other, why)),
             None => {}
         }
         if !explorer.is_over() {
@@ -213,7 +205,7 @@ fn finding(ui: &mut Ui, cx: &mut Cx<'_>, explorer: &mut Explorer) {
         if let Some(why) = &explorer.map.refusal {
             note(ui, tokens.error, &format::message(why));
             if ui.button("Show the form").clicked() {
-                cx.commands.push(Command::Show(super::Page::Experiments));
+                cx.ask(Command::Show(Page::Experiments));
             }
         }
         let Some(view) = explorer.view() else { return };

@@ -1,19 +1,19 @@
 //! An experiment before it starts: its values, conditions and seeds.
 
-use super::{heading, line, main_button, note, small_button};
-use crate::experiments::setup::{Bound, Kind, Setup};
 use crate::form::rows::{self, Row};
-use crate::format;
+use crate::task::setup::{Bound, Kind, Setup};
 use crate::theme::Tokens;
+use crate::widgets::{heading, line, main_button, note, small_button};
 use eframe::egui::{ComboBox, DragValue, Role, Ui, WidgetInfo};
+use sim_core::live::format;
 use sim_model::model::metrics::MetricDefinition;
 use sim_report::metrics;
 
 /// Further fields of a search; two are drawn as a map.
 const ALONG_MAX: usize = 2;
 
-/// An action that the user requests.
-pub enum Action {
+/// What the user wants to do with it.
+pub enum Wish {
     /// Start it.
     Start,
     /// Discard it.
@@ -28,7 +28,7 @@ pub fn show(
     rows: &[Row],
     obstacle: Option<String>,
     run_cpu_s: Option<f64>,
-) -> Option<Action> {
+) -> Option<Wish> {
     heading(ui, tokens, &setup.kind.title(&setup.row));
     match setup.kind {
         Kind::Compare => {
@@ -70,7 +70,7 @@ pub fn show(
         setup.seeds = (!adds_seeds).then_some(seeds);
         let start = ui.add_enabled(problem.is_none(), main_button(tokens, "Start")).clicked();
         let close = ui.button("Discard").clicked();
-        start.then_some(Action::Start).or(close.then_some(Action::Close))
+        start.then_some(Wish::Start).or(close.then_some(Wish::Close))
     });
     buttons.inner
 }

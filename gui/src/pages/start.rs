@@ -1,12 +1,12 @@
 //! The page of questions: the shipped questions and presets in groups, and the user's recent files.
 
-use super::{heading, line, note, small_button};
+use crate::check::check;
 use crate::command::Command;
-use crate::files::check::check;
 use crate::files::shipped::{self, Shipped};
-use crate::format;
-use crate::panels::Cx;
+use crate::view::Cx;
+use crate::widgets::{heading, line, note, small_button};
 use eframe::egui::{Button, RichText, ScrollArea, Ui};
+use sim_core::live::format;
 use sim_scenario::presets;
 use sim_scenario::shipped::Category;
 use std::sync::{LazyLock, OnceLock};
@@ -48,7 +48,7 @@ pub struct Start {
 
 impl Start {
     /// Draws it.
-    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    pub fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
         heading(ui, tokens, "Start from a question");
         note(
@@ -60,13 +60,13 @@ impl Start {
             line(ui, &mut self.search, "Search the questions", "Search", 200.0);
             for command in [Command::New, Command::Open, Command::Home] {
                 if ui.button(command.info().name).clicked() {
-                    cx.commands.push(command);
+                    cx.ask(command);
                 }
             }
             for (n, path) in (0..).zip(cx.settings.recent.iter().take(RECENT)) {
                 let name = format::name(&path.file_name().unwrap_or_default().to_string_lossy());
                 if ui.button(name).on_hover_text(path.display().to_string()).clicked() {
-                    cx.commands.push(Command::OpenRecent(n));
+                    cx.ask(Command::OpenRecent(n));
                 }
             }
         });
@@ -92,7 +92,7 @@ impl Start {
 }
 
 impl Entry {
-    fn show(&self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&self, ui: &mut Ui, cx: &Cx<'_>) {
         let (position, Shipped { name, text: scenario, .. }) = (self.position, self.shipped);
         if ui
             .add(
@@ -102,7 +102,7 @@ impl Entry {
             )
             .clicked()
         {
-            cx.commands.push(Command::Ask(position));
+            cx.ask(Command::Ask(position));
         }
         ui.horizontal(|ui| {
             ui.add_space(ui.spacing().button_padding.x);
@@ -110,7 +110,7 @@ impl Entry {
                 [("Run", Command::AnswerShipped(position)), ("Watch", Command::OpenShipped(position))]
             {
                 if small_button(ui, text, &format!("{text} {name}")).clicked() {
-                    cx.commands.push(command);
+                    cx.ask(command);
                 }
             }
             let named = note(ui, cx.tokens.faint, name).rect;

@@ -1,19 +1,20 @@
 //! Runs side by side on one clock: what to compare, and then a map or the venues of each.
 
-use super::differences::compared;
 use super::map::Map;
-use super::{Cx, Panel, venues};
+use super::venues;
 use crate::command::Command;
-use crate::compare::{Candidate, LANES_MAX, candidates, data};
-use crate::export::Exportable;
 use crate::notice::About;
-use crate::session::Session;
 use crate::theme::{Tokens, size};
+use crate::view::{Action, Cx, Exportable, Panel};
 use eframe::egui::{
     Align, Button, Checkbox, Frame, Label, Layout, Rect, RichText, ScrollArea, Sense, Stroke, StrokeKind,
     TextEdit, Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
 use sim_core::Scenario;
+use sim_core::live::comparison::{Candidate, LANES_MAX};
+use sim_core::live::differences::compared;
+use sim_core::live::rows::data;
+use sim_core::live::scene::Scene;
 use sim_report::plot::table::DataTable;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -31,8 +32,8 @@ pub struct Compare {
 }
 
 impl Panel for Compare {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
-        if cx.session.comparison.is_some() {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
+        if cx.scene.comparison.is_some() {
             self.side_by_side(ui, cx);
         } else {
             ScrollArea::vertical().auto_shrink(false).show(ui, |ui| self.choose(ui, cx));
@@ -41,16 +42,16 @@ impl Panel for Compare {
 }
 
 impl Compare {
-    fn choose(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn choose(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        let Some(base) = cx.session.models().into_iter().next() else {
-            super::nothing(ui, tokens, "Open a scenario first");
+        let Some(base) = cx.scene.models().into_iter().next() else {
+            crate::widgets::nothing(ui, tokens, "Open a scenario first");
             return;
         };
         ui.label(RichText::new("Compare runs").size(16.0).color(tokens.ink).strong());
         ui.add(Label::new(note(tokens, INTRODUCTION)).wrap());
         ui.add_space(size::GAP);
-        let mut all = candidates(cx.session);
+        let mut all = cx.scene.candidates();
         all.extend(self.others.iter().cloned());
         let mut always = true;
         ui.add_enabled(false, Checkbox::new(&mut always, "base"));
@@ -88,37 +89,36 @@ impl Compare {
             }
         });
         ui.add_space(size::GAP);
-        let ready = cx.session.is_ready() && !chosen.is_empty();
+        let ready = cx.scene.is_ready() && !chosen.is_empty();
         if ui.add_enabled(ready, Button::new("Start the comparison")).clicked() {
-            cx.session.compare(chosen);
+            cx.ask(Action::Compare(chosen));
         }
         if !ready {
             ui.label(note(tokens, "Select at least one run to compare with the base."));
         }
     }
 
-    fn add(&mut self, base: &sim_core::Model, cx: &mut Cx<'_>) {
+    fn add(&mut self, base: &sim_core::Model, cx: &Cx<'_>) {
         let path = self.path.trim().to_owned();
         match Scenario::load(&path) {
             Ok(other) => {
                 let mut model = other.base;
                 let stem = Path::new(&path).file_stem().unwrap_or_default();
                 model.name = stem.to_string_lossy().into_owned();
-                cx.notices.clear_errors(About::Comparison);
                 self.others.retain(|c| c.model.name != model.name);
                 self.others.push(Candidate::new(base, model));
                 self.path.clear();
             }
-            Err(error) => cx.notices.error(About::Comparison, error.to_string()),
+            Err(error) => cx.ask(Action::Error(About::Comparison, error.to_string())),
         }
     }
 
-    fn side_by_side(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
-        let lanes = cx.session.comparison.as_ref().map_or(0, |c| c.lanes.len());
+    fn side_by_side(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
+        let lanes = cx.scene.comparison.as_ref().map_or(0, |c| c.lanes.len());
         self.maps.resize_with(lanes, Map::default);
         bar(ui, cx);
         let area = ui.available_rect_before_wrap();
-        let (before, columns) = (cx.session.lane(), columns(lanes, area));
+        let (before, columns) = (cx.scene.lane(), columns(lanes, area));
         let rows = lanes.div_ceil(columns);
         let (wide, high) = (area.width() / columns as f32, area.height() / rows as f32);
         for (lane, map) in self.maps.iter_mut().enumerate() {
@@ -127,20 +127,17 @@ impl Compare {
             let head = Rect::from_min_max(cell.min, pos2(cell.right(), cell.top() + 20.0));
             title(ui, cx, head, lane, lane == before);
             let below = Rect::from_min_max(head.left_bottom(), cell.max);
-            // Panels draw the selected run.
-            let chosen = cx.session.lane();
-            cx.session.look_at(lane);
+            let cx = &Cx { scene: &cx.scene.of_lane(lane), ..*cx };
             ui.scope_builder(UiBuilder::new().max_rect(below).id_salt(("lane", lane)), |ui| {
                 // Competing rollups differ in their shares, which maps hardly show.
-                if cx.session.model().is_some_and(|model| model.economy.is_some()) {
+                if cx.scene.model().is_some_and(|model| model.economy.is_some()) {
                     Frame::new()
                         .inner_margin(6)
-                        .show(ui, |ui| venues::table(ui, cx.session, cx.tokens, venues::LAST_STEP));
+                        .show(ui, |ui| venues::table(ui, cx.scene, cx.tokens, venues::LAST_STEP));
                 } else {
                     map.show(ui, cx);
                 }
             });
-            cx.session.look_at(chosen);
             let colour = if lane == before { cx.tokens.lane(lane) } else { cx.tokens.line };
             ui.painter().rect_stroke(below, size::CORNER, Stroke::new(1.2, colour), StrokeKind::Inside);
         }
@@ -165,10 +162,10 @@ fn columns(lanes: usize, area: Rect) -> usize {
 }
 
 /// The comparison's actions.
-fn bar(ui: &mut Ui, cx: &mut Cx<'_>) {
+fn bar(ui: &mut Ui, cx: &Cx<'_>) {
     let tokens = cx.tokens;
-    let Some(comparison) = &cx.session.comparison else { return };
-    let (lane, searching) = (cx.session.lane(), comparison.searching);
+    let Some(comparison) = &cx.scene.comparison else { return };
+    let (lane, searching) = (cx.scene.lane(), comparison.searching);
     let target = if lane == 0 { 1 } else { lane };
     let name = comparison.lanes.get(target).map_or_else(String::new, |l| l.name.clone());
     let difference = comparison.difference(target);
@@ -176,11 +173,12 @@ fn bar(ui: &mut Ui, cx: &mut Cx<'_>) {
     ui.horizontal(|ui| {
         ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
             if ui.button(Command::EndComparison.info().name).clicked() {
-                cx.commands.push(Command::EndComparison);
+                cx.ask(Command::EndComparison);
             }
-            let find = Button::new(format!("First difference of {}", crate::format::line(&name, 24)));
+            let find =
+                Button::new(format!("First difference of {}", sim_core::live::format::line(&name, 24)));
             if ui.add_enabled(!searching, find).clicked() {
-                cx.session.find_divergence(target);
+                cx.ask(Command::FirstDifference);
             }
             ui.with_layout(Layout::left_to_right(Align::Center), |ui| {
                 ui.add(Label::new(note(tokens, &text)).truncate()).on_hover_text(&text);
@@ -190,9 +188,9 @@ fn bar(ui: &mut Ui, cx: &mut Cx<'_>) {
 }
 
 /// The name of a run, in its colour; a click shows it in the other panels.
-fn title(ui: &mut Ui, cx: &mut Cx<'_>, rect: Rect, lane: usize, chosen: bool) {
+fn title(ui: &mut Ui, cx: &Cx<'_>, rect: Rect, lane: usize, chosen: bool) {
     let tokens = cx.tokens;
-    let Some(comparison) = &cx.session.comparison else { return };
+    let Some(comparison) = &cx.scene.comparison else { return };
     let this = &comparison.lanes[lane];
     let response = ui.interact(rect, ui.scope_id().with(("title", lane)), Sense::click());
     response.widget_info(|| {
@@ -213,7 +211,7 @@ fn title(ui: &mut Ui, cx: &mut Cx<'_>, rect: Rect, lane: usize, chosen: bool) {
     let at = name.right_center() + vec2(10.0, 0.5);
     painter.text(at, eframe::egui::Align2::LEFT_CENTER, how, font, tokens.faint);
     if response.clicked() {
-        cx.session.look_at(lane);
+        cx.ask(Action::LookAt(lane));
     }
 }
 
@@ -223,11 +221,7 @@ impl Exportable for Compare {
         "side-by-side"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        compared(session).map(|(names, rows)| data(&names, &rows))
-    }
-
-    fn drawing(&self, _: &Session) -> Option<String> {
-        None
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        compared(scene).map(|(names, rows)| data(&names, &rows))
     }
 }

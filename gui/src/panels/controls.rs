@@ -5,19 +5,21 @@ mod late;
 mod selection;
 mod venue;
 
-use super::{Cx, Panel, nothing};
-use crate::change::{Algorithm, Change, Levels, ONE_PPM, Pipeline, Scope, at_node, region_name, when, words};
-use crate::export::Exportable;
-use crate::format;
-use crate::session::Session;
-use crate::session::effects::State;
-use crate::session::terms::Terms;
 use crate::theme::{Tokens, size};
+use crate::view::{Action, Cx, Exportable, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{
     Align, Button, ComboBox, FontId, Label, Layout, Response, RichText, ScrollArea, Slider, TextWrapMode, Ui,
     WidgetInfo, vec2,
 };
 use sim_core::Model;
+use sim_core::live::change::{
+    Algorithm, Change, Levels, ONE_PPM, Pipeline, Scope, at_node, region_name, when, words,
+};
+use sim_core::live::format;
+use sim_core::live::measured::State;
+use sim_core::live::scene::Scene;
+use sim_core::live::terms::Terms;
 use sim_model::model::ChainModel;
 use sim_report::plot::table::{DataCell, DataTable};
 use std::sync::Arc;
@@ -56,32 +58,32 @@ struct Knob<'a> {
 const FACTOR: (f64, f64) = (0.05, 20.0);
 
 impl Panel for Controls {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        let (Some(model), Some(opened)) = (cx.session.model().cloned(), &cx.session.opened) else {
+        let (Some(model), Some(opened)) = (cx.scene.model().cloned(), &cx.scene.opened) else {
             nothing(ui, tokens, "");
             return;
         };
         let (base, metric) = (Arc::clone(&opened.model), opened.metric.clone());
-        let levels = Levels::at(&model, cx.session.interventions(), cx.session.snapshot().now_ns);
+        let levels = Levels::at(&model, cx.scene.interventions(), cx.scene.snapshot().now_ns);
         // A probe solves an equilibrium again, which a slider does not.
-        let bottleneck = cx.session.bottleneck().filter(|_| model.equilibrium().is_none());
+        let bottleneck = cx.scene.bottleneck().filter(|_| model.equilibrium().is_none());
         self.probed = bottleneck.map(|bottleneck| bottleneck.effects.clone()).unwrap_or_default();
-        self.effects = effects(cx.session);
+        self.effects = effects(cx.scene);
         self.metric = metric.label();
         let (mut made, corner) = (Vec::new(), ui.max_rect().right_top());
-        late::show(ui, cx.session, tokens, &model, corner);
+        late::show(ui, cx, &model, corner);
         // Otherwise the scroll bar covers the values.
         ui.spacing_mut().scroll.floating_allocated_width = 6.0;
         ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
             ui.spacing_mut().item_spacing.y = 3.0;
-            if cx.session.comparison.is_some() {
+            if cx.scene.comparison.is_some() {
                 let text = "Settings cannot be changed while runs are compared.";
                 ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.warning)).wrap());
                 ui.disable();
             }
             venue::show(ui, cx, &base);
-            if !cx.session.is_ready() {
+            if !cx.scene.is_ready() {
                 return;
             }
             self.network(ui, tokens, &model, &levels, &mut made);
@@ -93,28 +95,25 @@ impl Panel for Controls {
             ui.add_space(size::GAP);
             self.regions(ui, tokens, &model, &levels, &mut made);
             ui.add_space(size::GAP);
-            self.selected_nodes(ui, tokens, &model, cx.session, &mut made);
+            self.selected_nodes(ui, tokens, &model, cx.scene, &mut made);
             self.node(ui, cx, &mut made);
             ui.add_space(size::GAP);
             history::show(ui, cx, &model);
         });
-        made.into_iter().for_each(|change| cx.session.apply(change));
+        made.into_iter().for_each(|change| cx.ask(Action::Apply(change, None)));
     }
 }
 
 /// The measured changes of a run until now, newest first, each with its effect in few words and in full.
-fn effects(session: &Session) -> Vec<(Change, [String; 2])> {
-    let describe = |state| match state {
+fn effects(scene: &Scene) -> Vec<(Change, [String; 2])> {
+    let describe = |state: &State| match state {
         State::Running(_) => ["measuring its effect", "Two paired runs measure it."].map(str::to_owned),
         State::Ended(Ok(effect)) => [effect.brief.clone(), format::capital(&effect.text)],
         State::Ended(Err(why)) => ["not measured".to_owned(), why.clone()],
     };
-    let made =
-        session.interventions().iter().rev().filter(|made| made.at_ns <= session.snapshot().now_ns + 1);
-    made.filter_map(|intervention| {
-        Some((intervention.change.clone(), describe(session.effects.of(intervention)?)))
-    })
-    .collect()
+    let made = scene.interventions().iter().rev().filter(|made| made.at_ns <= scene.snapshot().now_ns + 1);
+    made.filter_map(|intervention| Some((intervention.change.clone(), describe(scene.effect(intervention)?))))
+        .collect()
 }
 
 /// The slowest and the fastest uplink with a factor on the scenario's bandwidth.
@@ -345,15 +344,15 @@ impl Controls {
     /// The selected node, if any.
     fn node(&mut self, ui: &mut Ui, cx: &Cx<'_>, made: &mut Vec<Change>) {
         let tokens = cx.tokens;
-        let (Some(model), Some(placement)) = (cx.session.model(), cx.session.placement()) else { return };
-        let Some(node) = cx.session.selection.node.filter(|node| (*node as usize) < placement.regions.len())
+        let (Some(model), Some(placement)) = (cx.scene.model(), cx.scene.placement()) else { return };
+        let Some(node) = cx.scene.selection.node.filter(|node| (*node as usize) < placement.regions.len())
         else {
             return;
         };
         let (factor, down) = at_node(
             self.selection.population(model),
-            cx.session.interventions(),
-            cx.session.snapshot().now_ns,
+            cx.scene.interventions(),
+            cx.scene.snapshot().now_ns,
             node,
         );
         let scope = Scope::Node(node);
@@ -447,11 +446,11 @@ impl Exportable for Controls {
         "interventions"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let model = session.model()?;
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let model = scene.model()?;
         let mut table = DataTable::new(["time (s)", "change", "metric", "without", "with"]);
-        for made in session.interventions() {
-            let values = match session.effects.of(made) {
+        for made in scene.interventions() {
+            let values = match scene.effect(made) {
                 Some(State::Ended(Ok(effect))) => effect.values.clone(),
                 _ => vec![Default::default()],
             };
@@ -462,10 +461,6 @@ impl Exportable for Controls {
             }
         }
         Some(table)
-    }
-
-    fn drawing(&self, _: &Session) -> Option<String> {
-        None
     }
 }
 

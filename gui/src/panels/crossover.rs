@@ -3,14 +3,16 @@
 
 mod figure;
 
-use super::{Cx, Panel, nothing};
 use crate::chart::{ChartView, bounds};
-use crate::format;
-use crate::session::{Selection, Session};
 use crate::theme::{Tokens, sequential, size};
+use crate::view::{Action, Cx, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{Align2, Color32, RichText, Stroke, Ui};
 use egui_plot::{Line, LineStyle, Plot, PlotPoint, PlotPoints, PlotUi, Points, Polygon, Text};
 use sim_core::Snapshot;
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::{Pick, Selection};
 use sim_engine::simulation::snapshot::{BlockKey, Spent};
 use sim_model::records::record::Resource;
 use sim_report::plot::scale::Scale;
@@ -35,19 +37,21 @@ pub struct Dot {
 }
 
 impl Panel for Crossover {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        let dots = dots(cx.session.snapshot());
+        let dots = dots(cx.scene.snapshot());
         // In a narrow panel the choice is below.
         ui.horizontal_wrapped(|ui| {
-            ui.label(RichText::new(headline(cx.session)).color(tokens.ink));
+            ui.label(RichText::new(headline(cx.scene)).color(tokens.ink));
             for (over_time, name) in [(false, "scatter plot"), (true, "over time")] {
                 let name = RichText::new(name).size(size::SMALL);
-                ui.selectable_value(&mut cx.settings.over_time, over_time, name);
+                if ui.selectable_label(cx.settings.over_time == over_time, name).clicked() {
+                    cx.ask(Action::OverTime(over_time));
+                }
             }
         });
         if dots.is_empty() {
-            let has_spread = cx.session.snapshot().blocks.iter().any(|b| b.spent.is_some());
+            let has_spread = cx.scene.snapshot().blocks.iter().any(|b| b.spent.is_some());
             let why = if has_spread {
                 "No block has needed execution: all of the delay is in the network"
             } else {
@@ -60,13 +64,10 @@ impl Panel for Crossover {
             over_time(ui, tokens, &dots, cx);
             None
         } else {
-            against(ui, tokens, &dots, &cx.session.selection, &groups(cx.session))
+            against(ui, tokens, &dots, &cx.scene.selection, &groups(cx.scene))
         };
         if let Some((key, clicked)) = under {
-            cx.session.hover_block(key);
-            if clicked {
-                cx.session.selection.choose_block(key);
-            }
+            cx.point(Pick::Block(key), clicked);
         }
     }
 }
@@ -78,8 +79,8 @@ fn times_ms(spent: &Spent) -> Option<[f64; 2]> {
 }
 
 /// The mean of the recent blocks.
-fn headline(session: &Session) -> String {
-    match session.delay().and_then(|delay| times_ms(&delay.spent)) {
+fn headline(scene: &Scene) -> String {
+    match scene.delay().and_then(|delay| times_ms(&delay.spent)) {
         Some([network, execution]) if network >= execution => {
             format!("The network takes {}x as long", format::three_digits(network / execution))
         }
@@ -91,8 +92,8 @@ fn headline(session: &Session) -> String {
 }
 
 /// The shown block's point for the brushed nodes and for the others: name and position.
-fn groups(session: &Session) -> Vec<(&'static str, [f64; 2])> {
-    session
+fn groups(scene: &Scene) -> Vec<(&'static str, [f64; 2])> {
+    scene
         .groups()
         .into_iter()
         .filter_map(|(name, spent)| Some((name, times_ms(&spent)?.map(f64::log10))))
@@ -219,9 +220,9 @@ fn corner(plot: &mut PlotUi<'_>, at: [f64; 2], label: &str, colour: Color32, anc
 
 /// Both times by slot, to show the effect of an intervention.
 fn over_time(ui: &mut Ui, tokens: &'static Tokens, dots: &[Dot], cx: &Cx<'_>) {
-    let slot_ns = cx.session.slot_ns().max(1);
+    let slot_ns = cx.scene.slot_ns().max(1);
     let interventions: Vec<f64> =
-        cx.session.interventions().iter().map(|i| i.at_ns as f64 / slot_ns as f64).collect();
+        cx.scene.interventions().iter().map(|i| i.at_ns as f64 / slot_ns as f64).collect();
     let highest = dots.iter().map(|d| d.network_ms.max(d.execution_ms)).fold(1.0, f64::max);
     let (first, last) = (f64::from(dots[0].key.slot), f64::from(dots[dots.len() - 1].key.slot));
     let plot = Plot::new("crossover over time")

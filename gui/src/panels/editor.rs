@@ -4,12 +4,10 @@
 mod colours;
 mod place;
 
-use super::{Cx, Panel};
+use crate::check::Problem;
 use crate::command::Command;
-use crate::export::Exportable;
-use crate::files::check::Problem;
-use crate::session::Session;
 use crate::theme::{Tokens, size};
+use crate::view::{Action, Cx, Exportable, Panel};
 use eframe::egui::text::{CCursor, LayoutJob};
 use eframe::egui::text_edit::TextEditOutput;
 use eframe::egui::text_selection::CCursorRange;
@@ -17,7 +15,8 @@ use eframe::egui::{
     Align, Align2, Button, FontId, Galley, Id, Layout, Rect, RichText, ScrollArea, Sense, Stroke, TextBuffer,
     TextEdit, Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
-use sim_report::plot::table::DataTable;
+use sim_core::explain::{Explanation, explain};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The maximum editable length, bytes: laying out more at every keystroke would take too long.
@@ -38,10 +37,12 @@ pub struct Editor {
     jump: Option<std::ops::Range<usize>>,
     /// The last cursor position, in characters.
     cursor: Option<usize>,
+    /// The explanations of the fields that it has been on.
+    meanings: BTreeMap<String, Option<Explanation>>,
 }
 
 impl Panel for Editor {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
         let problems = cx.files.checked().map(|c| c.problems.clone()).unwrap_or_default();
         let id = Id::unique("scenario text");
@@ -73,18 +74,10 @@ impl Exportable for Editor {
     fn stem(&self) -> &'static str {
         "scenario"
     }
-
-    fn numbers(&self, _: &Session) -> Option<DataTable> {
-        None
-    }
-
-    fn drawing(&self, _: &Session) -> Option<String> {
-        None
-    }
 }
 
 impl Editor {
-    fn text(&mut self, ui: &mut Ui, id: Id, cx: &mut Cx<'_>, problems: &[Problem]) {
+    fn text(&mut self, ui: &mut Ui, id: Id, cx: &Cx<'_>, problems: &[Problem]) {
         let tokens = cx.tokens;
         let font = FontId::monospace(TYPE);
         let lines = cx.files.document.text().split('\n').count();
@@ -104,11 +97,11 @@ impl Editor {
             };
             ui.fonts_mut(|fonts| fonts.layout_job(job))
         };
-        let start = ui.cursor().min;
+        let (start, mut value) = (ui.cursor().min, cx.files.document.text().to_owned());
         let rest = Rect::from_min_max(start + vec2(gutter, 0.0), ui.max_rect().max);
         let mut output = ui
             .scope_builder(UiBuilder::new().max_rect(rest).layout(Layout::top_down(Align::Min)), |ui| {
-                TextEdit::multiline(cx.files.document.text_mut())
+                TextEdit::multiline(&mut value)
                     .id(id)
                     .font(font.clone())
                     .frame(eframe::egui::Frame::NONE)
@@ -120,9 +113,8 @@ impl Editor {
             })
             .inner;
         if output.response.changed() {
-            cx.files.document.edited();
+            cx.ask(Action::SetText(value.clone()));
         }
-        let value = cx.files.document.text().to_owned();
         output
             .response
             .widget_info(|| named(WidgetInfo::text_edit(true, &value, &value, ""), "Scenario text"));
@@ -140,7 +132,7 @@ impl Editor {
     }
 
     /// What is wrong, and what the field under the cursor means.
-    fn below(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, problems: &[Problem]) {
+    fn below(&mut self, ui: &mut Ui, cx: &Cx<'_>, problems: &[Problem]) {
         let tokens = cx.tokens;
         let area = ScrollArea::vertical().id_salt("below").max_height(BELOW - 8.0).auto_shrink(false);
         area.show(ui, |ui| {
@@ -148,7 +140,7 @@ impl Editor {
                 self.problem(ui, cx, problem);
             }
             let field = self.cursor.and_then(|at| place::field(cx.files.document.text(), at));
-            let Some(entry) = field.and_then(|path| cx.files.meaning(&path).cloned()) else {
+            let Some(entry) = field.and_then(|path| self.meaning(path)) else {
                 if problems.is_empty() {
                     let text = "No problems found. Put the cursor on a field to see what it means.";
                     ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));
@@ -174,7 +166,16 @@ impl Editor {
         });
     }
 
-    fn problem(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, problem: &Problem) {
+    /// The explanation of the nearest field at or above a path.
+    fn meaning(&mut self, path: String) -> Option<&Explanation> {
+        let nearest = |path: &String| {
+            let mut keys = std::iter::successors(Some(path.as_str()), |key| Some(key.rsplit_once('.')?.0));
+            keys.find_map(|key| explain(key).ok().filter(|explanation| explanation.path == key))
+        };
+        self.meanings.entry(path).or_insert_with_key(nearest).as_ref()
+    }
+
+    fn problem(&mut self, ui: &mut Ui, cx: &Cx<'_>, problem: &Problem) {
         let tokens = cx.tokens;
         ui.horizontal_wrapped(|ui| {
             let colour = if problem.fatal { tokens.error } else { tokens.warning };
@@ -191,7 +192,7 @@ impl Editor {
                 if ui.add(Button::new(RichText::new(name).size(size::SMALL))).clicked() {
                     let text =
                         place::corrected(cx.files.document.text(), problem.line, problem.column, meant);
-                    cx.files.document.set_text(text);
+                    cx.ask(Action::SetText(text));
                 }
             }
             ui.label(RichText::new(&problem.text).size(12.0).color(colour));
@@ -206,7 +207,7 @@ fn named(mut info: WidgetInfo, name: &str) -> WidgetInfo {
 }
 
 /// Whether the text is running and saved, with the matching actions.
-fn state(ui: &mut Ui, cx: &mut Cx<'_>, problems: &[Problem]) {
+fn state(ui: &mut Ui, cx: &Cx<'_>, problems: &[Problem]) {
     let tokens = cx.tokens;
     let document = &cx.files.document;
     let wrong = problems.iter().any(|p| p.fatal);
@@ -216,7 +217,7 @@ fn state(ui: &mut Ui, cx: &mut Cx<'_>, problems: &[Problem]) {
             tokens.warning,
         ),
         (true, _) => ("running", tokens.good),
-        _ if wrong && cx.session.opened.is_none() => ("has errors", tokens.error),
+        _ if wrong && cx.scene.opened.is_none() => ("has errors", tokens.error),
         _ if wrong => ("has errors; the previous run continues", tokens.error),
         (false, true) => ("edited since it was started", tokens.warning),
         (false, false) => ("not running", tokens.warning),
@@ -230,7 +231,7 @@ fn state(ui: &mut Ui, cx: &mut Cx<'_>, problems: &[Problem]) {
                 let keys = command.keys_text(ui.ctx());
                 let button = Button::new(command.info().name);
                 if ui.add_enabled(enabled, button).on_hover_text(keys).clicked() {
-                    cx.commands.push(command);
+                    cx.ask(command);
                 }
             }
         });

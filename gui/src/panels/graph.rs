@@ -3,14 +3,16 @@
 
 mod figure;
 
-use super::map::{Stage, tip};
-use super::{Cx, Panel, nothing};
-use crate::change::region_name;
+use crate::nodes::{Stage, tip};
 use crate::paint::{Dots, Strokes};
-use crate::session::late::Deadline;
 use crate::theme::size;
+use crate::view::{Action, Cx, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{Align2, Color32, FontId, Pos2, Rect, Role, Sense, Stroke, Ui, Vec2, WidgetInfo, vec2};
 use sim_core::Model;
+use sim_core::live::change::region_name;
+use sim_core::live::late::Deadline;
+use sim_core::live::selection::Pick;
 use sim_engine::simulation::Placement;
 use sim_engine::simulation::snapshot::{BlockSummary, NO_SENDER};
 use std::f32::consts::TAU;
@@ -31,10 +33,10 @@ struct Directions {
 }
 
 impl Panel for Graph {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
         let (Some(placement), Some(model), true) =
-            (cx.session.placement().cloned(), cx.session.model().cloned(), cx.session.is_ready())
+            (cx.scene.placement().cloned(), cx.scene.model().cloned(), cx.scene.is_ready())
         else {
             nothing(ui, tokens, "");
             return;
@@ -47,9 +49,9 @@ impl Panel for Graph {
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click());
         response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Propagation tree of the block"));
         let painter = ui.painter_at(rect);
-        let Some(block) = cx.session.block().cloned() else { return };
-        let snapshot = cx.session.snapshot();
-        let (shown_ns, every) = (cx.session.shown_ns(), snapshot.states_every);
+        let Some(block) = cx.scene.block().cloned() else { return };
+        let snapshot = cx.scene.snapshot();
+        let (shown_ns, every) = (cx.scene.shown_ns, snapshot.states_every);
         // The note has the first line.
         let centre = rect.center() + vec2(0.0, 7.0);
         // Names of regions are beside and above.
@@ -88,7 +90,7 @@ impl Panel for Graph {
             let front = Stroke::new(1.5, tokens.message.gamma_multiply(0.8));
             painter.circle_stroke(centre, reach(elapsed), front);
         }
-        let within = |node: u32| cx.session.selection.includes(node);
+        let within = |node: u32| cx.scene.selection.includes(node);
         let mut positions: Vec<Pos2> = directions.nodes.iter().map(|d| centre + *d * outer).collect();
         for (index, state) in snapshot.states.iter().enumerate() {
             if state.arrived_ns > 0 && state.arrived_ns <= shown_ns {
@@ -112,11 +114,11 @@ impl Panel for Graph {
                 strokes.add(ends[0], ends[1], 0.8, [colour, colour]);
             }
         }
-        let chosen = cx.session.selection.hovered.or(cx.session.selection.node);
+        let chosen = cx.scene.selection.hovered.or(cx.scene.selection.node);
         let mut here = chosen;
         for _ in 0..64 {
             let Some(node) = here else { break };
-            let Some(sender) = cx.session.state(node).map(|s| s.sender).filter(|s| *s != NO_SENDER) else {
+            let Some(sender) = cx.scene.state(node).map(|s| s.sender).filter(|s| *s != NO_SENDER) else {
                 break;
             };
             let ends = [positions[sender as usize], positions[node as usize]];
@@ -125,7 +127,7 @@ impl Panel for Graph {
         }
         strokes.paint(&painter);
         let radius = (60.0 / (positions.len() as f32).sqrt()).clamp(0.9, 3.4);
-        let (mut dots, deadline) = (Dots::new(ui.ctx(), positions.len()), Deadline::of(cx.session));
+        let (mut dots, deadline) = (Dots::new(ui.ctx(), positions.len()), Deadline::of(cx.scene));
         for (index, state) in snapshot.states.iter().enumerate() {
             let node = index as u32 * every;
             let is_late = deadline.as_ref().is_some_and(|deadline| deadline.is_missed(node, state));
@@ -140,8 +142,8 @@ impl Panel for Graph {
                 painter.circle_stroke(*at, radius + 3.0, Stroke::new(1.8, colour));
             }
         };
-        ring(cx.session.selection.hovered, tokens.accent.gamma_multiply(0.7));
-        ring(cx.session.selection.node, tokens.accent);
+        ring(cx.scene.selection.hovered, tokens.accent.gamma_multiply(0.7));
+        ring(cx.scene.selection.node, tokens.accent);
         for mark in 1..=4 {
             let text = format!("{} ms", step * mark / 1_000_000);
             let galley = painter.layout_no_wrap(text, FontId::proportional(10.0), tokens.ink);
@@ -157,11 +159,11 @@ impl Panel for Graph {
             let nearest = positions.iter().enumerate().map(distance).min_by(|a, b| a.0.total_cmp(&b.0));
             let under = nearest.filter(|(d, _)| *d < 64.0).map(|(_, n)| n);
             if let Some(node) = under {
-                cx.session.hover(node);
-                response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.session, node));
+                cx.ask(Action::Hover(Pick::Node(Some(node))));
+                response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.scene, node));
             }
             if response.clicked() {
-                cx.session.selection.choose_node(under);
+                cx.ask(Pick::Node(under));
             }
         }
     }

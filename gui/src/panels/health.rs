@@ -1,15 +1,16 @@
 //! The chain's health over time: the outcome of every slot, late votes, and the finality lag.
 
-use super::{Cx, Panel, nothing};
-use crate::export::Exportable;
-use crate::format;
-use crate::session::Session;
-use crate::session::status::health_facts;
 use crate::theme::{Tokens, size};
+use crate::view::{Cx, Exportable, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{
     Align2, Color32, FontId, Label, Pos2, Rect, Response, RichText, Role, Sense, Shape, Stroke, Ui,
     WidgetInfo, pos2, vec2,
 };
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::Pick;
+use sim_core::live::status::health_facts;
 use sim_engine::simulation::snapshot::{EpochState, SlotState, slot_states};
 use sim_model::records::record::Resource;
 use sim_report::plot::canvas::{Canvas, LegendItem, Panel as Plot, Swatch};
@@ -26,8 +27,8 @@ const LEFT: f32 = 34.0;
 /// Height of a strip's title.
 const TITLE: f32 = 14.0;
 
-fn slots(session: &Session) -> Vec<SlotState> {
-    session.model().map_or_else(Vec::new, |model| slot_states(session.snapshot(), model))
+fn slots(scene: &Scene) -> Vec<SlotState> {
+    scene.model().map_or_else(Vec::new, |model| slot_states(scene.snapshot(), model))
 }
 
 /// The outcome of a slot: a canonical block, a stale one, or none.
@@ -64,21 +65,21 @@ fn colour(tokens: &Tokens, outcome: SlotOutcome) -> Color32 {
 }
 
 impl Panel for Health {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        let slots = slots(cx.session);
+        let slots = slots(cx.scene);
         let Some(last) = slots.last().copied() else {
             let without = "This chain has no slots or votes. Its stale blocks are red in Throughput and on the timeline.";
             nothing(
                 ui,
                 tokens,
-                if cx.session.terms().has_votes { "Appears after the first slot" } else { without },
+                if cx.scene.terms().has_votes { "Appears after the first slot" } else { without },
             );
             return;
         };
-        if let Some(health) = cx.session.health() {
-            let facts = health_facts(&health, cx.session.slot_ns());
-            let text = match (facts.is_empty(), cx.session.snapshot().epoch) {
+        if let Some(health) = cx.scene.health() {
+            let facts = health_facts(&health, cx.scene.slot_ns());
+            let text = match (facts.is_empty(), cx.scene.snapshot().epoch) {
                 (true, None) => "Every slot has a canonical block, and the chain is finalising.".to_owned(),
                 (true, Some(epoch)) => checkpoints(epoch),
                 (false, None) => format!("{}.", facts.join("; ")),
@@ -192,7 +193,7 @@ impl Strips {
 
 /// Describes the slot under the pointer; a click selects its block.
 fn point(
-    cx: &mut Cx<'_>,
+    cx: &Cx<'_>,
     response: &Response,
     strips: &Strips,
     slots: &[SlotState],
@@ -203,13 +204,10 @@ fn point(
     let Some(slot) = (at >= 0.0).then(|| slots.get(at as usize)).flatten().copied() else { return };
     let column = Rect::from_x_y_ranges(strips.columns(slot.slot), response.rect.y_range());
     painter.rect_filled(column, 0.0, cx.tokens.ink.gamma_multiply(0.10));
-    let block = cx.session.snapshot().blocks.iter().rev().find(|b| b.key.slot == slot.slot);
+    let block = cx.scene.snapshot().blocks.iter().rev().find(|b| b.key.slot == slot.slot);
     let key = block.map(|b| b.key);
     if let Some(key) = key {
-        cx.session.hover_block(key);
-        if response.clicked() {
-            cx.session.selection.choose_block(key);
-        }
+        cx.point(Pick::Block(key), response.clicked());
     }
     response.clone().on_hover_ui_at_pointer(|ui| {
         ui.strong(format!("Slot {}", slot.slot));
@@ -239,8 +237,8 @@ impl Exportable for Health {
         "forks-and-finality"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let slots = slots(session);
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let slots = slots(scene);
         slots.first()?;
         let names = ["slot", "state", "late votes (%)", "slots since the newest final block"];
         let mut table = DataTable::new(names);
@@ -255,8 +253,8 @@ impl Exportable for Health {
         Some(table)
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let slots = slots(session);
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let slots = slots(scene);
         let last = f64::from(slots.last()?.slot);
         let mut canvas = Canvas::column("Forks and finality", "Slot outcomes, late votes and finality");
         let ink = |outcome: SlotOutcome| match outcome {

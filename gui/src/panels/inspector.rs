@@ -8,12 +8,13 @@ mod node;
 mod slot;
 mod waterfall;
 
-use super::{Cx, Panel, nothing};
-use crate::export::Exportable;
-use crate::format;
-use crate::session::{Focus, Session};
 use crate::theme::{Tokens, size};
+use crate::view::{Cx, Exportable, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{Grid, RichText, ScrollArea, Ui};
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::{Focus, Pick};
 use sim_engine::simulation::snapshot::{MessageTotals, NodeDetail};
 use sim_model::net::message::MessageKind;
 use sim_report::plot::table::DataTable;
@@ -23,24 +24,24 @@ use sim_report::plot::table::DataTable;
 pub struct Inspector;
 
 impl Panel for Inspector {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        let Some(model) = cx.session.model().cloned().filter(|_| cx.session.is_ready()) else {
+        let Some(model) = cx.scene.model().cloned().filter(|_| cx.scene.is_ready()) else {
             nothing(ui, tokens, "");
             return;
         };
         tabs(ui, cx);
         ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
             ui.spacing_mut().item_spacing.y = 3.0;
-            let selection = &cx.session.selection;
-            match (selection.focus, selection.link, node_of(cx.session)) {
+            let selection = &cx.scene.selection;
+            match (selection.focus, selection.link, node_of(cx.scene)) {
                 (Focus::Link, Some(ends), _) => link::show(ui, cx, &model, ends),
                 (Focus::Node, _, Some(detail)) => {
                     let detail = detail.clone();
                     node::show(ui, cx, &model, &detail);
                 }
                 (Focus::Group, ..) if !selection.nodes.is_empty() => group::show(ui, cx, &model),
-                _ => match cx.session.block().cloned() {
+                _ => match cx.scene.block().cloned() {
                     Some(selected) => block::show(ui, cx, &selected),
                     None => nothing(ui, tokens, "Click a node, a link or a block for details"),
                 },
@@ -50,13 +51,13 @@ impl Panel for Inspector {
 }
 
 /// The detail of the selected node, once it has come.
-fn node_of(session: &Session) -> Option<&NodeDetail> {
-    session.snapshot().node.as_deref().filter(|d| Some(d.node) == session.selection.node)
+fn node_of(scene: &Scene) -> Option<&NodeDetail> {
+    scene.snapshot().node.as_deref().filter(|d| Some(d.node) == scene.selection.node)
 }
 
 /// Shortcuts to the rest of the selection.
-fn tabs(ui: &mut Ui, cx: &mut Cx<'_>) {
-    let selection = &cx.session.selection;
+fn tabs(ui: &mut Ui, cx: &Cx<'_>) {
+    let selection = &cx.scene.selection;
     let mut there = vec![(Focus::Block, "Block".to_owned())];
     there.extend(selection.node.map(|n| (Focus::Node, format!("Node {n}"))));
     there.extend(selection.link.map(|[a, b]| (Focus::Link, format!("Link {a} - {b}"))));
@@ -66,11 +67,12 @@ fn tabs(ui: &mut Ui, cx: &mut Cx<'_>) {
     if there.len() > 1 {
         ui.horizontal_wrapped(|ui| {
             for (focus, name) in there {
-                ui.selectable_value(
-                    &mut cx.session.selection.focus,
-                    focus,
-                    RichText::new(name).size(size::SMALL),
-                );
+                if ui
+                    .selectable_label(selection.focus == focus, RichText::new(name).size(size::SMALL))
+                    .clicked()
+                {
+                    cx.ask(Pick::Focus(focus));
+                }
             }
         });
     }
@@ -81,6 +83,15 @@ fn title(ui: &mut Ui, tokens: &Tokens, text: &str, note: &str) {
         ui.label(RichText::new(text).size(15.0).color(tokens.ink).strong());
         ui.label(RichText::new(note).size(size::SMALL).color(tokens.faint));
     });
+}
+
+/// A link to a node, with a note in brackets unless that is empty.
+fn node_link(ui: &mut Ui, cx: &Cx<'_>, node: u32, note: &str) {
+    let text = if note.is_empty() { format!("node {node}") } else { format!("node {node} ({note})") };
+    let link = ui.link(RichText::new(text).size(12.0));
+    if link.hovered() || link.clicked() {
+        cx.point(Pick::Node(Some(node)), link.clicked());
+    }
 }
 
 fn section(ui: &mut Ui, tokens: &Tokens, text: &str) {
@@ -133,20 +144,20 @@ impl Exportable for Inspector {
         "inspector"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (snapshot, selection, block) = (session.snapshot(), &session.selection, session.block()?);
-        match (selection.focus, &snapshot.link, node_of(session), &snapshot.groups) {
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let (snapshot, selection, block) = (scene.snapshot(), &scene.selection, scene.block()?);
+        match (selection.focus, &snapshot.link, node_of(scene), &snapshot.groups) {
             (Focus::Link, Some(detail), ..) => Some(link::numbers(detail, snapshot.now_ns)),
             (Focus::Node, _, Some(detail), _) => {
-                Some(waterfall::numbers(&session.snapshot().imports.steps(&detail.way), block.slot_start_ns))
+                Some(waterfall::numbers(&scene.snapshot().imports.steps(&detail.way), block.slot_start_ns))
             }
-            (Focus::Group, _, _, Some(groups)) => Some(group::numbers(groups, &session.groups())),
+            (Focus::Group, _, _, Some(groups)) => Some(group::numbers(groups, &scene.groups())),
             _ => Some(block::numbers(block)),
         }
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let detail = node_of(session).filter(|_| session.selection.focus == Focus::Node)?;
-        waterfall::drawing(&session.snapshot().imports.steps(&detail.way), session.block()?, detail.node)
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let detail = node_of(scene).filter(|_| scene.selection.focus == Focus::Node)?;
+        waterfall::drawing(&scene.snapshot().imports.steps(&detail.way), scene.block()?, detail.node)
     }
 }

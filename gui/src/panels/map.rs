@@ -6,17 +6,14 @@ mod layers;
 mod pick;
 mod rollups;
 
-pub use pick::{link_tip, tip, to_segment};
-
-use super::{Cx, Panel, nothing};
 use crate::map::{Land, Places, Projection, View};
-use crate::theme::{Tokens, size};
+use crate::theme::size;
+use crate::view::{Cx, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{
-    Color32, FontId, Mesh, PointerButton, Pos2, Rect, Response, Role, Sense, Shape, Stroke, Ui, Vec2,
-    WidgetInfo, vec2,
+    FontId, Mesh, PointerButton, Pos2, Rect, Response, Role, Sense, Shape, Stroke, Ui, Vec2, WidgetInfo, vec2,
 };
 use layers::Flying;
-use sim_engine::simulation::snapshot::NodeState;
 use std::sync::Arc;
 
 /// The map.
@@ -35,64 +32,6 @@ struct Drawn {
     places: Places,
 }
 
-/// A node's stage with the shown block at the shown time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Stage {
-    /// Not received.
-    Waiting,
-    /// Received.
-    Arrived,
-    /// Executed.
-    Executed,
-    /// Voted for.
-    Voted,
-    /// Final.
-    Final,
-}
-
-impl Stage {
-    /// All, in order.
-    pub const ALL: [Self; 5] = [Self::Waiting, Self::Arrived, Self::Executed, Self::Voted, Self::Final];
-
-    /// The stage of a node at a time, and since when.
-    pub fn of(state: &NodeState, at_ns: u64) -> (Self, u64) {
-        let by = |ns: u64| ns > 0 && ns <= at_ns;
-        if by(state.final_ns) {
-            (Self::Final, state.final_ns)
-        } else if by(state.voted_ns) {
-            (Self::Voted, state.voted_ns)
-        } else if by(state.executed_ns) {
-            (Self::Executed, state.executed_ns)
-        } else if by(state.arrived_ns) {
-            (Self::Arrived, state.arrived_ns)
-        } else {
-            (Self::Waiting, 0)
-        }
-    }
-
-    /// Its name.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Waiting => "waiting",
-            Self::Arrived => "arrived",
-            Self::Executed => "executed",
-            Self::Voted => "voted",
-            Self::Final => "final",
-        }
-    }
-
-    /// Its colour.
-    pub fn colour(self, tokens: &Tokens) -> Color32 {
-        match self {
-            Self::Waiting => tokens.waiting,
-            Self::Arrived => tokens.arrived,
-            Self::Executed => tokens.executed,
-            Self::Voted => tokens.voted,
-            Self::Final => tokens.finalised,
-        }
-    }
-}
-
 /// The duration of the flash at a change of stage, simulated ns.
 const FLASH_NS: f32 = 140e6;
 /// The maximum number of copies drawn in flight.
@@ -105,24 +44,24 @@ const ROOMY: Vec2 = vec2(760.0, 400.0);
 const ZOOM_MAX: f32 = 12.0;
 
 impl Panel for Map {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click_and_drag());
         response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "World map of nodes"));
         let painter = ui.painter_at(rect);
         painter.rect_filled(rect, size::CORNER, tokens.sea);
         // Until its first frame comes, the snapshot is that of another run, which may be larger.
-        let nodes = cx.session.snapshot().nodes as usize;
-        let placement = cx.session.placement().filter(|placement| placement.regions.len() >= nodes);
-        let (Some(placement), Some(model)) = (placement.cloned(), cx.session.model().cloned()) else {
+        let nodes = cx.scene.snapshot().nodes as usize;
+        let placement = cx.scene.placement().filter(|placement| placement.regions.len() >= nodes);
+        let (Some(placement), Some(model)) = (placement.cloned(), cx.scene.model().cloned()) else {
             ui.scope_builder(eframe::egui::UiBuilder::new().max_rect(rect), |ui| {
-                let idle = cx.session.opened.is_none();
+                let idle = cx.scene.opened.is_none();
                 let what = if idle {
                     "No scenario is open. Ctrl+O opens one, Ctrl+N starts a new one."
                 } else {
-                    cx.session.frame.busy.as_ref().map_or("Setting up the network", |busy| &busy.what)
+                    cx.scene.frame.busy.as_ref().map_or("Setting up the network", |busy| &busy.what)
                 };
-                nothing(ui, tokens, cx.session.failed.as_deref().unwrap_or(what));
+                nothing(ui, tokens, cx.scene.failed.as_deref().unwrap_or(what));
             });
             return;
         };
@@ -142,19 +81,19 @@ impl Panel for Map {
         let Some(drawn) = &self.drawn else { return };
         painter.add(Shape::Mesh(Arc::clone(&drawn.land)));
         painter.extend(drawn.coast.iter().cloned());
-        if !cx.session.is_ready() {
+        if !cx.scene.is_ready() {
             return;
         }
-        layers::links(&painter, cx.session, tokens, &drawn.places, &placement);
-        let flying = layers::copies(&painter, cx.session, tokens, &drawn.places, &placement);
-        let counts = layers::nodes(&painter, cx.session, tokens, &drawn.places, self.dots(rect));
-        if rect.width() >= ROOMY.x * 0.75 && !cx.session.has_rollups() {
+        layers::links(&painter, cx.scene, tokens, &drawn.places, &placement);
+        let flying = layers::copies(&painter, cx.scene, tokens, &drawn.places, &placement);
+        let counts = layers::nodes(&painter, cx.scene, tokens, &drawn.places, self.dots(rect));
+        if rect.width() >= ROOMY.x * 0.75 && !cx.scene.has_rollups() {
             captions::region_names(&painter, &model.network.latency.regions, tokens, &drawn.places, rect);
         }
-        if let Some(venues) = cx.session.venues() {
+        if let Some(venues) = cx.scene.venues() {
             rollups::draw(
                 &painter,
-                cx.session,
+                cx.scene,
                 tokens,
                 &drawn.places,
                 &Projection::new(rect, self.view),
@@ -168,8 +107,8 @@ impl Panel for Map {
             );
             painter.galley(rect.left_bottom() + vec2(12.0, -30.0 - legend.size().y), legend, tokens.faint);
         }
-        captions::caption(&painter, cx.session, tokens, rect);
-        captions::legend(&painter, tokens, rect, counts, cx.session);
+        captions::caption(&painter, cx.scene, tokens, rect);
+        captions::legend(&painter, tokens, rect, counts, cx.scene);
         self.choose(ui, &response, &painter, cx, &flying);
     }
 }

@@ -4,11 +4,11 @@
 mod around;
 mod whole;
 
-use super::{Cx, Panel, nothing};
-use crate::export::Exportable;
-use crate::session::Session;
 use crate::theme::size;
+use crate::view::{Cx, Exportable, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{Align, Layout, Rect, Response, RichText, Role, Sense, Ui, WidgetInfo};
+use sim_core::live::scene::Scene;
 use sim_report::plot::table::DataTable;
 
 /// The graph.
@@ -21,12 +21,12 @@ pub struct Network {
 
 impl Network {
     /// The node whose peers are shown, if any.
-    fn centre(&self, session: &Session) -> Option<u32> {
-        session.selection.node.filter(|_| !self.all)
+    fn centre(&self, scene: &Scene) -> Option<u32> {
+        scene.selection.node.filter(|_| !self.all)
     }
 
-    fn prepare(&mut self, session: &Session) {
-        let (Some(model), Some(placement)) = (session.model(), session.placement()) else { return };
+    fn prepare(&mut self, scene: &Scene) {
+        let (Some(model), Some(placement)) = (scene.model(), scene.placement()) else { return };
         if self.whole.as_ref().is_none_or(|w| !w.is_of(placement)) {
             self.whole = Some(whole::Whole::new(model, placement));
         }
@@ -40,14 +40,14 @@ struct Surface {
 }
 
 impl Panel for Network {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        self.prepare(cx.session);
-        let Some(whole) = self.whole.as_ref().filter(|_| cx.session.is_ready()) else {
+        self.prepare(cx.scene);
+        let Some(whole) = self.whole.as_ref().filter(|_| cx.scene.is_ready()) else {
             nothing(ui, tokens, "");
             return;
         };
-        let centre = self.centre(cx.session);
+        let centre = self.centre(cx.scene);
         ui.horizontal(|ui| {
             let text = match centre {
                 Some(node) => format!("Node {node} and its peers"),
@@ -55,7 +55,7 @@ impl Panel for Network {
             };
             ui.label(RichText::new(text).size(size::SMALL).color(tokens.faint));
             ui.with_layout(Layout::right_to_left(Align::Center), |ui| {
-                if cx.session.selection.node.is_some() {
+                if cx.scene.selection.node.is_some() {
                     for (all, name) in [(true, "all nodes"), (false, "one node")] {
                         ui.selectable_value(&mut self.all, all, RichText::new(name).size(size::SMALL));
                     }
@@ -77,17 +77,17 @@ impl Exportable for Network {
         "network"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        match self.centre(session) {
-            Some(node) => around::numbers(session, node),
-            None => self.whole.as_ref()?.numbers(session),
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        match self.centre(scene) {
+            Some(node) => around::numbers(scene, node),
+            None => self.whole.as_ref()?.numbers(scene),
         }
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        match self.centre(session) {
-            Some(node) => around::drawing(session, node),
-            None => self.whole.as_ref()?.drawing(session.model()?),
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        match self.centre(scene) {
+            Some(node) => around::drawing(scene, node),
+            None => self.whole.as_ref()?.drawing(scene.model()?),
         }
     }
 }

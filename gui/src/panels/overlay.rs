@@ -3,19 +3,19 @@
 pub mod figure;
 
 use super::crossover::{self, dots, place};
-use super::parts::{self, Colouring, marks, nice_step, short, stack};
-use super::{Cx, Panel, nothing};
+use crate::bars::{self, Colouring, marks, nice_step, short, stack};
 use crate::chart::ChartView;
-use crate::compare::Lane;
-use crate::export::Exportable;
-use crate::format;
-use crate::session::Session;
 use crate::theme::{Tokens, size};
+use crate::view::{Cx, Exportable, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{
     Align2, FontId, Rect, RichText, Role, Sense, Stroke, Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
 use egui_plot::Corner;
 use sim_core::Snapshot;
+use sim_core::live::comparison::Lane;
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
 use sim_engine::simulation::snapshot::{BlockSummary, DurationHistogram, Spent, Standing};
 use sim_report::metrics::MetricScope;
 use sim_report::plot::table::DataTable;
@@ -47,17 +47,17 @@ pub struct Curve {
 }
 
 impl Panel for Overlay {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
-        let curves = curves(cx.session);
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
+        let curves = curves(cx.scene);
         if curves.is_empty() {
             nothing(ui, cx.tokens, "Compare runs first (Ctrl+D)");
             return;
         }
-        if let Some(chart) = rollup_waits(cx.session) {
+        if let Some(chart) = rollup_waits(cx.scene) {
             ui.label(RichText::new(ROLLUP_WAITS).size(size::SMALL).color(cx.tokens.faint));
             return ChartView::new(ROLLUP_WAITS, &chart).legend(Corner::RightBottom).show(ui, cx.tokens);
         }
-        let delay = format!("mean time until 2/3 of the {} have executed a block", cx.session.terms().weight);
+        let delay = format!("mean time until 2/3 of the {} have executed a block", cx.scene.terms().weight);
         plots(ui, cx.tokens, &curves, [&delay, "canonical throughput (Mgas/s)"]);
     }
 }
@@ -65,16 +65,12 @@ impl Panel for Overlay {
 const ROLLUP_WAITS: &str = "Rollup users: time until the sequencer's confirmation";
 
 /// The waits on the chosen fleet in every run, if the scenario is about rollups.
-fn rollup_waits(session: &Session) -> Option<Chart> {
-    session.opened.as_ref().filter(|opened| opened.metric.scope == MetricScope::Fleet)?;
-    let lanes = session
-        .comparison
-        .as_ref()?
-        .lanes
-        .iter()
-        .zip(session.whole().map_or(&[][..], |whole| &whole.rollups));
+fn rollup_waits(scene: &Scene) -> Option<Chart> {
+    scene.opened.as_ref().filter(|opened| opened.metric.scope == MetricScope::Fleet)?;
+    let lanes =
+        scene.comparison.as_ref()?.lanes.iter().zip(scene.whole().map_or(&[][..], |whole| &whole.rollups));
     let curves = lanes.enumerate().filter_map(|(at, (lane, rollups))| {
-        let waits = rollups.fleets.get(session.selection.fleet as usize)?.waits.first()?;
+        let waits = rollups.fleets.get(scene.selection.fleet as usize)?.waits.first()?;
         Some(Series::line(at, waits.points.iter().copied()).named(&lane.name))
     });
     Some(Chart::new(Axis::log("time since submission", "s"), Axis::percent("share"), curves))
@@ -134,12 +130,12 @@ pub fn plots(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve], [time, gas]
 }
 
 /// The compared runs as they are now.
-fn curves(session: &Session) -> Vec<Curve> {
-    let Some(comparison) = session.comparison.as_ref().filter(|_| session.is_ready()) else {
+fn curves(scene: &Scene) -> Vec<Curve> {
+    let Some(comparison) = scene.comparison.as_ref().filter(|_| scene.is_ready()) else {
         return Vec::new();
     };
     let curve = |(lane, l): (usize, &Lane)| {
-        let snapshot = session.snapshot_of(lane);
+        let snapshot = scene.snapshot_of(lane);
         let all = dots(snapshot);
         let newest = &all[all.len().saturating_sub(BLOCKS_MAX)..];
         Curve {
@@ -174,7 +170,7 @@ fn legend(ui: &mut Ui, tokens: &Tokens, curves: &[Curve]) {
         }
         ui.separator();
         let drawn: Vec<_> = curves.iter().filter_map(|run| run.spent).collect();
-        parts::legend(ui, tokens, Colouring::Resources, &drawn, None);
+        bars::legend(ui, tokens, Colouring::Resources, &drawn, None);
     });
 }
 
@@ -232,7 +228,7 @@ fn bars(ui: &mut Ui, tokens: &'static Tokens, curves: &[Curve]) {
     }
     if let Some((part, ns, total)) = hit {
         response.on_hover_ui_at_pointer(|ui| {
-            ui.strong(parts::meaning(part));
+            ui.strong(bars::meaning(part));
             let share = format::percent(ns as f64 / total.max(1) as f64);
             ui.label(format!("{} · {share}", format::duration(ns)));
         });
@@ -244,15 +240,13 @@ impl Exportable for Overlay {
         "laid-over-each-other"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        rollup_waits(session)
-            .map(|chart| chart.table())
-            .or_else(|| figure::numbers(&curves(session), "Mgas/s"))
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        rollup_waits(scene).map(|chart| chart.table()).or_else(|| figure::numbers(&curves(scene), "Mgas/s"))
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        rollup_waits(session)
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        rollup_waits(scene)
             .map(|chart| chart.svg(ROLLUP_WAITS, "", 300.0))
-            .or_else(|| figure::drawing(&curves(session), "Mgas/s"))
+            .or_else(|| figure::drawing(&curves(scene), "Mgas/s"))
     }
 }

@@ -9,20 +9,19 @@ mod picture;
 mod run;
 mod sweep;
 
-use super::{Cx, Panel};
 use crate::browser::browser;
 use crate::command::Command;
-use crate::experiments::task::Source;
-use crate::export::{self, Exportable};
-use crate::format;
+use crate::files::source::Source;
 use crate::results::outcome::View;
 use crate::results::{Figure, Interim};
-use crate::session::Session;
-use crate::summary::Table;
 use crate::theme::{Tokens, size};
+use crate::view::{Action, Cx, Exportable, Panel};
 use eframe::egui::{
     self, Button, ComboBox, Grid, Label, ProgressBar, RichText, Role, ScrollArea, Ui, WidgetInfo,
 };
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::summary::Table;
 use sim_model::model::notes::Notes;
 use sim_report::plot::table::DataTable;
 use std::path::{Path, PathBuf};
@@ -41,18 +40,15 @@ pub struct Results {
     figure: Option<(PathBuf, Figure)>,
     picture: picture::Picture,
     pair: pair::Chooser,
+    /// The chosen limit of a search or point of a sweep, and their folder.
+    chosen: (PathBuf, Option<usize>),
 }
 
 impl Panel for Results {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         if !cx.results.history.0.is_empty() {
             egui::Panel::left("history").exact_size(HISTORY).resizable(false).show(ui, |ui| {
-                cx.commands.extend(history::show(
-                    ui,
-                    cx.tokens,
-                    &cx.results.history,
-                    cx.results.shown.as_deref(),
-                ));
+                history::show(ui, cx);
             });
         }
         let margin = egui::Margin { left: size::INSET, ..Default::default() };
@@ -63,7 +59,7 @@ impl Panel for Results {
 }
 
 impl Results {
-    fn page(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn page(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         tabs(ui, cx);
         let Some(path) = cx.results.shown.clone() else {
             self.figure = None;
@@ -75,7 +71,9 @@ impl Results {
         };
         ScrollArea::vertical().id_salt(("results", &path)).auto_shrink(false).show(ui, |ui| {
             answer(ui, cx, &path);
-            beside(ui, cx, |ui, cx| self.figures(ui, cx, &path), |ui, cx| details(ui, cx, &path));
+            let mut chosen = self.chosen.1.filter(|_| self.chosen.0 == path);
+            beside(ui, |ui| self.figures(ui, cx, &path), |ui| details(ui, cx, &path, &mut chosen));
+            self.chosen = (path.clone(), chosen);
             if cx.results.shown_folder().is_some() {
                 self.pair.show(ui, cx);
             }
@@ -92,46 +90,43 @@ fn text(ui: &mut Ui, text: RichText) {
 }
 
 /// A figure and its text: in two columns if there is room.
-fn beside(
-    ui: &mut Ui,
-    cx: &mut Cx<'_>,
-    figure: impl FnOnce(&mut Ui, &mut Cx<'_>),
-    text: impl FnOnce(&mut Ui, &mut Cx<'_>),
-) {
+fn beside(ui: &mut Ui, figure: impl FnOnce(&mut Ui), text: impl FnOnce(&mut Ui)) {
     if ui.available_width() < WIDE {
-        figure(ui, cx);
-        return text(ui, cx);
+        figure(ui);
+        return text(ui);
     }
     ui.horizontal_top(|ui| {
         ui.vertical(|ui| {
             ui.set_width(FIGURE);
-            figure(ui, cx);
+            figure(ui);
         });
-        ui.vertical(|ui| text(ui, cx));
+        ui.vertical(text);
     });
 }
 
 /// The open folders, a button to open another, and the work in progress.
-fn tabs(ui: &mut Ui, cx: &mut Cx<'_>) {
+fn tabs(ui: &mut Ui, cx: &Cx<'_>) {
     ui.horizontal_wrapped(|ui| {
-        for (name, path) in cx.results.tabs() {
-            let hint = path.display().to_string();
-            ui.selectable_value(&mut cx.results.shown, Some(path), format::name(&name)).on_hover_text(hint);
-        }
-        if ui.button("Open a folder...").clicked() {
-            cx.commands.push(Command::Results);
+        let tab = |ui: &mut Ui, name: String, folder: Option<PathBuf>| {
+            if ui.selectable_label(cx.results.shown == folder, name).clicked() {
+                cx.ask(Action::ShowResult(folder));
+            }
+        };
+        cx.results.tabs().into_iter().for_each(|(name, path)| tab(ui, format::name(&name), Some(path)));
+        if browser().is_none() && ui.button("Open a folder...").clicked() {
+            cx.ask(Command::Results);
         }
         let Some((what, share)) = cx.results.busy() else { return };
         // First, so that it stays in place.
         let is_cancelled = ui.button("Cancel").clicked();
-        ui.selectable_value(&mut cx.results.shown, None, what);
+        tab(ui, what, None);
         match share {
             Some(share) => _ = ui.add(ProgressBar::new(share).desired_width(160.0).desired_height(8.0)),
             None => _ = ui.spinner(),
         }
         ui.ctx().request_repaint_after(Duration::from_millis(200));
         if is_cancelled {
-            cx.results.cancel();
+            cx.ask(Action::CancelResults);
         }
     });
     ui.separator();
@@ -245,7 +240,7 @@ fn grid(ui: &mut Ui, tokens: &Tokens, id: &str, [headings, tips]: [&[String]; 2]
 }
 
 impl Results {
-    fn figures(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, path: &Path) {
+    fn figures(&mut self, ui: &mut Ui, cx: &Cx<'_>, path: &Path) {
         let of_experiment =
             cx.results.outcomes.iter().find(|outcome| outcome.path == path).map(|outcome| &outcome.figures);
         let Some(figures) = cx.results.shown_folder().map(|folder| &folder.figures).or(of_experiment) else {
@@ -273,7 +268,7 @@ impl Results {
             ui.add(button.fill(cx.tokens.accent)).on_hover_text("As SVG, with its data as CSV").clicked()
         });
         if exported.inner {
-            cx.notices.written(shown.export(&cx.files.beside(export::FOLDER)));
+            cx.ask(Action::Export(shown.files()));
         }
         self.picture.show(ui, shown);
         text(ui, small(cx.tokens, &format::advice(&format::line(&shown.see, 1_000))));
@@ -281,27 +276,21 @@ impl Results {
 }
 
 /// What a result has beside its figures, and what can be done with its folder.
-fn details(ui: &mut Ui, cx: &mut Cx<'_>, path: &Path) {
+fn details(ui: &mut Ui, cx: &Cx<'_>, path: &Path, chosen: &mut Option<usize>) {
     run::show(ui, cx);
-    if let Some(at) = cx.results.outcomes.iter().position(|outcome| outcome.path == path) {
-        // Taken out, so that the views may use the rest of the context.
-        let mut outcome = cx.results.outcomes.remove(at);
-        match &mut outcome.view {
-            View::Limits(kept, chosen) => limits::show(ui, cx, path, kept, chosen),
-            View::Sweep(opened) => {
-                sweep::show(ui, cx, opened).into_iter().for_each(|metric| outcome.choose(metric))
-            }
-            View::Comparison(_) => {}
-        }
-        cx.results.outcomes.insert(at, outcome);
+    match cx.results.outcomes.iter().find(|outcome| outcome.path == path).map(|outcome| &outcome.view) {
+        Some(View::Limits(kept)) => limits::show(ui, cx, path, kept, chosen),
+        Some(View::Sweep(opened)) => sweep::show(ui, cx, opened, chosen),
+        _ => {}
     }
     ui.horizontal_wrapped(|ui| {
         let report = path.join("report.html").display().to_string();
         if browser().is_none() && ui.button("Copy the report's path").on_hover_text(&report).clicked() {
             ui.ctx().copy_text(report);
         }
-        if ui.button("Close folder").clicked() {
-            cx.results.close(path);
+        // A browser could not open it again.
+        if browser().is_none() && ui.button("Close folder").clicked() {
+            cx.ask(Action::CloseResult(path.to_owned()));
         }
     });
 }
@@ -330,11 +319,11 @@ impl Exportable for Results {
         self.figure.as_ref().map_or("results", |(_, figure)| &figure.name)
     }
 
-    fn numbers(&self, _: &Session) -> Option<DataTable> {
+    fn numbers(&self, _: &Scene) -> Option<DataTable> {
         self.figure.as_ref()?.1.table.clone()
     }
 
-    fn drawing(&self, _: &Session) -> Option<String> {
+    fn drawing(&self, _: &Scene) -> Option<String> {
         self.figure.as_ref().map(|(_, figure)| figure.svg.clone())
     }
 }

@@ -9,13 +9,13 @@ mod served;
 
 pub use served::{numbers as served_numbers, waits};
 
-use super::users::figure;
-use super::{Cx, Panel, nothing};
-use crate::export::Exportable;
-use crate::format;
-use crate::session::Session;
 use crate::theme::{Tokens, size};
+use crate::view::{Cx, Exportable, Panel};
+use crate::widgets::{figure, nothing};
 use eframe::egui::{RichText, Ui};
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::Pick;
 use sim_engine::simulation::snapshot::{FleetDetail, FleetView};
 use sim_report::plot::table::DataTable;
 
@@ -53,18 +53,18 @@ pub struct Rollups {
 }
 
 /// The fleet that is shown.
-fn detail(session: &Session) -> Option<&FleetDetail> {
-    session.snapshot().fleet.as_deref()
+fn detail(scene: &Scene) -> Option<&FleetDetail> {
+    scene.snapshot().fleet.as_deref()
 }
 
 impl Panel for Rollups {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        if cx.session.is_ready() && !cx.session.has_rollups() {
+        if cx.scene.is_ready() && !cx.scene.has_rollups() {
             nothing(ui, tokens, "This scenario has no rollups");
             return;
         }
-        let Some(detail) = detail(cx.session).cloned().filter(|_| cx.session.is_ready()) else {
+        let Some(detail) = detail(cx.scene).cloned().filter(|_| cx.scene.is_ready()) else {
             nothing(ui, tokens, "");
             return;
         };
@@ -72,7 +72,7 @@ impl Panel for Rollups {
             for (view, name) in View::ALL {
                 ui.selectable_value(&mut self.view, view, RichText::new(name).size(size::SMALL));
             }
-            choose_fleet(ui, cx.session);
+            choose_fleet(ui, cx);
         });
         if !matches!(self.view, View::Users | View::Follow) {
             figures(ui, tokens, &detail.view);
@@ -89,8 +89,9 @@ impl Panel for Rollups {
 }
 
 /// Selects the fleet, if there are several.
-fn choose_fleet(ui: &mut Ui, session: &mut Session) {
-    let names: Vec<String> = session
+fn choose_fleet(ui: &mut Ui, cx: &Cx<'_>) {
+    let names: Vec<String> = cx
+        .scene
         .model()
         .map_or_else(Vec::new, |model| model.rollups.iter().map(|f| format::name(&f.name)).collect());
     if names.len() < 2 {
@@ -98,9 +99,9 @@ fn choose_fleet(ui: &mut Ui, session: &mut Session) {
     }
     ui.separator();
     for (index, name) in (0..).zip(&names) {
-        let chosen = session.selection.fleet == index;
+        let chosen = cx.scene.selection.fleet == index;
         if ui.selectable_label(chosen, RichText::new(name).size(size::SMALL)).clicked() && !chosen {
-            session.selection.choose_fleet(index);
+            cx.ask(Pick::Fleet(index));
         }
     }
 }
@@ -133,10 +134,10 @@ impl Exportable for Rollups {
         }
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let detail = detail(session)?;
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let detail = detail(scene)?;
         match self.view {
-            View::Users => served::numbers(session),
+            View::Users => served::numbers(scene),
             View::Chains => Some(chains::numbers(&detail.view)),
             View::Blobs => Some(blobs::numbers(&detail.blobs)),
             View::Series => Some(series::numbers(&detail.view)),
@@ -144,10 +145,10 @@ impl Exportable for Rollups {
         }
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let detail = detail(session)?;
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let detail = detail(scene)?;
         match self.view {
-            View::Users => served::drawing(session),
+            View::Users => served::drawing(scene),
             View::Chains => chains::drawing(&detail.view),
             View::Blobs => blobs::drawing(&detail.blobs),
             View::Series => series::drawing(&detail.view),

@@ -1,13 +1,14 @@
 //! The chain's throughput: gas and transactions of canonical blocks, over the whole run and recently.
 
-use super::users::figure;
-use super::{Cx, Panel};
 use crate::chart::ChartView;
-use crate::export::Exportable;
-use crate::format;
-use crate::session::Session;
 use crate::theme::{Tokens, size};
+use crate::view::{Cx, Exportable, Panel};
+use crate::widgets::figure;
 use eframe::egui::{Label, RichText, Ui};
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::Pick;
+use sim_core::live::status::standing;
 use sim_engine::simulation::snapshot::{self, BlockKey, BlockSummary, RECENT_SLOTS, SlotClock, Standing};
 use sim_model::records::record::Resource;
 use sim_report::plot::table::{DataCell, DataTable};
@@ -19,17 +20,17 @@ use std::sync::Arc;
 pub struct Throughput;
 
 /// The throughput of the latest slots; `None` before the first is over.
-fn recent(session: &Session) -> Option<snapshot::Throughput> {
-    SlotClock::of(session.snapshot(), session.model()?)?.recent_rate()
+fn recent(scene: &Scene) -> Option<snapshot::Throughput> {
+    SlotClock::of(scene.snapshot(), scene.model()?)?.recent_rate()
 }
 
 impl Panel for Throughput {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
         let gas = |gas: f64| format!("{}gas/s", format::prefixed(gas));
         let transactions = |rate: f64| format!("{} tx/s", format::three_digits(rate));
-        let (recent, step) = (recent(cx.session), cx.session.terms().step);
-        let whole = cx.session.whole().and_then(|whole| whole.summary.runs.get(cx.session.lane()));
+        let (recent, step) = (recent(cx.scene), cx.scene.terms().step);
+        let whole = cx.scene.whole().and_then(|whole| whole.summary.runs.get(cx.scene.lane()));
         let whole = whole.filter(|run| run.blocks_measured > 0);
         let or = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
         let figures = [
@@ -49,13 +50,10 @@ impl Panel for Throughput {
             }
         });
         ui.add_space(2.0);
-        let blocks = published(&cx.session.snapshot().blocks);
-        let chosen = cx.session.selection.hovered_block.or(cx.session.selection.block);
+        let blocks = published(&cx.scene.snapshot().blocks);
+        let chosen = cx.scene.selection.hovered_block.or(cx.scene.selection.block);
         if let Some((block, clicked)) = gas_by_block(ui, tokens, &blocks, chosen, step) {
-            cx.session.hover_block(block);
-            if clicked {
-                cx.session.selection.choose_block(block);
-            }
+            cx.point(Pick::Block(block), clicked);
         }
     }
 }
@@ -122,22 +120,12 @@ fn is_lost(block: &BlockSummary) -> bool {
     block.standing == Standing::Stale || block.missed_payload
 }
 
-/// Whether a block is on the chain, in words.
-pub fn standing(block: &BlockSummary) -> &'static str {
-    match block.standing {
-        Standing::Canonical if block.missed_payload => "missed payload",
-        Standing::Canonical => "canonical",
-        Standing::Open => "not yet canonical",
-        Standing::Stale => "stale",
-    }
-}
-
 impl Exportable for Throughput {
     fn stem(&self) -> &'static str {
         "throughput"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
         let mut table = DataTable::new([
             "block",
             "slot",
@@ -149,7 +137,7 @@ impl Exportable for Throughput {
             "final",
             "chain",
         ]);
-        for block in published(&session.snapshot().blocks).into_iter().rev() {
+        for block in published(&scene.snapshot().blocks).into_iter().rev() {
             let lost = block.closed && block.progress.finalised == 0;
             let state = if lost {
                 "never"
@@ -173,7 +161,7 @@ impl Exportable for Throughput {
         Some(table)
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        Some(chart(&published(&session.snapshot().blocks))?.svg("Gas by block", "Against the limit", 260.0))
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        Some(chart(&published(&scene.snapshot().blocks))?.svg("Gas by block", "Against the limit", 260.0))
     }
 }

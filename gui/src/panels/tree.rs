@@ -1,17 +1,18 @@
 //! The propagation tree of a block: every node to the right of the one it got its first copy from, by time or by
 //! hops. Scroll to stretch it, drag to move along it.
 
-use super::map::{Stage, tip};
-use super::{Cx, Panel, nothing};
-use crate::export::Exportable;
-use crate::format;
+use crate::nodes::{Stage, tip};
 use crate::paint::{Dots, Strokes};
-use crate::session::Session;
-use crate::session::ways::Ways;
 use crate::theme::{self, Tokens, size};
+use crate::view::{Action, Cx, Exportable, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{
     Align, Align2, FontId, Layout, Pos2, Rect, RichText, Role, Sense, Stroke, Ui, WidgetInfo, pos2, vec2,
 };
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::Pick;
+use sim_core::live::ways::Ways;
 use sim_model::kernel::stats::Sample;
 use sim_report::plot::canvas::{Canvas, Panel as Plot};
 use sim_report::plot::scale::Scale;
@@ -42,14 +43,14 @@ const STRETCH_MAX: f32 = 60.0;
 const AXIS: f32 = 18.0;
 
 impl Panel for Tree {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        if !cx.session.is_ready() {
+        if !cx.scene.is_ready() {
             nothing(ui, tokens, "");
             return;
         }
         ui.horizontal(|ui| {
-            let text = match cx.session.block() {
+            let text = match cx.scene.block() {
                 Some(block) => format!("Propagation tree of block {}", block.height),
                 None => String::new(),
             };
@@ -62,15 +63,15 @@ impl Panel for Tree {
         });
         let (rect, response) = ui.allocate_exact_size(ui.available_size(), Sense::click_and_drag());
         response.widget_info(|| WidgetInfo::labeled(Role::Image, true, "Block propagation by sender"));
-        let key = (cx.session.frame.number, cx.session.shown_ns(), cx.session.lane());
+        let key = (cx.scene.frame.number, cx.scene.shown_ns, cx.scene.lane());
         if self.laid.as_ref().is_none_or(|l| l.key != key) {
-            self.laid = Ways::new(cx.session.snapshot(), key.1).map(|ways| {
+            self.laid = Ways::new(cx.scene.snapshot(), key.1).map(|ways| {
                 let ((rows, count), below) = (ways.rows(), ways.below());
                 TreeLayout { key, ways, rows, count, below }
             });
         }
         let Some(laid) = &self.laid else {
-            let text = if cx.session.snapshot().states_every > 1 {
+            let text = if cx.scene.snapshot().states_every > 1 {
                 "Too many nodes for a tree: only some of them are listed"
             } else {
                 "Appears when the block is published"
@@ -91,16 +92,16 @@ impl Panel for Tree {
             (self.stretch, self.scrolled) = (1.0, 0.0);
         }
         let plot = Rect::from_min_max(rect.min + vec2(8.0, 6.0), rect.max - vec2(10.0, AXIS));
-        let span = Span::of(cx.session, &laid.ways, self.by_hops);
+        let span = Span::of(cx.scene, &laid.ways, self.by_hops);
         let place = |node: u32| {
-            let x = plot.left() + span.share(cx.session, &laid.ways, node) * plot.width();
+            let x = plot.left() + span.share(cx.scene, &laid.ways, node) * plot.width();
             let row = (laid.rows[node as usize] + 0.5) / laid.count.max(1.0) - self.scrolled;
             pos2(x, plot.top() + row * plot.height() * self.stretch.max(1.0))
         };
         let painter = ui.painter_at(rect);
         axis(&painter, tokens, plot, &span);
         let painter = painter.with_clip_rect(plot.expand(6.0));
-        let selection = &cx.session.selection;
+        let selection = &cx.scene.selection;
         let chosen = selection.hovered.or(selection.node).filter(|n| laid.ways.holds(*n));
         let way = chosen.map(|n| laid.ways.back(n)).unwrap_or_default();
         let mut strokes = Strokes::default();
@@ -118,9 +119,9 @@ impl Panel for Tree {
         strokes.paint(&painter);
         let radius = (plot.height() * self.stretch.max(1.0) / laid.count.max(1.0) * 0.45).clamp(1.1, 4.0);
         let mut dots = Dots::new(ui.ctx(), laid.ways.order.len());
-        let shown_ns = cx.session.shown_ns();
+        let shown_ns = cx.scene.shown_ns;
         for node in &laid.ways.order {
-            let stage = cx.session.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
+            let stage = cx.scene.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
             let colour = stage.colour(tokens);
             let colour = if selection.includes(*node) { colour } else { colour.gamma_multiply(0.25) };
             dots.add(place(*node), radius, colour);
@@ -138,9 +139,9 @@ impl Panel for Tree {
         };
         let under = response.hover_pos().filter(|p| rect.contains(*p)).and_then(near);
         if let Some(node) = under {
-            cx.session.hover(node);
+            cx.ask(Action::Hover(Pick::Node(Some(node))));
             response.clone().on_hover_ui_at_pointer(|ui| {
-                tip(ui, cx.session, node);
+                tip(ui, cx.scene, node);
                 ui.label(format!(
                     "{} from the source; {} received it through this one, {} directly",
                     format::plural(laid.ways.depth[node as usize].into(), "hop"),
@@ -150,7 +151,7 @@ impl Panel for Tree {
             });
         }
         if response.clicked() {
-            cx.session.selection.choose_node(under);
+            cx.ask(Pick::Node(under));
         }
     }
 }
@@ -164,9 +165,9 @@ struct Span {
 }
 
 impl Span {
-    fn of(session: &Session, ways: &Ways, by_hops: bool) -> Self {
-        let published_ns = session.block().map_or(0, |b| b.published_ns);
-        let times = ways.order.iter().filter_map(|n| session.state(*n)).map(|s| s.arrived_ns);
+    fn of(scene: &Scene, ways: &Ways, by_hops: bool) -> Self {
+        let published_ns = scene.block().map_or(0, |b| b.published_ns);
+        let times = ways.order.iter().filter_map(|n| scene.state(*n)).map(|s| s.arrived_ns);
         let end = if by_hops {
             ways.depth.iter().copied().max().unwrap_or(0).into()
         } else {
@@ -176,11 +177,11 @@ impl Span {
     }
 
     /// A node's position, 0 to 1.
-    fn share(&self, session: &Session, ways: &Ways, node: u32) -> f32 {
+    fn share(&self, scene: &Scene, ways: &Ways, node: u32) -> f32 {
         let value = if self.by_hops {
             ways.depth[node as usize].into()
         } else {
-            let arrived = session.state(node).map_or(0, |s| s.arrived_ns);
+            let arrived = scene.state(node).map_or(0, |s| s.arrived_ns);
             if ways.root == Some(node) { 0 } else { arrived.saturating_sub(self.published_ns) }
         };
         value as f32 / self.end as f32
@@ -231,9 +232,9 @@ impl Exportable for Tree {
         "propagation-tree"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let ways = Ways::new(session.snapshot(), session.shown_ns())?;
-        let (block, below) = (session.block()?, ways.below());
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let ways = Ways::new(scene.snapshot(), scene.shown_ns)?;
+        let (block, below) = (scene.block()?, ways.below());
         let deepest = ways.depth.iter().copied().max().unwrap_or(0);
         let mut table = DataTable::new([
             "hops",
@@ -249,7 +250,7 @@ impl Exportable for Tree {
             let depth = &ways.depth;
             let here = || ways.order.iter().filter(move |n| depth[**n as usize] == hops);
             let since = |n: &u32| {
-                let arrived = session.state(*n).map_or(0, |s| s.arrived_ns);
+                let arrived = scene.state(*n).map_or(0, |s| s.arrived_ns);
                 if hops == 0 { 0 } else { arrived.saturating_sub(block.published_ns) }
             };
             let times: Sample = here().map(|n| Some(since(n))).collect();
@@ -269,11 +270,11 @@ impl Exportable for Tree {
         Some(table)
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let ways = Ways::new(session.snapshot(), session.shown_ns())?;
-        let block = session.block()?;
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let ways = Ways::new(scene.snapshot(), scene.shown_ns)?;
+        let block = scene.block()?;
         let (rows, count) = ways.rows();
-        let span = Span::of(session, &ways, self.by_hops);
+        let span = Span::of(scene, &ways, self.by_hops);
         let title = format!("Propagation tree of block {}", block.height);
         let nodes = format::count(ways.order.len() as u64);
         let mut canvas =
@@ -286,16 +287,16 @@ impl Exportable for Tree {
         plot.draw_x(&mut canvas.svg, &format!("{}{unit}", span.name()));
         let place = |node: u32| {
             let row = f64::from((rows[node as usize] + 0.5) / count.max(1.0));
-            (plot.px(f64::from(span.share(session, &ways, node)) * end), plot.top + row * plot.height)
+            (plot.px(f64::from(span.share(scene, &ways, node)) * end), plot.top + row * plot.height)
         };
         for node in ways.order.iter().skip(1) {
             let (from, to) = (place(ways.sender[*node as usize]), place(*node));
             let knee = (from.0 + (to.0 - from.0).min(5.0), to.1);
             canvas.svg.polyline(&[from, knee, to], sim_report::plot::theme::AXIS, 0.5, "");
         }
-        let shown_ns = session.shown_ns();
+        let shown_ns = scene.shown_ns;
         for node in &ways.order {
-            let stage = session.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
+            let stage = scene.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
             let colour = theme::hex(stage.colour(&theme::LIGHT));
             canvas.svg.circle(place(*node), 1.5, &colour, 1.0, &format!("node {node}: {}", stage.name()));
         }

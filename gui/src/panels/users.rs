@@ -1,14 +1,15 @@
 //! What users get: how long a transaction waits until it is included and final; where all users are on rollups, what they
 //! wait for there.
 
-use super::{Cx, Panel};
 use crate::chart::ChartView;
-use crate::export::Exportable;
-use crate::format;
-use crate::session::Session;
-use crate::theme::{Tokens, size};
-use eframe::egui::{FontId, RichText, Ui};
+use crate::theme::Tokens;
+use crate::view::{Cx, Exportable, Panel};
+use crate::widgets::figure;
+use eframe::egui::{RichText, Ui};
 use egui_plot::Corner;
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::whole::PENDING;
 use sim_engine::simulation::snapshot::DurationHistogram;
 use sim_model::model::ChainModel;
 use sim_model::records::record::Resource;
@@ -30,22 +31,27 @@ const FIGURES: [(&str, &Metric, &str); 3] = [
 pub struct Users;
 
 impl Panel for Users {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         let tokens = cx.tokens;
-        if curves(cx.session).is_empty() && cx.session.has_rollups() {
+        if curves(cx.scene).is_empty() && cx.scene.has_rollups() {
             super::rollups::waits(ui, cx);
             return;
         }
-        let run = cx.session.whole().and_then(|whole| whole.summary.runs.get(cx.session.lane()));
+        let run = cx.scene.whole().and_then(|whole| whole.summary.runs.get(cx.scene.lane()));
         let run = run.filter(|run| run.blocks_measured > 0);
         ui.columns(FIGURES.len(), |columns| {
             for (column, (label, metric, pending)) in columns.iter_mut().zip(FIGURES) {
                 let text = run.map_or("-", |run| run.text(metric.name()));
-                figure(column, tokens, label, if text == Missing::Censored.word() { pending } else { text });
+                figure(
+                    column,
+                    tokens,
+                    label,
+                    if [PENDING, Missing::Censored.word()].contains(&text) { pending } else { text },
+                );
             }
         });
         ui.add_space(4.0);
-        waits(ui, tokens, cx.session);
+        waits(ui, tokens, cx.scene);
     }
 }
 
@@ -58,9 +64,9 @@ struct Waits {
 }
 
 impl Waits {
-    fn of(who: &'static str, session: &Session, region: impl Fn(usize) -> bool) -> Self {
-        let so_far = session.whole().and_then(|whole| whole.confirmations.get(session.lane()));
-        let confirmation = so_far.unwrap_or(&session.snapshot().confirmation);
+    fn of(who: &'static str, scene: &Scene, region: impl Fn(usize) -> bool) -> Self {
+        let so_far = scene.whole().and_then(|whole| whole.confirmations.get(scene.lane()));
+        let confirmation = so_far.unwrap_or(&scene.snapshot().confirmation);
         let sum = |parts: &[DurationHistogram]| {
             let mut sum = DurationHistogram::default();
             parts.iter().enumerate().filter(|(r, _)| region(*r)).for_each(|(_, h)| sum.merge(h));
@@ -71,43 +77,30 @@ impl Waits {
 }
 
 /// All users; and where nodes are brushed, the users of their regions and the rest.
-fn curves(session: &Session) -> Vec<Waits> {
-    let mut curves = vec![Waits::of("", session, |_| true)];
-    if let Some(placement) = session.placement().filter(|_| !session.selection.nodes.is_empty()) {
-        let nodes = session.selection.nodes.iter();
+fn curves(scene: &Scene) -> Vec<Waits> {
+    let mut curves = vec![Waits::of("", scene, |_| true)];
+    if let Some(placement) = scene.placement().filter(|_| !scene.selection.nodes.is_empty()) {
+        let nodes = scene.selection.nodes.iter();
         let regions: BTreeSet<usize> =
             nodes.filter_map(|n| placement.regions.get(*n as usize)).map(|r| usize::from(*r)).collect();
-        curves.push(Waits::of(", selected regions", session, |r| regions.contains(&r)));
-        curves.push(Waits::of(", other regions", session, |r| !regions.contains(&r)));
+        curves.push(Waits::of(", selected regions", scene, |r| regions.contains(&r)));
+        curves.push(Waits::of(", other regions", scene, |r| !regions.contains(&r)));
     }
     curves.retain(|c| c.included.total() > 0);
     curves
 }
 
-/// A number with its label.
-pub fn figure(ui: &mut Ui, tokens: &Tokens, label: &str, value: &str) {
-    ui.vertical(|ui| {
-        ui.spacing_mut().item_spacing.y = 0.0;
-        ui.label(RichText::new(label).size(size::SMALL).color(tokens.faint));
-        // Words such as "not applicable" are longer than numbers.
-        let width =
-            ui.painter().layout_no_wrap(value.to_owned(), FontId::proportional(16.0), tokens.ink).size().x;
-        let size = if width > ui.available_width() { size::SMALL } else { 16.0 };
-        ui.label(RichText::new(value).size(size).color(tokens.ink));
-    });
-}
-
 /// The distribution of latency over the transactions that were included.
-fn waits(ui: &mut Ui, tokens: &Tokens, session: &Session) {
-    let curves = curves(session);
+fn waits(ui: &mut Ui, tokens: &Tokens, scene: &Scene) {
+    let curves = curves(scene);
     let Some(all) = curves.first() else {
         let has_users = |chain: &ChainModel| chain.workload.users().is_some();
-        let text = if session.model().is_none_or(|model| model.chains.iter().any(has_users)) {
+        let text = if scene.model().is_none_or(|model| model.chains.iter().any(has_users)) {
             "Appears with the first block that has transactions"
         } else {
             "This chain's workload has no users who wait"
         };
-        super::nothing(ui, tokens, text);
+        crate::widgets::nothing(ui, tokens, text);
         return;
     };
     let count = format::count(all.included.total());
@@ -142,10 +135,10 @@ impl Exportable for Users {
         "confirmation"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let curves = curves(session);
-        if curves.is_empty() && session.has_rollups() {
-            return super::rollups::served_numbers(session);
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let curves = curves(scene);
+        if curves.is_empty() && scene.has_rollups() {
+            return super::rollups::served_numbers(scene);
         }
         curves.first()?;
         let names =
@@ -160,8 +153,8 @@ impl Exportable for Users {
         Some(table)
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let curves = curves(session);
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let curves = curves(scene);
         let count = format::count(curves.first()?.included.total());
         let subtitle = format!("Over the {count} included transactions only; pending ones are not shown");
         Some(chart(&curves).svg("Transaction latency", &subtitle, 320.0))

@@ -1,15 +1,15 @@
 //! Each rollup's users, liquidity, load and fee, the flows over bridges, and the iteration that led to an equilibrium.
 
-use super::{Cx, Panel, nothing};
 use crate::chart::ChartView;
-use crate::export::Exportable;
-use crate::format;
-use crate::session::Session;
 use crate::theme::{Tokens, size};
-use crate::venues::{L1_SUFFIX, Venue, Venues as Shown};
+use crate::view::{Cx, Exportable, Panel};
+use crate::widgets::nothing;
 use eframe::egui::{
     Align2, FontId, Label, Rect, RichText, Role, ScrollArea, Sense, Slider, Ui, WidgetInfo, pos2, vec2,
 };
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::venues::{L1_SUFFIX, Venue, Venues as Shown};
 use sim_model::rollup::economy::record::Iteration;
 use sim_report::plot::scale::Scale;
 use sim_report::plot::table::{DataCell, DataTable};
@@ -64,21 +64,20 @@ fn on_map(shown: Option<&Shown>, iteration: &Iteration, at: usize) -> (usize, bo
 }
 
 /// The rows at the time that is shown, or in a step of the iteration before its last.
-fn rows(session: &Session, step: usize) -> Vec<Row> {
-    let earlier = session
-        .iteration()
-        .filter(|iteration| step + 1 < iteration.steps.len() || session.venues().is_none());
+fn rows(scene: &Scene, step: usize) -> Vec<Row> {
+    let earlier =
+        scene.iteration().filter(|iteration| step + 1 < iteration.steps.len() || scene.venues().is_none());
     if let Some((iteration, shares)) =
         earlier.and_then(|iteration| Some((iteration, iteration.steps.get(step).or(iteration.steps.last())?)))
     {
         let row = |(at, name): (usize, &String)| {
-            let (position, has_pools) = on_map(session.venues(), iteration, at);
+            let (position, has_pools) = on_map(scene.venues(), iteration, at);
             let shares = [Some(shares.funds[at]), has_pools.then_some(shares.liquidity[at])];
             Row { name: format::name(name), position, shares, figures: [None; 4] }
         };
         return iteration.venues.iter().enumerate().map(row).collect();
     }
-    let at_ns = session.shown_ns().min(session.venues().map_or(0, |venues| venues.last_submitted_ns));
+    let at_ns = scene.shown_ns.min(scene.venues().map_or(0, |venues| venues.last_submitted_ns));
     let row = |(position, venue): (usize, &Venue)| {
         let recent = venue.recent(at_ns);
         let figures = [
@@ -89,38 +88,38 @@ fn rows(session: &Session, step: usize) -> Vec<Row> {
         ];
         Row { name: venue.name.clone(), position, shares: [Some(venue.users), venue.liquidity], figures }
     };
-    session.venues().map_or_else(Vec::new, |venues| venues.list.iter().enumerate().map(row).collect())
+    scene.venues().map_or_else(Vec::new, |venues| venues.list.iter().enumerate().map(row).collect())
 }
 
 impl Panel for Venues {
-    fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
-        let (session, tokens) = (&*cx.session, cx.tokens);
-        if self.generation != session.generation() {
-            *self = Self { generation: session.generation(), ..Self::default() };
+    fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
+        let (scene, tokens) = (cx.scene, cx.tokens);
+        if self.generation != scene.generation {
+            *self = Self { generation: scene.generation, ..Self::default() };
         }
-        if let Some(iteration) = session.iteration() {
-            self.iteration(ui, tokens, iteration, session);
+        if let Some(iteration) = scene.iteration() {
+            self.iteration(ui, tokens, iteration, scene);
         }
-        table(ui, session, tokens, self.step as usize);
+        table(ui, scene, tokens, self.step as usize);
     }
 }
 
 /// The table of the shown run in a step of its iteration.
-pub fn table(ui: &mut Ui, session: &Session, tokens: &Tokens, step: usize) {
-    let rows = rows(session, step);
+pub fn table(ui: &mut Ui, scene: &Scene, tokens: &Tokens, step: usize) {
+    let rows = rows(scene, step);
     if rows.is_empty() {
-        let is_without = session.is_ready() && !session.has_rollups();
+        let is_without = scene.is_ready() && !scene.has_rollups();
         return nothing(
             ui,
             tokens,
             if is_without { "This scenario has no rollups" } else { "Appears with the first rollup block" },
         );
     }
-    if session.whole().is_some_and(|whole| whole.has_other_equilibrium[session.lane()]) {
+    if scene.whole().is_some_and(|whole| whole.has_other_equilibrium[scene.lane()]) {
         let text = RichText::new("Another start ends in another equilibrium, with other shares.");
         ui.add(Label::new(text.size(size::SMALL).color(tokens.warning)).wrap());
     }
-    for text in session.venues().map(|venues| notes(venues, session.shown_ns())).unwrap_or_default() {
+    for text in scene.venues().map(|venues| notes(venues, scene.shown_ns)).unwrap_or_default() {
         ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.faint)).wrap());
     }
     ui.spacing_mut().item_spacing.y = 0.0;
@@ -142,7 +141,7 @@ pub fn table(ui: &mut Ui, session: &Session, tokens: &Tokens, step: usize) {
 }
 
 impl Venues {
-    fn iteration(&mut self, ui: &mut Ui, tokens: &Tokens, iteration: &Iteration, session: &Session) {
+    fn iteration(&mut self, ui: &mut Ui, tokens: &Tokens, iteration: &Iteration, scene: &Scene) {
         let last = iteration.steps.len().saturating_sub(1) as f64;
         if !self.is_held && self.step < last {
             self.step = (self.step
@@ -153,25 +152,22 @@ impl Venues {
         let runs = format::plural(iteration.runs.into(), "short run");
         let state = if iteration.has_backlog {
             format!("No equilibrium: a backlog remains after {runs}")
-        } else if session.is_ready() {
+        } else if scene.is_ready() {
             format!("The way to the equilibrium, found in {runs}")
         } else {
             format!("Solving for the equilibrium: {runs} so far")
         };
         ui.label(RichText::new(state).size(size::SMALL).color(tokens.ink).strong());
-        let legend = match on_map(session.venues(), iteration, 0) {
+        let legend = match on_map(scene.venues(), iteration, 0) {
             (_, true) => "Shares of the liquidity (thick) and of the users' funds (thin)",
             (_, false) => "Shares of the users' funds",
         };
         ui.label(RichText::new(legend).size(size::SMALL).color(tokens.faint));
         // The chart takes the room that the table leaves.
         let table = ROW * (iteration.venues.len() + 5) as f32;
-        ChartView::new(
-            "Shares during the iteration",
-            &chart(session.venues(), iteration, self.step as usize),
-        )
-        .height((ui.available_height() - table).clamp(CHART, 3.0 * CHART))
-        .show(ui, tokens);
+        ChartView::new("Shares during the iteration", &chart(scene.venues(), iteration, self.step as usize))
+            .height((ui.available_height() - table).clamp(CHART, 3.0 * CHART))
+            .show(ui, tokens);
         ui.horizontal(|ui| {
             if ui.small_button("Replay").clicked() {
                 (self.step, self.is_held) = (0.0, false);
@@ -303,7 +299,7 @@ impl Exportable for Venues {
         "venues"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
         let mut table = DataTable::new([
             "rollup",
             "share of users",
@@ -313,16 +309,16 @@ impl Exportable for Venues {
             "wait (s)",
             "bridged in",
         ]);
-        for row in rows(session, LAST_STEP) {
+        for row in rows(scene, LAST_STEP) {
             let numbers = row.shares.into_iter().chain(row.figures).map(DataCell::maybe);
             table.push([DataCell::Text(row.name)].into_iter().chain(numbers).collect());
         }
         (!table.rows.is_empty()).then_some(table)
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let iteration = session.iteration()?;
-        Some(chart(session.venues(), iteration, iteration.steps.len()).svg(
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let iteration = scene.iteration()?;
+        Some(chart(scene.venues(), iteration, iteration.steps.len()).svg(
             "The way to the equilibrium",
             "Shares of the liquidity and of the users' funds",
             300.0,

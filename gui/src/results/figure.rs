@@ -1,6 +1,5 @@
 //! A figure of a report, as it is shown and exported.
 
-use crate::export;
 use serde::{Deserialize, Serialize};
 use sim_report::figures;
 use sim_report::plot::table::DataTable;
@@ -28,12 +27,10 @@ impl Figure {
         Self { name, title, see, svg, csv: table.csv(), table: Some(table) }
     }
 
-    /// Writes it and its data into a folder, and returns the path of the drawing.
-    pub fn export(&self, folder: &Path) -> Result<String, String> {
-        let write = |ending: &str, text: &str| {
-            export::write(folder, &format!("{}.{ending}", self.name), text.as_bytes())
-        };
-        write("csv", &self.csv).and_then(|_| write("svg", &self.svg)).map(|path| path.display().to_string())
+    /// The names and contents of its files: its data, and then the drawing.
+    pub fn files(&self) -> Vec<(String, Vec<u8>)> {
+        let files = [("csv", &self.csv), ("svg", &self.svg)];
+        files.map(|(ending, text)| (format!("{}.{ending}", self.name), text.clone().into_bytes())).into()
     }
 
     /// The figures in a folder's `plots`, by name.

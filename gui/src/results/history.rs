@@ -2,10 +2,11 @@
 //!
 //! An entry holds only the request and the place of its result. Finished runs are in the cache, so starting it again resumes it.
 
-use crate::experiments::task::{Source, Task};
+use crate::files::source::{Chosen, Source};
 use crate::form::rows::{self, Row};
-use crate::format;
+use crate::task::Task;
 use serde::{Deserialize, Serialize};
+use sim_core::live::format;
 use std::path::{Path, PathBuf};
 
 /// Names it in the persisted state.
@@ -13,7 +14,7 @@ pub const KEY: &str = "history";
 /// The changed keys that a title names.
 const NAMED: usize = 2;
 
-/// A run or an experiment.
+/// A run, an experiment or a map.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Entry {
     /// The scenario's name, with what changed since its last entry, and what an experiment asks.
@@ -22,8 +23,17 @@ pub struct Entry {
     pub source: Source,
     /// The command of an experiment; `None` for a run.
     pub task: Option<Task>,
+    /// The inputs of a map, if it is one.
+    #[serde(default)]
+    pub map: Option<Chosen>,
     /// The folder of its result, once it has finished.
     pub folder: Option<PathBuf>,
+}
+
+impl Entry {
+    fn is(&self, source: &Source, task: Option<&Task>) -> bool {
+        self.source == *source && self.task.as_ref() == task && self.map.is_none()
+    }
 }
 
 /// All entries, oldest first.
@@ -34,27 +44,39 @@ impl History {
     /// Notes a run, or an experiment with its question. One that is repeated keeps its entry.
     pub fn begin(&mut self, source: &Source, experiment: Option<(&str, &Task)>) {
         let task = experiment.map(|(_, task)| task);
-        if self.0.iter().any(|entry| entry.source == *source && entry.task.as_ref() == task) {
+        if self.0.iter().any(|entry| entry.is(source, task)) {
             return;
         }
-        let earlier = self.0.iter().rfind(|entry| entry.source.reference == source.reference);
+        let title = self.title(source, experiment.map(|(question, _)| question));
+        self.0.push(Entry { title, source: source.clone(), task: task.cloned(), map: None, folder: None });
+    }
+
+    /// Notes a map. One with the same axes keeps its entry, which follows its sliders.
+    pub fn note_map(&mut self, source: Source, map: Chosen) {
+        let axes =
+            |map: &Chosen| map.inputs.iter().take(2).map(|(name, ..)| name.clone()).collect::<Vec<_>>();
+        let is_same =
+            |entry: &&mut Entry| entry.source == source && entry.map.as_ref().map(axes) == Some(axes(&map));
+        match self.0.iter_mut().find(is_same) {
+            Some(entry) => entry.map = Some(map),
+            None => {
+                let title = self.title(&source, Some(&format!("Map over {}", axes(&map).join(" and "))));
+                self.0.push(Entry { title, source, task: None, map: Some(map), folder: None });
+            }
+        }
+    }
+
+    fn title(&self, source: &Source, question: Option<&str>) -> String {
+        let earlier =
+            self.0.iter().rfind(|entry| entry.source.reference == source.reference && entry.map.is_none());
         let changes = earlier.map(|earlier| changed(&earlier.source.text, &source.text)).unwrap_or_default();
-        let parts = [
-            experiment.map(|(question, _)| question.to_owned()),
-            Some(changes).filter(|text| !text.is_empty()),
-        ];
-        let title = parts
-            .into_iter()
-            .flatten()
-            .fold(format::name(&source.name()), |title, part| format!("{title}; {part}"));
-        self.0.push(Entry { title, source: source.clone(), task: task.cloned(), folder: None });
+        let parts = question.into_iter().chain(Some(&*changes).filter(|text| !text.is_empty()));
+        parts.fold(format::name(&source.name()), |title, part| format!("{title}; {part}"))
     }
 
     /// Notes the folder of its result.
     pub fn finish(&mut self, source: &Source, task: Option<&Task>, folder: &Path) {
-        if let Some(entry) =
-            self.0.iter_mut().find(|entry| entry.source == *source && entry.task.as_ref() == task)
-        {
+        if let Some(entry) = self.0.iter_mut().find(|entry| entry.is(source, task)) {
             entry.folder = Some(folder.to_owned());
         }
     }

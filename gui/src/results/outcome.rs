@@ -1,19 +1,19 @@
-//! The folder of a sweep, a search or a comparison, as it is shown. It is read from disk, also when it has just been made.
+//! A sweep, a search or a comparison, as it is shown.
 
 use super::Figure;
 use super::sweep::Opened;
-use serde::Deserialize;
+use crate::files::chooser::COMPARISON;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use sim_core::request::{Answer, Details};
 use sim_core::sweep::find::kept::{self, Kept};
 use sim_core::sweep::{report, warnings};
 use sim_report::metrics::Metric;
 use sim_report::warnings::RunWarningKind;
 use std::path::{Path, PathBuf};
 
-/// The file that marks the folder of a comparison.
-pub const COMPARISON: &str = "compare.json";
-
 /// A finished experiment.
+#[derive(Serialize, Deserialize)]
 pub struct Outcome {
     /// Its folder.
     pub path: PathBuf,
@@ -32,13 +32,34 @@ pub struct Outcome {
 }
 
 /// What each kind has beside its figures.
+#[derive(Serialize, Deserialize)]
 pub enum View {
-    /// The limits, and the one that was clicked.
-    Limits(Kept, Option<usize>),
-    /// A sweep.
-    Sweep(Box<Opened>),
+    /// The limits of a search.
+    Limits(Kept),
     /// The table of a comparison, headings first.
     Comparison(Vec<Vec<String>>),
+    /// A sweep, which only a folder gives.
+    #[serde(skip)]
+    Sweep(Box<Opened>),
+}
+
+impl From<Answer> for Outcome {
+    fn from(Answer { folder, sentence, model_error, warnings, figures, details }: Answer) -> Self {
+        let (path, figures) =
+            (std::path::absolute(&folder).unwrap_or(folder), figures.into_iter().map(Figure::from).collect());
+        match details {
+            Details::Limits(kept) => Self::of_limits(path, kept, figures, warnings),
+            Details::Comparison(cells) => Self {
+                path,
+                question: String::new(),
+                sentence,
+                model_error,
+                warnings,
+                figures,
+                view: View::Comparison(cells),
+            },
+        }
+    }
 }
 
 impl Outcome {
@@ -48,7 +69,12 @@ impl Outcome {
     /// It holds no finished experiment, in words.
     pub fn read(path: &Path) -> Result<Self, String> {
         if path.join(kept::FILE).is_file() {
-            Self::of_search(path)
+            Ok(Self::of_limits(
+                path.to_owned(),
+                Kept::read(path)?,
+                Figure::stored_in(path),
+                stored_warnings(path),
+            ))
         } else if path.join(COMPARISON).is_file() {
             Self::of_comparison(path)
         } else {
@@ -61,23 +87,19 @@ impl Outcome {
         self.path.file_name().unwrap_or_default().to_string_lossy().into_owned()
     }
 
-    fn of_search(path: &Path) -> Result<Self, String> {
-        let (kept, mut figures) = (Kept::read(path)?, Figure::stored_in(path));
+    fn of_limits(path: PathBuf, kept: Kept, mut figures: Vec<Figure>, warnings: Vec<String>) -> Self {
         let sentence = match &kept.places[..] {
             _ if !kept.sentence.is_empty() => kept.sentence.clone(),
             [only] => only.told.clone(),
             all => format!("The folder holds {} searches.", all.len()),
         };
         // One limit alone says less than the curve that leads to it.
-        let is_single = kept.places.len() == 1;
-        figures.sort_by_key(|figure| is_single && figure.name == "limits");
+        figures.sort_by_key(|figure| kept.places.len() == 1 && figure.name == "limits");
         // The sentence has the question in words.
         let question =
             if kept.sentence.is_empty() { format!("the limit of {}", kept.question) } else { String::new() };
-        let warnings = stored_warnings(path);
         let model_error = kept.model_error.clone();
-        let view = View::Limits(kept, is_single.then_some(0));
-        Ok(Self { path: path.to_owned(), question, sentence, model_error, warnings, figures, view })
+        Self { path, question, sentence, model_error, warnings, figures, view: View::Limits(kept) }
     }
 
     fn of_comparison(path: &Path) -> Result<Self, String> {

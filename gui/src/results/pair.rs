@@ -1,11 +1,11 @@
 //! Two chosen runs side by side: the inputs that differ, and their distributions in one figure.
 
 use super::{Figure, Folder};
-use crate::compare::Row;
-use crate::format;
-use crate::summary::rows;
 use serde::{Deserialize, Serialize};
 use sim_core::RunRecord;
+use sim_core::live::format;
+use sim_core::live::rows::Row;
+use sim_core::live::summary::rows;
 use sim_model::kernel::stats::Sample;
 use sim_model::records::latency::timed_node_blocks;
 use sim_model::records::rows::{is_broadcast, to_verified_ns};

@@ -25,8 +25,6 @@ pub struct Opened {
     pub metric: Metric,
     /// Its grid.
     pub grid: Grid,
-    /// The selected point.
-    pub point: Option<usize>,
     /// Runs that failed: point, replication, why.
     pub failed: Vec<(usize, u32, String)>,
 }
@@ -60,7 +58,7 @@ impl Opened {
         let grid = Grid::new(&sweep, &merged, &metric);
         let failed =
             merged.failed().into_iter().map(|(point, run, error)| (point, run, error.to_owned())).collect();
-        Ok(Self { path: path.to_owned(), sweep, merged, metrics, metric, grid, point: None, failed })
+        Ok(Self { path: path.to_owned(), sweep, merged, metrics, metric, grid, failed })
     }
 
     /// Draws another metric.

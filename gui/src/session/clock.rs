@@ -1,7 +1,7 @@
 //! The displayed time. The worker publishes 30 frames per second and the GUI draws 60; in between, time advances
 //! smoothly, a little behind the simulation, so that messages can be drawn in flight.
 
-use crate::worker::{Frame, Speed};
+use sim_core::live::frame::{Frame, Speed};
 
 /// The lag of the display while playing, wall-clock s.
 const LAG_S: f64 = 0.05;

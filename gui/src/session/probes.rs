@@ -1,37 +1,11 @@
 //! The bottleneck of the live run with its interventions, measured in the background by the probes of `lightcone run`.
 
-use super::Opened;
-use crate::job::{Running, Runs, Watch};
-use crate::worker::{cache_folder, spool_folder};
-use serde::{Deserialize, Serialize};
-use sim_core::sweep::replicated::{self, Probing};
-use sim_core::{Intervention, Model, Scenario};
-use sim_engine::simulation::experiment::Hosting;
-use sim_model::records::record::Resource;
-use sim_report::outcome::metric_of;
-use std::num::NonZeroUsize;
+use crate::job::{Running, Runs, Watch, hosting};
+use sim_core::live::measured::{Bottleneck, Probed};
+use sim_core::live::scene::Opened;
+use sim_core::sweep::replicated;
+use sim_core::{Intervention, Model};
 use std::sync::Arc;
-
-/// A measured bottleneck, as it is shown.
-#[derive(Serialize, Deserialize)]
-pub struct Bottleneck {
-    /// Its resource, if it has one.
-    pub kind: Option<Resource>,
-    /// The headline.
-    pub verdict: String,
-    /// The effects that show it.
-    pub evidence: String,
-    /// For each resource that was improved alone: its name, and the change with its effect.
-    pub effects: Vec<(String, String)>,
-}
-
-/// A base to be probed.
-#[derive(Serialize, Deserialize)]
-pub struct Probed {
-    base: Model,
-    metric: String,
-    replications: Option<u32>,
-}
 
 impl Runs for Probed {
     const NAME: &'static str = "probes";
@@ -39,30 +13,7 @@ impl Runs for Probed {
     type Interim = ();
 
     fn run(self, watch: &Watch) -> Result<Bottleneck, String> {
-        let metric = &metric_of(Some(&self.metric), &self.base);
-        let scenario = Scenario {
-            path: Default::default(),
-            comment: Vec::new(),
-            preset: String::new(),
-            base: self.base,
-            arms: Vec::new(),
-            warnings: Vec::new(),
-            answer: Some(metric.to_string()),
-            replications: self.replications,
-        };
-        let mut hosting = Hosting::from(NonZeroUsize::MIN);
-        (hosting.spool, hosting.streams_rollups, hosting.cache) = (spool_folder(), true, cache_folder());
-        let runs = replicated::run_hosted(&scenario, Probing::Always, &hosting, watch.monitor(1)?);
-        let bottleneck = runs.map_err(|error| error.to_string())?.analysis.bottleneck;
-        let alone = bottleneck.effects.iter().filter(|effect| effect.resources.len() == 1);
-        let effects = alone.map(|effect| {
-            (
-                effect.resources[0].clone(),
-                format!("{}: {}", effect.change, effect.estimate.change_text(metric)),
-            )
-        });
-        let (kind, verdict, evidence) = (bottleneck.kind(), bottleneck.verdict(), bottleneck.evidence());
-        Ok(Bottleneck { kind, verdict, evidence, effects: effects.collect() })
+        self.measure(&hosting(), watch.monitor(1)?)
     }
 }
 
@@ -70,7 +21,8 @@ impl Runs for Probed {
 pub struct Probes {
     interventions: Vec<Intervention>,
     running: Option<Running<Probed>>,
-    bottleneck: Option<Bottleneck>,
+    /// The bottleneck, once it is measured.
+    pub bottleneck: Option<Arc<Bottleneck>>,
 }
 
 impl Probes {
@@ -94,12 +46,7 @@ impl Probes {
     pub fn update(&mut self) {
         if let Some(outcome) = self.running.as_ref().and_then(Running::poll) {
             // The live run fails in the same way, and reports it.
-            (self.running, self.bottleneck) = (None, outcome.ok());
+            (self.running, self.bottleneck) = (None, outcome.ok().map(Arc::new));
         }
-    }
-
-    /// The bottleneck, once it is measured.
-    pub fn bottleneck(&self) -> Option<&Bottleneck> {
-        self.bottleneck.as_ref()
     }
 }

@@ -1,18 +1,16 @@
 //! Runs side by side. The current simulation is suspended during a comparison, and resumed after it.
 
-use super::cause::Before;
+use super::Report;
 use super::run::{Live, Runner, stopped};
-use super::{Act, Busy, Diverged, Report};
-use sim_core::{Model, Observer, SimTime, Snapshot};
-use sim_engine::simulation::snapshot::{BlockKey, NodeState, Request};
+use sim_core::live::divergence::{Act, Before, Diverged, different_block};
+use sim_core::live::frame::Busy;
+use sim_core::{Model, SimTime};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 use web_time::Instant;
 
 /// Nanoseconds per second.
 const SECOND: u64 = 1_000_000_000;
-/// The number of blocks searched for the one that differs, newest first.
-const BLOCKS: usize = 8;
 
 impl Runner {
     /// Suspends the current simulation and runs others up to `until_ns`. If they are refused, it is resumed.
@@ -89,40 +87,18 @@ impl Runner {
         };
         let node = parting.nodes.first().copied().unwrap_or(0);
         self.seek(parting.at_ns, true).await?;
-        let before = self.live.as_ref().map(|live| Before::new(live, arm, node));
+        let before = self.live.as_ref().map(|live| Before::new(&live.runs, arm, node));
         self.seek(parting.at_ns + 1, false).await?;
         let Some(live) = &self.live else { return Ok(()) };
         let comparable = live.runs.now().0 == parting.at_ns + 1;
-        let cause = before.filter(|_| comparable).and_then(|before| before.cause(live, parting.at_ns));
+        let cause = before.filter(|_| comparable).and_then(|before| before.cause(&live.runs, parting.at_ns));
         let block = match cause.as_ref().map(|cause| cause.act) {
             Some(Act::Published(key) | Act::Received(key) | Act::Executed(key)) => Some(key),
-            _ => different_block(live, arm, node),
+            _ => different_block(&live.runs, arm, node),
         };
         let (second, at_ns, nodes) = (coarse.second, parting.at_ns, parting.nodes);
         let diverged = Diverged { second, at_ns, nodes, block, cause };
         let _ = self.outbox.send(Report::Diverged { arm, found: Some(diverged) });
         Ok(())
     }
-}
-
-/// The newest block whose state at a node differs between an arm and the base, or that only one of them has.
-fn different_block(live: &Live, arm: usize, node: u32) -> Option<BlockKey> {
-    let at = |run: usize, block: Option<BlockKey>| {
-        let mut snapshot = Snapshot::default();
-        let request = Request { block, states_max: u32::MAX, ..Request::default() };
-        live.runs.runs()[run].snapshot(&mut Observer::default(), &request, &mut snapshot);
-        snapshot
-    };
-    let keys = |s: &Snapshot| s.blocks.iter().rev().take(BLOCKS).map(|b| b.key).collect::<Vec<_>>();
-    let (base, other) = (at(0, None), at(arm, None));
-    let mut all = keys(&base);
-    all.extend(keys(&other));
-    all.sort_unstable();
-    all.dedup();
-    let state = |s: &Snapshot, key: BlockKey| -> Option<(NodeState, u64)> {
-        let block = &s.blocks[s.focus?];
-        let state = s.states.get((node / s.states_every.max(1)) as usize)?;
-        (block.key == key).then_some((*state, block.published_ns))
-    };
-    all.into_iter().rev().find(|key| state(&at(0, Some(*key)), *key) != state(&at(arm, Some(*key)), *key))
 }

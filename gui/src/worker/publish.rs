@@ -1,7 +1,7 @@
 //! Frames: what the GUI sees of the worker, at most 30 times per second.
 
 use super::run::Runner;
-use super::{Busy, Frame};
+use sim_core::live::frame::{Busy, Frame};
 use std::sync::Arc;
 use std::time::Duration;
 use web_time::Instant;

@@ -3,14 +3,15 @@
 //! It is asynchronous only for the sake of a Web Worker, which has to yield to get its orders.
 
 use super::checkpoints::Checkpoints;
-use super::pace::{Pace, Speed};
+use super::pace::Pace;
 use super::publish::Meter;
 use super::script::Script;
 use super::whole::Analyst;
-use super::{Busy, Frame, Limits, Order, Report, Shared};
-use super::{host, idle, spool_folder};
-use crate::change;
-use crate::change::Change;
+use super::{Limits, Order, Report, Shared};
+use super::{host, idle};
+use crate::job::{spool_folder, words};
+use sim_core::live::change::Change;
+use sim_core::live::frame::{Busy, Frame, Speed};
 use sim_core::{Model, Observer, Resources, SetupError, SimTime, Simulation};
 use sim_engine::simulation::is_long;
 use sim_engine::simulation::lockstep::Lockstep;
@@ -20,7 +21,6 @@ use sim_model::rollup::economy::record::Iteration;
 use sim_report::metrics::Metric;
 use sim_report::outcome::metric_of;
 use sim_scenario::estimate::estimate;
-use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -329,7 +329,7 @@ impl Runner {
             Err(models) => Lockstep::new(models, &resources).map_err(refused),
         }));
         let runs = made.map_err(|panic| format!("the simulator panicked: {}", words(panic.as_ref())))??;
-        let script = Script::new(change::list(&runs.runs()[0]));
+        let script = Script::new(runs.runs()[0].interventions().to_vec());
         let now = Instant::now();
         Ok(Live {
             generation: self.generation,
@@ -469,7 +469,7 @@ impl Runner {
         {
             live.runs.restore(state);
             if let Some(alone) = live.runs.alone_mut() {
-                change::replace(alone, live.script.list())?;
+                alone.set_interventions(live.script.list().to_vec()).map_err(|error| error.to_string())?;
             }
             live.observers.iter_mut().for_each(Observer::forget);
             live.verified = None;
@@ -528,9 +528,9 @@ impl Runner {
             let _ = self.outbox.send(Report::TooLate { change });
             return Ok(());
         }
-        match change::apply(alone, change) {
+        match alone.apply(change).map_err(|error| error.to_string()) {
             Ok(made) => {
-                let list = change::list(alone);
+                let list = alone.interventions().to_vec();
                 live.forget_from(made.at_ns);
                 live.script.edited(list);
             }
@@ -614,15 +614,6 @@ async fn caught<T>(work: impl Future<Output = T>) -> std::thread::Result<T> {
 /// Why a run stopped, in words.
 pub(super) fn stopped((_, error): (usize, impl std::fmt::Display)) -> String {
     error.to_string()
-}
-
-/// The message of a panic.
-pub fn words(panic: &(dyn Any + Send)) -> &str {
-    panic
-        .downcast_ref::<&str>()
-        .copied()
-        .or_else(|| panic.downcast_ref::<String>().map(String::as_str))
-        .unwrap_or("no message")
 }
 
 #[cfg(test)]

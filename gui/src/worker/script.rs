@@ -1,6 +1,6 @@
 //! The interventions of a run, with their history for undo and redo.
 
-use crate::change::Intervention;
+use sim_core::live::change::Intervention;
 use std::sync::Arc;
 
 /// Lists of interventions, each an edit of the one before; the simulation follows the current one.
@@ -73,7 +73,7 @@ pub fn first_difference(a: &[Intervention], b: &[Intervention]) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::change::Change;
+    use sim_core::live::change::Change;
 
     fn load(at_ns: u64, factor_ppm: u64) -> Intervention {
         Intervention { at_ns, change: Change::Load { factor_ppm } }

@@ -3,7 +3,7 @@
 use super::run::Runner;
 use super::{Frame, Limits, Order, Report, Shared, Whole};
 use crate::browser::channel::Channel;
-use crate::browser::worker::{pause, post};
+use crate::browser::host::{pause, post};
 use crate::wire;
 use std::cell::{OnceCell, RefCell};
 use std::sync::Arc;
@@ -30,7 +30,7 @@ struct State {
     /// The speed and the request, which a new Web Worker has to be given again.
     lasting: [Option<Order>; 2],
     generation: u64,
-    /// A scenario is being set up, during which a Web Worker reads no message.
+    /// Runs are being set up, during which a Web Worker reads no message.
     is_opening: bool,
     /// Why the Web Worker was stopped, until the page has heard of it.
     last_report: Option<Report>,
@@ -64,7 +64,9 @@ impl Worker {
             let channel = state.channel.insert(Channel::open());
             channel.send(START, &self.limits);
             state.lasting.iter().flatten().for_each(|order| channel.send(ORDER, order));
-            state.is_opening = opens;
+        }
+        if opens || matches!(order, Order::Compare { .. }) {
+            (state.is_opening, state.last_report) = (true, None);
         }
         state.channel.iter().for_each(|channel| channel.send(ORDER, &order));
         match order {
@@ -113,7 +115,7 @@ impl Worker {
     pub fn cancel(&self) {
         let state = &mut *self.state.borrow_mut();
         if state.is_opening {
-            state.stop(Report::Refused { generation: state.generation, reason: "cancelled".to_owned() });
+            state.stop(Report::Stopped);
         }
         state.channel.iter().for_each(|channel| channel.send(CANCEL, &()));
     }

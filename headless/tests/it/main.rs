@@ -21,6 +21,8 @@ mod oversized;
 mod preserved;
 mod program;
 mod release;
+#[cfg(unix)]
+mod request;
 mod self_contained;
 mod shards;
 mod sweep;

@@ -178,7 +178,7 @@ pub fn write_about(
     write_folder(dir, FolderContents::Comparison, Earlier::MoveAside, basis, fill, of_output)
 }
 
-fn figures(comparison: &ReplicatedComparison) -> Vec<SweepFigure> {
+pub(crate) fn figures(comparison: &ReplicatedComparison) -> Vec<SweepFigure> {
     [relative(comparison), distributions(comparison), parts(comparison)].into_iter().flatten().collect()
 }
 

@@ -149,7 +149,7 @@ impl ReplicatedComparison {
     }
 
     /// A table in words, headings first: the `main` metric, then the key figures and the other metrics that differ.
-    pub(super) fn cells(&self, main: &Metric) -> Vec<[String; 4]> {
+    pub(crate) fn cells(&self, main: &Metric) -> Vec<[String; 4]> {
         let differs =
             |row: &MetricComparison| row.difference.interval.mean != 0.0 || row.difference.effect.is_some();
         let mut rows: Vec<&MetricComparison> =
@@ -233,10 +233,24 @@ pub fn replicate(
     progress: &PairProgress,
     cancel: &AtomicBool,
 ) -> Result<ReplicatedComparison, ExperimentError> {
+    replicate_telling(sides, count, metric, hosting, progress, cancel, &|| ())
+}
+
+/// The same, and calls `tell` before each pair.
+pub(crate) fn replicate_telling(
+    sides: [&Side; 2],
+    count: Option<u32>,
+    metric: &Metric,
+    hosting: &Hosting,
+    progress: &PairProgress,
+    cancel: &AtomicBool,
+    tell: &(dyn Fn() + Sync),
+) -> Result<ReplicatedComparison, ExperimentError> {
     let root = sides[0].model().seed;
     let one_thread = Hosting { threads: NonZeroUsize::MIN, ..hosting.clone() };
     let experiment = Experiment::new(&one_thread, cancel, true);
     let pair = |replication: &mut u32, _| {
+        tell();
         let seed = replication_seed(root, 0, *replication);
         let [first, second] = sides.map(|side| model_of(side, seed));
         let paired = experiment.paired(first.clone());

@@ -1,13 +1,13 @@
 //! One of the two things that are compared.
 
-use crate::{Scenario, load_template, parse_template};
+use crate::{Scenario, parse_template};
 use sim_engine::consensus::RunError;
 use sim_engine::simulation::experiment::same_contents;
 use sim_engine::simulation::{Resources, SetupError, Simulation};
 use sim_model::model::Model;
 use sim_model::model::changes::Changes;
 use sim_scenario::library::InputFiles;
-use sim_scenario::shipped::{self, FileKind};
+use sim_scenario::shipped::{self, FileKind, FoundFile};
 use sim_scenario::tree::Sources;
 use sim_scenario::{Library, ScenarioError};
 use std::path::Path;
@@ -71,14 +71,25 @@ pub fn load_scenario(
     changes: &Changes,
     first: Option<(&Path, &Model)>,
 ) -> Result<(Scenario, InputFiles), ScenarioError> {
-    let file = shipped::find(FileKind::Scenario, path)?;
+    let find = |path| shipped::find(FileKind::Scenario, path);
+    let today = first.filter(|(_, model)| model.fits_appeal()).map(|(path, _)| find(path)).transpose()?;
+    scenario_of(&find(path)?, changes, today.as_ref(), first.map(|(_, model)| model))
+}
+
+/// The same for files that have been read. `today` is the file of the `first` model, if that fits appeals.
+pub(crate) fn scenario_of(
+    file: &FoundFile,
+    changes: &Changes,
+    today: Option<&FoundFile>,
+    first: Option<&Model>,
+) -> Result<(Scenario, InputFiles), ScenarioError> {
     let library = Library::remembering(&file.path, &file.text);
     let mut template = parse_template(&file.text, &file.path, &library, Sources::default())?;
-    if let Some((path, _)) = first.filter(|(_, model)| model.fits_appeal()) {
-        template.today = load_template(path, Sources::default())?.today;
+    if let Some(FoundFile { path, text, .. }) = today {
+        template.today = parse_template(text, path, &Library::of(path), Sources::default())?.today;
     }
     let mut scenario = Scenario::of_template(template, &file.path, changes)?;
-    if let Some((_, model)) = first.filter(|_| !scenario.base.fits_appeal()) {
+    if let Some(model) = first.filter(|_| !scenario.base.fits_appeal()) {
         scenario.base.continue_from(model);
     }
     Ok((scenario, library.input_files()))

@@ -49,7 +49,8 @@ pub(super) struct Claims {
     machine: String,
     /// Name of this call's file.
     worker: String,
-    file: Mutex<File>,
+    /// That file; `None` if there is no folder, and so no other call.
+    file: Option<Mutex<File>>,
     /// By name, the number of its claim.
     held: Mutex<SortedMap<String, u32>>,
     /// The latest heartbeats of other calls, and when they were first seen.
@@ -81,6 +82,22 @@ impl Claims {
         Self::with_patience(dir, PATIENCE)
     }
 
+    /// The claims of a call that shares its runs with no other.
+    pub(super) fn alone() -> Self {
+        Self {
+            dir: PathBuf::new(),
+            machine: String::new(),
+            worker: String::new(),
+            file: None,
+            held: Mutex::default(),
+            signs: Mutex::default(),
+            ticks: AtomicU64::new(0),
+            patience: PATIENCE,
+            over: Mutex::default(),
+            ended: Condvar::new(),
+        }
+    }
+
     fn with_patience(dir: PathBuf, patience: Patience) -> Result<Self, StoreError> {
         fs::create_dir_all(&dir).map_err(io_error("create", &dir))?;
         let (machine, process) = (machine(), std::process::id());
@@ -103,13 +120,9 @@ impl Claims {
                 dir,
                 machine,
                 worker,
-                file: Mutex::new(file),
-                held: Mutex::default(),
-                signs: Mutex::default(),
-                ticks: AtomicU64::new(0),
+                file: Some(Mutex::new(file)),
                 patience,
-                over: Mutex::default(),
-                ended: Condvar::new(),
+                ..Self::alone()
             });
         }
         unreachable!("one of the numbers is free")
@@ -117,8 +130,9 @@ impl Claims {
 
     /// Does `work` while another thread writes this call's heartbeat.
     pub(super) fn while_alive<T>(&self, work: impl FnOnce() -> T) -> T {
+        let Some(file) = &self.file else { return work() };
         std::thread::scope(|scope| {
-            scope.spawn(|| self.beat());
+            scope.spawn(|| self.beat(file));
             let result = catch_unwind(AssertUnwindSafe(work));
             *lock(&self.over) = true;
             self.ended.notify_all();
@@ -126,12 +140,12 @@ impl Claims {
         })
     }
 
-    fn beat(&self) {
+    fn beat(&self, file: &Mutex<File>) {
         let mut over = lock(&self.over);
         while !*over {
             let tick = self.ticks.fetch_add(1, Ordering::Relaxed);
             if tick.is_multiple_of(self.patience.beat) {
-                let mut file = lock(&self.file);
+                let mut file = lock(file);
                 // A full disk is noticed later, when a run cannot be stored.
                 let _ = file.rewind().and_then(|()| file.write_all(tick.to_string().as_bytes()));
                 let _ = file.sync_data();
@@ -158,7 +172,7 @@ impl Claims {
 
     /// Claims `name`; `None` if an active call has it.
     pub(super) fn claim<'a>(&'a self, name: &'a str) -> Result<Option<Claim<'a>>, StoreError> {
-        Ok(self.take(name)?.then(|| Claim { claims: self, name }))
+        Ok((self.file.is_none() || self.take(name)?).then(|| Claim { claims: self, name }))
     }
 
     fn take(&self, name: &str) -> Result<bool, StoreError> {
@@ -239,6 +253,9 @@ impl Claims {
 
     /// Leaves, and removes the files of dead calls; `is_made` identifies obsolete claims.
     pub(super) fn leave(self, is_made: impl Fn(&str) -> bool) {
+        if self.file.is_none() {
+            return;
+        }
         let held: Vec<String> = lock(&self.held).keys().cloned().collect();
         held.iter().for_each(|name| self.release(name));
         let _ = fs::remove_file(self.dir.join(&self.worker));

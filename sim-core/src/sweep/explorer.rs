@@ -2,6 +2,8 @@
 //!
 //! Must never be true: that a finished sweep differs from the one that `sweep run` makes.
 
+use super::cache::Cache;
+use super::calibrations::Calibrations;
 use super::key::run_key;
 use super::load::Sweep;
 use super::merge::{Merged, PointRuns, has_enough};
@@ -34,13 +36,27 @@ struct Known {
 pub struct Explorer {
     hosting: Hosting,
     shared: Resources,
+    calibrations: Calibrations,
     known: Mutex<BTreeMap<String, Arc<Mutex<Option<Known>>>>>,
 }
 
 impl Explorer {
     /// An explorer that has made no run yet.
     pub fn new(hosting: Hosting) -> Self {
-        Self { hosting, shared: Resources::default(), known: Mutex::default() }
+        Self::calibrated(hosting, "")
+    }
+
+    /// The same, with calibrations that an explorer of this engine has [measured](Self::measured).
+    pub fn calibrated(hosting: Hosting, measured: &str) -> Self {
+        let calibrations = Calibrations::new(measured, Cache::open(hosting.cache.as_deref()));
+        let shared = Resources::default();
+        shared.calibrations.keep_in(calibrations.clone());
+        Self { hosting, shared, calibrations, known: Mutex::default() }
+    }
+
+    /// The calibrations that it has measured itself, one on each line.
+    pub fn measured(&self) -> String {
+        self.calibrations.measured()
     }
 
     /// The runs of a sweep that pins no contents, made `jobs` at a time; `None` if it was cancelled. Every point gets a seed before any gets

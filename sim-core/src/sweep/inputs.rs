@@ -4,7 +4,7 @@ use super::outputs::back_up;
 use super::store::{StoreError, io_error, write_whole};
 use sim_report::checksums;
 use sim_scenario::library::InputFiles;
-use sim_scenario::shipped::{self, FileKind};
+use sim_scenario::shipped::{self, FileKind, FoundFile};
 use sim_scenario::tree::Sources;
 use sim_scenario::{Library, ScenarioError, Template};
 use std::collections::BTreeMap;
@@ -16,7 +16,11 @@ pub(crate) const FOLDER: &str = "inputs";
 
 /// As [`crate::load_template`](crate::load::load_template), with a library that remembers its files.
 pub(super) fn load_template(scenario: &Path, sources: Sources) -> Result<Template, ScenarioError> {
-    let file = shipped::find(FileKind::Scenario, scenario)?;
+    template_of(&shipped::find(FileKind::Scenario, scenario)?, sources)
+}
+
+/// The same for a file that has been read.
+pub(super) fn template_of(file: &FoundFile, sources: Sources) -> Result<Template, ScenarioError> {
     crate::parse_template(&file.text, &file.path, &Library::remembering(&file.path, &file.text), sources)
 }
 

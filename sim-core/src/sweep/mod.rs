@@ -49,6 +49,7 @@ pub mod budget;
 #[doc(hidden)]
 pub mod changed;
 mod cache;
+mod calibrations;
 #[doc(hidden)]
 pub mod checks;
 mod claims;

@@ -84,13 +84,15 @@ impl RunnerInputs<'_> {
         work: impl FnOnce(&Runner<'_>) -> Result<T, E>,
     ) -> Result<T, E> {
         let store = self.store;
-        store.create_runs()?;
-        let claims = Claims::join(store.claims())?;
-        let mut hosting = Hosting::from(NonZeroUsize::MIN);
-        (hosting.spool, hosting.streams_rollups) = (Some(store.dir.clone()), true);
+        let (mut claims, mut hosting) = (Claims::alone(), Hosting::from(NonZeroUsize::MIN));
+        let mut resources = Resources::default();
+        if store.memory.is_none() {
+            store.create_runs()?;
+            (claims, resources.executions) = (Claims::join(store.claims())?, store.executions());
+            (hosting.spool, hosting.streams_rollups) = (Some(store.dir.clone()), true);
+        }
         hosting.cache.clone_from(&store.cache);
-        let producer =
-            &Producer::new(&hosting, Resources { executions: store.executions(), ..Resources::default() });
+        let producer = &Producer::new(&hosting, resources);
         let contents = ContentsCache::new(store, producer, &claims, self.cancel);
         let slots = Slots { free: Mutex::new(self.options.jobs.get()), freed: Condvar::new() };
         let result =

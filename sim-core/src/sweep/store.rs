@@ -17,6 +17,7 @@
 use super::changed::differences;
 use super::load::Sweep;
 use super::spec::RandomNumbers;
+use super::workers::lock;
 use super::{inputs, outputs, run_file};
 use crate::migrate;
 use alloy_primitives::keccak256;
@@ -29,7 +30,7 @@ use sim_report::metrics::Values;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::{fs, io};
 
 /// Hash over the sources of this engine, 16 hex digits.
@@ -190,7 +191,11 @@ pub struct Store {
     pub dir: PathBuf,
     /// The cache from which it takes the runs that it lacks, and to which it adds new ones.
     pub(super) cache: Option<PathBuf>,
+    /// The files of its runs by their keys, if it has no folder.
+    pub(super) memory: Option<Arc<Mutex<RunFiles>>>,
 }
+
+type RunFiles = BTreeMap<String, Vec<u8>>;
 
 /// The contents of `sweep.json`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -241,7 +246,12 @@ impl Store {
     /// A folder of runs, without checking what it holds.
     #[doc(hidden)]
     pub fn at(dir: &Path) -> Self {
-        Self { dir: dir.to_owned(), cache: None }
+        Self { dir: dir.to_owned(), cache: None, memory: None }
+    }
+
+    /// A store for the runs of a search where there are no files.
+    pub(crate) fn in_memory() -> Self {
+        Self { memory: Some(Arc::default()), ..Self::at(Path::new("")) }
     }
 
     /// The same folder, sharing its runs with a cache, such as [`user_cache`](super::user_cache). It still gets a copy of every run.
@@ -464,7 +474,11 @@ impl Store {
         key: &str,
     ) -> Result<Result<run_file::StoredRun, RunLookup>, StoreError> {
         let path = self.run_path(key);
-        let bytes = match fs::read(&path) {
+        let read = match &self.memory {
+            Some(runs) => lock(runs).get(key).cloned().ok_or_else(|| io::ErrorKind::NotFound.into()),
+            None => fs::read(&path),
+        };
+        let bytes = match read {
             Ok(bytes) => bytes,
             Err(e) if matches!(e.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
                 return Ok(Err(RunLookup::Absent));
@@ -500,7 +514,9 @@ impl Store {
     pub(super) fn keep_stored(&self, stored: &run_file::StoredRun) -> Result<(), StoreError> {
         let path = self.run_path(&stored.run.key);
         let bytes = run_file::encode(stored).map_err(io::Error::other).map_err(io_error("write", &path))?;
-        write_whole(&path, &bytes)
+        let Some(runs) = &self.memory else { return write_whole(&path, &bytes) };
+        lock(runs).insert(stored.run.key.clone(), bytes);
+        Ok(())
     }
 
     /// The other engines with runs in this folder, each with its number of run files.

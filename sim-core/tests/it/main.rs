@@ -63,6 +63,7 @@ mod steps;
 mod intervals;
 mod interventions;
 mod kernel_wheel;
+mod live;
 mod lockstep;
 mod machines;
 mod measured_slots;

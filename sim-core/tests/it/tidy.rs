@@ -262,6 +262,31 @@ fn imports_inside_the_model_and_the_engine_point_down() {
     }
 }
 
+/// The modules of the GUI in the order of the table in its header.
+fn gui_order() -> Vec<String> {
+    let text = read("gui/src/lib.rs");
+    let rows = text.lines().filter_map(|line| line.strip_prefix("//! | `")?.split_once(" |"));
+    rows.flat_map(|(names, _)| names.split(", ").map(|name| name.trim_matches('`').to_owned())).collect()
+}
+
+#[test]
+fn imports_inside_the_gui_point_down() {
+    let (order, mut findings) = (gui_order(), Vec::new());
+    for path in files("gui/src", "rs").iter().filter(|path| !path.contains("/bin/") && stem(path) != "lib") {
+        let module = path["gui/src/".len()..].split(['/', '.']).next().unwrap_or_default();
+        let rank = order.iter().position(|listed| listed == module);
+        let above = &order[rank.unwrap_or_else(|| panic!("gui/src/lib.rs does not list `{module}`")) + 1..];
+        let code = code_only(&read(path));
+        let code = code.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+        for at in words(code, "crate") {
+            let named = code[at + "crate".len()..].strip_prefix("::").into_iter().flat_map(heads);
+            let upward = named.filter(|name| above.iter().any(|module| module == name));
+            findings.extend(upward.map(|name| format!("{path}:{}: imports `{name}`", line_of(code, at))));
+        }
+    }
+    tidy(findings);
+}
+
 /// The imports of a part of `rollup` that name one of the parts `above` it.
 fn imports_from_above(path: &str, text: &str, above: &[&str]) -> Vec<String> {
     let code = code_only(text);

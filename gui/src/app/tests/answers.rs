@@ -3,10 +3,11 @@
 use super::experiments::{TINY, click, enter, form_of, start_page};
 use super::sweep::until_shown;
 use super::*;
+use crate::check;
 use crate::export::FOLDER;
-use crate::files::{check, shipped};
-use crate::format;
+use crate::files::shipped;
 use crate::results::Folder;
+use sim_core::live::format;
 
 /// Saves a screenshot into the folder `LIGHTCONE_SCREENSHOTS`, if that is set.
 pub(super) fn screenshot(window: &mut Harness<'_, App>, name: &str) {
@@ -118,7 +119,7 @@ fn an_arm_is_added_in_the_form_and_a_wrong_value_keeps_its_text() {
 
 #[test]
 fn the_rows_of_an_answer_are_known_before_its_last_seed() {
-    use crate::experiments::task::Source;
+    use crate::files::source::Source;
     let folder = tempfile::tempdir().expect("a temporary folder");
     let text = TINY.replace(
         "warm_up: 0)",

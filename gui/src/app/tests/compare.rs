@@ -93,7 +93,8 @@ fn a_name_shows_that_run_in_the_other_panels_and_numbers_have_differences() {
         window.get_by_label(label);
     }
     let model = session.model().expect("it is open");
-    let network = crate::compare::rows(&[session.snapshot_of(0), session.snapshot_of(2)], &[model, model]);
+    let network =
+        sim_core::live::rows::rows(&[session.snapshot_of(0), session.snapshot_of(2)], &[model, model]);
     let change = network[0].cells[1].change.expect("both have blocks");
     assert!(change > 0.1, "half the bandwidth makes the network slower: {change}");
     // The controls are disabled, so the compared runs cannot change.
@@ -235,7 +236,7 @@ fn a_selection_in_a_larger_run_is_shown_there_and_left_out_of_a_smaller_one() {
         {
             window.state_mut().session.look_at(lane);
             for _ in 0..2 {
-                window.state_mut().session.hover(89);
+                window.state_mut().session.hover(sim_core::live::selection::Pick::Node(Some(89)));
                 window.step();
             }
             assert_eq!(selected(&window), expected, "{panel}");

@@ -5,6 +5,8 @@ use super::*;
 use crate::experiments::State;
 use crate::form::rows;
 use crate::results::outcome::View;
+use crate::task::Task;
+use crate::task::setup::{Kind, Setup};
 use sim_core::sweep::RunOptions;
 use sim_core::sweep::find::{self, Asked, Progress, Question, page};
 use sim_core::sweep::network_models::{RangeScope, add_ranges};
@@ -200,7 +202,7 @@ fn added_rollups_have_names_of_their_own_and_a_number_without_a_unit_is_given_on
     use crate::form::{Edit, Form};
     let (mut form, text) =
         (Form::default(), r#"(version: 2, base: "ideal-ethereum", workload: Users(rate: "5 tx/s"))"#);
-    let mut document = crate::files::Document::new("two", text);
+    let mut document = crate::form::document::Document::new("two", text);
     for _ in 0..2 {
         let rows = form.rows(&document).expect("rows");
         form.edit(&mut document, rows::find(&rows, "rollups").expect("a row"), Edit::Append)
@@ -212,7 +214,12 @@ fn added_rollups_have_names_of_their_own_and_a_number_without_a_unit_is_given_on
                 .is_err_and(|why| why.contains("\"500 tx/s\""))
         );
     }
-    let checked = crate::files::check::check(document.text(), Path::new("two.ron"));
+    let rows = rows::of("(version: 2)").expect("rows");
+    assert_eq!(
+        rows::find(&rows, "network.connections.loss").expect("a row").ron("2 %").as_deref(),
+        Ok("0.02")
+    );
+    let checked = crate::check::check(document.text(), Path::new("two.ron"));
     assert_eq!(
         checked.scenario.map(|scenario| scenario.base.rollups.len()),
         Some(2),
@@ -270,58 +277,90 @@ fn a_value_that_is_still_being_typed_is_part_of_the_experiment() {
     assert!(window.state().pages.experiments[0].source.text.contains("count: 14"));
 }
 
+/// A window with an experiment on a key of [`TINY`] that has just been started.
+fn started(kind: Kind, path: &str, edit: impl FnOnce(&mut Setup)) -> (Harness<'static, App>, TempDir) {
+    let (mut window, folder) = form_of(TINY);
+    let (rows, source) = (rows::of(TINY).expect("it can be read"), window.state().files.source());
+    let mut setup =
+        Setup { seeds: Some(3), ..Setup::new(kind, rows::find(&rows, path).expect("a row"), TINY, &rows) };
+    edit(&mut setup);
+    let task = Task::prepare(&setup, &source).expect("a task");
+    window.state_mut().pages.add(Experiment::start(setup.title(), source, task, || ()));
+    (window, folder)
+}
+
 #[test]
 fn every_kind_of_experiment_is_cancelled_and_resumed() {
-    use crate::experiments::setup::{Kind, Setup};
-    use crate::experiments::task::{Source, Task};
-    use crate::experiments::{Progress, run};
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let (reference, results) = (folder.path().join("tiny.ron"), folder.path().join("results"));
-    let source = Source { text: TINY.to_owned(), reference, results };
-    let rows = rows::of(TINY).expect("it can be read");
-    let row = rows::find(&rows, "network.bandwidth").expect("a row");
-    for kind in [Kind::Compare, Kind::Find] {
-        let setup = Setup {
-            seeds: Some(2),
-            range: ["1x", "2x"].map(str::to_owned),
-            ..Setup::new(kind, row, TINY, &rows)
-        };
-        let task = Task::prepare(&setup, &source).expect("its files are written");
-        let cancelled = Progress::default();
-        cancelled.cancel();
-        assert!(run(&task, &cancelled).expect("no error").is_none(), "{kind:?}");
-        let resumed = Progress::default();
-        assert!(!run(&task, &resumed).expect("no error").expect("it ends").figures.is_empty(), "{kind:?}");
-        assert_eq!(resumed.state().0, (kind != Kind::Find).then_some(1.0), "{kind:?}");
-        let again = Progress::default();
-        run(&task, &again).expect("no error");
-        let counts = again.state().1;
-        let expected = match kind {
-            Kind::Compare => "2 of 2 pairs",
-            Kind::Find => "0 runs made",
-        };
-        assert!(counts.starts_with(expected), "{counts}");
+    for (kind, again) in [(Kind::Compare, "3 of 3 pairs"), (Kind::Find, "0 runs made")] {
+        let (mut window, _folder) =
+            started(kind, "network.bandwidth", |setup| setup.range = ["1x", "2x"].map(str::to_owned));
+        window.state_mut().pages.experiments[0].state = State::Cancelled;
+        window.run_steps(2);
+        click(&mut window, "Resume");
+        finished(&mut window);
+        assert!(!window.state().results.outcomes[0].figures.is_empty(), "{kind:?}");
+        window.state_mut().pages.experiments[0].resume(|| ());
+        until(&mut window, "it ends again", |app| !app.pages.experiments[0].is_running());
+        let counts = &window.state().pages.experiments[0].status.counts;
+        assert!(counts.starts_with(again), "{counts}");
     }
 }
 
 #[test]
+fn a_search_asks_before_a_much_larger_value() {
+    // The search begins at 200 kB, and 20 s allow many megabytes.
+    let (mut window, _folder) =
+        started(Kind::Find, "consensus.payload", |setup| setup.until[0].value = "20 s".to_owned());
+    let mut agreed = 200_000;
+    loop {
+        until(&mut window, "it stops", |app| !app.pages.experiments[0].is_running());
+        let Experiment { state, status, .. } = &window.state().pages.experiments[0];
+        let (Some((next, tried)), State::Asks) = (status.trials.split_last(), state) else { break };
+        assert!(next.number > 8 * agreed && next.holds.is_none(), "{next:?}");
+        assert!(tried.iter().all(|trial| trial.number <= 8 * agreed), "{tried:?}");
+        agreed = next.number;
+        window.run_steps(2);
+        click(&mut window, "Try it");
+    }
+    let View::Limits(kept) = finished(&mut window) else { panic!("it is a search") };
+    assert!(agreed > 200_000 && kept.places[0].limit.is_some(), "{kept:?}");
+}
+
+#[test]
+fn one_click_lets_rollups_compete_and_lists_their_assumptions() {
+    let (mut window, _folder) = form_of(r#"(version: 2, rollups: [Fleet(name: "a"), Fleet(name: "b")])"#);
+    assert!(!has(&window, "Compare economy.substitution"));
+    click(&mut window, "Let the rollups compete for users");
+    let model = crate::check::check(&text(&window), Path::new("a.ron")).scenario.expect("a scenario").base;
+    assert!(model.rollups.iter().all(|fleet| fleet.venue.is_some()));
+    assert!(has(&window, "Compare economy.substitution") && !has(&window, "Let the rollups compete"));
+    enter(&mut window, "Search the settings", "assum");
+    assert!(has(&window, "Compare economy.value.median"));
+    click(&mut window, "Undo");
+    assert!(!text(&window).contains("economy"));
+}
+
+#[test]
+fn a_search_with_payloads_proposes_a_condition_on_them() {
+    let proposed = ["mainnet", "mainnet-glamsterdam"].map(|preset| {
+        let text = format!(r#"(version: 2, base: "{preset}")"#);
+        let rows = rows::of(&text).expect("rows");
+        let setup =
+            Setup::new(Kind::Find, rows::find(&rows, "chain.gas_limit").expect("a row"), &text, &rows);
+        setup.until.iter().map(|bound| bound.metric.to_string()).collect::<Vec<_>>()
+    });
+    assert_eq!(proposed, [&["missed_votes_share"][..], &["missed_votes_share", "empty_share"]]);
+}
+
+#[test]
 fn a_comparison_gives_the_answer_of_an_arm() {
-    use crate::experiments::setup::{Kind, Setup};
-    use crate::experiments::task::{Source, Task};
-    use crate::experiments::{Progress, run};
     use sim_core::sweep::replicated::{self, Probing};
     use sim_core::{Library, Monitor};
     use sim_report::outcome::Estimate;
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let (reference, results) = (folder.path().join("tiny.ron"), folder.path().join("results"));
-    let source = Source { text: TINY.to_owned(), reference, results };
-    let rows = rows::of(TINY).expect("it can be read");
-    let row = rows::find(&rows, "network.bandwidth").expect("a row");
-    let setup =
-        Setup { seeds: Some(3), other: "2x".to_owned(), ..Setup::new(Kind::Compare, row, TINY, &rows) };
-    let task = Task::prepare(&setup, &source).expect("its files are written");
-    let outcome = run(&task, &Progress::default()).expect("no error").expect("it ends");
-    let View::Comparison(cells) = &outcome.view else { panic!("it is a comparison") };
+    let (mut window, _folder) =
+        started(Kind::Compare, "network.bandwidth", |setup| setup.other = "2x".to_owned());
+    let source = window.state().files.source();
+    let View::Comparison(cells) = finished(&mut window) else { panic!("it is a comparison") };
     let shown = cells.iter().find(|cells| cells[0] == ARRIVED_P95_MS.label()).expect("payloads arrive");
 
     let changes = Changes { vs: vec!["network.bandwidth=2x".to_owned()], ..Changes::default() };

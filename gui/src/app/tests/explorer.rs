@@ -3,7 +3,7 @@
 use super::experiments::{TINY, click, enter, form_of, start_page};
 use super::sweep::until_shown;
 use super::*;
-use crate::files::check::check;
+use crate::check::check;
 use sim_core::Model;
 use sim_core::sweep::{self, RunOptions, Store, Sweep, SweepChanges, SweepProgress};
 use sim_report::metrics::ARRIVED_P95_MS;
@@ -127,4 +127,27 @@ fn an_edit_removes_a_shipped_answer_but_not_the_users_own() {
     assert!(
         !shipped.contains("Answer:") && shipped.contains("// Run time:") && own.contains("Answer: I think")
     );
+}
+
+#[test]
+fn a_map_is_resumed_from_the_history_with_its_axes_and_its_cell() {
+    let (mut window, _folder) = form_of(TINY);
+    click(&mut window, "Map over nodes.count");
+    enter(&mut window, "Values of nodes.count", "6, 12");
+    window.key_press(Key::Enter);
+    fill(&mut window);
+    window.state_mut().pages.explorer.plan.inputs[1].at = Some(0);
+    fill(&mut window);
+    let (chosen, before) = (window.state().pages.explorer.plan.chosen(), means(window.state()));
+    assert_eq!(window.state().results.history.0.len(), 1, "a click makes no further entry");
+    let stored = ron::to_string(&window.state().results.history).expect("it is written");
+
+    let (mut window, _other) = start_page();
+    window.state_mut().results.history = ron::from_str(&stored).expect("it is read");
+    window.state_mut().turn_to(Page::Results);
+    window.run_steps(2);
+    window.get_by_label_contains("Resume: tiny").click();
+    fill(&mut window);
+    let app = window.state();
+    assert_eq!((app.pages.explorer.plan.chosen(), means(app), model(app).nodes.count), (chosen, before, 6));
 }

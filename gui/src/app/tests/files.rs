@@ -1,9 +1,9 @@
 //! Opening, editing, saving, and what happens when something goes wrong.
 
 use super::*;
-use crate::change::{Algorithm, Intervention};
 use eframe::egui::{DroppedFile, Event, ViewportCommand, ViewportEvent, ViewportId};
 use sim_core::Scenario;
+use sim_core::live::change::{Algorithm, Intervention};
 use sim_scenario::presets::STARTER;
 use std::path::Path;
 
@@ -27,9 +27,7 @@ fn change(window: &mut Harness<'_, App>, change: Change) {
 
 /// Puts a text into the editor, as if it had been typed.
 fn write(window: &mut Harness<'_, App>, text: &str) {
-    let document = &mut window.state_mut().files.document;
-    *document.text_mut() = text.to_owned();
-    document.edited();
+    window.state_mut().files.document.set_text(text.to_owned());
     window.run_steps(2);
 }
 
@@ -128,9 +126,9 @@ fn running_from_the_start_keeps_the_interventions_that_were_made() {
     change(&mut window, Change::Cores { cores: 2 });
     let list: Vec<Intervention> = window.state().session.frame.interventions.to_vec();
     let text = window.state().files.document.text().to_owned();
-    let generation = window.state().session.generation();
+    let generation = window.state().session.generation;
     window.key_press_modifiers(Modifiers::COMMAND, Key::R);
-    until(&mut window, "it runs anew", |app| app.session.generation() > generation && app.session.is_ready());
+    until(&mut window, "it runs anew", |app| app.session.generation > generation && app.session.is_ready());
     assert_eq!(window.state().session.frame.interventions.to_vec(), list);
     assert_eq!(window.state().files.document.text(), text);
     assert!(window.state().files.document.is_dirty());

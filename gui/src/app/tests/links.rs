@@ -3,12 +3,12 @@
 use super::experiments::start_page;
 use super::rollups::ROLLUPS;
 use super::*;
-use crate::change::Model;
 use crate::wire;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim_core::Scenario;
 use sim_core::link::Link;
+use sim_core::live::change::Model;
 
 fn url(text: &str) -> String {
     Link::new("shared", text).url("").expect("it is small")

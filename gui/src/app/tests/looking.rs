@@ -1,7 +1,7 @@
 //! Inspecting nodes, links, blocks and groups; numbers beside plots; files.
 
 use super::*;
-use crate::session::Focus;
+use sim_core::live::selection::Focus;
 
 /// Paused while a block propagates.
 fn on_its_way(name: &str) -> Harness<'static, App> {
@@ -65,7 +65,9 @@ fn the_chain_of_causes_adds_up_to_the_nanosecond() {
         label.rect().bottom() < window.get_by_label("first copy from").rect().top()
     };
     assert!(
-        window.query_all_by_label_contains(&crate::format::duration(took)).any(|label| is_summary(&label))
+        window
+            .query_all_by_label_contains(&sim_core::live::format::duration(took))
+            .any(|label| is_summary(&label))
     );
     assert_eq!(end, state.executed_ns.max(state.voted_ns));
 }

@@ -2,10 +2,12 @@
 //! session shows that went straight to the same time. `LIGHTCONE_SAMPLES=large` tries more seeds and chains.
 
 use super::*;
-use crate::format;
+use crate::files::desk::Answer;
 use crate::panels::REGISTRY;
 use eframe::egui::{Event, MouseWheelSource, MouseWheelUnit, PointerButton, Rect, TouchPhase, pos2};
 use egui_kittest::kittest::NodeT;
+use sim_core::live::format;
+use sim_core::live::selection::Pick;
 use sim_core::{Model, Resources, RunRecord, Scenario, analyse, metrics};
 use sim_engine::simulation::lockstep::Lockstep;
 use sim_model::kernel::random::{DrawRng, Purpose};
@@ -165,8 +167,8 @@ fn act(window: &mut Window, random: &mut DrawRng) -> String {
             session.look_at(random.below(3) as usize);
             let [node, peer] = [0; 2].map(|_| random.below(session.snapshot().nodes.into()) as u32);
             session.selection.choose_node(Some(node));
-            session.hover(peer);
-            session.hover_link(node, peer);
+            session.hover(Pick::Node(Some(peer)));
+            session.hover(Pick::Link(node, peer));
             format!("select node {node}, and point at its link to {peer}")
         }
         _ => {
@@ -202,10 +204,13 @@ fn wait(session: &mut Session, notices: &mut Notices) {
 fn settle(window: &mut Window) {
     let context = window.ctx.clone();
     // A restart begins on the thread of the files, which answers in order.
-    while window.state_mut().files.meaning(&format!("seed.{}", context.cumulative_frame_nr())).is_none() {
-        std::thread::sleep(Duration::from_millis(1));
-        window.state_mut().update_files(&context);
-    }
+    let (answered, last) = std::sync::mpsc::channel();
+    window.state_mut().files.desk.ask(move || {
+        _ = answered.send(());
+        Answer::Done
+    });
+    last.recv().expect("the thread runs");
+    window.state_mut().update_files(&context);
     let App { session, notices, .. } = window.state_mut();
     session.looped = None;
     wait(session, notices);

@@ -1,8 +1,8 @@
 //! Time: keys, steps and speeds; and every knob.
 
 use super::*;
-use crate::change::Algorithm;
-use crate::worker::Speed;
+use sim_core::live::change::Algorithm;
+use sim_core::live::frame::Speed;
 
 fn still(window: &mut Harness<'_, App>) {
     until(window, "it stands still", |app| !app.session.frame.playing && app.session.frame.busy.is_none());

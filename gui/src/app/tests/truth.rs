@@ -1,10 +1,10 @@
 //! Checks what the GUI reports against the run itself, especially where a chain breaks.
 
 use super::*;
-use crate::format;
 use crate::notice::Grade;
-use crate::worker::Act;
 use egui_kittest::kittest::NodeT;
+use sim_core::live::divergence::Act;
+use sim_core::live::format;
 use sim_core::{Scenario, analyse};
 use sim_engine::simulation::snapshot::{SlotClock, Standing};
 
@@ -67,7 +67,7 @@ fn throughput_and_verdict_of_a_broken_chain_are_those_of_the_report() {
     window.get_by_label(
         session
             .health()
-            .and_then(|health| crate::session::status::health_headline(&health))
+            .and_then(|health| sim_core::live::status::health_headline(&health))
             .expect("something is wrong"),
     );
     window.state_mut().reveal("health");

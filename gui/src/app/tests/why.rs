@@ -3,9 +3,9 @@
 use super::answers::screenshot;
 use super::sweep::until_shown;
 use super::*;
-use crate::session::effects::State;
-use crate::session::late::Deadline;
-use crate::session::status::{delay_headline, largest_part, outage_headline};
+use sim_core::live::late::Deadline;
+use sim_core::live::measured::State;
+use sim_core::live::status::{delay_headline, largest_part, outage_headline};
 use sim_engine::simulation::snapshot::{Cause, CauseKind};
 
 fn at(window: &mut Harness<'_, App>, at_ns: u64) {
@@ -84,8 +84,7 @@ fn the_effect_of_a_change_is_measured_by_a_paired_run() {
         window.state().session.apply(change);
         let mut measured = None;
         until(&mut window, "it is measured", |app| {
-            let state =
-                app.session.frame.interventions.get(number).and_then(|made| app.session.effects.of(made));
+            let state = app.session.frame.interventions.get(number).and_then(|made| app.session.effect(made));
             if let Some(State::Ended(effect)) = state {
                 measured = Some(
                     effect.clone().expect("the runs end").values[0].1.map(|value| value.expect("a value")),
@@ -135,7 +134,7 @@ fn no_control_moves_through_an_outage_and_a_sliders_effect_appears_under_it() {
         |node: &egui_kittest::Node<'_>| node.value().is_some_and(|text| text.starts_with("from "));
     until(&mut window, "it is measured", |app| {
         let made = app.session.frame.interventions.get(2);
-        matches!(made.and_then(|intervention| app.session.effects.of(intervention)), Some(State::Ended(_)))
+        matches!(made.and_then(|intervention| app.session.effect(intervention)), Some(State::Ended(_)))
     });
     let effect = window.query_all_by_role(Role::Label).find(is_effect).expect("it is there").rect();
     let slider = window.get_by_role_and_label(Role::Slider, "Latency").rect();

@@ -1,8 +1,8 @@
 //! The lane of the nodes that are down, or back but still behind.
 
-use crate::format;
 use crate::theme::Tokens;
 use eframe::egui::{Align2, FontId, Painter, Rect, pos2};
+use sim_core::live::format;
 
 /// The height of the lane, points. It is always there, so that nothing moves when a node fails.
 pub const HEIGHT: f32 = 10.0;

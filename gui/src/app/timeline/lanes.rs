@@ -1,8 +1,8 @@
 //! A lane for each rollup below the L1's: its blocks in the upper part, and below them the stages of its batches.
 
 use crate::theme::Tokens;
-use crate::venues::Venues;
 use eframe::egui::{Align2, FontId, Mesh, Painter, Rect, Shape, pos2};
+use sim_core::live::venues::Venues;
 use std::sync::Arc;
 
 /// The height of a lane, and the maximum of all together, points.

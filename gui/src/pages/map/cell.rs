@@ -1,11 +1,11 @@
 //! The selected cell beside the unchanged scenario: their metrics, their bottlenecks and the shares of their venues.
 
-use crate::command::Command;
+use crate::command::{Command, Page};
 use crate::explorer::{Cell, Explorer};
-use crate::format;
-use crate::pages::{Page, main_button, note};
 use crate::theme::{Tokens, size};
+use crate::widgets::{main_button, note};
 use eframe::egui::{Label, Rect, RichText, Sense, Ui, vec2};
+use sim_core::live::format;
 
 /// The number of venues whose shares are written out.
 const NAMED: usize = 3;

@@ -2,9 +2,9 @@
 
 use crate::explorer::plan::Plan;
 use crate::explorer::{Cell, View};
-use crate::format;
 use crate::theme::{self, Tokens, size};
 use eframe::egui::{Align, Color32, FontId, Pos2, Rect, Role, Sense, StrokeKind, Ui, WidgetInfo, text, vec2};
+use sim_core::live::format;
 
 /// The room for the names of the rows and of the columns, points.
 const NAMES: [f32; 2] = [84.0, 34.0];

@@ -1,16 +1,17 @@
 //! A change after the end of the run has no effect, so it is offered at an earlier time.
 
-use crate::change::words;
-use crate::format;
-use crate::session::Session;
-use crate::theme::{Tokens, size};
+use crate::theme::size;
+use crate::view::{Action, Cx};
 use eframe::egui::{Area, Button, Frame, Label, Margin, Order, Pos2, RichText, Stroke, Ui, vec2};
 use sim_core::Model;
+use sim_core::live::change::words;
+use sim_core::live::format;
 
 /// Draws the offer, if there is one. It floats beside the controls, whose top right `corner` is given, so that they stay in place.
-pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, model: &Model, corner: Pos2) {
-    let Some(change) = session.too_late.clone() else { return };
-    let slot = |slots: u32| session.slot_ns() * u64::from(slots);
+pub fn show(ui: &mut Ui, cx: &Cx<'_>, model: &Model, corner: Pos2) {
+    let (scene, tokens) = (cx.scene, cx.tokens);
+    let Some(change) = scene.too_late.clone() else { return };
+    let slot = |slots: u32| scene.slot_ns() * u64::from(slots);
     let first = slot(model.run.warm_up + 1);
     let half = slot(model.run.warm_up + 1 + model.run.blocks / 2);
     let mut at_ns = None;
@@ -34,8 +35,8 @@ pub fn show(ui: &mut Ui, session: &mut Session, tokens: &Tokens, model: &Model, 
         .fixed_pos(corner + vec2(16.0, 0.0));
     area.show(ui.ctx(), |ui| frame.fill(tokens.panel).inner_margin(Margin::same(8)).show(ui, offer));
     if let Some(ns) = at_ns {
-        session.apply_at(change, ns);
+        cx.ask(Action::Apply(change, Some(ns)));
     } else if dismissed {
-        session.too_late = None;
+        cx.ask(Action::DropLateChange);
     }
 }

@@ -1,12 +1,12 @@
 //! The controls for the nodes of a selector.
 
 use super::{Controls, FACTOR, Knob, ppm, times, to_ppm};
-use crate::change::{Algorithm, Change, Levels, Scope, class_name, region_name};
-use crate::format;
-use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{self, Button, CollapsingHeader, ComboBox, DragValue, Label, RichText, Ui, WidgetInfo};
 use sim_core::Model;
+use sim_core::live::change::{Algorithm, Change, Levels, Scope, class_name, region_name};
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
 use sim_model::model::ChainModel;
 use sim_model::model::population::Population;
 use sim_model::net::params::{Role, Selector, ShareOf};
@@ -115,7 +115,7 @@ impl Controls {
         ui: &mut Ui,
         tokens: &Tokens,
         model: &Arc<Model>,
-        session: &Session,
+        scene: &Scene,
         made: &mut Vec<Change>,
     ) {
         let header = RichText::new("A group of nodes").size(size::SMALL).color(tokens.faint).strong();
@@ -123,7 +123,7 @@ impl Controls {
             let (count, text) = self.selection.edit(ui, model);
             ui.add(Label::new(RichText::new(text).size(size::SMALL).color(tokens.faint)).wrap());
             let scope = Scope::from(self.selection.selector);
-            let levels = Levels::within(model, session.interventions(), session.snapshot().now_ns, scope);
+            let levels = Levels::within(model, scene.interventions(), scene.snapshot().now_ns, scope);
             ui.add_enabled_ui(count > 0, |ui| {
                 ui.horizontal_wrapped(|ui| {
                     let outages = [

@@ -3,15 +3,16 @@
 use super::title;
 use crate::command::Command;
 use crate::files::variation::Setting;
-use crate::format;
-use crate::panels::Cx;
 use crate::theme::size;
+use crate::view::Cx;
 use eframe::egui::{Align, Button, ComboBox, Label, Layout, RichText, Role, Ui, WidgetInfo};
 use sim_core::Model;
+use sim_core::live::format;
+use sim_core::live::selection::Pick;
 
 /// Draws them, if there are rollups.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
-    let (tokens, fleet) = (cx.tokens, cx.session.selection.fleet);
+pub fn show(ui: &mut Ui, cx: &Cx<'_>, model: &Model) {
+    let (tokens, fleet) = (cx.tokens, cx.scene.selection.fleet);
     let Some(chosen) = model.rollups.get(fleet as usize) else { return };
     title(ui, tokens, "Rollups: a change restarts the run");
     if model.rollups.len() > 1 {
@@ -21,7 +22,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
         let combo = combo.show_ui(ui, |ui| {
             for (index, rollups) in (0..).zip(&model.rollups) {
                 if ui.selectable_label(index == fleet, format::name(&rollups.name)).clicked() {
-                    cx.session.selection.choose_fleet(index);
+                    cx.ask(Pick::Fleet(index));
                 }
             }
         });
@@ -42,7 +43,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
                             WidgetInfo::labeled(Role::Button, ui.is_enabled(), format!("{verb} the {name}"))
                         });
                         if button.clicked() {
-                            cx.commands.push(Command::Vary(setting, doubles));
+                            cx.ask(Command::Vary(setting, doubles));
                         }
                     }
                     ui.add(
@@ -57,7 +58,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
         ui.horizontal_wrapped(|ui| {
             for command in [Command::KeepAsArm, Command::DropVariation] {
                 if ui.button(command.info().name).clicked() {
-                    cx.commands.push(command);
+                    cx.ask(command);
                 }
             }
         });

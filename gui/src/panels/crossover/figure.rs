@@ -1,8 +1,8 @@
 //! The crossover as numbers and as a drawing.
 
 use super::{Crossover, Dot, chart, dots, headline, trail};
-use crate::export::Exportable;
-use crate::session::Session;
+use crate::view::Exportable;
+use sim_core::live::scene::Scene;
 use sim_model::records::record::Resource;
 use sim_report::plot::canvas::{Canvas, LegendItem, Swatch};
 use sim_report::plot::svg::{Anchor, TextStyle};
@@ -14,8 +14,8 @@ impl Exportable for Crossover {
         "crossover"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let blocks = &session.snapshot().blocks;
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let blocks = &scene.snapshot().blocks;
         let mut table = DataTable::new([
             "block",
             "slot",
@@ -25,7 +25,7 @@ impl Exportable for Crossover {
             "size (kB)",
             "gas (Mgas)",
         ]);
-        for dot in dots(session.snapshot()).iter().rev() {
+        for dot in dots(scene.snapshot()).iter().rev() {
             let Some(block) = blocks.iter().find(|b| b.key == dot.key) else { continue };
             table.push(vec![
                 DataCell::Int(block.height.into()),
@@ -40,11 +40,11 @@ impl Exportable for Crossover {
         Some(table)
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let dots = dots(session.snapshot());
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let dots = dots(scene.snapshot());
         dots.first()?;
         let mut canvas =
-            Canvas::column("Network or execution?", &format!("Each dot is a block. {}", headline(session)));
+            Canvas::column("Network or execution?", &format!("Each dot is a block. {}", headline(scene)));
         let colours = [Resource::Uplink, Resource::Execution].map(paper::resource_colour);
         canvas.legend(&[
             LegendItem::new("below: propagation takes longer than execution", colours[0], Swatch::Square),

@@ -1,13 +1,13 @@
 //! The light cone as numbers and as a drawing.
 
 use super::{Deadline, Directions, Graph, horizon_ns};
-use crate::change::region_name;
-use crate::export::Exportable;
-use crate::panels::map::Stage;
-use crate::session::Session;
-use crate::session::ways::Ways;
+use crate::nodes::Stage;
 use crate::theme;
+use crate::view::Exportable;
 use eframe::egui::Vec2;
+use sim_core::live::change::region_name;
+use sim_core::live::scene::Scene;
+use sim_core::live::ways::Ways;
 use sim_engine::simulation::snapshot::NO_SENDER;
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::svg::{Anchor, TextStyle};
@@ -20,10 +20,10 @@ impl Exportable for Graph {
         "light-cone"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (model, placement, block) = (session.model()?, session.placement()?, session.block()?);
-        let snapshot = session.snapshot();
-        let ways = Ways::new(snapshot, session.shown_ns());
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let (model, placement, block) = (scene.model()?, scene.placement()?, scene.block()?);
+        let snapshot = scene.snapshot();
+        let ways = Ways::new(snapshot, scene.shown_ns);
         let mut table = DataTable::new([
             "node",
             "region",
@@ -34,13 +34,13 @@ impl Exportable for Graph {
         ]);
         for (index, state) in snapshot.states.iter().enumerate() {
             let node = index as u32 * snapshot.states_every;
-            if state.arrived_ns == 0 || state.arrived_ns > session.shown_ns() {
+            if state.arrived_ns == 0 || state.arrived_ns > scene.shown_ns {
                 continue;
             }
             let hops = ways.as_ref().filter(|w| w.holds(node)).map(|w| w.depth[node as usize]);
             let sender =
                 if state.sender == NO_SENDER { DataCell::Empty } else { DataCell::Int(state.sender.into()) };
-            let selected = session.selection.nodes.contains(&node);
+            let selected = scene.selection.nodes.contains(&node);
             table.push(vec![
                 DataCell::Int(node.into()),
                 DataCell::Text(region_name(model, placement.regions[node as usize].into())),
@@ -53,11 +53,11 @@ impl Exportable for Graph {
         Some(table)
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let (model, placement, block) = (session.model()?, session.placement()?, session.block()?);
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let (model, placement, block) = (scene.model()?, scene.placement()?, scene.block()?);
         let directions = Directions::new(model, placement, 0);
-        let snapshot = session.snapshot();
-        let shown_ns = session.shown_ns();
+        let snapshot = scene.snapshot();
+        let shown_ns = scene.shown_ns;
         let horizon_ns = horizon_ns(block, shown_ns.saturating_sub(block.published_ns));
         let mut canvas = Canvas::column(
             &format!("Light cone of block {}", block.height),
@@ -76,7 +76,7 @@ impl Exportable for Graph {
             canvas.svg.text(at, TextStyle::NOTE.halo(), &text);
         }
         let place = |node: u32| {
-            let state = session.state(node);
+            let state = scene.state(node);
             let arrived = state.map_or(0, |s| s.arrived_ns).saturating_sub(block.published_ns);
             let arrived = if node == block.source() { 0 } else { arrived };
             let radius = rim * (arrived as f64 / horizon_ns as f64).min(1.0);
@@ -87,14 +87,14 @@ impl Exportable for Graph {
             snapshot.states.iter().enumerate().filter(|(_, s)| s.arrived_ns > 0 && s.arrived_ns <= shown_ns);
         let there: Vec<u32> = there.map(|(index, _)| index as u32 * snapshot.states_every).collect();
         for node in &there {
-            let sender = session.state(*node).map(|s| s.sender).filter(|s| *s != NO_SENDER);
-            if let Some(sender) = sender.filter(|s| session.state(*s).is_some()) {
+            let sender = scene.state(*node).map(|s| s.sender).filter(|s| *s != NO_SENDER);
+            if let Some(sender) = sender.filter(|s| scene.state(*s).is_some()) {
                 canvas.svg.line(place(sender), place(*node), paper::AXIS, 0.25, "");
             }
         }
-        let deadline = Deadline::of(session);
+        let deadline = Deadline::of(scene);
         for node in &there {
-            let state = session.state(*node);
+            let state = scene.state(*node);
             let stage = state.map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
             let is_late = deadline
                 .as_ref()

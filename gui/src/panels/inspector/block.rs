@@ -1,24 +1,24 @@
 //! A block: its contents, its progress, and the node that closed it.
 
-use super::{Cx, rows, section, slot, title};
-use crate::format;
-use crate::panels::map::Stage;
-use crate::session::late::Deadline;
+use super::{node_link, rows, section, slot, title};
+use crate::nodes::Stage;
 use crate::theme::size;
+use crate::view::Cx;
 use eframe::egui::{Button, CollapsingHeader, Grid, RichText, Ui};
+use sim_core::live::format;
+use sim_core::live::late::Deadline;
+use sim_core::live::selection::Pick;
 use sim_engine::simulation::snapshot::BlockSummary;
 use sim_report::plot::table::{DataCell, DataTable};
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
+pub fn show(ui: &mut Ui, cx: &Cx<'_>, block: &BlockSummary) {
     let tokens = cx.tokens;
-    let pinned = cx.session.selection.block.is_some();
+    let pinned = cx.scene.selection.block.is_some();
     title(ui, tokens, &format!("Block {}", block.height), if pinned { "pinned" } else { "newest" });
     late_voters(ui, cx);
     ui.horizontal(|ui| {
         ui.label(RichText::new("proposed by").size(12.0).color(tokens.faint));
-        if ui.link(RichText::new(format!("node {}", block.key.proposer)).size(12.0)).clicked() {
-            cx.session.selection.choose_node(Some(block.key.proposer));
-        }
+        node_link(ui, cx, block.key.proposer, "");
         let parent = block.parent.map_or_else(|| "genesis".to_owned(), |p| format!("slot {}", p.slot));
         ui.label(
             RichText::new(format!("in slot {}, on {parent}", block.key.slot)).size(12.0).color(tokens.faint),
@@ -29,9 +29,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
             for (role, node) in [("built by", block.builder), ("relayed by", block.relay)] {
                 let Some(node) = node else { continue };
                 ui.label(RichText::new(role).size(12.0).color(tokens.faint));
-                if ui.link(RichText::new(format!("node {node}")).size(12.0)).clicked() {
-                    cx.session.selection.choose_node(Some(node));
-                }
+                node_link(ui, cx, node, "");
             }
         });
     }
@@ -68,7 +66,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
             ),
         ],
     );
-    slot::show(ui, cx.session, tokens, block);
+    slot::show(ui, cx.scene, tokens, block);
     section(ui, tokens, "Time until this share of nodes");
     Grid::new("quantiles").num_columns(5).spacing([14.0, 2.0]).show(ui, |ui| {
         for head in ["", "50 %", "90 %", "95 %", "all"] {
@@ -82,7 +80,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
             ("executed it", Stage::Executed, block.executed_ns),
             ("saw it final", Stage::Voted, block.final_ns),
         ];
-        let apart = block.accepted_ns != [None; 4] && cx.session.terms().has_votes;
+        let apart = block.accepted_ns != [None; 4] && cx.scene.terms().has_votes;
         for (name, stage, quantiles) in
             lines.into_iter().filter(|line| apart || line.0 != "could vote for it")
         {
@@ -93,7 +91,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
             ui.end_row();
         }
     });
-    let terms = cx.session.terms();
+    let terms = cx.scene.terms();
     if block.total_stake > 0 && terms.has_votes {
         let share = block.votes_stake as f64 / block.total_stake as f64;
         let votes = format!("{} of the stake", format::percent(share));
@@ -106,17 +104,15 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary) {
                     .size(12.0)
                     .color(tokens.faint),
             );
-            if ui.link(RichText::new(format!("node {node}")).size(12.0)).clicked() {
-                cx.session.selection.choose_node(Some(node));
-            }
+            node_link(ui, cx, node, "");
         });
     }
 }
 
 /// The nodes that missed the vote, grouped by cause. A click shows the node.
-fn late_voters(ui: &mut Ui, cx: &mut Cx<'_>) {
+fn late_voters(ui: &mut Ui, cx: &Cx<'_>) {
     const LISTED: usize = 50;
-    let Some(deadline) = Deadline::of(cx.session) else { return };
+    let Some(deadline) = Deadline::of(cx.scene) else { return };
     let (count, mut clicked) = (deadline.late().count(), None);
     if count == 0 {
         return;
@@ -141,7 +137,7 @@ fn late_voters(ui: &mut Ui, cx: &mut Cx<'_>) {
         }
     });
     if clicked.is_some() {
-        cx.session.selection.choose_node(clicked);
+        cx.ask(Pick::Node(clicked));
     }
 }
 

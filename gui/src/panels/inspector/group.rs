@@ -1,25 +1,26 @@
 //! Nodes that were brushed, against the rest.
 
-use super::{Cx, rows, section, title};
-use crate::change::region_name;
-use crate::format;
-use crate::panels::map::Stage;
+use super::{node_link, rows, section, title};
+use crate::nodes::Stage;
 use crate::theme::{Tokens, size};
+use crate::view::Cx;
 use eframe::egui::{Grid, Rect, RichText, Role, Sense, Ui, WidgetInfo, vec2};
 use sim_core::Model;
+use sim_core::live::change::region_name;
+use sim_core::live::format;
 use sim_engine::simulation::snapshot::{CauseKind, GroupDetail, Spent};
 use sim_report::plot::table::{DataCell, DataTable};
 use std::collections::BTreeMap;
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
+pub fn show(ui: &mut Ui, cx: &Cx<'_>, model: &Model) {
     let tokens = cx.tokens;
-    let Some(placement) = cx.session.placement().cloned() else { return };
-    let nodes = cx.session.selection.nodes.clone();
+    let Some(placement) = cx.scene.placement().cloned() else { return };
+    let nodes = cx.scene.selection.nodes.clone();
     title(ui, tokens, &format::plural(nodes.len() as u64, "node"), "compared with the others");
-    if let Some(groups) = cx.session.snapshot().groups.clone() {
+    if let Some(groups) = cx.scene.snapshot().groups.clone() {
         compare(ui, tokens, &groups);
         section(ui, tokens, "Mean time of a node by resource");
-        let spent = cx.session.groups();
+        let spent = cx.scene.groups();
         let longest = spent.iter().map(|group| group.1.total_ns()).max().unwrap_or(1);
         for (name, spent) in &spent {
             bar(ui, tokens, name, spent, longest);
@@ -28,11 +29,11 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model) {
         rows(ui, tokens, "no block", &[("comparison", "starts with the first block".to_owned())]);
     }
     section(ui, tokens, "By region");
-    let shown_ns = cx.session.shown_ns();
+    let shown_ns = cx.scene.shown_ns;
     let mut by_region: BTreeMap<usize, [u32; 5]> = BTreeMap::new();
     for node in &nodes {
         let region = placement.regions.get(*node as usize).map_or(0, |r| usize::from(*r));
-        let stage = cx.session.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
+        let stage = cx.scene.state(*node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
         by_region.entry(region).or_default()[stage as usize] += 1;
     }
     Grid::new("brushed").num_columns(6).spacing([10.0, 2.0]).show(ui, |ui| {
@@ -117,24 +118,18 @@ fn bar(ui: &mut Ui, tokens: &Tokens, name: &str, spent: &Spent, longest_ns: u64)
     });
 }
 
-fn slowest(ui: &mut Ui, cx: &mut Cx<'_>) {
+fn slowest(ui: &mut Ui, cx: &Cx<'_>) {
     let tokens = cx.tokens;
     section(ui, tokens, "Slowest nodes");
-    let session = &cx.session;
+    let scene = &cx.scene;
     let time =
-        |n: &u32| session.state(*n).map(|s| (if s.executed_ns == 0 { u64::MAX } else { s.executed_ns }, *n));
-    let mut slowest: Vec<(u64, u32)> = session.selection.nodes.iter().filter_map(time).collect();
+        |n: &u32| scene.state(*n).map(|s| (if s.executed_ns == 0 { u64::MAX } else { s.executed_ns }, *n));
+    let mut slowest: Vec<(u64, u32)> = scene.selection.nodes.iter().filter_map(time).collect();
     slowest.sort_unstable_by(|a, b| b.cmp(a));
-    let start = session.block().map_or(0, |b| b.slot_start_ns);
+    let start = scene.block().map_or(0, |b| b.slot_start_ns);
     for (ns, node) in slowest.into_iter().take(12) {
         ui.horizontal(|ui| {
-            let link = ui.link(RichText::new(format!("node {node}")).size(12.0));
-            if link.hovered() {
-                cx.session.hover(node);
-            }
-            if link.clicked() {
-                cx.session.selection.choose_node(Some(node));
-            }
+            node_link(ui, cx, node, "");
             let text = if ns == u64::MAX {
                 "not executed yet".to_owned()
             } else {

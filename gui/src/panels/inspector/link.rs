@@ -1,41 +1,36 @@
 //! A link: its two ends, the messages in flight on it, and the queues at both ends.
 
-use super::{Cx, loads, section, title};
-use crate::change::region_name;
-use crate::format;
-use crate::session::Ends;
+use super::{loads, node_link, section, title};
 use crate::theme::Tokens;
+use crate::view::Cx;
 use eframe::egui::{Grid, RichText, Ui};
 use sim_core::Model;
+use sim_core::live::change::region_name;
+use sim_core::live::format;
+use sim_core::live::selection::Ends;
 use sim_engine::simulation::snapshot::{Leg, LinkDetail, LinkMessage};
 use sim_report::plot::table::{DataCell, DataTable};
 
 /// Messages listed in the panel; the table beside it has all.
 const LISTED: usize = 14;
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, ends: Ends) {
+pub fn show(ui: &mut Ui, cx: &Cx<'_>, model: &Model, ends: Ends) {
     let tokens = cx.tokens;
     let [a, b] = ends;
     title(ui, tokens, &format!("Link {a} - {b}"), "");
     let region = |node: u32| {
-        let placement = cx.session.placement();
+        let placement = cx.scene.placement();
         let region = placement.and_then(|p| p.regions.get(node as usize)).map_or(0, |r| usize::from(*r));
         region_name(model, region)
     };
     let regions = ends.map(region);
     ui.horizontal_wrapped(|ui| {
         for (end, region) in ends.iter().zip(&regions) {
-            let link = ui.link(RichText::new(format!("node {end}")).size(12.0));
-            if link.hovered() {
-                cx.session.hover(*end);
-            }
-            if link.clicked() {
-                cx.session.selection.choose_node(Some(*end));
-            }
+            node_link(ui, cx, *end, "");
             ui.label(RichText::new(region).size(12.0).color(tokens.faint));
         }
     });
-    let Some(detail) = cx.session.snapshot().link.clone().filter(|l| l.ends == ends) else { return };
+    let Some(detail) = cx.scene.snapshot().link.clone().filter(|l| l.ends == ends) else { return };
     if !detail.neighbours {
         let text = "not connected: only votes are sent directly between them";
         ui.label(RichText::new(text).size(12.0).color(tokens.warning));
@@ -64,7 +59,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, ends: Ends) {
     section(ui, tokens, &format!("Messages on this link: {}", format::count(count.into())));
     let [there, back] = &detail.load;
     loads(ui, tokens, "on it", [(&format!("{a} to {b}"), there), (&format!("{b} to {a}"), back)]);
-    messages(ui, tokens, &detail, cx.session.snapshot().now_ns);
+    messages(ui, tokens, &detail, cx.scene.snapshot().now_ns);
     for (end, queues) in ends.iter().zip(&detail.queues) {
         section(ui, tokens, &format!("Queued at node {end}, for all its peers"));
         let id = format!("queues of {end}");

@@ -1,25 +1,27 @@
 //! A node: its queues, how the shown block came to it, its links.
 
-use super::{Cx, loads, rows, section, title, waterfall};
-use crate::change::{class_name, region_name};
-use crate::format;
-use crate::session::late::Deadline;
+use super::{loads, node_link, rows, section, title, waterfall};
 use crate::theme::Tokens;
+use crate::view::Cx;
 use eframe::egui::{Align, Grid, Label, Rect, RichText, Role, Sense, Ui, WidgetInfo, vec2};
 use sim_core::Model;
+use sim_core::live::change::{class_name, region_name};
+use sim_core::live::format;
+use sim_core::live::late::Deadline;
+use sim_core::live::selection::Pick;
 use sim_engine::simulation::snapshot::{BlockSummary, NO_SENDER, NodeDetail, PartsWith};
 use sim_model::net::message::MessageKind;
 
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, detail: &NodeDetail) {
+pub fn show(ui: &mut Ui, cx: &Cx<'_>, model: &Model, detail: &NodeDetail) {
     let tokens = cx.tokens;
     let region = region_name(model, detail.region as usize);
     let class = class_name(model, detail.class as usize);
     title(ui, tokens, &format!("Node {}", detail.node), &format!("{region} · {class}"));
 
-    if let Some(block) = cx.session.block().cloned() {
-        let way = cx.session.snapshot().imports.steps(&detail.way);
+    if let Some(block) = cx.scene.block().cloned() {
+        let way = cx.scene.snapshot().imports.steps(&detail.way);
         let deadline =
-            Deadline::of(cx.session).filter(|deadline| deadline.is_missed(detail.node, &detail.state));
+            Deadline::of(cx.scene).filter(|deadline| deadline.is_missed(detail.node, &detail.state));
         let missed = deadline.map(|deadline| (deadline.sentence(detail.node, &detail.state), tokens.warning));
         for (sentence, colour) in
             missed.into_iter().chain(waterfall::sentence(&way).map(|text| (text, tokens.ink)))
@@ -55,7 +57,7 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, detail: &NodeDetail) {
         0 => "not measured yet".to_owned(),
         _ => format!("uplink {}, cores {}", busy(detail.uplink_busy_ns), busy(detail.cpu_busy_ns)),
     };
-    let terms = cx.session.terms();
+    let terms = cx.scene.terms();
     let mut facts = vec![
         (
             "links",
@@ -128,7 +130,7 @@ fn queue(ui: &mut Ui, tokens: &Tokens, name: &str, ns: u64, note: &str) {
 }
 
 /// When it came, from whom, and what happened to it.
-fn arrival(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary, detail: &NodeDetail) {
+fn arrival(ui: &mut Ui, cx: &Cx<'_>, block: &BlockSummary, detail: &NodeDetail) {
     let tokens = cx.tokens;
     let state = detail.state;
     let after = |ns: u64| match ns {
@@ -151,9 +153,7 @@ fn arrival(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary, detail: &NodeDeta
     if state.sender != NO_SENDER && detail.parts.is_empty() {
         ui.horizontal(|ui| {
             ui.label(RichText::new("first copy from").size(12.0).color(tokens.faint));
-            if ui.link(RichText::new(format!("node {}", state.sender)).size(12.0)).clicked() {
-                cx.session.selection.choose_node(Some(state.sender));
-            }
+            node_link(ui, cx, state.sender, "");
         });
     }
     let arrived = match state.parts_percent {
@@ -170,7 +170,7 @@ fn arrival(ui: &mut Ui, cx: &mut Cx<'_>, block: &BlockSummary, detail: &NodeDeta
 }
 
 /// How many chunks of the block each peer delivered here first, and who got them from here.
-fn served(ui: &mut Ui, cx: &mut Cx<'_>, detail: &NodeDetail) {
+fn served(ui: &mut Ui, cx: &Cx<'_>, detail: &NodeDetail) {
     const SHOWN: usize = 8;
     let count: [fn(&PartsWith) -> u32; 2] = [|with| with.came, |with| with.went];
     for (what, count) in ["chunks from", "chunks to"].into_iter().zip(count) {
@@ -182,10 +182,7 @@ fn served(ui: &mut Ui, cx: &mut Cx<'_>, detail: &NodeDetail) {
         ui.horizontal_wrapped(|ui| {
             ui.label(RichText::new(what).size(12.0).color(cx.tokens.faint));
             for with in with.iter().take(SHOWN) {
-                let text = format!("node {} ({})", with.peer, count(with));
-                if ui.link(RichText::new(text).size(12.0)).clicked() {
-                    cx.session.selection.choose_node(Some(with.peer));
-                }
+                node_link(ui, cx, with.peer, &count(with).to_string());
             }
             if with.len() > SHOWN {
                 let text = format!("and {} more", with.len() - SHOWN);
@@ -196,9 +193,9 @@ fn served(ui: &mut Ui, cx: &mut Cx<'_>, detail: &NodeDetail) {
 }
 
 /// The links of a node: to whom, how far, whether the block came or went over it first, what waits for it.
-fn neighbours(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, detail: &NodeDetail) {
+fn neighbours(ui: &mut Ui, cx: &Cx<'_>, model: &Model, detail: &NodeDetail) {
     let tokens = cx.tokens;
-    let Some(placement) = cx.session.placement().cloned() else { return };
+    let Some(placement) = cx.scene.placement().cloned() else { return };
     let list = placement.topology.neighbours(detail.node);
     section(ui, tokens, &format!("Links ({}; {} in the mesh)", list.len(), detail.mesh.len()));
     Grid::new("links").num_columns(4).spacing([10.0, 2.0]).show(ui, |ui| {
@@ -211,15 +208,12 @@ fn neighbours(ui: &mut Ui, cx: &mut Cx<'_>, model: &Model, detail: &NodeDetail) 
                 .on_hover_text("Show this link; mesh: this node forwards new messages to it immediately");
             let label = format!("Link to node {other}");
             link.widget_info(|| WidgetInfo::labeled(Role::Link, true, label.clone()));
-            if link.hovered() {
-                cx.session.hover_link(detail.node, other);
-            }
-            if link.clicked() {
-                cx.session.selection.choose_link(detail.node, other);
+            if link.hovered() || link.clicked() {
+                cx.point(Pick::Link(detail.node, other), link.clicked());
             }
             ui.label(RichText::new(region_name(model, region)).size(12.0).color(tokens.faint));
             let came = detail.state.sender == other && detail.state.arrived_ns > 0;
-            let went = cx.session.state(other).is_some_and(|s| s.sender == detail.node && s.arrived_ns > 0);
+            let went = cx.scene.state(other).is_some_and(|s| s.sender == detail.node && s.arrived_ns > 0);
             let text = match (came, went) {
                 (true, _) => "sent it here",
                 (_, true) => "received it",

@@ -1,17 +1,16 @@
 //! A slot as a strip: the times of a block's stages, and the deadlines.
 
-use crate::format;
-use crate::session::Session;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Align2, FontId, Rect, Role, Sense, Stroke, Ui, WidgetInfo, pos2, vec2};
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
 use sim_engine::simulation::snapshot::BlockSummary;
 
 /// Height of a row, points.
 const ROW: f32 = 11.0;
 
-pub fn show(ui: &mut Ui, session: &Session, tokens: &Tokens, block: &BlockSummary) {
-    let consensus =
-        session.model().and_then(|model| model.chains.first()).map(|chain| chain.consensus.clone());
+pub fn show(ui: &mut Ui, scene: &Scene, tokens: &Tokens, block: &BlockSummary) {
+    let consensus = scene.model().and_then(|model| model.chains.first()).map(|chain| chain.consensus.clone());
     let Some((consensus, slot_ns)) =
         consensus.and_then(|consensus| Some((consensus.clone(), consensus.slot_ns()?)))
     else {

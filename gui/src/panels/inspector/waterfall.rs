@@ -1,9 +1,10 @@
 //! A chain of causes, one row per step, on one time axis. The steps have no gaps: they add up to the nanosecond.
 
-use crate::panels::parts::meaning;
+use crate::bars::meaning;
+use crate::theme;
 use crate::theme::Tokens;
-use crate::{format, theme};
 use eframe::egui::{Align2, FontId, Rect, Role, Sense, Stroke, Ui, WidgetInfo, pos2, vec2};
+use sim_core::live::format;
 use sim_engine::simulation::snapshot::{BlockSummary, Cause, CauseStep};
 use sim_model::records::record::Part;
 use sim_report::plot::bars::{Piece, StackedBar, stacked_rows};

@@ -1,11 +1,11 @@
 //! The map's captions: names of regions, the shown block, and the legend.
 
-use super::Stage;
-use crate::format;
 use crate::map::Places;
-use crate::session::Session;
+use crate::nodes::Stage;
 use crate::theme::{Tokens, size};
 use eframe::egui::{Align2, FontId, Painter, Pos2, Rect, pos2, vec2};
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
 use sim_model::net::params::Region;
 
 pub fn region_names(painter: &Painter, regions: &[Region], tokens: &Tokens, places: &Places, rect: Rect) {
@@ -40,22 +40,22 @@ pub fn region_names(painter: &Painter, regions: &[Region], tokens: &Tokens, plac
 }
 
 /// The shown block and its progress.
-pub fn caption(painter: &Painter, session: &Session, tokens: &Tokens, rect: Rect) {
+pub fn caption(painter: &Painter, scene: &Scene, tokens: &Tokens, rect: Rect) {
     let at = rect.left_top() + vec2(12.0, 10.0);
-    let Some(block) = session.block() else {
+    let Some(block) = scene.block() else {
         let text = "No block yet";
         painter.text(at, Align2::LEFT_TOP, text, FontId::proportional(15.0), tokens.ink);
         return;
     };
-    let shown_ns = session.shown_ns();
+    let shown_ns = scene.shown_ns;
     let since = shown_ns.saturating_sub(block.slot_start_ns);
-    let title = format!("{} {}", if session.has_rollups() { "L1 block" } else { "Block" }, block.height);
+    let title = format!("{} {}", if scene.has_rollups() { "L1 block" } else { "Block" }, block.height);
     let title = painter.text(at, Align2::LEFT_TOP, title, FontId::proportional(15.0), tokens.ink);
     let width = rect.width() - 24.0;
     let phase =
         if block.published_ns == 0 || shown_ns < block.published_ns { "being built" } else { "published" };
     let relay = block.relay.map_or_else(String::new, |node| format!(" through relay {node}"));
-    let terms = session.terms();
+    let terms = scene.terms();
     let slot = if terms.has_votes { format!("slot {}, ", block.key.slot) } else { String::new() };
     let since = format!("{} {}", format::duration(since), terms.since_start);
     let facts = format!(
@@ -65,7 +65,7 @@ pub fn caption(painter: &Painter, session: &Session, tokens: &Tokens, rect: Rect
         format::prefixed(block.gas_used as f64),
         format::plural(block.transactions.into(), "transaction"),
     );
-    if session.selection.block.is_some() {
+    if scene.selection.block.is_some() {
         let at = title.right_center() + vec2(10.0, 0.0);
         let note = "pinned; N follows the newest block";
         painter.text(at, Align2::LEFT_CENTER, note, FontId::proportional(size::SMALL), tokens.accent);
@@ -82,15 +82,15 @@ pub fn caption(painter: &Painter, session: &Session, tokens: &Tokens, rect: Rect
     painter.galley(below, facts, tokens.faint);
 }
 
-pub fn legend(painter: &Painter, tokens: &Tokens, rect: Rect, counts: [u32; 7], session: &Session) {
+pub fn legend(painter: &Painter, tokens: &Tokens, rect: Rect, counts: [u32; 7], scene: &Scene) {
     let mut x = rect.left() + 14.0;
     let y = rect.bottom() - 15.0;
     let font = FontId::proportional(size::SMALL);
     let ground = Rect::from_min_max(pos2(rect.left(), y - 13.0), rect.right_bottom());
     painter.rect_filled(ground, 0.0, tokens.sea.gamma_multiply(0.8));
-    let stages = Stage::ALL.into_iter().filter(|stage| *stage != Stage::Voted || session.terms().has_votes);
+    let stages = Stage::ALL.into_iter().filter(|stage| *stage != Stage::Voted || scene.terms().has_votes);
     let stages =
-        stages.filter(|_| !session.has_rollups()).map(|s| (s.name(), s.colour(tokens), counts[s as usize]));
+        stages.filter(|_| !scene.has_rollups()).map(|s| (s.name(), s.colour(tokens), counts[s as usize]));
     let troubles =
         [("late vote", tokens.error, counts[6]), ("down", tokens.error.gamma_multiply(0.55), counts[5])];
     // With little room, empty entries are left out first, and then the labels.
@@ -107,7 +107,7 @@ pub fn legend(painter: &Painter, tokens: &Tokens, rect: Rect, counts: [u32; 7], 
         let text = painter.text(pos2(x + 9.0, y), Align2::LEFT_CENTER, text, font.clone(), tokens.ink);
         x = text.right() + if roomy { 18.0 } else { 10.0 };
     }
-    let snapshot = session.snapshot();
+    let snapshot = scene.snapshot();
     let under_way = snapshot.copies_under_way;
     let mut note = if under_way > 0 {
         let copies = if under_way == 1 { "copy" } else { "copies" };

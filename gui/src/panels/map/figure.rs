@@ -1,10 +1,11 @@
 //! The map as numbers and as a drawing.
 
-use super::{Map, Stage};
-use crate::change::{class_name, region_name};
-use crate::export::Exportable;
-use crate::format;
-use crate::session::Session;
+use super::Map;
+use crate::nodes::Stage;
+use crate::view::Exportable;
+use sim_core::live::change::{class_name, region_name};
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
 use sim_engine::simulation::snapshot::NO_SENDER;
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::map::{MapMarker, colour_bar, draw};
@@ -16,8 +17,8 @@ impl Exportable for Map {
         "nodes"
     }
 
-    fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let (model, placement, block) = (session.model()?, session.placement()?, session.block()?);
+    fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let (model, placement, block) = (scene.model()?, scene.placement()?, scene.block()?);
         let mut table = DataTable::new([
             "node",
             "region",
@@ -32,14 +33,14 @@ impl Exportable for Map {
         ]);
         let since =
             |ns: u64| DataCell::maybe((ns > 0).then(|| ns.saturating_sub(block.slot_start_ns) as f64 / 1e6));
-        let snapshot = session.snapshot();
+        let snapshot = scene.snapshot();
         for (index, state) in snapshot.states.iter().enumerate() {
             let node = index as u32 * snapshot.states_every;
             let class = usize::from(placement.classes[node as usize]);
-            let stage = if state.down { "down" } else { Stage::of(state, session.shown_ns()).0.name() };
+            let stage = if state.down { "down" } else { Stage::of(state, scene.shown_ns).0.name() };
             let sender =
                 if state.sender == NO_SENDER { DataCell::Empty } else { DataCell::Int(state.sender.into()) };
-            let selected = session.selection.nodes.contains(&node);
+            let selected = scene.selection.nodes.contains(&node);
             table.push(vec![
                 DataCell::Int(node.into()),
                 DataCell::Text(region_name(model, placement.regions[node as usize].into())),
@@ -56,10 +57,10 @@ impl Exportable for Map {
         Some(table)
     }
 
-    fn drawing(&self, session: &Session) -> Option<String> {
-        let (model, block) = (session.model()?, session.block()?);
-        let snapshot = session.snapshot();
-        let since = format::duration(session.shown_ns().saturating_sub(block.slot_start_ns));
+    fn drawing(&self, scene: &Scene) -> Option<String> {
+        let (model, block) = (scene.model()?, scene.block()?);
+        let snapshot = scene.snapshot();
+        let since = format::duration(scene.shown_ns.saturating_sub(block.slot_start_ns));
         let executes = snapshot.regions.iter().any(|r| r.executed > 0);
         let what = if executes { "executed" } else { "received" };
         let mut canvas = Canvas::column(

@@ -1,17 +1,19 @@
 //! What moves on the map: links, copies in flight, nodes.
 
-use super::{COPIES_MAX, DRAWN_MAX, FLASH_NS, Stage};
+use super::{COPIES_MAX, DRAWN_MAX, FLASH_NS};
 use crate::map::{Places, dot_radius};
+use crate::nodes::Stage;
 use crate::paint::{Dots, Strokes, on_arc};
-use crate::session::late::Deadline;
-use crate::session::{Ends, Session};
 use crate::theme::Tokens;
 use eframe::egui::{Align2, Color32, FontId, Painter, Pos2, Rect, Shape, Stroke, StrokeKind, Vec2};
+use sim_core::live::late::Deadline;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::Ends;
 use sim_engine::simulation::Placement;
 use sim_engine::simulation::snapshot::NO_SENDER;
 
 /// The links of the selected node, and the block's path to it.
-pub fn links(painter: &Painter, session: &Session, tokens: &Tokens, places: &Places, placement: &Placement) {
+pub fn links(painter: &Painter, scene: &Scene, tokens: &Tokens, places: &Places, placement: &Placement) {
     let mut strokes = Strokes::default();
     let place = |n: u32| places.nodes.get(n as usize).copied();
     let mut stroke = |[a, b]: Ends, width: f32, colour: Color32| {
@@ -19,15 +21,15 @@ pub fn links(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
             strokes.add(from, to, width, [colour, colour]);
         }
     };
-    let selection = &session.selection;
+    let selection = &scene.selection;
     if let Some(node) = selection.hovered.or(selection.node) {
-        let detail = session.snapshot().node.as_deref().filter(|d| d.node == node);
+        let detail = scene.snapshot().node.as_deref().filter(|d| d.node == node);
         for peer in placement.topology.neighbours(node) {
             let mesh = detail.is_some_and(|d| d.mesh.contains(peer));
             let strength = if mesh { 0.75 } else { 0.3 };
             stroke([node, *peer], if mesh { 1.3 } else { 1.0 }, tokens.faint.gamma_multiply(strength));
         }
-        way(session, node).into_iter().for_each(|ends| stroke(ends, 2.2, tokens.accent));
+        way(scene, node).into_iter().for_each(|ends| stroke(ends, 2.2, tokens.accent));
     }
     if let Some(ends) = selection.link {
         stroke(ends, 3.4, tokens.accent);
@@ -39,12 +41,12 @@ pub fn links(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
 }
 
 /// The links the shown block came over to a node, back from it to the proposer.
-pub fn way(session: &Session, node: u32) -> Vec<Ends> {
+pub fn way(scene: &Scene, node: u32) -> Vec<Ends> {
     let mut way = Vec::new();
     let mut here = node;
     // A path has no cycles, but a frame may mix the states of two blocks.
     for _ in 0..64 {
-        let Some(sender) = session.state(here).map(|s| s.sender).filter(|s| *s != NO_SENDER) else { break };
+        let Some(sender) = scene.state(here).map(|s| s.sender).filter(|s| *s != NO_SENDER) else { break };
         way.push([sender, here]);
         here = sender;
     }
@@ -62,13 +64,13 @@ pub struct Flying {
 /// First copies in flight, with their trails.
 pub fn copies(
     painter: &Painter,
-    session: &Session,
+    scene: &Scene,
     tokens: &Tokens,
     places: &Places,
     placement: &Placement,
 ) -> Vec<Flying> {
-    let snapshot = session.snapshot();
-    let (shown_ns, every) = (session.shown_ns(), snapshot.states_every);
+    let snapshot = scene.snapshot();
+    let (shown_ns, every) = (scene.shown_ns, snapshot.states_every);
     let trail_ns = 180e6;
     let mut strokes = Strokes::default();
     let mut dots = Dots::new(painter.ctx(), COPIES_MAX);
@@ -118,11 +120,11 @@ pub fn copies(
 }
 
 /// The nodes; how many are at each stage, how many are down, and how many missed the vote.
-pub fn nodes(painter: &Painter, session: &Session, tokens: &Tokens, places: &Places, scale: f32) -> [u32; 7] {
-    let snapshot = session.snapshot();
-    let (shown_ns, every) = (session.shown_ns(), snapshot.states_every as usize);
+pub fn nodes(painter: &Painter, scene: &Scene, tokens: &Tokens, places: &Places, scale: f32) -> [u32; 7] {
+    let snapshot = scene.snapshot();
+    let (shown_ns, every) = (scene.shown_ns, snapshot.states_every as usize);
     let radius = dot_radius(places.nodes.len().min(DRAWN_MAX)) * scale;
-    let (mut counts, deadline) = ([0; 7], Deadline::of(session));
+    let (mut counts, deadline) = ([0; 7], Deadline::of(scene));
     let mut dots = Dots::new(painter.ctx(), places.nodes.len());
     for (node, at) in places.nodes.iter().enumerate() {
         let state = node.is_multiple_of(every).then(|| snapshot.states.get(node / every)).flatten();
@@ -155,10 +157,10 @@ pub fn nodes(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
             grown *= 1.0 + 0.7 * flash;
         }
         // The nodes of the L1 are the background of its rollups, which need the colours.
-        if session.has_rollups() && !is_late {
+        if scene.has_rollups() && !is_late {
             colour = tokens.faint;
         }
-        if !session.selection.includes(node as u32) || session.has_rollups() {
+        if !scene.selection.includes(node as u32) || scene.has_rollups() {
             colour = colour.gamma_multiply(0.25);
         }
         dots.add(*at, grown, colour);
@@ -169,7 +171,7 @@ pub fn nodes(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
             painter.circle_stroke(*at, radius + 4.0, Stroke::new(width, colour));
         }
     };
-    for (role, shown) in session
+    for (role, shown) in scene
         .placement()
         .into_iter()
         .flat_map(|placement| [("B", &placement.builders), ("R", &placement.relays)])
@@ -180,7 +182,7 @@ pub fn nodes(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
             painter.text(*at, Align2::CENTER_CENTER, role, FontId::proportional(9.0), tokens.ink);
         }
     }
-    if let Some(block) = session.block() {
+    if let Some(block) = scene.block() {
         let place = |node: u32| places.nodes.get(node as usize).copied();
         let to = block.relay.or(block.builder).and_then(place);
         for from in
@@ -192,10 +194,10 @@ pub fn nodes(painter: &Painter, session: &Session, tokens: &Tokens, places: &Pla
         }
         ring(block.key.proposer, tokens.ink, 1.6);
     }
-    if let Some(node) = session.selection.hovered {
+    if let Some(node) = scene.selection.hovered {
         ring(node, tokens.accent.gamma_multiply(0.7), 1.2);
     }
-    let chosen = session.selection.node.into_iter().chain(session.selection.link.into_iter().flatten());
+    let chosen = scene.selection.node.into_iter().chain(scene.selection.link.into_iter().flatten());
     chosen.for_each(|node| ring(node, tokens.accent, 2.0));
     counts
 }

@@ -2,10 +2,10 @@
 
 use crate::map::{Places, Projection};
 use crate::paint::{Strokes, on_arc};
-use crate::session::Session;
 use crate::theme::{Tokens, size};
-use crate::venues::{Venue, Venues};
 use eframe::egui::{Align2, Color32, FontId, Painter, Pos2, Rect, Shape, Stroke, StrokeKind, Vec2, vec2};
+use sim_core::live::scene::Scene;
+use sim_core::live::venues::{Venue, Venues};
 
 /// The maximum numbers of lines from users, flows over bridges, and names that are drawn.
 const LINES_MAX: usize = 60;
@@ -34,13 +34,13 @@ fn arc(strokes: &mut Strokes, [from, to]: [Pos2; 2], width: f32, colour: Color32
 /// Draws them over the nodes of the L1.
 pub fn draw(
     painter: &Painter,
-    session: &Session,
+    scene: &Scene,
     tokens: &Tokens,
     places: &Places,
     projection: &Projection,
     venues: &Venues,
 ) {
-    let (Some(model), Some(placement)) = (session.model(), session.placement()) else { return };
+    let (Some(model), Some(placement)) = (scene.model(), scene.placement()) else { return };
     let region = |index: usize| {
         let site = &model.network.latency.regions[index];
         let disc = places.regions.iter().find(|disc| disc.0 == index).map(|disc| disc.1);
@@ -105,11 +105,11 @@ pub fn draw(
             );
         }
         let is_fresh = venue
-            .blocks_until(session.shown_ns())
+            .blocks_until(scene.shown_ns)
             .last()
-            .is_some_and(|block| session.shown_ns() - block.at_ns < FLASH_NS);
+            .is_some_and(|block| scene.shown_ns - block.at_ns < FLASH_NS);
         let square = Rect::from_center_size(*centre, Vec2::splat(6.0 + 14.0 * (venue.users as f32).sqrt()));
-        let (fill, edge) = match session.is_down(venue) {
+        let (fill, edge) = match scene.is_down(venue) {
             true => (tokens.sea, tokens.error),
             false => (colour(at), if is_fresh { tokens.ink } else { tokens.sea }),
         };
@@ -118,7 +118,7 @@ pub fn draw(
     for (at, (venue, centre)) in
         venues.list.iter().zip(&sequencers).enumerate().filter(|_| venues.list.len() <= NAMES_MAX)
     {
-        let name = venue.name.clone() + if session.is_down(venue) { " (down)" } else { "" };
+        let name = venue.name.clone() + if scene.is_down(venue) { " (down)" } else { "" };
         let name = painter.layout_no_wrap(name, FontId::proportional(size::SMALL), colour(at));
         let sides = [(Align2::LEFT_CENTER, 13.0), (Align2::RIGHT_CENTER, -13.0)];
         let sides = sides.map(|(anchor, dx)| anchor.anchor_size(*centre + vec2(dx, 0.0), name.size()));

@@ -1,13 +1,15 @@
 //! One node in the middle, its peers around it: those of its mesh near, the others further out, west on the left.
 
-use super::{Cx, Surface};
-use crate::change::{Levels, region_name};
-use crate::format;
+use super::Surface;
+use crate::nodes::{Stage, link_tip, tip, to_segment};
 use crate::paint::{Dots, Strokes};
-use crate::panels::map::{Stage, link_tip, tip, to_segment};
-use crate::session::Session;
 use crate::theme::{self, size};
+use crate::view::{Action, Cx};
 use eframe::egui::{Align2, FontId, Pos2, Rect, Stroke, Ui, Vec2, pos2, vec2};
+use sim_core::live::change::{Levels, region_name};
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::Pick;
 use sim_engine::simulation::snapshot::{LinkLoad, MessageTotals};
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::svg::{Anchor, TextStyle};
@@ -33,12 +35,12 @@ struct Peer {
 }
 
 /// The peers of a node, from west to east.
-fn peers(session: &Session, node: u32) -> Vec<Peer> {
-    let (Some(placement), Some(model)) = (session.placement(), session.model()) else { return Vec::new() };
-    let detail = session.snapshot().node.as_deref().filter(|d| d.node == node);
+fn peers(scene: &Scene, node: u32) -> Vec<Peer> {
+    let (Some(placement), Some(model)) = (scene.placement(), scene.model()) else { return Vec::new() };
+    let detail = scene.snapshot().node.as_deref().filter(|d| d.node == node);
     let table = &model.network.latency;
     let own_region = placement.regions.get(node as usize).map_or(0, |r| usize::from(*r));
-    let levels = Levels::at(model, session.interventions(), session.snapshot().now_ns).latency_ppm;
+    let levels = Levels::at(model, scene.interventions(), scene.snapshot().now_ns).latency_ppm;
     let scaled = |ns: u64| {
         let scale = u128::from(model.network.latency_scale_ppm) * u128::from(levels) / 1_000_000;
         (u128::from(ns) * scale / 1_000_000) as u64
@@ -52,7 +54,7 @@ fn peers(session: &Session, node: u32) -> Vec<Peer> {
             region,
             mesh: detail.is_some_and(|d| d.mesh.contains(&other)),
             came: detail.is_some_and(|d| d.state.sender == other && d.state.arrived_ns > 0),
-            went: session.state(other).is_some_and(|s| s.sender == node && s.arrived_ns > 0),
+            went: scene.state(other).is_some_and(|s| s.sender == node && s.arrived_ns > 0),
             load: load.unwrap_or(LinkLoad { peer: other, ..LinkLoad::default() }),
             latency_ns: scaled(table.one_way_ns[own_region][region]),
             at: Vec2::ZERO,
@@ -69,14 +71,14 @@ fn peers(session: &Session, node: u32) -> Vec<Peer> {
     peers
 }
 
-pub fn show(ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, node: u32) {
+pub fn show(ui: &Ui, cx: &Cx<'_>, surface: &Surface, node: u32) {
     let (tokens, rect) = (cx.tokens, surface.rect);
     let painter = ui.painter_at(rect);
-    let peers = peers(cx.session, node);
+    let peers = peers(cx.scene, node);
     let centre = rect.center() - vec2(0.0, 8.0);
     let reach = vec2(rect.width() / 2.0 - 70.0, rect.height() / 2.0 - 34.0).max(vec2(20.0, 20.0));
     let place = |peer: &Peer| centre + peer.at * reach;
-    let selection = &cx.session.selection;
+    let selection = &cx.scene.selection;
     let chosen = |peer: &Peer| selection.link == Some([node.min(peer.node), node.max(peer.node)]);
     let hovered = |peer: &Peer| selection.hovered_link == Some([node.min(peer.node), node.max(peer.node)]);
     let mut strokes = Strokes::default();
@@ -98,8 +100,8 @@ pub fn show(ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, node: u32) {
         strokes.add(centre, place(peer), width, [colour, colour]);
     }
     strokes.paint(&painter);
-    let shown_ns = cx.session.shown_ns();
-    let stage = |n: u32| cx.session.state(n).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
+    let shown_ns = cx.scene.shown_ns;
+    let stage = |n: u32| cx.scene.state(n).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
     let mut dots = Dots::new(ui.ctx(), peers.len() + 1);
     for peer in &peers {
         dots.add(place(peer), 5.0, stage(peer.node).colour(tokens));
@@ -156,7 +158,7 @@ pub fn show(ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, node: u32) {
 
 /// Hover and click: a peer, else the link to one.
 fn point(
-    cx: &mut Cx<'_>,
+    cx: &Cx<'_>,
     surface: &Surface,
     node: u32,
     peers: &[Peer],
@@ -170,25 +172,25 @@ fn point(
         nearest.map(|p| (distance(p), p.node))
     };
     if let Some((_, peer)) = nearest(&|p| place(p).distance(pointer)).filter(|(d, _)| *d < 10.0) {
-        cx.session.hover(peer);
-        surface.response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.session, peer));
+        cx.ask(Action::Hover(Pick::Node(Some(peer))));
+        surface.response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.scene, peer));
         if clicked {
-            cx.session.selection.choose_node(Some(peer));
+            cx.ask(Pick::Node(Some(peer)));
         }
     } else if let Some((_, peer)) =
         nearest(&|p| to_segment(pointer, centre, place(p))).filter(|(d, _)| *d < 6.0)
     {
-        cx.session.hover_link(node, peer);
+        cx.ask(Action::Hover(Pick::Link(node, peer)));
         let ends = [node.min(peer), node.max(peer)];
-        surface.response.clone().on_hover_ui_at_pointer(|ui| link_tip(ui, cx.session, ends));
+        surface.response.clone().on_hover_ui_at_pointer(|ui| link_tip(ui, cx.scene, ends));
         if clicked {
-            cx.session.selection.choose_link(node, peer);
+            cx.ask(Pick::Link(node, peer));
         }
     }
 }
 
-pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
-    let model = session.model()?;
+pub fn numbers(scene: &Scene, node: u32) -> Option<DataTable> {
+    let model = scene.model()?;
     let mut table = DataTable::new([
         "peer",
         "region",
@@ -201,7 +203,7 @@ pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
         "incoming (kB)",
     ]);
     let kb = |load: MessageTotals| DataCell::Num(load.bytes as f64 / 1e3);
-    for peer in peers(session, node) {
+    for peer in peers(scene, node) {
         let block = match (peer.came, peer.went) {
             (true, _) => "sent it here",
             (_, true) => "received it from here",
@@ -222,21 +224,21 @@ pub fn numbers(session: &Session, node: u32) -> Option<DataTable> {
     Some(table)
 }
 
-pub fn drawing(session: &Session, node: u32) -> Option<String> {
-    let model = session.model()?;
+pub fn drawing(scene: &Scene, node: u32) -> Option<String> {
+    let model = scene.model()?;
     let mut canvas = Canvas::column(
         &format!("Node {node} and its peers"),
         "Near: peers in its mesh; blue: sent the block here; green: received it from here. A node's colour is the block's stage there.",
     );
     let (middle, reach) = ((paper::COLUMN_WIDTH / 2.0, canvas.top + 160.0), (150.0, 140.0));
-    let shown_ns = session.shown_ns();
+    let shown_ns = scene.shown_ns;
     let colour = |n: u32| {
-        let stage = session.state(n).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
+        let stage = scene.state(n).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
         theme::hex(stage.colour(&theme::LIGHT))
     };
     let place =
         |peer: &Peer| (middle.0 + f64::from(peer.at.x) * reach.0, middle.1 + f64::from(peer.at.y) * reach.1);
-    let mut peers = peers(session, node);
+    let mut peers = peers(scene, node);
     for peer in &peers {
         let at = place(peer);
         let line = match peer {

@@ -1,14 +1,16 @@
 //! All nodes: one by one on a circle, west on the left, while they are few; else by region, links counted.
 
-use super::{Cx, Surface};
-use crate::change::region_name;
-use crate::format;
+use super::Surface;
+use crate::nodes::{Stage, tip};
 use crate::paint::{Dots, Strokes, on_arc};
-use crate::panels::map::{Stage, tip};
-use crate::session::Session;
 use crate::theme::{self, size};
+use crate::view::{Action, Cx};
 use eframe::egui::{Align2, Color32, FontId, Pos2, Stroke, Ui, Vec2, pos2};
 use sim_core::Model;
+use sim_core::live::change::region_name;
+use sim_core::live::format;
+use sim_core::live::scene::Scene;
+use sim_core::live::selection::Pick;
 use sim_engine::simulation::Placement;
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::svg::{Anchor, TextStyle};
@@ -88,7 +90,7 @@ impl Whole {
         (Vec2::angled(angle), 0.03 + 0.30 * share.sqrt() * (9.0 / (self.regions.len() as f32 + 6.0)).min(1.0))
     }
 
-    pub fn show(&self, ui: &Ui, cx: &mut Cx<'_>, surface: &Surface) {
+    pub fn show(&self, ui: &Ui, cx: &Cx<'_>, surface: &Surface) {
         let rect = surface.rect;
         let reach = (rect.width() / 2.0 - 74.0).min(rect.height() / 2.0 - 20.0).max(20.0);
         if self.single() {
@@ -98,11 +100,11 @@ impl Whole {
         }
     }
 
-    fn one_by_one(&self, ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, reach: f32) {
+    fn one_by_one(&self, ui: &Ui, cx: &Cx<'_>, surface: &Surface, reach: f32) {
         let (tokens, centre) = (cx.tokens, surface.rect.center());
         let painter = ui.painter_at(surface.rect);
         let place = |node: u32| centre + self.directions[node as usize] * reach;
-        let selection = &cx.session.selection;
+        let selection = &cx.scene.selection;
         let mut strokes = Strokes::default();
         let chosen = selection.hovered.or(selection.node);
         for node in 0..self.placement.topology.nodes() {
@@ -115,10 +117,10 @@ impl Whole {
             }
         }
         strokes.paint(&painter);
-        let shown_ns = cx.session.shown_ns();
+        let shown_ns = cx.scene.shown_ns;
         let mut dots = Dots::new(ui.ctx(), self.directions.len());
         for node in 0..self.directions.len() as u32 {
-            let stage = cx.session.state(node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
+            let stage = cx.scene.state(node).map_or(Stage::Waiting, |s| Stage::of(s, shown_ns).0);
             let colour = stage.colour(tokens);
             dots.add(
                 place(node),
@@ -134,24 +136,24 @@ impl Whole {
         let distance = |n: &u32| place(*n).distance(pointer);
         let nearest = (0..self.directions.len() as u32).min_by(|a, b| distance(a).total_cmp(&distance(b)));
         if let Some(node) = nearest.filter(|n| distance(n) < 10.0) {
-            cx.session.hover(node);
-            surface.response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.session, node));
+            cx.ask(Action::Hover(Pick::Node(Some(node))));
+            surface.response.clone().on_hover_ui_at_pointer(|ui| tip(ui, cx.scene, node));
             if surface.response.clicked() {
-                cx.session.selection.choose_node(Some(node));
+                cx.ask(Pick::Node(Some(node)));
             }
         }
     }
 
-    fn by_region(&self, ui: &Ui, cx: &mut Cx<'_>, surface: &Surface, reach: f32) {
+    fn by_region(&self, ui: &Ui, cx: &Cx<'_>, surface: &Surface, reach: f32) {
         let (tokens, centre) = (cx.tokens, surface.rect.center());
-        let Some(model) = cx.session.model().cloned() else { return };
+        let Some(model) = cx.scene.model().cloned() else { return };
         let painter = ui.painter_at(surface.rect);
         let place = |at: usize| centre + self.region(at).0 * reach * 0.86;
         let radius = |at: usize| self.region(at).1 * reach;
         let pointer = surface.response.hover_pos();
         let under = pointer
             .and_then(|p| (0..self.regions.len()).find(|at| place(*at).distance(p) < radius(*at).max(7.0)));
-        let chosen = cx.session.selection.hovered.or(cx.session.selection.node);
+        let chosen = cx.scene.selection.hovered.or(cx.scene.selection.node);
         let lit = under.or(chosen.and_then(|n| self.position.get(n as usize).copied()));
         let most = self.links.iter().filter(|((a, b), _)| a != b).map(|(_, n)| *n).max().unwrap_or(1) as f32;
         let mut strokes = Strokes::default();
@@ -173,7 +175,7 @@ impl Whole {
             }
         }
         strokes.paint(&painter);
-        let snapshot = cx.session.snapshot();
+        let snapshot = cx.scene.snapshot();
         let font = FontId::proportional(10.5);
         for (at, (region, nodes)) in self.regions.iter().enumerate() {
             let (middle, r) = (place(at), radius(at));
@@ -184,7 +186,7 @@ impl Whole {
             disc(&painter, middle, r * share(progress.arrived).sqrt(), tokens.arrived);
             disc(&painter, middle, r * share(progress.executed).sqrt(), tokens.executed);
             disc(&painter, middle, r * share(progress.finalised).sqrt(), tokens.finalised);
-            let brushed = nodes.iter().filter(|n| cx.session.selection.nodes.contains(n)).count();
+            let brushed = nodes.iter().filter(|n| cx.scene.selection.nodes.contains(n)).count();
             if brushed > 0 {
                 painter.circle_stroke(middle, r + 2.5, Stroke::new(1.8, tokens.accent));
             }
@@ -216,12 +218,12 @@ impl Whole {
             ui.weak("Click to select its nodes");
         });
         if surface.response.clicked() {
-            cx.session.selection.choose_nodes(self.regions[at].1.iter().copied().collect());
+            cx.ask(Pick::Nodes(self.regions[at].1.iter().copied().collect()));
         }
     }
 
-    pub fn numbers(&self, session: &Session) -> Option<DataTable> {
-        let model = session.model()?;
+    pub fn numbers(&self, scene: &Scene) -> Option<DataTable> {
+        let model = scene.model()?;
         let mut table = DataTable::new(["region", "other region", "links", "latency (ms)"]);
         for ((a, b), count) in &self.links {
             let (from, to) = (self.regions[*a].0, self.regions[*b].0);

@@ -1,7 +1,7 @@
 //! The plots of several runs as numbers and as a drawing.
 
 use super::{Curve, charts};
-use crate::panels::parts::draw_bars;
+use crate::bars::draw_bars;
 use sim_engine::simulation::snapshot::Cause;
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::table::{DataCell, DataTable};

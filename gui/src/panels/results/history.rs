@@ -3,15 +3,13 @@
 use super::{small, text};
 use crate::browser::browser;
 use crate::command::Command;
-use crate::format;
-use crate::results::history::History;
-use crate::theme::Tokens;
+use crate::view::Cx;
 use eframe::egui::{Button, RichText, Role, ScrollArea, Ui, WidgetInfo};
-use std::path::Path;
+use sim_core::live::format;
 
-/// Draws it, and returns what the user wants to do with an entry. `shown` is the folder beside it.
-pub fn show(ui: &mut Ui, tokens: &Tokens, history: &History, shown: Option<&Path>) -> Option<Command> {
-    let mut wanted = None;
+/// Draws it.
+pub fn show(ui: &mut Ui, cx: &Cx<'_>) {
+    let (tokens, history, shown) = (cx.tokens, &cx.results.history, cx.results.shown.as_deref());
     ui.label(RichText::new("History").color(tokens.ink).strong());
     ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
         for (at, entry) in history.0.iter().enumerate().rev() {
@@ -36,11 +34,12 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, history: &History, shown: Option<&Path
                     button.widget_info(|| {
                         WidgetInfo::labeled(Role::Button, true, format!("{name}: {}", entry.title))
                     });
-                    wanted = wanted.or(button.clicked().then_some(command));
+                    if button.clicked() {
+                        cx.ask(command);
+                    }
                 }
             });
             ui.separator();
         }
     });
-    wanted
 }

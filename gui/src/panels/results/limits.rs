@@ -1,16 +1,16 @@
 //! Beside the figures of a search: its limits, and a button to open the scenario at each.
 
 use super::{small, text};
-use crate::format;
 use crate::notice::About;
-use crate::panels::Cx;
+use crate::view::{Action, Cx};
 use eframe::egui::{RichText, ScrollArea, Ui};
 use sim_core::Scenario;
+use sim_core::live::format;
 use sim_core::sweep::find::kept::Kept;
 use std::path::Path;
 
 /// Draws the answers that are kept in a folder.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, folder: &Path, kept: &Kept, chosen: &mut Option<usize>) {
+pub fn show(ui: &mut Ui, cx: &Cx<'_>, folder: &Path, kept: &Kept, chosen: &mut Option<usize>) {
     let tokens = cx.tokens;
     if kept.places.len() > 1 {
         ScrollArea::vertical().id_salt("limits").max_height(280.0).show(ui, |ui| {
@@ -24,7 +24,9 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, folder: &Path, kept: &Kept, chosen: &m
             }
         });
     }
-    let Some(place) = chosen.and_then(|chosen| kept.places.get(chosen)) else {
+    let Some(place) =
+        chosen.or((kept.places.len() == 1).then_some(0)).and_then(|chosen| kept.places.get(chosen))
+    else {
         return text(ui, small(tokens, "Choose a limit to see its confidence interval and its bottleneck."));
     };
     text(ui, RichText::new(format::advice(&format!("Result: {}", place.told))).size(12.5).color(tokens.ink));
@@ -35,8 +37,8 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, folder: &Path, kept: &Kept, chosen: &m
         && ui.button("Watch the scenario at this limit").clicked()
     {
         match Scenario::load(folder.join(file)) {
-            Ok(scenario) => _ = cx.session.start(scenario, true),
-            Err(error) => cx.notices.error(About::Results, error.to_string()),
+            Ok(scenario) => cx.ask(Action::Watch(scenario.into())),
+            Err(error) => cx.ask(Action::Error(About::Results, error.to_string())),
         }
     }
 }

@@ -2,11 +2,10 @@
 
 use super::picture::Picture;
 use super::{beside, small, text};
-use crate::export;
-use crate::panels::Cx;
-use crate::panels::differences::table;
 use crate::results::Folder;
 use crate::results::pair::Pair;
+use crate::view::{Action, Cx};
+use crate::widgets::table;
 use eframe::egui::{Align, CollapsingHeader, ComboBox, RichText, Role, Ui, WidgetInfo};
 use std::path::PathBuf;
 
@@ -31,7 +30,7 @@ pub struct Chooser {
 
 impl Chooser {
     /// Draws it, if at least two runs are open.
-    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>) {
+    pub fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>) {
         if cx.results.folders.iter().map(|folder| folder.summary.runs.len()).sum::<usize>() < 2 {
             return;
         }
@@ -42,22 +41,22 @@ impl Chooser {
         let is_wanted = wanted.is_some();
         if let Some(both) = wanted {
             (self.folder, self.compared) = (cx.results.shown.clone(), Some((both.map(key), Pair::of(both))));
-            cx.results.to_compare = None;
+            cx.ask(Action::Compared);
             ui.scroll_to_cursor(Some(Align::TOP));
         }
         CollapsingHeader::new("Compare two runs").open(is_wanted.then_some(true)).show(ui, |ui| {
             self.choose(ui, cx);
             let Some((_, pair)) = &self.compared else { return };
-            let figure = |ui: &mut Ui, cx: &mut Cx<'_>| {
+            let figure = |ui: &mut Ui| {
                 let Some(figure) = &pair.figure else {
                     return text(ui, small(cx.tokens, "These runs have no delay in common to draw."));
                 };
                 self.picture.show(ui, figure);
                 if ui.button("Export the overlaid figure").clicked() {
-                    cx.notices.written(figure.export(&cx.files.beside(export::FOLDER)));
+                    cx.ask(Action::Export(figure.files()));
                 }
             };
-            beside(ui, cx, figure, |ui, cx| numbers(ui, cx, pair));
+            beside(ui, figure, |ui| numbers(ui, cx, pair));
         });
     }
 

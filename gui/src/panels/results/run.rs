@@ -1,12 +1,12 @@
 //! Beside the figure of a run: its bottleneck, the answer in more words, and the ways to run it again.
 
 use super::text;
-use crate::format;
-use crate::panels::Cx;
+use crate::view::{Action, Cx};
 use eframe::egui::{RichText, Ui};
+use sim_core::live::format;
 
 /// Draws it, if a run is shown.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>) {
+pub fn show(ui: &mut Ui, cx: &Cx<'_>) {
     let tokens = cx.tokens;
     let Some(at) =
         cx.results.folders.iter().position(|folder| Some(&folder.path) == cx.results.shown.as_ref())
@@ -37,11 +37,10 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>) {
         clicked
     });
     match clicked.inner {
-        [true, _] => folder.scenario().into_iter().for_each(|scenario| _ = cx.session.start(scenario, true)),
-        [_, true] => {
-            let context = ui.ctx().clone();
-            cx.results.run_again(at, move || context.request_repaint());
+        [true, _] => {
+            folder.scenario().into_iter().for_each(|scenario| cx.ask(Action::Watch(scenario.into())))
         }
+        [_, true] => cx.ask(Action::Reproduce(at)),
         _ => {}
     }
 }

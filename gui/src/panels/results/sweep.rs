@@ -1,13 +1,12 @@
 //! Beside the figures of a sweep: the choice of its metric, its points, and a button for each one's scenario.
 
 use super::{small, text};
-use crate::format;
 use crate::notice::About;
-use crate::panels::Cx;
 use crate::results::sweep::Opened;
 use crate::theme::Tokens;
+use crate::view::{Action, Cx};
 use eframe::egui::{ComboBox, Grid, RichText, Role, ScrollArea, Ui, WidgetInfo};
-use sim_report::metrics::Metric;
+use sim_core::live::format;
 
 /// The number of failed runs that are listed.
 const LISTED: usize = 12;
@@ -15,8 +14,8 @@ const LISTED: usize = 12;
 const LIST: f32 = 220.0;
 const ROW: f32 = 18.0;
 
-/// Draws it. Returns another metric, if one was chosen.
-pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<Metric> {
+/// Draws it, with the point that is `picked`.
+pub fn show(ui: &mut Ui, cx: &Cx<'_>, opened: &Opened, picked: &mut Option<usize>) {
     let (tokens, mut metric) = (cx.tokens, opened.metric.clone());
     let chosen = format::capital(&metric.label());
     let combo = ComboBox::from_id_salt("sweep metric").selected_text(&chosen).width(380.0).height(400.0);
@@ -31,13 +30,13 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<Metric>
     let is_grid =
         fields().all(|field| field.points.len() == 1) && fields().count() == opened.sweep.points.len();
     if is_grid && opened.sweep.axes.len() == 2 {
-        grid(ui, tokens, opened)
+        grid(ui, tokens, opened, picked)
     } else {
-        list(ui, opened)
+        list(ui, opened, picked)
     }
-    point(ui, cx, opened);
-    failures(ui, tokens, opened);
-    let Opened { sweep, merged, failed, .. } = &*opened;
+    point(ui, cx, opened, picked.filter(|point| *point < opened.sweep.points.len()));
+    failures(ui, tokens, opened, *picked);
+    let Opened { sweep, merged, failed, .. } = opened;
     let runs: usize = merged.points.iter().map(|point| point.runs.len()).sum();
     let engine =
         merged.maker.as_ref().map(|maker| format!(", produced by engine {maker}")).unwrap_or_default();
@@ -46,7 +45,9 @@ pub fn show(ui: &mut Ui, cx: &mut Cx<'_>, opened: &mut Opened) -> Option<Metric>
         ui,
         small(tokens, &format!("{points} points, {runs} runs, {missing} missing, {failed} failed{engine}")),
     );
-    Some(metric).filter(|metric| *metric != opened.metric)
+    if metric != opened.metric {
+        cx.ask(Action::ChooseMetric(metric));
+    }
 }
 
 fn value(opened: &Opened, point: usize) -> String {
@@ -54,8 +55,8 @@ fn value(opened: &Opened, point: usize) -> String {
 }
 
 /// The points as the map arranges them, each with its confidence interval.
-fn grid(ui: &mut Ui, tokens: &Tokens, opened: &mut Opened) {
-    let (grid, mut chosen) = (&opened.grid, opened.point);
+fn grid(ui: &mut Ui, tokens: &Tokens, opened: &Opened, chosen: &mut Option<usize>) {
+    let grid = &opened.grid;
     let [rows, columns] = [0, 1].map(|axis| &opened.sweep.axes[axis].name);
     text(ui, small(tokens, &format!("Rows are {rows}, and columns are {columns}.")));
     ScrollArea::both().id_salt("points").max_height(LIST).show(ui, |ui| {
@@ -67,7 +68,7 @@ fn grid(ui: &mut Ui, tokens: &Tokens, opened: &mut Opened) {
                 ui.label(small(tokens, row));
                 for (column, field) in grid.columns.iter().zip(fields) {
                     let value = value(opened, field.points[0]);
-                    let cell = ui.selectable_value(&mut chosen, Some(field.points[0]), &value);
+                    let cell = ui.selectable_value(chosen, Some(field.points[0]), &value);
                     cell.widget_info(|| {
                         WidgetInfo::labeled(Role::Button, true, format!("{row}, {column}: {value}"))
                     });
@@ -75,34 +76,33 @@ fn grid(ui: &mut Ui, tokens: &Tokens, opened: &mut Opened) {
             }
         });
     });
-    opened.point = chosen;
 }
 
 /// The points one below the other.
-fn list(ui: &mut Ui, opened: &mut Opened) {
+fn list(ui: &mut Ui, opened: &Opened, chosen: &mut Option<usize>) {
     let points = ScrollArea::vertical().id_salt("points").max_height(LIST).auto_shrink([false, true]);
     points.show_rows(ui, ROW, opened.sweep.points.len(), |ui, visible| {
         ui.spacing_mut().interact_size.y = ROW;
         for point in visible {
             let place = format::line(&opened.sweep.points[point].describe(&opened.sweep.axes), 80);
             let name = format!("{place}: {}", value(opened, point));
-            ui.radio_value(&mut opened.point, Some(point), name);
+            ui.radio_value(chosen, Some(point), name);
         }
     });
 }
 
 /// The point that is chosen, its scenario and its other metrics.
-fn point(ui: &mut Ui, cx: &mut Cx<'_>, opened: &Opened) {
+fn point(ui: &mut Ui, cx: &Cx<'_>, opened: &Opened, chosen: Option<usize>) {
     let tokens = cx.tokens;
-    let Some(point) = opened.point else {
+    let Some(point) = chosen else {
         return text(ui, small(tokens, "Choose a point to watch its scenario."));
     };
     let values = opened.sweep.points[point].describe(&opened.sweep.axes);
     text(ui, RichText::new(format!("Point {point}: {values}")).color(tokens.ink).strong());
     if ui.button("Open the point's scenario").clicked() {
         match opened.scenario(point) {
-            Ok(scenario) => _ = cx.session.start(scenario, true),
-            Err(reason) => cx.notices.error(About::Results, reason),
+            Ok(scenario) => cx.ask(Action::Watch(scenario.into())),
+            Err(reason) => cx.ask(Action::Error(About::Results, reason)),
         }
     }
     if opened.sweep.pin_contents {
@@ -125,8 +125,8 @@ fn point(ui: &mut Ui, cx: &mut Cx<'_>, opened: &Opened) {
 }
 
 /// The runs that failed, and why; those of the chosen point first.
-fn failures(ui: &mut Ui, tokens: &Tokens, opened: &Opened) {
-    let (of_point, others): (Vec<_>, Vec<_>) = opened.failed.iter().partition(|f| Some(f.0) == opened.point);
+fn failures(ui: &mut Ui, tokens: &Tokens, opened: &Opened, chosen: Option<usize>) {
+    let (of_point, others): (Vec<_>, Vec<_>) = opened.failed.iter().partition(|f| Some(f.0) == chosen);
     for (point, replication, error) in of_point.into_iter().chain(others).take(LISTED) {
         let values = opened.sweep.points[*point].describe(&opened.sweep.axes);
         let failure = format!("Replication {replication} of point {point} ({values}) failed: {error}");

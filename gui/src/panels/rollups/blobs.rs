@@ -2,10 +2,10 @@
 
 use super::chains::gwei;
 use crate::chart::ChartView;
-use crate::format;
-use crate::panels::nothing;
 use crate::theme::Tokens;
+use crate::widgets::nothing;
 use eframe::egui::{Label, RichText, Ui};
+use sim_core::live::format;
 use sim_model::records::record::Resource;
 use sim_model::rollup::record::BlobBlockRecord;
 use sim_report::plot::canvas::Canvas;
@@ -56,7 +56,7 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, blocks: &[BlobBlockRecord]) {
             ui.strong(format!("Slot {}", block.slot));
             ui.label(format!(
                 "{}; target {}, limit {}",
-                crate::format::plural(block.blobs.into(), "blob"),
+                sim_core::live::format::plural(block.blobs.into(), "blob"),
                 block.target,
                 block.max
             ));

@@ -1,9 +1,9 @@
 //! The rollups of a fleet that used the most gas, a row each.
 
-use crate::format;
-use crate::panels::nothing;
 use crate::theme::{Tokens, size};
+use crate::widgets::nothing;
 use eframe::egui::{Grid, Rect, RichText, ScrollArea, Sense, Ui, vec2};
+use sim_core::live::format;
 use sim_engine::rollup::look::RollupView;
 use sim_engine::simulation::snapshot::FleetView;
 use sim_model::records::record::Resource;

@@ -1,12 +1,13 @@
 //! One transaction or cross-rollup operation, step by step, on a logarithmic time axis.
 //! Click a step to go there.
 
-use crate::format;
-use crate::panels::Cx;
 use crate::theme::{Tokens, size};
+use crate::view::{Action, Cx};
 use eframe::egui::{
     Align2, FontId, Rect, RichText, Role, ScrollArea, Sense, Stroke, StrokeKind, Ui, WidgetInfo, pos2, vec2,
 };
+use sim_core::live::format;
+use sim_core::live::selection::Pick;
 use sim_engine::rollup::look::{TripView, TxEvent, TxStep, TxView};
 use sim_engine::simulation::snapshot::{FleetView, Followed};
 use sim_model::records::record::{DROP_REASONS, Fate, Resource};
@@ -76,11 +77,10 @@ pub struct Follow {
 }
 
 impl Follow {
-    pub fn show(&mut self, ui: &mut Ui, cx: &mut Cx<'_>, view: &FleetView) {
+    pub fn show(&mut self, ui: &mut Ui, cx: &Cx<'_>, view: &FleetView) {
         let tokens = cx.tokens;
-        let key =
-            (cx.session.generation(), cx.session.frame.epoch, cx.session.lane(), cx.session.selection.fleet);
-        let followed = cx.session.selection.followed;
+        let key = (cx.scene.generation, cx.scene.frame.epoch, cx.scene.lane(), cx.scene.selection.fleet);
+        let followed = cx.scene.selection.followed;
         if self.key != key || self.known.as_ref().is_some_and(|story| Some(story.number) != followed) {
             (self.key, self.known) = (key, None);
         }
@@ -106,7 +106,7 @@ impl Follow {
 }
 
 /// The latest transactions; a click follows one.
-fn list(ui: &mut Ui, cx: &mut Cx<'_>, view: &FleetView) {
+fn list(ui: &mut Ui, cx: &Cx<'_>, view: &FleetView) {
     let tokens = cx.tokens;
     ui.vertical(|ui| {
         ui.label(RichText::new("latest").size(size::SMALL).color(tokens.faint));
@@ -127,9 +127,9 @@ fn list(ui: &mut Ui, cx: &mut Cx<'_>, view: &FleetView) {
                     ui.label(RichText::new(name).size(size::SMALL).color(tokens.faint));
                     section = Some(of_trips);
                 }
-                let chosen = cx.session.selection.followed == Some(followed);
+                let chosen = cx.scene.selection.followed == Some(followed);
                 if ui.selectable_label(chosen, RichText::new(text).size(size::SMALL)).clicked() {
-                    cx.session.selection.followed = (!chosen).then_some(followed);
+                    cx.ask(Pick::Followed((!chosen).then_some(followed)));
                 }
             }
         });
@@ -200,9 +200,9 @@ fn place(ns: u64, end_ns: u64) -> f32 {
 }
 
 /// The steps, each a row that seeks to it.
-fn steps(ui: &mut Ui, cx: &mut Cx<'_>, tx: &Story) {
+fn steps(ui: &mut Ui, cx: &Cx<'_>, tx: &Story) {
     let tokens = cx.tokens;
-    let now_ns = cx.session.snapshot().now_ns;
+    let now_ns = cx.scene.snapshot().now_ns;
     let Some(start_ns) = tx.steps.first().map(|step| step.at_ns) else { return };
     let last_ns = tx.steps.last().map_or(start_ns, |step| step.at_ns);
     let end_ns = last_ns.max(now_ns).saturating_sub(start_ns).max(1_000_000);
@@ -277,11 +277,8 @@ fn steps(ui: &mut Ui, cx: &mut Cx<'_>, tx: &Story) {
 }
 
 /// Seeks to just after a step, and selects its node.
-fn go(cx: &mut Cx<'_>, step: &TxStep) {
-    cx.session.play(false);
-    cx.session.seek(step.at_ns + 1);
-    cx.session.selection.node = Some(step.node);
-    cx.session.fit_selection();
+fn go(cx: &Cx<'_>, step: &TxStep) {
+    cx.ask(Action::GoTo { at_ns: step.at_ns + 1, node: step.node });
 }
 
 fn colour(tokens: &Tokens, what: TxEvent) -> eframe::egui::Color32 {

@@ -1,11 +1,11 @@
 //! A fleet over time: base fees, price gaps and queues.
 
 use crate::chart::ChartView;
-use crate::format;
-use crate::panels::nothing;
 use crate::theme::Tokens;
+use crate::widgets::nothing;
 use eframe::egui::{RichText, Ui};
 use egui_plot::Corner;
+use sim_core::live::format;
 use sim_engine::rollup::samples::FleetSample;
 use sim_engine::simulation::snapshot::FleetView;
 use sim_report::plot::canvas::Canvas;

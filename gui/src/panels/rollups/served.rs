@@ -2,14 +2,15 @@
 //! end, and whether the L1 has room for their data.
 
 use crate::chart::ChartView;
-use crate::format;
-use crate::panels::{Cx, nothing};
-use crate::rollups::{Blobs, Curve, Fleet, Journeys};
-use crate::session::Session;
 use crate::theme::{Tokens, size};
+use crate::view::Cx;
+use crate::widgets::nothing;
 use eframe::egui::{
     Color32, Label, Rect, RichText, Role, ScrollArea, Sense, Ui, UiBuilder, WidgetInfo, pos2, vec2,
 };
+use sim_core::live::format;
+use sim_core::live::rollups::{Blobs, Curve, Fleet, Journeys};
+use sim_core::live::scene::Scene;
 use sim_report::plot::bars::{Piece, StackedBar, stacked_rows};
 use sim_report::plot::canvas::Canvas;
 use sim_report::plot::table::{DataCell, DataTable};
@@ -56,14 +57,14 @@ fn plots(fleet: &Fleet) -> Vec<(&'static str, Unit, &[Curve])> {
 }
 
 /// The selected fleet, and the data availability layer.
-fn shown(session: &Session) -> Option<(&Fleet, Option<Blobs>)> {
-    let lane = session.whole()?.rollups.get(session.lane())?;
-    Some((lane.fleets.get(session.selection.fleet as usize)?, lane.blobs))
+fn shown(scene: &Scene) -> Option<(&Fleet, Option<Blobs>)> {
+    let lane = scene.whole()?.rollups.get(scene.lane())?;
+    Some((lane.fleets.get(scene.selection.fleet as usize)?, lane.blobs))
 }
 
 pub fn show(ui: &mut Ui, cx: &Cx<'_>) {
     let tokens = cx.tokens;
-    let Some((fleet, blobs)) = shown(cx.session) else {
+    let Some((fleet, blobs)) = shown(cx.scene) else {
         nothing(ui, tokens, "Appears with the first rollup block");
         return;
     };
@@ -102,7 +103,7 @@ pub fn show(ui: &mut Ui, cx: &Cx<'_>) {
 
 /// How long users of rollups wait, in all of `ui`: for a panel that shows waits wherever the users are.
 pub fn waits(ui: &mut Ui, cx: &Cx<'_>) {
-    match shown(cx.session).filter(|(fleet, _)| !fleet.waits.is_empty()) {
+    match shown(cx.scene).filter(|(fleet, _)| !fleet.waits.is_empty()) {
         Some((fleet, _)) => {
             distribution(ui, cx.tokens, "Rollup users: time since submission", Unit::Seconds, &fleet.waits);
         }
@@ -221,8 +222,8 @@ fn endings(ui: &mut Ui, tokens: &Tokens, journeys: &[Journeys]) {
     }
 }
 
-pub fn numbers(session: &Session) -> Option<DataTable> {
-    let (fleet, _) = shown(session)?;
+pub fn numbers(scene: &Scene) -> Option<DataTable> {
+    let (fleet, _) = shown(scene)?;
     let names = ["what", "of", "unit", "median", "p95", "p99", "samples", "unfinished"];
     let mut table = DataTable::new(names);
     for (title, unit, curves) in plots(fleet) {
@@ -252,8 +253,8 @@ pub fn numbers(session: &Session) -> Option<DataTable> {
     (!table.rows.is_empty()).then_some(table)
 }
 
-pub fn drawing(session: &Session) -> Option<String> {
-    let (fleet, blobs) = shown(session)?;
+pub fn drawing(scene: &Scene) -> Option<String> {
+    let (fleet, blobs) = shown(scene)?;
     let plots = plots(fleet);
     plots.first()?;
     let title = format!("Latency and fees for users of {}", fleet.name);

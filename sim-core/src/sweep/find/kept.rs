@@ -115,6 +115,20 @@ pub(super) fn write<'a>(
 ) -> Result<Vec<Place>, FindError> {
     let scenarios = dir.join("scenarios");
     fs::create_dir_all(&scenarios).map_err(io_error("create", &scenarios))?;
+    let (kept, warnings) = of(Some(dir), question, sentence, answers)?;
+    warnings::write(dir, &warnings)?;
+    let text = encode::pretty_json(&kept).expect("texts can be written");
+    write_whole(&dir.join(FILE), (text + "\n").as_bytes())?;
+    Ok(kept.places)
+}
+
+/// The answers and their warnings. With a folder, the scenarios at their values are written there.
+pub(super) fn of<'a>(
+    dir: Option<&Path>,
+    question: &Question,
+    sentence: String,
+    answers: impl Iterator<Item = CellResult<'a>>,
+) -> Result<(Kept, Vec<RunWarning>), FindError> {
     let of_question =
         question.warnings().into_iter().map(|text| RunWarning::new(RunWarningKind::Other, text));
     let (mut places, mut warnings): (_, Vec<_>) = (Vec::new(), of_question.collect());
@@ -132,9 +146,10 @@ pub(super) fn write<'a>(
             scenario: None,
             unwritten: None,
         };
-        if let Some((Ok(model), value)) = value
-            .map(|value| question.with_length(Length::in_notes(notes)).model(cell, value, None, 0))
-            .zip(place.limit.clone())
+        if let Some(dir) = dir
+            && let Some((Ok(model), value)) = value
+                .map(|value| question.with_length(Length::in_notes(notes)).model(cell, value, None, 0))
+                .zip(place.limit.clone())
         {
             let name = format!("scenarios/{n}.ron");
             // A name of several lines would not stay a comment.
@@ -164,7 +179,6 @@ pub(super) fn write<'a>(
         places.push(place);
     }
     warnings.cold_sort_by_key(|warning| warning.kind);
-    warnings::write(dir, &warnings)?;
     let kept = Kept {
         format: FORMAT.to_owned(),
         question: asked(question),
@@ -173,9 +187,7 @@ pub(super) fn write<'a>(
         along: question.along_names(),
         places,
     };
-    let text = encode::pretty_json(&kept).expect("texts can be written");
-    write_whole(&dir.join(FILE), (text + "\n").as_bytes())?;
-    Ok(kept.places)
+    Ok((kept, warnings))
 }
 
 /// A scenario file for `model` that can be run at `path`, without the keys that have no effect in it.

@@ -189,7 +189,8 @@ impl Locator<'_, '_> {
 
     fn note(&self, step: i32, holds: Option<bool>) {
         let Search { question, progress, .. } = self.search;
-        progress.note(question.written(question.value(self.curve.ground, step) as f64), holds);
+        let value = question.value(self.curve.ground, step);
+        progress.note(question.written(value as f64), value, holds);
     }
 
     /// The conditions in whole runs of all seeds.

@@ -227,10 +227,12 @@ pub struct Progress {
 }
 
 /// A value that a search has tried.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Trial {
     /// The value with its unit.
     pub value: String,
+    /// The same in the key's smallest unit.
+    pub number: u64,
     /// Whether the conditions hold, once whole runs of all seeds have shown that.
     pub holds: Option<bool>,
 }
@@ -241,10 +243,10 @@ impl Progress {
         lock(&self.trials).clone()
     }
 
-    fn note(&self, value: String, holds: Option<bool>) {
+    fn note(&self, value: String, number: u64, holds: Option<bool>) {
         let mut trials = lock(&self.trials);
         trials.retain(|trial| trial.value != value);
-        trials.push(Trial { value, holds });
+        trials.push(Trial { value, number, holds });
     }
 
     /// A call of the runner that counts its runs here.

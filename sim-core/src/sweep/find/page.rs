@@ -14,6 +14,7 @@ use crate::sweep::store::{ENGINE, Store, StoreError, has_format, hash, io_error,
 use maud::{Markup, html};
 use serde_json::json;
 use sim_model::records::format::prose;
+use sim_model::records::warnings::RunWarning;
 use sim_report::place::{Earlier, FolderContents, write_folder};
 use sim_report::plot::table::{DataCell, DataTable};
 use sim_report::report::{document, file_link, section};
@@ -67,9 +68,7 @@ pub fn write(
     command: &str,
     plain: bool,
 ) -> Result<PathBuf, FindError> {
-    let curves =
-        (0..question.until.len()).map(|condition| curve_figure::figure(question, answers, condition));
-    let figures: Vec<SweepFigure> = [figure(question, answers)].into_iter().chain(curves).collect();
+    let figures = figures(question, answers);
     write_answer(&folder(store, question, asked), &question.input_files(), |dir| {
         write_files(dir, &figures, plain)?;
         write_table(dir, "limits", &table(question, answers), question)?;
@@ -78,6 +77,22 @@ pub fn write(
         write_question(dir, question, asked, command)?;
         Ok(html(question, answers, &figures, command))
     })
+}
+
+/// The figure of the limits, and then the curve of each condition.
+pub(crate) fn figures(question: &Question, answers: &[CellAnswer]) -> Vec<SweepFigure> {
+    let curves =
+        (0..question.until.len()).map(|condition| curve_figure::figure(question, answers, condition));
+    [figure(question, answers)].into_iter().chain(curves).collect()
+}
+
+/// The answers and warnings that [`write`] would store, without the scenarios at the limits.
+pub(crate) fn unwritten(
+    question: &Question,
+    answers: &[CellAnswer],
+) -> Result<(kept::Kept, Vec<RunWarning>), FindError> {
+    let places = answers.iter().map(|answer| kept::CellResult::of(question, answer));
+    kept::of(None, question, sentence::of_limits(question, answers), places)
 }
 
 /// Writes the folder of an answer at `dir`, or beside it if another answer is there, and returns the path of its page. `fill`
@@ -97,7 +112,7 @@ pub(in crate::sweep) fn write_answer(
 }
 
 /// The folder of a question's answer.
-pub(super) fn folder(store: &Store, question: &Question, asked: &Asked) -> PathBuf {
+pub(crate) fn folder(store: &Store, question: &Question, asked: &Asked) -> PathBuf {
     let told = format!("{asked:?} {}", question.identity());
     store.dir.join("answers").join(format!("{}-{}", question.path, &hash(told.as_bytes())[..8]))
 }

@@ -21,6 +21,7 @@ use sim_report::metrics::{self, Metric};
 use sim_scenario::error::SourceLocation;
 use sim_scenario::library::InputFiles;
 use sim_scenario::overrides::{Arm, Override};
+use sim_scenario::shipped::{self, FileKind, FoundFile};
 use sim_scenario::tree::{SourceKind, Sources};
 use sim_scenario::warnings::is_note;
 use sim_scenario::{ScenarioError, Template, Warning, WarningKind, de, reader};
@@ -159,6 +160,11 @@ impl Question {
     /// # Errors
     /// As [`Question::read`].
     pub fn read_with(scenario: &Path, asked: &Asked, extras: &Extras) -> Result<Self, ScenarioError> {
+        Self::of_file(&shipped::find(FileKind::Scenario, scenario)?, asked, extras)
+    }
+
+    /// The same for a file that has been read.
+    pub(crate) fn of_file(file: &FoundFile, asked: &Asked, extras: &Extras) -> Result<Self, ScenarioError> {
         let mut sources = Sources::default();
         let refuse = |option: &str, problem: String| {
             Err(ScenarioError::new(SourceLocation::whole(option.to_owned()), "", problem))
@@ -187,7 +193,7 @@ impl Question {
                 (path.trim().to_owned(), Some((first as u64, last as u64)))
             }
         };
-        let mut template = inputs::load_template(scenario, sources)?;
+        let mut template = inputs::template_of(file, sources)?;
         let mut arms = vec![Arm { name: "base".to_owned(), span: Span::default(), changes: Vec::new() }];
         arms.extend(template.change_from_outside(&asked.changes)?);
         let defined = template.metrics()?;

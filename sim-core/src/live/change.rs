@@ -1,12 +1,11 @@
-//! Interventions: applying them, describing them, and the settings in effect at a time.
+//! Interventions in words, and the settings in effect at a time.
 
-pub use sim_core::{Change, Intervention, Model};
+pub use crate::{Change, Intervention, Model};
 pub use sim_model::execution::params::{Algorithm, Pipeline};
 pub use sim_model::net::params::Scope;
 
-use crate::format;
-use crate::session::terms::Terms;
-use sim_core::Simulation;
+use super::format;
+use super::terms::Terms;
 use sim_model::keys::units::Share;
 use sim_model::model::population::Population;
 use sim_model::net::params::{Selector, ShareOf};
@@ -14,27 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// A factor of one, parts per million.
 pub const ONE_PPM: u64 = 1_000_000;
-
-/// All interventions of a simulation, including future ones.
-pub fn list(simulation: &Simulation) -> Vec<Intervention> {
-    simulation.interventions().to_vec()
-}
-
-/// Makes a change at the simulation's present time.
-///
-/// # Errors
-/// The simulation refuses the change.
-pub fn apply(simulation: &mut Simulation, change: Change) -> Result<Intervention, String> {
-    simulation.apply(change).map_err(|e| e.to_string())
-}
-
-/// Replaces the interventions; those in effect must be among them.
-///
-/// # Errors
-/// The list is refused.
-pub fn replace(simulation: &mut Simulation, list: &[Intervention]) -> Result<(), String> {
-    simulation.set_interventions(list.to_vec()).map_err(|e| e.to_string())
-}
 
 /// A change in words.
 pub fn words(change: &Change, model: &Model) -> String {
@@ -240,52 +218,4 @@ pub fn at_node(population: &Population, list: &[Intervention], now_ns: u64, node
         }
     }
     now
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use sim_core::Scenario;
-
-    #[test]
-    fn what_is_in_force_follows_the_list() {
-        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/quickstart.ron");
-        let mut model = Scenario::load(file).expect("it is shipped").base;
-        model.nodes.region_weights = vec![(2, 1), (3, 1)];
-        let at = |at_ns: u64, change: Change| Intervention { at_ns, change };
-        let list = [
-            at(10, Change::Bandwidth { of: Scope::Region(3), factor_ppm: 500_000 }),
-            at(20, Change::Kill { of: Scope::Region(2) }),
-            at(30, Change::Bandwidth { of: Scope::All, factor_ppm: 2_000_000 }),
-            at(40, Change::Restore { of: Scope::Region(2) }),
-        ];
-        let levels = Levels::at(&model, &list, 20);
-        assert_eq!((levels.bandwidth_ppm, levels.bandwidth_of[&3]), (ONE_PPM, 500_000));
-        assert_eq!(levels.down, BTreeSet::from([2]));
-        let levels = Levels::at(&model, &list, 99);
-        assert_eq!((levels.bandwidth_ppm, levels.bandwidth_of.len()), (2_000_000, 0));
-        assert!(levels.down.is_empty());
-        let population = Population::of(&model);
-        let [in_2, in_3] = [2, 3].map(|region| {
-            (0..).find(|node| population.contains(Scope::Region(region), *node)).expect("a node")
-        });
-        let of_node = at(15, Change::Bandwidth { of: Scope::Node(in_3), factor_ppm: 250_000 });
-        let with_node: Vec<Intervention> = [&list[..1], &[of_node], &list[1..]].concat();
-        let state = |list: &[Intervention], now_ns, node| at_node(&population, list, now_ns, node);
-        assert_eq!(state(&with_node, 10, in_3), (500_000, false));
-        assert_eq!(state(&with_node, 20, in_3), (250_000, false));
-        assert_eq!(state(&with_node, 30, in_2), (2_000_000, true));
-        assert_eq!(state(&with_node, 99, in_3), (2_000_000, false));
-        let half = [at(10, Change::Kill { of: Scope::Nodes { share_ppm: 500_000 } })];
-        let down = (0..model.nodes.count).filter(|node| state(&half, 10, *node).1);
-        assert_eq!(down.count() as u32, model.nodes.count.div_ceil(2));
-        assert_eq!(words(&half[0].change, &model), "nodes fail (50 % of the nodes)");
-        assert_eq!(words(&list[0].change, &model), "bandwidth 0.50x in sa-east-1");
-        let mut selector = Selector::from(Scope::Region(3));
-        selector.share = Some((ShareOf::Stake, 300_000));
-        let slower = [at(10, Change::ExecutionSpeed { factor_ppm: 500_000 }.only(selector.into()))];
-        assert_eq!(words(&slower[0].change, &model), "execution speed 0.50x (sa-east-1, 30 % of the stake)");
-        let speed = |scope: Scope| Levels::within(&model, &slower, 10, scope).execution_ppm;
-        assert_eq!([speed(selector.into()), speed(Scope::All)], [500_000, ONE_PPM]);
-    }
 }

@@ -1,10 +1,11 @@
 //! The entry points of the page, which `gui/web/page.js` calls.
 
-use super::Browser;
 use crate::app::App;
+use crate::browser::host::{address, announce, set_fragment};
+use crate::command::Page;
+use crate::experiments::Experiment;
 use crate::files::Intent;
 use crate::notice::About;
-use crate::pages::Page;
 use eframe::egui::{Context, Ui};
 use sim_core::link::Link;
 use sim_scenario::reader::MAX_BYTES;
@@ -12,38 +13,14 @@ use std::cell::{OnceCell, RefCell};
 use std::path::Path;
 use wasm_bindgen::prelude::*;
 
-#[wasm_bindgen(js_namespace = host)]
-extern "C" {
-    fn download(name: &str, bytes: &[u8]);
-    #[wasm_bindgen(js_name = chooseFile)]
-    fn choose_file();
-    fn address() -> String;
-    #[wasm_bindgen(js_name = setFragment)]
-    fn set_fragment(fragment: &str);
-    fn announce(title: &str, status: &str);
-}
-
-/// The browser, through `page.js`.
-pub struct Host;
-
-impl Browser for Host {
-    fn download(&self, name: &str, bytes: &[u8]) {
-        download(name, bytes);
-    }
-
-    fn choose_file(&self) {
-        choose_file();
-    }
-
-    fn address(&self) -> String {
-        address()
-    }
-}
-
 /// Something that the user has opened.
 enum Opened {
-    Link(String),
-    File { name: String, text: String },
+    /// A link, and whether it is this tab's own address with unsaved edits.
+    Link(String, bool),
+    File {
+        name: String,
+        text: String,
+    },
 }
 
 thread_local! {
@@ -60,8 +37,8 @@ pub async fn start(canvas: web_sys::HtmlCanvasElement) -> Result<(), JsValue> {
     let create = |creation: &eframe::CreationContext<'_>| {
         CONTEXT.with(|context| _ = context.set(creation.egui_ctx.clone()));
         let mut app = App::new(creation);
-        app.turn_to(Page::Start);
-        Ok(Box::new(Hosted { app, addressed: 0, announced: Default::default() }) as Box<dyn eframe::App>)
+        app.turn_to(Page::Map);
+        Ok(Box::new(Hosted { app, addressed: None, announced: Default::default() }) as Box<dyn eframe::App>)
     };
     eframe::WebRunner::new().start(canvas, eframe::WebOptions::default(), Box::new(create)).await
 }
@@ -74,8 +51,8 @@ pub fn wake() {
 
 /// Opens the scenario of a link.
 #[wasm_bindgen(js_name = openLink)]
-pub fn open_link(url: String) {
-    OPENED.set(Some(Opened::Link(url)));
+pub fn open_link(url: String, is_unsaved: bool) {
+    OPENED.set(Some(Opened::Link(url, is_unsaved)));
     wake();
 }
 
@@ -89,20 +66,22 @@ pub fn open_file(name: String, text: String) {
 /// The app, with the page's address and status following it.
 struct Hosted {
     app: App,
-    /// The version of the document that the address carries.
-    addressed: u64,
+    /// The version of the document that the address carries, and whether it is unsaved.
+    addressed: Option<(u64, bool)>,
     announced: [String; 2],
 }
 
 impl Hosted {
     fn open(&mut self, opened: Opened) {
         match opened {
-            Opened::Link(url) => {
+            Opened::Link(url, is_unsaved) => {
+                let number = self.app.files.document.number();
                 self.app.open_link(&url);
-                // If the link is not taken, the address must carry the open scenario again.
-                if self.app.files.document.number() > 0 {
-                    self.addressed = u64::MAX;
+                if is_unsaved && self.app.files.document.number() != number {
+                    self.app.files.counts_as_edited();
                 }
+                // If the link is not taken, the address must carry the open scenario again.
+                self.addressed = None;
             }
             Opened::File { name, text } if text.len() > MAX_BYTES || text.contains('\0') => {
                 let most = MAX_BYTES >> 10;
@@ -119,17 +98,21 @@ impl Hosted {
     /// The address carries the open scenario, so that neither a reload nor a crash of the tab loses it.
     fn follow_in_address(&mut self) {
         let document = &self.app.files.document;
-        if document.version() == self.addressed || self.app.files.is_waiting() {
+        let now = Some((document.version(), document.is_dirty()));
+        if self.app.files.is_waiting() || std::mem::replace(&mut self.addressed, now) == now {
             return;
         }
-        self.addressed = document.version();
-        if !Link::parse(&address()).is_ok_and(|link| link.text() == document.text()) {
-            let fragment = self.app.files.link().url("").unwrap_or_else(|error| {
-                self.app.notices.warning(format!("A reload would lose this scenario, because {error}"));
-                String::new()
-            });
-            set_fragment(&fragment);
-        }
+        let (address, is_unsaved) = (address(), document.is_dirty());
+        // A link of another version keeps its warning.
+        let kept = address
+            .find('#')
+            .filter(|_| Link::parse(&address).is_ok_and(|link| link.text() == document.text()));
+        let fragment = kept.map_or_else(|| self.app.files.link().url(""), |at| Ok(address[at..].to_owned()));
+        let fragment = fragment.unwrap_or_else(|error| {
+            self.app.notices.warning(format!("A reload would lose this scenario, because {error}"));
+            String::new()
+        });
+        set_fragment(&fragment, is_unsaved);
     }
 
     /// The notices and the result as text, because a screen reader cannot read the canvas.
@@ -146,6 +129,14 @@ impl Hosted {
                 lines.extend(answer.has_bottleneck.then(|| answer.bottleneck.clone()));
                 lines.extend(folder.summary.table.cells.iter().map(|row| row.join(" ")));
             }
+            (Page::Map, _) => {
+                let view = app.pages.explorer.view().filter(|view| view.figure.is_some());
+                let cells =
+                    view.map(|view| view.cells.iter().map(|cell| cell.text.as_str()).collect::<Vec<_>>());
+                let setting = app.pages.explorer.plan.setting(&app.files.document.reference());
+                lines.extend(cells.map(|cells| format!("{setting}: {}", cells.join(", "))));
+            }
+            (Page::Experiments, _) => lines.extend(app.pages.experiments.iter().map(Experiment::in_words)),
             _ => {}
         }
         lines.join("\n")

@@ -1,13 +1,12 @@
 //! From a text to a scenario, or to what is wrong with it and where.
 
 use crate::browser::{browser, instead};
-use crate::worker::available_bytes;
 use sim_core::link::needed_file;
 use sim_core::sweep::replicated::estimated_cpu_s;
 use sim_core::{Changes, Library, Model, Scenario, ScenarioError};
 use sim_model::keys::tree::Node;
 use sim_scenario::error::SourceLocation;
-use sim_scenario::estimate::{MEMORY_VARIABLE, TooLarge, cpu_s, estimate};
+use sim_scenario::estimate::{MEMORY_VARIABLE, TooLarge, available_bytes, cpu_s, estimate};
 use sim_scenario::written::written;
 use std::path::Path;
 

@@ -1,6 +1,6 @@
 //! The words that fit a chain's consensus protocol: mined chains have no stake, slots or votes.
 
-use sim_core::Model;
+use crate::Model;
 use sim_model::consensus::params::ConsensusPlan;
 
 /// The terms of the first chain.

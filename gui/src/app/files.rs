@@ -1,18 +1,17 @@
 //! The file commands, step by step: each step ends where it has to wait for an answer.
 
-use super::check::Checked;
-use super::chooser::{self, Outcome, Purpose};
-use super::desk::Answer;
-use super::disk::{self, Replace, Unwritten};
-use super::question::{Intent, Question, Reply};
-use super::shipped::{FIRST, Shipped};
-use super::variation::{Setting, Variation};
-use super::{follow, system, title};
-use crate::app::App;
+use super::App;
 use crate::browser::browser;
+use crate::check::{Checked, check};
+use crate::command::Page;
+use crate::files::chooser::{self, COMPARISON, Outcome, Purpose, holds_results};
+use crate::files::desk::Answer;
+use crate::files::disk::{self, Replace, Unwritten};
+use crate::files::question::{Intent, Question, Reply};
+use crate::files::shipped::{FIRST, Shipped};
+use crate::files::variation::{Setting, Variation};
+use crate::files::{follow, system, title};
 use crate::notice::About;
-use crate::pages::Page;
-use crate::results::outcome::COMPARISON;
 use crate::theme::Tokens;
 use eframe::egui::{Context, ViewportCommand};
 use sim_core::Scenario;
@@ -30,7 +29,7 @@ impl App {
         self.files.reading = Some((path.clone(), self.files.document.version()));
         self.files.desk.ask(move || {
             let text = disk::read(&path).map(|text| {
-                let checked = super::check::check(&text, &path);
+                let checked = check(&text, &path);
                 (text, checked)
             });
             Answer::Read { path, text }
@@ -135,6 +134,16 @@ impl App {
                 self.pages.explorer.open_home(&mut self.files.document);
                 self.turn_to(Page::Map);
             }
+            Intent::Map(source, plan) => {
+                // The reference of a scenario without a file is only its name.
+                let on_disk =
+                    source.reference.is_absolute().then(|| disk::read(&source.reference).ok()).flatten();
+                let path = on_disk.is_some().then(|| source.reference.clone());
+                let saved = on_disk.unwrap_or_else(|| source.text.clone());
+                self.files.document.replace(path, &source.name(), source.text, saved);
+                self.pages.explorer.resume(&self.files.document, &plan);
+                self.turn_to(Page::Map);
+            }
             Intent::Shipped(shipped) => {
                 self.carry_out(Intent::Text { name: shipped.name.to_owned(), text: shipped.text.to_owned() });
             }
@@ -148,6 +157,10 @@ impl App {
             }
             Intent::Link(link) => {
                 self.notices.clear_errors(About::Reading);
+                if self.pages.explorer.open_cell(link.name(), link.text(), &mut self.files.document) {
+                    link.warning().into_iter().for_each(|warning| self.notices.warning(warning));
+                    return self.turn_to(Page::Map);
+                }
                 self.pages.shown = Page::Live;
                 self.carry_out(Intent::Text { name: link.name().to_owned(), text: link.text().to_owned() });
                 self.files.linked = Some((self.files.document.number(), link.warning()));
@@ -188,10 +201,6 @@ impl App {
 
     /// Shows the dialog for a folder of results, beginning where they usually are.
     pub(crate) fn choose_results(&mut self) {
-        if browser().is_some() {
-            let why = "A browser cannot read a folder of results. Open it with `lightcone-gui FOLDER`.";
-            return self.notices.error(About::Results, why);
-        }
         let start = Some(self.files.beside("results")).filter(|folder| folder.is_dir());
         let start = start.unwrap_or_else(|| self.files.folder(&self.settings.recent));
         self.files.choose(Purpose::Results, false, start);
@@ -201,7 +210,7 @@ impl App {
     pub(crate) fn vary(&mut self, setting: Setting, doubles: bool) {
         let (text, reference) = (self.files.document.text(), self.files.document.reference());
         let model = |text: &str| {
-            let checked = super::check::check(text, &reference);
+            let checked = check(text, &reference);
             checked.scenario.map(|scenario| scenario.base.clone()).ok_or(checked.refusal.unwrap_or_default())
         };
         let so_far = self.files.variation().cloned();
@@ -296,7 +305,7 @@ impl App {
         };
         let (number, path) = (self.files.document.number(), self.files.document.reference());
         self.files.desk.ask(move || {
-            let checked = super::check::check(&text, &path);
+            let checked = check(&text, &path);
             Answer::Checked { number, version: None, run: Some(text), checked }
         });
     }
@@ -305,8 +314,7 @@ impl App {
         // The settings of a variation are changes in the world, although they are written into the text.
         if let Some(varied) = self.files.variation().filter(|varied| varied.after == text)
             && scenario.base.fits_appeal()
-            && let Some(today) =
-                super::check::check(&varied.before, &self.files.document.reference()).scenario
+            && let Some(today) = check(&varied.before, &self.files.document.reference()).scenario
         {
             let fitted = scenario.base.clone();
             scenario.arms.iter_mut().chain([&mut scenario.base]).for_each(|model| {
@@ -497,7 +505,6 @@ impl App {
                 self.notices
                     .warning(format!("Unsaved work cannot be backed up and would be lost in a crash: {why}"));
             }
-            Answer::Explained { path, meaning } => _ = self.files.meanings.insert(path, meaning),
             Answer::Done => {}
             Answer::Panicked(why) => {
                 (self.files.reading, self.files.checking, self.files.writing) = (None, None, None);
@@ -583,10 +590,4 @@ fn newest_answer(folder: &Path) -> Option<PathBuf> {
         .filter_map(|answer| Some((answer.join(kept::FILE).metadata().ok()?.modified().ok()?, answer)))
         .max()
         .map(|(_, answer)| answer)
-}
-
-/// Whether a folder is that of a run, a sweep, a search or one of its answers.
-pub(super) fn holds_results(folder: &Path) -> bool {
-    ["manifest.json", "sweep.json", kept::FILE, COMPARISON].iter().any(|file| folder.join(file).is_file())
-        || folder.join("answers").is_dir()
 }

@@ -1,8 +1,8 @@
 //! An analysis, reduced to the words and numbers that the GUI shows. It is plain data, so a Web Worker can send it.
 
-use crate::compare::{Cell, Row, words};
+use super::rows::{Cell, Row, words};
+use crate::{Analysis, ArmSummary, RunRecord};
 use serde::{Deserialize, Serialize};
-use sim_core::{Analysis, ArmSummary, RunRecord};
 use sim_model::kernel::stats::relative_change;
 use sim_model::records::record::Resource;
 use sim_report::metrics::{self, Missing};
@@ -114,6 +114,17 @@ impl Summary {
             },
             table: Table::of(table),
             runs: arms.iter().zip(records).map(|(arm, record)| Run::of(arm, record, arms)).collect(),
+        }
+    }
+
+    /// Uses other words for the metrics that the end of the run has left without a value.
+    pub fn call_censored(&mut self, words: &str) {
+        let readings =
+            self.runs.iter_mut().flat_map(|run| run.readings.values_mut().map(|reading| &mut reading.text));
+        for text in
+            readings.chain([&mut self.answer.sentence, &mut self.answer.headline, &mut self.answer.detail])
+        {
+            *text = text.replace(Missing::Censored.word(), words);
         }
     }
 

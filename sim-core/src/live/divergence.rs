@@ -1,43 +1,86 @@
-//! What a node did when two runs diverge: an event in one of them, and when it happens in the other.
+//! Where two runs diverge: what a node did in one of them, and when it does that in the other.
 
-use super::run::Live;
-use super::{Act, Cause};
-use sim_core::{Observer, SimTime, Simulation, Snapshot};
+use crate::{Observer, SimTime, Simulation, Snapshot};
+use serde::{Deserialize, Serialize};
+use sim_engine::simulation::lockstep::Lockstep;
 use sim_engine::simulation::snapshot::{BlockKey, NodeState, Request};
 use sim_model::kernel::digest::NodeDigest;
 use sim_model::net::message::MessageKind;
 
 /// The number of blocks examined, newest first.
 const BLOCKS: usize = 4;
+/// The number of blocks searched for the one that differs, newest first.
+const COMPARED: usize = 8;
 /// The polling interval for the run that is behind, simulated ns.
 const STRIDE_NS: u64 = 20_000_000;
+
+/// Where an arm diverges from the base.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Diverged {
+    /// First recorded second whose digests differ.
+    pub second: u64,
+    /// The exact time; the runs are equal before it.
+    pub at_ns: u64,
+    /// Nodes that differ first, ascending; not empty.
+    pub nodes: Vec<u32>,
+    /// The block whose state at the first of them differs, if it is a block's.
+    pub block: Option<BlockKey>,
+    /// What the first of them did at that moment in one of the runs and not in the other.
+    pub cause: Option<Cause>,
+}
+
+/// An event that happened in one run and not, or not then, in the other.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cause {
+    /// What the node did.
+    pub act: Act,
+    /// Whether it did so in the arm rather than the base.
+    pub in_arm: bool,
+    /// When the other run did the same, ns; `None` if not within the slot, or unknown.
+    pub other_ns: Option<u64>,
+}
+
+/// An observable action of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Act {
+    /// It published the block of a slot.
+    Published(BlockKey),
+    /// It had received the block of a slot.
+    Received(BlockKey),
+    /// It had executed the block of a slot.
+    Executed(BlockKey),
+    /// It had received another message.
+    Message(MessageKind),
+    /// Something else.
+    Other,
+}
 
 /// One node's state in the base and in an arm, just before they diverge.
 pub struct Before {
     node: u32,
     /// Positions of the two runs: the base and the arm.
-    runs: [usize; 2],
+    sides: [usize; 2],
     received: [[u64; MessageKind::COUNT]; 2],
     digests: [Option<NodeDigest>; 2],
 }
 
 impl Before {
     /// Captures the node in both runs.
-    pub fn new(live: &Live, arm: usize, node: u32) -> Self {
-        let runs = [0, arm];
-        let run = |at: usize| &live.runs.runs()[at];
+    pub fn new(runs: &Lockstep, arm: usize, node: u32) -> Self {
+        let sides = [0, arm];
+        let run = |at: usize| &runs.runs()[at];
         Self {
             node,
-            runs,
-            received: runs.map(|at| received(&look(run(at), node, None))),
-            digests: runs.map(|at| run(at).node_digests().get(node as usize).copied()),
+            sides,
+            received: sides.map(|at| received(&look(run(at), node, None))),
+            digests: sides.map(|at| run(at).node_digests().get(node as usize).copied()),
         }
     }
 
     /// What has happened at `at_ns` in only one of them; `None` if that is unknown.
-    pub fn cause(&self, live: &Live, at_ns: u64) -> Option<Cause> {
+    pub fn cause(&self, runs: &Lockstep, at_ns: u64) -> Option<Cause> {
         let acts = [0, 1].map(|side| {
-            let run = &live.runs.runs()[self.runs[side]];
+            let run = &runs.runs()[self.sides[side]];
             let moved = run.node_digests().get(self.node as usize).copied() != self.digests[side];
             moved.then(|| act(run, self.node, at_ns, &self.received[side]))
         });
@@ -46,9 +89,8 @@ impl Before {
             [Some(act), None] => (act, false),
             [None, None] => return None,
         };
-        let behind = self.runs[usize::from(!in_arm)];
-        let other_ns =
-            live.runs.copies().into_iter().nth(behind).and_then(|run| awaited(run, self.node, act));
+        let behind = self.sides[usize::from(!in_arm)];
+        let other_ns = runs.copies().into_iter().nth(behind).and_then(|run| awaited(run, self.node, act));
         Some(Cause { act, in_arm, other_ns })
     }
 }
@@ -114,4 +156,21 @@ fn awaited(mut run: Simulation, node: u32, act: Act) -> Option<u64> {
         }
     }
     None
+}
+
+/// The newest block whose state at a node differs between an arm and the base, or that only one of them has.
+pub fn different_block(runs: &Lockstep, arm: usize, node: u32) -> Option<BlockKey> {
+    let at = |run: usize, block: Option<BlockKey>| look(&runs.runs()[run], node, block);
+    let keys = |s: &Snapshot| s.blocks.iter().rev().take(COMPARED).map(|b| b.key).collect::<Vec<_>>();
+    let (base, other) = (at(0, None), at(arm, None));
+    let mut all = keys(&base);
+    all.extend(keys(&other));
+    all.sort_unstable();
+    all.dedup();
+    let state = |s: &Snapshot, key: BlockKey| -> Option<(NodeState, u64)> {
+        let block = &s.blocks[s.focus?];
+        let state = s.states.get((node / s.states_every.max(1)) as usize)?;
+        (block.key == key).then_some((*state, block.published_ns))
+    };
+    all.into_iter().rev().find(|key| state(&at(0, Some(*key)), *key) != state(&at(arm, Some(*key)), *key))
 }

@@ -1,11 +1,12 @@
 //! What was computed before rewinding. It lies ahead, and repeats unless something is changed.
 
-use crate::worker::{Frame, Whole};
+use super::frame::Frame;
+use super::whole::Whole;
 use sim_engine::simulation::snapshot::BlockSummary;
 use std::sync::Arc;
 
 /// The furthest frame of the current run.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Seen {
     furthest: Arc<Frame>,
     /// It is valid until this time, ns; later interventions have changed.
@@ -60,8 +61,7 @@ impl Seen {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::change::{Change, Intervention};
-    use sim_core::Snapshot;
+    use crate::{Change, Intervention, Snapshot};
     use sim_engine::simulation::snapshot::BlockKey;
 
     fn frame(now_ns: u64, made: &[u64]) -> Arc<Frame> {

@@ -1,6 +1,6 @@
-//! Human-readable numbers, in addition to those of `sim_core::observe::format`.
+//! Numbers and untrusted text, as a window shows them.
 
-pub use sim_model::records::format::{count, duration, percent, prefixed, three_digits};
+pub use sim_model::records::format::{change, count, duration, percent, prefixed, three_digits};
 
 /// A round time in s, for an axis: `20 ms`, `5 s`, `10 min`, `2 h`, `7 d`.
 pub fn round_time(seconds: f64) -> String {
@@ -27,11 +27,6 @@ pub fn clock(ns: u64) -> String {
 /// A time of the run to the nanosecond: `1:02.345 678 901`.
 pub fn clock_ns(ns: u64) -> String {
     format!("{} {:03} {:03}", clock(ns), ns / 1_000 % 1_000, ns % 1_000)
-}
-
-/// A relative change: `-12 %`, `+0.4 %`.
-pub fn change(share: f64) -> String {
-    sim_model::records::format::change(share)
 }
 
 /// A number of things: `1 block`, `2 blocks`.
@@ -94,6 +89,16 @@ pub fn cost(cpu_s: f64) -> String {
         _ => (cpu_s / 3_600.0, "h"),
     };
     format!("about {} {unit} of CPU time", count(value.round().max(1.0) as u64))
+}
+
+/// An argument for a POSIX shell.
+pub fn quoted(argument: &str) -> String {
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=+:,@%".contains(c);
+    if argument.chars().all(is_plain) {
+        argument.to_owned()
+    } else {
+        format!("'{}'", argument.replace('\'', "'\\''"))
+    }
 }
 
 /// Longest name that is shown in full, characters.

@@ -4,8 +4,8 @@
 //! removed when it is undone. So saving only writes the text, and a crash loses nothing but
 //! the text.
 
-use crate::change::Intervention;
 use sim_core::Model;
+use sim_core::live::change::Intervention;
 use sim_scenario::save;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -77,19 +77,9 @@ impl Document {
         &self.text
     }
 
-    /// The text, for an editor, which calls [`Self::edited`] when it has changed it.
-    pub fn text_mut(&mut self) -> &mut String {
-        &mut self.text
-    }
-
     /// Replaces the text by an edited one.
     pub fn set_text(&mut self, text: String) {
         self.text = text;
-        self.edited();
-    }
-
-    /// Records an edit.
-    pub fn edited(&mut self) {
         self.version += 1;
         self.note_lists();
     }
@@ -128,6 +118,12 @@ impl Document {
     /// The text is not unsaved work: it has been downloaded, which is how a browser saves, or it is a cell of a shipped scenario.
     pub fn counts_as_saved(&mut self) {
         self.saved.clone_from(&self.text);
+    }
+
+    /// Its last saved text was this one.
+    #[cfg(target_family = "wasm")]
+    pub fn was_saved_as(&mut self, text: &str) {
+        text.clone_into(&mut self.saved);
     }
 
     /// `text`, a text of this document, was started as simulation `generation`.
@@ -203,11 +199,7 @@ impl Document {
 /// The text with the model's interventions, which turn a forecast into a full run.
 fn with_interventions(text: &str, model: &Model) -> Option<String> {
     let text = save::with_interventions(text, model)?;
-    if model.run.is_forecast {
-        crate::form::text::set(&text, "run.forecast", "false").ok()
-    } else {
-        Some(text)
-    }
+    if model.run.is_forecast { super::text::set(&text, "run.forecast", "false").ok() } else { Some(text) }
 }
 
 /// How `interventions` is written in a text.
@@ -218,7 +210,7 @@ fn written(text: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::change::Change;
+    use sim_core::live::change::Change;
     use sim_core::{Changes, Library, Scenario};
 
     const TEXT: &str = "// Mine.\n(version: 1, nodes: (count: 40), seed: 5)\n";
@@ -266,8 +258,7 @@ mod tests {
     #[test]
     fn an_edited_text_takes_interventions_in_unless_its_own_list_was_edited() {
         let mut document = running();
-        *document.text_mut() = TEXT.replace("40", "50");
-        document.edited();
+        document.set_text(TEXT.replace("40", "50"));
         assert!(!document.is_running());
         document.follow(1, &Arc::new(vec![made(7, 2)]));
         let read = model(document.text());
@@ -275,8 +266,7 @@ mod tests {
         assert!(!document.is_apart());
         // The text that runs has them without the edit.
         assert_eq!(model(document.running_text().expect("it runs")).nodes.count, 40);
-        *document.text_mut() = document.text().replace("Cores(2)", "Cores(4)");
-        document.edited();
+        document.set_text(document.text().replace("Cores(2)", "Cores(4)"));
         let by_hand = document.text().to_owned();
         document.follow(1, &Arc::new(vec![made(7, 2), made(9, 1)]));
         assert_eq!(document.text(), by_hand);

@@ -1,8 +1,8 @@
 //! The health and the delay of the latest blocks, in words.
 
+use super::format::{self, plural};
 use super::terms::Terms;
-use crate::format::{self, plural};
-use sim_engine::simulation::snapshot::{CauseKind, RecentDelay, RecentHealth};
+use sim_engine::simulation::snapshot::{BlockSummary, CauseKind, RecentDelay, RecentHealth, Standing};
 
 /// A smaller share of late votes is not reported.
 const LATE: f64 = 0.05;
@@ -69,6 +69,16 @@ pub fn delay_explanation(delay: &RecentDelay, terms: Terms) -> String {
         terms.weight,
         plural(delay.blocks as u64, "block"),
     )
+}
+
+/// Whether a block is on the chain, in words.
+pub fn standing(block: &BlockSummary) -> &'static str {
+    match block.standing {
+        Standing::Canonical if block.missed_payload => "missed payload",
+        Standing::Canonical => "canonical",
+        Standing::Open => "not yet canonical",
+        Standing::Stale => "stale",
+    }
 }
 
 #[cfg(test)]

@@ -216,5 +216,9 @@ fn usual_bounds(rows: &[Row]) -> Vec<Bound> {
         Some("Broadcast") => "arrived_p95 <= 4 s",
         _ => "final_p95 <= 4 s",
     };
-    Bound::parse(usual, &[]).into_iter().collect()
+    // Votes do not wait for a payload that follows its block.
+    let has_payloads = usual.starts_with("missed_votes")
+        && rows::find(rows, "consensus.payload").is_some_and(|row| row.value.is_some());
+    let of_payloads = has_payloads.then_some("empty_share <= 1 %");
+    std::iter::once(usual).chain(of_payloads).filter_map(|text| Bound::parse(text, &[])).collect()
 }

@@ -1,6 +1,6 @@
 //! Who got the shown block from whom: the propagation tree, from the states of the listed nodes.
 
-use sim_core::Snapshot;
+use crate::Snapshot;
 use sim_engine::simulation::snapshot::{NO_SENDER, NodeState};
 
 /// The tree. Nodes that do not have the block at the time it is made for are not in it.

@@ -1,41 +1,16 @@
 //! The entry points of a Web Worker, which `gui/web/worker.js` calls.
 
+use crate::browser::host::{INTERIM, OUTCOME, panicked, post};
+use crate::experiments::Working;
 use crate::explorer::Mapping;
 use crate::job::{Runs, Watch};
 use crate::results::{Answering, Reproducing};
-use crate::session::effects::Pair;
-use crate::session::probes::Probed;
 use crate::{wire, worker};
-use serde::Serialize;
+use sim_core::live::measured::{Pair, Probed};
 use sim_core::{Changes, Library, Model, Monitor, Scenario, run_models};
 use std::num::NonZeroUsize;
 use std::path::Path;
-use std::time::Duration;
 use wasm_bindgen::prelude::*;
-
-#[wasm_bindgen(js_namespace = host)]
-extern "C" {
-    #[wasm_bindgen(js_name = post)]
-    fn post_bytes(kind: &str, bytes: &[u8], replaces: bool);
-    #[wasm_bindgen(js_name = pause)]
-    async fn pause_ms(ms: Option<f64>);
-    fn panicked(message: &str);
-}
-
-/// The kind of the message that ends a background run.
-pub const OUTCOME: &str = "outcome";
-/// The kind of the messages before it.
-pub const INTERIM: &str = "interim";
-
-/// Sends a message to the page. If it `replaces`, the page drops unread ones of its kind.
-pub fn post(kind: &str, message: &impl Serialize, replaces: bool) {
-    post_bytes(kind, &wire::reply(message), replaces);
-}
-
-/// Lets messages in, and returns after the first or after `timeout`.
-pub async fn pause(timeout: Option<Duration>) {
-    pause_ms(timeout.map(|timeout| timeout.as_secs_f64() * 1e3)).await;
-}
 
 /// A panic aborts the instance without a message, so the host is given one first.
 #[wasm_bindgen(start)]
@@ -54,6 +29,7 @@ pub fn receive(kind: &str, json: &str) {
         Answering::NAME => serve::<Answering>(json),
         Reproducing::NAME => serve::<Reproducing>(json),
         Mapping::NAME => serve::<Mapping>(json),
+        Working::NAME => serve::<Working>(json),
         Probed::NAME => serve::<Probed>(json),
         Pair::NAME => serve::<Pair>(json),
         _ => worker::web::receive(kind, json),

@@ -1,13 +1,9 @@
-//! An experiment as the command line would be given it: files and arguments. The GUI runs exactly this.
+//! A scenario as a command would be given it: by its name, or in a file that is named by its contents.
 
-use super::setup::{Bound, Kind, Setup};
 use crate::browser::browser;
-use crate::export;
-use crate::files::check;
-use crate::form::{rows, text};
+use crate::{check, export};
 use serde::{Deserialize, Serialize};
-use sim_core::sweep::find::Asked;
-use sim_core::sweep::find::question::PRECISION_PPM;
+use sim_core::live::format::quoted;
 use sim_core::sweep::run::run_key;
 use sim_core::{Changes, Library, Scenario};
 use sim_model::kernel::digest::DigestFold;
@@ -26,44 +22,17 @@ pub struct Source {
     pub results: PathBuf,
 }
 
+/// What a user has chosen for a scenario's map.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Chosen {
+    /// The rows, the columns and the sliders: each one's name, its values as they were typed, and the position of the selected one.
+    pub inputs: Vec<(String, String, Option<usize>)>,
+    /// The name of the metric; `None` for the scenario's own.
+    pub metric: Option<String>,
+}
+
 /// The files that a command reads: their paths and texts.
-type Inputs = Vec<(PathBuf, String)>;
-
-/// A command with the files that it reads.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Task {
-    /// Its arguments.
-    pub request: Request,
-    inputs: Inputs,
-}
-
-/// The arguments of a command.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Request {
-    /// `lightcone compare`: the two scenarios, the key in which they differ, and its values.
-    Compare { sides: [PathBuf; 2], path: String, names: [String; 2], replications: Option<u32>, out: PathBuf },
-    /// `lightcone find`.
-    Find { scenario: PathBuf, search: Search, out: PathBuf },
-}
-
-/// The options of `lightcone find` that the GUI offers, as they are typed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Search {
-    field: String,
-    until: Vec<String>,
-    along: Vec<String>,
-    set: Vec<String>,
-    replications: Option<u32>,
-}
-
-impl Search {
-    /// As the library takes them.
-    pub fn asked(&self) -> Asked {
-        let Self { field, until, along, set, replications } = self.clone();
-        let changes = Changes { set, ..Changes::default() };
-        Asked { field, until, along, changes, replications, precision_ppm: PRECISION_PPM }
-    }
-}
+pub type Inputs = Vec<(PathBuf, String)>;
 
 impl Source {
     /// The scenario's name.
@@ -110,7 +79,7 @@ impl Source {
     }
 
     /// Like [`Self::stored`], but it adds the file to `inputs` instead of writing it.
-    fn placed(&self, text: &str, inputs: &mut Inputs) -> Result<(PathBuf, Scenario), String> {
+    pub fn placed(&self, text: &str, inputs: &mut Inputs) -> Result<(PathBuf, Scenario), String> {
         let read = |path: &Path| Scenario::parse(text, path, &Library::of(path), &Changes::default());
         let scenario = read(&self.reference).map_err(|error| check::in_words(&error))?;
         let is_same = |path: &Path| read(path).is_ok_and(|there| there.plans().eq(scenario.plans()));
@@ -133,14 +102,16 @@ impl Source {
         self.results.join(self.tagged(&self.text))
     }
 
-    fn tagged(&self, contents: &str) -> String {
+    /// Its name with a hash of some contents.
+    pub fn tagged(&self, contents: &str) -> String {
         let mut fold = DigestFold::new();
         fold.absorb_bytes(contents.as_bytes());
         format!("{}-{:08x}", self.name(), fold.finish().0 as u32)
     }
 }
 
-fn write(path: &Path, text: &str) -> Result<(), String> {
+/// Writes a file that a command reads, or downloads it in a browser.
+pub fn write(path: &Path, text: &str) -> Result<(), String> {
     if browser().is_some() {
         return export::write(Path::new(""), &path.to_string_lossy(), text.as_bytes()).map(drop);
     }
@@ -156,114 +127,6 @@ fn write(path: &Path, text: &str) -> Result<(), String> {
             path.display()
         )
     })
-}
-
-impl Task {
-    /// Writes the files that an experiment reads, or downloads them in a browser.
-    ///
-    /// # Errors
-    /// The scenario or a value is invalid, or a file cannot be written.
-    pub fn prepare(setup: &Setup, source: &Source) -> Result<Self, String> {
-        let mut inputs = Inputs::new();
-        let task = Self { request: Request::planned(setup, source, &mut inputs)?, inputs };
-        task.write_inputs().map(|()| task)
-    }
-
-    /// Writes its files again, which may have been edited or removed since.
-    ///
-    /// # Errors
-    /// One cannot be written.
-    pub fn write_inputs(&self) -> Result<(), String> {
-        self.inputs.iter().try_for_each(|(path, text)| write(path, text))
-    }
-}
-
-impl Request {
-    fn planned(setup: &Setup, source: &Source, inputs: &mut Inputs) -> Result<Self, String> {
-        let (stored, scenario) = source.placed(&source.text, inputs)?;
-        let (path, replications) = (&setup.row.path, setup.seeds);
-        Ok(match setup.kind {
-            Kind::Compare => {
-                let changed = text::set(&source.text, path, &setup.other_value()?)?;
-                let (other, _) = source.placed(&changed, inputs)?;
-                let out = source
-                    .results
-                    .join("comparisons")
-                    .join(source.tagged(&format!("{}{changed}{replications:?}", source.text)));
-                let current = Some(setup.row.shown()).filter(|text| !text.is_empty());
-                let names = [current.unwrap_or_else(|| "default".to_owned()), setup.other.trim().to_owned()];
-                Self::Compare { sides: [stored, other], path: path.clone(), names, replications, out }
-            }
-            Kind::Find => {
-                let field = match setup.range.each_ref().map(|end| end.trim()) {
-                    ["", ""] => path.clone(),
-                    [from, to] => format!("{path}={from}..{to}"),
-                };
-                let without_arms = !setup.with_arms && !scenario.arms.is_empty();
-                let rows = rows::of(&source.text)?;
-                let following = setup
-                    .sequencers(&rows)
-                    .filter(|(_, is_own)| *is_own)
-                    .map(|(row, _)| format!("{}=None", row.path));
-                let set =
-                    without_arms.then(|| "compare=[]".to_owned()).into_iter().chain(following).collect();
-                let search = Search {
-                    field,
-                    until: setup.until.iter().map(Bound::text).collect(),
-                    along: setup
-                        .along
-                        .iter()
-                        .map(|(path, values)| format!("{path}={}", values.trim()))
-                        .collect(),
-                    set,
-                    replications,
-                };
-                Self::Find { scenario: stored, search, out: source.results.join("find").join(source.name()) }
-            }
-        })
-    }
-
-    /// The command for a POSIX shell.
-    pub fn command(&self) -> String {
-        let path = |path: &Path| quoted(&path.to_string_lossy());
-        let fixed =
-            |seeds: Option<u32>| seeds.map_or_else(String::new, |seeds| format!(" --replications {seeds}"));
-        match self {
-            Self::Compare { sides: [a, b], replications, out, .. } => {
-                format!(
-                    "lightcone compare {} {}{} --out {}",
-                    path(a),
-                    path(b),
-                    fixed(*replications),
-                    path(out)
-                )
-            }
-            Self::Find { scenario, search, out } => {
-                let options = [("set", &search.set), ("until", &search.until), ("along", &search.along)];
-                let options = options.into_iter().flat_map(|(option, values)| {
-                    values.iter().map(move |value| format!(" --{option} {}", quoted(value)))
-                });
-                format!(
-                    "lightcone find {} {}{}{} --out {}",
-                    quoted(&search.field),
-                    path(scenario),
-                    options.collect::<String>(),
-                    fixed(search.replications),
-                    path(out)
-                )
-            }
-        }
-    }
-}
-
-/// An argument for a POSIX shell.
-pub fn quoted(argument: &str) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./=+:,@%".contains(c);
-    if argument.chars().all(is_plain) {
-        argument.to_owned()
-    } else {
-        format!("'{}'", argument.replace('\'', "'\\''"))
-    }
 }
 
 #[cfg(test)]

@@ -3,9 +3,9 @@
 //!
 //! Cases that never completed count too: a curve that ends at 80 % leaves out 20 % of the users.
 
-use crate::format::name;
+use super::format::name;
+use crate::RunRecord;
 use serde::{Deserialize, Serialize};
-use sim_core::RunRecord;
 use sim_model::kernel::stats::{Sample, percentile};
 use sim_model::records::record::{OUTCOMES, TripRecord};
 use sim_report::bridges::{bridges, travellers};

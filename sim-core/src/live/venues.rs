@@ -1,9 +1,9 @@
 //! The rollups of a run one by one, reduced from its record to what the map, the timeline and the panel of venues draw. It covers
 //! the warm-up too, so it has something to show from the first rollup block on.
 
-use crate::format;
+use super::format;
+use crate::RunRecord;
 use serde::{Deserialize, Serialize};
-use sim_core::RunRecord;
 use sim_engine::simulation::FleetMachines;
 use sim_model::kernel::stats::Sample;
 use sim_model::records::record::{BlockRecord, BridgeRecord, Party};

@@ -1,9 +1,9 @@
 //! The nodes that were too late to vote for the shown block, and why.
 
-use super::Session;
-use crate::change::{Change, Levels, at_node};
-use crate::format::{duration, plural};
-use sim_core::Intervention;
+use super::change::{Change, Levels, at_node};
+use super::format::{duration, plural};
+use super::scene::Scene;
+use crate::Intervention;
 use sim_engine::simulation::snapshot::{BlockSummary, CauseKind, NodeState};
 use sim_model::model::population::Population;
 use sim_model::records::record::Resource;
@@ -14,22 +14,22 @@ const DELIVERY: &str = "delivering the block";
 
 /// The shown block, once its votes were due.
 pub struct Deadline<'a> {
-    session: &'a Session,
+    scene: &'a Scene,
     block: &'a BlockSummary,
     due_ns: u64,
 }
 
 impl<'a> Deadline<'a> {
     /// `None` without a deadline, before it, and if all votes of the slot were in time.
-    pub fn of(session: &'a Session) -> Option<Self> {
-        let (block, model) = (session.block()?, session.model()?);
-        let after_ns = Levels::at(model, session.interventions(), block.slot_start_ns).votes_by_ns;
+    pub fn of(scene: &'a Scene) -> Option<Self> {
+        let (block, model) = (scene.block()?, scene.model()?);
+        let after_ns = Levels::at(model, scene.interventions(), block.slot_start_ns).votes_by_ns;
         let (votes, due_ns) = (
-            session.snapshot().votes.get(block.key.slot.checked_sub(1)? as usize)?,
+            scene.snapshot().votes.get(block.key.slot.checked_sub(1)? as usize)?,
             block.slot_start_ns + after_ns,
         );
-        (after_ns > 0 && session.shown_ns() >= due_ns && votes.timely < votes.due).then_some(Self {
-            session,
+        (after_ns > 0 && scene.shown_ns >= due_ns && votes.timely < votes.due).then_some(Self {
+            scene,
             block,
             due_ns,
         })
@@ -38,7 +38,7 @@ impl<'a> Deadline<'a> {
     /// Whether a node with this state has stake and could not vote for the block in time.
     pub fn is_missed(&self, node: u32, state: &NodeState) -> bool {
         let has_stake = self
-            .session
+            .scene
             .placement()
             .and_then(|placement| placement.stakes.get(node as usize))
             .is_some_and(|stake| *stake > 0);
@@ -47,15 +47,15 @@ impl<'a> Deadline<'a> {
 
     /// The listed nodes that missed it.
     pub fn late(&self) -> impl Iterator<Item = (u32, &NodeState)> {
-        let snapshot = self.session.snapshot();
+        let snapshot = self.scene.snapshot();
         let nodes = (0..).step_by(snapshot.states_every.max(1) as usize).zip(&snapshot.states);
         nodes.filter(|(node, state)| self.is_missed(*node, state))
     }
 
     /// What kept the block from a node until `done_ns`, if an intervention did.
     fn fault(&self, node: u32, done_ns: u64) -> Option<&'static str> {
-        let (list, start_ns) = (self.session.interventions(), self.block.slot_start_ns);
-        let population = LazyCell::new(|| self.session.model().map(|model| Population::of(model)));
+        let (list, start_ns) = (self.scene.interventions(), self.block.slot_start_ns);
+        let population = LazyCell::new(|| self.scene.model().map(|model| Population::of(model)));
         let was_down =
             |ns: u64| population.as_ref().is_some_and(|population| at_node(population, list, ns, node).1);
         let mut meanwhile = list.iter().filter(|made| (start_ns..=done_ns).contains(&made.at_ns));
@@ -74,12 +74,12 @@ impl<'a> Deadline<'a> {
 
     /// The main cause of a node's missed vote, and the time that it took unless it is a fault, ns.
     fn cause(&self, node: u32, state: &NodeState) -> (&'static str, Option<u64>) {
-        let (start_ns, now_ns) = (self.block.slot_start_ns, self.session.snapshot().now_ns);
+        let (start_ns, now_ns) = (self.block.slot_start_ns, self.scene.snapshot().now_ns);
         // What has not ended yet has taken until now.
         let until = |ns: u64| if ns == 0 { now_ns } else { ns };
         let (published_ns, arrived_ns) = (until(self.block.published_ns), until(state.arrived_ns));
         let here_ns = until(state.executed_ns).saturating_sub(arrived_ns);
-        let import_ns = self.session.snapshot().imports.at(node).min(here_ns);
+        let import_ns = self.scene.snapshot().imports.at(node).min(here_ns);
         let causes = [
             ("publishing the block", published_ns.saturating_sub(start_ns)),
             (DELIVERY, arrived_ns.saturating_sub(published_ns)),
@@ -133,7 +133,7 @@ impl<'a> Deadline<'a> {
 
     /// Which part of the network delayed the block most, as a sentence; `None` until two thirds of the stake have executed it.
     fn slowest_link(&self) -> Option<String> {
-        let spent = self.session.snapshot().imports.spent(self.block)?;
+        let spent = self.scene.snapshot().imports.spent(self.block)?;
         let parts =
             [Resource::Uplink, Resource::Downlink, Resource::Latency].into_iter().map(CauseKind::Resource);
         let largest = parts.max_by_key(|kind| spent.of(*kind))?;
