@@ -6,19 +6,12 @@ use crate::state_tests::case;
 use crate::state_tests::root;
 
 use alloy_primitives::Bloom;
-use case::{Rejected, access_list, address, bytes, narrow, number, spec, word};
+use case::{Rejected, access_list, address, authorizations, bytes, narrow, number, spec, word};
 use parallel_evm::{
     AccountInfo, Address, Block, BlockAccessList, BlockEnv, BlockOutput, Bytecode, ExecuteError, Executor,
     MemoryState, SpecId, TxEnv, TxKind, U256,
 };
-use revm::{
-    context::either::Either,
-    context_interface::{
-        block::BlobExcessGasAndPrice,
-        transaction::{Authorization, RecoveredAuthority, RecoveredAuthorization},
-    },
-    primitives::keccak256,
-};
+use revm::{context_interface::block::BlobExcessGasAndPrice, primitives::keccak256};
 use root::PlainAccount;
 use serde_json::Value;
 use std::{collections::BTreeMap, fs, num::NonZeroUsize, path::Path};
@@ -29,14 +22,6 @@ const BEACON_ROOTS: &str = "0x000f3df6d732807ef1319fb7b8bb8522d0beac02";
 const HISTORY: [&str; 2] =
     ["0x0000f90827f1c53a10cb7a02335b175320002935", "0x0f792be4b0c0cb4dae440ef133e90c0ecd48cccc"];
 const SLOTS: u64 = 8191;
-
-/// Half of the order of the curve that signatures are made with.
-const SECP256K1N_HALF: U256 = U256::from_limbs([
-    0xdfe9_2f46_681b_20a0,
-    0x5d57_6e73_57a4_501d,
-    0xffff_ffff_ffff_ffff,
-    0x7fff_ffff_ffff_ffff,
-]);
 
 /// Tests that read the code of delegated accounts by the obsolete rules of that development network.
 const OUTDATED: &str = "test_ext_code_on_";
@@ -119,19 +104,6 @@ fn transaction(tx: &Value) -> Result<TxEnv, Rejected> {
         None | Some("") => TxKind::Create,
         Some(_) => TxKind::Call(address(&tx["to"])?),
     };
-    let authorizations = given("authorizationList").and_then(Value::as_array).into_iter().flatten();
-    let authorization_list = authorizations.map(|item| {
-        let inner = Authorization {
-            chain_id: number(&item["chainId"])?,
-            address: address(&item["address"])?,
-            nonce: narrow(&item["nonce"])?,
-        };
-        // A signature with a high `s` is invalid.
-        let is_low = number(&item["s"])? <= SECP256K1N_HALF;
-        let authority = item.get("signer").filter(|_| is_low).map(address).transpose()?;
-        let authority = authority.map_or(RecoveredAuthority::Invalid, RecoveredAuthority::Valid);
-        Ok(Either::Right(RecoveredAuthorization::new_unchecked(inner, authority)))
-    });
     Ok(TxEnv {
         tx_type: given("type").map_or(Ok(0), narrow)?,
         caller: address(&tx["sender"])?,
@@ -144,7 +116,7 @@ fn transaction(tx: &Value) -> Result<TxEnv, Rejected> {
         chain_id: given("chainId").map(narrow).transpose()?,
         access_list: given("accessList").map(access_list).transpose()?.unwrap_or_default(),
         gas_priority_fee: given("maxPriorityFeePerGas").map(narrow).transpose()?,
-        authorization_list: authorization_list.collect::<Result<_, _>>()?,
+        authorization_list: authorizations(tx)?,
         ..TxEnv::default()
     })
 }

@@ -5,9 +5,12 @@ use parallel_evm::{
     AccountInfo, Address, B256, Block, BlockEnv, Bytecode, Bytes, MemoryState, SpecId, TxEnv, TxKind, U256,
 };
 use revm::{
+    context::either::Either,
     context_interface::{
         block::BlobExcessGasAndPrice,
-        transaction::{AccessList, AccessListItem},
+        transaction::{
+            AccessList, AccessListItem, Authorization, RecoveredAuthorization, SignedAuthorization,
+        },
     },
     primitives::{
         eip4844::{BLOB_BASE_FEE_UPDATE_FRACTION_CANCUN, BLOB_BASE_FEE_UPDATE_FRACTION_PRAGUE},
@@ -20,6 +23,17 @@ use std::collections::BTreeMap;
 /// The sender of the well-known key that most tests use.
 const KNOWN_SENDER: &str = "0xa94f5374fce5edbc8e2a8697c15331677e6ebf0b";
 const KNOWN_KEY: &str = "0x45a915e4d060149eb4365960e6a7a45f334393093061116b197e3240065ff2d8";
+
+/// The fields of each part of a test. Those that are not read describe the test, or repeat what other fields give.
+const TEST: &str = "_info config env post pre transaction";
+const CONFIG: &str = "blobSchedule chainid";
+const ENV: &str = "currentBaseFee currentCoinbase currentDifficulty currentExcessBlobGas currentGasLimit currentNumber \
+                   currentRandom currentTimestamp previousHash";
+const ACCOUNT: &str = "balance code nonce storage";
+const TRANSACTION: &str = "accessLists authorizationList blobVersionedHashes data gasLimit gasPrice maxFeePerBlobGas \
+                           maxFeePerGas maxPriorityFeePerGas nonce secretKey sender to value";
+const AUTHORIZATION: &str = "address chainId nonce r s signer v yParity";
+const POST: &str = "expectException hash indexes logs state txbytes";
 
 pub struct Case {
     pub block: Result<Block, Rejected>,
@@ -37,8 +51,9 @@ pub struct Rejected;
 /// Calls back with every case of a test: fork, index, case. Returns how many are skipped, by reason.
 ///
 /// # Panics
-/// On a fork that is neither run nor listed as skipped.
+/// On an unknown field, and on a fork that is neither run nor listed as skipped.
 pub fn each(test: &Value, mut callback: impl FnMut(&str, usize, Case)) -> BTreeMap<String, usize> {
+    assert_eq!(unknown_fields(test), [""; 0], "unknown fields");
     let mut skipped = BTreeMap::new();
     for (fork, posts) in test["post"].as_object().into_iter().flatten() {
         let posts = posts.as_array().expect("a list of results");
@@ -53,6 +68,22 @@ pub fn each(test: &Value, mut callback: impl FnMut(&str, usize, Case)) -> BTreeM
         }
     }
     skipped
+}
+
+fn unknown_fields(test: &Value) -> Vec<&str> {
+    let values = |key: &str| test[key].as_object().into_iter().flat_map(|fields| fields.values());
+    let tx = &test["transaction"];
+    let parts = [(test, TEST), (&test["config"], CONFIG), (&test["env"], ENV), (tx, TRANSACTION)]
+        .into_iter()
+        .chain(tx["authorizationList"].as_array().into_iter().flatten().map(|item| (item, AUTHORIZATION)))
+        .chain(values("pre").map(|account| (account, ACCOUNT)))
+        .chain(values("post").filter_map(Value::as_array).flatten().map(|post| (post, POST)));
+    let mut unknown = Vec::new();
+    for (part, known) in parts {
+        let fields = part.as_object().into_iter().flat_map(|fields| fields.keys().map(String::as_str));
+        unknown.extend(fields.filter(|field| !known.split(' ').any(|name| name == *field)));
+    }
+    unknown
 }
 
 pub fn spec(fork: &str) -> Option<SpecId> {
@@ -166,7 +197,9 @@ fn transaction(tx: &Value, indexes: &Value) -> Result<TxEnv, Rejected> {
     let caller = given("sender").map(address).transpose()?.or_else(known).ok_or(Rejected)?;
     let access = given("accessLists").and_then(|lists| lists.get(at("data").ok()?)).filter(|v| !v.is_null());
     let access_list = access.map(access_list).transpose()?;
-    let tx_type = if given("maxFeePerBlobGas").is_some() || given("blobVersionedHashes").is_some() {
+    let tx_type = if given("authorizationList").is_some() {
+        4
+    } else if given("maxFeePerBlobGas").is_some() || given("blobVersionedHashes").is_some() {
         3
     } else if given("maxFeePerGas").is_some() {
         2
@@ -191,8 +224,29 @@ fn transaction(tx: &Value, indexes: &Value) -> Result<TxEnv, Rejected> {
         gas_priority_fee: given("maxPriorityFeePerGas").map(narrow).transpose()?,
         blob_hashes: blob_hashes.map(word).collect::<Result<_, _>>()?,
         max_fee_per_blob_gas: given("maxFeePerBlobGas").map(narrow).transpose()?.unwrap_or_default(),
-        authorization_list: Vec::new(),
+        authorization_list: authorizations(tx)?,
     })
+}
+
+/// The `authorizationList` of a transaction. The engines recover its signers, as they do in a real block.
+pub fn authorizations(
+    tx: &Value,
+) -> Result<Vec<Either<SignedAuthorization, RecoveredAuthorization>>, Rejected> {
+    let signed = |item: &Value| {
+        let inner = Authorization {
+            chain_id: number(&item["chainId"])?,
+            address: address(&item["address"])?,
+            nonce: narrow(&item["nonce"])?,
+        };
+        let parity = narrow(item.get("yParity").unwrap_or(&item["v"]))?;
+        Ok(Either::Left(SignedAuthorization::new_unchecked(
+            inner,
+            parity,
+            number(&item["r"])?,
+            number(&item["s"])?,
+        )))
+    };
+    tx["authorizationList"].as_array().into_iter().flatten().map(signed).collect()
 }
 
 pub fn access_list(list: &Value) -> Result<AccessList, Rejected> {

@@ -8,7 +8,7 @@ use crate::data;
 pub(crate) mod root;
 
 use case::{Case, Rejected};
-use parallel_evm::{Block, BlockOutput, ExecuteError, Executor, Stress, TxEnv};
+use parallel_evm::{Address, Block, BlockOutput, ExecuteError, Executor, Stress, TxEnv};
 use std::{
     collections::BTreeMap,
     fs,
@@ -217,19 +217,53 @@ fn every_case_holds_4_of_4() {
     shard(3);
 }
 
+/// A transfer whose expected hashes are wrong.
+const BROKEN: &str = r#"{"env":{"currentCoinbase":"0x2adc25665018aa1fe0e6bc666dac8fc2697ff9ba","currentDifficulty":"0x0",
+    "currentGasLimit":"0xffffff","currentNumber":"0x01","currentTimestamp":"0x03e8","currentBaseFee":"0x0a",
+    "currentRandom":"0x0000000000000000000000000000000000000000000000000000000000020000"},
+    "pre":{"0xa94f5374fce5edbc8e2a8697c15331677e6ebf0b":{"balance":"0xffffffffff","nonce":"0x0","code":"0x","storage":{}}},
+    "transaction":{"data":["0x"],"gasLimit":["0xffff"],"gasPrice":"0x0a","nonce":"0x0","value":["0x1"],
+    "to":"0x00000000000000000000000000000000000000aa","sender":"0xa94f5374fce5edbc8e2a8697c15331677e6ebf0b"},
+    "post":{"London":[{"hash":"0x01","logs":"0x02","indexes":{"data":0,"gas":0,"value":0}}]}}"#;
+
 #[test]
 fn a_broken_case_is_found() {
-    let text = r#"{"env":{"currentCoinbase":"0x2adc25665018aa1fe0e6bc666dac8fc2697ff9ba","currentDifficulty":"0x0",
-        "currentGasLimit":"0xffffff","currentNumber":"0x01","currentTimestamp":"0x03e8","currentBaseFee":"0x0a",
-        "currentRandom":"0x0000000000000000000000000000000000000000000000000000000000020000"},
-        "pre":{"0xa94f5374fce5edbc8e2a8697c15331677e6ebf0b":{"balance":"0xffffffffff","nonce":"0x0","code":"0x","storage":{}}},
-        "transaction":{"data":["0x"],"gasLimit":["0xffff"],"gasPrice":"0x0a","nonce":"0x0","value":["0x1"],
-        "to":"0x00000000000000000000000000000000000000aa","sender":"0xa94f5374fce5edbc8e2a8697c15331677e6ebf0b"},
-        "post":{"London":[{"hash":"0x01","logs":"0x02","indexes":{"data":0,"gas":0,"value":0}}]}}"#;
     let mut failures = 0;
-    let test = serde_json::from_str(text).unwrap();
+    let test = serde_json::from_str(BROKEN).unwrap();
     let skipped =
         case::each(&test, |_, _, case| failures += usize::from(check(&case, &mut Tally::default()).is_err()));
     assert_eq!((failures, skipped.len()), (1, 0));
     assert!(matches!(case::number(&serde_json::json!("0xzz")), Err(Rejected)));
+}
+
+#[test]
+fn an_authorization_delegates_its_signer() {
+    let mut test: serde_json::Value = serde_json::from_str(BROKEN).unwrap();
+    test["post"] = serde_json::json!({ "Prague": test["post"]["London"] });
+    let tx = &mut test["transaction"];
+    (tx["maxFeePerGas"], tx["maxPriorityFeePerGas"]) = (tx["gasPrice"].take(), "0x0".into());
+    // Any point of the curve, here its generator, is the signature of some key.
+    let (delegate, r) =
+        (Address::with_last_byte(0xbb), "0x79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798");
+    tx["authorizationList"] = serde_json::json!([{ "chainId": "0x1", "address": delegate, "nonce": "0x0", "v": "0x0", "r": r, "s": "0x1" }]);
+    let mut cases = 0;
+    case::each(&test, |_, _, case| {
+        let output = Executor::serial().execute(case.block.as_ref().unwrap(), &case.state).unwrap();
+        let designator = revm::primitives::keccak256([&[0xef, 1, 0], delegate.as_slice()].concat());
+        let accounts = root::applied(&case.accounts, Some(&output.state)).into_values();
+        assert_eq!(
+            Vec::from_iter(accounts.filter(|one| one.code_hash == designator).map(|one| one.nonce)),
+            [1]
+        );
+        cases += 1;
+    });
+    assert_eq!(cases, 1);
+}
+
+#[test]
+#[should_panic(expected = "initcodes")]
+fn an_unknown_field_is_refused() {
+    let mut test: serde_json::Value = serde_json::from_str(BROKEN).unwrap();
+    test["transaction"]["initcodes"] = serde_json::json!([]);
+    case::each(&test, |_, _, _| {});
 }
