@@ -1,10 +1,12 @@
-//! Initial states: a genesis file, anvil's state dump, a fork, or the accounts alone, as forge's `vm.dumpState` writes them.
+//! Initial states: a genesis file, Nethermind's chain specification, anvil's state dump, a fork, or the accounts alone, as forge's
+//! `vm.dumpState` writes them.
 
 use super::artifacts::json;
+use super::columns::has;
 use super::{Library, LoadError, TABLE_MAX_BYTES};
 use alloy_primitives::{Address, B256, U256, hex};
 use flate2::read::GzDecoder;
-use serde_json::Value;
+use serde_json::{Map, Value};
 use sim_model::workload::application as forked;
 use sim_model::workload::application::AccountPlan;
 use std::collections::BTreeMap;
@@ -40,9 +42,19 @@ impl StateDump {
                 .map(|value| parsed(value).ok_or_else(|| format!("has an invalid `{field}`")));
             number.transpose().map(|number| number.filter(|number| *number > 0))
         };
-        let of_block = |field: &str| number(field, root["block"].get(field).or(root.get(field)));
+        let of_block = |field: &str| {
+            number(field, root["block"].get(field).or(root["genesis"].get(field)).or(root.get(field)))
+        };
+        // Nethermind ignores case, and its chain id defaults to the network's.
+        let param = |name: &str| {
+            let mut params = root["params"].as_object()?.iter();
+            params
+                .find(|(key, value)| key.eq_ignore_ascii_case(name) && !value.is_null())
+                .map(|(_, value)| value)
+        };
         // anvil names its chain only in the transactions of its blocks.
         let chain_id = root["config"].get("chainId").or_else(|| nested(&root["blocks"], "chainId"));
+        let chain_id = chain_id.or_else(|| param("chainId")).or_else(|| param("networkId"));
         let hash = || {
             root["block"]["hash"].as_str().and_then(|hash| hash.parse().ok()).ok_or("has an invalid `hash`")
         };
@@ -80,12 +92,24 @@ fn accounts(root: &Value) -> Result<BTreeMap<Address, AccountPlan>, String> {
             true => not_a_state(),
             false => format!("has `{key}` in place of an address"),
         })?;
+        // A chain specification can also give an account by its `constructor`.
+        let is_unread = |field: &&String| !has("balance nonce code storage builtin", field);
+        let mut fields =
+            value.as_object().filter(|_| root.get("params").is_some()).into_iter().flat_map(Map::keys);
+        if let Some(field) = fields.find(is_unread) {
+            return Err(format!(
+                "has `{field}` in the account {address}, which is not supported; give its `code` and `storage`"
+            ));
+        }
         Ok((
             address,
             account(value).map_err(|field| format!("has an invalid `{field}` in the account {address}"))?,
         ))
     };
-    listed.ok_or_else(not_a_state)?.iter().map(entry).collect()
+    // A precompile without a balance is no account.
+    let is_account =
+        |(_, value): &(&String, &Value)| value["builtin"].is_null() || !value["balance"].is_null();
+    listed.ok_or_else(not_a_state)?.iter().filter(is_account).map(entry).collect()
 }
 
 fn unpack(text: &str) -> Result<Value, String> {
@@ -114,4 +138,27 @@ fn account(value: &Value) -> Result<AccountPlan, &'static str> {
         code: code.transpose()?.unwrap_or_default().into(),
         storage: storage.into_iter().flatten().map(slot).collect::<Result<_, _>>()?,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn a_chain_specification_gives_its_chain_id_time_and_accounts() {
+        let [precompile, funded, contract] = [1, 2, 9].map(Address::with_last_byte);
+        let mut file = json!({ "params": { "networkID": "0x88bb0" }, "genesis": { "timestamp": "0x67d80ec0" }, "accounts": {
+            precompile.to_string(): { "builtin": { "name": "ecrecover" } },
+            funded.to_string(): { "builtin": { "name": "sha256" }, "balance": "1" },
+            contract.to_string(): { "code": "0x00" },
+        } });
+        let dump = StateDump::of(&file).expect("a state");
+        assert_eq!((dump.chain_id, dump.timestamp_s), (Some(560_048), Some(1_742_212_800)));
+        assert_eq!(Vec::from_iter(dump.accounts.into_keys()), [funded, contract]);
+        file["params"]["chainID"] = json!(5);
+        assert_eq!(StateDump::of(&file).map(|dump| dump.chain_id), Ok(Some(5)));
+        file["accounts"][contract.to_string()]["constructor"] = json!("0x00");
+        assert!(StateDump::of(&file).is_err_and(|problem| problem.contains("`constructor`")));
+    }
 }
