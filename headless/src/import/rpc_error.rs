@@ -6,8 +6,21 @@ use std::time::Duration;
 const RATE_LIMIT_CODES: [i64; 5] = [-32005, -32007, -32016, 429, 1008];
 /// QuickNode's code for a rate limit, if the message speaks of credits.
 const CREDITS: i64 = -32012;
-/// The code of a provider whose own upstream is unavailable.
-const UPSTREAM: i64 = -32055;
+/// The codes of errors that may pass:
+///
+/// | code | meaning |
+/// |---|---|
+/// | -32001 | reth and erigon: the block is not known |
+/// | -32002 | geth: the request timed out; Nethermind: the block is not processed |
+/// | -32017 | Nethermind: all instances of the module are busy |
+/// | -32055 | a provider's own upstream is unavailable |
+/// | -39001 | reth and Nethermind: the safe or finalized block is not known |
+const UNAVAILABLE_CODES: [i64; 5] = [-32001, -32002, -32017, -32055, -39001];
+/// geth, erigon and Nethermind also report an unknown block with the general code -32000, in these words.
+const UNKNOWN_BLOCK: [&str; 4] =
+    ["header not found", "header for hash not found", "block not found", "unknown block"];
+/// The same codes in these words report what a node has pruned or never stores.
+const GONE: [&str; 3] = ["no state available", "pruned", "access list"];
 /// JSON-RPC's code for an unknown method.
 const METHOD_NOT_FOUND: i64 = -32601;
 
@@ -104,7 +117,9 @@ impl Cause {
 
 /// Whether a JSON-RPC error may be transient. Behind a load balancer, one server can lack the newest block that another has.
 pub fn is_unavailable(code: i64, message: &str) -> bool {
-    code == UPSTREAM || message.to_lowercase().contains("header not found")
+    let message = message.to_lowercase();
+    let mentions = |words: &[&str]| words.iter().any(|word| message.contains(word));
+    (UNAVAILABLE_CODES.contains(&code) || mentions(&UNKNOWN_BLOCK)) && !mentions(&GONE)
 }
 
 /// Whether a JSON-RPC error reports a rate limit. The code alone does not decide: jsonrpsee, the server of reth, uses
@@ -124,4 +139,27 @@ pub fn is_rate_limit(code: i64, message: &str) -> bool {
         "concurrent requests",
     ]) || code == CREDITS && mentions(&["credits"])
         || !concerns_size && (RATE_LIMIT_CODES.contains(&code) || mentions(&["too many requests"]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_errors_that_may_pass_are_tried_again() {
+        for (code, message, may_pass) in [
+            (-32001, "block not found: 0x100", true),
+            (-32000, "block not found: 256", true),
+            (-32000, "header for hash not found", true),
+            (-32002, "request timed out", true),
+            (-32017, "Timeout", true),
+            (-39001, "Unknown block error", true),
+            (-32002, "No state available for block 256", false),
+            (-32000, "missing trie node", false),
+            (4444, "pruned history unavailable", false),
+            (-32601, "the method does not exist", false),
+        ] {
+            assert_eq!(is_unavailable(code, message), may_pass, "{code}: {message}");
+        }
+    }
 }

@@ -41,7 +41,12 @@ fn a_rate_limit_inside_status_200_is_waited_out_also_during_proofs() {
 
 #[test]
 fn a_passing_error_of_a_provider_is_tried_again() {
-    let cases = [(-32000, "header not found"), (-32012, "credits limited to 6000/sec"), (-32055, "upstream")];
+    let cases = [
+        (-32000, "header not found"),
+        (-32001, "block not found: 0x100"),
+        (-32012, "credits limited to 6000/sec"),
+        (-32055, "upstream"),
+    ];
     std::thread::scope(|scope| {
         for (code, message) in cases {
             scope.spawn(move || {
