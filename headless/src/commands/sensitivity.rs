@@ -1,7 +1,7 @@
 //! `sensitivity`: a metric's sensitivity and uncertainty.
 
 use super::find::runs::{Finished, Unit, failure};
-use super::sweep::emit::repeated;
+use super::sweep::emit::{Work, repeated};
 use crate::failure::Failure;
 use crate::task::SensitivityTask;
 use sim_core::sweep::sensitivity::{SensitivityQuestion, answer_with, page};
@@ -15,7 +15,11 @@ pub fn sensitivity(task: &SensitivityTask, out: &mut dyn Write) -> Result<(), Fa
         arguments.extend(repeated("--metric", &asked.metric));
         arguments.extend(repeated("--replications", asked.replications));
         let size = format!("The runs of {} variations", question.variations.len());
-        return runs.emit(emit, arguments, file, &asked.changes, size, out);
+        let mut work = Work::default();
+        for variation in &question.variations {
+            work.add_runs(std::slice::from_ref(&variation.plan), question.replications.into());
+        }
+        return runs.emit(emit, arguments, file, &asked.changes, (size, work), out);
     }
     let finished = runs
         .make(Unit::Runs, out, |store, options, progress| answer_with(&question, store, options, progress))?;

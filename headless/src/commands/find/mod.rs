@@ -2,7 +2,7 @@
 
 pub(super) mod runs;
 
-use super::sweep::emit::repeated;
+use super::sweep::emit::{Work, repeated};
 use crate::failure::Failure;
 use crate::task::FindTask;
 use runs::{Finished, Unit, failure};
@@ -21,7 +21,14 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     if let Some(emit) = runs.emit {
         let rows = question.cells().len() / question.row_length();
         let size = format!("{rows} rows of limits, each with {} parallel runs,", question.replications);
-        return runs.emit(emit, arguments(task), &task.file, &task.asked.changes, size, out);
+        return runs.emit(
+            emit,
+            arguments(task),
+            &task.file,
+            &task.asked.changes,
+            (size, work(&question)?),
+            out,
+        );
     }
     for warning in question.warnings() {
         writeln!(out, "warning: {warning}")?;
@@ -105,6 +112,22 @@ fn model_error<'a>(
     writeln!(out, "{}", sentence::of_model_error(question))?;
     let large = notes.filter_map(Note::warning).find(|warning| warning.kind == RunWarningKind::LargeMessages);
     large.map_or(Ok(()), |warning| writeln!(out, "warning: {warning}"))
+}
+
+/// The cost of a question's rows, from the high end of the range or else the scenario's own value.
+fn work(question: &Question) -> Result<Work, Failure> {
+    /// The values that a search and its gains try for one limit, roughly.
+    const VALUES: f64 = 20.0;
+    let mut work = Work::default();
+    for row in question.cells().chunks(question.row_length()) {
+        let model = |cell| {
+            let (ground, _) = question.ground(cell)?;
+            question.model(cell, ground.ends.map_or(ground.from, |(_, high)| high), None, 0)
+        };
+        let models: Vec<_> = row.iter().map(model).collect::<Result<_, _>>()?;
+        work.add_runs(&models, VALUES * f64::from(question.replications));
+    }
+    Ok(work)
 }
 
 /// The question as arguments, without its scenario.

@@ -1,6 +1,6 @@
 //! What `find` and `sensitivity` share: their folder, their progress line and their job files.
 
-use crate::commands::sweep::emit::{JobFile, absolute, command, repeated};
+use crate::commands::sweep::emit::{JobFile, Work, absolute, command, repeated};
 use crate::commands::sweep::progress::{jobs_or_cores, time_left, with_progress};
 use crate::commands::sweep::{duration, of_merge};
 use crate::failure::Failure;
@@ -109,7 +109,7 @@ impl QuestionRuns {
         mut question: Vec<String>,
         file: &Path,
         changes: &Changes,
-        size: String,
+        (size, work): (String, Work),
         out: &mut dyn Write,
     ) -> Result<(), Failure> {
         let scenario = shipped::find(shipped::FileKind::Scenario, file)?;
@@ -129,6 +129,7 @@ impl QuestionRuns {
         let job = JobFile {
             name,
             size,
+            work,
             part: with("--retry-failed", self.retry_failed),
             afterwards: with("--plain-plots", self.plain_plots),
             failure_code: 1,

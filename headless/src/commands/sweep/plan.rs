@@ -67,7 +67,7 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let mut line = format!(
         "about {} on {cores} cores, set-up and execution of blocks included",
-        duration(seconds(&sweep)? * f64::from(min) / cores as f64)
+        duration(seconds(&sweep)?.iter().sum::<f64>() * f64::from(min) / cores as f64)
     );
     // Measured times take precedence over estimates.
     let store = Store::open_for(&target.out, &sweep);
@@ -111,14 +111,13 @@ pub fn affordable(sweep: &Sweep) -> Result<u64, Failure> {
     Ok(events)
 }
 
-/// Time of one replication of every point on one core. Blocks that several points repeat are executed once.
-fn seconds(sweep: &Sweep) -> Result<f64, Failure> {
-    let mut seconds = 0.0;
-    for (point, [executing, repeating]) in contents::runs_by_point(sweep)?.into_iter().enumerate() {
+/// Time of one replication of each point on one core. Blocks that several points repeat are executed once.
+pub(super) fn seconds(sweep: &Sweep) -> Result<Vec<f64>, Failure> {
+    let of_point = |(point, [executing, repeating]): (usize, [u32; 2])| {
         let model = sweep.model(point, 0)?;
-        seconds += f64::from(executing) * cpu_s(&model, false) + f64::from(repeating) * cpu_s(&model, true);
-    }
-    Ok(seconds + sweep.points.len() as f64 * FILE_S)
+        Ok(f64::from(executing) * cpu_s(&model, false) + f64::from(repeating) * cpu_s(&model, true) + FILE_S)
+    };
+    contents::runs_by_point(sweep)?.into_iter().enumerate().map(of_point).collect()
 }
 
 fn replications(rule: &Replications) -> String {

@@ -1,6 +1,6 @@
 //! Runs from the command line: planned, executed, killed, distributed and merged.
 
-use super::{Bench, SWEEP};
+use super::{Bench, SWEEP, made_and_found};
 use std::fs;
 use std::io::Write;
 use std::process::Stdio;
@@ -361,4 +361,44 @@ fn job_files_name_every_shard() {
     bench.fine("run", "local", &[]);
     bench.fine("merge", "local", &[]);
     assert_eq!(bench.tables("array"), bench.tables("local"));
+}
+
+fn job_file(bench: &Bench, engine: &str, more: &[&str]) -> String {
+    let mut command = crate::command();
+    command.args(["sweep", "emit", engine]).arg(bench.path("sweep.ron")).arg("--out").arg(bench.path("out"));
+    let output = command.args(more).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn gnu_parallel_finds_nothing_to_replace_in_the_users_text() {
+    let bench = Bench::new(SWEEP);
+    let job = job_file(&bench, "gnu-parallel", &["--shards", "1", "--set", "network.protocols={}"]);
+    // As parallel treats its last argument.
+    let parallel =
+        r#"parallel() { local shard command="${!#}"; read -r shard; bash -c "${command//\{\}/$shard}"; }"#;
+    let output = crate::without_cache("bash").args(["-c", &format!("{parallel}\n{job}")]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    assert_eq!(made_and_found(&bench.fine("run", "out", &["--set", "network.protocols={}"])), (0, 24));
+}
+
+#[test]
+fn slurm_is_asked_for_the_memory_of_parallel_runs_and_the_time_of_a_shard() {
+    let large = "(version: 2, scenario: \"base.ron\", set: { \"nodes.count\": 100000, \"run.blocks\": 100 }, \
+                 axes: [(path: \"network.bandwidth\", from: 1, to: 2, steps: 9)], replications: Fixed(100))";
+    let bench = Bench::new(large);
+    let request = |shards: &str, jobs: &str| {
+        let job = job_file(&bench, "slurm", &["--shards", shards, "--jobs", jobs]);
+        ["#SBATCH --mem=", "#SBATCH --time="].map(|option| {
+            let value = job.lines().find_map(|line| line.strip_prefix(option)).expect(option);
+            value.trim_end_matches('M').parse::<u64>().unwrap()
+        })
+    };
+    let ([mib, minutes], [split_mib, split_minutes]) = (request("1", "1"), request("3", "3"));
+    // Nine points and a spare one against one and a spare one. Each request is rounded up.
+    assert!((3 * mib - 2..=3 * mib).contains(&split_mib), "{mib}, {split_mib}");
+    assert_eq!(split_minutes, minutes.div_ceil(5));
+    let sweep = sim_core::sweep::Sweep::load(&bench.path("sweep.ron"), &Default::default()).unwrap();
+    assert!(mib << 20 >= 3 * sweep.estimates[0].memory_bytes);
 }
