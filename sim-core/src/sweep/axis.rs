@@ -38,7 +38,7 @@ pub struct SweepAxis {
     pub unit: String,
     /// Distances between values are ratios.
     pub log: bool,
-    /// The values a grid takes, in order.
+    /// The values a grid takes, in order. Under a design without steps, a range has only its ends.
     pub values: Vec<AxisValue>,
     pub(super) span: Span,
     kind: Option<NumberKind>,
@@ -63,6 +63,17 @@ impl Refuse<'_> {
 impl SweepAxis {
     /// Reads an axis; `node` is where it was written.
     pub(super) fn read(
+        index: usize,
+        spec: &AxisSpec,
+        node: &Node,
+        sources: &Sources,
+    ) -> Result<Self, ScenarioError> {
+        Self::read_for(true, index, spec, node, sources)
+    }
+
+    /// As [`SweepAxis::read`], for a design that `has_steps` or not.
+    pub(super) fn read_for(
+        has_steps: bool,
         index: usize,
         spec: &AxisSpec,
         node: &Node,
@@ -113,13 +124,16 @@ impl SweepAxis {
         if axis.values.is_empty() {
             return Err(refuse.at(node.span, "the axis has no values"));
         }
+        axis.set_unit();
+        if axis.range.is_some() && !has_steps {
+            axis.values = vec![axis.at(0.0), axis.at(1.0)];
+        }
         axis.check_distinct(&refuse)?;
         if axis.values.iter().flat_map(|value| &value.changes).any(|change| change.path == "seed") {
             let error = refuse
                 .at(node.span, "`seed` has no effect in a sweep: runs have seeds drawn from the sweep's");
             return Err(error.help("give `replications`, and for other seeds another `seed` of the sweep"));
         }
-        axis.set_unit();
         Ok(axis)
     }
 
@@ -202,14 +216,34 @@ impl SweepAxis {
         } else if share >= 1.0 {
             to
         } else {
-            let (low, high) = (from as f64, to as f64);
-            let exact = if self.log {
-                math::exp(math::ln(low) + (math::ln(high) - math::ln(low)) * share)
-            } else {
-                low + (high - low) * share
-            };
-            rounded(exact, kind, 4).clamp(from, to)
+            rounded(self.between(from as f64, to as f64, share), kind, 4).clamp(from, to)
         };
+        self.of_number(kind, smallest)
+    }
+
+    /// As [`SweepAxis::at`] for a sampled share. Each whole number stands for the stretch up to the next, because rounding would give
+    /// both ends half of the weight.
+    pub(super) fn drawn(&self, share: f64) -> AxisValue {
+        let (Some((from, to)), Some(kind @ NumberKind::Whole)) = (self.range, self.kind) else {
+            return self.at(share);
+        };
+        self.of_number(kind, (self.between(from as f64, to as f64 + 1.0, share) as u64).clamp(from, to))
+    }
+
+    /// Whether it is a range and not a list.
+    #[doc(hidden)]
+    pub fn is_range(&self) -> bool {
+        self.range.is_some()
+    }
+
+    fn between(&self, low: f64, high: f64, share: f64) -> f64 {
+        match self.log {
+            true => math::exp(math::ln(low) + (math::ln(high) - math::ln(low)) * share),
+            false => low + (high - low) * share,
+        }
+    }
+
+    fn of_number(&self, kind: NumberKind, smallest: u64) -> AxisValue {
         let value = kind.node(smallest, self.value_span);
         AxisValue { label: kind.format(smallest), ..self.value(&value) }
     }

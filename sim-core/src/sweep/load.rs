@@ -193,6 +193,8 @@ pub struct Sweep {
     stored_changes: StoredChanges,
     /// Whether the file or folder specifies `random_numbers`.
     pub(super) numbers_settled: bool,
+    /// See [`SweepManifest::draws_evenly`].
+    pub(super) draws_evenly: bool,
     /// The inputs common to all its runs; see [`asked`].
     pub(super) common: String,
     /// The checksums of the files that its points read.
@@ -343,7 +345,12 @@ impl Sweep {
             Some(n) => Replications::Fixed(n),
             None => reading.replications()?,
         };
-        let (design, rows) = reading.rows(&axes)?;
+        let draws_evenly = match start {
+            Start::Stored { manifest, .. } => manifest.draws_evenly,
+            _ => !spec.design.has_steps(),
+        };
+        let (design, rows) = reading.rows(&axes, draws_evenly)?;
+        let idle_steps = reading.idle_steps(&axes);
         for (index, constraint) in constraints.iter().enumerate() {
             constraint.check_taken(
                 &format!("constraints.{index}"),
@@ -405,6 +412,7 @@ impl Sweep {
             replications,
             seed: 0,
             random_numbers,
+            draws_evenly,
             numbers_settled: spec.random_numbers.is_some(),
             common: asked::common(&scenario_text, root.get("set"), &changes.set, spec.pin_contents),
             pin_contents: spec.pin_contents,
@@ -443,7 +451,7 @@ impl Sweep {
             let metrics = sweep.drawn.iter_mut().chain(&mut sweep.answer).chain(&mut sweep.metrics);
             metrics.for_each(|metric| *metric = metric.as_forecast());
         }
-        sweep.warnings.extend(shadowed);
+        sweep.warnings.extend(shadowed.into_iter().chain(idle_steps));
         Ok(sweep)
     }
 

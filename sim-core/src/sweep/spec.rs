@@ -65,7 +65,7 @@ pub struct AxisSpec {
     /// Highest value of a range, with its unit.
     #[serde(default)]
     pub to: Option<IgnoredAny>,
-    /// Values a grid takes from a range, both ends included. Allowed: 2 to 1000. Default: 5.
+    /// Values a grid takes from a range, both ends included. Allowed: 2 to 1000. Default: 5. Only `Grid` and `OneAtATime` have steps.
     #[serde(default)]
     pub steps: Option<u64>,
     /// Equal differences or equal ratios. Default: `Linear`.
@@ -119,6 +119,13 @@ pub enum DesignSpec {
         /// Rows of the two base matrices; a power of two.
         base: u64,
     },
+}
+
+impl DesignSpec {
+    /// Whether it takes the `steps` of a range, and not any value in it.
+    pub(super) fn has_steps(&self) -> bool {
+        matches!(self, Self::Grid | Self::OneAtATime)
+    }
 }
 
 /// What may not go together.

@@ -229,6 +229,9 @@ pub struct SweepManifest {
     /// The points that are forecasts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub forecasts: Vec<usize>,
+    /// Whether a sampled design gives the whole numbers of a range equal weights. Releases before 0.6.0 rounded their draws.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub draws_evenly: bool,
 }
 
 impl SweepManifest {
@@ -304,6 +307,7 @@ impl Store {
             engines,
             inputs: sweep.input_checksums.clone(),
             forecasts: (0..sweep.points.len()).filter(|point| sweep.is_forecast(*point)).collect(),
+            draws_evenly: sweep.draws_evenly,
         };
         let (path, text) = (dir.join("sweep.json"), manifest.json().map_err(io_error("write", dir))?);
         let stored = fs::read_to_string(&path).ok();

@@ -6,7 +6,7 @@ use crate::memory;
 use crate::task::SweepTarget;
 use sim_core::sweep::budget::POINT_BUDGET;
 use sim_core::sweep::contents;
-use sim_core::sweep::load::{Replications, Sweep};
+use sim_core::sweep::load::{Design, Replications, Sweep};
 use sim_core::sweep::merge::merge;
 use sim_core::sweep::store::{Store, StoreError};
 use sim_model::kernel::stats::mean;
@@ -32,7 +32,13 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
     writeln!(out, "  scenario     {}", sweep.scenario.display())?;
     for axis in &sweep.axes {
         let labels: Vec<&str> = axis.values.iter().map(|v| v.label.as_str()).collect();
-        writeln!(out, "  axis         {}: {}", axis.name, labels.join(", "))?;
+        let is_whole_range = axis.is_range() && !matches!(sweep.design, Design::Grid | Design::OneAtATime);
+        writeln!(
+            out,
+            "  axis         {}: {}",
+            axis.name,
+            labels.join(if is_whole_range { " to " } else { ", " })
+        )?;
     }
     let mut design = format!("{:?}, {} points", sweep.design, sweep.points.len());
     if sweep.left_out > 0 {

@@ -225,3 +225,38 @@ fn each_congested_point_has_its_own_bottleneck() {
     let named = bottlenecks(chain, r#"(path: "execution.speed", values: [1, 0.002])"#);
     assert_eq!(named, [None, Some("execution".to_owned())]);
 }
+
+/// A sweep over 1 to `cores` cores and a second range.
+fn sampled(design: &str, cores: u32, steps: &str) -> Bench {
+    Bench::new(&format!(
+        "(version: 2, scenario: \"base.ron\", design: {design}, replications: Fixed(1), axes: [
+            (path: \"execution.cores\", from: 1.0, to: {cores}{steps}), (path: \"network.latency_scale\", from: 0.8, to: 1.6)])"
+    ))
+}
+
+/// The number of points with 1 core, with 2 cores and so on.
+fn by_cores(sweep: &Sweep) -> Vec<usize> {
+    let cores =
+        || sweep.points.iter().map(|point| point.values[0].as_ref().unwrap().number.unwrap() as usize);
+    (1..=cores().max().unwrap()).map(|count| cores().filter(|cores| *cores == count).count()).collect()
+}
+
+#[test]
+fn a_sampled_range_has_no_steps_and_gives_whole_numbers_equal_weights() {
+    let load = |bench: Bench| Sweep::load(&bench.path("sweep.ron"), &SweepChanges::default()).unwrap();
+    assert_eq!(by_cores(&load(sampled("LatinHypercube(points: 64)", 4, ""))), [16; 4]);
+    assert_eq!(by_cores(&load(sampled("Sobol(points: 64)", 8, ""))), [8; 8]);
+    let with_steps = load(sampled("Random(points: 2)", 4, ", steps: 9"));
+    assert!(with_steps.warnings.iter().any(|warning| warning.path == "axes.0.steps"));
+}
+
+#[test]
+fn a_stored_sampled_sweep_keeps_its_points() {
+    let bench = sampled("Sobol(points: 8)", 4, "");
+    let sweep = Sweep::load(&bench.path("sweep.ron"), &SweepChanges::default()).unwrap();
+    let mut manifest = Store::create(&bench.path("out"), &sweep).unwrap().manifest().unwrap();
+    assert_eq!(by_cores(&Sweep::of_manifest(&manifest, &bench.path("out")).unwrap()), [2; 4]);
+    // As releases before 0.6.0 wrote it, which rounded 1 + 3 * k / 8.
+    manifest.draws_evenly = false;
+    assert_eq!(by_cores(&Sweep::of_manifest(&manifest, &bench.path("out")).unwrap()), [2, 2, 3, 1]);
+}

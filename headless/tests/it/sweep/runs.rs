@@ -224,7 +224,9 @@ fn every_design_runs_from_file_to_report() {
         ("OneAtATime", 7),
     ];
     for (design, points) in designs {
-        let bench = Bench::new(&SWEEP.replace("Fixed(3)", &format!("Fixed(1), design: {design}")));
+        let steps = if matches!(design, "Grid" | "OneAtATime") { " steps: 4," } else { "" };
+        let sweep = SWEEP.replace(" steps: 4,", steps);
+        let bench = Bench::new(&sweep.replace("Fixed(3)", &format!("Fixed(1), design: {design}")));
         assert!(bench.fine("run", "out", &[]).starts_with(&format!("{points} points:")), "{design}");
         bench.fine("merge", "out", &[]);
         bench.fine("report", "out", &[]);

@@ -8,8 +8,9 @@ use crate::sweep::spec::{DesignSpec, ReplicationsSpec, SweepSpec};
 use sim_model::keys::tree::{Node, TreeValue};
 use sim_report::metrics::{self, Metric};
 use sim_report::seeds::SEEDS_MAX;
-use sim_scenario::Template;
 use sim_scenario::error::ScenarioError;
+use sim_scenario::warnings::WarningKind;
+use sim_scenario::{Template, Warning};
 
 /// A value for each axis; `None` leaves the scenario's own.
 pub(super) type AxisValues = Vec<Option<AxisValue>>;
@@ -35,13 +36,34 @@ impl SweepReader<'_> {
         }
         let mut axes: Vec<SweepAxis> = Vec::new();
         for (index, (spec, node)) in self.spec.axes.iter().zip(nodes).enumerate() {
-            let axis = SweepAxis::read(index, spec, node, self.template.sources())?;
+            let axis = SweepAxis::read_for(
+                self.spec.design.has_steps(),
+                index,
+                spec,
+                node,
+                self.template.sources(),
+            )?;
             if axes.iter().any(|other| other.name == axis.name) {
                 return Err(self.at(&format!("axes.{index}"), format!("two axes are called `{}`", axis.name)));
             }
             axes.push(axis);
         }
         Ok(axes)
+    }
+
+    /// Warnings about `steps` that nothing uses.
+    pub(super) fn idle_steps(&self, axes: &[SweepAxis]) -> Vec<Warning> {
+        let is_idle = |index: &usize| {
+            self.spec.axes[*index].steps.is_some()
+                && !(self.spec.design.has_steps() && axes[*index].is_range())
+        };
+        let warning = |index| {
+            let path = format!("axes.{index}.steps");
+            let place = self.template.sources().place(self.root.nearest(&path).span);
+            let message = "has no effect: only a range in a `Grid` or in `OneAtATime` has steps".to_owned();
+            Warning { place, path, kind: WarningKind::Other, message }
+        };
+        (0..axes.len()).filter(is_idle).map(warning).collect()
     }
 
     pub(super) fn constraints(&self, axes: &[SweepAxis]) -> Result<Vec<Constraint>, ScenarioError> {
@@ -127,14 +149,19 @@ impl SweepReader<'_> {
         }
     }
 
-    /// The design's rows.
-    pub(super) fn rows(&self, axes: &[SweepAxis]) -> Result<(Design, Vec<AxisValues>), ScenarioError> {
+    /// The design's rows; see [`SweepManifest::draws_evenly`](crate::sweep::store::SweepManifest::draws_evenly).
+    pub(super) fn rows(
+        &self,
+        axes: &[SweepAxis],
+        draws_evenly: bool,
+    ) -> Result<(Design, Vec<AxisValues>), ScenarioError> {
         let n = axes.len();
         let seed = self.spec.seed.unwrap_or(0);
         let bounded = |points: u64| self.check_points(points).map(|()| points);
+        let value = if draws_evenly { SweepAxis::drawn } else { SweepAxis::at };
         let placed = |shares: Vec<Vec<f64>>| -> Vec<AxisValues> {
             let row =
-                |row: Vec<f64>| axes.iter().zip(row).map(|(axis, share)| Some(axis.at(share))).collect();
+                |row: Vec<f64>| axes.iter().zip(row).map(|(axis, share)| Some(value(axis, share))).collect();
             shares.into_iter().map(row).collect()
         };
         Ok(match &self.spec.design {
