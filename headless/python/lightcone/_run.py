@@ -4,7 +4,7 @@ import hashlib
 import itertools
 import os
 import warnings
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from ._command import InputError, call
@@ -54,7 +54,7 @@ def run(
 def sweep(
     sweep: str | os.PathLike[str],
     *,
-    axes: Mapping[str, Sequence[Value]] | None = None,
+    axes: Mapping[str, Iterable[Value]] | None = None,
     set: Mapping[str, Value] | None = None,
     replications: int | None = None,
     check: Sequence[int] = (),
@@ -101,7 +101,7 @@ def find(
     minimize: str | None = None,
     maximize: str | None = None,
     show: str | Sequence[str] = (),
-    along: Mapping[str, str | Sequence[Value]] | None = None,
+    along: Mapping[str, str | Iterable[Value]] | None = None,
     set: Mapping[str, Value] | None = None,
     compare: Mapping[str, Mapping[str, Value]] | None = None,
     replications: int | None = None,
@@ -133,7 +133,7 @@ def find(
     return Limits(_report(call(arguments, quiet=quiet)))
 
 
-def _sweep_file(scenario: Path, axes: Mapping[str, Sequence[Value]]) -> str:
+def _sweep_file(scenario: Path, axes: Mapping[str, Iterable[Value]]) -> str:
     """A sweep of a scenario over every combination of values."""
     files = [scenario, *(scenario.with_name(scenario.name + ending) for ending in (".ron", ".json"))]
     values = [mapping({"path": exact(path), "values": f"[{', '.join(map(written, v))}]"}) for path, v in axes.items()]

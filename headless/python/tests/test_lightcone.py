@@ -221,3 +221,13 @@ def test_warnings_reach_runs_sweeps_and_limits_with_their_kinds() -> None:
     until = "verified_p95 <= 300 ms"
     limits = lightcone.find("network.latency=0x..8x", "quickstart", set=TINY, compare={}, until=until, replications=3)
     assert "small_sample" in {own.kind for own in limits.warnings}
+
+
+def test_an_axis_takes_the_floats_of_numpy() -> None:
+    numpy = pytest.importorskip("numpy")
+    axes = {"network.bandwidth": numpy.linspace(1, 2, 4), "nodes.count": numpy.linspace(20, 40, 2)}
+    small = {"run.blocks": 1, "network.latency_scale": numpy.float32(0.1)}
+    sweep = lightcone.sweep("broadcast", axes=axes, set=small, replications=1, quiet=True)
+    runs = sweep.table("runs")
+    assert sorted(set(runs["network.bandwidth#number"])) == pytest.approx([1, 1.333333, 1.666667, 2], rel=1e-12)
+    assert sorted(set(runs["nodes.count#number"])) == [20, 40]

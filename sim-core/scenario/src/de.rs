@@ -7,6 +7,7 @@ use super::tree::Sources;
 use serde::de::value::StrDeserializer;
 use serde::de::{self, DeserializeOwned, DeserializeSeed, Deserializer, IntoDeserializer, Visitor};
 use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue, shorten};
+use sim_model::keys::whole_number;
 use std::convert::Infallible;
 use std::fmt;
 
@@ -189,17 +190,13 @@ impl<'t> De<'t> {
     }
 
     fn number<'de, V: Visitor<'de>>(text: &str, visitor: V) -> Out<V::Value> {
-        if let Ok(n) = text.parse::<u64>() {
+        if let Some(n) = whole_number(text) {
             return visitor.visit_u64(n);
         }
         if let Ok(n) = text.parse::<i64>() {
             return visitor.visit_i64(n);
         }
         let float: f64 = text.parse().map_err(|_| DeError::plain(format!("`{text}` is not a number")))?;
-        // "1e12" is a whole number too, so do not report it as a fraction.
-        if (0.0..9.0e15).contains(&float) && float.fract() == 0.0 && !text.contains('.') {
-            return visitor.visit_u64(float as u64);
-        }
         visitor.visit_f64(float)
     }
 }

@@ -347,3 +347,29 @@ fn arms_from_outside_take_the_place_of_those_of_the_file() {
         Scenario::parse(text, Path::new("test.ron"), &Library::default(), &changes).unwrap_err().to_string();
     assert!(error.starts_with("--set 'compare=") && error.contains("did you mean `bandwidth`?"), "{error}");
 }
+
+#[test]
+fn numbers_are_read_as_programs_write_them() {
+    let model = |set: String| {
+        let changes = sim_core::Changes { set: vec![set], ..Default::default() };
+        sim_core::Scenario::load_with("broadcast", &changes).map(|scenario| scenario.base).ok()
+    };
+    for (key, written, meant) in [
+        ("nodes.count", "20.0", Some("20")),
+        ("nodes.count", "63.99999999999999", Some("64")),
+        ("execution.state.keys", "2000000000.0", Some("2000000000")),
+        ("network.bandwidth", "1.3333333333333333", Some("1.333333")),
+        ("network.bandwidth", "0.6666667", Some("0.666667")),
+        ("network.bandwidth", "0.10000000149011612", Some("0.1")),
+        ("network.bandwidth", "0.1000000000000000055511151231257827021181583404541015625", Some("0.1")),
+        ("network.latency_scale", "0.0031622776601683794", Some("0.003162")),
+        ("consensus.payload", "\"333.3333333333333 B\"", Some("333 B")),
+        ("nodes.count", "26.666666666666668", None),
+        ("nodes.count", "20.000", None),
+        ("consensus.payload", "\"333.5 B\"", None),
+        ("network.connections.loss", "3.3333333333333335e-8", None),
+    ] {
+        let meant = meant.map(|meant| model(format!("{key}={meant}")).expect(meant));
+        assert!(model(format!("{key}={written}")) == meant, "{key}={written}");
+    }
+}

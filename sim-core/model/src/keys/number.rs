@@ -48,7 +48,7 @@ impl PartialEq for NumberKind {
 }
 
 impl NumberKind {
-    /// Reads a written value into smallest units (ns, bit/s, bytes, ppm), exactly.
+    /// Reads a written value into smallest units (ns, bit/s, bytes, ppm).
     ///
     /// # Errors
     /// A description of the problem.
@@ -57,9 +57,8 @@ impl NumberKind {
             (Self::Quantity(dimension), TreeValue::Text(text) | TreeValue::Number(text)) => {
                 dimension.parse(text).map_err(|e| e.to_string())
             }
-            (Self::Whole, TreeValue::Number(text) | TreeValue::Text(text)) => {
-                text.parse().map_err(|_| format!("found {}, expected a whole number", node.describe()))
-            }
+            (Self::Whole, TreeValue::Number(text) | TreeValue::Text(text)) => whole_number(text)
+                .ok_or_else(|| format!("found {}, expected a whole number", node.describe())),
             _ => Err(format!("found {}, expected a number", node.describe())),
         }
     }
@@ -132,6 +131,21 @@ impl NumberKind {
         let Self::Quantity(dimension) = self else { return 1 };
         dimension.units.iter().find(|(name, _)| *name == unit).map_or(1, |(_, scale)| *scale)
     }
+}
+
+/// Reads a whole number, also as programs with floats write it: `20.0`, `2e9` or `7.999999999999999`.
+/// `20.000` is none, because it may mean twenty thousand.
+pub fn whole_number(text: &str) -> Option<u64> {
+    /// Below this, an `f64` holds every integer.
+    const EXACT_MAX: f64 = 9e15;
+    /// The relative error of a few operations on floats.
+    const ERROR_MAX: f64 = 1e-14;
+    text.parse().ok().or_else(|| {
+        let float = text.parse::<f64>().ok().filter(|float| (0.0..EXACT_MAX).contains(float))?;
+        let may_be_grouped = text.ends_with(".000") && (1.0..1_000.0).contains(&float);
+        let is_whole = (float - float.round()).abs() <= float * ERROR_MAX;
+        (is_whole && !may_be_grouped).then_some(float.round() as u64)
+    })
 }
 
 /// Writes 1234567 as 1,234,567.

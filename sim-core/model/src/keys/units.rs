@@ -1,7 +1,8 @@
-//! Human-readable quantities, parsed exactly into integers.
+//! Human-readable quantities, parsed into integers.
 //!
-//! `"2.5 Mbit/s"` becomes 2,500,000 bit/s by integer arithmetic; a value that is not a whole number of the
-//! smallest unit is refused instead of rounded. A bare number is refused where a unit is needed.
+//! `"2.5 Mbit/s"` becomes 2,500,000 bit/s by integer arithmetic. A value that is not a whole number of the
+//! smallest unit is refused, unless it is a program's binary fraction or rounding hardly changes it. A bare number is refused where a
+//! unit is needed.
 
 use schemars::JsonSchema;
 use serde::de::{self, Visitor};
@@ -101,7 +102,7 @@ impl Dimension {
         })
     }
 
-    /// Reads a quantity, exactly.
+    /// Reads a quantity.
     pub fn parse(&self, text: &str) -> Result<u64, UnitError> {
         let excerpt = || super::tree::shorten(text.trim());
         let trimmed = text.trim();
@@ -120,12 +121,9 @@ impl Dimension {
         let scaled = mantissa.and_then(|m| m.checked_mul(u128::from(scale))).ok_or_else(too_large)?;
         let exact = match u32::try_from(decimals) {
             Ok(places) => {
-                let divisor = 10u128.checked_pow(places);
-                match divisor {
-                    Some(d) if scaled % d == 0 => Some(scaled / d),
-                    _ if scaled == 0 => Some(0),
-                    _ => return Err(UnitError::Inexact { found: excerpt(), step: self.step }),
-                }
+                let is_computed = mantissa >= Some(COMPUTED_MIN);
+                let inexact = || UnitError::Inexact { found: excerpt(), step: self.step };
+                Some(rounded(scaled, places, is_computed).ok_or_else(inexact)?)
             }
             Err(_) => {
                 let zeros = u32::try_from(-decimals).ok();
@@ -175,6 +173,23 @@ impl Dimension {
     }
 }
 
+/// People do not type ten significant digits; programs print them for a binary fraction.
+const COMPUTED_MIN: u128 = 1_000_000_000;
+/// From this many steps on, rounding changes a value by at most 0.01 %.
+const STEPS_MIN: u128 = 5_000;
+/// Digits beyond these are dropped from a fraction, so that the rest times a unit fits 128 bits.
+const DIGITS_MAX: usize = 20;
+
+/// `scaled` divided by `places` powers of ten and rounded; `None` if that loses what the writer may have meant.
+fn rounded(scaled: u128, places: u32, is_computed: bool) -> Option<u128> {
+    let Some(divisor) = 10u128.checked_pow(places) else { return (scaled == 0 || is_computed).then_some(0) };
+    let (steps, rest) = (scaled / divisor, scaled % divisor);
+    let steps = steps + u128::from(rest >= divisor - rest);
+    // Zero turns most keys off, so only a residue such as that of `0.1 + 0.2 - 0.3` becomes zero.
+    let is_kept = steps > 0 || rest < divisor / 1_000_000;
+    (rest == 0 || steps >= STEPS_MIN || is_computed && is_kept).then_some(steps)
+}
+
 /// Number and unit.
 fn split(text: &str) -> Option<(&str, &str)> {
     let bytes = text.as_bytes();
@@ -212,7 +227,9 @@ fn decimal(number: &str) -> Option<(Option<u128>, i64)> {
         return None;
     }
     let places = fraction.chars().filter(|c| *c != '_').count() as i64 - i64::from(exponent);
-    let significant = digits.trim_end_matches('0');
+    let digits = digits.trim_start_matches('0');
+    let spare = digits.len().saturating_sub(DIGITS_MAX).min(usize::try_from(places).unwrap_or(0));
+    let significant = digits[..digits.len() - spare].trim_end_matches('0');
     let dropped = (digits.len() - significant.len()) as i64;
     let value = if significant.is_empty() { Some(0) } else { significant.parse().ok() };
     Some((value, places - dropped))
@@ -241,7 +258,7 @@ macro_rules! quantity {
             /// The units of this quantity.
             pub const DIMENSION: &'static Dimension = &$dimension;
 
-            /// Reads a quantity, exactly.
+            /// Reads a quantity.
             pub fn parse(text: &str) -> Result<Self, UnitError> {
                 $dimension.parse(text).map(Self)
             }
