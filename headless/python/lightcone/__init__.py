@@ -18,7 +18,10 @@ from ._notation import Value
 from ._results import Caveat, Limits, Plot, Run, Sweep
 from ._run import find, run, sweep
 
-__version__ = metadata.version("lightcone-sim")
+try:
+    __version__ = metadata.version("lightcone-sim")
+except metadata.PackageNotFoundError:  # imported from its source folder
+    __version__ = "0+unknown"
 __all__ = [
     "Caveat",
     "InputError",

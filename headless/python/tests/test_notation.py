@@ -2,8 +2,10 @@
 
 from datetime import timedelta
 from decimal import Decimal
+from importlib import metadata, reload
 from pathlib import Path
 
+import lightcone
 import pytest
 from lightcone._notation import arms, changes, written
 
@@ -59,3 +61,13 @@ def test_changes_and_arms_are_arguments_of_the_command() -> None:
         "--set",
         'compare=[["EVM(10x)", {"execution.speed": 10.0, "network.gossip": Gossipsub(mesh: 4)}]]',
     ]
+
+
+def test_the_package_is_imported_without_being_installed(monkeypatch: pytest.MonkeyPatch) -> None:
+    def absent(name: str) -> str:
+        raise metadata.PackageNotFoundError(name)
+
+    with monkeypatch.context() as patched:
+        patched.setattr(metadata, "version", absent)
+        assert reload(lightcone).__version__ == "0+unknown"
+    reload(lightcone)
