@@ -25,11 +25,11 @@ use std::thread;
 use std::time::Instant;
 
 pub fn check(task: &CheckTask, out: &mut dyn Write) -> Result<(), Failure> {
-    let scenario = Scenario::load_with(&task.file, &task.changes)?;
+    let (scenario, columns) = super::run::load(&task.file, &task.changes)?;
     let Some((notation, arm)) = &task.resolved else {
         let mut template = sim_core::load_template(&task.file, Sources::default())?;
         template.change_from_outside(&task.changes)?;
-        return report(&scenario, &template.dormant_keys()?, out);
+        return report(&scenario, &columns, &template.dormant_keys()?, out);
     };
     let Some(model) = scenario.plans().find(|p| p.name == *arm) else {
         let names: Vec<String> = scenario.plans().map(|p| p.name.clone()).collect();
@@ -43,7 +43,12 @@ pub fn check(task: &CheckTask, out: &mut dyn Write) -> Result<(), Failure> {
     Ok(writeln!(out, "{text}")?)
 }
 
-fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Result<(), Failure> {
+fn report(
+    scenario: &Scenario,
+    columns: &[String],
+    dormant: &[Warning],
+    out: &mut dyn Write,
+) -> Result<(), Failure> {
     writeln!(out, "{}", scenario.path.display())?;
     let mut line = |label: &str, text: &str| writeln!(out, "  {label:<12} {text}");
     let question = Notes::of(&scenario.comment.join("\n")).question;
@@ -57,7 +62,7 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
     for Warning { path, message, .. } in dormant {
         line("unused", &format!("the preset's `{path}` {message}"))?;
     }
-    super::run::columns(scenario)?.iter().try_for_each(|text| line("columns", text))?;
+    columns.iter().try_for_each(|text| line("columns", text))?;
     for (number, text) in sim_core::contracts::described(&scenario.model()).iter().enumerate() {
         line(if number == 0 { "contracts" } else { "" }, text)?;
     }

@@ -11,10 +11,11 @@ use signal_hook::consts::SIGINT;
 use sim_core::folder::place_results;
 use sim_core::sweep::replicated::{self, Probing, Replicated};
 use sim_core::sweep::{network_models, user_cache};
-use sim_core::{ExperimentError, Library, Model, Monitor, ReportMeta, Scenario};
+use sim_core::{Changes, ExperimentError, Library, Model, Monitor, ReportMeta, Scenario};
 use sim_engine::simulation::experiment::Hosting;
 use sim_report::place::spool_folder;
 use sim_report::{Earlier, OutputError, Placed, Report, check_place};
+use sim_scenario::shipped;
 use sim_scenario::warnings::is_note;
 use std::io::Write;
 use std::num::NonZeroUsize;
@@ -30,11 +31,11 @@ const REDRAW: Duration = Duration::from_millis(100);
 const STEPS: u64 = 1_000;
 
 pub fn run(task: &RunTask, out: &mut dyn Write) -> Result<(), Failure> {
-    let mut scenario = Scenario::load_with(&task.file, &task.changes)?;
+    let (mut scenario, columns) = load(&task.file, &task.changes)?;
     scenario.replications = task.replications.or(scenario.replications);
     scenario.warnings.retain(|warning| !is_note(warning));
     affordable(&scenario, task.threads)?;
-    for line in columns(&scenario)? {
+    for line in columns {
         writeln!(out, "columns of {line}")?;
     }
     for warning in &scenario.warnings {
@@ -122,11 +123,12 @@ fn partial_destination(destination: &Path) -> PathBuf {
     destination.with_file_name(name)
 }
 
-/// Which columns of the scenario's node tables and topology files were read as what, a line for each file.
-pub(super) fn columns(scenario: &Scenario) -> Result<Vec<String>, Failure> {
-    Library::of(&scenario.path)
-        .columns(scenario.plans())
-        .map_err(|missing| Failure::BadInput(missing.problem))
+/// A scenario, and a line for each of its tables that says which columns were read as what.
+pub(super) fn load(file: &Path, changes: &Changes) -> Result<(Scenario, Vec<String>), Failure> {
+    let file = shipped::find(shipped::FileKind::Scenario, file)?;
+    let library = Library::remembering(&file.path, &file.text);
+    let scenario = Scenario::parse(&file.text, &file.path, &library, changes)?;
+    Ok((scenario, library.input_files().columns()))
 }
 
 /// Prints notes for a user who looks for results at `wanted`.

@@ -1,7 +1,7 @@
 //! What resolving reads besides the scenario: built-in tables and profiles, files beside it, the data folder.
 //!
 //! A name with a file extension refers to a file; any other to something built in. Users' files go
-//! through [`super::text_file`], tables among them through [`sheet`].
+//! through [`super::text_file`], tables among them through [`table_file`].
 
 mod artifacts;
 mod block_files;
@@ -21,12 +21,23 @@ mod measured;
 mod node_ids;
 mod node_table;
 mod one_way;
+#[cfg(all(feature = "parquet", not(target_family = "wasm")))]
+mod parquet_file;
+#[cfg(not(all(feature = "parquet", not(target_family = "wasm"))))]
+mod parquet_file {
+    use crate::text_file::TextFileError;
+
+    pub(super) fn to_csv(_: Vec<u8>, _: u64) -> Result<String, TextFileError> {
+        Err(TextFileError::Unreadable("this program was built without Parquet".to_owned()))
+    }
+}
 mod regions;
 pub(super) mod series;
 mod sheet;
 pub(crate) mod slots;
 mod state_dump;
 mod table;
+mod table_file;
 mod weights;
 
 pub(super) use artifacts::{Artifact, Qualified};
@@ -46,12 +57,11 @@ use sim_model::execution::params::CostProfile;
 use sim_model::execution::profile;
 use sim_model::keys::tree;
 use sim_model::keys::units::Duration;
-use sim_model::model::Model;
-use sim_model::net::params::{HardwareClass, JitterPlan, LatencyTable, TopologyPlan};
-use std::collections::BTreeSet;
+use sim_model::net::params::{HardwareClass, JitterPlan, LatencyTable};
 use std::fmt;
 use std::path::{Path, PathBuf};
 use table::ParseError;
+use table_file::TableName;
 
 /// Variable naming the folder with recorded blocks.
 pub const DATA_VARIABLE: &str = "LIGHTCONE_DATA";
@@ -82,7 +92,12 @@ impl LoadError {
 
     /// An error in a file, with its location.
     fn in_file(name: &str, error: &ParseError) -> Self {
-        Self::new(format!("{name}:{error}"))
+        let (file, ParseError { line, problem, .. }) = (TableName::of(name).file, error);
+        Self::new(match line {
+            _ if !is_parquet(file) => format!("{file}:{error}"),
+            ..=1 => format!("{file}: {problem}"),
+            _ => format!("{file}, row {}: {problem}", line - 1),
+        })
     }
 
     fn help(self, help: impl Into<String>) -> Self {
@@ -137,45 +152,10 @@ impl Library {
 
     /// A hardware class: built in, or of a file, as in `machines.csv#fast`.
     pub fn hardware_class(&self, name: &str) -> Result<HardwareClass, LoadError> {
-        match name.rsplit_once('#').filter(|(file, _)| is_file_name(file)) {
-            Some((file, class)) => self.class_of_file(file, class),
-            None if is_file_name(name) => self.class_of_file(name, ""),
-            None => known("hardware class", name, data::hardware_class_names(), data::hardware_class(name)),
+        match is_file_name(name) {
+            true => self.class_of_file(name),
+            false => known("hardware class", name, data::hardware_class_names(), data::hardware_class(name)),
         }
-    }
-
-    /// Which columns of the models' node tables, topology files and distributions are read as what, and which are ignored: a
-    /// line for each file. Models do not record this, so the files are read again.
-    pub fn columns<'p>(&self, models: impl IntoIterator<Item = &'p Model>) -> Result<Vec<String>, LoadError> {
-        let (mut lines, mut seen) = (Vec::new(), BTreeSet::new());
-        let mut distributions = BTreeSet::new();
-        for model in models {
-            let table = model.nodes.placed.as_ref().map(|placed| placed.file.as_str());
-            if let Some(file) = table.filter(|_| seen.insert((table, None))) {
-                let latencies = LatencyData::of_plan(&model.network.latency)
-                    .map_err(|e| LoadError::new(e.to_string()))?;
-                lines.push(format!("{file}: {}", self.read_nodes(file, &latencies)?.summary));
-            }
-            if let TopologyPlan::Given { name, .. } = &model.network.topology
-                && seen.insert((table, Some(name)))
-            {
-                lines.push(format!(
-                    "{name}: {}",
-                    self.connections(name, model.nodes.count.into(), table)?.summary
-                ));
-            }
-            for table in model.chains.iter().filter_map(|chain| chain.beacon.as_ref()?.replayed()) {
-                if seen.insert((None, Some(&table.name))) {
-                    lines.push(format!("{}: {}", table.name, slots(self, &table.name)?.summary));
-                }
-            }
-            for (name, quantity) in model.chains.iter().flat_map(distribution::files_of) {
-                if distributions.insert((name, quantity)) {
-                    lines.push(format!("{name}: {}", distribution(self, name, quantity)?.summary));
-                }
-            }
-        }
-        Ok(lines)
     }
 
     /// Jitter as measured.
@@ -233,7 +213,19 @@ impl Library {
         Ok(self.folder.join(out))
     }
 
-    /// The text of a table or profile.
+    /// The text of a table. That of a Parquet file is CSV, with one line for the headings and one for each row.
+    fn table_text(&self, file: &str, max_bytes: u64) -> Result<String, LoadError> {
+        match is_parquet(file) {
+            true => self.read(file, max_bytes, |bytes| parquet_file::to_csv(bytes, max_bytes)),
+            false => self.text_up_to(file, max_bytes),
+        }
+    }
+
+    fn note_columns(&self, name: &str, summary: &str) {
+        self.inputs.iter().for_each(|inputs| inputs.note_columns(format!("{name}: {summary}")));
+    }
+
+    /// The text of a profile or another small file.
     fn text(&self, name: &str) -> Result<String, LoadError> {
         self.text_up_to(name, TABLE_MAX_BYTES)
     }
@@ -271,12 +263,24 @@ fn known<T, E: fmt::Display>(
 }
 
 /// Extensions of table files, including unsupported ones, whose error explains how to save them.
-const ENDINGS: [&str; 10] = ["gz", "ron", "csv", "tsv", "txt", "dat", "json", "xlsx", "xls", "ods"];
+const ENDINGS: &str = "gz ron csv tsv txt dat json parquet xlsx xls ods";
 
-/// Whether a name refers to a file; nothing built in has an extension.
+fn has_ending(name: &str) -> bool {
+    name.rsplit_once('.').is_some_and(|(_, ending)| columns::has(ENDINGS, &ending.to_ascii_lowercase()))
+}
+
+/// Whether a name refers to a file or a part of one; nothing built in has an extension.
 pub(super) fn is_file_name(name: &str) -> bool {
-    let ending = name.rsplit_once('.').map(|(_, ending)| ending.to_ascii_lowercase());
-    ending.is_some_and(|ending| ENDINGS.contains(&ending.as_str()))
+    has_ending(TableName::of(name).file)
+}
+
+/// Whether a name refers to all rows of a file, and not to one class in it.
+pub(super) fn is_whole_file(name: &str) -> bool {
+    is_file_name(name) && TableName::of(name).part.is_empty()
+}
+
+fn is_parquet(file: &str) -> bool {
+    file.to_ascii_lowercase().ends_with(".parquet")
 }
 
 /// Whether a table is in RON like the built-in ones, and not a spreadsheet export.

@@ -11,12 +11,12 @@ use crate::reader;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::keys::tree::{MapEntry, Node, Span, TreeValue};
 
-pub(super) fn is_json(text: &str) -> bool {
+/// The table of pairs, if the text is JSON.
+pub(super) fn read(text: &str) -> Result<Option<Sheet<'_>>, ParseError> {
     let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with("//"));
-    lines.next().is_some_and(|line| line.starts_with(['{', '[']))
-}
-
-pub(super) fn read(text: &str) -> Result<Sheet<'_>, ParseError> {
+    if !lines.next().is_some_and(|line| line.starts_with(['{', '['])) {
+        return Ok(None);
+    }
     if text.len() > reader::MAX_BYTES {
         let problem =
             format!("this is JSON of over {} MiB; export the latencies as CSV", reader::MAX_BYTES >> 20);
@@ -79,7 +79,7 @@ pub(super) fn read(text: &str) -> Result<Sheet<'_>, ParseError> {
     rows.cold_sort_by(|a, b| (&a[0].text, &a[1].text).cmp(&(&b[0].text, &b[1].text)));
     // cloudping measures round trips; a bare matrix may come from anywhere.
     let latency = if data.is_some() || matches!(root.value, TreeValue::List(_)) { "rtt ms" } else { "ms" };
-    Ok(Sheet::of(text, ["from", "to", latency].map(str::to_owned).to_vec(), rows))
+    Ok(Some(Sheet::of(text, ["from", "to", latency].map(str::to_owned).to_vec(), rows)))
 }
 
 fn entries(node: &Node) -> Result<&[MapEntry], ParseError> {

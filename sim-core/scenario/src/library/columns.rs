@@ -67,7 +67,7 @@ pub(super) fn terms(heading: &str) -> Vec<String> {
 }
 
 impl ColumnRole {
-    /// The exact heading.
+    /// The exact heading, and the key by which the column can be named.
     fn name(&self) -> &'static str {
         self.names[0].split(' ').next().unwrap_or_default()
     }
@@ -86,15 +86,19 @@ impl ColumnRole {
         terms.iter().map(fit).max()
     }
 
+    fn best_fit(&self, heading: &str) -> Option<Fit> {
+        let terms = terms(heading);
+        self.names.iter().filter_map(|names| self.fit(names, &terms)).min()
+    }
+
     /// Whether a heading names this role unambiguously.
     pub fn is_named_by(&self, heading: &str) -> bool {
-        let terms = terms(heading);
-        self.names.iter().any(|names| self.fit(names, &terms).is_some_and(|fit| fit < Fit::Doubtful))
+        self.best_fit(heading).is_some_and(|fit| fit < Fit::Doubtful)
     }
 }
 
 impl Sheet<'_> {
-    /// The column for a role, among those that `admits` accepts. An exact heading wins.
+    /// The column for a role, among those that `admits` accepts. A column that the user has named wins, and then an exact heading.
     ///
     /// # Errors
     /// Several headings fit and none is exact.
@@ -103,9 +107,13 @@ impl Sheet<'_> {
         role: &ColumnRole,
         admits: impl Fn(usize) -> bool,
     ) -> Result<Option<usize>, ParseError> {
+        if let Some(column) = self.chosen.get(role.name()) {
+            return Ok(*column);
+        }
         let mut candidates: Vec<(Fit, usize)> = Vec::new();
         for names in role.names {
-            let columns = (0..self.headings.len()).filter(|column| admits(*column));
+            let columns =
+                (0..self.headings.len()).filter(|column| !self.is_chosen(*column) && admits(*column));
             let fits = columns.filter_map(|c| Some((role.fit(names, &terms(&self.headings[c]))?, c)));
             // A fallback such as `weight` does not overrule `stake_2025`, nor the other way round.
             let best = if candidates.is_empty() { Fit::Exact } else { Fit::Doubtful };
@@ -123,27 +131,67 @@ impl Sheet<'_> {
         let rivals = self.quoted(candidates.iter().map(|(_, column)| *column));
         let name = role.name();
         Err(self.heading_error(format!(
-            "the columns {rivals} are ambiguous: each could be the {}; call exactly one `{name}`, or remove the others",
+            "the columns {rivals} are ambiguous: each could be the {}; name one, as in `FILE#{name}=COLUMN`",
             role.what
         )))
     }
 
-    /// The column that `FILE#COLUMN` names.
-    pub fn named(&self, wanted: &str, numeric: &[usize]) -> Result<usize, ParseError> {
+    /// Notes the column that `FILE#KEY=COLUMN` names.
+    pub fn choose(&mut self, key: &str, wanted: &str) -> Result<(), ParseError> {
         let mut candidates: Vec<usize> = (0..self.headings.len()).collect();
         candidates.retain(|at| self.headings[*at].eq_ignore_ascii_case(wanted));
         if candidates.iter().any(|at| self.headings[*at] == wanted) {
             candidates.retain(|at| self.headings[*at] == wanted);
         }
-        let problem = match candidates[..] {
-            [column] => return Ok(column),
-            [] => format!(
-                "there is no column `{wanted}`; those with numbers are {}",
-                self.quoted(numeric.iter().copied())
-            ),
-            _ => format!("several columns are called `{wanted}`; rename all but one"),
+        let column = match candidates[..] {
+            _ if wanted.is_empty() => Ok(None),
+            [column] => Ok(Some(column)),
+            [] if self.headings.is_empty() => {
+                Err(format!("there is no column `{wanted}`: the table has no headings"))
+            }
+            [] => Err(format!(
+                "there is no column `{wanted}`; there are {}",
+                self.quoted(0..self.headings.len())
+            )),
+            _ => Err(format!("several columns are called `{wanted}`; rename all but one")),
         };
-        Err(self.heading_error(problem))
+        self.chosen.insert(key.to_owned(), column.map_err(|problem| self.heading_error(problem))?);
+        Ok(())
+    }
+
+    /// The column that the user has named for a key.
+    pub fn named(&self, key: &str) -> Option<usize> {
+        self.chosen.get(key).copied().flatten()
+    }
+
+    /// Whether the user has named a column for any key.
+    pub fn is_chosen(&self, column: usize) -> bool {
+        self.chosen.values().any(|chosen| *chosen == Some(column))
+    }
+
+    /// Whether a column's heading, or the key for which the user has named it, has one of these words.
+    pub fn says(&self, column: usize, list: &str) -> bool {
+        self.headings.get(column).is_some_and(|heading| terms(heading).iter().any(|term| has(list, term)))
+            || self.chosen.iter().any(|(key, chosen)| *chosen == Some(column) && has(list, key))
+    }
+
+    /// As [`Sheet::take`] among the free columns, for a role whose values would not show a mistake.
+    ///
+    /// # Errors
+    /// A heading only resembles the role.
+    pub fn take_certain(&mut self, role: &ColumnRole) -> Result<Option<usize>, ParseError> {
+        let is_free = |column: usize| !self.taken.contains_key(&column);
+        let fit = |column: usize| role.best_fit(&self.headings[column]);
+        if let Some(column) =
+            self.find(role, |c| is_free(c) && fit(c).is_some_and(|fit| fit <= Fit::Qualified))?
+        {
+            return self.take_as(column, role).map(Some);
+        }
+        let Some(column) = self.find(role, is_free)? else { return Ok(None) };
+        let (heading, what, name) = (excerpt(&self.headings[column]), role.what, role.name());
+        Err(self.heading_error(format!(
+            "is `{heading}` the {what}? Write `FILE#{name}={heading}` if so, and `FILE#{name}=` if not"
+        )))
     }
 
     /// As [`Sheet::find`] among all columns, and records the choice.
@@ -164,9 +212,9 @@ impl Sheet<'_> {
             );
             return Err(self.heading_error(problem));
         }
-        if !role.is_named_by(&self.headings[column]) {
+        if !self.is_chosen(column) && !role.is_named_by(&self.headings[column]) {
             self.warnings
-                .push(format!("{heading} is read as the {what}; rename it if it means something else"));
+                .push(format!("{heading} is read as the {what}; write `FILE#{}=` if it is not", role.name()));
         }
         Ok(column)
     }
@@ -182,10 +230,18 @@ impl Sheet<'_> {
 
     /// Which column was taken for what, and which were ignored.
     pub fn summary(&self) -> String {
-        let taken = self.taken.iter().map(|(column, what)| format!("{} as {what}", self.quoted([*column])));
+        let taken = Vec::from_iter(&self.taken);
+        let taken = taken.chunk_by(|a, b| a.1 == b.1).flat_map(|alike| match alike {
+            [(first, what), _, _, .., (last, _)] => {
+                vec![format!("{} to {} as {what}", self.quoted([**first]), self.quoted([**last]))]
+            }
+            few => {
+                few.iter().map(|(column, what)| format!("{} as {what}", self.quoted([**column]))).collect()
+            }
+        });
         let ignored = self.quoted(self.ignored());
         let ignored = if ignored.is_empty() { "none" } else { &ignored };
-        format!("{}; ignored: {ignored}", taken.collect::<Vec<_>>().join(", "))
+        format!("{}; ignored: {ignored}{}", taken.collect::<Vec<_>>().join(", "), self.remark)
     }
 
     /// The warnings about a small table, which is expected to have no spare column.

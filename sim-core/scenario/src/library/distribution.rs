@@ -3,20 +3,19 @@
 mod layout;
 pub(super) mod unit;
 
-use super::columns::{has, terms};
 use super::sheet::Sheet;
 use super::table::ParseError;
+use super::table_file::TableKind;
 use super::{Library, LoadError, duration, is_file_name};
 pub(super) use layout::has_probabilities;
 use layout::{CDF, DistributionColumns, PERCENTILE, SHARE, has_percentile_labels};
-use sim_model::consensus::beacon::PublicationTime;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::random::Empirical;
 use sim_model::keys::units::Real;
-use sim_model::model::ChainModel;
 
 /// The name of the built-in distributions.
 pub(crate) const MAINNET: &str = "mainnet";
+const TABLE: TableKind = TableKind::new(Some("value"), "value weight cdf percentile");
 /// Words in the heading of a demand that is counted.
 const COUNTED: &str = "tx txs txn txns transaction transactions blobs count n num number";
 /// A larger table is thinned to this many steps of equal probability.
@@ -54,8 +53,6 @@ impl Quantity {
 /// A distribution, with how its table was understood.
 pub(crate) struct ReadDistribution {
     pub distribution: Empirical,
-    /// The columns, the unit, the form and the median.
-    pub summary: String,
     /// What was assumed.
     pub warnings: Vec<String>,
 }
@@ -66,85 +63,46 @@ pub(crate) fn distribution(
     name: &str,
     quantity: Quantity,
 ) -> Result<ReadDistribution, LoadError> {
-    let (file, column) = name.rsplit_once('#').filter(|(file, _)| is_file_name(file)).unwrap_or((name, ""));
-    let read = if let Some(text) = quantity.of_mainnet().filter(|_| name == MAINNET) {
-        read(name, text, column, quantity)
-    } else if is_file_name(file) {
-        read(name, &library.text(file)?, column, quantity)
+    if let Some(text) = quantity.of_mainnet().filter(|_| name == MAINNET) {
+        let read = Sheet::read(text).and_then(|mut sheet| of_sheet(name, &mut sheet, quantity));
+        read.map_err(|error| LoadError::in_file(name, &error))
+    } else if is_file_name(name) {
+        TABLE.read(library, name, |sheet| of_sheet(name, sheet, quantity))
     } else {
-        return Err(LoadError::name("distribution", name, vec![MAINNET])
-            .help("or name a file, such as \"times.csv\""));
-    };
-    read.map_err(|error| LoadError::in_file(file, &error))
+        Err(LoadError::name("distribution", name, vec![MAINNET])
+            .help("or name a file, such as \"times.csv\""))
+    }
 }
 
 /// A column of times in a built-in table of percentiles.
 pub(super) fn percentiles_of(sheet: &Sheet<'_>, column: &str) -> Empirical {
-    of_sheet(MAINNET, sheet.clone(), column, Quantity::Time).expect("a built-in table").distribution
+    let mut sheet = sheet.clone();
+    let read = sheet.choose("value", column).and_then(|()| of_sheet(MAINNET, &mut sheet, Quantity::Time));
+    read.expect("a built-in table").distribution
 }
 
-/// The names of the distributions that a chain has from files.
-pub(super) fn files_of(chain: &ChainModel) -> Vec<(&str, Quantity)> {
-    let Some(beacon) = chain.beacon.as_ref() else { return Vec::new() };
-    let times = beacon.publication.as_ref().and_then(|publication| match &publication.time {
-        PublicationTime::Measured { relayed, .. } => Some(relayed),
-        _ => None,
-    });
-    let blobs = beacon.blob_pool.as_ref().and_then(|pool| pool.blobs.as_ref());
-    [(times, Quantity::Time), (blobs, Quantity::Blobs), (beacon.demand.as_ref(), Quantity::Demand)]
-        .into_iter()
-        .filter_map(|(distribution, quantity)| Some((distribution?.name.as_str(), quantity)))
-        .filter(|(name, _)| *name != MAINNET)
-        .collect()
-}
-
-/// A single column has no separator, so the blank in a heading such as `time (ms)` would be taken for one. Nor does its width
-/// distinguish a title from the heading: an empty line or a comment between them does.
-pub(super) fn with_quoted_heading(text: &str) -> Option<String> {
-    let lines: Vec<&str> = text.lines().map(str::trim).collect();
-    let is_empty = |line: &str| line.trim_matches('"').is_empty() || line.starts_with('#');
-    let is_number = |line: &&str| line.parse::<f64>().is_ok();
-    let at = lines.iter().rposition(|line| !is_empty(line) && !is_number(line))?;
-    let (above, heading, rest) = (&lines[..at], lines[at], &lines[at + 1..]);
-    let is_plain = heading.starts_with(char::is_alphabetic) && !heading.contains([',', ';', '\t', '"']);
-    let is_first = above.last().is_none_or(|line| is_empty(line))
-        && above.iter().all(|line| is_empty(line) || line.starts_with(char::is_alphabetic));
-    (is_plain && is_first).then(|| format!("{}\"{heading}\"\n{}\n", "\n".repeat(at), rest.join("\n")))
-}
-
-fn read(name: &str, text: &str, wanted: &str, quantity: Quantity) -> Result<ReadDistribution, ParseError> {
-    let quoted = with_quoted_heading(text);
-    of_sheet(name, Sheet::read(quoted.as_deref().unwrap_or(text))?, wanted, quantity)
-}
-
-fn of_sheet(
-    name: &str,
-    mut sheet: Sheet<'_>,
-    wanted: &str,
-    quantity: Quantity,
-) -> Result<ReadDistribution, ParseError> {
+fn of_sheet(name: &str, sheet: &mut Sheet<'_>, quantity: Quantity) -> Result<ReadDistribution, ParseError> {
     sheet.check_widths()?;
     if sheet.rows.is_empty() {
         return Err(sheet.error(None, "the table has no values"));
     }
-    let DistributionColumns { value, cumulative, weight } =
-        DistributionColumns::find(&sheet, wanted, quantity)?;
+    let DistributionColumns { value, cumulative, weight } = DistributionColumns::find(sheet, quantity)?;
     sheet.taken.extend(cumulative.map(|column| (column, "cumulative probability".to_owned())));
     sheet.taken.extend(weight.map(|column| (column, "weight".to_owned())));
-    let values = values(&mut sheet, value, quantity)?;
+    let values = values(sheet, value, quantity)?;
     let (form, points) = match (cumulative, weight) {
         (Some(column), _) => {
-            let points = percentiles(&mut sheet, column, &values)?;
+            let points = percentiles(sheet, column, &values)?;
             let is_count = (quantity == Quantity::Blobs
-                || quantity == Quantity::Demand && says(&sheet, value, COUNTED))
+                || quantity == Quantity::Demand && sheet.says(value, COUNTED))
                 && values.iter().all(|value| value % MILLION == 0);
-            match says(&sheet, column, CDF) {
+            match sheet.says(column, CDF) {
                 true if is_count => ("a CDF in steps", steps(jumps(&points))),
                 true => ("a CDF, interpolated", points),
                 false => ("percentiles, interpolated", points),
             }
         }
-        (None, Some(column)) => ("a histogram", steps(histogram(&mut sheet, column, &values)?)),
+        (None, Some(column)) => ("a histogram", steps(histogram(sheet, column, &values)?)),
         (None, None) => {
             if sheet.ignored().next().is_some() {
                 let (taken, ignored) = (sheet.quoted([value]), sheet.quoted(sheet.ignored()));
@@ -160,8 +118,8 @@ fn of_sheet(
     }
     let shown = |value: u64| if quantity.is_time() { duration(value) } else { Real(value).to_string() };
     let (median, mean) = (shown(median(&distribution)), shown(three_digits(distribution.mean())));
-    let summary = format!("{}; read as {form}; median {median}, mean {mean}", sheet.summary());
-    Ok(ReadDistribution { distribution, summary, warnings: sheet.warnings })
+    sheet.remark = format!("; read as {form}; median {median}, mean {mean}");
+    Ok(ReadDistribution { distribution, warnings: std::mem::take(&mut sheet.warnings) })
 }
 
 /// The nearest rank, like the percentiles of results: the lower value where a step is at one half.
@@ -173,11 +131,6 @@ fn median(distribution: &Empirical) -> u64 {
 fn three_digits(value: f64) -> u64 {
     let scale = 10u64.pow((value as u64).max(100).ilog10() - 2);
     (value / scale as f64).round() as u64 * scale
-}
-
-/// Whether a column's heading has one of these words.
-fn says(sheet: &Sheet<'_>, column: usize, words: &str) -> bool {
-    sheet.headings.get(column).is_some_and(|heading| terms(heading).iter().any(|term| has(words, term)))
 }
 
 /// The values of a column in the unit of their quantity.
@@ -206,10 +159,10 @@ fn values(sheet: &mut Sheet<'_>, column: usize, quantity: Quantity) -> Result<Ve
 /// The cumulative probability of each value in parts per million, in ascending order.
 fn percentiles(sheet: &mut Sheet<'_>, column: usize, values: &[u64]) -> Result<Vec<(u64, u64)>, ParseError> {
     let mut rows = Vec::new();
-    let mut is_percent = says(sheet, column, PERCENTILE) || has_percentile_labels(sheet, column);
-    let is_count = says(sheet, column, CDF)
-        && says(sheet, column, "count counts blocks slots n")
-        && !says(sheet, column, SHARE);
+    let mut is_percent = sheet.says(column, PERCENTILE) || has_percentile_labels(sheet, column);
+    let is_count = sheet.says(column, CDF)
+        && sheet.says(column, "count counts blocks slots n")
+        && !sheet.says(column, SHARE);
     for (row, value) in values.iter().enumerate() {
         let cell = sheet.cell(row, column)?;
         let mut bare = cell.clone();
@@ -235,10 +188,8 @@ fn percentiles(sheet: &mut Sheet<'_>, column: usize, values: &[u64]) -> Result<V
             sheet.heading_error("all percentiles are at most 1; for fractions, call the column `quantile`")
         );
     }
-    let is_bare = says(sheet, column, CDF)
-        && !is_count
-        && !says(sheet, column, SHARE)
-        && !says(sheet, column, PERCENTILE);
+    let is_bare =
+        sheet.says(column, CDF) && !is_count && !sheet.says(column, SHARE) && !sheet.says(column, PERCENTILE);
     if is_bare && last > 1.0 && last < 99.0 && !rows.iter().any(|(.., cell)| cell.text.contains('%')) {
         let heading = sheet.quoted([column]);
         return Err(sheet.heading_error(format!(
@@ -250,7 +201,7 @@ fn percentiles(sheet: &mut Sheet<'_>, column: usize, values: &[u64]) -> Result<V
         true => 100.0,
         false => 1.0,
     };
-    if says(sheet, column, CDF) && last < 0.99 * whole {
+    if sheet.says(column, CDF) && last < 0.99 * whole {
         let (heading, percent) = (sheet.quoted([column]), 100.0 * last / whole);
         sheet
             .warnings
@@ -274,7 +225,7 @@ fn histogram(sheet: &mut Sheet<'_>, column: usize, values: &[u64]) -> Result<Vec
     if rows.iter().all(|(_, weight)| *weight == 0) {
         return Err(sheet.heading_error("all weights are zero"));
     }
-    if says(sheet, column, SHARE) {
+    if sheet.says(column, SHARE) {
         let cells: Vec<_> = (0..values.len()).map(|row| sheet.cell(row, column)).collect::<Result<_, _>>()?;
         let shares: Vec<f64> = cells.iter().map(|cell| sheet.number(cell)).collect::<Result<_, _>>()?;
         let (sum, largest) = (shares.iter().sum::<f64>(), shares.iter().copied().fold(0.0, f64::max));
@@ -284,7 +235,7 @@ fn histogram(sheet: &mut Sheet<'_>, column: usize, values: &[u64]) -> Result<Vec
         if is_rising && largest <= whole && sum > 1.05 * whole {
             let heading = sheet.quoted([column]);
             return Err(sheet.heading_error(format!(
-                "the column {heading} is ambiguous: it rises with the values and adds up to {sum:.3}; call it `cdf` if                  it is cumulative, or else `weight`"
+                "the column {heading} is ambiguous: it rises with the values and adds up to {sum:.3}; call it `cdf` if it is cumulative, or else `weight`"
             )));
         }
         if [1.0, 100.0].iter().all(|whole| (sum / whole - 1.0).abs() > 0.01) {

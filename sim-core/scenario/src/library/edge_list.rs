@@ -9,6 +9,9 @@ use super::table::heading::{self, plain};
 use super::table::number::{Numbers, as_digits, excerpt, is_word};
 use super::table::{ParseError, RowReader, TextCell, error_at, has_only_words, width};
 
+/// The headings that the user gives for `from` and `to`.
+pub(super) type Named<'n> = [(&'n str, &'n str)];
+
 /// Reads an edge list edge by edge, because it may be too long to hold as a table.
 pub(super) struct EdgeList<'t> {
     rows: RowReader<'t>,
@@ -23,29 +26,44 @@ pub(super) struct EdgeList<'t> {
 }
 
 impl<'t> EdgeList<'t> {
-    fn open(text: &'t str) -> Result<Self, ParseError> {
+    fn open(text: &'t str, named: &Named<'_>) -> Result<Self, ParseError> {
         if let Some(other) = other_format(text) {
             let problem = format!("this is {other}; export an edge list: one edge per line, two nodes each");
             return Err(error_at(text, text.len() - text.trim_start().len(), problem));
         }
         let mut rows = RowReader::new(text);
         // networkx writes attributes in braces, with commas and blanks of their own.
-        rows.remark_marks = &['#', '{'];
+        rows.remark_marks = if has_number_sign_in_headings(text, named) { &['{'] } else { &['#', '{'] };
         let numbers = Numbers::new(rows.separator);
-        Ok(Self { rows, cells: Vec::new(), numbers, headings: Vec::new(), ends: (0, 1), width: None })
+        let mut list =
+            Self { rows, cells: Vec::new(), numbers, headings: Vec::new(), ends: (0, 1), width: None };
+        let start = list.rows.at;
+        if list.rows.next_row(&mut list.cells)? && named_ends(&list.cells, named).is_none() {
+            let commented = texts(&list.rows.commented_headings(&list.cells));
+            if let Some(ends) = heading::ends(&commented, named) {
+                list.use_headings(commented, ends);
+            }
+        }
+        list.rows.at = start;
+        Ok(list)
     }
 
     /// Opens a list of node numbers. Rows of words above them are titles or headings.
-    pub fn of_numbers(text: &'t str) -> Result<Self, ParseError> {
-        let mut list = Self::open(text)?;
+    pub fn of_numbers(text: &'t str, named: &Named<'_>) -> Result<Self, ParseError> {
+        let mut list = Self::open(text, named)?;
+        if !list.headings.is_empty() {
+            return Ok(list);
+        }
         let (mut edges_at, mut title) = (list.rows.at, None);
-        while list.rows.next_row(&mut list.cells)? && has_only_words(&list.cells) {
+        while list.rows.next_row(&mut list.cells)?
+            && (has_only_words(&list.cells) || named_ends(&list.cells, named).is_some())
+        {
             // Only an edge has attributes.
             if text[list.cells[0].at..list.rows.at].contains('{') {
                 break;
             }
             let headings = texts(&list.cells);
-            if let Some(ends) = heading::ends(&headings) {
+            if let Some(ends) = heading::ends(&headings, named) {
                 list.use_headings(headings, ends);
                 return Ok(list);
             }
@@ -63,16 +81,20 @@ impl<'t> EdgeList<'t> {
     }
 
     /// Opens a list that names its nodes, for example by peer id. Only a row with a single cell can be a title.
-    pub fn of_names(text: &'t str) -> Result<Self, ParseError> {
-        let mut list = Self::open(text)?;
+    pub fn of_names(text: &'t str, named: &Named<'_>) -> Result<Self, ParseError> {
+        let mut list = Self::open(text, named)?;
+        if !list.headings.is_empty() {
+            return Ok(list);
+        }
         while list.rows.next_row(&mut list.cells)? && width(&list.cells) == 1 {}
         let headings = texts(&list.cells);
         let column = |names| headings.iter().position(|heading| has(names, &plain(heading)));
         let crawled =
             column("peer peerid node nodeid id").zip(column("neighbor neighbour neighborid neighbourid"));
-        let Some((a, b)) = heading::ends(&headings).or(crawled).filter(|(a, _)| is_word(&headings[*a]))
+        let Some((a, b)) =
+            heading::ends(&headings, named).or(crawled).filter(|(a, _)| is_word(&headings[*a]))
         else {
-            return Self::open(text);
+            return Self::open(text, named);
         };
         list.use_headings(headings, (a, b));
         // `node1,node2` may be headings or an edge. In a connected graph, one end of an edge has another edge.
@@ -80,11 +102,21 @@ impl<'t> EdgeList<'t> {
         while list.rows.next_row(&mut list.cells)? {
             let mut ends = [a, b].into_iter().filter_map(|end| list.cells.get(end));
             if ends.any(|end| end.text == list.headings[a] || end.text == list.headings[b]) {
-                return Self::open(text);
+                return Self::open(text, named);
             }
         }
         list.rows.at = edges_at;
         Ok(list)
+    }
+
+    /// Refuses a list that lacks the headings which the user gives.
+    pub fn check_named(text: &'t str, named: &Named<'_>) -> Result<(), ParseError> {
+        let mut list = Self::open(text, named)?;
+        while list.rows.next_row(&mut list.cells)? && width(&list.cells) == 1 {}
+        let headings = if list.headings.is_empty() { texts(&list.cells) } else { list.headings };
+        let problem =
+            format!("the columns of `from` and `to` are not both among `{}`", headings.join("`, `"));
+        heading::ends(&headings, named).map(|_| ()).ok_or_else(|| error_at(text, 0, problem))
     }
 
     fn use_headings(&mut self, headings: Vec<String>, ends: (usize, usize)) {
@@ -156,6 +188,20 @@ impl<'t> EdgeList<'t> {
         let ignored = others.map(|column| headings[column].as_str()).filter(|heading| !heading.is_empty());
         summary(&format!("`{}` and `{}`", headings[a], headings[b]), ignored)
     }
+}
+
+/// Whether a `#` belongs to the headings, as in `from,to,# packets`, and does not begin a remark.
+fn has_number_sign_in_headings(text: &str, named: &Named<'_>) -> bool {
+    let (mut rows, mut cells) = (RowReader::new(text), Vec::new());
+    while rows.next_row(&mut cells) == Ok(true) && width(&cells) == 1 {}
+    rows.separator != ' '
+        && cells.iter().any(|cell| cell.text.contains('#'))
+        && named_ends(&cells, named).is_some()
+}
+
+/// The columns of the two ends, if a row names them in words.
+fn named_ends(row: &[TextCell<'_>], named: &Named<'_>) -> Option<(usize, usize)> {
+    heading::ends(&texts(row), named).filter(|(from, _)| is_word(&row[*from].text))
 }
 
 fn texts(row: &[TextCell<'_>]) -> Vec<String> {

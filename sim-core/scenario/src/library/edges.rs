@@ -1,10 +1,11 @@
 //! The connections of a network, from an edge list, GraphML or GML, matched with the nodes of the scenario.
 
-use super::edge_list::EdgeList;
+use super::edge_list::{EdgeList, Named};
 use super::graph::Graph;
 use super::node_ids::{IdColumn, NodeIds};
 use super::table::number::excerpt;
 use super::table::{ParseError, error_at};
+use super::table_file::{TableKind, TableName};
 use super::{Library, LoadError};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::model::limits;
@@ -12,13 +13,14 @@ use std::collections::BTreeMap;
 
 /// The longest edge list that is read: the maximum number of edges, on ordinary lines.
 const EDGES_MAX_BYTES: u64 = 4 << 30;
+const TABLE: TableKind = TableKind::new(None, "from to");
 
 /// The connections of a file.
-pub(crate) struct Connections {
+struct Connections {
     /// Each once, with the lower node first, sorted.
-    pub edges: Vec<(u32, u32)>,
+    edges: Vec<(u32, u32)>,
     /// What was read, and how the nodes were identified.
-    pub summary: String,
+    summary: String,
 }
 
 impl Connections {
@@ -38,7 +40,7 @@ struct Table<'a> {
 impl Library {
     /// Edges of a graph, each once and in order, with its nodes numbered from 0.
     pub fn edges(&self, name: &str, nodes: u64) -> Result<Vec<(u32, u32)>, LoadError> {
-        self.connections(name, nodes, None).map(|connections| connections.edges)
+        self.connections(name, nodes, None)
     }
 
     /// As [`Library::edges`]; the file may refer to the nodes by their ids in `table`.
@@ -47,9 +49,24 @@ impl Library {
         name: &str,
         nodes: u64,
         table: Option<&str>,
+    ) -> Result<Vec<(u32, u32)>, LoadError> {
+        let Connections { edges, summary } = self.read_connections(name, nodes, table)?;
+        self.note_columns(name, &summary);
+        Ok(edges)
+    }
+
+    fn read_connections(
+        &self,
+        name: &str,
+        nodes: u64,
+        table: Option<&str>,
     ) -> Result<Connections, LoadError> {
-        let text = self.text_up_to(name, EDGES_MAX_BYTES)?;
+        let parts = TableName::of(name);
+        let (named, text) = (&parts.columns(&TABLE)?, self.table_text(parts.file, EDGES_MAX_BYTES)?);
         let in_file = |error: ParseError| LoadError::in_file(name, &error);
+        if !named.is_empty() {
+            EdgeList::check_named(&text, named).map_err(in_file)?;
+        }
         let table = table.map(|file| self.node_ids(file).map(|ids| Table { file, ids })).transpose()?;
         if let Some(graph) = Graph::read(&text).map_err(in_file)? {
             return identified(graph, nodes, table.as_ref()).map_err(in_file);
@@ -61,15 +78,15 @@ impl Library {
                 .iter()
                 .flat_map(|t| &t.ids.columns)
                 .any(|c| c.values.iter().any(|id| id.parse::<u64>().is_ok()));
-        let by_number = numbered(name, &text, nodes, has_numeric_ids);
+        let by_number = numbered(name, &text, named, nodes, has_numeric_ids);
         if by_number.is_ok() && !has_own_ids {
             return by_number;
         }
-        let graph = match Graph::of_edge_list(&text) {
+        let graph = match Graph::of_edge_list(&text, named) {
             Ok(graph) => graph,
             Err(error) => {
                 // The reader that got further has understood the file.
-                let other = each_numbered_edge(&text, |_, _| Ok(())).err();
+                let other = each_numbered_edge(&text, named, |_, _| Ok(())).err();
                 return if other.is_some_and(|other| other.line < error.line) {
                     Err(in_file(error))
                 } else {
@@ -91,9 +108,10 @@ impl Library {
 /// Hands each edge of a list with node numbers to `take`, with its byte offset, and returns the summary of the columns.
 fn each_numbered_edge(
     text: &str,
+    named: &Named<'_>,
     mut take: impl FnMut((u32, u32), usize) -> Result<(), ParseError>,
 ) -> Result<String, ParseError> {
-    let mut list = EdgeList::of_numbers(text)?;
+    let mut list = EdgeList::of_numbers(text, named)?;
     while let Some([a, b]) = list.next_edge()? {
         take((list.node_number(&a)?, list.node_number(&b)?), a.at)?;
     }
@@ -101,7 +119,13 @@ fn each_numbered_edge(
 }
 
 /// An edge list with node numbers. They count from the lowest if they span all nodes, unless they could be mistyped ids of a table.
-fn numbered(name: &str, text: &str, nodes: u64, has_numeric_ids: bool) -> Result<Connections, LoadError> {
+fn numbered(
+    name: &str,
+    text: &str,
+    named: &Named<'_>,
+    nodes: u64,
+    has_numeric_ids: bool,
+) -> Result<Connections, LoadError> {
     let mut edges: Vec<(u32, u32)> = Vec::new();
     let (mut beyond, mut least, mut most) = (None, u64::MAX, 0);
     let take = |(a, b): (u32, u32), at| {
@@ -120,7 +144,7 @@ fn numbered(name: &str, text: &str, nodes: u64, has_numeric_ids: bool) -> Result
         edges.push((a.min(b), a.max(b)));
         Ok(())
     };
-    let columns = each_numbered_edge(text, take).map_err(|error| LoadError::in_file(name, &error))?;
+    let columns = each_numbered_edge(text, named, take).map_err(|error| LoadError::in_file(name, &error))?;
     if edges.is_empty() {
         return Err(LoadError::new(format!("`{name}` holds no connection")));
     }

@@ -1,9 +1,10 @@
 //! A frontier: the table `limits` of a search for the gas limit, or one with the same columns.
 
-use super::columns::terms;
+use super::columns::{ColumnRole, RATE_UNITS};
 use super::sheet::Sheet;
 use super::table::ParseError;
 use super::table::number::excerpt;
+use super::table_file::TableKind;
 use super::{Library, LoadError};
 use sim_model::keys::units::{Dimension, Factor, GasAmount, Real};
 use sim_model::model::frontier::{Curve, Point, described};
@@ -18,11 +19,34 @@ const MAINNET_PROTOCOL: &str = "slots every 12 s / votes by 4 s / execution befo
 const GLAMSTERDAM: &str = include_str!("../../../data/mainnet/frontier-glamsterdam.csv");
 /// Every model holds the whole table.
 const ROWS_MAX: usize = 2_000;
-/// The headings of each column, as words.
-const SPEED: &[&str] = &["execution speed", "speed"];
-const BANDWIDTH: &[&str] = &["network bandwidth", "bandwidth"];
-const BLOBS: &[&str] = &["chain blobs others", "blobs", "blobs per block"];
-const GAS: &[&str] = &["limit gas", "gas limit", "chain gas limit", "gas limit mgas", "limit mgas"];
+const TABLE: TableKind = TableKind::new(Some("gas"), "gas speed bandwidth blobs");
+
+const fn factor(what: &'static str, names: &'static [&'static str]) -> ColumnRole {
+    ColumnRole {
+        what,
+        names,
+        qualifiers: "execution cpu network x factor multiplier scale relative",
+        vetoes: "gain",
+    }
+}
+
+const SPEED: ColumnRole = factor("factor on the execution speed", &["speed speedup"]);
+const BANDWIDTH: ColumnRole = factor("factor on the bandwidth", &["bandwidth bw"]);
+/// The vetoes are words of metrics that a search may show, and of their intervals.
+const BLOBS: ColumnRole = ColumnRole {
+    what: "number of blobs",
+    names: &["blobs blob"],
+    qualifiers: "block count n num number of max",
+    vetoes: "low high utilisation fee congestion received",
+};
+/// What a search has varied counts before the blobs that it has measured.
+const SEARCHED_BLOBS: ColumnRole = ColumnRole { qualifiers: "chain others", ..BLOBS };
+const GAS: ColumnRole = ColumnRole {
+    what: "gas limit",
+    names: &["gas mgas"],
+    qualifiers: "limit chain block",
+    vetoes: "low high per",
+};
 
 #[derive(Debug, PartialEq)]
 pub(crate) struct FrontierTable {
@@ -35,27 +59,14 @@ pub(crate) struct FrontierTable {
 }
 
 pub(crate) fn read(library: &Library, file: &str) -> Result<FrontierTable, LoadError> {
-    let table = if file == "mainnet" {
-        let protocols = BTreeSet::from([MAINNET_PROTOCOL.to_owned()]);
-        parse(MAINNET).map(|table| FrontierTable { protocols, ..table })
-    } else if file == "mainnet-glamsterdam" {
-        parse(GLAMSTERDAM)
-    } else {
-        parse(&library.text(file)?)
-    };
-    table.map_err(|error| LoadError::in_file(file, &error))
-}
-
-/// The column with the first of these headings that the table has.
-fn column(sheet: &Sheet<'_>, names: &[&str]) -> Result<Option<usize>, ParseError> {
-    let named = |name: &&str| -> Vec<usize> {
-        (0..sheet.headings.len()).filter(|at| terms(&sheet.headings[*at]).join(" ") == *name).collect()
-    };
-    match names.iter().map(named).find(|columns| !columns.is_empty()) {
-        Some(columns) if columns.len() > 1 => {
-            Err(sheet.heading_error(format!("the columns {} mean the same", sheet.quoted(columns))))
+    let built_in = |text| parse(text).map_err(|error| LoadError::in_file(file, &error));
+    match file {
+        "mainnet" => {
+            let protocols = BTreeSet::from([MAINNET_PROTOCOL.to_owned()]);
+            built_in(MAINNET).map(|table| FrontierTable { protocols, ..table })
         }
-        columns => Ok(columns.map(|columns| columns[0])),
+        "mainnet-glamsterdam" => built_in(GLAMSTERDAM),
+        _ => TABLE.read(library, file, of_sheet),
     }
 }
 
@@ -88,14 +99,32 @@ fn quantity(
 }
 
 fn parse(text: &str) -> Result<FrontierTable, ParseError> {
-    let mut sheet = Sheet::read(text)?;
+    of_sheet(&mut Sheet::read(text)?)
+}
+
+fn of_sheet(sheet: &mut Sheet<'_>) -> Result<FrontierTable, ParseError> {
     sheet.check_widths()?;
     let expected = "expected the `limits.csv` of `lightcone find chain.gas_limit`, or the headings `speed, bandwidth, blobs, gas_limit`";
-    let gas = column(&sheet, GAS)?.ok_or_else(|| sheet.heading_error(expected))?;
-    let gas_scale = if terms(&sheet.headings[gas]).iter().any(|word| word == "mgas") { 1e6 } else { 1.0 };
-    let (axes, blobs) = ([column(&sheet, SPEED)?, column(&sheet, BANDWIDTH)?], column(&sheet, BLOBS)?);
-    let (open, doubt) = (column(&sheet, &["open"])?, column(&sheet, &["doubt"])?);
-    let protocols = column(&sheet, &["protocol"])?.map_or_else(BTreeSet::new, |protocol| {
+    let gas = sheet.find(&GAS, |c| sheet.says(c, "limit") && GAS.is_named_by(&sheet.headings[c]))?;
+    let gas = sheet.take_as(gas.ok_or_else(|| sheet.heading_error(expected))?, &GAS)?;
+    let gas_scale = if sheet.says(gas, "mgas") { 1e6 } else { 1.0 };
+    let axes = [sheet.take_certain(&SPEED)?, sheet.take_certain(&BANDWIDTH)?];
+    if let Some(column) = axes.into_iter().flatten().find(|column| sheet.says(*column, RATE_UNITS)) {
+        let heading = sheet.quoted([column]);
+        return Err(sheet.heading_error(format!(
+            "{heading} has rates; a frontier needs factors on those of the scenario"
+        )));
+    }
+    let blobs = match sheet.find(&SEARCHED_BLOBS, |column| sheet.says(column, "others"))? {
+        Some(column) => Some(sheet.take_as(column, &SEARCHED_BLOBS)?),
+        None => sheet.take_certain(&BLOBS)?,
+    };
+    let mut of_search = |name: &str, what: &str| {
+        let column = sheet.headings.iter().position(|heading| heading.eq_ignore_ascii_case(name));
+        column.inspect(|column| _ = sheet.taken.insert(*column, what.to_owned()))
+    };
+    let (open, doubt) = (of_search("open", "reason for no limit"), of_search("doubt", "caveat"));
+    let protocols = of_search("protocol", "protocol").map_or_else(BTreeSet::new, |protocol| {
         let cells = (0..sheet.rows.len()).filter_map(|row| sheet.value(row, protocol));
         cells.map(|cell| cell.text.trim().to_owned()).collect()
     });
@@ -107,9 +136,7 @@ fn parse(text: &str) -> Result<FrontierTable, ParseError> {
     let (mut curves, mut doubtful) = (Vec::<Curve>::new(), 0);
     for row in 0..sheet.rows.len() {
         let mut factor = |axis: Option<usize>| {
-            axis.map_or(Ok(1_000_000), |axis| {
-                quantity(&mut sheet, row, axis, Factor::DIMENSION, 1e6, SCALE_PPM)
-            })
+            axis.map_or(Ok(1_000_000), |axis| quantity(sheet, row, axis, Factor::DIMENSION, 1e6, SCALE_PPM))
         };
         let at = [factor(axes[0])?, factor(axes[1])?];
         let index = curves.binary_search_by_key(&at, |curve| curve.at).unwrap_or_else(|index| {
@@ -127,16 +154,18 @@ fn parse(text: &str) -> Result<FrontierTable, ParseError> {
             None => {}
         }
         doubtful += usize::from(doubt.and_then(|doubt| sheet.value(row, doubt)).is_some());
-        let count =
-            |blobs| quantity(&mut sheet, row, blobs, Real::DIMENSION, 1e6, (0, BLOBS_MAX * 1_000_000));
+        let count = |blobs| quantity(sheet, row, blobs, Real::DIMENSION, 1e6, (0, BLOBS_MAX * 1_000_000));
         let milli_blobs = blobs.map_or(Ok(0), count)? / 1_000;
-        let gas = quantity(&mut sheet, row, gas, GasAmount::DIMENSION, gas_scale, GAS_LIMIT)?;
+        let gas = quantity(sheet, row, gas, GasAmount::DIMENSION, gas_scale, GAS_LIMIT)?;
         let points = &mut curves[index].points;
         let Err(place) = points.binary_search_by_key(&milli_blobs, |point| point.milli_blobs) else {
             let hint = if blobs.is_none() { "; `find --show blobs_per_block` adds their column" } else { "" };
             return Err(sheet.error(
                 sheet.rows[row].first(),
-                format!("an earlier row has the same speed, bandwidth and blobs{hint}"),
+                format!(
+                    "an earlier row has the same speed, bandwidth and blobs{hint}; read {}",
+                    sheet.summary()
+                ),
             ));
         };
         points.insert(place, Point { milli_blobs, gas });
@@ -161,6 +190,9 @@ mod tests {
         let texts = [
             "speed,bandwidth,blobs,gas_limit\n0.5,1,0,90000000\n0.5,1,20,30500000\n",
             "Frontier\r\nExecution Speed;Blobs;Gas Limit (Mgas)\r\n0,5;20;30,5\r\n0,5;0;90\r\n;;\r\n",
+            "Speed (x),bandwidth_factor,blob_count,Gas limit (Mgas)\n0.5,1,0,90\n0.5,1,20,30.5\n",
+            "speed,max_blobs,limit_gas,gain_bandwidth_percent\n0.5,0,90000000,3\n0.5,20,30500000,4\n",
+            "speed,blobs_per_block,chain.blobs.others,limit_gas\n0.5,1,0,90000000\n0.5,19,20,30500000\n",
             "speed\tblobs\tgas_limit\n50%\t0\t9E+07\n0.5x\t20\t30.5 Mgas\n",
             "arm,execution.speed,limit_gas,open,blobs_per_block\nbase,0.5x,90000000,,0\nb,0.5x,30500000,,20\nc,0.5x,,holds with none of 5,\n",
         ];
@@ -181,7 +213,11 @@ mod tests {
             ("blobs,gas_limit\n", "has 0 rows"),
             ("blobs,gas_limit\n0,90\n", "not between 21 kgas"),
             ("blobs,gas_limit\n0,\n", "nothing in column 2"),
-            ("blobs,Blobs,gas_limit\n0,1,90000\n", "mean the same"),
+            ("blobs,Blobs,gas_limit\n0,1,90000\n", "`blobs`, `Blobs` are ambiguous"),
+            ("Bandwidth (Mbps),gas_limit\n100,90000\n", "`Bandwidth (Mbps)` has rates"),
+            ("bandwidth (%),gas_limit\n100,90000\n", "`FILE#bandwidth=`"),
+            ("chain.blobs.target,gas_limit\n6,90000\n", "`FILE#blobs=chain.blobs.target`"),
+            ("cores,gas_limit\n1,90000\n2,90000\n", "ignored: `cores`"),
             ("arm,limit_gas\nbase,90000\nmore,30000\n", "--show blobs_per_block"),
             ("blobs,limit_gas,open\n0,,holds with all of 5\n", "found no limit"),
             (

@@ -3,7 +3,7 @@
 mod gml;
 mod graphml;
 
-use super::edge_list::EdgeList;
+use super::edge_list::{EdgeList, Named};
 use super::node_ids::canonical;
 use super::sheet::Sheet;
 use super::table::number::excerpt;
@@ -52,8 +52,8 @@ impl<'t> Graph<'t> {
     }
 
     /// Reads an edge list that names its nodes, which are in the order in which they first appear.
-    pub fn of_edge_list(text: &'t str) -> Result<Self, ParseError> {
-        let mut list = EdgeList::of_names(text)?;
+    pub fn of_edge_list(text: &'t str, named: &Named<'_>) -> Result<Self, ParseError> {
+        let mut list = EdgeList::of_names(text, named)?;
         let nodes = Sheet::of(text, vec!["id".to_owned()], Vec::new());
         let mut graph = Self { nodes, edges: Vec::new(), self_loop: None, summary: list.summary() };
         let mut row_of = BTreeMap::<String, u32>::new();

@@ -1,8 +1,9 @@
 //! Machines from a file: a list in the form of the built-in classes, or a table with one class in each row.
 
-use super::columns::{ColumnRole, RATE_UNITS, has, terms};
+use super::columns::{ColumnRole, RATE_UNITS, terms};
 use super::sheet::Sheet;
 use super::table::{ParseError, TextCell};
+use super::table_file::{TableKind, TableName};
 use super::{Library, LoadError, is_ron};
 use crate::data::{self, DataError};
 use sim_model::keys::tree;
@@ -11,6 +12,7 @@ use sim_model::model::limits;
 use sim_model::net::params::HardwareClass;
 use std::ops::RangeInclusive;
 
+const TABLE: TableKind = TableKind::new(None, "name up down bandwidth cores speed share");
 const NAME: ColumnRole = ColumnRole {
     what: "name",
     names: &["name", "class", "type", "node", "machine", "hardware"],
@@ -61,16 +63,12 @@ pub(super) struct MachineColumns {
 impl MachineColumns {
     pub fn take(sheet: &mut Sheet<'_>) -> Result<Self, ParseError> {
         let (mut up, mut down) = (sheet.take(&UP)?, sheet.take(&DOWN)?);
-        let says = |sheet: &Sheet<'_>, column: usize, list| {
-            terms(&sheet.headings[column]).iter().any(|term| has(list, term))
-        };
-        let has_direction = |sheet: &Sheet<'_>, column| {
-            says(sheet, column, UP.names[0]) || says(sheet, column, DOWN.names[0])
-        };
+        let has_direction =
+            |sheet: &Sheet<'_>, column| sheet.says(column, UP.names[0]) || sheet.says(column, DOWN.names[0]);
         // `Speed (Mbps)` and `link_speed` are about the link, not the CPU.
         let is_rate = |sheet: &Sheet<'_>, column| {
-            says(sheet, column, RATE_UNITS)
-                || says(sheet, column, "bandwidth bw link line net network internet connection port b")
+            sheet.says(column, RATE_UNITS)
+                || sheet.says(column, "bandwidth bw link line net network internet connection port b")
         };
         if (up.is_none() || down.is_none())
             && let Some(column) = sheet.find(&BANDWIDTH, |c| is_rate(sheet, c) && !has_direction(sheet, c))?
@@ -116,15 +114,14 @@ impl Library {
         file: &str,
         warnings: &mut Vec<String>,
     ) -> Result<Vec<(HardwareClass, u64)>, LoadError> {
-        let text = self.text(file)?;
         let classes = if is_ron(file) {
-            let classes = data::read_hardware(file, &text).map_err(|error| match error {
+            let classes = data::read_hardware(file, &self.text(file)?).map_err(|error| match error {
                 DataError::Malformed { message, .. } => LoadError::new(format!("{file}:{message}")),
                 other => LoadError::new(other.to_string()),
             })?;
             classes.into_iter().map(|class| (class, 1)).collect()
         } else {
-            read(file, &text, warnings).map_err(|error| LoadError::in_file(file, &error))?
+            TABLE.read(self, file, |sheet| read(file, sheet, warnings))?
         };
         for (index, (class, _)) in classes.iter().enumerate() {
             if let Some(problem) = problem_of(class) {
@@ -141,8 +138,10 @@ impl Library {
     }
 
     /// One class of a file.
-    pub(super) fn class_of_file(&self, file: &str, name: &str) -> Result<HardwareClass, LoadError> {
-        let classes = self.hardware_mix(file)?;
+    pub(super) fn class_of_file(&self, written: &str) -> Result<HardwareClass, LoadError> {
+        let TableName { file, part: name, .. } = TableName::of(written);
+        let columns = written.get(file.len() + 1 + name.len()..).filter(|_| !name.is_empty());
+        let classes = self.hardware_mix(&format!("{file}{}", columns.unwrap_or(&written[file.len()..])))?;
         let names = classes.iter().map(|(class, _)| class.name.clone()).collect();
         if name.is_empty() {
             let problem =
@@ -174,15 +173,18 @@ fn problem_of(class: &HardwareClass) -> Option<String> {
     speed.then(|| format!("speed of {}; allowed: 0.001x to 1000x", Factor(class.speed_ppm)))
 }
 
-fn read(file: &str, text: &str, warnings: &mut Vec<String>) -> Result<Vec<(HardwareClass, u64)>, ParseError> {
-    let mut sheet = Sheet::read(text)?;
+fn read(
+    file: &str,
+    sheet: &mut Sheet<'_>,
+    warnings: &mut Vec<String>,
+) -> Result<Vec<(HardwareClass, u64)>, ParseError> {
     let wanted = |what: &str| {
         format!(
             "expected one column `{what}`; a table of machines has `name`, `up`, `down`, `cores`, and perhaps `speed` and `share`"
         )
     };
     sheet.check_widths()?;
-    let MachineColumns { up, down, cores, speed } = MachineColumns::take(&mut sheet)?;
+    let MachineColumns { up, down, cores, speed } = MachineColumns::take(sheet)?;
     let needed = |column: Option<usize>, what: &str| column.ok_or_else(|| sheet.heading_error(wanted(what)));
     let (up, down, cores) = (needed(up, "up")?, needed(down, "down")?, needed(cores, "cores")?);
     let is_free = |column| !sheet.taken.contains_key(&column);
@@ -195,13 +197,13 @@ fn read(file: &str, text: &str, warnings: &mut Vec<String>) -> Result<Vec<(Hardw
     };
     let mut classes = Vec::with_capacity(shares.len());
     for (row, share) in shares.into_iter().enumerate() {
-        let [up_bps, down_bps] = [rate(&mut sheet, row, up)?, rate(&mut sheet, row, down)?];
+        let [up_bps, down_bps] = [rate(sheet, row, up)?, rate(sheet, row, down)?];
         let cores = sheet.cell(row, cores)?;
-        let cores = whole(&mut sheet, &cores, 1.0, 0.0..=f64::from(u32::MAX))?;
+        let cores = whole(sheet, &cores, 1.0, 0.0..=f64::from(u32::MAX))?;
         let speed_ppm = match speed {
             Some(column) => {
                 let cell = sheet.cell(row, column)?;
-                whole(&mut sheet, &cell, 1e6, 0.0..=1e12)?
+                whole(sheet, &cell, 1e6, 0.0..=1e12)?
             }
             None => 1_000_000,
         };

@@ -18,6 +18,7 @@ pub struct InputFiles {
     copies: Option<PathBuf>,
     /// By the path of their copy.
     files: Arc<Mutex<BTreeMap<String, InputFile>>>,
+    columns: Arc<Mutex<Vec<String>>>,
 }
 
 /// A file that was read.
@@ -40,17 +41,29 @@ impl InputFiles {
     pub(super) fn of_scenario(path: &Path, text: &str) -> Self {
         let name = path.file_name().unwrap_or("scenario.ron".as_ref()).to_string_lossy().into_owned();
         let file = InputFile { name: name.clone(), contents: Some(text.as_bytes().into()) };
-        Self { copies: None, files: Arc::new(Mutex::new([(name, file)].into())) }
+        Self { files: Arc::new(Mutex::new([(name, file)].into())), ..Self::default() }
     }
 
     /// Prefers the copies in a folder, if one is given.
     pub fn with_copies(copies: Option<PathBuf>) -> Self {
-        Self { copies, files: Arc::default() }
+        Self { copies, ..Self::default() }
     }
 
     /// Every file that was read so far, by the relative path of its copy.
     pub fn all(&self) -> BTreeMap<String, InputFile> {
         self.lock().clone()
+    }
+
+    /// A line for each table that was read so far: which columns were taken for what, and which were ignored.
+    pub fn columns(&self) -> Vec<String> {
+        self.columns.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(super) fn note_columns(&self, line: String) {
+        let mut lines = self.columns.lock().unwrap_or_else(PoisonError::into_inner);
+        if !lines.contains(&line) {
+            lines.push(line);
+        }
     }
 
     /// The stored copy of a file, folder or pattern, if there is one.

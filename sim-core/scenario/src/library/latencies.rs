@@ -4,12 +4,17 @@
 //! (`from,to,ms`), or cloudping's JSON.
 //! The values do not show whether they are round trips or one-way delays: the scenario specifies it.
 
-use super::measured::MeasuredLatencies;
+use super::measured::{MeasuredLatencies, TABLE};
 use super::one_way::one_way;
-use super::{Library, LoadError, is_file_name, is_ron, known};
+use super::sheet::Sheet;
+use super::table::heading::plain;
+use super::table_file::TableName;
+use super::{Library, LoadError, TABLE_MAX_BYTES, is_file_name, is_ron, known, node_table, regions};
 use crate::data::{self, DataError};
 use crate::sections::network::LatencySpec;
+use sim_model::keys::tree::{Node, TreeValue};
 use sim_model::net::params::LatencyTable;
+use std::collections::BTreeSet;
 
 /// A latency table, with the data that region mixes need and notes for the user.
 #[derive(Clone, Debug)]
@@ -31,14 +36,6 @@ impl LatencyData {
         Ok(Self { table, served, unplaced: None, notes: Vec::new() })
     }
 
-    /// The table of a model, in which a measured region without a known location lies at 0, 0.
-    pub(super) fn of_plan(table: &LatencyTable) -> Result<Self, DataError> {
-        let is_measured = table.source.starts_with(&format!("{}: ", table.name));
-        let unplaced =
-            table.regions.iter().find(|r| is_measured && (r.latitude_mdeg, r.longitude_mdeg) == (0, 0));
-        Ok(Self { unplaced: unplaced.map(|region| region.name.clone()), ..Self::of(table.clone())? })
-    }
-
     /// Areas of the world that each region serves, or the region whose location is unknown.
     pub(super) fn served(&self) -> Result<&[Vec<String>], &str> {
         self.unplaced.as_deref().map_or(Ok(&self.served), Err)
@@ -48,10 +45,19 @@ impl LatencyData {
 impl Library {
     /// The latencies that `network.latency` names; see [`LatencySpec`].
     pub fn latencies(&self, written: &LatencySpec) -> Result<LatencyData, LoadError> {
+        self.latencies_for(written, None)
+    }
+
+    /// As [`Library::latencies`]. Of an incomplete table, it keeps the regions that the `scenario` names.
+    pub(crate) fn latencies_for(
+        &self,
+        written: &LatencySpec,
+        scenario: Option<&Node>,
+    ) -> Result<LatencyData, LoadError> {
         let (name, round_trips) = match written.clone() {
             LatencySpec::Table(name) if is_ron(&name) => return self.latencies_as_ours(&name),
             LatencySpec::Table(name) if is_file_name(&name) => {
-                self.text(&name)?;
+                self.table_text(TableName::of(&name).file, TABLE_MAX_BYTES)?;
                 let problem =
                     format!("are the numbers in {name} round trips, as ping shows them, or one-way delays?");
                 let help = format!("write `latency: RoundTrip({name:?})` or `latency: OneWay({name:?})`");
@@ -71,10 +77,40 @@ impl Library {
                 LoadError::new(format!("{name} already specifies the type of its latencies")).help(help)
             );
         }
-        let text = self.text(&name)?;
-        let measured =
-            MeasuredLatencies::read(&name, &text).map_err(|error| LoadError::in_file(&name, &error))?;
-        one_way(&measured, &name, round_trips)
+        TABLE.read(self, &name, |sheet| {
+            let mut measured = MeasuredLatencies::read(&name, sheet)?;
+            measured.keep_complete(&name, || scenario.map(|tree| self.names_in(tree)).unwrap_or_default())?;
+            Ok(one_way(&measured, &name, round_trips))
+        })?
+    }
+
+    /// The keys and texts of a scenario, and the cells of its tables of nodes and regions, without case and punctuation.
+    fn names_in(&self, scenario: &Node) -> BTreeSet<String> {
+        let (mut names, mut open) = (BTreeSet::new(), vec![scenario]);
+        while let Some(node) = open.pop() {
+            names.extend(node.entries().iter().map(|entry| plain(&entry.key)));
+            match &node.value {
+                TreeValue::Text(text) => _ = names.insert(plain(text)),
+                TreeValue::List(items) => open.extend(items),
+                TreeValue::Variant(_, Some(inner)) => open.push(inner),
+                _ => open.extend(node.entries().iter().map(|entry| &entry.value)),
+            }
+        }
+        for (key, kind) in [("nodes.from", &node_table::TABLE), ("nodes.regions", &regions::TABLE)] {
+            let cells = |sheet: &mut Sheet<'_>| {
+                // Numbers are shares or stakes, unless their column holds the regions.
+                for row in &sheet.rows {
+                    let is_name = |at: &usize| {
+                        sheet.says(*at, "region location") || row[*at].text.parse::<f64>().is_err()
+                    };
+                    names.extend((0..row.len()).filter(is_name).map(|at| plain(&row[at].text)));
+                }
+                Ok(())
+            };
+            // What is wrong with such a file is reported under its own key.
+            _ = scenario.find(key).and_then(Node::as_text).map(|file| kind.peek(self, file, cells));
+        }
+        names
     }
 
     /// A table in the form of the built-in ones.

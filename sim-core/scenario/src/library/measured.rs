@@ -5,10 +5,15 @@ use super::columns::ColumnRole;
 use super::location::{LATITUDE, LONGITUDE};
 use super::sheet::Sheet;
 use super::table::{ParseError, TextCell, error_at, heading, width};
+use super::table_file::TableKind;
 use sim_model::keys::closest;
 use sim_model::net::geography::ONE_WAY_MAX_NS;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+pub(super) const TABLE: TableKind = TableKind {
+    other_format: cloudping::read,
+    ..TableKind::new(Some("latency"), "latency from to latitude longitude")
+};
 /// Maximum regions of a table: a million pairs.
 const REGIONS_MAX: usize = 1_000;
 /// The texts of cells without a measurement.
@@ -17,7 +22,7 @@ const NOTHING: [&str; 11] =
 
 const LATENCY: ColumnRole = ColumnRole {
     what: "latency",
-    names: &["latency rtt ping delay ms us median p50", "time"],
+    names: &["latency rtt ping delay ms us median p50", "avg average mean", "time"],
     qualifiers: "round trip one way avg average mean",
     vetoes: "min max jitter std stddev stdev mdev count cnt loss p10 p25 p75 p90 p95 p98 p99",
 };
@@ -37,14 +42,12 @@ pub(super) struct MeasuredLatencies<'t> {
     pub said: Vec<String>,
     /// What was assumed or ignored.
     pub warnings: Vec<String>,
+    /// The regions of a matrix that lack a row or a column, each with a message that says so.
+    one_sided: BTreeMap<usize, ParseError>,
 }
 
 impl<'t> MeasuredLatencies<'t> {
-    pub fn read(file: &str, text: &'t str) -> Result<Self, ParseError> {
-        if cloudping::is_json(text) {
-            return pairs(file, cloudping::read(text)?, 0, 1);
-        }
-        let sheet = Sheet::read(text)?;
+    pub fn read(file: &str, sheet: &mut Sheet<'t>) -> Result<Self, ParseError> {
         if sheet.headings.is_empty() || sheet.rows.is_empty() {
             let problem =
                 "expected a first row with the regions' names, as in `,London,Tokyo`, or with `from,to,ms`";
@@ -53,24 +56,85 @@ impl<'t> MeasuredLatencies<'t> {
         let named = |row: &Vec<TextCell<'_>>, column: usize| {
             row.get(column).is_some_and(|cell| !cell.is_empty() && cell.text.parse::<f64>().is_err())
         };
-        // A matrix may have such headings too, but with numbers below them.
-        match heading::ends(&sheet.headings)
-            .filter(|(a, b)| named(&sheet.rows[0], *a) && named(&sheet.rows[0], *b))
-        {
+        // A matrix may have such headings too, but with numbers below them, and with rows of these names.
+        let is_list = |(a, b): &(usize, usize)| {
+            let has_row =
+                |column: usize| sheet.rows.iter().any(|row| same_name(&row[0].text, &sheet.headings[column]));
+            named(&sheet.rows[0], *a) && named(&sheet.rows[0], *b) || !has_row(*a) && !has_row(*b)
+        };
+        let found = heading::ends(&sheet.headings, &[]).filter(is_list);
+        let (from, to) = (found.map(|ends| ends.0), found.map(|ends| ends.1));
+        match sheet.named("from").or(from).zip(sheet.named("to").or(to)) {
             Some((from, to)) => pairs(file, sheet, from, to),
+            None if ["latency", "from", "to"].iter().any(|key| sheet.named(key).is_some()) => {
+                Err(sheet
+                    .heading_error("which columns hold the regions? Name them, as in `FILE#from=A#to=B`"))
+            }
             None => matrix(sheet),
         }
     }
 
+    /// Leaves out regions until every pair of the others is measured. `used` gives the plain names that the scenario uses.
+    ///
+    /// # Errors
+    /// Nothing was measured between two regions that are used, or no two regions remain.
+    pub fn keep_complete(
+        &mut self,
+        file: &str,
+        used: impl FnOnce() -> BTreeSet<String>,
+    ) -> Result<(), ParseError> {
+        let count = self.names.len();
+        let is_gap = |i: usize, j: usize| i != j && self.values[i][j].or(self.values[j][i]).is_none();
+        let mut gaps: Vec<usize> = (0..count).map(|i| (0..count).filter(|j| is_gap(i, *j)).count()).collect();
+        if self.one_sided.is_empty() && gaps.iter().all(|gaps| *gaps == 0) {
+            return Ok(());
+        }
+        let used = used();
+        let is_used: Vec<bool> = self.names.iter().map(|name| used.contains(&heading::plain(name))).collect();
+        let (mut kept, mut causes) = (Vec::from_iter(0..count), Vec::new());
+        // The region with the most gaps goes first, so that many remain.
+        while let Some(worst) = (kept.iter().copied())
+            .filter(|i| gaps[*i] > 0 || self.one_sided.contains_key(i) && !is_used[*i])
+            .max_by_key(|i| (!is_used[*i], self.one_sided.contains_key(i), gaps[*i]))
+        {
+            let unmeasured = kept.iter().find(|other| is_gap(worst, **other)).map(|other| {
+                let [a, b] = [worst.min(*other), worst.max(*other)].map(|region| &self.names[region]);
+                error_at(self.text, 0, format!("nothing was measured between `{a}` and `{b}`"))
+            });
+            let cause = self.one_sided.get(&worst).filter(|_| !is_used[worst]).cloned().or(unmeasured);
+            let cause = cause.expect("the region is one-sided or has a gap");
+            if is_used[worst] {
+                return Err(ParseError { problem: cause.problem + ", and the scenario uses both", ..cause });
+            }
+            kept.retain(|other| *other != worst);
+            kept.iter().filter(|other| is_gap(worst, **other)).for_each(|other| gaps[*other] -= 1);
+            causes.push((&self.names[worst], cause));
+        }
+        let Some((_, first)) = causes.first() else { return Ok(()) };
+        if kept.len() < 2 {
+            return Err(first.clone());
+        }
+        let names = Vec::from_iter(causes.iter().map(|(name, _)| name.as_str())).join("`, `");
+        self.warnings.push(format!(
+            "{file}: regions that lack measurements are left out: `{names}`; for example, {}",
+            first.problem
+        ));
+        self.values = kept.iter().map(|i| kept.iter().map(|j| self.values[*i][*j]).collect()).collect();
+        self.places = kept.iter().map(|i| self.places[*i]).collect();
+        self.names = kept.iter().map(|i| self.names[*i].clone()).collect();
+        Ok(())
+    }
+
     fn empty(text: &'t str, names: Vec<String>, said: Vec<String>) -> Self {
         let values = vec![vec![None; names.len()]; names.len()];
-        Self { text, places: vec![None; names.len()], values, names, said, warnings: Vec::new() }
+        let (places, one_sided) = (vec![None; names.len()], BTreeMap::new());
+        Self { text, places, values, names, said, warnings: Vec::new(), one_sided }
     }
 }
 
-fn matrix(mut sheet: Sheet<'_>) -> Result<MeasuredLatencies<'_>, ParseError> {
+fn matrix<'t>(sheet: &mut Sheet<'t>) -> Result<MeasuredLatencies<'t>, ParseError> {
     if sheet.rows.len() > REGIONS_MAX {
-        return Err(too_many(&sheet));
+        return Err(too_many(sheet));
     }
     // Long Beach is a region, because it has a row.
     let has_row =
@@ -86,18 +150,26 @@ fn matrix(mut sheet: Sheet<'_>) -> Result<MeasuredLatencies<'_>, ParseError> {
     let columns: Vec<usize> = (1 - shift..sheet.headings.len())
         .filter(|column| Some(*column) != latitude && Some(*column) != longitude)
         .collect();
-    let names: Vec<String> = columns.iter().map(|column| sheet.headings[*column].clone()).collect();
-    check_names(&sheet, &names)?;
+    let mut names: Vec<String> = columns.iter().map(|column| sheet.headings[*column].clone()).collect();
+    check_names(sheet, &names)?;
+    let mut one_sided = BTreeMap::new();
+    let mut region = |row: &Vec<TextCell<'_>>| {
+        region_of_row(sheet, &names, &row[0]).unwrap_or_else(|error| {
+            one_sided.insert(names.len(), error);
+            names.push(row[0].text.to_string());
+            names.len() - 1
+        })
+    };
+    let regions: Vec<usize> = sheet.rows.iter().map(&mut region).collect();
     let corner = if no_corner { String::new() } else { first };
     let mut measured = MeasuredLatencies::empty(sheet.text, names, heading::words(&corner));
     let unit = unit(&measured.said);
     // Lower triangles omit what the rows above give for the other direction.
     let triangle =
         sheet.rows.iter().enumerate().all(|(index, row)| (index + 1..=index + 2).contains(&width(row)));
-    let mut seen = vec![false; columns.len()];
-    for row in 0..sheet.rows.len() {
+    let mut seen = vec![false; measured.names.len()];
+    for (row, region) in regions.into_iter().enumerate() {
         let cells = sheet.rows[row].clone();
-        let region = region_of_row(&sheet, &measured.names, &cells[0])?;
         if std::mem::replace(&mut seen[region], true) {
             return Err(sheet.error(Some(&cells[0]), format!("a second row for `{}`", cells[0].text)));
         }
@@ -112,22 +184,26 @@ fn matrix(mut sheet: Sheet<'_>) -> Result<MeasuredLatencies<'_>, ParseError> {
         }
         for (to, column) in columns.iter().enumerate() {
             if let Some(cell) = cells.get(column + shift) {
-                measured.values[region][to] = value(&mut sheet, cell, unit)?;
+                measured.values[region][to] = value(sheet, cell, unit)?;
             }
         }
         if let (Some(latitude), Some(longitude)) = (latitude, longitude) {
             measured.places[region] = Some(sheet.coordinates(row, latitude + shift, longitude + shift)?);
         }
     }
-    if let Some(missing) = seen.iter().position(|seen| !seen) {
-        return Err(sheet.error(None, format!("there is no row for `{}`", measured.names[missing])));
+    for missing in (0..seen.len()).filter(|region| !seen[*region]) {
+        one_sided
+            .insert(missing, sheet.error(None, format!("there is no row for `{}`", measured.names[missing])));
     }
-    Ok(measured)
+    sheet.taken.extend((0..sheet.headings.len()).map(|column| (column, "regions".to_owned())));
+    sheet.taken.extend(columns.iter().map(|column| (*column, "latencies".to_owned())));
+    sheet.taken.extend([latitude, longitude].into_iter().flatten().map(|c| (c, "coordinates".to_owned())));
+    Ok(MeasuredLatencies { one_sided, ..measured })
 }
 
 fn pairs<'t>(
     file: &str,
-    mut sheet: Sheet<'t>,
+    sheet: &mut Sheet<'t>,
     from: usize,
     to: usize,
 ) -> Result<MeasuredLatencies<'t>, ParseError> {
@@ -140,9 +216,9 @@ fn pairs<'t>(
     let columns: Vec<usize> = (0..sheet.headings.len()).filter(|c| *c != from && *c != to).collect();
     let numbers: Vec<usize> = columns.iter().copied().filter(number).collect();
     let column = match (columns.as_slice(), numbers.as_slice()) {
-        ([only], _) | (_, [only]) => *only,
+        ([only], _) | (_, [only]) => sheet.named("latency").unwrap_or(*only),
         _ => sheet.find(&LATENCY, |column| columns.contains(&column))?.ok_or_else(|| {
-            let problem = "which column holds the latencies? Leave only that one, or call only that one `ms`";
+            let problem = "which column holds the latencies? Name it, as in `FILE#COLUMN`";
             sheet.error(None, problem)
         })?,
     };
@@ -159,15 +235,14 @@ fn pairs<'t>(
             })
         });
         if names.len() > REGIONS_MAX {
-            return Err(too_many(&sheet));
+            return Err(too_many(sheet));
         }
-        let cell = sheet.cell(row, column)?;
-        measurements.push((ends, value(&mut sheet, &cell, unit)?));
+        let cell = sheet.rows[row].get(column).cloned();
+        measurements.push((ends, cell.map_or(Ok(None), |cell| value(sheet, &cell, unit))?));
     }
     let mut measured = MeasuredLatencies::empty(sheet.text, names, said);
-    sheet.taken.extend(
-        [(from, "source"), (to, "destination"), (column, "latency")].map(|(c, what)| (c, what.to_owned())),
-    );
+    sheet.taken.extend([(from, "source"), (to, "destination")].map(|(c, what)| (c, what.to_owned())));
+    sheet.take_as(column, &LATENCY)?;
     measured.warnings = sheet.warnings_with_ignored(file);
     for ([from, to], value) in measurements {
         let known = &mut measured.values[from][to];

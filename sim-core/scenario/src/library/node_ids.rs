@@ -70,7 +70,10 @@ fn id<'s>(sheet: &'s Sheet<'_>, row: usize, column: usize) -> &'s str {
 }
 
 fn id_columns(sheet: &Sheet<'_>) -> Vec<usize> {
-    let all = || 0..sheet.headings.len();
+    if let Some(column) = sheet.chosen.get("node") {
+        return Vec::from_iter(*column);
+    }
+    let all = || (0..sheet.headings.len()).filter(|column| !sheet.is_chosen(*column));
     let words = |column: &usize| terms(&sheet.headings[*column]);
     let is_id =
         |column: &usize| !words(column).is_empty() && words(column).iter().all(|word| has(ID_WORDS, word));

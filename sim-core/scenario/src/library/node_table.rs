@@ -8,10 +8,19 @@ use super::node_ids::NodeIds;
 use super::sheet::Sheet;
 use super::table::heading::plain;
 use super::table::{ParseError, error_at};
+use super::table_file::TableKind;
 use super::{LatencyData, Library, LoadError, TABLE_MAX_BYTES, is_ron};
 use sim_model::kernel::cold_sort::ColdSort;
 use std::collections::BTreeMap;
 
+pub(super) const TABLE: TableKind = TableKind {
+    max_bytes: GRAPH_MAX_BYTES,
+    other_format: graph_nodes,
+    ..TableKind::new(
+        None,
+        "node region location area city place country continent latitude longitude up down bandwidth cores speed stake",
+    )
+};
 const STAKE: ColumnRole = ColumnRole {
     what: "stake",
     names: &[
@@ -55,8 +64,6 @@ pub struct NodeTable {
 /// A table of nodes, with how it was understood.
 pub(crate) struct ReadNodes {
     pub table: NodeTable,
-    /// Which column was taken for what.
-    pub summary: String,
     pub warnings: Vec<String>,
 }
 
@@ -67,7 +74,10 @@ impl Library {
     }
 
     pub(crate) fn read_nodes(&self, file: &str, latencies: &LatencyData) -> Result<ReadNodes, LoadError> {
-        self.with_node_sheet(file, |sheet| {
+        if is_ron(file) {
+            return Err(LoadError::new("a table of nodes is a CSV, Parquet, GraphML or GML file"));
+        }
+        TABLE.read(self, file, |sheet| {
             let table = read(sheet, latencies)?;
             let absent = [
                 ("locations", table.regions.is_empty()),
@@ -75,49 +85,33 @@ impl Library {
                 ("stake", table.stakes.is_empty()),
             ];
             let absent: Vec<&str> = absent.iter().filter(|(_, is)| *is).map(|(what, _)| *what).collect();
-            let rest = if absent.is_empty() {
-                String::new()
-            } else {
-                format!("; from the scenario: {}", absent.join(", "))
-            };
+            if !absent.is_empty() {
+                sheet.remark = format!("; from the scenario: {}", absent.join(", "));
+            }
             let warnings = sheet.warnings.iter().map(|warning| format!("{file}: {warning}")).collect();
-            Ok(ReadNodes { table, summary: sheet.summary() + &rest, warnings })
+            Ok(ReadNodes { table, warnings })
         })
     }
 
     /// The numbers and names by which a topology can refer to the nodes of a table.
     pub(super) fn node_ids(&self, file: &str) -> Result<NodeIds, LoadError> {
-        self.with_node_sheet(file, NodeIds::read)
-    }
-
-    fn with_node_sheet<T>(
-        &self,
-        file: &str,
-        read: impl FnOnce(&mut Sheet<'_>) -> Result<T, ParseError>,
-    ) -> Result<T, LoadError> {
-        if is_ron(file) {
-            return Err(LoadError::new("a table of nodes is a CSV, GraphML or GML file"));
-        }
-        let text = self.text_up_to(file, GRAPH_MAX_BYTES)?;
-        sheet(&text).and_then(|mut sheet| read(&mut sheet)).map_err(|error| LoadError::in_file(file, &error))
+        TABLE.peek(self, file, NodeIds::read)
     }
 }
 
 const EXPECTED: &str = "expected a row of headings and a node in each row below; columns can be `node`, `region` (or `city`, \
                         `country`, `latitude` and `longitude`), `up`, `down`, `cores`, `speed` and `stake`";
 
-fn sheet(text: &str) -> Result<Sheet<'_>, ParseError> {
-    let sheet = match Graph::read(text)? {
-        Some(graph) => graph.nodes,
+fn graph_nodes(text: &str) -> Result<Option<Sheet<'_>>, ParseError> {
+    match Graph::read(text)? {
         None if text.len() as u64 > TABLE_MAX_BYTES => {
-            return Err(error_at(
-                text,
-                0,
-                format!("the file is too long: over {} MiB", TABLE_MAX_BYTES >> 20),
-            ));
+            Err(error_at(text, 0, format!("the file is too long: over {} MiB", TABLE_MAX_BYTES >> 20)))
         }
-        None => Sheet::read(text)?,
-    };
+        graph => Ok(graph.map(|graph| graph.nodes)),
+    }
+}
+
+fn check_rows(sheet: &Sheet<'_>) -> Result<(), ParseError> {
     let Some(last) = sheet.rows.last() else { return Err(sheet.heading_error(EXPECTED)) };
     if sheet.rows.len() > ROWS_MAX {
         return Err(sheet.error(None, format!("{} nodes are too many; at most {ROWS_MAX}", sheet.rows.len())));
@@ -127,10 +121,11 @@ fn sheet(text: &str) -> Result<Sheet<'_>, ParseError> {
         let problem = format!("`{}` seems to be the sum of the rows above; leave it out", cell.text);
         return Err(sheet.error(Some(cell), problem));
     }
-    Ok(sheet)
+    Ok(())
 }
 
 fn read(sheet: &mut Sheet<'_>, latencies: &LatencyData) -> Result<NodeTable, ParseError> {
+    check_rows(sheet)?;
     let order = NodeIds::read(sheet)?.rows;
     let ids = sheet.taken.len();
     let MachineColumns { up, down, cores, speed } = MachineColumns::take(sheet)?;

@@ -30,7 +30,7 @@ pub(crate) fn measured_round_trips(table: &LatencyTable) -> Option<bool> {
     [ROUND_TRIPS, ONE_WAY].into_iter().find(|label| what.starts_with(label)).map(|label| label == ROUND_TRIPS)
 }
 
-/// The one-way latencies of a file, which holds round trips or one-way delays.
+/// The one-way latencies of a file, which holds round trips or one-way delays for every pair in at least one direction.
 pub(super) fn one_way(
     measured: &MeasuredLatencies<'_>,
     file: &str,
@@ -56,7 +56,7 @@ pub(super) fn one_way(
             inside.extend(there.is_none_or(|(ns, _)| ns == 0).then_some((i, there.is_some())));
             continue;
         }
-        let ns = file_of.between(i, j, there.or(back))?;
+        let ns = file_of.between(i, j, there.or(back).expect("only complete tables get here"))?;
         one_way_ns[i][j] = ns;
         mirrored += usize::from(there.is_none());
         let far = file_of.light_ns(i, j).filter(|light_ns| *light_ns >= FAR_NS);
@@ -130,12 +130,8 @@ impl File<'_> {
     }
 
     /// The latency between two different regions, if it is possible.
-    fn between(&self, i: usize, j: usize, value: Option<LocatedLatency>) -> Result<u64, LoadError> {
+    fn between(&self, i: usize, j: usize, (ns, at): LocatedLatency) -> Result<u64, LoadError> {
         let (from, to) = (&self.regions[i].name, &self.regions[j].name);
-        let Some((ns, at)) = value else {
-            let problem = format!("{}: nothing was measured between `{from}` and `{to}`", self.file);
-            return Err(LoadError::new(problem));
-        };
         let refuse = |why: String| {
             let problem = format!("`{from}` to `{to}` in {} one way{why}", Duration(ns));
             LoadError::in_file(self.file, &error_at(self.measured.text, at, problem))

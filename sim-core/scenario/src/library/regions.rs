@@ -4,9 +4,14 @@ use super::columns::ColumnRole;
 use super::location::{By, LATITUDE, LONGITUDE, locate};
 use super::sheet::Sheet;
 use super::table::{ParseError, TextCell};
+use super::table_file::TableKind;
 use super::{LatencyData, Library, LoadError, is_file_name, is_ron, known};
 use crate::data::{self, DataError, Mix, MixEntry, WEIGHT_UNIT};
 
+pub(super) const TABLE: TableKind = TableKind::new(
+    Some("share"),
+    "share region location area city place country continent latitude longitude",
+);
 const SHARE: ColumnRole = ColumnRole {
     what: "share",
     names: &["share", "weight", "count", "nodes", "number", "percent", "pct", "stake", "peers", "validators"],
@@ -45,15 +50,14 @@ impl Library {
                 by_area()
             };
         }
-        let text = self.text(name)?;
         let in_file = |error: DataError| match error {
             DataError::Malformed { message, .. } => LoadError::new(format!("{name}:{message}")),
             other => LoadError::new(format!("{name}: {other}")),
         };
         let mix = if is_ron(name) {
-            data::read_mix(name, &text).map_err(in_file)?
+            data::read_mix(name, &self.text(name)?).map_err(in_file)?
         } else {
-            read(name, &text, latencies, warnings).map_err(|error| LoadError::in_file(name, &error))?
+            TABLE.read(self, name, |sheet| read(name, sheet, latencies, warnings))?
         };
         let served = match latencies.served() {
             Err(region) if mix.entries.iter().any(|entry| entry.region.is_none()) => {
@@ -82,11 +86,10 @@ fn unplaced(mix: &str, table: &str, region: &str) -> LoadError {
 /// A table with a region and its share in each row.
 fn read(
     name: &str,
-    text: &str,
+    sheet: &mut Sheet<'_>,
     latencies: &LatencyData,
     warnings: &mut Vec<String>,
 ) -> Result<Mix, ParseError> {
-    let mut sheet = Sheet::read(text)?;
     if sheet.rows.is_empty() {
         return Err(sheet.error(None, "expected rows with a region and its share, as in `eu-central-1,60`"));
     }
@@ -104,17 +107,19 @@ fn read(
         .filter(others)
         .partition(|column| is_number(sheet.rows[0].get(*column)) || is_share(*column));
     let share = match numbers.as_slice() {
-        [only] => Some(*only),
+        [only] => sheet.named("share").or(Some(*only)),
         several => sheet.find(&SHARE, |column| several.contains(&column))?,
     };
-    let (Some(share), Some(region)) = (share, words.first().copied()) else {
+    // Regions may be numbered.
+    let region = words.iter().chain(&numbers).copied().find(|column| Some(*column) != share);
+    let (Some(share), Some(region)) = (share, region) else {
         let problem = "expected a column with regions and one with their shares; with more columns, call them `region` \
                        and `share`";
         return Err(sheet.error(sheet.rows[0].first(), problem));
     };
     sheet.taken.insert(share, SHARE.what.to_owned());
     let weights = sheet.shares(share)?;
-    let locations = locate(&mut sheet, Some(region), latencies)?;
+    let locations = locate(sheet, Some(region), latencies)?;
     // Where every row names a region there is nothing to split.
     let unit = if locations.iter().flatten().all(|at| at.by == By::Region) { 1 } else { WEIGHT_UNIT };
     let mut entries = Vec::new();

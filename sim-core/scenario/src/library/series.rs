@@ -4,8 +4,10 @@ use super::columns::{has, terms};
 use super::sheet::Sheet;
 use super::table::number::{excerpt, thousands_mark, without_thousands};
 use super::table::{ParseError, TextCell};
-use super::{Library, LoadError, is_file_name};
+use super::table_file::TableKind;
+use super::{Library, LoadError};
 
+const TABLE: TableKind = TableKind::new(Some("rate"), "rate time");
 /// Words of a heading that make its column the time, with their units, s.
 const UNITS: [(&str, f64); 5] = [
     ("ms millis milliseconds", 1e-3),
@@ -50,43 +52,40 @@ pub(crate) struct TimeSeries {
 
 /// The series of a file, or of `FILE#COLUMN`.
 pub(crate) fn read(library: &Library, name: &str) -> Result<TimeSeries, LoadError> {
-    let (file, column) = name.rsplit_once('#').filter(|(file, _)| is_file_name(file)).unwrap_or((name, ""));
-    parse(&library.text(file)?, column).map_err(|error| LoadError::in_file(file, &error))
+    TABLE.read(library, name, of_sheet)
 }
 
-fn says(sheet: &Sheet<'_>, column: usize, list: &str) -> bool {
-    terms(&sheet.headings[column]).iter().any(|word| has(list, word))
-}
-
-fn parse(text: &str, wanted: &str) -> Result<TimeSeries, ParseError> {
-    let mut sheet = Sheet::read(text)?;
-    sheet.allow_numbers_in_headings();
+fn of_sheet(sheet: &mut Sheet<'_>) -> Result<TimeSeries, ParseError> {
+    let named = sheet.named("rate");
     sheet.check_widths()?;
     let columns = (0..sheet.headings.len())
         .filter(|at| !terms(&sheet.headings[*at]).is_empty() && sheet.has_numbers(*at));
     let is_time = |at: &usize| {
-        (says(&sheet, *at, TIME) || UNITS.iter().any(|(list, _)| says(&sheet, *at, list)))
-            && !RATES.iter().chain([&VETOES]).any(|list| says(&sheet, *at, list))
+        (sheet.says(*at, TIME) || UNITS.iter().any(|(list, _)| sheet.says(*at, list)))
+            && !RATES.iter().chain([&VETOES]).any(|list| sheet.says(*at, list))
     };
-    let (mut times, others): (Vec<usize>, Vec<usize>) = columns.partition(is_time);
+    let (mut times, mut others): (Vec<usize>, Vec<usize>) = columns.partition(is_time);
+    if let Some(time) = sheet.named("time") {
+        times = vec![time];
+        others.retain(|at| *at != time);
+    }
     if sheet.rows.is_empty() {
         return Err(sheet.heading_error("the table has no rows"));
     }
-    if times.is_empty() || others.is_empty() && wanted.is_empty() {
+    if times.is_empty() || others.is_empty() && named.is_none() {
         return Err(sheet.heading_error(
             "expected one column of times and one of rates, with headings such as `time_s, tx_per_second`",
         ));
     }
-    let rate =
-        if wanted.is_empty() { rate_column(&sheet, &others)? } else { sheet.named(wanted, &others)? };
+    let rate = named.map_or_else(|| rate_column(sheet, &others), Ok)?;
     times.retain(|at| *at != rate);
-    let (time, seconds) = time_column(&mut sheet, &times)?;
-    let mut rows: Vec<(f64, f64)> = seconds.into_iter().zip(rates(&mut sheet, rate)?).collect();
+    let (time, seconds) = time_column(sheet, &times)?;
+    let mut rows: Vec<(f64, f64)> = seconds.into_iter().zip(rates(sheet, rate)?).collect();
     if rows[0].0 > rows[rows.len() - 1].0 {
         rows.reverse();
     }
     let rises = rows.len() > 2 && rows.is_sorted_by(|a, b| a.1 < b.1);
-    if wanted.is_empty() && rises && says(&sheet, rate, "total") {
+    if named.is_none() && rises && sheet.says(rate, "total") {
         let name = excerpt(&sheet.headings[rate]);
         return Err(sheet.heading_error(format!(
             "is `{name}` a cumulative counter? It rises in every row. Export its differences, or confirm that it is a rate with `FILE#{name}`"
@@ -97,9 +96,9 @@ fn parse(text: &str, wanted: &str) -> Result<TimeSeries, ParseError> {
     let is_rate = [FACTOR, RATES[1], "per"]
         .iter()
         .chain(UNITS.iter().map(|(list, _)| list))
-        .any(|list| says(&sheet, rate, list));
+        .any(|list| terms(&sheet.headings[rate]).iter().any(|word| has(list, word)));
     let first = rows.iter().map(|(_, value)| *value).find(|value| *value > 0.0);
-    let whole = if says(&sheet, rate, FACTOR) { Some(1.0) } else { first };
+    let whole = if sheet.says(rate, FACTOR) { Some(1.0) } else { first };
     let whole = whole.ok_or_else(|| sheet.heading_error("no rate is above 0"))?;
     sheet.taken.extend([(time, "time".to_owned()), (rate, "rate".to_owned())]);
     // Unix times have no more precision than microseconds.
@@ -108,7 +107,7 @@ fn parse(text: &str, wanted: &str) -> Result<TimeSeries, ParseError> {
         rows: rows.iter().map(|(s, value)| (since_ns(*s), value / whole)).collect(),
         summary: sheet.summary(),
         has_uneven_counts: is_uneven && !is_rate,
-        had_choice: wanted.is_empty() && others.len() > 1,
+        had_choice: named.is_none() && others.len() > 1,
     })
 }
 
@@ -117,7 +116,7 @@ fn rate_column(sheet: &Sheet<'_>, columns: &[usize]) -> Result<usize, ParseError
     let is_position = |at: usize| terms(&sheet.headings[at]).iter().all(|word| has(POSITION, word));
     let is_vetoed = |at: usize| {
         let heading = sheet.headings[at].to_lowercase();
-        says(sheet, at, VETOES) || JOINED_VETOES.split(' ').any(|word| heading.contains(word))
+        sheet.says(at, VETOES) || JOINED_VETOES.split(' ').any(|word| heading.contains(word))
     };
     let possible: Vec<usize> =
         columns.iter().copied().filter(|at| !is_vetoed(*at) && !is_position(*at)).collect();
@@ -135,7 +134,7 @@ fn rate_column(sheet: &Sheet<'_>, columns: &[usize]) -> Result<usize, ParseError
         .into_iter()
         .flat_map(|is_last_resort| RATES.map(|list| (list, is_last_resort)))
         .map(|(list, is_last_resort)| {
-            let fits = |at: &usize| says(sheet, *at, list) && says(sheet, *at, LAST_RESORT) == is_last_resort;
+            let fits = |at: &usize| sheet.says(*at, list) && sheet.says(*at, LAST_RESORT) == is_last_resort;
             plain.iter().copied().filter(fits).collect::<Vec<_>>()
         });
     let candidates =
@@ -172,16 +171,17 @@ fn time_column(sheet: &mut Sheet<'_>, columns: &[usize]) -> Result<(usize, Vec<f
 }
 
 fn times(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<f64>, ParseError> {
-    if says(sheet, column, "mm") && !says(sheet, column, "h hh yyyy") {
+    if sheet.says(column, "mm") && !sheet.says(column, "h hh yyyy") {
         return Err(sheet.heading_error(
             "`05:30` is read as hours and minutes; write `00:05:30` or seconds, under another heading",
         ));
     }
-    let unit_s = UNITS.iter().find(|(list, _)| says(sheet, column, list)).map(|(_, seconds)| *seconds);
+    let unit_s = UNITS.iter().find(|(list, _)| sheet.says(column, list)).map(|(_, seconds)| *seconds);
+    let order = date_order(sheet, column);
     let mut all: Vec<f64> = Vec::new();
     for row in 0..sheet.rows.len() {
         let cell = sheet.cell(row, column)?;
-        let time_s = seconds(sheet, &cell, unit_s)?;
+        let time_s = seconds(sheet, &cell, unit_s, order)?;
         // Decreasing times of day have passed midnight.
         let has_date = !cell.text.contains(':') || cell.text.trim().len() > "00:00:00.000000".len();
         let falls = has_date && all.first().is_some_and(|first| all.get(1).unwrap_or(&time_s) < first);
@@ -217,18 +217,44 @@ fn rates(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<f64>, ParseError> {
     Ok(all)
 }
 
-/// A number in the unit of its heading, a time of day, or an ISO date with an optional time.
-fn seconds(sheet: &mut Sheet<'_>, cell: &TextCell<'_>, unit_s: Option<f64>) -> Result<f64, ParseError> {
+/// The positions of the year, the month and the day in a date.
+type DateOrder = [usize; 3];
+
+/// The order in a column's dates. If the year is last, a number above 12 has to show which is the day.
+fn date_order(sheet: &Sheet<'_>, column: usize) -> DateOrder {
+    let order = |row| match date_parts(sheet.value(row, column)?.text.split([' ', 'T']).next()?)?[..] {
+        [13.0..=31.0, _, _] => Some([2, 1, 0]),
+        [..=12.0, 13.0..=31.0, _] => Some([2, 0, 1]),
+        _ => None,
+    };
+    (0..sheet.rows.len()).find_map(order).unwrap_or([0, 1, 2])
+}
+
+fn date_parts(date: &str) -> Option<Vec<f64>> {
+    date.trim_end_matches(',').split(['-', '/', '.']).map(|part| part.parse().ok()).collect()
+}
+
+/// A number in the unit of its heading, a time of day, or a date with an optional time.
+fn seconds(
+    sheet: &mut Sheet<'_>,
+    cell: &TextCell<'_>,
+    unit_s: Option<f64>,
+    order: DateOrder,
+) -> Result<f64, ParseError> {
     let (text, offset_s) =
         without_offset(cell.text.trim().trim_end_matches("UTC").trim_end_matches(['Z', ' ']));
     if text.contains([':', '/']) || text.matches(['-', '.']).count() >= 2 {
-        let problem = format!("`{}` is no time like 13:05:30 or 2026-01-31 13:05:30", excerpt(text));
-        return moment_s(text)
+        let problem = format!(
+            "`{}` is no time like 13:05:30 or 2026-01-31 13:05:30; a year at the end needs a day above 12 in some row, which shows the order",
+            excerpt(text)
+        );
+        return moment_s(text, order)
             .map(|local_s| local_s - offset_s)
             .ok_or_else(|| sheet.error(Some(cell), problem));
     }
     let number = sheet.number(cell)?;
-    let of_unix_time = [1.0, 1e-3].into_iter().find(|unit_s| (1e9..1e10).contains(&(number * unit_s)));
+    let of_unix_time =
+        [1.0, 1e-3, 1e-6, 1e-9].into_iter().find(|unit_s| (1e9..1e10).contains(&(number * unit_s)));
     let no_unit = || {
         sheet
             .heading_error("the times have no unit; add one to their heading, as in `time_s` or `time (min)`")
@@ -251,21 +277,22 @@ fn without_offset(text: &str) -> (&str, f64) {
     split.unwrap_or((text, 0.0))
 }
 
-fn moment_s(text: &str) -> Option<f64> {
-    let numbers = |text: &str, separator| {
-        text.split(separator).map(|part| part.parse().ok()).collect::<Option<Vec<f64>>>()
-    };
+fn moment_s(text: &str, order: DateOrder) -> Option<f64> {
+    let half_day = [("AM", 0.0), ("PM", 12.0)].into_iter().find(|(suffix, _)| text.ends_with(suffix));
+    let text = text.trim_end_matches(half_day.map_or("", |(suffix, _)| suffix)).trim_end();
     let (date, clock) = match text.split_once([' ', 'T']) {
         Some(both) => both,
         None if text.contains(':') => ("2000-03-01", text),
         None => (text, "0:0"),
     };
-    let (date, clock) = (numbers(&date.replace('/', "-"), '-')?, numbers(clock, ':')?);
-    let (&[year @ 1970.0..=9999.0, month @ 1.0..=12.0, day @ 1.0..=31.0], &[hours, minutes, ref rest @ ..]) =
-        (&date[..], &clock[..])
+    let date = <[f64; 3]>::try_from(date_parts(date)?).ok()?;
+    let clock: Vec<f64> = clock.split(':').map(|part| part.parse().ok()).collect::<Option<_>>()?;
+    let ([year @ 1970.0..=9999.0, month @ 1.0..=12.0, day @ 1.0..=31.0], &[hours, minutes, ref rest @ ..]) =
+        (order.map(|at| date[at]), &clock[..])
     else {
         return None;
     };
+    let hours = half_day.map_or(hours, |(_, start)| start + hours % 12.0);
     // Years begin in March here, so that a leap day is their last.
     let (year, month) = if month <= 2.0 { (year - 1.0, month + 9.0) } else { (year, month - 3.0) };
     let leap_days = (year / 4.0).floor() - (year / 100.0).floor() + (year / 400.0).floor();
@@ -278,6 +305,10 @@ fn moment_s(text: &str) -> Option<f64> {
 mod tests {
     use super::*;
 
+    fn parse(text: &str) -> Result<TimeSeries, ParseError> {
+        of_sheet(&mut Sheet::read(text)?)
+    }
+
     #[test]
     fn a_series_is_the_same_however_it_was_saved() {
         let texts = [
@@ -287,6 +318,10 @@ mod tests {
             "\"timestamp\",\"Mgas/s\"\n2028-02-29T23:59:00Z,\"1000.0\"\n2028-03-01T00:00:30Z,\"2500.0\"\n",
             "timestamp,rate\n1769860800000,2\n1769860890000,5\n",
             "time,rate\n2026-03-29T01:59:00+01:00,2\n2026-03-29T03:00:30+02:00,5\n",
+            "time,tps\n3/14/2026 12:00:00,1200\n3/14/2026 12:01:30,3000\n",
+            "time,tps\n3/31/2026 11:59:00 PM,2\n4/1/2026 12:00:30 AM,5\n",
+            "time;tps\n12.03.2026 23:59:00;2\n13.03.2026 00:00:30;5\n",
+            "timestamp,rate\n1769860800000000000,2\n1769860890000000000,5\n",
             ",timestamp,count\n0,1769860800,2\n1,1769860890,5\n",
             "time,tps\n2026/03/01 12:01:30+00,\"3,001.25\"\n2026/03/01 12:00:00+00,\"1,200.5\"\n",
             "time;tps\n2026-03-01 12:00:00 +0100;1.200,0\n2026-03-01 11:01:30Z;3.000\n",
@@ -299,7 +334,7 @@ mod tests {
         ];
         for text in texts {
             assert_eq!(
-                parse(text, "").map(|series| series.rows),
+                parse(text).map(|series| series.rows),
                 Ok(vec![(0, 1.0), (90_000_000_000, 2.5)]),
                 "{text}"
             );
@@ -326,7 +361,7 @@ mod tests {
             ("date,rate\n01.02.2026,1\n", "no time like"),
         ];
         for (text, cause) in cases {
-            let error = parse(text, "").expect_err(text).to_string();
+            let error = parse(text).expect_err(text).to_string();
             assert!(error.contains(cause), "{text}: {error}");
         }
     }
@@ -334,7 +369,7 @@ mod tests {
     #[test]
     fn counts_over_uneven_times_are_told_from_rates() {
         let is_uneven = |heading: &str| {
-            parse(&format!("time_s,{heading}\n0,120\n12,120\n36,240\n"), "")
+            parse(&format!("time_s,{heading}\n0,120\n12,120\n36,240\n"))
                 .map(|series| series.has_uneven_counts)
         };
         assert_eq!(["transaction_count", "tps", "tx/s"].map(is_uneven), [Ok(true), Ok(false), Ok(false)]);
@@ -343,7 +378,7 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn no_text_panics(rows in "([-0-9:. TZe%,;]{0,24}\n){0,4}") {
-            if let Ok(TimeSeries { rows: series, .. }) = parse(&format!("time_s,rate\n{rows}"), "") {
+            if let Ok(TimeSeries { rows: series, .. }) = parse(&format!("time_s,rate\n{rows}")) {
                 proptest::prop_assert!(series[0].0 == 0 && series.is_sorted_by_key(|row| row.0));
             }
         }

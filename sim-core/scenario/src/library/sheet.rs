@@ -1,4 +1,4 @@
-//! A table with headings, in memory: nodes, latencies, region mixes, machines.
+//! A table with headings, in memory.
 
 use super::columns::has;
 use super::table::number::{Numbers, excerpt, is_grouped, is_word};
@@ -8,6 +8,20 @@ use std::collections::BTreeMap;
 
 /// What exports write for a missing value.
 const MISSING: &str = "- ? na n/a #n/a nan null none unknown \\n";
+
+fn is_missing(text: &str) -> bool {
+    // Most cells are numbers, which need no lookup.
+    text.is_empty() || !text.starts_with(|c: char| c.is_ascii_digit()) && has(MISSING, &text.to_lowercase())
+}
+
+/// Whether a row has only words, or has some and differs in kind from the row below, as with `stake,24h_uptime` over numbers.
+fn are_headings(row: &[TextCell<'_>], below: &[TextCell<'_>]) -> bool {
+    let is_label = |cell: &TextCell<'_>| is_word(&cell.text) || cell.text.starts_with("# ");
+    let differ = |(upper, lower): (&TextCell<'_>, &TextCell<'_>)| {
+        !is_missing(&upper.text) && !is_missing(&lower.text) && is_label(upper) != is_label(lower)
+    };
+    has_only_words(row) || row.iter().any(is_label) && row.iter().zip(below).any(differ)
+}
 
 /// A parsed table, with its text for locations in messages.
 #[derive(Clone)]
@@ -19,6 +33,10 @@ pub(super) struct Sheet<'t> {
     pub rows: Vec<Vec<TextCell<'t>>>,
     /// What each column was read as.
     pub taken: BTreeMap<usize, String>,
+    /// The columns that the table's name gives for some keys; `None` if it says that there is no such column.
+    pub chosen: BTreeMap<String, Option<usize>>,
+    /// What the rows were read as, for the summary.
+    pub remark: String,
     /// What was assumed in reading it.
     pub warnings: Vec<String>,
     /// The byte at which the headings begin.
@@ -39,6 +57,8 @@ impl<'t> Sheet<'t> {
             headings,
             rows,
             taken: BTreeMap::new(),
+            chosen: BTreeMap::new(),
+            remark: String::new(),
             warnings: Vec::new(),
             headings_at: 0,
             separator,
@@ -49,6 +69,11 @@ impl<'t> Sheet<'t> {
 
     /// Reads a text. A title above the headings is left out.
     pub fn read(text: &'t str) -> Result<Self, ParseError> {
+        Self::read_with(text, false)
+    }
+
+    /// As [`Sheet::read`]; if the text `has_headings` for certain, they are its first row.
+    pub fn read_with(text: &'t str, has_headings: bool) -> Result<Self, ParseError> {
         if text.trim_start().starts_with(['{', '[']) {
             return Err(error_at(
                 text,
@@ -66,34 +91,29 @@ impl<'t> Sheet<'t> {
         while reader.next_row(&mut row)? {
             rows.push(row.clone());
         }
+        let are_headings = |at: usize| are_headings(&rows[at], rows.get(at + 1).map_or(&[], Vec::as_slice));
         // A title is above the headings and has fewer cells.
-        let is_title = |pair: &&[Vec<TextCell<'_>>]| {
-            has_only_words(&pair[0]) && has_only_words(&pair[1]) && width(&pair[0]) < width(&pair[1])
+        let is_title = |at: &usize| {
+            let (title, below) = (&rows[at - 1], &rows[*at]);
+            has_only_words(title)
+                && width(title) < width(below)
+                && (has_only_words(below) || width(title) == 1 && are_headings(*at))
         };
-        let titles = rows.windows(2).take_while(is_title).count();
-        rows.drain(..titles);
-        let mut headings = Vec::new();
-        if rows.first().is_some_and(|row| has_only_words(row)) {
-            headings = rows.remove(0);
-            headings.truncate(width(&headings));
-        }
+        let titles = if has_headings { 0 } else { (1..rows.len()).take_while(is_title).count() };
+        let mut headings = match rows.first() {
+            Some(_) if has_headings || are_headings(titles) => {
+                rows.drain(..=titles).next_back().unwrap_or_default()
+            }
+            Some(first) => reader.commented_headings(first),
+            None => Vec::new(),
+        };
+        headings.truncate(width(&headings));
         let headings_at = headings.first().map_or(0, |cell| cell.at);
         let headings = headings.into_iter().map(|cell| cell.text.into_owned()).collect();
         let is_decimal =
             |text: &str| text.contains('.') && text.parse::<f64>().is_ok() && !is_grouped(text, '.');
         let points_may_group = separator == ';' && !rows.iter().flatten().any(|cell| is_decimal(&cell.text));
         Ok(Self { headings_at, separator, points_may_group, numbers, ..Self::of(text, headings, rows) })
-    }
-
-    /// Takes the first row for the headings if it begins with words, even if later ones are labels such as `95%`.
-    pub fn allow_numbers_in_headings(&mut self) {
-        let begins_with_words =
-            |row: &Vec<TextCell<'_>>| row.len() > 2 && row[..2].iter().all(|cell| is_word(&cell.text));
-        if self.headings.is_empty() && self.rows.first().is_some_and(begins_with_words) {
-            let row = self.rows.remove(0);
-            self.headings_at = row[0].at;
-            self.headings = row.into_iter().map(|cell| cell.text.into_owned()).collect();
-        }
     }
 
     /// An error about a cell, or about the table if there is none.
@@ -139,11 +159,7 @@ impl<'t> Sheet<'t> {
 
     /// A cell, unless it is empty or stands for a missing value.
     pub fn value(&self, row: usize, column: usize) -> Option<&TextCell<'t>> {
-        // Most cells are numbers, which need no lookup.
-        let is_missing = |text: &str| {
-            !text.starts_with(|c: char| c.is_ascii_digit()) && has(MISSING, &text.to_lowercase())
-        };
-        self.rows[row].get(column).filter(|cell| !cell.is_empty() && !is_missing(&cell.text))
+        self.rows[row].get(column).filter(|cell| !is_missing(&cell.text))
     }
 
     /// A required cell of a row.

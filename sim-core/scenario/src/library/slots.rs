@@ -1,39 +1,56 @@
 //! Measured slots: mainnet's joint distribution, and tables with a row for each slot.
 
 use super::columns::{ColumnRole, has, terms};
-use super::distribution::{
-    MAINNET, Quantity, distribution, has_probabilities, percentiles_of, unit, with_quoted_heading,
-};
+use super::distribution::{MAINNET, Quantity, distribution, has_probabilities, percentiles_of, unit};
 use super::sheet::Sheet;
 use super::table::ParseError;
+use super::table::heading::plain;
 use super::table::number::excerpt;
+use super::table_file::TableKind;
 use super::{Library, LoadError, is_file_name};
 use sim_model::chain::schedule::ReplayedSlot;
 use sim_model::consensus::measured_slots::{DrawnSlots, RouteTimes};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::keys::thousands;
+use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-const SLOT: ColumnRole =
-    ColumnRole { what: "slot", names: &["slot"], qualifiers: "number no id", vetoes: "ms s" };
+const TABLE: TableKind = TableKind::new(Some("time"), "time slot blobs relay missed");
+const SLOT: ColumnRole = ColumnRole {
+    what: "slot",
+    names: &["slot"],
+    qualifiers: "number no nr id beacon",
+    vetoes: "ms s time start epoch status missed",
+};
 const BLOBS: ColumnRole = ColumnRole {
     what: "number of blobs",
     names: &["blobs blob"],
     qualifiers: "count n num number of block",
-    vetoes: "ms s kb mb",
+    vetoes: "ms s time kb mb bytes size gas fee hash hashes",
 };
 const RELAY: ColumnRole = ColumnRole {
     what: "relay",
     names: &["relay relays relayed mevboost boost"],
     qualifiers: "name id is mev via",
-    vetoes: "ms s",
+    vetoes: "ms s time",
 };
-const MISSED: ColumnRole =
-    ColumnRole { what: "mark of a missed slot", names: &["missed"], qualifiers: "is slot", vetoes: "" };
+const MISSED: ColumnRole = ColumnRole {
+    what: "mark of a missed slot",
+    names: &["missed skipped", "status"],
+    qualifiers: "is slot block",
+    vetoes: "validator votes attestations",
+};
 const YES: &str = "1 true t yes y x wahr vrai verdadero";
 const NO: &str = "0 false f no n falsch faux falso";
 /// What stands for a local block among the names of relays.
 const LOCAL: &str = "local self self-built self_built vanilla false no [] {} <na>";
+/// The same, as the beginning of a name without its punctuation.
+const LOCAL_STARTS: &str = "local selfbuil nonmev nomev nonboost nonrelay norelay notrelay vanilla";
+/// The statuses of a slot without a block and of one with a block, without their punctuation.
+const WITHOUT_BLOCK: &str = "missed missedslot missedblock missing skipped skippedslot skip noblock";
+const WITH_BLOCK: &str = "proposed produced published included canonical finalized finalised confirmed orphaned reorged ok success";
+/// The most relays that the summary lists.
+const RELAYS_LISTED: usize = 12;
 /// The headings of a distribution's weights, and the labels of rows that sum up the others.
 const WEIGHTS: &str = "count counts weight frequency share probability percentile quantile";
 const TOTALS: &str = "sum total mean average median";
@@ -69,61 +86,52 @@ fn read_mainnet_slots() -> DrawnSlots {
 /// The rows of a table, with how it was understood.
 pub(crate) struct ReadSlots {
     pub rows: Vec<ReplayedSlot>,
-    pub summary: String,
     pub warnings: Vec<String>,
 }
 
 /// Whether a file has a distribution of times, and not a row for each slot.
 pub(crate) fn is_distribution(library: &Library, name: &str) -> bool {
-    let file = name.rsplit_once('#').map(|(file, _)| file).filter(|file| is_file_name(file)).unwrap_or(name);
-    let Ok(text) = library.text(file) else { return false };
+    const EITHER: TableKind = TableKind::new(Some("time"), "time value weight cdf percentile");
     let describes_slots =
         |heading: &String| [&SLOT, &BLOBS, &RELAY, &MISSED].iter().any(|role| role.is_named_by(heading));
-    Sheet::read(&text)
-        .is_ok_and(|sheet| has_probabilities(&sheet) && !sheet.headings.iter().any(describes_slots))
+    let is_one =
+        |sheet: &mut Sheet<'_>| Ok(has_probabilities(sheet) && !sheet.headings.iter().any(describes_slots));
+    EITHER.peek(library, name, is_one) == Ok(true)
 }
 
-/// The slots of a file, or of `FILE#COLUMN` with the column of the times.
+/// The slots of a file.
 pub(crate) fn slots(library: &Library, name: &str) -> Result<ReadSlots, LoadError> {
-    let (file, column) = name.rsplit_once('#').filter(|(file, _)| is_file_name(file)).unwrap_or((name, ""));
-    if !is_file_name(file) {
+    if !is_file_name(name) {
         return Err(LoadError::name("table of slots", name, vec![MAINNET])
             .help("or name a file, such as \"slots.csv\""));
     }
-    let text = library.text(file)?;
-    read(with_quoted_heading(&text).as_deref().unwrap_or(&text), column)
-        .map_err(|error| LoadError::in_file(file, &error))
+    TABLE.read(library, name, read)
 }
 
-fn read(text: &str, wanted: &str) -> Result<ReadSlots, ParseError> {
-    let mut sheet = Sheet::read(text)?;
+fn read(sheet: &mut Sheet<'_>) -> Result<ReadSlots, ParseError> {
     sheet.check_widths()?;
     if sheet.headings.is_empty() || sheet.rows.is_empty() {
         return Err(sheet
             .error(None, "expected headings, such as `published_ms,blobs,relay`, and a row for each slot"));
     }
-    let time = time_column(&sheet, wanted)?;
+    let time = time_column(sheet)?;
     sheet.taken.insert(time, "publication time".to_owned());
-    let mut take = |role: &ColumnRole| {
-        let column =
-            sheet.find(role, |column| column != time && role.is_named_by(&sheet.headings[column]))?;
-        column.map(|column| sheet.take_as(column, role)).transpose()
-    };
+    let mut take = |role: &ColumnRole| sheet.take_certain(role);
     let (slot, blobs, relay, missed) = (take(&SLOT)?, take(&BLOBS)?, take(&RELAY)?, take(&MISSED)?);
     if slot.is_none() {
-        check_rows_are_slots(&sheet)?;
+        check_rows_are_slots(sheet)?;
     }
-    let are_missed = are_missed(&mut sheet, missed)?;
-    let times_ns = times_ns(&mut sheet, time)?;
+    let are_missed = are_missed(sheet, missed)?;
+    let times_ns = times_ns(sheet, time)?;
     let blocks =
         Vec::from_iter((0..sheet.rows.len()).filter(|row| times_ns[*row].is_some() && !are_missed[*row]));
-    let relayed = relay.map(|column| relayed(&mut sheet, column, &blocks)).transpose()?;
+    let relayed = relay.map(|column| relayed(sheet, column, &blocks)).transpose()?;
     let mut rows = Vec::new();
-    for (slot, row) in order(&mut sheet, slot)? {
+    for (slot, row) in order(sheet, slot)? {
         if are_missed[row] {
             rows.push(ReplayedSlot { slot, published_ns: None, blobs: blobs.map(|_| 0), is_relayed: None });
         } else if times_ns[row].is_some() {
-            let blobs = blobs.map(|column| whole(&mut sheet, row, column, BLOBS_MAX)).transpose()?;
+            let blobs = blobs.map(|column| whole(sheet, row, column, BLOBS_MAX)).transpose()?;
             let is_relayed = relayed.as_ref().map(|all| all[row]);
             rows.push(ReplayedSlot {
                 slot,
@@ -152,8 +160,15 @@ fn read(text: &str, wanted: &str) -> Result<ReadSlots, ParseError> {
     }
     let relayed = rows.iter().filter(|row| row.is_relayed == Some(true)).count() as u64;
     let of_them = relay.map(|_| format!(", {} of them relayed", thousands(relayed))).unwrap_or_default();
-    let summary = format!("{}; read as {} slots{of_them}", sheet.summary(), thousands(kept));
-    Ok(ReadSlots { rows, summary, warnings: sheet.warnings })
+    let at_start = rows.iter().filter(|row| row.published_ns == Some(0)).count();
+    if at_start > 0 && missed.is_none() {
+        let heading = sheet.quoted([time]);
+        sheet.warnings.push(format!(
+            "{heading} is 0 in {at_start} rows, which get a block at the slot's start; a column `missed` marks slots without a block"
+        ));
+    }
+    sheet.remark = format!("; read as {} slots{of_them}{}", thousands(kept), sheet.remark);
+    Ok(ReadSlots { rows, warnings: std::mem::take(&mut sheet.warnings) })
 }
 
 /// Refuses a histogram, and a table with a row of totals.
@@ -172,19 +187,34 @@ fn check_rows_are_slots(sheet: &Sheet<'_>) -> Result<(), ParseError> {
     }
 }
 
-/// By row: whether its slot has no block, by the `column` of such marks or else by the word "missed" in another, such as `status`.
+/// By row: whether its slot has no block, by the `column` of such marks or else by a word such as "missed" in any other.
 fn are_missed(sheet: &mut Sheet<'_>, column: Option<usize>) -> Result<Vec<bool>, ParseError> {
     let rows = 0..sheet.rows.len();
+    let is_in =
+        |list, row, column| sheet.value(row, column).is_some_and(|cell| has(list, &plain(&cell.text)));
     if let Some(column) = column {
-        return rows.map(|row| is_marked(sheet, row, column)).collect();
+        // Under `status`, a 1 or a `true` may as well mean a block.
+        let has_truth_values = sheet.says(column, MISSED.names[0]);
+        let is_missed = |row| {
+            match sheet.value(row, column) {
+            _ if is_in(WITHOUT_BLOCK, row, column) => Ok(true),
+            _ if is_in(WITH_BLOCK, row, column) => Ok(false),
+            Some(cell) if !has_truth_values => Err(sheet.error(
+                Some(cell),
+                format!(
+                    "does a slot with the status `{}` have a block? Write `proposed` or `missed`, or ignore the column with `FILE#missed=`",
+                    excerpt(&cell.text)
+                ),
+            )),
+            _ => is_marked(sheet, row, column),
+        }
+        };
+        return rows.map(is_missed).collect();
     }
-    let marks = |column: usize| {
-        let says_so =
-            |row| sheet.value(row, column).is_some_and(|cell| cell.text.eq_ignore_ascii_case("missed"));
-        (column, rows.clone().map(says_so).collect::<Vec<_>>())
-    };
-    let Some((column, marks)) = (0..sheet.headings.len()).map(marks).find(|(_, marks)| marks.contains(&true))
-    else {
+    let marks =
+        |column| (column, rows.clone().map(|row| is_in(WITHOUT_BLOCK, row, column)).collect::<Vec<_>>());
+    let columns = (0..sheet.headings.len()).filter(|_| !sheet.chosen.contains_key("missed"));
+    let Some((column, marks)) = columns.map(marks).find(|(_, marks)| marks.contains(&true)) else {
         return Ok(vec![false; rows.len()]);
     };
     sheet.taken.entry(column).or_insert_with(|| MISSED.what.to_owned());
@@ -192,10 +222,10 @@ fn are_missed(sheet: &mut Sheet<'_>, column: Option<usize>) -> Result<Vec<bool>,
 }
 
 /// The column that is asked for, the only one with a unit of time, or the only one of those that names publication.
-fn time_column(sheet: &Sheet<'_>, wanted: &str) -> Result<usize, ParseError> {
+fn time_column(sheet: &Sheet<'_>) -> Result<usize, ParseError> {
     let numeric: Vec<usize> = (0..sheet.headings.len()).filter(|column| sheet.has_numbers(*column)).collect();
-    if !wanted.is_empty() {
-        return sheet.named(wanted, &numeric);
+    if let Some(column) = sheet.named("time") {
+        return Ok(column);
     }
     let timed: Vec<usize> =
         (0..sheet.headings.len()).filter(|column| unit::names_a_time(&sheet.headings[*column])).collect();
@@ -305,10 +335,20 @@ fn relayed(sheet: &mut Sheet<'_>, column: usize, blocks: &[usize]) -> Result<Vec
         .iter()
         .filter_map(|row| sheet.value(*row, column))
         .any(|cell| cell.text.contains(char::is_alphabetic));
-    let is_local = |text: &str| text.split(' ').any(|word| has(LOCAL, word)) || has_names && text == "0";
-    Ok(rows
-        .map(|row| sheet.value(row, column).is_some_and(|cell| !is_local(&cell.text.to_lowercase())))
-        .collect())
+    let is_local = |text: &str| {
+        text.split(' ').any(|word| has(LOCAL, word))
+            || LOCAL_STARTS.split(' ').any(|start| plain(text).starts_with(start))
+            || has_names && text == "0"
+    };
+    let relay = |row| sheet.value(row, column).filter(|cell| !is_local(&cell.text.to_lowercase()));
+    let names: BTreeSet<String> = blocks.iter().filter_map(|row| Some(excerpt(&relay(*row)?.text))).collect();
+    let relayed = rows.map(|row| relay(row).is_some()).collect();
+    if has_names && !names.is_empty() {
+        let more = if names.len() > RELAYS_LISTED { ", ..." } else { "" };
+        sheet.remark =
+            format!(" by `{}`{more}", Vec::from_iter(names.into_iter().take(RELAYS_LISTED)).join("`, `"));
+    }
+    Ok(relayed)
 }
 
 #[cfg(test)]

@@ -118,6 +118,21 @@ impl<'t> RowReader<'t> {
         Ok(false)
     }
 
+    /// The headings in a comment just above the `first` row, as in `#,name,stake` and as numpy writes them.
+    pub fn commented_headings(&self, first: &[TextCell<'t>]) -> Vec<TextCell<'t>> {
+        let above = self.text[..first[0].at].rsplit_once('\n').map_or("", |(above, _)| above);
+        let at = above.rfind('\n').map_or(0, |end| end + 1);
+        let (line, separator) = (above[at..].trim(), self.separator);
+        let cells =
+            line.split(separator).map(|cell| TextCell { text: cell.trim().trim_matches('"').into(), at });
+        let cells: Vec<_> = cells.collect();
+        let is_prose = separator == ' ' || line.contains(&format!("{separator} "));
+        let fits = line.starts_with('#') && !is_prose && cells.len() == first.len();
+        // A row that was commented out has numbers.
+        let is_row = cells.iter().any(|cell| cell.text.trim_start_matches(['#', ' ']).parse::<f64>().is_ok());
+        if fits && !is_row { cells } else { Vec::new() }
+    }
+
     /// Reads a cell from the text before `end`, and returns whether the row goes on.
     fn next_cell(&mut self, end: usize, cells: &mut Vec<TextCell<'t>>) -> Result<bool, ParseError> {
         // The parser would take a quote after a blank for part of the cell.

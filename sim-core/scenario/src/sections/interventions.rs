@@ -10,7 +10,7 @@ use super::execution::is_parallel;
 use crate::error::ScenarioError;
 use crate::library::series::{self, TimeSeries};
 use crate::resolve::Context;
-use crate::warnings::{Message, WarningKind, if_written, outages};
+use crate::warnings::{Message, if_written, outages};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use sim_model::execution::params::{Algorithm, PipelineSpec};
@@ -215,12 +215,9 @@ fn loads(
 ) -> Result<Vec<Intervention>, ScenarioError> {
     let TimeSeries { rows, summary, had_choice, has_uneven_counts } =
         series::read(context.library, file).map_err(|missing| context.missing(path, file, missing))?;
-    let (kind, help) = if had_choice {
-        (WarningKind::Other, "; `FILE#COLUMN` names the rate")
-    } else {
-        (WarningKind::Note, "")
-    };
-    context.warn(path, kind.message(&format!("{file}: read {summary}{help}")));
+    if had_choice {
+        context.warn(path, format!("{file}: read {summary}; `FILE#COLUMN` names the rate"));
+    }
     if has_uneven_counts {
         let message = "the rows are unevenly spaced, and their counts are read as rates, so the block after a missed slot is a spike";
         context.warn(path, format!("{file}: {message}; divide each by its interval"));

@@ -136,7 +136,8 @@ pub(crate) fn latency(context: &Context<'_>, spec: &NetworkSpec) -> Result<Laten
     let path = "network.latency";
     let latency = context.given(path, spec.latency.as_ref())?;
     let (LatencySpec::Table(name) | LatencySpec::RoundTrip(name) | LatencySpec::OneWay(name)) = latency;
-    let latencies = context.library.latencies(latency).map_err(|m| context.missing(path, name, m))?;
+    let latencies = context.library.latencies_for(latency, Some(context.tree));
+    let latencies = latencies.map_err(|m| context.missing(path, name, m))?;
     for note in &latencies.notes {
         context.warn(path, note);
     }
@@ -271,7 +272,7 @@ fn topology(
 fn edge_list(context: &Context<'_>, file: &str, nodes: &NodesModel) -> Result<TopologyPlan, ScenarioError> {
     let table = nodes.placed.as_ref().map(|placed| placed.file.as_str());
     let read = context.library.connections(file, nodes.count.into(), table);
-    let edges = read.map_err(|m| context.missing("network.topology", file, m))?.edges;
+    let edges = read.map_err(|m| context.missing("network.topology", file, m))?;
     Ok(TopologyPlan::Given { name: file.to_owned(), edges })
 }
 

@@ -2,7 +2,7 @@
 
 use crate::data;
 use crate::error::ScenarioError;
-use crate::library::{LatencyData, MachineRow, NodeTable, integer_weights, is_file_name};
+use crate::library::{LatencyData, MachineRow, NodeTable, integer_weights, is_whole_file};
 use crate::resolve::Context;
 use crate::warnings::{broadcasts, if_minor, if_written};
 use schemars::JsonSchema;
@@ -435,7 +435,7 @@ fn hardware(
 ) -> Result<(Mix, Vec<RegionShares>), ScenarioError> {
     let path = "nodes.hardware";
     let shares = match context.given(path, spec)? {
-        HardwareMixSpec::One(name) if is_file_name(name) => {
+        HardwareMixSpec::One(name) if is_whole_file(name) => {
             let mut warnings = Vec::new();
             let classes = context
                 .library

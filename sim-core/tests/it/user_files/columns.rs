@@ -69,7 +69,8 @@ fn a_speed_in_mbps_is_the_links_and_not_the_cpus() {
     }
     assert_refused("link_speed\n100\n20\n", "", "`100` has no unit");
     assert_refused("node,Speed (MB/s)\n0,100\n1,20\n", "", "bytes or bits");
-    assert_refused("Speed Mbps\n100\n20\n", "", "fewer cells than the 2 headings");
+    assert_eq!(network("Speed Mbps\n100\n20\n", "").machines, [(100, 100, 100), (20, 20, 100)]);
+    assert_refused("cores Speed Mbps\n1 100\n1 20\n", "", "fewer cells than the 3 headings");
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use super::Desk;
 use super::network::assert_says;
-use sim_core::Library;
 use sim_model::consensus::beacon::PublicationTime;
 use sim_model::kernel::random::Empirical;
 
@@ -79,15 +78,15 @@ const DEMAND: &str = r#"chain.demand="NAME""#;
 fn read(setting: &str, table: &str, column: &str) -> Result<(Empirical, String), String> {
     let (desk, name) = (Desk::new(), format!("t.csv#{column}"));
     let setting = setting.replace("NAME", name.trim_end_matches('#'));
-    let scenario =
-        desk.put("t.csv", table).load(r#"workload: Users(), chain: (blobs: "bpo2")"#, &[&setting])?;
+    let (scenario, lines) = desk
+        .put("t.csv", table)
+        .load_with_columns(r#"workload: Users(), chain: (blobs: "bpo2")"#, &[&setting])?;
     let beacon = scenario.model().chains[0].beacon.clone().expect("a distribution");
     let read = match beacon.publication.map(|publication| publication.time) {
         Some(PublicationTime::Measured { relayed, .. }) => Some(relayed),
         _ => beacon.blob_pool.and_then(|pool| pool.blobs).or(beacon.demand),
     };
-    let lines = Library::of(&scenario.path).columns(scenario.plans()).expect("it was read before");
-    Ok((read.expect("a distribution"), lines.join("\n")))
+    Ok((read.expect("a distribution"), lines))
 }
 
 /// The mean in ms, blobs or the unit of the demand.

@@ -10,9 +10,11 @@ mod locations;
 mod mutations;
 mod network;
 mod nodes;
+mod one_reader;
+mod parquet_files;
 mod tables;
 
-use sim_core::{Changes, Model, Scenario};
+use sim_core::{Changes, Library, Model, Scenario};
 use sim_model::net::params::TopologyPlan;
 use std::path::Path;
 
@@ -31,10 +33,18 @@ impl Desk {
 
     /// A scenario with these lines; `set` as on the command line.
     fn load(&self, lines: &str, set: &[&str]) -> Result<Scenario, String> {
+        self.load_with_columns(lines, set).map(|(scenario, _)| scenario)
+    }
+
+    /// Also the lines that `check` prints about its tables.
+    fn load_with_columns(&self, lines: &str, set: &[&str]) -> Result<(Scenario, String), String> {
         let base = if lines.contains("workload") { "ideal-ethereum" } else { "broadcast" };
-        self.put("scenario.ron", format!("(version: 2, base: \"{base}\", run: (blocks: 1), {lines})"));
+        let text = format!("(version: 2, base: \"{base}\", run: (blocks: 1), {lines})");
         let changes = Changes { set: set.iter().map(|s| (*s).to_owned()).collect(), ..Changes::default() };
-        Scenario::load_with(self.0.path().join("scenario.ron"), &changes).map_err(|e| e.to_string())
+        let path = self.0.path().join("scenario.ron");
+        let library = Library::remembering(&path, &text);
+        let scenario = Scenario::parse(&text, &path, &library, &changes).map_err(|e| e.to_string())?;
+        Ok((scenario, library.input_files().columns().join("\n")))
     }
 
     fn model(&self, lines: &str) -> Model {

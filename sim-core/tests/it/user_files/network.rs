@@ -1,7 +1,6 @@
 //! A network from a node table and a topology file, in a form that tests can compare.
 
 use super::Desk;
-use sim_core::Library;
 use sim_model::model::run::StakePlan;
 use sim_model::net::params::TopologyPlan;
 
@@ -18,7 +17,7 @@ pub struct Network {
 
 impl Desk {
     pub fn network(&self, lines: &str) -> Result<Network, String> {
-        let scenario = self.load(lines, &[])?;
+        let (scenario, columns) = self.load_with_columns(lines, &[])?;
         let (nodes, network) = (&scenario.base.nodes, &scenario.base.network);
         let regions = nodes.placed.iter().flat_map(|placed| &placed.regions);
         let classes = nodes.placed.iter().flat_map(|placed| &placed.classes);
@@ -38,10 +37,7 @@ impl Desk {
             } else {
                 Vec::new()
             },
-            columns: Library::of(&scenario.path)
-                .columns(scenario.plans())
-                .expect("it was read before")
-                .join("\n"),
+            columns,
             warnings: of_files.map(|warning| warning.message.as_str()).collect(),
         })
     }

@@ -67,10 +67,26 @@ fn kind(heading: &str, quantity: Quantity) -> Kind {
 
 /// Whether a table of times says how likely each one is.
 pub(in crate::library) fn has_probabilities(sheet: &Sheet<'_>) -> bool {
-    sheet.headings.iter().enumerate().any(|(column, heading)| {
-        matches!(kind(heading, Quantity::Time), Kind::Cumulative | Kind::Weight)
-            || has_percentile_labels(sheet, column)
-    })
+    kinds(sheet, Quantity::Time).iter().any(|kind| matches!(kind, Kind::Cumulative | Kind::Weight))
+}
+
+/// The kind of each column. A column that the user has named replaces all others of its kind.
+fn kinds(sheet: &Sheet<'_>, quantity: Quantity) -> Vec<Kind> {
+    let is_given = |keys: &[&str]| keys.iter().any(|key| sheet.chosen.contains_key(*key));
+    let of_column = |(column, heading): (usize, &String)| {
+        let own =
+            if has_percentile_labels(sheet, column) { Kind::Cumulative } else { kind(heading, quantity) };
+        match own {
+            _ if sheet.named("weight") == Some(column) => Kind::Weight,
+            _ if [sheet.named("cdf"), sheet.named("percentile")].contains(&Some(column)) => Kind::Cumulative,
+            Kind::Weight | Kind::Number if is_given(&["weight"]) => Kind::Index,
+            Kind::Cumulative if is_given(&["cdf", "percentile"]) || sheet.named("weight").is_some() => {
+                Kind::Index
+            }
+            own => own,
+        }
+    };
+    sheet.headings.iter().enumerate().map(of_column).collect()
 }
 
 /// The numbers of a column that can be parsed; the final read reports the others.
@@ -145,20 +161,16 @@ fn numbers_rows(sheet: &Sheet<'_>, column: usize, kind: Kind, value: usize) -> R
 }
 
 impl DistributionColumns {
-    /// `wanted` is the heading of the values, or empty.
-    pub fn find(sheet: &Sheet<'_>, wanted: &str, quantity: Quantity) -> Result<Self, ParseError> {
+    pub fn find(sheet: &Sheet<'_>, quantity: Quantity) -> Result<Self, ParseError> {
         let headings = &sheet.headings;
         if headings.is_empty() {
-            if sheet.rows.iter().any(|row| width(row) > 1) || !wanted.is_empty() {
+            if sheet.rows.iter().any(|row| width(row) > 1) {
                 let problem = "the table needs headings, such as `percentile,time_ms` or `blobs,count`";
                 return Err(sheet.heading_error(problem));
             }
             return Ok(Self { value: 0, cumulative: None, weight: None });
         }
-        let mut kinds: Vec<Kind> = headings.iter().map(|heading| kind(heading, quantity)).collect();
-        for column in (0..kinds.len()).filter(|column| has_percentile_labels(sheet, *column)) {
-            kinds[column] = Kind::Cumulative;
-        }
+        let kinds = kinds(sheet, quantity);
         let numeric: Vec<usize> =
             (0..kinds.len()).filter(|at| sheet.has_numbers(*at) || !numbers(sheet, *at).is_empty()).collect();
         let columns_of = |wanted: &[Kind]| -> Vec<usize> {
@@ -166,10 +178,8 @@ impl DistributionColumns {
         };
         // A table with a row for each slot or block is a list of samples, and its counts are not weights.
         let is_series = (0..kinds.len()).any(|at| kinds[at] == Kind::Position && !has_repeats(sheet, at));
-        let value = match wanted {
-            "" => values(sheet, &columns_of, is_series, quantity)?,
-            _ => sheet.named(wanted, &numeric)?,
-        };
+        let value =
+            sheet.named("value").map_or_else(|| values(sheet, &columns_of, is_series, quantity), Ok)?;
         let beside =
             |kinds: &[Kind]| columns_of(kinds).into_iter().filter(|at| *at != value).collect::<Vec<_>>();
         let cumulative = agreed(sheet, &beside(&[Kind::Cumulative]), "percentiles")?;
@@ -180,7 +190,7 @@ impl DistributionColumns {
         let is_series = is_series || beside(&[Kind::Other]).iter().any(|at| is_serial(&numbers(sheet, *at)));
         let mut weights = Vec::new();
         for column in beside(&[Kind::Weight, Kind::Number]) {
-            let is_explicit = terms(&headings[column]) == ["weight"];
+            let is_explicit = terms(&headings[column]) == ["weight"] || sheet.is_chosen(column);
             if cumulative.is_none()
                 && (is_explicit || !is_series && !numbers_rows(sheet, column, kinds[column], value)?)
             {

@@ -38,14 +38,22 @@ const THINGS: [&str; 11] =
     ["node", "vertex", "peer", "region", "city", "cty", "country", "site", "location", "place", "id"];
 
 /// The columns that name the two ends of a connection: `Source` and `Target`, `from` and `to`, `node1` and `node2`.
-pub fn ends<S: AsRef<str>>(headings: &[S]) -> Option<(usize, usize)> {
+/// `named` may give the headings of `from` and `to`.
+pub fn ends<S: AsRef<str>>(headings: &[S], named: &[(&str, &str)]) -> Option<(usize, usize)> {
     let bare: Vec<String> = headings
         .iter()
         .map(|heading| THINGS.iter().fold(plain(heading.as_ref()), |name, thing| name.replace(thing, "")))
         .collect();
     let column = |name: &str| bare.iter().position(|heading| heading == name);
-    ENDS.iter().find_map(|(one, others)| {
+    let found = ENDS.iter().find_map(|(one, others)| {
         let from = column(one)?;
         others.iter().find_map(|other| column(other)).map(|to| (from, to))
-    })
+    });
+    let end = |key: &str, found: Option<usize>| match named.iter().find(|(own, _)| *own == key) {
+        Some((_, wanted)) => {
+            headings.iter().position(|heading| heading.as_ref().eq_ignore_ascii_case(wanted))
+        }
+        None => found,
+    };
+    end("from", found.map(|ends| ends.0)).zip(end("to", found.map(|ends| ends.1)))
 }
