@@ -1,5 +1,7 @@
 """Python values in the notation of scenario files."""
 
+import hashlib
+import io
 import json
 import math
 import re
@@ -8,6 +10,7 @@ from datetime import timedelta
 from decimal import Decimal
 from numbers import Integral, Real
 from os import PathLike
+from pathlib import Path
 from typing import Any, TypeAlias
 
 Value: TypeAlias = Any
@@ -15,6 +18,7 @@ Value: TypeAlias = Any
 
 A choice with fields is written as in a scenario, `"Gossipsub(mesh: 8)"`, or as a mapping,
 `{"Gossipsub": {"mesh": 8}}`. Quantities are strings with a unit, `"2x"` or `"80 ms"`, or a `timedelta`.
+A data frame of polars or pandas stands for a file with that table.
 """
 
 _CHOICE = re.compile(r"[A-Z][A-Za-z0-9]*\s*\(.*\)", re.DOTALL)
@@ -50,9 +54,27 @@ def exact(value: Value) -> str:
             return mapping({key: exact(item) for key, item in value.items()})
         case Sequence():
             return f"[{', '.join(map(exact, value))}]"
+    if hasattr(type(value), "write_parquet") or hasattr(type(value), "to_parquet"):
+        return exact(_saved(value))
     if hasattr(value, "tolist"):  # of numpy: an array, or one of its numbers and booleans
         return exact(value.tolist())
     raise TypeError(f"{value!r} has no form in a scenario: use a number, a string, a list or a mapping")
+
+
+def _saved(frame: Value) -> Path:
+    """Saves a data frame under a name that follows from its contents, so that a later call finds the same runs."""
+    buffer = io.BytesIO()
+    if hasattr(type(frame), "write_parquet"):
+        frame.write_parquet(buffer)
+    else:
+        # An index of pandas that merely numbers the rows is no column.
+        frame.to_parquet(buffer, index=any(frame.index.names) or frame.index.dtype.kind not in "iu")
+    contents = buffer.getvalue()
+    file = Path("results/tables", f"{hashlib.sha256(contents).hexdigest()[:16]}.parquet").resolve()
+    if not file.is_file() or file.read_bytes() != contents:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(contents)
+    return file
 
 
 def mapping(entries: Mapping[str, str]) -> str:

@@ -231,3 +231,14 @@ def test_an_axis_takes_the_floats_of_numpy() -> None:
     runs = sweep.table("runs")
     assert sorted(set(runs["network.bandwidth#number"])) == pytest.approx([1, 1.333333, 1.666667, 2], rel=1e-12)
     assert sorted(set(runs["nodes.count#number"])) == [20, 40]
+
+
+@pytest.mark.parametrize("library", ["polars", "pandas"])
+def test_a_data_frame_stands_for_a_file(library: str) -> None:
+    frame = pytest.importorskip(library).DataFrame({"city": ["London", "Tokyo", "Tokyo"], "stake": [3.0, 1.0, 2.0]})
+    if library == "pandas":
+        # This index would reverse the nodes if it were taken for their numbers.
+        frame.index = [2, 1, 0]
+    values = {"nodes.from": frame, "network.topology": "FullMesh", "run.blocks": 1}
+    nodes = lightcone.run("broadcast", set=values, replications=1, probes=False, quiet=True).table("nodes")
+    assert list(nodes["stake"]) == [3, 1, 2]
