@@ -93,7 +93,7 @@ fn forecast_column<R>(sweep: &Sweep, is_forecast: fn(&R) -> Option<bool>) -> Opt
     sweep.forecasts.contains(&true).then(|| column("forecast", "-", meaning, Get::OptBool(is_forecast)))
 }
 
-fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
+fn run_columns(sweep: &Sweep, merged: &Merged) -> Vec<Column<RunRow>> {
     let mut columns = vec![
         column(
             "point",
@@ -105,7 +105,15 @@ fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
     ];
     columns.extend(axis_columns(sweep, |r: &RunRow, n| r.axes[n].0.clone(), |r: &RunRow, n| r.axes[n].1));
     columns.extend(forecast_column(sweep, |r: &RunRow| r.is_forecast));
-    columns.push(column("seed", "-", "seed of the run", Get::U64(|r: &RunRow| r.run.seed)));
+    let seeds_fit =
+        merged.points.iter().flat_map(|point| &point.runs).all(|run| i64::try_from(run.seed).is_ok());
+    columns.push(match seeds_fit {
+        true => column("seed", "-", "seed of the run", Get::U64(|r: &RunRow| r.run.seed)),
+        false => {
+            let meaning = "seed of the run; as text, because one exceeds a signed integer";
+            column("seed", "-", meaning, Get::OptText(|r: &RunRow| Some(r.run.seed.to_string())))
+        }
+    });
     columns.push(column(
         "key",
         "-",
@@ -357,7 +365,14 @@ fn fill(sweep: &Sweep, merged: &Merged, folder: &Path, dir: &Path) -> Result<(),
         None => StoredIntervals::default(),
     };
     let mut schema = format!("# Tables of the sweep `{}`\n\nEngine {}.\n", sweep.name, merged.made_by());
-    table(dir, "runs.parquet", "One row a run.", &run_columns(sweep), run_rows(sweep, merged), &mut schema)?;
+    table(
+        dir,
+        "runs.parquet",
+        "One row a run.",
+        &run_columns(sweep, merged),
+        run_rows(sweep, merged),
+        &mut schema,
+    )?;
     let row = "One row a point and metric.";
     table(
         dir,

@@ -195,6 +195,21 @@ fn cell<'a>(row: &'a Row, name: &str) -> &'a Field {
 }
 
 #[test]
+fn a_fee_beyond_a_signed_integer_saturates_instead_of_turning_negative() {
+    let (place, mut records) = (tempfile::tempdir().unwrap(), arms());
+    let dir = place.path().join("out");
+    let fees = [(1 << 63) - 2, 1 << 63, u64::MAX];
+    records[0].blocks.iter_mut().zip(fees).for_each(|(block, fee)| block.base_fee_wei = fee);
+    write(&dir, &records, &WriteOptions::default()).unwrap();
+    let (rows, again) = (read(&dir.join("blocks.parquet")), sim_core::read_results(&dir).unwrap().records);
+    assert_eq!(
+        [0, 1, 2].map(|row| cell(&rows[row], "base_fee_wei").clone()),
+        [i64::MAX - 1, i64::MAX, i64::MAX].map(Field::Long)
+    );
+    assert_eq!([0, 1, 2].map(|block| again[0].blocks[block].base_fee_wei), [fees[0], u64::MAX, u64::MAX]);
+}
+
+#[test]
 fn tables_read_back_with_the_values_of_the_records() {
     let place = tempfile::tempdir().unwrap();
     let dir = place.path().join("out");
@@ -206,25 +221,34 @@ fn tables_read_back_with_the_values_of_the_records() {
     assert_eq!(blocks.len(), total(|r| r.blocks.len()));
     let (row, block) = (&blocks[30], &records[1].blocks[2]);
     assert_eq!(cell(row, "arm"), &Field::Str("10x execution speed".to_owned()));
-    assert_eq!(cell(row, "size_bytes"), &Field::ULong(block.size_bytes));
+    assert_eq!(cell(row, "size_bytes"), &Field::Long(block.size_bytes.cast_signed()));
     assert_eq!(cell(row, "recorded"), &Field::Null);
     assert_eq!(cell(row, "canonical"), &Field::Bool(block.canonical));
-    assert_eq!(cell(row, "verified_p95_ns"), &Field::ULong(block.verified_quantiles_ns[2].unwrap()));
+    assert_eq!(
+        cell(row, "verified_p95_ns"),
+        &Field::Long(block.verified_quantiles_ns[2].unwrap().cast_signed())
+    );
 
     let nodes = read(&dir.join("nodes.parquet"));
     assert_eq!(nodes.len(), total(|r| r.nodes.len()));
+    for (row, block) in blocks.iter().zip(&records[0].blocks) {
+        assert_eq!(cell(row, "proposer_region"), cell(&nodes[block.proposer as usize], "region"));
+    }
     assert_eq!(cell(&nodes[5], "hardware"), &Field::Str("home-staker".to_owned()));
     assert_eq!(cell(&nodes[5], "region"), &Field::Str("eu-north".to_owned()));
-    assert_eq!(cell(&nodes[5], "sent_block_bytes"), &Field::ULong(records[0].nodes[5].sent_bytes[0]));
+    assert_eq!(
+        cell(&nodes[5], "sent_block_bytes"),
+        &Field::Long(records[0].nodes[5].sent_bytes[0].cast_signed())
+    );
 
     let node_blocks = read(&dir.join("node_blocks.parquet"));
     assert_eq!(node_blocks.len(), total(|r| r.node_blocks.len()));
     let nb = &records[0].node_blocks[77];
-    assert_eq!(cell(&node_blocks[77], "verified_ns"), &Field::ULong(nb.verified_ns.unwrap()));
+    assert_eq!(cell(&node_blocks[77], "verified_ns"), &Field::Long(nb.verified_ns.unwrap().cast_signed()));
     let sum: u64 = node_blocks[77]
         .get_column_iter()
         .filter(|(name, _)| name.starts_with("verified_") && name.as_str() != "verified_ns")
-        .map(|(_, field)| if let Field::ULong(ns) = field { *ns } else { panic!("{field:?}") })
+        .map(|(_, field)| if let Field::Long(ns) = field { ns.cast_unsigned() } else { panic!("{field:?}") })
         .sum();
     assert_eq!(sum, nb.to_verified.total_ns());
 
@@ -241,7 +265,7 @@ fn tables_read_back_with_the_values_of_the_records() {
         .iter()
         .filter(|t| t.submitted_ns < block.slot_start_ns && t.block.is_none_or(|b| b >= 3))
         .count();
-    assert_eq!(cell(row, "waiting_transactions"), &Field::ULong(waiting as u64));
+    assert_eq!(cell(row, "waiting_transactions"), &Field::Long(waiting as i64));
 }
 
 /// Relative paths and contents of everything in a folder.

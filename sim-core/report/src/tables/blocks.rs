@@ -1,6 +1,7 @@
 //! `blocks.parquet` and `node_blocks.parquet`.
 
 use super::columns::columns;
+use super::nodes::region_name;
 use super::snake;
 use sim_model::execution::stages::{COUNTS, ExecutionStage};
 use sim_model::records::outages::Outages;
@@ -104,6 +105,8 @@ columns! {
             "ns", "a stage of `scheduled_ns`, but averaged over the clients by their shares; `writing_ns` comes on top, as the mean time that nodes waited for earlier writes; null: not executed";
         let state[n in work_columns("")] = Some(r.record.execution.stages?.counts()?[n]),
             "-", "distinct keys or trie nodes, and those that miss the cache; in ns, the writing beside later blocks, the work of all cores, and the delay by reads from the disk; null: the profile does not follow the trie";
+        derived proposer_region = region_name(r.run, r.run.nodes.get(r.record.proposer as usize)?.region),
+            "-", "name of the proposer's region";
     }
 
     fn read_block(run) {

@@ -39,9 +39,9 @@ use std::io::Write;
 
 /// How a column's values are made from a row.
 pub enum Get<R> {
-    /// Unsigned 64-bit integer.
+    /// A whole number. The file holds it as a signed 64-bit integer.
     U64(fn(&R) -> u64),
-    /// Unsigned 64-bit integer, or null.
+    /// The same, or null.
     OptU64(fn(&R) -> Option<u64>),
     /// The `usize`-th of several similar values; for columns made in a loop.
     Nth(fn(&R, usize) -> Option<u64>, usize),
@@ -61,8 +61,8 @@ impl<R> Get<R> {
     /// Name of the type, as documented.
     pub fn type_name(&self) -> &'static str {
         match self {
-            Self::U64(_) => "u64",
-            Self::OptU64(_) | Self::Nth(..) => "u64, nullable",
+            Self::U64(_) => "i64",
+            Self::OptU64(_) | Self::Nth(..) => "i64, nullable",
             Self::OptF64(_) | Self::NthF64(..) => "f64, nullable",
             Self::OptBool(_) => "bool, nullable",
             Self::OptText(_) | Self::NthText(..) => "text, nullable",
@@ -187,7 +187,7 @@ pub fn describe<R>(columns: &[Column<R>]) -> Vec<[String; 4]> {
 /// The documentation of all tables in Markdown; written beside them as `SCHEMA.md`.
 pub fn schema_markdown() -> String {
     let mut text = String::from(
-        "# Tables\n\nTimes are simulated nanoseconds. `arm` names the run of a comparison. Under `Slots`, finality is\nsingle-slot unless the scenario has `chain.epochs`.\n",
+        "# Tables\n\nTimes are simulated nanoseconds. `arm` names the run of a comparison. Under `Slots`, finality is\nsingle-slot unless the scenario has `chain.epochs`. Integers are signed, so that columns can be subtracted. A value beyond\n2^63 - 1, such as a base fee that rises without end, is stored as that number.\n",
     );
     for table in all() {
         text.push_str(&format!("\n## {}\n\n{}\n\n", table.file, table.row));

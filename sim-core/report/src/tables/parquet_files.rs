@@ -2,7 +2,7 @@
 
 use super::reader::{ColumnValues, RowBatch, TableReadError};
 use super::{Column, Get};
-use parquet::basic::{Compression, LogicalType, Repetition, Type as PhysicalType};
+use parquet::basic::{Compression, ConvertedType, LogicalType, Repetition, Type as PhysicalType};
 use parquet::column::reader::{ColumnReader, ColumnReaderImpl};
 use parquet::data_type::{BoolType, ByteArray, ByteArrayType, DataType, DoubleType, Int64Type};
 pub use parquet::errors::ParquetError;
@@ -58,9 +58,7 @@ pub fn write<R, I: Iterator<Item = R>>(
 /// Schema of one column.
 fn field<R>(column: &Column<R>) -> Result<Type> {
     let (physical, logical) = match column.get {
-        Get::U64(_) | Get::OptU64(_) | Get::Nth(..) => {
-            (PhysicalType::INT64, Some(LogicalType::integer(64, false)))
-        }
+        Get::U64(_) | Get::OptU64(_) | Get::Nth(..) => (PhysicalType::INT64, None),
         Get::OptF64(_) | Get::NthF64(..) => (PhysicalType::DOUBLE, None),
         Get::OptBool(_) => (PhysicalType::BOOLEAN, None),
         Get::OptText(_) | Get::NthText(..) => (PhysicalType::BYTE_ARRAY, Some(LogicalType::String)),
@@ -73,6 +71,19 @@ fn field<R>(column: &Column<R>) -> Result<Type> {
         .build()
 }
 
+/// An integer as it is stored. Data frames would wrap the difference of unsigned columns around.
+fn signed(value: u64) -> i64 {
+    value.try_into().unwrap_or(i64::MAX)
+}
+
+/// The inverse of [`signed`], for which a value that has saturated stays so.
+fn unsigned(stored: i64) -> Result<u64> {
+    if stored == i64::MAX {
+        return Ok(u64::MAX);
+    }
+    stored.try_into().map_err(|_| ParquetError::General(format!("an integer is negative: {stored}")))
+}
+
 fn write_column<R, W: Write + Send>(
     group: &mut SerializedRowGroupWriter<'_, W>,
     column: &Column<R>,
@@ -80,11 +91,11 @@ fn write_column<R, W: Write + Send>(
 ) -> Result<()> {
     match column.get {
         Get::U64(f) => {
-            let values: Vec<i64> = rows.iter().map(|r| f(r).cast_signed()).collect();
+            let values: Vec<i64> = rows.iter().map(|r| signed(f(r))).collect();
             values_out::<Int64Type, W>(group, &values, None)
         }
-        Get::OptU64(f) => optional::<Int64Type, W>(group, rows.iter().map(|r| f(r).map(u64::cast_signed))),
-        Get::Nth(f, n) => optional::<Int64Type, W>(group, rows.iter().map(|r| f(r, n).map(u64::cast_signed))),
+        Get::OptU64(f) => optional::<Int64Type, W>(group, rows.iter().map(|r| f(r).map(signed))),
+        Get::Nth(f, n) => optional::<Int64Type, W>(group, rows.iter().map(|r| f(r, n).map(signed))),
         Get::OptF64(f) => optional::<DoubleType, W>(group, rows.iter().map(f)),
         Get::NthF64(f, n) => optional::<DoubleType, W>(group, rows.iter().map(|r| f(r, n))),
         Get::NthText(f, n) => optional::<ByteArrayType, W>(
@@ -151,11 +162,15 @@ fn group(reader: &dyn RowGroupReader, first: usize) -> Result<RowBatch, TableRea
         .map_err(|_| ParquetError::General("a negative number of rows".to_owned()))?;
     let mut columns = BTreeMap::new();
     for index in 0..reader.num_columns() {
-        let name = reader.metadata().column(index).column_descr().name().to_owned();
+        let description = reader.metadata().column(index).column_descr();
+        let name = description.name().to_owned();
         let values = match reader.get_column_reader(index)? {
-            ColumnReader::Int64ColumnReader(column) => {
+            ColumnReader::Int64ColumnReader(column)
+                if description.converted_type() == ConvertedType::UINT_64 =>
+            {
                 ColumnValues::U64(cells(column, rows, |v| Ok(v.cast_unsigned()))?)
             }
+            ColumnReader::Int64ColumnReader(column) => ColumnValues::U64(cells(column, rows, unsigned)?),
             ColumnReader::DoubleColumnReader(column) => ColumnValues::F64(cells(column, rows, Ok)?),
             ColumnReader::BoolColumnReader(column) => ColumnValues::Bool(cells(column, rows, Ok)?),
             ColumnReader::ByteArrayColumnReader(column) => {

@@ -11,7 +11,7 @@ use std::convert::Infallible;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CellType {
-    /// Unsigned 64-bit integer.
+    /// A whole number.
     Integer,
     /// 64-bit floating point number.
     Real,
@@ -27,7 +27,7 @@ pub enum CellType {
 pub enum Cell {
     /// No value. The column's meaning says why.
     Null,
-    /// Unsigned 64-bit integer.
+    /// A whole number. The file holds it as a signed 64-bit integer.
     Integer(u64),
     /// 64-bit floating point number.
     Real(f64),

@@ -69,7 +69,7 @@ impl Tables {
             let described = (table.describe)();
             let kinds = described.iter().map(|[name, kind, ..]| (name, kind.split(',').next()));
             let (numbers, texts): (Vec<_>, Vec<_>) =
-                kinds.partition(|(_, kind)| matches!(kind, Some("u64" | "f64" | "bool")));
+                kinds.partition(|(_, kind)| matches!(kind, Some("i64" | "f64" | "bool")));
             let places =
                 |columns: &[(&String, _)]| columns.iter().map(|(name, _)| (*name).clone()).zip(0..).collect();
             let (columns, mut rows) =
@@ -83,7 +83,7 @@ impl Tables {
                     };
                     for (name, kind) in &numbers {
                         row.numbers.push(match kind {
-                            Some("u64") => group.numbers(name)?[at].map(|number| number as f64),
+                            Some("i64") => group.numbers(name)?[at].map(|number| number as f64),
                             Some("f64") => group.reals(name)?[at],
                             _ => group.maybe_truths(name)?[at].map(f64::from),
                         });
