@@ -344,7 +344,7 @@ fn machine() -> String {
     let info = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
     let model =
         info.lines().find_map(|line| line.strip_prefix("model name")?.split(": ").nth(1).map(str::trim));
-    format!("{cores} cores of {}", model.unwrap_or("an unknown CPU"))
+    format!("{} of {}", sim_model::keys::plural(cores as u64, "core"), model.unwrap_or("an unknown CPU"))
 }
 
 #[cfg(test)]

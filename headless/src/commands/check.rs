@@ -10,7 +10,7 @@ use sim_core::sweep::replicated::is_cheap;
 use sim_core::{Model, Scenario};
 use sim_engine::simulation::graph;
 use sim_model::keys as error;
-use sim_model::keys::thousands;
+use sim_model::keys::plural;
 use sim_model::keys::units::Duration;
 use sim_model::model::notes::Notes;
 use sim_model::workload::params::WorkloadPlan;
@@ -105,10 +105,10 @@ fn report(scenario: &Scenario, dormant: &[Warning], out: &mut dyn Write) -> Resu
 fn size(model: &Model) -> String {
     let CostEstimate { nodes, edges, transactions, simulated_ns, .. } = estimate(model);
     format!(
-        "{} nodes, {} connections, {} transactions, {} simulated",
-        thousands(nodes),
-        thousands(edges),
-        thousands(transactions),
+        "{}, {}, {}, {} simulated",
+        plural(nodes, "node"),
+        plural(edges, "connection"),
+        plural(transactions, "transaction"),
         Duration(simulated_ns)
     )
 }

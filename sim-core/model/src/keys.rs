@@ -51,7 +51,7 @@ mod tests;
 pub mod tree;
 pub mod units;
 
-pub use number::{Number, NumberKind, thousands};
+pub use number::{Number, NumberKind, plural, thousands};
 pub use read::{ReadChoice, ReadGroup, read_choice, read_group, required};
 pub use sim_derive::{Keys, Settings};
 pub use table::{COST, Declared, Key, KeyTable, TAKES_EXPRESSIONS, schema_of};

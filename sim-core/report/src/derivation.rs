@@ -9,6 +9,7 @@ use crate::rollup_summary::Fleet;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::SortedSet;
 use sim_model::kernel::stats::{Sample, ratio};
+use sim_model::keys::plural;
 use sim_model::records::format::{count, duration_or_never, percent};
 use sim_model::records::record::{DerivationRecord, Fate, FleetRecord, RollupTxRecord, RunRecord};
 use sim_model::records::usage;
@@ -119,8 +120,8 @@ pub fn lines(run: &RunRecord, fleet: &FleetRecord) -> Vec<String> {
     let each_ns = summary.execution_ns.checked_div(summary.batches + summary.in_vain);
     vec![
         format!(
-            "    derived from the L1 at {} nodes per rollup, after {}: {lag} ({} of {})",
-            summary.derivers,
+            "    derived from the L1 at {} per rollup, after {}: {lag} ({} of {})",
+            plural(summary.derivers, "node"),
             summary.label,
             count(behind.len() - behind.missing()),
             count(behind.len()),

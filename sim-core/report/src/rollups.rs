@@ -8,6 +8,7 @@ use super::rollup_summary::Fleet;
 use super::{bridges, derivation, dispersion, markets, welfare};
 use sim_model::chain::fee_market::blob::BLOB_BYTES;
 use sim_model::kernel::stats::Sample;
+use sim_model::keys::plural;
 use sim_model::records::format::{count, duration, percent, prefixed, three_digits};
 use sim_model::records::record::{
     BlobBlockRecord, DROP_REASONS, Fate, FleetRecord, RollupTxRecord, RunRecord,
@@ -179,13 +180,13 @@ pub fn lines(run: &RunRecord) -> Vec<String> {
         let reasons = DROP_REASONS.iter().zip(fleet.dropped).filter(|(_, n)| *n > 0);
         let reasons: Vec<String> = reasons.map(|(name, n)| format!("{} {name}", count(n))).collect();
         lines.push(format!(
-            "  {}: {} rollups, {} used, {} posted, {} with unposted data; {} transactions: {} executed, {} waiting, {} dropped{}",
+            "  {}: {}, {} used, {} posted, {} with unposted data; {}: {} executed, {} waiting, {} dropped{}",
             fleet.name,
-            count(fleet.rollups),
+            plural(fleet.rollups, "rollup"),
             count(fleet.active),
             count(fleet.posted_something),
             count(fleet.waiting_to_post),
-            count(fleet.submitted),
+            plural(fleet.submitted, "transaction"),
             count(fleet.included),
             count(fleet.queued + fleet.travelling),
             count(dropped),

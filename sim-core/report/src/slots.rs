@@ -5,6 +5,7 @@ use super::metrics::{self, Metric, Missing, Value};
 use sim_model::consensus::beacon::BeaconPlan;
 use sim_model::consensus::params::SlotsPlan;
 use sim_model::kernel::stats::{Sample, mean};
+use sim_model::keys::plural;
 use sim_model::model::Model;
 use sim_model::model::intervention::Change;
 use sim_model::records::format::{duration, percent, prefixed, three_digits};
@@ -340,8 +341,9 @@ pub fn figures(run: &RunRecord, summary: &ArmSummary) -> Vec<SlotFigure> {
             "mean block",
             block.map(|((gas, count), bytes)| {
                 format!(
-                    "{} Mgas, {count:.0} transactions, {} on the wire",
+                    "{} Mgas, {}, {} on the wire",
                     three_digits(gas / 1e6),
+                    plural(count.round() as u64, "transaction"),
                     size(bytes)
                 )
             }),

@@ -9,6 +9,7 @@
 
 use super::{markets, provision, rollups};
 use sim_model::kernel::stats::ratio;
+use sim_model::keys::plural;
 use sim_model::records::format::{count, percent, three_digits};
 use sim_model::records::record::{Fate, FleetRecord, Party, RollupTxRecord, RunRecord};
 use sim_model::workload::economy::RESERVE;
@@ -176,10 +177,10 @@ pub fn lines(run: &RunRecord, fleet: &FleetRecord) -> Vec<String> {
         .filter(|(_, summary)| summary.sent > 0)
         .map(|(party, summary)| {
             format!(
-                "    {}: {} transactions, {} of gas, {} of fees; {} swapped nothing, {} of them reverted; surplus {}, \
+                "    {}: {}, {} of gas, {} of fees; {} swapped nothing, {} of them reverted; surplus {}, \
                  fees {}",
                 party.name(),
-                count(summary.included),
+                plural(summary.included, "transaction"),
                 percent(welfare.gas_share(*party)),
                 percent(welfare.fee_share(*party)),
                 percent(ratio(summary.idle, summary.included)),

@@ -442,7 +442,7 @@ fn lists_and_changes_that_make_no_sense_are_refused() {
     narrow.network.bandwidth_scale_ppm = 1_000;
     let mut narrow = Simulation::of(narrow).unwrap();
     assert!(refused(&mut narrow, thin).contains("allowed: 1 kbit/s"));
-    assert!(refused(&mut simulation, Change::Cores { cores: 0 }).contains("1 cores to 1024 cores"));
+    assert!(refused(&mut simulation, Change::Cores { cores: 0 }).contains("1 core to 1,024 cores"));
     assert!(refused(&mut simulation, Change::GasLimit { gas: 1 }).contains("1 gas is too little"));
     assert!(refused(&mut simulation, Change::Load { factor_ppm: u64::MAX }).contains("too much"));
     let mut listed = sound.clone();

@@ -65,8 +65,9 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
         if events > 0.0 { format!(", at least about {:.1} M events", events / 1e6) } else { String::new() };
     writeln!(out, "  cost         {span} runs{least}")?;
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    let machine = sim_model::keys::plural(cores as u64, "core");
     let mut line = format!(
-        "about {} on {cores} cores, set-up and execution of blocks included",
+        "about {} on {machine}, set-up and execution of blocks included",
         duration(seconds(&sweep)? * f64::from(min) / cores as f64)
     );
     // Measured times take precedence over estimates.
@@ -83,7 +84,7 @@ pub fn plan(target: &SweepTarget, out: &mut dyn Write) -> Result<(), Failure> {
         if let Some(each) = mean(&timed) {
             let left = duration(each * merged.missing.len() as f64 / cores as f64);
             line = format!(
-                "{} runs done, {} missing: about {left} on {cores} cores at the measured {} per run",
+                "{} runs done, {} missing: about {left} on {machine} at the measured {} per run",
                 made.len(),
                 merged.missing.len(),
                 duration(each)

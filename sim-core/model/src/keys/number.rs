@@ -134,6 +134,12 @@ impl NumberKind {
     }
 }
 
+/// A count with its noun, which takes an `s` unless the count is 1: `1 core`, `40,000 nodes`.
+pub fn plural(count: impl Into<u64>, noun: &str) -> String {
+    let count = count.into();
+    format!("{} {noun}{}", thousands(count), if count == 1 { "" } else { "s" })
+}
+
 /// Writes 1234567 as 1,234,567.
 pub fn thousands(value: u64) -> String {
     let digits = value.to_string();

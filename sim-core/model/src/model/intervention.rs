@@ -10,6 +10,7 @@ use crate::consensus::behaviour::Behaviour;
 use crate::consensus::params::SlotsPlan;
 use crate::execution::params::{Algorithm, Pipeline};
 use crate::execution::profile::has_fixed_cost;
+use crate::keys::plural;
 use crate::keys::units::{BitRate, Duration, Factor, GasAmount, Share, TxRate};
 use crate::model::{Model, contradictions};
 use crate::net::params::{Scope, Selector};
@@ -335,11 +336,11 @@ impl Change {
                 }
                 Ok(())
             }
-            Self::Cores { cores } => between(u64::from(cores), limits::CORES, |v| format!("{v} cores")),
+            Self::Cores { cores } => between(u64::from(cores), limits::CORES, |v| plural(v, "core")),
             Self::GasLimit { gas } => between(gas, limits::GAS_LIMIT, |v| GasAmount(v).to_string()),
             Self::Pipeline(pipeline) => {
                 if let Some(blocks) = pipeline.lag() {
-                    between(blocks.into(), (1, Pipeline::LAG_MAX.into()), |v| format!("{v} blocks"))?;
+                    between(blocks.into(), (1, Pipeline::LAG_MAX.into()), |v| plural(v, "block"))?;
                 }
                 if !model.rollups.is_empty() {
                     return Err(ChangeError::Contradiction("rollups need blocks executed before the vote"));

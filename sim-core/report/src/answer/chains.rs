@@ -5,8 +5,9 @@ use super::{Reported, Run, Subject};
 use crate::measure::{ChainSummary, overrun_ns};
 use crate::metrics::Missing;
 use sim_model::kernel::stats::{Distribution, relative_change};
+use sim_model::keys::plural;
 use sim_model::model::{ChainModel, Model};
-use sim_model::records::format::{change, count, duration};
+use sim_model::records::format::{change, duration};
 
 /// The chains of a model, one by one.
 pub(super) struct Chains;
@@ -61,12 +62,8 @@ impl Subject for Chains {
                 .iter()
                 .map(|(name, times)| format!("{name} p95 {}", p95(*times)))
                 .collect();
-            let (blocks, interval) = (count(chain.blocks_canonical), duration(interval_ns as u64));
-            Some(format!(
-                "Chain `{}`: {blocks} blocks, one every {interval}; {}.",
-                chain.name,
-                times.join(", ")
-            ))
+            let (blocks, interval) = (plural(chain.blocks_canonical, "block"), duration(interval_ns as u64));
+            Some(format!("Chain `{}`: {blocks}, one every {interval}; {}.", chain.name, times.join(", ")))
         };
         run.summary.chains.iter().zip(&run.record.model.chains).filter_map(sentence).collect()
     }

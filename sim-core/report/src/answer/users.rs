@@ -7,8 +7,8 @@ use super::facts::{Fact, Statement, time};
 use super::{Run, Subject};
 use crate::metrics::{PROVEN_P50_MS, ROLLUP_FINAL_P50_MS, SOFT_P50_MS, SOFT_P95_MS};
 use sim_model::kernel::stats::{Sample, ratio};
+use sim_model::keys::plural;
 use sim_model::model::{FleetModel, Model};
-use sim_model::records::format::count;
 use sim_model::records::record::Fate;
 use sim_model::rollup::params::SequencingPlan;
 use sim_model::workload::params::TxKind;
@@ -117,8 +117,10 @@ impl Subject for Users {
         };
         let all = samples.iter().map(|(many, _)| many).sum::<u64>();
         (all > 0).then(|| {
-            let all = count(all);
-            format!("Times are medians from submission, over {all} transactions after the warm-up; the p95 wait is {slow}.")
+            let all = plural(all, "transaction");
+            format!(
+                "Times are medians from submission, over {all} after the warm-up; the p95 wait is {slow}."
+            )
         })
     }
 }

@@ -12,6 +12,7 @@ use crate::plot::theme;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::math::sqrt;
 use sim_model::kernel::stats::Sample;
+use sim_model::keys::plural;
 use sim_model::records::format;
 use sim_model::records::latency::timed_node_blocks;
 use sim_model::records::record::RunRecord;
@@ -80,11 +81,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let share = |ns: u64| (ns - least) as f64 / (most - least).max(1) as f64;
     let place = |region: &Region| MapMarker {
         name: region.name.clone(),
-        note: format!(
-            "{} · {} nodes",
-            format::duration_or_never(median(region)),
-            format::count(region.nodes)
-        ),
+        note: format!("{} · {}", format::duration_or_never(median(region)), plural(region.nodes, "node")),
         latitude: region.at[0],
         longitude: region.at[1],
         radius: 3.0 + 7.0 * sqrt(region.nodes as f64 / largest),

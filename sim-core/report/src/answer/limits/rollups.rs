@@ -5,6 +5,7 @@ use super::super::facts::percent;
 use super::LimitingParameter;
 use sim_model::execution::params::Algorithm;
 use sim_model::kernel::stats::ratio;
+use sim_model::keys::plural;
 use sim_model::keys::units::{Duration, Factor, GasAmount, Price, Real, Size};
 use sim_model::model::FleetModel;
 use sim_model::records::format::{count, prefixed};
@@ -96,7 +97,7 @@ pub(super) fn execution(run: &Run<'_>) -> Vec<LimitingParameter> {
         let cores = match execution.algorithm {
             Algorithm::Serial => "one core".to_owned(),
             Algorithm::BlockStm | Algorithm::AccessList => {
-                execution.cores.map_or("all cores".to_owned(), |n| format!("{n} cores"))
+                execution.cores.map_or("all cores".to_owned(), |n| plural(n, "core"))
             }
         };
         // A share above 1 includes work that was still queued at the end.
