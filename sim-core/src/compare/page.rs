@@ -236,11 +236,12 @@ fn relative(comparison: &ReplicatedComparison) -> Option<SweepFigure> {
     if rows.is_empty() {
         return None;
     }
-    let title = "What changes, relative to A".to_owned();
+    let [a, b] = &comparison.labels;
+    let title = format!("What changes with \"{b}\"");
     let mut canvas =
-        Canvas::column(&title, &format!("Mean paired difference over A's mean, %{}", intervals(comparison)));
+        Canvas::column(&title, &format!("Mean paired difference from \"{a}\"{}", intervals(comparison)));
     let labels: Vec<String> = rows.iter().map(|(row, _)| row.metric.label()).collect();
-    let plot = RowPanel::around_zero(&mut canvas, &labels, all, 0.5, "difference (% of A)");
+    let plot = RowPanel::around_zero(&mut canvas, &labels, all, 0.5, "change (%)");
     let mut table = DataTable::new(["metric", "difference_percent", "low_percent", "high_percent"]);
     for (n, (row, relative)) in rows.iter().enumerate() {
         let colour =

@@ -70,7 +70,7 @@ impl Canvas {
 
     /// Adds a wrapped note below everything drawn.
     pub fn note(&mut self, text: &str) {
-        let (at, width) = ((self.svg.edges().0, self.free_top() + 14.0), self.svg.inner_width());
+        let (at, width) = ((self.svg.edges().0, self.free_top() + 14.0), self.svg.line_width());
         self.top = at.1 + self.svg.paragraph(at, TextStyle::NOTE, text, width) + 4.0;
     }
 

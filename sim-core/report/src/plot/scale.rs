@@ -86,6 +86,7 @@ impl Scale {
     /// Position of a value: 0 at the start, 1 at the end, clamped to both.
     pub fn position(&self, value: f64) -> f64 {
         let share = match *self {
+            _ if value == f64::INFINITY => 1.0,
             Self::Linear { low, high } => (value - low) / (high - low),
             Self::Log { low, high } => {
                 if value <= 0.0 {
@@ -239,5 +240,8 @@ mod tests {
     fn positions_are_clamped_and_finite() {
         let scale = Scale::Linear { low: 0.0, high: 2.0 };
         assert_eq!((scale.position(1.0), scale.position(9.0), scale.position(f64::NAN)), (0.5, 1.0, 0.0));
+        for scale in [scale, Scale::Log { low: 1.0, high: 2.0 }] {
+            assert_eq!([f64::NEG_INFINITY, f64::INFINITY].map(|end| scale.position(end)), [0.0, 1.0]);
+        }
     }
 }

@@ -77,9 +77,9 @@ impl TextStyle {
         theme::text_width(text, self.measured_size())
     }
 
-    /// Bold letters are wider.
+    /// Bold letters are wider, most of all in DejaVu Sans.
     fn measured_size(self) -> f64 {
-        if self.bold { self.size * 1.07 } else { self.size }
+        if self.bold { self.size * 1.2 } else { self.size }
     }
 
     /// The height that the lines after the first take if a text is wrapped at `width`.
@@ -123,6 +123,11 @@ impl Svg {
     /// The width between them.
     pub fn inner_width(&self) -> f64 {
         self.edges().1 - self.edges().0
+    }
+
+    /// The width of a text that runs from edge to edge. Some fonts are a little wider than estimated.
+    pub(super) fn line_width(&self) -> f64 {
+        0.96 * self.inner_width()
     }
 
     /// The lower edge of the lowest text.
@@ -212,6 +217,34 @@ impl Svg {
         );
     }
 
+    /// The names of columns that are `room` wide, the first of which has its middle at `at`. Names that would break within a word, or
+    /// into many lines, take turns on several tiers.
+    pub fn column_names(&mut self, (x, y): (f64, f64), room: f64, style: TextStyle, names: &[String]) {
+        const LINES: usize = 4;
+        /// The share of its room that a name may take, since some fonts are wider than estimated.
+        const FILLED: f64 = 0.92;
+        let style = style.at(Anchor::Middle);
+        let (page, middle) = (self.width, |column: usize| x + room * column as f64);
+        let fits = |name: &String, width: f64| {
+            name.split(' ').all(|word| style.width(word) <= width)
+                && theme::wrapped(name, style.measured_size(), width).len() <= LINES
+        };
+        let is_enough = |tiers: &usize| names.iter().all(|name| fits(name, FILLED * room * *tiers as f64));
+        let tiers = (1..names.len()).find(is_enough).unwrap_or(names.len());
+        let width = |column: usize| {
+            let words = names[column].split(' ').map(|word| style.width(word));
+            FILLED
+                * words
+                    .fold(2.0 * (page - middle(column)), |widest, word| widest.max(word / FILLED))
+                    .min(room * tiers as f64)
+        };
+        let heights = names.iter().enumerate().map(|(column, name)| style.extra_height(name, width(column)));
+        let step = heights.fold(0.0, f64::max) + style.size * LEADING + 4.0;
+        for (column, name) in names.iter().enumerate() {
+            self.paragraph((middle(column), y + (column % tiers) as f64 * step), style, name, width(column));
+        }
+    }
+
     /// The anchor of a text that stays on the page, and its edges.
     fn place(&self, (x, y): (f64, f64), style: TextStyle, width: f64, lines: usize) -> (f64, [f64; 4]) {
         let before = match style.anchor {
@@ -263,7 +296,7 @@ impl Svg {
 
     /// Title and subtitle at the head of the page; [`plain`](super::plain) finds them again. Returns their height.
     pub(super) fn heading(&mut self, title: &str, subtitle: &str) -> f64 {
-        let (left, width, is_page) = (self.edges().0, self.inner_width(), self.width >= theme::WIDTH);
+        let (left, width, is_page) = (self.edges().0, self.line_width(), self.width >= theme::WIDTH);
         let (size, baselines) =
             if is_page { (theme::TITLE_SIZE, [30.0, 51.0]) } else { (15.0, [22.0, 40.0]) };
         let large = TextStyle { size, ..TextStyle::LABEL.bold() };

@@ -110,6 +110,8 @@ pub fn text_width(text: &str, size: f64) -> f64 {
         'm' | 'w' | 'M' | 'W' | '%' | '@' => 0.88,
         c if c.is_ascii_uppercase() => 0.7,
         c if c.is_ascii() => 0.575,
+        // Chinese, Japanese and Korean characters are square, as are emoji.
+        '\u{1100}'..='\u{11ff}' | '\u{2e80}'.. => 1.0,
         _ => 0.7,
     };
     text.chars().map(em).sum::<f64>() * size
@@ -175,6 +177,7 @@ mod tests {
         }
         assert_eq!(wrapped("rollups.0.execution.speed", 13.0, 130.0), ["rollups.0.execution.", "speed"]);
         assert_eq!(wrapped(&"é".repeat(1_000), 13.0, 100.0).len(), LINES_MAX);
+        assert_eq!(wrapped("带宽加倍之后", 10.0, 45.0), ["带宽加倍", "之后"]);
         assert_eq!(wrapped("", 13.0, 100.0), [""]);
     }
 

@@ -12,6 +12,8 @@ use std::fmt::Write;
 
 /// Arms named one by one; more are counted.
 const NAMED: usize = 6;
+/// A longer list of runs follows its warning, so that the reader first learns what happened.
+const PLACES_BEFORE: usize = 100;
 
 /// A run's name and its warnings.
 pub type Warned = (String, Vec<RunWarning>);
@@ -61,10 +63,14 @@ pub fn of_runs(runs: &[Warned]) -> Vec<RunWarning> {
     let warning = |shared: &Shared<'_>| {
         let mut places: Vec<&str> = shared.arms.iter().map(|run| runs[*run].0.as_str()).collect();
         places.dedup();
+        let places = listed(&places, "; ");
         let text = match (shared.arms.len(), runs.len()) {
             (some, all) if some == all => shared.text(),
             (some, all) if is_one_place => format!("In {some} of {all} runs: {}", shared.text()),
-            (some, all) => format!("In {some} of {all} runs ({}): {}", listed(&places, "; "), shared.text()),
+            (some, all) if places.len() > PLACES_BEFORE => {
+                format!("In {some} of {all} runs: {} Affected: {places}.", shared.text())
+            }
+            (some, all) => format!("In {some} of {all} runs ({places}): {}", shared.text()),
         };
         RunWarning::new(shared.kind, text)
     };
@@ -215,6 +221,9 @@ mod tests {
         assert_eq!(of_runs(&runs), [stalled("In 2 of 3 runs (2x): "), few]);
         let runs = [(String::new(), vec![stalled("")]), (String::new(), Vec::new())];
         assert_eq!(of_runs(&runs), [stalled("In 1 of 2 runs: ")]);
+        let long = "a".repeat(PLACES_BEFORE + 1);
+        let message = &of_runs(&[(long.clone(), vec![stalled("")]), (String::new(), Vec::new())])[0].message;
+        assert!(message.find("stalled") < message.find(&long), "{message}");
     }
 
     #[test]
