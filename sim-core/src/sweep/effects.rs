@@ -64,8 +64,19 @@ pub fn difference(
     if !first.has(metric) || !point.has(metric) {
         return None;
     }
-    let runs = [first, point].map(|point_runs| point_runs.observations(metric).into_iter());
-    if sweep.random_numbers == RandomNumbers::Common {
+    let runs = [first, point].map(|point_runs| point_runs.observations(metric));
+    between(metric, runs, sweep.random_numbers == RandomNumbers::Common, intervals)
+}
+
+/// The change between two series of replications, in which a run that failed is `None`.
+pub(super) fn between(
+    metric: &Metric,
+    runs: [Vec<Option<Observation>>; 2],
+    is_paired: bool,
+    intervals: &mut Intervals,
+) -> Option<Difference> {
+    let runs = runs.map(Vec::into_iter);
+    if is_paired {
         let [before, after] = runs;
         let (before, after): (Vec<_>, Vec<_>) = before.zip(after).filter_map(|(a, b)| a.zip(b)).unzip();
         return Pairs { metric, before: &before, after: &after }.difference(intervals);

@@ -5,7 +5,7 @@ use super::engines::Maker;
 use super::figures::{self, SweepFigure};
 use super::load::{Design, Sweep};
 use super::merge::{Merged, PointRuns};
-use super::sentence::{main_metric, sentence};
+use super::sentence::{main_metric, sentence, unit};
 use super::store::{RunOutcome, Store, StoreError, write_whole};
 use super::{checks, outputs};
 use maud::{Markup, html};
@@ -37,8 +37,7 @@ pub fn write_plots(sweep: &Sweep, merged: &Merged, store: &Store, plain: bool) -
     let figures = figures::all(sweep, merged);
     let sentence =
         main_metric(sweep, merged).map(|metric| sentence(sweep, merged, metric)).unwrap_or_default();
-    let shown: Vec<&str> =
-        figures::chosen(sweep, merged, &figures).iter().map(|figure| figure.name.as_str()).collect();
+    let shown: Vec<&str> = figures.iter().map(|figure| figure.name.as_str()).collect();
     let error = model_error::line(main_metric(sweep, merged));
     let shown = serde_json::json!({ "sentence": sentence, "model_error": error, "figures": shown });
     let summary = serde_json::json!({ "shown": shown });
@@ -54,13 +53,17 @@ pub fn write_plots(sweep: &Sweep, merged: &Merged, store: &Store, plain: bool) -
 
 fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: &[SweepFigure]) -> String {
     let Notes { question, paragraphs } = Notes::of(&sweep.comment.join("\n"));
-    let (failed, shown) = (merged.failed(), figures::chosen(sweep, merged, figures));
+    let failed = merged.failed();
     let (remarks, warnings): (Vec<_>, Vec<_>) =
         super::warnings::of_sweep(sweep, merged).into_iter().partition(|warning| warning.kind.is_remark());
-    let others = figures.iter().filter(|other| shown.iter().all(|figure| figure.name != other.name));
+    let undrawn = sweep.ranked().filter(|metric| figures::best(sweep, metric, figures).is_none());
+    let undrawn: Vec<&str> = undrawn.map(Metric::name).collect();
+    // Only the range is a heading. The effects, with their many numbers, read better as ordinary text.
+    let (range, effects) = sentence.split_at(sentence.find(": ").map_or(sentence.len(), |colon| colon + 1));
     let body = html! {
         h1 { @if question.is_empty() { "Sweep " (sweep.name) } @else { (question) } }
-        p.answer { (prose(sentence)) }
+        p.answer { (prose(range)) }
+        @if !effects.is_empty() { p.more { (prose(effects)) } }
         p.small { (prose(&model_error::line(main_metric(sweep, merged)))) }
         p.detail {
             (format!("{:?}", sweep.design)) " design, " (sweep.points.len()) " points, " (merged.runs()) " runs, "
@@ -69,8 +72,11 @@ fn html(sweep: &Sweep, merged: &Merged, store: &Store, sentence: &str, figures: 
         }
         (warnings::markup(&warnings))
         @for note in notes(sweep, merged) { p.detail { (prose(&note)) } }
-        (section::numbered(shown.iter().copied(), &format!("Sweep {}, seed {}.", sweep.name, sweep.seed)))
-        (section::links(others.map(|other| (other.name.as_str(), other.title.as_str()))))
+        (section::numbered(figures, &format!("Sweep {}, seed {}.", sweep.name, sweep.seed)))
+        p.detail {
+            @if !undrawn.is_empty() { "There is no figure of " (undrawn.join(", ")) ". " }
+            code { "lightcone plot FOLDER --x AXIS --y METRIC --lines AXIS" } " draws any other figure of these runs."
+        }
         @if let [headings, rows @ ..] = &checks::table(sweep, merged, store)[..] {
             h2 { "Full runs" }
             p { (checks::CAPTION) }
@@ -157,6 +163,7 @@ fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Markup {
         RunOutcome::Done { metrics, .. } => metrics.number(metric),
         RunOutcome::Failed { .. } => None,
     };
+    let units: Vec<_> = sweep.drawn.iter().map(|metric| (metric, unit(merged, metric))).collect();
     html! {
         h2 { "Runs" }
         details {
@@ -179,7 +186,7 @@ fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Markup {
                     @let report = format!("reports/{}/report.html", run.key);
                     tr {
                         td { (point) } td { (sweep.points[point].describe(&sweep.axes)) } td { (replication) }
-                        @for metric in &sweep.drawn { td { (value(&run.outcome, metric).map_or_else(String::new, |value| metric.format(value))) } }
+                        @for (metric, unit) in &units { td { (value(&run.outcome, metric).map_or_else(String::new, |value| unit.text(value))) } }
                         td { @if store.dir.join(&report).is_file() { a href=(report) { "report" } } @else { code { "--seed " (run.seed) } } }
                     }
                 } }

@@ -3,12 +3,14 @@
 use super::alike::{Alike, Levels, Over, alike_seeds, combination, grouped};
 use super::budget;
 use super::effects::VALUES_SHOWN;
+use super::figures::unit_of;
 use super::load::{Design, Replications, Sweep};
 use super::merge::{Merged, PointRuns};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::SortedMap;
 use sim_model::kernel::stats::mean;
-use sim_model::records::format::visible;
+use sim_model::keys::plural;
+use sim_model::records::format::{Scaled, visible};
 use sim_report::answer::facts::list;
 use sim_report::metrics::Metric;
 use sim_report::outcome::Estimate;
@@ -21,6 +23,10 @@ use sim_report::slots::single_slot_note;
 const NAMED: usize = 3;
 /// An average stands for changes that are within this factor of each other.
 const ALIKE: f64 = 2.0;
+/// The ends of an axis stand for it if the change between them is this share of its largest.
+const NEARLY: f64 = 0.9;
+/// A relative change of this size is named even if it is not significant.
+const LARGE: f64 = 0.1;
 
 /// The means of the points that have the metric.
 fn means(merged: &Merged, metric: &Metric) -> Vec<f64> {
@@ -30,6 +36,11 @@ fn means(merged: &Merged, metric: &Metric) -> Vec<f64> {
         .filter(|point| point.has(metric))
         .filter_map(|point| mean(&point.values(metric)))
         .collect()
+}
+
+/// The unit in which a sweep's sentence, figures and list of runs show a metric.
+pub(super) fn unit(merged: &Merged, metric: &Metric) -> Scaled {
+    unit_of(metric, means(merged, metric))
 }
 
 /// Whether a metric differs between points, or has a value at only some of those that were run.
@@ -46,8 +57,8 @@ pub fn main_metric<'a>(sweep: &'a Sweep, merged: &Merged) -> Option<&'a Metric> 
     with_value().find(leads).or_else(|| with_value().next()).or_else(|| sweep.ranked().next())
 }
 
-/// What a sweep says about a metric, in one sentence. The effect of an axis is the largest significant change from its lowest or first
-/// value, averaged over the other axes. A design that repeats no combination of them gives no effects. If the scenario's `answer`
+/// What a sweep says about a metric, in one sentence. The effect of an axis is the change over its whole range,
+/// averaged over the other axes. A design that repeats no combination of them gives no effects. If the scenario's `answer`
 /// has no value anywhere, a sentence on that comes first.
 pub fn sentence(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
     let mut said = of_metric(sweep, merged, metric) + on_appeals(keeps_appeals(sweep));
@@ -114,15 +125,11 @@ fn of_metric(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
         }
         _ => format!("all {points} points"),
     };
-    if metric.format(low) == metric.format(high) {
-        return format!("The {} is {} at {among}.", metric.label(), metric.format(low));
+    let [low, high] = [low, high].map(|end| unit(merged, metric).text(end));
+    if low == high {
+        return format!("The {} is {low} at {among}.", metric.label());
     }
-    let range = format!(
-        "The {} ranges from {} to {} over {among}",
-        metric.label(),
-        metric.format(low),
-        metric.format(high)
-    );
+    let range = format!("The {} ranges from {low} to {high} over {among}", metric.label());
     let effects: Option<Vec<_>> =
         (0..sweep.axes.len()).map(|axis| effect(sweep, merged, metric, axis)).collect();
     let Some(mut effects) = effects else {
@@ -175,39 +182,52 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: &Metric, axis: usize) -> Optio
     if let Some(lost) = lost.as_ref().filter(|_| known.len() < 2) {
         return Some((f64::INFINITY, format!("{name} at {lost} leaves it without a value")));
     }
-    let [(from, first, before), others @ ..] = &known[..] else {
+    let [(_, first, at_first), others @ ..] = &known[..] else {
         return Some((-1.0, format!("{name} has no comparable points")));
     };
-    let estimates = others.iter().map(|(to, group, after)| (to, group, paired(metric, before, after)));
-    let varying = |group: &[&PointRuns]| {
-        if levels.binned { None } else { spread(sweep, metric, axis, [first, group]) }
-    };
+    let varying =
+        |ends: [&[&PointRuns]; 2]| if levels.binned { None } else { spread(sweep, metric, axis, ends) };
     let words = |(_, range): (f64, String)| format!(" on average ({range}, depending on the other axes)");
-    let (size, clause) = match largest(estimates, |(_, _, estimate)| estimate) {
-        Some((to, group, estimate)) => {
-            let counts = || first.iter().chain(group.iter()).map(|point| point.runs.len());
-            let shared = counts().min().filter(|fewest| Some(*fewest) < counts().max());
-            let within =
-                shared.map_or(within.clone(), |seeds| format!("{within} (over the first {seeds} seeds)"));
-            let (from, to, spread) = (level(from), level(to), varying(group).map(words).unwrap_or_default());
-            let clause =
-                format!("{name} from {from} to {to} changes it by {}{spread}{within}", by(&estimate, metric));
-            (estimate.difference.map_or(0.0, f64::abs), clause)
-        }
-        None if others.is_empty() => (-1.0, format!("{name} has no comparable points")),
-        None => {
-            let widest =
-                others.iter().filter_map(|(_, group, _)| varying(group)).max_by(|a, b| a.0.total_cmp(&b.0));
-            let size = widest.as_ref().map_or(0.0, |(size, _)| *size);
-            (
-                size,
-                format!("{name} has no significant effect{}{within}", widest.map(words).unwrap_or_default()),
-            )
-        }
+    let [(from, start, before), (to, end, after)] =
+        widest_span(&known.iter().map(|(.., seeds)| seeds.as_slice()).collect::<Vec<_>>())
+            .map(|at| &known[at]);
+    let estimate = paired(metric, before, after);
+    let steps = others.iter().map(|(.., after)| paired(metric, at_first, after)).chain([estimate.clone()]);
+    let is_large =
+        estimate.change(metric).is_some_and(|change| change.is_relative && change.size.abs() >= LARGE);
+    let (size, clause) = if others.is_empty() {
+        (-1.0, format!("{name} has no comparable points"))
+    } else if is_large || largest(steps, |step| step).is_some() {
+        let counts = || start.iter().chain(end.iter()).map(|point| point.runs.len());
+        let shared = counts().min().filter(|fewest| Some(*fewest) < counts().max());
+        let within = shared.map_or(within.clone(), |seeds| {
+            format!("{within} (over the first {})", plural(seeds as u64, "seed"))
+        });
+        let (from, to, spread) =
+            (level(from), level(to), varying([start, end]).map(words).unwrap_or_default());
+        let clause =
+            format!("{name} from {from} to {to} changes it by {}{spread}{within}", by(&estimate, metric));
+        (estimate.difference.map_or(0.0, f64::abs), clause)
+    } else {
+        let spreads = others.iter().filter_map(|(_, group, _)| varying([first, group]));
+        let widest = spreads.max_by(|a, b| a.0.total_cmp(&b.0));
+        let size = widest.as_ref().map_or(0.0, |(size, _)| *size);
+        (size, format!("{name} has no significant effect{}{within}", widest.map(words).unwrap_or_default()))
     };
     Some(lost.map_or((size, clause.clone()), |lost| {
         (f64::INFINITY, format!("{clause}, but at {lost} leaves it without a value"))
     }))
+}
+
+/// The positions of the two values of an axis between which a metric changes most, in their order. They are the ends of the axis,
+/// unless the metric turns on the way.
+fn widest_span(seeds: &[&[Observation]]) -> [usize; 2] {
+    let mean_of = |runs: &&[Observation]| runs.iter().map(|run| run.value).sum::<f64>() / runs.len() as f64;
+    let (means, last): (Vec<f64>, _) = (seeds.iter().map(mean_of).collect(), seeds.len() - 1);
+    let order = |a: &usize, b: &usize| means[*a].total_cmp(&means[*b]);
+    let (low, high) = ((0..=last).min_by(order).unwrap_or(0), (0..=last).max_by(order).unwrap_or(0));
+    let is_monotonic = (means[last] - means[0]).abs() >= NEARLY * (means[high] - means[low]);
+    if is_monotonic { [0, last] } else { [low.min(high), low.max(high)] }
 }
 
 /// The change between two series of seeds.

@@ -1,7 +1,8 @@
-//! A sweep's tables as Parquet: `runs`, `points`, `effects`, `differences`, and `indices` where the design is made
-//! for them. Byte-identical from any order and number of processes.
+//! A sweep's tables as Parquet: `runs`, `points`, `effects`, `differences`, `axis_differences`, and `indices` where the design
+//! is made for them. Byte-identical from any order and number of processes.
 
 use super::engines::keep_list;
+use super::figures::Points;
 use super::load::{Design, Sweep};
 use super::merge::Merged;
 use super::store::{RunFile, RunOutcome, StoreError, io_error, write_whole};
@@ -334,6 +335,28 @@ fn difference_rows(sweep: &Sweep, merged: &Merged, mut stored: StoredIntervals) 
     rows
 }
 
+/// Each point against the one that differs from it only by having the first value of an axis.
+fn axis_difference_rows<'a>(points: &'a Points<'_>) -> impl Iterator<Item = Row> + 'a {
+    let mut intervals = Intervals::new(CONFIDENCE);
+    let pairs = (0..points.dimensions.len()).flat_map(move |axis| {
+        (0..points.points.len()).filter_map(move |point| {
+            let from = points.counterpart(point, axis, 0).filter(|from| *from != point)?;
+            Some((axis, [from, point]))
+        })
+    });
+    let rows = pairs.flat_map(|pair| points.metrics.iter().map(move |metric| (pair, metric)));
+    rows.filter_map(move |((axis, ends), metric)| {
+        let difference = points.difference(metric, ends, &mut intervals)?;
+        let (dimension, i) = (&points.dimensions[axis], difference.interval);
+        let [from, to] = ends.map(|point| dimension.levels[points.points[point].levels[axis]].0.clone());
+        Some(Row {
+            texts: vec![metric.to_string(), dimension.name.clone(), to, from],
+            counts: vec![ends[1] as u64, ends[0] as u64, i.n as u64],
+            numbers: vec![Some(i.mean), i.low(), i.high(), difference.effect],
+        })
+    })
+}
+
 fn index_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
     let mut rows = Vec::new();
     for metric in sweep.metrics() {
@@ -399,15 +422,11 @@ fn fill(sweep: &Sweep, merged: &Merged, folder: &Path, dir: &Path) -> Result<(),
         effect_rows(sweep, merged, stored("effects.parquet", "mean")).into_iter(),
         &mut schema,
     )?;
+    let effect = ("effect", "difference over its standard deviation (paired) or the pooled one (Cohen's d)");
     let columns = small_columns(
         &[metric, ("values", "the point in words")],
         &[("point", "position of the point"), replications],
-        &[
-            ("difference", "mean of the point minus mean of point 0"),
-            low,
-            high,
-            ("effect", "difference over its standard deviation (paired) or the pooled one (Cohen's d)"),
-        ],
+        &[("difference", "mean of the point minus mean of point 0"), low, high, effect],
     );
     let row = "One row a point (but the first) and metric: its difference with point 0, paired by replication with \
                common random numbers, Welch's interval otherwise.";
@@ -419,6 +438,23 @@ fn fill(sweep: &Sweep, merged: &Merged, folder: &Path, dir: &Path) -> Result<(),
         difference_rows(sweep, merged, stored("differences.parquet", "difference")).into_iter(),
         &mut schema,
     )?;
+    let columns = small_columns(
+        &[
+            metric,
+            ("axis", "name of the axis"),
+            ("level", "its value at the point"),
+            ("reference_level", "its lowest or first value"),
+        ],
+        &[
+            ("point", "position of the point"),
+            ("reference_point", "position of the point that differs only by having `reference_level`"),
+            replications,
+        ],
+        &[("difference", "mean of the point minus mean of the reference point"), low, high, effect],
+    );
+    let row = "One row per axis, point and metric: the effect of that axis alone, at the point's values of the other axes.";
+    let points = Points::of_sweep(sweep, merged);
+    table(dir, "axis_differences.parquet", row, &columns, axis_difference_rows(&points), &mut schema)?;
     if matches!(sweep.design, Design::SobolIndices(_)) {
         let columns = small_columns(
             &[metric, ("axis", "name of the axis")],

@@ -344,7 +344,7 @@ fn a_sweep_stores_the_same_bounds() {
         .expect("it runs");
     let figures = sweep::figures::all(&sweep, &sweep::merge(&sweep, &[store]).expect("runs"));
     let csv = figures[0].table.csv();
-    assert!(csv.contains(",1,0,0,0.1157"), "{csv}");
+    assert!(csv.contains("\n1,0,0,0.1157"), "{csv}");
 }
 
 fn bottleneck_of_stale_blocks(set: &[&str]) -> Bottleneck {

@@ -10,6 +10,7 @@ use sim_core::sweep::store::{ENGINE, RunFile, RunOutcome};
 use sim_core::sweep::{Merged, Store, Sweep, SweepChanges, effects, report};
 use sim_report::inference::Intervals;
 use sim_report::metrics;
+use sim_report::tables::reader;
 use std::fs;
 
 const SCENARIO: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 30), \
@@ -75,6 +76,10 @@ fn figure(sweep: &Sweep, merged: &Merged, name: &str) -> SweepFigure {
     all.swap_remove(at)
 }
 
+fn heat_map(sweep: &Sweep, merged: &Merged) -> SweepFigure {
+    figures::heat_map(sweep, merged, metrics::find(METRIC).expect("a metric")).expect("a map")
+}
+
 /// A column of a figure's table.
 fn column(figure: &SweepFigure, name: &str) -> Vec<String> {
     let csv = figure.table.csv();
@@ -93,11 +98,11 @@ fn what_a_constraint_left_out_of_a_field_does_not_look_like_an_effect() {
     let value_at = |at: &[&str]| if at[2] == "1x" { 10.0 } else { 1_000.0 };
     let merged = made_up(&sweep, |at, r| (r < 2).then_some(Some(value_at(at) + f64::from(at[1] == "2x"))));
     assert_eq!(means(&sweep, &merged), [10.0, 11.0, 10.0, 11.0].map(Some));
-    let heat = figure(&sweep, &merged, "heat-");
+    let heat = heat_map(&sweep, &merged);
     assert!(heat.svg.contains("1 of 2 combinations of the other axes"), "the caption says what was compared");
     let lines = column(&figure(&sweep, &merged, "lines-"), "arrived");
-    // Along the latency, one line per node count: where bandwidths differ they are those that all have.
-    assert_eq!(lines, ["11", "1001", "11", "1001"]);
+    // Along the latency, with a line per node count and a panel per bandwidth. Nothing is averaged.
+    assert_eq!(lines, ["10", "10", "1000", "11", "1001", "11", "1001"]);
 }
 
 #[test]
@@ -127,7 +132,7 @@ fn where_no_combination_is_everywhere_the_figure_is_a_slice_and_says_so() {
     );
     let merged = made_up(&sweep, |at, r| (r < 1).then_some(Some(if at[2] == "1x" { 10.0 } else { 1_000.0 })));
     assert_eq!(means(&sweep, &merged), [Some(10.0), Some(10.0), Some(10.0), None]);
-    let heat = figure(&sweep, &merged, "heat-");
+    let heat = heat_map(&sweep, &merged);
     assert!(heat.svg.contains("at network.latency 1x only"), "{}", &heat.svg[..900]);
     assert_eq!(heat.svg.matches(">no value</text>").count(), 1);
 }
@@ -187,11 +192,11 @@ fn differences_are_drawn_in_pairs_where_points_share_random_numbers() {
     let clear = |rest: &str| -> Vec<bool> {
         let sweep = load(&format!("{axes}, {rest}"));
         let figure = figure(&sweep, &made_up(&sweep, value), "differences-");
-        assert_eq!(column(&figure, "point"), ["1", "2"]);
-        assert!(figure.svg.contains("Point 0: nodes.count 20"));
+        assert_eq!(column(&figure, "nodes.count"), ["20", "30", "40"]);
+        assert_eq!(column(&figure, "difference"), ["0", "0", "5"]);
         let number = |text: String| text.parse::<f64>().expect("a number");
-        let low = column(&figure, "low").into_iter().map(number);
-        let high = column(&figure, "high").into_iter().map(number);
+        let low = column(&figure, "low").into_iter().skip(1).map(number);
+        let high = column(&figure, "high").into_iter().skip(1).map(number);
         low.zip(high).map(|(low, high)| low > 0.0 || high < 0.0).collect()
     };
     assert_eq!(clear("random_numbers: Common"), [false, true]);
@@ -326,4 +331,171 @@ fn an_average_hides_neither_opposite_effects_nor_a_value_at_which_the_metric_is_
     assert!(crossing.contains(expected), "{crossing}");
     let lost = said(&|at| (at[0] == "20").then_some(if at[1] == "2x" { 1.0 } else { 2.0 }));
     assert!(lost.contains(": nodes.count at 30 leaves it without a value, "), "{lost}");
+}
+
+/// Six bandwidths, two named ways of gossip, and two node counts.
+const COMPARISON: &str = r#"axes: [(path: "network.bandwidth", values: ["1x", "2x", "3x", "4x", "5x", "6x"]),
+    (name: "gossip", levels: [("after replay", {}), ("before replay", { "network.gossip": Flood })]),
+    (path: "nodes.count", values: [20, 30])]"#;
+
+/// The second level saves 1 ms per unit of bandwidth with 20 nodes, and 2 ms with 30. Seeds add the same to all points.
+fn compared(at: &[&str], replication: u32) -> Option<Option<f64>> {
+    let bandwidth: f64 = at[0].trim_end_matches('x').parse().expect("a number");
+    let (nodes, is_second) = (at[2].parse::<f64>().expect("a number"), f64::from(at[1] == "before replay"));
+    let value = 600.0 / bandwidth + nodes - is_second * bandwidth * (nodes / 10.0 - 1.0);
+    (replication < 3).then_some(Some(value + 10.0 * f64::from(replication)))
+}
+
+#[test]
+fn a_report_leads_with_the_numeric_axis_and_a_line_for_each_compared_level() {
+    let sweep = load(COMPARISON);
+    let all = figures::all(&sweep, &made_up(&sweep, compared));
+    let names: Vec<String> = all.iter().map(|figure| figure.name.replace(METRIC, "")).collect();
+    assert_eq!(names, ["lines-", "differences--2", "differences--1", "differences--3"]);
+    let (lead, paired) = (&all[0], &all[1]);
+    assert_eq!(column(lead, "bandwidth")[..7], ["1", "2", "3", "4", "5", "6", "1"]);
+    assert_eq!(column(lead, METRIC)[..8], ["630", "330", "230", "180", "150", "130", "629", "328"]);
+    assert_eq!((lead.table.rows.len(), lead.svg.matches("<polyline").count()), (24, 4));
+    for words in ["network bandwidth", "number of nodes = 30", "gossip: after replay", "Scenario base"] {
+        assert!(lead.svg.contains(words), "{words}");
+    }
+    assert_eq!(column(paired, "difference").join(" "), "-1 -2 -3 -4 -5 -6 -2 -4 -6 -8 -10 -12");
+    for figure in &all {
+        assert_eq!(figure_layout::faults(&figure.name, &figure.svg), [""; 0]);
+    }
+}
+
+#[test]
+fn a_report_has_at_most_six_figures_and_the_first_metrics_among_them() {
+    let mut sweep = load(COMPARISON);
+    let mut merged = made_up(&sweep, compared);
+    let drawn = [
+        "arrived_p95_ms",
+        "arrived_p50_ms",
+        "arrived_p99_ms",
+        "received_bps",
+        "goodput_bps",
+        "events",
+        "mesh_degree",
+    ];
+    let drawn = drawn.map(|name| metrics::find(name).expect(name).clone());
+    for run in merged.points.iter_mut().flat_map(|point| &mut point.runs) {
+        let RunOutcome::Done { metrics: values, .. } = &mut run.outcome else { panic!("no run fails") };
+        let value = values.get(&drawn[0]);
+        *values = drawn.iter().fold(values.clone(), |values, metric| values.with(metric, value));
+    }
+    for metrics in [4, 7] {
+        sweep.drawn = drawn[..metrics].to_vec();
+        let all = figures::all(&sweep, &merged);
+        let leading = drawn.iter().take_while(|metric| figures::best(&sweep, metric, &all).is_some());
+        assert_eq!((all.len(), leading.count()), (6, metrics.min(6)));
+    }
+}
+
+#[test]
+fn differences_along_each_axis_are_a_table() {
+    let (sweep, folder) = (load(COMPARISON), tempfile::tempdir().expect("a folder"));
+    let mut merged = made_up(&sweep, compared);
+    merged.points[0].runs[0].seed = u64::MAX;
+    sweep::tables::write(&sweep, &merged, folder.path()).expect("tables");
+    reader::read(&folder.path().join("axis_differences.parquet"), |rows| {
+        let (axes, differences) = (rows.texts("axis")?, rows.reals("difference")?);
+        let of_axis = |axis: &str| -> Vec<f64> {
+            axes.iter()
+                .zip(differences)
+                .filter(|(name, _)| name.as_deref() == Some(axis))
+                .filter_map(|(_, value)| *value)
+                .collect()
+        };
+        assert_eq!(of_axis("gossip")[..6], [-1.0, -2.0, -2.0, -4.0, -3.0, -6.0]);
+        assert_eq!(
+            ["network.bandwidth", "gossip", "nodes.count"].map(|axis| of_axis(axis).len()),
+            [20, 12, 12]
+        );
+        assert_eq!(
+            (rows.whole("point")?[0], rows.whole("reference_point")?[0], differences[0]),
+            (4, 0, Some(-300.0))
+        );
+        Ok(())
+    })
+    .expect("the table");
+    reader::read(&folder.path().join("runs.parquet"), |rows| {
+        assert_eq!(rows.texts("seed")?[0], Some(u64::MAX.to_string()));
+        Ok(())
+    })
+    .expect("the table");
+}
+
+#[test]
+fn the_sentence_ranks_axes_by_their_whole_range_and_keeps_one_unit() {
+    let sweep = load(
+        r#"axes: [(path: "nodes.count", values: [20, 30]), (path: "network.bandwidth", values: ["1x", "2x", "4x"])]"#,
+    );
+    let said = |bandwidth: [[f64; 3]; 3]| {
+        let merged = made_up(&sweep, |at, r| {
+            let level = ["1x", "2x", "4x"].iter().position(|level| *level == at[1])?;
+            Some(Some(bandwidth[level].get(r as usize)? * if at[0] == "30" { 0.8 } else { 1.0 }))
+        });
+        sweep::sentence(&sweep, &merged, metrics::find(METRIC).expect("a metric"))
+    };
+    // Only the first step is significant, and it is smaller than that of the nodes.
+    let noisy = said([[1_200.0; 3], [1_020.0; 3], [320.0, 720.0, 1_120.0]]);
+    assert!(noisy.contains("from 576 ms to 1200 ms"), "{noisy}");
+    assert!(noisy.contains(": network.bandwidth from 1x to 4x changes it by -40 %"), "{noisy}");
+    let turning = said([[1_000.0; 3], [500.0; 3], [2_000.0; 3]]);
+    assert!(turning.contains(": network.bandwidth from 2x to 4x changes it by +300 %"), "{turning}");
+}
+
+#[test]
+fn names_below_a_figure_keep_their_words_whole_and_a_small_map_has_no_contours() {
+    let levels = [
+        "serial EVM",
+        "Block-STM, 8 cores",
+        "Block-STM, 64 cores",
+        "hypothetical, 2x that",
+        "hypothetical, 4x that",
+    ];
+    let levels: Vec<String> = levels.iter().map(|name| format!("({name:?}, {{}})")).collect();
+    let sweep = load(&format!(
+        r#"axes: [(name: "link", levels: [("10 Mbit/s", {{}}), ("100 Mbit/s", {{}})]), (name: "engine", levels: [{}])]"#,
+        levels.join(", ")
+    ));
+    let length = |at: &[&str], r: u32| (r < 1).then(|| Some(at.concat().bytes().map(f64::from).sum()));
+    let merged = made_up(&sweep, length);
+    for figure in [heat_map(&sweep, &merged), figure(&sweep, &merged, "lines-")] {
+        assert_eq!(figure.svg.matches(">hypothetical,").count(), 2, "{}", figure.name);
+        assert_eq!(figure_layout::faults(&figure.name, &figure.svg), [""; 0]);
+    }
+    let has_contours = |counts: &str| {
+        let sweep = load(&format!(
+            r#"axes: [(path: "nodes.count", values: [{counts}]), (path: "network.bandwidth", values: ["1x", "2x", "3x", "4x"])]"#
+        ));
+        heat_map(&sweep, &made_up(&sweep, length)).svg.contains(sim_report::plot::theme::LIMIT)
+    };
+    assert_eq!(["20, 30", "20, 30, 40, 50"].map(has_contours), [false, true]);
+}
+
+#[test]
+fn every_design_has_a_legible_figure() {
+    let axes = r#"axes: [(path: "nodes.count", from: 20, to: 4000), (path: "network.bandwidth", from: "1x", to: "4x"),
+        (name: "vote", levels: [("after replay", {}), ("before replay", {})])]"#;
+    let list =
+        r#"List([[20, "1x", "after replay"], [30, "2x", "before replay"], [40, "3x", "after replay"]])"#;
+    for (design, kind) in [
+        ("Grid", "lines"),
+        (list, "lines"),
+        ("OneAtATime", "effects"),
+        ("Random(points: 40)", "effects"),
+        ("SobolIndices(base: 8)", "indices"),
+    ] {
+        let sweep = load(&format!("design: {design}, {axes}"));
+        let value = |at: &[&str], r: u32| {
+            (r < 2).then(|| Some(at.concat().bytes().map(f64::from).sum::<f64>() + f64::from(r)))
+        };
+        let all = figures::all(&sweep, &made_up(&sweep, value));
+        assert_eq!(all[0].name, format!("{kind}-{METRIC}"));
+        for figure in all {
+            assert_eq!(figure_layout::faults(&figure.name, &figure.svg), [""; 0], "{design}");
+        }
+    }
 }

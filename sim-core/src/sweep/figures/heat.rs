@@ -1,9 +1,10 @@
 //! A metric over the first two axes, as a map with contour lines.
 
-use super::{SweepFigure, named, unit_of};
+use super::{SweepFigure, axis_in_words, named, scenario_name};
 use crate::sweep::grid::{Grid, NAMES_MAX};
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::{Merged, PointRuns};
+use crate::sweep::sentence::unit;
 use sim_model::records::format::Scaled;
 use sim_report::metrics::{Metric, Missing};
 use sim_report::plot::bars::{ROW_LABEL, label_width};
@@ -17,15 +18,15 @@ use sim_report::precision::Bounds;
 
 /// Colours and contours are logarithmic if the largest value is this multiple of the smallest.
 const LOGARITHMIC_FROM: f64 = 20.0;
-/// With fewer values on both axes, contour lines would mostly show their interpolation.
+/// With fewer values on an axis, contour lines would mostly show their interpolation.
 const CONTOURS_FROM: usize = 4;
 
 /// Mean of a metric over the first two axes; `None` where they do not span a grid.
 pub fn heat_map(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<SweepFigure> {
-    captioned_heat_map(sweep, merged, metric, "")
+    captioned_heat_map(sweep, merged, metric, &format!("Scenario {}", scenario_name(sweep)))
 }
 
-/// Like [`heat_map`], with a last note unless `caption` is empty.
+/// Like [`heat_map`], with another last note than the name of the scenario.
 pub fn captioned_heat_map(
     sweep: &Sweep,
     merged: &Merged,
@@ -40,17 +41,18 @@ pub fn captioned_heat_map(
     {
         return None;
     }
-    let unit = unit_of(metric, [least, most]);
+    let unit = unit(merged, metric);
     let (low, high) = (least / unit.size, most / unit.size);
     let scale = if low > 0.0 && high >= LOGARITHMIC_FROM * low {
         Scale::Log { low, high }
     } else {
         Scale::Linear { low, high }
     };
-    let title = format!("The {} over {} and {}", metric.label(), up.name, across.name);
+    let [up_words, across_words] = [up, across].map(axis_in_words);
+    let title = format!("The {} by {up_words} and {across_words}", metric.label());
     let mut canvas = Canvas::column(&title, &grid.over.told(merged.is_replicated()));
-    colour_bar(&mut canvas, "", &metric.format(least), &metric.format(most));
-    canvas.note(&up.name);
+    colour_bar(&mut canvas, "", &unit.text(least), &unit.text(most));
+    canvas.note(&up_words);
 
     let names = label_width(&canvas, rows.iter());
     let (left, top) = (canvas.svg.edges().0 + names + 10.0, canvas.top + 4.0);
@@ -65,7 +67,7 @@ pub fn captioned_heat_map(
     let share = |estimate: &Bounds| if high > low { scale.position(estimate.mean / unit.size) } else { 0.5 };
     for (row, column, estimate) in known() {
         let (x, y) = centre((column as f64, row as f64));
-        let tip = format!("{}, {}: {}", rows[row], columns[column], metric.format(estimate.mean));
+        let tip = format!("{}, {}: {}", rows[row], columns[column], unit.text(estimate.mean));
         canvas.svg.rect(
             (x - width / 2.0, y - height / 2.0, width, height),
             &theme::sequential(share(&estimate)),
@@ -80,7 +82,7 @@ pub fn captioned_heat_map(
         .iter()
         .flat_map(|point| point.values[..2].iter().flatten())
         .all(|value| value.number.is_some());
-    let contours = if is_numeric && rows.len().max(columns.len()) >= CONTOURS_FROM {
+    let contours = if is_numeric && rows.len().min(columns.len()) >= CONTOURS_FROM {
         draw_contours(&mut canvas.svg, &shares, scale, &unit, &centre)
     } else {
         Vec::new()
@@ -116,25 +118,25 @@ pub fn captioned_heat_map(
     for (row, name) in rows.iter().enumerate() {
         canvas.svg.centred_paragraph((left - 10.0, centre((0.0, row as f64)).1), ROW_LABEL, name, names);
     }
-    for (column, name) in columns.iter().enumerate() {
-        let at = (centre((column as f64, 0.0)).0, bottom + 16.0);
-        match is_numeric {
-            true => _ = canvas.svg.optional_text(at, middle, name),
-            false => _ = canvas.svg.paragraph(at, middle, name, width - 4.0),
-        }
+    let below = |column: usize| (centre((column as f64, 0.0)).0, bottom + 16.0);
+    if is_numeric {
+        columns
+            .iter()
+            .enumerate()
+            .for_each(|(column, name)| _ = canvas.svg.optional_text(below(column), middle, name));
+    } else {
+        canvas.svg.column_names(below(0), width, middle, columns);
     }
     let (at, room) = (
         (left + width * columns.len() as f64 / 2.0, canvas.svg.text_bottom() + 16.0),
         canvas.svg.inner_width(),
     );
-    canvas.svg.paragraph(at, TextStyle::NOTE.at(Anchor::Middle), &across.name, room);
+    canvas.svg.paragraph(at, TextStyle::NOTE.at(Anchor::Middle), &across_words, room);
     if !contours.is_empty() {
         let levels: Vec<&str> = contours.iter().map(|(text, _)| text.as_str()).collect();
         canvas.note(&format!("Contour lines, interpolated: {}", levels.join(", ")));
     }
-    if !caption.is_empty() {
-        canvas.note(caption);
-    }
+    canvas.note(caption);
 
     let mut table =
         DataTable::new([&up.name, &across.name, &named(metric), "low", "high", "replications", "points"]);
