@@ -4,6 +4,7 @@ mod compare;
 mod cores;
 mod find;
 mod import;
+mod plot;
 mod sensitivity;
 mod sweep;
 
@@ -18,6 +19,7 @@ use compare::{CompareArgs, DiffArgs};
 use cores::Cores;
 use find::FindArgs;
 use import::{ImportArgs, ImportStateArgs};
+use plot::PlotArgs;
 use sensitivity::SensitivityArgs;
 use sim_core::sweep::replicated::Probing;
 use sim_core::{Changes, link};
@@ -92,6 +94,11 @@ enum Command {
     /// Compare two scenarios or results in paired runs with common random numbers; report differences with
     /// confidence intervals and overlaid plots
     Compare(CompareArgs),
+    /// Draw a figure of a stored run, comparison or sweep, and write it with its data
+    ///
+    /// An axis is one of a sweep's, `arm`, or a key in which arms differ. Every dot is one point or arm. Further axes get a panel for each
+    /// value, or are held at one value, and are never averaged.
+    Plot(PlotArgs),
     /// Execute recorded blocks serially and in parallel, verify them against their headers and report the speed-up
     ///
     /// Gas used, logs bloom and receipts root are verified if the header has them. Its number, timestamp, miner and base fee
@@ -354,6 +361,7 @@ impl Command {
             Self::Sweep(command) => command.meant(),
             Self::Diff(args) => args.meant(),
             Self::Compare(args) => args.meant(),
+            Self::Plot(args) => args.meant(),
             Self::Exec { files, threads, stylus, uncached, access_list, virtual_cores, profile, plot } => {
                 let mut cores: Vec<u32> = virtual_cores.into_iter().flat_map(|cores| cores.0).collect();
                 cores.sort_unstable();

@@ -2,6 +2,7 @@
 
 use crate::wrap;
 use sim_core::Changes;
+use sim_core::plot::Choice;
 use sim_core::sweep::find::{Asked, Extras};
 use sim_core::sweep::replicated::Probing;
 use sim_core::sweep::{Shard, SweepChanges, Whose, sensitivity};
@@ -59,6 +60,8 @@ pub enum Task {
     Diff([SideTask; 2]),
     /// Compare two scenarios over replications.
     Compare(CompareTask),
+    /// Draw a figure of a stored result.
+    Plot(PlotTask),
     /// Execute block files.
     Exec(ExecTask),
     /// Measure what work costs on this machine.
@@ -84,6 +87,7 @@ impl Task {
         match self {
             Self::Run(_)
             | Self::Compare(_)
+            | Self::Plot(_)
             | Self::Calibrate(_)
             | Self::ImportBlock(_)
             | Self::ImportState(_)
@@ -128,6 +132,21 @@ impl Task {
             _ => Vec::new(),
         }
     }
+}
+
+/// Draw a figure of a stored result.
+#[derive(Debug)]
+pub struct PlotTask {
+    /// The result.
+    pub folder: PathBuf,
+    /// What the figure shows.
+    pub choice: Choice,
+    /// The SVG file, if one was named.
+    pub out: Option<PathBuf>,
+    /// Whether existing files are replaced.
+    pub overwrite: bool,
+    /// Whether the figure is for a paper, and has no title.
+    pub plain: bool,
 }
 
 /// Run a scenario.

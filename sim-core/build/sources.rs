@@ -65,6 +65,7 @@ pub const LEFT_OUT: &[&str] = &[
     "src/link.rs",
     "src/migrate",
     "src/migrate.rs",
+    "src/plot.rs",
     "src/sweep/alike.rs",
     "src/sweep/asked.rs",
     "src/sweep/axis.rs",

@@ -4,6 +4,7 @@
 //! manifest is complete. [`place`](sim_report::place) decides what becomes of an existing folder. Only a process killed while writing
 //! leaves its hidden folder (`.NAME.partial-PID-N`) behind, which is safe to delete.
 
+use crate::reader::{SEEDS, seeds_text};
 use sim_model::kernel::encode;
 use sim_model::kernel::threads::in_parallel;
 use sim_model::records::record::RunRecord;
@@ -156,6 +157,7 @@ fn fill(
         ("SCHEMA.md", &tables::schema_markdown()),
         ("report.html", &html),
         ("summary.json", &summary),
+        (SEEDS, &as_json(SEEDS, seeds_text(&analysis.runs))?),
         ("manifest.json", &manifest),
     ] {
         write_file(&dir.join(name), text, &left)?;

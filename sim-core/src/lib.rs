@@ -48,6 +48,8 @@ mod load;
 mod migrate;
 pub mod model;
 #[doc(hidden)]
+pub mod plot;
+#[doc(hidden)]
 pub mod reader;
 pub mod record;
 pub mod sweep;

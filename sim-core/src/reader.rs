@@ -9,15 +9,17 @@
 //! [`ConservationRecord`](sim_model::rollup::record::ConservationRecord)s and queue lengths.
 
 use crate::migrate::{self, StoredResult};
-use serde::Deserialize;
-use serde::de::Error as _;
+use serde::de::{DeserializeOwned, Error as _};
+use serde::{Deserialize, Serialize};
+use sim_model::kernel::encode;
 use sim_model::model::Model;
 use sim_model::net::message::MessageKind;
 use sim_model::records::record::{Measurement, MeshRecord, RollupsRecord, RunRecord, TopologyStats};
 use sim_model::records::warnings::RunWarning;
 use sim_model::workload::application::record::ApplicationRecord;
 use sim_report::json::FORMAT;
-use sim_report::outcome::OutcomeTable;
+use sim_report::metrics::Values;
+use sim_report::outcome::{ArmRuns, OutcomeTable};
 use sim_report::tables::reader::{TableReadError, read_into};
 use sim_report::tables::scan::Table;
 use sim_report::warnings::RunWarningKind;
@@ -211,6 +213,35 @@ pub fn read_sentence(dir: &Path) -> Option<String> {
 /// The line on the model error that stands beside that sentence, if the folder has one.
 pub fn read_model_error(dir: &Path) -> Option<String> {
     read_summary(dir)?["shown"]["model_error"].as_str().map(str::to_owned)
+}
+
+/// The file with every metric of every arm and seed, in the folder of a run or a comparison.
+pub(crate) const SEEDS: &str = "seeds.json";
+
+/// An entry of [`SEEDS`].
+#[derive(Serialize, Deserialize)]
+struct ArmSeeds {
+    arm: String,
+    runs: Vec<Values>,
+}
+
+/// The text of [`SEEDS`].
+pub(crate) fn seeds_text(arms: &[ArmRuns]) -> serde_json::Result<String> {
+    let arms: Vec<ArmSeeds> = arms.iter().cloned().map(|(arm, runs)| ArmSeeds { arm, runs }).collect();
+    Ok(encode::json(&arms)? + "\n")
+}
+
+/// Reads [`SEEDS`]; `None` if the folder has no such file.
+pub(crate) fn read_seeds(dir: &Path) -> Result<Option<Vec<ArmRuns>>, ReadError> {
+    let path = dir.join(SEEDS);
+    let arms: Option<Vec<ArmSeeds>> = path.exists().then(|| read_json(&path)).transpose()?;
+    Ok(arms.map(|arms| arms.into_iter().map(|ArmSeeds { arm, runs }| (arm, runs)).collect()))
+}
+
+/// Reads a JSON file of a folder.
+pub(crate) fn read_json<T: DeserializeOwned>(path: &Path) -> Result<T, ReadError> {
+    let text = fs::read_to_string(path).map_err(|source| ReadError::Io { path: path.to_owned(), source })?;
+    serde_json::from_str(&text).map_err(|source| ReadError::Manifest { path: path.to_owned(), source })
 }
 
 fn read_summary(dir: &Path) -> Option<serde_json::Value> {

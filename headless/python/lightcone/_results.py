@@ -5,11 +5,16 @@ import html
 import json
 import os
 import re
+import shutil
+import tempfile
+import weakref
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias, overload
 
-from ._command import InputError
+from ._command import InputError, call
+from ._notation import Value, exact
 
 if TYPE_CHECKING:
     import pandas
@@ -80,6 +85,28 @@ class Plot:
     def data(self, frames: Frames | None = None) -> Any:
         """The plotted data, as a polars or pandas frame."""
         return _library(frames).read_csv(self.path.with_suffix(".csv"))
+
+
+def _texts(values: Value) -> list[str]:
+    """One value of an axis or several, as the command takes them."""
+    if isinstance(values, str):
+        return [values]
+    if isinstance(values, Iterable):
+        return [text for value in values for text in _texts(value)]
+    return [exact(values)]
+
+
+def _drawn(folder: Path, options: list[str]) -> Plot:
+    """A new plot of a result. Its files are temporary, so that the result's folder stays as it is."""
+    home = Path(tempfile.mkdtemp(prefix="lightcone-"))
+    try:
+        call(["plot", *options, f"--out={home / 'plot.svg'}", "--", str(folder)], quiet=True)
+        plot = Plot(home / "plot.svg")
+    except BaseException:
+        shutil.rmtree(home)
+        raise
+    weakref.finalize(plot, shutil.rmtree, home, ignore_errors=True)
+    return plot
 
 
 def _hash(file: Path) -> str | None:
@@ -162,8 +189,29 @@ class _Folder:
         library = _library(frames)
         return library.read_parquet(self._file("table", name, self.tables, f"{name}.parquet"))
 
-    def plot(self, name: str | None = None) -> Plot:
-        """Loads a plot by name, or the report's first."""
+    def plot(
+        self,
+        name: str | None = None,
+        *,
+        x: str | None = None,
+        y: str | None = None,
+        lines: str | None = None,
+        at: Mapping[str, Value] | None = None,
+        difference: str | bool = False,
+    ) -> Plot:
+        """Loads a plot by name, or the report's first; or else draws one as `lightcone plot` does.
+
+        `x` is an axis or a metric, `y` is a metric, and the axis `lines` gets a line for each value. `at` selects
+        points by one or several values of axes. `difference` shows paired differences: from `"AXIS=VALUE"`, from the
+        first value of `"AXIS"`, or with `True` from the first line.
+        """
+        named = {"x": x, "y": y, "lines": lines, "difference": "" if difference is True else difference or None}
+        options = [f"--{option}={value}" for option, value in named.items() if value is not None]
+        options += [f"--at={axis}={value}" for axis, values in (at or {}).items() for value in _texts(values)]
+        if options:
+            if name is not None:
+                raise InputError(f"either name a stored plot, or choose what to draw; {name!r} is a name")
+            return _drawn(self._file_path(""), options)
         name = next(iter([*self._figures, *self.plots]), "") if name is None else name
         return Plot(self._file("plot", name, self.plots, f"plots/{name}.svg"))
 

@@ -180,6 +180,29 @@ def test_a_sweep_of_a_scenario_is_run_once_and_found_again(capfd: pytest.Capture
     assert capfd.readouterr().err == ""
 
 
+def test_a_chosen_plot_has_the_numbers_of_the_tables() -> None:
+    axes: dict[str, list[lightcone.Value]] = {"network.latency_scale": [1, 2, 4], "nodes.count": [20, 30]}
+    sweep = lightcone.sweep("quickstart", axes=axes, set=TINY, replications=2)
+    stored, metric = sweep.plots, "arrived_p50_ms"
+    points = sweep.table("points", "polars").filter(metric=metric, **{"nodes.count": "30"})
+    drawn = sweep.plot(x="network.latency_scale", y=metric, at={"nodes.count": 30}).data("polars")
+    assert list(drawn[metric]) == pytest.approx(list(points["mean"]), abs=1e-6)
+    differences = sweep.table("axis_differences", "polars").filter(metric=metric, axis="nodes.count")
+    drawn = sweep.plot(y=metric, lines="nodes.count", difference=True).data("polars")
+    assert list(drawn["low"]) == pytest.approx(list(differences["low"]), abs=1e-6) and len(drawn) == 3
+    assert len(sweep.plot(at={"network.latency_scale": [1, 4.0]}).data()) == 4
+    assert sweep.plots == stored
+    with pytest.raises(lightcone.InputError, match=r"nodes\.count"):
+        sweep.plot(lines="nodes")
+
+
+@pytest.mark.parametrize("frames", ["polars", "pandas"])
+def test_the_difference_of_two_columns_can_be_negative(frames: Literal["polars", "pandas"]) -> None:
+    blocks: Any = lightcone.run("quickstart", set=ONCE, compare={}, probes=False).table("blocks", frames)
+    earlier = (blocks["arrival_p50_ns"] - blocks["arrival_p95_ns"]).max()
+    assert -12e9 < earlier < 0
+
+
 def test_a_sweep_gives_the_answer_of_an_arm() -> None:
     arms: dict[str, dict[str, lightcone.Value]] = {"far": {"network.latency_scale": 2}}
     run = lightcone.run("quickstart", set=TINY, compare=arms, replications=2, probes=False, quiet=True)

@@ -13,6 +13,7 @@ mod import_state;
 mod link;
 mod list;
 mod new;
+mod plot;
 mod run;
 mod sensitivity;
 mod side;
@@ -54,6 +55,7 @@ pub fn execute(task: Task, out: &mut dyn Write) -> Result<(), Failure> {
         Task::Sweep(task) => sweep::sweep(&task, out),
         Task::Diff(sides) => diff::diff(&sides, out),
         Task::Compare(task) => compare::compare(&task, out),
+        Task::Plot(task) => plot::plot(&task, out),
         Task::Exec(task) => exec::exec(&task, out),
         Task::Calibrate(task) => calibrate::calibrate(&task, out),
         Task::ImportBlock(task) => import_block::import_block(&task, out),

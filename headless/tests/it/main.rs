@@ -18,6 +18,7 @@ mod manual;
 mod measuring;
 #[cfg(target_os = "linux")]
 mod oversized;
+mod plot;
 mod preserved;
 mod program;
 mod release;

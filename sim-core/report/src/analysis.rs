@@ -37,6 +37,9 @@ pub struct Analysis {
     /// The data behind the answer: values by subject and run, and the limits reached.
     #[serde(flatten)]
     pub found: Findings,
+    /// The values of all metrics, by arm and seed.
+    #[serde(skip)]
+    pub runs: Vec<ArmRuns>,
     /// The arms whose appeals are fitted again.
     #[serde(skip)]
     pub(crate) refitted_arms: Vec<String>,
@@ -127,6 +130,7 @@ pub fn analyse(records: &[RunRecord]) -> Analysis {
         arms,
         comparisons,
         found,
+        runs: Vec::new(),
         refitted_arms,
     };
     if let Some(RunRecord { model, .. }) = records.first() {
@@ -135,6 +139,7 @@ pub fn analyse(records: &[RunRecord]) -> Analysis {
             analysis.arms.iter().map(|arm| (arm.name.clone(), vec![values_of(arm)])).collect();
         let estimated = Bottleneck::estimated(metric, model, &analysis.arms[0]);
         analysis.conclude(OutcomeTable::about(metric, &[model.seed], &arms), estimated);
+        analysis.runs = arms;
     }
     analysis
 }

@@ -2,11 +2,12 @@
 
 use super::replications::{MetricComparison, ReplicatedComparison, STEPS, mean_distribution};
 use super::side::Side;
+use crate::reader::{ReadError, SEEDS, read_json, seeds_text};
 use crate::sweep::figures::{SweepFigure, named, write_files};
 use crate::sweep::store::{ENGINE, StoreError, has_format, hash, io_error, write_whole};
 use crate::sweep::{inputs, outputs};
 use maud::{Markup, html};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use sim_model::kernel::encode;
 use sim_model::model::Model;
 use sim_model::records::format::three_digits;
@@ -28,7 +29,9 @@ use sim_scenario::settings::different_settings;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// Marks `compare.json`.
+/// The file that says what was compared.
+pub(crate) const MANIFEST: &str = "compare.json";
+/// Marks it.
 const FORMAT: &str = "lightcone-compare/1";
 /// The maximum number of changed inputs that are listed.
 const LISTED: usize = 200;
@@ -62,6 +65,7 @@ struct Manifest<'a> {
     engine: &'static str,
     command: &'a str,
     labels: &'a [String; 2],
+    metric: &'a str,
     seed: u64,
     pinned: bool,
     seeds: Vec<u64>,
@@ -79,7 +83,7 @@ pub fn check_destination(dir: &Path) -> Result<(), StoreError> {
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(()),
         Err(e) => return Err(io_error("read", dir)(e)),
     };
-    let ours = has_format(&dir.join("compare.json"), FORMAT)?;
+    let ours = has_format(&dir.join(MANIFEST), FORMAT)?;
     if ours || entries.next().is_none() {
         return Ok(());
     }
@@ -145,6 +149,7 @@ pub fn write_about(
         engine: ENGINE,
         command,
         labels: &comparison.labels,
+        metric: metric.name(),
         seed: comparison.seed,
         pinned: comparison.pinned,
         seeds: comparison.pairs.iter().map(|p| p.seed).collect(),
@@ -163,12 +168,14 @@ pub fn write_about(
     let models =
         hash(encode::json(&(manifest.labels, manifest.plans)).expect("a model can be written").as_bytes());
     let basis = pairs.chain([models, outputs::plot_style(plain), metric.to_string()]).collect();
+    let seeds = seeds_text(&comparison.arms()).map_err(io::Error::other).map_err(io_error("write", dir))?;
     let fill = |dir: &Path| {
+        write_whole(&dir.join(SEEDS), seeds.as_bytes())?;
         inputs::copy(&sides[0].input_files, dir, "a")?;
         inputs::copy(&sides[1].input_files, dir, "b")?;
         write_files(dir, &figures, plain)?;
         write_whole(&dir.join("differences.csv"), table(&comparison.rows).csv().as_bytes())?;
-        write_whole(&dir.join("compare.json"), text.as_bytes())?;
+        write_whole(&dir.join(MANIFEST), text.as_bytes())?;
         crate::sweep::warnings::write(dir, &warnings)?;
         write_whole(&dir.join("summary.json"), summary.as_bytes())?;
         let page = html(sides, comparison, [&sentence, &error], &figures, &warnings, command);
@@ -176,6 +183,16 @@ pub fn write_about(
     };
     let of_output = |error| io_error("write", dir)(io::Error::other(error));
     write_folder(dir, FolderContents::Comparison, Earlier::MoveAside, basis, fill, of_output)
+}
+
+/// The models of a stored comparison, and the name of the metric that it is about.
+pub(crate) fn read(dir: &Path) -> Result<(Vec<Model>, String), ReadError> {
+    #[derive(Deserialize)]
+    struct Stored {
+        plans: Vec<Model>,
+        metric: String,
+    }
+    read_json(&dir.join(MANIFEST)).map(|Stored { plans, metric }| (plans, metric))
 }
 
 fn figures(comparison: &ReplicatedComparison) -> Vec<SweepFigure> {

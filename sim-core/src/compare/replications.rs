@@ -13,8 +13,8 @@ use sim_model::model::Model;
 use sim_model::records::format::visible;
 use sim_model::records::warnings::RunWarning;
 use sim_report::inference::Intervals;
-use sim_report::metrics::{self, Metric, Prominence, Values};
-use sim_report::outcome::Estimate;
+use sim_report::metrics::{self, Metric, Prominence};
+use sim_report::outcome::{ArmRuns, Estimate};
 use sim_report::precision::{Bounds, Difference, Observation, Pairs};
 use sim_report::report::warnings::of_runs;
 use sim_report::seeds::{BUDGET, Resolution};
@@ -71,12 +71,15 @@ pub struct ReplicatedComparison {
 }
 
 impl ReplicatedComparison {
+    /// The name of each side, and the values of its metrics by pair.
+    pub(super) fn arms(&self) -> [ArmRuns; 2] {
+        let runs = |side: usize| self.pairs.iter().map(|pair| pair.runs[side].metrics.clone()).collect();
+        [0, 1].map(|side| (self.labels[side].clone(), runs(side)))
+    }
+
     /// Judges how far the pairs resolve a metric. Returns the number of pairs to continue with, if there should be more.
     fn judge(&mut self, sides: [&Side; 2], metric: &Metric) -> Option<u32> {
-        let runs = |side: usize| -> Vec<Values> {
-            self.pairs.iter().map(|pair| pair.runs[side].metrics.clone()).collect()
-        };
-        let arms = [0, 1].map(|side| (self.labels[side].clone(), runs(side)));
+        let arms = self.arms();
         let events =
             |side: usize| budget::events(sides[side].model(), self.pinned && side == 1, &arms[side].1);
         let resolution = Resolution::of(metric, &arms, events(0) + events(1));
@@ -93,9 +96,7 @@ impl ReplicatedComparison {
     /// The estimates of a metric over all pairs, if it is unbounded on a side. It then has no row.
     fn unbounded(&self, metric: &Metric) -> Option<[Estimate; 2]> {
         is_unbounded(&self.pairs, metric).then(|| {
-            let [before, after] = [0, 1].map(|side| -> Vec<Values> {
-                self.pairs.iter().map(|pair| pair.runs[side].metrics.clone()).collect()
-            });
+            let [(_, before), (_, after)] = self.arms();
             [Estimate::of(metric, &before, None), Estimate::of(metric, &after, Some(&before))]
         })
     }

@@ -278,6 +278,7 @@ fn run_watched(
         }
     };
     analysis.conclude(table(&arms), bottleneck);
+    analysis.runs.clone_from(&arms);
     let partial = (!missing.is_empty()).then(|| format!("This result is partial: {}.", missing.join("; ")));
     let [made, found] = [&experiment.made, &experiment.found].map(|count| count.load(Ordering::Relaxed));
     Ok(Replicated { records, analysis, arms, runs: made + found, found, partial })
