@@ -67,6 +67,7 @@ pub const LEFT_OUT: &[&str] = &[
     "src/live.rs",
     "src/migrate",
     "src/migrate.rs",
+    "src/plot.rs",
     "src/request.rs",
     "src/sweep/alike.rs",
     "src/sweep/asked.rs",

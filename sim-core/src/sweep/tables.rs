@@ -1,7 +1,8 @@
-//! A sweep's tables as Parquet: `runs`, `points`, `effects`, `differences`, and `indices` where the design is made
-//! for them. Byte-identical from any order and number of processes.
+//! A sweep's tables as Parquet: `runs`, `points`, `effects`, `differences`, `axis_differences`, and `indices` where the design
+//! is made for them. Byte-identical from any order and number of processes.
 
 use super::engines::keep_list;
+use super::figures::Points;
 use super::load::{Design, Sweep};
 use super::merge::Merged;
 use super::store::{RunFile, RunOutcome, StoreError, io_error, write_whole};
@@ -93,7 +94,7 @@ fn forecast_column<R>(sweep: &Sweep, is_forecast: fn(&R) -> Option<bool>) -> Opt
     sweep.forecasts.contains(&true).then(|| column("forecast", "-", meaning, Get::OptBool(is_forecast)))
 }
 
-fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
+fn run_columns(sweep: &Sweep, merged: &Merged) -> Vec<Column<RunRow>> {
     let mut columns = vec![
         column(
             "point",
@@ -105,7 +106,15 @@ fn run_columns(sweep: &Sweep) -> Vec<Column<RunRow>> {
     ];
     columns.extend(axis_columns(sweep, |r: &RunRow, n| r.axes[n].0.clone(), |r: &RunRow, n| r.axes[n].1));
     columns.extend(forecast_column(sweep, |r: &RunRow| r.is_forecast));
-    columns.push(column("seed", "-", "seed of the run", Get::U64(|r: &RunRow| r.run.seed)));
+    let seeds_fit =
+        merged.points.iter().flat_map(|point| &point.runs).all(|run| i64::try_from(run.seed).is_ok());
+    columns.push(match seeds_fit {
+        true => column("seed", "-", "seed of the run", Get::U64(|r: &RunRow| r.run.seed)),
+        false => {
+            let meaning = "seed of the run; as text, because one exceeds a signed integer";
+            column("seed", "-", meaning, Get::OptText(|r: &RunRow| Some(r.run.seed.to_string())))
+        }
+    });
     columns.push(column(
         "key",
         "-",
@@ -326,6 +335,28 @@ fn difference_rows(sweep: &Sweep, merged: &Merged, mut stored: StoredIntervals) 
     rows
 }
 
+/// Each point against the one that differs from it only by having the first value of an axis.
+fn axis_difference_rows<'a>(points: &'a Points<'_>) -> impl Iterator<Item = Row> + 'a {
+    let mut intervals = Intervals::new(CONFIDENCE);
+    let pairs = (0..points.dimensions.len()).flat_map(move |axis| {
+        (0..points.points.len()).filter_map(move |point| {
+            let from = points.counterpart(point, axis, 0).filter(|from| *from != point)?;
+            Some((axis, [from, point]))
+        })
+    });
+    let rows = pairs.flat_map(|pair| points.metrics.iter().map(move |metric| (pair, metric)));
+    rows.filter_map(move |((axis, ends), metric)| {
+        let difference = points.difference(metric, ends, &mut intervals)?;
+        let (dimension, i) = (&points.dimensions[axis], difference.interval);
+        let [from, to] = ends.map(|point| dimension.levels[points.points[point].levels[axis]].0.clone());
+        Some(Row {
+            texts: vec![metric.to_string(), dimension.name.clone(), to, from],
+            counts: vec![ends[1] as u64, ends[0] as u64, i.n as u64],
+            numbers: vec![Some(i.mean), i.low(), i.high(), difference.effect],
+        })
+    })
+}
+
 fn index_rows(sweep: &Sweep, merged: &Merged) -> Vec<Row> {
     let mut rows = Vec::new();
     for metric in sweep.metrics() {
@@ -357,7 +388,14 @@ fn fill(sweep: &Sweep, merged: &Merged, folder: &Path, dir: &Path) -> Result<(),
         None => StoredIntervals::default(),
     };
     let mut schema = format!("# Tables of the sweep `{}`\n\nEngine {}.\n", sweep.name, merged.made_by());
-    table(dir, "runs.parquet", "One row a run.", &run_columns(sweep), run_rows(sweep, merged), &mut schema)?;
+    table(
+        dir,
+        "runs.parquet",
+        "One row a run.",
+        &run_columns(sweep, merged),
+        run_rows(sweep, merged),
+        &mut schema,
+    )?;
     let row = "One row a point and metric.";
     table(
         dir,
@@ -384,15 +422,11 @@ fn fill(sweep: &Sweep, merged: &Merged, folder: &Path, dir: &Path) -> Result<(),
         effect_rows(sweep, merged, stored("effects.parquet", "mean")).into_iter(),
         &mut schema,
     )?;
+    let effect = ("effect", "difference over its standard deviation (paired) or the pooled one (Cohen's d)");
     let columns = small_columns(
         &[metric, ("values", "the point in words")],
         &[("point", "position of the point"), replications],
-        &[
-            ("difference", "mean of the point minus mean of point 0"),
-            low,
-            high,
-            ("effect", "difference over its standard deviation (paired) or the pooled one (Cohen's d)"),
-        ],
+        &[("difference", "mean of the point minus mean of point 0"), low, high, effect],
     );
     let row = "One row a point (but the first) and metric: its difference with point 0, paired by replication with \
                common random numbers, Welch's interval otherwise.";
@@ -404,6 +438,23 @@ fn fill(sweep: &Sweep, merged: &Merged, folder: &Path, dir: &Path) -> Result<(),
         difference_rows(sweep, merged, stored("differences.parquet", "difference")).into_iter(),
         &mut schema,
     )?;
+    let columns = small_columns(
+        &[
+            metric,
+            ("axis", "name of the axis"),
+            ("level", "its value at the point"),
+            ("reference_level", "its lowest or first value"),
+        ],
+        &[
+            ("point", "position of the point"),
+            ("reference_point", "position of the point that differs only by having `reference_level`"),
+            replications,
+        ],
+        &[("difference", "mean of the point minus mean of the reference point"), low, high, effect],
+    );
+    let row = "One row per axis, point and metric: the effect of that axis alone, at the point's values of the other axes.";
+    let points = Points::of_sweep(sweep, merged);
+    table(dir, "axis_differences.parquet", row, &columns, axis_difference_rows(&points), &mut schema)?;
     if matches!(sweep.design, Design::SobolIndices(_)) {
         let columns = small_columns(
             &[metric, ("axis", "name of the axis")],
