@@ -18,8 +18,8 @@ pub mod views;
 
 pub use available::{MEMORY_VARIABLE, available_bytes};
 use run::whole;
-use sim_model::keys::thousands;
 use sim_model::keys::units::Duration;
+use sim_model::keys::{plural, thousands};
 use sim_model::model::intervention::Change;
 use sim_model::model::population::Population;
 use sim_model::model::{ChainModel, Model, limits};
@@ -188,10 +188,10 @@ impl fmt::Display for CostEstimate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
-            "{} nodes, {} connections, {} transactions, {} simulated; about {} events, {} of memory",
+            "{} nodes, {} connections, {}, {} simulated; about {} events, {} of memory",
             thousands(self.nodes),
             thousands(self.edges),
-            thousands(self.transactions),
+            plural(self.transactions, "transaction"),
             Duration(self.simulated_ns),
             thousands(round(self.events)),
             size(self.memory_bytes),

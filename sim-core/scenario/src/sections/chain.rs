@@ -25,7 +25,7 @@ use sim_model::execution::profile::follows_trie;
 use sim_model::keys::group::{GroupBuilder, choice, quantity};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, GasAmount, Price, Share, Size};
-use sim_model::keys::{Keys, Settings, SpecOf, thousands};
+use sim_model::keys::{Keys, Settings, SpecOf, plural};
 use sim_model::model::frontier::FrontierSpec;
 use sim_model::model::intervention::Change;
 use sim_model::model::{ChainModel, FleetModel, Model, NodesModel};
@@ -309,7 +309,7 @@ pub(crate) fn described(chain: &ChainModel) -> String {
     let (limit, base_fee) = (frontier::shown_gas_limit(chain), Price(chain.first_base_fee_wei()));
     let limits = chain.block_limits();
     let size = Size(limits.size_bytes);
-    let count = limits.transactions.map(|most| format!(", {} transactions", thousands(most.into())));
+    let count = limits.transactions.map(|most| format!(", {}", plural(most, "transaction")));
     let count = count.unwrap_or_default();
     let fork = limits.fork.name();
     let counted = limits.gas_counted.pick("", " of gas limits");

@@ -11,6 +11,7 @@ use sim_model::execution::params::{
 use sim_model::execution::profile::{DEFAULT, always_waits, follows_trie, has_fixed_cost, is_client};
 use sim_model::execution::state_model::{KEY_BYTES, StateKeys, StateModel};
 use sim_model::keys::group::{GroupBuilder, text};
+use sim_model::keys::plural;
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::Factor;
 use sim_model::keys::{Declared, Keys, Settings, below};
@@ -127,9 +128,9 @@ pub(crate) fn described(model: &Model, chain: &ChainModel) -> String {
     let execution = &chain.execution;
     let on = match (execution.algorithm, execution.cores) {
         (Algorithm::Serial, _) => "serial".to_owned(),
-        (Algorithm::BlockStm, Some(cores)) => format!("Block-STM on {cores} cores"),
+        (Algorithm::BlockStm, Some(cores)) => format!("Block-STM on {}", plural(cores, "core")),
         (Algorithm::BlockStm, None) => "Block-STM on the cores of the hardware".to_owned(),
-        (Algorithm::AccessList, Some(cores)) => format!("with access lists on {cores} cores"),
+        (Algorithm::AccessList, Some(cores)) => format!("with access lists on {}", plural(cores, "core")),
         (Algorithm::AccessList, None) => "with access lists on the cores of the hardware".to_owned(),
     };
     let clients = &model.nodes.clients;
@@ -146,7 +147,7 @@ pub(crate) fn described(model: &Model, chain: &ChainModel) -> String {
         (execution.profile.measured_cores, model.nodes.drawn_classes().map(|class| class.cores).max());
     let beyond =
         match execution.algorithm != Algorithm::Serial && execution.cores.or(of_hardware) > Some(measured) {
-            true => format!(" (measured on {measured} cores, and extrapolated beyond)"),
+            true => format!(" (measured on {}, and extrapolated beyond)", plural(measured, "core")),
             false => String::new(),
         };
     let has_trie = Executor::new(model, chain).has(follows_trie);

@@ -138,7 +138,9 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
             "class" if column.table == "demand" => {
                 model.economy.iter().flat_map(|economy| economy.class_names()).map(str::to_owned).collect()
             }
-            "region" => model.network.latency.regions.iter().map(|region| region.name.clone()).collect(),
+            "region" | "proposer_region" => {
+                model.network.latency.regions.iter().map(|region| region.name.clone()).collect()
+            }
             "hardware" => nodes.hardware.iter().map(|(class, _)| class.name.clone()).collect(),
             "client" => {
                 (0..nodes.hardware.len()).filter_map(|class| nodes.client(class)).map(str::to_owned).collect()

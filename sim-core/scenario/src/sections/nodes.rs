@@ -14,7 +14,7 @@ use sim_model::kernel::random::{Purpose, draw};
 use sim_model::keys::group::{GroupBuilder, choice, names, numbers, real, text, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{BitRate, Factor, Real};
-use sim_model::keys::{Declared, Keys, Settings, thousands};
+use sim_model::keys::{Declared, Keys, Settings, plural, thousands};
 use sim_model::model::population::region_name;
 use sim_model::model::run::{PlacedPlan, StakePlan};
 use sim_model::model::{Model, NodesModel, limits};
@@ -654,12 +654,12 @@ pub(crate) fn described(model: &Model) -> String {
         .filter(|(class, _)| nodes.drawn_classes().any(|drawn| drawn == class))
         .map(|(class, weight)| {
             format!(
-                "{} % {} ({} up, {} down, {} cores)",
+                "{} % {} ({} up, {} down, {})",
                 u128::from(*weight) * 100 / total.max(1),
                 class.name,
                 BitRate(class.up_bps),
                 BitRate(class.down_bps),
-                class.cores
+                plural(class.cores, "core")
             )
         })
         .collect();
