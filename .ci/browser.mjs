@@ -110,13 +110,13 @@ try {
     await page.goto(site);
     const stored = await until("demand: 30x today's");
     // The sliders of the demand and of the value of an action.
-    await click(1057, 76);
-    await click(1057, 205);
+    await click(1059, 82);
+    await click(1059, 226);
     const moved = await until("value of an action: 30,000 gwei: ");
     assert.ok(moved.includes("demand: 10x today's") && moved.split(": ").at(-1) !== stored.split(": ").at(-1), moved);
     const files = [];
     page.on("download", (download) => files.push(download));
-    await click(70, 690);
+    await click(70, 686);
     while (files.length < 2) await page.waitForTimeout(200);
     assert.match(readFileSync(await files[1].path(), "utf8"), /10x today/);
     await page.reload();

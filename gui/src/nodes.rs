@@ -112,7 +112,7 @@ pub fn link_tip(ui: &mut Ui, scene: &Scene, ends: Ends) {
         if up.messages > 0 {
             ui.label(format!(
                 "queued at node {node}'s uplink: {} ({})",
-                format::plural(up.messages.into(), "message"),
+                format::plural(up.messages, "message"),
                 format::bytes(up.bytes)
             ));
         }
@@ -125,11 +125,7 @@ fn on_it(detail: &LinkDetail) -> String {
     let both = total(detail.load.as_flattened());
     match both.messages {
         0 => "no messages now".to_owned(),
-        n => format!(
-            "{} queued or in flight, {}",
-            format::plural(n.into(), "message"),
-            format::bytes(both.bytes)
-        ),
+        n => format!("{} queued or in flight, {}", format::plural(n, "message"), format::bytes(both.bytes)),
     }
 }
 

@@ -9,8 +9,9 @@ use crate::sweep::merge::MergeError;
 use crate::sweep::store::StoreError;
 use crate::sweep::{Store, Sweep, Whose, merge_of};
 use sim_model::model::Model;
+use sim_report::analyse;
+use sim_report::metrics::Metric;
 use sim_report::outcome::{ArmRuns, metric_of};
-use sim_report::{analyse, metrics};
 use sim_scenario::ScenarioError;
 use std::path::{Path, PathBuf};
 
@@ -49,6 +50,34 @@ pub enum PlotError {
 /// # Errors
 /// [`PlotError`].
 pub fn plot(folder: &Path, choice: &Choice) -> Result<SweepFigure, PlotError> {
+    Ok(with_points(folder, |points| points.figure(choice))??)
+}
+
+/// What a [`Choice`] can name in a result, each with its name and in words.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Names {
+    /// The axes.
+    pub axes: Vec<(String, String)>,
+    /// The metrics that have a value somewhere.
+    pub metrics: Vec<(String, String)>,
+}
+
+/// The axes and metrics of the result in a folder.
+///
+/// # Errors
+/// [`PlotError`].
+pub fn names(folder: &Path) -> Result<Names, PlotError> {
+    with_points(folder, |points| {
+        let has_value = |metric: &&Metric| points.points.iter().any(|point| point.mean(metric).is_some());
+        let metrics = points.metrics.iter().filter(has_value);
+        Names {
+            axes: points.dimensions.iter().map(|axis| (axis.name.clone(), axis.words.clone())).collect(),
+            metrics: metrics.map(|metric| (metric.name().to_owned(), metric.label())).collect(),
+        }
+    })
+}
+
+fn with_points<T>(folder: &Path, of_points: impl Fn(&Points<'_>) -> T) -> Result<T, PlotError> {
     let has = |file: &str| folder.join(file).is_file();
     let refusal = |why| PlotError::NoResult { path: folder.to_owned(), why };
     let of_arms = |source: String, arms: &[ArmRuns], models: &[Model], answer: Option<&str>| {
@@ -56,13 +85,13 @@ pub fn plot(folder: &Path, choice: &Choice) -> Result<SweepFigure, PlotError> {
             return Err(refusal("its files do not list the same arms"));
         }
         let usual = metric_of(answer, &models[0]);
-        Ok(Points::of_arms(source, arms, models, usual).figure(choice)?)
+        Ok(of_points(&Points::of_arms(source, arms, models, usual)))
     };
     if has("sweep.json") {
         let store = Store::at(folder);
         let sweep = Sweep::of_manifest(&store.manifest()?, folder)?;
         let merged = merge_of(&sweep, &[store], &Whose::default())?;
-        Ok(Points::of_sweep(&sweep, &merged).figure(choice)?)
+        Ok(of_points(&Points::of_sweep(&sweep, &merged)))
     } else if has("manifest.json") {
         let manifest = reader::read_manifest(folder)?;
         let models: Vec<Model> = manifest.arms.into_iter().map(|arm| arm.model).collect();
@@ -72,7 +101,7 @@ pub fn plot(folder: &Path, choice: &Choice) -> Result<SweepFigure, PlotError> {
             // The tables of every release have the first seed.
             None => (analyse(&reader::read_results(folder)?.records).runs, ", first seed only"),
         };
-        let answer = table.as_ref().and_then(|table| table.main_metric()).map(metrics::Metric::name);
+        let answer = table.as_ref().and_then(|table| table.main_metric()).map(Metric::name);
         of_arms(format!("Scenario {}{part}", manifest.scenario), &arms, &models, answer)
     } else if has(page::MANIFEST) {
         let why = "this comparison does not store the metrics of its runs; repeat it";

@@ -217,7 +217,7 @@ fn point(
         }
         ui.label(match slot.behind {
             0 => "finalised within the slot".to_owned(),
-            n => format!("{} since the newest final block", format::plural(n.into(), "slot")),
+            n => format!("{} since the newest final block", format::plural(n, "slot")),
         });
     });
 }

@@ -1,9 +1,11 @@
 //! The page of results: for a run, a sweep, a search or a comparison, the question, the sentence that answers it, and its figures.
 //!
-//! - `run`, `sweep`, `limits`: what each kind has beside its figure. `history`: the list beside them. `pair`: two chosen runs. `picture`: a figure on the screen.
+//! - `run`, `sweep`, `limits`: what each kind has beside its figure. `history`: the list beside them. `pair`: two chosen runs.
+//! - `own`: a figure that the user chooses. `picture`: a figure on the screen.
 
 mod history;
 mod limits;
+mod own;
 mod pair;
 mod picture;
 mod run;
@@ -12,7 +14,7 @@ mod sweep;
 use crate::browser::browser;
 use crate::command::Command;
 use crate::files::source::Source;
-use crate::results::outcome::View;
+use crate::results::outcome::{Outcome, View};
 use crate::results::{Figure, Interim};
 use crate::theme::{Tokens, size};
 use crate::view::{Action, Cx, Exportable, Panel};
@@ -33,11 +35,15 @@ const FIGURE: f32 = 600.0;
 /// The width of the history, points.
 const HISTORY: f32 = 230.0;
 
+const OWN: &str = "Your own figure...";
+
 /// The page.
 #[derive(Default)]
 pub struct Results {
     /// The figure that is shown, and its folder.
     figure: Option<(PathBuf, Figure)>,
+    /// The user's own figure, while it takes that one's place.
+    own: Option<own::OwnFigure>,
     picture: picture::Picture,
     pair: pair::Chooser,
     /// The chosen limit of a search or point of a sweep, and their folder.
@@ -250,15 +256,24 @@ impl Results {
         if self.figure.is_none() {
             self.figure = figures.first().map(|figure| (path.to_owned(), figure.clone()));
         }
-        let Some((_, shown)) = &mut self.figure else { return };
+        self.own.take_if(|own| own.folder != path);
+        let Some((_, listed)) = &mut self.figure else { return };
+        let is_search = |outcome: &Outcome| outcome.path == path && matches!(outcome.view, View::Limits(_));
+        let offers_own = browser().is_none() && !cx.results.outcomes.iter().any(is_search);
         let exported = ui.horizontal(|ui| {
             let width = (ui.available_width() - 170.0).min(420.0);
-            let combo = ComboBox::from_id_salt("figure").selected_text(&shown.title).width(width).truncate();
+            let title = if self.own.is_some() { OWN } else { &listed.title };
+            let combo = ComboBox::from_id_salt("figure").selected_text(title).width(width).truncate();
             let combo = ui.allocate_ui([width, 22.0].into(), |ui| {
                 combo.show_ui(ui, |ui| {
+                    if offers_own && ui.selectable_label(self.own.is_some(), OWN).clicked() {
+                        self.own = Some(own::OwnFigure::of(path));
+                    }
                     for figure in figures {
-                        if ui.selectable_label(figure.name == shown.name, &figure.title).clicked() {
-                            shown.clone_from(figure);
+                        let is_shown = self.own.is_none() && figure.name == listed.name;
+                        if ui.selectable_label(is_shown, &figure.title).clicked() {
+                            listed.clone_from(figure);
+                            self.own = None;
                         }
                     }
                 })
@@ -267,6 +282,14 @@ impl Results {
             let button = Button::new(RichText::new("Export the figure").color(cx.tokens.on_accent));
             ui.add(button.fill(cx.tokens.accent)).on_hover_text("As SVG, with its data as CSV").clicked()
         });
+        let shown = match &mut self.own {
+            Some(own) => {
+                own.show(ui, cx.tokens);
+                let Some(Ok(figure)) = &own.figure else { return };
+                figure
+            }
+            None => &*listed,
+        };
         if exported.inner {
             cx.ask(Action::Export(shown.files()));
         }

@@ -87,7 +87,7 @@ fn gas_by_block(
         ui.strong(format!("Block {}, slot {}", block.height, block.key.slot));
         let [used, limit] = [block.gas_used, block.gas_limit].map(|gas| format::prefixed(gas as f64));
         ui.label(format!("{used}gas of {limit}"));
-        let transactions = format::plural(block.transactions.into(), "transaction");
+        let transactions = format::plural(block.transactions, "transaction");
         ui.label(format!("{} · {transactions}", format::bytes(block.size_bytes)));
         ui.label(standing(block));
     });

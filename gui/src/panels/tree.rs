@@ -144,8 +144,8 @@ impl Panel for Tree {
                 tip(ui, cx.scene, node);
                 ui.label(format!(
                     "{} from the source; {} received it through this one, {} directly",
-                    format::plural(laid.ways.depth[node as usize].into(), "hop"),
-                    format::plural(laid.below[node as usize].into(), "node"),
+                    format::plural(laid.ways.depth[node as usize], "hop"),
+                    format::plural(laid.below[node as usize], "node"),
                     laid.ways.children(node).len(),
                 ));
             });

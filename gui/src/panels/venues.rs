@@ -149,7 +149,7 @@ impl Venues {
                 .min(last);
             ui.ctx().request_repaint();
         }
-        let runs = format::plural(iteration.runs.into(), "short run");
+        let runs = format::plural(iteration.runs, "short run");
         let state = if iteration.has_backlog {
             format!("No equilibrium: a backlog remains after {runs}")
         } else if scene.is_ready() {

@@ -5,6 +5,7 @@ use crate::import::{Activity, ImportError, Importer, Patience, Source, WitnessFi
 use crate::task::ImportTask;
 use crate::terminal;
 use indicatif::{ProgressBar, ProgressStyle};
+use sim_model::keys::plural;
 use std::io::Write;
 use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
@@ -153,12 +154,12 @@ impl Run<'_> {
         } else {
             self.importer.import(number, given, &path).map(|imported| {
                 let line = format!(
-                    "{} transactions, {} gas, {} accounts, {} slots, {} requests, header verified, state {}",
-                    imported.transactions,
+                    "{}, {} gas, {}, {}, {}, header verified, state {}",
+                    plural(imported.transactions as u64, "transaction"),
                     imported.gas_used,
-                    imported.accounts,
-                    imported.slots,
-                    imported.requests,
+                    plural(imported.accounts as u64, "account"),
+                    plural(imported.slots as u64, "slot"),
+                    plural(imported.requests, "request"),
                     state(imported.proven),
                 );
                 (line, imported.warnings)

@@ -29,7 +29,7 @@ pub fn words(change: &Change, model: &Model) -> String {
         }
         Change::Latency { factor_ppm } => format!("latency {}", factor(*factor_ppm)),
         Change::ExecutionSpeed { factor_ppm } => format!("execution speed {}", factor(*factor_ppm)),
-        Change::Cores { cores } => format::plural((*cores).into(), "core"),
+        Change::Cores { cores } => format::plural(*cores, "core"),
         Change::Algorithm(Algorithm::Serial) => "serial execution".to_owned(),
         Change::Algorithm(Algorithm::BlockStm) => "parallel execution (Block-STM)".to_owned(),
         Change::Algorithm(Algorithm::AccessList) => "execution with block-level access lists".to_owned(),
@@ -74,7 +74,7 @@ pub fn when(pipeline: Pipeline, model: &Model) -> String {
     match pipeline {
         Pipeline::BeforeVoting => format!("before {}", Terms::of(Some(model)).act),
         Pipeline::AfterVoting => format!("after {}", Terms::of(Some(model)).act),
-        Pipeline::Deferred { blocks } => format!("{} later", format::plural(blocks.into(), "block")),
+        Pipeline::Deferred { blocks } => format!("{} later", format::plural(blocks, "block")),
         Pipeline::AfterCertificate { .. } => "after their certificate".to_owned(),
         Pipeline::AfterFinality { .. } => "after finality".to_owned(),
     }

@@ -1,5 +1,6 @@
 //! Numbers and untrusted text, as a window shows them.
 
+pub use sim_model::keys::plural;
 pub use sim_model::records::format::{change, count, duration, percent, prefixed, three_digits};
 
 /// A round time in s, for an axis: `20 ms`, `5 s`, `10 min`, `2 h`, `7 d`.
@@ -27,11 +28,6 @@ pub fn clock(ns: u64) -> String {
 /// A time of the run to the nanosecond: `1:02.345 678 901`.
 pub fn clock_ns(ns: u64) -> String {
     format!("{} {:03} {:03}", clock(ns), ns / 1_000 % 1_000, ns % 1_000)
-}
-
-/// A number of things: `1 block`, `2 blocks`.
-pub fn plural(number: u64, what: &str) -> String {
-    format!("{} {what}{}", count(number), if number == 1 { "" } else { "s" })
 }
 
 /// An optional time.
@@ -182,7 +178,10 @@ mod tests {
         assert_eq!(clock(62_345_678_901), "1:02.345");
         assert_eq!(clock(368_999_999_000_000), "102:29:59.999");
         assert_eq!(clock_ns(62_345_678_901), "1:02.345 678 901");
-        assert_eq!((plural(1, "block"), plural(2, "block")), ("1 block".to_owned(), "2 blocks".to_owned()));
+        assert_eq!(
+            (plural(1u8, "block"), plural(2u8, "block")),
+            ("1 block".to_owned(), "2 blocks".to_owned())
+        );
         assert_eq!(bytes(145_000), "145 kB");
         assert_eq!(bits_per_s(25_000_000), "25.0 Mbit/s");
         assert_eq!((maybe(None), maybe(Some(5_000_000))), ("-".to_owned(), "5.00 ms".to_owned()));

@@ -97,8 +97,7 @@ impl Pair {
             )
         };
         let clauses = shown.iter().map(clause).collect::<Vec<_>>().join(", and ");
-        let text =
-            format!("{clauses}, in paired runs over the next {}", format::plural(blocks.into(), "block"));
+        let text = format!("{clauses}, in paired runs over the next {}", format::plural(blocks, "block"));
         let [from, to] = estimates(shown[0]).map(|estimate| estimate.text(shown[0]));
         let subject = if shown[0] != metric { format!(": {}", shown[0].label()) } else { String::new() };
         let values =

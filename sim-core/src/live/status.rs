@@ -22,12 +22,12 @@ pub fn health_facts(health: &RecentHealth, slot_ns: u64) -> Vec<String> {
     let mut facts = Vec::new();
     if health.is_stalled() {
         let time = format::duration(slot_ns * u64::from(health.behind));
-        facts.push(format!("no block finalised for {} ({time})", plural(health.behind.into(), "slot")));
+        facts.push(format!("no block finalised for {} ({time})", plural(health.behind, "slot")));
     }
-    let period = format!("of the last {}", plural(health.slots.into(), "slot"));
+    let period = format!("of the last {}", plural(health.slots, "slot"));
     if health.stale > 0 {
         let are = if health.stale == 1 { "is" } else { "are" };
-        let blocks = plural(health.stale.into(), "block");
+        let blocks = plural(health.stale, "block");
         facts.push(format!("{blocks} {period} {are} stale"));
     }
     if health.missed > 0 {
@@ -45,7 +45,7 @@ pub fn outage_headline([down, behind]: [u32; 2], nodes: u32) -> Option<String> {
     let (count, state) = if down > 0 { (down, "down") } else { (behind, "back and catching up") };
     let are = if count == 1 { "is" } else { "are" };
     (count > 0).then(|| {
-        format!("Outage: {} of {} {are} {state}", format::count(count.into()), plural(nodes.into(), "node"))
+        format!("Outage: {} of {} {are} {state}", format::count(count.into()), plural(nodes, "node"))
     })
 }
 

@@ -271,7 +271,7 @@ fn check(window: &mut Window) {
             (row.published_ns, row.size_bytes, row.gas_used, row.transactions, row.votes_stake)
         );
         if Some(block) == session.block() {
-            figures.push(("inspector", format::plural(row.transactions.into(), "transaction")));
+            figures.push(("inspector", format::plural(row.transactions, "transaction")));
             let share = format::percent(row.votes_stake as f64 / row.total_stake as f64);
             figures.extend(session.terms().has_votes.then_some(("inspector", share)));
         }

@@ -3,6 +3,7 @@
 use super::results::open;
 use super::*;
 use sim_core::Changes;
+use sim_core::plot::Choice;
 use sim_core::sweep::store::{RunLookup, RunOutcome};
 use sim_core::sweep::{RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, run};
 use std::num::NonZeroUsize;
@@ -167,4 +168,29 @@ fn a_map_of_limits_is_opened_and_the_scenario_at_a_limit_is_run() {
         app.session.is_ready()
             && model.is_some_and(|p| p.network.bandwidth_scale_ppm == wanted.network.bandwidth_scale_ppm)
     });
+}
+
+#[test]
+fn the_users_own_figure_is_the_one_that_the_command_draws() {
+    use super::experiments::click;
+    let folder = sweep("plotted");
+    let (mut window, home) = super::experiments::start_page();
+    open(&mut window, &folder);
+    until_shown(&mut window, "Choose a figure");
+    for label in ["Choose a figure", "Your own figure..."] {
+        click(&mut window, label);
+    }
+    let plot = |choice: &Choice| sim_core::plot::plot(&folder, choice).expect("a figure");
+    until_shown(&mut window, &format!("Figure: {}", plot(&Choice::default()).title));
+    let (cores, words) = sim_core::plot::names(&folder).expect("a result").axes.swap_remove(0);
+    for label in ["x: default", &words, "Differences"] {
+        click(&mut window, label);
+    }
+    let expected = plot(&Choice { x: Some(cores), difference: Some(String::new()), ..Choice::default() });
+    assert_ne!(expected.table.csv(), plot(&Choice::default()).table.csv());
+    until_shown(&mut window, &format!("Figure: {}", expected.title));
+    super::answers::screenshot(&mut window, "own-figure");
+    click(&mut window, "Export the figure");
+    let exported = std::fs::read_to_string(home.path().join(format!("exports/{}.csv", expected.name)));
+    assert_eq!(exported.expect("its data"), expected.table.csv());
 }

@@ -45,7 +45,7 @@ pub fn draw(
 
 /// The last step in words; `None` if no node was ever down.
 fn latest(steps: &[Step]) -> Option<String> {
-    let nodes = |count: u32| format::plural(count.into(), "node");
+    let nodes = |count: u32| format::plural(count, "node");
     Some(match *steps.last()? {
         (done_ns, [0, 0]) => {
             let returned = steps.iter().rposition(|(_, [down, _])| *down > 0)? + 1;

@@ -49,7 +49,7 @@ pub fn show(ui: &mut Ui, cx: &Cx<'_>, block: &BlockSummary) {
                 format!(
                     "{} · {}",
                     format::bytes(block.size_bytes),
-                    format::plural(block.transactions.into(), "transaction")
+                    format::plural(block.transactions, "transaction")
                 ),
             ),
             ("gas", gas),
@@ -60,8 +60,8 @@ pub fn show(ui: &mut Ui, cx: &Cx<'_>, block: &BlockSummary) {
                 format!(
                     "{}x on {}, {}",
                     format::three_digits(speed_up),
-                    format::plural(block.cores.into(), "core"),
-                    format::plural(block.aborts.into(), "abort")
+                    format::plural(block.cores, "core"),
+                    format::plural(block.aborts, "abort")
                 ),
             ),
         ],

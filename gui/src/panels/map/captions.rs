@@ -63,7 +63,7 @@ pub fn caption(painter: &Painter, scene: &Scene, tokens: &Tokens, rect: Rect) {
         block.key.proposer,
         format::bytes(block.size_bytes),
         format::prefixed(block.gas_used as f64),
-        format::plural(block.transactions.into(), "transaction"),
+        format::plural(block.transactions, "transaction"),
     );
     if scene.selection.block.is_some() {
         let at = title.right_center() + vec2(10.0, 0.0);

@@ -79,11 +79,7 @@ impl Exportable for Map {
             let share = f64::from(done) / f64::from(progress.nodes);
             places.push(MapMarker {
                 name: format::name(&region.name),
-                note: format!(
-                    "{}, {}",
-                    format::plural(progress.nodes.into(), "node"),
-                    format::percent(share)
-                ),
+                note: format!("{}, {}", format::plural(progress.nodes, "node"), format::percent(share)),
                 latitude: region.latitude_mdeg as f64 / 1e3,
                 longitude: region.longitude_mdeg as f64 / 1e3,
                 radius: 2.0 + 8.0 * (f64::from(progress.nodes) / f64::from(most)).sqrt(),

@@ -212,7 +212,7 @@ impl Whole {
             ui.label(format::plural(self.regions[at].1.len() as u64, "node"));
             ui.label(format!(
                 "{} within the region, {} to others",
-                format::plural(inside.into(), "link"),
+                format::plural(inside, "link"),
                 format::count(outside.into())
             ));
             ui.weak("Click to select its nodes");

@@ -56,7 +56,7 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, blocks: &[BlobBlockRecord]) {
             ui.strong(format!("Slot {}", block.slot));
             ui.label(format!(
                 "{}; target {}, limit {}",
-                sim_core::live::format::plural(block.blobs.into(), "blob"),
+                sim_core::live::format::plural(block.blobs, "blob"),
                 block.target,
                 block.max
             ));
