@@ -182,10 +182,16 @@ impl Form {
     fn write(&mut self, document: &mut Document, after: String) {
         if after != document.text() {
             self.arms = arms::of(&after);
-            self.done.push([document.text().to_owned(), after.clone()]);
-            self.undone.clear();
+            let before = document.text().to_owned();
             document.set_text(after);
+            self.note_step(before, document);
         }
+    }
+
+    /// Lets the edit that led from `before` to the document's text be undone.
+    pub fn note_step(&mut self, before: String, document: &Document) {
+        self.done.push([before, document.text().to_owned()]);
+        self.undone.clear();
     }
 
     /// Writes the drafts into the text, except that of the row being typed into. Those that cannot be written stay.

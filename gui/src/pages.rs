@@ -143,9 +143,15 @@ impl Pages {
             // Editing the text takes longer than a frame, so it waits for the end of a drag.
             None if self.shown == Page::Map && context.dragged_id().is_none() => {
                 self.explorer.follow(document);
+                let before = document.text().to_owned();
                 self.explorer
                     .write(document)
                     .map_err(|why| format!("The scenario is not the selected cell: {why}"))?;
+                if before != document.text() {
+                    // The form forgets its steps when it first reads a document.
+                    _ = self.form.rows(document);
+                    self.form.note_step(before, document);
+                }
                 if self.explorer.is_own() {
                     let source = Source { text: self.explorer.base().to_owned(), ..files.source() };
                     results.history.note_map(source, self.explorer.plan.chosen());

@@ -228,7 +228,10 @@ impl Action {
                 (results.shown, app.pages.shown) = (folder, Page::Results);
             }
             Self::CloseResult(folder) => results.close(&folder),
-            Self::CancelResults => results.cancel(),
+            Self::CancelResults => {
+                results.cancel();
+                app.notices.info("Cancelled. The History can resume it.");
+            }
             Self::Reproduce(folder) => {
                 let context = context.clone();
                 results.run_again(folder, move || context.request_repaint());

@@ -136,11 +136,9 @@ impl App {
             }
             Intent::Map(source, plan) => {
                 // The reference of a scenario without a file is only its name.
-                let on_disk =
-                    source.reference.is_absolute().then(|| disk::read(&source.reference).ok()).flatten();
-                let path = on_disk.is_some().then(|| source.reference.clone());
-                let saved = on_disk.unwrap_or_else(|| source.text.clone());
-                self.files.document.replace(path, &source.name(), source.text, saved);
+                let path = Some(source.reference.clone()).filter(|path| path.is_absolute() && path.is_file());
+                // Saving then asks before it replaces a file that has been edited since.
+                self.files.document.replace(path, &source.name(), source.text.clone(), source.text);
                 self.pages.explorer.resume(&self.files.document, &plan);
                 self.turn_to(Page::Map);
             }

@@ -145,7 +145,12 @@ impl Map {
         let draft = self.draft.as_ref().filter(|(name, ..)| *name == input.name);
         let mut typed = draft.map_or(values, |(_, typed, _)| typed).clone();
         let hint = format!("values, separated by \u{201c}{}\u{201d}", separator(row));
-        let field = line(ui, &mut typed, &format!("Values of {}", input.name), &hint, 220.0);
+        let field = ui.scope(|ui| {
+            // A grid would offer only the width that its column had in the last frame.
+            ui.set_width(240.0);
+            line(ui, &mut typed, &format!("Values of {}", input.name), &hint, 232.0)
+        });
+        let field = field.inner;
         if field.lost_focus() {
             self.draft = input.set_values(&typed).err().map(|why| (input.name.clone(), typed, Some(why)));
         } else if field.changed() {

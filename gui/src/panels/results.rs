@@ -26,6 +26,7 @@ use sim_core::live::scene::Scene;
 use sim_core::live::summary::Table;
 use sim_model::model::notes::Notes;
 use sim_report::plot::table::DataTable;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -42,8 +43,8 @@ const OWN: &str = "Your own figure...";
 pub struct Results {
     /// The figure that is shown, and its folder.
     figure: Option<(PathBuf, Figure)>,
-    /// The user's own figure, while it takes that one's place.
-    own: Option<own::OwnFigure>,
+    /// By folder: the user's own figure, while it takes that one's place.
+    own: BTreeMap<PathBuf, own::OwnFigure>,
     picture: picture::Picture,
     pair: pair::Chooser,
     /// The chosen limit of a search or point of a sweep, and their folder.
@@ -256,24 +257,23 @@ impl Results {
         if self.figure.is_none() {
             self.figure = figures.first().map(|figure| (path.to_owned(), figure.clone()));
         }
-        self.own.take_if(|own| own.folder != path);
         let Some((_, listed)) = &mut self.figure else { return };
         let is_search = |outcome: &Outcome| outcome.path == path && matches!(outcome.view, View::Limits(_));
         let offers_own = browser().is_none() && !cx.results.outcomes.iter().any(is_search);
         let exported = ui.horizontal(|ui| {
             let width = (ui.available_width() - 170.0).min(420.0);
-            let title = if self.own.is_some() { OWN } else { &listed.title };
+            let title = if self.own.contains_key(path) { OWN } else { &listed.title };
             let combo = ComboBox::from_id_salt("figure").selected_text(title).width(width).truncate();
             let combo = ui.allocate_ui([width, 22.0].into(), |ui| {
                 combo.show_ui(ui, |ui| {
-                    if offers_own && ui.selectable_label(self.own.is_some(), OWN).clicked() {
-                        self.own = Some(own::OwnFigure::of(path));
+                    if offers_own && ui.selectable_label(self.own.contains_key(path), OWN).clicked() {
+                        self.own.entry(path.to_owned()).or_default();
                     }
                     for figure in figures {
-                        let is_shown = self.own.is_none() && figure.name == listed.name;
+                        let is_shown = !self.own.contains_key(path) && figure.name == listed.name;
                         if ui.selectable_label(is_shown, &figure.title).clicked() {
                             listed.clone_from(figure);
-                            self.own = None;
+                            self.own.remove(path);
                         }
                     }
                 })
@@ -282,9 +282,9 @@ impl Results {
             let button = Button::new(RichText::new("Export the figure").color(cx.tokens.on_accent));
             ui.add(button.fill(cx.tokens.accent)).on_hover_text("As SVG, with its data as CSV").clicked()
         });
-        let shown = match &mut self.own {
+        let shown = match self.own.get_mut(path) {
             Some(own) => {
-                own.show(ui, cx.tokens);
+                own.show(ui, cx.tokens, path);
                 let Some(Ok(figure)) = &own.figure else { return };
                 figure
             }

@@ -1,5 +1,6 @@
 """Result folders: the answer, tables as frames, plots that a notebook shows."""
 
+import atexit
 import hashlib
 import html
 import json
@@ -7,7 +8,6 @@ import os
 import re
 import shutil
 import tempfile
-import weakref
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -99,14 +99,9 @@ def _texts(values: Value) -> list[str]:
 def _drawn(folder: Path, options: list[str]) -> Plot:
     """A new plot of a result. Its files are temporary, so that the result's folder stays as it is."""
     home = Path(tempfile.mkdtemp(prefix="lightcone-"))
-    try:
-        call(["plot", *options, f"--out={home / 'plot.svg'}", "--", str(folder)], quiet=True)
-        plot = Plot(home / "plot.svg")
-    except BaseException:
-        shutil.rmtree(home)
-        raise
-    weakref.finalize(plot, shutil.rmtree, home, ignore_errors=True)
-    return plot
+    atexit.register(shutil.rmtree, home, ignore_errors=True)
+    call(["plot", *options, f"--out={home / 'plot.svg'}", "--", str(folder)], quiet=True)
+    return Plot(home / "plot.svg")
 
 
 def _hash(file: Path) -> str | None:

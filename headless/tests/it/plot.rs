@@ -160,3 +160,14 @@ fn a_comparison_is_drawn_and_no_file_is_replaced_unasked() {
     );
     assert_eq!(workspace.read("mine.csv"), b"mine");
 }
+
+#[test]
+fn decimal_sizes_keep_a_decimal_unit() {
+    let sweep = r#"(version: 2, scenario: "small.ron", replications: Fixed(1),
+        axes: [(path: "consensus.payload", values: ["250 kB", "500 kB"])])"#;
+    let small = r#"(version: 2, base: "broadcast", nodes: (count: 10), run: (blocks: 1, warm_up: 0))"#;
+    let workspace = Workspace::with(&[("small.ron", small), ("sweep.ron", sweep)]);
+    workspace.call("sweep run sweep.ron --out out");
+    let svg = plot(&workspace.path("out"), &Choice::default()).unwrap().svg;
+    assert!(svg.contains("kB") && !svg.contains("KiB"), "{svg}");
+}

@@ -197,7 +197,14 @@ impl<'t> De<'t> {
             return visitor.visit_i64(n);
         }
         let float: f64 = text.parse().map_err(|_| DeError::plain(format!("`{text}` is not a number")))?;
-        visitor.visit_f64(float)
+        let looks_whole = float > 0.0 && float.fract() == 0.0;
+        visitor.visit_f64(float).map_err(|mut error: DeError| {
+            if looks_whole && error.0.problem.contains("a whole number") {
+                error.0.problem =
+                    format!("`{text}` is no certain whole number; write all its digits, without a point");
+            }
+            error
+        })
     }
 }
 

@@ -41,7 +41,7 @@ pub struct SweepAxis {
     /// The values a grid takes, in order. Under a design without steps, a range has only its ends.
     pub values: Vec<AxisValue>,
     pub(super) span: Span,
-    kind: Option<NumberKind>,
+    pub(super) kind: Option<NumberKind>,
     /// Both ends of a range, in smallest units.
     range: Option<(u64, u64)>,
     /// Where the value of a range was written.

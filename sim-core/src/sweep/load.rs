@@ -230,9 +230,22 @@ impl Sweep {
     /// # Errors
     /// Any problem in either file, with its location.
     pub fn load(path: &Path, changes: &SweepChanges) -> Result<Self, ScenarioError> {
+        Self::load_beside(path, changes, None)
+    }
+
+    /// Like [`Sweep::load`], with the points of a folder that was `begun` from the same file.
+    ///
+    /// # Errors
+    /// As [`Sweep::load`].
+    #[doc(hidden)]
+    pub fn load_beside(
+        path: &Path,
+        changes: &SweepChanges,
+        begun: Option<&SweepManifest>,
+    ) -> Result<Self, ScenarioError> {
         let sweep_file = shipped::find(FileKind::Sweep, path)?;
         let scenario = if sweep_file.is_shipped { Start::Shipped } else { Start::File };
-        Self::read(sweep_file.text, &sweep_file.path, scenario, changes)
+        Self::read(sweep_file.text, &sweep_file.path, scenario, changes, begun)
     }
 
     /// Like [`Sweep::load`] for a sweep and a scenario that have no files. The scenario is read as if it were at `path`.
@@ -241,7 +254,13 @@ impl Sweep {
     /// As [`Sweep::load`].
     #[doc(hidden)]
     pub fn parse(text: &str, scenario: &str, path: &Path) -> Result<Self, ScenarioError> {
-        Self::read(text.to_owned(), path, Start::Text { text: scenario, path }, &SweepChanges::default())
+        Self::read(
+            text.to_owned(),
+            path,
+            Start::Text { text: scenario, path },
+            &SweepChanges::default(),
+            None,
+        )
     }
 
     /// Rebuilds a folder's sweep from the texts stored in its manifest, and the copies in `dir`,
@@ -251,8 +270,13 @@ impl Sweep {
     /// As [`Sweep::load`], if the folder was made by a version that accepted different files.
     pub fn of_manifest(manifest: &SweepManifest, dir: &Path) -> Result<Self, ScenarioError> {
         let changes = SweepChanges { set: manifest.set.clone(), replications: manifest.replications };
-        let sweep =
-            Self::read(manifest.text.clone(), &manifest.file, Start::Stored { manifest, dir }, &changes)?;
+        let sweep = Self::read(
+            manifest.text.clone(),
+            &manifest.file,
+            Start::Stored { manifest, dir },
+            &changes,
+            Some(manifest),
+        )?;
         Ok(sweep.continuing(manifest))
     }
 
@@ -261,6 +285,7 @@ impl Sweep {
         path: &Path,
         start: Start<'_>,
         changes: &SweepChanges,
+        begun: Option<&SweepManifest>,
     ) -> Result<Self, ScenarioError> {
         let mut sources = Sources::default();
         let source = sources.add(SourceKind::File, path.display().to_string(), text.clone());
@@ -345,10 +370,8 @@ impl Sweep {
             Some(n) => Replications::Fixed(n),
             None => reading.replications()?,
         };
-        let draws_evenly = match start {
-            Start::Stored { manifest, .. } => manifest.draws_evenly,
-            _ => !spec.design.has_steps(),
-        };
+        let begun = begun.filter(|folder| folder.text == text);
+        let draws_evenly = begun.map_or(!spec.design.has_steps(), |folder| folder.draws_evenly);
         let (design, rows) = reading.rows(&axes, draws_evenly)?;
         let idle_steps = reading.idle_steps(&axes);
         for (index, constraint) in constraints.iter().enumerate() {

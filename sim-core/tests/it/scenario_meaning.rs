@@ -358,6 +358,7 @@ fn numbers_are_read_as_programs_write_them() {
         ("nodes.count", "20.0", Some("20")),
         ("nodes.count", "63.99999999999999", Some("64")),
         ("execution.state.keys", "2000000000.0", Some("2000000000")),
+        ("network.bandwidth", "0.00390625", Some("0.003906")),
         ("network.bandwidth", "1.3333333333333333", Some("1.333333")),
         ("network.bandwidth", "0.6666667", Some("0.666667")),
         ("network.bandwidth", "0.10000000149011612", Some("0.1")),

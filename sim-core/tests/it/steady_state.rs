@@ -271,3 +271,17 @@ fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
         assert_eq!([slots(&short), slots(&long)], [Some(8), Some(32)], "{short:?}, {long:?}");
     }
 }
+
+/// A block holds 166 transfers. The spike leaves some 600 pending, and 60 arrive in each slot after it.
+#[test]
+fn a_backlog_that_drains_after_a_spike_is_not_unbounded() {
+    let text = r#"(version: 2, base: "ideal-ethereum", nodes: (count: 10), chain: (gas_limit: "3.5 Mgas"),
+        workload: Users(rate: "10 tx/s", mix: {"transfer": 1}), run: (blocks: 8, warm_up: 1))"#;
+    let missing = |after: f64| {
+        let loads =
+            format!(r#"interventions=[(at: "36 s", change: Load(4)), (at: "60 s", change: Load({after}))]"#);
+        summary_of(text, &[&loads]).metrics.missing_metrics.get("user_included_p95_ms").copied()
+    };
+    assert_ne!(missing(0.5), Some(Missing::Unbounded));
+    assert_eq!(missing(4.5), Some(Missing::Unbounded));
+}

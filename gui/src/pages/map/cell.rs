@@ -12,7 +12,11 @@ const NAMED: usize = 3;
 
 /// Draws it, and returns what the user wants to do with the cell.
 pub fn show(ui: &mut Ui, tokens: &Tokens, explorer: &Explorer) -> Option<Command> {
-    let place: Vec<&str> = explorer.plan.inputs.iter().take(2).map(|input| input.label()).collect();
+    // Named levels explain themselves, and the values of a key do not.
+    let place = Vec::from_iter(explorer.plan.inputs.iter().take(2).map(|input| match input.key {
+        Some(_) => format!("{} {}", input.name, input.label()),
+        None => input.label().to_owned(),
+    }));
     ui.add(
         Label::new(RichText::new(format::line(&place.join(" and "), 120)).color(tokens.ink).strong()).wrap(),
     );

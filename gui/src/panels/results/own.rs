@@ -7,11 +7,11 @@ use crate::theme::Tokens;
 use eframe::egui::{ComboBox, Role, Ui, WidgetInfo};
 use sim_core::live::format;
 use sim_core::plot::{self, Choice, Names};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 /// The choices for one folder, and the figure that they give.
+#[derive(Default)]
 pub struct OwnFigure {
-    pub folder: PathBuf,
     /// The last figure that was drawn, or why the present choice has none.
     pub figure: Option<Result<Figure, String>>,
     choice: Choice,
@@ -20,14 +20,8 @@ pub struct OwnFigure {
 }
 
 impl OwnFigure {
-    /// Begins with the figure that the command draws without options.
-    pub fn of(folder: &Path) -> Self {
-        let (choice, names) = Default::default();
-        Self { folder: folder.to_owned(), figure: None, choice, names, drawing: None }
-    }
-
     /// Shows the choices, and draws again after one has changed.
-    pub fn show(&mut self, ui: &mut Ui, tokens: &Tokens) {
+    pub fn show(&mut self, ui: &mut Ui, tokens: &Tokens, folder: &Path) {
         let before = self.choice.clone();
         let (Names { axes, metrics }, choice) = (&self.names, &mut self.choice);
         ui.horizontal_wrapped(|ui| {
@@ -40,7 +34,7 @@ impl OwnFigure {
             choice.difference = is_difference.then(String::new);
         });
         if self.choice != before || (self.figure.is_none() && self.drawing.is_none()) {
-            let (folder, choice, context) = (self.folder.clone(), self.choice.clone(), ui.ctx().clone());
+            let (folder, choice, context) = (folder.to_owned(), self.choice.clone(), ui.ctx().clone());
             let draw = move || {
                 let names = plot::names(&folder).map_err(|error| error.to_string())?;
                 Ok((names, plot::plot(&folder, &choice).map(Figure::from).map_err(|error| error.to_string())))

@@ -38,15 +38,16 @@ fn load(target: &SweepTarget, out: &mut dyn Write) -> Result<Sweep, Failure> {
 /// Reads a sweep file, or the sweep stored in a folder; `parts` are further folders with its runs.
 fn load_for(target: &SweepTarget, parts: &[PathBuf], out: &mut dyn Write) -> Result<Sweep, Failure> {
     let manifest = |dir: &Path| Store::at(dir).manifest();
+    let begun = std::iter::once(&target.out).chain(parts).find_map(|dir| manifest(dir).ok());
     let mut sweep = if target.file.is_dir() {
         let mut kept = manifest(&target.file).map_err(of_store)?;
         kept.set.extend(target.changes.set.iter().cloned());
         kept.replications = target.changes.replications.or(kept.replications);
         Sweep::of_manifest(&kept, &target.file)?
     } else {
-        Sweep::load(&target.file, &target.changes)?
+        Sweep::load_beside(&target.file, &target.changes, begun.as_ref())?
     };
-    if let Some(begun) = std::iter::once(&target.out).chain(parts).find_map(|dir| manifest(dir).ok()) {
+    if let Some(begun) = begun {
         let asked = sweep.random_numbers;
         sweep = sweep.continuing(&begun);
         if sweep.random_numbers != asked {

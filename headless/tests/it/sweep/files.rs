@@ -259,4 +259,6 @@ fn a_stored_sampled_sweep_keeps_its_points() {
     // As releases before 0.6.0 wrote it, which rounded 1 + 3 * k / 8.
     manifest.draws_evenly = false;
     assert_eq!(by_cores(&Sweep::of_manifest(&manifest, &bench.path("out")).unwrap()), [2, 2, 3, 1]);
+    let by_file = Sweep::load_beside(&bench.path("sweep.ron"), &SweepChanges::default(), Some(&manifest));
+    assert_eq!(by_cores(&by_file.unwrap()), [2, 2, 3, 1]);
 }

@@ -121,7 +121,12 @@ impl Dimension {
         let scaled = mantissa.and_then(|m| m.checked_mul(u128::from(scale))).ok_or_else(too_large)?;
         let exact = match u32::try_from(decimals) {
             Ok(places) => {
-                let is_computed = mantissa >= Some(COMPUTED_MIN);
+                let is_binary = |digits: u128| {
+                    5u128.checked_pow(places).is_some_and(|fives| digits.is_multiple_of(fives))
+                };
+                let is_computed = mantissa.is_some_and(|digits| {
+                    digits >= COMPUTED_MIN || places >= BINARY_PLACES_MIN && is_binary(digits)
+                });
                 let inexact = || UnitError::Inexact { found: excerpt(), step: self.step };
                 Some(rounded(scaled, places, is_computed).ok_or_else(inexact)?)
             }
@@ -175,6 +180,8 @@ impl Dimension {
 
 /// People do not type ten significant digits; programs print them for a binary fraction.
 const COMPUTED_MIN: u128 = 1_000_000_000;
+/// Nor do they type exact binary fractions with this many decimals, such as 1/128.
+const BINARY_PLACES_MIN: u32 = 7;
 /// From this many steps on, rounding changes a value by at most 0.01 %.
 const STEPS_MIN: u128 = 5_000;
 /// Digits beyond these are dropped from a fraction, so that the rest times a unit fits 128 bits.

@@ -209,7 +209,9 @@ fn of_mempool(record: &RunRecord, index: usize, of_block: Scale) -> Vec<Finding>
     let limited = [measured.size_limited, measured.transaction_limited].into_iter().flatten();
     let full =
         blocks.iter().filter(is_full).count() + limited.map(|limit| limit.blocks as usize).sum::<usize>();
-    if chain.workload.users().is_some() && 4 * full >= 3 * blocks.len() {
+    let (are_full, wait_grows) =
+        (4 * full >= 3 * blocks.len(), findings.iter().any(|wait| wait.overload.is_some()));
+    if chain.workload.users().is_some() && (are_full || wait_grows) {
         let pending = blocks.iter().copied().zip(backlogs(record, index, &blocks).map(Some));
         let pending =
             Quantity::backlog("the number of pending transactions", of_blocks(record, index, pending));
@@ -217,7 +219,12 @@ fn of_mempool(record: &RunRecord, index: usize, of_block: Scale) -> Vec<Finding>
         let most = sizes().fold(0.0, f64::max);
         let unit_ns = measured.duration_ns() as f64 / sizes().sum::<f64>().max(1.0);
         let scale = Scale { interval: most, variation: most, unit_ns, is_saturated: false };
-        findings.extend(pending.queue(mempool, scale, |[first, last]| last - first > most));
+        // While the backlog of a spike drains, each block still takes older transactions than the one before.
+        if pending.series.ends().is_some_and(|[first, last]| last + most < first) {
+            findings.iter_mut().for_each(|wait| wait.overload = None);
+        }
+        findings
+            .extend(pending.queue(mempool, scale, |[first, last]| last - first > most).filter(|_| are_full));
     }
     findings
 }

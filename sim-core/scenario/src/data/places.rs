@@ -41,7 +41,9 @@ fn places() -> &'static [Place] {
 
 /// As [`place`], with the ISO code of its country.
 pub(crate) fn place_in_country(name: &str) -> Option<(&'static str, (i32, i32))> {
-    let spelled = |name: &str| name.replace(['_', '\u{a0}'], " ").to_lowercase();
+    // macOS may save an accent as a character of its own, and many places also have a name without accents.
+    let is_accent = |letter| ('\u{300}'..='\u{36f}').contains(&letter);
+    let spelled = |name: &str| name.replace(['_', '\u{a0}'], " ").replace(is_accent, "").to_lowercase();
     let wanted = spelled(name.trim());
     let place = places().iter().find(|(names, ..)| names.iter().any(|name| spelled(name) == wanted));
     place.map(|(_, country, north, east)| (country.as_str(), (*north, *east)))

@@ -187,7 +187,17 @@ impl Sheet<'_> {
         {
             return self.take_as(column, role).map(Some);
         }
-        let Some(column) = self.find(role, is_free)? else { return Ok(None) };
+        self.find(role, is_free)?.map_or(Ok(None), |column| self.ask_about(column, role).map(|()| None))
+    }
+
+    /// Asks whether a column has a role that its heading resembles.
+    ///
+    /// # Errors
+    /// The user has not yet said which column has that role, if any.
+    pub fn ask_about(&self, column: usize, role: &ColumnRole) -> Result<(), ParseError> {
+        if self.chosen.contains_key(role.name()) {
+            return Ok(());
+        }
         let (heading, what, name) = (excerpt(&self.headings[column]), role.what, role.name());
         Err(self.heading_error(format!(
             "is `{heading}` the {what}? Write `FILE#{name}={heading}` if so, and `FILE#{name}=` if not"

@@ -3,6 +3,7 @@
 use super::columns::{ColumnRole, RATE_UNITS};
 use super::sheet::Sheet;
 use super::table::ParseError;
+use super::table::heading::plain;
 use super::table::number::excerpt;
 use super::table_file::TableKind;
 use super::{Library, LoadError};
@@ -21,17 +22,18 @@ const GLAMSTERDAM: &str = include_str!("../../../data/mainnet/frontier-glamsterd
 const ROWS_MAX: usize = 2_000;
 const TABLE: TableKind = TableKind::new(Some("gas"), "gas speed bandwidth blobs");
 
-const fn factor(what: &'static str, names: &'static [&'static str]) -> ColumnRole {
-    ColumnRole {
-        what,
-        names,
-        qualifiers: "execution cpu network x factor multiplier scale relative",
-        vetoes: "gain",
-    }
-}
-
-const SPEED: ColumnRole = factor("factor on the execution speed", &["speed speedup"]);
-const BANDWIDTH: ColumnRole = factor("factor on the bandwidth", &["bandwidth bw"]);
+const SPEED: ColumnRole = ColumnRole {
+    what: "factor on the execution speed",
+    names: &["speed speedup"],
+    qualifiers: "execution cpu x factor multiplier scale relative",
+    vetoes: "gain",
+};
+const BANDWIDTH: ColumnRole = ColumnRole {
+    what: "factor on the bandwidth",
+    names: &["bandwidth bw"],
+    qualifiers: "network x factor multiplier scale relative",
+    vetoes: "gain",
+};
 /// The vetoes are words of metrics that a search may show, and of their intervals.
 const BLOBS: ColumnRole = ColumnRole {
     what: "number of blobs",
@@ -109,6 +111,19 @@ fn of_sheet(sheet: &mut Sheet<'_>) -> Result<FrontierTable, ParseError> {
     let gas = sheet.take_as(gas.ok_or_else(|| sheet.heading_error(expected))?, &GAS)?;
     let gas_scale = if sheet.says(gas, "mgas") { 1e6 } else { 1.0 };
     let axes = [sheet.take_certain(&SPEED)?, sheet.take_certain(&BANDWIDTH)?];
+    // A factor that is ignored would pass for 1x.
+    let resembles_speed: fn(&str) -> bool = |heading| heading.contains("speed");
+    let resembles_bandwidth: fn(&str) -> bool =
+        |heading| heading.contains("bandw") || heading.trim_end_matches('x') == "network";
+    for (column, (role, resembles)) in
+        axes.iter().zip([(SPEED, resembles_speed), (BANDWIDTH, resembles_bandwidth)])
+    {
+        let is_near =
+            |other: &usize| resembles(&plain(&sheet.headings[*other])) && !sheet.says(*other, role.vetoes);
+        if let Some(near) = sheet.ignored().find(is_near).filter(|_| column.is_none()) {
+            sheet.ask_about(near, &role)?;
+        }
+    }
     if let Some(column) = axes.into_iter().flatten().find(|column| sheet.says(*column, RATE_UNITS)) {
         let heading = sheet.quoted([column]);
         return Err(sheet.heading_error(format!(
@@ -215,6 +230,10 @@ mod tests {
             ("blobs,gas_limit\n0,\n", "nothing in column 2"),
             ("blobs,Blobs,gas_limit\n0,1,90000\n", "`blobs`, `Blobs` are ambiguous"),
             ("Bandwidth (Mbps),gas_limit\n100,90000\n", "`Bandwidth (Mbps)` has rates"),
+            ("network speed,gas_limit\n3,90000\n", "`FILE#speed=network speed`"),
+            ("execspeed,gas_limit\n3,90000\n", "`FILE#speed=execspeed`"),
+            ("Network (x),gas_limit\n3,90000\n", "`FILE#bandwidth=Network (x)`"),
+            ("bandwith,gas_limit\n3,90000\n", "`FILE#bandwidth=bandwith`"),
             ("bandwidth (%),gas_limit\n100,90000\n", "`FILE#bandwidth=`"),
             ("chain.blobs.target,gas_limit\n6,90000\n", "`FILE#blobs=chain.blobs.target`"),
             ("cores,gas_limit\n1,90000\n2,90000\n", "ignored: `cores`"),

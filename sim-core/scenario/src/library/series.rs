@@ -183,7 +183,8 @@ fn times(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<f64>, ParseError> {
         let cell = sheet.cell(row, column)?;
         let time_s = seconds(sheet, &cell, unit_s, order)?;
         // Decreasing times of day have passed midnight.
-        let has_date = !cell.text.contains(':') || cell.text.trim().len() > "00:00:00.000000".len();
+        let has_date = !cell.text.contains(':')
+            || cell.text.split(':').next().is_some_and(|start| start.contains(['-', '/', '.']));
         let falls = has_date && all.first().is_some_and(|first| all.get(1).unwrap_or(&time_s) < first);
         if all.last().is_some_and(|before| if falls { time_s >= *before } else { time_s <= *before }) {
             let order = if falls { "earlier" } else { "later" };
@@ -245,7 +246,7 @@ fn seconds(
         without_offset(cell.text.trim().trim_end_matches("UTC").trim_end_matches(['Z', ' ']));
     if text.contains([':', '/']) || text.matches(['-', '.']).count() >= 2 {
         let problem = format!(
-            "`{}` is no time like 13:05:30 or 2026-01-31 13:05:30; a year at the end needs a day above 12 in some row, which shows the order",
+            "`{}` is no time like 13:05:30 or 2026-01-31 13:05:30; a month is a number, and a year at the end needs four digits, and a day above 12 in some row, which shows the order",
             excerpt(text)
         );
         return moment_s(text, order)
@@ -278,6 +279,7 @@ fn without_offset(text: &str) -> (&str, f64) {
 }
 
 fn moment_s(text: &str, order: DateOrder) -> Option<f64> {
+    let text = text.to_ascii_uppercase();
     let half_day = [("AM", 0.0), ("PM", 12.0)].into_iter().find(|(suffix, _)| text.ends_with(suffix));
     let text = text.trim_end_matches(half_day.map_or("", |(suffix, _)| suffix)).trim_end();
     let (date, clock) = match text.split_once([' ', 'T']) {
@@ -286,7 +288,10 @@ fn moment_s(text: &str, order: DateOrder) -> Option<f64> {
         None => (text, "0:0"),
     };
     let date = <[f64; 3]>::try_from(date_parts(date)?).ok()?;
-    let clock: Vec<f64> = clock.split(':').map(|part| part.parse().ok()).collect::<Option<_>>()?;
+    // Only seconds have a fraction, and spreadsheets save such times as `05:30.0`, without their hours.
+    let hours = (clock.matches(':').count() == 1 && clock.contains('.')).then_some("0");
+    let clock: Vec<f64> =
+        hours.into_iter().chain(clock.split(':')).map(|part| part.parse().ok()).collect::<Option<_>>()?;
     let ([year @ 1970.0..=9999.0, month @ 1.0..=12.0, day @ 1.0..=31.0], &[hours, minutes, ref rest @ ..]) =
         (order.map(|at| date[at]), &clock[..])
     else {
@@ -316,9 +321,11 @@ mod tests {
             "Demand\r\nTime (min);tx/s;note\r\n1,5;20,0;calm\r\n3;50;\r\n;;\r\n",
             "factor\ttime\n100%\t12:00:00\n250%\t12:01:30\n",
             "\"timestamp\",\"Mgas/s\"\n2028-02-29T23:59:00Z,\"1000.0\"\n2028-03-01T00:00:30Z,\"2500.0\"\n",
+            "time,rate\n00:00.0,2\n01:30.0,5\n",
             "timestamp,rate\n1769860800000,2\n1769860890000,5\n",
             "time,rate\n2026-03-29T01:59:00+01:00,2\n2026-03-29T03:00:30+02:00,5\n",
             "time,tps\n3/14/2026 12:00:00,1200\n3/14/2026 12:01:30,3000\n",
+            "time,tps\n3/31/2026 11:59:00 pm,2\n4/1/2026 12:00:30 am,5\n",
             "time,tps\n3/31/2026 11:59:00 PM,2\n4/1/2026 12:00:30 AM,5\n",
             "time;tps\n12.03.2026 23:59:00;2\n13.03.2026 00:00:30;5\n",
             "timestamp,rate\n1769860800000000000,2\n1769860890000000000,5\n",
@@ -339,6 +346,12 @@ mod tests {
                 "{text}"
             );
         }
+    }
+
+    #[test]
+    fn short_dates_may_descend() {
+        let series = parse("time,tps\n3/14/2026 12:01,5\n3/14/2026 12:00,2\n");
+        assert_eq!(series.map(|series| series.rows), Ok(vec![(0, 1.0), (60_000_000_000, 2.5)]));
     }
 
     #[test]

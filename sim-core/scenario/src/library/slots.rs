@@ -160,8 +160,12 @@ fn read(sheet: &mut Sheet<'_>) -> Result<ReadSlots, ParseError> {
     }
     let relayed = rows.iter().filter(|row| row.is_relayed == Some(true)).count() as u64;
     let of_them = relay.map(|_| format!(", {} of them relayed", thousands(relayed))).unwrap_or_default();
-    let at_start = rows.iter().filter(|row| row.published_ns == Some(0)).count();
-    if at_start > 0 && missed.is_none() {
+    // Under `missed`, an empty cell means a block. Under `status` it says nothing.
+    let is_told = |row| {
+        missed.is_some_and(|column| sheet.says(column, MISSED.names[0]) || sheet.value(row, column).is_some())
+    };
+    let at_start = blocks.iter().filter(|row| times_ns[**row] == Some(0) && !is_told(**row)).count();
+    if at_start > 0 {
         let heading = sheet.quoted([time]);
         sheet.warnings.push(format!(
             "{heading} is 0 in {at_start} rows, which get a block at the slot's start; a column `missed` marks slots without a block"
@@ -217,7 +221,9 @@ fn are_missed(sheet: &mut Sheet<'_>, column: Option<usize>) -> Result<Vec<bool>,
     let Some((column, marks)) = columns.map(marks).find(|(_, marks)| marks.contains(&true)) else {
         return Ok(vec![false; rows.len()]);
     };
-    sheet.taken.entry(column).or_insert_with(|| MISSED.what.to_owned());
+    if !sheet.taken.contains_key(&column) {
+        sheet.take_as(column, &MISSED)?;
+    }
     Ok(marks)
 }
 

@@ -349,10 +349,12 @@ fn publication(
     }
     let region = |name: &String| {
         let names = || around.latency.regions.iter().map(|region| region.name.as_str());
-        names().position(|known| known == name).map(|at| at as u16).ok_or_else(|| {
-            error("region", format!("the latency table `{}` has no region `{name}`", around.latency.name))
-                .allowed(name, names())
-        })
+        names().position(|known| known.to_lowercase() == name.to_lowercase()).map(|at| at as u16).ok_or_else(
+            || {
+                error("region", format!("the latency table `{}` has no region `{name}`", around.latency.name))
+                    .allowed(name, names())
+            },
+        )
     };
     let mut keys = spec.keys.clone();
     if matches!(time, PublicationTime::Replayed(_)) && !context.written("chain.publication.missed") {

@@ -135,11 +135,7 @@ impl Selection<'_> {
         let rank = |dimension: &usize| {
             let count = self.levels(*dimension).len();
             let is_numeric = self.all.dimensions[*dimension].is_numeric;
-            (
-                Some(*dimension) == self.all.arm && lines.is_none(),
-                count > 1,
-                if is_numeric { count } else { 0 },
-            )
+            (Some(*dimension) == self.all.arm && lines.is_none(), count > 1, is_numeric, count)
         };
         let candidates = (0..self.all.dimensions.len()).filter(|dimension| Some(*dimension) != lines);
         candidates.max_by_key(rank)

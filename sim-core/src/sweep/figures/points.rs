@@ -95,13 +95,20 @@ impl<'a> Points<'a> {
                 point.levels.push(levels.of(runs.point).map_or(0, |level| level + usize::from(is_optional)));
             }
             let unchanged = is_optional.then(|| (UNCHANGED.to_owned(), None));
+            // 250 kB is no round number of KiB.
+            let is_round = levels.sizes.iter().flatten().all(|size| (size * 4.0).fract() == 0.0);
+            let unit =
+                if is_round { axis.unit.clone() } else { axis.unit.replace("Ki", "k").replace("iB", "B") };
+            let scale = |unit: &str| axis.kind.map_or(1, |kind| kind.scale(unit)) as f64;
+            let factor = scale(&axis.unit) / scale(&unit);
+            let sizes = levels.sizes.iter().map(|size| size.map(|size| size * factor)).collect::<Vec<_>>();
             dimensions.push(Dimension {
                 name: axis.name.clone(),
                 words: super::axis_in_words(axis),
-                unit: axis.unit.clone(),
+                unit,
                 is_numeric: levels.sizes.iter().all(Option::is_some),
                 is_log: axis.log,
-                levels: unchanged.into_iter().chain(levels.names.into_iter().zip(levels.sizes)).collect(),
+                levels: unchanged.into_iter().chain(levels.names.into_iter().zip(sizes)).collect(),
             });
         }
         Self {

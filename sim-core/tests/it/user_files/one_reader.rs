@@ -10,7 +10,7 @@ const REGIONS: &str = r#"nodes: (regions: "NAME")"#;
 const MACHINES: &str = r#"nodes: (hardware: "NAME")"#;
 const EDGES: &str = r#"nodes: (count: 3), network: (topology: File("NAME"))"#;
 const LATENCIES: &str = r#"nodes: (regions: "even"), network: (latency: RoundTrip("NAME"))"#;
-const SLOTS: &str = r#"workload: Empty, chain: (builders: (share: 0.9), publication: (slots: "NAME"))"#;
+pub const SLOTS: &str = r#"workload: Empty, chain: (builders: (share: 0.9), publication: (slots: "NAME"))"#;
 const DEMAND: &str = r#"workload: Users(), chain: (demand: "NAME")"#;
 const SERIES: &str = r#"workload: Users(), interventions: [(at: "1 s", change: LoadSeries("NAME"))]"#;
 const FRONTIER: &str =
@@ -118,8 +118,17 @@ fn words_for_local_blocks_and_missed_slots_are_understood_or_refused() {
         assert_says(&read(SLOTS, "t.csv", table).map(|_| ()).expect_err(table), way_out);
         read(SLOTS, &format!("t.csv{way_out}"), table).expect(table);
     }
-    let zeros = Desk::new().put("t.csv", "time_ms\n900\n0\n").load(&SLOTS.replace("NAME", "t.csv"), &[]);
-    assert!(zeros.expect("slots").warnings.iter().any(|warning| warning.message.contains("`time_ms` is 0")));
+    for (table, doubt) in [
+        ("time_ms\n900\n0\n", "`time_ms` is 0"),
+        ("time_ms,status\n900,proposed\n0,\n", "`time_ms` is 0"),
+        ("time_ms,graffiti\n900,gm\n800,skip\n", "#missed="),
+    ] {
+        let loaded = Desk::new().put("t.csv", table).load(&SLOTS.replace("NAME", "t.csv"), &[]);
+        assert!(
+            loaded.expect(table).warnings.iter().any(|warning| warning.message.contains(doubt)),
+            "{table}"
+        );
+    }
 }
 
 #[test]
@@ -182,4 +191,15 @@ fn one_class_can_be_chosen_together_with_columns() {
         Vec::from_iter(hardware.iter().map(|(class, _)| (class.up_bps, class.cores))),
         [(900_000_000, 8)]
     );
+}
+
+#[test]
+fn a_place_may_have_a_separate_accent_and_a_region_another_case() {
+    let weights = |name: &str| model(REGIONS, &format!("{name},1\nTokyo,1\n")).nodes.region_weights;
+    assert_eq!(weights("Sa\u{303}o Paulo"), weights("S\u{e3}o Paulo"));
+    let published = |region: &str| {
+        let lines = format!(r#"workload: Empty, chain: (publication: (region: "{region}"))"#);
+        model(&lines, "").chains.remove(0).beacon.and_then(|beacon| beacon.publication?.region)
+    };
+    assert_eq!(published("EU-Central-1").expect("a region"), published("eu-central-1").expect("a region"));
 }

@@ -1,9 +1,9 @@
 //! Parquet in place of CSV.
 
 use super::network::assert_says;
-use super::one_reader::{KINDS, read};
+use super::one_reader::{KINDS, SLOTS, read};
 use parquet::basic::{Compression, GzipLevel, ZstdLevel};
-use parquet::data_type::{ByteArray, ByteArrayType, DoubleType};
+use parquet::data_type::{ByteArray, ByteArrayType, DoubleType, Int64Type};
 use parquet::file::metadata::KeyValue;
 use parquet::file::properties::WriterProperties;
 use parquet::file::writer::SerializedFileWriter;
@@ -73,4 +73,38 @@ fn a_bad_parquet_file_is_refused_with_its_row_or_its_cause() {
     }
     // The names must not become an edge.
     assert_says(&refusal(edges, &parquet("0,1", "0,2\n1,2\n", Compression::SNAPPY)), "no names");
+}
+
+/// One column of integers, with an entry of metadata.
+fn integers(heading: &str, values: &[i64], [key, value]: [&str; 2]) -> Vec<u8> {
+    let metadata = vec![KeyValue::new(key.to_owned(), value.to_owned())];
+    let properties = WriterProperties::builder().set_key_value_metadata(Some(metadata)).build();
+    let schema = parse_message_type(&format!("message table {{ required int64 {heading}; }}")).unwrap();
+    let mut file = SerializedFileWriter::new(Vec::new(), schema.into(), properties.into()).unwrap();
+    let mut group = file.next_row_group().unwrap();
+    let mut column = group.next_column().unwrap().unwrap();
+    column.typed::<Int64Type>().write_batch(values, None, None).unwrap();
+    column.close().unwrap();
+    group.close().unwrap();
+    file.into_inner().unwrap()
+}
+
+#[test]
+fn what_only_the_metadata_or_the_source_says_about_a_column_is_read() {
+    // pyarrow's schema for `published_ms` as durations in microseconds.
+    const DURATIONS: &str = "/////4AAAAAQAAAAAAAKAAwABgAFAAgACgAAAAABBAAMAAAACAAIAAAABAAIAAAABAAAAAEAAAAUAAAAEAAUAAgABgAHAAwAAAAQABAAAAAAAAESEAAAACQAAAAEAAAAAAAAAAwAAABwdWJsaXNoZWRfbXMAAAYACAAGAAYAAAAAAAIAAAAAAA==";
+    let range =
+        r#"{"index_columns": [{"kind": "range", "name": "slot", "start": 8, "stop": 6, "step": -1}]}"#;
+    let cases = [
+        (integers("published_ms", &[900, 1_500], ["pandas", range]), "slot,published_ms\n8,900\n7,1500\n"),
+        (
+            integers("published_ms", &[900_000, 1_500_000], ["ARROW:schema", DURATIONS]),
+            "published_ms\n900\n1500\n",
+        ),
+        (integers("propagation_slot_start_diff", &[900, 1_500], ["", ""]), "published_ms\n900\n1500\n"),
+    ];
+    for (file, table) in cases {
+        let [found, expected] = [read(SLOTS, "t.parquet", file), read(SLOTS, "t.csv", table)];
+        assert!(found.expect(table).0 == expected.expect(table).0, "{table}");
+    }
 }

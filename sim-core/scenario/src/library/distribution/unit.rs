@@ -9,18 +9,23 @@ use crate::library::table::heading::words;
 pub(in super::super) type NamedUnit = (&'static str, f64);
 
 const MICROSECONDS: NamedUnit = ("µs", 1e3);
+const MILLISECONDS: NamedUnit = ("ms", 1e6);
 /// `us` is missing here because it also names a country.
 const UNITS: [(&str, NamedUnit); 4] = [
     ("ns nanos nanoseconds", ("ns", 1.0)),
     ("\u{b5}s \u{3bc}s usec micros microseconds", MICROSECONDS),
-    ("ms msec millis milliseconds", ("ms", 1e6)),
+    ("ms msec millis milliseconds", MILLISECONDS),
     ("s sec secs seconds", ("s", 1e9)),
 ];
 /// From here on, a time within a slot is too large to be in ms or s.
 const MICROSECONDS_MIN: f64 = 100_000.0;
 
 /// The units in a heading, each with whether it is the last word.
-fn units(heading: &str) -> Vec<(NamedUnit, bool)> {
+pub(in super::super) fn units(heading: &str) -> Vec<(NamedUnit, bool)> {
+    // Xatu's times within a slot have no unit in their names.
+    if heading.ends_with("_slot_start_diff") {
+        return vec![(MILLISECONDS, true)];
+    }
     let words = words(&heading.replace("'s", "").replace("\u{2019}s", ""));
     let unit = |(at, word): (usize, &String)| {
         let (_, unit) = UNITS.into_iter().find(|(names, _)| has(names, word))?;

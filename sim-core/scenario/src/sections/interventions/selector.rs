@@ -100,7 +100,9 @@ pub(crate) fn resolve(
     };
     let position = |key: &str, problem: &str, name: &Option<String>, mut names: Vec<&str>| {
         let Some(name) = name else { return Ok(None) };
-        names.iter().position(|known| known == name).map(Some).ok_or_else(|| {
+        let is_it =
+            |known: &&str| known == name || key == "region" && known.to_lowercase() == name.to_lowercase();
+        names.iter().position(is_it).map(Some).ok_or_else(|| {
             // A hardware class is listed once per client.
             names.dedup();
             error(key, format!("{problem} `{name}`")).allowed(name, names)
