@@ -116,7 +116,8 @@ try {
     assert.ok(moved.includes("demand: 10x today's") && moved.split(": ").at(-1) !== stored.split(": ").at(-1), moved);
     const files = [];
     page.on("download", (download) => files.push(download));
-    await click(70, 686);
+    // Slow frames between pressing and releasing would make it a long press.
+    await page.mouse.click(70, 686);
     while (files.length < 2) await page.waitForTimeout(200);
     assert.match(readFileSync(await files[1].path(), "utf8"), /10x today/);
     await page.reload();
@@ -132,7 +133,7 @@ try {
   });
 
   const small = linkTo("small", SMALL);
-  const printed = lightcone("run", "small.ron", "--quiet");
+  const printed = lightcone("run", "small.ron", "--quiet", "--details");
   await step("markup in a link stays text", async () => {
     await page.goto(small);
     await until(digestOf(printed));
@@ -141,7 +142,7 @@ try {
 
   await step("the answer has the native table", async () => {
     await command("Run for the answer");
-    const rows = (await until("Bottleneck: ")).split("\n").filter((line) => /Bottleneck: |±/.test(line));
+    const rows = (await until("Bottleneck: ")).split("\n").filter((line) => /Bottleneck: |±|\([^)]* to [^)]*\)/.test(line));
     // The sentence, the bottleneck and two arms.
     assert.equal(rows.length, 4);
     for (const row of rows) assert.ok(words(printed).includes(words(row)), `${row}\n${printed}`);

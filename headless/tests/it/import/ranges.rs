@@ -70,7 +70,7 @@ fn a_killed_import_keeps_its_finished_blocks_and_resumes() {
     let said = text(&resumed.stdout);
     assert!(resumed.status.success(), "{}", text(&resumed.stderr));
     assert!(said.contains("1.json.gz: skipped, already imported, state not proven\n"), "{said}");
-    assert!(said.contains("2.json.gz: 1 transactions"), "{said}");
+    assert!(said.contains("2.json.gz: 1 transaction,"), "{said}");
     assert!(
         text(&import(&node, "2", folder.path(), &[]).stdout).ends_with("already imported, state proven\n")
     );
