@@ -129,36 +129,43 @@ fn an_edit_removes_a_shipped_answer_but_not_the_users_own() {
     );
 }
 
-#[test]
-fn a_map_is_resumed_from_the_history_with_its_axes_and_its_cell() {
-    let (mut window, _folder) = form_of(TINY);
+fn map_over_nodes() -> (Harness<'static, App>, tempfile::TempDir) {
+    let (mut window, folder) = form_of(TINY);
     click(&mut window, "Map over nodes.count");
     enter(&mut window, "Values of nodes.count", "6, 12");
     window.key_press(Key::Enter);
     fill(&mut window);
+    (window, folder)
+}
+
+/// Another session, which resumes the map of a stored history.
+fn resumed(history: &str) -> (Harness<'static, App>, tempfile::TempDir) {
+    let (mut window, folder) = start_page();
+    window.state_mut().results.history = ron::from_str(history).expect("it is read");
+    window.state_mut().turn_to(Page::Results);
+    window.run_steps(2);
+    window.get_by_label_contains("Resume: tiny").click();
+    fill(&mut window);
+    (window, folder)
+}
+
+#[test]
+fn a_map_is_resumed_from_the_history_with_its_axes_and_its_cell() {
+    let (mut window, _folder) = map_over_nodes();
     window.state_mut().pages.explorer.plan.inputs[1].at = Some(0);
     fill(&mut window);
     let (chosen, before) = (window.state().pages.explorer.plan.chosen(), means(window.state()));
     assert_eq!(window.state().results.history.0.len(), 1, "a click makes no further entry");
     let stored = ron::to_string(&window.state().results.history).expect("it is written");
 
-    let (mut window, _other) = start_page();
-    window.state_mut().results.history = ron::from_str(&stored).expect("it is read");
-    window.state_mut().turn_to(Page::Results);
-    window.run_steps(2);
-    window.get_by_label_contains("Resume: tiny").click();
-    fill(&mut window);
+    let (window, _other) = resumed(&stored);
     let app = window.state();
     assert_eq!((app.pages.explorer.plan.chosen(), means(app), model(app).nodes.count), (chosen, before, 6));
 }
 
 #[test]
 fn a_cell_is_undone_and_a_resumed_map_does_not_overwrite_a_newer_file() {
-    let (mut window, folder) = form_of(TINY);
-    click(&mut window, "Map over nodes.count");
-    enter(&mut window, "Values of nodes.count", "6, 12");
-    window.key_press(Key::Enter);
-    fill(&mut window);
+    let (mut window, folder) = map_over_nodes();
     assert!(window.get_by_label("Values of nodes.count").rect().width() > 200.0);
     let before = window.state().files.document.text().to_owned();
     window.state_mut().pages.explorer.plan.inputs[1].at = Some(0);
@@ -172,12 +179,7 @@ fn a_cell_is_undone_and_a_resumed_map_does_not_overwrite_a_newer_file() {
 
     let (file, newer) = (folder.path().join("tiny.ron"), format!("// A later thought.\n{TINY}"));
     std::fs::write(&file, &newer).expect("written");
-    let (mut window, _other) = start_page();
-    window.state_mut().results.history = ron::from_str(&stored).expect("it is read");
-    window.state_mut().turn_to(Page::Results);
-    window.run_steps(2);
-    window.get_by_label_contains("Resume: tiny").click();
-    fill(&mut window);
+    let (mut window, _other) = resumed(&stored);
     window.state_mut().save(None);
     until(&mut window, "it asks", |app| app.files.question.is_some());
     assert_eq!(std::fs::read_to_string(&file).expect("the file"), newer);
