@@ -10,6 +10,7 @@ use crate::results::outcome::Outcome;
 use crate::task::Task;
 use crate::task::setup::Setup;
 use serde::{Deserialize, Serialize};
+use sim_core::live::format;
 use sim_core::request::{Host, Request, Status};
 use sim_core::sweep::RunOptions;
 use sim_core::sweep::find::Trial;
@@ -17,8 +18,10 @@ use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use web_time::Instant;
 
-/// A search without a range asks before it goes on to more than this many times its first value, because such runs can fill the memory.
+/// A search without a range asks before runs that cost more than this many times its first, because they can fill the memory.
 const LEAP: u64 = 8;
+/// The cost of a run that counts as agreed to from the start, ms of CPU time.
+const AGREED_MS: u64 = 1_000;
 
 /// The state of an experiment.
 pub enum State {
@@ -26,7 +29,7 @@ pub enum State {
     Running(Running<Working>),
     /// It was cancelled.
     Cancelled,
-    /// It has stopped before a much larger value.
+    /// It has stopped before much costlier runs.
     Asks,
     /// It failed, for this reason.
     Failed(String),
@@ -50,8 +53,8 @@ pub struct Experiment {
     pub status: Status,
     /// Whether the history has been given it.
     pub is_listed: bool,
-    /// The largest value that the user has agreed to, in the key's smallest unit.
-    agreed: u64,
+    /// The cost of the costliest run that the user has agreed to, ms of CPU time.
+    pub agreed_ms: u64,
 }
 
 impl Experiment {
@@ -59,18 +62,20 @@ impl Experiment {
     pub fn start(title: String, source: Source, task: Task, wake: impl Fn() + Send + 'static) -> Self {
         let (state, status) = (State::Cancelled, Status::default());
         let mut experiment =
-            Self { title, setup: None, source, task, state, status, is_listed: false, agreed: 0 };
+            Self { title, setup: None, source, task, state, status, is_listed: false, agreed_ms: AGREED_MS };
         experiment.resume(wake);
         experiment
     }
 
     /// Starts it again, also with the value that it has asked about. Runs that are stored are not repeated.
     pub fn resume(&mut self, wake: impl Fn() + Send + 'static) {
-        if let (State::Asks, Some(trial)) = (&self.state, largest(&self.status)) {
-            self.agreed = trial.number;
+        if let (State::Asks, Some(trial)) = (&self.state, costliest(&self.status)) {
+            self.agreed_ms = trial.cpu_ms;
         }
-        self.state =
-            State::Running(Running::start(Working { task: self.task.clone(), agreed: self.agreed }, wake));
+        self.state = State::Running(Running::start(
+            Working { task: self.task.clone(), agreed_ms: self.agreed_ms },
+            wake,
+        ));
     }
 
     /// Its result, once.
@@ -101,33 +106,37 @@ impl Experiment {
             }
             State::Cancelled => format!("Cancelled: {counts}. Finished runs are kept."),
             State::Asks => {
-                let next = largest(&self.status).map_or("", |trial| &trial.value);
-                format!("Its next value is {next}, whose runs may take much more time and memory.")
+                let (next, cpu_ms) =
+                    costliest(&self.status).map_or(("", 0), |trial| (&trial.value, trial.cpu_ms));
+                let cost = format::cost(cpu_ms as f64 / 1e3);
+                format!(
+                    "Its next value is {next}. Each run with it takes {cost}, and may need much more memory."
+                )
             }
             State::Failed(text) | State::Done(_, text) => text.clone(),
         }
     }
 }
 
-fn largest(status: &Status) -> Option<&Trial> {
-    status.trials.iter().max_by_key(|trial| trial.number)
+fn costliest(status: &Status) -> Option<&Trial> {
+    status.trials.iter().max_by_key(|trial| trial.cpu_ms)
 }
 
-/// The runs of a task, up to [`LEAP`] times its first value or the `agreed` one.
+/// The runs of a task, up to [`LEAP`] times the cost of its first or of the agreed one.
 #[derive(Serialize, Deserialize)]
 pub struct Working {
     task: Task,
-    agreed: u64,
+    agreed_ms: u64,
 }
 
 impl Runs for Working {
     const NAME: &'static str = "experiment";
-    /// `None` if it has stopped before a larger value.
+    /// `None` if it has stopped before costlier runs.
     type Outcome = Option<Outcome>;
     type Interim = Status;
 
     fn run(self, watch: &Watch<Status>) -> Result<Option<Outcome>, String> {
-        let (Self { task, agreed }, has_files) = (self, browser().is_none());
+        let (Self { task, agreed_ms }, has_files) = (self, browser().is_none());
         if has_files {
             task.write_inputs()?;
         }
@@ -135,8 +144,9 @@ impl Runs for Working {
         let has_range = matches!(&task.request, Request::Find { search, .. } if search.field.contains('='));
         let first = std::sync::OnceLock::new();
         let tell = &|status: Status| {
-            let leaps = largest(&status).is_some_and(|trial| {
-                trial.number > LEAP.saturating_mul(agreed.max(*first.get_or_init(|| status.trials[0].number)))
+            let leaps = costliest(&status).is_some_and(|trial| {
+                trial.cpu_ms
+                    > LEAP.saturating_mul(agreed_ms.max(*first.get_or_init(|| status.trials[0].cpu_ms)))
                     && !has_range
             });
             // Nothing is told after the value that it asks about.

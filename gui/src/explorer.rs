@@ -10,6 +10,7 @@ mod home;
 mod mapping;
 pub mod plan;
 
+pub use home::FLEETS;
 pub use mapping::{Cell, Mapping, View};
 use std::collections::BTreeSet;
 
@@ -212,6 +213,20 @@ impl Explorer {
     /// The map to show. That of the main study is stored, and stands in until its forecasts are made again.
     pub fn view(&self) -> Option<&View> {
         if self.is_stored() && !self.map.is_over() { Some(home::stored()) } else { self.map.view.as_ref() }
+    }
+
+    /// Its cells, row by row. The selected one has its runs before the map reaches it.
+    pub fn cells(&self) -> Vec<Option<&Cell>> {
+        let [rows, columns, ..] = &self.plan.inputs[..] else { return Vec::new() };
+        let selected = rows.at.zip(columns.at).map(|(row, column)| row * columns.levels.len() + column);
+        let label = self.view().and_then(|view| view.labels.first());
+        let pair = self.pair.view.as_ref().filter(|pair| label.is_none() || pair.labels.first() == label);
+        let cell = |at: usize| {
+            let own = self.view().and_then(|view| view.cells.get(at));
+            let early = pair.filter(|_| selected == Some(at)).and_then(|pair| pair.cells.get(1));
+            early.into_iter().chain(own).max_by_key(|cell| cell.seeds).filter(|cell| cell.seeds > 0)
+        };
+        (0..rows.levels.len() * columns.levels.len()).map(cell).collect()
     }
 
     /// The command that makes the same map, with the files that it reads written into `source`'s results.

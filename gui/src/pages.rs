@@ -154,7 +154,11 @@ impl Pages {
                 }
                 if self.explorer.is_own() {
                     let source = Source { text: self.explorer.base().to_owned(), ..files.source() };
-                    results.history.note_map(source, self.explorer.plan.chosen());
+                    results.history.note_map(
+                        source,
+                        self.explorer.plan.chosen(),
+                        &self.explorer.plan.title(),
+                    );
                 }
             }
             None => {}

@@ -481,6 +481,8 @@ pub struct SideTask {
 pub struct CompareTask {
     /// What is compared.
     pub sides: [SideTask; 2],
+    /// Their names; empty for their paths.
+    pub names: Vec<String>,
     /// Pairs of runs, if their number is fixed.
     pub replications: Option<u32>,
     /// Pairs at a time, if specified.

@@ -102,8 +102,7 @@ impl Request {
         match self {
             Self::Find { scenario, search, out } => host.find(scenario, search, out, &command),
             Self::Compare { sides, path, names, replications, out } => {
-                let labels = names.each_ref().map(|name| format!("{path} = {name}"));
-                host.compare(sides, &labels, *replications, out, &command)
+                host.compare(sides, &labels(path, names), *replications, out, &command)
             }
         }
     }
@@ -114,11 +113,12 @@ impl Request {
         let fixed =
             |seeds: Option<u32>| seeds.map_or_else(String::new, |seeds| format!(" --replications {seeds}"));
         match self {
-            Self::Compare { sides: [a, b], replications, out, .. } => {
+            Self::Compare { sides: [a, b], path: key, names, replications, out } => {
                 format!(
-                    "lightcone compare {} {}{} --out {}",
+                    "lightcone compare {} {} --names {}{} --out {}",
                     path(a),
                     path(b),
+                    labels(key, names).map(|label| quoted(&label)).join(" "),
                     fixed(*replications),
                     path(out)
                 )
@@ -139,6 +139,10 @@ impl Request {
             }
         }
     }
+}
+
+fn labels(path: &str, values: &[String; 2]) -> [String; 2] {
+    values.each_ref().map(|value| format!("{path} = {value}"))
 }
 
 fn count(counter: &AtomicUsize) -> u64 {

@@ -12,6 +12,9 @@ use std::sync::LazyLock;
 
 /// The name of its scenario.
 pub const NAME: &str = "speed-and-bandwidth";
+/// What the names of its fleets stand for.
+pub const FLEETS: &str = "Beside Base, \u{201c}quick\u{201d} stands for Arbitrum One and Unichain, \u{201c}slow\u{201d} for World Chain, \
+    Soneium and OP Mainnet, and \u{201c}small\u{201d} for four smaller rollups.";
 const SEEDS: u32 = 3;
 
 /// The study's scenario, which describes today, without its arms.

@@ -57,8 +57,9 @@ pub struct Cell {
     pub values: Vec<String>,
     /// Names its first run, which also depends on the files that it reads.
     pub key: Option<String>,
-    /// The number of its runs.
+    /// The number of its runs, and whether it needs more.
     pub seeds: usize,
+    pub is_open: bool,
     /// Its bottleneck if it is congested, or why a run has failed.
     pub bottleneck: Option<String>,
     pub failure: Option<String>,
@@ -78,7 +79,7 @@ pub struct View {
     /// The number of finished runs, and of the cells that need more.
     pub made: usize,
     pub open: usize,
-    /// The estimated CPU time of one run of every cell, s.
+    /// The CPU time that the cells without a run will take for their first, s.
     pub cpu_s: f64,
     /// The finding and the model error, once all runs are made.
     pub sentence: String,
@@ -123,13 +124,20 @@ impl Runs for Mapping {
             cost.check(&point.describe(&sweep.axes), available_bytes()).map_err(|error| error.to_string())?;
         }
         let cost = |point| sweep.model(point, 0).map(|model| cpu_s(&model, false));
-        let cpu_s = (0..sweep.points.len()).map(cost).sum::<Result<f64, _>>().map_err(in_words)?;
-        watch.tell(View { cpu_s, open: sweep.points.len(), ..View::default() });
+        let costs_s: Vec<f64> =
+            (0..sweep.points.len()).map(cost).collect::<Result<_, _>>().map_err(in_words)?;
+        watch.tell(View { cpu_s: costs_s.iter().sum(), open: sweep.points.len(), ..View::default() });
         let is_apart = self.runs.is_none();
         let (runs, cancel) = (self.runs.unwrap_or_else(|| runs(&self.measured)), &watch.monitor(1)?.cancel);
         let measured = || if is_apart { runs.measured() } else { String::new() };
-        let view = |merged: &Merged| View { cpu_s, measured: measured(), ..view(&sweep, merged, &runs) };
-        let shown = Mutex::new(Instant::now());
+        let started = Instant::now();
+        let view = |merged: &Merged| {
+            let is_done = merged.points.iter().map(|point| !point.runs.is_empty());
+            let cpu_s =
+                remaining_s(&costs_s, is_done, started.elapsed().as_secs_f64() * all_cores().get() as f64);
+            View { cpu_s, measured: measured(), ..view(&sweep, merged, &runs) }
+        };
+        let shown = Mutex::new(started);
         let show = |merged: &Merged| {
             // A view takes longer than a cheap run, so further seeds are shown only a few times per second.
             let is_first = merged.runs() <= merged.points.len();
@@ -144,6 +152,13 @@ impl Runs for Mapping {
         let merged = runs.fill(&sweep, all_cores(), cancel, &show).map_err(in_words)?;
         Ok(view(&merged.ok_or("cancelled")?))
     }
+}
+
+/// The time that the other points will take at the pace of those that are done. Estimates know nothing of stored calibrations or runs.
+fn remaining_s(costs_s: &[f64], is_done: impl Iterator<Item = bool>, spent_s: f64) -> f64 {
+    let done_s: f64 =
+        costs_s.iter().zip(is_done).filter_map(|(cost_s, is_done)| is_done.then_some(cost_s)).sum();
+    spent_s * (costs_s.iter().sum::<f64>() - done_s) / done_s.max(f64::MIN_POSITIVE)
 }
 
 fn view(sweep: &Sweep, merged: &Merged, runs: &Explorer) -> View {
@@ -180,6 +195,7 @@ fn view(sweep: &Sweep, merged: &Merged, runs: &Explorer) -> View {
             values: values.collect(),
             key: point.runs.first().map(|run| run.key.clone()),
             seeds: point.runs.len(),
+            is_open: merged.missing.iter().any(|(open, _)| *open == point.point),
             bottleneck: point.bottleneck().map(str::to_owned),
             shares: runs.shares(&point.runs),
             failure,
@@ -223,4 +239,13 @@ fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Figure> {
         all.into_iter().find(|figure| figure.name == name)
     };
     figures::captioned_heat_map(sweep, merged, metric, &caption).or_else(other).map(Figure::from)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_remaining_time_follows_the_pace_of_the_finished_cells() {
+        // An estimated 10 s took 2 s, so the other 30 s will take 6 s.
+        assert_eq!(super::remaining_s(&[10.0, 20.0, 10.0], [true, false, false].into_iter(), 2.0), 6.0);
+    }
 }

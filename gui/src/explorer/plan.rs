@@ -114,7 +114,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Follows a scenario's text: keys take its values, those that it lacks go, and speed and bandwidth stand in for missing axes.
+    /// Follows a scenario's text: keys take its values, those that it lacks go, and its main inputs stand in for missing axes.
     pub fn fit(&mut self, text: &str) {
         let rows = rows::of(text).unwrap_or_default();
         self.inputs.retain_mut(|input| {
@@ -125,9 +125,7 @@ impl Plan {
             let (values, _) = (values.clone(), std::mem::replace(row, now.clone()));
             input.set_values(&values).is_ok()
         });
-        let of_fleet = rows::find(&rows, "rollups.0.execution.speed").filter(|row| row.is_written);
-        let speed = of_fleet.or_else(|| rows::find(&rows, "execution.speed"));
-        for row in rows::find(&rows, "network.bandwidth").into_iter().chain(speed) {
+        for row in rows::main_inputs(&rows) {
             if self.inputs.len() < 2 && self.inputs.iter().all(|input| input.name != row.path) {
                 self.inputs.push(Input::of(row));
             }
@@ -181,8 +179,25 @@ impl Plan {
     /// The scenario's name and the values of the sliders, in words.
     pub fn setting(&self, scenario: &Path) -> String {
         let name = format::name(&scenario.file_stem().unwrap_or_default().to_string_lossy());
-        let sliders = self.inputs.iter().skip(2).filter(|input| input.at.is_some());
-        sliders.fold(name, |text, input| format!("{text}; {}: {}", input.name, input.label()))
+        self.sliders().fold(name, |text, (slider, value)| format!("{text}; {slider}: {value}"))
+    }
+
+    /// The names and values of the sliders.
+    pub fn sliders(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.inputs
+            .iter()
+            .skip(2)
+            .filter(|input| input.at.is_some())
+            .map(|input| (&*input.name, input.label()))
+    }
+
+    /// Its axes, and the sliders that change the scenario, in words.
+    pub fn title(&self) -> String {
+        let axes: Vec<&str> = self.inputs.iter().take(2).map(|input| &*input.name).collect();
+        let moved = self.inputs.iter().skip(2).filter(|input| !input.changes().is_empty());
+        moved.fold(format!("Map over {}", axes.join(" and ")), |text, input| {
+            format!("{text}; {}: {}", input.name, input.label())
+        })
     }
 
     /// The sweep of all cells, for the scenario at this path; empty while an axis has no values.

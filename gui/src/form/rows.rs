@@ -81,6 +81,14 @@ pub fn find<'r>(rows: &'r [Row], path: &str) -> Option<&'r Row> {
     if row.path == path { Some(row) } else { find(&row.children, path) }
 }
 
+/// The bandwidth and the execution speed. A broadcast executes nothing, so its payload takes the place of the speed.
+pub fn main_inputs(rows: &[Row]) -> impl Iterator<Item = &Row> {
+    let of_fleet = find(rows, "rollups.0.execution.speed").filter(|row| row.is_written);
+    let second =
+        of_fleet.or_else(|| find(rows, "consensus.payload")).or_else(|| find(rows, "execution.speed"));
+    find(rows, "network.bandwidth").into_iter().chain(second)
+}
+
 /// A path, with the name of the rollup or other item that it lies in: `rollups.1.block (newcomer)`.
 pub fn named(rows: &[Row], path: &str) -> String {
     let name = path.match_indices('.').find_map(|(end, _)| find(rows, &path[..end])?.given_name());

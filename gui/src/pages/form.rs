@@ -105,8 +105,11 @@ impl Fields {
         if self.leading.take_if(|(number, _)| *number != document.number()).is_some() {
             self.search.clear();
         }
-        let mut leading =
-            self.leading.get_or_insert_with(|| (document.number(), key_settings(document.text()))).1.clone();
+        let mut leading = self
+            .leading
+            .get_or_insert_with(|| (document.number(), key_settings(document.text(), &rows)))
+            .1
+            .clone();
         if rows::find(&rows, "economy").is_some_and(|row| row.value.is_some()) {
             leading.retain(|path| !ASSUMPTIONS.contains(&path.as_str()));
             leading.splice(0..0, ASSUMPTIONS.map(str::to_owned));
@@ -220,23 +223,21 @@ fn question(ui: &mut Ui, form: &mut Form, written: &str) -> bool {
     response.has_focus()
 }
 
-/// The number of nodes, what the scenario's search and arms vary, the bandwidth and the execution speed.
-fn key_settings(text: &str) -> Vec<String> {
+/// The number of nodes, what the scenario's search and arms vary, and its main inputs.
+fn key_settings(text: &str, rows: &[Row]) -> Vec<String> {
     let file = reader::read(text, 0).ok();
     let arms = overrides::arms(file.as_ref().and_then(|file| file.get("compare")), &Sources::default());
     let of_arms = arms.into_iter().flatten().flat_map(|arm| arm.changes).map(|change| change.path);
     let mut paths = vec!["nodes.count".to_owned()];
-    for path in Recommended::of(text).map(|recommended| recommended.path).into_iter().chain(of_arms) {
+    let asked: Vec<String> =
+        Recommended::of(text).map(|recommended| recommended.path).into_iter().chain(of_arms).collect();
+    let has_speed = asked.iter().any(|path| path.ends_with("execution.speed"));
+    let mut main = rows::main_inputs(rows).map(|row| row.path.clone());
+    let bandwidth = main.next().filter(|path| !asked.contains(path));
+    for path in bandwidth.into_iter().chain(asked).chain(main.filter(|_| !has_speed)) {
         if !paths.contains(&path) {
             paths.push(path);
         }
-    }
-    if !paths.iter().any(|path| path == "network.bandwidth") {
-        paths.insert(1, "network.bandwidth".to_owned());
-    }
-    if !paths.iter().any(|path| path.ends_with("execution.speed")) {
-        let of_fleet = file.is_some_and(|file| file.find("rollups.0.execution.speed").is_some());
-        paths.push(format!("{}execution.speed", if of_fleet { "rollups.0." } else { "" }));
     }
     paths
 }

@@ -6,8 +6,8 @@ mod cell;
 mod grid;
 
 use crate::command::{Command, Page};
+use crate::explorer::Explorer;
 use crate::explorer::plan::{Plan, separator};
-use crate::explorer::{Explorer, View};
 use crate::form::rows::{self, Row};
 use crate::notice::About;
 use crate::theme::{Tokens, size};
@@ -22,6 +22,7 @@ use sim_scenario::reader;
 
 const ABOUT: &str =
     "Lightcone simulates blockchain networks, to show whether execution, bandwidth or latency limits them.";
+const OWN: &str = "The scenario's own metric";
 /// The width of the selected cell's column, and the height of the text below the map, points.
 const SIDE: f32 = 330.0;
 const BELOW: f32 = 92.0;
@@ -60,7 +61,7 @@ impl Map {
             explorer.update(wake);
             let below = Panel::bottom("finding").exact_size(BELOW).resizable(false).frame(Frame::NONE);
             below.show_separator_line(false).show(ui, |ui| finding(ui, cx, explorer));
-            if let Some([row, column]) = grid::show(ui, tokens, &explorer.plan, explorer.view()) {
+            if let Some([row, column]) = grid::show(ui, tokens, &explorer.plan, &explorer.cells()) {
                 (explorer.plan.inputs[0].at, explorer.plan.inputs[1].at) = (Some(row), Some(column));
                 ui.ctx().request_repaint();
             }
@@ -111,10 +112,11 @@ impl Map {
         Grid::new("axes").spacing([8.0, 4.0]).show(ui, |ui| {
             ui.label("Colour");
             let named = self.metrics.iter().find(|(name, _)| Some(name) == plan.metric.as_ref());
-            let shown = format::capital(&label.or(named.map(|(_, label)| label.clone())).unwrap_or_default());
+            let shown =
+                format::capital(label.as_ref().or(named.map(|(_, label)| label)).map_or(OWN, String::as_str));
             let combo = ComboBox::from_id_salt("metric").selected_text(shown).width(170.0).height(360.0);
             let combo = combo.show_ui(ui, |ui| {
-                ui.selectable_value(&mut plan.metric, None, "The scenario's own metric");
+                ui.selectable_value(&mut plan.metric, None, OWN);
                 for (name, label) in &self.metrics {
                     ui.selectable_value(&mut plan.metric, Some(name.clone()), format::capital(label))
                         .on_hover_text(name);
@@ -192,6 +194,7 @@ fn finding(ui: &mut Ui, cx: &Cx<'_>, explorer: &mut Explorer) {
     ui.horizontal(|ui| {
         let figure = explorer.view().and_then(|view| view.figure.as_ref());
         if ui.add_enabled(figure.is_some(), Button::new("Export the map")).clicked() {
+            let figure = figure.map(|figure| figure.clone().with_columns(explorer.plan.sliders()));
             figure.into_iter().for_each(|figure| cx.ask(Action::Export(figure.files())));
         }
         let copy =
@@ -203,7 +206,7 @@ fn finding(ui: &mut Ui, cx: &Cx<'_>, explorer: &mut Explorer) {
         }
         if !explorer.is_over() {
             explorer.is_stopped ^= ui.button(if explorer.is_stopped { "Resume" } else { "Stop" }).clicked();
-            note(ui, tokens.faint, &progress(explorer.map.view.as_ref()));
+            note(ui, tokens.faint, &progress(explorer));
         }
     });
     ScrollArea::vertical().auto_shrink(false).show(ui, |ui| {
@@ -221,19 +224,17 @@ fn finding(ui: &mut Ui, cx: &Cx<'_>, explorer: &mut Explorer) {
     });
 }
 
-fn progress(view: Option<&View>) -> String {
-    match view {
-        None => "The selected cell comes first.".to_owned(),
-        Some(view) if view.has_every_cell() => {
-            format!("Adding seeds to {}.", format::plural(view.open as u64, "cell"))
-        }
-        Some(view) => {
-            let done = view.cells.iter().filter(|cell| cell.seeds > 0).count();
-            format!(
-                "{} done. A seed of all cells takes {}.",
-                format::plural(done as u64, "cell"),
-                format::cost(view.cpu_s)
-            )
-        }
+fn progress(explorer: &Explorer) -> String {
+    let Some(view) = explorer.map.view.as_ref().filter(|view| view.made > 0) else {
+        let first = [(&explorer.map, "a seed of all cells"), (&explorer.pair, "the selected cell")];
+        let known =
+            first.into_iter().find_map(|(sweeping, what)| Some((sweeping.view.as_ref()?.cpu_s, what)));
+        return known.map_or_else(String::new, |(cpu_s, what)| {
+            format!("With nothing stored, {what} takes {}.", format::cost(cpu_s))
+        });
+    };
+    match view.cells.iter().filter(|cell| cell.seeds == 0).count() {
+        0 => format!("More seeds are due for {}, marked with *.", format::plural(view.open as u64, "cell")),
+        left => format!("{} to go: {}.", format::plural(left as u64, "cell"), format::cost(view.cpu_s)),
     }
 }

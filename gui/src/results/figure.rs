@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sim_report::figures;
-use sim_report::plot::table::DataTable;
+use sim_report::plot::table::{DataCell, DataTable};
 use std::fs::read_to_string;
 use std::path::Path;
 
@@ -25,6 +25,16 @@ impl Figure {
     pub fn new(name: &str, [title, see]: [&str; 2], svg: String, table: DataTable) -> Self {
         let [name, title, see] = [name, title, see].map(str::to_owned);
         Self { name, title, see, svg, csv: table.csv(), table: Some(table) }
+    }
+
+    /// The same with further columns in its data, each with one value for all rows.
+    pub fn with_columns<'a>(mut self, columns: impl Iterator<Item = (&'a str, &'a str)>) -> Self {
+        let Some(table) = &mut self.table else { return self };
+        for (name, value) in columns {
+            table.columns.push(name.to_owned());
+            table.rows.iter_mut().for_each(|row| row.push(DataCell::Text(value.to_owned())));
+        }
+        Self { csv: table.csv(), ..self }
     }
 
     /// The names and contents of its files: its data, and then the drawing.

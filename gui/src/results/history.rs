@@ -47,28 +47,29 @@ impl History {
         if self.0.iter().any(|entry| entry.is(source, task)) {
             return;
         }
-        let title = self.title(source, experiment.map(|(question, _)| question));
+        let title = self.title(self.0.len(), source, experiment.map(|(question, _)| question));
         self.0.push(Entry { title, source: source.clone(), task: task.cloned(), map: None, folder: None });
     }
 
-    /// Notes a map. One with the same axes keeps its entry, which follows its sliders.
-    pub fn note_map(&mut self, source: Source, map: Chosen) {
+    /// Notes a map and what it shows. One with the same axes keeps its entry, which follows its sliders.
+    pub fn note_map(&mut self, source: Source, map: Chosen, shown: &str) {
         let axes =
             |map: &Chosen| map.inputs.iter().take(2).map(|(name, ..)| name.clone()).collect::<Vec<_>>();
         let is_same =
-            |entry: &&mut Entry| entry.source == source && entry.map.as_ref().map(axes) == Some(axes(&map));
-        match self.0.iter_mut().find(is_same) {
-            Some(entry) => entry.map = Some(map),
-            None => {
-                let title = self.title(&source, Some(&format!("Map over {}", axes(&map).join(" and "))));
-                self.0.push(Entry { title, source, task: None, map: Some(map), folder: None });
-            }
+            |entry: &Entry| entry.source == source && entry.map.as_ref().map(axes) == Some(axes(&map));
+        let at = self.0.iter().position(is_same).unwrap_or(self.0.len());
+        if self.0.get(at).is_none_or(|entry| entry.map.as_ref() != Some(&map)) {
+            let title = self.title(at, &source, Some(shown));
+            let entry = Entry { title, source, task: None, map: Some(map), folder: None };
+            self.0.splice(at..self.0.len().min(at + 1), [entry]);
         }
     }
 
-    fn title(&self, source: &Source, question: Option<&str>) -> String {
-        let earlier =
-            self.0.iter().rfind(|entry| entry.source.reference == source.reference && entry.map.is_none());
+    /// The title of the entry at a position.
+    fn title(&self, at: usize, source: &Source, question: Option<&str>) -> String {
+        let earlier = self.0[..at]
+            .iter()
+            .rfind(|entry| entry.source.reference == source.reference && entry.map.is_none());
         let changes = earlier.map(|earlier| changed(&earlier.source.text, &source.text)).unwrap_or_default();
         let parts = question.into_iter().chain(Some(&*changes).filter(|text| !text.is_empty()));
         parts.fold(format::name(&source.name()), |title, part| format!("{title}; {part}"))

@@ -48,6 +48,9 @@ impl DiffArgs {
 pub struct CompareArgs {
     #[command(flatten)]
     sides: Sides,
+    /// Names of the two inputs in the output [default: their paths]
+    #[arg(long, num_args = 2, value_names = ["A", "B"], action = clap::ArgAction::Set)]
+    names: Vec<String>,
     /// Number of paired runs [default: until the answer is resolved]
     #[arg(long, value_name = "N")]
     replications: Option<NonZeroU32>,
@@ -71,12 +74,13 @@ pub struct CompareArgs {
 impl CompareArgs {
     /// What is to be done.
     pub fn meant(self) -> Task {
-        let Self { sides, replications, jobs, out, plain_plots, details, quiet } = self;
+        let Self { sides, names, replications, jobs, out, plain_plots, details, quiet } = self;
         let out = out.unwrap_or_else(|| PathBuf::from("results/compare"));
         let (sides, replications) = (sides.meant(), replications.map(NonZeroU32::get));
         let command_line = command_line();
         Task::Compare(CompareTask {
             sides,
+            names,
             replications,
             jobs,
             out,

@@ -20,7 +20,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 const GAIN_MAX: f64 = 1e6;
 
 pub fn compare(task: &CompareTask, out: &mut dyn Write) -> Result<(), Failure> {
-    let ([a, b], metric) = side::load(&task.sides, out)?;
+    let (mut sides, metric) = side::load(&task.sides, out)?;
+    sides.iter_mut().zip(&task.names).for_each(|(side, name)| side.label.clone_from(name));
+    let [a, b] = sides;
     side::affordable(&a)?;
     side::affordable(&b)?;
     page::check_writable(&task.out).map_err(|e| of_folder(&e))?;

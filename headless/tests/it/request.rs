@@ -41,11 +41,7 @@ fn assert_same_figures(answer: &Answer, folder: &Path) {
     assert!(!answer.figures.is_empty());
     for figure in &answer.figures {
         let stored = std::fs::read_to_string(folder.join(format!("plots/{}.csv", figure.name))).unwrap();
-        // The sides of a comparison are named by their files there.
-        let numbers = |csv: &str| -> Vec<String> {
-            csv.split([',', '\n']).filter(|cell| cell.parse::<f64>().is_ok()).map(str::to_owned).collect()
-        };
-        assert_eq!(numbers(&figure.table.csv()), numbers(&stored), "{}", figure.name);
+        assert_eq!(figure.table.csv(), stored, "{}", figure.name);
     }
 }
 
@@ -62,10 +58,18 @@ fn a_comparison_has_the_table_of_its_command() {
     let summary: serde_json::Value = serde_json::from_slice(&workspace.read("a b/summary.json")).unwrap();
     let stored: Vec<Vec<String>> = serde_json::from_value(summary["shown"]["table"].clone()).unwrap();
     assert!(cells.len() > 1);
-    assert_eq!(cells[1..], stored[1..]);
+    assert_eq!(*cells, stored);
     assert_same_figures(&answer, &workspace.path("a b"));
     let shares: Vec<f32> = told.iter().filter_map(|status| status.share).collect();
     assert_eq!(shares, [0.0, 1.0 / 3.0, 2.0 / 3.0, 1.0]);
+
+    let (options, cancel) = (RunOptions::new(NonZeroUsize::MIN, &|| 0.0), &AtomicBool::new(false));
+    let (host, names) = (
+        Host { options, has_files: true, cache: None, scenarios: &[], cancel, tell: &drop },
+        workspace.names("."),
+    );
+    request.answer(&host).unwrap();
+    assert_eq!(workspace.names("."), names, "the same result moves no folder aside");
 }
 
 #[test]

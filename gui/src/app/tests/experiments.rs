@@ -231,7 +231,7 @@ fn added_rollups_have_names_of_their_own_and_a_number_without_a_unit_is_given_on
 #[test]
 fn a_wrong_value_stays_in_its_field_and_out_of_the_text() {
     let (mut window, _folder) = form_of(TINY);
-    click(&mut window, "Compare execution.speed");
+    click(&mut window, "Compare consensus.payload");
     enter(&mut window, "nodes.count", "1o0");
     click(&mut window, "Start");
     assert_eq!(text(&window), TINY);
@@ -307,23 +307,33 @@ fn every_kind_of_experiment_is_cancelled_and_resumed() {
 }
 
 #[test]
-fn a_search_asks_before_a_much_larger_value() {
-    // The search begins at 200 kB, and 20 s allow many megabytes.
-    let (mut window, _folder) =
-        started(Kind::Find, "consensus.payload", |setup| setup.until[0].value = "20 s".to_owned());
-    let mut agreed = 200_000;
-    loop {
+fn a_search_asks_before_much_costlier_runs_but_not_before_large_values() {
+    let search = |key: &str, bound: &str, agreed_ms: u64| {
+        let (mut window, folder) = started(Kind::Find, key, |setup| setup.until[0].value = bound.to_owned());
+        let experiment = &mut window.state_mut().pages.experiments[0];
+        experiment.agreed_ms = experiment.agreed_ms.min(agreed_ms);
+        experiment.resume(|| ());
         until(&mut window, "it stops", |app| !app.pages.experiments[0].is_running());
-        let Experiment { state, status, .. } = &window.state().pages.experiments[0];
-        let (Some((next, tried)), State::Asks) = (status.trials.split_last(), state) else { break };
-        assert!(next.number > 8 * agreed && next.holds.is_none(), "{next:?}");
-        assert!(tried.iter().all(|trial| trial.number <= 8 * agreed), "{tried:?}");
-        agreed = next.number;
-        window.run_steps(2);
-        click(&mut window, "Try it");
-    }
-    let View::Limits(kept) = finished(&mut window) else { panic!("it is a search") };
-    assert!(agreed > 200_000 && kept.places[0].limit.is_some(), "{kept:?}");
+        (window, folder)
+    };
+    // No bandwidth beats the latency, so the search goes on to a hundred times its first value.
+    let (window, _folder) = search("network.bandwidth", "1 ms", u64::MAX);
+    let Experiment { state, status, .. } = &window.state().pages.experiments[0];
+    assert!(matches!(state, State::Done(..)) && status.trials.len() > 6, "{status:?}");
+
+    let (mut window, _folder) = search("nodes.count", "20 s", 0);
+    let Experiment { state, status, .. } = &window.state().pages.experiments[0];
+    let (Some((next, tried)), State::Asks) = (status.trials.split_last(), state) else {
+        panic!("{status:?}")
+    };
+    let (next, first_ms) = (next.clone(), tried[0].cpu_ms);
+    assert!(next.cpu_ms > 8 * first_ms && next.holds.is_none(), "{next:?}");
+    assert!(tried.iter().all(|trial| trial.cpu_ms <= 8 * first_ms), "{tried:?}");
+    window.run_steps(2);
+    click(&mut window, "Try it");
+    until(&mut window, "it goes on", |app| {
+        app.pages.experiments[0].status.trials.last().is_some_and(|trial| trial.value != next.value)
+    });
 }
 
 #[test]

@@ -33,7 +33,7 @@ fn any_scenario_is_mapped_as_its_copied_command_maps_it_and_is_exported() {
     enter(&mut window, "Values of nodes.count", "6, 12");
     window.key_press(Key::Enter);
     window.run_steps(2);
-    // The rows were the speed, which a broadcast lacks. The bandwidth takes their place.
+    // The rows were the payload. The bandwidth takes their place.
     window.state_mut().pages.explorer.plan.inputs.swap(0, 2);
     fill(&mut window);
     super::idle::rests(&mut window);
@@ -65,7 +65,10 @@ fn any_scenario_is_mapped_as_its_copied_command_maps_it_and_is_exported() {
         app.pages.explorer.view().and_then(|view| view.figure.as_ref()).expect("a figure").name.clone();
     click(&mut window, "Export the map");
     let svg = std::fs::read_to_string(folder.path().join(format!("exports/{name}.svg"))).expect("a figure");
-    assert!(svg.contains(&corner) && svg.contains("tiny; execution.speed: 1x"), "{svg}");
+    assert!(svg.contains(&corner) && svg.contains("tiny; consensus.payload: 200 kB"), "{svg}");
+    let csv = std::fs::read_to_string(folder.path().join(format!("exports/{name}.csv"))).expect("its data");
+    let last: Vec<_> = csv.lines().filter_map(|row| row.rsplit(',').next()).collect();
+    assert_eq!(last, [&["consensus.payload"][..], &["200 kB"; 6]].concat());
     assert_legible(&folder.path().join("exports"));
 
     let before = means(window.state());
@@ -82,12 +85,19 @@ fn the_selected_cell_is_the_scenario_and_an_edit_of_it_applies_to_every_cell() {
     fill(&mut window);
     let before = means(window.state());
     assert_eq!(window.state().files.document.text(), TINY);
-    window.get_by_label_contains("2x, 1x: ").click();
+    window.get_by_label_contains("2x, 200 kB: ").click();
     fill(&mut window);
     let app = window.state();
     let pair = &app.pages.explorer.pair.view.as_ref().expect("two cells").cells;
     assert_eq!((model(app).network.bandwidth_scale_ppm, means(app)), (2_000_000, before.clone()));
     assert_eq!([pair[0].mean, pair[1].mean], [before[4], before[7]]);
+
+    // Before the map has a run, the grid has the selected cell.
+    let explorer = &mut window.state_mut().pages.explorer;
+    let map = explorer.map.view.take();
+    let shown: Vec<_> = explorer.cells().into_iter().map(|cell| cell?.mean).collect();
+    assert_eq!((shown[7], shown.iter().flatten().count()), (before[7], 1));
+    explorer.map.view = map;
 
     click(&mut window, "Open the form");
     enter(&mut window, "nodes.count", "6");
@@ -144,7 +154,7 @@ fn resumed(history: &str) -> (Harness<'static, App>, tempfile::TempDir) {
     window.state_mut().results.history = ron::from_str(history).expect("it is read");
     window.state_mut().turn_to(Page::Results);
     window.run_steps(2);
-    window.get_by_label_contains("Resume: tiny").click();
+    window.get_by_label_contains("Show: tiny").click();
     fill(&mut window);
     (window, folder)
 }
@@ -153,7 +163,9 @@ fn resumed(history: &str) -> (Harness<'static, App>, tempfile::TempDir) {
 fn a_map_is_resumed_from_the_history_with_its_axes_and_its_cell() {
     let (mut window, _folder) = map_over_nodes();
     window.state_mut().pages.explorer.plan.inputs[1].at = Some(0);
+    window.state_mut().pages.explorer.plan.inputs[2].at = Some(2);
     fill(&mut window);
+    assert!(window.state().results.history.0[0].title.ends_with("network.bandwidth: 2x"));
     let (chosen, before) = (window.state().pages.explorer.plan.chosen(), means(window.state()));
     assert_eq!(window.state().results.history.0.len(), 1, "a click makes no further entry");
     let stored = ron::to_string(&window.state().results.history).expect("it is written");

@@ -1,14 +1,12 @@
 //! The selected cell beside the unchanged scenario: their metrics, their bottlenecks and the shares of their venues.
 
 use crate::command::{Command, Page};
-use crate::explorer::{Cell, Explorer};
+use crate::explorer::{Cell, Explorer, FLEETS};
 use crate::theme::{Tokens, size};
 use crate::widgets::{main_button, note};
 use eframe::egui::{Label, Rect, RichText, Sense, Ui, vec2};
 use sim_core::live::format;
-
-/// The number of venues whose shares are written out.
-const NAMED: usize = 3;
+use std::collections::BTreeSet;
 
 /// Draws it, and returns what the user wants to do with the cell.
 pub fn show(ui: &mut Ui, tokens: &Tokens, explorer: &Explorer) -> Option<Command> {
@@ -54,20 +52,29 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, explorer: &Explorer) -> Option<Command
     note(ui, tokens.faint, "Congestion");
     row(ui, tokens.ink, &|_, cell| cell.bottleneck.clone().unwrap_or_else(|| "none".to_owned()));
     if view.cells.iter().any(|cell| !cell.shares.is_empty()) {
-        note(ui, tokens.faint, "Shares of the venues");
+        note(ui, tokens.faint, "Shares of the venues (rollups, and the L1 if users act there)");
+        let mut fleets: Vec<&str> =
+            view.cells.iter().flat_map(|cell| &cell.shares).map(|venue| fleet(&venue.0)).collect();
+        let mut seen = BTreeSet::new();
+        fleets.retain(|name| seen.insert(*name));
         ui.columns(2, |columns| {
-            columns.iter_mut().zip(&view.cells).for_each(|(ui, cell)| shares(ui, tokens, cell))
+            columns.iter_mut().zip(&view.cells).for_each(|(ui, cell)| shares(ui, tokens, cell, &fleets))
         });
-    }
-    let mut largest: Vec<&(String, f64)> = view.cells[1].shares.iter().collect();
-    largest.sort_by(|a, b| b.1.total_cmp(&a.1));
-    for (name, _) in largest.into_iter().take(NAMED) {
-        let share = |cell: &Cell| {
-            cell.shares.iter().find(|venue| venue.0 == *name).map(|venue| format::percent(venue.1))
-        };
-        row(ui, tokens.ink, &|_, cell| {
-            share(cell).map(|share| format!("{} {share}", format::line(name, 16))).unwrap_or_default()
-        });
+        for (lane, name) in fleets.iter().enumerate() {
+            row(ui, tokens.lane(lane), &|_, cell| {
+                let venues = || cell.shares.iter().filter(|venue| fleet(&venue.0) == *name);
+                let (name, share) =
+                    (format::line(name, 12), format::percent(venues().map(|venue| venue.1).sum()));
+                match venues().count() {
+                    0 => String::new(),
+                    1 => format!("{name}: {share}"),
+                    count => format!("{name} ({count}): {share}"),
+                }
+            });
+        }
+        if explorer.is_home() {
+            note(ui, tokens.faint, FLEETS);
+        }
     }
     for failure in view.cells.iter().filter_map(|cell| cell.failure.as_ref()) {
         note(ui, tokens.error, &format::advice(failure));
@@ -75,14 +82,26 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, explorer: &Explorer) -> Option<Command
     command
 }
 
-/// One bar, divided among the venues.
-fn shares(ui: &mut Ui, tokens: &Tokens, cell: &Cell) {
+/// The fleet of a venue such as `op-like/2`.
+fn fleet(venue: &str) -> &str {
+    venue
+        .rsplit_once('/')
+        .filter(|(_, number)| number.parse::<u32>().is_ok())
+        .map_or(venue, |(fleet, _)| fleet)
+}
+
+/// One bar, divided among the venues and coloured by their `fleets`.
+fn shares(ui: &mut Ui, tokens: &Tokens, cell: &Cell, fleets: &[&str]) {
     let (bar, response) = ui.allocate_exact_size(vec2(ui.available_width(), size::HEADLINE), Sense::hover());
     let mut left = bar.left();
-    for (venue, (_, share)) in cell.shares.iter().enumerate() {
+    for (venue, share) in &cell.shares {
         let width = bar.width() * *share as f32;
         let part = Rect::from_x_y_ranges(left..=left + (width - 1.0).max(0.5), bar.y_range());
-        ui.painter().rect_filled(part, 0, tokens.lane(venue));
+        ui.painter().rect_filled(
+            part,
+            0,
+            tokens.lane(fleets.iter().take_while(|name| **name != fleet(venue)).count()),
+        );
         left += width;
     }
     let lines = cell

@@ -1,7 +1,7 @@
 //! The cells of a map, coloured by their metric.
 
+use crate::explorer::Cell;
 use crate::explorer::plan::Plan;
-use crate::explorer::{Cell, View};
 use crate::theme::{self, Tokens, size};
 use eframe::egui::{Align, Color32, FontId, Pos2, Rect, Role, Sense, StrokeKind, Ui, WidgetInfo, text, vec2};
 use sim_core::live::format;
@@ -10,16 +10,16 @@ use sim_core::live::format;
 const NAMES: [f32; 2] = [84.0, 34.0];
 
 /// Draws them into all of `ui`, with the first row at the bottom. Returns the row and the column that were clicked.
-pub fn show(ui: &mut Ui, tokens: &Tokens, plan: &Plan, view: Option<&View>) -> Option<[usize; 2]> {
+pub fn show(ui: &mut Ui, tokens: &Tokens, plan: &Plan, cells: &[Option<&Cell>]) -> Option<[usize; 2]> {
     let [rows, columns, ..] = &plan.inputs[..] else { return None };
-    let (area, cells) = (ui.available_rect_before_wrap(), view.map_or(&[][..], |view| &view.cells));
+    let area = ui.available_rect_before_wrap();
     let counts = vec2(columns.levels.len() as f32, rows.levels.len() as f32);
     let step = (area.size() - vec2(NAMES[0], NAMES[1])) / counts.max(vec2(1.0, 1.0));
     let corner = area.left_bottom() + vec2(NAMES[0], -NAMES[1]);
     let centre = |row: f32, column: f32| corner + vec2(column + 0.5, -row - 0.5) * step;
     let (least, most) = cells
         .iter()
-        .filter_map(|cell| cell.mean)
+        .filter_map(|cell| (*cell)?.mean)
         .fold((f64::MAX, f64::MIN), |(least, most), mean| (least.min(mean), most.max(mean)));
     // A spread below a tenth of the values does not get the whole scale, which would make noise look like an effect.
     let spread = (most - least).max(0.1 * most.abs()).max(f64::MIN_POSITIVE);
@@ -32,24 +32,19 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, plan: &Plan, view: Option<&View>) -> O
         let at = Pos2::new(area.left() + NAMES[0] / 2.0, centre(row as f32, 0.0).y);
         write(ui, at, &of_row.label, [size::SMALL, NAMES[0]], tokens.faint);
         for (column, of_column) in columns.levels.iter().enumerate() {
-            let cell = cells.get(row * columns.levels.len() + column).unwrap_or(&pending);
+            let cell = cells[row * columns.levels.len() + column].unwrap_or(&pending);
+            let text = format!("{}{}", cell.text, if cell.is_open { "*" } else { "" });
             let rect = Rect::from_center_size(centre(row as f32, column as f32), step).shrink(1.5);
             let response = ui.interact(rect, ui.scope_id().with((row, column)), Sense::click());
             let share = cell.mean.map(|mean| ((mean - least) / spread) as f32);
             ui.painter().rect_filled(rect, 3, share.map_or(tokens.raised, theme::sequential));
             let ink = share
                 .map_or(tokens.faint, |share| if share < 0.55 { theme::DARK.ink } else { theme::LIGHT.ink });
-            write(
-                ui,
-                rect.center(),
-                &cell.text,
-                [(step.x / 6.0).clamp(size::SMALL, size::HEADLINE), step.x],
-                ink,
-            );
+            write(ui, rect.center(), &text, [(step.x / 6.0).clamp(size::SMALL, size::HEADLINE), step.x], ink);
             if (rows.at, columns.at) == (Some(row), Some(column)) || response.has_focus() {
                 ui.painter().rect_stroke(rect, 3, (3.0, tokens.ink), StrokeKind::Middle);
             }
-            let name = format!("{}, {}: {}", of_row.label, of_column.label, cell.text);
+            let name = format!("{}, {}: {text}", of_row.label, of_column.label);
             response.widget_info(|| WidgetInfo::labeled(Role::Button, true, &name));
             if response.on_hover_text(details(cell)).clicked() {
                 clicked = Some([row, column]);

@@ -15,9 +15,14 @@ pub fn show(ui: &mut Ui, cx: &Cx<'_>) {
         for (at, entry) in history.0.iter().enumerate().rev() {
             let is_shown = shown.is_some() && entry.folder.as_deref() == shown;
             let colour = if is_shown { tokens.accent } else { tokens.ink };
-            text(ui, small(tokens, &format::line(&entry.title, 160)).color(colour));
+            text(ui, small(tokens, &format::line(&entry.title, 240)).color(colour));
             // A browser keeps no folders.
             let is_stored = entry.folder.is_some() && browser().is_none();
+            let again = match (&entry.map, &entry.folder) {
+                (Some(_), _) => "Show",
+                (_, Some(_)) => "Run again",
+                _ => "Resume",
+            };
             let actions = [
                 ("Show", Command::ShowEntry(at), is_stored),
                 (
@@ -25,7 +30,7 @@ pub fn show(ui: &mut Ui, cx: &Cx<'_>) {
                     Command::CompareEntry(at),
                     is_stored && history.with_predecessor(at).is_some(),
                 ),
-                (if entry.folder.is_some() { "Run again" } else { "Resume" }, Command::ResumeEntry(at), true),
+                (again, Command::ResumeEntry(at), true),
                 ("Forget", Command::ForgetEntry(at), true),
             ];
             ui.horizontal_wrapped(|ui| {

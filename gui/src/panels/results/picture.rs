@@ -64,7 +64,13 @@ fn render(svg: &str) -> Result<ColorImage, String> {
         first.into_iter().for_each(|font| database.load_font_data((*font.font).as_ref().to_vec()));
     }
     let family = database.faces().next().and_then(|face| Some(face.families.first()?.0.clone()));
-    database.set_sans_serif_family(family.ok_or("there is no font")?);
+    let family = family.ok_or("there is no font")?;
+    // Names can be in any script.
+    #[cfg(not(target_family = "wasm"))]
+    if svg.chars().any(|letter| letter.is_alphabetic() && !letter.is_ascii()) {
+        database.load_system_fonts();
+    }
+    database.set_sans_serif_family(family);
     let font = &usvg::FontdbResolver::new(|| database);
     let resolvers = usvg::Resolvers { font, ..Default::default() };
     let tree =

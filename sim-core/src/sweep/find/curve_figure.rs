@@ -37,7 +37,15 @@ pub(super) fn figure(question: &Question, answers: &[CellAnswer], condition: usi
     let means = || tried().filter_map(|(_, readings)| Some(readings[condition].value.ok()?.mean));
     let (low, high) = (means().fold(bound, f64::min), means().fold(bound, f64::max));
     let unit = metric.scaled(high.max(-low));
-    let x = axis(&x_unit, tried().map(|(value, _)| *value as f64 / x_scale));
+    let values = || tried().map(|(value, _)| *value as f64 / x_scale);
+    let (least, most) = (values().fold(f64::MAX, f64::min), values().fold(0.0, f64::max));
+    // Whole runs often lie within a few per cent of the limit, which round ends would squeeze into one spot.
+    let x = match most - least {
+        span if span > 0.0 && span < least && (!x_unit.is_empty() || span >= 4.0) => {
+            Scale::Linear { low: least - span / 4.0, high: most + span / 4.0 }
+        }
+        _ => axis(&x_unit, values()),
+    };
     let panel =
         Panel::below(&mut canvas, 220.0, x, Scale::including_zero(low / unit.size, 1.1 * high / unit.size));
     panel.draw_y(&mut canvas.svg, &unit.axis(&metric.label()));

@@ -13,6 +13,7 @@ use sim_model::kernel::math;
 use sim_model::model::metrics::Unit;
 use sim_model::model::{ChainModel, Model};
 use sim_report::metrics::Missing;
+use sim_scenario::estimate::cpu_s;
 
 /// A preview has this fraction of the blocks.
 const SHORTER_BY: u32 = 4;
@@ -190,7 +191,8 @@ impl Locator<'_, '_> {
     fn note(&self, step: i32, holds: Option<bool>) {
         let Search { question, progress, .. } = self.search;
         let value = question.value(self.curve.ground, step);
-        progress.note(question.written(value as f64), value, holds);
+        let cpu_s = question.model(self.cell, value, None, 0).map_or(0.0, |model| cpu_s(&model, false));
+        progress.note(question.written(value as f64), (cpu_s * 1e3).ceil() as u64, holds);
     }
 
     /// The conditions in whole runs of all seeds.

@@ -231,8 +231,8 @@ pub struct Progress {
 pub struct Trial {
     /// The value with its unit.
     pub value: String,
-    /// The same in the key's smallest unit.
-    pub number: u64,
+    /// The estimated CPU time of one run with it, ms.
+    pub cpu_ms: u64,
     /// Whether the conditions hold, once whole runs of all seeds have shown that.
     pub holds: Option<bool>,
 }
@@ -243,10 +243,10 @@ impl Progress {
         lock(&self.trials).clone()
     }
 
-    fn note(&self, value: String, number: u64, holds: Option<bool>) {
+    fn note(&self, value: String, cpu_ms: u64, holds: Option<bool>) {
         let mut trials = lock(&self.trials);
         trials.retain(|trial| trial.value != value);
-        trials.push(Trial { value, number, holds });
+        trials.push(Trial { value, cpu_ms, holds });
     }
 
     /// A call of the runner that counts its runs here.
