@@ -53,7 +53,7 @@ pub fn plot(folder: &Path, choice: &Choice) -> Result<SweepFigure, PlotError> {
     Ok(with_points(folder, |points| points.figure(choice))??)
 }
 
-/// What a [`Choice`] can name in a result, each with its name and in words.
+/// What a [`Choice`] can name in a result, each with its name and its label in a figure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
     /// The axes.
@@ -71,7 +71,7 @@ pub fn names(folder: &Path) -> Result<Names, PlotError> {
         let has_value = |metric: &&Metric| points.points.iter().any(|point| point.mean(metric).is_some());
         let metrics = points.metrics.iter().filter(has_value);
         Names {
-            axes: points.dimensions.iter().map(|axis| (axis.name.clone(), axis.words.clone())).collect(),
+            axes: points.dimensions.iter().map(|axis| (axis.name.clone(), axis.name.clone())).collect(),
             metrics: metrics.map(|metric| (metric.name().to_owned(), metric.label())).collect(),
         }
     })

@@ -16,7 +16,6 @@ pub use choice::{Choice, ChoiceError};
 pub use heat::{captioned_heat_map, heat_map};
 pub(crate) use points::Points;
 
-use super::axis::SweepAxis;
 use super::effects::{LevelMean, bounded_effects};
 use super::load::{Design, Sweep};
 use super::merge::Merged;
@@ -142,29 +141,6 @@ pub(super) fn unit_of(metric: &Metric, values: impl IntoIterator<Item = f64>) ->
     metric.scaled(math::sqrt(least.max(NEGLIGIBLE * most) * most))
 }
 
-/// A key in words: `execution speed`, `number of nodes`, `gas limit of rollups[1]`.
-fn in_words(path: &str) -> String {
-    let parts: Vec<&str> = path.split('.').collect();
-    let item = parts.iter().position(|part| *part == "*" || part.parse::<usize>().is_ok());
-    let (owner, key) = match (item, parts.split_last()) {
-        (Some(at), _) if parts[at] == "*" => (parts[..at].join(" "), parts[at + 1..].join(" ")),
-        (Some(at), _) => (format!("{}[{}]", parts[..at].join(" "), parts[at]), parts[at + 1..].join(" ")),
-        (None, Some((&"count", counted))) => (counted.join(" "), "count".to_owned()),
-        _ => (String::new(), parts.join(" ")),
-    };
-    let words = match key.as_str() {
-        _ if owner.is_empty() || key.is_empty() => owner + &key,
-        "count" => format!("number of {owner}"),
-        _ => format!("{key} of {owner}"),
-    };
-    words.replace('_', " ")
-}
-
-/// The name that the user gave an axis, or else its key in words.
-fn axis_in_words(axis: &SweepAxis) -> String {
-    if axis.path.as_ref() == Some(&axis.name) { in_words(&axis.name) } else { axis.name.clone() }
-}
-
 fn scenario_name(sweep: &Sweep) -> Cow<'_, str> {
     sweep.scenario.file_stem().unwrap_or_default().to_string_lossy()
 }
@@ -214,7 +190,7 @@ fn main_effects(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Sweep
         for (axis, panel) in row.iter().zip(panels) {
             let levels: Vec<&LevelMean> = effects.iter().filter(|e| e.axis == *axis).collect();
             let panel = Panel { x: Scale::Linear { low: -0.5, high: levels.len() as f64 - 0.5 }, ..panel };
-            panel.draw_y(&mut canvas.svg, &axis_in_words(&sweep.axes[*axis]));
+            panel.draw_y(&mut canvas.svg, &sweep.axes[*axis].name);
             panel.draw_floor(&mut canvas.svg, "");
             for (n, level) in levels.iter().enumerate() {
                 estimate(
@@ -249,23 +225,4 @@ fn main_effects(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<Sweep
         see: "If a panel is flat, that parameter has no effect on average.".into(),
         table,
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn keys_are_named_in_words() {
-        let keys =
-            ["chain.gas_limit", "nodes.count", "rollups.*.count", "rollups.1.execution.speed", "rollups.1"];
-        let words = [
-            "chain gas limit",
-            "number of nodes",
-            "number of rollups",
-            "execution speed of rollups[1]",
-            "rollups[1]",
-        ];
-        assert_eq!(keys.map(in_words), words);
-    }
 }

@@ -188,8 +188,9 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: &Metric, axis: usize) -> Optio
     let varying =
         |ends: [&[&PointRuns]; 2]| if levels.binned { None } else { spread(sweep, metric, axis, ends) };
     let words = |(_, range): (f64, String)| format!(" on average ({range}, depending on the other axes)");
+    let is_ordered = levels.binned || levels.sizes.iter().all(Option::is_some);
     let [(from, start, before), (to, end, after)] =
-        widest_span(&known.iter().map(|(.., seeds)| seeds.as_slice()).collect::<Vec<_>>())
+        widest_span(&known.iter().map(|(.., seeds)| seeds.as_slice()).collect::<Vec<_>>(), is_ordered)
             .map(|at| &known[at]);
     let estimate = paired(metric, before, after);
     let steps = others.iter().map(|(.., after)| paired(metric, at_first, after)).chain([estimate.clone()]);
@@ -219,15 +220,15 @@ fn effect(sweep: &Sweep, merged: &Merged, metric: &Metric, axis: usize) -> Optio
     }))
 }
 
-/// The positions of the two values of an axis between which a metric changes most, in their order. They are the ends of the axis,
-/// unless the metric turns on the way.
-fn widest_span(seeds: &[&[Observation]]) -> [usize; 2] {
+/// The positions of the two values of an axis between which a metric changes most, in their order. They are the ends of an axis that
+/// `is_ordered`, unless the metric turns on the way.
+fn widest_span(seeds: &[&[Observation]], is_ordered: bool) -> [usize; 2] {
     let mean_of = |runs: &&[Observation]| runs.iter().map(|run| run.value).sum::<f64>() / runs.len() as f64;
     let (means, last): (Vec<f64>, _) = (seeds.iter().map(mean_of).collect(), seeds.len() - 1);
     let order = |a: &usize, b: &usize| means[*a].total_cmp(&means[*b]);
     let (low, high) = ((0..=last).min_by(order).unwrap_or(0), (0..=last).max_by(order).unwrap_or(0));
     let is_monotonic = (means[last] - means[0]).abs() >= NEARLY * (means[high] - means[low]);
-    if is_monotonic { [0, last] } else { [low.min(high), low.max(high)] }
+    if is_ordered && is_monotonic { [0, last] } else { [low.min(high), low.max(high)] }
 }
 
 /// The change between two series of seeds.

@@ -11,6 +11,7 @@ use sim_core::sweep::{Merged, Store, Sweep, SweepChanges, effects, report};
 use sim_report::inference::Intervals;
 use sim_report::metrics;
 use sim_report::tables::reader;
+use std::collections::BTreeSet;
 use std::fs;
 
 const SCENARIO: &str = "(version: 2, base: \"broadcast\", seed: 1, run: (blocks: 1, warm_up: 0), nodes: (count: 30), \
@@ -356,7 +357,7 @@ fn a_report_leads_with_the_numeric_axis_and_a_line_for_each_compared_level() {
     assert_eq!(column(lead, "bandwidth")[..7], ["1", "2", "3", "4", "5", "6", "1"]);
     assert_eq!(column(lead, METRIC)[..8], ["630", "330", "230", "180", "150", "130", "629", "328"]);
     assert_eq!((lead.table.rows.len(), lead.svg.matches("<polyline").count()), (24, 4));
-    for words in ["network bandwidth", "number of nodes = 30", "gossip: after replay", "Scenario base"] {
+    for words in ["network.bandwidth (x)", "nodes.count = 30", "gossip: after replay", "Scenario base"] {
         assert!(lead.svg.contains(words), "{words}");
     }
     assert_eq!(column(paired, "difference").join(" "), "-1 -2 -3 -4 -5 -6 -2 -4 -6 -8 -10 -12");
@@ -498,4 +499,44 @@ fn every_design_has_a_legible_figure() {
             assert_eq!(figure_layout::faults(&figure.name, &figure.svg), [""; 0], "{design}");
         }
     }
+}
+
+const REGIONS: &str =
+    r#"(name: "region", levels: [("Frankfurt", {}), ("New York", {}), ("Lima", {}), ("Tokyo", {})])"#;
+
+#[test]
+fn the_effect_of_named_levels_is_that_between_their_extremes() {
+    let sweep = load(&format!("axes: [{REGIONS}]"));
+    let value = |region: &str| match region {
+        "Frankfurt" => 102.0,
+        "New York" => 100.0,
+        "Lima" => 250.0,
+        _ => 245.0,
+    };
+    let merged = made_up(&sweep, |at, r| (r < 2).then(|| Some(value(at[0]))));
+    let said = sweep::sentence(&sweep, &merged, metrics::find(METRIC).expect("a metric"));
+    assert!(said.contains("New York to Lima") && said.contains("+150 %"), "{said}");
+}
+
+#[test]
+fn lines_that_coincide_stay_visible_and_no_line_joins_names() {
+    let drawn = |axis: &str| {
+        let sweep = load(&format!("axes: [{axis}, {REGIONS}]"));
+        figure(&sweep, &made_up(&sweep, |_, r| (r < 1).then_some(Some(5.0))), "lines-").svg
+    };
+    let svg = drawn(r#"(path: "nodes.count", values: [20, 30])"#);
+    let document = roxmltree::Document::parse(&svg).expect("well-formed XML");
+    let all = |tag: &'static str| document.descendants().filter(move |node| node.has_tag_name(tag));
+    let dashes: Vec<_> = all("polyline").map(|line| line.attribute("stroke-dasharray")).collect();
+    assert_eq!((dashes.len(), BTreeSet::from_iter(&dashes).len(), dashes[0]), (4, 4, None));
+    // The first line has dots. Each other one has an outline at both points and in the legend.
+    let shapes = all("path").filter_map(|path| Some(path.attribute("d")?.split_once('m')?.1));
+    assert_eq!(
+        (all("circle").count(), all("path").count(), shapes.collect::<BTreeSet<_>>().len()),
+        (3, 9, 3)
+    );
+    assert!(all("path").all(|path| path.attribute("fill") == Some("none")));
+
+    let svg = drawn(r#"(name: "vote", levels: [("after", {}), ("before", {})])"#);
+    assert_eq!(["<polyline", "<circle", "<path"].map(|tag| svg.matches(tag).count()), [0, 5, 5]);
 }

@@ -147,6 +147,14 @@ impl RowPanel {
         }
         svg.circle((self.panel.px(value), y), 4.0, colour, 1.0, &three_digits(value));
     }
+
+    /// The same with the marker of the n-th series.
+    pub fn marked_estimate(&self, svg: &mut Svg, y: f64, value: f64, ends: Option<[f64; 2]>, series: usize) {
+        if let Some(ends) = ends {
+            self.panel.interval_across(svg, y, ends, theme::series_colour(series));
+        }
+        svg.marker((self.panel.px(value), y), series, &three_digits(value));
+    }
 }
 
 /// Draws groups of vertical bars in a panel: `values[group][series]`, in data units of the panel's `y`.

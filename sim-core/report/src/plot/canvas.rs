@@ -16,6 +16,10 @@ pub enum Swatch {
     Square,
     /// A dot.
     Dot,
+    /// The [marker](Svg::marker) of the n-th series.
+    Marker(usize),
+    /// The same on a piece of its [line](theme::overlaid_dash).
+    MarkedLine(usize),
 }
 
 /// One entry of a legend.
@@ -76,10 +80,11 @@ impl Canvas {
 
     /// Adds a legend that wraps at the page's width.
     pub fn legend(&mut self, items: &[LegendItem]) {
-        let ((left, right), room) = (self.svg.edges(), self.svg.inner_width() - 24.0);
+        let (left, right) = self.svg.edges();
         let (mut x, mut y, mut extra) = (left, self.free_top() + 14.0, 0.0);
         for item in items {
-            let width = 24.0 + theme::text_width(&item.label, theme::TEXT_SIZE);
+            let indent = if matches!(item.swatch, Swatch::MarkedLine(_)) { 46.0 } else { 24.0 };
+            let width = indent + theme::text_width(&item.label, theme::TEXT_SIZE);
             if x > left && x + width > right {
                 (x, y) = (left, y + extra + 18.0);
             }
@@ -89,8 +94,15 @@ impl Canvas {
                 }
                 Swatch::Square => self.svg.rect((x + 3.0, y - 10.0, 12.0, 12.0), item.colour, ""),
                 Swatch::Dot => self.svg.circle((x + 9.0, y - 4.0), 5.0, item.colour, 1.0, ""),
+                Swatch::Marker(series) => self.svg.marker((x + 9.0, y - 4.0), series, ""),
+                Swatch::MarkedLine(series) => {
+                    let dash = theme::overlaid_dash(series);
+                    self.svg.line((x, y - 4.0), (x + 40.0, y - 4.0), item.colour, 2.0, dash);
+                    self.svg.marker((x + 20.0, y - 4.0), series, "");
+                }
             }
-            extra = self.svg.paragraph((x + 24.0, y), TextStyle::LABEL, &item.label, room);
+            let room = self.svg.inner_width() - indent;
+            extra = self.svg.paragraph((x + indent, y), TextStyle::LABEL, &item.label, room);
             x += width + 12.0;
         }
         if !items.is_empty() {

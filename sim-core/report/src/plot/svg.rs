@@ -182,6 +182,29 @@ impl Svg {
         self.close("circle", tip);
     }
 
+    /// The marker of the n-th series, in its colour. All but the first are outlines, so that markers at one place stay visible.
+    pub fn marker(&mut self, (x, y): (f64, f64), series: usize, tip: &str) {
+        /// Paths from the centre: a square, a diamond, two triangles and two crosses.
+        const SHAPES: [&str; 6] = [
+            "m-4 -4h8v8h-8z",
+            "m0 -6l6 6l-6 6l-6 -6z",
+            "m0 -6l5.5 9.5h-11z",
+            "m0 6l5.5 -9.5h-11z",
+            "m-4.5 -4.5l9 9m0 -9l-9 9",
+            "m-6 0h12m-6 -6v12",
+        ];
+        let colour = theme::series_colour(series);
+        let Some(outlined) = series.checked_sub(1) else { return self.circle((x, y), 3.5, colour, 1.0, tip) };
+        let _ = write!(
+            self.body,
+            "<path d=\"M{} {}{}\" fill=\"none\" pointer-events=\"all\" stroke=\"{colour}\" stroke-width=\"1.75\"",
+            n(x),
+            n(y),
+            SHAPES[outlined % SHAPES.len()]
+        );
+        self.close("path", tip);
+    }
+
     /// A line of text. It is moved sideways if it would leave the page.
     pub fn text(&mut self, at: (f64, f64), style: TextStyle, text: &str) {
         self.lines(at, style, text, &[text.to_owned()]);

@@ -50,6 +50,12 @@ pub fn series_dash(n: usize) -> &'static str {
     PATTERNS[n / COLOURS % DASHES]
 }
 
+/// Dash pattern of the n-th of some lines that may coincide. Only the first is solid, so none hides those drawn before it.
+pub fn overlaid_dash(n: usize) -> &'static str {
+    const BROKEN: [&str; 7] = ["7 5", "2 4", "9 4 2 4", "4 10", "12 9", "2 3 2 9", "2 9"];
+    n.checked_sub(1).map_or("", |broken| BROKEN[broken % BROKEN.len()])
+}
+
 /// Colour of a resource.
 pub fn resource_colour(resource: Resource) -> &'static str {
     match resource {

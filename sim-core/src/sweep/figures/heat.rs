@@ -1,6 +1,6 @@
 //! A metric over the first two axes, as a map with contour lines.
 
-use super::{SweepFigure, axis_in_words, named, scenario_name};
+use super::{SweepFigure, named, scenario_name};
 use crate::sweep::grid::{Grid, NAMES_MAX};
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::{Merged, PointRuns};
@@ -48,11 +48,10 @@ pub fn captioned_heat_map(
     } else {
         Scale::Linear { low, high }
     };
-    let [up_words, across_words] = [up, across].map(axis_in_words);
-    let title = format!("The {} by {up_words} and {across_words}", metric.label());
+    let title = format!("The {} by {} and {}", metric.label(), up.name, across.name);
     let mut canvas = Canvas::column(&title, &grid.over.told(merged.is_replicated()));
     colour_bar(&mut canvas, "", &unit.text(least), &unit.text(most));
-    canvas.note(&up_words);
+    canvas.note(&up.name);
 
     let names = label_width(&canvas, rows.iter());
     let (left, top) = (canvas.svg.edges().0 + names + 10.0, canvas.top + 4.0);
@@ -131,7 +130,7 @@ pub fn captioned_heat_map(
         (left + width * columns.len() as f64 / 2.0, canvas.svg.text_bottom() + 16.0),
         canvas.svg.inner_width(),
     );
-    canvas.svg.paragraph(at, TextStyle::NOTE.at(Anchor::Middle), &across_words, room);
+    canvas.svg.paragraph(at, TextStyle::NOTE.at(Anchor::Middle), &across.name, room);
     if !contours.is_empty() {
         let levels: Vec<&str> = contours.iter().map(|(text, _)| text.as_str()).collect();
         canvas.note(&format!("Contour lines, interpolated: {}", levels.join(", ")));

@@ -1,6 +1,6 @@
 //! First and total Sobol indices of a metric, axis by axis.
 
-use super::{SweepFigure, axis_in_words, scenario_name};
+use super::{SweepFigure, scenario_name};
 use crate::sweep::effects::sobol_indices;
 use crate::sweep::load::Sweep;
 use crate::sweep::merge::Merged;
@@ -29,7 +29,7 @@ pub fn figure(sweep: &Sweep, merged: &Merged, metric: &Metric) -> Option<SweepFi
     let ends = indices.iter().flat_map(|i| [i.first_interval, i.total_interval]);
     let (low, high) = ends.fold((0.0_f64, 1.0_f64), |(l, h), (a, b)| (l.min(a), h.max(b)));
     let scale = Scale::Linear { low: low - 0.02, high: high + 0.02 };
-    let labels: Vec<String> = indices.iter().map(|i| axis_in_words(&sweep.axes[i.axis])).collect();
+    let labels: Vec<String> = indices.iter().map(|i| sweep.axes[i.axis].name.clone()).collect();
     let rows = RowPanel::new(&mut canvas, &labels, 40.0, scale, "share of the variance");
     for share in [0.0, 1.0] {
         rows.rule(&mut canvas.svg, share, theme::GRID);

@@ -2,7 +2,8 @@
 
 use super::choice::{Across, Arrangement, Dot, PanelLines};
 use super::points::{Dimension, Points};
-use super::{SweepFigure, estimate, with_intervals};
+use super::{SweepFigure, with_intervals};
+use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::keys::plural;
 use sim_model::model::metrics::Unit;
 use sim_model::records::format::Scaled;
@@ -91,8 +92,10 @@ impl Drawing<'_> {
         }
     }
 
+    /// Whether lines join the dots. Names have no order, so nothing lies between them.
     fn is_connected(&self) -> bool {
-        self.figure.scattered.is_empty()
+        !matches!(self.bottom, Bottom::Names(..))
+            && self.figure.scattered.is_empty()
             && self.figure.along.is_some()
             && self.figure.along != self.points.arm
     }
@@ -135,7 +138,7 @@ impl Drawing<'_> {
 
     fn x_name(&self) -> &str {
         match &self.bottom {
-            Bottom::Sizes(_, dimension, _) | Bottom::Names(_, dimension, _) => &dimension.words,
+            Bottom::Sizes(_, dimension, _) | Bottom::Names(_, dimension, _) => &dimension.name,
             Bottom::Metric(label, _) => label,
         }
     }
@@ -166,17 +169,17 @@ impl Drawing<'_> {
 
     /// What the figure leaves out or mixes.
     fn notes(&self) -> Vec<String> {
-        let words = |dimension: &usize| self.points.dimensions[*dimension].words.clone();
+        let name = |dimension: &usize| self.points.dimensions[*dimension].name.clone();
         let mut notes = Vec::new();
         if let (Bottom::Metric(..), Some(along), true) =
             (&self.bottom, self.figure.along, self.is_connected())
         {
-            notes.push(format!("Each line runs through the values of {}.", words(&along)));
+            notes.push(format!("Each line runs through the values of {}.", name(&along)));
         }
         if !self.figure.scattered.is_empty() {
             notes.push(format!(
                 "The points also differ in {}.",
-                list(&self.figure.scattered.iter().map(words).collect::<Vec<_>>())
+                list(&self.figure.scattered.iter().map(name).collect::<Vec<_>>())
             ));
         }
         let lack =
@@ -201,7 +204,7 @@ impl Drawing<'_> {
         let item = |level: &usize| {
             let (series, lines) = (self.series(*level), figure.lines?);
             let swatch =
-                if self.is_connected() { Swatch::Line(theme::series_dash(series)) } else { Swatch::Dot };
+                if self.is_connected() { Swatch::MarkedLine(series) } else { Swatch::Marker(series) };
             let is_drawn = figure.panels.values().any(|panel| panel.contains_key(level));
             is_drawn.then(|| {
                 LegendItem::new(points.describe(lines, *level), theme::series_colour(series), swatch)
@@ -281,7 +284,7 @@ impl Drawing<'_> {
         match &self.bottom {
             Bottom::Metric(label, unit) => panel.draw_x(svg, &unit.axis(label)),
             Bottom::Sizes(_, dimension, levels) if levels.len() > TICKS_MAX => {
-                panel.draw_x(svg, &dimension.with_unit(&dimension.words));
+                panel.draw_x(svg, &dimension.name_with_unit());
             }
             Bottom::Sizes(_, dimension, levels) => {
                 // The last value is named before those in between, which may find no room.
@@ -295,7 +298,7 @@ impl Drawing<'_> {
                     svg.line((x, floor), (x, floor + 4.0), theme::AXIS, 1.0, "");
                     svg.optional_text((x, floor + 18.0), style, &DataCell::Num(size).plain());
                 }
-                panel.draw_floor(svg, &dimension.with_unit(&dimension.words));
+                panel.draw_floor(svg, &dimension.name_with_unit());
             }
             Bottom::Names(_, dimension, levels) => {
                 let names: Vec<String> =
@@ -310,7 +313,7 @@ impl Drawing<'_> {
                 svg.paragraph(
                     (panel.left + panel.width / 2.0, svg.text_bottom() + 16.0),
                     style,
-                    &dimension.words,
+                    &dimension.name,
                     panel.width,
                 );
             }
@@ -320,20 +323,32 @@ impl Drawing<'_> {
     fn draw_line(&self, svg: &mut Svg, panel: &Panel, level: usize, dots: &[Dot]) {
         let (series, size) = (self.series(level), self.unit.size);
         let colour = theme::series_colour(series);
-        // Above a name, the intervals of several lines stand side by side.
-        let is_shared = matches!(self.bottom, Bottom::Names(..)) && self.is_connected();
-        let shift =
-            if is_shared { 0.2 * ((series as f64 + 0.5) / self.lines.len() as f64 - 0.5) } else { 0.0 };
+        // Above a name, the dots of several series stand side by side.
+        let (count, is_shared) = (
+            self.lines.len() as f64,
+            matches!(self.bottom, Bottom::Names(x, ..) if Some(x) != self.points.arm),
+        );
+        let step = if is_shared && count > 1.0 { (0.7 / count).min(0.15) } else { 0.0 };
+        let shift = step * (series as f64 - (count - 1.0) / 2.0);
         let place = |dot: &Dot| Some((self.x(dot)? + shift, dot.y.ok()?));
         if self.is_connected() {
-            let path: Vec<_> = dots.iter().map(|dot| place(dot).map(|(x, y)| (x, y.mean / size))).collect();
-            line::draw(svg, panel, &path, colour, 2.0, theme::series_dash(series));
+            let mut path: Vec<_> =
+                dots.iter().map(|dot| place(dot).map(|(x, y)| (x, y.mean / size))).collect();
+            // Named levels have only the order of the metric along the bottom.
+            if self.figure.along.is_some_and(|along| !self.points.dimensions[along].is_numeric) {
+                let x = |place: &Option<(f64, f64)>| place.map_or(f64::MAX, |(x, _)| x);
+                path.cold_sort_by(|a, b| x(a).total_cmp(&x(b)));
+            }
+            line::draw(svg, panel, &path, colour, 2.0, theme::overlaid_dash(series));
         }
         for (dot, (x, y)) in dots.iter().filter_map(|dot| Some((dot, place(dot)?))) {
             if let (Bottom::Metric(_, unit), Some(ends)) = (&self.bottom, dot.x.and_then(|x| x.ends)) {
                 panel.interval_across(svg, panel.py(y.mean / size), ends.map(|end| end / unit.size), colour);
             }
-            estimate(svg, panel, x, &y, &self.unit, colour);
+            if let Some(ends) = y.ends {
+                panel.interval_up(svg, panel.px(x), ends.map(|end| end / size), colour);
+            }
+            svg.marker((panel.px(x), panel.py(y.mean / size)), series, &self.unit.text(y.mean));
         }
     }
 
@@ -347,7 +362,7 @@ impl Drawing<'_> {
         scale: Scale,
         axis: &str,
     ) {
-        const STEP: f64 = 8.0;
+        const STEP: f64 = 10.0;
         if !name.is_empty() {
             canvas.note(name);
         }
@@ -356,10 +371,9 @@ impl Drawing<'_> {
         for (n, (level, dots)) in lines.iter().enumerate() {
             let (offset, size) = (STEP * (n as f64 - (lines.len() - 1) as f64 / 2.0), self.unit.size);
             for (row, value) in dots.iter().filter_map(|dot| self.x(dot).zip(dot.y.ok())) {
-                let ends = value.ends.map(|[low, high]| (low / size, high / size));
-                let (y, colour) =
-                    (rows.middle(row as usize) + offset, theme::series_colour(self.series(*level)));
-                rows.estimate(&mut canvas.svg, y, value.mean / size, ends, colour);
+                let (y, ends) =
+                    (rows.middle(row as usize) + offset, value.ends.map(|ends| ends.map(|end| end / size)));
+                rows.marked_estimate(&mut canvas.svg, y, value.mean / size, ends, self.series(*level));
             }
         }
     }
@@ -367,8 +381,7 @@ impl Drawing<'_> {
     /// A row for each point, with all its levels. Metrics are in the units of their names.
     fn table(&self) -> DataTable {
         let Self { points, figure, .. } = self;
-        let mut columns: Vec<String> =
-            points.dimensions.iter().map(|axis| axis.with_unit(&axis.name)).collect();
+        let mut columns: Vec<String> = points.dimensions.iter().map(Dimension::name_with_unit).collect();
         if let Across::Metric(x) = &figure.x {
             // Two columns cannot have one name.
             let name = if **x == figure.y && figure.reference.is_none() { "x" } else { x.name() };

@@ -1,6 +1,6 @@
 //! The points of any result, in one form: a sweep's points over its axes, or arms over the keys in which they differ.
 
-use super::{in_words, scenario_name, unit_of};
+use super::{scenario_name, unit_of};
 use crate::explain;
 use crate::sweep::alike::Levels;
 use crate::sweep::effects::between;
@@ -29,8 +29,6 @@ const UNCHANGED: &str = "unchanged";
 pub(crate) struct Dimension {
     /// The name of the axis or key.
     pub name: String,
-    /// The same for a reader.
-    pub words: String,
     /// The unit of its sizes; may be empty.
     pub unit: String,
     /// Whether its levels are numbers, which are then in ascending order.
@@ -104,7 +102,6 @@ impl<'a> Points<'a> {
             let sizes = levels.sizes.iter().map(|size| size.map(|size| size * factor)).collect::<Vec<_>>();
             dimensions.push(Dimension {
                 name: axis.name.clone(),
-                words: super::axis_in_words(axis),
                 unit,
                 is_numeric: levels.sizes.iter().all(Option::is_some),
                 is_log: axis.log,
@@ -142,7 +139,6 @@ impl<'a> Points<'a> {
         }
         let mut dimensions = vec![Dimension {
             name: "arm".to_owned(),
-            words: "arm".to_owned(),
             unit: String::new(),
             is_numeric: false,
             is_log: false,
@@ -219,13 +215,13 @@ impl<'a> Points<'a> {
         self.points.iter().any(|point| point.runs.len() > 1)
     }
 
-    /// A level in words, such as `execution speed = 2x`.
+    /// A level with its dimension, such as `execution.speed = 2x`.
     pub fn describe(&self, dimension: usize, level: usize) -> String {
-        let Dimension { words, levels, is_numeric, .. } = &self.dimensions[dimension];
+        let Dimension { name, levels, is_numeric, .. } = &self.dimensions[dimension];
         match &levels[level].0 {
             label if self.arm == Some(dimension) => label.clone(),
-            label if *is_numeric => format!("{words} = {label}"),
-            label => format!("{words}: {label}"),
+            label if *is_numeric => format!("{name} = {label}"),
+            label => format!("{name}: {label}"),
         }
     }
 }
@@ -248,14 +244,7 @@ impl Dimension {
             *size = size.zip(numeric).map(|(size, kind)| size / kind.scale(&unit) as f64);
         }
         levels.cold_sort_by(|a, b| a.1.unwrap_or(0.0).total_cmp(&b.1.unwrap_or(0.0)));
-        Self {
-            words: in_words(&path),
-            name: path,
-            unit,
-            is_numeric: numeric.is_some(),
-            is_log: false,
-            levels,
-        }
+        Self { name: path, unit, is_numeric: numeric.is_some(), is_log: false, levels }
     }
 
     /// The level that a user means. A number may be written in any unit.
@@ -268,13 +257,10 @@ impl Dimension {
         self.levels.iter().position(|(label, _)| label == written).or_else(by_size)
     }
 
-    /// A name with the unit of its sizes.
-    pub fn with_unit(&self, name: &str) -> String {
-        if self.unit.is_empty() || !self.is_numeric {
-            name.to_owned()
-        } else {
-            format!("{name} ({})", self.unit)
-        }
+    /// Its name with the unit of its sizes.
+    pub fn name_with_unit(&self) -> String {
+        let Self { name, unit, .. } = self;
+        if unit.is_empty() || !self.is_numeric { name.clone() } else { format!("{name} ({unit})") }
     }
 }
 
