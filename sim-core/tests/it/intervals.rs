@@ -371,3 +371,12 @@ fn two_stale_blocks_name_no_bottleneck() {
         format!("Bottleneck: unresolved. No effect is significant; about {needed} replications would settle");
     assert!(bottleneck.verdict().starts_with(&verdict), "{}", bottleneck.verdict());
 }
+
+#[test]
+fn two_seeds_of_a_tail_give_the_interval_that_the_manual_derives() {
+    // The t interval is 100 ± 12.71, and the logarithmic scale makes that 88.07 to 113.55. The variation of 1.414 % gives a
+    // skewness of 0.08, which adds 3.05 above. Unseen blocks allow for 100 * 30 * 1.414 % / 3 = 14.14, added in quadrature.
+    let runs = [99.0, 101.0].map(|value| Observation::sized(value, 8.0));
+    let bounds = Bounds::of(metric("verified_p95_ms"), &runs, &mut Intervals::new(0.95)).expect("runs");
+    assert_eq!(bounds.ends.expect("two seeds").map(|end| (10.0 * end).round()), [881.0, 1_218.0]);
+}
