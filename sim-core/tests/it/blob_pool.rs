@@ -3,6 +3,7 @@
 use crate::beacon_support::{assert_within, metric, run};
 use sim_core::RunRecord;
 use sim_model::net::message::MessageKind;
+use sim_model::records::warnings::RunWarningKind;
 
 const BLOB_BYTES: f64 = 131_072.0;
 
@@ -53,6 +54,33 @@ fn a_block_has_only_the_blobs_that_its_builder_holds() {
     // Transactions that are submitted as the block goes out have reached nobody else.
     assert_within(blobs(r#"(private: 0, max_age: "1 us")"#), 0.0, 1.0);
     assert_eq!(blobs(r#"(private: 1, max_age: "1 us")"#), 6.0);
+}
+
+#[test]
+fn a_warning_counts_the_blobs_that_are_dropped() {
+    let dropped = |pool: &str| {
+        let record = pooled(pool);
+        let lacking = 48 - (8.0 * metric(&record, "blobs_per_block")).round() as u64;
+        let warning =
+            record.warnings.iter().find(|warning| warning.message.contains("`chain.blob_pool.min_age`"));
+        assert!(warning.is_none_or(|warning| warning.message.contains(&format!(" {lacking} of the 48 "))));
+        (lacking, warning.map(|warning| warning.kind))
+    };
+    assert_eq!(dropped("(private: 0)"), (0, None));
+    // Up to 2 of the 48 blobs are less than 5 %.
+    let ages = ["1 us", "100 ms", "200 ms", "400 ms", "800 ms", "1600 ms"];
+    let kinds = ages.map(|age| {
+        let (lacking, kind) =
+            dropped(&format!(r#"(private: 0, per_transaction: 1, min_age: "0 s", max_age: "{age}")"#));
+        let expected = if lacking > 2 { RunWarningKind::LostDemand } else { RunWarningKind::Undelivered };
+        assert_eq!(kind, (lacking > 0).then_some(expected), "{age}: {lacking}");
+        kind
+    });
+    assert!(
+        kinds.contains(&Some(RunWarningKind::LostDemand))
+            && kinds.contains(&Some(RunWarningKind::Undelivered)),
+        "{kinds:?}"
+    );
 }
 
 #[test]

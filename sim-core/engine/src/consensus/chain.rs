@@ -114,7 +114,7 @@ pub struct Chain {
     catch_up: CatchUp,
     pub(super) payloads: Option<Box<Payloads>>,
     pub(crate) publication: Publication,
-    pub(super) blob_pool: Option<Box<BlobPool>>,
+    pub(crate) blob_pool: Option<Box<BlobPool>>,
     batches: Option<Box<Batches>>,
     pub(crate) opaque: Option<Box<Opaque>>,
     build_time_ns: Option<u64>,

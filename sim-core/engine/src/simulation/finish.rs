@@ -27,6 +27,7 @@ use sim_model::kernel::sorted::{SortedMap, SortedSet};
 use sim_model::kernel::time::SimTime;
 use sim_model::keys::Settings;
 use sim_model::model::Model;
+use sim_model::records::format::{count, percent};
 use sim_model::records::record::{BlockRecord, NodeRecord, RunRecord, TransactionRecord};
 use sim_model::records::spool::Spool;
 use sim_model::records::warnings;
@@ -305,7 +306,32 @@ fn warnings_of_world<D: Dissemination>(world: &World<D>, record: &RunRecord) -> 
     found.extend(warn_if(hides_slots, RunWarningKind::Other, warnings::HIDDEN_SLOTS));
     found.extend(warn_if(falls_behind(world, record), RunWarningKind::Drift, warnings::UNWRITTEN));
     found.extend(warn_if(is_overloaded, RunWarningKind::Drift, warnings::OVERLOADED_HOSTS));
+    found.extend(world.chains.iter().filter_map(|chain| dropped_blobs(chain, record)));
     found
+}
+
+/// The warning that the measured blocks have fewer blobs than the scenario submits.
+fn dropped_blobs(chain: &ChainState, record: &RunRecord) -> Option<RunWarning> {
+    /// From this share on, the blocks are too light to stand for the scenario's.
+    const SERIOUS: f64 = 0.05;
+    let ChainState::Blocks(chain) = chain else { return None };
+    let pool = chain.blob_pool.as_ref()?;
+    let blocks = record.blocks.iter().filter(|block| block.chain == chain.chain && block.measured);
+    let [submitted, dropped] = blocks
+        .map(|block| pool.submitted_and_left_out(&chain.schedule, block.slot))
+        .fold([0; 2], |sums, blobs| [0, 1].map(|at| sums[at] + u64::from(blobs[at])));
+    (dropped > 0).then(|| {
+        let share = dropped as f64 / submitted as f64;
+        let kind = if share < SERIOUS { RunWarningKind::Undelivered } else { RunWarningKind::LostDemand };
+        let message = format!(
+            "The measured blocks lack {} of the {} blobs that were submitted for them ({}), because these reached the builder too \
+             late. They are dropped instead of being included later. A higher `chain.blob_pool.min_age` gives them more time.",
+            count(dropped),
+            count(submitted),
+            percent(share)
+        );
+        RunWarning::new(kind, message)
+    })
 }
 
 /// Lets other runs of the same users reuse the transactions of this one.

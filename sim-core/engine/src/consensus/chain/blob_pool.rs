@@ -1,7 +1,7 @@
 //! The propagation of blob transactions through the nodes' blobpools.
 //!
 //! **Captures.** The blobs of a slot's block are submitted in transactions, at random times before it is due, and at nodes
-//! that are up. The block leaves out those that its builder lacks when it is published.
+//! that are up. The block leaves out those that its builder lacks when it is published, and a warning counts their blobs.
 //! A node that has a transaction announces it to the neighbours that have not announced it, and these request it. A request that is
 //! not answered in time goes to another announcer. With a sparse blobpool, most nodes only fetch their own columns and one more, once
 //! two providers have announced the transaction. A node that lacks any blob of a block misses, and waits for the columns. With cell
@@ -181,6 +181,14 @@ impl BlobPool {
             self.left_out.insert(slot, numbers);
         }
         blobs.into_iter().sum()
+    }
+
+    /// The blobs that were submitted for a slot, and those of them that its block has left out.
+    pub(crate) fn submitted_and_left_out(&self, schedule: &Schedule, slot: u32) -> [u32; 2] {
+        let is_left_out =
+            |number: &u32| self.left_out.get(&slot).is_some_and(|numbers| numbers.contains(number));
+        let left_out = self.public(schedule, slot).filter(|(number, _)| is_left_out(number));
+        [self.blobs_in(schedule, slot), left_out.map(|(_, blobs)| blobs).sum()]
     }
 
     /// Blobs of a slot's block that its columns omit.
