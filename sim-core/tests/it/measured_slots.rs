@@ -156,7 +156,7 @@ fn a_table_that_cannot_be_replayed_as_it_stands_names_the_cause() {
         ("published_ms,relayed\n1,perhaps\n", "neither true nor false"),
         ("published,execution_ms\n1,2\n", "`published` has times"),
         ("time_ms,blobs,count\n500,1,1000\n3900,2,1\n", "this is a distribution"),
-        ("name,time_ms\na,500\nSum,500\n", "`Sum` is no slot"),
+        ("name,time_ms\na,500\nSum,500\n", "slots.csv:3:1: `Sum`"),
     ] {
         let error = parsed(text, &[]).err().unwrap_or_default();
         assert!(error.contains(cause), "{text}: {error}");

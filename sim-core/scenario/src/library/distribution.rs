@@ -136,20 +136,20 @@ fn three_digits(value: f64) -> u64 {
 /// The values of a column in the unit of their quantity.
 fn values(sheet: &mut Sheet<'_>, column: usize, quantity: Quantity) -> Result<Vec<u64>, ParseError> {
     let cells: Vec<_> = (0..sheet.rows.len()).map(|row| sheet.cell(row, column)).collect::<Result<_, _>>()?;
-    let numbers: Vec<f64> = cells.iter().map(|cell| sheet.number(cell)).collect::<Result<_, _>>()?;
-    let (what, scale) = match quantity {
-        Quantity::Blobs if sheet.headings.get(column).is_some_and(|heading| unit::names_a_time(heading)) => {
+    let is_time = sheet.headings.get(column).is_some_and(|heading| unit::names_a_time(heading));
+    let mut millionths = |what: &str| -> Result<Vec<f64>, ParseError> {
+        sheet.taken.insert(column, what.to_owned());
+        cells.iter().map(|cell| Ok(sheet.number(cell)? * MILLION as f64)).collect()
+    };
+    let numbers = match quantity {
+        Quantity::Blobs if is_time => {
             return Err(sheet.heading_error("the values are times, not numbers of blobs"));
         }
-        Quantity::Blobs => ("blobs per block".to_owned(), MILLION as f64),
-        Quantity::Demand => ("relative demand in any unit".to_owned(), MILLION as f64),
-        Quantity::Time => {
-            let (symbol, ns) = unit::of_column(sheet, column, numbers.iter().copied().fold(0.0, f64::max))?;
-            (format!("publication time in {symbol}"), ns)
-        }
+        Quantity::Blobs => millionths("blobs per block")?,
+        Quantity::Demand => millionths("relative demand in any unit")?,
+        Quantity::Time => unit::times_ns(sheet, column, &cells)?,
     };
-    sheet.taken.insert(column, what);
-    let scaled = |(number, cell): (&f64, _)| match number * scale {
+    let scaled = |(number, cell): (&f64, _)| match *number {
         value if (0.0..=VALUE_MAX).contains(&value) => Ok(value.round() as u64),
         _ => Err(sheet.error(Some(cell), "the value is negative or too large")),
     };

@@ -7,7 +7,10 @@ use super::columns::has;
 use super::graph::summary;
 use super::table::heading::{self, plain};
 use super::table::number::{Numbers, as_digits, excerpt, is_word};
-use super::table::{ParseError, RowReader, TextCell, error_at, has_only_words, width};
+use super::table::{
+    ParseError, REPEATED_HEADINGS, ROW_OF_UNITS, RowReader, TextCell, error_at, has_only_units,
+    has_only_words, width,
+};
 
 /// The headings that the user gives for `from` and `to`.
 pub(super) type Named<'n> = [(&'n str, &'n str)];
@@ -80,14 +83,23 @@ impl<'t> EdgeList<'t> {
         }
     }
 
-    /// Opens a list that names its nodes, for example by peer id. Only a row with a single cell can be a title.
+    /// Opens a list that names its nodes, for example by peer id. A title has a single cell, unless `from` or `source` is just below it.
     pub fn of_names(text: &'t str, named: &Named<'_>) -> Result<Self, ParseError> {
         let mut list = Self::open(text, named)?;
         if !list.headings.is_empty() {
             return Ok(list);
         }
         while list.rows.next_row(&mut list.cells)? && width(&list.cells) == 1 {}
-        let headings = texts(&list.cells);
+        let (mut headings, second_at) = (texts(&list.cells), list.rows.at);
+        // A row that groups the columns may stand above their headings.
+        if list.rows.next_row(&mut list.cells)?
+            && named_ends(&list.cells, named)
+                .is_some_and(|(a, _)| has("from source src", &plain(&list.cells[a].text)))
+        {
+            headings = texts(&list.cells);
+        } else {
+            list.rows.at = second_at;
+        }
         let column = |names| headings.iter().position(|heading| has(names, &plain(heading)));
         let crawled =
             column("peer peerid node nodeid id").zip(column("neighbor neighbour neighborid neighbourid"));
@@ -134,6 +146,16 @@ impl<'t> EdgeList<'t> {
         }
         let (text, cells) = (self.rows.text, &self.cells[..width(&self.cells)]);
         let refuse = |problem: String| error_at(text, cells[0].at, problem);
+        if cells.iter().map(|cell| &*cell.text).eq(self.headings.iter().map(String::as_str)) {
+            return Err(refuse(REPEATED_HEADINGS.to_owned()));
+        }
+        // Nodes may be called `s` and `x`, but not by a dash.
+        if !self.headings.is_empty()
+            && cells.iter().any(|cell| !cell.text.contains(char::is_alphanumeric))
+            && has_only_units(cells)
+        {
+            return Err(refuse(ROW_OF_UNITS.to_owned()));
+        }
         // If rows differ in width, a node may be missing, or they are lists of neighbours.
         let (count, expected) = (cells.len(), *self.width.get_or_insert(cells.len()));
         let has_spare_cell = cells.get(expected).is_some_and(|cell| !cell.text.starts_with('#'));

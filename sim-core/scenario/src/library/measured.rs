@@ -2,6 +2,7 @@
 
 use super::cloudping;
 use super::columns::ColumnRole;
+use super::distribution::unit::of_cell;
 use super::location::{LATITUDE, LONGITUDE};
 use super::sheet::Sheet;
 use super::table::{ParseError, TextCell, error_at, heading, width};
@@ -312,10 +313,8 @@ fn value(
     if NOTHING.contains(&cell.text.to_lowercase().as_str()) {
         return Ok(None);
     }
-    let units = [("ms", 1e6), ("us", 1e3), ("\u{b5}s", 1e3), ("\u{3bc}s", 1e3), ("ns", 1.0), ("s", 1e9)];
-    let suffix = units.into_iter().find_map(|(name, ns)| Some((cell.text.strip_suffix(name)?, ns)));
-    let (number, unit) = suffix.unwrap_or((&cell.text, unit));
-    let number = TextCell { text: number.trim_end().into(), at: cell.at };
+    let (number, own_unit) = of_cell(cell);
+    let unit = own_unit.unwrap_or(unit);
     // `ping` prints milliseconds with three decimals.
     let ns = if unit >= 1e6 { sheet.small_number(&number) } else { sheet.number(&number) }? * unit;
     if !(0.0..=2.0 * ONE_WAY_MAX_NS as f64).contains(&ns) {

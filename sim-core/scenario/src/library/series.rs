@@ -2,7 +2,7 @@
 
 use super::columns::{has, terms};
 use super::sheet::Sheet;
-use super::table::number::{excerpt, thousands_mark, without_thousands};
+use super::table::number::{excerpt, split_unit, thousands_mark, without_thousands};
 use super::table::{ParseError, TextCell};
 use super::table_file::TableKind;
 use super::{Library, LoadError};
@@ -235,7 +235,7 @@ fn date_parts(date: &str) -> Option<Vec<f64>> {
     date.trim_end_matches(',').split(['-', '/', '.']).map(|part| part.parse().ok()).collect()
 }
 
-/// A number in the unit of its heading, a time of day, or a date with an optional time.
+/// A number in its own unit or that of its heading, a time of day, or a date with an optional time.
 fn seconds(
     sheet: &mut Sheet<'_>,
     cell: &TextCell<'_>,
@@ -252,6 +252,10 @@ fn seconds(
         return moment_s(text, order)
             .map(|local_s| local_s - offset_s)
             .ok_or_else(|| sheet.error(Some(cell), problem));
+    }
+    let (bare, word) = split_unit(&cell.text);
+    if let Some((_, own_unit_s)) = UNITS.iter().find(|(list, _)| has(list, word)) {
+        return Ok(sheet.number(&TextCell { text: bare.into(), at: cell.at })? * own_unit_s);
     }
     let number = sheet.number(cell)?;
     let of_unix_time =

@@ -2,7 +2,10 @@
 
 use super::columns::has;
 use super::table::number::{Numbers, excerpt, is_grouped, is_word};
-use super::table::{ParseError, RowReader, TextCell, error_at, has_only_words, width};
+use super::table::{
+    ParseError, REPEATED_HEADINGS, ROW_OF_UNITS, RowReader, TextCell, error_at, has_only_units,
+    has_only_words, width,
+};
 use super::weights::integer_weights;
 use std::collections::BTreeMap;
 
@@ -84,6 +87,13 @@ impl<'t> Sheet<'t> {
         if text.trim_start().starts_with(['(', '<']) {
             return Err(error_at(text, 0, "expected a table: one row a line, cells separated by commas"));
         }
+        if text.trim_start().starts_with("```") {
+            return Err(error_at(
+                text,
+                0,
+                "the table is in a Markdown code block; remove the lines with ```",
+            ));
+        }
         let mut reader = RowReader::new(text);
         let separator = reader.separator;
         let numbers = Numbers::new(separator);
@@ -124,6 +134,38 @@ impl<'t> Sheet<'t> {
     /// An error about the headings.
     pub fn heading_error(&self, problem: impl Into<String>) -> ParseError {
         error_at(self.text, self.headings_at, problem)
+    }
+
+    /// Names the cause of an error that is in or just above a row without values: one of units, headings or totals.
+    pub fn explained(&self, error: ParseError) -> ParseError {
+        let start: usize = self.text.split_inclusive('\n').take(error.line - 1).map(str::len).sum();
+        let at = self.rows.partition_point(|row| row.first().is_some_and(|cell| cell.at < start));
+        let Some(row @ [first, ..]) = self.rows.get(at).map(Vec::as_slice) else { return error };
+        let is_second = at == 0 && !self.headings.is_empty() && self.rows.len() > 1;
+        let in_row = |problem: String| self.error(Some(first), problem);
+        let is_over_numbers = || {
+            let is_number = |column: &usize| {
+                self.value(1, *column).is_some_and(|cell| cell.text.starts_with(|c: char| c.is_ascii_digit()))
+            };
+            let mut numeric = (0..self.rows[1].len()).filter(is_number).peekable();
+            numeric.peek().is_some() && numeric.all(|column| self.value(0, column).is_some())
+        };
+        if row[..width(row)].iter().map(|cell| &*cell.text).eq(self.headings.iter().map(String::as_str)) {
+            in_row(REPEATED_HEADINGS.to_owned())
+        } else if is_second && has_only_units(row) {
+            in_row(ROW_OF_UNITS.to_owned())
+        } else if is_second && has_only_words(row) && is_over_numbers() {
+            // A word in place of the first value looks the same.
+            let line = self.error(Some(first), "").line;
+            let doubt =
+                format!("line {line} has no numbers: if it is a second row of headings, keep only one");
+            ParseError { problem: format!("{}; {doubt}", error.problem), ..error }
+        } else if has("sum total", &first.text.to_lowercase()) && at > 0 && at + 1 == self.rows.len() {
+            let label = &first.text;
+            in_row(format!("`{label}` seems to be the sum of the rows above; leave it out"))
+        } else {
+            error
+        }
     }
 
     /// Refuses a row whose cells are probably under the wrong headings.

@@ -233,8 +233,12 @@ fn time_column(sheet: &Sheet<'_>) -> Result<usize, ParseError> {
     if let Some(column) = sheet.named("time") {
         return Ok(column);
     }
-    let timed: Vec<usize> =
-        (0..sheet.headings.len()).filter(|column| unit::names_a_time(&sheet.headings[*column])).collect();
+    let is_timed = |column: &usize| {
+        let first = (0..sheet.rows.len()).find_map(|row| sheet.value(row, *column));
+        unit::names_a_time(&sheet.headings[*column])
+            || first.is_some_and(|cell| unit::of_cell(cell).1.is_some())
+    };
+    let timed: Vec<usize> = (0..sheet.headings.len()).filter(is_timed).collect();
     let is_named =
         |column: &usize| terms(&sheet.headings[*column]).iter().any(|term| term.starts_with("publi"));
     let named: Vec<usize> = timed.iter().copied().filter(is_named).collect();
@@ -258,20 +262,17 @@ fn time_column(sheet: &Sheet<'_>) -> Result<usize, ParseError> {
 
 /// By row: the time after the slot's start, if it has one.
 fn times_ns(sheet: &mut Sheet<'_>, column: usize) -> Result<Vec<Option<u64>>, ParseError> {
-    let cells: Vec<_> = (0..sheet.rows.len()).map(|row| sheet.value(row, column).cloned()).collect();
-    let numbers = cells.iter().map(|cell| cell.as_ref().map(|cell| sheet.number(cell)).transpose());
-    let numbers: Vec<Option<f64>> = numbers.collect::<Result<_, _>>()?;
-    let (symbol, unit_ns) =
-        unit::of_column(sheet, column, numbers.iter().flatten().copied().fold(0.0, f64::max))?;
-    sheet.taken.insert(column, format!("publication time in {symbol}"));
-    let scaled = |(number, cell): (&Option<f64>, &Option<_>)| match number.map(|time| time * unit_ns) {
-        Some(ns) if !(0.0..=TIME_MAX_NS).contains(&ns) => Err(sheet.error(
-            cell.as_ref(),
-            "the time is negative or too large; times count from the start of their slot",
-        )),
-        ns => Ok(ns.map(|ns| ns.round() as u64)),
-    };
-    numbers.iter().zip(&cells).map(scaled).collect()
+    let with_time = (0..sheet.rows.len()).filter_map(|row| Some((row, sheet.value(row, column)?.clone())));
+    let (rows, cells): (Vec<usize>, Vec<_>) = with_time.unzip();
+    let mut all = vec![None; sheet.rows.len()];
+    for ((row, cell), ns) in rows.into_iter().zip(&cells).zip(unit::times_ns(sheet, column, &cells)?) {
+        if !(0.0..=TIME_MAX_NS).contains(&ns) {
+            let problem = "the time is negative or too large; times count from the start of their slot";
+            return Err(sheet.error(Some(cell), problem));
+        }
+        all[row] = Some(ns.round() as u64);
+    }
+    Ok(all)
 }
 
 fn whole(sheet: &mut Sheet<'_>, row: usize, column: usize, most: f64) -> Result<u64, ParseError> {

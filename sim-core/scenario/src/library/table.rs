@@ -58,6 +58,17 @@ pub fn has_only_words(row: &[TextCell<'_>]) -> bool {
     row.iter().all(|cell| cell.is_empty() || number::is_word(&cell.text))
 }
 
+/// Whether a row has only units, and dashes or nothing in the columns without one.
+pub fn has_only_units(row: &[TextCell<'_>]) -> bool {
+    row.iter().all(|cell| !cell.text.contains(char::is_alphanumeric) || heading::is_unit(&cell.text))
+}
+
+/// The message for a row that equals the headings, as where two files were joined.
+pub const REPEATED_HEADINGS: &str = "this row repeats the headings; remove it";
+/// The message for a row that [has only units](has_only_units).
+pub const ROW_OF_UNITS: &str =
+    "this is a row of units; remove it, and put each unit into its heading, as in `time (ms)`";
+
 /// Reads a table row by row.
 pub struct RowReader<'t> {
     pub text: &'t str,

@@ -96,8 +96,8 @@ impl TableKind {
                 None if is_parquet(name.file) => Sheet::read_with(&text, true)?,
                 None => Sheet::read(quoted.as_deref().unwrap_or(&text))?,
             };
-            named.iter().try_for_each(|(key, heading)| sheet.choose(key, heading))?;
-            read(&mut sheet)
+            let chosen = named.iter().try_for_each(|(key, heading)| sheet.choose(key, heading));
+            chosen.and_then(|()| read(&mut sheet)).map_err(|error| sheet.explained(error))
         };
         open().map_err(|error| LoadError::in_file(name.file, &error))
     }

@@ -86,6 +86,54 @@ fn every_kind_is_the_same_as_a_spreadsheet_saves_it() {
 }
 
 #[test]
+fn every_kind_reads_past_a_row_without_values_or_names_it() {
+    for (lines, headings, rows) in KINDS {
+        let (expected, _) = read(lines, "t.csv", format!("{headings}\n{rows}")).expect(headings);
+        let row = |first: &str, last: &str| {
+            format!("{}{last}", format!("{first},").repeat(headings.matches(',').count()))
+        };
+        for (table, cause) in [
+            (format!("{headings}\n{}\n{rows}", row("-", "[ms]")), "2:1: this is a row of units"),
+            (format!("{headings}\n{}\n{rows}", row("", "Mbit/s")), "2:1: this is a row of units"),
+            (format!("{}\n{headings}\n{rows}", row("Details", "Values")), "second row of headings"),
+            (format!("Details{}\n{headings}\n{rows}", row("", "Values")), "second row of headings"),
+            (format!("{headings}\n{rows}{headings}\n"), "repeats the headings"),
+        ] {
+            match read(lines, "t.csv", &table) {
+                Ok((model, _)) => assert!(model == expected, "{table}"),
+                Err(error) => assert!(error.contains(cause), "{table}{error}"),
+            }
+        }
+    }
+}
+
+#[test]
+fn an_edge_list_of_names_may_have_a_row_above_its_headings() {
+    let edges =
+        |above: &str| read(EDGES, "t.csv", format!("{above}from,to\nann,bob\nbob,eve\n")).expect(above).0;
+    assert!(edges("Sender,Receiver\n") == edges(""));
+}
+
+#[test]
+fn a_time_may_have_its_unit_in_the_cell() {
+    for (lines, clean, written) in [
+        (SLOTS, "slot,published_ms\n1,450\n2,1250\n3,7\n", "slot,published_ms\n1,450 ms\n2,1.25s\n3,7\n"),
+        (SLOTS, "slot,published_ms\n1,450\n2,0.5\n", "slot,published\n1,450 ms\n2,500 us\n"),
+        (SLOTS, "percentile,ms\n0,450\n100,2000\n", "percentile,time\n0,450 ms\n100,2 s\n"),
+        (SERIES, "time_s,rate\n0,20\n2,50\n60,5\n", "time,rate\n0 s,20\n2000 ms,50\n1 min,5\n"),
+    ] {
+        let [clean, read] = [clean, written].map(|table| read(lines, "t.csv", table).expect(table).0);
+        assert!(clean == read, "{written}");
+    }
+    for (table, cause) in [
+        ("slot,published\n1,450 ms\n2,700\n", "needs their unit"),
+        ("time_ms,blobs\n450,3 blobs\n", "without a unit"),
+    ] {
+        assert_says(&read(SLOTS, "t.csv", table).map(|_| ()).expect_err(table), cause);
+    }
+}
+
+#[test]
 fn a_heading_may_begin_with_a_digit_or_a_number_sign() {
     assert_eq!(
         network("name,country,stake,24h_uptime\na,DE,3,99.1\nb,JP,1,98.0\nc,US,1,97.5\n", "").stakes,

@@ -1,9 +1,10 @@
-//! The unit of a column of times, from its heading.
+//! The unit of a column of times, from its cells or its heading.
 
 use super::super::columns::has;
 use super::super::sheet::Sheet;
-use crate::library::table::ParseError;
 use crate::library::table::heading::words;
+use crate::library::table::number::split_unit;
+use crate::library::table::{ParseError, TextCell};
 
 /// A unit of time: its symbol, and its length in ns.
 pub(in super::super) type NamedUnit = (&'static str, f64);
@@ -48,12 +49,37 @@ pub(in super::super) fn names_a_time(heading: &str) -> bool {
     !is_rate && (!units(heading).is_empty() || words.ends_with(&["time".to_owned(), "us".to_owned()]))
 }
 
-/// The unit at the end of a column's heading, or else the only one in it. `largest` is the column's largest number.
-pub(in super::super) fn of_column(
-    sheet: &Sheet<'_>,
+/// A cell without the unit of time behind its number, and the length of that unit in ns.
+pub(in super::super) fn of_cell<'c>(cell: &'c TextCell<'_>) -> (TextCell<'c>, Option<f64>) {
+    let (number, word) = split_unit(&cell.text);
+    let unit = match word {
+        "" => None,
+        "us" => Some(MICROSECONDS),
+        _ => UNITS.into_iter().find(|(names, _)| has(names, word)).map(|(_, unit)| unit),
+    };
+    let text = if unit.is_some() { number } else { &cell.text };
+    (TextCell { text: text.into(), at: cell.at }, unit.map(|(_, ns)| ns))
+}
+
+/// Takes a column for the publication time, and reads some of its cells, ns. A cell's own unit overrides that of the heading.
+pub(in super::super) fn times_ns(
+    sheet: &mut Sheet<'_>,
     column: usize,
-    largest: f64,
-) -> Result<NamedUnit, ParseError> {
+    cells: &[TextCell<'_>],
+) -> Result<Vec<f64>, ParseError> {
+    let times = cells.iter().map(of_cell).map(|(number, unit_ns)| Ok((sheet.number(&number)?, unit_ns)));
+    let times: Vec<(f64, Option<f64>)> = times.collect::<Result<_, ParseError>>()?;
+    let bare = times.iter().filter(|(_, unit_ns)| unit_ns.is_none()).map(|(number, _)| *number);
+    let (symbol, heading_ns) = match bare.reduce(f64::max) {
+        Some(largest) => of_column(sheet, column, largest)?,
+        None => ("the unit of each cell", 1.0),
+    };
+    sheet.taken.insert(column, format!("publication time in {symbol}"));
+    Ok(times.into_iter().map(|(number, unit_ns)| number * unit_ns.unwrap_or(heading_ns)).collect())
+}
+
+/// The unit at the end of a column's heading, or else the only one in it. `largest` is the column's largest number.
+fn of_column(sheet: &Sheet<'_>, column: usize, largest: f64) -> Result<NamedUnit, ParseError> {
     let heading = sheet.headings.get(column).map_or("", String::as_str);
     let (named_units, heading_words) = (units(heading), words(heading));
     let problem = match named_units.last() {

@@ -22,6 +22,16 @@ pub fn words(heading: &str) -> Vec<String> {
     words
 }
 
+/// Whether a text is a unit, such as `ms`, `[Mbit/s]` or `tx per second`.
+pub fn is_unit(text: &str) -> bool {
+    const UNITS: &str = "ns us \u{b5}s \u{3bc}s ms msec s sec seconds milliseconds min minutes h hours utc per second \
+                         bps kbps mbps gbps bit kbit mbit gbit bytes kb mb gb gas kgas mgas ggas wei gwei eth sol \
+                         tx txs tps blobs cores x percent count km deg degrees";
+    let text = text.to_lowercase();
+    let mut words = text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).peekable();
+    words.peek().is_some() && words.all(|word| UNITS.split(' ').any(|unit| unit == word))
+}
+
 /// Names of the two ends of a connection, without the words of [`THINGS`].
 const ENDS: [(&str, &[&str]); 8] = [
     ("source", &["target", "destination", "dest"]),

@@ -51,7 +51,11 @@ impl Numbers {
             ));
         }
         let number = digits.chars().all(plain).then(|| text.replace(',', ".").parse::<f64>().ok()).flatten();
-        number.filter(|n| n.is_finite()).ok_or_else(|| format!("`{}` is not a number", excerpt(text)))
+        number.filter(|n| n.is_finite()).ok_or_else(|| {
+            let has_unit = super::heading::is_unit(split_unit(text).1);
+            let remedy = if has_unit { "; this column takes numbers without a unit" } else { "" };
+            format!("`{}` is not a number{remedy}", excerpt(text))
+        })
     }
 
     /// A whole number, 0 or more; programs that have only floats write it as `3.0` or `3e0`.
@@ -74,6 +78,13 @@ impl Numbers {
         }
         Ok(number as u64)
     }
+}
+
+/// A text up to its last digit, and what follows.
+pub fn split_unit(text: &str) -> (&str, &str) {
+    let (number, unit) =
+        text.split_at(text.rfind(|c: char| c.is_ascii_digit()).map_or(text.len(), |last| last + 1));
+    (number, unit.trim_start())
 }
 
 /// Whether `mark` could separate thousands: three digits follow up to three, the first of which is not 0.
