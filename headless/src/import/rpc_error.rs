@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// JSON-RPC error codes with which providers report a rate limit.
-const RATE_LIMIT_CODES: [i64; 5] = [-32005, -32007, -32016, 429, 1008];
+const RATE_LIMIT_CODES: [i64; 4] = [-32005, -32007, 429, 1008];
 /// QuickNode's code for a rate limit, if the message speaks of credits.
 const CREDITS: i64 = -32012;
 /// The codes of errors that may pass:
@@ -12,15 +12,28 @@ const CREDITS: i64 = -32012;
 /// |---|---|
 /// | -32001 | reth and erigon: the block is not known |
 /// | -32002 | geth: the request timed out; Nethermind: the block is not processed |
+/// | -32016 | Nethermind: the request timed out |
 /// | -32017 | Nethermind: all instances of the module are busy |
 /// | -32055 | a provider's own upstream is unavailable |
-/// | -39001 | reth and Nethermind: the safe or finalized block is not known |
-const UNAVAILABLE_CODES: [i64; 5] = [-32001, -32002, -32017, -32055, -39001];
-/// geth, erigon and Nethermind also report an unknown block with the general code -32000, in these words.
-const UNKNOWN_BLOCK: [&str; 4] =
-    ["header not found", "header for hash not found", "block not found", "unknown block"];
+/// | -39001 | Nethermind: the safe or finalized block is not known |
+const UNAVAILABLE_CODES: [i64; 6] = [-32001, -32002, -32016, -32017, -32055, -39001];
+/// The words of errors that may pass and have a general code, mostly -32000.
+const UNAVAILABLE_WORDS: [&str; 8] = [
+    // geth and erigon.
+    "header not found",
+    "header for hash not found",
+    "block not found",
+    "unknown block",
+    // erigon has the block, but not yet its state.
+    "is not executed",
+    // Nethermind.
+    "could not be found",
+    // reth and its server.
+    "execution aborted (timeout",
+    "server is busy",
+];
 /// The same codes in these words report what a node has pruned or never stores.
-const GONE: [&str; 3] = ["no state available", "pruned", "access list"];
+const GONE: [&str; 4] = ["no state available", "state is unavailable", "pruned", "access list"];
 /// JSON-RPC's code for an unknown method.
 const METHOD_NOT_FOUND: i64 = -32601;
 
@@ -119,7 +132,11 @@ impl Cause {
 pub fn is_unavailable(code: i64, message: &str) -> bool {
     let message = message.to_lowercase();
     let mentions = |words: &[&str]| words.iter().any(|word| message.contains(word));
-    (UNAVAILABLE_CODES.contains(&code) || mentions(&UNKNOWN_BLOCK)) && !mentions(&GONE)
+    // erigon puts the block's hash in between.
+    let names_block = message.starts_with("block ") && message.ends_with(" not found");
+    (UNAVAILABLE_CODES.contains(&code) || mentions(&UNAVAILABLE_WORDS) || names_block)
+        && code != METHOD_NOT_FOUND
+        && !mentions(&GONE)
 }
 
 /// Whether a JSON-RPC error reports a rate limit. The code alone does not decide: jsonrpsee, the server of reth, uses
@@ -155,11 +172,31 @@ mod tests {
             (-32017, "Timeout", true),
             (-39001, "Unknown block error", true),
             (-32002, "No state available for block 256", false),
+            (-32000, "256 could not be found", true),
+            (-32000, "block 5f3a not found", true),
+            (-32000, "block 256 is not executed (last executed: 255)", true),
+            (-32000, "execution aborted (timeout = 5s)", true),
+            (-32016, "eth_getProof request was canceled due to enabled timeout.", true),
+            (-32002, "Parent state is unavailable for block 256.", false),
+            (-32601, "the method could not be found", false),
             (-32000, "missing trie node", false),
             (4444, "pruned history unavailable", false),
             (-32601, "the method does not exist", false),
         ] {
             assert_eq!(is_unavailable(code, message), may_pass, "{code}: {message}");
+        }
+    }
+
+    /// A lasting rate limit ends an import, whereas another method may replace one that times out.
+    #[test]
+    fn a_timeout_is_no_rate_limit() {
+        for (code, message, is_limit) in [
+            (-32016, "debug_executionWitness request was canceled due to enabled timeout.", false),
+            (-32016, "over rate limit", true),
+            (-32005, "Too many requests", true),
+            (-32005, "server overloaded, retry later", true),
+        ] {
+            assert_eq!(is_rate_limit(code, message), is_limit, "{code}: {message}");
         }
     }
 }

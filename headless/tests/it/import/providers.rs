@@ -22,7 +22,7 @@ fn error_body(code: i64, message: &str) -> String {
 #[test]
 fn a_rate_limit_inside_status_200_is_waited_out_also_during_proofs() {
     let cases =
-        [(-32005, "eth_chainId"), (-32007, "eth_getProof"), (-32016, "eth_getCode"), (429, "eth_getProof")];
+        [(-32005, "eth_chainId"), (-32007, "eth_getProof"), (1008, "eth_getCode"), (429, "eth_getProof")];
     std::thread::scope(|scope| {
         for (code, limited) in cases {
             scope.spawn(move || {
@@ -44,6 +44,8 @@ fn a_passing_error_of_a_provider_is_tried_again() {
     let cases = [
         (-32000, "header not found"),
         (-32001, "block not found: 0x100"),
+        (-32000, "256 could not be found"),
+        (-32016, "eth_chainId request was canceled due to enabled timeout."),
         (-32012, "credits limited to 6000/sec"),
         (-32055, "upstream"),
     ];
