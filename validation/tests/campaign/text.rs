@@ -63,7 +63,8 @@ pub fn write_tables(folder: &Path) {
     let rows = format!("us-east-1,{LATENCY_MS},{ATLANTIC_MS}\neu-central-1,{ATLANTIC_MS},{LATENCY_MS}\n");
     write("atlantic.csv", &format!(",us-east-1,eu-central-1\n{rows}"));
     write("times.csv", "percentile,ms\n0,0\n100,150\n");
-    write("slots.csv", "published_ms,blobs,relay\n20,1,a\n35,0,\n10,3,b\n0,2,a\n25,1,a\n");
+    // Without `missed`, the time of 0 draws a warning, and a warning excuses a key from having an effect.
+    write("slots.csv", "published_ms,blobs,relay,missed\n20,1,a,\n35,0,,\n10,3,b,\n0,2,a,\n25,1,a,\n");
     let scales = [(0.001, 0.5), (1.0, 1.0), (1_000.0, 2.0)];
     let rows = scales.iter().flat_map(|(speed, gas)| {
         scales.map(|(bandwidth, blobs)| {
