@@ -57,7 +57,7 @@ pub fn plot(folder: &Path, choice: &Choice) -> Result<SweepFigure, PlotError> {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Names {
     /// The axes.
-    pub axes: Vec<(String, String)>,
+    pub axes: Vec<String>,
     /// The metrics that have a value somewhere.
     pub metrics: Vec<(String, String)>,
 }
@@ -71,7 +71,7 @@ pub fn names(folder: &Path) -> Result<Names, PlotError> {
         let has_value = |metric: &&Metric| points.points.iter().any(|point| point.mean(metric).is_some());
         let metrics = points.metrics.iter().filter(has_value);
         Names {
-            axes: points.dimensions.iter().map(|axis| (axis.name.clone(), axis.name.clone())).collect(),
+            axes: points.dimensions.iter().map(|axis| axis.name.clone()).collect(),
             metrics: metrics.map(|metric| (metric.name().to_owned(), metric.label())).collect(),
         }
     })

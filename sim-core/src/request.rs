@@ -10,7 +10,6 @@ use crate::sweep::figures::SweepFigure;
 use crate::sweep::find::kept::Kept;
 use crate::sweep::find::question::{Extras, PRECISION_PPM};
 use crate::sweep::find::{self, Asked, Question, Trial};
-use crate::sweep::network_models::{self, RangeScope};
 use crate::sweep::{RunOptions, Store};
 use crate::{Changes, ExperimentError, ScenarioError};
 use serde::{Deserialize, Serialize};
@@ -193,12 +192,7 @@ impl Host<'_> {
         };
         let options = &RunOptions { clock_s, ..self.options };
         let answers = find::answer_until_cancelled(&question, &store, options, progress, self.cancel)?;
-        let Some(mut answers) = answers else { return Ok(None) };
-        let (scope, cancel) = (RangeScope::Tails, Some(self.cancel));
-        match network_models::add_ranges(&question, &mut answers, scope, &store, options, progress, cancel) {
-            Err(_) if self.cancel.load(Ordering::Relaxed) => return Ok(None),
-            ranges => ranges?,
-        }
+        let Some(answers) = answers else { return Ok(None) };
         (self.tell)(status_of(progress));
         let (mut kept, warnings) = find::page::unwritten(&question, &answers)?;
         let mut folder = find::page::folder(&Store::at(out), &question, &asked);

@@ -44,11 +44,11 @@ pub struct FindArgs {
     /// Most by which runs are lengthened if they are not in a steady state, or if a single block decides the limit [default: 4]
     #[arg(long, value_name = "FACTOR", value_parser = clap::value_parser!(u32).range(1..=1_000), conflicts_with_all = ["minimize", "maximize"])]
     longer_by: Option<u32>,
-    /// Search again under other plausible models of the network and the hosts, and give the range of each limit [default: only of those that rest on a tail]
+    /// Search again under other plausible models of the network and the hosts, and give the range of each limit
     #[arg(long, conflicts_with_all = ["minimize", "maximize"])]
     network_models: bool,
-    /// Skip the range over network models, also for a limit that rests on a tail
-    #[arg(long, conflicts_with = "network_models")]
+    /// Undo an earlier --network-models
+    #[arg(long, overrides_with = "network_models")]
     no_network_models: bool,
     #[command(flatten)]
     runs: RunsArgs,
@@ -70,13 +70,12 @@ impl FindArgs {
             no_gains,
             longer_by,
             network_models,
-            no_network_models,
+            no_network_models: _,
             runs,
         } = self;
         let mut extras = Extras::default();
         (extras.show, extras.minimize, extras.maximize) = (show, minimize, maximize);
         (extras.skips_gains, extras.longer_by) = (no_gains, longer_by);
-        extras.skips_ranges = no_network_models;
         let (file, changes) = scenario.meant();
         let asked = Asked { field, until, along, changes, replications, precision_ppm: precision.0 };
         Task::Find(FindTask { runs: runs.meant(&file), file, asked, extras, network_models })

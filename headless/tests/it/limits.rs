@@ -128,14 +128,13 @@ fn a_limit_has_a_range_over_network_models() {
     assert!(text.contains("Over 8 network models, the limit ranges from"), "{text}");
     assert!(text.contains("By model, the scenario's own: ") && text.contains("; quic-go: "), "{text}");
 
-    // Without the flag, only a limit that rests on a tail has a range.
+    // A limit has a range only on request.
     let has_range = |until: &str, more: &[&str]| {
         let question = [&["chain.gas_limit", "--until", until], &small[3..], &["--no-gains"], more].concat();
         let text = String::from_utf8(find(folder.path(), &question).stdout).unwrap();
         assert!(text.contains("report "), "{text}");
         text.contains("network models, the limit")
     };
-    assert!(has_range("accepted_p95 <= 2 s", &[]));
-    assert!(!has_range("accepted_p95 <= 2 s", &["--no-network-models"]));
-    assert!(!has_range("accepted_p50 <= 1 s", &[]));
+    assert!(!has_range("accepted_p95 <= 2 s", &[]));
+    assert!(!has_range("accepted_p95 <= 2 s", &["--network-models", "--no-network-models"]));
 }

@@ -3,21 +3,18 @@
 //! `docs/transport.md` gives the reason for each.
 
 use super::find::figures::{in_words, open_in_words};
-use super::find::{CellAnswer, FindError, Limit, Note, Progress, Question, answer_again};
+use super::find::{CellAnswer, FindError, Note, Progress, Question, answer_again};
 use super::replicated::{self, Probing, Replicated};
 use super::{RunOptions, Store};
 use crate::Scenario;
 use sim_engine::simulation::experiment::{ExperimentError, Hosting, Monitor};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::model::Model;
-use sim_model::model::metrics::Statistic;
 use sim_model::net::connections::Stack;
 use sim_model::net::hosts::HostModel;
 use sim_model::net::params::TransportPlan;
-use sim_report::metrics::{self, Metric};
 use sim_report::outcome::{Estimate, metric_of};
 use sim_report::warnings::RunWarningKind;
-use std::sync::atomic::AtomicBool;
 
 /// One change to a scenario's congestion control or to its hosts.
 #[derive(Clone, Copy, Debug)]
@@ -192,6 +189,33 @@ pub fn of_runs(
     Ok(by_arm)
 }
 
+/// Searches again as [`of_limits`] does, and puts the range of each limit, and its value under each model, first among its notes.
+///
+/// # Errors
+/// As [`super::find::answer_with`].
+pub fn add_ranges(
+    question: &Question,
+    answers: &mut [CellAnswer],
+    store: &Store,
+    options: &RunOptions<'_>,
+    progress: &Progress,
+) -> Result<(), FindError> {
+    let ranges = of_limits(question, answers, store, options, progress)?;
+    let is_about_size =
+        |note: &Note| note.warning().is_some_and(|warning| warning.kind == RunWarningKind::LargeMessages);
+    for (answer, alternatives) in answers.iter_mut().zip(ranges) {
+        // The range quantifies the warning about large messages.
+        if alternatives.iter().any(ModelAnswer::varies_transport) {
+            answer.notes.retain(|note| !is_about_size(note));
+        }
+        let each = by_model(&alternatives);
+        answer
+            .notes
+            .splice(..0, [sentence("the limit", &alternatives)].into_iter().chain(each).map(Note::Remark));
+    }
+    Ok(())
+}
+
 /// Searches for the limits of a question again under each assumption. Returns them by cell and model.
 ///
 /// # Errors
@@ -203,83 +227,9 @@ pub fn of_limits(
     options: &RunOptions<'_>,
     progress: &Progress,
 ) -> Result<Vec<Vec<ModelAnswer>>, FindError> {
-    of_chosen(question, baseline, store, options, progress, None, |_| true)
-}
-
-/// Which limits get a range over network models.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum RangeScope {
-    /// Those that rest on a tail: a percentile from the 90th on, or a share of late votes or stale blocks.
-    Tails,
-    /// All of them. Their notes also list the limit under each model.
-    All,
-}
-
-/// Searches again as [`of_limits`] does, and puts the range of each limit first among its notes.
-///
-/// # Errors
-/// As [`super::find::answer_with`], and if `cancel` is set. The finished runs are then stored, so that a later call resumes.
-pub fn add_ranges(
-    question: &Question,
-    answers: &mut [CellAnswer],
-    scope: RangeScope,
-    store: &Store,
-    options: &RunOptions<'_>,
-    progress: &Progress,
-    cancel: Option<&AtomicBool>,
-) -> Result<(), FindError> {
-    let rests_on_tail = |limit: &Limit| is_tail(&question.until[limit.condition].metric);
-    let is_chosen =
-        |answer: &CellAnswer| scope == RangeScope::All || answer.limit.as_ref().is_ok_and(rests_on_tail);
-    let ranges = of_chosen(question, answers, store, options, progress, cancel, is_chosen)?;
-    let is_about_size =
-        |note: &Note| note.warning().is_some_and(|warning| warning.kind == RunWarningKind::LargeMessages);
-    for (answer, alternatives) in answers.iter_mut().zip(ranges) {
-        // That no other model applies is only reported if the range was requested.
-        if scope == RangeScope::Tails && alternatives.len() < 2 {
-            continue;
-        }
-        // The range quantifies the warning about large messages.
-        if alternatives.iter().any(ModelAnswer::varies_transport) {
-            answer.notes.retain(|note| !is_about_size(note));
-        }
-        let each = by_model(&alternatives).filter(|_| scope == RangeScope::All);
-        answer
-            .notes
-            .splice(..0, [sentence("the limit", &alternatives)].into_iter().chain(each).map(Note::Remark));
-    }
-    Ok(())
-}
-
-fn is_tail(metric: &Metric) -> bool {
-    const OF_DEADLINES: [&Metric; 7] = [
-        metrics::EMPTY_SHARE,
-        metrics::MISSED_VOTES_SHARE,
-        metrics::HEAD_VOTES_SHARE,
-        metrics::PARTICIPATION_SHARE,
-        metrics::MISSED_SLOTS_SHARE,
-        metrics::STALE_SHARE,
-        metrics::UNCLE_SHARE,
-    ];
-    let is_maximum = metric.definition().is_some_and(|definition| definition.statistic == Statistic::Max);
-    metric.percent >= Some(90) || is_maximum || OF_DEADLINES.contains(&metric)
-}
-
-fn of_chosen(
-    question: &Question,
-    baseline: &[CellAnswer],
-    store: &Store,
-    options: &RunOptions<'_>,
-    progress: &Progress,
-    cancel: Option<&AtomicBool>,
-    is_chosen: impl Fn(&CellAnswer) -> bool,
-) -> Result<Vec<Vec<ModelAnswer>>, FindError> {
     let mut by_cell = vec![Vec::new(); baseline.len()];
-    let chosen: Vec<&CellAnswer> = baseline.iter().filter(|answer| is_chosen(answer)).collect();
     let mut add = |model: &'static str, answers: &[CellAnswer]| {
-        let places = by_cell.iter_mut().zip(baseline).filter(|(_, answer)| is_chosen(answer));
-        for ((alternatives, _), answer) in places.zip(answers) {
+        for (alternatives, answer) in by_cell.iter_mut().zip(answers) {
             let (value, text) = match &answer.limit {
                 Ok(limit) => (Some(limit.ends().0), in_words(question, limit)),
                 Err(open) => (None, open_in_words(question, open)),
@@ -288,9 +238,9 @@ fn of_chosen(
             alternatives.push(ModelAnswer { model, value, text: text + doubt });
         }
     };
-    add(OWN, &chosen.iter().copied().cloned().collect::<Vec<_>>());
+    add(OWN, baseline);
     // Two values of the searched key show whether a variant would overwrite it.
-    let ends = baseline.iter().filter(|_| !chosen.is_empty()).flat_map(|answer| {
+    let ends = baseline.iter().flat_map(|answer| {
         let values = || answer.tried.iter().map(|(value, _)| *value);
         let ends = [values().min(), values().max()].into_iter().flatten();
         ends.filter_map(|value| question.model(&answer.cell, value, None, 0).ok())
@@ -298,7 +248,7 @@ fn of_chosen(
     for assumption in assumptions(&ends.collect::<Vec<_>>()) {
         add(
             assumption.name,
-            &answer_again(&question.assuming(assumption), &chosen, store, options, progress, cancel)?,
+            &answer_again(&question.assuming(assumption), baseline, store, options, progress)?,
         );
     }
     Ok(by_cell)

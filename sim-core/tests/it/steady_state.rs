@@ -210,23 +210,29 @@ fn a_backlog_behind_offers_below_the_base_fee_names_them() {
 }
 
 fn search(text: &str, field: &str, until: &str, longer_by: u32) -> CellAnswer {
+    let mut extras = Extras::default();
+    (extras.skips_gains, extras.longer_by) = (true, Some(longer_by));
+    counted_search(text, field, &[until], &extras).0
+}
+
+/// An answer, and the number of its runs.
+fn counted_search(text: &str, field: &str, until: &[&str], extras: &Extras) -> (CellAnswer, usize) {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("line.ron");
     std::fs::write(&file, text).expect("written");
     let asked = Asked {
         field: field.to_owned(),
-        until: vec![until.to_owned()],
+        until: until.iter().map(|text| (*text).to_owned()).collect(),
         along: Vec::new(),
         changes: Changes::default(),
         replications: Some(3),
         precision_ppm: 20_000,
     };
-    let mut extras = Extras::default();
-    (extras.skips_gains, extras.longer_by) = (true, Some(longer_by));
-    let question = Question::read_with(&file, &asked, &extras).expect("a question");
+    let question = Question::read_with(&file, &asked, extras).expect("a question");
     let store = page::open(&folder.path().join("find")).expect("a folder");
-    let answers = answer(&question, &store, NonZeroUsize::MIN, &Progress::default(), &|| 0.0);
-    answers.expect("an answer").remove(0)
+    let progress = Progress::default();
+    let answers = answer(&question, &store, NonZeroUsize::MIN, &progress, &|| 0.0);
+    (answers.expect("an answer").remove(0), progress.made.into_inner())
 }
 
 /// The eighth block of s MB arrives after 8 s - 7 seconds, so eight blocks would allow 1.25 MB. The link carries 1 MB.
@@ -270,6 +276,30 @@ fn a_search_lengthens_runs_that_drift_or_says_that_it_could_not() {
         };
         assert_eq!([slots(&short), slots(&long)], [Some(8), Some(32)], "{short:?}, {long:?}");
     }
+}
+
+/// Runs of 8, 16 and 32 slots all drift. A whole search with each length would make three times the runs of one. A condition on a share
+/// gives previews all blocks, so that they show the drift.
+#[test]
+fn a_search_spends_few_runs_on_lengths_that_it_gives_up() {
+    let of_delay = "mean_uplink_serialisation <= 700 ms";
+    let [with_short_previews, with_whole_previews] =
+        [&[of_delay][..], &[of_delay, "uplink_utilisation <= 100 %"]].map(|until| {
+            let [(short, once), (long, thrice)] = [1, 4].map(|longer_by| {
+                let mut extras = Extras::default();
+                extras.longer_by = Some(longer_by);
+                counted_search(LINE, "consensus.payload=500 kB..2 MB", until, &extras)
+            });
+            let [short, long] = [short, long].map(|answer| answer.limit.expect("a limit"));
+            assert!((long.ends().0 / 1.4e6 - 1.0).abs() < 0.02, "{long:?}");
+            assert_eq!(
+                (long.bottleneck_name(), long.gains.map(|gain| gain.is_some())),
+                (short.bottleneck_name(), [true; 3])
+            );
+            [once, thrice]
+        });
+    assert!(with_short_previews[1] < 2 * with_short_previews[0], "{with_short_previews:?}");
+    assert!(2 * with_whole_previews[1] < 3 * with_whole_previews[0], "{with_whole_previews:?}");
 }
 
 /// A block holds 166 transfers. The spike leaves some 600 pending, and 60 arrive in each slot after it.

@@ -9,7 +9,6 @@ use crate::task::Task;
 use crate::task::setup::{Kind, Setup};
 use sim_core::sweep::RunOptions;
 use sim_core::sweep::find::{self, Asked, Progress, Question, page};
-use sim_core::sweep::network_models::{RangeScope, add_ranges};
 use sim_core::{Changes, Scenario};
 use sim_report::metrics::ARRIVED_P95_MS;
 use std::num::NonZeroUsize;
@@ -137,12 +136,10 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
     let store = page::open(&folder.path().join("results/find/how-many-rollups")).expect("its folder");
     let progress = Progress::default();
     let options = RunOptions::new(NonZeroUsize::MIN, &|| 0.0);
-    let mut answers = find::answer_with(&question, &store, &options, &progress).expect("it runs");
+    let answers = find::answer_with(&question, &store, &options, &progress).expect("it runs");
     let holds_with = |value: &str| progress.trials().into_iter().find(|trial| trial.value == value)?.holds;
     let limit = answers[0].limit.as_ref().expect("a limit").ends().0;
     assert_eq!([limit - 1.0, limit].map(|count| holds_with(&count.to_string())), [Some(false), Some(true)]);
-    add_ranges(&question, &mut answers, RangeScope::Tails, &store, &options, &progress, None)
-        .expect("it runs");
     assert_eq!(progress.made.load(Ordering::Relaxed), 0);
     let needed = answers[0].limit.as_ref().expect("a limit").ends().0;
     assert!(needed > 1.0 && has(&window, &format!("4 s is {needed}")), "{needed}");
@@ -156,7 +153,6 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
 
     click(&mut window, "Show the result");
     until_shown(&mut window, "Figure: ");
-    assert!(has(&window, "network models, the limit"));
     super::answers::screenshot(&mut window, "limit");
     click(&mut window, "Choose a figure");
     window.get_by_label_contains("Minimum rollups.0.count").click();

@@ -182,8 +182,8 @@ fn the_users_own_figure_is_the_one_that_the_command_draws() {
     }
     let plot = |choice: &Choice| sim_core::plot::plot(&folder, choice).expect("a figure");
     until_shown(&mut window, &format!("Figure: {}", plot(&Choice::default()).title));
-    let (cores, words) = sim_core::plot::names(&folder).expect("a result").axes.swap_remove(0);
-    for label in ["x: default", &words, "Differences"] {
+    let cores = sim_core::plot::names(&folder).expect("a result").axes.swap_remove(0);
+    for label in ["x: default", &cores, "Differences"] {
         click(&mut window, label);
     }
     let expected = plot(&Choice { x: Some(cores), difference: Some(String::new()), ..Choice::default() });

@@ -24,10 +24,12 @@ impl OwnFigure {
     pub fn show(&mut self, ui: &mut Ui, tokens: &Tokens, folder: &Path) {
         let before = self.choice.clone();
         let (Names { axes, metrics }, choice) = (&self.names, &mut self.choice);
+        let (axes, metrics) =
+            (axes.iter().map(|name| (name, name)), metrics.iter().map(|(name, words)| (name, words)));
         ui.horizontal_wrapped(|ui| {
-            choose(ui, "x", &mut choice.x, axes.iter().chain(metrics));
-            choose(ui, "y", &mut choice.y, metrics.iter());
-            choose(ui, "lines", &mut choice.lines, axes.iter());
+            choose(ui, "x", &mut choice.x, axes.clone().chain(metrics.clone()));
+            choose(ui, "y", &mut choice.y, metrics);
+            choose(ui, "lines", &mut choice.lines, axes);
             let mut is_difference = choice.difference.is_some();
             ui.checkbox(&mut is_difference, "Differences")
                 .on_hover_text("From the first line, paired by seed");
@@ -61,11 +63,11 @@ fn choose<'a>(
     ui: &mut Ui,
     what: &str,
     chosen: &mut Option<String>,
-    names: impl Iterator<Item = &'a (String, String)> + Clone,
+    names: impl Iterator<Item = (&'a String, &'a String)> + Clone,
 ) {
     const DEFAULT: &str = "default";
     let words =
-        names.clone().find(|(name, _)| Some(name) == chosen.as_ref()).map(|(_, words)| words.as_str());
+        names.clone().find(|(name, _)| Some(*name) == chosen.as_ref()).map(|(_, words)| words.as_str());
     let title = format!("{what}: {}", format::line(words.unwrap_or(DEFAULT), 22));
     let combo = ComboBox::from_id_salt(what).selected_text(&title).height(400.0).show_ui(ui, |ui| {
         ui.selectable_value(chosen, None, DEFAULT);

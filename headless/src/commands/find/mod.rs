@@ -10,7 +10,7 @@ use sim_core::sweep::find::figures::{answer_in_words, asked, open_in_words};
 use sim_core::sweep::find::kept::Kept;
 use sim_core::sweep::find::optimum::optimise;
 use sim_core::sweep::find::{Note, Open, Question, Reading, answer_with, page, sentence};
-use sim_core::sweep::network_models::{self, RangeScope};
+use sim_core::sweep::network_models;
 use sim_model::keys::units::Factor;
 use sim_report::warnings::RunWarningKind;
 use std::io::Write;
@@ -39,9 +39,8 @@ pub fn find(task: &FindTask, out: &mut dyn Write) -> Result<(), Failure> {
     }
     let finished = runs.make(Unit::Limits, out, |store, options, progress| {
         let mut answers = answer_with(&question, store, options, progress)?;
-        if !task.extras.skips_ranges {
-            let scope = if task.network_models { RangeScope::All } else { RangeScope::Tails };
-            network_models::add_ranges(&question, &mut answers, scope, store, options, progress, None)?;
+        if task.network_models {
+            network_models::add_ranges(&question, &mut answers, store, options, progress)?;
         }
         Ok(answers)
     })?;
@@ -143,6 +142,5 @@ fn arguments(FindTask { asked, extras, network_models, .. }: &FindTask) -> Vec<S
     arguments.extend(repeated("--longer-by", extras.longer_by));
     arguments.extend(extras.skips_gains.then(|| "--no-gains".to_owned()));
     arguments.extend(network_models.then(|| "--network-models".to_owned()));
-    arguments.extend(extras.skips_ranges.then(|| "--no-network-models".to_owned()));
     arguments
 }

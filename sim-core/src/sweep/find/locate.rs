@@ -3,12 +3,13 @@
 //!
 //! A shortened run has a model of its own, and hence its own name in the folder.
 //!
-//! Must never be true: that a preview's result is reported, or enters a limit or its interval. Previews only choose the values to run.
+//! Must never be true: that a preview's result is reported, or enters a limit or its interval. Previews only choose the values to run,
+//! and the length of the runs.
 
 use super::approach::{Approach, ConditionSample, SampledStep, Trend};
 use super::border::{self, Border, Line, SearchOutcome};
 use super::question::{Question, SearchCell};
-use super::{FindError, MetricCurve, Runset, Search, mean, missing};
+use super::{Doubt, FindError, Length, MetricCurve, Runset, Search, mean, missing};
 use sim_model::kernel::math;
 use sim_model::model::metrics::Unit;
 use sim_model::model::{ChainModel, Model};
@@ -73,6 +74,10 @@ pub(super) struct Locator<'a, 'c> {
     pub search: &'a Search<'a>,
     pub cell: &'a SearchCell,
     pub curve: &'a mut MetricCurve<'c>,
+    /// The next length of runs that are in doubt at a value, if they can be lengthened.
+    pub longer: &'a dyn Fn(Doubt, u64) -> Option<(Length, Doubt)>,
+    /// That value and length, if previews have shown this. The border that was located is then only theirs.
+    pub too_short: Option<(u64, (Length, Doubt))>,
 }
 
 impl Locator<'_, '_> {
@@ -127,9 +132,25 @@ impl Locator<'_, '_> {
         let Some(Border { holds, fails }) = approach.border(from, |step| self.preview(step))? else {
             return Ok(None);
         };
+        // If the first seed drifts on both sides of the border, it will do so at the limit.
+        let values = [holds, fails].map(|step| self.search.question.value(self.curve.ground, step));
+        if values
+            .iter()
+            .all(|value| self.search.drifts(self.cell, *value, 1) && self.is_previewed_whole(*value))
+            && let Some(longer) = (self.longer)(Doubt::Drift, values[0])
+        {
+            self.too_short = Some((values[0], longer));
+            return Ok(Some(Border { holds, fails }));
+        }
         let excesses = self.preview(holds)?.excess.zip(self.preview(fails)?.excess);
         let nearer = if excesses.is_some_and(|(within, beyond)| beyond < -within) { fails } else { holds };
         approach.border(&[nearer], |step| self.whole(step))
+    }
+
+    /// Whether the preview of a value is the first seed's whole run. Otherwise, that run may or may not be in the folder.
+    fn is_previewed_whole(&self, value: u64) -> bool {
+        let question = self.search.question;
+        question.model(self.cell, value, None, 0).is_ok_and(|model| shortened(question, &model).is_none())
     }
 
     /// Whether all seeds agree with previews that all have one outcome: at both ends, and where it was closest to changing.

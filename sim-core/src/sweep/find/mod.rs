@@ -71,7 +71,9 @@ use sim_report::seeds::Resolution;
 use sim_report::slots::single_slot_note;
 use sim_report::warnings::RunWarningKind;
 use sim_scenario::ScenarioError;
+use std::cell::OnceCell;
 use std::num::NonZeroUsize;
+use std::ops::ControlFlow::{self, Break, Continue};
 use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
@@ -314,16 +316,15 @@ pub fn answer_until_cancelled(
 /// Searches the cells of `earlier` answers again, each from its earlier limit and with its seeds.
 pub(super) fn answer_again(
     question: &Question,
-    earlier: &[&CellAnswer],
+    earlier: &[CellAnswer],
     store: &Store,
     options: &RunOptions<'_>,
     progress: &Progress,
-    cancel: Option<&AtomicBool>,
 ) -> Result<Vec<CellAnswer>, FindError> {
     progress.wanted.fetch_add(earlier.len(), Ordering::Relaxed);
-    progress.call(store, options, cancel, &question.path, &question.comment).run(|runner| {
+    progress.call(store, options, None, &question.path, &question.comment).run(|runner| {
         let again = |at: usize| {
-            let CellAnswer { cell, limit, .. } = earlier[at];
+            let CellAnswer { cell, limit, .. } = &earlier[at];
             let seeds = limit.as_ref().map_or(0, |limit| limit.log.n as u32).max(question.replications);
             let search = Search { question: &question.with_seeds(seeds), runner, progress, spent: None };
             let mut before =
@@ -418,29 +419,43 @@ impl Search<'_> {
         cell: &SearchCell,
         before: &mut Option<Previous>,
     ) -> Result<(CellAnswer, Option<Resolution>), FindError> {
-        let (mut first, mut lengthened): (Option<Length>, Option<(Length, Doubt)>) = (None, None);
+        let (first, mut lengthened) = (OnceCell::new(), None::<(Length, Doubt)>);
         loop {
             let question = &self.question.with_length(lengthened.map(|(length, _)| length));
             let (search, mut findings) = (Search { question, ..*self }, Findings::default());
-            let limit = match search.cell(cell, before, &mut findings) {
+            let length_at = |value| question.model(cell, value, None, 0).ok().map(|model| Length::of(&model));
+            let longer = |doubt, value| {
+                let model = question.model(cell, value, None, 0).ok()?;
+                let first = *first.get_or_init(|| Length::of(&model));
+                let longer = Length::of(&model).lengthened(
+                    doubt,
+                    first,
+                    question.longer_by.unwrap_or(steady::LONGER_BY),
+                );
+                longer
+                    .filter(|_| steady::can_be_lengthened(question, &model, doubt))
+                    .map(|longer| (longer, doubt))
+            };
+            let limit = match search.cell(cell, before, &longer, &mut findings) {
                 Err(refused @ (FindError::Scenario(_) | FindError::NoNumber(_))) => {
                     Err(Open::Refused(refused.to_string()))
                 }
-                limit => limit?,
+                Err(error) => return Err(error),
+                Ok(Continue(longer)) => {
+                    lengthened = Some(longer);
+                    continue;
+                }
+                Ok(Break(limit)) => limit,
             };
             let Findings { notes, advised_seeds, resolution, tried, beyond } = findings;
             let mut notes: Vec<Note> = notes.into_iter().map(Note::Remark).collect();
             notes.extend(advised_seeds.map(Note::TooWide));
             if let Some((doubt, value)) = search.doubt(cell, &limit, &beyond) {
-                let model = question.model(cell, value, None, 0)?;
-                let (length, longer_by) =
-                    (Length::of(&model), question.longer_by.unwrap_or(steady::LONGER_BY));
-                let longer = length.lengthened(doubt, *first.get_or_insert(length), longer_by);
-                if let Some(longer) = longer.filter(|_| steady::can_be_lengthened(question, &model, doubt)) {
-                    lengthened = Some((longer, doubt));
+                if let Some(longer) = longer(doubt, value) {
+                    lengthened = Some(longer);
                     continue;
                 }
-                notes.insert(0, Note::TooShort(length, doubt));
+                notes.splice(..0, length_at(value).map(|length| Note::TooShort(length, doubt)));
             }
             notes.extend(lengthened.map(|(length, doubt)| Note::Lengthened(length, doubt)));
             let decisive: Vec<u64> = match &limit {
@@ -478,18 +493,24 @@ impl Search<'_> {
         notes.extend(others.into_iter().map(Note::Warning));
     }
 
-    /// The limit of a cell; the search begins near the value `before` it, if there is one.
+    /// The limit of a cell; the search begins near the value `before` it, if there is one. As soon as its runs prove too short and
+    /// can be `longer`, it returns their next length instead, because whatever else it measured would be thrown away.
     fn cell(
         &self,
         cell: &SearchCell,
         before: &mut Option<Previous>,
+        longer: &dyn Fn(Doubt, u64) -> Option<(Length, Doubt)>,
         Findings { notes, advised_seeds, resolution, tried, beyond: runs_beyond }: &mut Findings,
-    ) -> Result<Result<Limit, Open>, FindError> {
+    ) -> Result<ControlFlow<Result<Limit, Open>, (Length, Doubt)>, FindError> {
         let question = self.question;
         let (ground, beyond) = question.ground(cell)?;
         let mut curve = MetricCurve::new(question, &ground);
-        let mut locator = Locator { search: self, cell, curve: &mut curve };
+        let mut locator = Locator { search: self, cell, curve: &mut curve, longer, too_short: None };
         let (located, trend) = locator.locate(*before)?;
+        if let Some((value, longer)) = locator.too_short {
+            *before = Some(Previous { value, trend });
+            return Ok(Continue(longer));
+        }
         locator.curve.check_numbers()?;
         let border = if let SearchOutcome::Border(border) = located { Some(border) } else { None };
         // A logarithm cannot say where between zero and the first step the limit lies, or how far it moves.
@@ -519,11 +540,11 @@ impl Search<'_> {
                 *before = Some(Previous { value: 1, trend: None });
                 let most = question.value(&ground, ground.last);
                 notes.push(format!("The conditions hold with every value that was tried, up to {most}."));
-                return Ok(Ok(curve.one_rollup()));
+                return Ok(Break(Ok(curve.one_rollup())));
             }
             located => {
                 *resolution = undecided(question, curve.steps.values());
-                return Ok(Err(curve.open(located, beyond)));
+                return Ok(Break(Err(curve.open(located, beyond))));
             }
         };
         *before = Some(Previous { value: question.value(&ground, border.holds), trend });
@@ -534,10 +555,22 @@ impl Search<'_> {
         let is_count =
             question.smallest_unit().is_empty() && question.until[condition].metric.describes_rollups();
         let fails = question.value(&ground, border.fails);
+        let holds = question.value(&ground, border.holds);
+        let confirmed = match is_beside_zero {
+            true => Confirmed { value: holds, runs: curve.steps[&border.holds].clone(), slack: 0.0 },
+            false => self.confirmed(cell, &curve, border, log)?,
+        };
+        let mut of_selection = Vec::new();
+        let selected = self.as_selected(cell, [confirmed.value, fails], &mut of_selection)?;
+        let is_selected = selected.is_some();
+        let Confirmed { value, runs, slack } = selected.unwrap_or(confirmed);
+        let doubt = self.doubt_at_limit(cell, value, condition, failing);
+        if let Some(longer) = doubt.and_then(|doubt| longer(doubt, value)) {
+            return Ok(Continue(longer));
+        }
         let of_rollups = (is_count && question.wants_bottleneck())
             .then(|| self.rollup_bottleneck(cell, fails, failing, notes))
             .transpose()?;
-        let holds = question.value(&ground, border.holds);
         let metric = &question.until[condition].metric;
         let mut bottleneck = (!is_count && question.wants_bottleneck())
             .then(|| self.bottleneck(cell, fails, failing, metric))
@@ -555,13 +588,7 @@ impl Search<'_> {
         }
         bottleneck.iter_mut().for_each(|bottleneck| gains::settle(bottleneck, gains));
         notes.extend(bottleneck.as_ref().and_then(Bottleneck::doubt));
-        let confirmed = match is_beside_zero {
-            true => Confirmed { value: holds, runs: curve.steps[&border.holds].clone(), slack: 0.0 },
-            false => self.confirmed(cell, &curve, border, log)?,
-        };
-        let selected = self.as_selected(cell, [confirmed.value, fails], notes)?;
-        let is_selected = selected.is_some();
-        let Confirmed { value, runs, slack } = selected.unwrap_or(confirmed);
+        notes.append(&mut of_selection);
         if question.until.iter().all(|until| until.metric != *metrics::BLOCK_INTERVAL_MS) {
             notes.extend(overrun(&question.model(cell, value, None, 0)?, &runs));
         }
@@ -588,7 +615,16 @@ impl Search<'_> {
         let of_limit = Resolution::of_limit(question.replications, of_seeds.unwrap_or(0.0), 0);
         *resolution = Some(bottleneck.iter().fold(of_limit, Resolution::with_bottleneck));
         let shown = question.shown.iter().map(|metric| Reading::of(&runs, metric)).collect();
-        Ok(Ok(Limit { is_greatest, log, condition, gains, missing_beyond, shown, of_rollups, bottleneck }))
+        Ok(Break(Ok(Limit {
+            is_greatest,
+            log,
+            condition,
+            gains,
+            missing_beyond,
+            shown,
+            of_rollups,
+            bottleneck,
+        })))
     }
 
     /// The bottleneck of a metric at a value whose `runs` fail the conditions.

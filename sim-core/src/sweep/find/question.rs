@@ -77,8 +77,6 @@ pub struct Extras {
     pub skips_gains: bool,
     /// The factor by which runs may be lengthened if they drift or a single block decides a limit; `None`: 4.
     pub longer_by: Option<u32>,
-    /// Whether the command leaves out the [range over network models](crate::sweep::network_models::add_ranges) of a limit that rests on a tail.
-    pub skips_ranges: bool,
 }
 
 /// A metric to minimise or maximise.

@@ -124,24 +124,36 @@ impl Search<'_> {
         match outcome {
             Ok(limit) => {
                 let value = limit.ends().0 as u64;
-                if self.drifts(cell, value) {
-                    return Some((Doubt::Drift, value));
-                }
-                let blocks = self.question.model(cell, value, None, 0).ok()?.run.blocks;
-                is_decided_by_one_block(&self.question.until[limit.condition], beyond, blocks)
-                    .then_some((Doubt::OneBlock, value))
+                Some((self.doubt_at_limit(cell, value, limit.condition, beyond)?, value))
             }
             Err(Open::Everywhere(tried)) => {
-                let end = [tried.least, tried.greatest].into_iter().find(|end| self.drifts(cell, *end))?;
+                let end = [tried.least, tried.greatest]
+                    .into_iter()
+                    .find(|end| self.drifts(cell, *end, self.question.replications))?;
                 Some((Doubt::DriftAtEnd, end))
             }
             Err(_) => None,
         }
     }
 
-    /// Whether a stored run with this value is not in a steady state.
-    fn drifts(&self, cell: &SearchCell, value: u64) -> bool {
-        (0..self.question.replications)
+    /// The same for a limit at which the condition with this position fails.
+    pub(super) fn doubt_at_limit(
+        &self,
+        cell: &SearchCell,
+        value: u64,
+        condition: usize,
+        beyond: &Runset,
+    ) -> Option<Doubt> {
+        if self.drifts(cell, value, self.question.replications) {
+            return Some(Doubt::Drift);
+        }
+        let blocks = self.question.model(cell, value, None, 0).ok()?.run.blocks;
+        is_decided_by_one_block(&self.question.until[condition], beyond, blocks).then_some(Doubt::OneBlock)
+    }
+
+    /// Whether a stored run with this value and one of the first `seeds` is not in a steady state.
+    pub(super) fn drifts(&self, cell: &SearchCell, value: u64, seeds: u32) -> bool {
+        (0..seeds)
             .filter_map(|replication| self.question.model(cell, value, None, replication).ok())
             .filter_map(|model| warnings::stored(self.runner.store(), "", &model, None))
             .any(|(_, warnings)| warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift))
