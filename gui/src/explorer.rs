@@ -206,7 +206,8 @@ impl Explorer {
         !self.is_stored() && self.map.view.as_ref().is_some_and(|view| view.made > 0)
     }
 
-    fn is_stored(&self) -> bool {
+    /// Whether it is the map that the app opens on.
+    pub fn is_stored(&self) -> bool {
         self.is_home() && self.map.sweep == home::plan().map(&self.reference)
     }
 

@@ -225,16 +225,20 @@ fn finding(ui: &mut Ui, cx: &Cx<'_>, explorer: &mut Explorer) {
 }
 
 fn progress(explorer: &Explorer) -> String {
+    if explorer.is_stored() {
+        return "The confidence intervals are still to come.".to_owned();
+    }
+    let cells = explorer.cells();
     let Some(view) = explorer.map.view.as_ref().filter(|view| view.made > 0) else {
         let first = [(&explorer.map, "a seed of all cells"), (&explorer.pair, "the selected cell")];
-        let known =
-            first.into_iter().find_map(|(sweeping, what)| Some((sweeping.view.as_ref()?.cpu_s, what)));
-        return known.map_or_else(String::new, |(cpu_s, what)| {
-            format!("With nothing stored, {what} takes {}.", format::cost(cpu_s))
+        let estimate = first.into_iter().find_map(|(sweeping, what)| {
+            let view = sweeping.view.as_ref().filter(|view| view.made == 0)?;
+            Some(format!("With nothing stored, {what} takes {}.", format::cost(view.cpu_s)))
         });
+        return estimate.unwrap_or_default();
     };
-    match view.cells.iter().filter(|cell| cell.seeds == 0).count() {
-        0 => format!("More seeds are due for {}, marked with *.", format::plural(view.open as u64, "cell")),
+    match cells.iter().filter(|cell| cell.is_none()).count() {
+        0 => "The cells with a * need more seeds.".to_owned(),
         left => format!("{} to go: {}.", format::plural(left as u64, "cell"), format::cost(view.cpu_s)),
     }
 }
