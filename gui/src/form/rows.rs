@@ -234,7 +234,13 @@ impl Row {
                 .into_iter()
                 .flatten()
                 .filter(|value| *value > 0)
-                .map(|value| numbers.format(value))
+                .map(|value| match numbers.format(value) {
+                    // Twice 200 kB is not to read "390.625 KiB".
+                    text if text.ends_with("iB") && !self.shown().ends_with("iB") => {
+                        format!("{} kB", value as f64 / 1e3)
+                    }
+                    text => text,
+                })
                 .collect()
         };
         match self.shape {

@@ -85,6 +85,7 @@ fn the_selected_cell_is_the_scenario_and_an_edit_of_it_applies_to_every_cell() {
     fill(&mut window);
     let before = means(window.state());
     assert_eq!(window.state().files.document.text(), TINY);
+    assert_eq!(window.state().pages.explorer.plan.chosen().inputs[1].1, "100 kB, 200 kB, 400 kB");
     window.get_by_label_contains("2x, 200 kB: ").click();
     fill(&mut window);
     let app = window.state();
