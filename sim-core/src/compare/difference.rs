@@ -9,8 +9,9 @@ use sim_report::measure::summarise;
 use sim_report::metrics::{Values, values_of};
 use sim_scenario::inputs::{self, Changed};
 
-/// Simulated time between comparisons of digests, before the divergence is narrowed down, ns.
-const STRIDE_NS: u64 = 1_000_000_000;
+const SECOND_NS: u64 = 1_000_000_000;
+/// A copy of the runs grows with their past, so the next one is made when that is longer by one part in this many.
+const COPY_EVERY: u64 = 8;
 
 /// The result of one side.
 #[derive(Clone, Debug, PartialEq)]
@@ -45,7 +46,7 @@ pub struct RunDifference {
     pub parting: Option<Parting>,
     /// The lowest of those nodes; `None` if the runs have different numbers of nodes, or never diverge.
     pub first: Option<FirstNode>,
-    /// Events that both had handled identically before.
+    /// Events that both had handled identically before that second.
     pub events_before: u64,
     /// Both sides.
     pub outcomes: [SideResult; 2],
@@ -62,7 +63,7 @@ pub fn difference(a: &Side, b: &Side) -> Result<RunDifference, SideError> {
     let same_size = a.model().nodes.count == b.model().nodes.count;
     let mut events_before = 0;
     let parting = loop {
-        let (now, end) = (pair.now(), pair.end());
+        let now = pair.now();
         if pair.differs(1) {
             // Different numbers of nodes.
             break Some(Parting { at_ns: now.0, nodes: pair.different_nodes(1) });
@@ -70,13 +71,13 @@ pub fn difference(a: &Side, b: &Side) -> Result<RunDifference, SideError> {
         if pair.is_finished() {
             break None;
         }
-        let before = pair.checkpoint();
-        let to = SimTime(end.0.min(now.0.saturating_add(STRIDE_NS)));
-        pair.run_until(to, u64::MAX).map_err(stopped)?;
+        let (before, to) = (pair.checkpoint(), next_comparison(now));
+        pair.advance_pair(1, to).map_err(stopped)?;
         if pair.differs(1) {
             pair.restore(&before);
+            let second = pair.approach(1, to, SECOND_NS, |_| true).map_err(stopped)?.unwrap_or(now);
             events_before = pair.runs()[0].events();
-            break pair.parting(1, to, |_| true).map_err(stopped)?;
+            break pair.parting(1, SimTime(second.0 + SECOND_NS), |_| true).map_err(stopped)?;
         }
     };
     let first = parting.as_ref().filter(|_| same_size).and_then(|p| {
@@ -105,6 +106,11 @@ pub fn difference(a: &Side, b: &Side) -> Result<RunDifference, SideError> {
     })
 }
 
+/// The whole second at which runs that are equal `now` are compared and copied again.
+fn next_comparison(now: SimTime) -> SimTime {
+    SimTime((now.0 + now.0 / COPY_EVERY + 1).next_multiple_of(SECOND_NS))
+}
+
 fn outcome(side: &Side, mut run: Simulation) -> Result<SideResult, SideError> {
     run.run().map_err(|source| side.stopped(source))?;
     let record = run.finish();
@@ -120,5 +126,20 @@ impl RunDifference {
     /// Whether the runs were identical at every node, at all times.
     pub fn is_none(&self) -> bool {
         self.parting.is_none() && self.outcomes[0].digest == self.outcomes[1].digest
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_copies_of_a_run_of_any_length_add_up_to_a_few_of_its_last_state() {
+        for end_s in [60, 3_600, 360_000, 10_000_000] {
+            let times = std::iter::successors(Some(SimTime(0)), |now| Some(next_comparison(*now)));
+            let copied_s: u64 = times.map(|now| now.0 / SECOND_NS).take_while(|s| *s < end_s).sum();
+            // The sum of a geometric series.
+            assert!(copied_s <= (COPY_EVERY + 1) * end_s, "{copied_s} s are copied of {end_s} s");
+        }
     }
 }

@@ -18,6 +18,8 @@ use std::sync::Arc;
 
 /// Maximum lead of the base over its arms, ns.
 const STRIDE_NS: u64 = 20_000_000;
+/// A search for a divergence divides its span into this many steps. Each step compares digests, and each division copies the runs.
+const STEPS: u64 = 32;
 
 /// A base and its arms.
 pub struct Lockstep {
@@ -266,43 +268,72 @@ impl Lockstep {
     /// Finds the first divergence of a run from the base between now and `until`. Returns `None` if they stay equal or `go_on`
     /// returns false. Only these two runs advance; [`Lockstep::restore`] resynchronises all runs.
     ///
-    /// Differences persist, so ever shorter strides locate the exact nanosecond.
-    ///
     /// # Errors
     /// As [`Lockstep::run_until`].
     pub fn parting(
         &mut self,
         run: usize,
         until: SimTime,
-        mut go_on: impl FnMut(u64) -> bool,
+        go_on: impl FnMut(u64) -> bool,
     ) -> Result<Option<Parting>, (usize, RunError)> {
-        let mut stride_ns = STRIDE_NS;
-        if self.differs(run) {
-            return Ok(Some(Parting { at_ns: self.runs[0].now().0, nodes: self.different_nodes(run) }));
+        let mut at_ns = self.runs[0].now().0;
+        if !self.differs(run) {
+            let Some(equal) = self.approach(run, until, 1, go_on)? else { return Ok(None) };
+            at_ns = equal.0;
+            self.advance_pair(run, SimTime(at_ns + 1))?;
         }
+        Ok(Some(Parting { at_ns, nodes: self.different_nodes(run) }))
+    }
+
+    /// Advances the base and a run that equals it, by the most multiples of `resolution_ns` after which they are still equal.
+    /// Returns the time reached; `None` if they are equal at `until`, or if `go_on` returns false.
+    ///
+    /// Differences persist, so ever shorter steps locate them.
+    ///
+    /// # Errors
+    /// As [`Lockstep::run_until`].
+    pub fn approach(
+        &mut self,
+        run: usize,
+        until: SimTime,
+        resolution_ns: u64,
+        mut go_on: impl FnMut(u64) -> bool,
+    ) -> Result<Option<SimTime>, (usize, RunError)> {
+        // One run may finish before the other.
+        let (mut equal_ns, mut until_ns) = (self.runs[0].now().max(self.runs[run].now()).0, until.0);
         loop {
-            // One run may finish before the other.
-            let start = self.runs[0].now().max(self.runs[run].now());
-            if start >= until || !go_on(start.0) {
-                return Ok(None);
-            }
+            let step_ns = until_ns.saturating_sub(equal_ns).div_ceil(STEPS).next_multiple_of(resolution_ns);
             let before = [0, run].map(|r| self.runs[r].checkpoint());
-            let to = SimTime(until.0.min(start.0 + stride_ns));
-            self.advance(0, to, &mut no_limit())?;
-            self.share();
-            self.advance(run, to, &mut no_limit())?;
-            if !self.differs(run) {
-                continue;
-            }
-            if to.0 - start.0 == 1 {
-                return Ok(Some(Parting { at_ns: start.0, nodes: self.different_nodes(run) }));
-            }
+            until_ns = loop {
+                if equal_ns >= until_ns || !go_on(equal_ns) {
+                    return Ok(None);
+                }
+                let next_ns = until_ns.min(equal_ns.saturating_add(step_ns));
+                self.advance_pair(run, SimTime(next_ns))?;
+                if self.differs(run) {
+                    break next_ns;
+                }
+                equal_ns = next_ns;
+            };
             for (r, saved) in [0, run].into_iter().zip(&before) {
                 self.runs[r].restore(saved);
             }
             self.pin();
-            stride_ns = ((to.0 - start.0) / 8).max(1);
+            self.advance_pair(run, SimTime(equal_ns))?;
+            if step_ns == resolution_ns {
+                return Ok(Some(SimTime(equal_ns)));
+            }
         }
+    }
+
+    /// Advances the base to `to`, and then one other run.
+    ///
+    /// # Errors
+    /// As [`Lockstep::run_until`].
+    pub fn advance_pair(&mut self, run: usize, to: SimTime) -> Result<(), (usize, RunError)> {
+        self.advance(0, to, &mut no_limit())?;
+        self.share();
+        self.advance(run, to, &mut no_limit())
     }
 }
 
