@@ -254,8 +254,7 @@ pub(crate) fn replicate_telling(
         tell();
         let seed = replication_seed(root, 0, *replication);
         let [first, second] = sides.map(|side| model_of(side, seed));
-        let paired = experiment.paired(first.clone());
-        let runs = [paired.run(&first)?, paired.run(&second)?];
+        let runs = experiment.pair(first, &second)?;
         progress.done.fetch_add(1, Ordering::Relaxed);
         Ok::<_, ExperimentError>(Some(RunPair { seed, runs }))
     };

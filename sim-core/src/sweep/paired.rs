@@ -85,6 +85,13 @@ impl<'a> Experiment<'a> {
         Paired { experiment: self, producer, base, base_key, contents }
     }
 
+    /// The runs of a base and of one other model. No later run is paired with that base, so its contents are freed.
+    pub fn pair(&self, base: Model, other: &Model) -> Result<[RunExcerpt; 2], ExperimentError> {
+        let paired = self.paired(base);
+        lock(&self.contents).remove(&paired.base_key);
+        Ok([paired.run(&paired.base)?, paired.run(other)?])
+    }
+
     fn remember(&self, key: &str, run: StoredRun, counter: &AtomicUsize) -> RunExcerpt {
         counter.fetch_add(1, Ordering::Relaxed);
         let run = RunExcerpt::from(run);
