@@ -19,6 +19,7 @@
 //! | `world.rs` | the event loop: `World::run_until` and `World::dispatch` |
 //! | `world/horizon.rs` | extends or ends a run; it decides between events from the state of all nodes, so no handler depends on it |
 //! | `world/interventions.rs` | applies interventions through `net::fabric` and `consensus::chain` |
+//! | `world/levers.rs` | the cost classes of nodes whose execution has been changed |
 //! | `assemble.rs` | builds a world from a model; `assemble/beacon.rs` gives nodes their roles on a mainnet-like chain |
 //! | `equilibrium.rs` | alternates short runs and an economy's solver before the run, so no code that runs models knows of the iteration |
 //! | `equilibrium/forecaster.rs` | solves many models from the short runs of `calibration.rs` and `capacity.rs`, without runs of their own |

@@ -234,6 +234,9 @@ impl Spec {
     }
 }
 
+/// The most warnings about one section that are listed.
+const SECTION_WARNINGS_MAX: usize = 100;
+
 /// What every step of resolving needs: the tree for locations, the library for names, and a list of warnings.
 pub(super) struct Context<'a> {
     pub tree: &'a Node,
@@ -275,11 +278,20 @@ impl Context<'_> {
         }
     }
 
-    /// A warning about the value at `path`.
+    /// A warning about the value at `path`. A generated list can draw thousands, so those about one section are cut off.
     pub fn warn(&self, path: &str, message: impl Into<Message>) {
-        let Message { kind, text } = message.into();
+        let (full, mut warnings) = (self.full(path), self.warnings.borrow_mut());
+        let section = full.split('.').next().unwrap_or_default();
+        let earlier = warnings.iter().filter(|warning| warning.path.starts_with(section)).count();
+        let Message { kind, text } = match earlier {
+            _ if earlier < SECTION_WARNINGS_MAX || self.audits_preset => message.into(),
+            SECTION_WARNINGS_MAX => {
+                format!("the warnings about `{section}` are left out from here on").into()
+            }
+            _ => return,
+        };
         let place = self.sources.place(self.tree.nearest(path).span);
-        self.warnings.borrow_mut().push(Warning { place, path: self.full(path), kind, message: text });
+        warnings.push(Warning { place, path: full, kind, message: text });
     }
 
     /// Whether this value comes from the scenario, rather than a preset.

@@ -476,3 +476,42 @@ fn lists_and_changes_that_make_no_sense_are_refused() {
     simulation.run().unwrap();
     assert_eq!(simulation.digest(), digest);
 }
+
+#[test]
+fn changes_of_single_nodes_add_up_to_the_change_of_all() {
+    let changes = [
+        Change::ExecutionSpeed { factor_ppm: 20_000 },
+        Change::Algorithm(Algorithm::BlockStm),
+        Change::Cores { cores: 2 },
+    ];
+    let with = |scopes: &[Scope]| {
+        let mut model = small_model(20);
+        model.chains[0].execution.speed_ppm = 10_000;
+        let slot_ns = model.chains[0].consensus.interval_ns();
+        // They meet blocks that some nodes have executed, some are executing, and some still wait for.
+        for (at_ns, change) in (2..).map(|slot| slot * slot_ns + slot_ns / 8).zip(changes.iter().rev()) {
+            let only = |of: &Scope| Change::Only { of: *of, change: Box::new(change.clone()) };
+            model.interventions.extend(scopes.iter().map(|of| Intervention { at_ns, change: only(of) }));
+        }
+        let record = run(model);
+        record
+            .node_blocks
+            .iter()
+            .map(|row| (row.verified_ns, row.late_ns, row.executing_ns))
+            .collect::<Vec<_>>()
+    };
+    let of_all = with(&[Scope::All]);
+    assert_eq!(with(&(0..20).map(Scope::Node).collect::<Vec<_>>()), of_all);
+    assert_ne!(with(&[]), of_all);
+}
+
+#[test]
+fn a_long_list_draws_a_bounded_number_of_warnings() {
+    let warnings = |entries: usize| {
+        let list = r#"(at: "1 s", change: Kill(Node(0))),"#.repeat(entries);
+        let text = format!(r#"(version: 2, base: "ideal-ethereum", interventions: [{list}])"#);
+        let scenario = Scenario::parse(&text, Path::new(""), &Library::default(), &Changes::default());
+        scenario.expect("it is valid").warnings.len()
+    };
+    assert_eq!((warnings(50) - warnings(40), warnings(400)), (10, warnings(200)));
+}

@@ -380,18 +380,29 @@ impl Chain {
         }
     }
 
-    /// Executions that begin at `at_ns` or later follow another cost model. A closed block keeps its last costs.
-    pub fn reprice(&mut self, at_ns: u64, pricing: &Pricing) {
+    /// In these cost `classes`, executions that begin at `at_ns` or later follow another cost model. A closed block keeps its last costs.
+    pub(crate) fn reprice(&mut self, at_ns: u64, pricing: &Pricing, classes: &[usize], has_new_timers: bool) {
         self.source.set_pricing(pricing);
+        let mut has_open_blocks = false;
         for ix in self.ledger.handles() {
             let block = self.ledger.get_mut(ix);
-            if let Some(trace) = &block.trace {
-                let (durations_ns, _) = pricing.price(trace);
-                let old = std::mem::replace(&mut block.durations_ns, durations_ns.importing);
-                block.building_ns = durations_ns.building;
-                block.earlier_ns.push((at_ns, old));
-                self.core.price(ix, trace, pricing);
+            let Some(trace) = &block.trace else { continue };
+            has_open_blocks = true;
+            if has_new_timers {
+                block.schedules = Default::default();
             }
+            block.earlier_ns.resize(block.durations_ns.len(), Vec::new());
+            for &class in classes {
+                let cost = pricing.cost_in(class, trace, &mut block.schedules);
+                let before_ns = std::mem::replace(&mut block.durations_ns[class], cost.importing.total_ns());
+                block.earlier_ns[class].push((at_ns, before_ns));
+                block.building_ns[class] = cost.building_ns;
+                self.core.writing.reprice(ix, class, &cost);
+                self.core.validators.reprice(ix, class, &cost);
+            }
+        }
+        if has_open_blocks {
+            self.core.set_machines(pricing);
         }
     }
 

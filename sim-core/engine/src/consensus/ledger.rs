@@ -9,6 +9,7 @@ use crate::chain::tree::{BlockIx, BlockTree};
 use crate::execution::host::RunError;
 use crate::execution::trace::BlockTrace;
 use crate::net::items::ItemHandle;
+use crate::workload::Schedules;
 use sim_model::chain::fee_market::FeeRecord;
 use sim_model::consensus::formula::{Facts, Formula};
 use sim_model::execution::record::ExecutionRecord;
@@ -53,8 +54,10 @@ pub struct LedgerBlock {
     pub durations_ns: Durations,
     /// Building by hardware class, ns.
     pub building_ns: Durations,
-    /// Its durations before each change, with the time of that change, ns.
-    pub earlier_ns: Vec<(u64, Durations)>,
+    /// By cost class: the time of each change of that class, and the duration before it, ns. Empty until the first change.
+    pub earlier_ns: Vec<Vec<(u64, u64)>>,
+    /// The schedules that changes have needed; a change of speed needs no new one.
+    pub schedules: Schedules,
     /// The execution trace, for recomputing its costs; kept while it is open.
     pub trace: Option<Arc<BlockTrace>>,
     /// Execution on the reference machine.
@@ -131,6 +134,7 @@ impl Ledger {
             durations_ns: Vec::new(),
             building_ns: Vec::new(),
             earlier_ns: Vec::new(),
+            schedules: Schedules::default(),
             trace: None,
             execution: ExecutionRecord::default(),
             fees: FeeRecord::default(),

@@ -66,7 +66,7 @@ pub(crate) enum Role {
 }
 
 /// A [`BlockTime`] with what its stages consist of.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(crate) struct StagedBlockTime {
     time: BlockTime,
     /// The parts of the schedule and of the root that are reads and the fixed cost, ps.
@@ -96,7 +96,8 @@ impl StagedBlockTime {
     }
 }
 
-fn at_speed_ns(ps: u64, speed_ppm: u64) -> u64 {
+/// A time at speed 1 as it is at another speed, rounded up.
+pub(crate) fn at_speed_ns(ps: u64, speed_ppm: u64) -> u64 {
     stretch(ps, speed_ppm).div_ceil(1_000)
 }
 
@@ -254,6 +255,10 @@ impl BlockTimer {
         if self.algorithm == Algorithm::Serial { 1 } else { cores }
     }
 
+    pub(crate) fn algorithm(&self) -> Algorithm {
+        self.algorithm
+    }
+
     pub(crate) fn share_ppm(&self) -> u64 {
         self.share_ppm
     }
@@ -311,13 +316,10 @@ impl BlockTimer {
         self.trie.as_ref().map(TrieTimer::backlog)
     }
 
-    /// The time that a block occupies the queue behind execution on a machine, ns. It needs no schedule.
-    pub(crate) fn background_ns(&self, trace: &BlockTrace, machine: Machine) -> u64 {
+    /// The time that a block occupies the queue behind execution on `cores` cores of speed 1, ps. It needs no schedule.
+    pub(crate) fn background_ps(&self, trace: &BlockTrace, cores: u32) -> u64 {
         let Some(trie) = &self.trie else { return 0 };
-        at_speed_ns(
-            trie.background_ps(&trie.count(trace), self.work_ps(trace), machine.cores, &self.rates.costs),
-            machine.speed_ppm,
-        )
+        trie.background_ps(&trie.count(trace), self.work_ps(trace), cores, &self.rates.costs)
     }
 
     /// Recovering the senders and running the transactions once, ps.

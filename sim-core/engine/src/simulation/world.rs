@@ -18,10 +18,11 @@ macro_rules! host {
 mod fleets;
 mod horizon;
 mod interventions;
+mod levers;
 
 pub(super) use fleets::FleetsOf;
 pub use horizon::Horizon;
-pub use interventions::Levers;
+pub use levers::Levers;
 
 use super::archive::Archive;
 use super::event_counts::EventCounts;

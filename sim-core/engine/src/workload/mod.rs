@@ -36,6 +36,7 @@ pub mod users;
 use crate::chain::block::{BlockHeader, BlockId, Body, ProposedBlock, wire_size_bytes};
 use crate::chain::tree::BlockIx;
 use crate::execution::block_time::{BlockTimer, ByRole, Role};
+use crate::execution::block_time::{StagedBlockTime, at_speed_ns};
 use crate::execution::host::{Host, RunError};
 use crate::execution::state::WorldState;
 use crate::execution::trace::BlockTrace;
@@ -53,6 +54,7 @@ use sim_model::execution::record::{ExecutionRecord, Paid};
 use sim_model::execution::stages::{StageSum, Stages};
 use sim_model::execution::state_model::StateModel;
 use sim_model::kernel::ids::NodeId;
+use sim_model::kernel::sorted::SortedMap;
 use sim_model::net::params::HardwareClass;
 use std::sync::Arc;
 use users::UsersWorkload;
@@ -135,6 +137,18 @@ pub struct Pricing {
     pub client_of: Vec<u16>,
 }
 
+/// The schedules of one block at speed 1, each with its time behind execution in ps, by timer and number of cores.
+#[derive(Clone, Debug, Default)]
+pub struct Schedules(SortedMap<(Option<u16>, u32), (ByRole<StagedBlockTime>, u64)>);
+
+/// What a block costs in one class.
+pub(crate) struct ClassCost {
+    pub importing: Stages,
+    pub building_ns: u64,
+    /// The time that it occupies the queue behind execution, ns.
+    pub background_ns: u64,
+}
+
 impl Pricing {
     /// The cost model of a plan.
     ///
@@ -174,21 +188,52 @@ impl Pricing {
         })
     }
 
-    /// Adds a cost class that executes as `class` does in `other`. With the same algorithm, it shares the schedule of a block
-    /// with that class.
-    pub(crate) fn add_class(&mut self, other: &Self, class: usize, has_same_algorithm: bool) {
+    /// Adds cost classes. Each has its own machine, and the client of a hardware class. Those with another algorithm take their
+    /// timer from `other`, the cost model of that algorithm.
+    pub(crate) fn add_classes<'o>(
+        &mut self,
+        classes: impl Iterator<Item = (usize, Machine, Option<&'o Self>)>,
+    ) {
         if self.clients.is_empty() {
             self.client_of.clear();
         }
         // A client that is not listed uses `timer`.
         self.client_of.resize(self.machines.len(), u16::MAX);
-        let mut client = self.client_of[class];
-        if !has_same_algorithm {
-            client = u16::try_from(self.clients.len()).expect("fewer than 65,536 cost classes");
-            self.clients.push(other.timer_of(class).clone().with_share(0));
+        // Classes with the same timer share the schedule of a block.
+        let mut added = Vec::new();
+        let first = self.clients.len();
+        for (class, machine, other) in classes {
+            let mut client = self.client_of[class];
+            if let Some(timer) = other.map(|other| other.timer_of(class)) {
+                let kind = (client, timer.algorithm());
+                if !added.contains(&kind) {
+                    added.push(kind);
+                    self.clients.push(timer.clone().with_share(0));
+                }
+                let place = first + added.iter().take_while(|known| **known != kind).count();
+                client = u16::try_from(place).expect("fewer than 65,536 clients and algorithms");
+            }
+            self.client_of.push(client);
+            self.machines.push(machine);
         }
-        self.client_of.push(client);
-        self.machines.push(other.machines[class]);
+    }
+
+    /// What the schedule of a block in a class depends on.
+    fn schedule_key(&self, class: usize) -> (Option<u16>, u32) {
+        (self.client_of.get(class).copied(), self.machines[class].cores)
+    }
+
+    /// What a block costs in one class. The `schedules` must be of this block, and of the same algorithms.
+    pub(crate) fn cost_in(&self, class: usize, trace: &BlockTrace, schedules: &mut Schedules) -> ClassCost {
+        let (timer, Machine { cores, speed_ppm }) = (self.timer_of(class), self.machines[class]);
+        let schedule =
+            || (timer.timed_by_role(trace, cores, Role::Building), timer.background_ps(trace, cores));
+        let (timed, background_ps) = schedules.0.entry(self.schedule_key(class)).or_insert_with(schedule);
+        ClassCost {
+            importing: timed.importing.stages(speed_ppm),
+            building_ns: timed.building.stages(speed_ppm).total_ns(),
+            background_ns: at_speed_ns(*background_ps, speed_ppm),
+        }
     }
 
     fn timer_of(&self, class: usize) -> &BlockTimer {
@@ -212,11 +257,10 @@ impl Pricing {
     }
 
     fn stages_with(&self, trace: &BlockTrace, builder: Role) -> ByRole<Vec<Stages>> {
-        let (mut known, mut stages) = (std::collections::BTreeMap::new(), ByRole::<Vec<Stages>>::default());
+        let (mut known, mut stages) = (SortedMap::new(), ByRole::<Vec<Stages>>::default());
         for (class, machine) in self.machines.iter().enumerate() {
-            let key = (self.client_of.get(class), machine.cores);
             let timed = known
-                .entry(key)
+                .entry(self.schedule_key(class))
                 .or_insert_with(|| self.timer_of(class).timed_by_role(trace, machine.cores, builder));
             stages.importing.push(timed.importing.stages(machine.speed_ppm));
             stages.building.push(timed.building.stages(machine.speed_ppm));
@@ -236,8 +280,12 @@ impl Pricing {
 
     /// The time that a block occupies the queue behind execution on each of `machines`, ns.
     pub(crate) fn background_ns(&self, trace: &BlockTrace) -> Vec<u64> {
-        let machines = self.machines.iter().enumerate();
-        machines.map(|(class, machine)| self.timer_of(class).background_ns(trace, *machine)).collect()
+        let mut known = SortedMap::new();
+        let time_ns = |(class, machine): (usize, &Machine)| {
+            let time_ps = || self.timer_of(class).background_ps(trace, machine.cores);
+            at_speed_ns(*known.entry(self.schedule_key(class)).or_insert_with(time_ps), machine.speed_ppm)
+        };
+        self.machines.iter().enumerate().map(time_ns).collect()
     }
 
     /// Returns the times by class, ns, and the record of the import on the reference machine.

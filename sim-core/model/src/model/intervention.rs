@@ -470,15 +470,12 @@ fn check_scope(scope: Scope, model: &Model) -> Result<(), ChangeError> {
 }
 
 impl Model {
-    /// For each node, whether a scope selects it in a run of this model. `nodes` gives every node's region, hardware class and
-    /// stake, from the run's placement or record. [`Population`] needs no run.
-    pub fn select(&self, scope: Scope, nodes: impl Iterator<Item = (usize, usize, u64)>) -> Vec<bool> {
-        let nodes: Vec<_> = nodes.collect();
-        let needs_roles = Selector::from(scope).depends_on_roles();
-        let population = if needs_roles { Population::of(self) } else { Population::empty(self) };
-        let mut selected = population.with_nodes(&nodes).select(scope);
-        selected.truncate(nodes.len());
-        selected
+    /// The nodes of a run as the selectors of its interventions see them. `nodes` gives every node's region, hardware class and
+    /// stake, from the run's record.
+    pub(crate) fn population_with(&self, nodes: &[(usize, usize, u64)]) -> Population {
+        let mut scopes = self.interventions.iter().filter_map(|made| made.change.scope());
+        let needs_roles = scopes.any(|scope| Selector::from(scope).depends_on_roles());
+        if needs_roles { Population::of(self) } else { Population::empty(self) }.with_nodes(nodes)
     }
 
     /// Whether a node may be drawn in a region, or a machine with a role is placed there.
@@ -496,7 +493,7 @@ impl Model {
     }
 
     /// Warnings about scopes that select no node or miss their share, and about the roles that outages hit. `nodes` are as in
-    /// [`Model::select`].
+    /// [`Model::population_with`].
     pub(crate) fn selection_warnings(&self, nodes: &[(usize, usize, u64)]) -> Vec<String> {
         if self.interventions.iter().all(|made| made.change.scope().is_none_or(|scope| scope == Scope::All)) {
             return Vec::new();

@@ -10,6 +10,7 @@ use crate::model::intervention::Change;
 use crate::model::{ChainModel, Model, NodesModel};
 use crate::net::params::{LatencyTable, Role, Scope, Selector, ShareOf};
 use crate::net::selection::{Candidate, ClassLabel, Roles};
+use std::sync::OnceLock;
 
 /// The region, hardware class, stake and roles of every node of a model, followed by those of the rollups' followers.
 #[derive(Clone)]
@@ -17,6 +18,8 @@ pub struct Population {
     seed: u64,
     labels: Vec<ClassLabel>,
     nodes: Vec<Candidate>,
+    /// The order in which shares take them.
+    drawn: OnceLock<Vec<usize>>,
 }
 
 /// How each node validates the blocks of a chain; empty if the chain does not specify it.
@@ -64,7 +67,12 @@ impl Population {
 
     /// A population without nodes.
     pub fn empty(model: &Model) -> Self {
-        Self { seed: model.seed, labels: class_labels(&model.nodes), nodes: Vec::new() }
+        Self {
+            seed: model.seed,
+            labels: class_labels(&model.nodes),
+            nodes: Vec::new(),
+            drawn: OnceLock::new(),
+        }
     }
 
     /// Overwrites the region, hardware class and stake of the first nodes with those that a run has recorded.
@@ -74,12 +82,12 @@ impl Population {
         for (node, record) in self.nodes.iter_mut().zip(recorded) {
             (node.region, node.class, node.stake) = *record;
         }
-        self
+        Self { drawn: OnceLock::new(), ..self }
     }
 
     /// By node: whether a scope selects it.
     pub fn select(&self, scope: Scope) -> Vec<bool> {
-        Selector::from(scope).select(self.seed, &self.labels, &self.nodes)
+        Selector::from(scope).select_with(&self.drawn, self.seed, &self.labels, &self.nodes)
     }
 
     /// Whether a scope selects a node. Only a share needs a pass over all nodes.
@@ -164,11 +172,20 @@ impl Population {
 
     /// A run's warnings about its selectors. Its seed and its live changes may differ from its scenario's.
     pub fn warnings(&self, model: &Model) -> Vec<String> {
-        let mut warnings = SortedSet::new();
+        let (mut warnings, mut seen) = (SortedSet::new(), SortedSet::new());
         for change in model.interventions.iter().map(|made| &made.change) {
             let Some(scope) = change.scope().filter(|scope| *scope != Scope::All) else { continue };
+            let is_outage = matches!(change, Change::Kill { .. } | Change::Churn { .. });
+            let kind = [
+                is_outage,
+                matches!(change.unscoped(), Change::Partition { .. }),
+                matches!(change.unscoped(), Change::Load { .. }),
+            ];
+            if !seen.insert((Selector::from(scope), kind)) {
+                continue;
+            }
             warnings.extend(self.miss(change, model).or_else(|| self.inexact(scope, model)));
-            if matches!(change, Change::Kill { .. } | Change::Churn { .. }) {
+            if is_outage {
                 warnings.extend(self.roles_hit(scope, model));
             }
         }

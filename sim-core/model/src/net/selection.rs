@@ -7,6 +7,7 @@ use super::params::Scope;
 use crate::kernel::random::{Purpose, draw};
 use crate::keys::Settings;
 use serde::{Deserialize, Serialize};
+use std::sync::OnceLock;
 
 /// The nodes that meet all given conditions, or a share of them. The default selects every node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -224,21 +225,40 @@ impl Selector {
     /// By node: whether it is selected. A share is the prefix of a random order whose weight is nearest to it, less the prefix
     /// that it comes after.
     pub fn select(&self, seed: u64, labels: &[ClassLabel], nodes: &[Candidate]) -> Vec<bool> {
-        let weights = self.weights(labels, nodes);
+        self.select_with(&OnceLock::new(), seed, labels, nodes)
+    }
+
+    /// The same, and keeps the random order in `drawn` for further selections among these nodes.
+    pub(crate) fn select_with(
+        &self,
+        drawn: &OnceLock<Vec<usize>>,
+        seed: u64,
+        labels: &[ClassLabel],
+        nodes: &[Candidate],
+    ) -> Vec<bool> {
+        let mut selected = vec![false; nodes.len()];
         let Some((_, share_ppm)) = self.share else {
-            return weights.iter().map(|weight| *weight > 0).collect();
+            let (first, count) = self.node.map_or((0, nodes.len()), |node| (node as usize, 1));
+            for (number, node) in nodes.iter().enumerate().skip(first).take(count) {
+                selected[number] = self.matches(labels, number as u32, node);
+            }
+            return selected;
         };
-        let roles = |node: usize| if self.spares_services() { nodes[node].roles } else { Roles::default() };
-        let mut order: Vec<usize> =
-            (0..nodes.len()).filter(|node| weights[*node] > 0 && !roles(*node).is_service()).collect();
-        order.sort_by_cached_key(|node| {
-            (roles(*node) != Roles::default(), draw(seed, Purpose::FAULT, *node as u64, 0))
+        let drawn = drawn.get_or_init(|| {
+            let mut order: Vec<usize> = (0..nodes.len()).collect();
+            order.sort_by_cached_key(|node| draw(seed, Purpose::FAULT, *node as u64, 0));
+            order
         });
+        let weights = self.weights(labels, nodes);
+        let roles = |node: usize| if self.spares_services() { nodes[node].roles } else { Roles::default() };
+        let eligible = drawn.iter().copied().filter(|node| weights[*node] > 0 && !roles(*node).is_service());
+        let (plain, with_roles): (Vec<_>, Vec<_>) =
+            eligible.partition(|node| roles(*node) == Roles::default());
         let total: u128 = weights.iter().copied().map(u128::from).sum();
         let [passed, wanted] = [self.after_ppm, self.after_ppm.saturating_add(share_ppm)]
             .map(|ppm| total.saturating_mul(ppm.into()));
-        let (mut selected, mut before) = (vec![false; nodes.len()], 0);
-        for node in order {
+        let mut before = 0;
+        for node in plain.into_iter().chain(with_roles) {
             let weight = u128::from(weights[node]) * 1_000_000;
             selected[node] = (passed + 1..=wanted).contains(&(before + weight / 2));
             before += weight;

@@ -6,6 +6,7 @@ use crate::kernel::sorted::SortedMap;
 use crate::model::downtime::Downtime;
 use crate::model::intervention::Change;
 use crate::net::params::Scope;
+use std::cell::LazyCell;
 
 /// By node that was down: the start and the end of each outage, ns.
 pub struct Outages(SortedMap<u32, Vec<[u64; 2]>>);
@@ -29,12 +30,13 @@ impl Outages {
         let changes = model.interventions.iter().filter(|made| Downtime::concerns(&made.change));
         let mut changes: Vec<_> = changes.filter(|made| made.at_ns < record.end_ns).collect();
         changes.cold_sort_by_key(|made| made.at_ns);
+        let selected = selection(record);
         for made in changes.into_iter().map(Some).chain([None]) {
             while let Some(switch) = downtime.advance(made.map_or(record.end_ns, |made| made.at_ns)) {
                 note(&downtime, switch);
             }
             let Some(made) = made else { break };
-            let selected = selected(record, &made.change);
+            let selected = selected(&made.change);
             downtime.change(model.seed, made.at_ns, &made.change, &selected);
             let nodes = (0..).zip(selected).filter(|(_, is_selected)| *is_selected);
             nodes.for_each(|(node, _)| note(&downtime, (made.at_ns, node)));
@@ -56,7 +58,8 @@ impl Outages {
 
     /// The first moment from `ns` on at which a node was down.
     pub fn next_down_ns(&self, node: u32, ns: u64) -> Option<u64> {
-        let [from_ns, _] = self.0.get(&node)?.iter().find(|[_, until_ns]| *until_ns > ns)?;
+        let spans = self.0.get(&node)?;
+        let [from_ns, _] = spans.get(spans.partition_point(|[_, until_ns]| *until_ns <= ns))?;
         Some(ns.max(*from_ns))
     }
 
@@ -71,23 +74,31 @@ impl Outages {
     }
 }
 
-/// By node: whether a change selects it.
-fn selected(record: &RunRecord, change: &Change) -> Vec<bool> {
-    let nodes = record.nodes.iter().map(|node| (node.region as usize, node.class as usize, node.stake));
-    record.model.select(change.scope().unwrap_or(Scope::All), nodes)
+/// A function that says for each node of a run whether one of its interventions selects it.
+pub fn selection(record: &RunRecord) -> impl Fn(&Change) -> Vec<bool> {
+    let population = LazyCell::new(|| {
+        let nodes = record.nodes.iter().map(|node| (node.region as usize, node.class as usize, node.stake));
+        record.model.population_with(&nodes.collect::<Vec<_>>())
+    });
+    move |change| {
+        let mut selected = population.select(change.scope().unwrap_or(Scope::All));
+        selected.truncate(record.nodes.len());
+        selected
+    }
 }
 
 /// The stake that still votes at the end of a run, apart from churn, and since when it does, ns. `None` without interventions on it.
 pub(crate) fn voting_stake(record: &RunRecord) -> Option<(u64, u64)> {
     let (mut downtime, mut is_silent, mut latest) =
         (Downtime::default(), vec![false; record.nodes.len()], None);
+    let selected = selection(record);
     for made in record.model.interventions.iter().filter(|made| made.at_ns < record.end_ns) {
         match made.change {
             Change::Kill { .. } | Change::Restore { .. } => {
-                downtime.change(record.model.seed, made.at_ns, &made.change, &selected(record, &made.change));
+                downtime.change(record.model.seed, made.at_ns, &made.change, &selected(&made.change));
             }
             Change::Behave { behaviour, .. } => {
-                let nodes = is_silent.iter_mut().zip(selected(record, &made.change));
+                let nodes = is_silent.iter_mut().zip(selected(&made.change));
                 nodes
                     .filter(|(_, is_selected)| *is_selected)
                     .for_each(|(silent, _)| *silent = !behaviour.votes());

@@ -7,55 +7,54 @@ use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::sorted::SortedMap;
 use sim_model::kernel::stats::Sample;
 use sim_model::model::Model;
-use sim_model::model::intervention::Change;
-use sim_model::net::params::Scope;
+use sim_model::model::intervention::{Change, Intervention};
 use sim_model::records::format::count;
-use sim_model::records::outages::Outages;
+use sim_model::records::outages::{Outages, selection};
 use sim_model::records::record::RunRecord;
 use sim_model::records::rows::{counts, is_broadcast};
 
 /// Outages that end within the run, and partitions.
 pub struct Outage;
 
-/// When nodes came back, and which, in order.
-fn returns(model: &Model) -> impl Iterator<Item = (u64, Scope)> + '_ {
-    model.interventions.iter().filter_map(|made| match made.change {
-        Change::Restore { of } => Some((made.at_ns, of)),
-        _ => None,
-    })
-}
-
 /// By observed node that came back: from then until it had executed every block of the canonical chain that was there before, ns.
 fn caught_up(run: &RunRecord) -> Sample {
-    let times = returns(&run.model).flat_map(|(back_ns, scope)| {
-        let select = |scope| {
-            run.model.select(scope, run.nodes.iter().map(|n| (n.region as usize, n.class as usize, n.stake)))
-        };
-        let killed = run.model.interventions.iter().filter_map(|made| match made.change {
-            Change::Kill { of } if made.at_ns <= back_ns => Some(select(of)),
-            _ => None,
-        });
-        let (restored, killed): (_, Vec<_>) = (select(scope), killed.collect());
-        let has = |selected: &Vec<bool>, node: u32| selected.get(node as usize) == Some(&true);
-        let was_down =
-            |node: u32| has(&restored, node) && killed.iter().any(|selection| has(selection, node));
-        let missed = run.node_blocks.iter().filter(|nb| was_down(nb.node)).filter_map(|nb| {
-            let block = run.blocks.get(nb.block as usize)?;
-            let is_missed =
-                block.canonical && block.published_ns < back_ns && !is_broadcast(run, block.chain);
-            is_missed.then_some((nb, block.published_ns))
-        });
-        // In a large run the observed nodes change from block to block, and only the last block shows when they had caught up.
-        let last_ns = missed.clone().map(|(_, published_ns)| published_ns).max();
-        let observed = missed.clone().filter(|(_, published_ns)| Some(*published_ns) == last_ns);
-        let mut last: SortedMap<u32, Option<u64>> = observed.map(|(nb, _)| (nb.node, Some(0))).collect();
-        for (nb, _) in missed {
-            let done = nb.verified_ns.or(nb.late_ns).map(|ns| ns.saturating_sub(back_ns));
-            last.entry(nb.node).and_modify(|latest| *latest = latest.zip(done).map(|(a, b)| a.max(b)));
+    let (list, selected) = (&run.model.interventions, selection(run));
+    // By node: its rows of canonical blocks, each with the time of publication, ns.
+    let mut rows = vec![Vec::new(); run.nodes.len()];
+    for nb in run.node_blocks.iter() {
+        if let Some((node_rows, block)) =
+            rows.get_mut(nb.node as usize).zip(run.blocks.get(nb.block as usize))
+            && block.canonical
+            && !is_broadcast(run, block.chain)
+        {
+            node_rows.push((block.published_ns, nb.verified_ns.or(nb.late_ns)));
         }
-        last.into_values()
-    });
-    times.collect()
+    }
+    let mut kills = list.iter().filter(|made| matches!(made.change, Change::Kill { .. })).peekable();
+    let (mut was_killed, mut times) = (vec![false; run.nodes.len()], Vec::new());
+    for restore in list.iter().filter(|made| is_return(made)) {
+        let back_ns = restore.at_ns;
+        while let Some(kill) = kills.next_if(|kill| kill.at_ns <= back_ns) {
+            was_killed.iter_mut().zip(selected(&kill.change)).for_each(|(was, is)| *was |= is);
+        }
+        let restored = selected(&restore.change);
+        let missed = (0..rows.len())
+            .filter(|node| restored[*node] && was_killed[*node])
+            .map(|node| rows[node].iter().filter(|(published_ns, _)| *published_ns < back_ns));
+        // In a large run the observed nodes change from block to block, and only the last block shows when they had caught up.
+        let last_ns = missed.clone().flatten().map(|(published_ns, _)| *published_ns).max();
+        let observed = missed.filter(|rows| rows.clone().any(|(ns, _)| Some(*ns) == last_ns));
+        times.extend(observed.map(|mut rows| {
+            rows.try_fold(0, |latest: u64, (_, done_ns)| {
+                Some(latest.max(done_ns.as_ref()?.saturating_sub(back_ns)))
+            })
+        }));
+    }
+    times.into_iter().collect()
+}
+
+fn is_return(made: &Intervention) -> bool {
+    matches!(made.change, Change::Restore { .. })
 }
 
 /// Each time at which they change, ns, with the number of nodes that are down and the number that are back but behind. A node is
@@ -110,7 +109,7 @@ impl Subject for Outage {
     }
 
     fn asked(&self, model: &Model) -> bool {
-        returns(model).next().is_some() && model.rollups.is_empty() || is_partitioned(model)
+        model.interventions.iter().any(is_return) && model.rollups.is_empty() || is_partitioned(model)
     }
 
     fn tell(&self, run: &Run<'_>) -> Vec<Statement> {

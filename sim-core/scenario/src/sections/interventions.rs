@@ -27,7 +27,7 @@ use sim_model::net::params::{Scope, Selector};
 use sim_model::net::selection::Role;
 use sim_model::workload::params::WorkloadPlan;
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A timed change during the run.
 #[derive(Clone, Debug, PartialEq, Keys)]
@@ -192,12 +192,13 @@ pub(crate) fn resolve(
     }
     resolved.cold_sort_by_key(|(_, i)| i.at_ns);
     let all: Vec<Intervention> = resolved.iter().map(|(_, i)| i.clone()).collect();
-    for (place, (index, made)) in
-        resolved.iter().enumerate().filter(|(_, (_, made))| made.change.is_deadline())
-    {
-        if let Err(error) = made.change.check(&with_deadlines(model.clone(), &all[..place])) {
+    let mut deadlines = None;
+    for (index, made) in resolved.iter().filter(|(_, made)| made.change.is_deadline()) {
+        let before = deadlines.unwrap_or_else(|| model.clone());
+        if let Err(error) = made.change.check(&before) {
             return Err(context.error(&format!("interventions.{index}.change"), error.to_string()));
         }
+        deadlines = Some(with_deadlines(before, std::slice::from_ref(made)));
     }
     faults::check_outages(context, model, &all)?;
     let hindered = outages::hindered(model, &population, &all);
@@ -366,7 +367,7 @@ fn warnings(
     model: &Model,
     population: &LazyCell<Population, impl FnOnce() -> Population>,
     list: &[(usize, Intervention)],
-    hindered: &[(usize, Message)],
+    hindered: &BTreeMap<usize, Message>,
 ) {
     // Views and mining often take longer than planned, and the run reports what it did not reach.
     let keeps_time = model.chains.iter().all(|chain| chain.consensus.keeps_time());
@@ -386,7 +387,7 @@ fn warnings(
     };
     let filled = !model.rollups.is_empty() || model.chains.iter().any(fills);
     // Some nodes of these scopes may be down.
-    let mut killed = Vec::new();
+    let mut killed = BTreeSet::new();
     let mut is_split = false;
     for (order, (index, Intervention { at_ns, change })) in list.iter().enumerate() {
         let warn =
@@ -434,7 +435,9 @@ fn warnings(
                     "no blocks are filled up to a gas limit here: only a number in their headers changes";
                 context.warn(&format!("interventions.{index}.change"), why);
             }
-            Change::Kill { of: scope } | Change::Churn { of: scope, .. } => killed.push(*scope),
+            Change::Kill { of: scope } | Change::Churn { of: scope, .. } => {
+                _ = killed.insert(Selector::from(*scope))
+            }
             Change::Partition { .. } => is_split = true,
             Change::Heal if !std::mem::take(&mut is_split) => {
                 warn("change", "the network is not partitioned")
@@ -443,11 +446,13 @@ fn warnings(
             _ => {}
         }
         let is_told = killed.is_empty() && matches!(change, Change::Restore { .. });
-        if let Some((_, why)) = hindered.iter().find(|(place, _)| *place == order && !is_told) {
+        if let Some(why) = hindered.get(&order).filter(|_| !is_told) {
             context.warn(&format!("interventions.{index}.change"), why.clone());
         }
-        if let Change::Restore { of: restored } = change {
-            killed.retain(|k| k != restored && *restored != Scope::All);
+        match *change {
+            Change::Restore { of: Scope::All } => killed.clear(),
+            Change::Restore { of } => _ = killed.remove(&of.into()),
+            _ => {}
         }
     }
 }

@@ -8,6 +8,7 @@ use sim_model::model::intervention::{Change, Intervention};
 use sim_model::model::population::Population;
 use sim_model::net::params::{Role, Scope, Selector};
 use std::cell::LazyCell;
+use std::collections::BTreeMap;
 
 const ALL_STAKE: Scope = Scope::Stake { share_ppm: 1_000_000 };
 
@@ -51,13 +52,16 @@ pub(crate) fn hindered(
     model: &Model,
     population: &LazyCell<Population, impl FnOnce() -> Population>,
     list: &[Intervention],
-) -> Vec<(usize, Message)> {
-    let (mut downtime, mut warnings) = (Downtime::default(), Vec::new());
+) -> BTreeMap<usize, Message> {
+    let (mut downtime, mut warnings) = (Downtime::default(), BTreeMap::new());
+    let last_restore = list.iter().rposition(|made| matches!(made.change, Change::Restore { .. }));
     // By node that never returns: since when it is down in ns, and whether a share took it.
     let mut dead: Vec<Option<(u64, bool)>> = Vec::new();
     for (place, made) in list.iter().enumerate().filter(|(_, made)| Downtime::concerns(&made.change)) {
         let selected = population.select(made.change.scope().unwrap_or(Scope::All));
-        let (nodes, before) = (numbers(&selected), downtime.clone());
+        let nodes = numbers(&selected);
+        let were_killed: Vec<bool> = nodes.clone().map(|node| downtime.is_killed(node)).collect();
+        let had_churn = nodes.clone().any(|node| downtime.is_churning(node));
         downtime.change(model.seed, made.at_ns, &made.change, &selected);
         dead.resize(selected.len(), None);
         for node in nodes.clone() {
@@ -67,17 +71,15 @@ pub(crate) fn hindered(
         }
         let any = |is: &dyn Fn(u32) -> bool| nodes.clone().any(is);
         let why = match made.change {
-            _ if !any(&|_| true) || any(&|node| before.is_killed(node) != downtime.is_killed(node)) => {
+            _ if were_killed.is_empty()
+                || nodes.clone().map(|node| downtime.is_killed(node)).ne(were_killed.iter().copied()) =>
+            {
                 continue;
             }
             // It would still hold them after the `Restore` of another `Kill`.
-            Change::Kill { .. }
-                if list[place..].iter().any(|later| matches!(later.change, Change::Restore { .. })) =>
-            {
-                "these nodes are down already"
-            }
+            Change::Kill { .. } if last_restore > Some(place) => "these nodes are down already",
             Change::Kill { .. } => {
-                warnings.push((place, WarningKind::NoEffect.message("these nodes are down already")));
+                warnings.insert(place, WarningKind::NoEffect.message("these nodes are down already"));
                 continue;
             }
             Change::Restore { .. } if any(&|node| downtime.is_killed(node)) => {
@@ -87,14 +89,15 @@ pub(crate) fn hindered(
                 "`Restore` ends only a `Kill`; `Churn()` stops churn"
             }
             Change::Restore { .. } => "no node of these is down",
-            Change::Churn { churn, .. } if churn.is_none() && !any(&|node| before.is_churning(node)) => {
+            Change::Churn { churn, .. } if churn.is_none() && !had_churn => {
                 "these nodes have no churn to stop"
             }
             _ => continue,
         };
-        warnings.push((place, why.into()));
+        warnings.insert(place, why.into());
     }
-    for (place, made) in list.iter().enumerate() {
+    let mut later = LaterFaults::default();
+    for (place, made) in list.iter().enumerate().rev() {
         let change = &made.change;
         let is_of_outage = matches!(change, Change::Kill { .. } | Change::Restore { .. });
         let Some(scope) = change.scope().filter(|_| !is_of_outage) else { continue };
@@ -103,9 +106,11 @@ pub(crate) fn hindered(
         }
         let selected = population.select(scope);
         let why = on_dead_nodes(made, &selected, &dead)
-            .or_else(|| replaced(made, &selected, &list[place + 1..], population))
+            .or(later.replacing(made, &selected))
             .or_else(|| idle_behaviour(change, &selected, model, population).map(str::to_owned));
-        warnings.extend(why.map(|why| (place, why.into())));
+        if let Some(why) = why {
+            warnings.entry(place).or_insert(why.into());
+        }
     }
     warnings
 }
@@ -122,35 +127,39 @@ fn on_dead_nodes(made: &Intervention, selected: &[bool], dead: &[Option<(u64, bo
         .then(|| format!("{part} nodes that it selects are down from then on{help}"))
 }
 
-/// Why a behaviour or a churn never begins, if a `later` one of the same instant takes its place.
-fn replaced(
-    made: &Intervention,
-    selected: &[bool],
-    later: &[Intervention],
-    population: &Population,
-) -> Option<String> {
-    let name = match made.change {
-        Change::Behave { behaviour, .. } if behaviour != Default::default() => "Behave",
-        Change::Churn { churn, .. } if !churn.is_none() => "Churn",
-        _ => return None,
-    };
-    let (mut left, all) = (selected.to_vec(), numbers(selected).count());
-    let mut is_nested = false;
-    for other in later.iter().take_while(|other| other.at_ns == made.at_ns).map(|other| &other.change) {
-        if std::mem::discriminant(other) == std::mem::discriminant(&made.change) && left.contains(&true) {
-            let taken = population.select(other.scope()?);
-            is_nested |= has_share(&made.change)
-                && has_share(other)
-                && numbers(&taken).any(|node| left[node as usize]);
-            numbers(&taken).for_each(|node| left[node as usize] = false);
+/// The behaviours and churns of a list that have been seen while it is read from its end.
+#[derive(Default)]
+struct LaterFaults {
+    /// For each of the two kinds, by node: when the next one takes it in ns, and whether it does so by a share.
+    next: [Vec<Option<(u64, bool)>>; 2],
+}
+
+impl LaterFaults {
+    /// Notes a behaviour or a churn. Returns why it never begins, if a later one of the same instant takes its place.
+    fn replacing(&mut self, made: &Intervention, selected: &[bool]) -> Option<String> {
+        let (name, is_fault, next) = match made.change {
+            Change::Behave { behaviour, .. } => {
+                ("Behave", behaviour != Default::default(), &mut self.next[0])
+            }
+            Change::Churn { churn, .. } => ("Churn", !churn.is_none(), &mut self.next[1]),
+            _ => return None,
+        };
+        next.resize(selected.len(), None);
+        let (is_share, mut all, mut count, mut is_nested) = (has_share(&made.change), 0, 0, false);
+        for node in numbers(selected) {
+            let later = next[node as usize].replace((made.at_ns, is_share));
+            all += 1;
+            if let Some((_, by_share)) = later.filter(|(at_ns, _)| *at_ns == made.at_ns) {
+                count += 1;
+                is_nested |= is_share && by_share;
+            }
         }
+        let part = if count == all { "all".to_owned() } else { format!("{count} of the {all}") };
+        let help = if is_nested { format!("; {DISJOINT}") } else { String::new() };
+        (is_fault && count > 0 && (count == all || is_nested)).then(|| {
+            format!("a later `{name}` of the same instant replaces it at {part} nodes that it selects{help}")
+        })
     }
-    let count = all - numbers(&left).count();
-    let part = if count == all { "all".to_owned() } else { format!("{count} of the {all}") };
-    let help = if is_nested { format!("; {DISJOINT}") } else { String::new() };
-    (count > 0 && (count == all || is_nested)).then(|| {
-        format!("a later `{name}` of the same instant replaces it at {part} nodes that it selects{help}")
-    })
 }
 
 /// Why a part of a behaviour changes nothing at its nodes.

@@ -276,6 +276,7 @@ impl Chain {
             durations_ns: draft.durations_ns,
             building_ns: draft.building_ns,
             earlier_ns: Vec::new(),
+            schedules: Default::default(),
             trace: Some(draft.trace),
             execution: draft.execution,
             fees: draft.fees,

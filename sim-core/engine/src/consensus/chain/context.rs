@@ -83,11 +83,16 @@ impl ChainCore {
     /// Notes the costs of a block that its ledger entry lacks.
     pub fn price(&mut self, ix: BlockIx, trace: &BlockTrace, pricing: &Pricing) {
         self.writing.price(ix, trace, pricing);
-        self.steps.times.price(pricing);
-        self.execution.threads = (0..pricing.machines.len()).map(|class| pricing.threads(class)).collect();
+        self.set_machines(pricing);
         if self.sidecars.has(SidecarContents::AccessList) || self.sidecars.has(SidecarContents::Witness) {
             self.validators.price(ix, trace, pricing);
         }
+    }
+
+    /// Notes the speed and the threads of each cost class.
+    pub fn set_machines(&mut self, pricing: &Pricing) {
+        self.steps.times.price(pricing);
+        self.execution.threads = (0..pricing.machines.len()).map(|class| pricing.threads(class)).collect();
     }
 
     /// The time in which an idle node on an ideal host executes a block, with its steps, ns.

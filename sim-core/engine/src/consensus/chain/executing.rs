@@ -177,8 +177,9 @@ impl Execution {
         self.running.get(&(ix, node)).copied().unwrap_or_else(|| {
             // No change interrupted it, so all of it lies between two changes.
             let block = ledger.get(ix);
-            let earlier = block.earlier_ns.iter().find(|(until_ns, _)| end.0 <= *until_ns);
-            SimDuration(earlier.map_or(&block.durations_ns, |(_, durations)| durations)[class])
+            let changes = block.earlier_ns.get(class).map_or(&[][..], Vec::as_slice);
+            let next = changes.get(changes.partition_point(|(at_ns, _)| *at_ns < end.0));
+            SimDuration(next.map_or(block.durations_ns[class], |(_, before_ns)| *before_ns))
         })
     }
 

@@ -187,7 +187,7 @@ impl Chain {
     /// Frees the state that only an open block needs.
     pub fn settle(&mut self, ix: BlockIx) {
         let block = self.ledger.get_mut(ix);
-        (block.trace, block.earlier_ns) = (None, Vec::new());
+        (block.trace, block.earlier_ns, block.schedules) = Default::default();
         self.core.execution.forget(ix);
         self.core.validators.forget(ix);
         self.core.steps.forget(ix);

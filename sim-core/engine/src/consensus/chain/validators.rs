@@ -9,8 +9,9 @@
 
 use crate::chain::tree::BlockIx;
 use crate::execution::trace::BlockTrace;
-use crate::workload::Pricing;
+use crate::workload::{ClassCost, Pricing};
 use sim_model::consensus::path::Validation;
+use sim_model::execution::stages::Stages;
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::SortedMap;
 
@@ -20,6 +21,10 @@ pub(in crate::consensus) struct ValidationClasses {
     pub classes: Vec<Validation>,
     /// By open block and cost class: the part of execution that waits for state, ns.
     reading_ns: SortedMap<BlockIx, Vec<u64>>,
+}
+
+fn reading_ns(stages: &Stages) -> u64 {
+    stages.state.map_or(stages.reads_ns, |state| state.disk_ns)
 }
 
 impl ValidationClasses {
@@ -33,11 +38,15 @@ impl ValidationClasses {
     }
 
     pub fn price(&mut self, ix: BlockIx, trace: &BlockTrace, pricing: &Pricing) {
-        let stages = pricing.stages(trace).importing.into_iter();
-        self.reading_ns.insert(
-            ix,
-            stages.map(|stages| stages.state.map_or(stages.reads_ns, |state| state.disk_ns)).collect(),
-        );
+        self.reading_ns.insert(ix, pricing.stages(trace).importing.iter().map(reading_ns).collect());
+    }
+
+    /// Follows a change of one cost class, which may be new.
+    pub fn reprice(&mut self, ix: BlockIx, class: usize, cost: &ClassCost) {
+        if let Some(by_class) = self.reading_ns.get_mut(&ix) {
+            by_class.resize(by_class.len().max(class + 1), 0);
+            by_class[class] = reading_ns(&cost.importing);
+        }
     }
 
     /// The remainder of a block's `whole_ns` at a node of a cost class that has had the access list for `head_start_ns`.

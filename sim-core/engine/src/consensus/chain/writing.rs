@@ -7,7 +7,7 @@ use crate::chain::tree::BlockIx;
 use crate::execution::backlog::Backlog;
 use crate::execution::pipeline::CpuState;
 use crate::execution::trace::BlockTrace;
-use crate::workload::Pricing;
+use crate::workload::{ClassCost, Pricing};
 use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
 
@@ -62,6 +62,14 @@ impl Writing {
         if let Some(limit) = pricing.backlog() {
             self.limit = limit;
             self.blocks.entry(ix).or_default().durations_ns = pricing.background_ns(trace);
+        }
+    }
+
+    /// Follows a change of one cost class, which may be new.
+    pub(super) fn reprice(&mut self, ix: BlockIx, class: usize, cost: &ClassCost) {
+        if let Some(BlockWrite { durations_ns, .. }) = self.blocks.get_mut(&ix) {
+            durations_ns.resize(durations_ns.len().max(class + 1), 0);
+            durations_ns[class] = cost.background_ns;
         }
     }
 

@@ -77,7 +77,7 @@ pub(super) struct Transactions {
 }
 
 /// The counted work of a block.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Counts {
     read: f64,
     most_read: f64,

@@ -205,7 +205,12 @@ impl Fabric {
         }
         self.regroup(&changes);
         self.changes = Some(changes);
-        let mut events = self.scheduler.take_all();
+        let is_concerned = |event: &Event| match event.class() {
+            class::ARRIVE => rate_changes[event.source.index()].is_some(),
+            class::UPLINK | class::DELIVER => rate_changes[event.destination().index()].is_some(),
+            _ => false,
+        };
+        let mut events = self.scheduler.extract(&is_concerned);
         // Each sender's messages in the order in which they left its queue.
         events.cold_sort_by_key(key);
         for event in &mut events {

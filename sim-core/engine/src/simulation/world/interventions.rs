@@ -12,6 +12,7 @@
 //! **Timers.** A node's own timers stop with it. After recovery, a protocol's timers continue with the time they had
 //! left; slots, deadlines, bundles, mining and inclusion lists resume with their next turn; work in progress is restarted or lost.
 
+use super::levers::{ChangedClasses, Settings};
 use super::{ChainState, World};
 use crate::chain::tree::BlockIx;
 use crate::consensus::Host;
@@ -19,129 +20,15 @@ use crate::consensus::slots::Slots;
 use crate::execution::host::{ChainTimer, Resumption, SlotTimer, Timer};
 use crate::gossip::Dissemination;
 use crate::kernel::event::{Event, Moment};
-use crate::net::fabric::Fabric;
 use crate::net::items::ItemHandle;
 use crate::net::message::{class, timer};
-use crate::workload::Pricing;
 use sim_model::consensus::behaviour::Behaviour;
-use sim_model::execution::params::{Algorithm, ExecutionPlan};
-use sim_model::execution::state_model::StateModel;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::ids::NodeId;
-use sim_model::kernel::sorted::{SortedMap, SortedSet};
+use sim_model::kernel::sorted::SortedMap;
 use sim_model::kernel::time::SimTime;
 use sim_model::model::intervention::Change;
-use sim_model::model::{Model, NodesModel};
 use sim_model::net::params::Scope;
-use std::sync::Arc;
-
-/// The original settings of execution, and the changes that interventions have made.
-#[derive(Clone)]
-pub struct Levers {
-    nodes: Arc<NodesModel>,
-    /// Execution by chain, as the scenario has it.
-    original: Arc<[(ExecutionPlan, StateModel)]>,
-    /// The changes of execution that hold for the cost classes of the hardware.
-    common: Settings,
-    /// The further cost classes: the hardware class of each, and its changes.
-    groups: Vec<(usize, Settings)>,
-    /// The number of L1 chains. They are followed by fleets of rollups, which have clients of their own.
-    l1s: usize,
-}
-
-/// What interventions have changed about execution.
-#[derive(Clone, Copy, Default)]
-struct Settings {
-    speed_factor_ppm: Option<u64>,
-    cores: Option<u32>,
-    algorithm: Option<Algorithm>,
-}
-
-impl Settings {
-    fn applied_to(self, execution: &ExecutionPlan) -> ExecutionPlan {
-        let scaled = |factor_ppm: u64| {
-            let speed = u128::from(execution.speed_ppm) * u128::from(factor_ppm) / 1_000_000;
-            u64::try_from(speed).unwrap_or(u64::MAX).max(1)
-        };
-        ExecutionPlan {
-            speed_ppm: self.speed_factor_ppm.map_or(execution.speed_ppm, scaled),
-            cores: self.cores.or(execution.cores),
-            algorithm: self.algorithm.unwrap_or(execution.algorithm),
-            ..execution.clone()
-        }
-    }
-}
-
-impl Levers {
-    /// The settings of a model.
-    pub fn new(model: &Model) -> Self {
-        let chains = model.chains.iter().map(|c| (c.execution.clone(), c.used_state()));
-        Self {
-            nodes: Arc::new(model.nodes.clone()),
-            original: chains
-                .chain(model.rollups.iter().map(|fleet| (fleet.execution.clone(), fleet.state)))
-                .collect(),
-            common: Settings::default(),
-            groups: Vec::new(),
-            l1s: model.chains.len(),
-        }
-    }
-
-    /// Changes the settings of the `selected` nodes. Those that share a cost class with other nodes or with the hardware move to
-    /// a new one. Returns the class from which each new one was split.
-    fn change(
-        &mut self,
-        fabric: &mut Fabric,
-        selected: &[bool],
-        change: impl Fn(&mut Settings),
-    ) -> Vec<usize> {
-        if !selected.contains(&false) {
-            change(&mut self.common);
-            self.groups.iter_mut().for_each(|(_, settings)| change(settings));
-            return Vec::new();
-        }
-        let first = self.nodes.hardware.len();
-        let mut classes: Vec<usize> =
-            (0..selected.len() as u32).map(|node| fabric.cost_class(NodeId(node))).collect();
-        let others = classes.iter().zip(selected).filter(|(_, is_selected)| !**is_selected);
-        let shared: SortedSet<usize> = others.map(|(class, _)| *class).chain(0..first).collect();
-        let (mut changed, mut parents) = (SortedMap::new(), Vec::new());
-        for (class, _) in classes.iter_mut().zip(selected).filter(|(_, is_selected)| **is_selected) {
-            let old = *class;
-            *class = *changed.entry(old).or_insert_with(|| {
-                if !shared.contains(&old) {
-                    return old;
-                }
-                parents.push(old);
-                self.groups
-                    .push(old.checked_sub(first).map_or((old, self.common), |group| self.groups[group]));
-                first + self.groups.len() - 1
-            });
-        }
-        changed.values().for_each(|class| change(&mut self.groups[class - first].1));
-        fabric.set_cost_classes(classes);
-        parents
-    }
-
-    fn pricing(&self, chain: usize) -> Pricing {
-        let nodes = &self.nodes;
-        let clients = if chain < self.l1s { &nodes.clients[..] } else { &[] };
-        let priced = |mut settings: Settings| {
-            if chain >= self.l1s {
-                settings.algorithm = settings.algorithm.map(Algorithm::without_list);
-            }
-            let ((execution, state), hardware) =
-                (&self.original[chain], nodes.hardware.iter().map(|(class, _)| class));
-            Pricing::with_state(&settings.applied_to(execution), state, hardware, clients, &nodes.client_of)
-                .expect("the profiles were in use before")
-        };
-        let mut pricing = priced(self.common);
-        for (class, settings) in &self.groups {
-            pricing.add_class(&priced(*settings), *class, settings.algorithm == self.common.algorithm);
-        }
-        pricing
-    }
-}
 
 /// An execution that is pending at a node.
 struct Pending {
@@ -193,11 +80,16 @@ impl<D: Dissemination> World<D> {
             Change::Only { of, ref change } => self.change(change, of),
             Change::Latency { factor_ppm } => self.fabric.change_latency_of(at_ns, within, factor_ppm),
             Change::ExecutionSpeed { factor_ppm } => {
-                self.change_execution(within, |settings| settings.speed_factor_ppm = Some(factor_ppm));
+                self.change_execution(
+                    within,
+                    Settings { speed_factor_ppm: Some(factor_ppm), ..Settings::default() },
+                );
             }
-            Change::Cores { cores } => self.change_execution(within, |settings| settings.cores = Some(cores)),
+            Change::Cores { cores } => {
+                self.change_execution(within, Settings { cores: Some(cores), ..Settings::default() })
+            }
             Change::Algorithm(algorithm) => {
-                self.change_execution(within, |settings| settings.algorithm = Some(algorithm))
+                self.change_execution(within, Settings { algorithm: Some(algorithm), ..Settings::default() });
             }
             Change::GasLimit { gas } => {
                 let selected = self.fabric.select(within);
@@ -261,17 +153,19 @@ impl<D: Dissemination> World<D> {
 
     // --- execution -------------------------------------------------------------------------------------
 
-    fn change_execution(&mut self, scope: Scope, change: impl Fn(&mut Settings)) {
+    fn change_execution(&mut self, scope: Scope, change: Settings) {
         let selected = self.fabric.select(scope);
-        let parents = self.levers.change(&mut self.fabric, &selected, change);
-        self.slots().for_each(|slots| inherit_durations(slots, &parents));
-        let mut events = self.fabric.scheduler.take_all();
+        let ChangedClasses { classes, parents } = self.levers.change(&mut self.fabric, &selected, change);
+        if !parents.is_empty() {
+            self.slots().for_each(|slots| inherit_durations(slots, &parents));
+        }
+        let is_concerned = |event: &Event| is_work(event) && selected[event.destination().index()];
+        let mut events = self.fabric.scheduler.extract(&is_concerned);
         let mut pending = self.pending_executions(&events);
-        pending.retain(|execution| selected[execution.node.index()]);
         for chain in 0..self.chains.len() {
             let (at_ns, pricing) = (self.now.0, self.levers.pricing(chain));
             if let Some(slots) = self.slots_of(chain) {
-                slots.reprice(at_ns, &pricing);
+                slots.reprice(at_ns, &pricing, &classes, change.algorithm.is_some());
             } else if let Some(fleet) = self.chains[chain].fleet_mut() {
                 fleet.set_pricing(pricing);
             }
@@ -285,7 +179,7 @@ impl<D: Dissemination> World<D> {
 
     fn pending_executions(&mut self, events: &[Event]) -> Vec<Pending> {
         let mut pending = Vec::new();
-        for (index, event) in events.iter().enumerate().filter(|(_, e)| is_work(e)) {
+        for (index, event) in events.iter().enumerate() {
             let (chain, number) = self.tasks.get(event.payload);
             let (node, end_ns, ix) = (event.destination(), event.time.0, BlockIx(number));
             let class = self.fabric.cost_class(node);
@@ -446,14 +340,16 @@ impl<D: Dissemination> World<D> {
 fn inherit_durations(slots: &mut Slots, parents: &[usize]) {
     for ix in slots.ledger.handles() {
         let block = slots.ledger.get_mut(ix);
-        let earlier = block.earlier_ns.iter_mut().map(|(_, durations)| durations);
-        // The genesis has none.
-        for durations in earlier
-            .chain([&mut block.durations_ns, &mut block.building_ns])
-            .filter(|durations| !durations.is_empty())
-        {
-            parents.iter().for_each(|parent| durations.push(durations[*parent]));
-        }
+        inherit(&mut block.durations_ns, parents);
+        inherit(&mut block.building_ns, parents);
+        inherit(&mut block.earlier_ns, parents);
+    }
+}
+
+/// A list stays empty, as those of the genesis do.
+fn inherit<T: Clone>(by_class: &mut Vec<T>, parents: &[usize]) {
+    if !by_class.is_empty() {
+        parents.iter().for_each(|parent| by_class.push(by_class[*parent].clone()));
     }
 }
 
