@@ -108,3 +108,41 @@ fn memory_covers_the_blobpools() {
     // A byte per directed edge and transaction, kept for eight slots.
     assert_needs(&model_of("mainnet", &set), 20_000 * 70 * 4_096 * 8);
 }
+
+/// A block on a few residential and a few fast links, under TCP.
+fn one_block(set: &[&str]) -> Model {
+    let usual = [
+        "run.blocks=1",
+        "run.warm_up=0",
+        "nodes.count=30",
+        "network.topology=RandomRegular(degree: 10)",
+        "network.connections.transport=Tcp",
+    ];
+    model_of("ideal-ethereum", &[&usual, set].concat())
+}
+
+#[test]
+fn small_sidecars_cost_fewer_events_than_large_ones() {
+    for size in ["1 kB", "8 kB"] {
+        let sidecars = format!(r#"chain.sidecars=[(size: "{size}", from: Committee(100))]"#);
+        let model = one_block(&["workload=Empty", "nodes.count=100", &sidecars]);
+        assert_close(cost(&model).events, run(&model).0);
+    }
+}
+
+#[test]
+fn memory_covers_the_sidecars_in_flight() {
+    let set = ["nodes.count=20000", r#"chain.sidecars=[(size: "1 kB", from: Committee(512))]"#];
+    // All are published at once, and about half of the eight copies for each node are in the event queue together.
+    assert_needs(&one_block(&set), 20_000 * 512 * 4 * 32);
+}
+
+#[test]
+fn the_copies_of_a_large_opaque_transaction_share_their_uplink() {
+    let workload = r#"workload=Opaque(rate: "2 tx/s", size: "200 kB")"#;
+    for set in ["nodes.hardware=attester", "nodes.hardware=datacenter", "network.connections.transport=None"]
+    {
+        let model = one_block(&[workload, r#"chain.size_limit="20 MB""#, set]);
+        assert_close(cost(&model).events, run(&model).0);
+    }
+}

@@ -1,6 +1,6 @@
 //! What the mechanisms of a [`BeaconPlan`](sim_model::consensus::beacon::BeaconPlan) add to the cost of a chain.
 
-use super::parts::slots_remembered;
+use super::parts::{sidecars, slots_remembered};
 use sim_model::model::chain::mean_other_blobs;
 use sim_model::model::{ChainModel, Model};
 use sim_model::net::connections::PACKET_BYTES;
@@ -49,8 +49,9 @@ pub(crate) fn blobs_in_columns(chain: &ChainModel) -> u32 {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Events {
     pub all: f64,
-    /// Those of attestations and aggregates that fit into a packet.
+    /// Those of attestations, aggregates and sidecars that fit into a packet.
     pub small: f64,
+    pub of_large_sidecars: f64,
 }
 
 /// A slot's attestations, or its aggregates.
@@ -108,16 +109,21 @@ pub(crate) fn events(model: &Model, chain: &ChainModel, degree: f64) -> Events {
         f64::from(model.nodes.count),
         model.network.gossip.carrier().messages_per_node(degree as u128) as f64,
     );
-    let sidecars: f64 =
-        chain.path.sidecars.iter().map(|sidecar| f64::from(sidecar.rule.from.count()) * copies * LARGE).sum();
+    // Small messages cause no IDONTWANT.
+    let small_copies = model.network.gossip.mesh().map_or(copies, |mesh| f64::from(mesh.mesh).min(degree));
     let announcements = degree / 2.0 * SMALL * if model.network.counts_redundant { NOT_COUNTED } else { 1.0 };
-    let mut events =
-        Events { all: sidecars + blob_transactions(chain) * (announcements + FETCH), small: 0.0 };
+    let mut events = Events { all: blob_transactions(chain) * (announcements + FETCH), ..Events::default() };
+    for (_, messages, bytes) in sidecars(model, chain) {
+        let (kind, each) = match bytes <= PACKET_BYTES as f64 {
+            true => (&mut events.small, small_copies * SMALL),
+            false => (&mut events.of_large_sidecars, copies * LARGE),
+        };
+        *kind += messages * each;
+        events.all += messages * each;
+    }
     if let Some([votes, aggregates]) = attestations(model, chain) {
         let peers = (votes.received / votes.count * nodes).min(MESH);
-        // Small messages cause no IDONTWANT.
-        let mesh = model.network.gossip.mesh().filter(|_| aggregates.is_small);
-        let copies = mesh.map_or(copies, |gossipsub| f64::from(gossipsub.mesh).min(degree));
+        let copies = if aggregates.is_small { small_copies } else { copies };
         for (messages, copies) in [(votes, peers), (aggregates, copies)] {
             let sent = (messages.verified + messages.count / nodes).min(messages.received) * copies;
             events.all += sent * if messages.is_small { SMALL } else { LARGE };

@@ -3,6 +3,7 @@
 use super::contents::{largest_block, sent};
 use super::{load_factor, views};
 use sim_model::chain::blob::Sampling;
+use sim_model::consensus::path::SidecarModel;
 use sim_model::gossip::params::GossipPlan;
 use sim_model::gossip::proposals::coded_chunks;
 use sim_model::model::formula::Measure;
@@ -33,6 +34,9 @@ const GOSSIPED_COPY_BYTES: f64 = 550.0;
 const QUEUED_MIN_BYTES: f64 = 16_000.0;
 /// Memory of a smaller message per node, bytes.
 const REMEMBERED_COPY_BYTES: f64 = 16.0;
+/// The senders of a sidecar publish at one moment, so all its copies are in flight at once. Those of a single packet take this much
+/// per node, bytes. Fitted to committees of 512 and 1,024 on 1,000 and 2,000 nodes.
+const PACKET_COPY_BYTES: f64 = 130.0;
 /// How long nodes remember a message, ns.
 const REMEMBERED_NS: f64 = 5e9;
 
@@ -90,11 +94,32 @@ pub(crate) fn whole_memory_bytes(model: &Model, chain: &ChainModel) -> f64 {
         };
         (messages - 1.0).max(0.0) * copy_bytes
     };
-    f64::from(model.nodes.count) * messages(model, chain).into_iter().map(of_node).sum::<f64>()
+    let of_sidecar = |(topic, messages, bytes): (Topic, f64, f64)| match bytes > PACKET_BYTES as f64 {
+        _ if parts(model.network.gossip_of(topic), topic, bytes, model) > 1.0 => 0.0,
+        true => messages * GOSSIPED_COPY_BYTES,
+        false => messages * (remembered + PACKET_COPY_BYTES),
+    };
+    let of_sidecars: f64 = sidecars(model, chain).into_iter().map(of_sidecar).sum();
+    f64::from(model.nodes.count)
+        * (of_sidecars + without_sidecars(model, chain).into_iter().map(of_node).sum::<f64>())
+}
+
+/// The sidecars of a chain, like its [`messages`].
+pub(super) fn sidecars(model: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
+    let sized = |sidecar: &SidecarModel| {
+        let facts = super::contents::facts(chain, largest_block(model, chain));
+        let bytes = Measure::Size.parse(&sidecar.size).ok()?.value(&facts).ok()?;
+        Some((sidecar.rule.topic.on_the_wire(), sidecar.rule.from.count().into(), bytes.max(1) as f64))
+    };
+    chain.path.sidecars.iter().filter(|_| chain.consensus.executes()).filter_map(sized).collect()
 }
 
 /// What a chain sends to all nodes: the topic, messages per block, and the size of each in bytes.
 fn messages(model: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
+    [without_sidecars(model, chain), sidecars(model, chain)].concat()
+}
+
+fn without_sidecars(model: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
     let block = largest_block(model, chain);
     if !chain.consensus.executes() {
         return vec![(Topic::Block, 1.0, block.wire_bytes)];
@@ -112,11 +137,6 @@ fn messages(model: &Model, chain: &ChainModel) -> Vec<(Topic, f64, f64)> {
             (Topic::Votes, (layout.subnets * layout.aggregate_messages).into(), bytes)
         },
     ));
-    all.extend(chain.path.sidecars.iter().filter_map(|sidecar| {
-        let bytes =
-            Measure::Size.parse(&sidecar.size).ok()?.value(&super::contents::facts(chain, block)).ok()?;
-        Some((sidecar.rule.topic.on_the_wire(), sidecar.rule.from.count().into(), bytes.max(1) as f64))
-    }));
     if let Some(lists) = &clock.inclusion_lists {
         all.push((Topic::InclusionList, lists.committee.into(), lists.list_bytes as f64));
     }

@@ -128,8 +128,10 @@ pub fn totals<T: CostSource>(model: &Model, shared: bool, trials: &mut T) -> Res
         let saturated_ns = SATURATED_NS * (OVERLOAD_MAX * load).clamp(1.0, OVERLOAD_MAX);
         let stream_ns =
             model.network.transport.map_or(0.0, |_| if load > 1.0 { saturated_ns } else { STREAM_NS });
-        work_ns +=
-            nodes * slots * (saturated * saturated_ns + large * stream_ns + beacon.small * ATTESTATION_NS);
+        // Measured with committees of 64 whose sidecars overload the slowest uplinks: their events do not get slower with the load.
+        let large_ns = (large - beacon.of_large_sidecars) * stream_ns
+            + beacon.of_large_sidecars * stream_ns.min(SATURATED_NS);
+        work_ns += nodes * slots * (saturated * saturated_ns + large_ns + beacon.small * ATTESTATION_NS);
         events += 2.0 * views::timeout_messages(model, chain);
         work_ns += views::timeout_messages(model, chain) * TIMEOUT_NS;
         events += slots * views::broadcast_messages(model, chain);

@@ -1,4 +1,4 @@
-//! The events that congestion control adds where a node sends one message to all of its peers.
+//! The events that shared links and congestion control add where a node sends one message to all of its peers.
 //!
 //! The trials cannot measure these, because their blocks are empty.
 
@@ -7,6 +7,7 @@ use sim_model::gossip::params::GossipPlan;
 use sim_model::kernel::math;
 use sim_model::model::{ChainModel, Model};
 use sim_model::net::connections::{BRIEF_NS, PACKET, Stack};
+use sim_model::net::params::LinkDiscipline;
 use sim_model::workload::params::WorkloadPlan;
 
 /// Events of a copy over TCP, and further ones for each doubling of its window. Fitted to `quorum-store`.
@@ -15,11 +16,15 @@ const DOUBLING_EVENTS: f64 = 1.4;
 
 /// The events of the streams of a block and of the batches in its time, per node.
 pub(super) fn events(model: &Model, chain: &ChainModel) -> f64 {
-    let Some(transport) = model.network.transport.filter(|_| chain.consensus.executes()) else { return 0.0 };
+    if !chain.consensus.executes() {
+        return 0.0;
+    }
     let (others, neighbours) = (f64::from(model.nodes.count) - 1.0, degree(model) - 1.0);
     let ahead_bytes = ahead_bytes(model);
-    let of_copy =
-        |bytes, peers| if bytes <= ahead_bytes { 0.0 } else { copy_events(transport.stack, bytes, peers) };
+    let of_copy = |bytes, peers| {
+        let transport = model.network.transport.filter(|_| bytes > ahead_bytes);
+        transport.map_or(0.0, |transport| copy_events(transport.stack, bytes, peers))
+    };
     let block_bytes = contents::largest_block(model, chain).wire_bytes;
     let of_block = match model.network.gossip_of_contents(&chain.consensus) {
         GossipPlan::Direct => of_copy(block_bytes, others),
@@ -28,7 +33,30 @@ pub(super) fn events(model: &Model, chain: &ChainModel) -> f64 {
     };
     let WorkloadPlan::Opaque(opaque) = &chain.workload else { return of_block };
     let (batches, transactions_each) = views::batches(model, chain);
-    of_block + others * batches * of_copy(transactions_each * opaque.size_bytes as f64, others)
+    let bytes = transactions_each * opaque.size_bytes as f64;
+    let is_shared = chain.building.batches.is_none()
+        && model.network.links == LinkDiscipline::MaxMin
+        && bytes > Stack::Tcp.initial_bytes();
+    let shared = if is_shared { others * sharings(model, bytes, others) } else { 0.0 };
+    of_block + others * batches * (of_copy(bytes, others) + shared)
+}
+
+/// How often one of the copies that a node sends to `peers` at once changes the rates of the others, mean over the nodes. It does
+/// so when it ends, and whenever its window grows while the windows together exceed the uplink. Fitted to opaque transactions of
+/// 30 kB to 1 MB.
+fn sharings(model: &Model, bytes: f64, peers: f64) -> f64 {
+    const PER_DOUBLING_MAX: f64 = 3.0;
+    if model.network.transport.is_none() {
+        return 1.0;
+    }
+    let most = 1.0 + PER_DOUBLING_MAX * math::ln(bytes / Stack::Tcp.initial_bytes()) / math::ln(2.0);
+    // The last window holds half of the message, and takes a round trip.
+    let wanted_bps = peers * 8e9 * (bytes / 2.0) / (2.0 * views::mean_latency_ns(model)).max(1.0);
+    let scale = model.network.bandwidth_scale_ppm as f64 / 1e6;
+    let classes =
+        || model.nodes.hardware.iter().map(|(class, share)| (class.up_bps as f64 * scale, *share as f64));
+    classes().map(|(up_bps, share)| share * (wanted_bps / up_bps).clamp(1.0, most)).sum::<f64>()
+        / classes().map(|(_, share)| share).sum::<f64>().max(1.0)
 }
 
 /// The size up to which a message is no stream, bytes.

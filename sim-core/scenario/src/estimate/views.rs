@@ -150,7 +150,7 @@ fn route(model: &Model) -> (f64, f64) {
 }
 
 /// The mean one-way latency between two nodes, ns.
-fn mean_latency_ns(model: &Model) -> f64 {
+pub(super) fn mean_latency_ns(model: &Model) -> f64 {
     let (weights, table) = (&model.nodes.region_weights, &model.network.latency.one_way_ns);
     let from = |(from, weight): &(usize, u64)| {
         let row = table.get(*from).map_or(&[][..], Vec::as_slice);
