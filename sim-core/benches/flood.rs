@@ -114,12 +114,12 @@ fn model_of(network: &Network, blocks: u32) -> Model {
         nodes: NodesModel {
             count: network.n_nodes,
             region_weights: (0..regions).map(|r| (r, 1)).collect(),
-            hardware: vec![(hardware, 1)],
+            hardware: vec![(hardware, 1)].into(),
             stake: StakePlan::Equal,
             hardware_by_region: Vec::new(),
             placed: None,
             clients: Vec::new(),
-            client_of: Vec::new(),
+            client_of: Default::default(),
         },
         network: NetworkModel {
             latency: LatencyTable {

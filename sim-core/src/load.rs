@@ -93,7 +93,9 @@ impl Scenario {
         library: &Library,
         changes: &Changes,
     ) -> Result<Self, ScenarioError> {
-        Self::of_template(parse_template(text, path, library, Sources::default())?, path, changes)
+        // The arms share the tables of the base.
+        let library = Library { inputs: Some(library.input_files()), ..library.clone() };
+        Self::of_template(parse_template(text, path, &library, Sources::default())?, path, changes)
     }
 
     pub(crate) fn of_template(

@@ -38,6 +38,7 @@ pub use sim_model::gossip::params::{
 pub use sim_model::gossip::proposals::{MeshAnnounce, MeshRules, Preamble, Rlnc, RlncRules};
 pub use sim_model::kernel::ExtensionPlan;
 pub use sim_model::kernel::random::Empirical;
+pub use sim_model::kernel::shared_list::SharedList;
 pub use sim_model::model::chain::ChainModel;
 pub use sim_model::model::churn::{Churn, Times};
 pub use sim_model::model::frontier::{Capacity, Curve, FrontierModel, FrontierRule, Point};

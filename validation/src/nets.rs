@@ -103,12 +103,12 @@ impl Study {
             nodes: NodesModel {
                 count: self.nodes,
                 region_weights,
-                hardware: self.hardware.clone(),
+                hardware: self.hardware.clone().into(),
                 stake: self.stake.clone(),
                 hardware_by_region: Vec::new(),
                 placed: None,
                 clients: Vec::new(),
-                client_of: Vec::new(),
+                client_of: Default::default(),
             },
             network: NetworkModel {
                 latency,

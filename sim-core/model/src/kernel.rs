@@ -10,6 +10,7 @@
 //! | `digest.rs` | digests, and their trail per node group and simulated second, which locates where two runs diverge |
 //! | `expression.rs` | evaluates all expressions, both of user-defined metrics and over blocks |
 //! | `atomic_write.rs` | writes a file completely or not at all |
+//! | `shared_list.rs` | the long lists of a model, which its clones share |
 //! | `sorted.rs`, `cold_sort.rs`, `encode.rs` | maps, sorts and encoders that compile quickly |
 //!
 //! **Imports:** nothing of the simulator. The kernel knows nothing of networks, blocks or chains.
@@ -29,6 +30,7 @@ pub mod ids;
 pub mod jitter;
 pub mod math;
 pub mod random;
+pub mod shared_list;
 pub mod sorted;
 pub mod stats;
 pub mod threads;

@@ -107,7 +107,7 @@ fn votes(context: &Context<'_>, model: &Model, attest_by_ns: u64) {
         );
         context.warn("network.forward", message);
     }
-    let half_ns = median_latency_ns(model);
+    let half_ns = median_latency_ns(context, model);
     if half_ns >= attest_by_ns {
         let message = format!(
             "votes are due after {deadline}, and half of all nodes are {} or more from a proposer: most vote \
@@ -120,11 +120,18 @@ fn votes(context: &Context<'_>, model: &Model, attest_by_ns: u64) {
 }
 
 /// The median one-way latency over all pairs of nodes, without jitter, ns.
-fn median_latency_ns(model: &Model) -> u64 {
-    let (weights, latency) = (&model.nodes.region_weights, &model.network.latency);
+fn median_latency_ns(context: &Context<'_>, model: &Model) -> u64 {
+    let (weights, one_way_ns) = (&model.nodes.region_weights, &model.network.latency.one_way_ns);
+    let key = (weights.clone(), one_way_ns.clone());
+    let median_ns = context.library.value_once(key, || weighted_median_ns(weights, one_way_ns));
+    let scaled = u128::from(median_ns) * u128::from(model.network.latency_scale_ppm);
+    u64::try_from(scaled / 1_000_000).unwrap_or(u64::MAX)
+}
+
+fn weighted_median_ns(weights: &[(usize, u64)], one_way_ns: &[Vec<u64>]) -> u64 {
     let mut pairs: Vec<(u64, u128)> = Vec::with_capacity(weights.len() * weights.len());
     for &(from, a) in weights {
-        let row = latency.one_way_ns.get(from);
+        let row = one_way_ns.get(from);
         let to = weights.iter().map(|&(to, b)| {
             let ns = row.and_then(|row| row.get(to)).copied().unwrap_or(0);
             (ns, u128::from(a) * u128::from(b))
@@ -138,8 +145,7 @@ fn median_latency_ns(model: &Model) -> u64 {
         before += weight;
         before * 2 >= total
     });
-    let scaled = median.map_or(0, |(ns, _)| u128::from(*ns) * u128::from(model.network.latency_scale_ppm));
-    u64::try_from(scaled / 1_000_000).unwrap_or(u64::MAX)
+    median.map_or(0, |(ns, _)| *ns)
 }
 
 /// Warns of a payload that all uplinks together cannot deliver to every node before the next is sent.

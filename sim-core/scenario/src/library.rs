@@ -1,7 +1,8 @@
 //! What resolving reads besides the scenario: built-in tables and profiles, files beside it, the data folder.
 //!
 //! A name with a file extension refers to a file; any other to something built in. Users' files go
-//! through [`super::text_file`], tables among them through [`table_file`].
+//! through [`super::text_file`], tables among them through [`table_file`]. Arms and the points of a sweep resolve a scenario many
+//! times, so whatever grows with a file is derived through [`Library::once`].
 
 mod artifacts;
 mod block_files;
@@ -58,6 +59,7 @@ use sim_model::execution::profile;
 use sim_model::keys::tree;
 use sim_model::keys::units::Duration;
 use sim_model::net::params::{HardwareClass, JitterPlan, LatencyTable};
+use std::convert::Infallible;
 use std::fmt;
 use std::path::{Path, PathBuf};
 use table::ParseError;
@@ -117,7 +119,7 @@ pub struct Library {
     pub folder: PathBuf,
     /// Value of `LIGHTCONE_DATA`.
     pub data: Option<PathBuf>,
-    /// Remembers the files that are read; with `None`, each use reads a file again.
+    /// Remembers the files that are read and what they hold; with `None`, each use reads and parses a file again.
     pub inputs: Option<InputFiles>,
 }
 
@@ -142,6 +144,33 @@ impl Library {
     /// An environment without files. A scenario that names one is refused with [`FILE_REFUSED`], its name and a backtick.
     pub fn without_files() -> Self {
         Self { folder: NO_FOLDER.into(), ..Self::default() }
+    }
+
+    /// The result of `derive`, which is called once for equal keys if the library remembers its files. The `key` holds everything
+    /// that the result depends on, apart from the contents of files; the types of both tell the callers apart.
+    pub(crate) fn once<K: PartialEq + Send + 'static, V: Clone + Send + 'static, E>(
+        &self,
+        key: K,
+        derive: impl FnOnce() -> Result<V, E>,
+    ) -> Result<V, E> {
+        let Some(inputs) = &self.inputs else { return derive() };
+        let mut known = None;
+        inputs.find_derived(
+            &|entry| entry.downcast_ref::<(K, V)>().is_some_and(|(other, _)| *other == key),
+            &mut |entry| known = entry.downcast_ref::<(K, V)>().map(|(_, value)| value.clone()),
+        );
+        known
+            .map_or_else(|| derive().inspect(|value| inputs.keep_derived(Box::new((key, value.clone())))), Ok)
+    }
+
+    /// Like [`Library::once`], for a result that always exists.
+    pub(crate) fn value_once<K: PartialEq + Send + 'static, V: Clone + Send + 'static>(
+        &self,
+        key: K,
+        derive: impl FnOnce() -> V,
+    ) -> V {
+        let Ok(value) = self.once(key, || Ok::<V, Infallible>(derive()));
+        value
     }
 
     /// A region mix, built in or from a file, as weights of the table's regions.

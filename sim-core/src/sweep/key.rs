@@ -3,10 +3,14 @@
 use super::cache::file_version;
 use super::store::hash;
 use super::workers::lock;
+use sim_model::consensus::beacon::PublicationTime;
 use sim_model::kernel::encode;
 use sim_model::model::Model;
+use sim_model::model::run::StakePlan;
+use sim_model::net::params::TopologyPlan;
 use sim_model::workload::params::WorkloadPlan;
 use std::collections::BTreeMap;
+use std::mem::take;
 use std::path::Path;
 use std::sync::Mutex;
 
@@ -29,7 +33,32 @@ fn model_hash(model: &Model) -> String {
             recorded.files.iter_mut().for_each(|file| *file = file_hash(Path::new(file)));
         }
     }
-    hash(encode::json(&model).expect("a model can be written").as_bytes())
+    let tables = take_tables(&mut model);
+    hash((encode::json(&model).expect("a model can be written") + &tables).as_bytes())
+}
+
+/// Empties the long lists of a model, and returns their hashes, which all models with these lists share. A list that is missing
+/// here would only be hashed more slowly.
+fn take_tables(model: &mut Model) -> String {
+    let nodes = &mut model.nodes;
+    let mut hashes = vec![take(&mut nodes.hardware).hash(), take(&mut nodes.client_of).hash()];
+    if let Some(placed) = &mut nodes.placed {
+        hashes.extend([take(&mut placed.regions).hash(), take(&mut placed.classes).hash()]);
+    }
+    if let StakePlan::Given(stakes) = &mut nodes.stake {
+        hashes.push(take(stakes).hash());
+    }
+    hashes.push(take(&mut model.network.latency.one_way_ns).hash());
+    if let TopologyPlan::Given { edges, .. } = &mut model.network.topology {
+        hashes.push(take(edges).hash());
+    }
+    for publication in model.chains.iter_mut().filter_map(|chain| chain.beacon.as_mut()?.publication.as_mut())
+    {
+        if let PublicationTime::Replayed(slots) = &mut publication.time {
+            hashes.push(take(&mut slots.rows).hash());
+        }
+    }
+    format!("{hashes:?}{}", model.origin.as_deref_mut().map(take_tables).unwrap_or_default())
 }
 
 /// The hash of a file's bytes, or of its absence if it cannot be read. The GUI outlives edits, so each version is hashed.

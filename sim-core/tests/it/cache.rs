@@ -4,6 +4,8 @@ use sim_core::sweep::replicated::{self, Probing, Replicated};
 use sim_core::sweep::run::run_key;
 use sim_core::{Changes, Library, Model, Monitor, Scenario};
 use sim_engine::simulation::experiment::Hosting;
+use sim_model::model::run::{PlacedPlan, StakePlan};
+use sim_model::net::params::TopologyPlan;
 use sim_model::workload::params::{BlocksPlan, WorkloadPlan};
 use sim_report::outcome::OutcomeTable;
 use std::fs;
@@ -121,4 +123,34 @@ fn a_file_of_recorded_blocks_names_a_run_by_its_present_contents() {
     let first = key("block.json", "one block");
     assert_eq!(key("copy.json", "one block"), first);
     assert_ne!(key("block.json", "another block"), first);
+}
+
+#[test]
+fn every_table_counts_in_the_name_of_a_run() {
+    let mut base = crate::common::small_model(30);
+    let (file, regions, classes, others) = Default::default();
+    base.nodes.placed = Some(PlacedPlan { file, regions, classes, others });
+    base.nodes.stake = StakePlan::Given(vec![1].into());
+    base.network.topology = TopologyPlan::Given { name: String::new(), edges: vec![(0, 1)].into() };
+    base.origin = Some(Box::new(base.clone()));
+    let changes: [fn(&mut Model); 8] = [
+        |model| model.nodes.hardware[0].1 += 1,
+        |model| model.nodes.client_of.push(0),
+        |model| model.nodes.placed.as_mut().unwrap().regions.push(0),
+        |model| model.nodes.placed.as_mut().unwrap().classes.push(0),
+        |model| model.nodes.stake = StakePlan::Given(vec![2].into()),
+        |model| model.network.latency.one_way_ns[0][0] += 1,
+        |model| {
+            model.network.topology = TopologyPlan::Given { name: String::new(), edges: Default::default() }
+        },
+        |model| model.origin.as_mut().unwrap().nodes.hardware[0].1 += 1,
+    ];
+    let mut keys = vec![run_key(&base, None)];
+    for change in changes {
+        let mut model = base.clone();
+        change(&mut model);
+        let key = run_key(&model, None);
+        assert!(!keys.contains(&key), "change {}", keys.len());
+        keys.push(key);
+    }
 }

@@ -23,7 +23,7 @@ fn fabric() -> Fabric {
         name: "test".into(),
         source: String::new(),
         regions: vec![region("a"), region("b")],
-        one_way_ns: vec![vec![MS, 10 * MS], vec![10 * MS, MS]],
+        one_way_ns: vec![vec![MS, 10 * MS], vec![10 * MS, MS]].into(),
     };
     let none = JitterPlan { p90_ppm: 1_000_000, floor_ppm: 1_000_000, cap_ppm: 1_000_000 };
     let latency = LatencyModel::new(&table, 1_000_000, &none).unwrap();

@@ -17,7 +17,7 @@ fn pair(a: Region, b: Region, there_ns: u64, back_ns: u64) -> LatencyTable {
         name: "pair".to_owned(),
         source: "a test".to_owned(),
         regions: vec![a, b],
-        one_way_ns: vec![vec![1_000_000, there_ns], vec![back_ns, 1_000_000]],
+        one_way_ns: vec![vec![1_000_000, there_ns], vec![back_ns, 1_000_000]].into(),
     }
 }
 

@@ -167,7 +167,8 @@ fn disconnected_graphs_are_refused_with_sizes_and_a_way_out() {
     // Pairs, whatever the seed.
     let error = regular(1000, 1, 1).expect_err("500 pairs");
     assert!(error.to_string().contains("degree of 3 or more"), "{error}");
-    let given = TopologyPlan::Given { name: "two.csv".to_owned(), edges: vec![(0, 1), (2, 3), (3, 4)] };
+    let given =
+        TopologyPlan::Given { name: "two.csv".to_owned(), edges: vec![(0, 1), (2, 3), (3, 4)].into() };
     let error = Topology::build(&given, 5, draw(1)).expect_err("two parts");
     let message = error.to_string();
     assert!(message.contains("`two.csv`") && message.contains("2 separate components"), "{message}");
@@ -217,7 +218,7 @@ fn components_and_distances_agree_with_petgraph() {
 #[test]
 fn given_edges_must_form_a_simple_graph() {
     let given = |edges: &[(u32, u32)]| {
-        let topology = TopologyPlan::Given { name: "g".to_owned(), edges: edges.to_vec() };
+        let topology = TopologyPlan::Given { name: "g".to_owned(), edges: edges.to_vec().into() };
         Topology::build(&topology, 4, draw(1)).expect_err("bad edges").to_string()
     };
     assert!(given(&[(0, 1), (1, 0)]).contains("given twice"));

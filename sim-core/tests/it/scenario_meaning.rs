@@ -225,7 +225,7 @@ fn files_beside_the_scenario_are_found_from_its_folder() {
     std::fs::write(&path, text).unwrap();
     let model = Scenario::load(&path).unwrap_or_else(|e| panic!("{e}")).base;
     let edges = vec![(0, 1), (0, 2), (1, 2)];
-    assert_eq!(model.network.topology, TopologyPlan::Given { name: "ring.csv".into(), edges });
+    assert_eq!(model.network.topology, TopologyPlan::Given { name: "ring.csv".into(), edges: edges.into() });
     let WorkloadPlan::Blocks(blocks) = &model.chains[0].workload else { panic!() };
     let names: Vec<_> = blocks.files.iter().map(|f| f.rsplit('/').next().unwrap()).collect();
     assert_eq!(names, ["9.json", "10.json.gz"]);

@@ -43,14 +43,15 @@ fn forking() -> Model {
         ..data::hardware_class("attester").unwrap()
     };
     model.nodes.hardware =
-        vec![(line("fast", 100_000_000), 70), (line("slow", 250_000), 18), (line("hopeless", 120_000), 12)];
+        vec![(line("fast", 100_000_000), 70), (line("slow", 250_000), 18), (line("hopeless", 120_000), 12)]
+            .into();
     model
 }
 
 #[test]
 fn a_block_that_everybody_votes_for_in_time_has_all_stake() {
     let mut model = small_model(40);
-    model.nodes.hardware = vec![(data::hardware_class("attester").unwrap(), 1)];
+    model.nodes.hardware = vec![(data::hardware_class("attester").unwrap(), 1)].into();
     let record = run(model);
     let missed = record.nodes.iter().filter(|node| node.votes_timely < node.votes_due).count();
     assert_eq!(missed, 0, "nobody votes late here");
@@ -234,7 +235,7 @@ fn a_dense_mesh_hardly_repeats_a_slow_message() {
     let mut model = broadcast(25, 24, 200_000);
     model.network.topology = TopologyPlan::FullMesh;
     let line = HardwareClass { up_bps: 20_000_000, ..data::hardware_class("datacenter").unwrap() };
-    model.nodes.hardware = vec![(line, 1)];
+    model.nodes.hardware = vec![(line, 1)].into();
     for mesh in [8, 16, 24] {
         let GossipPlan::Gossipsub(gossip) = gossipsub() else { unreachable!() };
         let (mesh_low, mesh_high) = (mesh * 3 / 4, mesh * 3 / 2);

@@ -12,6 +12,7 @@ use sim_core::{Model, RunRecord, Simulation};
 use sim_model::consensus::params::{ConsensusPlan, NakamotoPlan};
 use sim_model::gossip::params::{ANNOUNCEMENT_BYTES, AnnouncePlan, CompactPlan, GossipPlan, Unasked};
 use sim_model::kernel::random::{Purpose, draw};
+use sim_model::kernel::shared_list::SharedList;
 use sim_model::model::run::{PlacedPlan, StakePlan};
 use sim_model::net::params::{HardwareClass, TopologyPlan};
 use sim_model::records::record::BlockRecord;
@@ -176,7 +177,8 @@ fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> 
         edges.sort_unstable();
         edges.dedup();
     }
-    let mut study = Study::new(nodes, TopologyPlan::Given { name: "Bitcoin in 2015".to_owned(), edges });
+    let mut study =
+        Study::new(nodes, TopologyPlan::Given { name: "Bitcoin in 2015".to_owned(), edges: edges.into() });
     study.latency = "gervais";
     study.gossip = GossipPlan::Announce(AnnouncePlan {
         push: Unasked::Chosen(0),
@@ -193,7 +195,7 @@ fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> 
         stake[0] = 1;
         pool_bps *= u64::from(POOLS);
     }
-    study.stake = StakePlan::Given(stake);
+    study.stake = StakePlan::Given(stake.into());
     let line = |region: usize, up: usize, down: usize| {
         (machine(UP[region][up] * 1_000, DOWN[region][down] * 1_000), 1)
     };
@@ -203,7 +205,7 @@ fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> 
     study.hardware = hardware;
     let mut model = study.model()?;
     let random = |node: u32, k: u64| draw(SEED, Purpose::PLACEMENT, 1 << 40 | u64::from(node), k);
-    let regions: Vec<u16> = (0..nodes)
+    let regions: SharedList<u16> = (0..nodes)
         .map(|node| match POOL_REGIONS.get(node as usize) {
             Some(region) => *region,
             None => pick(&REGIONS, random(node, 0)) as u16,
@@ -215,7 +217,7 @@ fn network(nodes: u32, bytes: u64, interval_s: u64, seed: u64, pools: Pools) -> 
     });
     let classes = classes.collect();
     model.nodes.placed =
-        Some(PlacedPlan { file: "Bitcoin in 2015".to_owned(), regions, classes, others: Vec::new() });
+        Some(PlacedPlan { file: "Bitcoin in 2015".to_owned(), regions, classes, others: Default::default() });
     Ok(model)
 }
 
@@ -382,9 +384,9 @@ fn compact(effort: Effort) -> Result<Finding> {
         let regions: Vec<u16> = (0..study.nodes).map(region).collect();
         model.nodes.placed = Some(PlacedPlan {
             file: "Bitcoin in 2019".to_owned(),
-            classes: regions.clone(),
-            regions,
-            others: Vec::new(),
+            classes: regions.clone().into(),
+            regions: regions.into(),
+            others: Default::default(),
         });
         let record = run(model)?;
         times.push([median(reached(&record, 0.5)?), median(reached(&record, 0.9)?)]);

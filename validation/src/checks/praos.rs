@@ -58,7 +58,7 @@ fn connections() -> Vec<(u32, u32)> {
 
 fn cluster(effort: Effort) -> Result<Finding> {
     let blocks = effort.pick(30, 300);
-    let topology = TopologyPlan::Given { name: "the cluster".to_owned(), edges: connections() };
+    let topology = TopologyPlan::Given { name: "the cluster".to_owned(), edges: connections().into() };
     let mut study = Study::new(NODES, topology);
     (study.payload_bytes, study.payloads, study.interval_ns) = (88_908, blocks, 20_000_000_000);
     study.hardware = vec![(machine(1_000_000_000, 1_000_000_000), 1)];
@@ -80,8 +80,8 @@ fn cluster(effort: Effort) -> Result<Finding> {
     model.nodes.placed = Some(PlacedPlan {
         file: "the cluster".to_owned(),
         regions: (0..NODES).map(|node| (node % REGIONS) as u16).collect(),
-        classes: vec![0; NODES as usize],
-        others: Vec::new(),
+        classes: vec![0; NODES as usize].into(),
+        others: Default::default(),
     });
     model.network.forward = ForwardRule::AfterHeaderCheck { check_ns: CHECKING_NS };
     // Between two blocks every connection is idle for longer than TCP keeps its window, and so it is before the first.

@@ -188,7 +188,7 @@ fn md1(effort: Effort) -> Result<Finding> {
 fn through_the_facade(effort: Effort) -> Result<Row> {
     let mut study = Study::new(2, TopologyPlan::FullMesh);
     study.hardware = vec![(machine(BPS, BPS), 1)];
-    study.stake = StakePlan::Given(vec![1, 0]);
+    study.stake = StakePlan::Given(vec![1, 0].into());
     study.poisson = true;
     study.payload_bytes = BYTES;
     study.interval_ns = SERVICE_NS * 2;

@@ -146,9 +146,9 @@ pub(super) fn published_from_fast_links(study: &mut Study, fifths: u32) -> Resul
     let mut model = crawled(study)?;
     model.nodes.placed = Some(PlacedPlan {
         file: "fast and slow lines".to_owned(),
-        regions: Vec::new(),
+        regions: Default::default(),
         classes: (0..study.nodes).map(|node| u16::from(!is_fast(node))).collect(),
-        others: Vec::new(),
+        others: Default::default(),
     });
     Ok(model)
 }

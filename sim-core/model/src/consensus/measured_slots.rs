@@ -12,6 +12,7 @@
 
 use crate::chain::schedule::ReplayedSlot;
 use crate::kernel::random::Empirical;
+use crate::kernel::shared_list::SharedList;
 use serde::{Deserialize, Serialize};
 
 /// The publication times on one route, ns after the slot's start.
@@ -69,7 +70,7 @@ pub struct ReplayedSlots {
     /// The file that it was read from.
     pub name: String,
     /// The slots, in order.
-    pub rows: Vec<ReplayedSlot>,
+    pub rows: SharedList<ReplayedSlot>,
     /// Whether blocks get the blobs of their rows.
     pub sets_blobs: bool,
 }

@@ -14,6 +14,7 @@
 //! into which code resolves a key; that field repeats the key's declaration.
 
 use crate::kernel::math;
+use crate::kernel::shared_list::SharedList;
 pub use sim_derive::Costs;
 
 /// A resource or a limit that keys cost. One probe improves all its keys.
@@ -131,6 +132,12 @@ impl<T: Costs> Costs for Option<T> {
 impl<T: Costs> Costs for Vec<T> {
     fn scale_cost(&mut self, cost: Cost, scale: Scale<'_>) {
         self.iter_mut().for_each(|part| part.scale_cost(cost, scale));
+    }
+}
+
+impl<T: Costs + Clone> Costs for SharedList<T> {
+    fn scale_cost(&mut self, cost: Cost, scale: Scale<'_>) {
+        Vec::scale_cost(self, cost, scale);
     }
 }
 

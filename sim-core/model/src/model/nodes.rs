@@ -2,6 +2,7 @@
 
 use crate::execution::params::{ClientPlan, CostProfile};
 use crate::execution::profile;
+use crate::kernel::shared_list::SharedList;
 use crate::model::run::{PlacedPlan, StakePlan};
 use crate::net::params::HardwareClass;
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,7 @@ pub struct NodesModel {
     /// Shares of the nodes by region; indices into the latency table's regions. Weights are relative.
     pub region_weights: Vec<(usize, u64)>,
     /// Hardware classes and their relative weights.
-    pub hardware: Vec<(HardwareClass, u64)>,
+    pub hardware: SharedList<(HardwareClass, u64)>,
     /// Distribution of stake over the nodes.
     pub stake: StakePlan,
     /// Relative weights of the hardware classes in some regions. Other regions use those
@@ -31,7 +32,7 @@ pub struct NodesModel {
     pub clients: Vec<(ClientPlan, u64)>,
     /// The client of each entry of `hardware`.
     #[serde(default)]
-    pub client_of: Vec<u16>,
+    pub client_of: SharedList<u16>,
 }
 
 impl NodesModel {
@@ -101,7 +102,7 @@ impl NodesModel {
                 .collect(),
             placed,
             clients: Vec::new(),
-            client_of: Vec::new(),
+            client_of: SharedList::default(),
             ..self.clone()
         }
     }

@@ -346,7 +346,7 @@ pub fn place(model: &Model) -> Result<Vec<Place>, PlacementError> {
     let draws = |entity: u64| move |k: u64| draw(model.seed, Purpose::PLACEMENT, entity, k);
     let placed = model.nodes.placed.as_ref();
     let regions: Vec<u16> = match placed.filter(|table| !table.regions.is_empty()) {
-        Some(table) => table.regions.clone(),
+        Some(table) => table.regions.to_vec(),
         None => {
             let drawn = place_nodes(&model.nodes.region_weights, count, draws(REGIONS))?;
             drawn.into_iter().map(|region| region as u16).collect()

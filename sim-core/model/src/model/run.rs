@@ -1,6 +1,7 @@
 //! The length of a run, and the nodes' places and stakes.
 
 use crate::consensus::params::ConsensusPlan;
+use crate::kernel::shared_list::SharedList;
 use crate::keys::Settings;
 use crate::net::params::HardwareClass;
 use serde::{Deserialize, Serialize};
@@ -31,11 +32,11 @@ pub struct PlacedPlan {
     /// Name of the file it was read from.
     pub file: String,
     /// Region by node; empty where they are drawn.
-    pub regions: Vec<u16>,
+    pub regions: SharedList<u16>,
     /// Hardware class by node, an index into [`NodesModel::hardware`](crate::model::nodes::NodesModel::hardware); empty where they are drawn.
-    pub classes: Vec<u16>,
+    pub classes: SharedList<u16>,
     /// The scenario's hardware classes, which supply the columns that the table lacks.
-    pub others: Vec<(HardwareClass, u64)>,
+    pub others: SharedList<(HardwareClass, u64)>,
 }
 
 /// Distribution of stake over nodes.
@@ -49,7 +50,7 @@ pub enum StakePlan {
         exponent_ppm: u64,
     },
     /// Relative stake by node; repeated cyclically if shorter than the node count.
-    Given(Vec<u64>),
+    Given(SharedList<u64>),
     /// Share of the stake by hardware class; see `crate::scenario::spec::StakeSpec::ByHardware`.
     ByHardware(Vec<(String, u64)>),
 }

@@ -313,7 +313,7 @@ pub fn uniform_table(name: &str, one_way_ns: u64) -> LatencyTable {
         name: name.to_owned(),
         source: format!("not measured: every pair of nodes is {one_way_ns} ns apart, for closed forms"),
         regions: vec![Region { name: "everywhere".to_owned(), latitude_mdeg: 0, longitude_mdeg: 0 }],
-        one_way_ns: vec![vec![one_way_ns]],
+        one_way_ns: vec![vec![one_way_ns]].into(),
     }
 }
 

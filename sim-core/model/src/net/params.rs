@@ -1,6 +1,7 @@
 //! Parameters of the network: plain data, as a model carries them.
 
 pub use super::selection::{Role, Selector, ShareOf};
+use crate::kernel::shared_list::SharedList;
 use crate::keys::Settings;
 use crate::keys::cost::Costs;
 use crate::net::connections::Stack;
@@ -58,7 +59,7 @@ pub struct LatencyTable {
     /// The regions, in the order of the matrix.
     pub regions: Vec<Region>,
     /// `one_way_ns[from][to]`, nanoseconds.
-    pub one_way_ns: Vec<Vec<u64>>,
+    pub one_way_ns: SharedList<Vec<u64>>,
 }
 
 /// A place on the map.
@@ -210,7 +211,7 @@ pub enum TopologyPlan {
         /// Name of the file it was read from.
         name: String,
         /// Pairs of node numbers.
-        edges: Vec<(u32, u32)>,
+        edges: SharedList<(u32, u32)>,
     },
 }
 

@@ -9,6 +9,7 @@ use crate::plot::svg::{Anchor, TextStyle};
 use crate::plot::table::{DataCell, DataTable};
 use crate::plot::theme;
 use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::sorted::SortedMap;
 use sim_model::records::record::{NodeRecord, RunRecord};
 
 /// Groups of nodes by one property: their names, and what part of their due votes each run missed, %.
@@ -42,19 +43,24 @@ fn by_stake(records: &[RunRecord]) -> Option<Groups> {
 
 fn by_hardware(records: &[RunRecord]) -> Groups {
     // By name: arms may have other classes.
-    let mut classes: Vec<&str> = Vec::new();
-    for (class, _) in records.iter().flat_map(|run| &run.model.nodes.hardware) {
-        if !classes.contains(&class.name.as_str()) {
-            classes.push(&class.name);
+    let (mut classes, mut members): (Vec<&str>, SortedMap<&str, Vec<Vec<&NodeRecord>>>) = Default::default();
+    for (arm, run) in records.iter().enumerate() {
+        let hardware = &run.model.nodes.hardware;
+        for (class, _) in hardware {
+            members.entry(&class.name).or_insert_with(|| {
+                classes.push(&class.name);
+                vec![Vec::new(); records.len()]
+            });
+        }
+        for node in &run.nodes {
+            let class = hardware
+                .get(node.class as usize)
+                .and_then(|(class, _)| members.get_mut(&class.name.as_str()));
+            class.into_iter().for_each(|by_arm| by_arm[arm].push(node));
         }
     }
     let group = |class: &str| {
-        let share = |run: &RunRecord| {
-            let hardware = &run.model.nodes.hardware;
-            let is = |n: &&NodeRecord| hardware.get(n.class as usize).is_some_and(|(c, _)| c.name == class);
-            missed(run.nodes.iter().filter(is))
-        };
-        (class.to_owned(), records.iter().map(share).collect())
+        (class.to_owned(), members[&class].iter().map(|nodes| missed(nodes.iter().copied())).collect())
     };
     Groups { by: "hardware", floor: "hardware class", groups: classes.into_iter().map(group).collect() }
 }

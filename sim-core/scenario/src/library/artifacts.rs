@@ -57,7 +57,9 @@ impl Artifact {
             let help = "compile it, and name the JSON file in `out/` (Foundry) or `artifacts/` (Hardhat), or the `.wasm` file";
             return Err(LoadError::new(format!("`{name}` is source code")).help(help));
         }
-        from_json(&json(library, name)?).map_err(|problem| LoadError::new(format!("`{name}` {problem}")))
+        library.once(name.to_owned(), || {
+            from_json(&json(library, name)?).map_err(|problem| LoadError::new(format!("`{name}` {problem}")))
+        })
     }
 }
 

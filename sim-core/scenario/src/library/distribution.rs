@@ -51,6 +51,7 @@ impl Quantity {
 }
 
 /// A distribution, with how its table was understood.
+#[derive(Clone)]
 pub(crate) struct ReadDistribution {
     pub distribution: Empirical,
     /// What was assumed.
@@ -67,7 +68,8 @@ pub(crate) fn distribution(
         let read = Sheet::read(text).and_then(|mut sheet| of_sheet(name, &mut sheet, quantity));
         read.map_err(|error| LoadError::in_file(name, &error))
     } else if is_file_name(name) {
-        TABLE.read(library, name, |sheet| of_sheet(name, sheet, quantity))
+        let read = || TABLE.read(library, name, |sheet| of_sheet(name, sheet, quantity));
+        library.once((name.to_owned(), quantity), read)
     } else {
         Err(LoadError::name("distribution", name, vec![MAINNET])
             .help("or name a file, such as \"times.csv\""))

@@ -50,7 +50,7 @@ const GAS: ColumnRole = ColumnRole {
     vetoes: "low high per",
 };
 
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct FrontierTable {
     /// One for every combination of its speeds and bandwidths.
     pub curves: Vec<Curve>,
@@ -62,14 +62,14 @@ pub(crate) struct FrontierTable {
 
 pub(crate) fn read(library: &Library, file: &str) -> Result<FrontierTable, LoadError> {
     let built_in = |text| parse(text).map_err(|error| LoadError::in_file(file, &error));
-    match file {
+    library.once(file.to_owned(), || match file {
         "mainnet" => {
             let protocols = BTreeSet::from([MAINNET_PROTOCOL.to_owned()]);
             built_in(MAINNET).map(|table| FrontierTable { protocols, ..table })
         }
         "mainnet-glamsterdam" => built_in(GLAMSTERDAM),
         _ => TABLE.read(library, file, of_sheet),
-    }
+    })
 }
 
 /// A quantity with its unit, or a plain number times `scale`.

@@ -1,13 +1,18 @@
 //! The files that a scenario reads, remembered so that a folder of results can keep copies of them.
 
 use super::DATA_VARIABLE;
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Component, Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// In the path of a copy, these folders stand for `..`, the root and the data folder.
 const PLACEHOLDERS: [&str; 3] = ["_parent", "_root", "_data"];
+
+/// The most results that are kept of files. A scenario needs about ten, and an axis over files makes further ones.
+const DERIVED_MAX: usize = 64;
 
 /// The files that a [`Library`](super::Library) and its clones have read.
 ///
@@ -19,6 +24,9 @@ pub struct InputFiles {
     /// By the path of their copy.
     files: Arc<Mutex<BTreeMap<String, InputFile>>>,
     columns: Arc<Mutex<Vec<String>>>,
+    /// Pairs of a key and what was derived from the files for it, the latest in use last.
+    derived: Arc<Mutex<Vec<Box<dyn Any + Send>>>>,
+    decodings: Arc<AtomicUsize>,
 }
 
 /// A file that was read.
@@ -66,6 +74,28 @@ impl InputFiles {
         }
     }
 
+    /// How often the contents of a file were handed to a parser.
+    pub fn decodings(&self) -> usize {
+        self.decodings.load(Ordering::Relaxed)
+    }
+
+    /// Gives the entry that is `wanted` to `read`, and keeps it longest.
+    pub(super) fn find_derived(&self, wanted: &dyn Fn(&dyn Any) -> bool, read: &mut dyn FnMut(&dyn Any)) {
+        let mut derived = self.derived.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(at) = derived.iter().rposition(|entry| wanted(&**entry)) {
+            read(&*derived[at]);
+            derived[at..].rotate_left(1);
+        }
+    }
+
+    pub(super) fn keep_derived(&self, entry: Box<dyn Any + Send>) {
+        let mut derived = self.derived.lock().unwrap_or_else(PoisonError::into_inner);
+        if derived.len() == DERIVED_MAX {
+            derived.remove(0);
+        }
+        derived.push(entry);
+    }
+
     /// The stored copy of a file, folder or pattern, if there is one.
     pub(super) fn stored_copy(&self, written: &str) -> Option<PathBuf> {
         let copy = self.copies.as_ref()?.join(copy_name(Path::new(written)));
@@ -82,9 +112,11 @@ impl InputFiles {
         let copy = copy_name(Path::new(written));
         let known = self.lock().get(&copy).and_then(|file| file.contents.clone());
         if let Some(contents) = known {
+            self.decodings.fetch_add(1, Ordering::Relaxed);
             return Ok(contents.to_vec());
         }
         let contents = read()?;
+        self.decodings.fetch_add(1, Ordering::Relaxed);
         let file = InputFile { name: written.to_owned(), contents: Some(contents.as_slice().into()) };
         self.lock().insert(copy, file);
         Ok(contents)

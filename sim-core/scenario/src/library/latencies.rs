@@ -15,9 +15,10 @@ use crate::sections::network::LatencySpec;
 use sim_model::keys::tree::{Node, TreeValue};
 use sim_model::net::params::LatencyTable;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// A latency table, with the data that region mixes need and notes for the user.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct LatencyData {
     /// The table.
     pub table: LatencyTable,
@@ -55,7 +56,9 @@ impl Library {
         scenario: Option<&Node>,
     ) -> Result<LatencyData, LoadError> {
         let (name, round_trips) = match written.clone() {
-            LatencySpec::Table(name) if is_ron(&name) => return self.latencies_as_ours(&name),
+            LatencySpec::Table(name) if is_ron(&name) => {
+                return self.once(name.clone(), || self.latencies_as_ours(&name));
+            }
             LatencySpec::Table(name) if is_file_name(&name) => {
                 self.table_text(TableName::of(&name).file, TABLE_MAX_BYTES)?;
                 let problem =
@@ -64,9 +67,15 @@ impl Library {
                 return Err(LoadError::new(problem).help(help));
             }
             LatencySpec::Table(name) => {
-                let table =
-                    known("latency table", &name, data::latency_table_names(), data::latency_table(&name))?;
-                return LatencyData::of(table).map_err(|e| LoadError::new(e.to_string()));
+                return self.once(name.clone(), || {
+                    let table = known(
+                        "latency table",
+                        &name,
+                        data::latency_table_names(),
+                        data::latency_table(&name),
+                    )?;
+                    LatencyData::of(table).map_err(|e| LoadError::new(e.to_string()))
+                });
             }
             LatencySpec::RoundTrip(name) => (name, true),
             LatencySpec::OneWay(name) => (name, false),
@@ -77,15 +86,31 @@ impl Library {
                 LoadError::new(format!("{name} already specifies the type of its latencies")).help(help)
             );
         }
-        TABLE.read(self, &name, |sheet| {
-            let mut measured = MeasuredLatencies::read(&name, sheet)?;
-            measured.keep_complete(&name, || scenario.map(|tree| self.names_in(tree)).unwrap_or_default())?;
-            Ok(one_way(&measured, &name, round_trips))
-        })?
+        // The latencies of a complete table, or else the names of its regions.
+        let whole = self.once((name.clone(), round_trips), || {
+            TABLE.read(self, &name, |sheet| {
+                let measured = MeasuredLatencies::read(&name, sheet)?;
+                Ok(match measured.is_complete() {
+                    true => Ok(one_way(&measured, &name, round_trips)),
+                    false => Err(measured.names.iter().map(|name| plain(name)).collect::<BTreeSet<_>>()),
+                })
+            })
+        })?;
+        whole.unwrap_or_else(|regions| {
+            let used = scenario.map(|tree| self.named_in(tree, regions)).unwrap_or_default();
+            self.once((name.clone(), round_trips, used.clone()), || {
+                TABLE.read(self, &name, |sheet| {
+                    let mut measured = MeasuredLatencies::read(&name, sheet)?;
+                    measured.keep_complete(&name, &used)?;
+                    Ok(one_way(&measured, &name, round_trips))
+                })?
+            })
+        })
     }
 
-    /// The keys and texts of a scenario, and the cells of its tables of nodes and regions, without case and punctuation.
-    fn names_in(&self, scenario: &Node) -> BTreeSet<String> {
+    /// Those of the `regions` that are keys or texts of a scenario, or cells of its tables of nodes and regions. Case and
+    /// punctuation do not count.
+    fn named_in(&self, scenario: &Node, regions: BTreeSet<String>) -> BTreeSet<String> {
         let (mut names, mut open) = (BTreeSet::new(), vec![scenario]);
         while let Some(node) = open.pop() {
             names.extend(node.entries().iter().map(|entry| plain(&entry.key)));
@@ -97,20 +122,24 @@ impl Library {
             }
         }
         for (key, kind) in [("nodes.from", &node_table::TABLE), ("nodes.regions", &regions::TABLE)] {
+            let Some(file) = scenario.find(key).and_then(Node::as_text) else { continue };
             let cells = |sheet: &mut Sheet<'_>| {
+                let mut cells = BTreeSet::new();
                 // Numbers are shares or stakes, unless their column holds the regions.
                 for row in &sheet.rows {
                     let is_name = |at: &usize| {
                         sheet.says(*at, "region location") || row[*at].text.parse::<f64>().is_err()
                     };
-                    names.extend((0..row.len()).filter(is_name).map(|at| plain(&row[at].text)));
+                    cells.extend((0..row.len()).filter(is_name).map(|at| plain(&row[at].text)));
                 }
-                Ok(())
+                Ok(Arc::new(cells))
             };
             // What is wrong with such a file is reported under its own key.
-            _ = scenario.find(key).and_then(Node::as_text).map(|file| kind.peek(self, file, cells));
+            if let Ok(cells) = self.once((key, file.to_owned()), || kind.peek(self, file, cells)) {
+                names.extend(regions.intersection(&cells).cloned());
+            }
         }
-        names
+        &regions & &names
     }
 
     /// A table in the form of the built-in ones.

@@ -78,18 +78,10 @@ impl<'t> MeasuredLatencies<'t> {
     ///
     /// # Errors
     /// Nothing was measured between two regions that are used, or no two regions remain.
-    pub fn keep_complete(
-        &mut self,
-        file: &str,
-        used: impl FnOnce() -> BTreeSet<String>,
-    ) -> Result<(), ParseError> {
+    pub fn keep_complete(&mut self, file: &str, used: &BTreeSet<String>) -> Result<(), ParseError> {
         let count = self.names.len();
-        let is_gap = |i: usize, j: usize| i != j && self.values[i][j].or(self.values[j][i]).is_none();
+        let is_gap = |i: usize, j: usize| self.is_gap(i, j);
         let mut gaps: Vec<usize> = (0..count).map(|i| (0..count).filter(|j| is_gap(i, *j)).count()).collect();
-        if self.one_sided.is_empty() && gaps.iter().all(|gaps| *gaps == 0) {
-            return Ok(());
-        }
-        let used = used();
         let is_used: Vec<bool> = self.names.iter().map(|name| used.contains(&heading::plain(name))).collect();
         let (mut kept, mut causes) = (Vec::from_iter(0..count), Vec::new());
         // The region with the most gaps goes first, so that many remain.
@@ -123,6 +115,15 @@ impl<'t> MeasuredLatencies<'t> {
         self.places = kept.iter().map(|i| self.places[*i]).collect();
         self.names = kept.iter().map(|i| self.names[*i].clone()).collect();
         Ok(())
+    }
+
+    /// Whether every pair of regions was measured.
+    pub fn is_complete(&self) -> bool {
+        self.one_sided.is_empty() && (0..self.names.len()).all(|i| (0..i).all(|j| !self.is_gap(i, j)))
+    }
+
+    fn is_gap(&self, i: usize, j: usize) -> bool {
+        i != j && self.values[i][j].or(self.values[j][i]).is_none()
     }
 
     fn empty(text: &'t str, names: Vec<String>, said: Vec<String>) -> Self {

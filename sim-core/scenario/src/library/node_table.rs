@@ -12,6 +12,7 @@ use super::table_file::TableKind;
 use super::{LatencyData, Library, LoadError, TABLE_MAX_BYTES, is_ron};
 use sim_model::kernel::cold_sort::ColdSort;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 pub(super) const TABLE: TableKind = TableKind {
     max_bytes: GRAPH_MAX_BYTES,
@@ -62,15 +63,16 @@ pub struct NodeTable {
 }
 
 /// A table of nodes, with how it was understood.
+#[derive(Clone)]
 pub(crate) struct ReadNodes {
-    pub table: NodeTable,
+    pub table: Arc<NodeTable>,
     pub warnings: Vec<String>,
 }
 
 impl Library {
     /// The nodes that a file lists: a table, or the nodes of a GraphML or GML file with their attributes.
     pub fn node_table(&self, file: &str, latencies: &LatencyData) -> Result<NodeTable, LoadError> {
-        self.read_nodes(file, latencies).map(|read| read.table)
+        self.read_nodes(file, latencies).map(|read| Arc::unwrap_or_clone(read.table))
     }
 
     pub(crate) fn read_nodes(&self, file: &str, latencies: &LatencyData) -> Result<ReadNodes, LoadError> {
@@ -89,7 +91,7 @@ impl Library {
                 sheet.remark = format!("; from the scenario: {}", absent.join(", "));
             }
             let warnings = sheet.warnings.iter().map(|warning| format!("{file}: {warning}")).collect();
-            Ok(ReadNodes { table, warnings })
+            Ok(ReadNodes { table: Arc::new(table), warnings })
         })
     }
 

@@ -93,7 +93,7 @@ pub(super) fn one_way(
             name: file.to_owned(),
             source: format!("{file}: {what}{gaps}"),
             regions,
-            one_way_ns,
+            one_way_ns: one_way_ns.into(),
         },
     })
 }

@@ -38,7 +38,7 @@ const FILLERS: &str = "of n num number used daily avg average mean";
 const POSITION: &str = "block slot number num no nr id";
 
 /// A time series, with how its table was understood.
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct TimeSeries {
     /// The times since the earliest row, ns, each with its factor on the users' rate.
     pub rows: Vec<(u64, f64)>,
@@ -52,7 +52,7 @@ pub(crate) struct TimeSeries {
 
 /// The series of a file, or of `FILE#COLUMN`.
 pub(crate) fn read(library: &Library, name: &str) -> Result<TimeSeries, LoadError> {
-    TABLE.read(library, name, of_sheet)
+    library.once(name.to_owned(), || TABLE.read(library, name, of_sheet))
 }
 
 fn of_sheet(sheet: &mut Sheet<'_>) -> Result<TimeSeries, ParseError> {

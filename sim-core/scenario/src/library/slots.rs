@@ -11,6 +11,7 @@ use super::{Library, LoadError, is_file_name};
 use sim_model::chain::schedule::ReplayedSlot;
 use sim_model::consensus::measured_slots::{DrawnSlots, RouteTimes};
 use sim_model::kernel::cold_sort::ColdSort;
+use sim_model::kernel::shared_list::SharedList;
 use sim_model::keys::thousands;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -84,8 +85,9 @@ fn read_mainnet_slots() -> DrawnSlots {
 }
 
 /// The rows of a table, with how it was understood.
+#[derive(Clone)]
 pub(crate) struct ReadSlots {
-    pub rows: Vec<ReplayedSlot>,
+    pub rows: SharedList<ReplayedSlot>,
     pub warnings: Vec<String>,
 }
 
@@ -96,7 +98,7 @@ pub(crate) fn is_distribution(library: &Library, name: &str) -> bool {
         |heading: &String| [&SLOT, &BLOBS, &RELAY, &MISSED].iter().any(|role| role.is_named_by(heading));
     let is_one =
         |sheet: &mut Sheet<'_>| Ok(has_probabilities(sheet) && !sheet.headings.iter().any(describes_slots));
-    EITHER.peek(library, name, is_one) == Ok(true)
+    library.once(name.to_owned(), || EITHER.peek(library, name, is_one)) == Ok(true)
 }
 
 /// The slots of a file.
@@ -105,7 +107,7 @@ pub(crate) fn slots(library: &Library, name: &str) -> Result<ReadSlots, LoadErro
         return Err(LoadError::name("table of slots", name, vec![MAINNET])
             .help("or name a file, such as \"slots.csv\""));
     }
-    TABLE.read(library, name, read)
+    library.once(name.to_owned(), || TABLE.read(library, name, read))
 }
 
 fn read(sheet: &mut Sheet<'_>) -> Result<ReadSlots, ParseError> {
@@ -172,7 +174,7 @@ fn read(sheet: &mut Sheet<'_>) -> Result<ReadSlots, ParseError> {
         ));
     }
     sheet.remark = format!("; read as {} slots{of_them}{}", thousands(kept), sheet.remark);
-    Ok(ReadSlots { rows, warnings: std::mem::take(&mut sheet.warnings) })
+    Ok(ReadSlots { rows: rows.into(), warnings: std::mem::take(&mut sheet.warnings) })
 }
 
 /// Refuses a histogram, and a table with a row of totals.

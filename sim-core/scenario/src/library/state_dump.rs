@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::io::Read;
 
 /// The contents of a file.
+#[derive(Clone)]
 pub(crate) struct StateDump {
     pub accounts: BTreeMap<Address, AccountPlan>,
     pub chain_id: Option<u64>,
@@ -25,7 +26,9 @@ pub(crate) struct StateDump {
 
 impl StateDump {
     pub fn read(library: &Library, name: &str) -> Result<Self, LoadError> {
-        Self::of(&json(library, name)?).map_err(|problem| LoadError::new(format!("`{name}` {problem}")))
+        library.once(name.to_owned(), || {
+            Self::of(&json(library, name)?).map_err(|problem| LoadError::new(format!("`{name}` {problem}")))
+        })
     }
 
     fn of(root: &Value) -> Result<Self, String> {

@@ -539,7 +539,7 @@ fn demand(context: &Context<'_>, name: &str, chain: &ChainModel) -> Result<Optio
 }
 
 /// A time of publication that some relayed blocks reach, ns. `blobs` is their number, unless they have none or the measured ones.
-fn late_ns(publication: &PublicationPlan, blobs: Option<u64>) -> u64 {
+fn late_ns(context: &Context<'_>, publication: &PublicationPlan, blobs: Option<u64>) -> u64 {
     let with_blobs = |(ns, measured): (u64, u32)| {
         let [own_ns, measured_ns] =
             [blobs.unwrap_or(measured.into()), measured.into()].map(|count| count * publication.per_blob_ns);
@@ -553,10 +553,10 @@ fn late_ns(publication: &PublicationPlan, blobs: Option<u64>) -> u64 {
         }
         PublicationTime::Replayed(table) => {
             let relayed = table.rows.iter().filter(|row| row.is_relayed != Some(false));
-            relayed
-                .filter_map(|row| Some(with_blobs((row.published_ns?, row.blobs.unwrap_or(0)))))
-                .max()
-                .unwrap_or(0)
+            let times_ns =
+                relayed.filter_map(|row| Some(with_blobs((row.published_ns?, row.blobs.unwrap_or(0)))));
+            let key = (table.rows.clone(), blobs, publication.per_blob_ns);
+            context.library.value_once(key, || times_ns.max().unwrap_or(0))
         }
         PublicationTime::Latest { .. } => 0,
     }
@@ -572,8 +572,9 @@ fn report_refusals(context: &Context<'_>, beacon: &BeaconPlan, slots: &SlotsPlan
             .map_or(rules.others.into(), |distribution| distribution.quantile(500_000) / 1_000_000)
             .min(rules.market.max_blobs)
     });
-    let [late_ns, measured_ns] = [blobs, None]
-        .map(|blobs| beacon.publication.as_ref().map_or(0, |publication| late_ns(publication, blobs)));
+    let [late_ns, measured_ns] = [blobs, None].map(|blobs| {
+        beacon.publication.as_ref().map_or(0, |publication| late_ns(context, publication, blobs))
+    });
     if let Some(blobs) = blobs.filter(|_| (measured_ns + 1..=late_ns).contains(&slots.attest_by_ns)) {
         let (late, deadline) = (Duration(late_ns / 1_000_000 * 1_000_000), Duration(slots.attest_by_ns));
         context.warn(

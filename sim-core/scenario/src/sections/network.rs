@@ -10,6 +10,7 @@ use crate::warnings::{broadcasts, if_minor, if_written};
 use schemars::JsonSchema;
 use serde::de;
 use sim_model::gossip::params::{ForwardRule, GossipPlan};
+use sim_model::kernel::shared_list::SharedList;
 use sim_model::keys::group::{GroupBuilder, choice, quantity, real, text, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{Duration, Factor, Real, Share};
@@ -271,7 +272,8 @@ fn topology(
 
 fn edge_list(context: &Context<'_>, file: &str, nodes: &NodesModel) -> Result<TopologyPlan, ScenarioError> {
     let table = nodes.placed.as_ref().map(|placed| placed.file.as_str());
-    let read = context.library.connections(file, nodes.count.into(), table);
+    let connections = || context.library.connections(file, nodes.count.into(), table).map(SharedList::from);
+    let read = context.library.once((file.to_owned(), nodes.count, table.map(str::to_owned)), connections);
     let edges = read.map_err(|m| context.missing("network.topology", file, m))?;
     Ok(TopologyPlan::Given { name: file.to_owned(), edges })
 }

@@ -11,6 +11,7 @@ use serde::de::{self, MapAccess};
 use sim_model::execution::params::ClientPlan;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::random::{Purpose, draw};
+use sim_model::kernel::shared_list::SharedList;
 use sim_model::keys::group::{GroupBuilder, choice, names, numbers, real, text, whole, with};
 use sim_model::keys::tree::Node;
 use sim_model::keys::units::{BitRate, Factor, Real};
@@ -20,7 +21,8 @@ use sim_model::model::run::{PlacedPlan, StakePlan};
 use sim_model::model::{Model, NodesModel, limits};
 use sim_model::net::geography::assign;
 use sim_model::net::params::{HardwareClass, HardwareKeys, LatencyTable};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// The nodes: their number, regions, hardware and stake.
 #[derive(Clone, Debug, PartialEq, Keys)]
@@ -183,7 +185,10 @@ pub(crate) fn resolve(
 ) -> Result<NodesModel, ScenarioError> {
     let path = "nodes.from";
     let table = spec.from.as_ref().map(|file| {
-        let read = context.library.read_nodes(file, latency).map_err(|m| context.missing(path, file, m))?;
+        let read = context
+            .library
+            .once((file.clone(), latency.clone()), || context.library.read_nodes(file, latency));
+        let read = read.map_err(|m| context.missing(path, file, m))?;
         warn(context, path, read.warnings);
         Ok((file, read.table))
     });
@@ -211,19 +216,27 @@ pub(crate) fn resolve(
             regions(context, spec.regions.as_ref(), latency)?
         },
         stake: stake(context, spec.stake.as_ref(), &hardware)?,
-        hardware,
+        hardware: hardware.into(),
         hardware_by_region,
         placed: None,
         clients: Vec::new(),
-        client_of: Vec::new(),
+        client_of: SharedList::default(),
     };
-    if let Some((file, table)) = table {
-        place(context, &mut nodes, file, table)?;
+    let with_clients = |mut nodes: NodesModel| {
+        spec.clients.iter().try_for_each(|shares| run_clients(context, &mut nodes, shares)).map(|()| nodes)
+    };
+    let Some((file, table)) = table else { return with_clients(nodes) };
+    if !table.stakes.is_empty() {
+        if_written(context, "nodes.stake", &format!("{file} gives every node's stake"));
     }
-    if let Some(shares) = &spec.clients {
-        run_clients(context, &mut nodes, shares)?;
+    if !table.regions.is_empty() {
+        if_written(context, "nodes.regions", &format!("{file} gives every node's region"));
     }
-    Ok(nodes)
+    // Models that differ only in their stake share the table's machines.
+    let stake = std::mem::replace(&mut nodes.stake, StakePlan::Equal);
+    let key = (file.clone(), Arc::clone(&table), nodes.clone(), spec.clients.clone());
+    let nodes = context.library.once(key, || with_clients(place(context, nodes, file, &table)?))?;
+    Ok(if table.stakes.is_empty() { NodesModel { stake, ..nodes } } else { nodes })
 }
 
 fn warn(context: &Context<'_>, path: &str, warnings: Vec<String>) {
@@ -268,8 +281,8 @@ fn run_clients(
             *class = *class * count as u16 + client as u16;
         }
     }
-    let hardware = std::mem::take(&mut nodes.hardware).into_iter();
-    let each = hardware.flat_map(|(class, weight)| spread(weight).map(move |w| (class.clone(), w)));
+    let each =
+        nodes.hardware.iter().flat_map(|(class, weight)| spread(*weight).map(move |w| (class.clone(), w)));
     nodes.hardware = each.collect();
     for (_, weights) in &mut nodes.hardware_by_region {
         *weights = weights.iter().flat_map(|weight| spread(*weight)).collect();
@@ -282,25 +295,22 @@ fn run_clients(
 /// Overrides the scenario's node settings with a table of nodes.
 fn place(
     context: &Context<'_>,
-    nodes: &mut NodesModel,
+    mut nodes: NodesModel,
     file: &str,
-    table: NodeTable,
-) -> Result<(), ScenarioError> {
-    let others = nodes.hardware.clone();
-    let mut placed =
-        PlacedPlan { file: file.to_owned(), regions: table.regions, classes: Vec::new(), others };
+    table: &NodeTable,
+) -> Result<NodesModel, ScenarioError> {
+    let (regions, others) = (table.regions.clone().into(), nodes.hardware.clone());
+    let mut placed = PlacedPlan { file: file.to_owned(), regions, classes: SharedList::default(), others };
     if !table.stakes.is_empty() {
-        if_written(context, "nodes.stake", &format!("{file} gives every node's stake"));
-        nodes.stake = StakePlan::Given(table.stakes);
+        nodes.stake = StakePlan::Given(table.stakes.clone().into());
     }
     if !placed.regions.is_empty() {
-        if_written(context, "nodes.regions", &format!("{file} gives every node's region"));
         let mut weights = BTreeMap::new();
         placed.regions.iter().for_each(|region| *weights.entry(usize::from(*region)).or_insert(0) += 1);
         nodes.region_weights = weights.into_iter().collect();
     }
     if !table.machines.is_empty() {
-        let drawn = machines(context, nodes, &placed, &table.machines)?;
+        let drawn = machines(context, &nodes, &placed, &table.machines)?;
         // A name fully identifies its machine, and the table of nodes refers to a class by it.
         let mut classes: BTreeMap<String, u16> = BTreeMap::new();
         let mut mix: Vec<(HardwareClass, u64)> = Vec::new();
@@ -323,10 +333,9 @@ fn place(
             mix[usize::from(class)].1 += 1;
             placed.classes.push(class);
         }
-        (nodes.hardware, nodes.hardware_by_region) = (mix, Vec::new());
+        (nodes.hardware, nodes.hardware_by_region) = (mix.into(), Vec::new());
     }
-    nodes.placed = Some(placed);
-    Ok(())
+    Ok(NodesModel { placed: Some(placed), ..nodes })
 }
 
 /// Which of the scenario's machines each node of a table has: the same ones with every seed.
@@ -391,12 +400,15 @@ fn regions(
             // A mix of the preset is not at fault: the table that was written is.
             let at = if context.written(path) { path } else { "network.latency" };
             let mut warnings = Vec::new();
-            let weights = context.library.read_regions(name, latency, &mut warnings);
+            let read = context.library.once((name.clone(), latency.clone()), || {
+                context.library.read_regions(name, latency, &mut warnings).map(|weights| (weights, warnings))
+            });
+            let (weights, warnings) = read.map_err(|m| context.missing(at, name, m))?;
             warn(context, path, warnings);
             if latency.table.regions.len() == 1 && name != "even" {
                 if_written(context, path, "the latency table has only one region");
             }
-            weights.map_err(|m| context.missing(at, name, m))
+            Ok(weights)
         }
         RegionsSpec::Shares(shares) => {
             let (mut weights, latency) = (Vec::new(), &latency.table);
@@ -437,10 +449,10 @@ fn hardware(
     let shares = match context.given(path, spec)? {
         HardwareMixSpec::One(name) if is_whole_file(name) => {
             let mut warnings = Vec::new();
-            let classes = context
-                .library
-                .read_hardware(name, &mut warnings)
-                .map_err(|m| context.missing(path, name, m))?;
+            let read = context.library.once(name.clone(), || {
+                context.library.read_hardware(name, &mut warnings).map(|classes| (classes, warnings))
+            });
+            let (classes, warnings) = read.map_err(|m| context.missing(path, name, m))?;
             warn(context, path, warnings);
             return Ok((classes.into_iter().filter(|(_, share)| *share > 0).collect(), Vec::new()));
         }
@@ -561,7 +573,7 @@ fn stake(
                 return Err(context.error(path, "no node has any stake"));
             }
             let amounts: Vec<f64> = list.iter().map(|stake| *stake as f64).collect();
-            Ok(StakePlan::Given(integer_weights(&amounts)))
+            Ok(StakePlan::Given(integer_weights(&amounts).into()))
         }
         StakeSpec::ByHardware(shares) => {
             if shares.values().all(|share| *share == 0) {
@@ -648,10 +660,11 @@ fn is_known(class: &HardwareClass) -> bool {
 pub(crate) fn described(model: &Model) -> String {
     let nodes = &model.nodes.machines();
     let total: u128 = nodes.hardware.iter().map(|(_, w)| u128::from(*w)).sum();
+    let drawn: BTreeSet<&str> = nodes.drawn_classes().map(|class| class.name.as_str()).collect();
     let classes: Vec<String> = nodes
         .hardware
         .iter()
-        .filter(|(class, _)| nodes.drawn_classes().any(|drawn| drawn == class))
+        .filter(|(class, _)| drawn.contains(class.name.as_str()))
         .map(|(class, weight)| {
             format!(
                 "{} % {} ({} up, {} down, {})",

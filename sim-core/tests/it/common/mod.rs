@@ -60,12 +60,13 @@ pub fn small_model(nodes: u32) -> Model {
             hardware: vec![
                 (data::hardware_class("attester").unwrap(), 80),
                 (data::hardware_class("home-staker").unwrap(), 20),
-            ],
+            ]
+            .into(),
             stake: StakePlan::Equal,
             hardware_by_region: Vec::new(),
             placed: None,
             clients: Vec::new(),
-            client_of: Vec::new(),
+            client_of: Default::default(),
         },
         network: NetworkModel {
             latency,

@@ -375,19 +375,20 @@ fn model_of(shape: &Shape) -> Model {
             hardware: vec![
                 (class("attester", 50_000_000, 1_000_000), 80),
                 (class("home-staker", 25_000_000, 700_000), 20),
-            ],
+            ]
+            .into(),
             stake: StakePlan::Equal,
             hardware_by_region: Vec::new(),
             placed: None,
             clients: Vec::new(),
-            client_of: Vec::new(),
+            client_of: Default::default(),
         },
         network: NetworkModel {
             latency: LatencyTable {
                 name: "made-up".to_owned(),
                 source: "made up".to_owned(),
                 regions,
-                one_way_ns: vec![vec![50 * MS; REGIONS.len()]; REGIONS.len()],
+                one_way_ns: vec![vec![50 * MS; REGIONS.len()]; REGIONS.len()].into(),
             },
             latency_scale_ppm: 1000 * shape.latency,
             jitter: JitterPlan { p90_ppm: 1_200_000, floor_ppm: 900_000, cap_ppm: 3_000_000 },

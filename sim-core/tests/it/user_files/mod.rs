@@ -10,6 +10,7 @@ mod locations;
 mod mutations;
 mod network;
 mod nodes;
+mod once;
 mod one_reader;
 mod parquet_files;
 mod tables;
@@ -56,7 +57,7 @@ impl Desk {
         self.put("edges", content);
         let lines = format!("nodes: (count: {nodes}), network: (topology: File(\"edges\"))");
         match self.load(&lines, &[])?.base.network.topology {
-            TopologyPlan::Given { edges, .. } => Ok(edges),
+            TopologyPlan::Given { edges, .. } => Ok(edges.to_vec()),
             other => panic!("{other:?}"),
         }
     }
@@ -66,7 +67,7 @@ impl Desk {
         self.put("pings.csv", content);
         let scenario =
             self.load("nodes: (regions: \"even\"), network: (latency: RoundTrip(\"pings.csv\"))", &[])?;
-        Ok(scenario.base.network.latency.one_way_ns)
+        Ok(scenario.base.network.latency.one_way_ns.to_vec())
     }
 }
 
@@ -181,7 +182,7 @@ fn a_list_counts_from_its_lowest_number_if_it_spans_all_nodes() {
         let edges = vec![(0, 1), (1, 2), (2, 3)];
         assert_eq!(
             scenario.unwrap_or_else(|error| panic!("{error}")).base.network.topology,
-            TopologyPlan::Given { name: "edges".to_owned(), edges }
+            TopologyPlan::Given { name: "edges".to_owned(), edges: edges.into() }
         );
     }
 }

@@ -28,12 +28,12 @@ impl Desk {
             regions: regions
                 .map(|region| network.latency.regions[usize::from(*region)].name.clone())
                 .collect(),
-            stakes: if let StakePlan::Given(stakes) = &nodes.stake { stakes.clone() } else { Vec::new() },
+            stakes: if let StakePlan::Given(stakes) = &nodes.stake { stakes.to_vec() } else { Vec::new() },
             machines: machines
                 .map(|m| (m.up_bps / 1_000_000, m.down_bps / 1_000_000, m.speed_ppm / 10_000))
                 .collect(),
             edges: if let TopologyPlan::Given { edges, .. } = &network.topology {
-                edges.clone()
+                edges.to_vec()
             } else {
                 Vec::new()
             },

@@ -36,7 +36,7 @@ fn a_table_of_nodes_is_the_same_however_it_was_saved() {
     .unwrap_or_else(|e| panic!("{e}"));
     assert_eq!(expected.count, 3);
     assert_eq!(machines(&expected), [(1000, 1000, 16), (25, 50, 4), (15, 50, 8)]);
-    assert_eq!(expected.stake, StakePlan::Given(vec![64, 1, 0]));
+    assert_eq!(expected.stake, StakePlan::Given(vec![64, 1, 0].into()));
     let places = &expected.placed.as_ref().expect("placed").regions;
     assert_eq!(places.len(), 3);
     assert!(places[0] != places[1] && places[1] != places[2], "{places:?}");

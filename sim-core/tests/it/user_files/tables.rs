@@ -25,7 +25,7 @@ fn round_trips_are_halved_and_one_way_delays_are_not() {
     assert_eq!(whole[0], [400_000, 212_000_000, 266_000_000]);
     // The same in JSON, on the command line and in an arm.
     let model = with_latency("{\"RoundTrip\": \"pings.csv\"}", &[]);
-    assert_eq!(model.network.latency.one_way_ns, halved);
+    assert_eq!(*model.network.latency.one_way_ns, halved);
     assert_eq!(model.nodes.region_weights, [(0, 1), (1, 1), (2, 1)]);
     let places: Vec<_> =
         model.network.latency.regions.iter().map(|r| (r.latitude_mdeg, r.longitude_mdeg)).collect();
@@ -186,7 +186,7 @@ fn built_in_tables_saved_as_files_give_the_same_plans() {
     desk.put("mine.ron", std::fs::read(hardware).expect("readable"));
     let NodesModel { hardware, .. } = desk.model("nodes: (hardware: \"mine.ron\")").nodes;
     assert_eq!(hardware.len(), data::hardware_class_names().len());
-    for (class, share) in hardware {
+    for (class, share) in hardware.iter().cloned() {
         assert_eq!((data::hardware_class(&class.name), share), (Ok(class), 1));
     }
     let with_class = |class: &str| desk.model(&format!("nodes: (hardware: \"{class}\")"));
@@ -229,7 +229,7 @@ fn region_mixes_and_machines_are_read_from_tables() {
     let machines = |table: &str| {
         desk.put("machines.csv", table);
         desk.load("nodes: (hardware: \"machines.csv\")", &[]).map(|scenario| {
-            let classes = scenario.base.nodes.hardware;
+            let classes = scenario.base.nodes.hardware.to_vec();
             classes
                 .into_iter()
                 .map(|(c, share)| (c.name, c.up_bps, c.down_bps, c.cores, c.speed_ppm, share))

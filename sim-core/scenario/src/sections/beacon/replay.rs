@@ -2,6 +2,7 @@
 
 use crate::resolve::Context;
 use crate::warnings::if_minor;
+use sim_model::chain::schedule::ReplayedSlot;
 use sim_model::consensus::beacon::{BeaconPlan, PublicationTime};
 use sim_model::consensus::measured_slots::ReplayedSlots;
 use sim_model::keys::thousands;
@@ -33,7 +34,7 @@ pub(super) fn fit(context: &Context<'_>, model: &mut Model, index: usize) {
             thousands(rows.len() as u64)
         ));
     }
-    rows.truncate(LONGER * measured + DRAIN_SLOTS);
+    let kept = rows.len().min(LONGER * measured + DRAIN_SLOTS);
 
     let epoch_slots = epochs.as_ref().map_or(1, |epochs| u64::from(epochs.slots));
     let shifts = (u64::from(warm_up) + 1..).zip(rows.iter().take(measured));
@@ -56,10 +57,10 @@ pub(super) fn fit(context: &Context<'_>, model: &mut Model, index: usize) {
             Duration(slot_ns)
         ));
     }
-    rows.iter_mut().for_each(|row| _ = row.published_ns.take_if(|ns| *ns >= slot_ns));
 
-    if rows.iter().any(|row| row.is_relayed.is_some()) {
-        if chain.building.builders.as_ref().is_some_and(|builders| builders.share_ppm > 0) {
+    let has_relays = chain.building.builders.as_ref().is_some_and(|builders| builders.share_ppm > 0);
+    if rows[..kept].iter().any(|row| row.is_relayed.is_some()) {
+        if has_relays {
             if_minor(
                 context,
                 "chain.builders.share",
@@ -69,9 +70,15 @@ pub(super) fn fit(context: &Context<'_>, model: &mut Model, index: usize) {
             warn(
                 "its relays are not used, because no block is relayed here; see `chain.builders`".to_owned(),
             );
-            rows.iter_mut().for_each(|row| row.is_relayed = None);
         }
     }
+    let fitted = |row: &ReplayedSlot| ReplayedSlot {
+        published_ns: row.published_ns.filter(|ns| *ns < slot_ns),
+        is_relayed: row.is_relayed.filter(|_| has_relays),
+        ..*row
+    };
+    let key = (rows.clone(), kept, slot_ns, has_relays);
+    *rows = context.library.value_once(key, || rows[..kept].iter().map(fitted).collect());
 
     let Some(most) = rows.iter().take(measured).filter_map(|row| row.blobs).max() else { return };
     let blobs_key = ["chain.blobs.others", "chain.blob_pool.blobs"]

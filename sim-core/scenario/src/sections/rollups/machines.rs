@@ -88,7 +88,13 @@ impl SectionResolver<'_> {
         };
         let regions = spec.regions.iter().flatten().map(region).collect::<Result<_, _>>()?;
         let hardware = self.class(fleet, role, spec, nodes)?;
-        hardware.iter().for_each(|class| nodes.add_class(class));
+        if let Some(class) = &hardware {
+            // Adding one copies the machines of a table of nodes.
+            *nodes = self.context.library.value_once((nodes.clone(), class.clone()), || {
+                nodes.add_class(class);
+                nodes.clone()
+            });
+        }
         Ok(MachinesPlan { hardware, regions })
     }
 
