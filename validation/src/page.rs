@@ -4,7 +4,7 @@
 use crate::check::{Finding, Outcome, Row, Verdict};
 use crate::console::{expected, number};
 use crate::known_misses;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 use sim_report::report::document;
 
@@ -47,7 +47,7 @@ pub fn html(outcomes: &[Outcome], version: &str) -> String {
     document("Validation", "validation", body)
 }
 
-fn section(outcome: &Outcome) -> Markup {
+fn section(outcome: &Outcome) -> Html {
     let check = &outcome.check;
     html! {
         h2 id=(check.name) { (check.name) ": " (verdict(outcome.verdict())) }
@@ -67,13 +67,13 @@ fn section(outcome: &Outcome) -> Markup {
                 } }
                 @for note in &finding.notes { p.small { (note) } }
                 // Drawn by our own plotter, which escapes its texts.
-                @if let Some(plot) = &finding.plot { figure { (PreEscaped(plot)) } }
+                @if let Some(plot) = &finding.plot { figure { (Html::from_already_escaped(plot.to_string())) } }
             }
         }
     }
 }
 
-fn table_row(finding: &Finding, row: &Row) -> Markup {
+fn table_row(finding: &Finding, row: &Row) -> Html {
     html! {
         tr class=[(!row.holds()).then_some("miss")] {
             td { (row.case) }
@@ -90,7 +90,7 @@ fn table_row(finding: &Finding, row: &Row) -> Markup {
     }
 }
 
-fn verdict(verdict: Verdict) -> Markup {
+fn verdict(verdict: Verdict) -> Html {
     let class = match verdict {
         Verdict::Holds => "holds",
         Verdict::UnderstoodMiss | Verdict::Skipped => "understood",

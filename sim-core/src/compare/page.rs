@@ -6,7 +6,7 @@ use crate::reader::{ReadError, SEEDS, read_json, seeds_text};
 use crate::sweep::figures::{SweepFigure, named, write_files};
 use crate::sweep::store::{ENGINE, StoreError, has_format, hash, io_error, write_whole};
 use crate::sweep::{inputs, outputs};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use sim_model::kernel::encode;
 use sim_model::model::Model;
@@ -437,7 +437,7 @@ fn html(
     document(&format!("{a} and {b}"), "comparison", body)
 }
 
-fn changed_inputs(changed: &[Changed]) -> Markup {
+fn changed_inputs(changed: &[Changed]) -> Html {
     let mut table = DataTable::new(["value", "a", "b"]);
     for c in changed.iter().take(LISTED) {
         table.push([&c.path, &c.a, &c.b].map(|text| DataCell::Text(text.clone())).to_vec());

@@ -8,7 +8,7 @@ use super::merge::{Merged, PointRuns};
 use super::sentence::{main_metric, sentence, unit};
 use super::store::{RunOutcome, Store, StoreError, write_whole};
 use super::{checks, outputs};
-use maud::{Markup, html};
+use maud::{Html, html};
 use sim_model::model::notes::Notes;
 use sim_model::records::format::prose;
 use sim_report::Placed;
@@ -156,7 +156,7 @@ pub fn notes_on_numbers(sweep: &Sweep, merged: &Merged) -> Vec<String> {
 }
 
 /// Every run with its numbers, a link to its own report where there is one, and how to make it.
-fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Markup {
+fn run_list(sweep: &Sweep, merged: &Merged, store: &Store) -> Html {
     let runs =
         merged.points.iter().flat_map(|p| p.runs.iter().enumerate().map(move |(r, run)| (p.point, r, run)));
     let value = |outcome: &RunOutcome, metric: &Metric| match outcome {

@@ -1,7 +1,7 @@
 //! Formats numbers for display: three significant digits, a unit, thousands separators. Escapes texts so that they appear as typed.
 
 use crate::kernel::math::log10;
-use maud::{Markup, html};
+use maud::{Html, html};
 use std::borrow::Cow;
 
 /// Three significant digits without an exponent: `1.42`, `14.2`, `142`, `1420`.
@@ -211,10 +211,10 @@ fn spell_out(text: &str, selected: fn(char) -> bool) -> Cow<'_, str> {
     Cow::Owned(shown)
 }
 
-/// Markup as text. Templates leave control characters alone, so they are written here as in [`visible`], except for line
+/// HTML as text. Templates leave control characters alone, so they are written here as in [`visible`], except for line
 /// breaks and tabs.
-pub fn render(markup: Markup) -> String {
-    spell_out(&markup.0, |c| needs_escape(c) && !matches!(c, '\n' | '\r' | '\t')).into_owned()
+pub fn render(markup: Html) -> String {
+    spell_out(&markup.into_string(), |c| needs_escape(c) && !matches!(c, '\n' | '\r' | '\t')).into_owned()
 }
 
 /// Text made safe for XML and HTML, in content and in quoted attributes. Line breaks and tabs stay; other control characters
@@ -229,7 +229,7 @@ pub fn marked_up(text: &str) -> String {
 }
 
 /// [`marked_up`] for templates.
-pub fn prose(text: &str) -> Markup {
+pub fn prose(text: &str) -> Html {
     let text = text.replace(" %", "\u{a0}%");
     // A backquote that is never closed is part of the text.
     if !text.matches('`').count().is_multiple_of(2) {

@@ -1,6 +1,6 @@
 //! The numbers behind a figure: what is drawn, written as CSV and shown beside it.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use sim_model::records::format::{render, three_digits, visible};
 
@@ -80,7 +80,7 @@ impl DataTable {
     }
 
     /// The table in HTML.
-    pub fn markup(&self) -> Markup {
+    pub fn markup(&self) -> Html {
         html! {
             table.numbers {
                 thead { tr { @for column in &self.columns { th { (column.replace('_', " ")) } } } }

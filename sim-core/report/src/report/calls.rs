@@ -1,12 +1,12 @@
 //! The tables about a scenario's own contracts.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use sim_model::records::format::{count, duration, percent, three_digits};
 use sim_model::records::record::RunRecord;
 use sim_model::workload::application::record::{ApplicationRecord, CallRecord};
 
 /// The tables of every run that has an application. Those of arms are folded away.
-pub(super) fn markup(records: &[RunRecord]) -> Markup {
+pub(super) fn markup(records: &[RunRecord]) -> Html {
     let all: Vec<(&RunRecord, &ApplicationRecord)> = records
         .iter()
         .flat_map(|run| run.applications.iter().map(move |application| (run, application)))
@@ -37,7 +37,7 @@ fn with_parts(call: &CallRecord) -> impl Iterator<Item = (bool, &CallRecord)> {
     std::iter::once((false, call)).chain(call.generated.iter().map(|part| (true, part)))
 }
 
-fn calls(application: &ApplicationRecord) -> Markup {
+fn calls(application: &ApplicationRecord) -> Html {
     const HEADS: [&str; 8] = [
         "function",
         "calls",
@@ -65,7 +65,7 @@ fn calls(application: &ApplicationRecord) -> Markup {
     }
 }
 
-fn conflicts(application: &ApplicationRecord) -> Markup {
+fn conflicts(application: &ApplicationRecord) -> Html {
     html! {
         @if application.conflicts.is_empty() {
             p { "No transaction read what another of its block wrote." }

@@ -1,7 +1,7 @@
 //! The picture of a block's first transactions on the cores, with their conflicts.
 
 use crate::plot::theme::{self, AXIS, FAINT_INK, INK, SHADE, TICK_SIZE, WIDTH};
-use maud::{Markup, html};
+use maud::{Html, html};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::records::format::duration;
 use sim_model::workload::application::record::ScheduledRecord;
@@ -13,7 +13,7 @@ const BAR: f64 = 14.0;
 const TICKS: u32 = 4;
 
 /// A figure with a row for each core that has work. It is empty without transactions.
-pub(super) fn markup(transactions: &[ScheduledRecord]) -> Markup {
+pub(super) fn markup(transactions: &[ScheduledRecord]) -> Html {
     let Some(end_ns) = transactions.iter().map(|tx| tx.end_ns.max(1)).max() else { return html! {} };
     let rows = transactions.iter().map(|tx| tx.core + 1).max().unwrap_or(1);
     let mut names: Vec<&str> = transactions.iter().map(|tx| tx.name.as_str()).collect();

@@ -3,11 +3,11 @@
 //! Pages are `maud` templates, which escape every value. Only the style sheet and finished SVG documents are inserted
 //! unescaped.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 use sim_model::records::format::render;
 
 /// A complete page. `title` names the browser tab, and `kind` is printed above the heading.
-pub fn document(title: &str, kind: &str, body: Markup) -> String {
+pub fn document(title: &str, kind: &str, body: Html) -> String {
     render(html! {
         (DOCTYPE)
         html lang="en" {
@@ -15,7 +15,7 @@ pub fn document(title: &str, kind: &str, body: Markup) -> String {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 title { (title) " · Lightcone" }
-                style { (PreEscaped(include_str!("style.css"))) }
+                style { (Html::from_already_escaped_const(include_str!("style.css"))) }
             }
             body { main { p.name { "Lightcone · " (kind) } (body) } }
         }
@@ -24,7 +24,7 @@ pub fn document(title: &str, kind: &str, body: Markup) -> String {
 }
 
 /// A link whose text is the path of its file.
-pub fn file_link(path: &str) -> Markup {
+pub fn file_link(path: &str) -> Html {
     html! { a href=(path) { (path) } }
 }
 

@@ -3,7 +3,7 @@
 use crate::analysis::Analysis;
 use crate::measure::ArmSummary;
 use crate::metrics;
-use maud::{Markup, html};
+use maud::{Html, html};
 use sim_model::kernel::stats::relative_change;
 use sim_model::model::metrics::Better;
 use sim_model::records::format::{change, count, percent, render, signed_duration};
@@ -19,7 +19,7 @@ pub fn table(analysis: &Analysis) -> String {
     render(markup(analysis))
 }
 
-pub(super) fn markup(analysis: &Analysis) -> Markup {
+pub(super) fn markup(analysis: &Analysis) -> Html {
     let further: Vec<usize> = (1..analysis.arms.len()).collect();
     let mut blocks: Vec<&[usize]> = further.chunks(BESIDE).collect();
     if blocks.is_empty() {
@@ -29,7 +29,7 @@ pub(super) fn markup(analysis: &Analysis) -> Markup {
 }
 
 /// The base and some arms.
-fn block(analysis: &Analysis, further: &[usize]) -> Markup {
+fn block(analysis: &Analysis, further: &[usize]) -> Html {
     let arms: Vec<&ArmSummary> = analysis
         .arms
         .iter()
@@ -87,7 +87,7 @@ fn block(analysis: &Analysis, further: &[usize]) -> Markup {
 }
 
 /// The paired difference between an arm and the base.
-fn paired(analysis: &Analysis, arm: usize) -> Markup {
+fn paired(analysis: &Analysis, arm: usize) -> Html {
     let Some(p) = analysis.comparisons.get(arm - 1).and_then(|comparison| comparison.paired.as_ref()) else {
         return html! { "no common block" };
     };
@@ -99,7 +99,7 @@ fn paired(analysis: &Analysis, arm: usize) -> Markup {
     }
 }
 
-fn change_from_base(base: f64, value: f64, better: Better) -> Markup {
+fn change_from_base(base: f64, value: f64, better: Better) -> Html {
     let Some(relative) = relative_change(base, value).filter(|relative| *relative != 0.0) else {
         return html! {};
     };

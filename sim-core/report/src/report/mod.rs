@@ -20,7 +20,7 @@ use super::answer::facts::capital;
 use super::figures::{Figure, chosen};
 use super::model_error;
 use super::plot::theme;
-use maud::{Markup, html};
+use maud::{Html, html};
 use section::Section;
 use sim_model::model::Model;
 use sim_model::model::changes::Changes;
@@ -127,7 +127,7 @@ pub fn page(
 }
 
 /// The question, and what the command line changed in the scenario.
-fn heading(report: &Report, notes: &Notes) -> Markup {
+fn heading(report: &Report, notes: &Notes) -> Html {
     let heading = if notes.question.is_empty() { &report.meta.scenario_name } else { &notes.question };
     // The header of a preset is a description, of which the first sentence is enough.
     let heading = heading
@@ -154,7 +154,7 @@ fn heading(report: &Report, notes: &Notes) -> Markup {
 }
 
 /// The table of arms, which leaves room for the first figure on the first screen.
-fn table(Analysis { table, .. }: &Analysis, warnings: usize) -> Markup {
+fn table(Analysis { table, .. }: &Analysis, warnings: usize) -> Html {
     let rows = table.cells();
     html! {
         @if !table.metrics.is_empty() {
@@ -169,7 +169,7 @@ fn table(Analysis { table, .. }: &Analysis, warnings: usize) -> Markup {
     }
 }
 
-fn contents(figures: &[&Figure], has_warnings: bool) -> Markup {
+fn contents(figures: &[&Figure], has_warnings: bool) -> Html {
     html! {
         nav aria-label="Contents" {
             b { "Contents" }
@@ -187,7 +187,7 @@ fn contents(figures: &[&Figure], has_warnings: bool) -> Markup {
 }
 
 /// The bottleneck with its evidence, and the sentences about the base. The arms in words are folded away.
-fn answer(analysis: &Analysis) -> Markup {
+fn answer(analysis: &Analysis) -> Html {
     let Analysis { answer, table, .. } = analysis;
     html! {
         h2 id="answer" { "The answer in words" }
@@ -207,7 +207,7 @@ fn answer(analysis: &Analysis) -> Markup {
 }
 
 /// The base's slots, if its chain has mechanisms of the preset `mainnet`.
-fn slot_figures(records: &[RunRecord], analysis: &Analysis) -> Markup {
+fn slot_figures(records: &[RunRecord], analysis: &Analysis) -> Html {
     let figures = records
         .first()
         .zip(analysis.arms.first())
@@ -229,7 +229,7 @@ fn slot_figures(records: &[RunRecord], analysis: &Analysis) -> Markup {
 }
 
 /// One bar with the share of blocks by bottleneck, repeated in words for segments too small for a label.
-fn bottleneck_shares(verdict: &Verdict) -> Markup {
+fn bottleneck_shares(verdict: &Verdict) -> Html {
     let bound: Vec<(Resource, f64)> = Resource::ALL
         .into_iter()
         .zip(verdict.bound_blocks)
@@ -287,7 +287,7 @@ fn conditions(records: &[RunRecord], Report { meta, partial, .. }: &Report, mean
     )
 }
 
-fn configuration(records: &[RunRecord], meta: &ReportMeta, written: fn(&Model) -> String) -> Markup {
+fn configuration(records: &[RunRecord], meta: &ReportMeta, written: fn(&Model) -> String) -> Html {
     const HEADS: [&str; 8] =
         ["arm", "seed", "digest", "events", "nodes", "connections", "mean degree", "diameter (hops)"];
     let cells = |record: &RunRecord| {

@@ -3,7 +3,7 @@
 use super::document::file_link;
 use crate::plot::plain::{plain, without_heading};
 use crate::plot::table::DataTable;
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use sim_model::records::format::{prose, render};
 
 /// A plot and its description.
@@ -33,7 +33,7 @@ pub fn add(page: &mut String, number: usize, section: &Section<'_>, conditions: 
 
 impl Section<'_> {
     /// The plot with its caption, which ends with `conditions`, its explanation and its numbers.
-    pub fn markup(&self, number: Option<usize>, conditions: &str) -> Markup {
+    pub fn markup(&self, number: Option<usize>, conditions: &str) -> Html {
         let Self { name, title, see, how, svg, table } = *self;
         // Figures are public as finished documents, so the subtitle, already escaped, has to be taken from there.
         let drawn = plain(svg);
@@ -43,10 +43,10 @@ impl Section<'_> {
             section id=(name) {
                 h2.hidden { (title) }
                 figure {
-                    (PreEscaped(svg))
+                    (Html::from_already_escaped(svg.to_string()))
                     figcaption {
                         b { @if let Some(number) = number { "Figure " (number) ". " } (sentence(title)) }
-                        (PreEscaped(sentence(subtitle))) (conditions)
+                        (Html::from_already_escaped(sentence(subtitle))) (conditions)
                     }
                 }
                 p { (prose(see)) }
@@ -66,12 +66,12 @@ impl Section<'_> {
 }
 
 /// All plots of a page, numbered.
-pub fn numbered<'a>(sections: impl IntoIterator<Item = impl Into<Section<'a>>>, conditions: &str) -> Markup {
+pub fn numbered<'a>(sections: impl IntoIterator<Item = impl Into<Section<'a>>>, conditions: &str) -> Html {
     html! { @for (number, section) in (1..).zip(sections) { (section.into().markup(Some(number), conditions)) } }
 }
 
 /// Links to the plots that a page leaves out, given their names and titles.
-pub fn links<'a>(plots: impl Iterator<Item = (&'a str, &'a str)>) -> Markup {
+pub fn links<'a>(plots: impl Iterator<Item = (&'a str, &'a str)>) -> Html {
     let plots: Vec<_> = plots.collect();
     html! {
         @if !plots.is_empty() {

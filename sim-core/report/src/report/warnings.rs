@@ -4,7 +4,7 @@ use crate::analysis::Analysis;
 use crate::measure::ArmSummary;
 use crate::precision::is_tail;
 use crate::warnings::{RunWarningKind, few_blocks, never_verified};
-use maud::{Markup, html};
+use maud::{Html, html};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::records::format::prose;
 use sim_model::records::warnings::RunWarning;
@@ -78,7 +78,7 @@ pub fn of_runs(runs: &[Warned]) -> Vec<RunWarning> {
 }
 
 /// A list of warnings for a page; nothing if there are none.
-pub fn markup<W: ToString>(warnings: &[W]) -> Markup {
+pub fn markup<W: ToString>(warnings: &[W]) -> Html {
     html! {
         @if !warnings.is_empty() {
             div.warnings {

@@ -9,7 +9,8 @@
 use super::approach::{Approach, ConditionSample, SampledStep, Trend};
 use super::border::{self, Border, Line, SearchOutcome};
 use super::question::{Question, SearchCell};
-use super::{Doubt, FindError, Length, MetricCurve, Runset, Search, mean, missing};
+use super::steady::Lengthening;
+use super::{Doubt, FindError, MetricCurve, Runset, Search, mean, missing};
 use sim_model::kernel::math;
 use sim_model::model::metrics::Unit;
 use sim_model::model::{ChainModel, Model};
@@ -75,9 +76,9 @@ pub(super) struct Locator<'a, 'c> {
     pub cell: &'a SearchCell,
     pub curve: &'a mut MetricCurve<'c>,
     /// The next length of runs that are in doubt at a value, if they can be lengthened.
-    pub longer: &'a dyn Fn(Doubt, u64) -> Option<(Length, Doubt)>,
+    pub longer: &'a dyn Fn(Doubt, u64) -> Option<Lengthening>,
     /// That value and length, if previews have shown this. The border that was located is then only theirs.
-    pub too_short: Option<(u64, (Length, Doubt))>,
+    pub too_short: Option<(u64, Lengthening)>,
 }
 
 impl Locator<'_, '_> {

@@ -77,6 +77,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use std::ops::Range;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use steady::Lengthening;
 
 pub use note::Note;
 pub use steady::{Doubt, Length};
@@ -419,7 +420,7 @@ impl Search<'_> {
         cell: &SearchCell,
         before: &mut Option<Previous>,
     ) -> Result<(CellAnswer, Option<Resolution>), FindError> {
-        let (first, mut lengthened) = (OnceCell::new(), None::<(Length, Doubt)>);
+        let (first, mut lengthened) = (OnceCell::new(), None::<Lengthening>);
         loop {
             let question = &self.question.with_length(lengthened.map(|(length, _)| length));
             let (search, mut findings) = (Search { question, ..*self }, Findings::default());
@@ -499,9 +500,9 @@ impl Search<'_> {
         &self,
         cell: &SearchCell,
         before: &mut Option<Previous>,
-        longer: &dyn Fn(Doubt, u64) -> Option<(Length, Doubt)>,
+        longer: &dyn Fn(Doubt, u64) -> Option<Lengthening>,
         Findings { notes, advised_seeds, resolution, tried, beyond: runs_beyond }: &mut Findings,
-    ) -> Result<ControlFlow<Result<Limit, Open>, (Length, Doubt)>, FindError> {
+    ) -> Result<ControlFlow<Result<Limit, Open>, Lengthening>, FindError> {
         let question = self.question;
         let (ground, beyond) = question.ground(cell)?;
         let mut curve = MetricCurve::new(question, &ground);

@@ -11,7 +11,7 @@ use super::{CellAnswer, FindError, curve_figure, kept, sentence};
 use crate::sweep::figures::{SweepFigure, write_files};
 use crate::sweep::inputs;
 use crate::sweep::store::{ENGINE, Store, StoreError, has_format, hash, io_error, write_whole};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 use sim_model::records::format::prose;
 use sim_model::records::warnings::RunWarning;
@@ -216,11 +216,11 @@ fn html(question: &Question, answers: &[CellAnswer], figures: &[SweepFigure], co
 }
 
 /// The heading of an answer, how it was measured, and the command that repeats it.
-pub(in crate::sweep) fn introduction(title: &str, detail: &str, seed: u64, command: &str) -> Markup {
+pub(in crate::sweep) fn introduction(title: &str, detail: &str, seed: u64, command: &str) -> Html {
     html! { h1 { (title) } (method(detail, seed, command)) }
 }
 
-pub(super) fn method(detail: &str, seed: u64, command: &str) -> Markup {
+pub(super) fn method(detail: &str, seed: u64, command: &str) -> Html {
     html! {
         p.detail { (detail) " Engine " (ENGINE) ", seeds from " (seed) "." }
         pre { (command) }
@@ -232,7 +232,7 @@ pub(in crate::sweep) fn sections(
     figures: &[SweepFigure],
     replications: impl std::fmt::Display,
     seed: u64,
-) -> Markup {
+) -> Html {
     let version = env!("CARGO_PKG_VERSION");
     section::numbered(figures, &format!("Lightcone {version}. {replications} seeds from {seed}."))
 }

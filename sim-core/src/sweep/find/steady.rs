@@ -36,6 +36,9 @@ pub enum Doubt {
     OneBlock,
 }
 
+/// The next length of runs, and why they need it.
+pub(super) type Lengthening = (Length, Doubt);
+
 impl Doubt {
     pub(super) fn clause(self) -> &'static str {
         match self {
