@@ -17,7 +17,7 @@ use parallel_evm::{
 use sim_model::execution::growth::StateGrowth;
 use sim_model::kernel::{Durability, write_atomically};
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// A folder of executed blocks.
 #[derive(Debug)]
@@ -45,6 +45,16 @@ impl BlockFolder {
         let output = reader.output(spec)?;
         let trace = reader.trace()?;
         reader.0.is_empty().then_some((output, trace))
+    }
+
+    /// Deletes its blocks, and no other file.
+    pub fn clear(&self) {
+        let entries = |dir: &Path| fs::read_dir(dir).into_iter().flatten().flatten();
+        for file in entries(&self.dir).flat_map(|part| entries(&part.path())) {
+            if file.file_name().to_str().is_some_and(|name| name.parse::<B256>().is_ok()) {
+                let _ = fs::remove_file(file.path());
+            }
+        }
     }
 
     /// Stores an execution, under a temporary name first.

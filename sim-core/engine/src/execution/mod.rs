@@ -22,6 +22,7 @@
 //! | `commuting.rs` | the dependencies that remain between transactions if payments commute |
 //! | `pipeline.rs` | the queue at a node's cores |
 //! | `host.rs`, `host/timer.rs` | the network, cores and timers through which a node's protocols act |
+//! | `layers.rs` | the hash map in which states share their changes |
 //! | `forked.rs` | state forked from a real node |
 //!
 //! Some profiles derive their costs from the state trie (`docs/state.md`). For these, `keys.rs` counts a block's distinct keys,
@@ -47,6 +48,7 @@ pub mod host;
 mod identity;
 pub(crate) mod journal;
 mod keys;
+mod layers;
 pub mod pipeline;
 pub(crate) mod series;
 pub mod state;

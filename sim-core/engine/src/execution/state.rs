@@ -1,9 +1,8 @@
 //! The state of a chain, cheap to fork.
 //!
-//! **Captures** a genesis in memory, shared by all states, and what changed since as persistent hash maps: a
-//! clone is a few pointers, a block's changes copy only the paths they touch, and forks share the rest.
+//! **Captures** a genesis in memory, shared by all states, and what changed since as `Layers`, which forks share.
 //! **Leaves out** the Merkle trie: states have an identity, but no root; hashes of earlier blocks are
-//! stand-ins. **Parameters** none. **Source** Bagwell, "Ideal hash trees" (2001), through the `rpds` crate. **Checked against** a plain map
+//! stand-ins. **Parameters** none. **Checked against** a plain map
 //! under random changes (`tests/it/execution_state.rs`).
 //!
 //! The maps hash with a fixed function without a seed, and are iterated only to sum modulo 2^256. All other access is by key, so no result depends
@@ -11,68 +10,20 @@
 
 use super::forked::Forked;
 use super::identity::genesis_key;
+use super::layers::Layers;
 use parallel_evm::{
     AccountChange, AccountDelta, AccountFields, AccountInfo, Address, B256, Bytecode, MemoryState, PreState,
     StateDelta, StateError, U256,
 };
-use rpds::HashTrieMapSync;
-use std::hash::{BuildHasherDefault, Hasher};
 use std::sync::Arc;
 
-/// A seedless 64-bit hash for addresses, slots and hashes: multiply and rotate a word at a time, then the
-/// finaliser of MurmurHash3. Not secure against chosen keys, which cost time here, never correctness.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct FixedHasher(u64);
-
-impl FixedHasher {
-    #[inline]
-    fn mix(&mut self, word: u64) {
-        self.0 = (self.0.rotate_left(5) ^ word).wrapping_mul(0x517c_c1b7_2722_0a95);
-    }
-}
-
-impl Hasher for FixedHasher {
-    #[inline]
-    fn write(&mut self, bytes: &[u8]) {
-        let (words, rest) = bytes.as_chunks();
-        for word in words {
-            self.mix(u64::from_le_bytes(*word));
-        }
-        if !rest.is_empty() {
-            self.mix(rest.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)));
-        }
-    }
-
-    fn write_u64(&mut self, word: u64) {
-        self.mix(word);
-    }
-
-    fn write_usize(&mut self, word: usize) {
-        self.mix(word as u64);
-    }
-
-    #[inline]
-    fn finish(&self) -> u64 {
-        let mut hash = self.0;
-        hash = (hash ^ (hash >> 33)).wrapping_mul(0xff51_afd7_ed55_8ccd);
-        hash = (hash ^ (hash >> 33)).wrapping_mul(0xc4ce_b9fe_1a85_ec53);
-        hash ^ (hash >> 33)
-    }
-}
-
-type Map<K, V> = HashTrieMapSync<K, V, BuildHasherDefault<FixedHasher>>;
-
-fn empty_map<K: Eq + std::hash::Hash, V>() -> Map<K, V> {
-    HashTrieMapSync::new_with_hasher_and_ptr_kind(BuildHasherDefault::default())
-}
-
 /// An account that changed since the base.
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 struct Account {
     /// `None`: it does not exist.
     fields: Option<AccountFields>,
-    /// Slots that changed; with zeros where the base has something else.
-    storage: Map<U256, U256>,
+    /// The number under which its changed slots are kept, if it has any. Clearing its storage drops that number.
+    storage: Option<u32>,
     /// The base's storage of this account has been cleared.
     cleared: bool,
 }
@@ -83,8 +34,11 @@ pub struct WorldState {
     base: Arc<MemoryState>,
     /// The fallback for accounts that the base lacks.
     forked: Option<Arc<Forked>>,
-    accounts: Map<Address, Account>,
-    codes: Map<B256, Bytecode>,
+    accounts: Layers<Address, Account>,
+    /// The slots that changed, by [`Account::storage`], and how many of these numbers are in use.
+    slots: Layers<(u32, U256), U256>,
+    storages: u32,
+    codes: Layers<B256, Bytecode>,
     id: B256,
 }
 
@@ -92,7 +46,8 @@ impl WorldState {
     /// The state before the first block; see [`Genesis`] to put one together. `id` must differ between bases that differ, for example a hash over
     /// all parameters they are made from: it is where the identities of all later states start.
     pub fn genesis(base: Arc<MemoryState>, id: B256) -> Self {
-        Self { base, forked: None, accounts: empty_map(), codes: empty_map(), id }
+        let (accounts, slots, codes) = Default::default();
+        Self { base, forked: None, accounts, slots, storages: 0, codes, id }
     }
 
     /// Places this state above a forked one.
@@ -104,11 +59,6 @@ impl WorldState {
     /// state root.
     pub fn id(&self) -> B256 {
         self.id
-    }
-
-    /// Accounts that changed since the genesis.
-    pub fn changed_accounts(&self) -> usize {
-        self.accounts.size()
     }
 
     /// Transactions sent by an account, or contracts created by it.
@@ -128,20 +78,21 @@ impl WorldState {
 
     /// Balances of all accounts that changed since the base, summed in `origin` and here, wei modulo 2^256. `origin` is an ancestor of this state.
     pub fn ether_against(&self, origin: &Self) -> [U256; 2] {
-        let add = |[then, now]: [U256; 2], address: &Address| {
+        let add = |[then, now]: [U256; 2], (address, _): &(Address, Account)| {
             [then.wrapping_add(origin.balance(*address)), now.wrapping_add(self.balance(*address))]
         };
-        self.accounts.keys().fold([U256::ZERO; 2], add)
+        self.accounts.iter().fold([U256::ZERO; 2], add)
     }
 
     /// All slots of an account that changed since the base, summed in `origin` and here, modulo 2^256. `origin` is an ancestor of this state.
     /// `None` if the account's storage was cleared in between.
     pub fn slots_against(&self, origin: &Self, address: Address) -> Option<[U256; 2]> {
         let Some(account) = self.accounts.get(&address) else { return Some([U256::ZERO; 2]) };
-        let add = |[then, now]: [U256; 2], (slot, value): (&U256, &U256)| {
+        let add = |[then, now]: [U256; 2], ((_, slot), value): &((u32, U256), U256)| {
             [then.wrapping_add(origin.slot(address, *slot)), now.wrapping_add(*value)]
         };
-        (!account.cleared).then(|| account.storage.iter().fold([U256::ZERO; 2], add))
+        let own = self.slots.iter().filter(|((storage, _), _)| Some(*storage) == account.storage);
+        (!account.cleared).then(|| own.fold([U256::ZERO; 2], add))
     }
 
     fn fields(&self, address: Address) -> Option<AccountFields> {
@@ -171,39 +122,40 @@ impl WorldState {
     /// The state after the changes of a block, identified by `id`. `self` stays as it is.
     #[must_use]
     pub fn apply(&self, delta: &StateDelta, id: B256) -> Self {
-        let mut next = Self { id, ..self.clone() };
-        for (hash, code) in &delta.codes {
-            next.codes.insert_mut(*hash, code.clone());
-        }
+        let (mut accounts, mut slots, mut storages) =
+            (Vec::with_capacity(delta.accounts.len()), Vec::new(), self.storages);
         for (address, change) in &delta.accounts {
-            let mut account = next.accounts.get(address).cloned().unwrap_or_else(|| Account {
-                fields: (change.info == AccountChange::Unchanged).then(|| next.fields(*address)).flatten(),
-                storage: empty_map(),
+            let mut account = self.accounts.get(address).copied().unwrap_or_else(|| Account {
+                fields: (change.info == AccountChange::Unchanged).then(|| self.fields(*address)).flatten(),
+                storage: None,
                 cleared: false,
             });
             if change.storage_cleared || matches!(change.info, AccountChange::Deleted) {
-                account.storage = empty_map();
-                account.cleared = true;
+                (account.storage, account.cleared) = (None, true);
             }
             account.fields = match change.info {
                 AccountChange::Unchanged => Some(account.fields.unwrap_or(NO_FIELDS)),
                 AccountChange::Updated(fields) => Some(fields),
                 AccountChange::Deleted => None,
             };
-            if account.fields.is_none() {
-                next.accounts.insert_mut(*address, account);
-                continue;
+            if account.fields.is_some() && !change.storage.is_empty() {
+                let storage = *account.storage.get_or_insert_with(|| {
+                    storages += 1;
+                    storages
+                });
+                slots.extend(change.storage.iter().map(|(slot, value)| ((storage, *slot), *value)));
             }
-            for (slot, value) in &change.storage {
-                if value.is_zero() && account.cleared {
-                    account.storage.remove_mut(slot);
-                } else {
-                    account.storage.insert_mut(*slot, *value);
-                }
-            }
-            next.accounts.insert_mut(*address, account);
+            accounts.push((*address, account));
         }
-        next
+        Self {
+            base: Arc::clone(&self.base),
+            forked: self.forked.clone(),
+            accounts: self.accounts.with(accounts),
+            slots: self.slots.with(slots),
+            storages,
+            codes: self.codes.with(delta.codes.iter().map(|(hash, code)| (*hash, code.clone())).collect()),
+            id,
+        }
     }
 }
 
@@ -223,7 +175,7 @@ impl PreState for WorldState {
 
     fn storage(&self, address: Address, slot: U256) -> Result<U256, StateError> {
         if let Some(account) = self.accounts.get(&address) {
-            if let Some(value) = account.storage.get(&slot) {
+            if let Some(value) = account.storage.and_then(|storage| self.slots.get(&(storage, slot))) {
                 return Ok(*value);
             }
             if account.cleared {
