@@ -46,7 +46,7 @@ const NEAR: (u64, f64) = (2, 0.05);
 /// The same for an overload that a factor of two does not relieve.
 const FAR: (u64, f64) = (8, 0.25);
 /// A resource with this share of the best gain helps about as much.
-const COMPARABLE: f64 = 0.8;
+pub const COMPARABLE: f64 = 0.8;
 
 /// The `resource` if there is no bottleneck.
 pub const NONE: &str = "none";
@@ -160,7 +160,7 @@ impl Bottleneck {
 }
 
 /// Whether a higher cap can improve a metric. It cannot make blocks arrive or execute sooner.
-fn depends_on_capacity(metric: &Metric) -> bool {
+pub fn depends_on_capacity(metric: &Metric) -> bool {
     if let Some(definition) = metric.definition() {
         let is_delay = metric.unit == Unit::Milliseconds && definition.table != "transactions";
         return metric.scope == MetricScope::Fleet || !(is_delay || rows::is_grouped_by_block(definition));

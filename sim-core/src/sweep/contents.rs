@@ -63,18 +63,18 @@ impl<'a> ContentsCache<'a> {
         if let Some(known) = &source.contents {
             return Ok(known.clone());
         }
-        let file = path(self.store, &key);
+        let file = self.store.memory.is_none().then(|| path(self.store, &key));
         let find = || {
-            let in_folder = std::fs::read(&file).ok().and_then(|bytes| decode(&bytes));
+            let in_folder = file.as_ref().and_then(|file| decode(&std::fs::read(file).ok()?));
             Ok(in_folder.or_else(|| self.producer.find_contents(&key)).map(|contents| (Ok(contents), None)))
         };
         let make = || match guarded(|| simulate(self.producer, &key, model, Role::Base, self.cancel)) {
             Ok(made) => {
                 let contents = made.contents.unwrap_or_default();
-                if let Some(folder) = file.parent() {
+                if let Some((file, folder)) = file.as_ref().and_then(|file| Some((file, file.parent()?))) {
                     std::fs::create_dir_all(folder).map_err(io_error("create", folder))?;
+                    write_whole(file, &encode(&contents))?;
                 }
-                write_whole(&file, &encode(&contents))?;
                 Ok((Ok(contents), Some(made.run)))
             }
             Err(error) => Ok((Err(error), None)),

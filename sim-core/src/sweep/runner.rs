@@ -56,6 +56,12 @@ pub(crate) struct RunRequest {
     pub asked: Option<String>,
 }
 
+impl From<Model> for RunRequest {
+    fn from(model: Model) -> Self {
+        Self { model, source: None, asked: None }
+    }
+}
+
 /// Where a run came from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RunOrigin {
@@ -114,7 +120,11 @@ impl Runner<'_> {
 
     /// The runs of `models`, in their order; `None` if the call was cancelled before all were there.
     pub(super) fn run_plans(&self, models: Vec<Model>) -> Result<Option<Vec<StoredRun>>, StoreError> {
-        let requests = models.into_iter().map(|model| RunRequest { model, source: None, asked: None });
+        self.run_all(models.into_iter().map(RunRequest::from).collect())
+    }
+
+    /// The same for runs that may repeat the blocks of others.
+    pub(super) fn run_all(&self, requests: Vec<RunRequest>) -> Result<Option<Vec<StoredRun>>, StoreError> {
         let runs = workers::map(requests, self.call.options.jobs, |request, postponed| {
             self.attempt(request, postponed, &|| false)
         })?;

@@ -23,6 +23,7 @@ use crate::migrate;
 use alloy_primitives::keccak256;
 use serde::{Deserialize, Serialize};
 use sim_engine::execution::builder::ExecutionCache;
+use sim_engine::execution::disk::BlockFolder;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::kernel::{Durability, encode, write_atomically};
 use sim_model::records::warnings::RunWarning;
@@ -449,7 +450,18 @@ impl Store {
 
     /// Executed blocks, shared between the runs of this and other processes.
     pub(super) fn executions(&self) -> Arc<ExecutionCache> {
-        Arc::new(ExecutionCache::with_folder(CACHED_BLOCKS, self.dir.join("executions").join(ENGINE)))
+        Arc::new(ExecutionCache::with_folder(CACHED_BLOCKS, self.executions_dir()))
+    }
+
+    fn executions_dir(&self) -> PathBuf {
+        self.dir.join("executions").join(ENGINE)
+    }
+
+    /// Deletes them. Each value of a search has blocks of its own, which take gigabytes and are not needed again.
+    pub(super) fn forget_executions(&self) {
+        if self.memory.is_none() {
+            BlockFolder::new(self.executions_dir()).clear();
+        }
     }
 
     /// The path of a run's report, which need not exist.

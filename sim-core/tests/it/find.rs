@@ -4,13 +4,14 @@ use sim_core::sweep::find::figures::binding;
 use sim_core::sweep::find::{
     Asked, CellAnswer, Extras, FindError, Open, Progress, Question, Tried, answer, kept, page, sentence,
 };
+use sim_core::sweep::store::{ENGINE, Store};
 use sim_core::{Changes, Model, Simulation, summarise};
 use sim_model::records::record::Resource;
 use sim_model::records::verdict::verdict;
 
 use std::fs;
 use std::num::NonZeroUsize;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 fn asked(field: &str, until: &str, along: &[&str]) -> Asked {
     Asked {
@@ -506,4 +507,34 @@ fn without_gains_the_answer_is_the_same_and_takes_fewer_runs() {
     all[0].limit.as_mut().expect("a limit").gains = [None; 3];
     assert_eq!(results, all);
     assert!(progress.made.into_inner() < made);
+}
+
+#[test]
+fn probes_repeat_the_blocks_of_their_base_where_they_may_and_none_stays_on_the_disk() {
+    let scenario = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 3, warm_up: 1), nodes: (count: 12), network: (topology: FullMesh),
+      workload: Users(rate: "5 tx/s", accounts: 100, mix: { "transfer": 1 }))"#;
+    let pinned_runs = |until: &str| {
+        let (dir, asked) =
+            (tempfile::tempdir().expect("a folder"), asked("network.latency_scale=1x..90x", until, &[]));
+        let own = dir.path().join("find/executions").join(ENGINE).join("00/notes.txt");
+        page::open(&dir.path().join("find")).expect("a folder");
+        fs::create_dir_all(own.parent().expect("a folder"))
+            .and_then(|()| fs::write(&own, "mine"))
+            .expect("written");
+        let (on_disk, _) = answers(dir.path(), scenario, &asked, 1).expect("an answer");
+        assert!(on_disk[0].limit.as_ref().is_ok_and(|limit| limit.bottleneck.is_some()), "{on_disk:?}");
+        let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
+        let in_memory =
+            answer(&question, &Store::in_memory(), NonZeroUsize::MIN, &Progress::default(), &|| 0.0);
+        assert_eq!(in_memory.expect("an answer"), on_disk);
+        let files =
+            |dir: PathBuf| fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
+        let left: Vec<_> = files(dir.path().join("find/executions").join(ENGINE)).flat_map(files).collect();
+        assert_eq!(left, [own]);
+        let runs = files(dir.path().join("find/runs").join(ENGINE));
+        runs.filter(|run| fs::read_to_string(run).is_ok_and(|text| text.contains("pinned:true"))).count()
+    };
+    assert!(pinned_runs("verified_p95 <= 2 s") >= 3);
+    // With the base's blocks, no probe could get a transaction into an earlier one.
+    assert_eq!(pinned_runs("user_included_p50 <= 12 s"), 0);
 }

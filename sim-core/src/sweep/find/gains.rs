@@ -7,7 +7,7 @@ use super::question::{Push, SearchCell};
 use super::{FindError, MetricCurve, Runset, Search, mean};
 use sim_model::kernel::math;
 use sim_model::keys::cost::Cost;
-use sim_report::bottleneck::Bottleneck;
+use sim_report::bottleneck::{Bottleneck, COMPARABLE};
 use sim_report::metrics::Value;
 
 /// A resource that moves a limit by this share is its bottleneck if no probe names another.
@@ -32,13 +32,15 @@ pub(super) fn settle(bottleneck: &mut Bottleneck, gains: [Option<f64>; 3]) {
         let mut others = costs.into_iter().filter(|other| other != cost).filter_map(gain);
         gain(*cost).is_some_and(|best| best >= MOVES && others.all(|other| best >= lead * other))
     };
-    // Gains say nothing about a rival that is none of the three.
+    // Gains say nothing about a rival that is none of the three, so its probe must be far behind theirs.
     let is_pushed = |name: &String| Push::ALL.iter().any(|push| push.name() == name);
-    let is_contested = bottleneck.open_effect.is_some()
-        && bottleneck
-            .effects
-            .iter()
-            .any(|effect| effect.gain >= MOVES && !effect.resources.iter().all(is_pushed));
+    let best_gain = |are_pushed: bool| {
+        let probes =
+            bottleneck.effects.iter().filter(|effect| effect.resources.iter().all(is_pushed) == are_pushed);
+        probes.map(|effect| effect.gain).fold(0.0, f64::max)
+    };
+    let is_contested =
+        bottleneck.open_effect.is_some() && best_gain(false) >= MOVES.max(COMPARABLE * best_gain(true));
     let leader = match bottleneck.costs()[..] {
         [first, second] => gain(second).zip(gain(first)).is_some_and(|(a, b)| a > b).then_some(second),
         [] if bottleneck.kind().is_none() && !is_contested => costs.into_iter().find(is_leading),
@@ -67,7 +69,13 @@ pub(super) fn gain(
         let scaled = pushed.steps.get(&border.fails).filter(|_| step == border.holds);
         let runs = match scaled.and_then(|beyond| scaled_to_holds(curve, border, beyond)) {
             Some(runs) => runs,
-            None => search.runs_at(cell, question.value(ground, step), Some(push))?,
+            None => {
+                // Elsewhere, the blocks to repeat would cost a run of their own.
+                let value = question.value(ground, step);
+                let base =
+                    (step == border.fails).then(|| question.model(cell, value, None, 0)).transpose()?;
+                search.measure_arms(base.as_ref(), search.models_at(cell, value, Some(push))?)?
+            }
         };
         Ok(sample(question, pushed.steps.entry(step).or_insert(runs)))
     });
@@ -91,4 +99,43 @@ fn scaled_to_holds(curve: &MetricCurve<'_>, border: Border, beyond: &Runset) -> 
             .with(&condition.metric, Value::Number(curve.mean(border.holds, condition, None)? * factor));
     }
     Some(vec![values]).filter(|runs| sample(curve.question, runs).holds)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Changes, Library, Model, Scenario};
+    use sim_report::bottleneck::probe;
+    use sim_report::metrics::{MISSED_VOTES_SHARE, Values};
+    use std::convert::Infallible;
+
+    #[test]
+    fn gains_settle_noisy_probes_unless_another_cost_helps_about_as_much() {
+        let text = r#"(version: 2, base: "ideal-ethereum", nodes: (count: 30))"#;
+        let scenario = Scenario::parse(text, "a.ron".as_ref(), &Library::default(), &Changes::default());
+        let base = scenario.expect("a scenario").base;
+        let runs = |factor: f64| {
+            Vec::from(
+                [0.07, 0.05, 0.009]
+                    .map(|share| Values::default().with(MISSED_VOTES_SHARE, (factor * share).into())),
+            )
+        };
+        let named = |with_better_hosts: f64| {
+            let of_probe =
+                |model: &Model| match model.network.bandwidth_scale_ppm > base.network.bandwidth_scale_ppm {
+                    true => runs(0.0),
+                    false => runs(if model.name.contains("host") { with_better_hosts } else { 1.0 }),
+                };
+            let run = |models: &[Model]| Ok::<_, Infallible>(models.iter().map(of_probe).collect());
+            let Ok(probes) = probe(&base, MISSED_VOTES_SHARE, &runs(1.0), run);
+            let mut bottleneck = Bottleneck::measured(MISSED_VOTES_SHARE, &runs(1.0), &probes);
+            assert!(bottleneck.is_open());
+            settle(
+                &mut bottleneck,
+                Push::ALL.map(|push| Some(if push == Push::Bandwidth { 0.1 } else { 0.01 })),
+            );
+            bottleneck.name()
+        };
+        assert_eq!([named(0.5), named(0.1)], ["bandwidth", "unresolved"]);
+    }
 }

@@ -222,7 +222,7 @@ impl Locator<'_, '_> {
         let question = self.search.question;
         if !self.curve.steps.contains_key(&step) {
             self.note(step, None);
-            let runs = self.search.runs_at(self.cell, question.value(self.curve.ground, step), None)?;
+            let runs = self.search.runs_at(self.cell, question.value(self.curve.ground, step))?;
             self.note(step, Some(sample(question, &runs).holds));
             self.curve.steps.insert(step, runs);
             // Without a range, the search would go on to values a hundred times larger.

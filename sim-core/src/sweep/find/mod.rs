@@ -41,9 +41,10 @@ mod note;
 pub use question::{Asked, Extras, Question};
 pub use reading::Reading;
 
+use super::budget::shares_blocks;
 use super::run::{RunOptions, Shard};
 use super::run_file::StoredRun;
-use super::runner::{Runner, RunnerInputs};
+use super::runner::{RunRequest, Runner, RunnerInputs};
 use super::store::{Store, StoreError};
 use super::workers::lock;
 use crate::sweep::store::RunOutcome;
@@ -52,6 +53,7 @@ use condition::Condition;
 use curve::MetricCurve;
 use locate::{Locator, Previous};
 use question::{Push, SearchCell};
+use sim_engine::simulation::experiment::same_contents;
 use sim_model::kernel::{math, stats};
 use sim_model::model::Model;
 use sim_model::model::metrics::Unit;
@@ -323,7 +325,7 @@ pub(super) fn answer_again(
     progress: &Progress,
 ) -> Result<Vec<CellAnswer>, FindError> {
     progress.wanted.fetch_add(earlier.len(), Ordering::Relaxed);
-    progress.call(store, options, None, &question.path, &question.comment).run(|runner| {
+    let answers = progress.call(store, options, None, &question.path, &question.comment).run(|runner| {
         let again = |at: usize| {
             let CellAnswer { cell, limit, .. } = &earlier[at];
             let seeds = limit.as_ref().map_or(0, |limit| limit.log.n as u32).max(question.replications);
@@ -335,7 +337,9 @@ pub(super) fn answer_again(
             answer
         };
         runner.run_searches((0..earlier.len()).collect(), again)?.into_iter().collect()
-    })
+    });
+    store.forget_executions();
+    answers
 }
 
 /// Applies `of_row` to the rows of cells that belong to a shard.
@@ -360,6 +364,7 @@ fn search_rows<T: Send>(
             .into_iter()
             .collect::<Result<Vec<_>, _>>()
     })?;
+    store.forget_executions();
     Ok(answers.into_iter().flatten().collect())
 }
 
@@ -367,7 +372,7 @@ fn search_rows<T: Send>(
 /// metrics is undefined is an error, because it says nothing about the question.
 pub(in crate::sweep) fn measure(
     runner: &Runner<'_>,
-    models: Vec<Model>,
+    runs: Vec<impl Into<RunRequest>>,
     deciding: &[&Metric],
 ) -> Result<Runset, FindError> {
     let values = |stored: &StoredRun| {
@@ -383,7 +388,12 @@ pub(in crate::sweep) fn measure(
         let reasons: Vec<String> = reasons.into_iter().map(|warning| warning.message).collect();
         Err(FindError::Undefined(format!("{} (with seed {})", reasons.join("; "), stored.run.seed)))
     };
-    runner.run_plans(models)?.ok_or(FindError::Cancelled)?.iter().map(values).collect()
+    runner
+        .run_all(runs.into_iter().map(Into::into).collect())?
+        .ok_or(FindError::Cancelled)?
+        .iter()
+        .map(values)
+        .collect()
 }
 
 struct Search<'a> {
@@ -396,8 +406,22 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn measure(&self, models: Vec<Model>) -> Result<Runset, FindError> {
+        self.measure_arms(None, models)
+    }
+
+    /// Runs variations of a `base`. Like its arms, they repeat its blocks, which saves most of their work, unless a condition depends
+    /// on what the blocks hold.
+    fn measure_arms(&self, base: Option<&Model>, models: Vec<Model>) -> Result<Runset, FindError> {
         let counted = if self.spent.is_some() { models.clone() } else { Vec::new() };
-        let runs = measure(self.runner, models, &self.question.deciding().collect::<Vec<_>>())?;
+        let deciding: Vec<_> = self.question.deciding().collect();
+        let base = base.filter(|base| {
+            shares_blocks(base) && !deciding.iter().copied().any(bottleneck::depends_on_capacity)
+        });
+        let request = |model: Model| {
+            let source = base.map(|base| Model { seed: model.seed, ..base.clone() });
+            RunRequest { source: source.filter(|source| same_contents(source, &model)), ..model.into() }
+        };
+        let runs = measure(self.runner, models.into_iter().map(request).collect(), &deciding)?;
         self.count(&counted, &runs);
         Ok(runs)
     }
@@ -637,13 +661,18 @@ impl Search<'_> {
         metric: &Metric,
     ) -> Result<Bottleneck, FindError> {
         let question = self.question;
+        let base = question.model(cell, value, None, 0)?;
         let run = |models: &[Model], seeds: Range<usize>| {
             let seeded =
                 |model: &Model, n: usize| Model { seed: question.seed_of(n as u32), ..model.clone() };
             let all = models.iter().flat_map(|model| seeds.clone().map(|n| seeded(model, n)));
-            Ok::<_, FindError>(self.measure(all.collect())?.chunks(seeds.len()).map(<[_]>::to_vec).collect())
+            Ok::<_, FindError>(
+                self.measure_arms(Some(&base), all.collect())?
+                    .chunks(seeds.len())
+                    .map(<[_]>::to_vec)
+                    .collect(),
+            )
         };
-        let base = question.model(cell, value, None, 0)?;
         let mut probes = bottleneck::probe_screened(&base, metric, runs, run)?;
         // That the searched limit decides its own border says nothing.
         probes.retain(|probe| !probe.raises(&question.path));
@@ -727,7 +756,7 @@ impl Search<'_> {
             if !(holds.min(fails) + 1..holds.max(fails)).contains(&near) {
                 continue;
             }
-            match self.runs_at(cell, near, None) {
+            match self.runs_at(cell, near) {
                 Ok(runs)
                     if question
                         .until
@@ -781,7 +810,7 @@ impl Search<'_> {
         while held.1.abs_diff(failed.1) > 1 && holds.abs_diff(fails) > 1 {
             let middle = holds.midpoint(fails);
             let Some(selection) = selected(middle) else { return Ok(None) };
-            if selection == held || selection != failed && all_hold(&self.runs_at(cell, middle, None)?) {
+            if selection == held || selection != failed && all_hold(&self.runs_at(cell, middle)?) {
                 (holds, held) = (middle, selection);
             } else {
                 (fails, failed) = (middle, selection);
@@ -789,7 +818,7 @@ impl Search<'_> {
         }
         let (held_ppm, next) = (held.0, failed.0);
         let value = question.rounded_towards(held_ppm, held_ppm as u64);
-        let runs = self.runs_at(cell, value, None)?;
+        let runs = self.runs_at(cell, value)?;
         if value == 0 || !all_hold(&runs) {
             return Ok(None);
         }
@@ -808,9 +837,19 @@ impl Search<'_> {
         }))
     }
 
-    fn runs_at(&self, cell: &SearchCell, value: u64, push: Option<Push>) -> Result<Runset, FindError> {
-        let model_for = |replication| self.question.model(cell, value, push, replication);
-        self.measure((0..self.question.replications).map(model_for).collect::<Result<_, _>>()?)
+    fn runs_at(&self, cell: &SearchCell, value: u64) -> Result<Runset, FindError> {
+        self.measure(self.models_at(cell, value, None)?)
+    }
+
+    fn models_at(
+        &self,
+        cell: &SearchCell,
+        value: u64,
+        push: Option<Push>,
+    ) -> Result<Vec<Model>, ScenarioError> {
+        (0..self.question.replications)
+            .map(|replication| self.question.model(cell, value, push, replication))
+            .collect()
     }
 }
 

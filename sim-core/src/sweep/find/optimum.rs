@@ -147,7 +147,7 @@ fn optimum(
     };
     let (mut tried, mut best) = (SortedMap::<u64, Runset>::new(), None);
     while let Some(value) = wanted.pop() {
-        tried.insert(value, search.runs_at(cell, value, None)?);
+        tried.insert(value, search.runs_at(cell, value)?);
         wanted.retain(|other| *other != value);
         let scores = tried.iter().filter_map(|(value, runs)| Some((*value, score(runs)?)));
         best = scores.min_by(|a, b| a.1.total_cmp(&b.1)).map(|(value, _)| value);
