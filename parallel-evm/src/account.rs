@@ -57,8 +57,13 @@ pub(crate) struct Facts {
 impl BalanceDelta {
     pub(crate) const NONE: Self = Self::Up(U256::ZERO);
 
+    #[inline(always)]
     pub(crate) fn between(before: U256, after: U256) -> Self {
-        if after >= before { Self::Up(after - before) } else { Self::Down(before - after) }
+        if after >= before {
+            Self::Up(after.wrapping_sub(before))
+        } else {
+            Self::Down(before.wrapping_sub(after))
+        }
     }
 
     pub(crate) fn is_none(self) -> bool {
@@ -92,6 +97,7 @@ impl AccountRead {
     }
 
     /// Folds the next change. `clearing`: whether touched empty accounts vanish (EIP-161).
+    #[inline(always)]
     pub(crate) fn apply(&mut self, change: &Change, clearing: bool) -> Facts {
         let existed = self.exists;
         if change.reset == Some(Reset::Destroyed) {
@@ -139,6 +145,7 @@ impl AccountState {
     }
 
     /// Folds the next change. [`Facts::voids_storage`] decides whether earlier storage is cleared.
+    #[inline(always)]
     pub(crate) fn apply(&mut self, change: &Change, clearing: bool) -> Facts {
         let facts = self.read.apply(change, clearing);
         if facts.gone {
@@ -175,8 +182,8 @@ impl AccountState {
                 code_hash: current.code_hash,
             }),
         };
-        let delta = AccountDelta { info, storage_cleared: self.storage_cleared, storage };
-        (delta != AccountDelta::default()).then_some(delta)
+        let is_changed = self.info_written || self.storage_cleared || !storage.is_empty();
+        is_changed.then_some(AccountDelta { info, storage_cleared: self.storage_cleared, storage })
     }
 }
 
@@ -189,15 +196,18 @@ impl Facts {
     }
 }
 
-/// Sorts by address. First bytes are compared as numbers, so that a comparison seldom follows a reference.
+/// The changes of those accounts that have any. First bytes are compared as numbers, so that sorting seldom follows a reference.
 pub(crate) fn by_address<T>(
-    items: impl Iterator<Item = T>,
+    accounts: impl Iterator<Item = T>,
     address: impl Fn(&T) -> Address,
-) -> impl Iterator<Item = T> {
+    mut delta: impl FnMut(T) -> Option<AccountDelta>,
+) -> BTreeMap<Address, AccountDelta> {
     let first = |address: Address| address.first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes));
-    let mut keyed: Vec<_> = items.map(|item| (first(address(&item)), item)).collect();
+    let mut keyed: Vec<_> = accounts.map(|account| (first(address(&account)), account)).collect();
     keyed.sort_unstable_by(|(a, x), (b, y)| a.cmp(b).then_with(|| address(x).cmp(&address(y))));
-    keyed.into_iter().map(|(_, item)| item)
+    let mut changes = Vec::with_capacity(keyed.len());
+    changes.extend(keyed.into_iter().filter_map(|(_, account)| Some((address(&account), delta(account)?))));
+    changes.into_iter().collect()
 }
 
 #[cfg(test)]

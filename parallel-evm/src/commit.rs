@@ -59,6 +59,7 @@ impl Ledger {
     }
 
     /// Appends the receipt of the next transaction, and its report if there is one.
+    #[inline(always)]
     pub(crate) fn push_receipt(&mut self, mut receipt: Receipt, report: Option<TxReport>) {
         self.block_gas += receipt.block_gas;
         self.cumulative_gas_used = self.cumulative_gas_used.saturating_add(receipt.gas_used);

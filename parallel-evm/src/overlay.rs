@@ -1,4 +1,4 @@
-//! The state as of the last committed transaction: changes over a pre-state.
+//! The state as of the last committed transaction: the accounts that a block has read, with their changes, over a pre-state.
 //!
 //! Transactions are applied strictly in block order. Deferred fees are credited here, one transaction at a time, because
 //! crediting can create or clear the beneficiary's account.
@@ -9,51 +9,78 @@ use crate::{
     evm::{Effects, ViewAccount},
 };
 use revm::{
-    primitives::{Address, B256, HashMap, U256},
-    state::Bytecode,
+    primitives::{Address, AddressMap, B256, U256, U256Map, hash_map},
+    state::{AccountId, Bytecode},
 };
 use std::collections::BTreeMap;
 
 /// Committed changes over a pre-state.
 pub(crate) struct Overlay<'p> {
     pre: &'p dyn PreState,
-    beneficiary: Address,
+    /// The beneficiary, and its place once it has been paid.
+    beneficiary: (Address, Option<AccountId>),
     clearing: bool,
-    accounts: HashMap<Address, Entry>,
+    /// Every account that was read. revm carries its place to its slots and its effect, so its address is hashed only when it is loaded.
+    accounts: Vec<Entry>,
+    places: AddressMap<u32>,
     codes: BTreeMap<B256, Bytecode>,
 }
 
 struct Entry {
+    address: Address,
     state: AccountState,
-    storage: HashMap<U256, U256>,
+    /// The slots that were written.
+    storage: U256Map<U256>,
 }
 
 impl<'p> Overlay<'p> {
     /// No changes yet. `clearing`: whether touched empty accounts vanish (EIP-161); `capacity`: about how many
-    /// accounts will change.
+    /// accounts will be read.
     pub(crate) fn new(pre: &'p dyn PreState, beneficiary: Address, clearing: bool, capacity: usize) -> Self {
-        let accounts = HashMap::with_capacity_and_hasher(capacity, Default::default());
-        Self { pre, beneficiary, clearing, accounts, codes: BTreeMap::new() }
+        let places = AddressMap::with_capacity_and_hasher(capacity, Default::default());
+        let accounts = Vec::with_capacity(capacity);
+        Self { pre, beneficiary: (beneficiary, None), clearing, accounts, places, codes: BTreeMap::new() }
     }
 
-    pub(crate) fn account(&self, address: Address) -> Result<ViewAccount, StateError> {
-        let (read, code) = match self.accounts.get(&address) {
-            Some(entry) => (entry.state.read, entry.state.code.clone()),
-            None => AccountRead::from_info(self.pre.account(address)?),
-        };
-        Ok(ViewAccount { read, code, place: None })
+    /// An account's index. It is loaded from the pre-state at its first use.
+    #[inline]
+    fn find(&mut self, address: Address, place: Option<AccountId>) -> Result<usize, StateError> {
+        place.map_or_else(|| self.load(address), |place| Ok(place.get()))
     }
 
-    pub(crate) fn slot(&self, address: Address, slot: U256) -> Result<U256, StateError> {
-        if let Some(entry) = self.accounts.get(&address) {
-            if let Some(value) = entry.storage.get(&slot) {
-                return Ok(*value);
-            }
-            if entry.state.storage_cleared {
-                return Ok(U256::ZERO);
+    fn load(&mut self, address: Address) -> Result<usize, StateError> {
+        match self.places.entry(address) {
+            hash_map::Entry::Occupied(known) => Ok(*known.get() as usize),
+            hash_map::Entry::Vacant(gap) => {
+                let (read, code) = AccountRead::from_info(self.pre.account(address)?);
+                let at = *gap.insert(self.accounts.len() as u32);
+                let (state, storage) = (AccountState::new(read, code), U256Map::default());
+                self.accounts.push(Entry { address, state, storage });
+                Ok(at as usize)
             }
         }
-        self.pre.storage(address, slot)
+    }
+
+    #[inline]
+    pub(crate) fn account(&mut self, address: Address) -> Result<ViewAccount, StateError> {
+        let at = self.load(address)?;
+        let AccountState { read, code, .. } = &self.accounts[at].state;
+        Ok(ViewAccount { read: *read, code: code.clone(), place: AccountId::new(at) })
+    }
+
+    pub(crate) fn slot(
+        &mut self,
+        address: Address,
+        place: Option<AccountId>,
+        slot: U256,
+    ) -> Result<U256, StateError> {
+        let at = self.find(address, place)?;
+        let Entry { state, storage, .. } = &self.accounts[at];
+        match storage.get(&slot) {
+            Some(value) => Ok(*value),
+            None if state.storage_cleared => Ok(U256::ZERO),
+            None => self.pre.storage(address, slot),
+        }
     }
 
     pub(crate) fn code(&self, hash: B256) -> Result<Bytecode, StateError> {
@@ -76,11 +103,8 @@ impl<'p> Overlay<'p> {
             if let Some((hash, code)) = effect.change.code.as_ref().filter(|(_, code)| !code.is_empty()) {
                 self.codes.insert(*hash, code.clone());
             }
-            let entry = self.accounts.entry(effect.address).or_insert_with(|| Entry {
-                // It has not been written, so it is what the transaction read.
-                state: AccountState::new(effect.given, None),
-                storage: HashMap::default(),
-            });
+            let at = self.find(effect.address, effect.place)?;
+            let entry = &mut self.accounts[at];
             let facts = entry.state.apply(&effect.change, clearing);
             debug_assert_eq!(facts, effect.expected, "the transaction ran on exactly this state");
             if facts.voids_storage(&effect.change) {
@@ -89,29 +113,21 @@ impl<'p> Overlay<'p> {
             entry.storage.extend(slots.iter().copied());
         }
         if let Some(fee) = effects.fee {
-            self.beneficiary()?.state.credit_fee(fee, clearing);
+            let at = self.find(self.beneficiary.0, self.beneficiary.1)?;
+            self.beneficiary.1 = AccountId::new(at);
+            self.accounts[at].state.credit_fee(fee, clearing);
         }
         Ok(())
     }
 
-    fn beneficiary(&mut self) -> Result<&mut Entry, StateError> {
-        use revm::primitives::hash_map::Entry as Slot;
-        match self.accounts.entry(self.beneficiary) {
-            Slot::Occupied(slot) => Ok(slot.into_mut()),
-            Slot::Vacant(slot) => {
-                let (read, code) = AccountRead::from_info(self.pre.account(self.beneficiary)?);
-                Ok(slot.insert(Entry { state: AccountState::new(read, code), storage: HashMap::default() }))
-            }
-        }
-    }
-
     /// All changes, in order.
-    pub(crate) fn into_delta(mut self) -> StateDelta {
-        let entries = by_address(self.accounts.iter_mut(), |(address, _)| **address);
-        let accounts = entries.filter_map(|(address, entry)| {
-            let storage = std::mem::take(&mut entry.storage);
-            Some((*address, entry.state.delta(storage.into_iter().collect())?))
-        });
-        StateDelta { accounts: accounts.collect(), codes: self.codes }
+    pub(crate) fn into_delta(self) -> StateDelta {
+        let delta = |entry: &Entry| {
+            entry.state.delta(entry.storage.iter().map(|(slot, value)| (*slot, *value)).collect())
+        };
+        StateDelta {
+            accounts: by_address(self.accounts.iter(), |entry| entry.address, delta),
+            codes: self.codes,
+        }
     }
 }

@@ -25,7 +25,7 @@ pub(crate) fn execute(
     host: Option<&dyn HostContract>,
 ) -> Result<Trial, ExecuteError> {
     let clearing = block.spec.is_enabled_in(SpecId::SPURIOUS_DRAGON);
-    let capacity = block.transactions.len() * 3 / 2;
+    let capacity = block.transactions.len() * 2;
     let state = Committed(RefCell::new(Overlay::new(pre, block.env.beneficiary, clearing, capacity)), host);
     let mut ledger = Ledger::new(block);
     let mut runner = Runner::new(block, &state, options, false);
@@ -59,11 +59,11 @@ impl View for Committed<'_> {
     }
 
     fn account(&self, address: Address) -> Result<ViewAccount, StateError> {
-        self.0.borrow().account(address)
+        self.0.borrow_mut().account(address)
     }
 
-    fn slot(&self, address: Address, _: Option<AccountId>, slot: U256) -> Result<U256, StateError> {
-        self.0.borrow().slot(address, slot)
+    fn slot(&self, address: Address, place: Option<AccountId>, slot: U256) -> Result<U256, StateError> {
+        self.0.borrow_mut().slot(address, place, slot)
     }
 
     fn code(&self, hash: B256) -> Result<Bytecode, StateError> {

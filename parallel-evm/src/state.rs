@@ -5,7 +5,7 @@
 
 use crate::{AccountChange, AccountDelta, AccountFields, StateDelta, StateError};
 use revm::{
-    primitives::{Address, B256, HashMap, KECCAK_EMPTY, U256},
+    primitives::{Address, AddressMap, B256, B256Map, HashMap, KECCAK_EMPTY, U256, U256Map},
     state::{AccountInfo, Bytecode},
 };
 
@@ -26,8 +26,8 @@ pub trait PreState: Sync {
 /// A state held in memory: accounts, storage, codes, block hashes.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryState {
-    accounts: HashMap<Address, MemoryAccount>,
-    codes: HashMap<B256, Bytecode>,
+    accounts: AddressMap<MemoryAccount>,
+    codes: B256Map<Bytecode>,
     block_hashes: HashMap<u64, B256>,
 }
 
@@ -36,12 +36,12 @@ struct MemoryAccount {
     nonce: u64,
     balance: U256,
     code_hash: B256,
-    storage: HashMap<U256, U256>,
+    storage: U256Map<U256>,
 }
 
 impl Default for MemoryAccount {
     fn default() -> Self {
-        Self { nonce: 0, balance: U256::ZERO, code_hash: KECCAK_EMPTY, storage: HashMap::default() }
+        Self { nonce: 0, balance: U256::ZERO, code_hash: KECCAK_EMPTY, storage: U256Map::default() }
     }
 }
 

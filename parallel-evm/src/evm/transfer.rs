@@ -151,6 +151,7 @@ impl Transfers {
     }
 }
 
+#[inline(always)]
 fn effect(
     address: Address,
     place: Option<AccountId>,

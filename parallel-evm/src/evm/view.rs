@@ -136,6 +136,7 @@ impl<'v> TxDb<'v> {
     }
 
     /// An account as revm would get it, without its code. It counts no work.
+    #[inline(always)]
     pub(super) fn given_without_code(
         &mut self,
         address: Address,
@@ -164,6 +165,7 @@ impl<'v> TxDb<'v> {
 }
 
 impl TxDb<'_> {
+    #[inline(always)]
     fn given(&mut self, address: Address) -> Result<ViewAccount, StateError> {
         let mut given = self.view.account(address)?;
         let static_nonce = self.tracing.static_nonce && address == self.sender.0;
@@ -194,6 +196,7 @@ impl fmt::Debug for TxDb<'_> {
 impl Database for TxDb<'_> {
     type Error = StateError;
 
+    #[inline]
     fn basic(&mut self, address: Address) -> Result<Option<AccountInfo>, StateError> {
         if self.tracing.counts {
             self.log.account_prefixes.push(self.work);

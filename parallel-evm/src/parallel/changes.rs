@@ -32,7 +32,7 @@ pub(super) fn changes(
             account_slots.filter(|(_, _, written)| cell.voided.is_none_or(|voided| voided <= written.tx));
         let storage: BTreeMap<_, _> =
             valid.map(|(_, slot, written)| (slot.key.slot, written.value)).collect();
-        Some((cell.address, cell.state.delta(storage)?))
+        cell.state.delta(storage)
     };
-    by_address(cells, |(_, cell)| cell.address).filter_map(change).collect()
+    by_address(cells, |(_, cell)| cell.address, change)
 }

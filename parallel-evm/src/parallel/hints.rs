@@ -9,7 +9,7 @@
 
 use super::sync::{AtomicUsize, SeqCst};
 use crate::Block;
-use revm::primitives::{Address, HashMap, TxKind};
+use revm::primitives::{Address, AddressMap, HashMap, TxKind};
 use std::sync::OnceLock;
 
 /// The number of aborts before learning starts.
@@ -110,9 +110,9 @@ impl Score {
 impl Learned {
     fn new(block: &Block) -> Self {
         let mut functions: HashMap<(Option<Address>, [u8; 4]), usize> = HashMap::default();
-        let mut contracts: HashMap<Address, usize> = HashMap::default();
+        let mut contracts: AddressMap<usize> = AddressMap::default();
         let mut by_sender: HashMap<(Address, Address), usize> = HashMap::default();
-        let mut by_anybody: HashMap<Address, usize> = HashMap::default();
+        let mut by_anybody: AddressMap<usize> = AddressMap::default();
         let calls = block.transactions.iter().enumerate().map(|(index, tx)| {
             let TxKind::Call(callee) = tx.kind else { return None };
             let function = match tx.data.first_chunk::<4>() {

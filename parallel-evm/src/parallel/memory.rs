@@ -22,10 +22,19 @@ use crate::{
     evm::{Effects, Loaded},
 };
 use revm::{
-    primitives::{Address, B256, HashMap, U256, hardfork::SpecId},
+    primitives::{
+        Address, B256, HashMap, U256,
+        hardfork::SpecId,
+        map::{DefaultHashBuilder, FbBuildHasher},
+    },
     state::{AccountId, Bytecode},
 };
-use std::{collections::BTreeMap, convert::Infallible, sync::PoisonError};
+use std::{
+    collections::BTreeMap,
+    convert::Infallible,
+    hash::{BuildHasher, Hash},
+    sync::PoisonError,
+};
 
 /// There are many more shards than threads, so locks are seldom contended.
 const SHARD_BITS: u32 = 6;
@@ -34,8 +43,8 @@ pub(super) struct Memory<'p> {
     pre: &'p dyn PreState,
     beneficiary: Address,
     clearing: bool,
-    accounts: Box<[Shard<Address, AccountCell>]>,
-    slots: Box<[Shard<SlotKey, SlotCell>]>,
+    accounts: Box<[Shard<Address, AccountCell, FbBuildHasher<20>>]>,
+    slots: Box<[Shard<SlotKey, SlotCell, DefaultHashBuilder>]>,
     written_accounts: Marks,
     written_slots: Marks,
     /// Accounts whose storage was ever cleared; saves the lookup for all others.
@@ -46,10 +55,10 @@ pub(super) struct Memory<'p> {
 
 /// Each shard has its own cache lines, to avoid false sharing.
 #[repr(align(128))]
-struct Shard<K, C>(Mutex<Cells<K, C>>);
+struct Shard<K, C, S>(Mutex<Cells<K, C, S>>);
 
-struct Cells<K, C> {
-    by_key: HashMap<K, u32>,
+struct Cells<K, C, S> {
+    by_key: HashMap<K, u32, S>,
     cells: Vec<C>,
 }
 
@@ -480,7 +489,7 @@ impl<'p> Memory<'p> {
     }
 }
 
-impl<K: std::hash::Hash + Eq + Copy, C> Shard<K, C> {
+impl<K, C, S: Default> Shard<K, C, S> {
     fn new(capacity: usize) -> Self {
         let by_key = HashMap::with_capacity_and_hasher(capacity, Default::default());
         Self(Mutex::new(Cells { by_key, cells: Vec::with_capacity(capacity) }))
@@ -491,7 +500,7 @@ impl<K: std::hash::Hash + Eq + Copy, C> Shard<K, C> {
     }
 }
 
-impl<K: std::hash::Hash + Eq + Copy, C> Cells<K, C> {
+impl<K: Hash + Eq + Copy, C, S: BuildHasher> Cells<K, C, S> {
     fn find_or<E>(&mut self, key: K, make: impl FnOnce() -> Result<C, E>) -> Result<u32, E> {
         use revm::primitives::hash_map::Entry;
         match self.by_key.entry(key) {

@@ -8,7 +8,7 @@ use crate::{
     stress::Stress,
 };
 use revm::{
-    primitives::{Address, B256, HashMap, KECCAK_EMPTY, U256},
+    primitives::{Address, AddressMap, B256, B256Map, KECCAK_EMPTY, U256},
     state::{AccountId, Bytecode},
 };
 use std::cell::{Cell, RefCell};
@@ -28,9 +28,9 @@ pub(super) struct TxView<'r> {
     index: Cell<usize>,
     non_speculative: Cell<bool>,
     reads: RefCell<ReadLog>,
-    codes: RefCell<HashMap<B256, CachedCode>>,
+    codes: RefCell<B256Map<CachedCode>>,
     /// Accounts with code as in the pre-state, to be read without a lock while nobody has written them.
-    contracts: RefCell<HashMap<Address, (Handle, AccountRead)>>,
+    contracts: RefCell<AddressMap<(Handle, AccountRead)>>,
 }
 
 /// A code that this thread has used.

@@ -56,22 +56,26 @@ fn a_contract_destroyed_and_created_again_begins_a_new_life() {
 
 #[test]
 fn storage_from_before_the_block_is_void_after_destruction() {
-    let mut world = World::under(SpecId::LONDON);
-    let factory = world.program(1, &factory("f5"));
-    let child = child_of(factory);
-    world
-        .state
-        .insert_contract(child, Bytecode::new_legacy(hex::decode(CHILD.replace(' ', "")).unwrap().into()));
-    world.state.insert_storage(child, U256::ZERO, wei(5));
-    world.state.insert_storage(child, wei(8), wei(6));
-    world.send(person(0), child, 0, Bytes::new());
-    world.send(person(1), child, 0, word(person(9)));
-    world.send(person(2), factory, 1, Bytes::new());
-    world.send(person(3), child, 0, Bytes::new());
-    let ran = world.run();
-    assert_eq!(ran.after.slot(child, U256::ZERO), U256::ONE);
-    assert_eq!(ran.after.slot(child, U256::ONE), U256::ONE);
-    assert_eq!(ran.after.slot(child, wei(8)), U256::ZERO);
+    // Storing zero is no write, so the last call then reads a slot that only the pre-state has.
+    for value in [0, 1] {
+        let mut world = World::under(SpecId::LONDON);
+        let factory = world.program(1, &factory("f5"));
+        let child = child_of(factory);
+        world.state.insert_contract(
+            child,
+            Bytecode::new_legacy(hex::decode(CHILD.replace(' ', "")).unwrap().into()),
+        );
+        world.state.insert_storage(child, U256::ZERO, wei(5));
+        world.state.insert_storage(child, wei(8), wei(6));
+        world.send(person(0), child, 0, Bytes::new());
+        world.send(person(1), child, 0, word(person(9)));
+        world.send(person(2), factory, value, Bytes::new());
+        world.send(person(3), child, 0, Bytes::new());
+        let ran = world.run();
+        assert_eq!(ran.after.slot(child, U256::ZERO), wei(value));
+        assert_eq!(ran.after.slot(child, U256::ONE), wei(value));
+        assert_eq!(ran.after.slot(child, wei(8)), U256::ZERO);
+    }
 }
 
 #[test]
