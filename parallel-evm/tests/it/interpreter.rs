@@ -168,6 +168,23 @@ fn the_stack_overflows_at_the_same_step() {
 }
 
 #[test]
+fn every_dup_and_swap_reaches_its_own_depth_and_no_further() {
+    let depths = (DUP1..=DUP16).zip(1..).chain((SWAP1..=SWAP16).zip(2..));
+    for ((op, depth), is_short) in depths.flat_map(|case| [(case, false), (case, true)]) {
+        let words: u8 = depth - u8::from(is_short);
+        let pushes = (1..=words).flat_map(|word| [PUSH1, word]);
+        let stores = (0..depth).flat_map(|word| [PUSH1, word, MSTORE8]);
+        // `GAS` is revm's, so after it the opcode is the first that the handlers get.
+        for before in [&[][..], &[POP, GAS]].into_iter().filter(|before| before.is_empty() || words > 0) {
+            let code = pushes.clone().chain(before.iter().copied()).chain([op]).chain(stores.clone());
+            let code: Vec<u8> = code.chain([PUSH1, 32, PUSH0, RETURN]).collect();
+            let receipt = &agreed(&code, SpecId::OSAKA, [1_000].into_iter()).receipts[0];
+            assert_eq!(receipt.success, !is_short, "{op:#x} on {words} words");
+        }
+    }
+}
+
+#[test]
 fn code_may_end_inside_a_push() {
     for op in PUSH1..=PUSH32 {
         for given in 0..=usize::from(op - PUSH0) {

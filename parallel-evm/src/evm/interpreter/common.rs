@@ -1,7 +1,7 @@
 //! The opcodes that touch only the stack, the program counter and memory that is paid for, as most do.
 //!
 //! This is threaded code: each opcode's handler ends with a tail call of the next one's. The program counter, the gas and the stack's size
-//! stay in registers, each handler has its own indirect branch to predict, and a jump takes its `PUSH2` and its `JUMPDEST` along.
+//! stay in registers, each handler has its own branches to predict, and a jump takes its `PUSH2` and its `JUMPDEST` along.
 
 use super::{
     code::{Code, Cursor},
@@ -105,13 +105,13 @@ static HANDLERS: [Handler; 256] = {
     let mut table: [Handler; 256] = [stop; 256];
     macro_rules! handle {
         ($($op:ident: |$machine:ident| $steps:expr;)+) => {$({
+            #[inline(never)]
             fn handler<'a>(frame: &mut Frame<'a>, cursor: Cursor<'a>, stack: Words<'a>, meter: Meter) {
                 let mut $machine = Machine { frame, cursor, stack, meter };
                 let goes_on = $steps.is_some() && $machine.meter.0 >= 0;
-                let Machine { frame, cursor, stack, meter } = $machine;
                 match goes_on {
-                    true => HANDLERS[usize::from(cursor.opcode())](frame, cursor, stack, meter),
-                    false => stop(frame, cursor, stack, meter),
+                    true => $machine.dispatch::<$op>(),
+                    false => $machine.pass_to(stop),
                 }
             }
             table[$op as usize] = handler;
@@ -124,20 +124,14 @@ static HANDLERS: [Handler; 256] = {
         // SAFETY: the table has each handler at its opcode.
         ($($op:ident)+) => { handle! { $($op: |m| unsafe { m.push::<$op, { ($op - PUSH0) as usize }>() };)+ } };
     }
-    macro_rules! moves {
-        ($($dup:ident $swap:ident)+) => { plain! {$(
-            $dup: |m| m.duplicate::<{ ($dup - DUP1 + 1) as usize }>();
-            $swap: |m| m.swap::<{ ($swap - SWAP1 + 2) as usize }>();
-        )+} };
-    }
     pushes!(PUSH1 PUSH2 PUSH3 PUSH4 PUSH5 PUSH6 PUSH7 PUSH8 PUSH9 PUSH10 PUSH11 PUSH12 PUSH13 PUSH14 PUSH15 PUSH16);
     pushes!(PUSH17 PUSH18 PUSH19 PUSH20 PUSH21 PUSH22 PUSH23 PUSH24 PUSH25 PUSH26 PUSH27 PUSH28 PUSH29 PUSH30 PUSH31 PUSH32);
-    moves!(DUP1 SWAP1 DUP2 SWAP2 DUP3 SWAP3 DUP4 SWAP4 DUP5 SWAP5 DUP6 SWAP6 DUP7 SWAP7 DUP8 SWAP8);
-    moves!(DUP9 SWAP9 DUP10 SWAP10 DUP11 SWAP11 DUP12 SWAP12 DUP13 SWAP13 DUP14 SWAP14 DUP15 SWAP15 DUP16 SWAP16);
     plain! {
         PUSH0: |m| m.since(SpecId::SHANGHAI).and_then(|()| m.stack.push(U256::ZERO));
         JUMPDEST: |m| Some(());
         POP: |m| m.stack.discard::<1>();
+        DUP1: |m| m.duplicate();
+        SWAP1: |m| m.swap();
         ADD: |m| m.binary(U256::wrapping_add);
         SUB: |m| m.binary(U256::wrapping_sub);
         MUL: |m| m.binary(U256::wrapping_mul);
@@ -160,8 +154,34 @@ static HANDLERS: [Handler; 256] = {
         JUMP: |m| m.small_top().and_then(|target| m.jump::<JUMP, 1>(target));
         JUMPI: |m| m.small_top().and_then(|target| m.branch::<2>(target, m.cursor));
     }
+    let mut op = DUP1;
+    while op <= SWAP16 {
+        table[op as usize] = table[handled_as(op) as usize];
+        op += 1;
+    }
     table
 };
+
+/// The bits that all `DUP`s have in common, as do all `SWAP`s.
+const FAMILY: u8 = 0xf0;
+
+/// The opcode whose handler is used. All `DUP`s share one, and so do all `SWAP`s, so that no branch depends on their depth.
+const fn handled_as(op: u8) -> u8 {
+    if matches!(op, DUP1..=SWAP16) { op & FAMILY } else { op }
+}
+
+/// The opcode that usually follows another in compiled code.
+const fn usual_successor(op: u8) -> Option<u8> {
+    Some(match op {
+        ISZERO | EQ => PUSH2,
+        LT | GT | SLT | SGT => ISZERO,
+        POP => POP,
+        PUSH4 => EQ,
+        PUSH20 => AND,
+        SHL => SUB,
+        _ => return None,
+    })
+}
 
 /// Flipping it turns the order of signed words into that of unsigned ones.
 const SIGN: U256 = U256::from_limbs([0, 0, 0, 1 << 63]);
@@ -191,6 +211,24 @@ fn flag(is_set: bool) -> U256 {
 
 /// A method that returns `None` has changed nothing, or has taken whole steps.
 impl<'a> Machine<'_, 'a> {
+    /// Calls the handler of the opcode after `OP`. The most frequent are called directly, which costs less than the table's indirect branch.
+    #[inline(always)]
+    fn dispatch<const OP: u8>(self) {
+        let op = self.cursor.opcode();
+        match const { usual_successor(OP) } {
+            Some(usual) if op == usual => self.pass_to(HANDLERS[usize::from(usual)]),
+            _ if op & FAMILY == DUP1 => self.pass_to(HANDLERS[usize::from(DUP1)]),
+            _ if op == PUSH1 => self.pass_to(HANDLERS[usize::from(PUSH1)]),
+            _ if op & FAMILY == SWAP1 => self.pass_to(HANDLERS[usize::from(SWAP1)]),
+            _ => self.pass_to(HANDLERS[usize::from(op)]),
+        }
+    }
+
+    #[inline(always)]
+    fn pass_to(self, handler: Handler) {
+        handler(self.frame, self.cursor, self.stack, self.meter);
+    }
+
     #[inline(always)]
     fn since(&self, fork: SpecId) -> Option<()> {
         self.frame.spec.is_enabled_in(fork).then_some(())
@@ -205,7 +243,7 @@ impl<'a> Machine<'_, 'a> {
     #[inline(always)]
     fn next<const OP: u8>(&mut self) {
         const { assert!(OP != STOP && !matches!(OP, PUSH1..=PUSH32)) };
-        debug_assert_eq!(self.cursor.opcode(), OP);
+        debug_assert_eq!(handled_as(self.cursor.opcode()), OP);
         // SAFETY: as asserted.
         self.cursor = unsafe { self.cursor.split::<0>() }.1;
         self.meter.pay::<OP>();
@@ -256,16 +294,20 @@ impl<'a> Machine<'_, 'a> {
         Some(())
     }
 
+    /// Any of the `DUP`s.
     #[inline(always)]
-    fn duplicate<const DEPTH: usize>(&mut self) -> Option<()> {
-        let word = copied(&self.stack.top::<DEPTH>()?[0]);
+    fn duplicate(&mut self) -> Option<()> {
+        let words = usize::from(self.cursor.opcode() & !FAMILY) + 1;
+        let word = copied(self.stack.topmost(words)?.first()?);
         self.stack.push(word)
     }
 
+    /// Any of the `SWAP`s.
     #[inline(always)]
-    fn swap<const WORDS: usize>(&mut self) -> Option<()> {
-        let (deepest, others) = self.stack.top::<WORDS>()?.split_first_mut()?;
-        exchange(deepest, others.last_mut()?);
+    fn swap(&mut self) -> Option<()> {
+        let words = usize::from(self.cursor.opcode() & !FAMILY) + 2;
+        let [deepest, .., top] = self.stack.topmost(words)? else { return None };
+        exchange(deepest, top);
         Some(())
     }
 

@@ -7,6 +7,7 @@ use revm::{
 use std::{
     marker::PhantomData,
     ptr::{read_volatile, write_volatile},
+    slice,
 };
 
 const WORD_BYTES: usize = size_of::<U256>();
@@ -30,9 +31,15 @@ impl<'a> Words<'a> {
     /// The top `N` words, the topmost last.
     #[inline(always)]
     pub(super) fn top<const N: usize>(&mut self) -> Option<&mut [U256; N]> {
+        self.topmost(N)?.as_mut_array()
+    }
+
+    /// As [`Self::top`], for a number that is not a constant.
+    #[inline(always)]
+    pub(super) fn topmost(&mut self, words: usize) -> Option<&mut [U256]> {
         // SAFETY: they are within `bytes`.
-        (self.bytes >= N * WORD_BYTES)
-            .then(|| unsafe { &mut *self.bottom.byte_add(self.bytes).sub(N).cast() })
+        (self.bytes >= words.checked_mul(WORD_BYTES)?)
+            .then(|| unsafe { slice::from_raw_parts_mut(self.bottom.byte_add(self.bytes).sub(words), words) })
     }
 
     /// Removes the top `N` words, if there are enough.
