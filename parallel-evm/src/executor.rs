@@ -6,7 +6,7 @@ use crate::{
 };
 use revm::{
     context::TxEnv,
-    primitives::{Address, B256, HashMap, TxKind, U256},
+    primitives::{Address, B256, U256},
     state::{AccountInfo, Bytecode},
 };
 use std::num::NonZeroUsize;
@@ -296,12 +296,19 @@ fn is_small_with(block: &Block, is_call: &dyn Fn(&TxEnv) -> bool) -> bool {
     if count < 2 || total < SMALL_PICOS || total / count < each {
         return true;
     }
-    let mut chains: HashMap<(Address, TxKind), u64> = HashMap::default();
-    for tx in called {
-        let chain = chains.entry((tx.caller, tx.kind)).or_default();
-        *chain = chain.saturating_add(call_picos(block, tx));
+    // Only a chain with most of the time matters, and a weighted majority vote (Boyer and Moore) finds the one candidate.
+    let (mut leader, mut lead) = (None, 0_u64);
+    for tx in &called {
+        let (chain, picos) = (Some((&tx.caller, &tx.kind)), call_picos(block, tx));
+        if chain == leader {
+            lead = lead.saturating_add(picos);
+        } else {
+            leader = if picos > lead { chain } else { leader };
+            lead = lead.abs_diff(picos);
+        }
     }
-    chains.into_values().max().is_some_and(|longest| longest > total / 5 * 4)
+    let chain = called.iter().filter(|tx| Some((&tx.caller, &tx.kind)) == leader);
+    chain.map(|tx| call_picos(block, tx)).fold(0, u64::saturating_add) > total / 5 * 4
 }
 
 /// A block that takes less than this finishes before a thread can wake up, ps.
@@ -350,7 +357,7 @@ impl<P: PreState + ?Sized> PreState for Borrowed<'_, P> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{BlockEnv, Bytes, SpecId};
+    use crate::{BlockEnv, Bytes, SpecId, TxKind};
 
     /// A block of `count` transactions between the accounts given by `parties`, with input unless they are plain transfers.
     fn block(count: usize, input: &'static [u8], gas_limit: u64, parties: fn(u8) -> (u8, u8)) -> Block {
@@ -394,5 +401,19 @@ mod tests {
         assert!(!is_small(&few), "twenty are calls");
         assert!(is_small(&block(100, &[1; 4], 300_000, |_| (1, 2))), "one sender, one contract");
         assert!(!is_small(&block(100, &[1; 4], 300_000, |index| (index, 2))), "many senders, one contract");
+    }
+
+    #[test]
+    fn a_chain_with_over_four_fifths_of_the_time_is_found_wherever_its_calls_are() {
+        for (others, first) in (18..22).flat_map(|others| [0, 40, 100 - others].map(|first| (others, first)))
+        {
+            let mut block = block(100, &[1; 4], 300_000, |_| (1, 2));
+            for (tx, sender) in
+                block.transactions[first..first + others].iter_mut().zip([3, 3, 4].iter().cycle())
+            {
+                tx.caller = Address::repeat_byte(*sender);
+            }
+            assert_eq!(is_small(&block), others < 20, "{others} other calls from index {first}");
+        }
     }
 }

@@ -25,7 +25,8 @@ const PER_THREAD_MAX: usize = 32;
 
 /// The transactions that could outlast all work after them if they started in block order, heaviest first.
 pub(super) fn transactions(block: &Block, threads: usize) -> Vec<usize> {
-    let mut callees: HashSet<_> = HashSet::default();
+    let mut callees: HashSet<_> =
+        HashSet::with_capacity_and_hasher(block.transactions.len(), Default::default());
     let is_first_call: Vec<bool> =
         block.transactions.iter().map(|tx| !tx.data.is_empty() && callees.insert(tx.kind)).collect();
     let other_threads = threads.saturating_sub(1) as u64;
