@@ -84,15 +84,27 @@ impl WorldState {
         self.accounts.iter().fold([U256::ZERO; 2], add)
     }
 
-    /// All slots of an account that changed since the base, summed in `origin` and here, modulo 2^256. `origin` is an ancestor of this state.
-    /// `None` if the account's storage was cleared in between.
-    pub fn slots_against(&self, origin: &Self, address: Address) -> Option<[U256; 2]> {
-        let Some(account) = self.accounts.get(&address) else { return Some([U256::ZERO; 2]) };
-        let add = |[then, now]: [U256; 2], ((_, slot), value): &((u32, U256), U256)| {
-            [then.wrapping_add(origin.slot(address, *slot)), now.wrapping_add(*value)]
-        };
-        let own = self.slots.iter().filter(|((storage, _), _)| Some(*storage) == account.storage);
-        (!account.cleared).then(|| own.fold([U256::ZERO; 2], add))
+    /// For each of these accounts, all slots that changed since the base, summed in `origin` and here, modulo 2^256. `origin` is an
+    /// ancestor of this state. `None` if the account's storage was cleared in between.
+    pub fn slots_against(&self, origin: &Self, addresses: &[Address]) -> Vec<Option<[U256; 2]>> {
+        let mut sums = vec![Some([U256::ZERO; 2]); addresses.len()];
+        let mut positions = vec![None; self.storages as usize + 1];
+        for (position, address) in addresses.iter().enumerate() {
+            match self.accounts.get(address) {
+                Some(Account { cleared: true, .. }) => sums[position] = None,
+                Some(Account { storage: Some(storage), .. }) => positions[*storage as usize] = Some(position),
+                _ => {}
+            }
+        }
+        for ((storage, slot), value) in self.slots.iter() {
+            if let Some(position) = positions[*storage as usize]
+                && let Some([then, now]) = &mut sums[position]
+            {
+                (*then, *now) =
+                    (then.wrapping_add(origin.slot(addresses[position], *slot)), now.wrapping_add(*value));
+            }
+        }
+        sums
     }
 
     fn fields(&self, address: Address) -> Option<AccountFields> {

@@ -81,8 +81,8 @@ fn audit_state(
     tokens: &Tokens,
     burnt_wei: u128,
 ) -> Result<(), String> {
-    for (token, number) in &tokens.0 {
-        let sums = state.slots_against(genesis, *token);
+    let addresses: Vec<Address> = tokens.0.iter().map(|(token, _)| *token).collect();
+    for ((_, number), sums) in tokens.0.iter().zip(state.slots_against(genesis, &addresses)) {
         if sums.is_none_or(|[then, now]| then != now) {
             return Err(format!("balances of token {number} do not sum to their total at genesis: {sums:?}"));
         }
