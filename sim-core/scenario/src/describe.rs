@@ -4,10 +4,14 @@ use super::inputs::Changed;
 use super::sections::{chain, economy, execution, fees, host, network, nodes, rollups, workload};
 use super::settings::different_settings;
 use sim_model::kernel::encode;
+use sim_model::keys::plural;
 use sim_model::keys::thousands;
 use sim_model::keys::units::Duration;
 use sim_model::model::Model;
 use sim_model::workload::params::TxKind;
+
+/// A series of loads can have thousands.
+const INTERVENTIONS_LISTED: usize = 20;
 
 /// A model section by section, each as a label and a description.
 pub fn describe(model: &Model) -> Vec<(String, String)> {
@@ -33,10 +37,14 @@ pub fn describe(model: &Model) -> Vec<(String, String)> {
         lines.push((format!("rollups {}", fleet.name), rollups::described(fleet)));
     }
     lines.extend(economy::described(model).map(|text| ("economy".to_owned(), text)));
-    for intervention in &model.interventions {
+    let (listed, others) = model.interventions.split_at(model.interventions.len().min(INTERVENTIONS_LISTED));
+    for intervention in listed {
         let at = format!("at {}", Duration(intervention.at_ns));
         lines.push((at, super::save::change(&intervention.change, model)));
     }
+    lines.extend(others.last().map(|last| {
+        (format!("until {}", Duration(last.at_ns)), plural(others.len() as u64, "further intervention"))
+    }));
     lines.extend(
         model
             .metrics

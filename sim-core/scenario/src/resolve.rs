@@ -235,7 +235,7 @@ impl Spec {
 }
 
 /// The most warnings about one section that are listed.
-const SECTION_WARNINGS_MAX: usize = 100;
+pub(super) const SECTION_WARNINGS_MAX: usize = 100;
 
 /// What every step of resolving needs: the tree for locations, the library for names, and a list of warnings.
 pub(super) struct Context<'a> {

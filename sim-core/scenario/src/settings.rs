@@ -90,6 +90,9 @@ fn walk(path: &str, a: Option<&Node>, b: Option<&Node>, changes: &mut Vec<Change
             walk(path, Some(a), Some(b), changes);
         }
         (Some(TreeValue::List(x)), Some(TreeValue::List(y))) if x.iter().chain(y).all(is_group) => {
+            // An inserted entry does not change those behind it.
+            let same = x.iter().rev().zip(y.iter().rev()).take_while(|(x, y)| x == y).count();
+            let [x, y] = [x, y].map(|list| &list[..list.len() - same]);
             for n in 0..x.len().max(y.len()) {
                 walk(&below(&n.to_string()), x.get(n), y.get(n), changes);
             }

@@ -224,8 +224,8 @@ impl Template {
     /// # Errors
     /// As [`Template::resolve`].
     pub fn dormant_keys(&self) -> Result<Vec<Warning>, ScenarioError> {
-        let denials = |template: &Self, audits_preset: bool| {
-            let (_, mut all) = resolve::audited(
+        let warnings_of = |template: &Self, audits_preset: bool| {
+            let (_, all) = resolve::audited(
                 "base",
                 &template.tree,
                 &template.sources,
@@ -233,14 +233,23 @@ impl Template {
                 template.hooks,
                 audits_preset,
             )?;
-            all.retain(|warning| warning.kind == super::WarningKind::NoEffect);
             Ok::<_, ScenarioError>(all)
         };
         let text = format!(r#"(version: 2, base: "{}")"#, self.preset);
         let preset =
             Self::read(&text, Path::new(&self.preset), &self.library, Sources::default(), self.hooks)?;
-        let (of_preset, warned) = (denials(&preset, true)?, denials(self, false)?);
-        let mut dormant = denials(self, true)?;
+        let (mut of_preset, mut warned, mut dormant) =
+            (warnings_of(&preset, true)?, warnings_of(self, false)?, warnings_of(self, true)?);
+        // Where the scenario's own warnings are cut off, the rest would pass for the preset's.
+        let section = |warning: &Warning| warning.path.split('.').next().map(str::to_owned);
+        let mut counts = std::collections::BTreeMap::new();
+        warned.iter().for_each(|warning| *counts.entry(section(warning)).or_insert(0) += 1);
+        dormant.retain(|warning| {
+            counts.get(&section(warning)).is_none_or(|count| *count <= resolve::SECTION_WARNINGS_MAX)
+        });
+        for all in [&mut of_preset, &mut warned, &mut dormant] {
+            all.retain(|warning| warning.kind == super::WarningKind::NoEffect);
+        }
         dormant.retain(|warning| warned.iter().all(|other| other.path != warning.path));
         // With another reason, values that would matter in the preset may no longer do so.
         dormant.retain(|warning| {

@@ -1,10 +1,12 @@
 //! Limits whose values follow from a formula.
 
+use sim_core::request::{Host, Request, Search};
+use sim_core::sweep::RunOptions;
 use sim_core::sweep::find::figures::binding;
 use sim_core::sweep::find::{
     Asked, CellAnswer, Extras, FindError, Open, Progress, Question, Tried, answer, kept, page, sentence,
 };
-use sim_core::sweep::store::{ENGINE, Store};
+use sim_core::sweep::store::ENGINE;
 use sim_core::{Changes, Model, Simulation, summarise};
 use sim_model::records::record::Resource;
 use sim_model::records::verdict::verdict;
@@ -523,10 +525,17 @@ fn probes_repeat_the_blocks_of_their_base_where_they_may_and_none_stays_on_the_d
             .expect("written");
         let (on_disk, _) = answers(dir.path(), scenario, &asked, 1).expect("an answer");
         assert!(on_disk[0].limit.as_ref().is_ok_and(|limit| limit.bottleneck.is_some()), "{on_disk:?}");
-        let question = Question::read(&dir.path().join("scenario.ron"), &asked).expect("a question");
-        let in_memory =
-            answer(&question, &Store::in_memory(), NonZeroUsize::MIN, &Progress::default(), &|| 0.0);
-        assert_eq!(in_memory.expect("an answer"), on_disk);
+        let Asked { field, until, replications, .. } = asked;
+        let search = Search { field, until, along: Vec::new(), set: Vec::new(), replications };
+        let request =
+            Request::Find { scenario: dir.path().join("scenario.ron"), search, out: dir.path().join("find") };
+        let [with_files, without] = [true, false].map(|has_files| {
+            let (options, cancel) = (RunOptions::new(NonZeroUsize::MIN, &|| 0.0), &Default::default());
+            let host = Host { options, has_files, cache: None, scenarios: &[], cancel, tell: &drop };
+            let figures = request.answer(&host).expect("it runs").expect("an answer").figures;
+            Vec::from_iter(figures.iter().map(|figure| figure.table.csv()))
+        });
+        assert_eq!(with_files, without);
         let files =
             |dir: PathBuf| fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path());
         let left: Vec<_> = files(dir.path().join("find/executions").join(ENGINE)).flat_map(files).collect();

@@ -515,3 +515,24 @@ fn a_long_list_draws_a_bounded_number_of_warnings() {
     };
     assert_eq!((warnings(50) - warnings(40), warnings(400)), (10, warnings(200)));
 }
+
+#[test]
+fn long_lists_are_summed_up_and_an_inserted_intervention_is_one_difference() {
+    let text = |inserted: &str| {
+        let idle = (1..=150).map(|at| format!(r#"(at: "{} ms", change: Restore(Node(1))),"#, 1_000 + at));
+        format!(
+            r#"(version: 2, base: "ideal-ethereum", nodes: (count: 30), run: (blocks: 2, warm_up: 0),
+              interventions: [{inserted} {} (at: "900 s", change: Kill(Node(2)))])"#,
+            idle.collect::<String>()
+        )
+    };
+    let (path, library) = (std::path::Path::new("long.ron"), sim_core::Library::default());
+    let [plain, longer] = ["", r#"(at: "1 s", change: Latency(2)),"#].map(|inserted| {
+        sim_core::Scenario::parse(&text(inserted), path, &library, &Default::default())
+            .expect("a scenario")
+            .base
+    });
+    assert_eq!(sim_scenario::describe::differences(&plain, &longer).len(), 1);
+    let labels = sim_scenario::describe::describe(&plain).into_iter().map(|(label, _)| label);
+    assert_eq!(labels.filter(|label| label.starts_with("at ") || label.starts_with("until ")).count(), 21);
+}

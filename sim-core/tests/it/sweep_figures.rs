@@ -540,3 +540,21 @@ fn lines_that_coincide_stay_visible_and_no_line_joins_names() {
     let svg = drawn(r#"(name: "vote", levels: [("after", {}), ("before", {})])"#);
     assert_eq!(["<polyline", "<circle", "<path"].map(|tag| svg.matches(tag).count()), [0, 5, 5]);
 }
+
+#[test]
+fn a_fine_grid_gets_lines_from_its_whole_range_and_a_linear_axis_stays_linear() {
+    let axis = |path: &str| format!("(path: \"network.{path}\", from: \"1x\", to: \"10x\", steps: 10)");
+    let sweep = load(&format!("axes: [{}, {}]", axis("bandwidth"), axis("latency_scale")));
+    let size = |label: &str| label.trim_end_matches('x').parse::<f64>().expect("a factor");
+    let merged = made_up(&sweep, |at, seed| (seed == 0).then(|| Some(100.0 * size(at[1]) + size(at[0]))));
+    let lines = figure(&sweep, &merged, "lines-");
+    let shown: BTreeSet<String> = column(&lines, "network.bandwidth").into_iter().collect();
+    assert!(shown.len() == 5 && shown.contains("1x") && shown.contains("10x"), "{shown:?}");
+    let document = roxmltree::Document::parse(&lines.svg).expect("an SVG");
+    let tick = |text: &str| {
+        let mut labels =
+            document.descendants().filter(|node| node.has_tag_name("text") && node.text() == Some(text));
+        labels.find_map(|node| node.attribute("x")?.parse::<f64>().ok()).expect("a tick")
+    };
+    assert!((tick("4") - tick("2") - (tick("10") - tick("8"))).abs() < 1.0);
+}

@@ -658,6 +658,8 @@ fn is_known(class: &HardwareClass) -> bool {
 }
 
 pub(crate) fn described(model: &Model) -> String {
+    /// A table of nodes can give each its own machine.
+    const CLASSES_LISTED: usize = 12;
     let nodes = &model.nodes.machines();
     let total: u128 = nodes.hardware.iter().map(|(_, w)| u128::from(*w)).sum();
     let drawn: BTreeSet<&str> = nodes.drawn_classes().map(|class| class.name.as_str()).collect();
@@ -676,6 +678,17 @@ pub(crate) fn described(model: &Model) -> String {
             )
         })
         .collect();
+    let range = |bps: fn(&HardwareClass) -> u64| {
+        let all = || nodes.drawn_classes().map(bps);
+        format!("{} to {}", BitRate(all().min().unwrap_or(0)), BitRate(all().max().unwrap_or(0)))
+    };
+    let machines = match classes.len() {
+        ..=CLASSES_LISTED => classes.join(", "),
+        count => {
+            let [up, down] = [range(|class| class.up_bps), range(|class| class.down_bps)];
+            format!("{} kinds of machine, with {up} up and {down} down", thousands(count as u64))
+        }
+    };
     let stake = match &nodes.stake {
         StakePlan::Equal => "equal stake".to_owned(),
         StakePlan::Zipf { exponent_ppm } => format!("stake by Zipf({})", Real(*exponent_ppm)),
@@ -686,7 +699,7 @@ pub(crate) fn described(model: &Model) -> String {
         "{} in {} regions; {}; {stake}",
         thousands(nodes.count.into()),
         nodes.region_weights.len(),
-        classes.join(", ")
+        machines
     )
 }
 

@@ -15,6 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most lines that a figure gets unasked, and the most that differ in colour or dashes.
 const LINES_USUAL: usize = 8;
 const LINES_MAX: usize = 30;
+/// The lines that it gets of an axis with more values.
+const LINES_OF_MANY: usize = 5;
 /// The most panels of a figure.
 const PANELS_MAX: usize = 6;
 
@@ -325,6 +327,17 @@ impl<'p> Placement<'p> {
             if !is_scattered {
                 shown.points = connected;
             }
+        }
+        let counts = shown.free([along, None]).into_iter().map(|other| (shown.levels(other).len(), other));
+        // If every other dimension has too many levels for lines, some from its whole range stand for them.
+        if let Some((count, fewest)) = counts.min().filter(|(count, _)| *count > LINES_USUAL)
+            && lines.is_none()
+            && !is_scattered
+        {
+            let levels = Vec::from_iter(shown.levels(fewest));
+            let kept =
+                Vec::from_iter((0..LINES_OF_MANY).map(|at| levels[at * (count - 1) / (LINES_OF_MANY - 1)]));
+            shown.keep(fewest, |level| kept.contains(&level));
         }
         let lines = lines.or_else(|| {
             let few = shown

@@ -22,6 +22,8 @@ const TICKS_MAX: usize = 8;
 /// The ratios of the largest value to the smallest from which a swept axis and a metric get a logarithmic scale.
 const LOGARITHMIC_AXIS: f64 = 8.0;
 const LOGARITHMIC_METRIC: f64 = 100.0;
+/// An axis stays linear if the mean of its values is at least this share of their midpoint.
+const EVEN: f64 = 0.85;
 /// The vertical axis leaves out zero if all values are above this share of the largest.
 const FLAT: f64 = 2.0 / 3.0;
 
@@ -104,11 +106,15 @@ impl Drawing<'_> {
         let xs = || self.dots().filter_map(|dot| self.x(dot));
         let (least, most) = (xs().fold(f64::MAX, f64::min), xs().fold(f64::MIN, f64::max));
         let spans = |ratio: f64| least > 0.0 && most > ratio * least;
+        // The mean of evenly spaced values lies halfway between their ends.
+        let is_even = xs().sum::<f64>() / xs().count() as f64 >= EVEN * least.midpoint(most);
         match &self.bottom {
             Bottom::Names(..) => Scale::Linear { low: -0.5, high: most + 0.5 },
             Bottom::Metric(..) if spans(LOGARITHMIC_METRIC) => Scale::log_around(xs()),
             Bottom::Metric(..) => Scale::including_zero(least, most),
-            Bottom::Sizes(_, axis, _) if spans(if axis.is_log { 1.0 } else { 0.999 * LOGARITHMIC_AXIS }) => {
+            Bottom::Sizes(_, axis, _)
+                if axis.is_log && spans(1.0) || !is_even && spans(0.999 * LOGARITHMIC_AXIS) =>
+            {
                 Scale::Log { low: least / 1.1, high: most * 1.1 }
             }
             Bottom::Sizes(..) => {

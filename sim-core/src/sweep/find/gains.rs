@@ -70,7 +70,7 @@ pub(super) fn gain(
         let runs = match scaled.and_then(|beyond| scaled_to_holds(curve, border, beyond)) {
             Some(runs) => runs,
             None => {
-                // Elsewhere, the blocks to repeat would cost a run of their own.
+                // The blocks to repeat cost a run of each seed, which pays only where probes and all resources share it.
                 let value = question.value(ground, step);
                 let base =
                     (step == border.fails).then(|| question.model(cell, value, None, 0)).transpose()?;
