@@ -1,10 +1,10 @@
-"""Times the commands and Python calls against the runs that each needs, and prints the worst first. Linux only.
+"""Times the commands, the Python calls and the GUI's main actions against the runs that each needs. Linux only.
 
 Every step gets a usual input, and one that is ten times as large in each dimension. Its excess is its CPU time beyond
 that of its runs. A step whose excess grows by more than ten times with its input grows faster than its work.
 """
 
-import argparse
+import json
 import os
 import re
 import resource
@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from whole_runs import HERE, ROOT, TARGET, build
+from whole_runs import HERE, ROOT
 
 USUAL = {
     "nodes": 50,
@@ -101,17 +101,22 @@ def steps(size: dict[str, int], dimension: str) -> Iterator[Step]:
         yield Step("run", f"lightcone run arms.ron --no-probes --out run {fixed}", arms * seeds)
         yield Step("plot of a run", "lightcone plot run")
         call = f"lightcone.run('arms.ron', replications={seeds}, probes=False, threads=1, quiet=True)"
+        yield Step("GUI, a result", "gui-actions result run")
+        yield Step("GUI, the form", "gui-actions form arms.ron")
         yield python("run", f"run = {call}; run.warnings; run.plot()", arms * seeds)
     if dimension not in ("points", "arms"):
         yield Step("compare", f"lightcone compare arms.ron arms.ron --arm-b 'arm 0' {fixed}", 2 * seeds)
     if dimension not in ("points", "arms", "seeds"):
         yield Step("export", "lightcone export base.ron --set rollups=[]", 1)
+        yield Step("GUI, a live run", "gui-actions live base.ron")
+        yield Step("GUI, a map", "gui-actions map base.ron", 9)
         yield Step("diff", "lightcone diff base.ron base.ron", 2)
     if dimension != "arms":
         for action in ["plan", "emit slurm", "run", "status", "merge", "report"]:
             options, runs = ("--quiet --threads 1", points * seeds) if action == "run" else ("", 0)
             yield Step(f"sweep {action}", f"lightcone sweep {action} sweep.ron --out sweep {options}", runs)
         yield Step("plot of a sweep", "lightcone plot sweep")
+        yield Step("GUI, a sweep", "gui-actions sweep sweep")
         yield python("sweep, resumed", "lightcone.sweep('sweep.ron', out='sweep', quiet=True).plot()")
     # These make dozens of runs, whose cost the other dimensions would multiply.
     if dimension in ("usual", "rows", "interventions", "metrics"):
@@ -122,6 +127,9 @@ def steps(size: dict[str, int], dimension: str) -> Iterator[Step]:
     if dimension == "usual":
         for words in ["list", "schema", "explain gas", "new new.ron", "link quickstart", "completions bash"]:
             yield Step(words.split()[0], f"lightcone {words}")
+        if "LIGHTCONE_DATA" in os.environ:
+            block = shlex.quote(str(Path(os.environ["LIGHTCONE_DATA"], "blocks", "19426587.json.gz").resolve()))
+            yield Step("exec", f"lightcone exec {block} --threads 1")
 
 
 def timed(step: Step, folder: Path, run_s: float) -> Timing:
@@ -155,27 +163,25 @@ def measure(dimension: str) -> dict[str, Timing]:
         return {step.name: timed(step, folder, max(eleven_s - one_s, 0) / 10) for step in steps(size, dimension)}
 
 
-def main() -> None:
-    """Measures the dimensions that the command line names, and prints one table."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("dimensions", nargs="*", help=f"any of {', '.join(USUAL)}; by default all")
-    parser.add_argument("--program", type=Path, help="the program to measure; by default, this checkout is built")
-    arguments = parser.parse_args()
-    if unknown := set(arguments.dimensions) - set(USUAL):
-        parser.error(f"no such dimension: {', '.join(sorted(unknown))}")
-    program = (arguments.program or build(ROOT, TARGET)).resolve()
+def gui_actions() -> Path:
+    """Builds the program that acts in the GUI. It has the profile of the tests, which spares a build of the GUI."""
+    build = ["cargo", "build", "--workspace", "--profile", "checked", "--bench", "actions", "--message-format", "json"]
+    lines = subprocess.run(build, cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines()
+    built = (json.loads(line) for line in lines)
+    return next(Path(made["executable"]) for made in built if made.get("target", {}).get("name") == "actions")
+
+
+def report(program: Path) -> None:
+    """Measures every dimension, and prints one table with the worst step first."""
     with tempfile.TemporaryDirectory() as programs:
         Path(programs, "lightcone").symlink_to(program)
+        Path(programs, "gui-actions").symlink_to(gui_actions())
         os.environ["PATH"] = os.pathsep.join([programs, os.environ["PATH"]])
         os.environ["PYTHONPATH"] = str(HERE.parent / "python")
-        timings = {dimension: measure(dimension) for dimension in ["usual", *(arguments.dimensions or USUAL)]}
+        timings = {dimension: measure(dimension) for dimension in ["usual", *USUAL]}
     rows = [(step, dimension, timing) for dimension, own in timings.items() for step, timing in own.items()]
     print(f"{'step':22}{'ten times the':15}{'CPU s':>8}{'runs s':>8}{'excess s':>10}{'growth':>8}{'peak MB':>9}")
     for step, dimension, timing in sorted(rows, key=lambda row: -row[2].excess_s):
         growth = max(timing.excess_s, NOTICEABLE_S) / max(timings["usual"][step].excess_s, NOTICEABLE_S)
         figures = f"{timing.cpu_s:8.2f}{timing.runs_s:8.2f}{timing.excess_s:10.2f}{growth:8.1f}{timing.peak_mb:9.0f}"
         print(f"{step:22}{dimension.replace('usual', ''):15}{figures}")
-
-
-if __name__ == "__main__":
-    main()

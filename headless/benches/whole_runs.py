@@ -58,8 +58,9 @@ def cost(command: Sequence[str]) -> Cost:
 
 
 def run_command(program: Path, scenario: str, threads: int, changes: Sequence[str]) -> list[str]:
-    """The command that runs a scenario of this folder, or a shipped one."""
-    file = HERE / f"{scenario}.ron"
+    """The command that runs a scenario of this folder, or a shipped one. An earlier commit runs its own version."""
+    own = program.parent.parent.parent / HERE.relative_to(ROOT) / f"{scenario}.ron"
+    file = own if own.exists() else HERE / own.name
     command = [str(program), "run", str(file) if file.exists() else scenario, "--quiet", "--threads", str(threads)]
     return command + [word for change in changes for word in ("--set", change)]
 
