@@ -7,6 +7,7 @@
 use super::claims::Claims;
 use super::key::run_key;
 use super::load::Sweep;
+use super::outputs::back_up;
 use super::producer::Producer;
 use super::run_file::StoredRun;
 use super::runner::{guarded, simulate};
@@ -73,6 +74,9 @@ impl<'a> ContentsCache<'a> {
                 let contents = made.contents.unwrap_or_default();
                 if let Some((file, folder)) = file.as_ref().and_then(|file| Some((file, file.parent()?))) {
                     std::fs::create_dir_all(folder).map_err(io_error("create", folder))?;
+                    if file.exists() {
+                        back_up(&self.store.dir, "contents", file)?;
+                    }
                     write_whole(file, &encode(&contents))?;
                 }
                 Ok((Ok(contents), Some(made.run)))

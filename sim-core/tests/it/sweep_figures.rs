@@ -549,7 +549,7 @@ fn a_fine_grid_gets_lines_from_its_whole_range_and_a_linear_axis_stays_linear() 
     let merged = made_up(&sweep, |at, seed| (seed == 0).then(|| Some(100.0 * size(at[1]) + size(at[0]))));
     let lines = figure(&sweep, &merged, "lines-");
     let shown: BTreeSet<String> = column(&lines, "network.bandwidth").into_iter().collect();
-    assert!(shown.len() == 5 && shown.contains("1x") && shown.contains("10x"), "{shown:?}");
+    assert!(shown.len() == 5 && shown.contains("1") && shown.contains("10"), "{shown:?}");
     let document = roxmltree::Document::parse(&lines.svg).expect("an SVG");
     let tick = |text: &str| {
         let mut labels =

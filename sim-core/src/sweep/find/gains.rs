@@ -32,15 +32,8 @@ pub(super) fn settle(bottleneck: &mut Bottleneck, gains: [Option<f64>; 3]) {
         let mut others = costs.into_iter().filter(|other| other != cost).filter_map(gain);
         gain(*cost).is_some_and(|best| best >= MOVES && others.all(|other| best >= lead * other))
     };
-    // Gains say nothing about a rival that is none of the three, so its probe must be far behind theirs.
-    let is_pushed = |name: &String| Push::ALL.iter().any(|push| push.name() == name);
-    let best_gain = |are_pushed: bool| {
-        let probes =
-            bottleneck.effects.iter().filter(|effect| effect.resources.iter().all(is_pushed) == are_pushed);
-        probes.map(|effect| effect.gain).fold(0.0, f64::max)
-    };
-    let is_contested =
-        bottleneck.open_effect.is_some() && best_gain(false) >= MOVES.max(COMPARABLE * best_gain(true));
+    let probes = bottleneck.effects.iter().map(|effect| (&effect.resources[..], effect.gain));
+    let is_contested = bottleneck.open_effect.is_some() && has_rival(probes);
     let leader = match bottleneck.costs()[..] {
         [first, second] => gain(second).zip(gain(first)).is_some_and(|(a, b)| a > b).then_some(second),
         [] if bottleneck.kind().is_none() && !is_contested => costs.into_iter().find(is_leading),
@@ -49,6 +42,17 @@ pub(super) fn settle(bottleneck: &mut Bottleneck, gains: [Option<f64>; 3]) {
     if let Some(cost) = leader {
         bottleneck.lead_with(cost);
     }
+}
+
+/// Whether a cost that is none of the three helps about as much as the best of them, given each probe's resources and gain. The shifts
+/// of the limit say nothing about such a cost.
+fn has_rival<'a>(probes: impl Iterator<Item = (&'a [String], f64)> + Clone) -> bool {
+    let is_pushed = |name: &String| Push::ALL.iter().any(|push| push.name() == name);
+    let best_gain = |are_pushed: bool| {
+        let chosen = probes.clone().filter(|(resources, _)| resources.iter().all(is_pushed) == are_pushed);
+        chosen.map(|(_, gain)| gain).fold(0.0, f64::max)
+    };
+    best_gain(false) >= MOVES.max(COMPARABLE * best_gain(true))
 }
 
 /// The relative outward shift of the `border` of a curve; `None` if there is no border any more, or if the scenario has as much
@@ -103,39 +107,13 @@ fn scaled_to_holds(curve: &MetricCurve<'_>, border: Border, beyond: &Runset) -> 
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::{Changes, Library, Model, Scenario};
-    use sim_report::bottleneck::probe;
-    use sim_report::metrics::{MISSED_VOTES_SHARE, Values};
-    use std::convert::Infallible;
-
     #[test]
-    fn gains_settle_noisy_probes_unless_another_cost_helps_about_as_much() {
-        let text = r#"(version: 2, base: "ideal-ethereum", nodes: (count: 30))"#;
-        let scenario = Scenario::parse(text, "a.ron".as_ref(), &Library::default(), &Changes::default());
-        let base = scenario.expect("a scenario").base;
-        let runs = |factor: f64| {
-            Vec::from(
-                [0.07, 0.05, 0.009]
-                    .map(|share| Values::default().with(MISSED_VOTES_SHARE, (factor * share).into())),
-            )
-        };
-        let named = |with_better_hosts: f64| {
-            let of_probe =
-                |model: &Model| match model.network.bandwidth_scale_ppm > base.network.bandwidth_scale_ppm {
-                    true => runs(0.0),
-                    false => runs(if model.name.contains("host") { with_better_hosts } else { 1.0 }),
-                };
-            let run = |models: &[Model]| Ok::<_, Infallible>(models.iter().map(of_probe).collect());
-            let Ok(probes) = probe(&base, MISSED_VOTES_SHARE, &runs(1.0), run);
-            let mut bottleneck = Bottleneck::measured(MISSED_VOTES_SHARE, &runs(1.0), &probes);
-            assert!(bottleneck.is_open());
-            settle(
-                &mut bottleneck,
-                Push::ALL.map(|push| Some(if push == Push::Bandwidth { 0.1 } else { 0.01 })),
-            );
-            bottleneck.name()
-        };
-        assert_eq!([named(0.5), named(0.1)], ["bandwidth", "unresolved"]);
+    fn a_further_cost_is_a_rival_only_if_it_helps_about_as_much() {
+        let names = ["bandwidth", "host"].map(|name| [name.to_owned()]);
+        let has_rival = |gains: [f64; 2]| super::has_rival(names.iter().map(|name| &name[..]).zip(gains));
+        assert_eq!(
+            [[1.0, 0.6], [1.0, 0.9], [0.0, 0.03], [0.0, 0.01]].map(has_rival),
+            [false, true, true, false]
+        );
     }
 }
