@@ -147,7 +147,7 @@ def executor() -> None:
         print("skipped: the executor needs blocks in LIGHTCONE_DATA")
         return
     example = ["cargo", "run", "--quiet", "--release", "-p", "parallel-evm", "--example", "compare", "--"]
-    options = ["--least", "--passes", "20", "--repeat", "2", "--threads", "2"]
+    options = ["--least", "--passes", "5", "--repeat", "2", "--threads", "2"]
     subprocess.run([*example, *options, *sorted((DATA / "blocks").glob("*.json.gz"))], cwd=ROOT, check=True)
 
 
