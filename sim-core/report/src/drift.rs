@@ -153,6 +153,15 @@ impl<'a> Drift<'a> {
         }
     }
 
+    /// Whether all that is not steady is the queue of a chain's users. The engine has warnings of its own for the queues that only it sees.
+    pub fn is_of_demand_alone(&self) -> bool {
+        let mut unsteady =
+            self.findings.iter().filter(|finding| finding.drifts || finding.overload.is_some()).peekable();
+        unsteady.peek().is_some()
+            && unsteady.all(|finding| finding.queue == Some(Queue::Mempool))
+            && self.record.warnings.iter().all(|warning| warning.kind != RunWarningKind::Drift)
+    }
+
     /// The warning of a run that is not steady.
     pub fn warning(&self, summary: &ArmSummary) -> Option<RunWarning> {
         let mut all_values = summary.fleets.iter().map(|fleet| &fleet.metrics).chain([&summary.metrics]);

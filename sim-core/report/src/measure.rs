@@ -128,6 +128,9 @@ pub struct ArmSummary {
     /// What the slow blocks say about the uncertainty of the tails; see [`tail_excess_ms`].
     #[serde(skip)]
     pub(super) tail_excess_ms: BTreeMap<String, f64>,
+    /// See [`Values::only_demand_drifts`](crate::metrics::Values::only_demand_drifts).
+    #[serde(skip)]
+    pub(super) only_demand_drifts: bool,
     /// The source of the metrics over all rollups.
     #[serde(skip)]
     pub rollups: Option<RollupSummary>,
@@ -308,6 +311,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
         chains,
         fleets: Vec::new(),
         tail_excess_ms: BTreeMap::new(),
+        only_demand_drifts: false,
         rollups: None,
         forecast: record.model.run.is_forecast.then(|| EconomySummary::of(record)).flatten(),
         slots: SlotSummary::of(record),
@@ -341,6 +345,7 @@ pub fn summarise(record: &RunRecord) -> ArmSummary {
     summary.metrics.metric_growth = drift.unbounded(all, &summary, &fleets);
     summary.metrics = MetricValues::of(&summary);
     summary.tail_excess_ms = tail_excess_ms(record, &summary);
+    summary.only_demand_drifts = drift.is_of_demand_alone();
     summary.warnings = warnings::all(record, &summary, &drift).into_iter().chain(of_defined).collect();
     summary
 }

@@ -49,6 +49,8 @@ struct Body {
     /// The bottleneck of a run that is congested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     congestion: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    only_demand_drifts: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -61,7 +63,10 @@ enum StoredOutcome {
 pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
     let StoredRun { run, asked, verified_ms } = stored;
     let RunFile { key, engine, seed, pinned, outcome, wall_seconds } = run.clone();
-    let (outcome, NamedValues { missing, defined, growth, tail_excess_ms, congestion, .. }) = match outcome {
+    let (
+        outcome,
+        NamedValues { missing, defined, growth, tail_excess_ms, congestion, only_demand_drifts, .. },
+    ) = match outcome {
         RunOutcome::Done { digest, metrics, warnings } => {
             let mut named = NamedValues::from(metrics);
             (StoredOutcome::Done { digest, metrics: std::mem::take(&mut named.numbers), warnings }, named)
@@ -82,6 +87,7 @@ pub(super) fn encode(stored: &StoredRun) -> Result<Vec<u8>, ron::Error> {
         growth,
         tail_excess_ms,
         congestion,
+        only_demand_drifts,
     };
     Ok(sealed(FORMAT, encode::ron(&body)?.as_bytes()))
 }
@@ -105,11 +111,20 @@ pub(super) fn decode(bytes: &[u8]) -> Option<StoredRun> {
         growth,
         tail_excess_ms,
         congestion,
+        only_demand_drifts,
     } = ron::from_str(&body).ok()?;
     let outcome = match outcome {
         StoredOutcome::Done { digest, metrics: numbers, warnings } => {
-            let metrics =
-                NamedValues { numbers, missing, defined, growth, tail_excess_ms, congestion }.into();
+            let metrics = NamedValues {
+                numbers,
+                missing,
+                defined,
+                growth,
+                tail_excess_ms,
+                congestion,
+                only_demand_drifts,
+            }
+            .into();
             RunOutcome::Done { digest, metrics, warnings }
         }
         StoredOutcome::Failed { error } => RunOutcome::Failed { error },

@@ -302,6 +302,23 @@ fn a_search_spends_few_runs_on_lengths_that_it_gives_up() {
     assert!(2 * with_whole_previews[1] < 3 * with_whole_previews[0], "{with_whole_previews:?}");
 }
 
+/// Users offer twice what the blocks hold, so these are full while the backlog and the base fee rise.
+#[test]
+fn a_backlog_behind_full_blocks_lengthens_only_the_searches_that_depend_on_it() {
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 10, warm_up: 2), nodes: (count: 12), host: None,
+        network: (topology: FullMesh), chain: (gas_limit: "1.26 Mgas"), workload: Users(rate: "10 tx/s", mix: { "transfer": 1 }))"#;
+    let is_lengthened = |until: &[&str]| {
+        let (answer, _) = counted_search(text, "network.latency_scale=1x..40x", until, &Extras::default());
+        assert!(answer.limit.is_ok(), "{answer:?}");
+        answer.notes.iter().any(|note| matches!(note, Note::Lengthened(_, Doubt::Drift)))
+    };
+    let of_blocks = "verified_p95 <= 1 s";
+    assert_eq!(
+        [is_lengthened(&[of_blocks]), is_lengthened(&[of_blocks, "tx_per_second >= 1 tx/s"])],
+        [false, true]
+    );
+}
+
 /// A block holds 166 transfers. The spike leaves some 600 pending, and 60 arrive in each slot after it.
 #[test]
 fn a_backlog_that_drains_after_a_spike_is_not_unbounded() {

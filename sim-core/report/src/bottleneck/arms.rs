@@ -56,6 +56,7 @@ pub(crate) fn congested(model: &Model, arm: &ArmSummary) -> Option<Congested> {
 pub fn values_with_congestion(model: &Model, run: &ArmSummary) -> Values {
     let mut values = values_of(run);
     values.congestion = congested(model, run).map(|congested| congested.resource);
+    values.only_demand_drifts = run.only_demand_drifts;
     values
 }
 

@@ -63,7 +63,7 @@ pub(super) struct Finding {
     pub ends: Option<[String; 2]>,
     /// Whether it changes by enough for a warning, even if no metric is unbounded.
     pub drifts: bool,
-    /// The queue that it measures, if it is one.
+    /// The queue that it measures or follows, if there is one.
     pub queue: Option<Queue>,
     pub overload: Option<Overload>,
 }
@@ -180,7 +180,8 @@ pub(super) fn of_chain(record: &RunRecord, index: usize) -> Vec<Finding> {
     let fees =
         Quantity { name: "the base fee", series: series(&|block| Some(block.base_fee_wei)), text: price };
     let has_users = chain.workload.users().is_some();
-    findings.extend(fees.drift(|[first, last]| has_users && last > FEE_FACTOR * first));
+    let of_fees = fees.drift(|[first, last]| has_users && last > FEE_FACTOR * first);
+    findings.extend(of_fees.map(|finding| Finding { queue: Some(Queue::Mempool), ..finding }));
     findings
 }
 

@@ -19,6 +19,7 @@ pub struct Values {
     /// See [`Values::tail_excess_ms`]. By name, for the tails that have any.
     tail_excess_ms: BTreeMap<String, f64>,
     pub(crate) congestion: Option<String>,
+    pub(crate) only_demand_drifts: bool,
 }
 
 /// A defined metric in one run.
@@ -46,6 +47,7 @@ impl Values {
             growth: BTreeMap::new(),
             tail_excess_ms: BTreeMap::new(),
             congestion: None,
+            only_demand_drifts: false,
         }
     }
 
@@ -101,6 +103,11 @@ impl Values {
     /// The run's estimated bottleneck, if it is congested.
     pub fn congestion(&self) -> Option<&str> {
         self.congestion.as_deref()
+    }
+
+    /// Whether nothing keeps the run from a steady state but the backlog of its chains' users and the base fee that follows it.
+    pub fn only_demand_drifts(&self) -> bool {
+        self.only_demand_drifts
     }
 
     /// The sample size of a metric that the run defines.
@@ -160,6 +167,9 @@ pub struct NamedValues {
     /// See [`Values::congestion`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub congestion: Option<String>,
+    /// See [`Values::only_demand_drifts`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_demand_drifts: bool,
 }
 
 impl From<Values> for NamedValues {
@@ -168,6 +178,7 @@ impl From<Values> for NamedValues {
             growth: values.growth.clone(),
             tail_excess_ms: values.tail_excess_ms.clone(),
             congestion: values.congestion.clone(),
+            only_demand_drifts: values.only_demand_drifts,
             ..Self::default()
         };
         for metric in &of_runs([&values]) {
@@ -194,6 +205,7 @@ impl From<NamedValues> for Values {
             growth: named.growth.clone(),
             tail_excess_ms: named.tail_excess_ms.clone(),
             congestion: named.congestion.clone(),
+            only_demand_drifts: named.only_demand_drifts,
             ..Self::from_fn(value)
         }
     }

@@ -3,18 +3,23 @@
 use super::condition::Condition;
 use super::question::{Question, SearchCell};
 use super::{CellAnswer, Limit, Note, Open, Runset, Search};
+use crate::sweep::key::run_key;
+use crate::sweep::store::{RunLookup, RunOutcome};
 use crate::sweep::tables::CONFIDENCE;
-use crate::sweep::warnings;
 use sim_model::kernel::stats::quantile;
 use sim_model::model::Model;
 use sim_model::model::metrics::Unit;
+use sim_report::bottleneck::depends_on_capacity;
 use sim_report::inference::Intervals;
-use sim_report::metrics::Metric;
+use sim_report::metrics::{GAS_UTILISATION, Metric, Values};
 use sim_report::precision::{Bounds, Observation, is_of_blocks};
 use sim_report::warnings::RunWarningKind;
 
 /// The default factor by which a search may lengthen its runs.
 pub(super) const LONGER_BY: u32 = 4;
+
+/// Blocks with this share of their gas limit can hardly take more.
+const FULL: f64 = 0.95;
 
 /// The warm-up and the measured blocks of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -154,19 +159,32 @@ impl Search<'_> {
         is_decided_by_one_block(&self.question.until[condition], beyond, blocks).then_some(Doubt::OneBlock)
     }
 
-    /// Whether a stored run with this value and one of the first `seeds` is not in a steady state.
+    /// Whether a stored run with this value and one of the first `seeds` is not in a steady state, as far as the conditions can feel that.
     pub(super) fn drifts(&self, cell: &SearchCell, value: u64, seeds: u32) -> bool {
-        (0..seeds)
-            .filter_map(|replication| self.question.model(cell, value, None, replication).ok())
-            .filter_map(|model| warnings::stored(self.runner.store(), "", &model, None))
-            .any(|(_, warnings)| warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift))
+        // A backlog of users cannot make full blocks any heavier. A longer warm-up would only wait until the base fee has emptied them.
+        let is_of_blocks = !self.question.deciding().any(depends_on_capacity);
+        let is_harmless = |values: &Values| {
+            is_of_blocks && values.only_demand_drifts() && values.number(GAS_UTILISATION) >= Some(FULL)
+        };
+        let stored = |replication| {
+            let model = self.question.model(cell, value, None, replication).ok()?;
+            let Ok(RunLookup::Run(run)) = self.runner.store().find(&run_key(&model, None)) else {
+                return None;
+            };
+            Some(run.outcome)
+        };
+        (0..seeds).filter_map(stored).any(|outcome| match outcome {
+            RunOutcome::Done { metrics, warnings, .. } => {
+                warnings.iter().any(|warning| warning.kind == RunWarningKind::Drift) && !is_harmless(&metrics)
+            }
+            RunOutcome::Failed { .. } => false,
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sim_report::metrics::Values;
 
     #[test]
     fn runs_grow_within_their_budget_and_their_note_gives_their_length() {

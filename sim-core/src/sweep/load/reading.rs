@@ -114,6 +114,11 @@ impl SweepReader<'_> {
             .chain(usual.into_iter().cloned())
             .collect();
         let answer = self.template.answer()?.map(|name| self.metric("answer", &name)).transpose()?;
+        let consensus = self.template.value("consensus", &[])?;
+        let is_broadcast = consensus
+            .is_some_and(|node| matches!(&node.value, TreeValue::Variant(name, _) if name == "Broadcast"));
+        // As in a single run, a broadcast is about the arrival of its blocks, since nobody verifies them.
+        let answer = answer.or_else(|| is_broadcast.then(|| metrics::ARRIVED_P95_MS.clone()));
         drawn.extend(answer.clone().filter(|metric| !drawn.contains(metric)));
         Ok((drawn, answer))
     }
