@@ -40,8 +40,8 @@ pub struct SweepSpec {
     /// The most it may cost. Default: no bound.
     #[serde(default)]
     pub budget: BudgetSpec,
-    /// What the report draws, the most interesting first; all metrics are in the tables. Default: p95 until
-    /// verified, gas a second, bottleneck shares.
+    /// What the report draws, the most interesting first; all metrics are in the tables. Default: the
+    /// scenario's `answer`, the metrics that it defines, and three usual ones.
     #[serde(default)]
     pub metrics: Option<Vec<String>>,
 }

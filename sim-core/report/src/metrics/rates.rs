@@ -1,4 +1,14 @@
 //! What a defined `Rate` divides, and by which time. Both must cover the same period.
+//!
+//! Four tables hold totals that include the warm-up. Unless the metric sets `whole_run`, a rate treats them as follows:
+//!
+//! | table | a `Rate` |
+//! |---|---|
+//! | `nodes` | reads a counter's `measured_` column in its place, and divides by `measured_ns`; votes are scaled to that time |
+//! | `rollups`, `welfare` | counts only the transactions submitted or executed in the measured time, and the batches opened in it |
+//! | `bridges` | is undefined; `crossings` has the single transfers |
+//!
+//! The rate of a total that follows neither from transactions and batches nor from the state's growth is undefined too.
 
 use crate::measure::measured_time_ns;
 use crate::rollup_summary::executed_parts;

@@ -144,6 +144,9 @@ impl Pairs<'_> {
     /// The standard error that counts give a difference, if there were `times` as many seeds. One event more in each of three seeds
     /// has no variance between them, and is still no evidence. No event in either is no evidence of equality. It is zero for
     /// metrics that depend on no count, and for shares and totals of the same events.
+    ///
+    /// With `d` differing events among `n` trials it is `sqrt(d + 2) / n`, where the 2 is one imaginary difference in each direction.
+    /// A 95 % interval therefore reaches at least `1.96 * sqrt(2) / n`, or `2.8 / n`, and excludes zero from `d = 6` on.
     fn count_error(self, times: f64) -> f64 {
         let error = |differing: f64, trials: f64| math::sqrt(differing * times + 2.0) / (trials * times);
         let (pairs, all) = (self.before.iter().zip(self.after), self.before.iter().chain(self.after));
