@@ -130,5 +130,5 @@ pub use simulation::Forecaster;
 
 // The manual's examples are compiled with the documentation tests.
 #[cfg(doctest)]
-#[doc = include_str!("../../docs/library.md")]
+#[doc = include_str!("../../docs/extending.md")]
 struct Manual;

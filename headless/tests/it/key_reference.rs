@@ -271,7 +271,7 @@ fn a_repeated_group_is_printed_once() {
 #[test]
 fn the_keys_without_an_example_are_listed() {
     let reference = Reference::new();
-    let tutorials = ["tutorial.md", "tutorial-rollups.md", "contracts.md"].into_iter().flat_map(|name| {
+    let tutorials = ["tutorial.md", "tutorial-rollups.md", "extending.md"].into_iter().flat_map(|name| {
         let page = std::fs::read_to_string(manual::page(name)).expect("the page");
         let files = page.split(".ron <<'END'\n").skip(1).filter_map(|rest| rest.split("\nEND\n").next());
         let blocks = page.split("```ron\n").skip(1).filter_map(|rest| rest.split("```").next());

@@ -1,4 +1,6 @@
 //! Graph files whose nodes have identifiers: GraphML, GML, and edge lists with peer ids.
+//!
+//! In GML, `label` identifies the nodes if it is unique, and otherwise `id`.
 
 mod gml;
 mod graphml;

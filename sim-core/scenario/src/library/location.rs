@@ -1,4 +1,7 @@
 //! Maps the location in a row to regions of the latency table.
+//!
+//! Codes such as `NA` (Namibia or North America) and `CA` are ambiguous. They need the heading `country` or `continent`, or
+//! unambiguous codes of the same kind in their column. A city is skipped if the row's country contradicts it.
 
 use super::LatencyData;
 use super::columns::{ColumnRole, has};

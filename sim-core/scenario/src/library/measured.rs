@@ -1,4 +1,7 @@
 //! Measured latencies: a matrix with the regions' names in the first row and column, or pairs.
+//!
+//! Region names ignore case. Of `ping`'s summary, `avg` is read. If the table has gaps, regions without a row or a column are left
+//! out first, and then those with the most gaps.
 
 use super::cloudping;
 use super::columns::ColumnRole;

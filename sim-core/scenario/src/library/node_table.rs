@@ -1,4 +1,7 @@
 //! A whole network from a table: one node in each row, as crawlers and other simulators export it.
+//!
+//! Nodes without a location are distributed like the others. A heading that only resembles a known one is read with a warning, here
+//! and in tables of hardware, whereas slots and frontiers refuse it until the user names or excludes it.
 
 use super::columns::{ColumnRole, has};
 use super::graph::{GRAPH_MAX_BYTES, Graph};

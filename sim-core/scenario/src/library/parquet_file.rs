@@ -1,4 +1,6 @@
 //! Parquet files as CSV, so that every rule for tables holds for both.
+//!
+//! A file may be compressed with Snappy, zstd, LZ4, Brotli or gzip. The limit on a table's size applies to the CSV.
 
 use super::distribution::unit;
 use crate::text_file::TextFileError;

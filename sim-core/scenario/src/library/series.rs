@@ -1,4 +1,8 @@
 //! A time series of demand: a table with a column of times and one of rates.
+//!
+//! `05:30` is hours and minutes, and `05:30.0` is minutes and seconds. Except with times of day, the rows may also be in descending
+//! order. The file is refused if several columns fit equally well, or if the rate looks like a cumulative counter. Counts are not
+//! divided by the time between rows, so they draw a warning if that time varies.
 
 use super::columns::{has, terms};
 use super::sheet::Sheet;

@@ -1,4 +1,8 @@
 //! Measured slots: mainnet's joint distribution, and tables with a row for each slot.
+//!
+//! Rows without a time are left out unless they are marked as missed, and a warning counts them. A time of 0 is a block at the
+//! slot's start, and draws a warning if no column marks missed slots. A time at or after the slot's end gives a missed slot; under
+//! `Voting`, the limit is the timeout if that is longer. A repeated slot is refused.
 
 use super::columns::{ColumnRole, has, terms};
 use super::distribution::{MAINNET, Quantity, distribution, has_probabilities, percentiles_of, unit};

@@ -210,11 +210,11 @@ fn what_is_no_text_says_how_to_save_it() {
     assert!(error.contains("it is a folder"), "{error}");
 }
 
-/// Fenced blocks of a page: the info string and the text.
-fn blocks(page: &str) -> Vec<(String, String)> {
+/// Fenced blocks of a page from a heading on: the info string and the text.
+fn blocks(page: &str, heading: &str) -> Vec<(String, String)> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(page);
     let text = std::fs::read_to_string(path).expect("the page");
-    let mut parts = text.split("```");
+    let mut parts = text.split_once(heading).expect("the heading").1.split("```");
     let mut blocks = Vec::new();
     while let (Some(_), Some(block)) = (parts.next(), parts.next()) {
         let (info, body) = block.split_once('\n').expect("a fence on a line of its own");
@@ -225,9 +225,9 @@ fn blocks(page: &str) -> Vec<(String, String)> {
 
 #[test]
 fn the_examples_of_the_manual_are_read() {
-    for (page, at_least) in [("input-files.md", 9), ("block-files.md", 1)] {
+    for (page, heading, at_least) in [("scenarios.md", "## Input files", 9), ("block-files.md", "# ", 1)] {
         let desk = Desk::new();
-        let blocks = blocks(page);
+        let blocks = blocks(page, heading);
         for (info, body) in &blocks {
             if let Some((_, file)) = info.split_once(' ') {
                 desk.put(file, body);
