@@ -2,7 +2,8 @@
 //!
 //! **Captures.** Nodes with one client, one speed of their hardware and similar stakes form a group. A group of `n` gets the midpoints of
 //! `n` equally likely ranges of a log-normal distribution, in an order that is drawn from the seed. So a seed decides which nodes are slow,
-//! but not how many or with how much stake, and a node without equals has the median speed.
+//! but not how many or with how much stake, and a node without equals has the median speed. Small networks thus lack the slowest machines:
+//! a group of 4 has 71 % of the stated variance, one of 10 has 88 %, and one of 50 has 97 %.
 //!
 //! **Leaves out.** Correlation of a machine's speed with its link, its pauses and its time for messages.
 //!

@@ -7,10 +7,12 @@
 //! receiver's flow-control window doubles when it is the limit, unless the scenario has fixed it. A connection's first large
 //! message finds it warm, as if it had carried such messages before, unless the connection is one that seldom does.
 //!
-//! **Leaves out.** Single packets and acknowledgements, the bandwidth of retransmissions, timeouts, HyStart, ECN and BBR.
+//! **Leaves out.** Single packets and acknowledgements, the bandwidth of retransmissions, timeouts, HyStart, ECN, BBR, active queue
+//! management and the CPU time of a stack. On cold connections, the first round trip of a burst of small messages takes up to a third less
+//! time than it should.
 //!
 //! **Parameters.** [`TransportPlan`]. **Sources.** RFC 9002 (pacing), RFC 9438 (Cubic), RFC 5681 (slow start,
-//! restart), RFC 6928, Linux's `tcp_cwnd_restart`; each [`Stack`] names its own.
+//! restart), RFC 6928, Linux's `tcp_cwnd_restart`; the comment on [`Stack`] names those of the stacks.
 //!
 //! **Checked against.** Closed forms (`tests/it/net_transport.rs`), and quinn-proto on the same network (`docs/transport.md`).
 

@@ -4,6 +4,7 @@
 //! instances of `parallel-evm/contracts/Protocol.sol`. A step reads, overwrites and creates slots, computes and emits a log. Some
 //! calls change one slot that all of them share, as swaps do with a popular pool, and a few verify a proof.
 //! **Leaves out** deployments, reverts, other precompiles, blob and EIP-7702 transactions, and chains of transactions from one sender.
+//! The mix overwrites only 65,536 different slots, so blocks of 1 Ggas and more touch fewer keys per gas than smaller ones.
 //! **Parameters** the constants below, all **fitted** to recorded blocks under Osaka's gas schedule. **Checked against** recorded
 //! blocks that were not used for the fit (`validation`, check `workload-mainnet`).
 

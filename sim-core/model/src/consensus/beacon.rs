@@ -242,8 +242,10 @@ pub struct AttestationsPlan {
     #[key(in_block: Size, default = "8 kB", range = "0..=100 MB")]
     #[cost(Bandwidth, Indirect)]
     pub block_bytes: u64,
-    /// Small attestations and aggregates are simulated in bundles up to this size; "0 B" simulates each message, which is much
-    /// slower.
+    /// Small attestations and aggregates are simulated in bundles up to this size; "0 B" simulates each message, which takes 14 times
+    /// as many events. Compared with that, for 914,000 validators on 300 nodes, bundles make attestations 3 % slower at the median and
+    /// 11 % at p95, and nodes receive 10 % fewer bytes. A quorum of aggregates is seen 0.4 s later, because a bundle delivers all of a
+    /// committee's aggregates at once, so use "0 B" for questions about `quorum_p50_ms`.
     #[key(bundle: Size, default = "20 kB", range = "0..=1 MB")]
     #[cost(None)]
     pub bundle_bytes: u64,

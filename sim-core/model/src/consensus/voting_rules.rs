@@ -51,32 +51,34 @@ pub struct VotingRules {
     /// The stake whose votes in the last round make a block final. Allowed: `quorum` to 100 %. Default: `quorum`.
     #[key(finality: Share, default = { quorum_ppm }, range = "1 %..=100 %")]
     pub finality_ppm: u64,
-    /// The fast path: the stake whose votes in the first round make a block final at once. Allowed: more than `finality`, up to
-    /// 100 %. Default: none.
+    /// The fast path: the stake whose votes in the first round make a block final at once, as in Alpenglow (SIMD-0326).
+    /// Allowed: more than `finality`, up to 100 %. Default: none.
     #[key(fast: Share, range = "1 %..=100 %")]
     pub fast_ppm: Option<u64>,
-    /// Who receives the votes. Skip votes always go to all nodes.
+    /// Who receives the votes. Skip votes always go to all nodes. In Aptos, all votes do (AIP-89).
     #[key(default = All)]
     pub votes_to: VotesTo,
     /// Whether every node broadcasts each certificate that is new to it.
     #[key(certificates: bool, default = false)]
     pub broadcasts_certificates: bool,
-    /// Only every n-th block gets votes, which count for those before it too.
+    /// Only every n-th block gets votes, which count for those before it too (BEP-667).
     #[key(default = 1, range = "1..=16")]
     pub every: u32,
-    /// Consecutive blocks per leader. A timeout skips the rest of them. Allowed: a multiple of `every`, up to 64. Default: `every`.
+    /// Consecutive blocks per leader, as in BSC (BEP-341). A timeout skips the rest of them.
+    /// Allowed: a multiple of `every`, up to 64. Default: `every`.
     #[key(default = { every }, range = "1..=64")]
     pub window: u32,
     /// Whether the nodes with stake lead in turn. Otherwise leaders are drawn by stake.
     #[key(rotation: bool, default = false)]
     pub rotates: bool,
-    /// When a leader may propose on a block that has no certificate yet.
+    /// When a leader may propose on a block that has no certificate yet, as in Aptos (AIP-131).
     #[key(default = Never)]
     pub optimistic: Optimistic,
     /// Whether leaders propose at once, and each node instead keeps `chain.slot` between its votes, as in Monad.
     #[key(paced_votes: bool, default = false)]
     pub paces_votes: bool,
     /// The factor on the timeout for each leader that was skipped since the last final block, up to eight times in all.
+    /// Aptos uses 1.2.
     #[key(growth: Factor, default = 1, range = "1..=8")]
     #[cost(None)]
     pub growth_ppm: u64,

@@ -4,8 +4,8 @@
 //! after them: setting up the scheduler, collecting results in order and adding up fees. That work consists mostly of fetching
 //! what another core has written, so n cores pay (n - 1) / n of it, and one core pays nothing.
 //! **Leaves out** that real engines execute small blocks serially. **Parameters** three entries of a profile's `unit_ps`, all
-//! **fitted** to pevm's published speed-ups; a profile without them has no such cost. **Checked against** other published
-//! speed-ups (`validation`, check `parallel-gains`).
+//! **fitted** to pevm's published speed-ups; those of the clients are only scaled from that fit, and a profile without them has no such
+//! cost. **Checked against** other published speed-ups (`validation`, check `parallel-gains`).
 
 use super::params::CostProfile;
 

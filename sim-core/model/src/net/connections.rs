@@ -69,6 +69,8 @@ pub fn repair_ns(packets: u64, round_trip_ns: u64) -> u64 {
 }
 
 /// A transport stack.
+// The values come from the source of quinn `a1931ab8`, rust-libp2p `6348a0be4`, quic-go `2cfe6ee0b`, go-libp2p `0d9029257`, go-yamux
+// `78c3484`, and Linux's `tcp_output.c` (`00236b01`) and `tcp_cubic.c` (`020abf03`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Settings)]
 pub enum Stack {
     /// QUIC as in rust-libp2p (quinn): Cubic, and a stream window of 10 MB. This one is validated against the real stack.

@@ -8,6 +8,7 @@
 //!
 //! **Leaves out.** Attestations in headers: a node counts only the votes that reach it (BEP-648), and the quorum that a peer announces
 //! when its chain has stopped. Slashing, and changes of the validator set.
+//! A backup builds its own block, and is assumed to know users' transactions after 500 ms.
 //! Rollups offer their batches only to the leader whose turn it is. A validator that fails while it builds does not try that height again.
 //!
 //! **Parameters.** [`VotingRules`]. **Source.** bnb-chain/bsc: `backOffTime` in `consensus/parlia/parlia.go`, and `SignRecently` in

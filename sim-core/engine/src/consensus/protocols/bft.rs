@@ -8,7 +8,7 @@
 //! A block that is proposed again is not sent again: nodes that lack it fetch it. Leaders are not chosen by reputation.
 //!
 //! **Parameters.** [`BftPlan`], [`VotingRules`]. **Source.** HotStuff (arXiv 1803.05069), Jolteon (arXiv 2106.10362) and MonadBFT
-//! (arXiv 2502.20692); `docs/voting.md` names the source of each further rule.
+//! (arXiv 2502.20692); the fields of [`VotingRules`] name the sources of the further rules.
 //!
 //! **Checked against.** Message delays in closed form, and agreement under faults and partitions in thousands of small networks:
 //! `replica/tests.rs`, `tests/it/bft.rs` and `tests/it/voting.rs`.

@@ -13,7 +13,8 @@ use sim_model::kernel::ids::NodeId;
 use sim_model::kernel::sorted::{SortedMap, SortedSet};
 use sim_model::kernel::time::SimTime;
 
-/// A proposer reorgs a late block only if it signs within this part of its slot (`PROPOSER_REORG_CUTOFF_BPS`).
+/// A proposer reorgs a late block only if it signs within this part of its slot (`PROPOSER_REORG_CUTOFF_BPS`). Delays by a timing game
+/// (`chain.publication.margin`) or by `publishes_late` do not count.
 const REORG_CUTOFF_BPS: u64 = 1_667;
 
 /// The chain carries this for the protocol. It is empty under other protocols.

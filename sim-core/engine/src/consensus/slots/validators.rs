@@ -2,6 +2,9 @@
 //!
 //! A *group* is the validators whose attestations travel as one message. Groups lie at even steps through the stake. Those with the
 //! same remainder modulo the epoch's length have their *turn* in the same slot, and every epoch shifts the turns at random.
+//!
+//! Offline validators have too little stake for whole nodes of a small network, so they are spread over all nodes. A block's offline stake is
+//! rounded down to a whole unit. Their missed proposals are part of `chain.publication.missed`.
 
 use crate::chain::schedule::Schedule;
 use crate::consensus::signers::Signers;

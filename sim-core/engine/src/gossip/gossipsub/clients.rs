@@ -2,6 +2,7 @@
 //!
 //! **Sources.** go-libp2p-pubsub `41b11d5` (`gossipsub.go`, `messagebatch.go`) with Prysm's queue length (`c40b59a475`); rust-libp2p
 //! `6348a0be4` (`protocols/gossipsub`); Lighthouse `40d3423193` (its default network load, 3).
+//! Teku, Nimbus and Lodestar are treated as go-libp2p; their source was not read.
 
 use crate::net::fabric::{Fabric, Stacks};
 use sim_model::gossip::params::GossipsubPlan;

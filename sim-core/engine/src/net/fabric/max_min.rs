@@ -11,7 +11,17 @@
 //! what many others leave of a link can inherit the sum of their errors.
 //!
 //! `network.sharing_tolerance` is a coarser approximation, and off by default: a link then keeps its level while its load is that close
-//! to its rate, above or below.
+//! to its rate, above or below. Where streams begin and end all the time, these errors mostly cancel. They do not cancel for a few long
+//! streams that begin together, and a slow stream can stay slow although part of the link is free. The table has the change from a tolerance
+//! of 0 for `headless/benches/columns.ron` on 200 nodes, with 95 % confidence intervals over the seeds 1 to 12.
+//!
+//! | `network.sharing_tolerance` | 0.05 | 0.1 | 0.2 |
+//! |---|---|---|---|
+//! | `arrived_p95_ms` | -2.3 ± 2.8 % | -2.3 ± 2.2 % | -2.0 ± 2.6 % |
+//! | `verified_p50_ms` | +0.1 ± 0.3 % | +0.1 ± 0.5 % | -0.1 ± 0.4 % |
+//! | `verified_p95_ms` | -0.6 ± 0.7 % | -0.5 ± 0.6 % | -0.2 ± 1.0 % |
+//! | `uplink_utilisation` | +0.2 ± 0.1 % | +0.3 ± 0.2 % | +0.6 ± 0.2 % |
+//! | `events` | -34.6 ± 0.6 % | -42.2 ± 0.6 % | -48.2 ± 0.5 % |
 //!
 //! Datagrams and single packets go ahead on an uplink, whose streams pause meanwhile. On a downlink, streams pause
 //! for datagrams to the extent that the link has no room for both. On links above 1 Gbit/s, a small message can go ahead too

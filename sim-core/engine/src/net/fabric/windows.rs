@@ -8,7 +8,8 @@ use sim_model::kernel::random::{Purpose, draw, uniform_below, unit_f64};
 use sim_model::net::connections::{PACKET_BYTES, Stack};
 use sim_model::net::params::TransportPlan;
 
-/// The number of streams among which a warm connection has shared its slower link. Fitted, see `docs/transport.md`.
+/// The number of streams among which a warm connection has shared its slower link. This bounds its first window to the bytes
+/// that its share carries in a round trip with a full buffer. The mean number of bytes between two losses is a second bound. Both are fitted.
 const SHARERS: f64 = 4.0;
 
 /// A message's progress through its connection's window.
