@@ -30,7 +30,8 @@ pub struct RelayerKeys {
     /// The keys of every bridge.
     #[key(flatten)]
     pub keys: BridgeKeys,
-    /// The bridge's fee, as a share of the amount. Allowed: 0 to 1; at most 0.5 for `Intents` and in a fleet's own economy.
+    /// The bridge's fee, as a share of the amount. Allowed: 0 to 1; at most 0.5 for `Intents`, for `Fast` and in a fleet's own economy.
+    /// Default: 0.0006 with relayers, and 0.0001 for `Fast`.
     #[key(default = 0.0006, range = "0..=1")]
     pub fee: Share,
     /// The time from what the bridge waits for until it pays out or attests: from the deposit's confirmation with relayers, from the

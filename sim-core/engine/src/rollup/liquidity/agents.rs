@@ -59,7 +59,7 @@ struct View {
     base_fee_wei: u64,
     /// By token: what it holds there and has not offered; `None` if that is unlimited.
     inventory: Option<Vec<U256>>,
-    /// The ether that is left for its bids, wei.
+    /// The ether that is left for its bids, wei. It starts at half of the account's balance on each rollup.
     budget_wei: u128,
     /// The gas of its last swap that succeeded, and of its last one that reverted.
     swap_gas: u64,

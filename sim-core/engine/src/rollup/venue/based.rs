@@ -7,7 +7,8 @@
 //! or that others outbid, is lost, and so is one in a stale L1 block: its transactions go to later proposers. A batch whose L1
 //! block was built on another branch than the batch is void: it is paid for and changes nothing. There is no sequencer and no
 //! soft confirmation: the first thing users see is the L1 block. State follows the L1's tree of blocks, so a reorganisation of
-//! the L1 is one of the rollup. Where slots follow no clock, each node predicts them from the recent blocks.
+//! the L1 is one of the rollup. Where slots follow no clock, each node predicts them from the recent blocks, and
+//! the L1 does not wait for the batch. Under mining, `lead_ns` is the age of the winning miner's block template.
 //!
 //! **Leaves out.** Promises of proposers to include (preconfirmations); proposers that keep rollups waiting for profit;
 //! several batches of a rollup in an L1 block; common blobs.

@@ -61,6 +61,8 @@ impl Trips {
     }
 
     /// The records of all operations, in an order that does not depend on how the events of different nodes were interleaved.
+    /// An operation that was too expensive, or that no bridge serves, never began and has none. What a failed one has paid appears here,
+    /// but not in the users' costs.
     pub fn records(
         &self,
         venues: &VenuesView<'_>,
