@@ -23,10 +23,13 @@ struct Arguments {
     /// Small samples: seconds instead of minutes, with tolerances to match.
     #[arg(long)]
     quick: bool,
-    /// Rewrites the tables of the checks in this page, which is `docs/validation.md`.
+    /// Rewrites the tables of the checks in this page, which is `validation/report/README.md`.
     #[arg(long, conflicts_with = "quick")]
     manual: Option<PathBuf>,
-    /// Writes the errors of that page's predictions to this file, which is `sim-core/data/model-error.json`.
+    /// Rewrites the count and the errors of that page's predictions in this one, which is `docs/trust.md`.
+    #[arg(long, requires = "manual")]
+    trust: Option<PathBuf>,
+    /// Writes those errors to this file, which is `sim-core/data/model-error.json`.
     #[arg(long, requires = "manual")]
     model_error: Option<PathBuf>,
     /// Checks carried out at the same time. Never changes a number.
@@ -55,6 +58,7 @@ fn go(arguments: &Arguments) -> Result<ExitCode, String> {
     write::check(&arguments.out).map_err(|e| e.to_string())?;
     let read = |path: &PathBuf| std::fs::read_to_string(path).map_err(|e| format!("{}: {e}", path.display()));
     arguments.manual.as_ref().map(read).transpose()?;
+    arguments.trust.as_ref().map(read).transpose()?;
     let effort = if arguments.quick { Effort::Quick } else { Effort::Full };
     let start = Instant::now();
     let done = |outcome: &Outcome| {
@@ -78,6 +82,9 @@ fn go(arguments: &Arguments) -> Result<ExitCode, String> {
             std::fs::write(path, text).map_err(|e| format!("{}: {e}", path.display()))
         };
         write(path, &text)?;
+        if let Some(path) = &arguments.trust {
+            write(path, &manual::with_totals(&read(path)?.replace("\r\n", "\n"), &text))?;
+        }
         if let Some(path) = &arguments.model_error {
             write(path, &manual::error_data(&text))?;
         }

@@ -1,6 +1,6 @@
-//! The tables of `docs/validation.md`. Each lies between markers that name its check.
+//! The tables of `validation/report/README.md`, and their summary in `docs/trust.md`. Each lies between markers that name it.
 //!
-//! The page is also the record of what was ever fitted: a row that is fitted there stays so, whatever its check says later.
+//! The report is also the record of what was ever fitted: a row that is fitted there stays so, whatever its check says later.
 
 mod errors;
 mod roles;
@@ -52,16 +52,16 @@ fn holding(text: &str, roles: &[Role]) -> Option<String> {
     Some(format!("{held} of {all} ({percent} %)"))
 }
 
-/// The sentence with which the page begins.
+/// The sentence that counts the predictions of the report.
 fn share(page: &str) -> String {
     let held = holding(page, &[Role::Predicted]).unwrap_or_else(|| "none".to_owned());
     format!("**Of Lightcone's predictions of real measurements, {held} are within their tolerance.**\n")
 }
 
-/// The rows by their role, in each section that has some and on the whole page.
+/// The rows by their role, in each section that has some.
 fn summary(page: &str) -> String {
     let sections = page.split("\n#").filter_map(|text| text.trim_start_matches(['#', ' ']).split_once('\n'));
-    let rows = sections.chain([("**all**", page)]).filter_map(|(title, text)| {
+    let rows = sections.filter_map(|(title, text)| {
         let shares = [holding(text, &[Role::Predicted]), holding(text, &[Role::CrossCheck, Role::BesideFit])];
         let counts = [Role::Fitted, Role::Input].map(|role| rows_in(text, role).count().to_string());
         let has_rows = shares.iter().any(Option::is_some);
@@ -72,7 +72,7 @@ fn summary(page: &str) -> String {
     table(&["section", "predictions that hold", weaker, "fitted rows", "inputs"], rows)
 }
 
-/// The page with new tables for those of the checks that it names and that have measured something.
+/// The report with new tables for those of the checks that it names and that have measured something.
 pub fn updated(page: &str, outcomes: &[Outcome]) -> String {
     let mut page = page.to_owned();
     for Outcome { check, finding } in outcomes {
@@ -94,9 +94,17 @@ pub fn updated(page: &str, outcomes: &[Outcome]) -> String {
         );
         page.replace_range(old, &new);
     }
-    for (name, text) in
-        [(SHARE, share(&page)), (SUMMARY, summary(&page)), (ERRORS, errors::error_table(&page))]
-    {
+    if let Some(old) = place(&page, SUMMARY) {
+        let text = summary(&page);
+        page.replace_range(old, &text);
+    }
+    page
+}
+
+/// A page of the manual with the count of the report's predictions, and with their model error.
+pub fn with_totals(page: &str, report: &str) -> String {
+    let mut page = page.to_owned();
+    for (name, text) in [(SHARE, share(report)), (ERRORS, errors::error_table(report))] {
         if let Some(old) = place(&page, name) {
             page.replace_range(old, &text);
         }
@@ -183,11 +191,14 @@ mod tests {
     }
 
     #[test]
-    fn the_summaries_and_the_model_error_follow_from_the_rows_of_the_manual() {
-        let page = include_str!("../../docs/validation.md").replace("\r\n", "\n");
-        let advice = "run `validation` with `--manual` and `--model-error`, as in validation/README.md";
-        assert!([SHARE, SUMMARY, ERRORS].iter().all(|name| place(&page, name).is_some()));
-        assert!(updated(&page, &[]) == page, "{advice}");
-        assert_eq!(model_error::DATA.replace("\r\n", "\n"), error_data(&page), "{advice}");
+    fn the_summaries_and_the_model_error_follow_from_the_rows_of_the_report() {
+        let report = include_str!("../report/README.md").replace("\r\n", "\n");
+        let trust = include_str!("../../docs/trust.md").replace("\r\n", "\n");
+        let advice = "run `validation` with `--manual`, `--trust` and `--model-error`, as in its README";
+        assert!(place(&report, SUMMARY).is_some());
+        assert!([SHARE, ERRORS].iter().all(|name| place(&trust, name).is_some()));
+        assert!(updated(&report, &[]) == report, "{advice}");
+        assert!(with_totals(&trust, &report) == trust, "{advice}");
+        assert_eq!(model_error::DATA.replace("\r\n", "\n"), error_data(&report), "{advice}");
     }
 }

@@ -767,7 +767,8 @@ fn the_manual_uses_standard_terms() {
         paraphrases("a.md", "Blocks\nNine of ten").join(""),
         "a.md:2: write \"p90\" instead of \"nine of ten\""
     );
-    let pages = [files("docs", "md"), files("scenarios", "ron"), vec!["README.md".to_owned()]].concat();
+    let manual = [files("docs", "md"), files("validation/report", "md")].concat();
+    let pages = [manual, files("scenarios", "ron"), vec!["README.md".to_owned()]].concat();
     tidy(pages.iter().flat_map(|path| paraphrases(path, &read(path))).collect());
 }
 

@@ -26,7 +26,7 @@ pub const STAGES: Check = Check {
                state, and of mainnet's blocks by stage",
     source: "Galxe, Gravity Reth, tables 2, 5 and 6; misilva73/eip-2780-repricing and eip-8038-repricing; aubury.org; paradigmxyz/reth \
              24270, 24679, 27101, 27151, 27159 and 27199; lambdaclass/ethrex 6543; ethereum/go-ethereum 33442; besu-eth/besu 9834; \
-             erigontech/erigon 23073; category-labs/monad 1381. Later rows name the pull request or issue in their client's repository",
+             erigontech/erigon 23073; category-labs/monad 1381. Held-out rows name the pull request or issue in their client's repository",
     tolerance: "15 % for fitted figures, and a factor of 1.5 for predicted ones",
     understood_miss: Some(
         "published figures of one client differ by up to a factor of 2, because machines and releases differ. Monad's block is one sample \
@@ -292,10 +292,10 @@ impl Figures {
 
     /// Figures that were collected after the model had its form. They are all that state their client and a workload that the mix
     /// or `Fill` has, on a healthy node. Unless they say otherwise, they are of mainnet on 8 cores.
-    fn later(&mut self, stream: &Stream) -> Result<()> {
+    fn held_out(&mut self, stream: &Stream) -> Result<()> {
         for (client, source, mgas, ms, part) in [
             ("geth", "35404", 30.1, 134.4, None),
-            ("geth", "35473 and 35638", 28.0, 76.8, None),
+            ("geth", "35473 and #35638", 28.0, 76.8, None),
             ("reth", "23955", 29.9, 31.9, None),
             ("ethrex", "5999", 34.5, 64.0, None),
             ("nethermind", "12339", 18.3, 25.7, None),
@@ -305,7 +305,7 @@ impl Figures {
             ("erigon", "21454, root", 30.0, 67.6, Some(root as Part)),
         ] {
             let (case, blocks) =
-                (format!("later: {mgas} Mgas in {source}"), Blocks::new(stream.blocks(mgas))?);
+                (format!("held out: {mgas} Mgas in #{source}"), Blocks::new(stream.blocks(mgas))?);
             match part {
                 None => self.time(client, &case, ms, &[], &blocks),
                 Some(part) => self.stage(client, &case, ms, &[], &blocks, part),
@@ -315,28 +315,28 @@ impl Figures {
         let large = Blocks::new(vec![stream.block(0, 300.0)])?;
         for (client, case, algorithm, cores, rate) in [
             ("besu", "large blocks in its manual", Algorithm::Serial, CORES, 348.0),
-            ("reth", "666 Mgas in 24048", Algorithm::Serial, 16, 1_064.0),
-            ("reth", "1 Ggas in 23373", Algorithm::Serial, 16, 1_499.0),
-            ("reth", "1 Ggas with lists in 26248", Algorithm::AccessList, 16, 4_230.0),
+            ("reth", "666 Mgas in #24048", Algorithm::Serial, 16, 1_064.0),
+            ("reth", "1 Ggas in #23373", Algorithm::Serial, 16, 1_499.0),
+            ("reth", "1 Ggas with lists in #26248", Algorithm::AccessList, 16, 4_230.0),
         ] {
             let blocks = large.on(algorithm, cores);
-            self.add(client, &format!("later: {case}"), rate, "Mgas/s", &[], move |profile| {
+            self.add(client, &format!("held out: {case}"), rate, "Mgas/s", &[], move |profile| {
                 3e5 / blocks.mean_ms(profile, whole)
             });
         }
         // Issue 20920 gives 6.1 Mgas/s for erigon and 10 to 14 for the others, and its loop takes about 5,050 gas per slot. The
         // payments of 21386 go to contracts through `engine_newPayloadV5`, whose blocks have lists.
         for (client, case, kind, time_us) in [
-            ("erigon", "payment with lists in 21386", Worst::Payments, 529.0),
-            ("erigon", "slot overwritten without lists in 20920", Worst::Overwrites, 828.0),
+            ("erigon", "payment with lists in #21386", Worst::Payments, 529.0),
+            ("erigon", "slot overwritten without lists in #20920", Worst::Overwrites, 828.0),
             ("geth", "slot overwritten without lists, the same source", Worst::Overwrites, 421.0),
             ("besu", "slot overwritten without lists, the same source", Worst::Overwrites, 421.0),
             ("nethermind", "slot overwritten without lists, the same source", Worst::Overwrites, 421.0),
-            ("nethermind", "slot read with lists in 11954", Worst::Reads, 2.03),
+            ("nethermind", "slot read with lists in #11954", Worst::Reads, 2.03),
         ] {
             let algorithm = if kind == Worst::Overwrites { Algorithm::Serial } else { Algorithm::AccessList };
             let blocks = Blocks::worst(kind)?.on(algorithm, CORES);
-            self.add(client, &format!("later: {case}"), time_us, "us", &[], move |profile| {
+            self.add(client, &format!("held out: {case}"), time_us, "us", &[], move |profile| {
                 1e3 * blocks.mean_ms(profile, whole) / f64::from(blocks::OPERATIONS)
             });
         }
@@ -373,7 +373,7 @@ fn of_stream(stream: &Stream) -> Result<Vec<Figure>> {
     figures.gravity()?;
     figures.worst_cases()?;
     figures.ordinary(stream)?;
-    figures.later(stream)?;
+    figures.held_out(stream)?;
     Ok(figures.0)
 }
 
@@ -395,7 +395,7 @@ fn compare(_: Effort) -> Result<Finding> {
             Some(_) => ("fitted", within(published, 0.15)),
             None => ("predicted", Expected::Factor { value: published, factor: 1.5 }),
         };
-        let row = Row::new(format!("{role}: {case}"), simulated(&profiles), expected, unit, "see the manual")
+        let row = Row::new(format!("{role}: {case}"), simulated(&profiles), expected, unit, "see the report")
             .counts_as(evidence);
         if fits.is_none() {
             (predictions, hits) = (predictions + 1, hits + u32::from(row.holds()));

@@ -1,4 +1,4 @@
-//! Which rows of the manual are evidence: only the predictions of real measurements.
+//! Which rows of the report are evidence: only the predictions of real measurements.
 
 use crate::check::{Evidence, Row};
 

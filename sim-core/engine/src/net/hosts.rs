@@ -7,7 +7,8 @@
 //! machine a lasting speed, which `host_speeds` draws.
 //!
 //! **Leaves out.** The CPU time of sending and of control messages; duplicates of what a node has, which pass its host; pauses of timers
-//! and of work in progress; correlation between pauses and execution, and between nodes.
+//! and of work in progress; correlation between pauses and execution, and between nodes. A parallel engine counts as using all its
+//! cores, even for a block that leaves some idle, so messages slow it slightly too much.
 //!
 //! **Parameters.** [`HostModel`]. **Checked against** closed forms in `tests/it/hosts.rs`.
 

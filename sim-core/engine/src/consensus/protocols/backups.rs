@@ -9,6 +9,7 @@
 //! **Leaves out.** Attestations in headers: a node counts only the votes that reach it (BEP-648), and the quorum that a peer announces
 //! when its chain has stopped. Slashing, and changes of the validator set.
 //! Rollups offer their batches only to the leader whose turn it is. A validator that fails while it builds does not try that height again.
+//! If a leader and its backup both propose, the table `slots` describes the later block.
 //!
 //! **Parameters.** [`VotingRules`]. **Source.** bnb-chain/bsc: `backOffTime` in `consensus/parlia/parlia.go`, and `SignRecently` in
 //! `snapshot.go`; BEP-126. **Checked against** closed forms in `tests/it/leaders.rs`.

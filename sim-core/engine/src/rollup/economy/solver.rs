@@ -14,6 +14,9 @@
 //! | liquidity | returns are equal |
 //!
 //! Then the venue with the largest loss closes, if one with a fixed cost has a loss, and the rest settles again.
+//!
+//! **Leaves out** bursts and throttles, which raise tips in a run, and the travellers' funds, which do not move. Queues are first come,
+//! first served. The gas of traders is proportional to that of users, and the prices of concentrated pools stay within their ranges.
 
 mod appeal;
 mod outcome;

@@ -5,6 +5,9 @@
 //! inclusive cost of the options, and then takes nearly always the cheapest. The pools' fee is the same everywhere and is
 //! left out on both sides. Users with funds on every venue choose by a multinomial logit, whose shares tend to
 //! Wardrop's equilibrium as its scale falls. **Leaves out** routes over several bridges, and swaps that are split. **Parameters** [`BLUR`].
+//!
+//! Users do not foresee the gas for declaring an access list, and expect their transactions to compress on every venue as on the first.
+//! Under local fee markets, they expect a token that they bridge to have the mean of all tokens' local prices.
 
 use crate::rollup::bridge::contract;
 use crate::rollup::directory::VenuesView;

@@ -2,6 +2,9 @@
 //!
 //! **Captures** round trips, the sustained gas limit and interval, and execution time and size per gas. **Leaves out** how these change with
 //! the load, which `capacity` measures, and with which classes prices turn away. **Checked against** closed forms and full runs in `tests/it/forecast.rs`.
+//!
+//! Every venue is measured with the mix of all classes, so a kind that is `located` on one venue gets too little weight there. The light
+//! load can overload an L1 that is a venue; a forecast then expects a wait of half a slot there.
 
 use super::{Search, starting};
 use crate::rollup::economy::observed::{Conditions, Observed};

@@ -5,7 +5,7 @@
 //! verified. One that finds the blobs in its blobpool computes their cells.
 //!
 //! **Leaves out.** Competition with execution and attestations for the cores; verification of columns in batches, and of the cells
-//! that answer a request.
+//! that answer a request. Cells that a node computes do not wait behind the columns that it verifies.
 //!
 //! **Parameters.** [`DataColumnsPlan`]. **Source.** Consensus specification 1.7.0a13, Fulu: `verify_data_column_sidecar_kzg_proofs`
 //! and "Reconstruction and cross-seeding". **Checked against** times by hand in `tests/it/data_columns.rs`.
