@@ -10,6 +10,7 @@
 //! when its chain has stopped. Slashing, and changes of the validator set.
 //! A backup builds its own block, and is assumed to know users' transactions after 500 ms.
 //! Rollups offer their batches only to the leader whose turn it is. A validator that fails while it builds does not try that height again.
+//! If a leader and its backup both propose, the table `slots` describes the later block.
 //!
 //! **Parameters.** [`VotingRules`]. **Source.** bnb-chain/bsc: `backOffTime` in `consensus/parlia/parlia.go`, and `SignRecently` in
 //! `snapshot.go`; BEP-126. **Checked against** closed forms in `tests/it/leaders.rs`.
