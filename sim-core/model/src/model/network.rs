@@ -50,7 +50,10 @@ pub struct NetworkModel {
     #[serde(default)]
     pub counts_redundant: bool,
     /// An approximation that saves CPU time where many streams saturate links: their rates stay as they are while their sum is this
-    /// close to the link's bandwidth, above or below. It needs `links: MaxMin`. See docs/large-runs.md.
+    /// close to the link's bandwidth, above or below. With 0.1, a run with 21 blobs on 200 nodes has 42 % fewer events, and at p95 its blocks
+    /// arrive 2 % sooner and are verified 0.5 % sooner (12 paired seeds against a tolerance of 0). A few long streams that begin
+    /// together can be off by the whole tolerance, however many seeds there are, so do not use it to measure smaller effects.
+    /// It needs `links: MaxMin`.
     #[key(sharing_tolerance: Share, default = 0, omit_default, range = "0..=0.2")]
     #[serde(default)]
     pub sharing_tolerance_ppm: u64,

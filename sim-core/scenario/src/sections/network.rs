@@ -31,7 +31,10 @@ pub struct NetworkSpec {
     pub jitter: Option<JitterSpec>,
     #[key(flatten)]
     keys: SpecOf<NetworkModel>,
-    /// Whether messages of gossipsub and the blobpool that their receiver does not need are delivered. Default: `Simulated`.
+    /// Whether messages of gossipsub and the blobpool that their receiver does not need are delivered. `Counted` only counts their
+    /// bytes, which saves about 30 % of the events. Against `Simulated`, over 12 paired seeds of `mainnet` on 128 nodes, it changes p95 times
+    /// by about 0.1 % or less, or by -3 ± 7 % if residential links are saturated, and lowers the utilisation of uplinks by 0.7 %. Do not use it
+    /// where control messages take a noticeable share of a link. Default: `Simulated`; `Counted` in the preset `mainnet`.
     pub redundant: Option<RedundantSpec>,
     /// Transport effects on top of bandwidth and latency: congestion control, packet loss, header overhead and the
     /// clients' networking libraries. `None` turns them all off. Default: the preset's.
@@ -100,7 +103,6 @@ pub enum RedundantSpec {
     /// They are delivered like all others.
     Simulated,
     /// An approximation for large runs: their bytes are counted, but they are not delivered. It needs `network.links: MaxMin`.
-    /// See docs/large-runs.md.
     Counted,
 }
 
