@@ -23,6 +23,9 @@ const JUMP: f64 = 2.0;
 /// without bounds.
 const ALLOWANCE_MAX: f64 = 4.0;
 
+/// Two steps of the default precision, with room for their rounding.
+const CLOSE: f64 = 1.11;
+
 /// A metric that has no value at this many steps is assumed never to have one.
 const WITHOUT: usize = 3;
 
@@ -117,6 +120,18 @@ impl<'a> MetricCurve<'a> {
         let (condition, share) = crossings.min_by(|a, b| a.1.total_cmp(&b.1)).unwrap_or((0, 0.5));
         let [holds, fails] = [border.holds, border.fails].map(|step| self.log_at(step));
         (holds + (fails - holds) * share, condition)
+    }
+
+    /// The runs of the furthest step that fails within [`CLOSE`] of a border. If they fail beyond doubt, one unlucky block at the border
+    /// itself moves the limit by little, and the jackknife shows that.
+    pub fn clearly_beyond(&self, border: Border) -> &Runset {
+        let outwards = f64::from((border.fails - border.holds).signum());
+        let distance = |step: i32| outwards * (self.log_at(step) - self.log_at(border.fails));
+        let close = self
+            .steps
+            .keys()
+            .filter(|step| (0.0..math::ln(CLOSE)).contains(&distance(**step)) && !self.holds(**step, None));
+        &self.steps[close.max_by(|a, b| distance(**a).total_cmp(&distance(**b))).unwrap_or(&border.fails)]
     }
 
     /// The logarithm of a step's value. Zero counts as half of the next value.

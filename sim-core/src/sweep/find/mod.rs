@@ -576,7 +576,7 @@ impl Search<'_> {
         let (log, condition) = curve.crossing(border, None);
         let is_greatest = border.holds < border.fails;
         let failing = &curve.steps[&border.fails];
-        runs_beyond.clone_from(failing);
+        runs_beyond.clone_from(curve.clearly_beyond(border));
         let is_count =
             question.smallest_unit().is_empty() && question.until[condition].metric.describes_rollups();
         let fails = question.value(&ground, border.fails);
@@ -589,7 +589,7 @@ impl Search<'_> {
         let selected = self.as_selected(cell, [confirmed.value, fails], &mut of_selection)?;
         let is_selected = selected.is_some();
         let Confirmed { value, runs, slack } = selected.unwrap_or(confirmed);
-        let doubt = self.doubt_at_limit(cell, value, condition, failing);
+        let doubt = self.doubt_at_limit(cell, value, condition, runs_beyond);
         if let Some(longer) = doubt.and_then(|doubt| longer(doubt, value)) {
             return Ok(Continue(longer));
         }
@@ -868,7 +868,7 @@ struct Findings {
     /// How far the seeds resolve the limit, or its absence.
     resolution: Option<Resolution>,
     tried: Vec<(u64, Vec<Reading>)>,
-    /// The runs just beyond the limit.
+    /// The runs a little beyond the limit.
     beyond: Runset,
 }
 
